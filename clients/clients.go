@@ -78,6 +78,11 @@ type System struct {
 	Composed bool
 	// Nodes returns the minimum and maximum number of nodes that the options allow.
 	Nodes func(options.Values) (least, most int)
+	// DefaultNodes returns the number of nodes if the user has not set it; 0 means 3.
+	DefaultNodes func(options.Values) int
+	// Failover returns how long the other nodes need to take over from a node that is cut off, or 0
+	// if they never do. By default, faults last longer than this.
+	Failover func(options.Values) time.Duration
 	// Check returns an error for an invalid combination of options. Check is nil if all
 	// combinations are valid.
 	Check func(options.Values) error
@@ -94,6 +99,9 @@ type System struct {
 	// Version returns the version that a node runs. It is needed if users can run versions that are
 	// not in Versions.
 	Version func(context.Context, Target) (string, error)
+	// Status returns what the node's admin interface says about its role and its data, as lines of
+	// text. It is called at the end of a run, for the report.
+	Status func(context.Context, Target) (string, error)
 	// Methods returns a client without a connection. It only shows which interfaces the system's
 	// clients implement.
 	Methods func() any
@@ -129,6 +137,11 @@ func (s System) Sequence(workload string, o options.Values) history.Sequence {
 
 // PerStore implements System.Ordered for systems whose versions increase across all keys.
 func PerStore(string, options.Values) history.Sequence { return history.PerStore }
+
+// Takes implements System.Failover for systems whose fail-over does not depend on options.
+func Takes(d time.Duration) func(options.Values) time.Duration {
+	return func(options.Values) time.Duration { return d }
+}
 
 // Reads returns the option that decides where or how clients read. The first value is the default.
 // stale lists the values with which reads may return old data even without faults.

@@ -309,6 +309,19 @@ type Logs interface {
 	Logs(ctx context.Context, node string) (map[string]io.ReadCloser, error)
 }
 
+// Describer is a cluster that knows how its nodes were started.
+type Describer interface {
+	// Describe returns the programs of a node. A local process is a container without an image.
+	Describe(node string) Pod
+}
+
+// Archiver is a cluster that can copy the data of its nodes.
+type Archiver interface {
+	// Archive opens the data folders of a node as tar files: name of the program → content. The
+	// caller closes them.
+	Archive(ctx context.Context, node string) (map[string]io.ReadCloser, error)
+}
+
 // Auditor is a cluster that checks invariants of its nodes.
 type Auditor interface {
 	// Violations returns all violations since the nodes started, in order of time.
