@@ -17,8 +17,8 @@ import (
 	tc "github.com/testcontainers/testcontainers-go"
 
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/docker/agent"
-	"github.com/faultline-dev/faultline/docker/clock"
+	"github.com/faultline-dev/faultline/pods/agent"
+	"github.com/faultline-dev/faultline/pods/clock"
 )
 
 const (

@@ -20,8 +20,8 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/docker/agent"
-	"github.com/faultline-dev/faultline/docker/disk"
+	"github.com/faultline-dev/faultline/pods/agent"
+	"github.com/faultline-dev/faultline/pods/disk"
 )
 
 var _ cluster.Disks = (*Cluster)(nil)

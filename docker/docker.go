@@ -31,9 +31,9 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/docker/agent"
 	"github.com/faultline-dev/faultline/docker/images"
-	"github.com/faultline-dev/faultline/docker/links"
+	"github.com/faultline-dev/faultline/pods/agent"
+	"github.com/faultline-dev/faultline/pods/links"
 )
 
 // Config describes the cluster to run.

@@ -3,7 +3,7 @@ package docker
 import (
 	"context"
 
-	"github.com/faultline-dev/faultline/docker/agent"
+	"github.com/faultline-dev/faultline/pods/agent"
 )
 
 // AskAgent sends a request to a node's agent.

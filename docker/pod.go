@@ -24,9 +24,9 @@ import (
 	tcnet "github.com/testcontainers/testcontainers-go/network"
 
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/docker/agent"
-	"github.com/faultline-dev/faultline/docker/disk"
-	"github.com/faultline-dev/faultline/docker/links"
+	"github.com/faultline-dev/faultline/pods/agent"
+	"github.com/faultline-dev/faultline/pods/disk"
+	"github.com/faultline-dev/faultline/pods/links"
 )
 
 // pod is a node: its agent and the system's containers, which use the agent's network.

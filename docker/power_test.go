@@ -15,8 +15,8 @@ import (
 
 	"github.com/moby/moby/client"
 
-	"github.com/faultline-dev/faultline/docker/agent"
-	"github.com/faultline-dev/faultline/docker/links"
+	"github.com/faultline-dev/faultline/pods/agent"
+	"github.com/faultline-dev/faultline/pods/links"
 )
 
 // engine is a container engine with one running container, whose disk is supervised.

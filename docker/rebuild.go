@@ -11,7 +11,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/docker/disk"
+	"github.com/faultline-dev/faultline/pods/disk"
 )
 
 var _ cluster.Rebuilder = (*Cluster)(nil)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker"
-	"github.com/faultline-dev/faultline/docker/agent"
+	"github.com/faultline-dev/faultline/pods/agent"
 )
 
 func shapes(t *testing.T, c *docker.Cluster) {

@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"github.com/faultline-dev/faultline/docker/agent"
-	"github.com/faultline-dev/faultline/docker/links"
+	"github.com/faultline-dev/faultline/pods/agent"
+	"github.com/faultline-dev/faultline/pods/links"
 )
 
 // programSize is the size of the agent's program in these tests. It is larger than what a machine accepts

@@ -14,9 +14,9 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/faultline-dev/faultline/cluster/local"
-	"github.com/faultline-dev/faultline/docker/agent"
 	"github.com/faultline-dev/faultline/docker/images"
-	"github.com/faultline-dev/faultline/docker/links"
+	"github.com/faultline-dev/faultline/pods/agent"
+	"github.com/faultline-dev/faultline/pods/links"
 )
 
 // script receives faultline's program and starts it as an agent. %d is the program's size. If the

@@ -12,8 +12,8 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/docker/agent"
-	"github.com/faultline-dev/faultline/docker/links"
+	"github.com/faultline-dev/faultline/pods/agent"
+	"github.com/faultline-dev/faultline/pods/links"
 )
 
 // reached is a running cluster. faultline has started an agent on each of its machines over SSH.

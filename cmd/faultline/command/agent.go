@@ -9,11 +9,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/faultline-dev/faultline/docker"
-	"github.com/faultline-dev/faultline/docker/agent"
-	"github.com/faultline-dev/faultline/docker/clock"
-	"github.com/faultline-dev/faultline/docker/disk"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/nemesis/custom"
+	"github.com/faultline-dev/faultline/pods/agent"
+	"github.com/faultline-dev/faultline/pods/clock"
+	"github.com/faultline-dev/faultline/pods/disk"
 	"github.com/faultline-dev/faultline/reports/plain"
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/cluster/local"
 	"github.com/faultline-dev/faultline/docker"
-	"github.com/faultline-dev/faultline/docker/agent"
 	"github.com/faultline-dev/faultline/docker/images"
+	"github.com/faultline-dev/faultline/pods/agent"
 	"github.com/faultline-dev/faultline/sim"
 )
 

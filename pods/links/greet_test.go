@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/faultline-dev/faultline/docker/agent"
+	"github.com/faultline-dev/faultline/pods/agent"
 )
 
 // TestGreet checks that a slow or lost datagram does not keep a cluster from starting, even if the

@@ -1,5 +1,5 @@
 // Package links cuts, degrades and measures the links between nodes, and between clients and nodes.
-// On each node, an agent (package docker/agent) performs its requests.
+// On each node, an agent (package pods/agent) performs its requests.
 package links
 
 import (
@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/docker/agent"
+	"github.com/faultline-dev/faultline/pods/agent"
 )
 
 // End is a node with the connections to its agent.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/cluster/clustertest"
-	"github.com/faultline-dev/faultline/docker/agent"
+	"github.com/faultline-dev/faultline/pods/agent"
 )
 
 // fakeAgent implements the agents' protocol, but only records the faults. It fails at random,

@@ -6,7 +6,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/faultline-dev/faultline/docker/agent"
+	"github.com/faultline-dev/faultline/pods/agent"
 )
 
 // Config describes the program to supervise.

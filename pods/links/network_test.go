@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/docker/agent"
+	"github.com/faultline-dev/faultline/pods/agent"
 )
 
 // TestKernelThatLacksSomething: faults that need a missing feature are rejected with its name

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/faultline-dev/faultline/docker/agent"
+	"github.com/faultline-dev/faultline/pods/agent"
 )
 
 // watchEvery is the interval at which the changer looks for new processes, to change their clocks
