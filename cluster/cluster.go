@@ -410,6 +410,9 @@ type Container struct {
 	// Files, if set, is a folder of this machine. The container gets a copy of the folder and runs
 	// its command there.
 	Files string
+	// Configs are read-only files that the container gets before its first start: absolute path →
+	// content.
+	Configs map[string]string
 }
 
 // Pod describes a node that runs in containers. The containers share one network namespace. The

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/moby/moby/client"
+	tc "github.com/testcontainers/testcontainers-go"
 )
 
 const (
@@ -21,6 +22,15 @@ const (
 	// whole home folder by mistake.
 	filesMost = 256 << 20
 )
+
+// withConfigs gives a container the files of cluster.Container.Configs.
+func withConfigs(configs map[string]string) tc.CustomizeRequestOption {
+	var files []tc.ContainerFile
+	for path, text := range configs {
+		files = append(files, tc.ContainerFile{Reader: strings.NewReader(text), ContainerFilePath: path, FileMode: 0o444})
+	}
+	return tc.WithFiles(files...)
+}
 
 // copyFiles copies a folder of this machine into a container that has not started yet. If folder is
 // "", it does nothing.

@@ -281,6 +281,7 @@ func (c *Cluster) startContainer(ctx context.Context, p *pod, s cluster.Containe
 		tc.WithName(c.name(p.node.Name, s.Name)),
 		tc.WithLabels(labels),
 		tc.WithEnv(s.Env),
+		withConfigs(s.Configs),
 		tc.WithEntrypoint(s.Entrypoint...),
 		tc.WithCmd(s.Args...),
 		tc.WithConfigModifier(func(cfg *container.Config) {
