@@ -1,0 +1,74 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/go-logr/logr"
+	"k8s.io/client-go/tools/remotecommand"
+	"k8s.io/klog/v2"
+)
+
+// silence keeps client-go from writing to standard error, which it does whenever a stream is closed.
+var silence = sync.OnceFunc(func() { klog.SetLogger(logr.Discard()) }) //nolint:gochecknoglobals // klog has one logger for the process
+
+// Stream is a connection to the standard input and output of a container.
+type Stream struct {
+	in     *io.PipeWriter
+	out    *io.PipeReader
+	cancel context.CancelFunc
+	ended  chan struct{}
+}
+
+// Attach connects to a running container whose specification sets Stdin. With StdinOnce, the
+// container's input closes when the connection ends. Earlier output is not repeated, so the program
+// should write only after it has read something. ctx limits only the time to connect.
+func (c *Client) Attach(ctx context.Context, pod, container string) (*Stream, error) {
+	url := c.Pods().request(http.MethodGet).Name(pod).SubResource("attach").
+		Param("container", container).Param("stdin", "true").Param("stdout", "true").URL()
+	executor, err := remotecommand.NewWebSocketExecutor(c.config, http.MethodGet, url.String())
+	if err != nil {
+		return nil, err
+	}
+	stdin, in := io.Pipe()
+	out, stdout := io.Pipe()
+	streaming, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	s := &Stream{in: in, out: out, cancel: cancel, ended: make(chan struct{})}
+	go func() {
+		defer close(s.ended)
+		err := executor.StreamWithContext(streaming, remotecommand.StreamOptions{Stdin: stdin, Stdout: stdout})
+		stdin.CloseWithError(err)
+		stdout.CloseWithError(err)
+	}()
+	defer context.AfterFunc(ctx, cancel)()
+	// The executor begins to read the input when it is connected.
+	if _, err := s.Write(nil); err != nil {
+		_ = s.Close()
+		return nil, fmt.Errorf("cannot attach to the container %s of the pod %s: %w", container, pod, cmp.Or(ctx.Err(), err))
+	}
+	return s, nil
+}
+
+// Read reads from the container's output.
+func (s *Stream) Read(b []byte) (int, error) { return s.out.Read(b) }
+
+// Write writes to the container's input. If the write is stuck, Write ends the connection.
+func (s *Stream) Write(b []byte) (int, error) {
+	defer time.AfterFunc(requestTimeout, s.cancel).Stop()
+	return s.in.Write(b)
+}
+
+// Close closes the container's input and ends the connection. Unread output is dropped.
+func (s *Stream) Close() error {
+	_ = s.in.Close()
+	_ = s.out.Close()
+	defer time.AfterFunc(time.Second, s.cancel).Stop() // time for the last input to arrive
+	<-s.ended
+	s.cancel()
+	return nil
+}

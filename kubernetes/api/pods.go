@@ -1,0 +1,125 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// Pods returns the pods of the client's namespace.
+func (c *Client) Pods() Resource[corev1.Pod] { return Of[corev1.Pod](c, "v1", "pods") }
+
+// Services returns the Services of the client's namespace.
+func (c *Client) Services() Resource[corev1.Service] { return Of[corev1.Service](c, "v1", "services") }
+
+// PodVariable is the environment variable with the name of the pod in which the harness runs.
+const PodVariable = "FAULTLINE_POD"
+
+// Inside reports whether this process is a harness in its own pod. Other pods, such as those of a
+// CI service, may belong to another cluster and have another image, so they count as outside.
+func Inside() bool { return os.Getenv(PodVariable) != "" }
+
+// Self returns the pod of this process.
+func (c *Client) Self(ctx context.Context) (*corev1.Pod, error) {
+	if !Inside() {
+		return nil, errors.New("the harness must run in a pod of the cluster, with the pod's name in " + PodVariable)
+	}
+	return c.Pods().Get(ctx, os.Getenv(PodVariable))
+}
+
+// OwnedBy returns the references that make Kubernetes delete an object when the pod is deleted.
+func OwnedBy(p *corev1.Pod) []metav1.OwnerReference {
+	return []metav1.OwnerReference{{APIVersion: "v1", Kind: "Pod", Name: p.Name, UID: p.UID}}
+}
+
+// Poll calls done five times per second until it returns true or an error, or until ctx ends.
+func Poll(ctx context.Context, done func() (bool, error)) error {
+	for {
+		if ok, err := done(); ok || err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(200 * time.Millisecond):
+		}
+	}
+}
+
+// AwaitRunning waits until a pod has an address and all its containers run. It returns early if
+// the pod cannot start, for example because an image is missing. ctx must have a deadline.
+func (c *Client) AwaitRunning(ctx context.Context, name string) (*corev1.Pod, error) {
+	last := &corev1.Pod{}
+	err := Poll(ctx, func() (bool, error) {
+		p, err := c.Pods().Get(ctx, name)
+		if err != nil {
+			return false, err
+		}
+		last = p
+		return Running(p), failure(p)
+	})
+	if err == nil {
+		return last, nil
+	}
+	for _, condition := range last.Status.Conditions {
+		if ctx.Err() != nil && condition.Status == corev1.ConditionFalse && condition.Message != "" {
+			return nil, fmt.Errorf("the pod %s did not start: %s: %w", name, condition.Message, err)
+		}
+	}
+	return nil, fmt.Errorf("the pod %s did not start: %w", name, err)
+}
+
+// Running reports whether a pod has an address and all its containers run.
+func Running(p *corev1.Pod) bool {
+	all := p.Status.ContainerStatuses
+	return p.Status.PodIP != "" && len(all) == len(p.Spec.Containers) &&
+		!slices.ContainsFunc(all, func(s corev1.ContainerStatus) bool { return s.State.Running == nil })
+}
+
+// failure returns an error if waiting longer for a pod is useless.
+func failure(p *corev1.Pod) error {
+	hopeless := []string{"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName", "CreateContainerConfigError"}
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		if w := s.State.Waiting; w != nil && slices.Contains(hopeless, w.Reason) {
+			return fmt.Errorf("container %s with the image %s: %s: %s", s.Name, s.Image, w.Reason, w.Message)
+		}
+		if t := s.State.Terminated; t != nil && t.ExitCode != 0 {
+			return fmt.Errorf("container %s exited with code %d: %s", s.Name, t.ExitCode, strings.TrimSpace(t.Reason+" "+t.Message))
+		}
+	}
+	if p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded {
+		return errors.New(strings.TrimSpace("it has ended " + p.Status.Message))
+	}
+	return nil
+}
+
+// Logs opens the log of a container, or that of its previous instance. It can be read until ctx
+// ends. The caller closes it.
+func (c *Client) Logs(ctx context.Context, pod, container string, previous bool) (io.ReadCloser, error) {
+	return c.Pods().request(http.MethodGet).Name(pod).SubResource("log").
+		Param("container", container).Param("previous", strconv.FormatBool(previous)).Stream(ctx)
+}
+
+// Follow opens the log of a container from the given time on. The log ends when the container exits
+// or ctx ends. The caller closes it.
+func (c *Client) Follow(ctx context.Context, pod, container string, since time.Time) (io.ReadCloser, error) {
+	return c.Pods().request(http.MethodGet).Name(pod).SubResource("log").Param("container", container).
+		Param("follow", "true").Param("timestamps", "true").Param("sinceTime", since.UTC().Format(time.RFC3339)).Stream(ctx)
+}
+
+// Evict begins to delete a pod, unless a PodDisruptionBudget forbids that.
+func (c *Client) Evict(ctx context.Context, pod string) error {
+	eviction := map[string]any{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": metav1.ObjectMeta{Name: pod}}
+	_, err := send[struct{}](ctx, c.Pods().request(http.MethodPost).Name(pod).SubResource("eviction").MaxRetries(0), eviction)
+	return err
+}
