@@ -132,8 +132,10 @@ conformance: build ## every cell of the matrix in containers, for 5 s without fa
 	printf '1\n2\n' | xargs -P 2 -I {} timeout $(PIECE) bin/faultline suite bin/conformance-$(CELLS).yaml \
 		--shard {}/2 --keep-clusters --resume --runs bin/conformance/{}
 
-known-results: build ## published results on real stores, found again, 5 runs each; goes on where it was interrupted and writes docs/results.md
-	timeout $(PIECE) bin/faultline suite known-results --resume --runs bin/known-results --figures docs/results.md
+SYSTEMS ?= $(basename $(notdir $(wildcard suites/known-results/*.yaml)))
+known-results: build ## reproduce the known anomalies of SYSTEMS, 5 runs each; continues after an interruption, and writes docs/results
+	for s in $(SYSTEMS); do timeout $(PIECE) bin/faultline suite known-results/$$s --resume \
+		--runs bin/known-results/$$s --figures docs/results/$$s.md || exit; done
 
 controls: build ## sound configurations under every fault that they must bear: no anomaly in 5 runs each; goes on where it was interrupted
 	timeout $(PIECE) bin/faultline suite controls --resume --runs bin/controls

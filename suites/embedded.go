@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"embed"
 	"fmt"
+	"io/fs"
+	"os"
+	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-//go:embed *.yaml
+//go:embed *.yaml known-results/*.yaml
 var embedded embed.FS
 
 //go:embed schema/suite.schema.json
@@ -18,7 +21,7 @@ var suiteSchema string
 // Schema returns the JSON Schema of suite files. Editors can use it to check these files.
 func Schema() string { return suiteSchema }
 
-// Names returns the names of the bundled suites.
+// Names returns the names of the bundled suites and groups of suites.
 func Names() []string {
 	entries, _ := embedded.ReadDir(".") // the embedded folder always exists
 	var names []string
@@ -26,6 +29,23 @@ func Names() []string {
 		names = append(names, strings.TrimSuffix(e.Name(), ".yaml"))
 	}
 	return names
+}
+
+// Expand replaces the name of a group of bundled suites, such as known-results, by the names of its
+// suites. It keeps all other names, and the names of existing files.
+func Expand(names []string) []string {
+	var all []string
+	for _, name := range names {
+		group, _ := fs.Glob(embedded, name+"/*.yaml") // an invalid pattern names no group
+		if file, err := os.Stat(name); len(group) == 0 || !slices.Contains(Names(), name) || err == nil && !file.IsDir() {
+			all = append(all, name)
+			continue
+		}
+		for _, file := range group {
+			all = append(all, strings.TrimSuffix(file, ".yaml"))
+		}
+	}
+	return all
 }
 
 // Open reads a suite from a file. path may also be the name of a bundled suite.

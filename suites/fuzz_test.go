@@ -9,7 +9,7 @@ import (
 
 // FuzzRead checks that no suite causes a panic and that errors are short.
 func FuzzRead(f *testing.F) {
-	for _, name := range Names() {
+	for _, name := range Expand(Names()) {
 		b, err := embedded.ReadFile(name + ".yaml")
 		if err != nil {
 			f.Fatal(err)

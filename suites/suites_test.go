@@ -137,7 +137,7 @@ func TestShippedSuitesAreWellFormed(t *testing.T) {
 		t.Fatal(err)
 	}
 	texts := map[string]string{"sample": sample}
-	for _, n := range Names() {
+	for _, n := range Expand(Names()) {
 		s, err := Open(n)
 		if err != nil || s.Name != n || len(s.Cases) == 0 {
 			t.Errorf("%s: %+v, %v", n, s, err)

@@ -93,7 +93,7 @@ func (f *suiteFlags) parse(env *Env) (err error) {
 // readSuites reads all suites and checks their tests without running them.
 func readSuites(env *Env, f *suiteFlags, paths []string) ([]suites.Suite, error) {
 	var all []suites.Suite
-	for _, path := range paths {
+	for _, path := range suites.Expand(paths) {
 		s, err := suites.Open(path)
 		if err != nil {
 			return nil, &exit.Error{Code: exit.Usage, Err: err}

@@ -1,0 +1,92 @@
+name: known-results/etcd
+description: Known anomalies of etcd. Cases that expect a valid verdict are controls.
+defaults:
+  system: etcd
+  on: docker
+  time: 30s
+  rate: 400 # low enough for a busy machine
+  online: true # stop at the first anomaly
+  repeat: at least 4 of 5
+runs:
+  - name: etcd, linearizable reads
+    workload: register
+    nemesis: [partition, kill, pause]
+    repeat: 5 of 5
+    expect: valid
+  - name: etcd, serializable reads
+    workload: register
+    nemesis: partition
+    concurrency: 2n
+    interval: 6s
+    opts: {reads: serializable}
+    expect:
+      anomalies: stale-read
+  - name: etcd's mutex, its holders stalled
+    workload: lock
+    nemesis: pause:clients
+    interval: 8s
+    keys: 2
+    time: 60s
+    opts: {recipe: mutex, ttl: 2s, hold: 4s}
+    expect:
+      anomalies: double-hold|lost-update-under-lock
+  - name: etcd's mutex, a node paused
+    workload: lock
+    nemesis: pause:one
+    interval: 10s
+    time: 90s
+    keys: 2
+    opts: {recipe: mutex, ttl: 2s, hold: 4s, watch: false, pause.for: 5s, timeout: 8s}
+    expect:
+      anomalies: double-hold|lost-update-under-lock
+  - name: etcd's mutex, to its end
+    workload: lock
+    nemesis: [pause:clients, pause:one]
+    interval: 10s
+    time: 60s
+    keys: 2
+    online: false
+    opts: {recipe: mutex, ttl: 2s, hold: 4s}
+    repeat: 1
+    expect:
+      anomalies: double-hold
+  - name: etcd's mutex with guarded writes
+    workload: lock
+    nemesis: [pause:clients, pause:one]
+    interval: 8s
+    keys: 2
+    opts: {recipe: guarded, ttl: 2s, hold: 4s}
+    repeat: 5 of 5
+    expect: valid
+  # etcd#20418, fixed in 3.6.9: rare, so the rate over this time is the result.
+  - name: etcd 3.6.8, linearizable reads after pauses (etcd#20418)
+    version: 3.6.8
+    workload: register
+    nemesis: [pause:leader, pause:followers]
+    interval: 5s
+    time: 90s
+    rate: 1000
+    repeat: 5 of 5
+    expect: any
+  - name: etcd 3.5.2, members killed under load (etcd#13766)
+    workload: register
+    nemesis: restart:all
+    interval: 3s
+    rate: 0
+    concurrency: 60
+    keys: 60
+    online: false
+    version: 3.5.2
+    expect:
+      anomalies: diverged|version-conflict
+  - name: etcd 3.5.9, members killed under load
+    workload: register
+    nemesis: restart:all
+    interval: 3s
+    rate: 0
+    concurrency: 60
+    keys: 60
+    online: false
+    version: 3.5.9
+    repeat: 5 of 5
+    expect: valid
