@@ -44,6 +44,7 @@ type Test struct { //nolint:recvcheck // Fields sets the fields
 	CheckTimeout time.Duration
 	CheckMemory  string
 	Online       bool // check during the run, and stop at the first violation
+	KeepData     bool // store the data folders of the nodes with the run
 	// Options are the options of the system, the workload, the faults and the run.
 	Options map[string]string
 	Seed    uint64 // determines all random choices
@@ -184,7 +185,7 @@ func (t *Test) Fields() []Field {
 		text("on", &t.On, "", "environment: sim, local, docker, or existing for nodes that are already running (default: local for bundled systems, else docker)"),
 		text("bug", &t.Bug, "", "plant a bug in a bundled store; see 'faultline list bugs'"),
 		text("nemesis", &t.Nemesis, "partition,kill", "comma-separated faults; see 'faultline list nemeses'"),
-		field("time", &t.Time, "10s", "duration of the test", duration(1)),
+		field("time", &t.Time, "10s", "duration of the test; longer by default if the system needs more time for two fail-overs", duration(1)),
 		t.nodes(),
 		field("concurrency", &t.Concurrency, "10", "number of clients; 2n for two per node", func(s string) (string, error) {
 			_, err := workers(s, 1)
@@ -192,7 +193,7 @@ func (t *Test) Fields() []Field {
 		}),
 		field("keys", &t.Keys, "10", "number of keys used at the same time", between(1, 1_000_000)),
 		field("rate", &t.Rate, "0", "operations per second of all workers together; 0 for no limit", rate),
-		field("interval", &t.Interval, "", "mean time between two starts of the same fault (default: depends on --time)", duration(0)),
+		field("interval", &t.Interval, "", "mean time between two starts of the same fault (default: depends on --time and on the system's fail-over time)", duration(0)),
 		text("version", &t.Version, "", "version of the system; see 'faultline list systems'"),
 		text("image", &t.Image, "", "container image to run instead of the one that faultline builds"),
 		text("plan", &t.Plan, "", "run the faults of this schedule instead of random ones: a schedule file, or the schedule itself in braces"),
@@ -203,6 +204,7 @@ func (t *Test) Fields() []Field {
 			return s, err
 		}),
 		field("online", &t.Online, "", "check during the run, and stop at the first violation", strconv.ParseBool),
+		field("keep-data", &t.KeepData, "", "store the data folders of the nodes in the run's folder", strconv.ParseBool),
 		field("seed", &t.Seed, "", "random seed (default: a random number, printed at the start)", ParseSeed),
 	}
 }

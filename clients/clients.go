@@ -78,8 +78,6 @@ type System struct {
 	Composed bool
 	// Nodes returns the minimum and maximum number of nodes that the options allow.
 	Nodes func(options.Values) (least, most int)
-	// DefaultNodes returns the number of nodes if the user has not set it; 0 means 3.
-	DefaultNodes func(options.Values) int
 	// Failover returns how long the other nodes need to take over from a node that is cut off, or 0
 	// if they never do. By default, faults last longer than this.
 	Failover func(options.Values) time.Duration

@@ -103,6 +103,9 @@ type Request struct {
 	// Interval is the time between the starts of two faults of the same kind; 5 s by default. The
 	// option interval of a fault, such as partition.interval, overrides this value.
 	Interval time.Duration
+	// Failover is how long the system needs to replace a failed node; 0 if unknown. Unless an
+	// interval is set, faults last longer than this, and so do the pauses between them.
+	Failover time.Duration
 	// If Vary is set, RandomPlan also chooses the options of the faults, except those in Given.
 	// Some faults then start right after an event in the cluster, such as an election.
 	Vary  bool
@@ -122,9 +125,6 @@ func NewPlan(r Request) (Plan, error) {
 	}
 	if r.Time <= 0 {
 		return p, fmt.Errorf("nemesis: a run of %v is too short for faults; use a longer --time", r.Time)
-	}
-	if r.Interval <= 0 {
-		r.Interval = 5 * time.Second
 	}
 	counts := map[string]int{}
 	for i, s := range r.Specs {
@@ -149,6 +149,32 @@ func NewPlan(r Request) (Plan, error) {
 	return p, nil
 }
 
+const defaultInterval = 5 * time.Second
+
+// failoverRound returns the time in which each fault occurs once: it lasts 1.5 times r.Failover, and
+// then the system gets the same time to recover. The result is 0 if the user has set an interval, or
+// if no fault causes a fail-over.
+func (r Request) failoverRound() time.Duration {
+	causesFailover := func(s Spec) bool {
+		f, err := Find(r.Faults, s.Fault)
+		return err == nil && (f.Effect != "" || f.Disks) && s.Arg != cluster.Clients
+	}
+	if r.Failover == 0 || r.Interval > 0 || !slices.ContainsFunc(r.Specs, causesFailover) {
+		return 0
+	}
+	return max(defaultInterval, 3*r.Failover*time.Duration(len(r.Specs)))
+}
+
+// TwoRounds returns the duration of a run in which each fault can cause two fail-overs. It returns 0
+// if r.Failover does not affect the schedule.
+func (r Request) TwoRounds() time.Duration {
+	const quiet = 3 * time.Second // without faults, at the beginning and the end together
+	if cycle := r.failoverRound(); cycle > 0 {
+		return (2*cycle + quiet).Round(time.Second)
+	}
+	return 0
+}
+
 // rhythm is the timing of a fault that starts repeatedly.
 type rhythm struct {
 	first, last time.Duration // earliest start of the first fault, and latest end of the last fault
@@ -165,19 +191,22 @@ func quietEnd(phase time.Duration) time.Duration { return min(2*time.Second, pha
 func (r Request) rhythm(f Fault, s Spec, i int) rhythm {
 	k := rhythm{first: min(time.Second, r.Time/10), last: r.Time - quietEnd(r.Time)}
 	window := k.last - k.first
-	k.interval = r.Interval
-	if own := s.Options.Duration("interval"); own > 0 {
-		k.interval = own
-	}
+	own, cycle := s.Options.Duration("interval"), r.failoverRound()
+	k.interval = cmp.Or(own, r.Interval, cycle, defaultInterval)
 	// In a short run, each fault gets a shorter turn, so that all of them fit.
 	turn := min(k.interval, window) / time.Duration(len(r.Specs))
 	k.lasts = min(k.interval/2, turn*4/5)
+	k.slack = turn / 5
+	if own == 0 && cycle > 0 {
+		k.slack /= 2
+		k.lasts = min(k.lasts, cycle/time.Duration(2*len(r.Specs)))
+	}
 	k.lasts = max(k.lasts, min(f.Least, window))
 	if own := s.Options.Duration("for"); own > 0 {
 		k.lasts = min(own, window)
 	}
 	k.first = min(k.first+time.Duration(i)*turn, k.last-k.lasts)
-	k.slack = min(turn/5, k.last-k.lasts-k.first)
+	k.slack = min(k.slack, k.last-k.lasts-k.first)
 	return k
 }
 

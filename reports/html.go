@@ -69,6 +69,7 @@ type page struct {
 	Ladder                             []rung
 	Staleness                          []fact
 	Checks                             []pageCheck
+	Described                          []pageNode
 	Files                              []string
 	SpaceTime                          template.HTML
 	SpaceTimeLeft                      string
@@ -194,6 +195,7 @@ func newPage(s Source) *page {
 		p.Reading = append(p.Reading, fact{f.Name, p.sentence(f.Value)})
 	}
 	p.facts()
+	p.describeNodes()
 	p.notes()
 	p.anomalies()
 	p.faults()

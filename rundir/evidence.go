@@ -147,7 +147,7 @@ func (f *Folder) NodeLogs() ([]NodeLog, error) {
 // nodes' logs, and so on.
 func (f *Folder) Files() []string {
 	var files []string
-	for _, name := range []string{TestFile, PlanFile, HistoryFile, ResultsFile} {
+	for _, name := range []string{TestFile, PlanFile, HistoryFile, ResultsFile, NodesFile} {
 		if exists(filepath.Join(f.Path, name)) || name == ResultsFile {
 			files = append(files, name)
 		}

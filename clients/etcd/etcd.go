@@ -75,16 +75,18 @@ func System() clients.System {
 			{Name: peerPort, Number: peerNumber, Peer: true},
 		},
 		Versions: image().Versions, Images: []clients.Image{image()},
-		Pod:     pod,
-		Check:   check,
-		Ready:   ready,
-		Clean:   clean,
-		Version: version,
-		Open:    func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
-		Methods: func() any { return &Client{} },
-		Leader:  leader,
-		Ordered: clients.PerStore, // the revision; each operation is one transaction
-		Members: newMembers,
+		Pod:      pod,
+		Check:    check,
+		Ready:    ready,
+		Clean:    clean,
+		Status:   describe,
+		Failover: func(o options.Values) time.Duration { return 3 * o.Duration("election") },
+		Version:  version,
+		Open:     func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
+		Methods:  func() any { return &Client{} },
+		Leader:   leader,
+		Ordered:  clients.PerStore, // the revision; each operation is one transaction
+		Members:  newMembers,
 		Decisions: func(string, options.Values) []cluster.Decision {
 			return []cluster.Decision{{Clock: cluster.Monotonic, What: "elections"}, {Clock: cluster.Monotonic, What: "expiry of leases"}}
 		},
@@ -163,6 +165,28 @@ func version(ctx context.Context, t clients.Target) (string, error) {
 		return "", err
 	}
 	return s.Version, nil
+}
+
+// describe returns the member's status and the hash of its data. Members with the same revision
+// must have the same hash.
+func describe(ctx context.Context, t clients.Target) (string, error) {
+	c, err := Open(ctx, t)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = c.Close() }()
+	admin := pb.NewMaintenanceClient(c.driver.ActiveConnection())
+	s, err := admin.Status(ctx, &pb.StatusRequest{})
+	if err != nil {
+		return "", err
+	}
+	text := fmt.Sprintf("version: %s\nmember: %x\nleader: %x\nterm: %d\ncommitted index: %d\napplied index: %d\nerrors: %q\n",
+		s.Version, s.GetHeader().GetMemberId(), s.Leader, s.RaftTerm, s.RaftIndex, s.RaftAppliedIndex, s.Errors)
+	h, err := admin.HashKV(ctx, &pb.HashKVRequest{})
+	if err != nil {
+		return text, err
+	}
+	return text + fmt.Sprintf("revision: %d\nhash: %d", h.GetHeader().GetRevision(), h.Hash), nil
 }
 
 // statusTimeout is the time limit for reading a member's status.

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
@@ -48,8 +49,10 @@ func (l Layers) System() clients.System {
 		Check: func(o options.Values) error {
 			return errors.Join(check(l.Cache, optionsOf(l.Cache, o)), check(l.Store, optionsOf(l.Store, o)))
 		},
-		Ready: l.ready,
-		Open:  l.open,
+		Ready:    l.ready,
+		Status:   l.Store.Status,
+		Failover: func(o options.Values) time.Duration { return max(failover(l.Cache, o), failover(l.Store, o)) },
+		Open:     l.open,
 		Methods: func() any {
 			return methods{l.Cache.Methods(), l.Store.Methods()}
 		},
@@ -67,6 +70,13 @@ type methods struct{ cache, store any }
 
 // Layers implements cacheaside.Layered.
 func (m methods) Layers() (cache, store any) { return m.cache, m.store }
+
+func failover(s clients.System, o options.Values) time.Duration {
+	if s.Failover == nil {
+		return 0
+	}
+	return s.Failover(optionsOf(s, o))
+}
 
 func check(s clients.System, o options.Values) error {
 	if s.Check == nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
@@ -24,7 +25,10 @@ func Galera() clients.System {
 	s.Doc = "MariaDB as a Galera cluster, whose nodes all accept writes; from Debian's package or your own image"
 	s.Options = append(isolationOptions(readCommitted, repeatableRead), clients.Reads(
 		"local reads return the server's own data, which may be stale; sync reads first wait for earlier commits of other nodes (wsrep_sync_wait)",
-		[]string{readLocal}, readLocal, readSync))
+		[]string{readLocal}, readLocal, readSync), options.Option{
+		Name: "fsync", Kind: options.String, Default: "always", Values: []string{"always", "everysec"},
+		Doc: "when InnoDB writes its log to disk: at each commit, or once a second (innodb_flush_log_at_trx_commit=1 or 0)",
+	})
 	s.Ports = append(s.Ports,
 		cluster.Port{Name: "group", Number: 4567, Peer: true},
 		cluster.Port{Name: "increments", Number: 4568, Peer: true},
@@ -32,6 +36,7 @@ func Galera() clients.System {
 	s.Pod = galeraPod
 	s.Nodes = func(options.Values) (least, most int) { return 3, 9 }
 	s.Ready = synced
+	s.Failover = clients.Takes(4 * time.Second) // evs.inactive_timeout
 	s.Decisions = func(workload string, o options.Values) []cluster.Decision {
 		return append(decisions(workload, o), cluster.Decision{Clock: cluster.Monotonic, What: "exclusion of nodes that do not respond"})
 	}
@@ -62,10 +67,14 @@ while :; do
 done`
 
 func galeraPod(l cluster.Launch) (cluster.Pod, error) {
+	flush := "1"
+	if l.Options["fsync"] == "everysec" {
+		flush = "0"
+	}
 	return server(l, serveGalera, configuration(l,
 		"binlog_format=ROW", "innodb_autoinc_lock_mode=2", "wsrep_on=ON", "wsrep_provider=/usr/lib/galera/libgalera_smm.so",
 		"wsrep_cluster_address=gcomm://"+strings.Join(l.Nodes, ","), "wsrep_node_name="+l.Node, "wsrep_node_address="+l.Node,
-		"wsrep_sst_method=rsync",
+		"wsrep_sst_method=rsync", "innodb_flush_log_at_trx_commit="+flush,
 		// If a node does not respond, the others exclude it after about 2 s; the default is 5 s.
 		"wsrep_provider_options=gcache.size=16M;pc.recovery=yes;pc.wait_prim_timeout=PT1H;evs.keepalive_period=PT0.5S;"+
 			"evs.inactive_check_period=PT0.5S;evs.suspect_timeout=PT2S;evs.inactive_timeout=PT4S",

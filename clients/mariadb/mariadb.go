@@ -46,6 +46,7 @@ func System() clients.System {
 		Init:      initialize,
 		Ready:     ready,
 		Clean:     clean,
+		Status:    status,
 		Version:   version,
 		Open:      func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
 		Methods:   func() any { return &Client{} },
@@ -164,4 +165,12 @@ func clean(ctx context.Context, t clients.Target, space string) error {
 func ready(ctx context.Context, t clients.Target) error {
 	_, err := ask(ctx, t, "SELECT count(*) FROM locks WHERE k = ''")
 	return err
+}
+
+// status returns the server's version and the status variables about commits and replication.
+func status(ctx context.Context, t clients.Target) (string, error) {
+	return ask(ctx, t, `SELECT concat('version: ', version(), '\n',
+		group_concat(lower(variable_name), ': ', variable_value ORDER BY variable_name SEPARATOR '\n'))
+		FROM information_schema.global_status WHERE variable_name RLIKE
+		'^(uptime$|com_commit|innodb_(deadlocks|lsn_)|wsrep_(cluster_s|last_committed|local_(state_comment|cert|bf)|provider_version))'`)
 }

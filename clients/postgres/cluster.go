@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -32,6 +33,14 @@ func nodes(o options.Values) (least, most int) {
 		return 3, 9
 	}
 	return 1, 1
+}
+
+// failover returns how long Patroni needs to replace the primary, whose lease lasts 20 s.
+func failover(o options.Values) time.Duration {
+	if o.String("mode") != patroni {
+		return 0
+	}
+	return 22 * time.Second
 }
 
 func check(o options.Values) error {

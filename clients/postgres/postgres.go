@@ -85,6 +85,8 @@ func System() clients.System {
 		Init:      initialize,
 		Ready:     ready,
 		Clean:     clean,
+		Status:    status,
+		Failover:  failover,
 		Version:   version,
 		Open:      func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
 		Methods:   func() any { return &Client{} },
@@ -206,6 +208,16 @@ func version(ctx context.Context, t clients.Target) (string, error) {
 	text, err := ask(ctx, t, "SHOW server_version")
 	v, _, _ := strings.Cut(text, " ")
 	return v, err
+}
+
+// status returns the server's version, role and position in the log.
+func status(ctx context.Context, t clients.Target) (string, error) {
+	return ask(ctx, t, `SELECT concat_ws(E'\n',
+		'version: ' || current_setting('server_version'),
+		'started: ' || pg_postmaster_start_time(),
+		CASE WHEN pg_is_in_recovery() THEN 'standby, replayed up to ' || pg_last_wal_replay_lsn()
+			ELSE 'primary, at ' || pg_current_wal_lsn() || ' in ' || pg_walfile_name(pg_current_wal_lsn()) END,
+		(SELECT string_agg(concat_ws(' ', 'standby', application_name, state, sync_state, flush_lsn), E'\n') FROM pg_stat_replication))`)
 }
 
 // ask opens a session, executes a query and returns its result as text.

@@ -106,6 +106,8 @@ func System() clients.System {
 		Init:      initialize,
 		Ready:     ready,
 		Clean:     clean,
+		Status:    status,
+		Failover:  failover,
 		Version:   version,
 		Open:      func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
 		Methods:   func() any { return &Client{} },
@@ -190,7 +192,7 @@ func pod(l cluster.Launch) (cluster.Pod, error) {
 		}
 	}
 	if mode == clustered {
-		conf = append(conf, "cluster-enabled yes", "cluster-node-timeout 2000",
+		conf = append(conf, "cluster-enabled yes", fmt.Sprint("cluster-node-timeout ", nodeTimeout.Milliseconds()),
 			"cluster-announce-hostname "+l.Node, "cluster-preferred-endpoint-type hostname")
 	}
 	p := cluster.Pod{Containers: []cluster.Container{server("db", "", conf)}}
@@ -255,6 +257,43 @@ func version(ctx context.Context, t clients.Target) (string, error) {
 		return "", errors.New("redis: the server does not report its version")
 	}
 	return v, nil
+}
+
+// status returns the sections of INFO about the server's data and role.
+func status(ctx context.Context, t clients.Target) (string, error) {
+	c, err := dial(ctx, t, t.Node, redisPort)
+	if err != nil {
+		return "", err
+	}
+	defer c.close()
+	commands := [][]any{{"INFO", "replication"}, {"INFO", "keyspace"}, {"INFO", "persistence"}}
+	if t.Options.String("mode") == clustered {
+		commands = append(commands, []any{"CLUSTER", "NODES"})
+	}
+	var all strings.Builder
+	for _, command := range commands {
+		text, err := c.rdb.Do(ctx, command...).Text()
+		if err != nil {
+			return all.String(), err
+		}
+		all.WriteString(strings.ReplaceAll(text, "\r", "") + "\n")
+	}
+	return all.String(), nil
+}
+
+// nodeTimeout is the time after which a cluster considers a silent node failed.
+const nodeTimeout = 2 * time.Second
+
+// failover returns the time to detect that a primary has failed, and to elect a new one.
+func failover(o options.Values) time.Duration {
+	const election = 2 * time.Second
+	switch o.String("mode") {
+	case sentinel:
+		return o.Duration("down-after") + election
+	case clustered:
+		return nodeTimeout + election
+	}
+	return 0
 }
 
 // linked returns an error if the server is a replica without a connection to its primary.

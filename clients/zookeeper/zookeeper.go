@@ -12,10 +12,10 @@
 package zookeeper
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,6 +38,8 @@ const (
 	readSync  = "sync"
 	// The server allows session timeouts of 2 to 20 ticks.
 	leastTicks, mostTicks = 2, 20
+	// A fail-over takes 5 ticks (syncLimit) to detect the failure, plus an election.
+	failoverTicks = 8
 )
 
 // System returns the definition of ZooKeeper.
@@ -58,16 +60,18 @@ func System() clients.System {
 			{Name: electionPort, Number: 3888, Peer: true},
 		},
 		Versions: image().Versions, Images: []clients.Image{image()},
-		Pod:     pod,
-		Check:   check,
-		Ready:   ready,
-		Clean:   clean,
-		Version: version,
-		Open:    func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
-		Methods: func() any { return &Client{} },
-		Leader:  leader,
-		Ordered: clients.PerStore, // the zxid
-		Members: newMembers,
+		Pod:      pod,
+		Check:    check,
+		Ready:    ready,
+		Clean:    clean,
+		Status:   func(ctx context.Context, t clients.Target) (string, error) { return srvr(ctx, t.Cluster, t.Node) },
+		Failover: func(o options.Values) time.Duration { return failoverTicks * o.Duration("tick") },
+		Version:  version,
+		Open:     func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
+		Methods:  func() any { return &Client{} },
+		Leader:   leader,
+		Ordered:  clients.PerStore, // the zxid
+		Members:  newMembers,
 		// ZooKeeper measures time with the JVM's monotonic clock, which no fault changes.
 		Decisions: func(string, options.Values) []cluster.Decision { return nil },
 	}
@@ -153,6 +157,17 @@ func leader(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, _ option
 func srvrField(ctx context.Context, c cluster.Cluster, n cluster.Node, word string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, srvrTimeout)
 	defer cancel()
+	answer, err := srvr(ctx, c, n)
+	for line := range strings.Lines(answer) {
+		if text, ok := strings.CutPrefix(line, word); ok {
+			return strings.TrimSpace(text), nil
+		}
+	}
+	return "", err
+}
+
+// srvr returns the server's answer to the command srvr: its version, role and latest zxid.
+func srvr(ctx context.Context, c cluster.Cluster, n cluster.Node) (string, error) {
 	conn, err := clients.AccessTo(c).Dial(ctx, n.Ports[clientPort])
 	if err != nil {
 		return "", err
@@ -166,11 +181,7 @@ func srvrField(ctx context.Context, c cluster.Cluster, n cluster.Node, word stri
 	if _, err := conn.Write([]byte("srvr")); err != nil {
 		return "", err
 	}
-	s := bufio.NewScanner(conn)
-	for s.Scan() {
-		if text, ok := strings.CutPrefix(s.Text(), word); ok {
-			return text, nil
-		}
-	}
-	return "", s.Err()
+	const maxAnswer = 16 << 10
+	answer, err := io.ReadAll(io.LimitReader(conn, maxAnswer))
+	return string(answer), err
 }

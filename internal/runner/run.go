@@ -79,8 +79,12 @@ func (r *run) perform(ctx context.Context) (err error) {
 		down, cancel := r.Runtime.WithTimeout(context.WithoutCancel(ctx), r.Limits.Down)
 		defer cancel()
 		r.enter("down")
+		if r.reached && r.Folder != nil {
+			r.describeNodes(ctx)
+		}
 		r.clean(down)
 		r.collectLogs(down)
+		r.keepData(down)
 		remove := r.Cluster.Down
 		if r.Kept != nil {
 			remove = r.verifyHealthy

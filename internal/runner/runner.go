@@ -66,6 +66,8 @@ type Test struct {
 	// Prefix is added to the keys in the store, so that the run does not read data of earlier runs.
 	// The history contains the keys without Prefix.
 	Prefix string
+	// KeepData copies the data folders of the nodes into Folder at the end of the run.
+	KeepData bool
 	// Kept is a cluster that several runs share. If it is not nil, the run uses it instead of
 	// Cluster.
 	Kept *Kept

@@ -1,0 +1,53 @@
+//go:build unix
+
+package local
+
+import (
+	"archive/tar"
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/faultline-dev/faultline/cluster"
+)
+
+// programName is the name of a node's only program in the evidence of a run.
+const programName = "db"
+
+// Describe implements cluster.Describer. It omits variables that the process inherits.
+func (c *local) Describe(name string) cluster.Pod {
+	p, err := c.node(name)
+	if err != nil {
+		return cluster.Pod{}
+	}
+	env := map[string]string{}
+	for _, variable := range p.command.Env {
+		key, value, _ := strings.Cut(variable, "=")
+		env[key] = value
+	}
+	return cluster.Pod{Containers: []cluster.Container{
+		{Name: programName, Entrypoint: []string{cmp.Or(p.command.Path, "faultline")}, Args: p.command.Args, Env: env},
+	}}
+}
+
+// Archive implements cluster.Archiver.
+func (c *local) Archive(_ context.Context, name string) (map[string]io.ReadCloser, error) {
+	p, err := c.node(name)
+	if err != nil {
+		return nil, err
+	}
+	root, err := os.OpenRoot(filepath.Join(p.dir, "data"))
+	if err != nil {
+		return nil, err
+	}
+	r, w := io.Pipe()
+	go func() { // ends after the last file, or when the reader is closed
+		archive := tar.NewWriter(w)
+		w.CloseWithError(errors.Join(archive.AddFS(root.FS()), archive.Close(), root.Close()))
+	}()
+	return map[string]io.ReadCloser{programName: r}, nil
+}

@@ -1,0 +1,46 @@
+package docker
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/moby/moby/client"
+
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/pods/disk"
+)
+
+// Describe implements cluster.Describer.
+func (c *Cluster) Describe(node string) cluster.Pod {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i := slices.Index(c.cfg.Nodes, node); i >= 0 && i < len(c.specs) {
+		return c.specs[i]
+	}
+	return cluster.Pod{}
+}
+
+// Archive implements cluster.Archiver.
+func (c *Cluster) Archive(ctx context.Context, node string) (map[string]io.ReadCloser, error) {
+	p, err := c.pod(node)
+	if err != nil {
+		return nil, err
+	}
+	archives := map[string]io.ReadCloser{}
+	for _, s := range c.Describe(node).Containers {
+		if s.Data == "" {
+			continue
+		}
+		if c.cfg.Disks {
+			s.Data = disk.Folder + "/files" // the engine cannot see the supervisor's file system
+		}
+		copied, err := c.engine.CopyFromContainer(ctx, p.id(s.Name), client.CopyFromContainerOptions{SourcePath: s.Data + "/."})
+		if err != nil {
+			return archives, fmt.Errorf("docker: cannot copy %s: %w", s.Data, err)
+		}
+		archives[s.Name] = copied.Content
+	}
+	return archives, nil
+}
