@@ -34,7 +34,7 @@ func (p *page) describeNodes() {
 	}
 }
 
-// programText returns a program's image, command and environment, with one flag per line.
+// programText returns a program's image, command, environment and files, with one flag per line.
 func programText(p rundir.Program) string {
 	lines := []string{strings.TrimSpace("# " + p.Name + " " + p.Image)}
 	if len(p.Command) > 0 {
@@ -46,6 +46,9 @@ func programText(p rundir.Program) string {
 			value = strings.ReplaceAll("\n"+value, "\n", "\n    ")
 		}
 		lines = append(lines, name+"="+value)
+	}
+	for _, path := range slices.Sorted(maps.Keys(p.Files)) {
+		lines = append(lines, "", "# "+path, p.Files[path])
 	}
 	return strings.Join(lines, "\n")
 }

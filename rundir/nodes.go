@@ -24,7 +24,8 @@ type Program struct {
 	Image string `json:"image,omitempty"`
 	// Command is empty if the container runs the default command of its image.
 	Command []string `json:"command,omitempty"`
-	// Env contains the environment variables. Containers get their configuration files this way.
+	// Files contains configuration files by their paths. Some systems get theirs through Env.
+	Files map[string]string `json:"files,omitempty"`
 	Env map[string]string `json:"env,omitempty"`
 }
 

@@ -34,7 +34,7 @@ func (r *run) describeNodes(ctx context.Context) {
 			return
 		}
 		for _, c := range describer.Describe(n.Name).Containers {
-			p := rundir.Program{Name: c.Name, Image: c.Image, Command: slices.Concat(c.Entrypoint, c.Args), Env: c.Env}
+			p := rundir.Program{Name: c.Name, Image: c.Image, Command: slices.Concat(c.Entrypoint, c.Args), Env: c.Env, Files: c.Configs}
 			nodes[i].Programs = append(nodes[i].Programs, p)
 		}
 	})

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -102,12 +103,26 @@ func (c *catalogue) draw(rng *rand.Rand) faultline.Test {
 	t.Concurrency = pick(rng, "5", "10", "30", "60")
 	t.Keys = pick(rng, 1, 3, 10, 60)
 	t.Rate = pick(rng, faultline.NoLimit, 50.0, 50, 200, 200)
-	// Each fault gets 1 to 3 s. In less time, it could not be measured, and the system could not
-	// recover.
-	t.Interval = time.Duration(len(specs)) * pick(rng, time.Second, 2*time.Second, 3*time.Second)
-	t.Time = pick(rng, 20*time.Second, 30*time.Second)
+	// Each fault gets the time of 1 to 3 fail-overs. In less time, the system could not recover.
+	t.Interval = time.Duration(len(specs)*pick(rng, 1, 2, 3)) * c.failover(x)
+	t.Time = max(pick(rng, 20*time.Second, 30*time.Second), t.Interval+3*time.Second)
 	t.Seed = rng.Uint64N(1 << 40)
 	return t
+}
+
+// failover returns the fail-over time of the cell's system, limited to the range from 1 s to 8 s.
+func (c *catalogue) failover(x faultline.Cell) time.Duration {
+	for _, s := range c.Systems {
+		if s.Name != x.System || s.Failover == nil {
+			continue
+		}
+		values := options.Values{}
+		for _, o := range s.Options {
+			values[o.Name] = cmp.Or(x.Options[o.Name], o.Default)
+		}
+		return min(max(s.Failover(values), time.Second), 8*time.Second)
+	}
+	return time.Second
 }
 
 // mode reports whether a cell of the matrix sets the option, for example reads=local.
