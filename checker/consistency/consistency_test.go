@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -487,5 +489,23 @@ p1 read 2          |-|`)
 	}
 	if r := Check(t.Context(), h, Options{}).Models[ReadYourWrites]; r.Verdict != checker.Invalid {
 		t.Errorf("read-your-writes is %v: %s", r.Verdict, r.Reason)
+	}
+}
+
+func TestCycleIsExplainedInOrder(t *testing.T) {
+	t.Parallel()
+	h, err := checkertest.Parse(`
+p1 x: read 2  |-|
+p1 z: write 9     |-|
+p1 y: write 1         |-|
+p2 y: read 1  |---------|
+p2 x: write 2             |-|`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := Check(t.Context(), h, Options{}).Models[Causal].Anomaly.Explain
+	steps := regexp.MustCompile(`(read|wrote) \d`).FindAllString(text, -1)
+	if twice := strings.Join(slices.Repeat(steps, 2), ", "); !strings.Contains(twice, "read 2, wrote 1, read 1, wrote 2") {
+		t.Error(text)
 	}
 }

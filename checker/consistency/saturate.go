@@ -326,24 +326,32 @@ func (v *view) known(a, b int32) bool {
 }
 
 // cyclic returns the outcome for a model that is violated because of cycle c. Each operation in c
-// must come after the next one.
+// must come before the next one. Of consecutive operations of one process, the explanation names only
+// the first and the last.
 func (t *table) cyclic(name string, c []int32, p history.Process) Outcome {
 	var ops []int
 	var list []string
 	n := int32(len(t.kind)) //nolint:gosec // fewer than 2^31 events
-	for _, v := range slices.Backward(c) {
-		i := int(v % max(1, n))
+	op := func(k int) int { return int(c[k%len(c)] % n) }
+	inOrder := func(a, b int) bool { return a < b && t.h.Process(a) == t.h.Process(b) }
+	omitted := 0
+	for k := range c {
+		i, before := op(k), op(k+len(c)-1)
 		ops = append(ops, i)
-		if len(list) < 8 {
+		switch {
+		case k > 0 && i == before, inOrder(before, i) && inOrder(i, op(k+1)):
+		case len(list) < 8:
 			list = append(list, t.say(i))
+		default:
+			omitted++
 		}
 		if t.reads(int32(i)) && t.from[i] >= 0 { //nolint:gosec // fewer than 2^31 operations
 			ops = append(ops, int(t.from[i]))
 		}
 	}
 	more := ""
-	if len(c) > len(list) {
-		more = fmt.Sprintf(" (and %d more)", len(c)-len(list))
+	if omitted > 0 {
+		more = fmt.Sprintf(" (and %d more)", omitted)
 	}
 	whose := ""
 	if p != -1 {
