@@ -2,8 +2,9 @@ package clients
 
 import "io/fs"
 
-// Image declares a container image that faultline builds for a system: from Debian packages, or
-// from a Go program. Containers refer to the image as faultline/NAME or faultline/NAME:VERSION.
+// Image declares a container image that faultline builds for a system: from Debian packages, a Go
+// program or Maven artifacts. Containers refer to the image as faultline/NAME or
+// faultline/NAME:VERSION.
 type Image struct {
 	Name string
 	// Versions are versions that work, beginning with the default.
@@ -20,8 +21,13 @@ type Image struct {
 	// packages.
 	Links map[string]string
 	// Module returns the Go program for a version, or nil if the image for this version consists of
-	// Debian packages. If Module is nil, only the listed versions exist.
+	// Debian packages. If Module and Maven are nil, only the listed versions exist.
 	Module func(version string) (*Module, error)
+	// Maven returns the artifacts (GROUP:ARTIFACT:VERSION) for a version, or nil if the image for
+	// this version consists of Debian packages. faultline builds a base image with java (17) in PATH,
+	// BusyBox as /bin/sh, and the artifacts and their dependencies in /opt/lib. Then it builds
+	// image/maven.Dockerfile of Files, without a network and with the base image as the argument BASE.
+	Maven func(version string) ([]string, error)
 }
 
 // Ref returns the name of the image in containers. An empty version means the default.

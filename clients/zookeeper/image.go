@@ -2,6 +2,8 @@ package zookeeper
 
 import (
 	"embed"
+	"errors"
+	"regexp"
 
 	"github.com/faultline-dev/faultline/clients"
 )
@@ -9,10 +11,27 @@ import (
 //go:embed image
 var files embed.FS
 
+// debianVersion is the version of Debian's package.
+const debianVersion = "3.8.0"
+
 // image returns the image with ZooKeeper and a Java runtime.
 func image() clients.Image {
 	return clients.Image{
-		Name: "zookeeper", Versions: []string{"3.8.0"}, Files: files,
+		Name: "zookeeper", Versions: []string{debianVersion, "3.9.6"}, Files: files, Maven: artifacts,
 		Copy: map[string]string{"start": "usr/local/bin/faultline-zookeeper"},
 	}
+}
+
+// artifacts returns ZooKeeper's Maven artifact, and two that a server needs but that Maven does not
+// add by itself.
+func artifacts(version string) ([]string, error) {
+	if version == debianVersion {
+		return nil, nil
+	}
+	if !regexp.MustCompile(`^3\.([89]|\d\d)\.\d+$`).MatchString(version) {
+		return nil, errors.New("expected 3.8.0 or newer")
+	}
+	return []string{
+		"org.apache.zookeeper:zookeeper:" + version, "io.dropwizard.metrics:metrics-core:4.1.12.1", "org.xerial.snappy:snappy-java:1.1.10.5",
+	}, nil
 }

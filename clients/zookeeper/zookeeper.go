@@ -46,7 +46,7 @@ const (
 func System() clients.System {
 	return clients.System{
 		Name: "zookeeper",
-		Doc:  "ZooKeeper, from Debian's packages or your own image",
+		Doc:  "ZooKeeper, from Debian's packages, Maven artifacts or your own image",
 		Options: []options.Option{
 			clients.Reads("local reads return the server's own data, which may be stale; sync reads first make the server catch up with the leader",
 				[]string{readLocal}, readLocal, readSync),

@@ -92,6 +92,9 @@ func (j *job) close() {
 // build creates the image's files and imports them as an image. If this machine lacks the necessary
 // tools, the engine builds the image from the recipe's Dockerfile instead.
 func (j *job) build(ctx context.Context) (err error) {
+	if j.recipe.java != nil {
+		return j.buildOnJava(ctx)
+	}
 	if j.dir, err = os.MkdirTemp(j.cache, "build-*"); err != nil {
 		return err
 	}
@@ -147,11 +150,6 @@ func (j *job) changes() []string {
 
 // dockerfile makes the engine build the recipe's Dockerfile.
 func (j *job) dockerfile(ctx context.Context) error {
-	var context bytes.Buffer
-	w := tar.NewWriter(&context)
-	if err := errors.Join(w.AddFS(j.recipe.files), w.Close()); err != nil {
-		return err
-	}
 	args := map[string]*string{}
 	if j.recipe.args != nil {
 		given, err := j.recipe.args(j.version)
@@ -162,10 +160,19 @@ func (j *job) dockerfile(ctx context.Context) error {
 			args[k] = &v
 		}
 	}
-	r, err := j.Engine.ImageBuild(ctx, &context, client.ImageBuildOptions{
-		Tags: []string{j.tag}, BuildArgs: args, Remove: true, ForceRemove: true,
-		Labels: map[string]string{label: j.recipe.Name + ":" + j.version, label + ".key": j.key},
-	})
+	return j.engineBuild(ctx, client.ImageBuildOptions{BuildArgs: args})
+}
+
+// engineBuild makes the engine build the image from the recipe's files.
+func (j *job) engineBuild(ctx context.Context, o client.ImageBuildOptions) error {
+	var context bytes.Buffer
+	w := tar.NewWriter(&context)
+	if err := errors.Join(w.AddFS(j.recipe.files), w.Close()); err != nil {
+		return err
+	}
+	o.Tags, o.Remove, o.ForceRemove = []string{j.tag}, true, true
+	o.Labels = map[string]string{label: j.recipe.Name + ":" + j.version, label + ".key": j.key}
+	r, err := j.Engine.ImageBuild(ctx, &context, o)
 	if err != nil {
 		return err
 	}

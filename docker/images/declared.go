@@ -38,10 +38,16 @@ func module(i clients.Image, version string) (*clients.Module, error) {
 		return nil, nil //nolint:nilnil // Debian's packages
 	}
 	m, err := i.Module(version)
-	if err != nil {
-		return nil, fmt.Errorf("%w; %w; available: %s. Use --image for other versions", ErrVersion, err, strings.Join(i.Versions, ", "))
+	return m, unknownVersion(i, err)
+}
+
+// unknownVersion returns ErrVersion with the reason why a system refused a version, or nil if there
+// is no reason.
+func unknownVersion(i clients.Image, reason error) error {
+	if reason == nil {
+		return nil
 	}
-	return m, nil
+	return fmt.Errorf("%w; %w; available: %s. Use --image for other versions", ErrVersion, reason, strings.Join(i.Versions, ", "))
 }
 
 func declaredRoot(ctx context.Context, j *job) error {

@@ -1,5 +1,5 @@
-// Package images builds container images from Go modules and Debian packages, without an image
-// registry. Systems declare their images (clients.Image).
+// Package images builds container images from Go modules, Maven artifacts and Debian packages,
+// without an image registry. Systems declare their images (clients.Image).
 package images
 
 import (
@@ -49,6 +49,8 @@ type recipe struct {
 	clients.Image
 	files    fs.FS    // the Dockerfile and the files that it uses (see clients.Image.Files)
 	packages []string // only for images that are named after their Debian packages (see Packages)
+	java     *recipe  // the base image, if the image is built from Maven artifacts
+	pom      string   // only for such a base image: the Maven project that lists the artifacts
 	// root writes the image's files to the folder j.root.
 	root func(ctx context.Context, j *job) error
 	// args returns the arguments for building the recipe's Dockerfile.
@@ -227,8 +229,12 @@ func (b Builder) find(ref string) (recipe, string, error) {
 		version = r.Versions[0]
 	}
 	version = strings.TrimPrefix(version, "v")
-	if err := checkVersion(r, version); err != nil {
+	err := checkVersion(r, version)
+	if err != nil {
 		return recipe{}, "", err
+	}
+	if r, err = r.withMaven(version); err != nil {
+		return recipe{}, "", fmt.Errorf("images: %s %s: %w", name, version, err)
 	}
 	return r, version, nil
 }
@@ -240,7 +246,7 @@ func checkVersion(r recipe, version string) error {
 			return fmt.Errorf("images: %s %q: %w; expected a version like %s", r.Name, version, ErrVersion, first(r.Versions, "1.2.3"))
 		}
 	}
-	if r.Module == nil && len(r.Versions) > 0 && !slices.Contains(r.Versions, version) {
+	if r.Module == nil && r.Maven == nil && len(r.Versions) > 0 && !slices.Contains(r.Versions, version) {
 		return fmt.Errorf("images: %s %s: %w; available: %s. Use --image for other versions", r.Name, version, ErrVersion, strings.Join(r.Versions, ", "))
 	}
 	return nil
@@ -300,6 +306,9 @@ func (b Builder) List(ctx context.Context) ([]Image, error) {
 func recipeKey(r recipe, version string) string {
 	h := sha256.New()
 	fmt.Fprintln(h, "1", r.Name, version)
+	if r.java != nil {
+		fmt.Fprintln(h, r.java.pom, recipeKey(*r.java, version))
+	}
 	_ = fs.WalkDir(r.files, ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err

@@ -50,6 +50,7 @@ func (j *job) goBuild(ctx context.Context, m clients.Module) error {
 func (j *job) noVersion(err error) error {
 	for _, sign := range []string{
 		"unknown revision", "invalid version", "not available", "404 Not Found", "410 Gone", "403 Forbidden", "no matching versions",
+		"Could not find artifact", "was not found in",
 	} {
 		if strings.Contains(err.Error(), sign) {
 			return fmt.Errorf("%w; available: %s (%s)", ErrVersion, strings.Join(j.recipe.Versions, ", "), sign)

@@ -21,8 +21,8 @@ func newImagesCmd(env *Env) *cobra.Command {
 		Example: `  faultline images list
   faultline images build etcd redis`,
 		Short: "Build and list the container images of the systems",
-		Long: `The images are built from Go modules, Debian packages and faultline's own binary, not
-downloaded from a registry. run builds missing images automatically.`,
+		Long: `The images are built from Go modules, Maven artifacts, Debian packages and faultline's own
+binary, not downloaded from a registry. run builds missing images automatically.`,
 		RunE: noSubcommand,
 		Args: noArgs,
 	}

@@ -1,0 +1,6 @@
+# ZooKeeper from its Maven artifacts. BASE has Java and, in /opt/lib, the jars.
+ARG BASE
+FROM $BASE
+COPY start /usr/local/bin/faultline-zookeeper
+COPY logback.xml /conf/
+ENTRYPOINT ["/bin/sh", "/usr/local/bin/faultline-zookeeper"]
