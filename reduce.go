@@ -26,6 +26,118 @@ const (
 	leastNodes = 3
 )
 
+// reduceGenerated reduces a run whose operations the workload generates.
+func (s *shrinker) reduceGenerated(ctx context.Context) {
+	s.removeFaults(ctx)
+	s.moveEarlier(ctx)
+	s.reduce(ctx, "processes", func(c *candidate) *int { return &c.workers }, s.best.nodes)
+	s.reduce(ctx, "keys", func(c *candidate) *int { return &c.keys }, 1)
+	s.shorten(ctx)
+}
+
+// reduceSimulated reduces a simulated run. Long runs take most of the time, so it first tries
+// reductions that often succeed, with few seeds.
+func (s *shrinker) reduceSimulated(ctx context.Context) {
+	if s.best.ops == nil && !s.listOps(ctx) {
+		s.reduceGenerated(ctx)
+		return
+	}
+	s.endEarlier(ctx)
+	s.onlyWitness(ctx)
+	s.startLater(ctx)
+	s.removeNodes(ctx)
+	s.removeGroups(ctx, func(op scripted) string { return op.F })
+	s.removeFaults(ctx)
+	s.removeGroups(ctx, func(op scripted) string { return strconv.Itoa(op.Worker) })
+	s.removeOps(ctx)
+	s.shorten(ctx)
+}
+
+// listOps replaces the workload by the list of its operations, so that single operations can be
+// removed. It returns false if the anomaly then disappears.
+func (s *shrinker) listOps(ctx context.Context) bool {
+	c := s.best
+	j, err := s.job(s.lab, c)
+	if err != nil {
+		return false
+	}
+	j.performed = &c.ops
+	if _, err := j.try(ctx, ""); err != nil || c.ops == nil {
+		return false
+	}
+	slices.SortStableFunc(c.ops, func(a, b scripted) int { return cmp.Compare(a.At, b.At) })
+	for _, op := range c.ops {
+		c.workers = max(c.workers, op.Worker+1)
+	}
+	c.time = max(c.time, c.lastTime()+time.Second) // the list includes the final phase
+	return s.keeps(ctx, "listed operations", c)
+}
+
+// endEarlier removes the operations and faults that begin after the anomaly, with a binary search.
+// This does not change what happens before, so one seed is enough.
+func (s *shrinker) endEarlier(ctx context.Context) {
+	s.runs = 1
+	defer func() { s.runs = seedsPerStep }()
+	for short, long := time.Duration(0), s.best.time; long-short > 10*time.Millisecond; {
+		c, end := s.best, (short+long)/2
+		c.ops = without(c.ops, func(op scripted) bool { return op.At > end })
+		c.plan.Steps = without(c.plan.Steps, func(st nemesis.Step) bool { return st.At > end })
+		if len(c.ops)+len(c.plan.Steps) == len(s.best.ops)+len(s.best.plan.Steps) || s.keeps(ctx, "earlier end", c) {
+			long = end
+		} else {
+			short = end
+		}
+	}
+}
+
+// startLater removes the beginning of the run: the first half, else the first quarter, and so on.
+func (s *shrinker) startLater(ctx context.Context) {
+	for by := s.best.lastTime() / 2; by > warmUp; {
+		c := s.best
+		c.ops = without(c.ops, func(op scripted) bool { return op.At < by })
+		for i := range c.ops {
+			c.ops[i].At -= by
+		}
+		c.plan.Steps = without(c.plan.Steps, func(st nemesis.Step) bool { return st.At+st.For <= by })
+		for _, st := range c.plan.Steps {
+			c.plan = c.plan.Shortened(st.ID, st.At+st.For-by)
+		}
+		c.time -= by
+		c.plan = c.plan.Earlier(by).Until(c.time)
+		if by /= 2; s.keeps(ctx, "later start", c) {
+			by = s.best.lastTime() / 2
+		}
+	}
+}
+
+// without returns a copy of a list without the elements for which drop returns true.
+func without[T any](all []T, drop func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), drop)
+}
+
+// removeGroups tries to remove each group of operations, such as all reads.
+func (s *shrinker) removeGroups(ctx context.Context, groupOf func(scripted) string) {
+	tried := map[string]bool{}
+	for _, op := range s.best.ops {
+		if group := groupOf(op); !tried[group] {
+			tried[group] = true
+			s.keepsOps(ctx, without(s.best.ops, func(x scripted) bool { return groupOf(x) == group }))
+		}
+	}
+}
+
+// keepsOps tries the run with fewer operations. While many are left, another removal is more likely
+// to succeed than another seed.
+func (s *shrinker) keepsOps(ctx context.Context, ops []scripted) bool {
+	if len(ops) > 30 {
+		s.runs = 2
+		defer func() { s.runs = seedsPerStep }()
+	}
+	c := s.best
+	c.ops = ops
+	return len(ops) > 0 && s.keeps(ctx, "fewer operations", c)
+}
+
 // nearest returns the IDs of the last faults that began before the anomaly, at most nearestMax.
 func (s *shrinker) nearest() []string {
 	at := s.best.time
@@ -35,7 +147,7 @@ func (s *shrinker) nearest() []string {
 			break
 		}
 	}
-	steps := slices.DeleteFunc(slices.Clone(s.best.plan.Steps), func(st nemesis.Step) bool { return st.At > at })
+	steps := without(s.best.plan.Steps, func(st nemesis.Step) bool { return st.At > at })
 	slices.SortStableFunc(steps, func(a, b nemesis.Step) int { return cmp.Compare(b.At, a.At) })
 	var ids []string
 	for _, st := range steps[:min(nearestMax, len(steps))] {
@@ -187,8 +299,8 @@ func (s *shrinker) onlyWitness(ctx context.Context) {
 			continue
 		}
 		c := s.best
-		c.ops = slices.DeleteFunc(slices.Clone(c.ops), func(op scripted) bool { return op.Key != a.Key })
-		if len(c.ops) < len(s.best.ops) && s.keeps(ctx, "only "+a.Key, c) {
+		c.ops = without(c.ops, func(op scripted) bool { return op.Key != a.Key })
+		if len(c.ops) > 0 && len(c.ops) < len(s.best.ops) && s.keeps(ctx, "only "+a.Key, c) {
 			return
 		}
 	}
@@ -197,16 +309,10 @@ func (s *shrinker) onlyWitness(ctx context.Context) {
 // removeOps removes operations. It tries to remove each half of them, then each quarter, and so on
 // (delta debugging).
 func (s *shrinker) removeOps(ctx context.Context) {
-	defer func() { s.runs = seedsPerStep }()
-	for part := max(1, len(s.best.ops)/2); part >= 1 && !s.spent(ctx); part /= 2 {
+	for part := max(1, len(s.best.ops)/2); part >= 1; part /= 2 {
 		for from := 0; from < len(s.best.ops) && !s.spent(ctx); {
-			if s.runs = seedsPerStep; len(s.best.ops) > 30 {
-				s.runs = 2
-			}
-			c := s.best
-			to := min(from+part, len(c.ops))
-			c.ops = slices.Concat(c.ops[:from], c.ops[to:])
-			if len(c.ops) == 0 || !s.keeps(ctx, "fewer operations", c) {
+			ops := s.best.ops
+			if to := min(from+part, len(ops)); !s.keepsOps(ctx, slices.Concat(ops[:from], ops[to:])) {
 				from = to
 			}
 		}

@@ -43,6 +43,8 @@ type job struct {
 	// run.
 	script []scripted
 	fixed  bool
+	// performed receives the operations that the workload generates; may be nil.
+	performed *[]scripted
 	// explained lists the anomalies that even a correct store may have in this run. It is set only
 	// with the option model=outside.
 	explained []string
@@ -315,7 +317,9 @@ func (j *job) instance() (*workloads.Instance, error) {
 	}
 	r.Model, j.clockBound = w.Model, w.Promise.Clocks
 	if j.script != nil {
-		w.Main, w.Final = script{ops: j.script}, nil
+		w.Main, w.Final = script{ops: j.script, workload: w}, nil
+	} else if j.performed != nil {
+		record(w, j.performed)
 	}
 	return w, nil
 }

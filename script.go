@@ -7,13 +7,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/generator"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/rundir"
+	"github.com/faultline-dev/faultline/workloads"
 )
 
 // scriptFile is a file in a run's folder that lists the operations of the run. It exists only if
@@ -31,51 +31,94 @@ type scripted struct {
 }
 
 // script is a generator that issues the operations of a list, ordered by time. Each operation
-// belongs to a worker.
+// belongs to a worker. The script skips operations that the workload does not allow, such as the
+// release of a lock that was not acquired.
 type script struct {
-	ops  []scripted
-	next []int // for each worker, the position from which to search for its next operation
+	ops      []scripted
+	workload *workloads.Instance
+	next     []int // for each worker, the position from which to search for its next operation
+	done     *completion
+}
+
+// completion is an element of a linked list of completed operations.
+type completion struct {
+	event  history.Event
+	before *completion
+}
+
+// all yields the events, newest first.
+func (c *completion) all(yield func(history.Event) bool) {
+	for x := c; x != nil && yield(x.event); x = x.before {
+	}
 }
 
 // Next implements generator.Generator.
 func (s script) Next(c generator.Context) (generator.Step, generator.Generator) {
-	next := slices.Clone(s.next)
-	for len(next) <= c.Worker {
-		next = append(next, 0)
-	}
+	next := make([]int, max(len(s.next), c.Worker+1))
+	copy(next, s.next)
+	s.next = next
 	for i := next[c.Worker]; i < len(s.ops); i++ {
-		if op := s.ops[i]; op.Worker == c.Worker {
-			next[c.Worker] = i + 1
-			return generator.Step{Kind: generator.Do, Op: history.Event{F: op.F, Key: op.Key, Value: op.Value}, At: op.At}, script{s.ops, next}
+		x := s.ops[i]
+		if x.Worker != c.Worker {
+			continue
+		}
+		if x.At > c.Now {
+			return generator.Step{Kind: generator.Wait, At: x.At}, s
+		}
+		next[c.Worker] = i + 1
+		op, allowed := history.Event{Process: c.Process, F: x.F, Key: x.Key, Value: x.Value}, true
+		if s.workload.Repeat != nil {
+			op, allowed = s.workload.Repeat(op, s.done.all)
+		}
+		if allowed {
+			return generator.Step{Kind: generator.Do, Op: op, At: c.Now}, s
 		}
 	}
-	next[c.Worker] = len(s.ops)
-	return generator.Step{Kind: generator.Done}, script{s.ops, next}
+	return generator.Step{Kind: generator.Done}, s
 }
 
 // Update implements generator.Generator.
-func (s script) Update(generator.Context, history.Event) generator.Generator { return s }
+func (s script) Update(_ generator.Context, e history.Event) generator.Generator {
+	if e.Type != history.Invoke {
+		s.done = &completion{e, s.done}
+	}
+	return s
+}
 
-// scriptOf returns the operations in a run's history, with the workers that performed them.
-func scriptOf(f *rundir.Folder, concurrency int) ([]scripted, error) {
-	file, err := f.OpenHistory()
-	if err != nil {
-		return nil, err
+// recording is a generator that appends the operations of another generator to a list. A history
+// cannot replace this list, because it does not show when a worker began to connect to its node.
+type recording struct {
+	inner generator.Generator
+	ops   *[]scripted
+	round int           // how often the workers have moved to other nodes
+	at    time.Duration // the time of the latest step
+}
+
+// record makes a workload append all its operations to ops.
+func record(w *workloads.Instance, ops *[]scripted) {
+	w.Main = recording{inner: w.Main, ops: ops}
+	if final, rounds := w.Final, 0; final != nil {
+		w.Final = func(keys []string) generator.Generator {
+			rounds++
+			return recording{inner: final(keys), ops: ops, round: rounds - 1}
+		}
 	}
-	defer file.Close()
-	var ops []scripted
-	for op, err := range history.Scan(file, f.HistoryPath()) {
-		if errors.Is(err, history.ErrIncomplete) {
-			break
-		}
-		if err != nil {
-			return nil, err
-		}
-		if op.Type == history.Invoke && op.Process >= 0 {
-			ops = append(ops, scripted{int(op.Process) % concurrency, op.Time, op.F, op.Key, op.Value})
-		}
+}
+
+// Next implements generator.Generator.
+func (r recording) Next(c generator.Context) (generator.Step, generator.Generator) {
+	step, inner := r.inner.Next(c)
+	r.inner, r.at = inner, max(step.At, c.Now)
+	return step, r
+}
+
+// Update implements generator.Generator.
+func (r recording) Update(c generator.Context, e history.Event) generator.Generator {
+	if e.Type == history.Invoke {
+		*r.ops = append(*r.ops, scripted{c.Worker + r.round*c.Workers, r.at, e.F, e.Key, e.Value})
 	}
-	return ops, nil
+	r.inner = r.inner.Update(c, e)
+	return r
 }
 
 // readScript reads the list of operations from scriptFile in a run's folder. It returns nil if

@@ -33,6 +33,7 @@ type Shrinking struct {
 // runs, called candidates.
 //
 // In the simulator, candidates have fewer faults, nodes and operations, and run with several seeds.
+// If the run has a planted bug, a candidate must have no anomaly without this bug.
 // On real nodes, candidates have fewer faults, workers and keys, and run several times, because not
 // every run shows the anomaly.
 func (l Lab) Shrink(ctx context.Context, run Run) (Run, error) {
@@ -54,6 +55,7 @@ type candidate struct {
 	seed                 uint64
 	plan                 nemesis.Plan
 	ops                  []scripted // operations of a simulated run; nil if the workload generates them
+	correct              bool       // run without the planted bug
 }
 
 func (c candidate) String() string {
@@ -97,6 +99,9 @@ type shrinker struct {
 	last   trial
 	kept   []trial
 	broken error // the latest error of a candidate that could not run
+	// simulated is true in the simulator. If control is also true, each candidate must have no
+	// anomaly without the planted bug.
+	simulated, control bool
 	// try runs a candidate once.
 	try func(context.Context, candidate) (Run, error)
 }
@@ -115,17 +120,9 @@ func newShrinker(l Lab, run Run) (*shrinker, error) {
 		return nil, err
 	}
 	s.limit = cmp.Or(l.Shrinking.Limit, 10*time.Minute)
-	s.best = candidate{j.test.Nodes, j.record.Concurrency, j.test.Keys, j.test.Time, j.test.Seed, j.plan, j.script}
+	s.best = candidate{nodes: j.test.Nodes, workers: j.record.Concurrency, keys: j.test.Keys, time: j.test.Time, seed: j.test.Seed, plan: j.plan, ops: j.script}
 	if j.on.Simulated {
-		s.limit, s.runs, s.share = cmp.Or(l.Shrinking.Limit, time.Minute), 4*seedsPerStep, 0
-		f, err := rundir.Open(run.Folder)
-		if err == nil && s.best.ops == nil {
-			s.best.ops, err = scriptOf(f, j.record.Concurrency)
-		}
-		if err != nil {
-			return nil, &exit.Error{Code: exit.Usage, Err: err}
-		}
-		s.best.time = max(s.best.time, s.best.lastTime()+time.Second) // the recorded operations include those of the final phase
+		s.simulated, s.limit, s.runs, s.share = true, cmp.Or(l.Shrinking.Limit, time.Minute), seedsPerStep, 0
 	} else if j.on.Images {
 		s.lab.Keep = &Keeper{} // runs use the same nodes, until one fails
 	}
@@ -156,9 +153,14 @@ func (s *shrinker) need() int { return max(1, int(math.Ceil(s.share*float64(s.ru
 func (s *shrinker) shrink(ctx context.Context) (Run, error) {
 	s.say("searching for a smaller run with %s: each candidate runs up to %d times, and %d runs must show the anomaly; the search takes at most %v",
 		s.target, s.runs, s.need(), s.limit)
-	shown := s.best.ops == nil && s.trySingleFaults(ctx) || s.begin(ctx)
+	if s.simulated && s.from.Test.Bug != "" {
+		if s.control = s.needsBug(ctx, s.best); !s.control {
+			s.say("this run also has an anomaly without the bug %s, so the smaller run may not need the bug", s.from.Test.Bug)
+		}
+	}
+	shown := !s.simulated && s.trySingleFaults(ctx) || s.begin(ctx)
 	if shown {
-		if s.best.ops == nil {
+		if !s.simulated {
 			s.say("%s", s.estimate())
 		}
 		s.reduceAll(ctx)
@@ -199,7 +201,7 @@ func (s *shrinker) begin(ctx context.Context) bool {
 	}
 	c := s.best
 	c.plan = c.plan.Unpinned()
-	return c.ops == nil && s.keeps(ctx, "with other nodes", c)
+	return !s.simulated && s.keeps(ctx, "with other nodes", c)
 }
 
 // estimate returns a sentence about how long the rest of the search may take.
@@ -224,22 +226,11 @@ func (s *shrinker) estimate() string {
 func (s *shrinker) reduceAll(ctx context.Context) {
 	for before := -1; before != len(s.kept) && !s.spent(ctx); {
 		before = len(s.kept)
-		if s.best.ops != nil {
-			s.runs = seedsPerStep
-			s.removeNodes(ctx)
-			s.onlyWitness(ctx)
-		}
-		s.removeFaults(ctx)
-		if s.best.ops != nil {
-			s.removeOps(ctx)
-		} else {
-			s.moveEarlier(ctx)
-			s.reduce(ctx, "processes", func(c *candidate) *int { return &c.workers }, s.best.nodes)
-			s.reduce(ctx, "keys", func(c *candidate) *int { return &c.keys }, 1)
-		}
-		s.shorten(ctx)
-		if s.best.ops != nil {
+		if s.simulated {
+			s.reduceSimulated(ctx)
 			s.say("%5s  %s still occurs with %s", time.Since(s.start).Round(time.Second), s.target, s.best)
+		} else {
+			s.reduceGenerated(ctx)
 		}
 	}
 	if s.best.ops != nil {
@@ -260,7 +251,7 @@ func (s *shrinker) keeps(ctx context.Context, what string, c candidate) bool {
 	t := trial{What: what, Left: c.String()}
 	need, start := s.need(), time.Now()
 	for t.Hits < need && t.Runs-t.Hits <= s.runs-need && !s.spent(ctx) {
-		if c.ops != nil && t.Runs > 0 {
+		if s.simulated && t.Runs > 0 {
 			c.seed = (s.from.Test.Seed + uint64(t.Runs)) % SeedLimit //nolint:gosec // not negative
 		}
 		run, err := s.try(ctx, c)
@@ -268,14 +259,14 @@ func (s *shrinker) keeps(ctx context.Context, what string, c candidate) bool {
 			break
 		}
 		t.Runs++
-		if run.AnomalyCounts()[s.target] > 0 {
+		if run.AnomalyCounts()[s.target] > 0 && (!s.control || s.needsBug(ctx, c)) {
 			t.Hits++
 			s.seen = run.Anomalies
 		}
 		if err != nil {
 			t.Failed++
 			s.say("a run with %s failed: %v", c, err)
-			if t.Failed == t.Runs && t.Failed >= need && c.ops == nil {
+			if t.Failed == t.Runs && t.Failed >= need && !s.simulated {
 				s.broken = err
 			}
 		}
@@ -288,11 +279,18 @@ func (s *shrinker) keeps(ctx context.Context, what string, c candidate) bool {
 		word = "stopped"
 	}
 	s.last = t
-	if c.ops == nil {
+	if !s.simulated {
 		s.say("%5s  %-24s %s occurred in %d of %d runs: %s: %s", time.Since(s.start).Round(time.Second), what, s.target, t.Hits, t.Runs, word, t.Left)
 		s.trials = append(s.trials, t)
 	}
 	return t.Kept
+}
+
+// needsBug reports whether a candidate has no anomaly without the planted bug.
+func (s *shrinker) needsBug(ctx context.Context, c candidate) bool {
+	c.correct = true
+	run, err := s.try(ctx, c)
+	return err == nil && len(run.Anomalies) == 0
 }
 
 // pointless reports whether an equal candidate was already rejected. All candidates without faults
@@ -323,6 +321,12 @@ func (s *shrinker) job(l Lab, c candidate) (*job, error) {
 	t.Nodes, t.Concurrency, t.Keys, t.Time, t.Seed = c.nodes, strconv.Itoa(c.workers), c.keys, c.time, c.seed
 	t.Nemesis, t.Plan = "none", ""
 	_, t.Options = nemesis.Split(t.Options) // the schedule contains the options of the faults
+	if s.simulated {
+		t.Options[varyOption] = "false" // the settings stay the same with other seeds, and without the bug
+	}
+	if c.correct {
+		t.Bug = ""
+	}
 	j, err := l.resolve(t)
 	if err != nil {
 		return nil, err
@@ -389,7 +393,7 @@ func (s *shrinker) saveSmallest(ctx context.Context) (Run, error) {
 
 // note returns a sentence about a candidate and how often it showed the anomaly.
 func (s *shrinker) note(t trial) string {
-	if t.candidate.ops != nil {
+	if s.simulated {
 		return ""
 	}
 	return fmt.Sprintf("%s was reduced to %s; the anomaly appeared in %d of %d runs (at least %d of %d are required)",

@@ -63,3 +63,41 @@ func TestNeed(t *testing.T) {
 		}
 	}
 }
+
+// TryHalf performs a simulated test with a random half of its operations.
+func (l Lab) TryHalf(ctx context.Context, t Test) (Run, error) {
+	j, err := l.resolve(t)
+	if err != nil {
+		return Run{}, err
+	}
+	j.performed = new([]scripted)
+	if run, err := j.try(ctx, ""); err != nil {
+		return run, err
+	}
+	rng := rand.New(rand.NewPCG(t.Seed, 0))
+	j.script = without(*j.performed, func(scripted) bool { return rng.IntN(2) == 0 })
+	return j.try(ctx, "")
+}
+
+// TestShrinkWithoutList checks a simulated run whose operations cannot be listed. It still loses
+// faults, but not the one without which the correct store fails too.
+func TestShrinkWithoutList(t *testing.T) {
+	plan := nemesis.Plan{Format: 1, Time: 10 * time.Second}
+	for _, id := range []string{"a", "b", "c"} {
+		plan.Steps = append(plan.Steps, nemesis.Step{ID: id, Fault: "kill", At: time.Second, For: time.Second})
+	}
+	s := &shrinker{
+		target: "stale-read", simulated: true, control: true, runs: 1, limit: time.Hour, start: time.Now(),
+		best: candidate{nodes: 3, workers: 10, keys: 10, time: plan.Time, plan: plan},
+	}
+	s.try = func(_ context.Context, c candidate) (r Run, _ error) {
+		if !c.correct || len(c.plan.Only("b").Steps) == 0 {
+			r.Anomalies = []rundir.Anomaly{{Anomaly: checker.Anomaly{Name: "stale-read"}}}
+		}
+		return r, nil
+	}
+	s.reduceAll(t.Context())
+	if steps := s.best.plan.Steps; len(steps) != 1 || steps[0].ID != "b" {
+		t.Errorf("%s is left", s.best)
+	}
+}

@@ -148,6 +148,66 @@ func TestShrinkAndReplay(t *testing.T) {
 	t.Error("no seed found the bug")
 }
 
+// firstFailure returns the run of the first seed that has an anomaly.
+func firstFailure(t *testing.T, lab faultline.Lab, test faultline.Test) faultline.Run {
+	t.Helper()
+	for run, err := range lab.Seeds(t.Context(), test, 1, bugSeeds) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(run.Anomalies) > 0 {
+			return run
+		}
+	}
+	t.Fatalf("no seed found the bug %s", test.Bug)
+	return faultline.Run{}
+}
+
+// TestShrinkNeedsTheBug checks that shrunk runs are small, and have no anomaly without their bug.
+func TestShrinkNeedsTheBug(t *testing.T) {
+	t.Parallel()
+	bugs := []string{"fence-unchecked", "start-needs-snapshot", "txn-torn", "lock-early", "double-vote", "log-tail", "forget-promise"}
+	if testing.Short() {
+		bugs = bugs[:1]
+	}
+	lab := all.Lab()
+	lab.Folder, lab.Shrinking.Limit = t.TempDir(), time.Hour
+	var sizes []int
+	for _, bug := range bugs {
+		small, err := lab.Shrink(t.Context(), firstFailure(t, lab, faultline.Test{On: "sim", Bug: bug, Rate: 60}))
+		if err != nil {
+			t.Fatalf("%s: %v", bug, err)
+		}
+		t.Logf("%s: %d operations, %v", bug, small.Ops.Total, small.AnomalyCounts())
+		sizes = append(sizes, small.Ops.Total)
+		if run, err := lab.Replay(t.Context(), small); err != nil || len(run.Anomalies) == 0 {
+			t.Errorf("with %s, the shrunk run is %v, %v", bug, run, err)
+		}
+		small.Test.Bug = ""
+		if run, err := lab.Replay(t.Context(), small); err != nil || len(run.Anomalies) > 0 {
+			t.Errorf("without %s, the shrunk run is %v, %v", bug, run, err)
+		}
+	}
+	if slices.Sort(sizes); sizes[len(sizes)/2] > 8 {
+		t.Errorf("the shrunk runs have %v operations; expected a median of at most 8", sizes)
+	}
+}
+
+// TestShrinkKeepsDependencies checks that a correct store has no anomaly if random operations of a
+// run are missing. For a bug that nobody planted, only this prevents false alarms.
+func TestShrinkKeepsDependencies(t *testing.T) {
+	t.Parallel()
+	lab := all.Lab()
+	for _, workload := range []string{"register", "lock", "cache", "set", "counter", "queue", "log", "append", "rmw", "long-fork", "write-skew", "bank"} {
+		for seed := range uint64(4) {
+			test := faultline.Test{On: "sim", Workload: workload, Seed: seed, Keys: 2, Time: 3 * time.Second}
+			if run, err := lab.TryHalf(t.Context(), test); err != nil || len(run.Anomalies) > 0 {
+				t.Errorf("%s, seed %d: %v, %v", workload, seed, run, err)
+			}
+		}
+	}
+}
+
 // TestProgram checks that a binary of one's own names itself in the command that repeats a run.
 func TestProgram(t *testing.T) {
 	t.Parallel()

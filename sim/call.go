@@ -65,7 +65,7 @@ func (r *request) fire(w *World) {
 	w.trace.mix(traceRequest, uint64(w.now), uint64(c.to))
 	w.trace.bytes(c.body)
 	if n.state == cluster.Dead {
-		w.recordFirst(w.live.sent, n.i)
+		n.live.asked(w.now)
 		w.answer(c.to, c, 0, nil, errRefused)
 		return
 	}
@@ -91,7 +91,7 @@ func (n *node) serve(c *call) {
 	q.ID, q.Deadline = n.nextID, n.time()+timeout
 	c.q = q
 	if q.Reads != replica.Local {
-		n.w.recordFirst(n.w.live.sent, n.i)
+		n.live.asked(n.w.now)
 	}
 	n.calls[q.ID] = c
 	n.r.Request(q)
@@ -106,7 +106,7 @@ func (n *node) reply(x *replica.Reply) {
 	delete(n.calls, x.ID)
 	status, body := protocol.Encode(&c.q, x)
 	if status == http.StatusOK && c.q.Reads != replica.Local {
-		n.w.recordFirst(n.w.live.served, n.i)
+		n.live.served = true
 	}
 	n.w.answer(n.i, c, status, body, nil)
 }

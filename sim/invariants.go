@@ -32,40 +32,43 @@ func (w *World) violated(v cluster.Violation) {
 	}
 }
 
-// LivenessBound is the maximum time after which a node must respond again when all faults were
-// reverted. The time starts with the first request that the node receives.
+// LivenessBound is the maximum time for which clients must ask a node until it responds again, when
+// all faults were reverted.
 const LivenessBound = 5 * time.Second
 
-// liveness records which nodes have responded since the last fault was reverted.
+// askingGap is the most that the time between two requests counts towards LivenessBound. A node
+// that gets no requests cannot show that it works.
+const askingGap = time.Second
+
+// liveness records whether a node has responded since the last fault was reverted.
 type liveness struct {
-	sent, served map[int]time.Duration // for each node, when its first request arrived, and when its first request succeeded
-	over         bool                  // whether all faults were reverted
+	last   time.Duration // when the latest request arrived; 0 if there was none
+	waited time.Duration // for how long clients have asked before a request succeeded
+	served bool
+}
+
+// asked records that a request has arrived.
+func (l *liveness) asked(now time.Duration) {
+	if !l.served && l.last > 0 {
+		l.waited += min(now-l.last, askingGap)
+	}
+	l.last = now
 }
 
 // noteReverted records that a fault was reverted.
 func (w *World) noteReverted() {
-	if !w.live.over {
-		w.live = liveness{sent: map[int]time.Duration{}, served: map[int]time.Duration{}}
+	if w.healed {
+		return
 	}
-}
-
-// recordFirst records the current time for a node if there is no time for it yet. It does nothing
-// if `times` is nil.
-func (w *World) recordFirst(times map[int]time.Duration, node int) {
-	if _, ok := times[node]; !ok && times != nil {
-		times[node] = w.now
+	for _, n := range w.nodes {
+		n.live = liveness{}
 	}
 }
 
 // stuck returns the nodes that did not respond in time after the last fault was reverted.
 func (w *World) stuck() (late []string) {
 	for _, n := range w.nodes {
-		sent, ok := w.live.sent[n.i]
-		served, responded := w.live.served[n.i]
-		if !responded {
-			served = w.now
-		}
-		if ok && served > sent+LivenessBound {
+		if n.live.waited > LivenessBound {
 			late = append(late, n.name)
 		}
 	}

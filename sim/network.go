@@ -246,7 +246,7 @@ func (w *World) Mend(_ context.Context, id string) error {
 // Heal implements cluster.Network. It is called after all faults were reverted.
 func (w *World) Heal(context.Context) error {
 	w.noteReverted()
-	w.live.over = true
+	w.healed = true
 	for _, row := range w.links {
 		for _, l := range row {
 			l.effects, l.cut, l.shape = nil, 0, cluster.Shape{}

@@ -35,6 +35,7 @@ type node struct {
 	inbox   []work // what arrived while the process was paused
 	calls   map[uint64]*call
 	nextID  uint64
+	live    liveness
 
 	leads  bool     // the node was the leader when look was last called
 	voters []string // the members at that time

@@ -98,7 +98,7 @@ type World struct {
 	up      bool
 	inv     Invariants
 	broken  []cluster.Violation
-	live    liveness
+	healed  bool // all faults were reverted
 	watches []*watch
 	trace   trace
 	message []cluster.Message

@@ -5,6 +5,7 @@ package workloads
 
 import (
 	"context"
+	"iter"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/versions"
@@ -105,6 +106,10 @@ type Instance struct {
 	// Perform performs one operation with a client. The history records the reply. The error
 	// determines the outcome; see history.TypeOf.
 	Perform func(ctx context.Context, client any, op history.Event) (history.Reply, error)
+	// Repeat adapts a recorded operation to a shrunk run, in which earlier operations may be missing
+	// or have other results. `done` contains the completions so far, newest first. Repeat returns
+	// false if a client must not perform op now. It is nil if operations do not depend on each other.
+	Repeat func(op history.Event, done iter.Seq[history.Event]) (history.Event, bool)
 	// Pure reports whether an operation only reads. If the outcome of such an operation is unknown,
 	// it is recorded as failed.
 	Pure func(op history.Event) bool

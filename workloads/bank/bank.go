@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -54,6 +55,7 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		Main:      b,
 		Final:     func([]string) generator.Generator { return workloads.Agreeing([]history.Event{{F: banks.Read}}) },
 		Perform:   b.perform,
+		Repeat:    repeat,
 		Pure:      func(op history.Event) bool { return op.F == banks.Read },
 		Sometimes: []string{banks.Transfer, banks.Read},
 	}, nil
@@ -94,6 +96,17 @@ func (b bank) Update(_ generator.Context, e history.Event) generator.Generator {
 		b.opening, b.open = false, b.open || e.Type == history.OK
 	}
 	return b
+}
+
+// repeat implements workloads.Instance.Repeat. Reads and transfers need the accounts, which the first
+// successful operation has created.
+func repeat(op history.Event, done iter.Seq[history.Event]) (history.Event, bool) {
+	for e := range done {
+		if e.Type == history.OK {
+			return op, true
+		}
+	}
+	return op, op.F == banks.Open
 }
 
 var errNoMoney = errors.New("the balance is less than the amount")

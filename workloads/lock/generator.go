@@ -2,6 +2,8 @@ package lock
 
 import (
 	"fmt"
+	"iter"
+	"maps"
 	"slices"
 	"time"
 
@@ -170,4 +172,31 @@ func (operations) part(c generator.Context, d time.Duration) time.Duration {
 		return 0
 	}
 	return time.Duration(c.Rand.Int64N(int64(d) + 1))
+}
+
+// repeat implements workloads.Instance.Repeat. A process updates and releases only the lock that it
+// has acquired last, with the token and the lease that it got in this run.
+func repeat(op history.Event, done iter.Seq[history.Event]) (history.Event, bool) {
+	recorded, ok := op.Value.(map[string]any)
+	if !ok || op.F == locks.Acquire {
+		return op, ok
+	}
+	for e := range done {
+		switch {
+		case e.Process != op.Process:
+		case e.F == locks.Release && (op.F == locks.Update || e.Type == history.OK):
+			return op, false
+		case e.F == locks.Acquire:
+			granted, _ := e.Value.(map[string]any)
+			value := maps.Clone(recorded)
+			for _, field := range []string{"owner", "token", "until_ns"} {
+				if value[field] != nil && granted[field] != nil {
+					value[field] = granted[field]
+				}
+			}
+			op.Value = value
+			return op, e.Type == history.OK && e.Key == op.Key
+		}
+	}
+	return op, false
 }

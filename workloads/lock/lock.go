@@ -126,6 +126,7 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		},
 		Promise:   promised,
 		Perform:   r.perform,
+		Repeat:    repeat,
 		Model:     "lock",
 		Sometimes: sometimes,
 	}, nil
