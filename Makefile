@@ -31,7 +31,7 @@ integration = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(GO) test -run '^TestIntegr
 
 integration: build ## real nodes and containers; with FAULTLINE_REQUIRE_DOCKER=1 nothing may skip
 	$(call integration,2,./clients ./existing)
-	$(call integration,1,./cmd ./docker)
+	$(call integration,1,./cmd ./docker ./pods)
 
 suites: build ## the suites smoke and ci against real nodes and containers: verdicts and anomalies as expected
 	@dir=$$(mktemp -d); echo "junit.xml, summary.md and, unless all is as expected, the runs: $$dir"; \
@@ -107,7 +107,7 @@ plans: build ## 100 random plans of 5 s in a row on kept containers, for raft an
 	from=$$((to+1)); echo $$from > bin/plans/$$s; done; done
 
 power-cuts: ## 20 power cuts each: Redis with fsync=everysec and a single etcd 3.5.2 lose acknowledged writes, a current etcd and raft none
-	FAULTLINE_LONG=1 $(GO) test -run 'TestIntegrationDisk|TestIntegrationPowerLoss' -v -count=1 -timeout 60m ./docker
+	FAULTLINE_LONG=1 $(GO) test -run 'TestIntegrationDisk|TestIntegrationPowerLoss' -v -count=1 -timeout 60m ./pods
 
 .PHONY: netem
 netem: ## what the agents do to packets by netem and without it, in Debian's kernel on an emulated machine: two minutes

@@ -4,7 +4,6 @@ import (
 	"archive/tar"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -12,7 +11,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/container"
@@ -20,46 +18,21 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/pods"
 	"github.com/faultline-dev/faultline/pods/agent"
 	"github.com/faultline-dev/faultline/pods/disk"
 )
 
-var _ cluster.Disks = (*Cluster)(nil)
-
 const (
-	roleDisk = "disk"
 	// selfPath is the path of faultline's binary in its own image.
 	selfPath = "/faultline"
-	// supervisorDir contains a copy of faultline's binary in containers whose disks can fail.
-	supervisorDir = "/.faultline-supervisor"
-	fuse          = "/dev/fuse"
-	// diskTimeout is the time limit for an answer of a supervisor, and for the end of a container.
-	diskTimeout = 30 * time.Second
-	diskPause   = 10 * time.Millisecond
+	fuse     = "/dev/fuse"
 )
-
-// disks controls the disks of a node's containers. Containers without a data folder are not
-// included.
-type disks struct {
-	names  []string // names of the containers
-	ids    []string // IDs of the faults, in order of arrival
-	faults map[string]cluster.Disk
-	past   cluster.Damage // damage to the disks of containers that were replaced
-}
-
-// list returns the faults in order of arrival.
-func (d *disks) list() []cluster.Disk {
-	var out []cluster.Disk
-	for _, id := range d.ids {
-		out = append(out, d.faults[id])
-	}
-	return out
-}
 
 // DiskFaults returns an error if the fault cannot be injected here.
 func (c *Cluster) DiskFaults(f cluster.DiskFault) error {
 	if !c.cfg.Disks && !c.cfg.Bare {
-		return errors.New("docker: disk faults must be requested before the cluster starts: use --nemesis disk")
+		return pods.ErrNoDisks
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -88,16 +61,13 @@ func (c *Cluster) underDisk(ctx context.Context, p *pod, s *cluster.Container) e
 	if err != nil {
 		return err
 	}
-	s.Entrypoint = []string{supervisorDir + selfPath}
-	s.Args = append([]string{"agent", "disk", agent.SideName(roleDisk, s.Name), s.Data, "--"}, program...)
+	s.Entrypoint = []string{pods.Binary}
+	s.Args = pods.DiskArgs(*s, program)
 	s.Env = maps.Clone(s.Env)
 	if s.Env == nil {
 		s.Env = map[string]string{}
 	}
-	s.Env[agent.KeyEnv] = string(c.key)
-	if !slices.Contains(p.disks.names, s.Name) {
-		p.disks.names = append(p.disks.names, s.Name)
-	}
+	s.Env[agent.KeyEnv] = string(p.Key)
 	return nil
 }
 
@@ -105,7 +75,7 @@ func (c *Cluster) underDisk(ctx context.Context, p *pod, s *cluster.Container) e
 // agent's container can write to this volume.
 func (c *Cluster) supervisor(node string, readOnly bool) mount.Mount {
 	return mount.Mount{
-		Type: mount.TypeVolume, Source: c.name(node, "supervisor"), Target: supervisorDir, ReadOnly: readOnly,
+		Type: mount.TypeVolume, Source: c.name(node, "supervisor"), Target: pods.BinaryDir, ReadOnly: readOnly,
 		VolumeOptions: &mount.VolumeOptions{NoCopy: true, Labels: c.owner.labels(c.cfg.RunID, roleNode, node)},
 	}
 }
@@ -116,7 +86,7 @@ func (c *Cluster) fillSupervisor(ctx context.Context, agent string) error {
 	r, err := c.engine.CopyFromContainer(ctx, c.name(roleJanitor), client.CopyFromContainerOptions{SourcePath: selfPath})
 	if err == nil {
 		defer r.Content.Close()
-		_, err = c.engine.CopyToContainer(ctx, agent, client.CopyToContainerOptions{DestinationPath: supervisorDir, Content: r.Content})
+		_, err = c.engine.CopyToContainer(ctx, agent, client.CopyToContainerOptions{DestinationPath: pods.BinaryDir, Content: r.Content})
 	}
 	if err != nil {
 		return fmt.Errorf("docker: cannot copy the supervisor: %w", err)
@@ -183,104 +153,9 @@ func (c *Cluster) program(ctx context.Context, s cluster.Container) ([]string, e
 	return program, nil
 }
 
-// Break injects a disk fault until Repair is called, even if the node's processes are restarted.
-// Some faults lose data, but only when the processes are killed.
-func (c *Cluster) Break(ctx context.Context, id, node string, d cluster.Disk) error {
-	if err := c.DiskFaults(d.Fault); err != nil {
-		return err
-	}
-	return c.changeDisks(ctx, node, func(all *disks) bool {
-		if _, ok := all.faults[id]; !ok {
-			all.ids = append(all.ids, id)
-		}
-		if all.faults == nil {
-			all.faults = map[string]cluster.Disk{}
-		}
-		all.faults[id] = d
-		return true
-	})
-}
-
-// Repair reverts a disk fault.
-func (c *Cluster) Repair(ctx context.Context, id, node string) error {
-	return c.changeDisks(ctx, node, func(all *disks) bool {
-		_, ok := all.faults[id]
-		delete(all.faults, id)
-		all.ids = slices.DeleteFunc(all.ids, func(s string) bool { return s == id })
-		return ok
-	})
-}
-
-// changeDisks changes a node's disk faults and sends them to the running supervisors. Supervisors
-// that start later receive the faults when they start.
-func (c *Cluster) changeDisks(ctx context.Context, node string, change func(*disks) bool) error {
-	p, err := c.lockPod(node)
-	if err != nil {
-		return err
-	}
-	defer p.mu.Unlock()
-	if len(p.disks.names) == 0 && !c.cfg.Disks {
-		return nil // nothing has changed
-	}
-	if len(p.disks.names) == 0 {
-		return fmt.Errorf("docker: disk faults need a data volume, but no container of %s has one", node)
-	}
-	if !change(&p.disks) {
-		return nil
-	}
-	_, err = c.askDisks(ctx, p, disk.Request{Op: disk.OpFaults, Faults: p.disks.list()})
-	return err
-}
-
-// restoreDisks sends the current faults to restarted supervisors.
-func (c *Cluster) restoreDisks(ctx context.Context, p *pod) error {
-	if len(p.disks.ids) == 0 {
-		return nil
-	}
-	_, err := c.askDisks(ctx, p, disk.Request{Op: disk.OpFaults, Faults: p.disks.list()})
-	return err
-}
-
-// askDisks sends a request to the node's running supervisors and returns the total damage. If a
-// container is stopped or paused, askDisks reads the damage from the supervisor's file.
-func (c *Cluster) askDisks(ctx context.Context, p *pod, q disk.Request) (sum cluster.Damage, err error) {
-	for _, name := range p.disks.names {
-		d, err := c.askDisk(ctx, p, name, q)
-		if err != nil {
-			return sum, fmt.Errorf("docker: cannot change or read the disk faults of %s: %w", p.node.Name, err)
-		}
-		sum = sum.Plus(d)
-	}
-	return sum, nil
-}
-
-func (c *Cluster) askDisk(ctx context.Context, p *pod, name string, q disk.Request) (d cluster.Damage, err error) {
-	ctx, cancel := context.WithTimeout(ctx, diskTimeout)
-	defer cancel()
-	id := p.id(name)
-	for {
-		in, err := c.engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
-		if err != nil {
-			return d, err
-		}
-		if s := in.Container.State; !s.Running || s.Paused {
-			return c.damageFile(ctx, id)
-		}
-		err = c.askSide(ctx, p, roleDisk, name, q, &d)
-		if err == nil || !absent(err) {
-			return d, err
-		}
-		select { // the supervisor is starting or ending
-		case <-ctx.Done():
-			return d, err
-		case <-time.After(diskPause):
-		}
-	}
-}
-
-// damageFile returns the damage that a supervisor recorded in disk.StateFile.
-func (c *Cluster) damageFile(ctx context.Context, id string) (d cluster.Damage, err error) {
-	r, err := c.engine.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{SourcePath: disk.StateFile})
+// Damage implements pods.Container.
+func (s *system) Damage(ctx context.Context) (d cluster.Damage, err error) {
+	r, err := s.c.engine.CopyFromContainer(ctx, s.id(), client.CopyFromContainerOptions{SourcePath: disk.StateFile})
 	if err != nil {
 		if strings.Contains(err.Error(), "Could not find the file") || strings.Contains(err.Error(), "no such file") {
 			return d, nil // no damage yet
@@ -293,75 +168,4 @@ func (c *Cluster) damageFile(ctx context.Context, id string) (d cluster.Damage, 
 		return d, err
 	}
 	return d, json.NewDecoder(t).Decode(&d)
-}
-
-// Damage returns what the faults did to the node's disk.
-func (c *Cluster) Damage(ctx context.Context, node string) (cluster.Damage, error) {
-	p, err := c.lockPod(node)
-	if err != nil {
-		return cluster.Damage{}, err
-	}
-	defer p.mu.Unlock()
-	d, err := c.askDisks(ctx, p, disk.Request{Op: disk.OpDamage})
-	return d.Plus(p.disks.past), err
-}
-
-// powerRequest returns the request that kills the node's processes. If a fault such as
-// cluster.LoseUnsynced is active, the request also simulates a power failure.
-func (p *pod) powerRequest() disk.Request {
-	q := disk.Request{Op: disk.OpKill}
-	for _, d := range p.disks.list() {
-		switch d.Fault {
-		case cluster.LoseUnsynced:
-			return disk.Request{Op: disk.OpPower}
-		case cluster.TornWrites:
-			q = disk.Request{Op: disk.OpPower, Torn: true}
-		case cluster.FailIO, cluster.Full, cluster.FlipBits, cluster.SlowSync:
-		}
-	}
-	return q
-}
-
-// killDisks makes a node's supervisors kill its processes, and waits until the supervisors have
-// ended. If the engine killed the containers, the processes could see errors of the file system
-// before they die.
-func (c *Cluster) killDisks(ctx context.Context, p *pod) error {
-	q := p.powerRequest()
-	return parallel(len(p.disks.names), func(i int) error { return c.killDisk(ctx, p, p.disks.names[i], q) })
-}
-
-// killDisk is like killDisks, but for one container.
-func (c *Cluster) killDisk(ctx context.Context, p *pod, name string, q disk.Request) error {
-	id := p.id(name)
-	in, err := c.engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
-	if err != nil {
-		return fmt.Errorf("docker: cannot inspect %s: %w", p.node.Name, err)
-	}
-	if !in.Container.State.Running {
-		return nil
-	}
-	if in.Container.State.Paused {
-		if _, err := c.engine.ContainerUnpause(ctx, id, client.ContainerUnpauseOptions{}); err != nil {
-			return fmt.Errorf("docker: cannot resume %s: %w", p.node.Name, err)
-		}
-	}
-	if _, err := c.askDisk(ctx, p, name, q); err != nil {
-		return fmt.Errorf("docker: cannot discard unsynced data of %s: %w", p.node.Name, err)
-	}
-	return c.waitDead(ctx, id)
-}
-
-func (c *Cluster) waitDead(ctx context.Context, id string) error {
-	ctx, cancel := context.WithTimeout(ctx, diskTimeout)
-	defer cancel()
-	for {
-		if runs, err := c.runs(ctx, id); err != nil || !runs {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(diskPause):
-		}
-	}
 }

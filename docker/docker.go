@@ -1,9 +1,9 @@
 // Package docker runs clusters of unmodified systems in containers and injects faults from outside
 // of these containers.
 //
-// A node is a pod: several containers that share one network namespace. The first container runs
-// the agent, which injects network faults. It keeps the node's address and ports when the system's
-// containers are killed and restarted. A janitor container removes everything if the harness dies.
+// Each node is a pod (see package pods). The agent's container keeps the node's address and ports
+// when the system's containers are killed and restarted.
+// A janitor container removes everything if the harness dies.
 //
 // The package needs a container engine that speaks Docker's API. It uses no privileged
 // containers and changes nothing on the host.
@@ -16,11 +16,9 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -32,8 +30,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker/images"
-	"github.com/faultline-dev/faultline/pods/agent"
-	"github.com/faultline-dev/faultline/pods/links"
+	"github.com/faultline-dev/faultline/pods"
 )
 
 // Config describes the cluster to run.
@@ -83,12 +80,10 @@ const (
 	maxNodes = 9
 )
 
-// Cluster is a cluster in containers. It implements cluster.Cluster and the capabilities listed
-// below.
+// Cluster is a cluster in containers.
 type Cluster struct {
 	cfg       Config
 	owner     Owner
-	key       agent.Key            // key of the helper processes; see agent.SideName
 	hangLimit time.Duration        // see Watch
 	line      atomic.Pointer[line] // connection to the engine, from Prepare until Down
 
@@ -104,19 +99,10 @@ type Cluster struct {
 	janitor *attached
 	since   time.Time // Logs returns lines from this time on; zero means from the nodes' first start
 
-	*links.Network
+	*pods.Group
 }
 
-// The capabilities of clusters in containers.
-var (
-	_ cluster.Killer   = (*Cluster)(nil)
-	_ cluster.Pauser   = (*Cluster)(nil)
-	_ cluster.Observer = (*Cluster)(nil)
-	_ cluster.Network  = (*Cluster)(nil)
-	_ cluster.Shaper   = (*Cluster)(nil)
-	_ cluster.Meter    = (*Cluster)(nil)
-	_ cluster.Logs     = (*Cluster)(nil)
-)
+var _ pods.Cluster = (*Cluster)(nil)
 
 // New returns a cluster that is not running yet, or an error if cfg is invalid. It does not connect
 // to the container engine.
@@ -138,25 +124,9 @@ func New(cfg Config) (*Cluster, error) {
 	if cfg.Owner == 0 {
 		cfg.Owner = os.Getpid()
 	}
-	c := &Cluster{cfg: cfg, owner: process(cfg.Owner), key: agent.Key(rand.Text()), hangLimit: hangLimit, pods: map[string]*pod{}}
-	c.Network = links.New(links.Config{End: c.agentOf, Running: c.names, Idle: c.askKernel})
+	c := &Cluster{cfg: cfg, owner: process(cfg.Owner), hangLimit: hangLimit, pods: map[string]*pod{}}
+	c.Group = pods.NewGroup(pods.Config{Idle: c.askKernel})
 	return c, nil
-}
-
-// agentOf returns the connection to a node's agent.
-func (c *Cluster) agentOf(node string) (links.End, error) {
-	p, err := c.pod(node)
-	if err != nil {
-		return links.End{}, err
-	}
-	return p.End, nil
-}
-
-// names returns the names of the running nodes.
-func (c *Cluster) names() []string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.running()
 }
 
 // askKernel starts a temporary agent and returns the kernel features that it reports.
@@ -270,7 +240,7 @@ func (c *Cluster) make(ctx context.Context) error {
 		return err
 	}
 	self, specs := c.self, c.specs
-	err := parallel(2, func(i int) (err error) {
+	err := pods.Parallel(2, func(i int) (err error) {
 		if i == 0 {
 			return c.startJanitor(ctx, self)
 		}
@@ -280,30 +250,27 @@ func (c *Cluster) make(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	pods := make([]*pod, len(specs))
-	err = parallel(len(specs), func(i int) (err error) {
-		pods[i], err = c.newPod(ctx, self, c.cfg.Nodes[i])
+	all, nodes := make([]*pod, len(specs)), make([]*pods.Node, len(specs))
+	err = pods.Parallel(len(specs), func(i int) (err error) {
+		all[i], err = c.newPod(ctx, self, c.cfg.Nodes[i])
 		return err
 	})
-	for _, p := range pods { // even if another one failed
-		if p != nil {
-			c.pods[p.node.Name] = p
-		}
+	for i, p := range all { // even if one has failed
+		c.pods[p.Name], nodes[i] = p, p.Node
 	}
 	if err != nil {
 		return err
 	}
-	if err := c.introduce(ctx); err != nil {
+	if err := c.Introduce(ctx, nodes); err != nil {
 		return err
 	}
-	// The systems start after introduce, so that they can resolve the names of all nodes.
-	err = parallel(len(specs), func(i int) error { return c.startSystem(ctx, pods[i], specs[i]) })
+	err = pods.Parallel(len(specs), func(i int) error { return c.startSystem(ctx, all[i], specs[i]) })
 	if err != nil {
 		return err
 	}
 	c.nodes = nil
-	for _, p := range pods {
-		c.nodes = append(c.nodes, p.node)
+	for _, p := range nodes {
+		c.nodes = append(c.nodes, p.Node)
 	}
 	return c.diedAtOnce(ctx)
 }
@@ -318,18 +285,13 @@ func (c *Cluster) Same(as cluster.Cluster) bool {
 
 // askForPods returns the containers of every node, as the system defines them.
 func (c *Cluster) askForPods() ([]cluster.Pod, error) {
-	var out []cluster.Pod
 	if c.cfg.Bare {
 		return make([]cluster.Pod, len(c.cfg.Nodes)), nil
 	}
-	for _, name := range c.cfg.Nodes {
-		p, err := c.cfg.Pod(c.launch(name))
-		if err != nil {
-			return nil, fmt.Errorf("docker: node %s: %w", name, err)
-		}
-		if len(p.Containers) == 0 {
-			return nil, fmt.Errorf("docker: node %s has no container", name)
-		}
+	out, err := pods.Specs(c.cfg.Pod, c.cfg.Ports, cluster.Launch{
+		Nodes: c.cfg.Nodes, Options: c.cfg.Options, Version: c.cfg.Version, Bug: c.cfg.Bug, Seed: c.cfg.Seed,
+	})
+	for _, p := range out {
 		for i := range p.Containers {
 			switch image := &p.Containers[i].Image; {
 			case *image == "":
@@ -338,30 +300,8 @@ func (c *Cluster) askForPods() ([]cluster.Pod, error) {
 				*image = c.cfg.Image
 			}
 		}
-		out = append(out, p)
 	}
-	return out, nil
-}
-
-// dataDir is the system's data folder in its container.
-const dataDir = "/data"
-
-func (c *Cluster) launch(node string) cluster.Launch {
-	l := cluster.Launch{
-		Node: node, Nodes: c.cfg.Nodes, Dir: dataDir,
-		Listen: map[string]string{}, Dial: map[string]map[string]string{},
-		Options: c.cfg.Options, Version: c.cfg.Version, Bug: c.cfg.Bug, Seed: c.cfg.Seed,
-	}
-	for _, p := range c.cfg.Ports {
-		l.Listen[p.Name] = net.JoinHostPort("0.0.0.0", strconv.Itoa(p.Number))
-		for _, peer := range c.cfg.Nodes {
-			if l.Dial[peer] == nil {
-				l.Dial[peer] = map[string]string{}
-			}
-			l.Dial[peer][p.Name] = net.JoinHostPort(peer, strconv.Itoa(p.Number))
-		}
-	}
-	return l
+	return out, err
 }
 
 // ensureImages builds missing images and replaces the image names in specs by the names that the
@@ -386,31 +326,11 @@ func (c *Cluster) ensureImages(ctx context.Context, specs []cluster.Pod) (self s
 	return self, nil
 }
 
-// introduceTimeout is the time limit until an agent receives a datagram of the harness.
-const introduceTimeout = 30 * time.Second
-
-// introduce sends all nodes' addresses and names to every agent. After that, the nodes can reach
-// only each other and the harness.
-func (c *Cluster) introduce(ctx context.Context) error {
-	var addrs []string
-	for _, name := range c.cfg.Nodes {
-		addrs = append(addrs, c.pods[name].Addr)
-	}
-	return parallel(len(c.cfg.Nodes), func(i int) error {
-		p := c.pods[c.cfg.Nodes[i]]
-		err := p.Meet(ctx, introduceTimeout, addrs)
-		if err == nil {
-			_, err = p.Ask(ctx, agent.Request{Op: agent.OpNames, Addrs: addrs, Names: c.cfg.Nodes})
-		}
-		return err
-	})
-}
-
 // diedAtOnce returns an error if a node's processes have already ended, for example because of
 // invalid options.
 func (c *Cluster) diedAtOnce(ctx context.Context) error {
 	for _, name := range c.cfg.Nodes {
-		s, err := c.state(ctx, c.pods[name])
+		s, err := c.State(ctx, name)
 		if err != nil {
 			return err
 		}
@@ -438,6 +358,7 @@ func (c *Cluster) down(ctx context.Context) error {
 		p.Close()
 	}
 	clear(c.pods)
+	c.Forget()
 	if c.engine == nil {
 		return nil // nothing was created
 	}

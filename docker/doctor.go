@@ -9,6 +9,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/faultline-dev/faultline/docker/images"
+	"github.com/faultline-dev/faultline/pods"
 )
 
 // Engine describes the container engine.
@@ -99,7 +100,7 @@ func kernel(ctx context.Context, c *Cluster, host, arch string) map[string]strin
 	if err != nil {
 		return map[string]string{"agent": err.Error()}
 	}
-	k["clock"] = clockReason(arch)
+	k["clock"] = pods.ClockReason(arch)
 	k["fuse"] = fuseReason(host)
 	if k["fuse"] == "" && !strings.HasPrefix(host, "unix://") {
 		k["fuse"] = "unknown, since Docker runs on another machine"

@@ -70,14 +70,3 @@ func noEngine(err error) error {
 	why, _, _ := strings.Cut(err.Error(), ";") // the rest is advice for users of that library
 	return fmt.Errorf("docker: %w: %s: start Docker or set DOCKER_HOST; the bundled stores also run with --on local", ErrNoEngine, why)
 }
-
-// parallel calls f(0) to f(n-1) concurrently and joins the errors.
-func parallel(n int, f func(i int) error) error {
-	errs := make([]error, n)
-	var wg sync.WaitGroup
-	for i := range n {
-		wg.Go(func() { errs[i] = f(i) })
-	}
-	wg.Wait()
-	return errors.Join(errs...)
-}

@@ -1,26 +1,15 @@
 package docker
 
 import (
-	"archive/tar"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/moby/moby/client"
 	tc "github.com/testcontainers/testcontainers-go"
-)
 
-const (
-	// filesDir is the folder in a container to which cluster.Container.Files are copied.
-	filesDir = "/app"
-	// filesMost is the maximum total size of these files in bytes. This limit prevents copying a
-	// whole home folder by mistake.
-	filesMost = 256 << 20
+	"github.com/faultline-dev/faultline/pods"
 )
 
 // withConfigs gives a container the files of cluster.Container.Configs.
@@ -39,68 +28,11 @@ func (c *Cluster) copyFiles(ctx context.Context, id, folder string) error {
 		return nil
 	}
 	r, w := io.Pipe()
-	go func() { w.CloseWithError(pack(w, folder)) }()
+	go func() { w.CloseWithError(pods.Pack(w, folder)) }()
 	_, err := c.engine.CopyToContainer(ctx, id, client.CopyToContainerOptions{DestinationPath: "/", Content: r})
-	_ = r.Close() // if the copy has failed, this ends pack
+	_ = r.Close() // if the copy has failed, this ends Pack
 	if err != nil {
 		return fmt.Errorf("docker: cannot copy the files in %s: %w", folder, err)
 	}
 	return nil
-}
-
-// pack writes the files of a folder as a tar file, except hidden ones and the results of runs.
-func pack(w io.Writer, folder string) error {
-	t, size := tar.NewWriter(w), int64(0)
-	err := filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		if name := d.Name(); path != folder && (strings.HasPrefix(name, ".") || name == "runs") {
-			if d.IsDir() {
-				return filepath.SkipDir
-			}
-			return nil
-		}
-		info, err := d.Info()
-		if err != nil || !info.IsDir() && !info.Mode().IsRegular() && info.Mode()&fs.ModeSymlink == 0 {
-			return err
-		}
-		if size += info.Size(); size > filesMost {
-			return fmt.Errorf("%s has more than %d MiB of files: put the system file and its programs into a folder of their own", folder, filesMost>>20)
-		}
-		return packFile(t, folder, path, info)
-	})
-	return errors.Join(err, t.Close())
-}
-
-func packFile(t *tar.Writer, folder, path string, info fs.FileInfo) error {
-	link := ""
-	var err error
-	if info.Mode()&fs.ModeSymlink != 0 {
-		if link, err = os.Readlink(path); err != nil {
-			return err
-		}
-	}
-	h, err := tar.FileInfoHeader(info, link)
-	if err != nil {
-		return err
-	}
-	name, err := filepath.Rel(folder, path)
-	if err != nil {
-		return err
-	}
-	h.Name, h.Uid, h.Gid, h.Uname, h.Gname = filepath.ToSlash(filepath.Join(filesDir[1:], name)), 0, 0, "", ""
-	if info.IsDir() {
-		h.Name += "/"
-	}
-	if err := t.WriteHeader(h); err != nil || !info.Mode().IsRegular() {
-		return err
-	}
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	_, err = io.Copy(t, f)
-	return err
 }

@@ -24,25 +24,20 @@ import (
 	tcnet "github.com/testcontainers/testcontainers-go/network"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/pods"
 	"github.com/faultline-dev/faultline/pods/agent"
 	"github.com/faultline-dev/faultline/pods/disk"
 	"github.com/faultline-dev/faultline/pods/links"
 )
 
-// pod is a node: its agent and the system's containers, which use the agent's network.
+// pod is a node with the IDs of its containers.
 type pod struct {
-	node  cluster.Node
+	*pods.Node
 	agent string // ID of the agent's container
-	links.End
 
-	// mu is held while the node's processes, clocks or disks change. So a node is never paused
-	// while another goroutine waits for its answer.
-	mu     sync.Mutex
-	names  []string      // names of the system's containers, the main one first
-	want   cluster.State // the last requested state, for containers that Rebuild creates
-	past   []past        // replaced containers, which are kept for their logs
-	clocks clocks
-	disks  disks
+	mu    sync.Mutex
+	names []string // names of the system's containers, the main one first
+	past  []past   // replaced containers, which are kept for their logs
 
 	ids    sync.Mutex // guards system
 	system map[string]string
@@ -125,7 +120,7 @@ func openStdin(once bool) func(*container.Config) {
 
 // newPod starts a node's agent, whose container has the node's name, address and ports.
 func (c *Cluster) newPod(ctx context.Context, image, node string) (*pod, error) {
-	p := &pod{node: cluster.Node{Name: node, Host: node, Ports: map[string]string{}}, system: map[string]string{}}
+	p := &pod{Node: pods.NewNode(node), system: map[string]string{}}
 	probePort := fmt.Sprintf("%d/udp", agent.Port)
 	publish := []string{probePort}
 	for _, q := range c.cfg.Ports {
@@ -173,26 +168,26 @@ func (c *Cluster) newPod(ctx context.Context, image, node string) (*pod, error) 
 func (c *Cluster) address(ctx context.Context, p *pod, probePort string) error {
 	in, err := c.engine.ContainerInspect(ctx, p.agent, client.ContainerInspectOptions{})
 	if err != nil {
-		return fmt.Errorf("docker: cannot inspect the agent of %s: %w", p.node.Name, err)
+		return fmt.Errorf("docker: cannot inspect the agent of %s: %w", p.Name, err)
 	}
 	settings := in.Container.NetworkSettings
 	end := settings.Networks[c.network.Name]
 	if end == nil {
 		return fmt.Errorf("docker: the agent of %s has no network address; its log ends with:\n%s",
-			p.node.Name, logTail(ctx, c.engine, p.agent))
+			p.Name, logTail(ctx, c.engine, p.agent))
 	}
 	p.Addr = end.IPAddress.String()
 	published := func(port string) (string, error) {
 		for _, b := range settings.Ports[network.MustParsePort(port)] {
 			return net.JoinHostPort("127.0.0.1", b.HostPort), nil
 		}
-		return "", fmt.Errorf("docker: port %s of %s was not published", port, p.node.Name)
+		return "", fmt.Errorf("docker: port %s of %s was not published", port, p.Name)
 	}
 	for _, q := range c.cfg.Ports {
 		if q.Peer {
 			continue
 		}
-		if p.node.Ports[q.Name], err = published(fmt.Sprintf("%d/tcp", q.Number)); err != nil {
+		if p.Ports[q.Name], err = published(fmt.Sprintf("%d/tcp", q.Number)); err != nil {
 			return err
 		}
 	}
@@ -223,31 +218,26 @@ func jsonLogs() container.LogConfig {
 	return container.LogConfig{Type: "json-file", Config: map[string]string{"max-size": "1g", "max-file": "1"}}
 }
 
-// Limits for each container of a system.
-const (
-	memoryMost    = 4 << 30
-	processesMost = 4096
-)
+// processesMost limits the processes in each container of a system.
+const processesMost = 4096
 
 func limit(h *container.HostConfig) {
 	processes := int64(processesMost)
-	h.Memory, h.PidsLimit = memoryMost, &processes
+	h.Memory, h.PidsLimit = pods.SystemMemory, &processes
 }
 
 // limitOwn limits the memory of a container that runs faultline's own program, since this program
 // processes untrusted data from the system under test.
-func limitOwn(h *container.HostConfig) { h.Memory = 1 << 30 }
+func limitOwn(h *container.HostConfig) { h.Memory = pods.OwnMemory }
 
 // startSystem starts the system's containers on a node. The data of each container is in a volume,
 // so the data remains if the container is killed.
 func (c *Cluster) startSystem(ctx context.Context, p *pod, spec cluster.Pod) error {
 	for _, s := range spec.Containers {
-		if p.id(s.Name) != "" || s.Name == "" {
-			return fmt.Errorf("docker: node %s has two containers named %q", p.node.Name, s.Name)
-		}
-		if err := c.startContainer(ctx, p, s, c.name(p.node.Name, s.Name)); err != nil {
+		if err := c.startContainer(ctx, p, s, c.name(p.Name, s.Name)); err != nil {
 			return err
 		}
+		p.Add(&system{c: c, p: p, name: s.Name}, s, s.Data != "" && c.cfg.Disks)
 		p.mu.Lock()
 		p.names = append(p.names, s.Name)
 		p.mu.Unlock()
@@ -258,7 +248,7 @@ func (c *Cluster) startSystem(ctx context.Context, p *pod, spec cluster.Pod) err
 // startContainer starts one of the system's containers. If the container has data, the data is
 // stored in a volume with the given name.
 func (c *Cluster) startContainer(ctx context.Context, p *pod, s cluster.Container, volume string) error {
-	labels := c.owner.labels(c.cfg.RunID, roleNode, p.node.Name)
+	labels := c.owner.labels(c.cfg.RunID, roleNode, p.Name)
 	var (
 		mounts []mount.Mount
 		data   = mount.Mount{Type: mount.TypeVolume, Source: volume, Target: s.Data}
@@ -269,16 +259,16 @@ func (c *Cluster) startContainer(ctx context.Context, p *pod, s cluster.Containe
 			return err
 		}
 		data.Target, data.VolumeOptions = disk.Folder, &mount.VolumeOptions{NoCopy: true} // the engine must not copy files of the image into the volume
-		mounts = append(mounts, c.supervisor(p.node.Name, true))
+		mounts = append(mounts, c.supervisor(p.Name, true))
 	}
 	if s.Data != "" {
 		if _, err := c.engine.VolumeCreate(ctx, client.VolumeCreateOptions{Name: volume, Labels: labels}); err != nil {
-			return fmt.Errorf("docker: cannot create a volume for %s: %w", p.node.Name, err)
+			return fmt.Errorf("docker: cannot create a volume for %s: %w", p.Name, err)
 		}
 		mounts = append(mounts, data)
 	}
 	ctr, err := tc.Run(ctx, s.Image,
-		tc.WithName(c.name(p.node.Name, s.Name)),
+		tc.WithName(c.name(p.Name, s.Name)),
 		tc.WithLabels(labels),
 		tc.WithEnv(s.Env),
 		withConfigs(s.Configs),
@@ -288,7 +278,7 @@ func (c *Cluster) startContainer(ctx context.Context, p *pod, s cluster.Containe
 			// Disable the image's health check, which would run with the rights of the supervisor.
 			cfg.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
 			if s.Files != "" {
-				cfg.WorkingDir = filesDir
+				cfg.WorkingDir = pods.FilesDir
 			}
 		}),
 		tc.WithHostConfigModifier(func(h *container.HostConfig) {
@@ -308,7 +298,7 @@ func (c *Cluster) startContainer(ctx context.Context, p *pod, s cluster.Containe
 			func(ctx context.Context, ctr tc.Container) error { return c.checkMounts(ctx, ctr.GetContainerID()) },
 		}}))
 	if err != nil {
-		return fmt.Errorf("docker: cannot start %s of %s: %w", s.Name, p.node.Name, withLog(ctx, c.engine, ctr, err))
+		return fmt.Errorf("docker: cannot start %s of %s: %w", s.Name, p.Name, withLog(ctx, c.engine, ctr, err))
 	}
 	p.setID(s.Name, ctr.GetContainerID())
 	return nil

@@ -12,6 +12,8 @@ import (
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
+
+	"github.com/faultline-dev/faultline/pods"
 )
 
 // Item is a container, network or volume that belongs to a run.
@@ -83,7 +85,7 @@ func remove(ctx context.Context, c *client.Client, items []Item) error {
 		return slices.DeleteFunc(slices.Clone(items), func(i Item) bool { return i.Kind != kind })
 	}
 	each := func(items []Item, rm func(id string) error) error {
-		return parallel(len(items), func(i int) error {
+		return pods.Parallel(len(items), func(i int) error {
 			err := rm(items[i].ID)
 			if err == nil || errdefs.IsNotFound(err) || strings.Contains(err.Error(), "already in progress") {
 				return nil

@@ -3,13 +3,11 @@ package docker_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"math"
 	"net"
 	"os"
 	"os/exec"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,7 +15,6 @@ import (
 	"time"
 
 	"github.com/moby/moby/client"
-	"golang.org/x/sys/unix"
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker"
@@ -75,7 +72,9 @@ func TestIntegrationThroughput(t *testing.T) {
 			rounds = max(rounds, 31) // five rounds may fail by chance
 		}
 	}
-	shape(t, c, cluster.Shape{Delay: time.Millisecond}, link("n1", "n2"), link("n2", "n1"))
+	if err := c.Shape(t.Context(), "shape", []cluster.Link{{From: "n2", To: "n1"}}, cluster.Shape{Delay: time.Millisecond}, link("n1", "n2")); err != nil {
+		t.Fatal(err)
+	}
 	shaped := throughput(t, agent)
 	low, high := bounds(ratios)
 	t.Logf("with an agent %.0f MB/s, without %.0f MB/s (medians of %d); ratio %.3f (median of pairs; 95 %% sure: %.3f to %.3f); through the agent's queue %.0f MB/s",
@@ -119,31 +118,13 @@ func bareLink(t *testing.T, image, name string) {
 	}
 }
 
-// within runs f in the network namespace of a process.
-func within(pid int, f func() error) error {
-	done := make(chan error, 1)
-	go func() {
-		runtime.LockOSThread() // never unlocked, so that the thread ends with the goroutine
-		ns, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", pid))
-		if err == nil {
-			defer func() { _ = ns.Close() }()
-			err = unix.Setns(int(ns.Fd()), unix.CLONE_NEWNET)
-		}
-		if err == nil {
-			err = f()
-		}
-		done <- err
-	}()
-	return <-done
-}
-
 // throughput returns the throughput in MB/s between two containers, measured with sockets in
 // their networks.
 func throughput(t *testing.T, pids [2]int) float64 {
 	t.Helper()
 	const lasts = 200 * time.Millisecond
 	var l net.Listener
-	err := within(pids[1], func() (err error) {
+	err := dockertest.InNetwork(pids[1], func() (err error) {
 		l, err = (&net.ListenConfig{}).Listen(t.Context(), "tcp4", "0.0.0.0:0")
 		return err
 	})
@@ -167,7 +148,7 @@ func throughput(t *testing.T, pids [2]int) float64 {
 	}()
 	_, port, _ := strings.Cut(l.Addr().String(), ":")
 	var out net.Conn
-	err = within(pids[0], func() (err error) {
+	err = dockertest.InNetwork(pids[0], func() (err error) {
 		out, err = (&net.Dialer{Timeout: 5 * time.Second}).DialContext(t.Context(), "tcp4", net.JoinHostPort(address(t, pids[1]), port))
 		return err
 	})
@@ -189,7 +170,7 @@ func throughput(t *testing.T, pids [2]int) float64 {
 // address returns a container's address in its own network.
 func address(t *testing.T, pid int) (found string) {
 	t.Helper()
-	err := within(pid, func() error {
+	err := dockertest.InNetwork(pid, func() error {
 		all, err := net.InterfaceAddrs()
 		for _, a := range all {
 			if ip, ok := a.(*net.IPNet); ok && !ip.IP.IsLoopback() && ip.IP.To4() != nil {

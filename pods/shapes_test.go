@@ -1,4 +1,4 @@
-package docker_test
+package pods_test
 
 import (
 	"fmt"
@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/docker"
+	"github.com/faultline-dev/faultline/pods"
 	"github.com/faultline-dev/faultline/pods/agent"
 )
 
-func shapes(t *testing.T, c *docker.Cluster) {
+func shapes(t *testing.T, c pods.Cluster) {
 	t.Helper()
 	for name, s := range map[string]cluster.Shape{"between 0 and 1": {Loss: 2}, "cannot be negative": {Delay: -1}} {
 		if err := c.Shapes(s); err == nil || !strings.Contains(err.Error(), name) {
@@ -30,7 +30,7 @@ func shapes(t *testing.T, c *docker.Cluster) {
 	t.Logf("this kernel: %v", f)
 	for _, s := range []struct {
 		name, feature string
-		measure       func(measuring, *docker.Cluster)
+		measure       func(measuring, pods.Cluster)
 	}{
 		{"loss", agent.FeatureLoss, lossy},
 		{"delay", agent.FeatureQueue, delayed},
@@ -71,7 +71,7 @@ func measure(t *testing.T, f func(measuring)) {
 	t.Error("three times in a row")
 }
 
-func measured(t *testing.T, c *docker.Cluster, p cluster.Probes, l cluster.Link) cluster.Quality {
+func measured(t *testing.T, c pods.Cluster, p cluster.Probes, l cluster.Link) cluster.Quality {
 	t.Helper()
 	q, err := c.Measure(t.Context(), []cluster.Link{l}, p)
 	if err != nil {
@@ -81,14 +81,14 @@ func measured(t *testing.T, c *docker.Cluster, p cluster.Probes, l cluster.Link)
 	return q[l]
 }
 
-func shape(t *testing.T, c *docker.Cluster, s cluster.Shape, links ...cluster.Link) {
+func shape(t *testing.T, c pods.Cluster, s cluster.Shape, links ...cluster.Link) {
 	t.Helper()
 	if err := c.Shape(t.Context(), "shape", links, s); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func lossy(t measuring, c *docker.Cluster) {
+func lossy(t measuring, c pods.Cluster) {
 	t.Helper()
 	const loss = 0.2
 	p := cluster.Probes{Count: 2000, Size: 64, Every: 200 * time.Microsecond}
@@ -106,7 +106,7 @@ func lossy(t measuring, c *docker.Cluster) {
 	}
 }
 
-func delayed(t measuring, c *docker.Cluster) {
+func delayed(t measuring, c pods.Cluster) {
 	t.Helper()
 	const delay = 50 * time.Millisecond
 	p := cluster.Probes{Count: 200, Size: 64, Every: time.Millisecond}
@@ -152,7 +152,7 @@ func roundTrip(t *testing.T, url string) time.Duration {
 	return took[5]
 }
 
-func limited(t measuring, c *docker.Cluster) {
+func limited(t measuring, c pods.Cluster) {
 	t.Helper()
 	const rate = 1_000_000
 	l := link("n1", "n2")
@@ -169,7 +169,7 @@ func limited(t measuring, c *docker.Cluster) {
 	}
 }
 
-func reordered(t measuring, c *docker.Cluster) {
+func reordered(t measuring, c pods.Cluster) {
 	t.Helper()
 	l := link("n1", "n2")
 	shape(t.T, c, cluster.Shape{Reorder: 0.1}, l)
@@ -180,7 +180,7 @@ func reordered(t measuring, c *docker.Cluster) {
 	}
 }
 
-func duplicated(t measuring, c *docker.Cluster) {
+func duplicated(t measuring, c pods.Cluster) {
 	t.Helper()
 	const share = 0.2
 	p := cluster.Probes{Count: 2000, Size: 64, Every: 200 * time.Microsecond}
@@ -199,7 +199,7 @@ func duplicated(t measuring, c *docker.Cluster) {
 }
 
 // corrupted: checksums turn corrupted datagrams into lost ones.
-func corrupted(t measuring, c *docker.Cluster) {
+func corrupted(t measuring, c pods.Cluster) {
 	t.Helper()
 	const share = 0.2
 	p := cluster.Probes{Count: 2000, Size: 64, Every: 200 * time.Microsecond}
@@ -216,33 +216,33 @@ func corrupted(t measuring, c *docker.Cluster) {
 
 // firstDatagram measures how soon after a request the first datagram is blocked, and how soon
 // datagrams pass again. n2 sends one per millisecond to n1.
-func firstDatagram(t *testing.T, c *docker.Cluster) {
+func firstDatagram(t *testing.T, c pods.Cluster) {
 	t.Helper()
 	const count, every, rounds = 250, time.Millisecond, 15
-	to, err := c.Addr("n1")
+	to, err := c.Node("n1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	from, err := c.Addr("n2")
+	from, err := c.Node("n2")
 	if err != nil {
 		t.Fatal(err)
 	}
 	round := func(name string, change func()) (received int, began, asked time.Time) {
 		t.Helper()
-		q := agent.Request{Op: agent.OpSend, Token: name, Addrs: []string{to}, Probes: cluster.Probes{Count: count, Size: 64, Every: every}}
+		q := agent.Request{Op: agent.OpSend, Token: name, Addrs: []string{to.Addr}, Probes: cluster.Probes{Count: count, Size: 64, Every: every}}
 		began = time.Now()
-		if _, err := c.AskAgent(t.Context(), "n2", q); err != nil {
+		if _, err := from.Ask(t.Context(), q); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(50 * time.Millisecond)
 		asked = time.Now()
 		change()
 		time.Sleep(count*every + 100*time.Millisecond)
-		r, err := c.AskAgent(t.Context(), "n1", agent.Request{Op: agent.OpCount, Token: name})
+		r, err := to.Ask(t.Context(), agent.Request{Op: agent.OpCount, Token: name})
 		if err != nil {
 			t.Fatal(err)
 		}
-		return r.Counts[from].Received, began, asked
+		return r.Counts[from.Addr].Received, began, asked
 	}
 	var blocked, passing []time.Duration
 	l := link("n2", "n1")

@@ -1,4 +1,4 @@
-package docker_test
+package pods_test
 
 import (
 	"context"
@@ -11,9 +11,9 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/etcd"
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/pods"
 )
 
 // powerCuts returns the number of power failures: enough to see the loss, or as many as were
@@ -32,7 +32,7 @@ func TestIntegrationPowerLossOfOneEtcd(t *testing.T) {
 	for version, loses := range map[string]bool{"3.5.2": true, "": false} {
 		t.Run("etcd "+version, func(t *testing.T) {
 			s := etcd.System()
-			c, opts := dockertest.UpDisks(t, s, 1, nil, version)
+			c, opts := upDisks(t, s, 1, nil, version)
 			breakAll(t, c, cluster.Disk{Fault: cluster.LoseUnsynced})
 			lost, acknowledged, cuts, lossy := 0, 0, 0, 0
 			// Whether the power fails between a write's acknowledgement and its sync depends on the
@@ -56,7 +56,7 @@ func TestIntegrationPowerLossOfOneEtcd(t *testing.T) {
 
 // writeUntilCut writes with 8 clients to a disk with slow syncs, simulates a power failure just
 // after an acknowledgement, restarts the node, and returns the acknowledged keys.
-func writeUntilCut(t *testing.T, s clients.System, c *docker.Cluster, opts map[string]string, prefix string) []string {
+func writeUntilCut(t *testing.T, s clients.System, c pods.Cluster, opts map[string]string, prefix string) []string {
 	t.Helper()
 	const writers = 8
 	ctx, cancel := context.WithCancel(t.Context())
@@ -111,7 +111,7 @@ func writeUntilCut(t *testing.T, s clients.System, c *docker.Cluster, opts map[s
 	return keys
 }
 
-func missing(t *testing.T, s clients.System, c *docker.Cluster, opts map[string]string, keys []string) (lost int) {
+func missing(t *testing.T, s clients.System, c pods.Cluster, opts map[string]string, keys []string) (lost int) {
 	t.Helper()
 	anew := open[*etcd.Client](t, s, c, opts)
 	client := anew()

@@ -1,4 +1,4 @@
-package docker_test
+package pods_test
 
 import (
 	"bytes"
@@ -9,40 +9,49 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/moby/moby/client"
-
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/etcd"
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/nemesis/all"
+	"github.com/faultline-dev/faultline/pods"
 )
 
 // eyes observes an etcd cluster in containers without using the agents or the nemesis: through
 // etcd's API, /proc, and the kernel's TCP counters.
 type eyes struct {
 	*testing.T
-	c      *docker.Cluster
-	opts   map[string]string
-	engine *client.Client
+	c    pods.Cluster
+	opts map[string]string
 }
 
-// pid returns the process id, on this machine, of the first process of a node's database, or 0.
+// pid returns the process ID, on this machine, of a node's etcd, or 0.
 func (e eyes) pid(node string) int {
 	e.Helper()
-	in, err := e.engine.ContainerInspect(e.Context(), "faultline-"+e.c.RunID()+"-"+node+"-db", client.ContainerInspectOptions{})
+	addr, err := e.c.Addr(node)
 	if err != nil {
 		e.Fatal(err)
 	}
-	return in.Container.State.Pid
+	all, _ := filepath.Glob("/proc/[0-9]*")
+	for _, dir := range all {
+		if name, _ := os.ReadFile(dir + "/comm"); string(name) != "etcd\n" {
+			continue
+		}
+		routes, _ := os.ReadFile(dir + "/net/fib_trie")
+		if strings.Contains(strings.Join(strings.Fields(string(routes)), " "), " "+addr+" /32 host LOCAL") {
+			pid, _ := strconv.Atoi(filepath.Base(dir))
+			return pid
+		}
+	}
+	return 0
 }
 
 // state returns the kernel's state letter of the database's process, or "".
@@ -182,7 +191,7 @@ func (e eyes) passes(from, to string) bool {
 	e.Helper()
 	socket := func(node string) *net.UDPConn {
 		var u *net.UDPConn
-		err := within(e.pid(node), func() (err error) {
+		err := dockertest.InNetwork(e.pid(node), func() (err error) {
 			u, err = net.ListenUDP("udp4", nil)
 			return err
 		})
@@ -220,8 +229,8 @@ func (e eyes) members() int {
 // independently of their own probes: each one takes effect and is reverted.
 func TestIntegrationFaultsFromOutside(t *testing.T) {
 	s := etcd.System()
-	c, opts := dockertest.Up(t, s, 3, nil, "")
-	e := eyes{t, c, opts, dockertest.Need(t)}
+	c, opts := up(t, s, 3, nil, "")
+	e := eyes{t, c, opts}
 	quietLink := func(proto, name string) func(eyes) bool {
 		return func(e eyes) bool {
 			return e.until(func() bool { // there is a second without many changes

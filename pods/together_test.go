@@ -1,4 +1,4 @@
-package docker_test
+package pods_test
 
 import (
 	"fmt"
@@ -22,7 +22,7 @@ import (
 // and it never reports a damaged disk.
 func TestIntegrationFaultsOnTheSameNode(t *testing.T) {
 	s := raft.System(nil)
-	c, opts := dockertest.UpDisks(t, s, 1, nil, "")
+	c, opts := upDisks(t, s, 1, nil, "")
 	rt := cluster.Real()
 	rng := rand.New(rand.NewPCG(1, 0))
 	var plan nemesis.Plan

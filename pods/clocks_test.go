@@ -1,4 +1,4 @@
-package docker_test
+package pods_test
 
 import (
 	"bufio"
@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/go-zookeeper/zk"
-	"github.com/moby/moby/client"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/bundled"
@@ -21,32 +20,31 @@ import (
 	"github.com/faultline-dev/faultline/clients/redis"
 	"github.com/faultline-dev/faultline/clients/zookeeper"
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/docker"
-	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/pods"
 )
 
 // These tests read the nodes' time over their client ports.
 
 func TestIntegrationClockRedis(t *testing.T) {
-	c, _ := dockertest.Up(t, redis.System(), 1, map[string]string{"mode": "single"}, "")
+	c, _ := up(t, redis.System(), 1, map[string]string{"mode": "single"}, "")
 	wrong(t, c, 200*time.Millisecond, redisTime)
 	drifts(t, c, redisTime)
 }
 
 func TestIntegrationClockEtcd(t *testing.T) {
-	c, _ := dockertest.Up(t, etcd.System(), 1, nil, "")
+	c, _ := up(t, etcd.System(), 1, nil, "")
 	wrong(t, c, 2*time.Second, httpDate) // the header has a resolution of one second
 }
 
 func TestIntegrationClockZooKeeper(t *testing.T) {
-	c, _ := dockertest.Up(t, zookeeper.System(), 1, nil, "")
+	c, _ := up(t, zookeeper.System(), 1, nil, "")
 	wrong(t, c, time.Second, modified)
 }
 
 // The bundled Raft store is a static Go program that uses its monotonic clock.
 func TestIntegrationClockRaft(t *testing.T) {
 	s := raft.System(nil)
-	c, opts := dockertest.Up(t, s, 3, nil, "")
+	c, opts := up(t, s, 3, nil, "")
 	client := bundled.New(clients.Target{Node: c.Nodes()[0], Cluster: c, Options: opts, Timeout: time.Second})
 	defer func() { _ = client.Close() }()
 	pace := func() float64 {
@@ -55,7 +53,6 @@ func TestIntegrationClockRaft(t *testing.T) {
 		time.Sleep(500 * time.Millisecond)
 		return float64(status(t, client)-from) / float64(time.Since(start))
 	}
-	leave(t, "faultline-"+c.RunID()+"-n1", "-db-clock")
 	for _, rate := range []float64{3, 1, 0.5, 1} {
 		skew(t, c, cluster.Skew{Rate: rate})
 		measure(t, func(t measuring) {
@@ -68,20 +65,6 @@ func TestIntegrationClockRaft(t *testing.T) {
 	}
 }
 
-// leave creates a container with the image and name of another one plus a suffix, as an engine does
-// that finishes a request after the harness has given it up.
-func leave(t *testing.T, of, suffix string) {
-	t.Helper()
-	engine := dockertest.Need(t)
-	in, err := engine.ContainerInspect(t.Context(), of, client.ContainerInspectOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := engine.ContainerCreate(t.Context(), client.ContainerCreateOptions{Name: of + suffix, Image: in.Container.Image}); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func status(t *testing.T, c *bundled.Client) time.Duration {
 	t.Helper()
 	s, err := c.Status(t.Context())
@@ -91,7 +74,7 @@ func status(t *testing.T, c *bundled.Client) time.Duration {
 	return time.Duration(s.Now)
 }
 
-func skew(t *testing.T, c *docker.Cluster, s cluster.Skew) {
+func skew(t *testing.T, c pods.Cluster, s cluster.Skew) {
 	t.Helper()
 	start := time.Now()
 	if err := c.Skew(t.Context(), "n1", s); err != nil {
@@ -102,7 +85,7 @@ func skew(t *testing.T, c *docker.Cluster, s cluster.Skew) {
 
 // wrong sets the clock of n1 ahead and back, kills and restarts the node, and resets the clock.
 // After each step it reads the node's time.
-func wrong(t *testing.T, c *docker.Cluster, slack time.Duration, ask func(*testing.T, *docker.Cluster) time.Time) {
+func wrong(t *testing.T, c pods.Cluster, slack time.Duration, ask func(*testing.T, pods.Cluster) time.Time) {
 	t.Helper()
 	look := func(what string, want time.Duration) {
 		t.Helper()
@@ -144,7 +127,7 @@ func wrong(t *testing.T, c *docker.Cluster, slack time.Duration, ask func(*testi
 	look("after", 0)
 }
 
-func drifts(t *testing.T, c *docker.Cluster, ask func(*testing.T, *docker.Cluster) time.Time) {
+func drifts(t *testing.T, c pods.Cluster, ask func(*testing.T, pods.Cluster) time.Time) {
 	t.Helper()
 	skew(t, c, cluster.Skew{Rate: 3})
 	time.Sleep(time.Second)
@@ -177,7 +160,7 @@ func eventually[T any](t *testing.T, ask func(ctx context.Context) (T, error)) (
 	return answer
 }
 
-func redisTime(t *testing.T, c *docker.Cluster) time.Time {
+func redisTime(t *testing.T, c pods.Cluster) time.Time {
 	t.Helper()
 	return eventually(t, func(ctx context.Context) (time.Time, error) {
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", c.Nodes()[0].Ports["redis"])
@@ -204,7 +187,7 @@ func redisTime(t *testing.T, c *docker.Cluster) time.Time {
 	})
 }
 
-func httpDate(t *testing.T, c *docker.Cluster) time.Time {
+func httpDate(t *testing.T, c pods.Cluster) time.Time {
 	t.Helper()
 	return eventually(t, func(ctx context.Context) (time.Time, error) {
 		q, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+c.Nodes()[0].Ports["client"]+"/version", nil)
@@ -221,7 +204,7 @@ func httpDate(t *testing.T, c *docker.Cluster) time.Time {
 }
 
 // modified returns the time that ZooKeeper records for a new write.
-func modified(t *testing.T, c *docker.Cluster) time.Time {
+func modified(t *testing.T, c pods.Cluster) time.Time {
 	t.Helper()
 	return eventually(t, func(context.Context) (time.Time, error) {
 		conn, _, err := zk.Connect([]string{c.Nodes()[0].Ports["client"]}, 4*time.Second, zk.WithLogInfo(false), zk.WithLogger(silent{}))

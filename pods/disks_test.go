@@ -1,4 +1,4 @@
-package docker_test
+package pods_test
 
 import (
 	"bufio"
@@ -15,13 +15,13 @@ import (
 	"github.com/faultline-dev/faultline/clients/raft"
 	"github.com/faultline-dev/faultline/clients/redis"
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/pods"
 )
 
 // power simulates a power failure of all nodes at the same time, and restarts them.
-func power(t *testing.T, c *docker.Cluster, ready func()) {
+func power(t *testing.T, c pods.Cluster, ready func()) {
 	t.Helper()
 	start := time.Now()
 	err := together(c, func(n string) error { return c.Kill(t.Context(), n) })
@@ -36,7 +36,7 @@ func power(t *testing.T, c *docker.Cluster, ready func()) {
 	t.Logf("cut in %v, serves again after %v", cut.Round(time.Millisecond), time.Since(start).Round(time.Millisecond))
 }
 
-func together(c *docker.Cluster, do func(node string) error) error {
+func together(c pods.Cluster, do func(node string) error) error {
 	nodes := c.Nodes()
 	errs := make(chan error, len(nodes))
 	for _, n := range nodes {
@@ -51,14 +51,14 @@ func together(c *docker.Cluster, do func(node string) error) error {
 	return first
 }
 
-func breakAll(t *testing.T, c *docker.Cluster, d cluster.Disk) {
+func breakAll(t *testing.T, c pods.Cluster, d cluster.Disk) {
 	t.Helper()
 	if err := together(c, func(n string) error { return c.Break(t.Context(), "test", n, d) }); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func damage(t *testing.T, c *docker.Cluster) (sum cluster.Damage) {
+func damage(t *testing.T, c pods.Cluster) (sum cluster.Damage) {
 	t.Helper()
 	for _, n := range c.Nodes() {
 		d, err := c.Damage(t.Context(), n.Name)
@@ -72,7 +72,7 @@ func damage(t *testing.T, c *docker.Cluster) (sum cluster.Damage) {
 
 // loss writes and simulates power failures, several times, and counts the acknowledged writes
 // that were lost.
-func loss(t *testing.T, c *docker.Cluster, crashes, writes int, ready func(), write func(key string) error, has func(key string) bool) (acknowledged, lost int) {
+func loss(t *testing.T, c pods.Cluster, crashes, writes int, ready func(), write func(key string) error, has func(key string) bool) (acknowledged, lost int) {
 	t.Helper()
 	breakAll(t, c, cluster.Disk{Fault: cluster.LoseUnsynced})
 	for crash := range crashes {
@@ -97,7 +97,7 @@ func loss(t *testing.T, c *docker.Cluster, crashes, writes int, ready func(), wr
 
 func TestIntegrationDiskRedis(t *testing.T) {
 	s := redis.System()
-	c, opts := dockertest.UpDisks(t, s, 2, map[string]string{"mode": "replicated", "fsync": "everysec"}, "")
+	c, opts := upDisks(t, s, 2, map[string]string{"mode": "replicated", "fsync": "everysec"}, "")
 	ready := func() {
 		for _, n := range c.Nodes() {
 			dockertest.Ready(t, s, clients.Target{Node: n, Cluster: c, Options: opts, Timeout: time.Second})
@@ -130,13 +130,13 @@ func TestIntegrationDiskRedis(t *testing.T) {
 	}
 }
 
-func redisHas(t *testing.T, c *docker.Cluster, key string) bool {
+func redisHas(t *testing.T, c pods.Cluster, key string) bool {
 	t.Helper()
 	return eventually(t, func(ctx context.Context) (string, error) { return redisSay(ctx, c, "EXISTS "+key) }) == ":1"
 }
 
 // redisSay sends a command and returns the first line of the answer.
-func redisSay(ctx context.Context, c *docker.Cluster, command string) (string, error) {
+func redisSay(ctx context.Context, c pods.Cluster, command string) (string, error) {
 	conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", c.Nodes()[0].Ports["redis"])
 	if err != nil {
 		return "", err
@@ -156,7 +156,7 @@ func redisSay(ctx context.Context, c *docker.Cluster, command string) (string, e
 
 func TestIntegrationDiskEtcd(t *testing.T) {
 	s := etcd.System()
-	c, opts := dockertest.UpDisks(t, s, 3, nil, "")
+	c, opts := upDisks(t, s, 3, nil, "")
 	client := open[*etcd.Client](t, s, c, opts)
 	noneLost(t, s, c, opts,
 		func(key string) error { _, err := client().Write(t.Context(), key, 1); return err },
@@ -165,7 +165,7 @@ func TestIntegrationDiskEtcd(t *testing.T) {
 
 func TestIntegrationDiskRaft(t *testing.T) {
 	s := raft.System(nil)
-	c, opts := dockertest.UpDisks(t, s, 3, nil, "")
+	c, opts := upDisks(t, s, 3, nil, "")
 	client := open[bundled.TxnClient](t, s, c, opts)
 	noneLost(t, s, c, opts,
 		func(key string) error { _, err := client().Write(t.Context(), key, 1); return err },
@@ -203,7 +203,7 @@ func TestIntegrationDiskRaft(t *testing.T) {
 }
 
 // open returns a function that returns a new client of the first node.
-func open[C clients.Client](t *testing.T, s clients.System, c *docker.Cluster, opts map[string]string) func() C {
+func open[C clients.Client](t *testing.T, s clients.System, c pods.Cluster, opts map[string]string) func() C {
 	t.Helper()
 	return func() C {
 		t.Helper()
@@ -223,7 +223,7 @@ func open[C clients.Client](t *testing.T, s clients.System, c *docker.Cluster, o
 	}
 }
 
-func noneLost(t *testing.T, s clients.System, c *docker.Cluster, opts map[string]string, write func(key string) error, read func(ctx context.Context, key string) (history.Reply, error)) {
+func noneLost(t *testing.T, s clients.System, c pods.Cluster, opts map[string]string, write func(key string) error, read func(ctx context.Context, key string) (history.Reply, error)) {
 	t.Helper()
 	ready := func() {
 		for _, n := range c.Nodes() {

@@ -1,0 +1,77 @@
+package pods
+
+import (
+	"archive/tar"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+const (
+	// FilesDir is the folder in a container to which cluster.Container.Files are copied.
+	FilesDir = "/app"
+	// filesMost is the maximum total size of these files in bytes. This limit prevents copying a
+	// whole home folder by mistake.
+	filesMost = 256 << 20
+)
+
+// Pack writes the files of a folder as a tar file, except hidden ones and the results of runs.
+func Pack(w io.Writer, folder string) error {
+	t, size := tar.NewWriter(w), int64(0)
+	err := filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if name := d.Name(); path != folder && (strings.HasPrefix(name, ".") || name == "runs") {
+			if d.IsDir() {
+				return filepath.SkipDir
+			}
+			return nil
+		}
+		info, err := d.Info()
+		if err != nil || !info.IsDir() && !info.Mode().IsRegular() && info.Mode()&fs.ModeSymlink == 0 {
+			return err
+		}
+		if size += info.Size(); size > filesMost {
+			return fmt.Errorf("%s has more than %d MiB of files: put the system file and its programs into a folder of their own", folder, filesMost>>20)
+		}
+		return packFile(t, folder, path, info)
+	})
+	return errors.Join(err, t.Close())
+}
+
+func packFile(t *tar.Writer, folder, path string, info fs.FileInfo) error {
+	link := ""
+	var err error
+	if info.Mode()&fs.ModeSymlink != 0 {
+		if link, err = os.Readlink(path); err != nil {
+			return err
+		}
+	}
+	h, err := tar.FileInfoHeader(info, link)
+	if err != nil {
+		return err
+	}
+	name, err := filepath.Rel(folder, path)
+	if err != nil {
+		return err
+	}
+	h.Name, h.Uid, h.Gid, h.Uname, h.Gname = filepath.ToSlash(filepath.Join(FilesDir[1:], name)), 0, 0, "", ""
+	if info.IsDir() {
+		h.Name += "/"
+	}
+	if err := t.WriteHeader(h); err != nil || !info.Mode().IsRegular() {
+		return err
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	_, err = io.Copy(t, f)
+	return err
+}

@@ -1,0 +1,246 @@
+// Package pods injects faults into nodes that run in containers, no matter who runs the containers.
+// The environments docker and kubernetes create the containers and leave the rest to this package.
+//
+// A node is a pod: several containers that share one network namespace. One of them runs the agent,
+// which injects network faults. The agent also forwards requests to the helper processes that change
+// clocks, break disks and supervise the system.
+package pods
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/pods/agent"
+	"github.com/faultline-dev/faultline/pods/clock"
+	"github.com/faultline-dev/faultline/pods/links"
+)
+
+// Container controls the processes in one of the system's containers. Only State is called
+// concurrently with other methods.
+type Container interface {
+	State(ctx context.Context) (cluster.State, error)
+	// Kill sends SIGKILL to processes that are running or paused.
+	Kill(ctx context.Context) error
+	// Start starts dead processes again, with their data.
+	Start(ctx context.Context) error
+	// Pause pauses running processes, and Resume continues paused ones.
+	Pause(ctx context.Context) error
+	Resume(ctx context.Context) error
+	// Replace starts s without data, in place of dead processes.
+	Replace(ctx context.Context, s cluster.Container) error
+	// StartClock starts faultline with ClockArgs among the processes, unless it runs there already.
+	StartClock(ctx context.Context) error
+	// Damage returns the content of disk.StateFile.
+	Damage(ctx context.Context) (cluster.Damage, error)
+}
+
+// container is a Container with the description from which it was first started.
+type container struct {
+	Container
+	spec cluster.Container
+	disk bool // whether its disk can fail
+}
+
+// Node is a pod: its agent and the system's containers.
+type Node struct {
+	cluster.Node
+	links.End
+	// Key is the secret of the node's helper processes, which expect it in agent.KeyEnv.
+	Key agent.Key
+
+	containers []container // the main one first
+
+	// mu is held while the node's processes, clocks or disks change. So a node is never paused
+	// while another goroutine waits for its answer.
+	mu     sync.Mutex
+	want   cluster.State  // the last requested state
+	skew   *clock.Skew    // nil before the first change
+	faults []diskFault    // in order of arrival
+	past   cluster.Damage // damage to the disks of containers that were replaced
+}
+
+// NewNode returns a node without containers. The caller must set its Ports and its End.
+func NewNode(name string) *Node {
+	return &Node{
+		Node: cluster.Node{Name: name, Host: name, Ports: map[string]string{}},
+		Key:  agent.Key(rand.Text()), want: cluster.Running,
+	}
+}
+
+// Add adds a container before the first fault. disk is true if the container runs DiskArgs.
+func (n *Node) Add(c Container, spec cluster.Container, disk bool) {
+	n.containers = append(n.containers, container{c, spec, disk})
+}
+
+// Forward sends a request through the agent to the helper process at address (see agent.SideName).
+func (n *Node) Forward(ctx context.Context, address string, q, answer any) error {
+	body, err := json.Marshal(q)
+	if err != nil {
+		return err
+	}
+	r, err := n.Ask(ctx, agent.Request{Op: agent.OpForward, ID: address, Body: body, Key: n.Key})
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(r.Body, answer)
+}
+
+// absent reports whether err means that a helper process is not running or ended during the
+// request.
+func absent(err error) bool {
+	signs := []string{"connection refused", "gave no answer", "connection reset", "broken pipe"}
+	return err != nil && slices.ContainsFunc(signs, func(s string) bool { return strings.Contains(err.Error(), s) })
+}
+
+// Config describes the environment of a Group.
+type Config struct {
+	// Apart and Idle have the same meaning as in links.Config.
+	Apart bool
+	Idle  func(ctx context.Context) (map[string]string, error)
+}
+
+// Group contains the running nodes of a cluster and injects their faults. Clusters embed it.
+type Group struct {
+	*links.Network
+
+	mu    sync.Mutex
+	nodes []*Node
+}
+
+// Cluster lists the capabilities that every environment with pods has.
+type Cluster interface {
+	cluster.Cluster
+	cluster.Killer
+	cluster.Pauser
+	cluster.Observer
+	cluster.Network
+	cluster.Shaper
+	cluster.Meter
+	cluster.Clocks
+	cluster.ClockRefuser
+	cluster.Disks
+	cluster.Rebuilder
+	cluster.Logs
+	cluster.Watcher
+	Node(name string) (*Node, error)
+	Addr(node string) (string, error)
+	Features(ctx context.Context) (map[string]string, error)
+}
+
+// NewGroup returns a group without nodes.
+func NewGroup(cfg Config) *Group {
+	g := &Group{}
+	g.Network = links.New(links.Config{End: g.end, Running: g.names, Idle: cfg.Idle, Apart: cfg.Apart})
+	return g
+}
+
+// Introduce makes nodes the nodes of the group, and sends their addresses and names to every agent.
+// After that, the nodes can reach only each other and the harness. The system must start later, so
+// that it can resolve all names.
+func (g *Group) Introduce(ctx context.Context, nodes []*Node) error {
+	g.mu.Lock()
+	g.nodes = nodes
+	g.mu.Unlock()
+	var addrs []string
+	for _, n := range nodes {
+		addrs = append(addrs, n.Addr)
+	}
+	return Parallel(len(nodes), func(i int) error {
+		err := nodes[i].Meet(ctx, patience, addrs)
+		if err == nil {
+			_, err = nodes[i].Ask(ctx, agent.Request{Op: agent.OpNames, Addrs: addrs, Names: g.names()})
+		}
+		return err
+	})
+}
+
+// Forget removes all nodes from the group.
+func (g *Group) Forget() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.nodes = nil
+}
+
+func (g *Group) all() []*Node {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.nodes
+}
+
+func (g *Group) names() (names []string) {
+	for _, n := range g.all() {
+		names = append(names, n.Name)
+	}
+	return names
+}
+
+// Node returns a running node.
+func (g *Group) Node(name string) (*Node, error) {
+	for _, n := range g.all() {
+		if n.Name == name {
+			return n, nil
+		}
+	}
+	return nil, fmt.Errorf("pods: unknown node %q; the nodes are: %s", name, strings.Join(g.names(), ", "))
+}
+
+func (g *Group) end(name string) (links.End, error) {
+	n, err := g.Node(name)
+	if err != nil {
+		return links.End{}, err
+	}
+	return n.End, nil
+}
+
+// locked calls f while it holds the mutex of a node.
+func (g *Group) locked(name string, f func(*Node) error) error {
+	n, err := g.Node(name)
+	if err != nil {
+		return err
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return f(n)
+}
+
+// Parallel calls f(0) to f(n-1) concurrently and joins the errors.
+func Parallel(n int, f func(i int) error) error {
+	errs := make([]error, n)
+	var wg sync.WaitGroup
+	for i := range n {
+		wg.Go(func() { errs[i] = f(i) })
+	}
+	wg.Wait()
+	return errors.Join(errs...)
+}
+
+const (
+	// patience is the time limit for the start of a helper process, and for the end of a container.
+	patience  = 30 * time.Second
+	pollPause = 10 * time.Millisecond
+)
+
+// poll repeats try until it is done, and returns its last error.
+func poll(ctx context.Context, try func(context.Context) (done bool, err error)) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for {
+		done, err := try(ctx)
+		if done {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return errors.Join(err, ctx.Err())
+		case <-time.After(pollPause):
+		}
+	}
+}

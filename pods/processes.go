@@ -1,0 +1,196 @@
+package pods
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/pods/disk"
+)
+
+// each calls f concurrently for the node's containers that are in one of the given states.
+func (n *Node) each(ctx context.Context, what string, f func(container, context.Context) error, states ...cluster.State) error {
+	return Parallel(len(n.containers), func(i int) error {
+		c := n.containers[i]
+		s, err := c.State(ctx)
+		if err == nil && slices.Contains(states, s) {
+			err = f(c, ctx)
+		}
+		if err != nil {
+			return fmt.Errorf("pods: cannot %s %s of %s: %w", what, c.spec.Name, n.Name, err)
+		}
+		return nil
+	})
+}
+
+// Kill ends the node's processes with SIGKILL, even if they are paused. If a disk fault that loses
+// unsynced data is active, Kill simulates a power failure.
+func (g *Group) Kill(ctx context.Context, node string) error {
+	return g.locked(node, func(n *Node) error {
+		n.want = cluster.Dead
+		return n.kill(ctx, n.powerRequest())
+	})
+}
+
+// kill kills the node's processes and waits until they have ended. Where the disk can fail, the
+// request q kills them. Otherwise they could see errors of the file system before they die.
+func (n *Node) kill(ctx context.Context, q disk.Request) error {
+	return Parallel(len(n.containers), func(i int) error {
+		c := n.containers[i]
+		s, err := c.State(ctx)
+		if err == nil && s != cluster.Dead {
+			err = n.killContainer(ctx, c, s, q)
+		}
+		if err != nil {
+			return fmt.Errorf("pods: cannot kill %s of %s: %w", c.spec.Name, n.Name, err)
+		}
+		return nil
+	})
+}
+
+func (n *Node) killContainer(ctx context.Context, c container, s cluster.State, q disk.Request) (err error) {
+	switch {
+	case !c.disk:
+		err = c.Kill(ctx)
+	case s == cluster.Paused:
+		err = c.Resume(ctx)
+	}
+	if err == nil && c.disk {
+		_, err = n.askDisk(ctx, c, q)
+	}
+	if err != nil {
+		return err
+	}
+	return poll(ctx, func(ctx context.Context) (bool, error) {
+		s, err := c.State(ctx)
+		return err != nil || s == cluster.Dead, err
+	})
+}
+
+// Start restarts the node's processes with their data. Active disk and clock faults continue.
+func (g *Group) Start(ctx context.Context, node string) error {
+	return g.locked(node, func(n *Node) error {
+		n.want = cluster.Running
+		if err := n.each(ctx, "start", container.Start, cluster.Dead); err != nil {
+			return err
+		}
+		return n.restore(ctx)
+	})
+}
+
+// restore applies the active disk and clock faults to new processes.
+func (n *Node) restore(ctx context.Context) (err error) {
+	if len(n.faults) > 0 {
+		err = n.applyDisks(ctx)
+	}
+	if err == nil && n.skew != nil && !neutral(*n.skew) {
+		err = n.applyClocks(ctx)
+	}
+	return err
+}
+
+// Pause pauses the node's processes until Resume is called. It ignores containers that do not run.
+func (g *Group) Pause(ctx context.Context, node string) error {
+	return g.locked(node, func(n *Node) error {
+		if n.want != cluster.Dead {
+			n.want = cluster.Paused
+		}
+		return n.each(ctx, "pause", container.Pause, cluster.Running)
+	})
+}
+
+// Resume continues the node's paused processes.
+func (g *Group) Resume(ctx context.Context, node string) error {
+	return g.locked(node, func(n *Node) error {
+		if n.want == cluster.Paused {
+			n.want = cluster.Running
+		}
+		if err := n.each(ctx, "resume", container.Resume, cluster.Paused); err != nil {
+			return err
+		}
+		return n.applyDisks(ctx) // they may have changed during the pause
+	})
+}
+
+// State returns the worst state of the node's containers: if one of them has ended, the node is
+// Dead.
+func (g *Group) State(ctx context.Context, node string) (cluster.State, error) {
+	n, err := g.Node(node)
+	if err != nil {
+		return "", err
+	}
+	worst := cluster.Running
+	for _, c := range n.containers {
+		switch s, err := c.State(ctx); {
+		case err != nil:
+			return "", fmt.Errorf("pods: cannot inspect %s: %w", node, err)
+		case s == cluster.Dead:
+			return s, nil
+		case s == cluster.Paused:
+			worst = s
+		}
+	}
+	return worst, nil
+}
+
+// Wanted implements cluster.Rebuilder.
+func (g *Group) Wanted(node string) cluster.State {
+	want := cluster.Dead // if there is no such node
+	_ = g.locked(node, func(n *Node) error {
+		want = n.want
+		return nil
+	})
+	return want
+}
+
+// rebuildTimeout is the time limit for Rebuild, which continues even if its context is canceled.
+const rebuildTimeout = 60 * time.Second
+
+// Rebuild implements cluster.Rebuilder.
+func (g *Group) Rebuild(ctx context.Context, node string, change func(*cluster.Pod)) error {
+	return g.locked(node, func(n *Node) error {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rebuildTimeout)
+		defer cancel()
+		err := n.replace(ctx, change)
+		switch {
+		case err != nil:
+		case n.want == cluster.Dead:
+			err = n.kill(ctx, disk.Request{Op: disk.OpKill})
+		case n.want == cluster.Paused:
+			err = n.each(ctx, "pause", container.Pause, cluster.Running)
+		}
+		if err != nil {
+			return err
+		}
+		return n.restore(ctx)
+	})
+}
+
+// replace kills the node's processes and starts new ones without data.
+func (n *Node) replace(ctx context.Context, change func(*cluster.Pod)) error {
+	var pod cluster.Pod
+	for _, c := range n.containers {
+		c.spec.Args, c.spec.Env = slices.Clone(c.spec.Args), maps.Clone(c.spec.Env)
+		pod.Containers = append(pod.Containers, c.spec)
+	}
+	if change(&pod); len(pod.Containers) != len(n.containers) {
+		return fmt.Errorf("pods: %s must keep its %d containers", n.Name, len(n.containers))
+	}
+	if err := n.kill(ctx, disk.Request{Op: disk.OpKill}); err != nil {
+		return err
+	}
+	for i, c := range n.containers {
+		damage, err := n.askDisk(ctx, c, disk.Request{Op: disk.OpDamage})
+		if err == nil {
+			err = c.Replace(ctx, pod.Containers[i])
+		}
+		if err != nil {
+			return fmt.Errorf("pods: cannot replace %s of %s: %w", c.spec.Name, n.Name, err)
+		}
+		n.past = n.past.Plus(damage)
+	}
+	return nil
+}

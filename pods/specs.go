@@ -1,0 +1,62 @@
+package pods
+
+import (
+	"fmt"
+	"net"
+	"strconv"
+
+	"github.com/faultline-dev/faultline/cluster"
+)
+
+// Paths in the system's containers.
+const (
+	// dataDir is the folder that is offered to the system for its data.
+	dataDir = "/data"
+	// BinaryDir contains Binary, a copy of faultline's binary, if the container needs one.
+	BinaryDir = "/.faultline-supervisor"
+	Binary    = BinaryDir + "/faultline"
+)
+
+// Limits of memory in bytes.
+const (
+	// SystemMemory is the limit for each of the system's containers.
+	SystemMemory = 4 << 30
+	// OwnMemory is the limit for faultline's own containers, which process untrusted data from the
+	// system.
+	OwnMemory = 1 << 30
+)
+
+// Specs returns the containers of all nodes in l.Nodes, as the system defines them with the function
+// pod. Specs sets the node, the folder and the addresses in l.
+func Specs(pod func(cluster.Launch) (cluster.Pod, error), ports []cluster.Port, l cluster.Launch) ([]cluster.Pod, error) {
+	addresses := func(host string) map[string]string {
+		at := map[string]string{}
+		for _, p := range ports {
+			at[p.Name] = net.JoinHostPort(host, strconv.Itoa(p.Number))
+		}
+		return at
+	}
+	var out []cluster.Pod
+	for _, name := range l.Nodes {
+		l.Node, l.Dir, l.Listen, l.Dial = name, dataDir, addresses("0.0.0.0"), map[string]map[string]string{}
+		for _, peer := range l.Nodes {
+			l.Dial[peer] = addresses(peer)
+		}
+		p, err := pod(l)
+		if err != nil {
+			return nil, fmt.Errorf("pods: node %s: %w", name, err)
+		}
+		if len(p.Containers) == 0 {
+			return nil, fmt.Errorf("pods: node %s has no container", name)
+		}
+		taken := map[string]bool{"": true}
+		for _, c := range p.Containers {
+			if taken[c.Name] {
+				return nil, fmt.Errorf("pods: node %s has a container whose name %q is empty or not unique", name, c.Name)
+			}
+			taken[c.Name] = true
+		}
+		out = append(out, p)
+	}
+	return out, nil
+}
