@@ -3,10 +3,10 @@ package docker
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/pods"
 )
 
 // Environment returns the environment that runs nodes in containers. The parameter owner is the ID
@@ -14,13 +14,7 @@ import (
 // removes its leftovers.
 func Environment(owner int) clients.Environment {
 	return clients.Environment{
-		Name: "docker", Images: true,
-		Runs: func(s clients.System) error {
-			if s.Pod == nil {
-				return fmt.Errorf("%s does not run in containers", s.Name)
-			}
-			return nil
-		},
+		Name: "docker", Images: true, Runs: pods.Runs,
 		// New connects to the engine and builds missing images.
 		New: func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {
 			c, err := New(Config{

@@ -34,7 +34,7 @@ func (c *Cluster) Archive(ctx context.Context, node string) (map[string]io.ReadC
 			continue
 		}
 		if c.cfg.Disks {
-			s.Data = disk.Folder + "/files" // the engine cannot see the supervisor's file system
+			s.Data = disk.Files // the engine cannot see the supervisor's file system
 		}
 		copied, err := c.engine.CopyFromContainer(ctx, p.id(s.Name), client.CopyFromContainerOptions{SourcePath: s.Data + "/."})
 		if err != nil {

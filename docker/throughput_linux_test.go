@@ -72,7 +72,7 @@ func TestIntegrationThroughput(t *testing.T) {
 			rounds = max(rounds, 31) // five rounds may fail by chance
 		}
 	}
-	if err := c.Shape(t.Context(), "shape", []cluster.Link{{From: "n2", To: "n1"}}, cluster.Shape{Delay: time.Millisecond}, link("n1", "n2")); err != nil {
+	if err := c.Shape(t.Context(), "shape", []cluster.Link{{From: "n1", To: "n2"}, {From: "n2", To: "n1"}}, cluster.Shape{Delay: time.Millisecond}); err != nil {
 		t.Fatal(err)
 	}
 	shaped := throughput(t, agent)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -136,11 +135,7 @@ func processes(t *testing.T, c pods.Cluster) {
 	if !maps.Equal(ports, c.Nodes()[0].Ports) {
 		t.Errorf("ports were %v and are %v", ports, c.Nodes()[0].Ports)
 	}
-	conn, err := net.DialTimeout("tcp", ports["client"], time.Second)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = conn.Close()
+	httpDate(t, c) // waits until the node responds
 	reach(t, c, dockertest.All(c.Nodes()))
 }
 

@@ -5,6 +5,7 @@ import (
 	"net"
 	"strconv"
 
+	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 )
 
@@ -59,4 +60,12 @@ func Specs(pod func(cluster.Launch) (cluster.Pod, error), ports []cluster.Port, 
 		out = append(out, p)
 	}
 	return out, nil
+}
+
+// Runs implements clients.Environment.Runs.
+func Runs(s clients.System) error {
+	if s.Pod == nil {
+		return fmt.Errorf("%s does not run in containers", s.Name)
+	}
+	return nil
 }

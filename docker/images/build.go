@@ -47,11 +47,7 @@ func (b Builder) newJob(ctx context.Context, r recipe, version string) (*job, er
 	if err := os.MkdirAll(j.cache, 0o755); err != nil {
 		return nil, fmt.Errorf("images: cannot create the cache folder: %w", err)
 	}
-	j.key = recipeKey(r, version)
-	j.tag = Ref(r.Name, version) + "-" + j.key
-	if r.packages != nil {
-		j.tag = packagesTag(r.packages)
-	}
+	j.key, j.tag = recipeKey(r, version), r.tag(version)
 	if r.Name == "faultline" {
 		if j.self, err = ownBinary(ctx, j); err != nil {
 			return nil, err

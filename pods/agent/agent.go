@@ -153,21 +153,21 @@ func (a *Agent) answer(line []byte) Response {
 	return r
 }
 
-// introduce adds names and addresses to /etc/hosts, which all containers of the node share.
+// introduce adds names and addresses to /etc/hosts, which all containers of the node share. They
+// come first, so that a node finds no other name for its address than the one that all nodes know.
 func introduce(addrs, names []string) error {
 	if len(addrs) != len(names) {
 		return fmt.Errorf("the request has %d addresses, but %d names", len(addrs), len(names))
 	}
-	f, err := os.OpenFile("/etc/hosts", os.O_APPEND|os.O_WRONLY, 0)
-	if err != nil {
+	old, err := os.ReadFile("/etc/hosts")
+	if err != nil || len(addrs) == 0 {
 		return err
 	}
+	var added []byte
 	for i, addr := range addrs {
-		if err == nil {
-			_, err = fmt.Fprintf(f, "%s\t%s\n", addr, names[i])
-		}
+		added = fmt.Appendf(added, "%s\t%s\n", addr, names[i])
 	}
-	return errors.Join(err, f.Close())
+	return os.WriteFile("/etc/hosts", append(added, old...), 0o644)
 }
 
 func (a *Agent) do(q Request, r *Response) error {
@@ -198,7 +198,7 @@ func (a *Agent) do(q Request, r *Response) error {
 		if a.on != nil {
 			return a.meet()
 		}
-		return enclose(a.probe.harnessAddr())
+		return enclose(a.probe.harnessAddr(), q.Addrs)
 	case OpCut:
 		a.put(q.ID, fault{in: a.resolve(q.In), out: a.resolve(q.Out)})
 	case OpShape:

@@ -13,14 +13,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A node reaches its own network, and beyond it at most the harness.
+// A node reaches its own network, and beyond it only other nodes and the harness.
 func TestEnclose(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("needs to be root, for a network namespace")
 	}
 	for harness, want := range map[string][]string{
-		"10.9.0.1":  {"10.9.0.0/24"},
-		"192.0.2.7": {"10.9.0.0/24", "192.0.2.7/32"},
+		"10.9.0.1":  {"10.9.0.0/24", "10.9.1.3/32"},
+		"192.0.2.7": {"10.9.0.0/24", "10.9.1.3/32", "192.0.2.7/32"},
 	} {
 		var got []string
 		var err error
@@ -58,7 +58,7 @@ func enclosed(harness netip.Addr) (left []string, err error) {
 	if err := netlink.RouteAdd(&netlink.Route{LinkIndex: device.Attrs().Index, Gw: net.IPv4(10, 9, 0, 1)}); err != nil {
 		return nil, err
 	}
-	if err := enclose(harness); err != nil {
+	if err := enclose(harness, []string{"10.9.0.3", "10.9.1.3"}); err != nil {
 		return nil, err
 	}
 	routes, err := netlink.RouteList(device, netlink.FAMILY_V4)

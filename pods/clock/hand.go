@@ -117,10 +117,10 @@ func (h *changer) answer(_ context.Context, body json.RawMessage) (any, error) {
 	return a, err
 }
 
-// otherProcesses returns the IDs of all processes except this one.
+// otherProcesses returns the IDs of all processes except this one and the supervisor that started it.
 func otherProcesses() ([]int, error) {
 	all, err := numericNames("/proc")
-	all = slices.DeleteFunc(all, func(pid int) bool { return pid == os.Getpid() })
+	all = slices.DeleteFunc(all, func(pid int) bool { return pid == os.Getpid() || pid == os.Getppid() })
 	slices.Sort(all)
 	return all, err
 }

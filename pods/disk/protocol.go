@@ -22,6 +22,8 @@ const (
 	Folder = "/.faultline"
 	// StateFile contains the damage so far. It can be read while the supervisor is not running.
 	StateFile = Folder + "/damage.json"
+	// Files contains the data as it is stored, without the file system that can fail.
+	Files     = Folder + "/" + filesDir
 	filesDir  = "files"
 	trashDir  = "trash"
 	stateName = "damage.json"

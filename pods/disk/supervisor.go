@@ -188,6 +188,12 @@ func (s *supervisor) unmount() {
 }
 
 func (s *supervisor) mount() error {
+	// Package supervisor starts this process in new namespaces, where /proc still shows the old IDs.
+	if self, _ := os.Readlink("/proc/self"); isFirst() && self != "1" {
+		if err := unix.Mount("proc", "/proc", "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, ""); err != nil {
+			return fmt.Errorf("disk: cannot mount /proc: %w", err)
+		}
+	}
 	if err := ignoreLinks(s.Folder); err != nil {
 		return err
 	}

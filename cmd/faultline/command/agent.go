@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"os"
 	"os/signal"
 	"strconv"
 	"syscall"
@@ -14,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/pods/agent"
 	"github.com/faultline-dev/faultline/pods/clock"
 	"github.com/faultline-dev/faultline/pods/disk"
+	"github.com/faultline-dev/faultline/pods/supervisor"
 	"github.com/faultline-dev/faultline/reports/plain"
 )
 
@@ -34,7 +36,7 @@ reverts everything and exits. It is internal: run starts it.`,
 			return nil
 		},
 	}
-	cmd.AddCommand(newMachineCmd(env), newClockCmd(), newDiskCmd())
+	cmd.AddCommand(newMachineCmd(env), newClockCmd(), newDiskCmd(), newInstallCmd(), newSupervisorCmd(env))
 	return cmd
 }
 
@@ -99,6 +101,48 @@ agent. It is internal: run starts it.`,
 				return exit.Brokenf("%w", err)
 			case code != 0:
 				return &exit.Error{Code: code, Err: fmt.Errorf("the program exited with code %d", code)}
+			}
+			return nil
+		},
+	}
+}
+
+// newInstallCmd returns the command that gives the system's containers a copy of this program.
+func newInstallCmd() *cobra.Command {
+	return &cobra.Command{
+		Use:   "install FILE",
+		Short: "Copy this program to a file",
+		Long: `This process runs in the init container of a node's pod, and copies faultline into a
+volume of the system's containers. It is internal: run starts it.`,
+		Hidden: true,
+		Args:   cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			program, err := os.ReadFile("/proc/self/exe")
+			if err == nil {
+				err = os.WriteFile(args[0], program, 0o755)
+			}
+			if err != nil {
+				return exit.Brokenf("%w", err)
+			}
+			return nil
+		},
+	}
+}
+
+// newSupervisorCmd returns the command that starts, kills and pauses the system in a container.
+func newSupervisorCmd(env *Env) *cobra.Command {
+	return &cobra.Command{
+		Use:   "supervisor CONTAINER FOLDER",
+		Short: "Start, kill and pause the system in this container",
+		Long: `This process is the first one in a system's container on Kubernetes. It receives
+requests from the node's network agent, and keeps the system's log in FOLDER. It is
+internal: run starts it.`,
+		Hidden: true,
+		Args:   cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			cfg := supervisor.Config{Container: args[0], Folder: args[1], Key: agent.TakeKey()}
+			if err := supervisor.Run(cmd.Context(), cfg, plain.Raw(env.Stdout)); err != nil {
+				return exit.Brokenf("%w", err)
 			}
 			return nil
 		},

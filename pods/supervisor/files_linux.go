@@ -1,0 +1,149 @@
+package supervisor
+
+import (
+	"archive/tar"
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/faultline-dev/faultline/pods/disk"
+)
+
+// Limits of the log, in bytes.
+const (
+	logMost  = 1 << 30
+	lineMost = 64 << 10 // longer lines are split
+)
+
+// files handles the requests that read or change files.
+type files struct {
+	log     *os.File
+	lost    atomic.Bool    // whether the end of the log is missing
+	archive *io.PipeReader // the rest of the latest archive, or nil
+}
+
+// unnamed creates a file in a folder. The file has no name, so the system cannot open it.
+func unnamed(folder string) (*os.File, error) {
+	f, err := os.CreateTemp(folder, "")
+	if err != nil {
+		return nil, err
+	}
+	return f, os.Remove(f.Name())
+}
+
+// record adds lines to the log, each with its time, until the output ends.
+func (f *files) record(output io.Reader) {
+	for in, size := bufio.NewReaderSize(output, lineMost), 0; ; {
+		line, err := in.ReadSlice('\n')
+		if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
+			return
+		}
+		if !f.lost.Load() {
+			n, err := fmt.Fprintf(f.log, "%s %s\n", time.Now().UTC().Format(stamp), bytes.TrimSuffix(line, []byte("\n")))
+			size += n
+			f.lost.Store(err != nil || size > logMost)
+		}
+	}
+}
+
+func (f *files) do(q request) ([]byte, error) {
+	switch q.Op {
+	case opLog:
+		b, err := io.ReadAll(io.NewSectionReader(f.log, q.Offset, chunk))
+		if len(b) < chunk && f.lost.Load() {
+			err = fmt.Errorf("the log is incomplete: it exceeds %d MiB, or the disk is full", logMost>>20)
+		}
+		return b, err
+	case opArchive:
+		if q.Offset == 0 || f.archive == nil {
+			f.beginArchive(q.Path)
+		}
+		return io.ReadAll(io.LimitReader(f.archive, chunk))
+	case opDamage:
+		b, err := os.ReadFile(disk.StateFile)
+		if errors.Is(err, fs.ErrNotExist) {
+			return []byte("{}"), nil
+		}
+		return b, err
+	case opWipe:
+		entries, err := os.ReadDir(q.Path)
+		for _, e := range entries {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(q.Path, e.Name())))
+		}
+		return nil, err
+	case opWrite:
+		return nil, write(q)
+	}
+	return nil, fmt.Errorf("unknown operation %q", q.Op)
+}
+
+func write(q request) error {
+	switch {
+	case q.Mode.IsDir():
+		return os.MkdirAll(q.Path, q.Mode.Perm()|0o700)
+	case q.Mode&fs.ModeSymlink != 0:
+		return os.Symlink(string(q.Data), q.Path)
+	}
+	f, err := os.OpenFile(q.Path, os.O_WRONLY|os.O_CREATE, q.Mode.Perm()|0o200)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteAt(q.Data, q.Offset)
+	return errors.Join(err, f.Close())
+}
+
+func (f *files) beginArchive(folder string) {
+	if f.archive != nil {
+		_ = f.archive.Close() // ends its goroutine
+	}
+	r, w := io.Pipe()
+	f.archive = r
+	go func() { w.CloseWithError(archive(tar.NewWriter(w), folder)) }()
+}
+
+// archive writes the folders and regular files in a folder. The system may change them meanwhile.
+func archive(t *tar.Writer, folder string) error {
+	root, err := os.OpenRoot(folder)
+	if err != nil {
+		return err
+	}
+	err = fs.WalkDir(root.FS(), ".", func(name string, d fs.DirEntry, err error) error {
+		if err == nil && (d.IsDir() || d.Type().IsRegular()) {
+			err = archiveFile(t, root, name)
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+	return errors.Join(err, t.Close(), root.Close())
+}
+
+func archiveFile(t *tar.Writer, root *os.Root, name string) error {
+	f, err := root.Open(name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	h, err := tar.FileInfoHeader(info, "")
+	if err != nil {
+		return err
+	}
+	h.Name = name
+	if err := t.WriteHeader(h); err != nil {
+		return err
+	}
+	_, err = io.CopyN(t, f, h.Size)
+	return err
+}
