@@ -10,6 +10,7 @@ import (
 	allclients "github.com/faultline-dev/faultline/clients/all"
 	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/existing"
+	"github.com/faultline-dev/faultline/kubernetes"
 	allfaults "github.com/faultline-dev/faultline/nemesis/all"
 	"github.com/faultline-dev/faultline/sim"
 	"github.com/faultline-dev/faultline/stores/paxos"
@@ -21,7 +22,7 @@ import (
 func Lab() faultline.Lab {
 	return faultline.Lab{
 		Systems: allclients.All(bugs()), Workloads: allworkloads.All(), Faults: allfaults.All(),
-		Environments: []clients.Environment{clients.Local(), docker.Environment(0), sim.Environment(), existing.Environment()},
+		Environments: []clients.Environment{clients.Local(), docker.Environment(0), sim.Environment(), existing.Environment(), kubernetes.Environment()},
 	}
 }
 
