@@ -16,11 +16,11 @@ import (
 // keyword is a keyword in EDN, such as :invoke, without its colon.
 type keyword string
 
-// ednReader reads EDN (github.com/edn-format/edn), the data format of Clojure, as far as histories
-// use it. It ignores tags, comments and values after #_.
 // maxSets is the maximum nesting depth of sets. Sorting a set takes time for everything in it.
 const maxSets = 3
 
+// ednReader reads EDN (github.com/edn-format/edn), the data format of Clojure, as far as histories
+// use it. It ignores tags, comments and values after #_.
 type ednReader struct {
 	in        *bufio.Reader
 	line, col int

@@ -22,7 +22,31 @@ func Formats() []string {
 //
 // If the events have no times, Decode uses their positions as times, in nanoseconds.
 func Decode(r io.Reader, name, format string) (*History, string, error) {
-	size := sizeOf(r)
+	in := &source{r: r}
+	h, format, err := decodeFormat(in, name, format, sizeOf(r))
+	if in.failed != nil {
+		return nil, format, fmt.Errorf("history: %s: %w", name, in.failed)
+	}
+	return h, format, err
+}
+
+// source remembers that reading has failed. The reader of a format may take a failure for the end of
+// the file, and a part of a history must never be checked as if it were complete.
+type source struct {
+	r      io.Reader
+	failed error
+}
+
+func (s *source) Read(b []byte) (int, error) {
+	n, err := s.r.Read(b)
+	if err != nil && !errors.Is(err, io.EOF) {
+		s.failed = err
+	}
+	return n, err
+}
+
+// decodeFormat is like Decode. size is the size of the file, or 0 if it is unknown.
+func decodeFormat(r io.Reader, name, format string, size int) (*History, string, error) {
 	in, ok := readers.Get().(*bufio.Reader)
 	if !ok {
 		in = bufio.NewReaderSize(nil, bufferSize)

@@ -30,6 +30,8 @@ func jsonOps(r io.Reader) iter.Seq2[loose, error] {
 			if array && !d.More() {
 				if _, err := d.Token(); err != nil { // the closing bracket is missing
 					yield(loose{}, errCut)
+				} else if _, err := d.Token(); !errors.Is(err, io.EOF) {
+					yield(loose{}, lines.at(d.InputOffset(), errors.New("the file continues after the array of operations")))
 				}
 				return
 			}

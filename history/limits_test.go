@@ -29,3 +29,10 @@ func TestLinesOfLongFiles(t *testing.T) {
 		t.Errorf("got %.300v, want %q", err, want)
 	}
 }
+
+func TestNoOperationsHideAfterTheArray(t *testing.T) {
+	const array = `[{"type":"invoke","f":"read","process":0,"value":1}]` + "\n"
+	if _, _, err := Decode(strings.NewReader(array+array), "h.json", ""); err == nil || !strings.Contains(err.Error(), "continues after the array") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -9,7 +9,9 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"strings"
 	"syscall"
+	"time"
 )
 
 // maxFile is the maximum size in bytes of files that are read completely into memory.
@@ -66,8 +68,33 @@ func (f *Folder) Open(name string) (*os.File, error) {
 	return file, nil
 }
 
+// ErrDeadline means that a history was not read before the Deadline of its folder.
+var ErrDeadline = errors.New("the time limit was reached while reading the history")
+
+// timedFile is a file that cannot be read after its deadline, unless the deadline is zero.
+type timedFile struct {
+	fs.File
+
+	deadline time.Time
+}
+
+func (f timedFile) Read(b []byte) (int, error) {
+	if !f.deadline.IsZero() && time.Now().After(f.deadline) {
+		return 0, ErrDeadline
+	}
+	return f.File.Read(b)
+}
+
 // OpenHistory opens the history. The caller closes it.
-func (f *Folder) OpenHistory() (*os.File, error) {
+func (f *Folder) OpenHistory() (fs.File, error) {
+	file, err := f.historyFile()
+	if err != nil {
+		return nil, err
+	}
+	return timedFile{file, f.Deadline}, nil
+}
+
+func (f *Folder) historyFile() (*os.File, error) {
 	if f.Path != "" && f.history == path.Join(f.Path, path.Base(f.history)) {
 		return f.Open(path.Base(f.history))
 	}
@@ -105,12 +132,12 @@ func (f *Folder) Read(name string) ([]byte, error) {
 
 // Logs returns the paths of the nodes' logs within the folder, up to maxLogs.
 func (f *Folder) Logs() []string {
-	logs := f.glob(NodesDir + "/*/*.log")
+	logs := f.nodeFiles(".log")
 	return logs[:min(len(logs), maxLogs)]
 }
 
-// glob returns the paths within the folder that match the pattern.
-func (f *Folder) glob(pattern string) []string {
+// nodeFiles calls NodeFiles for this folder.
+func (f *Folder) nodeFiles(suffix string) []string {
 	if f.Path == "" {
 		return nil
 	}
@@ -119,7 +146,25 @@ func (f *Folder) glob(pattern string) []string {
 		return nil
 	}
 	defer func() { _ = root.Close() }()
-	names, _ := fs.Glob(root.FS(), pattern)
+	return NodeFiles(root.FS(), suffix)
+}
+
+// NodeFiles returns the paths nodes/NODE/NAME in a run's folder that end with suffix. It ignores
+// links in place of a node's folder: n links to their own folder would result in n² paths.
+func NodeFiles(run fs.FS, suffix string) []string {
+	var names []string
+	_ = fs.WalkDir(run, NodesDir, func(name string, d fs.DirEntry, _ error) error { // skips what it cannot read
+		if strings.Count(name, "/") < 2 {
+			return nil
+		}
+		if strings.HasSuffix(name, suffix) {
+			names = append(names, name)
+		}
+		if d.IsDir() {
+			return fs.SkipDir
+		}
+		return nil
+	})
 	return names
 }
 
@@ -133,7 +178,7 @@ type NodeLog struct {
 // NodeLogs opens the logs of all nodes. The caller closes them.
 func (f *Folder) NodeLogs() ([]NodeLog, error) {
 	var all []NodeLog
-	for _, name := range f.glob(NodesDir + "/*/*") {
+	for _, name := range f.nodeFiles("") {
 		file, err := f.Open(name)
 		if err != nil {
 			return all, err

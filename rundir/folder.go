@@ -42,7 +42,10 @@ const maxClashes = 1000
 // Folder is the folder of a run, or a single history file.
 type Folder struct {
 	// Path is the path of the folder; "" for a single history file.
-	Path    string
+	Path string
+	// Deadline is the time after which reading the history fails with ErrDeadline; zero for no limit.
+	Deadline time.Time
+
 	history string // path of the history file
 }
 
