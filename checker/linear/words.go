@@ -1,6 +1,7 @@
 package linear
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -77,13 +78,13 @@ func (s story) describe(i int32) string {
 // string "1" instead of the number 1. ops are all operations on the key.
 func otherType(h *history.History, ops []int32, i int) string {
 	_, saw, _, _ := reads.Decode(h, i)
-	if composite(h, saw) {
+	if long(h, saw) {
 		return ""
 	}
 	read := model.Text(h, saw)
 	for _, o := range ops {
 		_, _, left, _ := reads.Decode(h, int(o))
-		if left == history.None || left == history.Nil || composite(h, left) {
+		if left == history.None || left == history.Nil || long(h, left) {
 			continue
 		}
 		switch wrote := model.Text(h, left); {
@@ -96,9 +97,15 @@ func otherType(h *history.History, ops []int32, i int) string {
 	return ""
 }
 
-// composite reports whether the value is an array or an object. These can be very long.
-func composite(h *history.History, v history.Value) bool {
-	switch h.Go(v).(type) {
+// long reports whether the value is an array, an object or a long text. Formatting these once for
+// each operation would take too much time.
+func long(h *history.History, v history.Value) bool {
+	const most = 100
+	switch v := h.Go(v).(type) {
+	case string:
+		return len(v) > most
+	case json.Number:
+		return len(v) > most
 	case []any, map[string]any:
 		return true
 	}
