@@ -2,6 +2,7 @@ package serve
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,12 +14,17 @@ import (
 	"sync"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
 // maxResults is the maximum size of a results.json in bytes.
 const maxResults = 64 << 20
+
+// maxListed is the maximum size in bytes of what the cache keeps of a run. Through links, one large
+// file can belong to thousands of runs.
+const maxListed = 32 << 10
 
 // entry is a run in the folder that the server shows.
 type entry struct {
@@ -104,6 +110,9 @@ func (x *index) listed(name string) (*entry, error) {
 		Nemesis: r.Nemesis, Drawn: r.Drawn, Options: r.Options, On: r.On, Started: r.Started, Duration: r.Duration,
 		Ops: rundir.Ops{Count: r.Ops.Count}, Totals: r.Count(),
 	}
+	if b, _ := json.Marshal(e.Results); len(b) > maxListed { // what was decoded can be encoded
+		e.Results, e.Err = rundir.Results{}, fmt.Errorf("%s: the description of the run has more than %d bytes", rundir.ResultsFile, maxListed)
+	}
 	x.seen[name] = e
 	return e, nil
 }
@@ -153,7 +162,7 @@ func (x *index) read(name string, fi fs.FileInfo) (rundir.Results, string, error
 	}
 	r, err := rundir.DecodeResults(b)
 	if err != nil {
-		return rundir.Results{}, "", fmt.Errorf("%s: %w", rundir.ResultsFile, err)
+		return rundir.Results{}, "", fmt.Errorf("%s: %s", rundir.ResultsFile, checker.Short(err.Error()))
 	}
 	sentence := reports.Sentence(r)
 	for i := range r.Checks {

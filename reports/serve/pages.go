@@ -53,12 +53,12 @@ func functions() template.FuncMap {
 // maxPage is the highest page number in a list of runs.
 const maxPage = 1_000_000
 
-// maxSearch limits the text of a search in bytes, since the page repeats it in many links.
+// maxSearch limits each parameter of a search in bytes, since the page repeats it in many links.
 const maxSearch = 200
 
 func queryOf(v url.Values) query {
-	text := v.Get("q")
-	q := query{Text: text[:min(len(text), maxSearch)], Verdict: v.Get("verdict"), Sort: v.Get("sort"), Down: v.Get("down") == "1"}
+	get := func(name string) string { return v.Get(name)[:min(len(v.Get(name)), maxSearch)] }
+	q := query{Text: get("q"), Verdict: get("verdict"), Sort: get("sort"), Down: v.Get("down") == "1"}
 	if q.Sort == "" {
 		q.Sort, q.Down = "started", true
 	}
@@ -143,8 +143,8 @@ func (s *Server) files(run string) ([]string, error) {
 	if err != nil {
 		return files, err
 	}
-	logs, err := fs.Glob(sub, rundir.NodesDir+"/*/*.log")
-	return append(files, logs[:min(len(logs), maxFiles)]...), err
+	logs := rundir.NodeFiles(sub, ".log")
+	return append(files, logs[:min(len(logs), maxFiles)]...), nil
 }
 
 // allowed reports whether a path within a run's folder belongs to a file that can be opened in the
@@ -195,6 +195,9 @@ func (s *Server) file(w http.ResponseWriter, r *http.Request) {
 	http.ServeContent(w, r, "", fi.ModTime(), f)
 }
 
+// downloadLimit is the time limit for sending an archive.
+const downloadLimit = 10 * time.Minute
+
 // download sends a run's files as a ZIP archive.
 func (s *Server) download(w http.ResponseWriter, r *http.Request) {
 	run, err := s.requested(r)
@@ -202,6 +205,11 @@ func (s *Server) download(w http.ResponseWriter, r *http.Request) {
 		s.notFound(w, err)
 		return
 	}
+	if !s.await(w, r, s.packing) {
+		return
+	}
+	defer func() { <-s.packing }()
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(downloadLimit)) // all real connections support deadlines
 	files, err := s.files(run)
 	if err != nil {
 		s.notFound(w, err)
@@ -209,6 +217,9 @@ func (s *Server) download(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/zip")
 	w.Header().Set("Content-Disposition", `attachment; filename="`+template.URLQueryEscaper(run)+`.zip"`)
+	if r.Method == http.MethodHead {
+		return // writing would never fail, so nothing could stop the compression
+	}
 	z := zip.NewWriter(w)
 	for _, name := range files {
 		if err := s.pack(z, run, name); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -15,12 +15,14 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"os"
 	"path"
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -35,6 +37,8 @@ var style string
 type Options struct {
 	// Write allows users to create a run's reports again. This replaces files in the run's folder.
 	Write bool
+	// Report writes a run's reports again. The default calls reports.Render.
+	Report func(ctx context.Context, run *rundir.Folder) error
 	// Recheck checks a run again with another model or algorithm. If Recheck is nil, the server
 	// does not offer this. Models contains the names of the models that users can choose.
 	Recheck func(ctx context.Context, run *rundir.Folder, model, engine string) (rundir.Results, error)
@@ -57,11 +61,16 @@ type Server struct {
 	busy chan struct{}
 	// The channel comparing allows only one comparison at a time, since each may need much memory.
 	comparing chan struct{}
+	// The channel packing limits how many archives are compressed at the same time.
+	packing chan struct{}
 	// The channel making limits how many pages are created at the same time. turnWait is the
 	// maximum time that a request waits for its turn.
 	making   chan struct{}
 	turnWait time.Duration
 }
+
+// filePattern matches the requests for single files of runs.
+const filePattern = "GET /runs/{run}/{file...}"
 
 // New returns a server for the runs in dir. The caller closes it.
 func New(dir string, o Options) (*Server, error) {
@@ -77,7 +86,13 @@ func New(dir string, o Options) (*Server, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &Server{o: o, dir: dir, root: root, runs: newIndex(root), pages: t, busy: make(chan struct{}, 1), comparing: make(chan struct{}, 1), making: make(chan struct{}, 2), turnWait: 10 * time.Second}
+	if o.Report == nil {
+		o.Report = func(_ context.Context, run *rundir.Folder) error { return reports.Render(run) }
+	}
+	s := &Server{
+		o: o, dir: dir, root: root, runs: newIndex(root), pages: t, turnWait: 10 * time.Second,
+		busy: make(chan struct{}, 1), comparing: make(chan struct{}, 1), making: make(chan struct{}, 2), packing: make(chan struct{}, 2),
+	}
 	s.mux = http.NewServeMux()
 	s.mux.HandleFunc("GET /{$}", s.inTurn(s.list))
 	s.mux.HandleFunc("GET /trends", s.inTurn(s.trends))
@@ -87,7 +102,7 @@ func New(dir string, o Options) (*Server, error) {
 	s.mux.HandleFunc("GET /runs/{run}/download.zip", s.download)
 	s.mux.HandleFunc("POST /runs/{run}/check", s.recheck)
 	s.mux.HandleFunc("POST /runs/{run}/report", s.report)
-	s.mux.HandleFunc("GET /runs/{run}/{file...}", s.file)
+	s.mux.HandleFunc(filePattern, s.file)
 	return s, nil
 }
 
@@ -109,7 +124,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, http.StatusForbidden, fmt.Errorf("the host name %q is not allowed; to allow it, start the server with --host", r.Host))
 		return
 	}
-	if r.Method != http.MethodGet && r.Method != http.MethodHead && !sameOrigin(r) {
+	if !s.originAllowed(r) {
 		s.fail(w, http.StatusForbidden, errors.New("another site sent this request; use this server's own pages"))
 		return
 	}
@@ -124,7 +139,8 @@ func (s *Server) hostAllowed(host string) bool {
 		host = name
 	}
 	host = strings.TrimSuffix(strings.Trim(host, "[]"), ".")
-	if host == "localhost" || net.ParseIP(host) != nil {
+	// 0.0.0.0 and ::ffff:127.0.0.1 lead to loopback too, but browsers omit Sec-Fetch-Site for them.
+	if ip, err := netip.ParseAddr(host); host == "localhost" || err == nil && !ip.IsUnspecified() && !ip.Is4In6() {
 		return true
 	}
 	for _, h := range s.o.Hosts {
@@ -133,6 +149,22 @@ func (s *Server) hostAllowed(host string) bool {
 		}
 	}
 	return false
+}
+
+// originAllowed reports whether the request comes from the user or from this server's pages. Other
+// sites can only link to pages: their scripts, images and frames must not keep the server busy.
+func (s *Server) originAllowed(r *http.Request) bool {
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		return sameOrigin(r)
+	}
+	switch r.Header.Get("Sec-Fetch-Site") {
+	case "", "none", "same-origin":
+		return true
+	}
+	// A report in its sandbox counts as another site. Its links to files must also work in browsers
+	// that do not say whether the user has clicked.
+	_, pattern := s.mux.Handler(r)
+	return r.Header.Get("Sec-Fetch-Dest") == "document" && (r.Header.Get("Sec-Fetch-User") == "?1" || pattern == filePattern)
 }
 
 func sameOrigin(r *http.Request) bool {
@@ -153,13 +185,7 @@ func (s *Server) css(w http.ResponseWriter, _ *http.Request) {
 // browser does not delay others.
 func (s *Server) inTurn(handle http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(r.Context(), s.turnWait)
-		defer cancel()
-		select {
-		case s.making <- struct{}{}:
-		case <-ctx.Done():
-			w.Header().Set("Retry-After", "10")
-			s.fail(w, http.StatusServiceUnavailable, errors.New("the server is busy; try again in a few seconds"))
+		if !s.await(w, r, s.making) {
 			return
 		}
 		p := &complete{ResponseWriter: w, code: http.StatusOK}
@@ -168,6 +194,21 @@ func (s *Server) inTurn(handle http.HandlerFunc) http.HandlerFunc {
 			handle(p, r)
 		}()
 		send(w, p.code, p.body.Bytes())
+	}
+}
+
+// await takes one of the slots, which the caller must release. If none becomes free in time, await
+// responds with an error and returns false.
+func (s *Server) await(w http.ResponseWriter, r *http.Request, slots chan<- struct{}) bool {
+	ctx, cancel := context.WithTimeout(r.Context(), s.turnWait)
+	defer cancel()
+	select {
+	case slots <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		w.Header().Set("Retry-After", "10")
+		s.fail(w, http.StatusServiceUnavailable, errors.New("the server is busy; try again in a few seconds"))
+		return false
 	}
 }
 
@@ -216,7 +257,7 @@ func (s *Server) fail(w http.ResponseWriter, code int, err error) {
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(code)
-	_ = s.pages.ExecuteTemplate(w, "error", map[string]any{"Title": http.StatusText(code), "Error": err.Error()})
+	_ = s.pages.ExecuteTemplate(w, "error", map[string]any{"Title": http.StatusText(code), "Error": checker.Short(err.Error())})
 }
 
 // notFound responds to a request for a run or file that could not be opened.
@@ -366,7 +407,7 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request) {
 	}
 	f, err := s.folder(name)
 	if err == nil {
-		err = s.exclusively(func() error { return reports.Render(f) })
+		err = s.exclusively(func() error { return s.o.Report(r.Context(), f) })
 	}
 	if errors.Is(err, errBusy) {
 		s.fail(w, http.StatusTooManyRequests, err)

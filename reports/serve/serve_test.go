@@ -216,8 +216,6 @@ func TestBrokenAndHugeRunsDegrade(t *testing.T) {
 	}
 }
 
-// TestSuitesAreShownOverTime checks the list of a suite's executions, including hostile and invalid
-// ones.
 // TestLongTextsAreShort checks that long texts in runs do not result in huge pages. Each visitor who
 // does not read a page keeps it in the server's memory.
 func TestLongTextsAreShort(t *testing.T) {
@@ -237,13 +235,15 @@ func TestLongTextsAreShort(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := start(t, dir, Options{})
-	for _, path := range []string{"/", "/trends", "/runs/" + f.Name() + "/", "/compare?run=" + f.Name(), "/?q=" + long} {
+	for _, path := range []string{"/", "/trends", "/runs/" + f.Name() + "/", "/compare?run=" + f.Name(), "/?q=" + long, "/?verdict=" + long, "/?sort=" + long} {
 		if code, _, page := get(t, s.URL+path, nil); code != http.StatusOK || len(page) > 90_000 {
 			t.Errorf("%s: status %d, %d bytes", path, code, len(page))
 		}
 	}
 }
 
+// TestSuitesAreShownOverTime checks the list of a suite's executions, including hostile and invalid
+// ones.
 func TestSuitesAreShownOverTime(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
