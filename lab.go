@@ -408,6 +408,9 @@ func (j *job) confirmed() []string {
 		asked = slices.Concat(j.system.Options, asked)
 	}
 	flags := [][2]string{{"--system", j.system.File}, {"--image", r.Image}, {"--nodes", r.Addresses}, {"--faults", r.FaultFile}}
+	if !slices.Contains(j.system.Versions, r.Version) {
+		flags = append(flags, [2]string{"--version", r.Version})
+	}
 	for _, o := range asked {
 		if v, given := r.Options[o.Name]; given && v != o.Default {
 			flags = append(flags, [2]string{"--opt", o.Name + "=" + v})

@@ -147,6 +147,9 @@ func recorded(r rundir.Test) Test {
 	case t.Nemesis == "":
 		t.Nemesis = "none"
 	}
+	if t.Addresses != "" {
+		t.Version = "" // the nodes reported it; a test cannot choose it
+	}
 	if t.Rate == 0 {
 		t.Rate = NoLimit
 	}

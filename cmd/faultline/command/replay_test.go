@@ -27,6 +27,20 @@ func TestReplayStartsNoForeignImage(t *testing.T) {
 	}
 }
 
+// TestReplayBuildsNoForeignVersion checks that replay builds a version that faultline does not list only
+// if the user also names it.
+func TestReplayBuildsNoForeignVersion(t *testing.T) {
+	const commit = "3.5.1-0.20210101000000-0123456789ab"
+	refusesReplay(t, rundir.Test{System: "etcd", On: "docker", Version: commit}, "name it with --version")
+	env, _ := quiet()
+	for _, c := range []struct{ recorded, flag, want string }{{commit, commit, commit}, {commit, "3.4.3", "3.4.3"}, {"3.4.3", "", "3.4.3"}} {
+		f := record(t, rundir.Test{System: "etcd", On: "docker", Version: c.recorded})
+		if run, err := env.open(f.Path, trusted{version: c.flag}); err != nil || run.Test.Version != c.want {
+			t.Errorf("%+v: got the version %q, %v", c, run.Test.Version, err)
+		}
+	}
+}
+
 // TestReplayWritesToNoForeignNodes checks that replay connects to running nodes named in a run's folder
 // only if the user also names them.
 func TestReplayWritesToNoForeignNodes(t *testing.T) {
@@ -61,7 +75,7 @@ func TestReplaySendsNoForeignSecrets(t *testing.T) {
 			go func() { received <- firstCommands(ln) }()
 			name, value, _ := strings.Cut(option, "=")
 			f := record(t, rundir.Test{
-				System: "redis", On: "existing", Addresses: "n1=127.0.0.1:1",
+				System: "redis", Version: "1.2.3", On: "existing", Addresses: "n1=127.0.0.1:1",
 				Options: map[string]string{"mode": "single", name: value, "startup": "1s"},
 			})
 			runs := t.TempDir()

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/options"
@@ -19,12 +20,13 @@ import (
 // trusted contains flags for repeating a recorded run. A recording from someone else could start
 // any program, so the user must confirm, for example, the container image.
 type trusted struct {
-	image, system, nodes, faults string
-	opts                         []string
+	image, version, system, nodes, faults string
+	opts                                  []string
 }
 
 func (o *trusted) add(c *cobra.Command) {
 	c.Flags().StringVar(&o.image, "image", "", "run this container image; required if the recorded run used one that faultline did not build")
+	c.Flags().StringVar(&o.version, "version", "", "build and run this version of the system; required if the recorded run used one that 'faultline list systems' does not show")
 	c.Flags().StringVar(&o.faults, "faults", "", "use the faults that this file declares; required if the recorded run used such a file")
 	c.Flags().StringVar(&o.nodes, "nodes", "", "use the running nodes at these addresses; required if the recorded run used such nodes")
 	c.Flags().StringVar(&o.system, "system", "", "run the commands of this system file; required if the recorded run used one")
@@ -43,6 +45,8 @@ func (env *Env) open(path string, own trusted) (faultline.Run, error) {
 		err = exit.Usagef("%s would start the commands in %s; if you trust them, name the file with --faults", path, t.FaultFile)
 	case t.Image != "" && own.image == "":
 		err = exit.Usagef("%s would start the container image %q, which faultline did not build; if you trust it, name it with --image", path, t.Image)
+	case own.version == "" && own.image == "" && env.unlisted(t.System, t.Version):
+		err = exit.Usagef("%s would download, build and start %s %q, a version that faultline does not list; if you trust it, name it with --version", path, t.System, t.Version)
 	case declared && own.system == "":
 		err = exit.Usagef("%s would start the commands of the system file %q; if you trust it, name it with --system", path, t.System)
 	case !declared && own.system != "":
@@ -52,8 +56,16 @@ func (env *Env) open(path string, own trusted) (faultline.Run, error) {
 		return run, err
 	}
 	t.Image, t.System, t.Addresses = cmp.Or(own.image, t.Image), cmp.Or(own.system, t.System), cmp.Or(own.nodes, t.Addresses)
-	t.FaultFile = cmp.Or(own.faults, t.FaultFile)
+	t.FaultFile, t.Version = cmp.Or(own.faults, t.FaultFile), cmp.Or(own.version, t.Version)
 	return run, env.confirm(path, t, own.opts)
+}
+
+// unlisted reports whether the system has a list of versions that lacks this one. Such a version can
+// name any commit of the system's repository.
+func (env *Env) unlisted(system, version string) bool {
+	return version != "" && slices.ContainsFunc(env.Systems, func(s clients.System) bool {
+		return s.Name == system && len(s.Versions) > 0 && !slices.Contains(s.Versions, version)
+	})
 }
 
 // confirm checks the recorded options of a run that is repeated. It removes options for connecting
