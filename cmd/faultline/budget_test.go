@@ -59,7 +59,7 @@ func TestIntegrationBudget(t *testing.T) {
 // loaded returns the memory use of a process that loads the history and stops immediately.
 func loaded(t *testing.T, bin, file, model string) int64 {
 	t.Helper()
-	_, peak := together(t, bin, "check", "--model", model, "--engine", "search", "--timeout", "1ns", file)
+	_, peak := together(t, bin, "check", "--model", model, "--engine", "search", "--memory", "1", file)
 	return peak
 }
 

@@ -124,6 +124,27 @@ func TestHostileInputs(t *testing.T) {
 	}
 }
 
+// TestWatchdog checks that input ends a command if it is out of proportion, although each file keeps the
+// limits of its reader: a run of 1 MiB, and 1,000 links to it.
+func TestWatchdog(t *testing.T) {
+	dir := t.TempDir()
+	run := filepath.Join(dir, "run")
+	results := `{"format":1,"verdict":"valid","reason":"` + strings.Repeat("x", 1<<20) + `"}`
+	err := errors.Join(os.Mkdir(run, 0o700), os.WriteFile(filepath.Join(run, "test.json"), nil, 0o600),
+		os.WriteFile(filepath.Join(run, "results.json"), []byte(results), 0o600))
+	for i := range 1000 {
+		err = errors.Join(err, os.Symlink("run", filepath.Join(dir, strconv.Itoa(i))))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), "faultline", "compare", dir)
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState.ExitCode() != 254 || !bytes.Contains(out, []byte("but needs more than")) {
+		t.Errorf("%v:\n%.2000s", err, out)
+	}
+}
+
 // manyFaults returns a file with 100,000 faults.
 func manyFaults() string {
 	var b strings.Builder

@@ -39,6 +39,9 @@ type checkFlags struct {
 	// faults and logs.
 	lab   faultline.Lab
 	alone bool
+	// watchdog limits the whole command. parallel is the number of histories checked at the same time.
+	watchdog *watchdog
+	parallel int
 }
 
 func newCheckCmd(env *Env) *cobra.Command {
@@ -94,7 +97,7 @@ func (f *checkFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.level, "level", txn.Serializable, "isolation level that transactions must satisfy: "+strings.Join(txn.Levels(), "|"))
 	c.Flags().StringVar(&f.engine, "engine", linear.Auto, "algorithm: auto|fast|search|porcupine; auto uses the fastest exact one for each key")
 	c.Flags().StringVar(&f.format, "format", "auto", "auto|"+strings.Join(history.Formats(), "|"))
-	c.Flags().DurationVar(&f.timeout, "timeout", time.Minute, "time limit for each history, or for each checker of a run; 0 for no limit")
+	c.Flags().DurationVar(&f.timeout, "timeout", time.Minute, "time limit for reading each history, and again for checking it (in a run: for each checker); 0 for no limit")
 	c.Flags().StringVar(&f.memory, "memory", "2GiB", "memory limit of the check, in addition to the loaded history")
 }
 
@@ -153,14 +156,38 @@ func (f *checkFlags) limits() rundir.CheckBudget {
 	return rundir.CheckBudget{Timeout: f.timeout, Memory: f.bytes}
 }
 
+// watch starts the watchdog of a command that checks the histories at paths.
+func (f *checkFlags) watch(env *Env, paths []string) (stop func()) {
+	f.watchdog, stop = env.watchInput(paths...)
+	return stop
+}
+
+// runCheckers is an upper limit for the number of checkers of a run.
+const runCheckers = 16
+
+// announce tells the watchdog that a number of checks begin, each with the user's limits.
+func (f *checkFlags) announce(checks int) {
+	f.watchdog.allow(checks, max(1, f.parallel), f.limits())
+}
+
+// open opens a run or a history, and starts the time limit for reading it.
+func (f *checkFlags) open(path string) (*rundir.Folder, error) {
+	folder, err := rundir.Open(path)
+	if err == nil && f.timeout > 0 {
+		folder.Deadline = time.Now().Add(f.timeout)
+	}
+	return folder, err
+}
+
 // folder checks a complete run, with its faults and logs. It returns false if only the operations
 // must be checked, or if path is not a run's folder.
 func (f *checkFlags) folder(ctx context.Context, path string) (j judged, is bool) {
-	folder, err := rundir.Open(path)
+	folder, err := f.open(path)
 	if f.alone || err != nil || folder.Path == "" {
 		return j, false
 	}
 	j.name = path
+	f.announce(runCheckers)
 	began := time.Now()
 	res, h, err := f.lab.Check(ctx, folder, f.limits())
 	if err != nil {
@@ -185,7 +212,7 @@ func (f *checkFlags) folder(ctx context.Context, path string) (j judged, is bool
 // load reads a history from a file or a run's folder.
 func (f *checkFlags) load(path string) judged {
 	j := judged{name: path}
-	folder, err := rundir.Open(path)
+	folder, err := f.open(path)
 	if err != nil {
 		j.err = err
 		return j
@@ -227,6 +254,7 @@ func (f *checkFlags) specOf(h *history.History, format string) (model.Spec, erro
 }
 
 func (f *checkFlags) judge(ctx context.Context, j *judged, workers int) {
+	f.announce(1)
 	if j.spec.Name == transactions {
 		j.result = f.isolation().Check(ctx, j.h)
 	} else {
@@ -258,17 +286,18 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 	if f.edn != "" && len(paths) != 1 {
 		return exit.Usagef("--edn writes one history, but %d were given; check them one by one", len(paths))
 	}
+	defer f.watch(env, paths)()
 	limitHeap(f.bytes)
 	verdict, bad := checker.Valid, false
-	parallel := 1
+	f.parallel = 1
 	if len(paths) > 16 {
-		parallel = runtime.GOMAXPROCS(0)
+		f.parallel = runtime.GOMAXPROCS(0)
 		// This unused memory makes the heap larger, so that the garbage collector runs less often.
 		ballast := make([]byte, 64<<20)
 		defer runtime.KeepAlive(ballast)
 	}
 	var failed error
-	forEach(paths, parallel, func(p string) outcome {
+	forEach(paths, f.parallel, func(p string) outcome {
 		if j, ok := f.folder(ctx, p); ok {
 			if j.err == nil && f.edn != "" {
 				j.err = writeFile(f.edn, func(w io.Writer) error { return history.WriteEDN(w, j.h) })
@@ -283,10 +312,10 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 			j.err = writeFile(f.edn, func(w io.Writer) error { return history.WriteEDN(w, j.h) })
 		}
 		if j.err == nil {
-			if parallel == 1 {
+			if f.parallel == 1 {
 				holdHeap(f.bytes)
 			}
-			f.judge(ctx, &j, max(1, runtime.GOMAXPROCS(0)/parallel))
+			f.judge(ctx, &j, max(1, runtime.GOMAXPROCS(0)/f.parallel))
 			if f.ladder {
 				f.climb(ctx, &j)
 			}
@@ -349,6 +378,7 @@ func forEach(paths []string, parallel int, work func(string) outcome, emit func(
 
 // climb determines which weaker consistency models or isolation levels the history satisfies.
 func (f *checkFlags) climb(ctx context.Context, j *judged) {
+	f.announce(1)
 	if hasTransactions(j.h) {
 		if j.ladder = &j.result; j.run != nil {
 			r := f.isolation().Check(ctx, j.h)

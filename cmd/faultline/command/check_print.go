@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -16,6 +17,11 @@ import (
 )
 
 func (f *checkFlags) render(j *judged) outcome {
+	if errors.Is(j.err, rundir.ErrDeadline) {
+		r := checker.Result{Verdict: checker.Unknown, Reason: rundir.ErrDeadline.Error() + "; use a longer --timeout", Duration: f.timeout}
+		j = &judged{name: j.name, result: r, run: &rundir.Results{Verdict: r.Verdict, Reason: r.Reason}}
+		j.spec.Name = "-"
+	}
 	if j.err != nil {
 		return outcome{err: j.err}
 	}

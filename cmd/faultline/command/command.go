@@ -106,7 +106,7 @@ func Main(args []string, env Env) int {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	stopSignals := onSignals(cancel, env.Stderr, env.harness)
+	stopSignals := onSignals(cancel, env.Stderr, env.harness, runsTests(args))
 	defer stopSignals()
 
 	for i, e := range env.Environments {
@@ -154,12 +154,14 @@ func containerError(err error) error {
 	return err
 }
 
-func onSignals(cancel context.CancelFunc, stderr io.Writer, h *harness) (stop func()) {
+func onSignals(cancel context.CancelFunc, stderr io.Writer, h *harness, testing bool) (stop func()) {
 	signals := make(chan os.Signal, 4)
 	done := make(chan struct{})
 	received, report := signals, ""
-	if h != nil {
+	if testing {
 		report = " and writing the report"
+	}
+	if h != nil {
 		received = make(chan os.Signal, 1) // never read: this process ignores signals, since the supervisor forwards them
 		go h.signals(signals)
 	}

@@ -56,6 +56,7 @@ to record.`,
 }
 
 func compareRuns(ctx context.Context, env *Env, f *compareFlags, args []string) error {
+	defer f.watch(env, append([]string{f.baseline}, args...))()
 	groups, runs, err := f.groups(ctx, args)
 	if err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}

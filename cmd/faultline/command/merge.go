@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 
 	"github.com/spf13/cobra"
 
@@ -50,12 +51,15 @@ a test could not be performed.`,
 }
 
 func merge(ctx context.Context, env *Env, f mergeFlags, args []string) error {
+	w, stop := env.watchInput(args...)
+	defer stop()
 	var sum shards.Summary
-	err := untilSignal(ctx, func() (err error) { sum, err = readShards(env, f.canary, args); return err })
+	err := untilSignal(ctx, func() (err error) { sum, err = readShards(w.counted(env.Stdin), f.canary, args); return err })
 	if err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
 	}
 	if f.shrink {
+		stop() // runs take as long as their tests say
 		l, end := env.lab(view{runs: f.runs, json: f.json}, note{})
 		if err := sum.Shrink(ctx, l); err != nil {
 			env.complain(err)
@@ -75,12 +79,12 @@ func merge(ctx context.Context, env *Env, f mergeFlags, args []string) error {
 	return errors.Join(err, sum.WriteText(env.Stdout))
 }
 
-func readShards(env *Env, canary bool, args []string) (shards.Summary, error) {
+func readShards(stdin io.Reader, canary bool, args []string) (shards.Summary, error) {
 	m := shards.Merger{Canary: canary}
 	for _, name := range args {
 		var err error
 		if name == "-" {
-			err = m.Read(env.Stdin, "standard input")
+			err = m.Read(stdin, "standard input")
 		} else {
 			err = m.Open(name)
 		}

@@ -22,6 +22,8 @@ summary. It does not check the history again: the verdict stays the same.`,
   faultline report --annotations runs/latest      findings as a CI service shows them`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
+			_, stop := env.watchInput(args...)
+			defer stop()
 			for _, path := range args {
 				if err := writeReports(env, path, annotations, quiet); err != nil {
 					return err

@@ -73,7 +73,9 @@ under partitions and kills; that needs neither Docker nor root.`,
 				}
 			}
 			var full faultline.Test
+			_, stop := env.watchInput(t.Plan)
 			err = untilSignal(cmd.Context(), func() (err error) { full, err = env.Resolve(t); return err })
+			stop()
 			if err != nil {
 				return err
 			}
@@ -204,7 +206,8 @@ writes a new folder. A simulated run produces exactly the same history. Real nod
 the same faults at the same times, but the result can differ.
 
 If the run used a container image that faultline did not build, name it with --image. If
-it used a system file, name that with --system: its commands are started again.
+it used a system file, name that with --system: its commands are started again. If it
+used a version that 'faultline list systems' does not show, name that with --version.
 
 Options for connecting to running nodes, such as password-file, are not taken from the
 recorded run: repeat them with --opt. The same applies to the options of a system file
@@ -245,8 +248,8 @@ processes and keys. It runs each candidate --tries times, and accepts it if the 
 appears in at least the share --keep of these runs. After --limit it writes the smallest
 run found so far. The file shrink.json in its folder lists all attempts.
 
-Like replay, it needs --image, --system, --nodes, --faults and --opt for what it must not
-take from the recorded run.`,
+Like replay, it needs --image, --version, --system, --nodes, --faults and --opt for what it
+must not take from the recorded run.`,
 		Example: `  faultline shrink runs/latest
   faultline shrink runs/latest --tries 10 --keep 0.3 --limit 20m`,
 		Args: cobra.ExactArgs(1),

@@ -1,18 +1,21 @@
 package command
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
+	"os"
+	"os/exec"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/checker/model"
-	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/reports/serve"
 	"github.com/faultline-dev/faultline/rundir"
@@ -34,9 +37,7 @@ By default it can be reached only from this machine and does not change any file
 			if len(args) > 0 {
 				dir = args[0]
 			}
-			o.Recheck = func(ctx context.Context, run *rundir.Folder, model, engine string) (rundir.Results, error) {
-				return recheck(ctx, env, run, model, engine)
-			}
+			o.Recheck, o.Report = recheck, rewrite
 			o.Models = append([]string{"auto"}, modelNames()...)
 			return serveRuns(cmd.Context(), env, dir, address, o)
 		},
@@ -55,22 +56,44 @@ func modelNames() []string {
 	return names
 }
 
-// recheck checks a run as `faultline check` does. It writes no files.
-func recheck(ctx context.Context, env *Env, run *rundir.Folder, modelName, engine string) (rundir.Results, error) {
-	f := checkFlags{model: modelName, level: txn.Serializable, engine: engine, format: "auto", memory: "2GiB", timeout: time.Minute}
-	if err := f.parse(); err != nil {
+// recheck checks a run with `faultline check`. It writes no files.
+func recheck(ctx context.Context, run *rundir.Folder, modelName, engine string) (rundir.Results, error) {
+	args := []string{"check", "--json"}
+	if modelName != "auto" && modelName != "" || engine != linear.Auto {
+		args = append(args, "--model="+modelName, "--engine="+engine)
+	}
+	out, err := inChild(ctx, append(args, "--", run.Path)...)
+	if err != nil {
 		return rundir.Results{}, err
 	}
-	if f.spec == nil && engine == linear.Auto && run.Path != "" {
-		res, _, err := env.Check(ctx, run, f.limits())
-		return res, err
+	return rundir.DecodeResults(out)
+}
+
+// rewrite writes a run's reports with `faultline report`.
+func rewrite(ctx context.Context, run *rundir.Folder) error {
+	_, err := inChild(ctx, "report", "--quiet", "--", run.Path)
+	return err
+}
+
+// inChild runs a command of faultline in a child process, and returns its output. So a hostile run
+// that causes a crash or exceeds the watchdog's limits does not end the server.
+func inChild(ctx context.Context, args ...string) ([]byte, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, err
 	}
-	j := f.load(run.HistoryPath())
-	if j.err != nil {
-		return rundir.Results{}, j.err
+	cmd := exec.CommandContext(ctx, self, args...)
+	cmd.Args[0] = os.Args[0]
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // the child stops its own children
+	cmd.WaitDelay = 2 * time.Second
+	out, err := cmd.Output()
+	if e, ok := errors.AsType[*exec.ExitError](err); ok {
+		if e.ExitCode() == exit.Anomalies || e.ExitCode() == exit.Unknown {
+			return out, nil
+		}
+		return nil, fmt.Errorf("%s (%w)", bytes.TrimSpace(e.Stderr), err)
 	}
-	f.judge(ctx, &j, 1)
-	return j.results()
+	return out, err
 }
 
 func serveRuns(ctx context.Context, env *Env, dir, address string, o serve.Options) (err error) {
@@ -84,8 +107,9 @@ func serveRuns(ctx context.Context, env *Env, dir, address string, o serve.Optio
 	if err != nil {
 		return exit.Usagef("cannot listen on %s: %w; choose another address with --listen HOST:PORT", address, err)
 	}
-	fmt.Fprintf(env.Stdout, "the runs in %s are shown at http://%s/ (stop with Ctrl-C)\n", dir, l.Addr())
-	srv := &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute}
+	shown := strings.NewReplacer("//[::]:", "//localhost:", "//0.0.0.0:", "//localhost:").Replace("http://" + l.Addr().String())
+	fmt.Fprintf(env.Stdout, "the runs in %s are shown at %s/ (stop with Ctrl-C)\n", dir, shown)
+	srv := &http.Server{Handler: s, ReadTimeout: 10 * time.Second, IdleTimeout: time.Minute}
 	done := make(chan error, 1)
 	go func() { done <- srv.Serve(l) }()
 	select {

@@ -3,6 +3,7 @@ package command
 import (
 	"bufio"
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"net/url"
@@ -11,7 +12,46 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/rundir"
+	"github.com/faultline-dev/faultline/workloads"
 )
+
+// TestMain lets the test binary perform the commands that serve starts. The workload "crash" panics.
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && (os.Args[1] == "check" || os.Args[1] == "report") {
+		env := Default()
+		env.Workloads = append(env.Workloads, workloads.Workload{Name: "crash", Check: func(checker.Promise, checker.Budget) []checker.Checker {
+			panic("\x1b[2J")
+		}})
+		os.Exit(Main(os.Args[1:], env))
+	}
+	m.Run()
+}
+
+// TestCrashesOfChecks checks that a crash of check has its own exit code, does not steer the terminal,
+// and does not end the server that asked for the check.
+func TestCrashesOfChecks(t *testing.T) {
+	f := record(t, rundir.Test{System: "raft"})
+	if err := errors.Join(f.WriteTest(rundir.Test{Workload: "crash"}), os.WriteFile(f.HistoryPath(), []byte(`{"end":true}`+"\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	_, err := recheck(t.Context(), f, "auto", "auto")
+	if err == nil || !strings.Contains(err.Error(), "exit status 253") || strings.Contains(err.Error(), "\x1b") {
+		t.Errorf("got %q", err)
+	}
+}
+
+func TestServeWritesReports(t *testing.T) {
+	f := record(t, rundir.Test{System: "raft"})
+	if err := rewrite(t.Context(), f); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := f.Read(rundir.IndexFile); err != nil {
+		t.Error(err)
+	}
+}
 
 // TestServeChecksAgain checks a run again through its page, with the choices that the form offers.
 func TestServeChecksAgain(t *testing.T) {

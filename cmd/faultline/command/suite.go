@@ -92,6 +92,8 @@ func (f *suiteFlags) parse(env *Env) (err error) {
 
 // readSuites reads all suites and checks their tests without running them.
 func readSuites(env *Env, f *suiteFlags, paths []string) ([]suites.Suite, error) {
+	_, stop := env.watchInput(paths...)
+	defer stop()
 	var all []suites.Suite
 	for _, path := range suites.Expand(paths) {
 		s, err := suites.Open(path)

@@ -24,7 +24,8 @@ import (
 
 // A database driver can panic in one of its own goroutines, which ends the process. So tests run in
 // a child process, the harness. The parent process, the supervisor, forwards signals to the
-// harness. If the harness crashes, the supervisor writes the results.
+// harness. If the harness crashes, the supervisor writes the results. Commands that read untrusted
+// files run in a harness too: Go's exit code for a crash is 2, which would mean "unknown".
 //
 // The harness ends when its supervisor ends. Both are in one process group, so that Ctrl-Z stops
 // both.
@@ -107,11 +108,17 @@ func (h *harness) signals(to chan<- os.Signal) {
 	}
 }
 
-// supervises reports whether the command runs tests and therefore needs a child process. In Go
-// tests it returns false.
+// supervises reports whether the command runs tests or reads untrusted files, and therefore needs a
+// child process. In Go tests it returns false.
 func (env *Env) supervises(args []string) bool {
-	return env.harness == nil && len(args) > 0 && slices.Contains([]string{"run", "replay", "shrink", "suite"}, args[0]) &&
+	readers := []string{"check", "report", "compare", "merge"}
+	return env.harness == nil && len(args) > 0 && (runsTests(args) || slices.Contains(readers, args[0])) &&
 		slices.Equal(args, os.Args[1:]) && !slices.Contains(args, "--help") && !slices.Contains(args, "-h")
+}
+
+// runsTests reports whether the command runs tests.
+func runsTests(args []string) bool {
+	return len(args) > 0 && slices.Contains([]string{"run", "replay", "shrink", "suite"}, args[0])
 }
 
 // supervise runs the command in a harness and returns the exit code.

@@ -1,0 +1,158 @@
+package command
+
+import (
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"runtime/metrics"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// Readers, checkers and reports have their own limits, which give precise errors. But a hostile file
+// needs only one loop without a limit. So a watchdog also measures the whole process, and ends it if
+// its time or memory is out of proportion to the size of the input.
+
+// A command may use a fixed amount of time and memory, and more for each byte of its input.
+const (
+	baseTime      = 10 * time.Second
+	timePerByte   = 2 * time.Microsecond
+	baseMemory    = 256 << 20
+	memoryPerByte = 50
+)
+
+// trustEnv is an environment variable. The value 1 turns the watchdog off.
+const trustEnv = "FAULTLINE_TRUST_INPUT"
+
+// watchdog contains the limits of a command that reads untrusted input. It calculates with floats,
+// since sums of the user's limits can overflow integers.
+type watchdog struct {
+	mu       sync.Mutex
+	paths    []string // input that is not yet included in size
+	size     int64    // of the input, in bytes
+	seconds  float64  // additional time for checks
+	memory   float64  // additional memory for checks
+	timeless bool     // the user has asked for no time limit
+}
+
+// watchInput limits this process until stop is called. paths are the files and folders that the
+// command reads. Only a harness is limited, since other processes, such as Go tests, do other work too.
+func (env *Env) watchInput(paths ...string) (w *watchdog, stop func()) {
+	w = &watchdog{paths: paths}
+	if env.harness == nil || env.Getenv(trustEnv) == "1" {
+		return w, func() {}
+	}
+	done, began := make(chan struct{}), time.Now()
+	go func() {
+		tick := time.NewTicker(20 * time.Millisecond)
+		defer tick.Stop()
+		for {
+			select {
+			case <-done:
+				return
+			case <-tick.C:
+			}
+			// The elapsed time alone is too long on a busy machine, and the processor time alone
+			// on a machine with many processors.
+			took := min(time.Since(began), processorTime())
+			if w.exceeded(took, memoryUsed("/memory/classes/heap/objects:bytes")) == nil {
+				continue
+			}
+			runtime.GC() // garbage does not count
+			if err := w.exceeded(took, memoryUsed("/gc/heap/live:bytes")); err != nil {
+				env.complain(err)
+				os.Exit(exit.Usage) //nolint:forbidigo // nothing else stops a goroutine that ignores its limits
+			}
+		}
+	}()
+	return w, sync.OnceFunc(func() { done <- struct{}{} })
+}
+
+// allow raises the limits for a number of checks. At most `parallel` checks run at the same time.
+func (w *watchdog) allow(checks, parallel int, each rundir.CheckBudget) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.seconds += float64(checks) * each.Timeout.Seconds()
+	w.timeless = w.timeless || each.Timeout == 0
+	w.memory = max(w.memory, 2*float64(parallel)*float64(each.Memory)) // checkers only estimate their memory
+}
+
+// counted returns a reader whose bytes count as input.
+func (w *watchdog) counted(r io.Reader) io.Reader { return io.TeeReader(r, w) }
+
+// Write adds the length of b to the size of the input.
+func (w *watchdog) Write(b []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.size += int64(len(b))
+	return len(b), nil
+}
+
+// exceeded returns an error if the time or the memory is above its limit.
+func (w *watchdog) exceeded(took time.Duration, memory uint64) error {
+	if took <= baseTime && memory <= baseMemory {
+		return nil // most commands end without measuring their input
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.size, w.paths = w.size+storedSize(w.paths), nil
+	seconds := baseTime.Seconds() + float64(w.size)*timePerByte.Seconds() + w.seconds
+	bytes := baseMemory + float64(w.size)*memoryPerByte + w.memory
+	var limit string
+	switch {
+	case float64(memory) > bytes:
+		limit = fmt.Sprintf("%.0f MiB of memory", bytes/(1<<20))
+	case took.Seconds() > seconds && !w.timeless:
+		limit = fmt.Sprintf("%.0f s", seconds)
+	default:
+		return nil
+	}
+	return fmt.Errorf("the input has %d bytes, but needs more than %s; if you trust it, set %s=1", w.size, limit, trustEnv)
+}
+
+// storedSize returns the total size of files and folders. A file of a run stands for the run's
+// folder. Holes in files and links in folders do not count, since they cost an attacker nothing.
+func storedSize(paths []string) (size int64) {
+	seen := map[[2]any]bool{} // by device and inode, whose types depend on the operating system
+	add := func(path string, _ fs.DirEntry, _ error) error {
+		var s syscall.Stat_t
+		if syscall.Lstat(path, &s) == nil && s.Mode&syscall.S_IFMT == syscall.S_IFREG && !seen[[2]any{s.Dev, s.Ino}] {
+			seen[[2]any{s.Dev, s.Ino}] = true
+			size += min(s.Size, s.Blocks*512)
+		}
+		return nil // the command itself reports what it cannot read
+	}
+	for _, path := range paths {
+		if path == "" { // a flag that is not set
+			continue
+		}
+		if run, err := rundir.Open(path); err == nil && run.Path != "" {
+			path = run.Path
+		}
+		if target, err := filepath.EvalSymlinks(path); err == nil {
+			_ = filepath.WalkDir(target, add)
+		}
+	}
+	return size
+}
+
+// processorTime returns the processor time that this process has used.
+func processorTime() time.Duration {
+	var u syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // fails only for invalid arguments
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+}
+
+// memoryUsed returns the size of all stacks plus the given metric of the heap.
+func memoryUsed(heap string) uint64 {
+	s := []metrics.Sample{{Name: heap}, {Name: "/memory/classes/heap/stacks:bytes"}}
+	metrics.Read(s)
+	return s[0].Value.Uint64() + s[1].Value.Uint64()
+}
