@@ -164,7 +164,7 @@ func (c *check) lost(k int32, l loss) {
 	i := c.sender[v]
 	ops := []int{int(i), int(c.complete[k])}
 	text := fmt.Sprintf("%s lost %s, %s. Process %d sent %s at %s", c.x.Keys[k], count(len(l.values), "message"), part,
-		c.h.Process(int(i)), c.text(c.x.Value[c.sent[v]]), checker.At(c.h.Invoke(int(i))))
+		c.h.Process(int(i)), c.text(c.x.Value[c.sent[v]]), checker.At(c.h.Invoke(int(i)))) + c.via(i)
 	at := l.last
 	if m := c.high[v]; m != none {
 		text += ", and it got offset " + c.offset(m)
@@ -176,7 +176,7 @@ func (c *check) lost(k int32, l loss) {
 	}
 	if done := c.complete[k]; done != none {
 		at = c.h.Return(int(done))
-		text += fmt.Sprintf(". Process %d read the whole partition after the last send, until %s, and did not find it.", c.h.Process(int(done)), checker.At(at))
+		text += fmt.Sprintf(". Process %d read the whole partition%s after the last send, until %s, and did not find it.", c.h.Process(int(done)), c.via(done), checker.At(at))
 	} else {
 		text += ". Consumers that read the partition from its start polled later messages, but never this one."
 	}
@@ -215,7 +215,15 @@ func (c *check) shows(m int32) string {
 	if c.sender[c.value[m]] == c.by[m] && !c.mixed[i] {
 		did = "sent"
 	}
-	return fmt.Sprintf("process %d %s %s at %s", c.h.Process(i), did, c.name(m), checker.At(c.h.Return(i)))
+	return fmt.Sprintf("process %d %s %s at %s", c.h.Process(i), did, c.name(m), checker.At(c.h.Return(i))) + c.via(c.by[m])
+}
+
+// via returns a text such as " via n2" if the history says which node answered operation i.
+func (c *check) via(i int32) string {
+	if node := c.h.Server(int(i)); node != "" {
+		return " via " + node
+	}
+	return ""
 }
 
 func count(n int, what string) string {

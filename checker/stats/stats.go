@@ -83,7 +83,7 @@ func check(ctx context.Context, h *history.History) checker.Result {
 	for f, ops := range byF {
 		g := group(r, h, ops)
 		d.ByF[h.Fs()[f]] = g
-		if g.OK == 0 {
+		if g.OK == 0 && h.Fs()[f] != "crash" { // a crash of a client fails on purpose
 			never = append(never, h.Fs()[f])
 		}
 	}
