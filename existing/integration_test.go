@@ -29,6 +29,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/etcd"
 	"github.com/faultline-dev/faultline/clients/mariadb"
+	"github.com/faultline-dev/faultline/clients/nats"
 	"github.com/faultline-dev/faultline/clients/postgres"
 	"github.com/faultline-dev/faultline/clients/redis"
 	"github.com/faultline-dev/faultline/clients/zookeeper"
@@ -172,6 +173,7 @@ func TestIntegrationAccess(t *testing.T) {
 			system: quickPasswords(etcd.System()), user: "root",
 			serve: func(addr string) string { enableAuth(t, addr); return a.proxy(t, addr, "h2") },
 		},
+		{system: a.secureNATS(), user: "me", options: map[string]string{"reads": "leader"}},
 		{
 			system: zookeeper.System(), user: "me",
 			serve: func(addr string) string { return a.proxy(t, addr) },
@@ -218,6 +220,26 @@ func TestIntegrationAccess(t *testing.T) {
 			}
 		})
 	}
+}
+
+// secureNATS returns NATS with TLS and a password.
+func (a authority) secureNATS() clients.System {
+	s := nats.System()
+	s.Init = nil
+	s.Ready = func(ctx context.Context, t clients.Target) error {
+		if _, err := s.Open(ctx, t); err != nil && !strings.Contains(err.Error(), "requires TLS") {
+			return err
+		}
+		return nil
+	}
+	s.Pod = func(l cluster.Launch) (cluster.Pod, error) {
+		p, err := nats.System().Pod(l)
+		c := &p.Containers[0]
+		maps.Copy(c.Configs, map[string]string{"/ca": a.ca, "/cert": a.cert, "/key": a.key})
+		c.Args = append(c.Args, "--tlsverify", "--tlscacert=/ca", "--tlscert=/cert", "--tlskey=/key", "--user=me", "--pass="+password)
+		return p, err
+	}
+	return s
 }
 
 // quickPasswords makes etcd hash passwords with less work, since each session sends one.

@@ -72,15 +72,17 @@ func Run(t *testing.T, k Kit) {
 	t.Run("deadline", w.testDeadline)
 	t.Run("versions", w.testVersions)
 	t.Run("lost session", w.lostSession)
-	t.Run("transactions", func(t *testing.T) {
-		node := 0
-		Txns(t, func() (clients.Client, error) {
-			node++
-			target := w.target(node % k.Nodes)
-			target.Timeout = time.Minute // without faults, no outcome is unknown
-			return k.System.Open(t.Context(), target)
-		})
-	})
+	node := 0
+	open := func() (clients.Client, error) {
+		node++
+		target := w.target(node % k.Nodes)
+		target.Timeout = time.Minute // without faults, no outcome is unknown
+		return k.System.Open(t.Context(), target)
+	}
+	t.Run("transactions", func(t *testing.T) { Txns(t, open) })
+	if _, ok := k.System.Methods().(log); ok {
+		t.Run("log", func(t *testing.T) { Log(t, open) })
+	}
 	n := c.Nodes()[0].Name
 	t.Run("killed", func(t *testing.T) { w.outage(t, "killed", 5*time.Second, c.Kill, c.Start) })
 	t.Run("paused", func(t *testing.T) { w.outage(t, "paused", 3*time.Second, c.Pause, c.Resume) })

@@ -49,6 +49,12 @@ type Subscriber interface {
 	Subscribe(ctx context.Context, keys []string) error
 }
 
+// Configurable is a Log whose system has options that turn transactions and groups on and off.
+type Configurable interface {
+	// Uses reports whether the workload may call Exchange and Subscribe.
+	Uses(system options.Values) (transactions, groups bool)
+}
+
 // Workload returns the definition of this workload.
 func Workload() workloads.Workload {
 	return workloads.Workload{
@@ -71,6 +77,9 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	}
 	_, txns := p.Opened.(Transactional)
 	_, groups := p.Opened.(Subscriber)
+	if c, ok := p.Opened.(Configurable); ok {
+		txns, groups = c.Uses(p.System)
+	}
 	g := random{txns: txns, groups: groups, most: p.Options.Int("max-length"), limit: int64(p.Options.Int("writes-per-key")), next: p.Keys}
 	for i := range p.Keys {
 		g.keys = append(g.keys, key{name: i})

@@ -1,0 +1,37 @@
+package clienttest
+
+import (
+	"net"
+	"testing"
+	"time"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/options"
+)
+
+// guarded is a cluster of one node that may require TLS or a password.
+type guarded struct {
+	lone
+
+	access clients.Access
+}
+
+func (g guarded) Access() clients.Access { return g.access }
+
+// At returns the target for a server that the test has started itself.
+func At(t *testing.T, k Kit, addr string, access clients.Access) clients.Target {
+	t.Helper()
+	opts, err := options.Resolve(k.System.Options, k.Options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := cluster.Node{Name: "n1", Host: "n1", Ports: map[string]string{k.System.Ports[0].Name: addr}}
+	return clients.Target{Node: n, Cluster: guarded{lone{n}, access}, Options: opts, Timeout: time.Minute}
+}
+
+// Fake returns the target for a server that calls serve for each connection.
+func Fake(t *testing.T, k Kit, serve func(net.Conn)) clients.Target {
+	t.Helper()
+	return At(t, k, listen(t, serve), clients.Access{})
+}

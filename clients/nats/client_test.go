@@ -1,0 +1,128 @@
+package nats
+
+import (
+	"bufio"
+	"fmt"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/faultline-dev/faultline/clients/clienttest"
+	"github.com/faultline-dev/faultline/history"
+)
+
+func kit() clienttest.Kit {
+	return clienttest.Kit{System: System(), Options: map[string]string{"reads": readLeader}}
+}
+
+func TestOpen(t *testing.T) { clienttest.Open(t, kit()) }
+
+func TestIntegrationConformance(t *testing.T) { clienttest.Run(t, kit()) }
+
+// answering returns a client whose server answers its requests with the given texts, in turn. TO
+// stands for the subject and subscription of the answer.
+func answering(t *testing.T, answers ...string) *Client {
+	t.Helper()
+	c, err := Open(t.Context(), clienttest.Fake(t, kit(), func(conn net.Conn) {
+		defer conn.Close()
+		fmt.Fprint(conn, `INFO {"headers":true,"max_payload":1000}`+"\r\n")
+		subscriptions := map[string]string{}
+		for s := bufio.NewScanner(conn); s.Scan(); {
+			switch f := append(strings.Fields(s.Text()), ""); f[0] {
+			case "PING":
+				fmt.Fprint(conn, "PONG\r\n")
+			case "SUB":
+				subscriptions[strings.Split(f[1], ".")[1]] = f[2]
+			case "PUB":
+				if len(answers) == 0 {
+					return
+				}
+				fmt.Fprint(conn, strings.ReplaceAll(answers[0], "TO", "faultline.k "+subscriptions[strings.Split(f[2], ".")[1]]))
+				answers = answers[1:]
+			}
+		}
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	if err := c.Assign(t.Context(), []string{"k"}); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func message(text string) string { return fmt.Sprintf("MSG TO %d\r\n%s\r\n", len(text), text) }
+func refusal(code int) string    { return message(fmt.Sprintf(`{"error":{"err_code":%d}}`, code)) }
+func onlyStatus(s string) string { return "HMSG TO 16 16\r\nNATS/1.0 " + s + "\r\n\r\n\r\n" }
+
+func delivery(number, seq int) string {
+	return fmt.Sprintf("MSG TO $JS.ACK.faultline.c.1.%d.%d.0.0 1\r\n7\r\n", seq, number)
+}
+
+func TestOutcomes(t *testing.T) {
+	for answer, want := range map[string]history.Type{
+		message(`{"seq":3}`): history.OK,
+		onlyStatus("503"):    history.Fail,
+		refusal(10008):       history.Fail,
+		refusal(10071):       history.Fail,
+		refusal(10164):       history.Fail,
+		refusal(10077):       history.Info, // storing failed, perhaps only at the leader
+		message(`{}`):        history.Info,
+		message(`[`):         history.Info,
+		"-ERR 'no'\r\n":      history.Info,
+
+		"MSG TO 99999999999999999\r\n1": history.Info, // would end the driver with a panic
+	} {
+		if _, err := answering(t, answer).Send(t.Context(), "k", 1); history.TypeOf(err) != want {
+			t.Errorf("%q: got %v, want %v", answer, err, want)
+		}
+	}
+}
+
+func TestLostDeliveriesAreNoLostMessages(t *testing.T) {
+	end := onlyStatus(endOfBatch)
+	c := answering(t, message("{}"), delivery(1, 4)+delivery(3, 6)+end, message("{}"), delivery(1, 4)+delivery(2, 5)+end)
+	if r, err := c.Poll(t.Context()); err == nil {
+		t.Fatalf("a poll with a gap returned %v", r.Value)
+	}
+	if r, err := c.Poll(t.Context()); fmt.Sprint(r.Value) != "map[k:[[4 7] [5 7]]]" {
+		t.Errorf("the next poll returned %v, %v", r.Value, err)
+	}
+}
+
+func TestAMissingStreamIsLostOnlyAfterAWhile(t *testing.T) {
+	c := answering(t, refusal(10059), refusal(10059))
+	if r, err := c.Lag(t.Context()); err == nil {
+		t.Errorf("at first: got %v", r.Value)
+	}
+	c.missing = time.Now().Add(-missingMost)
+	if r, err := c.Lag(t.Context()); fmt.Sprint(r.Value) != "map[k:0]" {
+		t.Errorf("later: got %v, %v", r.Value, err)
+	}
+}
+
+func TestLongAnswersAreRefused(t *testing.T) {
+	for text, valid := range map[string]bool{
+		"PING\r\nMSG a 1 0\r\n\r\n" + message("\nMSG a 1 999999999\r\n") + onlyStatus("404"): true,
+
+		"MSG a 1 1048577\r\n":                   false,
+		"HMSG a 1 2 1048577\r\n":                false,
+		"msg a 1 1048577\r\n":                   false,
+		"MSG a 1\t1048577\r\n":                  false,
+		"MSG a 1 0\r\nMSG a 1 30\r\n":           false, // the driver skips the second line
+		"INFO " + strings.Repeat("x", lineMost): false,
+	} {
+		for _, size := range []int{1, len(text)} {
+			var p protocol
+			var err error
+			for i := 0; i < len(text) && err == nil; i += size {
+				err = p.inspect([]byte(text[i : i+size]))
+			}
+			if (err == nil) != valid {
+				t.Errorf("%.40q in parts of %d bytes: %v", text, size, err)
+			}
+		}
+	}
+}

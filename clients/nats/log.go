@@ -1,0 +1,186 @@
+package nats
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"math"
+	"strings"
+	"time"
+
+	driver "github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/history"
+)
+
+const (
+	// pollMost is the maximum number of messages of one poll.
+	pollMost = 512
+	// idleMost is the time after which the servers remove a consumer that nobody polls.
+	idleMost = 5 * time.Second
+	// missingMost is how long the servers must deny that the log's stream exists until it counts
+	// as lost. A server that has just started may not know the stream yet.
+	missingMost = 5 * time.Second
+)
+
+// position says how far a client has read a partition.
+type position struct {
+	last  uint64 // sequence of the last message
+	count int64  // number of messages
+}
+
+// consumer is a pull consumer without acknowledgements, like the driver's ordered consumer. The
+// servers place it on a random replica of the stream, and it reads the data of this replica.
+type consumer struct {
+	name, node string
+	inbox      *driver.Subscription
+	began      map[string]position // the client's positions when the consumer was created
+	delivered  uint64
+}
+
+// subject returns the subject of a partition.
+func (c *Client) subject(key string) string { return c.name + "." + key }
+
+// Send implements log.Log. The offset of a message is its sequence in the stream.
+func (c *Client) Send(ctx context.Context, key string, value int64) (history.Reply, error) {
+	seq, err := c.publish(ctx, c.subject(key), value, nil)
+	return history.Reply{Value: seq}, err
+}
+
+// Assign implements log.Log.
+func (c *Client) Assign(_ context.Context, keys []string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	assigned := map[string]position{}
+	for _, k := range keys {
+		assigned[k] = c.assigned[k]
+	}
+	c.assigned = assigned
+	c.dropConsumer()
+	return nil
+}
+
+func (c *Client) dropConsumer() {
+	if c.consumer != nil {
+		_ = c.consumer.inbox.Unsubscribe() // fails only if the connection is lost
+		c.consumer = nil
+	}
+}
+
+// Poll implements log.Log. A stream that is lost has no messages.
+func (c *Client) Poll(ctx context.Context) (history.Reply, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	ctx, cancel := clients.Limited(ctx, c.target.Timeout)
+	defer cancel()
+	if c.consumer == nil && len(c.assigned) > 0 {
+		if err := c.unlessLost(ctx, c.createConsumer(ctx)); err != nil {
+			return history.Reply{}, history.Definite(err)
+		}
+	}
+	if c.consumer == nil {
+		return history.Reply{Value: map[string]any{}}, nil
+	}
+	polled, err := c.fetch(ctx)
+	if leaderless(err) && c.consumer.delivered == 0 { // the client's server may not know the new consumer yet
+		pause(ctx)
+		polled, err = c.fetch(ctx)
+	}
+	if err != nil {
+		c.dropConsumer()
+		return history.Reply{}, history.Definite(err)
+	}
+	return history.Reply{Value: polled, Node: c.consumer.node}, nil
+}
+
+// unlessLost returns err, or nil if the log's stream has been missing for missingMost.
+func (c *Client) unlessLost(ctx context.Context, err error) error {
+	if code(err) != jetstream.JSErrCodeStreamNotFound {
+		c.missing = time.Time{}
+		return err
+	}
+	if pause(ctx); c.missing.IsZero() {
+		c.missing = time.Now()
+	} else if time.Since(c.missing) >= missingMost {
+		return nil
+	}
+	return err
+}
+
+// createConsumer creates a consumer that begins at the lowest position of the assigned partitions.
+func (c *Client) createConsumer(ctx context.Context) error {
+	config := jetstream.ConsumerConfig{
+		Name: rand.Text(), DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: math.MaxUint64,
+		AckPolicy: jetstream.AckNonePolicy, Replicas: 1, MemoryStorage: true, InactiveThreshold: idleMost,
+	}
+	for k, p := range c.assigned {
+		config.FilterSubjects = append(config.FilterSubjects, c.subject(k))
+		config.OptStartSeq = min(config.OptStartSeq, p.last+1)
+	}
+	var info struct{ Cluster struct{ Leader string } }
+	if err := c.api(ctx, "CONSUMER.CREATE."+c.name+"."+config.Name, map[string]any{"stream_name": c.name, "config": config}, &info); err != nil {
+		return err
+	}
+	inbox, err := c.conn.SubscribeSync(c.conn.NewInbox())
+	if err != nil {
+		return err
+	}
+	c.consumer = &consumer{name: config.Name, node: nodeOf(c.target.Cluster, info.Cluster.Leader), inbox: inbox, began: c.assigned}
+	return nil
+}
+
+// fetch returns the consumer's next messages. It advances the positions only if it succeeds.
+func (c *Client) fetch(ctx context.Context) (map[string]any, error) {
+	o := c.consumer
+	request := fmt.Appendf(nil, `{"batch":%d,"no_wait":true}`, pollMost)
+	if err := c.conn.PublishRequest(apiPrefix+"CONSUMER.MSG.NEXT."+c.name+"."+o.name, o.inbox.Subject, request); err != nil {
+		return nil, err
+	}
+	polled, assigned := map[string]any{}, maps.Clone(c.assigned)
+	for range pollMost {
+		m, err := o.inbox.NextMsgWithContext(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if s := m.Header.Get(statusHeader); s == noMessages || s == endOfBatch {
+			break
+		}
+		meta, err := m.Metadata()
+		if err != nil {
+			return nil, statusError(m)
+		}
+		// Deliveries may get lost between servers. That is no loss of data.
+		if o.delivered++; meta.Sequence.Consumer != o.delivered {
+			return nil, fmt.Errorf("nats: received delivery %d of the consumer, expected %d", meta.Sequence.Consumer, o.delivered)
+		}
+		key, seq := strings.TrimPrefix(m.Subject, c.subject("")), meta.Sequence.Stream
+		if began, ok := o.began[key]; ok && seq > began.last {
+			list, _ := polled[key].([]any)
+			polled[key] = append(list, []any{int64(seq), clients.Decode(string(m.Data))})
+			assigned[key] = position{last: seq, count: assigned[key].count + 1}
+		}
+	}
+	c.assigned = assigned
+	return polled, nil
+}
+
+// Lag implements log.Log. It asks the stream's leader how many messages each partition has.
+func (c *Client) Lag(ctx context.Context) (history.Reply, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	info, err := c.info(ctx, c.name, map[string]any{"subjects_filter": c.subject(">")})
+	if err := c.unlessLost(ctx, err); err != nil {
+		return history.Reply{}, history.Definite(err)
+	}
+	if listed := len(info.State.Subjects); listed < info.State.NumSubjects {
+		return history.Reply{}, history.Definite(fmt.Errorf("nats: the server lists only %d of %d subjects", listed, info.State.NumSubjects))
+	}
+	left := map[string]any{}
+	for k, p := range c.assigned {
+		left[k] = max(0, info.State.Subjects[c.subject(k)]-p.count)
+	}
+	return history.Reply{Value: left, Node: nodeOf(c.target.Cluster, info.Cluster.Leader)}, nil
+}

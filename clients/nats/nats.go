@@ -1,0 +1,94 @@
+// Package nats defines NATS JetStream as a system under test. The partitions of a log are the
+// subjects of one stream, and registers are the keys of one key-value bucket. Each client is
+// connected to one server, which forwards its requests.
+//
+// An error is definite if the operation certainly had no effect:
+//
+//	error                                     definite  why
+//	no session (refused, or no answer)        yes       no request was written
+//	the connection was already lost           yes       no request was written
+//	no responders                             yes       the server delivered the request to nobody
+//	JetStream system temporarily unavailable  yes       refused before it was proposed
+//	wrong last sequence                       yes       the condition of a compare-and-set does not hold
+//	anything else, such as a deadline         no        the leader may have received the request
+package nats
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/options"
+)
+
+// Names of a server's ports.
+const (
+	clientPort  = "client"
+	monitorPort = "monitor"
+	routePort   = "route"
+)
+
+const (
+	readAny    = "any"
+	readLeader = "leader"
+	// replicasMost is JetStream's limit for the replicas of a stream.
+	replicasMost = 5
+	// election is the longest election timeout of JetStream. It cannot be configured.
+	election   = 9 * time.Second
+	configFile = "/faultline.conf"
+)
+
+// System returns the definition of NATS JetStream.
+func System() clients.System {
+	reads := clients.Reads("who answers reads of the key-value store: any replica (the default of NATS), which may be stale, or the leader",
+		[]string{readAny}, readAny, readLeader)
+	reads.Except = append(reads.Except, "log")
+	return clients.System{
+		Name: "nats",
+		Doc:  "NATS JetStream 2.10 and newer, built from its Go module",
+		Options: []options.Option{
+			reads,
+			{Name: "sync", Kind: options.String, Default: "2m", Values: []string{"2m", "always"}, Doc: "JetStream's sync_interval: when a server syncs its files"},
+			{Name: "replicas", Kind: options.Int, Default: "0", Min: "0", Max: strconv.Itoa(replicasMost), Doc: "number of replicas of each stream; 0 for one on each node, at most 5"},
+		},
+		Ports: []cluster.Port{
+			{Name: clientPort, Number: 4222},
+			{Name: monitorPort, Number: 8222},
+			{Name: routePort, Number: 6222, Peer: true},
+		},
+		Versions: image().Versions, Images: []clients.Image{image()},
+		Pod:      pod,
+		Nodes:    func(o options.Values) (int, int) { return max(1, o.Int("replicas")), 9 },
+		Failover: clients.Takes(election),
+		Init:     create,
+		Ready:    ready,
+		Clean:    clean,
+		Version:  version,
+		Status:   status,
+		Open:     func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
+		Methods:  func() any { return &Client{} },
+		Leader:   leader,
+		Ordered:  clients.PerStore, // the sequence of the bucket's stream
+	}
+}
+
+func pod(l cluster.Launch) (cluster.Pod, error) {
+	config := fmt.Sprintf("server_name: %q\nlisten: %q\nhttp: %q\njetstream { store_dir: %q, sync_interval: %q }\n",
+		l.Node, l.Listen[clientPort], l.Listen[monitorPort], l.Dir, l.Options["sync"])
+	if len(l.Nodes) > 1 {
+		var routes []string
+		for _, n := range l.Nodes {
+			routes = append(routes, strconv.Quote("nats://"+l.Dial[n][routePort]))
+		}
+		config += fmt.Sprintf("cluster { name: faultline, listen: %q, routes: [%s] }\n", l.Listen[routePort], strings.Join(routes, ", "))
+	}
+	// The official images have the server at different paths, so the entry point is the image's own.
+	return cluster.Pod{Containers: []cluster.Container{{
+		Name: "db", Image: image().Ref(l.Version), Data: l.Dir,
+		Args: []string{"--config", configFile}, Configs: map[string]string{configFile: config},
+	}}}, nil
+}

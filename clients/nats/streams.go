@@ -1,0 +1,197 @@
+package nats
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/options"
+)
+
+const (
+	// createMost is the time limit for creating the streams, and createTry that for one request.
+	createMost, createTry = time.Minute, 3 * time.Second
+	// leaderTimeout is the time limit for asking a server for the leader.
+	leaderTimeout = time.Second
+)
+
+// streamInfo is what a server says about a stream.
+type streamInfo struct {
+	Name    string
+	Cluster struct{ Name, Leader string }
+	State   struct {
+		Messages    int64
+		First       int64     `json:"first_seq"`
+		Last        int64     `json:"last_seq"`
+		Written     time.Time `json:"last_ts"`
+		NumSubjects int       `json:"num_subjects"`
+		Subjects    map[string]int64
+	}
+}
+
+// info asks the leader of a stream. Other servers answer only if they know no leader.
+func (c *Client) info(ctx context.Context, stream string, request map[string]any) (info streamInfo, err error) {
+	err = c.api(ctx, "STREAM.INFO."+stream, request, &info)
+	if err == nil && info.Cluster.Name != "" && info.Cluster.Leader == "" {
+		err = fmt.Errorf("nats: the stream %s has no leader", stream)
+	}
+	return info, err
+}
+
+// nodeOf returns the name of a server if a node has this name, and "" otherwise.
+func nodeOf(c cluster.Cluster, server string) string {
+	if slices.ContainsFunc(c.Nodes(), func(n cluster.Node) bool { return n.Name == server }) {
+		return server
+	}
+	return ""
+}
+
+// eachStream opens a session, and calls f for the streams of the log and of the bucket. A stream
+// that does not exist is no error: the workload reports its loss.
+func eachStream(ctx context.Context, t clients.Target, f func(c *Client, stream string) error) error {
+	c, err := Open(ctx, t)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = c.Close() }()
+	for _, stream := range []string{c.name, c.bucket()} {
+		if err := f(c, stream); err != nil && code(err) != jetstream.JSErrCodeStreamNotFound {
+			return err
+		}
+	}
+	return nil
+}
+
+// create creates the streams. It waits for servers that faultline has just started.
+func create(ctx context.Context, nodes cluster.Cluster, o options.Values) error {
+	ctx, cancel := context.WithTimeout(ctx, createMost)
+	defer cancel()
+	t := clients.Target{Node: nodes.Nodes()[0], Cluster: nodes, Timeout: createTry}
+	for {
+		err := eachStream(ctx, t, func(c *Client, stream string) error {
+			ctx, cancel := context.WithTimeout(ctx, createTry)
+			defer cancel()
+			config := map[string]any{
+				"name": stream, "subjects": []string{c.subject(">")}, "storage": "file", "discard": "new",
+				"num_replicas": cmp.Or(o.Int("replicas"), min(len(nodes.Nodes()), replicasMost)),
+			}
+			if stream == c.bucket() {
+				config["subjects"], config["max_msgs_per_subject"] = []string{c.entry(">")}, 1
+				config["allow_direct"], config["allow_rollup_hdrs"], config["deny_delete"] = true, true, true
+			}
+			return c.api(ctx, "STREAM.CREATE."+stream, config, &streamInfo{})
+		})
+		if err == nil {
+			return nil
+		}
+		if pause(ctx); ctx.Err() != nil || clients.AccessTo(nodes).Space != "" {
+			return fmt.Errorf("nats: cannot create the streams: %w", err)
+		}
+	}
+}
+
+// ready returns nil if the server reaches the leaders of the streams.
+func ready(ctx context.Context, t clients.Target) error {
+	return eachStream(ctx, t, func(c *Client, stream string) error {
+		_, err := c.info(ctx, stream, nil)
+		return err
+	})
+}
+
+// clean removes the streams. Their names contain the prefix of the run.
+func clean(ctx context.Context, t clients.Target, _ string) error {
+	return eachStream(ctx, t, func(c *Client, stream string) error {
+		return c.api(ctx, "STREAM.DELETE."+stream, nil, &struct{}{})
+	})
+}
+
+func version(ctx context.Context, t clients.Target) (string, error) {
+	c, err := Open(ctx, t)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = c.Close() }()
+	return c.conn.ConnectedServerVersion(), nil
+}
+
+// leader returns the leader that has stored the newest message. So it is the leader of the stream
+// that the workload uses, and not a former leader that is cut off.
+func leader(ctx context.Context, nodes cluster.Cluster, rt cluster.Runtime, _ options.Values) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	n := len(nodes.Nodes())
+	servers, infos, errs := make([]string, n), make([][]streamInfo, n), make([]error, n)
+	clients.AtOnce(rt, nodes, func(i int, node cluster.Node) {
+		errs[i] = eachStream(ctx, clients.Target{Node: node, Cluster: nodes, Timeout: leaderTimeout}, func(c *Client, stream string) error {
+			servers[i] = c.conn.ConnectedServerName()
+			info, err := c.info(ctx, stream, nil)
+			if err == nil && info.State.Last > 0 {
+				info.Cluster.Leader = cmp.Or(info.Cluster.Leader, servers[i]) // a single server names no leader
+				infos[i] = append(infos[i], info)
+			}
+			return err
+		})
+	})
+	if all := slices.Concat(infos...); len(all) > 0 {
+		newest := slices.MaxFunc(all, func(a, b streamInfo) int { return a.State.Written.Compare(b.State.Written) })
+		if i := slices.Index(servers, newest.Cluster.Leader); i >= 0 {
+			return nodes.Nodes()[i].Name, nil
+		}
+	}
+	return "", errors.Join(errors.New("nats: no stream with messages has a leader"), errors.Join(errs...))
+}
+
+// status describes the server's own replicas. Only its monitoring port offers this.
+func status(ctx context.Context, t clients.Target) (string, error) {
+	ctx, cancel := clients.Limited(ctx, t.Timeout)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+t.Node.Ports[monitorPort]+"/jsz?streams=true", nil)
+	if err != nil {
+		return "", err
+	}
+	// A transport follows no redirects.
+	transport := &http.Transport{DisableKeepAlives: true, MaxResponseHeaderBytes: lineMost}
+	resp, err := transport.RoundTrip(req)
+	if err != nil {
+		return "", fmt.Errorf("nats: monitoring port: %w", err)
+	}
+	defer resp.Body.Close()
+	var jsz struct {
+		Meta     struct{ Leader string } `json:"meta_cluster"`
+		Accounts []struct {
+			Streams []streamInfo `json:"stream_detail"`
+		} `json:"account_details"`
+	}
+	if err := json.NewDecoder(io.LimitReader(resp.Body, messageMost)).Decode(&jsz); err != nil {
+		return "", fmt.Errorf("nats: invalid answer to /jsz: %w", err)
+	}
+	name := streamName(t.Cluster)
+	states := map[string]string{}
+	for _, a := range jsz.Accounts {
+		for _, s := range a.Streams {
+			states[s.Name] = fmt.Sprintf("%d messages, sequences %d to %d, leader %s", s.State.Messages, s.State.First, s.State.Last, cmp.Or(s.Cluster.Leader, "none"))
+		}
+	}
+	lines := []string{"meta leader: " + cmp.Or(jsz.Meta.Leader, "none")}
+	for _, stream := range []string{name, bucketPrefix + name} {
+		lines = append(lines, "stream "+stream+": "+cmp.Or(states[stream], "not on this server"))
+	}
+	return strings.Join(lines, "\n"), nil
+}
+
+// bucketPrefix makes the name of a bucket's stream from the name of the bucket.
+const bucketPrefix = "KV_"
+
+// streamName returns the name of the log's stream, which is also the name of the bucket.
+func streamName(c cluster.Cluster) string { return cmp.Or(clients.AccessTo(c).Space, "faultline") }

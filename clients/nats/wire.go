@@ -1,0 +1,127 @@
+package nats
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strconv"
+	"strings"
+
+	"github.com/faultline-dev/faultline/clients"
+)
+
+const (
+	// lineMost is the maximum length of a line of the protocol.
+	lineMost = 64 << 10
+	// messageMost is the maximum length of a message. It is the default limit of a server.
+	messageMost = 1 << 20
+)
+
+// dial connects to a server. The server greets in plain text, and TLS begins after that. dial
+// performs the TLS handshake itself, so that the limits apply to the decrypted data.
+func dial(ctx context.Context, access clients.Access, addr string) (*clients.Wire, error) {
+	raw, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
+	if err != nil {
+		return nil, err
+	}
+	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
+	conn := raw
+	line, err := greeting(raw, access.TLS != nil)
+	if err == nil && access.TLS != nil {
+		conn, err = clients.Encrypt(ctx, raw, access.Config(addr))
+	}
+	if err != nil {
+		_ = raw.Close()
+		return nil, err
+	}
+	return &clients.Wire{Conn: greeted{conn, io.MultiReader(bytes.NewReader(line), conn)}, Inspect: new(protocol).inspect}, nil
+}
+
+// greeting returns the first line of a server.
+func greeting(conn net.Conn, encrypt bool) ([]byte, error) {
+	line, err := bufio.NewReader(io.LimitReader(conn, lineMost)).ReadBytes('\n')
+	if err != nil {
+		return nil, fmt.Errorf("no greeting: %w", err)
+	}
+	var info struct {
+		TLS bool `json:"tls_required"`
+	}
+	if err := json.Unmarshal(bytes.TrimPrefix(line, []byte("INFO")), &info); err != nil {
+		return nil, fmt.Errorf("%.40q is not the greeting of a NATS server", line)
+	}
+	if info.TLS && !encrypt {
+		return nil, errors.New("the server requires TLS: use --opt tls=true")
+	}
+	return line, nil
+}
+
+// greeted is a connection that repeats the server's greeting for the driver.
+type greeted struct {
+	net.Conn
+
+	r io.Reader
+}
+
+// Read implements net.Conn.
+func (g greeted) Read(b []byte) (int, error) { return g.r.Read(b) }
+
+// dialed gives the driver a connection that is already open.
+type dialed struct{ conn net.Conn }
+
+// Dial implements the driver's CustomDialer.
+func (d dialed) Dial(string, string) (net.Conn, error) { return d.conn, nil }
+
+// SkipTLSHandshake tells the driver not to encrypt the connection again.
+func (dialed) SkipTLSHandshake() bool { return true }
+
+// protocol checks the data from a server. The driver would allocate any length that a server
+// announces.
+type protocol struct {
+	line    []byte // the incomplete current line
+	left    int    // bytes left of a message
+	message bool   // the current line ends a message, so it must be empty
+}
+
+func (p *protocol) inspect(b []byte) error {
+	for {
+		n := min(p.left, len(b))
+		b, p.left = b[n:], p.left-n
+		part, rest, complete := bytes.Cut(b, []byte("\n"))
+		if len(p.line)+len(part) > lineMost {
+			return fmt.Errorf("the server sent a line of more than %d bytes", lineMost)
+		}
+		if p.line = append(p.line, part...); !complete {
+			return nil
+		}
+		if err := p.next(string(p.line)); err != nil {
+			return err
+		}
+		b, p.line = rest, p.line[:0]
+	}
+}
+
+// next checks a complete line.
+func (p *protocol) next(line string) error {
+	text, ok := strings.CutSuffix(line, "\r")
+	if ok && p.message == (text == "") {
+		switch verb, _, _ := strings.Cut(text, " "); verb {
+		case "", "INFO", "PING", "PONG", "+OK", "-ERR":
+			p.message = false
+			return nil
+		case "MSG", "HMSG":
+			size := text[strings.LastIndexByte(text, ' ')+1:]
+			n, err := strconv.ParseUint(size, 10, 31)
+			if err != nil || n > messageMost {
+				return fmt.Errorf("the server announced a message of length %.40q; at most %d is allowed", size, messageMost)
+			}
+			p.left, p.message = int(n), true
+			return nil
+		}
+	}
+	return fmt.Errorf("the server sent %.40q, which is not part of the NATS protocol", line)
+}

@@ -1,0 +1,54 @@
+name: known-results/nats
+description: Known anomalies of NATS JetStream. Cases that expect a valid verdict are controls.
+defaults:
+  system: nats
+  workload: log
+  on: docker
+  keys: 2
+  concurrency: 2n
+  rate: 200
+  repeat: at least 4 of 5
+runs:
+  - name: NATS, any replica answers reads
+    workload: register
+    nemesis: delay
+    time: 10s
+    opts: {reads: any}
+    expect:
+      anomalies: stale-read
+  - name: NATS, the leader answers reads
+    workload: register
+    nemesis: delay
+    time: 10s
+    opts: {reads: leader}
+    repeat: 5 of 5
+    expect: valid
+
+  # nats-io/nats-server#7564
+  - name: NATS 2.12.1, power cut
+    version: 2.12.1
+    plan: '{time: 20s, steps: [{fault: disk:lose-unsynced, at: 4s, for: 2s}]}'
+    expect:
+      anomalies: lost-write
+  - name: NATS 2.12.1, power cut with sync=always
+    version: 2.12.1
+    plan: '{time: 20s, steps: [{fault: disk:lose-unsynced, at: 4s, for: 2s}]}'
+    opts: {sync: always}
+    repeat: 5 of 5
+    expect: valid
+
+  # nats-io/nats-server#6888
+  - name: NATS 2.10.22, all nodes killed
+    version: 2.10.22
+    nemesis: kill:all
+    time: 30s
+    opts: {kill.interval: 7s, kill.for: 1s}
+    expect:
+      anomalies: lost-write
+  - name: NATS 2.10.23, all nodes killed
+    version: 2.10.23
+    nemesis: kill:all
+    time: 30s
+    opts: {kill.interval: 7s, kill.for: 1s}
+    repeat: 5 of 5
+    expect: valid
