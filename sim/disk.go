@@ -186,7 +186,7 @@ func (n *node) sync() {
 		return
 	}
 	saves := n.saves
-	n.saves = nil
+	n.saves = saves[:0]
 	for _, s := range saves {
 		if err := n.log.Put(s.Records, s.Rewrite, s.Repaired); err != nil {
 			n.fail(err)

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -129,7 +130,8 @@ func (w *World) send(from, to int, payload []byte) {
 		bit := w.rng.IntN(len(payload) * 8)
 		payload[bit/8] ^= 1 << (bit % 8)
 	}
-	f := &frame{from, to, payload, w.note(from, to, payload), p.held}
+	f := w.newFrame()
+	*f = frame{from, to, payload, w.note(from, to, payload), p.held}
 	if p.lost {
 		return
 	}
@@ -146,7 +148,20 @@ func (f *frame) fire(w *World) {
 	}
 	w.arrived(f.sent)
 	w.countFrame()
-	w.nodes[f.to].receive(f)
+	n := w.nodes[f.to]
+	if n.receive(f); n.state != cluster.Paused { // a paused node keeps the frame
+		w.spare = append(w.spare, f)
+	}
+}
+
+// newFrame returns a frame that is not in use.
+func (w *World) newFrame() *frame {
+	if len(w.spare) == 0 {
+		return &frame{}
+	}
+	f := w.spare[len(w.spare)-1]
+	w.spare = w.spare[:len(w.spare)-1]
+	return f
 }
 
 // Cut implements cluster.Network.
@@ -201,19 +216,16 @@ func (w *World) release(id string) {
 // letGo is called when a fault was reverted. It lets the messages that this fault has delayed
 // arrive earlier, but keeps the order of the messages.
 func (w *World) letGo() {
-	slices.SortFunc(w.events, func(a, b event) int {
-		if a.before(&b) {
-			return -1
+	var frames []*event
+	for i := range w.events {
+		if _, ok := w.events[i].do.(*frame); ok {
+			frames = append(frames, &w.events[i])
 		}
-		return 1
-	})
+	}
+	slices.SortFunc(frames, func(a, b *event) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.seq, b.seq)) })
 	next, last := map[*link]time.Duration{}, map[*link]time.Duration{}
-	for i := len(w.events) - 1; i >= 0; i-- {
-		e := &w.events[i]
-		f, ok := e.do.(*frame)
-		if !ok {
-			continue
-		}
+	for _, e := range slices.Backward(frames) {
+		f, _ := e.do.(*frame)
 		l := w.links[f.from][f.to]
 		if most := l.shape.Delay + 4*l.shape.Jitter; f.held > most {
 			e.at = max(w.now, e.at-f.held+most)
@@ -230,7 +242,7 @@ func (w *World) letGo() {
 		}
 	}
 	events := w.events
-	w.events = make(queue, 0, cap(events))
+	w.events = events[:0]
 	for _, e := range events {
 		w.events.push(e)
 	}

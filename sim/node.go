@@ -191,7 +191,7 @@ func (n *node) flush() {
 	out := n.r.Output()
 	n.saves = append(n.saves, out.Saves...)
 	for i := range out.Frames {
-		if to, ok := n.w.index[out.Frames[i].To]; ok && to < len(n.w.nodes) {
+		if to := slices.Index(n.w.cfg.Names, out.Frames[i].To); to >= 0 {
 			n.w.send(n.i, to, out.Frames[i].Payload)
 		}
 	}

@@ -88,6 +88,7 @@ type World struct {
 	// requests is the number of client requests that have arrived.
 	requests uint64
 	events   queue
+	spare    []*frame // frames that have arrived and can be used again
 	current  *task
 	tasks    []*task
 

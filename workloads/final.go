@@ -107,9 +107,12 @@ func (s shared) completed(c generator.Context, ev history.Event) (shared, int) {
 	return s, t.n - 1
 }
 
+// distributed reports whether no operation waits for a worker.
+func (s shared) distributed() bool { return s.next == len(s.ops) && len(s.redo) == 0 }
+
 // finished reports whether all operations are complete or skipped.
 func (s shared) finished(now time.Duration) bool {
-	return s.open == 0 && (s.next == len(s.ops) && len(s.redo) == 0 || s.started && now-s.heard >= silentFor)
+	return s.open == 0 && (s.distributed() || s.started && now-s.heard >= silentFor)
 }
 
 // Everywhere returns a generator that performs all given operations at every node. It repeats an
@@ -200,6 +203,9 @@ type answer struct {
 func (a agreeing) Next(c generator.Context) (generator.Step, generator.Generator) {
 	if a.over {
 		return generator.Step{}, a
+	}
+	if node, _ := place(c); node < len(a.round.nodes) && a.round.nodes[node].distributed() && !a.round.finished(c.Now) {
+		return generator.Step{Kind: generator.Wait}, a // the most frequent case needs no copy of the round
 	}
 	step, next := a.round.Next(c)
 	if step.Kind == generator.Do {

@@ -117,7 +117,7 @@ func (c *Client) do(ctx context.Context, op string, q request) (answer, error) {
 	// The node's timeout is shorter than the client's, so that the client still receives the node's
 	// error.
 	q.Timeout = c.limit * 4 / 5
-	body, err := json.Marshal(q)
+	body, err := q.encode()
 	if err != nil {
 		return answer{}, history.Definite(fmt.Errorf("%s: %w", op, err))
 	}
@@ -133,11 +133,10 @@ func (c *Client) do(ctx context.Context, op string, q request) (answer, error) {
 }
 
 func decode(op, node string, status int, text []byte) (answer, error) {
-	a, ok := usual(text)
-	if ok && status == http.StatusOK {
+	if a, ok := usual(text); ok && status == http.StatusOK {
 		return a, nil
 	}
-	a = answer{}
+	var a answer
 	if err := json.Unmarshal(text, &a); err != nil {
 		return answer{}, fmt.Errorf("%s %s: HTTP status %d: %w", op, node, status, err)
 	}
@@ -149,28 +148,6 @@ func decode(op, node string, status int, text []byte) (answer, error) {
 		return answer{}, err
 	}
 	return a, nil
-}
-
-// usual decodes the usual answer to an operation on a register, such as
-// {"ok":true,"value":5,"version":3}. It is several times as fast as encoding/json, which matters in
-// simulated runs. It returns false for any other answer.
-func usual(text []byte) (a answer, ok bool) {
-	text, began := bytes.CutPrefix(text, []byte(`{"ok":`))
-	text, ended := bytes.CutSuffix(text, []byte("}\n"))
-	done, text, _ := bytes.Cut(text, []byte(`,"value":`))
-	v, version, versioned := bytes.Cut(text, []byte(`,"version":`))
-	if !began || !ended || string(done) != "true" && string(done) != "false" {
-		return a, false
-	}
-	a.OK = string(done) == "true"
-	var err1, err2 error
-	if string(v) != "null" {
-		a.Value.any, err1 = strconv.ParseInt(string(v), 10, 64)
-	}
-	if versioned {
-		a.Version, err2 = strconv.ParseInt(string(version), 10, 64)
-	}
-	return a, err1 == nil && err2 == nil
 }
 
 // value is the value of a key. An integer is decoded as int64, and an array of integers as a list

@@ -210,6 +210,9 @@ func (h *memHandle) Write(b []byte) (int, error) {
 		h.f.data = append(h.f.data, b[:len(b)/2]...)
 		return len(b) / 2, err
 	}
+	if len(h.f.data)+len(b) > cap(h.f.data) {
+		h.f.data = slices.Grow(h.f.data, len(h.f.data)+len(b)) // append would copy large files more often
+	}
 	h.f.data = append(h.f.data, b...)
 	return len(b), nil
 }

@@ -65,10 +65,11 @@ func ParseSteps(value []byte) ([]Step, error) {
 
 // plainSteps reads steps if their JSON is plain.
 func plainSteps(list []byte) (steps []Step, ok bool) {
+	steps = make([]Step, 0, min(bytes.Count(list, []byte("{")), 64))
 	for sep := byte('['); len(list) > 0 && list[0] == sep; sep = ',' {
 		var s Step
-		list, ok = plain.Object(list[1:], func(name string, v []byte) bool {
-			switch name {
+		list, ok = plain.Object(list[1:], func(name, v []byte) bool {
+			switch string(name) {
 			case `"f"`:
 				return plain.Text(v, &s.F)
 			case `"key"`:
@@ -77,9 +78,7 @@ func plainSteps(list []byte) (steps []Step, ok bool) {
 				s.Value = v
 				return true
 			case `"version"`:
-				n, err := strconv.ParseInt(string(v), 10, 64)
-				s.Version = n
-				return err == nil
+				return plain.Number(v, &s.Version)
 			}
 			return false
 		})
@@ -88,12 +87,12 @@ func plainSteps(list []byte) (steps []Step, ok bool) {
 		}
 		steps = append(steps, s)
 	}
-	return steps, string(list) == "]" && steps != nil
+	return steps, string(list) == "]" && len(steps) > 0
 }
 
 // encodeSeen returns the results of steps as JSON.
 func encodeSeen(seen []Seen) ([]byte, error) {
-	b := []byte{'['}
+	b := append(make([]byte, 0, 32*len(seen)), '[')
 	for i, x := range seen {
 		if x.Value == nil {
 			x.Value = json.RawMessage("null")

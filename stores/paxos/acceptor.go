@@ -117,7 +117,7 @@ func (a *acceptor) accept(m *Message) Message {
 }
 
 func (a *acceptor) record(key string, g *register) []byte {
-	b := bin.AppendString([]byte{recordAccept}, key)
+	b := bin.AppendString(append(make([]byte, 0, 32+len(g.value)), recordAccept), key)
 	b = g.promised.append(b)
 	if a.bug == BugForgetAccepted {
 		return bin.AppendBytes(Ballot{}.append(b), nil)

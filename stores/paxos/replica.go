@@ -100,7 +100,8 @@ func NewReplica(cfg Config, records [][]byte, damage error) (*Replica, error) {
 		keys: map[string]*keyQueue{}, ops: map[uint64]*op{}, heard: map[string]int{},
 	}
 	r.next = r.rng.Uint64() >> 1
-	for _, n := range slices.Compact(slices.Sorted(slices.Values(cfg.Nodes))) {
+	r.cfg.Nodes = slices.Compact(slices.Sorted(slices.Values(cfg.Nodes)))
+	for _, n := range r.cfg.Nodes {
 		if n != cfg.ID {
 			r.nodes = append(r.nodes, n)
 		}
@@ -124,7 +125,7 @@ func (r *Replica) Status() replica.Status {
 	}
 	return replica.Status{
 		Node: r.cfg.ID, Role: role, Term: r.counter, Ready: alive >= r.quorum() && r.lost == nil,
-		Now: time.Duration(r.now), Voters: slices.Sorted(slices.Values(r.cfg.Nodes)),
+		Now: time.Duration(r.now), Voters: slices.Clone(r.cfg.Nodes),
 	}
 }
 
@@ -221,7 +222,7 @@ func (r *Replica) Persisted(seq uint64) {
 		r.send(r.held[n].m)
 		n++
 	}
-	r.held = r.held[n:]
+	r.held = slices.Delete(r.held, 0, n)
 	for s, upto := range r.ceiling {
 		if s <= seq { // the order does not matter: the highest number counts
 			r.durable = max(r.durable, upto)
@@ -234,7 +235,7 @@ func (r *Replica) Persisted(seq uint64) {
 func (r *Replica) Output() replica.Output {
 	for len(r.own) > 0 {
 		m := r.own[0]
-		r.own = r.own[1:]
+		r.own = slices.Delete(r.own, 0, 1)
 		r.handle(&m)
 	}
 	if len(r.acc.pending) > 0 {
@@ -248,7 +249,7 @@ func (r *Replica) Output() replica.Output {
 	}
 	out := r.out
 	out.Err = r.err
-	r.out = replica.Output{}
+	r.out = out.Emptied()
 	return out
 }
 

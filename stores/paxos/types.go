@@ -72,7 +72,7 @@ type Message struct {
 
 // Encode returns the message as bytes, with a checksum at the end.
 func (m *Message) Encode() []byte {
-	b := make([]byte, 0, 96+len(m.Key)+len(m.Value))
+	b := make([]byte, 0, 44+len(m.Key)+len(m.Value))
 	b = append(b, byte(m.Type))
 	b = bin.AppendString(b, m.From)
 	b = bin.AppendString(b, m.To)
@@ -159,7 +159,7 @@ func (s *State) apply(id opID, c *kv.Command, bug kv.Bug) kv.Result {
 }
 
 func (s *State) encode() []byte {
-	b := s.Cell.Append(nil)
+	b := s.Cell.Append(make([]byte, 0, 48+len(s.Cell.Value)+24*len(s.recent)))
 	b = bin.AppendInt(b, s.Clock)
 	b = bin.AppendInt(b, s.Rev)
 	b = bin.AppendUint(b, uint64(len(s.recent)))
@@ -179,6 +179,7 @@ func decodeState(b []byte) (State, error) {
 	}
 	r := bin.NewReader(b)
 	s := State{Cell: kv.ReadCell(r), Clock: r.Int(), Rev: r.Int()}
+	s.recent = make([]doneOp, 0, recentMost+1)
 	for range r.Count() {
 		s.recent = append(s.recent, doneOp{opID{r.Uint(), r.Uint()}, kv.ReadResult(r)})
 	}

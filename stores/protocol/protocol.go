@@ -97,10 +97,11 @@ func Paths() []string {
 func Decode(path string, body []byte, reads replica.Reads) (q replica.Request, timeout time.Duration, err error) {
 	var b request
 	if !b.quick(body) {
-		b = request{}
-		if err = json.Unmarshal(body, &b); err != nil {
+		var slow request // a variable of its own, so that only this case allocates memory
+		if err = json.Unmarshal(body, &slow); err != nil {
 			return q, 0, fmt.Errorf("body: %w", err)
 		}
+		b = slow
 	}
 	timeout = time.Duration(b.Timeout)
 	if timeout <= 0 {

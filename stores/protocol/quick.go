@@ -8,8 +8,8 @@ import (
 
 // quick reads a plain request. If it returns false, the caller must not use the fields of b.
 func (b *request) quick(body []byte) bool {
-	rest, ok := plain.Object(body, func(name string, v []byte) bool {
-		switch name {
+	rest, ok := plain.Object(body, func(name, v []byte) bool {
+		switch string(name) {
 		case `"key"`:
 			return plain.Text(v, &b.Key)
 		case `"reads"`:
@@ -21,9 +21,17 @@ func (b *request) quick(body []byte) bool {
 		case `"new"`:
 			b.New = v
 		case `"timeout_ns"`:
-			n, err := strconv.ParseInt(string(v), 10, 64)
-			b.Timeout = n
-			return err == nil
+			return plain.Number(v, &b.Timeout)
+		case `"steps"`:
+			b.Steps = v
+		case `"owner"`:
+			return plain.Text(v, &b.Owner)
+		case `"lease_ns"`:
+			return plain.Number(v, &b.Lease)
+		case `"ttl_ns"`:
+			return plain.Number(v, &b.TTL)
+		case `"delta"`:
+			return plain.Number(v, &b.Delta)
 		default:
 			return false
 		}
@@ -34,10 +42,10 @@ func (b *request) quick(body []byte) bool {
 
 // encode returns the reply as JSON.
 func (x *response) encode() []byte {
-	if !plain.Is(x.Value) || x.Owner != "" || x.Steps != nil {
-		return encode(x)
+	if !plain.Is(x.Value) || x.Owner != "" || x.Steps != nil && !plain.Is(x.Steps) {
+		return encode(*x)
 	}
-	b := strconv.AppendBool(append(make([]byte, 0, 64), `{"ok":`...), x.OK)
+	b := strconv.AppendBool(append(make([]byte, 0, 64+len(x.Steps)), `{"ok":`...), x.OK)
 	b = append(append(b, `,"value":`...), x.Value...)
 	for _, f := range [...]struct {
 		name string
@@ -46,6 +54,9 @@ func (x *response) encode() []byte {
 		if f.n != 0 {
 			b = strconv.AppendInt(append(append(append(b, `,"`...), f.name...), `":`...), f.n, 10)
 		}
+	}
+	if x.Steps != nil {
+		b = append(append(b, `,"steps":`...), x.Steps...)
 	}
 	if x.Session != 0 {
 		b = strconv.AppendUint(append(b, `,"session":`...), x.Session, 10)

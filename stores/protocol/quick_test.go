@@ -13,6 +13,7 @@ func FuzzQuick(f *testing.F) {
 		`{"key":"a,b:c}"}`, `{}`, `{"key":"k" }`, `{"value":01}`, `{"value":-1}`, `{"key":"é\n"}`, `{"key":"a"",}`, `{"key":1,,}`, `{"key":"a",}`,
 		`{,"key":"a"}`, `{"timeout_ns":99999999999999999999}`, `{"value":"<"}`, `{"value":12`, `{"Key":"x"}`, `{"reads":"local","key":"x"}`,
 		`{"value":null,"key":"x"}`, `{"key":null}`, `{"value":[1,20]}`, `{"value":[]}`, `{"value":[1,]}`, `{"value":[1`, `{"timeout_ns":null}`, `{"key":"x"}x`,
+		`{"steps":[{"f":"r","key":"a"},{"value":[1,2]}],"owner":"p","lease_ns":3,"ttl_ns":4,"delta":5}`, `{"steps":[{1:2}]}`, `{"steps":[{"a"}]}`, `{"steps":[{"a":1]}}`, `{"steps":[{"a"`,
 	} {
 		f.Add([]byte(s), int64(3))
 	}
@@ -27,6 +28,7 @@ func FuzzQuick(f *testing.F) {
 			{Value: json.RawMessage("null"), OK: true},
 			{Value: json.RawMessage("12"), Version: n, Token: n, Lease: n, Session: uint64(n)}, //nolint:gosec // any number will do
 			{Value: body, Version: n},
+			{Value: json.RawMessage("null"), Steps: body, Version: n},
 			{Value: body, Owner: string(body)},
 		} {
 			if got, want := string(x.encode()), string(encode(x)); got != want {

@@ -8,7 +8,7 @@ import (
 
 // Encode returns the message as bytes, with a checksum at the end.
 func (m *Message) Encode() []byte {
-	n := 96 + len(m.Data)
+	n := 48 + len(m.Data)
 	for i := range m.Entries {
 		n += 16 + len(m.Entries[i].Data)
 	}

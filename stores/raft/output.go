@@ -1,13 +1,12 @@
 package raft
 
+import "slices"
+
 // send sends a message that does not depend on the disk.
 func (c *Core) send(m Message) {
 	m.From = c.cfg.ID
 	if m.Term == 0 {
 		m.Term = c.term
-	}
-	if c.out.Messages == nil && c.role == Leader {
-		c.out.Messages = make([]Message, 0, len(c.peers))
 	}
 	c.out.Messages = append(c.out.Messages, m)
 }
@@ -36,7 +35,7 @@ func (c *Core) Persisted(seq uint64) {
 	c.saved = max(c.saved, seq)
 	for len(c.saves) > 0 && c.saves[0].seq <= seq {
 		s := c.saves[0]
-		c.saves = c.saves[1:]
+		c.saves = slices.Delete(c.saves, 0, 1)
 		// The log may have been shortened in the meantime. Count the entry only if it is still
 		// there.
 		if t, ok := c.log.term(s.index); ok && t == s.term {
@@ -47,7 +46,7 @@ func (c *Core) Persisted(seq uint64) {
 	for n < len(c.held) && c.held[n].seq <= seq {
 		n++
 	}
-	ready := c.held[:n:n]
+	ready := c.held[:n]
 	c.held = c.held[n:]
 	for _, h := range ready {
 		if h.m.To != c.cfg.ID {
@@ -55,6 +54,9 @@ func (c *Core) Persisted(seq uint64) {
 		} else if h.m.Term == c.term {
 			c.handleVoteResp(&h.m, Candidate)
 		}
+	}
+	if len(c.held) == 0 {
+		c.held = ready[:0] // reuse the memory
 	}
 	if c.role == Leader {
 		c.maybeCommit()

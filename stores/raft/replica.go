@@ -185,7 +185,7 @@ func (r *Replica) Output() replica.Output {
 	}
 	out := r.out
 	out.Err = r.err
-	r.out = replica.Output{}
+	r.out = out.Emptied()
 	return out
 }
 
@@ -197,11 +197,11 @@ func (r *Replica) collect() error {
 		records, rewrite := encodeSave(out.Save)
 		r.out.Saves = append(r.out.Saves, replica.Save{Seq: out.Save.Seq, Records: records, Rewrite: rewrite, Repaired: out.Save.Repaired})
 	}
-	r.out.Frames = slices.Grow(r.out.Frames, len(out.Messages))
 	for i := range out.Messages {
 		m := &out.Messages[i]
 		r.out.Frames = append(r.out.Frames, replica.Frame{To: m.To, Payload: m.Encode()})
 	}
+	r.core.out.Messages = out.Messages[:0] // reuse the memory
 	if out.Snapshot != nil {
 		if err := r.restore(out.Snapshot); err != nil {
 			return err

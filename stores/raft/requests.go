@@ -246,7 +246,7 @@ func (r *Replica) reply(o *open, x replica.Reply) {
 	}
 	if o.node != "" {
 		o.state = done
-		b := bin.AppendString(nil, x.Err)
+		b := bin.AppendString(make([]byte, 0, 64), x.Err)
 		b = bin.AppendBool(b, x.Definite)
 		r.sendFrame(&Message{
 			Type: MsgForwardResp, To: o.node, Term: r.core.term, Nonce: o.nonce, ID: o.id,

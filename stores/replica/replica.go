@@ -81,6 +81,11 @@ type Output struct {
 	Err error
 }
 
+// Emptied returns an empty Output that reuses the memory of o.
+func (o Output) Emptied() Output {
+	return Output{Frames: o.Frames[:0], Saves: o.Saves[:0], Replies: o.Replies[:0]}
+}
+
 // Status describes the state of a node.
 type Status struct {
 	Node    string        `json:"node"`
@@ -107,7 +112,8 @@ type Replica interface {
 	Request(q Request)
 	// Persisted tells the node that all saves up to and including seq are on disk.
 	Persisted(seq uint64)
-	// Output returns what the driver must do now.
+	// Output returns what the driver must do now. Its three lists are valid until the next call of
+	// another method than Status. The driver may keep copies of their elements.
 	Output() Output
 	// Status describes the node.
 	Status() Status

@@ -62,6 +62,7 @@ type Log struct {
 	size   int64 // bytes written to the log
 	synced int64 // bytes that are certainly on disk
 	err    error
+	buffer []byte // reused by Append
 
 	damage   error    // which data is missing; nil if none
 	aside    []string // names of the copies of damaged logs, in order
@@ -259,13 +260,14 @@ func (l *Log) Append(records [][]byte) error {
 	if l.err != nil {
 		return l.err
 	}
-	var b []byte
+	b := l.buffer[:0]
 	for _, r := range records {
 		if len(r) > MaxRecord {
 			return l.broken("append", fmt.Errorf("a record of %d bytes is too long", len(r)))
 		}
 		b = appendRecord(b, r)
 	}
+	l.buffer = b
 	n, err := l.log.Write(b)
 	l.size += int64(n)
 	return l.broken("append", err)
@@ -295,7 +297,7 @@ func (l *Log) Sync() error {
 }
 
 func writeMark(f disk.File, size int64) error {
-	b := bin.Seal(binary.BigEndian.AppendUint64(nil, uint64(size)))
+	b := bin.Seal(binary.BigEndian.AppendUint64(make([]byte, 0, markSize), uint64(size)))
 	if _, err := f.Write(b); err != nil {
 		return err
 	}

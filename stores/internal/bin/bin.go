@@ -134,10 +134,18 @@ func (r *Reader) String() string {
 		r.fail()
 		return ""
 	}
-	v := string(r.b[:n])
+	v := r.b[:n]
 	r.b = r.b[n:]
-	return v
+	if n == 2 && v[0] == 'n' && v[1] >= '0' && v[1] <= '9' {
+		i := 2 * (v[1] - '0')
+		return nodeNames[i : i+2]
+	}
+	return string(v)
 }
+
+// nodeNames contains the usual names of nodes. Each message has several, and String need not
+// allocate them.
+const nodeNames = "n0n1n2n3n4n5n6n7n8n9"
 
 // Count reads the number of elements that follow. It fails if the number is greater than Len,
 // because each element takes at least one byte.
