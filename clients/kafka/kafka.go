@@ -1,0 +1,100 @@
+// Package kafka defines Kafka 4 as a system under test. Each partition of the workload log is a
+// topic with one partition. A client asks its own node for leaders and coordinators, and then
+// connects to them.
+//
+// The package uses franz-go to encode requests and to decode records, but not its producer and
+// consumer, which repeat requests in the background.
+//
+// An error is definite if the operation certainly had no effect:
+//
+//	error                                             definite  why
+//	no connection, leader or producer ID              yes       the message was not sent
+//	NOT_ENOUGH_REPLICAS, unknown or invalid topic,
+//	invalid or too large record, not authorized       yes       refused before it was appended
+//	producer fenced, wrong epoch or sequence number   yes       likewise; the session ends
+//	any error of a transaction before its commit      yes       the client never commits it
+//	any error of the commit (EndTxn)                  no        the coordinator may have stored it
+//	NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT,
+//	NOT_ENOUGH_REPLICAS_AFTER_APPEND                  no        the message may be in a log (KAFKA-13574)
+//	any error of a repeated send (option retry)       no        the first request may have been executed
+//	anything else, such as a deadline                 no        the broker may have received the request
+package kafka
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/options"
+)
+
+// Names of a node's ports.
+const (
+	clientPort     = "client"
+	controllerPort = "controller"
+)
+
+// Values of the option "producer".
+const (
+	raw           = "raw"
+	idempotent    = "idempotent"
+	transactional = "transactional"
+)
+
+// System returns the definition of Kafka.
+func System() clients.System {
+	return clients.System{
+		Name:    "kafka",
+		Doc:     "Kafka 4 with KRaft, built from its Maven artifacts",
+		Options: settings(),
+		Ports: []cluster.Port{
+			{Name: clientPort, Number: 9092, Shared: true},
+			{Name: controllerPort, Number: 9093, Peer: true},
+		},
+		Versions: image().Versions, Images: []clients.Image{image()},
+		Pod:   pod,
+		Check: check,
+		// If the node was the controller too, its session begins again after the election.
+		Failover: func(o options.Values) time.Duration { return o.Duration("session") * 5 / 2 },
+		Ready:    ready,
+		Clean:    clean,
+		Status:   status,
+		Open:     func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
+		Methods:  func() any { return &Client{} },
+		Leader:   leader,
+	}
+}
+
+func settings() []options.Option {
+	choice := func(name, doc string, values ...string) options.Option {
+		return options.Option{Name: name, Doc: doc, Kind: options.String, Default: values[0], Values: values}
+	}
+	mode := func(o options.Option) options.Option {
+		o.Mode, o.Only, o.Vary = true, []string{"log"}, o.Values
+		return o
+	}
+	return []options.Option{
+		mode(choice("producer", "idempotent producers number their messages, raw ones do not; transactional ones send only in transactions", idempotent, raw, transactional)),
+		mode(choice("consumer", "with subscribe, half of the assignments come from a consumer group", "assign", "subscribe")),
+		choice("acks", "who must have a message before it is acknowledged: all in-sync replicas, or only the leader (needs producer=raw)", "all", "1"),
+		choice("transaction-version", "the feature transaction.version; with 2, each transaction has its own epoch (KIP-890)", "2", "1", "0"),
+		choice("sasl", "how clients log in to existing nodes with --opt user", "plain", "scram-sha-256", "scram-sha-512"),
+		{Name: "retry", Kind: options.Duration, Default: "0s", Min: "0s", Doc: "repeat a request on a new connection after this time without an answer, as Kafka's own clients do; 0 for never"},
+		{Name: "think", Kind: options.Duration, Default: "0s", Min: "0s", Doc: "how long a transaction waits after each send"},
+		{Name: "abort-every", Kind: options.Int, Default: "10", Min: "0", Doc: "a producer aborts one of this many transactions on purpose; 0 for none"},
+		{Name: "replicas", Kind: options.Int, Default: "3", Min: "1", Max: "9", Doc: "replication factor of the topics; at most one replica on each node"},
+		{Name: "min-isr", Kind: options.Int, Default: "2", Min: "1", Max: "9", Doc: "min.insync.replicas of the topics; at most all replicas"},
+		{Name: "unclean-election", Kind: options.Bool, Default: "false", Doc: "unclean.leader.election.enable of the topics: a replica that lacks messages may become the leader"},
+		{Name: "flush", Kind: options.Bool, Default: "false", Doc: "flush.messages=1 for the topics: sync each message to disk"},
+		{Name: "session", Kind: options.Duration, Default: "2s", Min: "2s", Max: "60s", Doc: "broker.session.timeout.ms; the other timeouts of a fail-over are proportional to it"},
+	}
+}
+
+func check(o options.Values) error {
+	if o.String("acks") == "1" && o.String("producer") != raw {
+		return errors.New("kafka: idempotent and transactional producers need acks=all; for acks=1, add --opt producer=raw")
+	}
+	return nil
+}

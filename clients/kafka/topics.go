@@ -1,0 +1,142 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// partition is what a node knows about the only partition of a topic.
+type partition struct {
+	kmsg.MetadataResponseTopicPartition
+
+	topic  string
+	id     [16]byte
+	leader *broker // nil if there is none
+}
+
+// metadata asks the client's node for topics, or for all topics if the list is nil. It leaves out
+// topics that do not exist. It also returns the brokers that are not fenced, by their IDs.
+func (c *Client) metadata(ctx context.Context, topics []string) (map[string]partition, map[int32]*broker, error) {
+	req := &kmsg.MetadataRequest{Version: 12}
+	for _, t := range topics {
+		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &t})
+	}
+	r, err := req.RequestWith(ctx, c.home)
+	if err != nil {
+		return nil, nil, err
+	}
+	partitions, brokers := map[string]partition{}, map[int32]*broker{}
+	for _, b := range r.Brokers {
+		if brokers[b.NodeID], err = c.brokerAt(b.Host, b.Port); err != nil {
+			return nil, nil, err
+		}
+	}
+	for _, t := range r.Topics {
+		if t.Topic != nil && len(t.Partitions) == 1 && !t.IsInternal {
+			partitions[*t.Topic] = partition{t.Partitions[0], *t.Topic, t.TopicID, brokers[t.Partitions[0].Leader]}
+		}
+	}
+	return partitions, brokers, nil
+}
+
+// refresh updates the topics whose leaders the client does not know, and returns those that do not
+// exist.
+func (c *Client) refresh(ctx context.Context, topics []string) (missing []string, err error) {
+	topics = slices.DeleteFunc(slices.Clone(topics), func(t string) bool { return c.partitions[t].leader != nil })
+	if len(topics) == 0 {
+		return nil, nil
+	}
+	found, _, err := c.metadata(ctx, topics)
+	for _, t := range topics {
+		if c.partitions[t] = found[t]; found[t].topic == "" {
+			missing = append(missing, t)
+		}
+	}
+	return missing, err
+}
+
+// locate stores the topics in c.partitions. It creates missing topics and waits for their leaders.
+func (c *Client) locate(ctx context.Context, topics ...string) error {
+	missing, err := c.refresh(ctx, topics)
+	if err != nil || len(missing) == 0 {
+		return err
+	}
+	if err := c.create(ctx, missing); err != nil {
+		return fmt.Errorf("cannot create topics: %w", err)
+	}
+	return while(ctx, func() error {
+		_, err := c.refresh(ctx, missing)
+		if err == nil {
+			_, err = c.ends(ctx, missing)
+		}
+		return err
+	}, kerr.LeaderNotAvailable, kerr.UnknownTopicOrPartition, kerr.NotLeaderForPartition, kerr.UnknownLeaderEpoch)
+}
+
+// create creates topics. They have their own settings, which therefore apply to existing clusters too.
+func (c *Client) create(ctx context.Context, topics []string) error {
+	replicas := min(c.options.Int("replicas"), len(c.brokers))
+	configs := []kmsg.CreateTopicsRequestTopicConfig{
+		{Name: "min.insync.replicas", Value: new(strconv.Itoa(min(c.options.Int("min-isr"), replicas)))},
+		{Name: "unclean.leader.election.enable", Value: new(strconv.FormatBool(c.options.Bool("unclean-election")))},
+		{Name: "compression.type", Value: new("producer")},
+		{Name: "cleanup.policy", Value: new("delete")},
+		{Name: "retention.ms", Value: new("-1")},
+		{Name: "retention.bytes", Value: new("-1")},
+	}
+	if c.options.Bool("flush") {
+		configs = append(configs, kmsg.CreateTopicsRequestTopicConfig{Name: "flush.messages", Value: new("1")})
+	}
+	req := &kmsg.CreateTopicsRequest{Version: 4, TimeoutMillis: c.millis()}
+	for _, t := range topics {
+		req.Topics = append(req.Topics, kmsg.CreateTopicsRequestTopic{Topic: t, NumPartitions: 1, ReplicationFactor: int16(replicas), Configs: configs})
+	}
+	r, err := req.RequestWith(ctx, c.home)
+	if err != nil {
+		return err
+	}
+	for _, t := range r.Topics {
+		if err := kerr.ErrorForCode(t.ErrorCode); err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
+			return err
+		}
+	}
+	return nil
+}
+
+// ends returns the offset after the last message of each topic, according to its leader.
+func (c *Client) ends(ctx context.Context, topics []string) (map[string]int64, error) {
+	ends := map[string]int64{}
+	for _, t := range topics {
+		p := c.partitions[t]
+		if p.leader == nil {
+			return nil, kerr.LeaderNotAvailable
+		}
+		var err error
+		if ends[t], err = p.leader.end(ctx, p); err != nil {
+			return nil, err
+		}
+	}
+	return ends, nil
+}
+
+// end returns the end of the broker's own log. Consumers would only learn the high watermark, which
+// can be before acknowledged messages.
+func (b *broker) end(ctx context.Context, p partition) (int64, error) {
+	const debugging, latest = -2, -1
+	r, err := (&kmsg.ListOffsetsRequest{Version: 6, ReplicaID: debugging, Topics: []kmsg.ListOffsetsRequestTopic{{
+		Topic: p.topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: p.LeaderEpoch, Timestamp: latest}},
+	}}}).RequestWith(ctx, b)
+	if err != nil {
+		return 0, err
+	}
+	if len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
+		return 0, errShape
+	}
+	return r.Topics[0].Partitions[0].Offset, kerr.ErrorForCode(r.Topics[0].Partitions[0].ErrorCode)
+}
