@@ -6,6 +6,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/etcd"
+	"github.com/faultline-dev/faultline/clients/kafka"
 	"github.com/faultline-dev/faultline/clients/layered"
 	"github.com/faultline-dev/faultline/clients/mariadb"
 	"github.com/faultline-dev/faultline/clients/nats"
@@ -38,6 +39,7 @@ func All(bugs []clients.Bug) []clients.System {
 		mariadb.System(),
 		mariadb.Galera(),
 		redis.System(),
+		kafka.System(),
 		nats.System(),
 		cached(etcd.System(), "heartbeat", "election"),
 		cached(raft.System(nil)),
