@@ -21,7 +21,7 @@ const runningReady = 10 * time.Second
 func (j *job) checkAddresses() error {
 	t := &j.test
 	switch {
-	case j.on.Addressed && t.Addresses == "":
+	case j.on.Addressed && t.Addresses == "" && t.Target == "":
 		return exit.Usagef("--on %s needs the addresses of the nodes, for example --nodes n1=10.0.0.1:6379,n2=10.0.0.2:6379", t.On)
 	case !j.on.Addressed && t.Addresses != "":
 		return exit.Usagef("--on %s starts the nodes itself; give only their number with --nodes, or use --on existing", t.On)
@@ -31,6 +31,27 @@ func (j *job) checkAddresses() error {
 		return exit.Usagef("--bug %s: the nodes are already running; omit --bug here, and start the nodes with the bug", t.Bug)
 	case t.Version != "":
 		return exit.Usagef("--version %s: the nodes are already running, and report their version; omit --version", t.Version)
+	}
+	return nil
+}
+
+// findTarget looks up the nodes that --target names.
+func (j *job) findTarget() (err error) {
+	t := &j.test
+	switch {
+	case t.Target == "":
+		return nil
+	case j.on.Targets == nil:
+		return exit.Usagef("--target needs --on kubernetes, not --on %s", t.On)
+	case t.Addresses != "" || t.Image != "":
+		return exit.Usagef("--target %s determines the nodes; omit --nodes and --image", t.Target)
+	}
+	j.on = *j.on.Targets
+	if j.found, err = j.on.Find(t.Target); err != nil {
+		return fmt.Errorf("--target %s: %w", t.Target, err)
+	}
+	if n := j.given.Nodes; n != 0 && n != len(j.found) {
+		return exit.Usagef("the test is for %d nodes, but %s has %d pods; omit --nodes", n, t.Target, len(j.found))
 	}
 	return nil
 }

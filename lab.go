@@ -407,7 +407,7 @@ func (j *job) confirmed() []string {
 	if j.system.File != "" {
 		asked = slices.Concat(j.system.Options, asked)
 	}
-	flags := [][2]string{{"--system", j.system.File}, {"--image", r.Image}, {"--nodes", r.Addresses}, {"--faults", r.FaultFile}}
+	flags := [][2]string{{"--system", j.system.File}, {"--image", r.Image}, {"--nodes", r.Addresses}, {"--target", r.Target}, {"--faults", r.FaultFile}}
 	if !slices.Contains(j.system.Versions, r.Version) {
 		flags = append(flags, [2]string{"--version", r.Version})
 	}

@@ -35,6 +35,7 @@ type job struct {
 	specs    []nemesis.Spec
 	plan     nemesis.Plan
 	budget   checker.Budget
+	found    []string // names of the nodes of --target
 	declared []string // names of the faults that the user's files declare
 	// clockBound is the maximum clock difference between nodes that the workload allows.
 	clockBound time.Duration
@@ -98,6 +99,9 @@ func (j *job) choose() (err error) {
 	}
 	if t.On == "" {
 		i := slices.IndexFunc(j.lab.Environments, func(e clients.Environment) bool {
+			if t.Target != "" {
+				return e.Targets != nil
+			}
 			return e.Runs(j.system) == nil && e.Addressed == (t.Addresses != "")
 		})
 		if i < 0 && j.system.Program != "" {
@@ -112,6 +116,9 @@ func (j *job) choose() (err error) {
 		t.On = j.lab.Environments[i].Name
 	}
 	if j.on, err = find("environment", t.On, j.lab.Environments, func(e clients.Environment) string { return e.Name }); err != nil {
+		return err
+	}
+	if err := j.findTarget(); err != nil {
 		return err
 	}
 	if err := j.on.Runs(j.system); err != nil {
@@ -194,6 +201,10 @@ func find[T any](kind, name string, all []T, nameOf func(T) string) (T, error) {
 
 // fitNodes adapts the default number of nodes to what the system supports with these options.
 func (j *job) fitNodes() error {
+	if j.found != nil {
+		j.test.Nodes = len(j.found)
+		return nil
+	}
 	if j.given.Nodes == 0 && j.system.Nodes != nil {
 		least, most := j.system.Nodes(subset(j.system.Options, j.test.Options))
 		j.test.Nodes = min(max(j.test.Nodes, least), most)
@@ -221,6 +232,9 @@ func (j *job) checkNumbers() error {
 	r.System, r.Workload, r.On, r.Version, r.Image, r.Bug = t.System, t.Workload, t.On, t.Version, t.Image, t.Bug
 	r.Seed, r.Time, r.Interval, r.Keys, r.Rate = t.Seed, t.Time, t.Interval, t.Keys, max(0, t.Rate)
 	r.Nodes, r.Addresses, r.FaultFile = t.names(), t.Addresses, t.FaultFile
+	if t.Target != "" {
+		r.Nodes, r.Target = j.found, t.Target
+	}
 	return nil
 }
 
@@ -282,7 +296,7 @@ func (j *job) checkCapabilities(c cluster.Cluster) error {
 		if err == nil && f.Members {
 			err = j.checkMembers(c)
 		}
-		if err != nil && j.on.Addressed {
+		if err != nil && j.test.Addresses != "" {
 			err = fmt.Errorf("%w; for network faults, add --opt ssh=USER; for other faults, define your own commands with --faults FILE", err)
 		}
 		if err != nil {
@@ -330,7 +344,7 @@ func (j *job) cluster(ctx context.Context, dir string, keep bool) (cluster.Clust
 	s := clients.Setup{
 		System: j.system, Options: j.sysOpts, Version: r.Version, Image: r.Image, Bug: r.Bug, Nodes: r.Nodes, Seed: r.Seed,
 		Addresses: r.Addresses, Access: subset(j.on.Options, r.Options), Dir: dir, Keep: keep, Log: j.lab.Log,
-		Params: map[string]string{},
+		Params: map[string]string{}, Target: r.Target, Faults: j.plan.Faults(),
 	}
 	for _, o := range j.on.Params {
 		if v, given := r.Options[o.Name]; given {
@@ -368,7 +382,7 @@ func (j *job) task(ctx context.Context, c cluster.Cluster) (runner.Test, error) 
 	}
 	t.Limits.Up = j.own.Duration("startup")
 	t.Limits.Ready = t.Limits.Up
-	if _, given := rec.Options["startup"]; j.on.Addressed && !given {
+	if _, given := rec.Options["startup"]; rec.Addresses != "" && !given {
 		t.Limits.Up, t.Limits.Ready = runningReady, runningReady
 	}
 	if j.on.Shared {

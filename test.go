@@ -31,6 +31,8 @@ type Test struct { //nolint:recvcheck // Fields sets the fields
 	// Addresses are the addresses of nodes that are already running:
 	// n1=10.0.0.1:6379,n2=10.0.0.2:6379.
 	Addresses string
+	// Target names nodes that are already running in Kubernetes: statefulset/redis.
+	Target string
 	// Concurrency is the number of clients; 2n means two for each node.
 	Concurrency string
 	Keys        int           // number of keys that are used at the same time
@@ -56,7 +58,7 @@ const NoLimit = -1
 // String describes the test in one line.
 func (t Test) String() string {
 	system := []string{t.System}
-	for _, part := range []struct{ word, value string }{{"", t.Version}, {"from ", t.Image}, {"with the bug ", t.Bug}} {
+	for _, part := range []struct{ word, value string }{{"", t.Version}, {"from ", t.Image}, {"in ", t.Target}, {"with the bug ", t.Bug}} {
 		if part.value != "" {
 			system = append(system, part.word+part.value)
 		}
@@ -139,7 +141,7 @@ func recorded(r rundir.Test) Test {
 		System: cmp.Or(r.SystemFile, r.System), Workload: r.Workload, On: r.On, Bug: r.Bug, Nemesis: strings.Join(r.Nemesis, ","), Time: r.Time,
 		Nodes: len(r.Nodes), Concurrency: strconv.Itoa(r.Concurrency), Keys: r.Keys, Rate: r.Rate, Interval: r.Interval,
 		Version: r.Version, Image: r.Image, Plan: r.Plan, CheckTimeout: r.Check.Timeout, CheckMemory: strconv.FormatInt(r.Check.Memory, 10),
-		Options: r.Options, Seed: r.Seed, Addresses: r.Addresses, FaultFile: r.FaultFile,
+		Options: r.Options, Seed: r.Seed, Addresses: r.Addresses, Target: r.Target, FaultFile: r.FaultFile,
 	}
 	switch {
 	case t.Plan != "":
@@ -190,6 +192,7 @@ func (t *Test) Fields() []Field {
 		text("nemesis", &t.Nemesis, "partition,kill", "comma-separated faults; see 'faultline list nemeses'"),
 		field("time", &t.Time, "10s", "duration of the test; longer by default if the system needs more time for two fail-overs", duration(1)),
 		t.nodes(),
+		text("target", &t.Target, "", "test the running pods of this StatefulSet in Kubernetes: statefulset/NAME or NAMESPACE/statefulset/NAME"),
 		field("concurrency", &t.Concurrency, "10", "number of clients; 2n for two per node", func(s string) (string, error) {
 			_, err := workers(s, 1)
 			return s, err

@@ -29,8 +29,12 @@ type Environment struct {
 	Shared bool
 	// Images is true if users can choose the container images of nodes.
 	Images bool
-	// Addressed is true if the nodes are already running, and users specify their addresses.
+	// Addressed is true if the nodes are already running, and users specify their addresses or a target.
 	Addressed bool
+	// Targets, if set, replaces this environment in tests that name running nodes with --target.
+	Targets *Environment
+	// Find returns the names of the nodes of a target. Only Targets has this function.
+	Find func(target string) ([]string, error)
 	// Options are the options of the environment itself, such as user and database.
 	Options []options.Option
 	// Params are the parameters of a simulation and of the stores in it. The seed of a run chooses
@@ -47,6 +51,10 @@ type Setup struct {
 	// Addresses lists the addresses of nodes that are already running, in the format of
 	// ParseAddresses.
 	Addresses string
+	// Target names nodes that are already running in Kubernetes, such as statefulset/redis.
+	Target string
+	// Faults are the run's faults, such as kill:leader.
+	Faults []string
 	// Access holds the values of Environment.Options, such as user and database.
 	Access options.Values
 	// Params holds the values of Environment.Params that are not the default.

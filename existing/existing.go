@@ -22,7 +22,7 @@ import (
 // addresses of the nodes.
 func Environment() clients.Environment {
 	return clients.Environment{
-		Name: "existing", Shared: true, Addressed: true, Options: accessOptions(),
+		Name: "existing", Shared: true, Addressed: true, Options: append(AccessOptions(), sshOptions()...),
 		Runs: func(clients.System) error { return nil },
 		New: func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {
 			c, err := New(s)
@@ -34,10 +34,20 @@ func Environment() clients.Environment {
 	}
 }
 
-func accessOptions() []options.Option {
-	text := func(name, doc string) options.Option {
-		return options.Option{Name: name, Kind: options.String, Doc: doc}
+func text(name, doc string) options.Option {
+	return options.Option{Name: name, Kind: options.String, Doc: doc}
+}
+
+func sshOptions() []options.Option {
+	return []options.Option{
+		text("ssh", "SSH user on the nodes' machines, such as root; needed for network faults"),
+		text("ssh-key", "file with the private key for SSH; default: the SSH agent and ~/.ssh"),
+		{Name: "ssh-port", Kind: options.Int, Default: "22", Min: "1", Max: "65535", Doc: "port of the SSH servers"},
 	}
+}
+
+// AccessOptions returns the options that Access reads.
+func AccessOptions() []options.Option {
 	return []options.Option{
 		text("user", "user name"),
 		text("password-env", "environment variable that contains the password"),
@@ -48,9 +58,6 @@ func accessOptions() []options.Option {
 		text("tls-cert", "file with the client's certificate (PEM)"),
 		text("tls-key", "file with the key of the client's certificate (PEM)"),
 		text("tls-name", "name in the nodes' certificates, if it is not the host in --nodes"),
-		text("ssh", "SSH user on the nodes' machines, such as root; needed for network faults"),
-		text("ssh-key", "file with the private key for SSH; default: the SSH agent and ~/.ssh"),
-		{Name: "ssh-port", Kind: options.Int, Default: "22", Min: "1", Max: "65535", Doc: "port of the SSH servers"},
 	}
 }
 
@@ -80,12 +87,12 @@ func New(s clients.Setup) (*Cluster, error) {
 			}
 		}
 	}
-	c.access, err = access(s.Access)
+	c.access, err = Access(s.Access)
 	return c, err
 }
 
-// access returns the user's credentials and the TLS configuration.
-func access(o options.Values) (clients.Access, error) {
+// Access returns the user's credentials and the TLS configuration.
+func Access(o options.Values) (clients.Access, error) {
 	a := clients.Access{
 		User: o.String("user"), Database: o.String("database"), Space: "faultline_" + strings.ToLower(rand.Text()[:10]),
 	}

@@ -57,7 +57,7 @@ func TestAccess(t *testing.T) {
 		{options.Values{"tls-ca": file}, "from a file", "no certificate"},
 		{options.Values{"tls-cert": file}, "", "belong together"},
 	} {
-		a, err := access(c.given)
+		a, err := Access(c.given)
 		if err == nil != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) || err == nil && a.Password != c.want {
 			t.Errorf("%v: got %q, %v; want %q, %q", c.given, a.Password, err, c.want, c.err)
 		}

@@ -122,31 +122,9 @@ func (r *reached) meet(ctx context.Context, addrs []string) error {
 	if err != nil {
 		return err
 	}
-	var all []cluster.Link
-	names := append(r.names(), cluster.Clients)
-	for _, a := range names {
-		for _, b := range names {
-			if a != b {
-				all = append(all, cluster.Link{From: a, To: b})
-			}
-		}
-	}
-	const tries = 5 // datagrams can be late on a busy machine
-	var closed []string
-	for range tries {
-		works, err := r.Reach(ctx, all)
-		if err != nil {
-			return err
-		}
-		closed = nil
-		for _, l := range all {
-			if !works[l] {
-				closed = append(closed, l.String())
-			}
-		}
-		if closed == nil {
-			return nil
-		}
+	closed, err := r.Blocked(ctx)
+	if err != nil || closed == nil {
+		return err
 	}
 	return fmt.Errorf("--opt ssh: no datagrams arrive over %s: %s. The addresses in --nodes must be those at which the nodes reach each other", strings.Join(closed, ", "), open)
 }

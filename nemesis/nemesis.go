@@ -40,6 +40,8 @@ type Fault struct {
 	// Members is set if the fault needs a system that can change its members. Disks is set if it
 	// needs data folders whose disk can fail.
 	Members, Disks bool
+	// Pods is set if the fault needs a cluster.Orchestrator. Such faults are never chosen at random.
+	Pods bool
 	// Effect is what the fault does to its targets: history.Silences, history.Restarts, or "" if
 	// they keep responding.
 	Effect string

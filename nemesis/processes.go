@@ -78,7 +78,26 @@ func (p *Processes) observe(ctx context.Context, fit func(string, cluster.State)
 		states[n] = string(s)
 		all = all && fit(n, s)
 	}
-	return all, p.Choice.Evidence(map[string]any{"states": states}), nil
+	evidence := p.Choice.Evidence(map[string]any{"states": states})
+	return all, p.Env.WithPlacements(evidence, p.Choice.Nodes, p.Want == cluster.Dead), nil
+}
+
+// WithPlacements adds the pods of the nodes to the evidence, if the cluster is a
+// cluster.Orchestrator. If the fault restarts the nodes, it also adds how long that took.
+func (e *Env) WithPlacements(evidence map[string]any, nodes []string, restarts bool) map[string]any {
+	o, ok := e.Cluster.(cluster.Orchestrator)
+	if !ok {
+		return evidence
+	}
+	pods, delays := map[string]cluster.Placement{}, map[string]int64{}
+	for _, n := range nodes {
+		if pods[n] = o.Placement(n); restarts && pods[n].Delay > 0 {
+			delays[n] = pods[n].Delay.Milliseconds()
+			evidence["restart_delay_ms"] = delays
+		}
+	}
+	evidence["pods"] = pods
+	return evidence
 }
 
 // Evidence returns a copy of the given measured values. If the choice of nodes depended on the

@@ -51,12 +51,18 @@ type Folder struct {
 
 // Create creates the folder of a new run and makes the link `latest` point to it.
 func Create(runsDir, system, workload string, now time.Time, seed uint64) (*Folder, error) {
-	if err := os.MkdirAll(runsDir, 0o755); err != nil { //nolint:gosec // runs are for everyone to read
-		return nil, fmt.Errorf("runs: cannot make the runs folder %s: %w; choose another folder with --runs DIR", runsDir, cause(err))
-	}
 	stem := strings.Join([]string{
 		fileName(system), fileName(workload), now.UTC().Format("20060102T150405Z"), strconv.FormatUint(seed, 10),
 	}, "-")
+	return CreateNamed(runsDir, stem)
+}
+
+// CreateNamed is like Create for a run that already has a name. If a folder with this name exists,
+// it appends a number.
+func CreateNamed(runsDir, stem string) (*Folder, error) {
+	if err := os.MkdirAll(runsDir, 0o755); err != nil { //nolint:gosec // runs are for everyone to read
+		return nil, fmt.Errorf("runs: cannot make the runs folder %s: %w; choose another folder with --runs DIR", runsDir, cause(err))
+	}
 	for n := 1; n <= maxClashes; n++ {
 		name := stem
 		if n > 1 {

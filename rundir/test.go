@@ -26,6 +26,7 @@ type Test struct {
 	Interval    time.Duration     `json:"interval_ns,omitempty"`
 	Nodes       []string          `json:"nodes"`
 	Addresses   string            `json:"addresses,omitempty"` // addresses of the nodes, if they were already running
+	Target      string            `json:"target,omitempty"`    // the StatefulSet of the nodes, if they were already running in Kubernetes
 	Space       string            `json:"space,omitempty"`     // prefix of everything that the run created on nodes that were already running
 	Concurrency int               `json:"concurrency"`
 	Keys        int               `json:"keys"`

@@ -211,11 +211,12 @@ func primaryFor(ctx context.Context, t clients.Target) (cluster.Node, error) {
 // use, or the address that other nodes use.
 func nodeAt(t clients.Target, host, port string) (cluster.Node, error) {
 	var found []cluster.Node
+	locator, _ := t.Cluster.(cluster.Locator)
 	for _, n := range t.Cluster.Nodes() {
 		if n.Ports[redisPort] == net.JoinHostPort(host, port) {
 			return n, nil
 		}
-		if n.Host == host {
+		if n.Host == host || locator != nil && locator.Locate(host) == n.Name {
 			found = append(found, n)
 		}
 	}

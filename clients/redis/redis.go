@@ -332,8 +332,11 @@ func sentinelReady(ctx context.Context, t clients.Target) error {
 		}
 		return ""
 	}
-	others := strconv.Itoa(len(t.Cluster.Nodes()) - 1)
-	if field("flags") != "master" || field("num-slaves") != others || field("num-other-sentinels") != others {
+	tooFew := func(name string) bool { // a sentinel also counts the former addresses of nodes
+		n, _ := strconv.Atoi(field(name))
+		return n < len(t.Cluster.Nodes())-1
+	}
+	if field("flags") != "master" || tooFew("num-slaves") || tooFew("num-other-sentinels") {
 		return fmt.Errorf("redis: the sentinel on %s is not ready yet: it reports the primary as %q, with %s replicas and %s other sentinels",
 			t.Node.Name, field("flags"), field("num-slaves"), field("num-other-sentinels"))
 	}

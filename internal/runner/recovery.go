@@ -23,7 +23,8 @@ const (
 func (r *run) restartLate(ctx context.Context, late []cluster.Node, since time.Duration) {
 	killer, kills := r.Cluster.(cluster.Killer)
 	observer, observes := r.Cluster.(cluster.Observer)
-	if !kills || !observes {
+	_, delayed := r.Cluster.(cluster.Orchestrator) // the kubelet's back-off would use up the node's time
+	if !kills || !observes || delayed {
 		return
 	}
 	found := make([]faults.Recovery, len(late))

@@ -357,6 +357,9 @@ func (r *run) startNemesis(ctx context.Context, zero time.Duration) (wait func()
 		},
 		Began: zero,
 	}
+	if _, ok := r.Cluster.(cluster.Orchestrator); ok {
+		env.Timeout = 70 * time.Second // five attempts to revert a kill cover the kubelet's longest back-off, 5 minutes
+	}
 	if r.System.Members != nil {
 		if m, err := r.System.Members(r.Cluster, r.Runtime, r.Options); err == nil {
 			env.Members = m // after an error, a fault that changes the membership reports it when it starts

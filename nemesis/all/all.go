@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/nemesis/packet"
 	"github.com/faultline-dev/faultline/nemesis/partition"
 	"github.com/faultline-dev/faultline/nemesis/pause"
+	"github.com/faultline-dev/faultline/nemesis/pod"
 	"github.com/faultline-dev/faultline/nemesis/restart"
 )
 
@@ -23,5 +24,6 @@ func All() []nemesis.Fault {
 		restart.Faults(),
 		packet.Faults(),
 		[]nemesis.Fault{clock.Fault(), disk.Fault(), member.Fault()},
+		pod.Faults(),
 	)
 }

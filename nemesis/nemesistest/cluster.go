@@ -37,6 +37,9 @@ type Cluster struct {
 
 	removed map[string]bool // nodes that are not members any more
 	ended   map[string]bool // nodes that have exited because they were removed
+
+	replaced map[string]int    // by node: number of deleted pods
+	cordons  map[string]string // by id: the machine
 }
 
 // skewed is a change of a clock, with the time at which it was made.
@@ -59,7 +62,7 @@ func NewCluster(rt cluster.Runtime, n int, seed uint64) *Cluster {
 		dead: map[string]bool{}, paused: map[string]bool{},
 		cuts: map[string][]cluster.Link{}, shapes: map[string]shaped{},
 		skews: map[string]skewed{}, disks: map[string]map[string]cluster.Disk{}, damage: map[string]cluster.Damage{},
-		removed: map[string]bool{}, ended: map[string]bool{},
+		removed: map[string]bool{}, ended: map[string]bool{}, replaced: map[string]int{}, cordons: map[string]string{},
 	}
 	for i := range n {
 		c.nodes = append(c.nodes, cluster.Node{Name: fmt.Sprintf("n%d", i+1)})
@@ -97,6 +100,9 @@ func (c *Cluster) Broken() string {
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.shapes)) {
 		words = append(words, fmt.Sprintf("%s shapes %v", id, c.shapes[id].links))
+	}
+	for _, id := range slices.Sorted(maps.Keys(c.cordons)) {
+		words = append(words, id+" cordons "+c.cordons[id])
 	}
 	for _, n := range slices.Sorted(maps.Keys(c.skews)) {
 		words = append(words, "the clock of "+n+" is wrong")

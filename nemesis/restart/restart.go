@@ -166,7 +166,7 @@ func (r *restarts) missed() []string {
 }
 
 func (r *restarts) evidence() map[string]any {
-	return r.choice.Evidence(map[string]any{"seen_dead": r.dead})
+	return r.env.WithPlacements(r.choice.Evidence(map[string]any{"seen_dead": r.dead}), r.choice.Nodes, true)
 }
 
 // Heal starts the nodes that are still dead because a round was interrupted.

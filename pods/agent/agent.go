@@ -63,11 +63,13 @@ type Agent struct {
 // maxLine is the maximum length of a request in bytes.
 const maxLine = 1 << 20
 
-// Machine is a user's machine on which an agent runs. The constant Clients then means only the
-// harness.
+// Machine is a user's machine or pod on which an agent runs. The constant Clients then means only
+// the harness.
 type Machine struct {
 	// SSH is the port of the SSH server. No fault affects it, since the harness sends its requests to the agent there.
 	SSH uint16
+	// Processes, if set, answers the Body of OpProcesses.
+	Processes func(body json.RawMessage) (json.RawMessage, error)
 }
 
 // silence is the time without requests after which an agent on a Machine assumes that the
@@ -185,6 +187,13 @@ func (a *Agent) do(q Request, r *Response) error {
 			return errors.New("the agent must not change /etc/hosts on a user's machine")
 		}
 		return introduce(q.Addrs, q.Names)
+	case OpProcesses:
+		if a.on == nil || a.on.Processes == nil {
+			return errors.New("this agent controls no processes")
+		}
+		var err error
+		r.Body, err = a.on.Processes(q.Body)
+		return err
 	case OpTime:
 		r.Time = time.Now().UnixNano()
 		return nil

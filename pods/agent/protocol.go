@@ -34,6 +34,8 @@ const (
 	OpFeatures = "features" // return which features this kernel supports
 	OpTime     = "time"     // return the time of this machine's clock
 	OpForward  = "forward"  // forward Body to the helper process with the address ID (see SideName)
+
+	OpProcesses = "processes" // pass Body to Machine.Processes
 )
 
 // Request is one line to the agent. Its response has the same N.

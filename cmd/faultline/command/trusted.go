@@ -20,8 +20,8 @@ import (
 // trusted contains flags for repeating a recorded run. A recording from someone else could start
 // any program, so the user must confirm, for example, the container image.
 type trusted struct {
-	image, version, system, nodes, faults string
-	opts                                  []string
+	image, version, system, nodes, target, faults string
+	opts                                          []string
 }
 
 func (o *trusted) add(c *cobra.Command) {
@@ -29,6 +29,7 @@ func (o *trusted) add(c *cobra.Command) {
 	c.Flags().StringVar(&o.version, "version", "", "build and run this version of the system; required if the recorded run used one that 'faultline list systems' does not show")
 	c.Flags().StringVar(&o.faults, "faults", "", "use the faults that this file declares; required if the recorded run used such a file")
 	c.Flags().StringVar(&o.nodes, "nodes", "", "use the running nodes at these addresses; required if the recorded run used such nodes")
+	c.Flags().StringVar(&o.target, "target", "", "use the running pods of this StatefulSet; required if the recorded run used one")
 	c.Flags().StringVar(&o.system, "system", "", "run the commands of this system file; required if the recorded run used one")
 	c.Flags().StringArrayVar(&o.opts, "opt", nil, "an option of the system file, or for connecting to running nodes, as key=value; repeatable")
 }
@@ -41,6 +42,8 @@ func (env *Env) open(path string, own trusted) (faultline.Run, error) {
 	case err != nil:
 	case t.Addresses != "" && own.nodes == "":
 		err = exit.Usagef("%s would write to the running nodes %s; if you want that, name them with --nodes", path, t.Addresses)
+	case t.Target != "" && own.target == "":
+		err = exit.Usagef("%s would write to the pods of %q and inject faults there; if you want that, name them with --target", path, t.Target)
 	case t.FaultFile != "" && own.faults == "":
 		err = exit.Usagef("%s would start the commands in %s; if you trust them, name the file with --faults", path, t.FaultFile)
 	case t.Image != "" && own.image == "":
@@ -56,7 +59,7 @@ func (env *Env) open(path string, own trusted) (faultline.Run, error) {
 		return run, err
 	}
 	t.Image, t.System, t.Addresses = cmp.Or(own.image, t.Image), cmp.Or(own.system, t.System), cmp.Or(own.nodes, t.Addresses)
-	t.FaultFile, t.Version = cmp.Or(own.faults, t.FaultFile), cmp.Or(own.version, t.Version)
+	t.FaultFile, t.Target, t.Version = cmp.Or(own.faults, t.FaultFile), cmp.Or(own.target, t.Target), cmp.Or(own.version, t.Version)
 	return run, env.confirm(path, t, own.opts)
 }
 
@@ -86,6 +89,9 @@ func (env *Env) confirm(path string, t *faultline.Test, opts []string) error {
 	}
 	for _, e := range env.Environments {
 		access = append(access, e.Options...)
+		if e.Targets != nil {
+			access = append(access, e.Targets.Options...)
+		}
 	}
 	has := func(all []options.Option, name string) bool {
 		return slices.ContainsFunc(all, func(o options.Option) bool { return o.Name == name })

@@ -143,7 +143,7 @@ func distinct(cells []faultline.Cell, name func(faultline.Cell) string) []faultl
 // someFaults returns one to four different faults. It never returns only the fault clock, which has
 // no effect on many systems.
 func (c *catalogue) someFaults(rng *rand.Rand) []nemesis.Fault {
-	mixed := slices.Clone(c.Faults)
+	mixed := slices.DeleteFunc(slices.Clone(c.Faults), func(f nemesis.Fault) bool { return f.Pods })
 	rng.Shuffle(len(mixed), func(i, j int) { mixed[i], mixed[j] = mixed[j], mixed[i] })
 	n := 1 + rng.IntN(4)
 	if mixed[0].Name == "clock" {
