@@ -109,6 +109,10 @@ plans: build ## 100 random plans of 5 s in a row on kept containers, for raft an
 power-cuts: ## 20 power cuts each: Redis with fsync=everysec and a single etcd 3.5.2 lose acknowledged writes, a current etcd and raft none
 	FAULTLINE_LONG=1 $(GO) test -run 'TestIntegrationDisk|TestIntegrationPowerLoss' -v -count=1 -timeout 60m ./pods
 
+.PHONY: kubernetes
+kubernetes: build ## start a Kubernetes cluster of two nodes, test in it and remove it; needs root, and builds Kubernetes the first time
+	internal/tools/kubernetes/cluster.sh test -run '^TestKubernetes' -v -count=1 -p 1 -timeout 90m ./kubernetes/...
+
 .PHONY: netem
 netem: ## what the agents do to packets by netem and without it, in Debian's kernel on an emulated machine: two minutes
 	GO=$(GO) internal/tools/netem/run.sh

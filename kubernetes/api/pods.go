@@ -42,6 +42,11 @@ func OwnedBy(p *corev1.Pod) []metav1.OwnerReference {
 	return []metav1.OwnerReference{{APIVersion: "v1", Kind: "Pod", Name: p.Name, UID: p.UID}}
 }
 
+// Labels returns the labels of an object that faultline creates, such as a "harness".
+func Labels(component string) map[string]string {
+	return map[string]string{"app.kubernetes.io/managed-by": "faultline", "app.kubernetes.io/component": component}
+}
+
 // Poll calls done five times per second until it returns true or an error, or until ctx ends.
 func Poll(ctx context.Context, done func() (bool, error)) error {
 	for {
@@ -101,6 +106,20 @@ func failure(p *corev1.Pod) error {
 		return errors.New(strings.TrimSpace("it has ended " + p.Status.Message))
 	}
 	return nil
+}
+
+// WhyEnded waits briefly for a pod to fail. It returns the reason as the end of an error message, or "".
+func (c *Client) WhyEnded(ctx context.Context, name string) (why string) {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	_ = Poll(ctx, func() (bool, error) {
+		p, err := c.Pods().Get(ctx, name)
+		if err == nil && failure(p) != nil {
+			why = "; " + failure(p).Error()
+		}
+		return why != "", err
+	})
+	return why
 }
 
 // Logs opens the log of a container, or that of its previous instance. It can be read until ctx

@@ -37,6 +37,7 @@ reverts everything and exits. It is internal: run starts it.`,
 		},
 	}
 	cmd.AddCommand(newMachineCmd(env), newClockCmd(), newDiskCmd(), newInstallCmd(), newSupervisorCmd(env))
+	cmd.AddCommand(podCommands(env)...)
 	return cmd
 }
 

@@ -45,6 +45,8 @@ type Env struct {
 
 	faultline.Lab
 
+	// args are the arguments of the command.
+	args []string
 	// code is the exit code if a command ends without an error.
 	code int
 	// harness is not nil in the process that runs tests; see supervise.
@@ -99,7 +101,7 @@ func isTerminal(f *os.File) bool {
 // Tests run in a child process, so that this process can report a crash.
 func Main(args []string, env Env) int {
 	build.SetCommand()
-	env.harness = newHarness(&env)
+	env.args, env.harness = args, newHarness(&env)
 	env.Stdout, env.Stderr = plain.NewWriter(env.Stdout), plain.NewWriter(env.Stderr)
 	if env.supervises(args) {
 		return supervise(&env, args)

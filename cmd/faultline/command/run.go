@@ -56,13 +56,17 @@ under partitions and kills; that needs neither Docker nor root.`,
   faultline run --on sim --seeds 1.. --for 8h
   faultline run --nemesis partition:leader,kill:majority --opt partition.for=1s --seed 7
   faultline run --system redis --opt mode=replicated --nodes n1=10.0.0.1:6379,n2=10.0.0.2:6379
-  faultline run --nodes n1=10.0.0.1:7000,n2=10.0.0.2:7000 --opt ssh=root --nemesis partition,delay`,
+  faultline run --nodes n1=10.0.0.1:7000,n2=10.0.0.2:7000 --opt ssh=root --nemesis partition,delay
+  faultline run --system redis --target statefulset/redis --nemesis pod:delete,drain,partition`,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if t.Options, err = parseOpts(opts); err != nil {
 				return err
 			}
 			if !cmd.Flags().Changed("seed") {
 				t.Seed = rand.Uint64N(faultline.SeedLimit)
+			}
+			if needsPod(t) {
+				return env.delegateRun(cmd.Context(), v, t, many)
 			}
 			if many.seeds != "" {
 				return runSeeds(cmd.Context(), env, v, t, many)
@@ -222,6 +226,9 @@ that differ from their defaults.`,
 			if err != nil {
 				return err
 			}
+			if needsPod(run.Test) {
+				return env.delegateRecorded(cmd.Context(), v, run, args[0])
+			}
 			return env.show(v, &run.Test, func(l faultline.Lab) (faultline.Run, error) { return l.Replay(cmd.Context(), run) })
 		},
 	}
@@ -248,8 +255,8 @@ processes and keys. It runs each candidate --tries times, and accepts it if the 
 appears in at least the share --keep of these runs. After --limit it writes the smallest
 run found so far. The file shrink.json in its folder lists all attempts.
 
-Like replay, it needs --image, --version, --system, --nodes, --faults and --opt for what it
-must not take from the recorded run.`,
+Like replay, it needs --image, --version, --system, --nodes, --target, --faults and --opt for
+what it must not take from the recorded run.`,
 		Example: `  faultline shrink runs/latest
   faultline shrink runs/latest --tries 10 --keep 0.3 --limit 20m`,
 		Args: cobra.ExactArgs(1),
@@ -261,6 +268,9 @@ must not take from the recorded run.`,
 			run, err := env.open(args[0], own)
 			if err != nil {
 				return err
+			}
+			if needsPod(run.Test) {
+				return env.delegateRecorded(cmd.Context(), v, run, args[0])
 			}
 			return env.show(v, nil, func(l faultline.Lab) (faultline.Run, error) {
 				l.Shrinking = s

@@ -211,6 +211,9 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite) (m s
 	outcomes := suites.Execute(ctx, s, suites.Options{
 		Seed: j.Seed, Parallel: f.parallel, FailFast: f.failFast, Done: j.Done, Now: time.Now,
 		Run: func(ctx context.Context, t faultline.Test) (faultline.Run, error) {
+			if needsPod(t) {
+				return runInPod(ctx, t, f.runs)
+			}
 			l, end := env.lab(view{runs: f.runs, quiet: true}, note{})
 			defer end()
 			if full, err := l.Resolve(t); err == nil && full.Nemesis == "none" && full.On == onDocker {

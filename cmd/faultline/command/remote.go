@@ -1,0 +1,141 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/cluster/local"
+	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/kubernetes/api"
+	"github.com/faultline-dev/faultline/kubernetes/remote"
+	"github.com/faultline-dev/faultline/kubernetes/target/nodeagent"
+	"github.com/faultline-dev/faultline/reports/plain"
+)
+
+// onKubernetes is the name of the environment.
+const onKubernetes = "kubernetes"
+
+// needsPod reports whether a test runs in Kubernetes, but this process does not.
+func needsPod(t faultline.Test) bool {
+	return (t.On == onKubernetes || t.Target != "") && !api.Inside()
+}
+
+// inPod returns a command with the files and environment variables that a test reads.
+func inPod(t faultline.Test, runs string, args []string) remote.Command {
+	c := remote.Command{Args: args, Runs: runs, Files: []string{t.FaultFile}}
+	if systemfile.Is(t.System) {
+		c.Files = append(c.Files, t.System)
+	}
+	if !strings.HasPrefix(t.Plan, "{") {
+		c.Files = append(c.Files, t.Plan)
+	}
+	if t.Target != "" { // other tests have no options for connecting
+		for _, name := range []string{"password-file", "tls-ca", "tls-cert", "tls-key"} {
+			c.Files = append(c.Files, t.Options[name])
+		}
+		c.Env = strings.Fields(t.Options["password-env"])
+	}
+	c.Files = slices.DeleteFunc(c.Files, func(path string) bool { return path == "" })
+	return c
+}
+
+// delegate runs a command in a pod in place of this process.
+func (env *Env) delegate(ctx context.Context, c remote.Command) error {
+	c.Stdout, c.Stderr = env.Stdout, env.Stderr
+	result, err := remote.Run(ctx, c)
+	env.code = result.Code
+	return err
+}
+
+// delegateRun checks the arguments of `faultline run`, and runs the same command in a pod.
+func (env *Env) delegateRun(ctx context.Context, v view, t faultline.Test, many seedFlags) error {
+	if err := untilSignal(ctx, func() error { _, err := env.Resolve(t); return err }); err != nil {
+		return err
+	}
+	args := env.args
+	if many.seeds != "" {
+		_, part, err := many.parse(env)
+		if err != nil {
+			return err
+		}
+		shard := fmt.Sprintf("%d/%d", part.Index, part.Total) // the pod lacks the variables for --shard auto
+		args = replaced(replaced(args, many.shard, shard), "--shard="+many.shard, "--shard="+shard)
+	}
+	return env.delegate(ctx, inPod(t, v.runs, args))
+}
+
+// delegateRecorded runs `faultline replay` or `faultline shrink` in a pod. path is their argument.
+func (env *Env) delegateRecorded(ctx context.Context, v view, run faultline.Run, path string) error {
+	run.Test.Plan = "" // the folder has the schedule, and must not choose which files are sent
+	c := inPod(run.Test, v.runs, replaced(env.args, path, run.Folder))
+	c.Files = append(c.Files, run.Folder)
+	return env.delegate(ctx, c)
+}
+
+// replaced returns a copy of args in which the first occurrence of old is replaced.
+func replaced(args []string, old, by string) []string {
+	args = slices.Clone(args)
+	if i := slices.Index(args, old); i >= 0 {
+		args[i] = by
+	}
+	return args
+}
+
+// runInPod performs one test of a suite in its own pod.
+func runInPod(ctx context.Context, t faultline.Test, runs string) (run faultline.Run, err error) {
+	var complaints local.Tail
+	c := inPod(t, runs, append(t.Args(), "--runs", runs, "--json"))
+	c.Stdout, c.Stderr = io.Discard, &complaints
+	result, err := remote.Run(ctx, c)
+	if result.Folder != "" {
+		run, err = faultline.Open(result.Folder)
+	}
+	if result.Code > exit.Unknown {
+		err = errors.Join(err, fmt.Errorf("exit code %d: %s", result.Code, complaints.String()))
+	}
+	return run, err
+}
+
+// podCommands returns the subcommands of `faultline agent` that run in pods of their own.
+func podCommands(env *Env) []*cobra.Command {
+	return []*cobra.Command{{
+		Use:    "harness",
+		Short:  "Run the command that arrives on standard input, and send its results back",
+		Hidden: true,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			self, err := os.Executable()
+			if err != nil {
+				return err
+			}
+			return remote.Serve(cmd.Context(), self, env.Stdin, plain.Raw(env.Stdout))
+		},
+	}, {
+		Use:    "node POD-UID CONTAINER-ID…",
+		Short:  "Inject faults into another pod on this machine, until standard input ends",
+		Hidden: true,
+		Args:   cobra.MinimumNArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			// Kubernetes can send SIGTERM twice, which must not end the agent before it has reverted its faults.
+			signal.Reset(syscall.SIGTERM)
+			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM)
+			defer stop()
+			return nodeagent.Run(ctx, args[0], args[1:], env.Stdin, plain.Raw(env.Stdout))
+		},
+	}, {
+		Use:    "cordon",
+		Short:  "Wait for a signal, in a pod that keeps other pods off its machine",
+		Hidden: true,
+		Run:    func(cmd *cobra.Command, _ []string) { <-cmd.Context().Done() },
+	}}
+}

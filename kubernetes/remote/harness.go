@@ -1,0 +1,129 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"path"
+	"strings"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/faultline-dev/faultline/docker/images"
+	"github.com/faultline-dev/faultline/kubernetes/api"
+)
+
+const (
+	// The environment variables that name faultline's image, or the registry of all images that
+	// faultline builds.
+	imageVariable    = "FAULTLINE_IMAGE"
+	registryVariable = "FAULTLINE_REGISTRY"
+
+	container = "harness"
+	// startTime is the time limit for scheduling the pod and pulling its image.
+	startTime = 5 * time.Minute
+	// endTime is the time limit for requests that nothing depends on.
+	endTime = 5 * time.Second
+)
+
+// Rights returns the rights that Run needs.
+func Rights() []api.Right {
+	return []api.Right{
+		{Verb: "create", Resource: "jobs", Group: "batch"},
+		{Verb: "patch", Resource: "jobs", Group: "batch"},
+		{Verb: "delete", Resource: "jobs", Group: "batch"},
+		{Verb: "create", Resource: "pods"},
+		{Verb: "list", Resource: "pods"},
+		{Verb: "get", Resource: "pods"},
+		{Verb: "get", Resource: "pods/attach"},
+	}
+}
+
+// harness is the Job and the pod in which a command runs.
+type harness struct {
+	client   *api.Client
+	jobs     api.Resource[batchv1.Job]
+	job, pod string
+}
+
+func newHarness(c *api.Client) *harness {
+	return &harness{client: c, jobs: api.Of[batchv1.Job](c, "batch/v1", "jobs"), job: "faultline-" + strings.ToLower(rand.Text()[:8])}
+}
+
+// image returns the name of the image that contains this build of faultline.
+func image(ctx context.Context) (string, error) {
+	if name := os.Getenv(imageVariable); name != "" {
+		return name, nil
+	}
+	name, err := images.Own(ctx)
+	return path.Join(os.Getenv(registryVariable), name), err
+}
+
+func podSpec(image string) corev1.PodSpec {
+	return corev1.PodSpec{
+		ServiceAccountName: "faultline", RestartPolicy: corev1.RestartPolicyNever,
+		Containers: []corev1.Container{{
+			Name: container, Image: image, Args: []string{"agent", "harness"}, Stdin: true, StdinOnce: true,
+			Env: []corev1.EnvVar{
+				{Name: api.PodVariable, ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: "metadata.name"}}},
+				{Name: registryVariable, Value: os.Getenv(registryVariable)},
+			},
+			TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
+			SecurityContext:          &corev1.SecurityContext{Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}}},
+		}},
+	}
+}
+
+// start creates the Job and connects to its pod.
+func (h *harness) start(ctx context.Context) (*api.Stream, error) {
+	name, err := image(ctx)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, startTime)
+	defer cancel()
+	meta, spec := metav1.ObjectMeta{Name: h.job, Labels: api.Labels(container)}, podSpec(name)
+	// A Job does not report why its pod is refused.
+	if err := h.client.Pods().DryRun(ctx, &corev1.Pod{ObjectMeta: meta, Spec: spec}); err != nil {
+		return nil, fmt.Errorf("%w; apply examples/kubernetes/faultline.yaml, and set FAULTLINE_NAMESPACE to its namespace", err)
+	}
+	_, err = h.jobs.Create(ctx, &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{
+		BackoffLimit: new(int32(0)), TTLSecondsAfterFinished: new(int32(0)),
+		ActiveDeadlineSeconds: new(int64(startTime.Seconds())), // a pod that never starts cannot end by itself
+		Template:              corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: meta.Labels}, Spec: spec},
+	}})
+	if err != nil {
+		return nil, err
+	}
+	err = api.Poll(ctx, func() (bool, error) {
+		pods, err := h.client.Pods().List(ctx, batchv1.JobNameLabel+"="+h.job)
+		if len(pods) > 0 {
+			h.pod = pods[0].Name
+		}
+		return h.pod != "", err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if _, err := h.client.AwaitRunning(ctx, h.pod); ctx.Err() != nil {
+		return nil, cmp.Or(err, ctx.Err())
+	} else if err != nil {
+		return nil, fmt.Errorf("%w; the cluster needs the image of `faultline images build faultline`, or another one in %s", err, imageVariable)
+	}
+	if _, err := h.jobs.Patch(ctx, h.job, map[string]any{"spec": map[string]any{"activeDeadlineSeconds": nil}}); err != nil {
+		return nil, err
+	}
+	return h.client.Attach(ctx, h.pod, container)
+}
+
+// remove deletes the Job. If that fails, Kubernetes deletes it when its pod has ended.
+func (h *harness) remove(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, endTime)
+	defer cancel()
+	_ = h.jobs.Delete(ctx, h.job, api.OwnGrace)
+}

@@ -1,0 +1,199 @@
+package nodeagent
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/faultline-dev/faultline/cluster"
+)
+
+// pod controls the processes of a pod. It recognizes them by their cgroup, whose path contains the
+// pod's UID and the container's ID.
+type pod struct {
+	proc       string // the folder /proc
+	kill       func(pid int, s syscall.Signal) error
+	uid        string
+	network    string   // the network namespace
+	containers int      // number of containers that faults affect
+	spared     []string // IDs of the others, such as the sandbox that holds the network
+
+	mu     sync.Mutex
+	want   cluster.State
+	old    map[int]bool // processes from before the last kill, which notice skips
+	killed time.Time    // zero when all containers have started again
+	delay  time.Duration
+}
+
+// process is a process of the pod.
+type process struct {
+	pid                int
+	container, network string
+	stopped            bool
+}
+
+// find returns the pod with the given UID and containers, and the ID of one of its processes.
+func find(proc, uid string, containers []string) (p *pod, member int, err error) {
+	p = &pod{proc: proc, kill: syscall.Kill, uid: uid, containers: len(containers), want: cluster.Running}
+	all := p.list(nil)
+	for _, id := range containers {
+		i := slices.IndexFunc(all, func(q process) bool { return q.container == id })
+		if i < 0 {
+			return nil, 0, fmt.Errorf("the container %.12s has no process on this machine; it has ended, or runs in a sandbox such as gVisor", id)
+		}
+		member, p.network = all[i].pid, all[i].network
+	}
+	for _, q := range all {
+		if !slices.Contains(containers, q.container) {
+			p.spared = append(p.spared, q.container)
+		}
+	}
+	return p, member, nil
+}
+
+// pids returns the IDs of all processes of the machine.
+func (p *pod) pids() map[int]bool {
+	all := map[int]bool{}
+	entries, _ := os.ReadDir(p.proc) // find reports an unreadable folder
+	for _, e := range entries {
+		if pid, err := strconv.Atoi(e.Name()); err == nil {
+			all[pid] = true
+		}
+	}
+	return all
+}
+
+// inPod matches the cgroup of a container, as the drivers cgroupfs and systemd name it. It does not
+// match that of CRI-O's monitor, crio-conmon-ID.
+var inPod = regexp.MustCompile(`pod([0-9a-f_-]{36})(?:\.slice)?[/:](?:(?:cri-containerd|crio|docker)[-:])?([0-9a-f]{64})`)
+
+// list returns the living processes of the pod, except those in skip.
+func (p *pod) list(skip map[int]bool) []process {
+	var all []process
+	for pid := range p.pids() {
+		if skip[pid] {
+			continue
+		}
+		dir := filepath.Join(p.proc, strconv.Itoa(pid))
+		cgroups, _ := os.ReadFile(dir + "/cgroup") // the process may have ended
+		m := inPod.FindStringSubmatch(string(cgroups))
+		if m == nil || strings.ReplaceAll(m[1], "_", "-") != p.uid || slices.Contains(p.spared, m[2]) {
+			continue
+		}
+		network, err := os.Readlink(dir + "/ns/net") // zombies have none
+		status, _ := os.ReadFile(dir + "/status")
+		// Stopping runc while it prepares a container would block the kubelet.
+		if err == nil && !strings.HasPrefix(string(status), "Name:\trunc:") {
+			all = append(all, process{pid, m[2], network, strings.Contains(string(status), "\nState:\tT")})
+		}
+	}
+	return all
+}
+
+// complete reports whether each container has one of the processes.
+func (p *pod) complete(all []process) bool {
+	seen := map[string]bool{}
+	for _, q := range all {
+		seen[q.container] = true
+	}
+	return len(seen) >= p.containers
+}
+
+func (p *pod) signal(all []process, s syscall.Signal) (err error) {
+	for _, q := range all {
+		if e := p.kill(q.pid, s); !errors.Is(e, syscall.ESRCH) {
+			err = errors.Join(err, e)
+		}
+	}
+	return err
+}
+
+// answer performs a Request.
+func (p *pod) answer(body json.RawMessage) (json.RawMessage, error) {
+	var q Request
+	if err := json.Unmarshal(body, &q); err != nil {
+		return nil, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err := p.change(q.Want); err != nil {
+		return nil, err
+	}
+	state := p.state()
+	p.notice()
+	return json.Marshal(Status{state, p.delay})
+}
+
+func (p *pod) change(want cluster.State) error {
+	s, ok := map[cluster.State]syscall.Signal{cluster.Dead: syscall.SIGKILL, cluster.Paused: syscall.SIGSTOP, cluster.Running: syscall.SIGCONT}[want]
+	if !ok || want == cluster.Dead && p.want == cluster.Dead {
+		return nil
+	}
+	all := p.list(nil)
+	if p.want = want; want == cluster.Dead {
+		p.old, p.killed, p.delay = p.pids(), time.Now(), 0
+		if !p.complete(all) { // one of the other processes may be about to become a container
+			clear(p.old)
+			for _, q := range all {
+				p.old[q.pid] = true
+			}
+		}
+	}
+	return p.signal(all, s)
+}
+
+// state measures the state of the processes. A killed pod counts as dead while its new processes
+// are stopped.
+func (p *pod) state() cluster.State {
+	all := p.list(nil)
+	active := slices.ContainsFunc(all, func(q process) bool { return !q.stopped })
+	switch {
+	case p.want == cluster.Dead && active:
+		return cluster.Running
+	case p.want == cluster.Dead || !p.complete(all):
+		return cluster.Dead
+	case active:
+		return cluster.Running
+	}
+	return cluster.Paused
+}
+
+// notice looks for processes that the kubelet has started since the last kill. It stops them if the
+// pod must stay dead.
+func (p *pod) notice() {
+	if p.want != cluster.Dead && p.killed.IsZero() {
+		return
+	}
+	started := p.list(p.old)
+	if p.want == cluster.Dead {
+		_ = p.signal(started, syscall.SIGSTOP) // state shows a failure
+	}
+	if !p.killed.IsZero() && p.complete(started) {
+		p.delay, p.killed = time.Since(p.killed), time.Time{}
+	}
+}
+
+// watch calls notice until ctx ends. Then it lets all processes continue.
+func (p *pod) watch(ctx context.Context) {
+	for ctx.Err() == nil {
+		p.mu.Lock()
+		p.notice()
+		pause := 50 * time.Millisecond
+		if p.want == cluster.Dead && !p.killed.IsZero() {
+			pause = 5 * time.Millisecond // a new server should not get as far as listening
+		}
+		p.mu.Unlock()
+		time.Sleep(pause)
+	}
+	_ = p.signal(p.list(nil), syscall.SIGCONT)
+}

@@ -1,0 +1,90 @@
+package nodeagent
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/faultline-dev/faultline/cluster"
+)
+
+const (
+	uid      = "11111111-2222-3333-4444-555555555555"
+	stranger = "99999999-2222-3333-4444-555555555555"
+)
+
+func id(digit string) string { return strings.Repeat(digit, 64) }
+
+// machine is a folder that looks like /proc.
+type machine struct {
+	t       *testing.T
+	proc    string
+	signals map[int]syscall.Signal // the last signal of each process
+}
+
+func (m machine) start(pid int, cgroup string) {
+	dir := fmt.Sprint(m.proc, "/", pid)
+	err := errors.Join(os.MkdirAll(dir+"/ns", 0o700), os.Symlink("net:[1]", dir+"/ns/net"), os.WriteFile(dir+"/cgroup", []byte(cgroup), 0o600))
+	if err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+func (m machine) kill(pid int, s syscall.Signal) error {
+	dir := fmt.Sprint(m.proc, "/", pid)
+	if m.signals[pid] = s; s == syscall.SIGKILL {
+		return os.RemoveAll(dir)
+	}
+	state := map[syscall.Signal]string{syscall.SIGSTOP: "T", syscall.SIGCONT: "S"}[s]
+	return os.WriteFile(dir+"/status", []byte("Name:\tdb\nState:\t"+state), 0o600)
+}
+
+func TestOnlyTheTargetIsSignalled(t *testing.T) {
+	for _, cgroup := range []func(uid, id string) string{
+		func(uid, id string) string { return "4:memory:/kubepods/besteffort/pod" + uid + "/" + id },
+		func(uid, id string) string {
+			return "0::/../../kubepods-burstable-pod" + strings.ReplaceAll(uid, "-", "_") + ".slice/cri-containerd-" + id + ".scope"
+		},
+	} {
+		m := machine{t, t.TempDir(), map[int]syscall.Signal{}}
+		m.start(1, "0::/init.scope")
+		m.start(2, cgroup(uid, id("a"))) // the sandbox
+		m.start(3, cgroup(uid, id("b")))
+		m.start(4, cgroup(stranger, id("c")))
+		if _, _, err := find(m.proc, uid, []string{id("c")}); err == nil {
+			t.Error("found the container of another pod")
+		}
+		p, _, err := find(m.proc, uid, []string{id("b")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.kill = m.kill
+		expect := func(want, state cluster.State, restarted bool) {
+			t.Helper()
+			var s Status
+			b, err := p.answer(fmt.Appendf(nil, `{"want": %q}`, want))
+			if err != nil || json.Unmarshal(b, &s) != nil || s.State != state || (s.Delay > 0) != restarted {
+				t.Fatalf("after the request %q: %s, %v; want %s", want, b, err, state)
+			}
+		}
+		expect(cluster.Paused, cluster.Paused, false)
+		expect(cluster.Dead, cluster.Dead, false)
+		m.start(5, cgroup(uid, id("d"))) // the kubelet restarts the container
+		p.notice()
+		expect(cluster.Dead, cluster.Dead, true)
+		expect(cluster.Running, cluster.Running, true)
+		expect(cluster.Paused, cluster.Paused, true)
+		ended, end := context.WithCancel(t.Context())
+		end()
+		p.watch(ended)
+		if want := (map[int]syscall.Signal{3: syscall.SIGKILL, 5: syscall.SIGCONT}); !maps.Equal(m.signals, want) {
+			t.Errorf("signals %v, want %v", m.signals, want)
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package target
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+)
+
+// forward returns a local address that leads to a port of the node's current pod, until ctx ends.
+// Clients need an address that never changes. The pod's DNS name is no substitute: it disappears
+// while the pod is not ready, and caches keep old addresses.
+func (w *workload) forward(ctx context.Context, node string, port int) (string, error) {
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return "", err
+	}
+	context.AfterFunc(ctx, func() { l.Close() })
+	w.tasks.Go(func() {
+		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
+			w.tasks.Go(func() {
+				defer client.Close()
+				if host := w.Placement(node).Address; host != "" {
+					w.relay(ctx, client, net.JoinHostPort(host, strconv.Itoa(port)))
+				}
+			})
+		}
+	})
+	return l.Addr().String(), nil
+}
+
+// relay copies data between a client and a server until one of them closes its connection.
+func (w *workload) relay(ctx context.Context, client net.Conn, addr string) {
+	server, err := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "tcp", addr)
+	if err != nil {
+		return
+	}
+	defer server.Close()
+	ctx, end := context.WithCancel(ctx)
+	defer end()
+	w.tasks.Go(func() { _, _ = io.Copy(server, client); end() })
+	w.tasks.Go(func() { _, _ = io.Copy(client, server); end() })
+	<-ctx.Done()
+}
+
+// record appends the log of a container to a file while the container runs, because the log is
+// deleted with the pod. It omits lines from before the run, which must not affect the verdict.
+func (w *workload) record(ctx context.Context, node, container string) error {
+	dir := filepath.Join(w.logs, node)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	file, err := os.OpenFile(filepath.Join(dir, container+".log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	if err != nil {
+		return err
+	}
+	log, err := w.set.client.Follow(ctx, node, container, w.began)
+	if err != nil {
+		return errors.Join(err, file.Close())
+	}
+	w.tasks.Go(func() {
+		defer file.Close()
+		defer log.Close()
+		_, _ = io.Copy(file, log) // the deletion of the pod can end the log with an error
+	})
+	return nil
+}
+
+// Logs implements cluster.Logs.
+func (w *workload) Logs(_ context.Context, node string) (map[string]io.ReadCloser, error) {
+	entries, err := os.ReadDir(filepath.Join(w.logs, node))
+	files := map[string]io.ReadCloser{}
+	for _, e := range entries {
+		f, err := os.Open(filepath.Join(w.logs, node, e.Name()))
+		if err != nil {
+			return files, err
+		}
+		files[e.Name()] = f
+	}
+	return files, err
+}
