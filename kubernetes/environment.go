@@ -17,6 +17,7 @@ import (
 	"github.com/faultline-dev/faultline/docker/images"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/kubernetes/api"
+	"github.com/faultline-dev/faultline/kubernetes/target"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/pods"
 )
@@ -24,7 +25,7 @@ import (
 // Environment returns the environment that runs nodes as pods.
 func Environment() clients.Environment {
 	return clients.Environment{
-		Name: "kubernetes", Images: true, Runs: pods.Runs,
+		Name: "kubernetes", Targets: target.Environment(), Images: true, Runs: pods.Runs,
 		Options: []options.Option{{
 			Name: "entrypoint", Kind: options.String,
 			Doc: "command that starts your own image, if the system names none",

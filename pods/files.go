@@ -19,10 +19,17 @@ const (
 	filesMost = 256 << 20
 )
 
-// Pack writes the files of a folder as a tar file, except hidden ones and the results of runs.
+// Pack writes the files that Walk visits as a tar file.
 func Pack(w io.Writer, folder string) error {
-	t, size := tar.NewWriter(w), int64(0)
-	err := filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error {
+	t := tar.NewWriter(w)
+	err := Walk(folder, func(path string, info fs.FileInfo) error { return packFile(t, folder, path, info) })
+	return errors.Join(err, t.Close())
+}
+
+// Walk visits the files of a folder that containers get: all except hidden ones and the results of runs.
+func Walk(folder string, visit func(path string, info fs.FileInfo) error) error {
+	size := int64(0)
+	return filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -39,9 +46,8 @@ func Pack(w io.Writer, folder string) error {
 		if size += info.Size(); size > filesMost {
 			return fmt.Errorf("%s has more than %d MiB of files: put the system file and its programs into a folder of their own", folder, filesMost>>20)
 		}
-		return packFile(t, folder, path, info)
+		return visit(path, info)
 	})
-	return errors.Join(err, t.Close())
 }
 
 func packFile(t *tar.Writer, folder, path string, info fs.FileInfo) error {

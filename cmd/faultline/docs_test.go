@@ -60,6 +60,9 @@ func runDocumented(t *testing.T, dir, line string) {
 	case "", "make test", "bin/faultline suite smoke": // CI runs the last two separately
 		return
 	}
+	if strings.Contains(command, " --target ") {
+		return // `make kubernetes` runs it: TestKubernetesCommandInReadme
+	}
 	want := 0
 	if m := regexp.MustCompile(`exit (\d+)`).FindStringSubmatch(comment); m != nil {
 		want, _ = strconv.Atoi(m[1])

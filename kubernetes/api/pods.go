@@ -44,7 +44,10 @@ func OwnedBy(p *corev1.Pod) []metav1.OwnerReference {
 
 // Labels returns the labels of an object that faultline creates, such as a "harness".
 func Labels(component string) map[string]string {
-	return map[string]string{"app.kubernetes.io/managed-by": "faultline", "app.kubernetes.io/component": component}
+	return map[string]string{
+		"app.kubernetes.io/managed-by": "faultline", "app.kubernetes.io/component": component,
+		"sidecar.istio.io/inject": "false", "istio.io/dataplane-mode": "none",
+	}
 }
 
 // Poll calls done five times per second until it returns true or an error, or until ctx ends.

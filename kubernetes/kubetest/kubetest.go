@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -82,11 +83,15 @@ func Start(t *testing.T, args ...string) *Process {
 	t.Helper()
 	p := &Process{Cmd: exec.CommandContext(t.Context(), os.Getenv("FAULTLINE_BIN"), args...)}
 	p.Dir, p.Stdout, p.Stderr = t.TempDir(), &p.output, &p.output
+	p.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := p.Start(); err != nil {
 		t.Fatalf("FAULTLINE_BIN: %v", err)
 	}
 	return p
 }
+
+// SignalAll sends a signal to the process and its children, if they still run.
+func (p *Process) SignalAll(s syscall.Signal) { _ = syscall.Kill(-p.Process.Pid, s) }
 
 // End waits until the process has ended.
 func (p *Process) End(t *testing.T) Outcome {

@@ -65,10 +65,14 @@ func image(ctx context.Context) (string, error) {
 }
 
 func podSpec(image string) corev1.PodSpec {
+	var pull corev1.PullPolicy
+	if images.Ours(image) {
+		pull = corev1.PullNever // in a public registry, this name may belong to anybody
+	}
 	return corev1.PodSpec{
 		ServiceAccountName: "faultline", RestartPolicy: corev1.RestartPolicyNever,
 		Containers: []corev1.Container{{
-			Name: container, Image: image, Args: []string{"agent", "harness"}, Stdin: true, StdinOnce: true,
+			Name: container, Image: image, ImagePullPolicy: pull, Args: []string{"agent", "harness"}, Stdin: true, StdinOnce: true,
 			Env: []corev1.EnvVar{
 				{Name: api.PodVariable, ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: "metadata.name"}}},
 				{Name: registryVariable, Value: os.Getenv(registryVariable)},

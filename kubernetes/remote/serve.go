@@ -30,7 +30,7 @@ func Serve(ctx context.Context, program string, in io.Reader, out io.Writer) err
 		return errors.Join(errors.New("received no command"), err)
 	}
 	err = errors.Join(
-		s.receiveFiles(0o700, func(name string) (string, error) { return "/" + name, nil }),
+		s.receiveFiles(0o755, func(name string) (string, error) { return "/" + name, nil }),
 		os.MkdirAll(m.Start.Dir, 0o755), os.MkdirAll(os.TempDir(), 0o755))
 	if err != nil {
 		return fmt.Errorf("cannot store the input files: %w", err)

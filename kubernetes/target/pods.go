@@ -67,6 +67,7 @@ func (w *workload) Uncordon(ctx context.Context, id string) error {
 // helper returns a pod that runs `faultline agent COMMAND ARGS…` on a machine. Its container is
 // named after the command. Kubernetes deletes the pod with that of the harness.
 func (w *workload) helper(command, machine string, args ...string) *corev1.Pod {
+	own := w.harness.Spec.Containers[0]
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Name:   "faultline-" + command + "-" + strings.ToLower(rand.Text()[:8]),
@@ -77,7 +78,7 @@ func (w *workload) helper(command, machine string, args ...string) *corev1.Pod {
 			RestartPolicy: corev1.RestartPolicyNever, TerminationGracePeriodSeconds: new(int64(10)),
 			AutomountServiceAccountToken: new(false), ImagePullSecrets: w.harness.Spec.ImagePullSecrets,
 			Containers: []corev1.Container{{
-				Name: command, Image: w.harness.Spec.Containers[0].Image, Args: append([]string{"agent", command}, args...),
+				Name: command, Image: own.Image, ImagePullPolicy: own.ImagePullPolicy, Args: append([]string{"agent", command}, args...),
 				TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 				SecurityContext:          &corev1.SecurityContext{Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}}},
 			}},

@@ -30,7 +30,7 @@ func Faults() []nemesis.Fault {
 			Options: append(nemesis.QuorumOptions(),
 				options.Option{Name: "on", Doc: "which nodes", Kind: options.String, Default: "one", Values: targets},
 				// Without a grace period, the old and the new pod could run at the same time.
-				options.Option{Name: "grace", Doc: "time between SIGTERM and SIGKILL (default: the pod's own)", Kind: options.Duration, Min: "1s"},
+				options.Option{Name: "grace", Doc: "time between SIGTERM and SIGKILL, at least 1s; 0 for the pod's own", Kind: options.Duration, Default: "0s", Min: "0s"},
 			),
 			Refuse: func(_ string, nodes int, o options.Values) error { return nemesis.CheckTarget(o["on"], nodes) },
 			Color:  "#326ce5", Pods: true, Effect: history.Restarts, Needs: needs, Start: remove,

@@ -1,10 +1,12 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/signal"
 	"slices"
@@ -15,11 +17,14 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/cluster/local"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/kubernetes/api"
 	"github.com/faultline-dev/faultline/kubernetes/remote"
 	"github.com/faultline-dev/faultline/kubernetes/target/nodeagent"
+	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/pods"
 	"github.com/faultline-dev/faultline/reports/plain"
 )
 
@@ -31,12 +36,13 @@ func needsPod(t faultline.Test) bool {
 	return (t.On == onKubernetes || t.Target != "") && !api.Inside()
 }
 
-// inPod returns a command with the files and environment variables that a test reads.
-func inPod(t faultline.Test, runs string, args []string) remote.Command {
-	c := remote.Command{Args: args, Runs: runs, Files: []string{t.FaultFile}}
-	if systemfile.Is(t.System) {
-		c.Files = append(c.Files, t.System)
+// inPod runs a command in a pod, with the files and environment variables that its test reads.
+func inPod(ctx context.Context, t faultline.Test, c remote.Command) (remote.Result, error) {
+	files, err := systemFiles(t)
+	if err != nil {
+		return remote.Result{}, exit.Usagef("%w", err)
 	}
+	c.Files = append(slices.Concat(c.Files, files), t.FaultFile)
 	if !strings.HasPrefix(t.Plan, "{") {
 		c.Files = append(c.Files, t.Plan)
 	}
@@ -47,13 +53,37 @@ func inPod(t faultline.Test, runs string, args []string) remote.Command {
 		c.Env = strings.Fields(t.Options["password-env"])
 	}
 	c.Files = slices.DeleteFunc(c.Files, func(path string) bool { return path == "" })
-	return c
+	return remote.Run(ctx, c)
+}
+
+// systemFiles returns the system file of a test, if any, and the files that its containers get.
+func systemFiles(t faultline.Test) ([]string, error) {
+	if !systemfile.Is(t.System) {
+		return nil, nil
+	}
+	files := []string{t.System}
+	s, err := systemfile.Open(t.System)
+	if err != nil || s.Pod == nil || t.Target != "" {
+		return files, err
+	}
+	defaults, _ := options.Resolve(s.Options, nil) // the folder does not depend on options
+	specs, err := pods.Specs(s.Pod, s.Ports, cluster.Launch{Nodes: local.Names(cmp.Or(t.Nodes, 3)), Options: defaults})
+	if err != nil || specs[0].Containers[0].Files == "" {
+		return files, err
+	}
+	err = pods.Walk(specs[0].Containers[0].Files, func(path string, info fs.FileInfo) error {
+		if info.Mode().IsRegular() {
+			files = append(files, path)
+		}
+		return nil
+	})
+	return files, err
 }
 
 // delegate runs a command in a pod in place of this process.
-func (env *Env) delegate(ctx context.Context, c remote.Command) error {
+func (env *Env) delegate(ctx context.Context, t faultline.Test, c remote.Command) error {
 	c.Stdout, c.Stderr = env.Stdout, env.Stderr
-	result, err := remote.Run(ctx, c)
+	result, err := inPod(ctx, t, c)
 	env.code = result.Code
 	return err
 }
@@ -72,15 +102,13 @@ func (env *Env) delegateRun(ctx context.Context, v view, t faultline.Test, many 
 		shard := fmt.Sprintf("%d/%d", part.Index, part.Total) // the pod lacks the variables for --shard auto
 		args = replaced(replaced(args, many.shard, shard), "--shard="+many.shard, "--shard="+shard)
 	}
-	return env.delegate(ctx, inPod(t, v.runs, args))
+	return env.delegate(ctx, t, remote.Command{Args: args, Runs: v.runs})
 }
 
 // delegateRecorded runs `faultline replay` or `faultline shrink` in a pod. path is their argument.
 func (env *Env) delegateRecorded(ctx context.Context, v view, run faultline.Run, path string) error {
 	run.Test.Plan = "" // the folder has the schedule, and must not choose which files are sent
-	c := inPod(run.Test, v.runs, replaced(env.args, path, run.Folder))
-	c.Files = append(c.Files, run.Folder)
-	return env.delegate(ctx, c)
+	return env.delegate(ctx, run.Test, remote.Command{Args: replaced(env.args, path, run.Folder), Runs: v.runs, Files: []string{run.Folder}})
 }
 
 // replaced returns a copy of args in which the first occurrence of old is replaced.
@@ -95,9 +123,7 @@ func replaced(args []string, old, by string) []string {
 // runInPod performs one test of a suite in its own pod.
 func runInPod(ctx context.Context, t faultline.Test, runs string) (run faultline.Run, err error) {
 	var complaints local.Tail
-	c := inPod(t, runs, append(t.Args(), "--runs", runs, "--json"))
-	c.Stdout, c.Stderr = io.Discard, &complaints
-	result, err := remote.Run(ctx, c)
+	result, err := inPod(ctx, t, remote.Command{Args: append(t.Args(), "--runs", runs, "--json"), Runs: runs, Stdout: io.Discard, Stderr: &complaints})
 	if result.Folder != "" {
 		run, err = faultline.Open(result.Folder)
 	}

@@ -45,6 +45,7 @@ func TestReplayBuildsNoForeignVersion(t *testing.T) {
 // only if the user also names them.
 func TestReplayWritesToNoForeignNodes(t *testing.T) {
 	refusesReplay(t, rundir.Test{System: "redis", Workload: "register", On: "existing", Nodes: []string{"n1"}, Addresses: "10.0.0.1:6379"}, "name them with --nodes")
+	refusesReplay(t, rundir.Test{System: "redis", Workload: "register", On: "kubernetes", Nodes: []string{"db-0"}, Target: "statefulset/db"}, "name them with --target")
 }
 
 // TestReplayRunsNoForeignCommands checks that replay starts the commands in a file of faults only if the
