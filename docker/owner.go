@@ -2,10 +2,13 @@ package docker
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"strconv"
 	"strings"
+	"syscall"
 )
 
 // Labels of everything that faultline creates in a container engine.
@@ -33,6 +36,11 @@ func Self() Owner { return process(os.Getpid()) }
 // process returns an Owner that describes a process of this machine, given its PID.
 func process(pid int) Owner {
 	o := Owner{PID: pid}
+	if runtime.GOOS != "linux" { // without /proc, a later process with the same PID counts as the owner
+		o.Boot, _ = os.Hostname()
+		o.Start = anyStart
+		return o
+	}
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
 		return o
@@ -47,6 +55,9 @@ func process(pid int) Owner {
 	o.Boot = strings.TrimSpace(string(boot)) + "/" + ns
 	return o
 }
+
+// anyStart is the start time of all processes on machines without /proc.
+const anyStart = "any"
 
 // startOf returns a process' start time from /proc.
 func startOf(pid int) (string, error) {
@@ -103,6 +114,12 @@ func (o Owner) Fate() Fate {
 	me := Self()
 	if me.Boot == "" || o.Boot != me.Boot || o.PID <= 0 || o.Start == "" {
 		return Unknown
+	}
+	if o.Start == anyStart {
+		if errors.Is(syscall.Kill(o.PID, 0), syscall.ESRCH) {
+			return Gone
+		}
+		return Alive
 	}
 	start, err := startOf(o.PID)
 	switch {

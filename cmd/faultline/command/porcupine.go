@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/shirou/gopsutil/v4/process"
 	"github.com/spf13/cobra"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -157,11 +158,10 @@ func withEarlierDeadline(ctx context.Context) (context.Context, context.CancelFu
 func watch(pid int, limit int64, stop <-chan struct{}, onExceeded func()) (peak int64) {
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
+	child := process.Process{Pid: int32(pid)} //nolint:gosec // a process ID
 	for {
-		b, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
-		if fields := strings.Fields(string(b)); err == nil && len(fields) > 1 {
-			pages, _ := strconv.ParseInt(fields[1], 10, 64) // the kernel always writes a number here
-			if peak = max(peak, pages*int64(os.Getpagesize())); limit > 0 && peak > limit {
+		if m, err := child.MemoryInfo(); err == nil {
+			if peak = max(peak, int64(m.RSS)); limit > 0 && peak > limit { //nolint:gosec // of a process
 				onExceeded()
 			}
 		}
