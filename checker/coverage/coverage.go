@@ -223,7 +223,9 @@ func (m *measure) successes(kind string) {
 	got := fmt.Sprintf("%d of %d", ok, tried)
 	if m.o.MinOK > 0 {
 		missing := fmt.Sprintf("%d %s operations succeeded, %d are required: run longer, or set --opt min-ok=%d", ok, kind, m.o.MinOK, ok)
-		if ok == 0 {
+		if tried == 0 {
+			missing = fmt.Sprintf("no %s operation was invoked: run longer", kind)
+		} else if ok == 0 {
 			missing = fmt.Sprintf("none of %d %s operations succeeded: see the errors returned to clients", tried, kind)
 		}
 		m.rule(ok >= m.o.MinOK, fmt.Sprintf("at least %d %s operations succeed", m.o.MinOK, kind), got, missing)
@@ -304,7 +306,10 @@ func (m *measure) fault(name string) (ok, irrelevant bool) {
 		case !s.TookEffect && s.Unmeasured != "":
 			missing = "it could not be measured whether " + name + " took effect: " + s.Unmeasured
 		case !s.TookEffect:
-			missing = name + " never took effect" + reason(s)
+			missing = name + " never took effect"
+			if why := s.Obstacle(); why != "" {
+				missing += ": " + why
+			}
 		case s.Irrelevant:
 			irrelevant = true
 		default:
@@ -335,19 +340,6 @@ func (m *measure) fault(name string) (ok, irrelevant bool) {
 			fmt.Sprintf("%s was verifiably reverted only %d of %d times", name, reverted, started))
 	}
 	return met > 0, false
-}
-
-// reason returns why a fault took no effect, such as ": cannot find the leader", or "" if the
-// reason is unknown.
-func reason(s faults.Span) string {
-	if e, _ := s.Evidence.(map[string]any); e["masked"] != nil {
-		return fmt.Sprint(": ", e["masked"])
-	}
-	if e, _ := s.Gone.(map[string]any); e["skipped"] != nil {
-		_, why, _ := strings.Cut(fmt.Sprint(e["skipped"]), "skipped: ")
-		return ": " + why
-	}
-	return ""
 }
 
 // duringFaults requires that some operation of these kinds succeeded while faults were active. If

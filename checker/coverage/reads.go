@@ -108,5 +108,5 @@ func (m *measure) finals() {
 		}
 	}
 	m.rule(good == all, "every node answers a final read of every written key", fmt.Sprintf("%d of %d", good, all),
-		fmt.Sprintf("%d of %d final reads are missing: %s", all-good, all, example))
+		fmt.Sprintf("%d of %d final reads are missing: %s; see the errors returned to clients, or use fewer --keys", all-good, all, example))
 }

@@ -68,6 +68,39 @@ func (s Span) Is(requested string) bool {
 	return requested == s.Kind() || requested == s.Spec()
 }
 
+// Obstacle returns why the fault took no effect, such as "cannot find the leader", or "" if the
+// reason is unknown.
+func (s Span) Obstacle() string {
+	if e, _ := s.Evidence.(map[string]any); e["masked"] != nil {
+		return fmt.Sprint(e["masked"])
+	}
+	e, _ := s.Gone.(map[string]any)
+	_, why, _ := strings.Cut(fmt.Sprint(e["skipped"]), "skipped: ")
+	return why
+}
+
+// DamagesSynced reports whether the fault changed data that the store had already synced to disk. A
+// store can recover from such damage only if another node has the data.
+func (s Span) DamagesSynced() bool {
+	e, _ := s.Evidence.(map[string]any)
+	return s.Kind() == "disk" && (e["disk"] == "bitflip" || e["disk"] == nil)
+}
+
+// StatesAfter returns the state of each target's processes after the fault, if it was measured.
+func (s Span) StatesAfter() (states map[string]any, measured bool) {
+	gone, _ := s.Gone.(map[string]any)
+	states, measured = gone["states"].(map[string]any)
+	return states, measured
+}
+
+// Phase returns the ID of the fault to which an event belongs, and whether the event starts or
+// reverts this fault.
+func Phase(op history.Event) (id string, starts, reverts bool) {
+	v, _ := op.Value.(map[string]any)
+	id, _ = v["id"].(string)
+	return id, v["phase"] == "start", v["phase"] == "heal"
+}
+
 // Kinds of events that are not faults.
 const (
 	// ProblemEvent records why the run tested less than intended.

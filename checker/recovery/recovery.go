@@ -82,7 +82,7 @@ func (e evidence) excuse(n faults.Recovery) string {
 		switch {
 		case s.Kind() == "member" && slices.Contains(s.Targets, n.Node):
 			return "did not recover, but had been removed from the membership"
-		case damages(s):
+		case s.DamagesSynced():
 			for _, t := range s.Targets {
 				damaged[t] = true
 			}
@@ -94,21 +94,13 @@ func (e evidence) excuse(n faults.Recovery) string {
 	return ""
 }
 
-// damages reports whether a fault changed data that the store had already synced to disk. A store
-// can recover from such damage only if another node has the data.
-func damages(s faults.Span) bool {
-	e, _ := s.Evidence.(map[string]any)
-	return s.Kind() == "disk" && (e["disk"] == "bitflip" || e["disk"] == nil)
-}
-
 // reverted reports whether a fault was reverted. This includes faults whose revert could not be
 // verified because nodes had exited by themselves.
 func (e evidence) reverted(s faults.Span) bool {
 	if s.Reverted {
 		return true
 	}
-	gone, _ := s.Gone.(map[string]any)
-	states, ok := gone["states"].(map[string]any)
+	states, ok := s.StatesAfter()
 	for node, state := range states {
 		ok = ok && (state == "running" || e.ended[node])
 	}

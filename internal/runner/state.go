@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/workloads"
@@ -49,16 +50,15 @@ func (a *activeFaults) names() []string {
 }
 
 func (a *activeFaults) see(op history.Event) {
-	v, _ := op.Value.(map[string]any)
-	id, _ := v["id"].(string)
+	id, starts, reverts := faults.Phase(op)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	switch v["phase"] {
-	case "start":
+	switch {
+	case starts:
 		if !slices.ContainsFunc(a.items, func(f activeFault) bool { return f.id == id }) {
 			a.items = append(a.items, activeFault{id, op.F})
 		}
-	case "heal":
+	case reverts:
 		a.items = slices.DeleteFunc(a.items, func(f activeFault) bool { return f.id == id })
 	}
 }
