@@ -36,6 +36,8 @@ integration: build ## real nodes and containers; with FAULTLINE_REQUIRE_DOCKER=1
 suites: build ## the suites smoke and ci against real nodes and containers: verdicts and anomalies as expected
 	@dir=$$(mktemp -d); echo "junit.xml, summary.md and, unless all is as expected, the runs: $$dir"; \
 	timeout 20m bin/faultline suite smoke ci --runs "$$dir/runs" --junit "$$dir/junit.xml" --markdown "$$dir/summary.md"; code=$$?; \
+	for r in "$$dir"/runs/*/results.json; do again=$$(bin/faultline check "$${r%/*}" | head -n 1 | cut -f 2); \
+		grep -q "^  \"verdict\": \"$$again\"" "$$r" || { echo "$$r: check gives another verdict: $$again"; code=1; }; done; \
 	[ $$code -ne 0 ] || rm -rf "$$dir/runs"; exit $$code
 
 lint: ## the linters of .golangci.yml
@@ -53,6 +55,10 @@ verify: ## formatting, modules and generated files leave the tree as it is
 	$(GO) mod tidy -diff
 	cd examples/outoftree && $(GO) mod tidy -diff
 	$(GO) vet ./...
+
+.PHONY: docs
+docs: ## write docs/catalogue.md from what systems, workloads and faults declare; a test fails if it is outdated
+	$(GO) test -vet=off ./cmd/faultline/command -run TestCatalogue -update
 
 .PHONY: dist notice
 dist: ## the files of a release in dist: archives, lists of modules, an image, checksums; the same for the same commit

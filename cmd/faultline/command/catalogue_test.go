@@ -1,0 +1,96 @@
+package command
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/cluster/local"
+	"github.com/faultline-dev/faultline/docker"
+	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/sim"
+)
+
+var update = flag.Bool("update", false, "write docs/catalogue.md again")
+
+// TestCatalogue generates docs/catalogue.md from what systems, workloads and faults declare.
+func TestCatalogue(t *testing.T) {
+	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
+		t.Skip("the page describes linux/amd64")
+	}
+	t.Setenv("DOCKER_HOST", "unix:///nowhere/docker.sock") // the capabilities of an engine can differ
+	env := Default()
+	var page strings.Builder
+	row := func(cells ...string) { fmt.Fprintf(&page, "| %s |\n", strings.Join(cells, " | ")) }
+	table := func(title string, columns ...string) {
+		fmt.Fprintf(&page, "\n## %s\n\n", title)
+		row(columns...)
+		page.WriteString(strings.Repeat("|---", len(columns)) + "|\n")
+	}
+	yes := map[bool]string{true: "yes", false: "no"}
+	page.WriteString("# Systems, workloads and faults\n\n`make docs` generates this page. `faultline list` also shows all options.\n")
+
+	table("Systems", "system", "versions", "workloads", "has a leader", "can change members", "fail-over by default")
+	cells := env.Matrix()
+	for _, s := range env.Systems {
+		row(s.Name, strings.Join(s.Versions, ", "), workloadsOf(s, cells), yes[s.Leader != nil], yes[s.Members != nil], failoverOf(s))
+	}
+	table("Workloads", "workload", "description")
+	for _, w := range env.Workloads {
+		row(w.Name, w.Doc)
+	}
+	table("Faults", "fault", "description", "variants")
+	for _, f := range env.Faults {
+		var variants []string
+		for _, a := range f.Args {
+			variants = append(variants, a.Name)
+		}
+		row(f.Name, f.Doc, strings.Join(variants, ", "))
+	}
+	table("Where faults are possible", "fault", onLocal, onDocker, onSim)
+	l, err := local.New(local.Config{Names: local.Names(2), Ports: env.localPorts(), Dir: t.TempDir(), Framed: true, Command: self})
+	if err != nil {
+		t.Fatal(err)
+	}
+	d, err := docker.New(docker.Config{Nodes: local.Names(2), Bare: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, a := range env.abilities(map[string]cluster.Cluster{onSim: sim.New(sim.Draw(1)), onLocal: l, onDocker: d}, map[string]string{}) {
+		row(a.Fault, yes[a.Worlds[onLocal] == ""], yes[a.Worlds[onDocker] == ""], yes[a.Worlds[onSim] == ""])
+	}
+
+	const path = "../../../docs/catalogue.md"
+	if *update {
+		if err := os.WriteFile(path, []byte(page.String()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if old, err := os.ReadFile(path); err != nil || string(old) != page.String() {
+		t.Errorf("docs/catalogue.md is outdated: run make docs (%v)", err)
+	}
+}
+
+func workloadsOf(s clients.System, cells []faultline.Cell) string {
+	var names []string
+	for _, c := range cells {
+		if c.Runs && c.System == s.Name {
+			names = append(names, c.Workload)
+		}
+	}
+	return strings.Join(slices.Compact(names), ", ")
+}
+
+func failoverOf(s clients.System) string {
+	if defaults, _ := options.Resolve(s.Options, nil); s.Failover != nil && s.Failover(defaults) > 0 {
+		return s.Failover(defaults).String()
+	}
+	return ""
+}
