@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -16,7 +17,7 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/checker/auto"
 	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/checker/txn"
@@ -33,7 +34,7 @@ type checkFlags struct {
 	edn                                  string // path to which the history is also written, as EDN
 	initial                              string // value of registers before the first operation; "" means null
 
-	spec  *model.Spec // nil if the model is chosen automatically
+	spec  model.Spec // empty if the model is chosen automatically
 	bytes int64
 	// lab contains the workloads. alone is true if only a run's operations are checked, not its
 	// faults and logs.
@@ -68,11 +69,9 @@ verdict, 254 bad input.`,
   faultline check --edn history.edn runs/latest`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.parse(); err != nil {
+			if err := f.parse(cmd, env); err != nil {
 				return err
 			}
-			f.lab = env.Lab
-			f.alone = cmd.Flags().Changed("model") || cmd.Flags().Changed("level") || cmd.Flags().Changed("engine") || cmd.Flags().Changed("format") || f.initial != ""
 			if f.ladder && f.initial != "" {
 				return exit.Usagef("--ladder works only for registers that start with null; omit --initial")
 			}
@@ -93,7 +92,7 @@ func (f *checkFlags) add(c *cobra.Command) {
 	for _, s := range model.All() {
 		names = append(names, s.Name)
 	}
-	c.Flags().StringVar(&f.model, "model", "auto", "consistency model of the data: auto|"+strings.Join(names, "|")+"|"+transactions)
+	c.Flags().StringVar(&f.model, "model", "auto", "consistency model of the data: auto|"+strings.Join(names, "|")+"|"+auto.Transactions)
 	c.Flags().StringVar(&f.level, "level", txn.Serializable, "isolation level that transactions must satisfy: "+strings.Join(txn.Levels(), "|"))
 	c.Flags().StringVar(&f.engine, "engine", linear.Auto, "algorithm: auto|fast|search|porcupine; auto uses the fastest exact one for each key")
 	c.Flags().StringVar(&f.format, "format", "auto", "auto|"+strings.Join(history.Formats(), "|"))
@@ -101,7 +100,9 @@ func (f *checkFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.memory, "memory", "2GiB", "memory limit of the check, in addition to the loaded history")
 }
 
-func (f *checkFlags) parse() error {
+func (f *checkFlags) parse(cmd *cobra.Command, env *Env) error {
+	f.lab = env.Lab
+	f.alone = f.model != "auto" || f.engine != linear.Auto || f.format != "auto" || f.initial != "" || cmd.Flags().Changed("level")
 	var err error
 	if f.bytes, err = options.ParseSize(f.memory); err != nil {
 		return exit.Usagef("--memory %s: %w", f.memory, err)
@@ -112,14 +113,14 @@ func (f *checkFlags) parse() error {
 	if !slices.Contains(txn.Levels(), f.level) {
 		return exit.Usagef("--level: unknown isolation level %q; expected one of %s", f.level, strings.Join(txn.Levels(), ", "))
 	}
-	if f.model == transactions {
-		f.spec = &model.Spec{Name: transactions}
+	if f.model == auto.Transactions {
+		f.spec = model.Spec{Name: auto.Transactions}
 	} else if f.model != "auto" && f.model != "" {
 		spec, err := model.Named(f.model)
 		if err != nil {
 			return exit.Usagef("--model: %w", err)
 		}
-		f.spec = &spec
+		f.spec = spec
 	}
 	switch f.engine {
 	case linear.Auto, linear.Fast, linear.Search, linear.Porcupine:
@@ -135,21 +136,14 @@ func (f *checkFlags) parse() error {
 	return nil
 }
 
-// transactions is the name of the model for histories of transactions.
-const transactions = "txn"
-
-func hasTransactions(h *history.History) bool { return slices.Contains(h.Fs(), transactions) }
-
-// judged is one history with the result of checking it.
-type judged struct {
-	name, path, format string
-	h                  *history.History
-	started            *history.History // the history that was checked: h, or with --initial a copy of h that begins with a write
-	spec               model.Spec
-	result             checker.Result
-	ladder             *checker.Result
-	err                error
-	run                *rundir.Results // set if a complete run was checked
+// checked is one history with the result of checking it.
+type checked struct {
+	name, model string
+	h           *history.History
+	result      checker.Result
+	ladder      *checker.Result
+	err         error
+	run         *rundir.Results // set if a complete run was checked
 }
 
 func (f *checkFlags) limits() rundir.CheckBudget {
@@ -179,20 +173,37 @@ func (f *checkFlags) open(path string) (*rundir.Folder, error) {
 	return folder, err
 }
 
-// folder checks a complete run, with its faults and logs. It returns false if only the operations
-// must be checked, or if path is not a run's folder.
-func (f *checkFlags) folder(ctx context.Context, path string) (j judged, is bool) {
+// one checks the run or the history at path.
+func (f *checkFlags) one(ctx context.Context, path string) (j checked) {
 	folder, err := f.open(path)
-	if f.alone || err != nil || folder.Path == "" {
-		return j, false
+	if err != nil {
+		return checked{err: err}
 	}
-	j.name = path
+	o := auto.Options{Level: f.level, Initial: f.initial, Options: linear.Options{
+		Model: f.spec, Engine: f.engine, Timeout: f.timeout, Memory: f.bytes,
+		Workers: max(1, runtime.GOMAXPROCS(0)/max(1, f.parallel)), Porcupine: new(children).run,
+	}}
+	var known *checker.Result
+	if folder.Path != "" && !f.alone {
+		j = f.wholeRun(ctx, folder)
+	} else {
+		j, known = f.operations(ctx, folder, o), &j.result
+	}
+	if j.name = path; j.err == nil && f.ladder {
+		f.announce(1)
+		j.ladder = auto.Weaker(ctx, j.h, j.model, known, o)
+	}
+	return j
+}
+
+// wholeRun checks a run with its faults and logs.
+func (f *checkFlags) wholeRun(ctx context.Context, folder *rundir.Folder) (j checked) {
 	f.announce(runCheckers)
 	began := time.Now()
 	res, h, err := f.lab.Check(ctx, folder, f.limits())
 	if err != nil {
 		j.err = err
-		return j, true
+		return j
 	}
 	j.h, j.run = h, &res
 	j.result = checker.Result{Verdict: res.Verdict, Reason: res.Why(), Ops: res.Ops.Total, Duration: time.Since(began)}
@@ -205,74 +216,29 @@ func (f *checkFlags) folder(ctx context.Context, path string) (j judged, is bool
 	if len(res.Checks) > 0 {
 		j.result.Engine = res.Checks[0].Engine
 	}
-	j.spec.Name = res.Workload
-	return j, true
-}
-
-// load reads a history from a file or a run's folder.
-func (f *checkFlags) load(path string) judged {
-	j := judged{name: path}
-	folder, err := f.open(path)
-	if err != nil {
-		j.err = err
-		return j
-	}
-	j.path = folder.HistoryPath()
-	file, err := folder.OpenHistory()
-	if err != nil {
-		j.err = err
-		return j
-	}
-	defer file.Close()
-	j.h, j.format, j.err = history.Decode(file, j.path, f.format)
-	if j.err != nil {
-		return j
-	}
-	if j.spec, j.err = f.specOf(j.h, j.format); j.err == nil {
-		j.started, j.err = f.started(&j)
-	}
-	if j.err != nil {
-		j.err = fmt.Errorf("%s: %w", path, j.err)
-	}
+	j.model = res.Workload
 	return j
 }
 
-// specOf returns the requested model, or else one that fits the history.
-func (f *checkFlags) specOf(h *history.History, format string) (model.Spec, error) {
-	if f.spec != nil {
-		return *f.spec, nil
+// operations checks only the operations in a file or in a run's folder.
+func (f *checkFlags) operations(ctx context.Context, folder *rundir.Folder, o auto.Options) (j checked) {
+	file, err := folder.OpenHistory()
+	if err != nil {
+		return checked{err: err}
 	}
-	if hasTransactions(h) {
-		return model.Spec{Name: transactions}, nil
+	defer file.Close()
+	if j.h, o.Format, j.err = history.Decode(file, folder.HistoryPath(), f.format); j.err != nil {
+		return j
 	}
-	spec, err := model.Guess(h)
-	// In Jepsen's text logs, a failed compare-and-set proves that the register had another value.
-	if err == nil && spec.Name == "cas-register" && format == "jepsen-log" {
-		spec = model.ExcludingRegister()
+	if f.parallel == 1 {
+		holdHeap(f.bytes)
 	}
-	return spec, err
-}
-
-func (f *checkFlags) judge(ctx context.Context, j *judged, workers int) {
 	f.announce(1)
-	if j.spec.Name == transactions {
-		j.result = f.isolation().Check(ctx, j.h)
-	} else {
-		j.result = linear.New(linear.Options{
-			Model: j.spec, Engine: f.engine, Timeout: f.timeout, Memory: f.bytes, Workers: workers, Porcupine: new(children).run,
-		}).Check(ctx, j.started)
-		j.original(j.started)
-		f.hint(j)
+	o.NeedsEnd = folder.Path != "" && filepath.Base(folder.HistoryPath()) == rundir.HistoryFile
+	if j.result, j.model, err = auto.Check(ctx, j.h, o); err != nil {
+		j.err = fmt.Errorf("%s: %w", folder.HistoryPath(), err)
 	}
-	f.doubt(j)
-	if j.h.Cut {
-		j.result.Verdict = checker.Merge(j.result.Verdict, checker.Unknown)
-		j.result.Reason = "the file ends in the middle of an event, so the rest of the history is missing"
-	}
-}
-
-func (f *checkFlags) isolation() checker.Checker {
-	return txn.New(txn.Options{Level: f.level, Timeout: f.timeout, Memory: f.bytes})
+	return j
 }
 
 // check checks all histories and prints the results in the order of the arguments. It checks
@@ -298,27 +264,9 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 	}
 	var failed error
 	forEach(paths, f.parallel, func(p string) outcome {
-		if j, ok := f.folder(ctx, p); ok {
-			if j.err == nil && f.edn != "" {
-				j.err = writeFile(f.edn, func(w io.Writer) error { return history.WriteEDN(w, j.h) })
-			}
-			if j.err == nil && f.ladder {
-				f.climb(ctx, &j)
-			}
-			return f.render(&j)
-		}
-		j := f.load(p)
+		j := f.one(ctx, p)
 		if j.err == nil && f.edn != "" {
 			j.err = writeFile(f.edn, func(w io.Writer) error { return history.WriteEDN(w, j.h) })
-		}
-		if j.err == nil {
-			if f.parallel == 1 {
-				holdHeap(f.bytes)
-			}
-			f.judge(ctx, &j, max(1, runtime.GOMAXPROCS(0)/f.parallel))
-			if f.ladder {
-				f.climb(ctx, &j)
-			}
 		}
 		return f.render(&j)
 	}, func(o outcome) {
@@ -374,25 +322,4 @@ func forEach(paths []string, parallel int, work func(string) outcome, emit func(
 		slots[i] = nil
 	}
 	wg.Wait()
-}
-
-// climb determines which weaker consistency models or isolation levels the history satisfies.
-func (f *checkFlags) climb(ctx context.Context, j *judged) {
-	f.announce(1)
-	if hasTransactions(j.h) {
-		if j.ladder = &j.result; j.run != nil {
-			r := f.isolation().Check(ctx, j.h)
-			j.ladder = &r
-		}
-		return
-	}
-	switch j.spec.Name {
-	case "register", "cas-register", "excluding-register":
-		o := consistency.Options{Timeout: f.timeout, Memory: f.bytes}
-		if j.run == nil {
-			o.Linear = &j.result
-		}
-		r := consistency.New(o).Check(ctx, j.h)
-		j.ladder = &r
-	}
 }

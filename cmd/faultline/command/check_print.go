@@ -16,11 +16,11 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-func (f *checkFlags) render(j *judged) outcome {
+func (f *checkFlags) render(j *checked) outcome {
 	if errors.Is(j.err, rundir.ErrDeadline) {
 		r := checker.Result{Verdict: checker.Unknown, Reason: rundir.ErrDeadline.Error() + "; use a longer --timeout", Duration: f.timeout}
-		j = &judged{name: j.name, result: r, run: &rundir.Results{Verdict: r.Verdict, Reason: r.Reason}}
-		j.spec.Name = "-"
+		j = &checked{name: j.name, result: r, run: &rundir.Results{Verdict: r.Verdict, Reason: r.Reason}}
+		j.model = "-"
 	}
 	if j.err != nil {
 		return outcome{err: j.err}
@@ -36,7 +36,7 @@ func (f *checkFlags) render(j *judged) outcome {
 }
 
 // results returns the result in the form of results.json.
-func (j *judged) results() (rundir.Results, error) {
+func (j *checked) results() (rundir.Results, error) {
 	if j.run != nil {
 		j.run.Run = j.name
 		return *j.run, nil
@@ -44,13 +44,13 @@ func (j *judged) results() (rundir.Results, error) {
 	r := rundir.Results{Run: j.name, Ops: rundir.CountOps(j.h), Faults: rundir.FaultsOf(j.h), Nodes: len(j.h.Nodes())}
 	r.Availability = rundir.Measure(j.h, r.Faults)
 	r.Reason = j.result.Reason
-	if err := r.Add(j.result); err != nil || j.ladder == nil || j.ladder == &j.result {
+	if err := r.Add(j.result); err != nil || j.ladder == nil || j.ladder.Checker == j.result.Checker {
 		return r, err
 	}
 	return r, r.Add(*j.ladder)
 }
 
-func writeResultsJSON(w io.Writer, j *judged) error {
+func writeResultsJSON(w io.Writer, j *checked) error {
 	r, err := j.results()
 	if err != nil {
 		return err
@@ -82,13 +82,13 @@ func say(w io.Writer, format string, args ...any) {
 // anomaly.
 const maxEdges = 20
 
-func writeLine(w io.Writer, j *judged) {
+func writeLine(w io.Writer, j *checked) {
 	r := j.result
 	engine := r.Engine
 	if engine == "" {
 		engine = "-"
 	}
-	say(w, "%s\t%v\t%s\t%s\t%d\t%.3f\n", j.name, r.Verdict, j.spec.Name, engine, r.Ops, float64(r.Duration.Microseconds())/1000)
+	say(w, "%s\t%v\t%s\t%s\t%d\t%.3f\n", j.name, r.Verdict, j.model, engine, r.Ops, float64(r.Duration.Microseconds())/1000)
 	if r.Reason != "" {
 		say(w, "  unknown: %s\n", r.Reason)
 	}

@@ -41,7 +41,7 @@ to record.`,
   faultline compare --baseline last-release/ --gate "stale reads" runs/`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.parse(); err != nil {
+			if err := f.parse(cmd, env); err != nil {
 				return err
 			}
 			return compareRuns(cmd.Context(), env, &f, args)
@@ -124,7 +124,7 @@ func (f *compareFlags) groups(ctx context.Context, args []string) ([]reports.Gro
 			all = append(all, found...)
 			continue
 		}
-		r, err := f.one(ctx, path)
+		r, err := f.resultsOf(ctx, path)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -183,7 +183,8 @@ func differing(groups []reports.Group) []string {
 	return names
 }
 
-func (f *compareFlags) one(ctx context.Context, path string) (rundir.Results, error) {
+// resultsOf returns the stored results of a run. If there are none, it checks the run or history.
+func (f *compareFlags) resultsOf(ctx context.Context, path string) (rundir.Results, error) {
 	folder, err := rundir.Open(path)
 	if err != nil {
 		return rundir.Results{}, err
@@ -193,12 +194,11 @@ func (f *compareFlags) one(ctx context.Context, path string) (rundir.Results, er
 			return r, err
 		}
 	}
-	j := f.load(path)
+	f.ladder = true
+	j := f.one(ctx, path)
 	if j.err != nil {
 		return rundir.Results{}, j.err
 	}
-	f.judge(ctx, &j, 1)
-	f.climb(ctx, &j)
 	return j.results()
 }
 
