@@ -105,3 +105,5 @@ func TestRunFailsWithAStaleNode(t *testing.T) {
 		}
 	})
 }
+
+func TestExample(t *testing.T) { synctest.Test(t, testStore) }

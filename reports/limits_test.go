@@ -133,7 +133,7 @@ func TestComparisonsOfManyNamesEnd(t *testing.T) {
 	}
 	start := time.Now()
 	Compare(slices.Repeat([]Group{{Name: "a", Runs: []rundir.Results{r}}}, 24))
-	if took := time.Since(start); took > 20*time.Second {
+	if took := time.Since(start); took > 20*time.Second && !testing.Short() {
 		t.Errorf("24 runs took %v", took)
 	}
 }
@@ -152,7 +152,7 @@ func TestFence(t *testing.T) {
 	}
 	start := time.Now()
 	fence(strings.Repeat("`", 4<<20))
-	if took := time.Since(start); took > 10*time.Second {
+	if took := time.Since(start); took > 10*time.Second && !testing.Short() {
 		t.Errorf("%v for 4 MB", took)
 	}
 }

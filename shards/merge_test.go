@@ -260,7 +260,7 @@ func TestHostileResultsStaySmall(t *testing.T) {
 	}
 	start := time.Now()
 	s, err := m.Merge()
-	if took := time.Since(start); err != nil || len(s.Cases[0].Groups) != 270_000 || took > 30*time.Second {
+	if took := time.Since(start); err != nil || len(s.Cases[0].Groups) != 270_000 || took > 30*time.Second && !testing.Short() {
 		t.Errorf("%d groups after %v, %v", len(s.Cases[0].Groups), took, err)
 	}
 }

@@ -67,6 +67,7 @@ func Run(t *testing.T, k Kit) {
 	t.Run("open", func(t *testing.T) { Open(t, k) })
 	c, opts := dockertest.Up(t, k.System, k.Nodes, k.Options, k.Version)
 	w := &fixture{Kit: k, cluster: c, opts: opts}
+	t.Run("description", w.description)
 	t.Run("close twice", w.closeTwice)
 	t.Run("many goroutines", w.manyGoroutines)
 	t.Run("deadline", w.testDeadline)

@@ -28,6 +28,19 @@ func TestIntegrationConformanceSingle(t *testing.T) { clienttest.Run(t, kit("sin
 
 func TestIntegrationConformanceSentinel(t *testing.T) { clienttest.Run(t, kit("sentinel", 3)) }
 
+// A reply names the server that answered, not the node at which the client started.
+func TestIntegrationReplyNamesTheServer(t *testing.T) {
+	c, opts := dockertest.Up(t, redis.System(), 2, map[string]string{"mode": "replicated"}, "")
+	s, err := redis.Open(t.Context(), clients.Target{Node: c.Nodes()[1], Cluster: c, Options: opts})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = s.Close() }()
+	if r, err := s.Write(t.Context(), "k", int64(1)); err != nil || r.Node != "n1" {
+		t.Errorf("got the node %q, %v; want the primary n1", r.Node, err)
+	}
+}
+
 // Every mode starts, and registers work in it.
 func TestIntegrationModes(t *testing.T) {
 	for mode, nodes := range map[string]int{"replicated": 2, "cluster": 6, "independent": 2} {

@@ -1,0 +1,28 @@
+package clienttest
+
+import (
+	"context"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/faultline-dev/faultline/clients"
+)
+
+// description tests that a node reports its version and its status, which reports show.
+func (w *fixture) description(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	target := w.target(0)
+	target.Timeout = time.Minute
+	for pattern, read := range map[string]func(context.Context, clients.Target) (string, error){
+		`\d+\.\d+`: w.System.Version, `\d`: w.System.Status,
+	} {
+		if read == nil {
+			continue
+		}
+		if text, err := read(ctx, target); err != nil || !regexp.MustCompile(pattern).MatchString(text) {
+			t.Errorf("got %q, %v; want a match of %s", text, err, pattern)
+		}
+	}
+}
