@@ -130,27 +130,14 @@ func (c *Cluster) each(ctx context.Context, f func(*node, context.Context) error
 	return g.Wait()
 }
 
-// checkLinks waits until all nodes receive each other's datagrams with the right sender. Otherwise a
-// partition would seem to take effect even if it did not.
+// checkLinks checks that all datagrams arrive with the right sender. Otherwise a partition would
+// seem to take effect even if it did not.
 func (c *Cluster) checkLinks(ctx context.Context) error {
-	var closed []cluster.Link
-	for _, from := range c.setup.Nodes {
-		for _, to := range c.setup.Nodes {
-			if from != to {
-				closed = append(closed, cluster.Link{From: from, To: to})
-			}
-		}
+	closed, err := c.Blocked(ctx)
+	if len(closed) > 0 {
+		return fmt.Errorf("no datagram passes the links %s", strings.Join(closed, ", "))
 	}
-	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
-	defer cancel()
-	for len(closed) > 0 {
-		open, err := c.Reach(ctx, closed)
-		if err != nil {
-			return fmt.Errorf("no datagram passes the links %v: %w", closed, err)
-		}
-		closed = slices.DeleteFunc(closed, func(l cluster.Link) bool { return open[l] })
-	}
-	return nil
+	return err
 }
 
 // Watch implements cluster.Watcher. It returns an error if a pod is evicted, deleted or out of

@@ -87,7 +87,7 @@ func complete(c *cluster.Container, s clients.Setup, own string) (err error) {
 
 // withAdvice adds advice to errors whose cause is a missing image or the namespace's security level.
 func withAdvice(err error, namespace string) error {
-	switch text := err.Error(); {
+	switch text := fmt.Sprint(err); {
 	case strings.Contains(text, "ErrImage") || strings.Contains(text, "ImagePull"):
 		return exit.Usagef("%w; `faultline images build` builds the images of the systems, and docs/kubernetes.md shows how to give them to the cluster", err)
 	case strings.Contains(text, "PodSecurity"):

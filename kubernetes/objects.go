@@ -63,6 +63,7 @@ func (c *Cluster) pod(n *pods.Node, spec cluster.Pod) *corev1.Pod {
 			}},
 		},
 	}
+	maps.Copy(p.Labels, api.Labels("node"))
 	maps.Copy(p.Spec.NodeSelector, like.NodeSelector)
 
 	binary := emptyDir(p, pods.BinaryDir)

@@ -130,6 +130,9 @@ type Cluster interface {
 	cluster.Rebuilder
 	cluster.Logs
 	cluster.Watcher
+	cluster.Executor
+	cluster.Describer
+	cluster.Archiver
 	Node(name string) (*Node, error)
 	Addr(node string) (string, error)
 	Features(ctx context.Context) (map[string]string, error)

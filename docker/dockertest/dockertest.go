@@ -80,6 +80,13 @@ func bringUp(tb testing.TB, s clients.System, nodes int, given map[string]string
 		}
 		Clean(tb, engine, c.RunID())
 	})
+	Start(tb, c, s, opts)
+	return c, opts
+}
+
+// Start starts a cluster of any environment and waits until its nodes respond.
+func Start(tb testing.TB, c cluster.Cluster, s clients.System, opts options.Values) {
+	tb.Helper()
 	if err := c.Up(tb.Context()); err != nil {
 		tb.Fatal(err)
 	}
@@ -91,7 +98,6 @@ func bringUp(tb testing.TB, s clients.System, nodes int, given map[string]string
 	for _, n := range c.Nodes() {
 		Ready(tb, s, clients.Target{Node: n, Cluster: c, Options: opts, Timeout: time.Second})
 	}
-	return c, opts
 }
 
 // Names returns n node names: n1, n2, ...

@@ -16,6 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster/local"
 	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/docker/images"
+	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/pods/agent"
 	"github.com/faultline-dev/faultline/sim"
 )
@@ -40,6 +41,7 @@ type ability struct {
 
 func newDoctorCmd(env *Env) *cobra.Command {
 	var clean, asJSON bool
+	var on string
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check this machine: Docker, images, and which faults are possible",
@@ -48,12 +50,25 @@ each environment and why others are not, and which leftovers of runs are in Dock
 test the kernel it starts two containers for a moment.
 
 With --clean it removes leftovers of this machine's ended runs, and unused images of
-other builds of faultline that are older than an hour.`,
+other builds of faultline that are older than an hour.
+
+With --on kubernetes it checks the current cluster instead: rights, the security level,
+the network, images and faults. For that it starts a few pods. The exit code is 255 if
+no test can run there.`,
 		Example: `  faultline doctor
   faultline doctor --clean
-  faultline doctor --json`,
+  faultline doctor --json
+  faultline doctor --on kubernetes`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case on == onKubernetes && clean:
+				return exit.Usagef("Kubernetes removes leftovers by itself; omit --clean")
+			case on == onKubernetes:
+				return env.examineKubernetes(cmd.Context(), asJSON)
+			case on != onDocker:
+				return exit.Usagef("--on %s: expected docker, which also checks sim and local, or kubernetes", on)
+			}
 			d, err := env.diagnose(cmd.Context(), clean)
 			if err != nil {
 				return containerError(err)
@@ -64,6 +79,7 @@ other builds of faultline that are older than an hour.`,
 			return d.print(env.Stdout, clean)
 		},
 	}
+	cmd.Flags().StringVar(&on, "on", onDocker, "what to check: docker and this machine, or kubernetes")
 	cmd.Flags().BoolVar(&clean, "clean", false, "remove leftovers of ended runs")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
 	return cmd

@@ -30,6 +30,14 @@ binary, not downloaded from a registry. run builds missing images automatically.
 	return all
 }
 
+// knownImages returns the images of all systems.
+func (env *Env) knownImages() (known []clients.Image) {
+	for _, s := range env.Systems {
+		known = append(known, s.Images...)
+	}
+	return known
+}
+
 func newImagesBuildCmd(env *Env) *cobra.Command {
 	var quiet bool
 	cmd := &cobra.Command{
@@ -39,10 +47,7 @@ func newImagesBuildCmd(env *Env) *cobra.Command {
   faultline images build etcd:3.5.2 redis`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			var known []clients.Image
-			for _, s := range env.Systems {
-				known = append(known, s.Images...)
-			}
+			known := env.knownImages()
 			if len(args) == 0 {
 				args = []string{"faultline"}
 				for _, i := range known {

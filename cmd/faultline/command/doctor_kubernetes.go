@@ -1,0 +1,59 @@
+package command
+
+import (
+	"context"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/kubernetes"
+	"github.com/faultline-dev/faultline/kubernetes/api"
+	"github.com/faultline-dev/faultline/kubernetes/remote"
+)
+
+// clusterDiagnosis is the output of `doctor --on kubernetes --json`.
+type clusterDiagnosis struct {
+	kubernetes.Report
+	Faults []ability `json:"faults,omitempty"`
+}
+
+// examineKubernetes performs `doctor --on kubernetes`. Outside the cluster, it checks the user's
+// rights and leaves the rest to a pod.
+func (env *Env) examineKubernetes(ctx context.Context, asJSON bool) (err error) {
+	var d clusterDiagnosis
+	if api.Inside() {
+		err = d.Examine(ctx, env.knownImages(), func(c cluster.Cluster) {
+			d.Faults = env.abilities(map[string]cluster.Cluster{onKubernetes: c}, map[string]string{})
+		})
+	} else if d.Connect(ctx, "your account", remote.Rights()) != nil && d.Add("harness", "", env.delegate(ctx, remote.Command{Args: env.args})) {
+		return nil // the pod has printed the diagnosis
+	}
+	if !d.Checks[len(d.Checks)-1].OK {
+		env.code = exit.Broken
+	}
+	if asJSON {
+		return errFirst(printJSON(env.Stdout, d), err)
+	}
+	return errFirst(d.print(env.Stdout), err)
+}
+
+func (d clusterDiagnosis) print(w io.Writer) error {
+	p := &printer{w: w}
+	line := func(name string, ok bool, detail string) {
+		p.line("%-9s %-4s %s", name, map[bool]string{true: "ok", false: "no"}[ok], detail)
+	}
+	for _, c := range d.Checks {
+		line(c.Name, c.OK, c.Detail)
+	}
+	for _, name := range slices.Sorted(maps.Keys(d.Images)) {
+		line("image", d.Images[name] == "", strings.TrimSuffix(name+": "+d.Images[name], ": "))
+	}
+	for _, a := range d.Faults {
+		why := a.Worlds[onKubernetes]
+		line("fault", why == "", strings.TrimSuffix(a.Fault+": "+why, ": "))
+	}
+	return p.err
+}
