@@ -54,10 +54,18 @@ func TestRoomsImportOnlyDownwards(t *testing.T) {
 // they name, apart from local processes.
 func TestFacadeKnowsNoImplementation(t *testing.T) {
 	for _, dep := range deps(t, ".", "./suites", "./shards", "./faultlinetest") {
-		for _, banned := range []string{"github.com/spf13", "github.com/testcontainers", "github.com/moby", "go.etcd.io", module + "/docker", module + "/sim", module + "/stores", module + "/cmd"} {
+		for _, banned := range []string{"github.com/spf13", "github.com/testcontainers", "github.com/moby", "go.etcd.io", "k8s.io", module + "/docker", module + "/sim", module + "/stores", module + "/cmd"} {
 			if strings.HasPrefix(dep, banned) {
 				t.Errorf("the root package imports %s, directly or indirectly", dep)
 			}
+		}
+	}
+}
+
+func TestPodsKnowNoEnvironment(t *testing.T) {
+	for _, dep := range deps(t, "./pods/...") {
+		if under(dep, []string{"github.com/moby/moby", "k8s.io", module + "/docker", module + "/kubernetes"}) {
+			t.Errorf("pods imports %s, directly or indirectly", dep)
 		}
 	}
 }

@@ -84,7 +84,7 @@ func TestKubernetesFaults(t *testing.T) {
 		kubetest.Image(t, "faultline")))
 	tests := filepath.Join(t.TempDir(), "pods.test")
 	run("go", "test", "-c", "-o", tests, "../pods")
-	run(script, "load", kubetest.Image(t, "zookeeper"))
+	run(script, "load", kubetest.Image(t, "zookeeper"), kubetest.Image(t, "etcd:3.5.2"))
 	run(script, "run", tests, "-test.v", "-test.run", "^TestIntegration")
 }
 
