@@ -411,6 +411,9 @@ func (j *job) confirmed() []string {
 	if !slices.Contains(j.system.Versions, r.Version) {
 		flags = append(flags, [2]string{"--version", r.Version})
 	}
+	if r.On == "kubernetes" && r.Target == "" {
+		flags = append(flags, [2]string{"--on", r.On})
+	}
 	for _, o := range asked {
 		if v, given := r.Options[o.Name]; given && v != o.Default {
 			flags = append(flags, [2]string{"--opt", o.Name + "=" + v})

@@ -130,7 +130,6 @@ type Cluster interface {
 	cluster.Rebuilder
 	cluster.Logs
 	cluster.Watcher
-	cluster.Executor
 	cluster.Describer
 	cluster.Archiver
 	Node(name string) (*Node, error)

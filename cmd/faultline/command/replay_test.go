@@ -48,6 +48,10 @@ func TestReplayWritesToNoForeignNodes(t *testing.T) {
 	refusesReplay(t, rundir.Test{System: "redis", Workload: "register", On: "kubernetes", Nodes: []string{"db-0"}, Target: "statefulset/db"}, "name them with --target")
 }
 
+func TestReplayCreatesNoPodsUnasked(t *testing.T) {
+	refusesReplay(t, rundir.Test{System: "raft", Workload: "register", On: "kubernetes", Nodes: []string{"n1"}}, "add --on kubernetes")
+}
+
 // TestReplayRunsNoForeignCommands checks that replay starts the commands in a file of faults only if the
 // user also names that file.
 func TestReplayRunsNoForeignCommands(t *testing.T) {

@@ -20,11 +20,12 @@ import (
 // trusted contains flags for repeating a recorded run. A recording from someone else could start
 // any program, so the user must confirm, for example, the container image.
 type trusted struct {
-	image, version, system, nodes, target, faults string
-	opts                                          []string
+	on, image, version, system, nodes, target, faults string
+	opts                                              []string
 }
 
 func (o *trusted) add(c *cobra.Command) {
+	c.Flags().StringVar(&o.on, "on", "", "the environment of the recorded run; required if the run created nodes in kubernetes")
 	c.Flags().StringVar(&o.image, "image", "", "run this container image; required if the recorded run used one that faultline did not build")
 	c.Flags().StringVar(&o.version, "version", "", "build and run this version of the system; required if the recorded run used one that 'faultline list systems' does not show")
 	c.Flags().StringVar(&o.faults, "faults", "", "use the faults that this file declares; required if the recorded run used such a file")
@@ -44,6 +45,10 @@ func (env *Env) open(path string, own trusted) (faultline.Run, error) {
 		err = exit.Usagef("%s would write to the running nodes %s; if you want that, name them with --nodes", path, t.Addresses)
 	case t.Target != "" && own.target == "":
 		err = exit.Usagef("%s would write to the pods of %q and inject faults there; if you want that, name them with --target", path, t.Target)
+	case own.on != "" && own.on != t.On:
+		err = exit.Usagef("%s ran with --on %s, and cannot be repeated elsewhere; omit --on", path, t.On)
+	case t.On == onKubernetes && t.Target == "" && own.on == "":
+		err = exit.Usagef("%s would create pods in your current Kubernetes cluster; if you want that, add --on kubernetes", path)
 	case t.FaultFile != "" && own.faults == "":
 		err = exit.Usagef("%s would start the commands in %s; if you trust them, name the file with --faults", path, t.FaultFile)
 	case t.Image != "" && own.image == "":

@@ -1,0 +1,111 @@
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/pods"
+	"github.com/faultline-dev/faultline/pods/agent"
+	"github.com/faultline-dev/faultline/pods/links"
+)
+
+func TestOnlyTheFirstProcessSupervises(t *testing.T) {
+	if err := Run(t.Context(), Config{}, io.Discard); err == nil || !strings.Contains(err.Error(), "first process") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// contained runs the test again as the first process of new namespaces. It returns true there.
+func contained(t *testing.T) bool {
+	t.Helper()
+	if os.Getpid() == 1 {
+		if err := syscall.Mount("proc", "/proc", "proc", 0, ""); err != nil {
+			t.Fatal(err)
+		}
+		return true
+	}
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.timeout=5m", "-test.run=^"+t.Name()+"$")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNET, Unshareflags: syscall.CLONE_NEWNS}
+	if out, err := cmd.CombinedOutput(); errors.Is(err, syscall.EPERM) {
+		t.Skip("needs to be root, for namespaces")
+	} else if err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+	return false
+}
+
+// Signals reach every process of the system, even one that has left its session.
+func TestSupervisor(t *testing.T) {
+	if !contained(t) {
+		return
+	}
+	ctx, n := t.Context(), pods.NewNode("n1")
+	here, there := net.Pipe()
+	n.Wire = links.NewWire("n1", here)
+	go func() { _ = agent.Run(ctx, there, there, nil) }()
+	go func() { _ = Run(ctx, Config{Container: "db", Folder: t.TempDir(), Key: n.Key}, io.Discard) }()
+	c := NewClient(n, cluster.Container{Name: "db", Entrypoint: []string{"sh", "-c", "echo began; setsid sleep 1001 & exec sleep 1002"}}, false)
+	await := func(done func() bool) {
+		for !done() {
+			time.Sleep(5 * time.Millisecond)
+		}
+	}
+	// sleepers returns the kernel's letters for the states of the system's processes.
+	sleepers := func() (letters string) {
+		all, _ := filepath.Glob("/proc/[0-9]*/stat")
+		for _, path := range all {
+			b, _ := os.ReadFile(path)
+			if _, state, ok := strings.Cut(string(b), "(sleep) "); ok {
+				letters += state[:1]
+			}
+		}
+		return letters
+	}
+	await(func() bool { s, _ := c.State(ctx); return s == cluster.Dead })
+	var restarted time.Time
+	for i, step := range []struct {
+		do      func(context.Context) error
+		state   cluster.State
+		letters string
+	}{
+		{c.Start, cluster.Running, "SS"},
+		{c.Start, cluster.Running, "SS"},
+		{c.Pause, cluster.Paused, "TT"},
+		{c.Resume, cluster.Running, "SS"},
+		{c.Pause, cluster.Paused, "TT"},
+		{c.Kill, cluster.Dead, ""},
+		{c.Pause, cluster.Dead, ""},
+		{c.Start, cluster.Running, "SS"},
+	} {
+		restarted = time.Now()
+		err := step.do(ctx)
+		if s, _ := c.State(ctx); err != nil || s != step.state {
+			t.Fatalf("step %d: %s, want %s; %v", i, s, step.state, err)
+		}
+		await(func() bool { return sleepers() == step.letters })
+	}
+	starts := func(since time.Time) int {
+		b, _ := io.ReadAll(c.Log(ctx, since))
+		return strings.Count(string(b), " began\n")
+	}
+	await(func() bool { return starts(time.Time{}) == 2 })
+	if starts(restarted) == 0 || starts(time.Now()) > 0 {
+		t.Error("the log does not begin at the given time")
+	}
+
+	// If the first process exits, the others end too.
+	if err := c.Replace(ctx, cluster.Container{Entrypoint: []string{"sh", "-c", "setsid sleep 1001 & sleep 0.1"}}); err != nil {
+		t.Fatal(err)
+	}
+	await(func() bool { s, _ := c.State(ctx); return s == cluster.Dead && sleepers() == "" })
+}
