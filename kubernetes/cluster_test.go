@@ -35,7 +35,7 @@ func single(c cluster.Container) clients.Setup {
 // Every system has an entry point, and takes its images from the registry.
 func TestSpecsOfAllSystems(t *testing.T) {
 	t.Setenv("FAULTLINE_REGISTRY", "registry.example/team")
-	for _, s := range all.All() {
+	for _, s := range all.All(nil) {
 		opts, err := options.Resolve(s.Options, nil)
 		if err != nil {
 			t.Fatal(err)

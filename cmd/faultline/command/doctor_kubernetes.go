@@ -28,8 +28,11 @@ func (env *Env) examineKubernetes(ctx context.Context, asJSON bool) (err error) 
 		err = d.Examine(ctx, env.knownImages(), func(c cluster.Cluster) {
 			d.Faults = env.abilities(map[string]cluster.Cluster{onKubernetes: c}, map[string]string{})
 		})
-	} else if d.Connect(ctx, "your account", remote.Rights()) != nil && d.Add("harness", "", env.delegate(ctx, remote.Command{Args: env.args})) {
-		return nil // the pod has printed the diagnosis
+	} else if d.Connect(ctx, "your account", remote.Rights()) != nil {
+		result, err := remote.Run(ctx, remote.Command{Args: env.args, Stdout: env.Stdout, Stderr: env.Stderr})
+		if env.code = result.Code; d.Add("harness", "", err) {
+			return nil // the pod has printed the diagnosis
+		}
 	}
 	if !d.Checks[len(d.Checks)-1].OK {
 		env.code = exit.Broken
