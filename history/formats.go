@@ -115,6 +115,7 @@ func noSpace(r rune) rune {
 // loose is an event from another tool. Its time may be missing.
 type loose struct {
 	op    Event
+	key   any // nil if the event names none
 	timed bool
 	line  int
 	col   int
@@ -147,6 +148,7 @@ func build(events iter.Seq2[loose, error], name string) (*History, error) {
 	}
 	b.h.file, b.h.lines = name, make([]int32, len(all))
 	tuples := independent(all)
+	keys := keyNames{names: map[string]string{}, taken: map[string]bool{}}
 	now := time.Duration(0)
 	for i, e := range all {
 		op := e.op
@@ -159,22 +161,33 @@ func build(events iter.Seq2[loose, error], name string) (*History, error) {
 			op.Time = now + 1 // the events are in the order in which they happened, even those with equal times
 		}
 		now = op.Time
-		if tuples && op.Process != Nemesis {
-			if t, ok := op.Value.([]any); ok && len(t) == 2 {
-				op.Key, op.Value = fmt.Sprint(t[0]), t[1]
-			}
+		if t, ok := op.Value.([]any); tuples && op.Process != Nemesis && ok && len(t) == 2 {
+			e.key, op.Value = t[0], t[1]
 		}
-		if op.Process != Nemesis {
+		if b.hiddenTxn(op) {
+			op.F = "txn"
+		}
+		if keys.apply(&op, e.key); op.Process != Nemesis {
 			op.Key = b.keyOf(op)
-		}
-		if mops, err := MopsOf(op.Value); err == nil && hasMops(op.F) {
-			op.Value = MopsValue(mops) // use the names of micro-operations that faultline uses
 		}
 		if err := b.Add(op); err != nil {
 			return nil, &Error{name, e.line, posError{e.line, e.col, err}}
 		}
 	}
 	return b.History(true), nil
+}
+
+// hiddenTxn reports whether a read or write is a transaction, as in Jepsen's test for long forks.
+func (b *Builder) hiddenTxn(op Event) bool {
+	if op.Process == Nemesis || op.F != "read" && op.F != "write" {
+		return false
+	}
+	if open := *b.open.of(op.Process); open > 0 {
+		return b.h.F(int(open)-1) == "txn"
+	}
+	list, _ := op.Value.([]any)
+	mops, err := MopsOf(list)
+	return err == nil && len(mops) > 0
 }
 
 // keyOf returns the key of op. A completion without a key has the key of its invocation.
@@ -194,7 +207,7 @@ func independent(all []loose) bool {
 			continue
 		}
 		t, ok := e.op.Value.([]any)
-		if !ok || len(t) != 2 || e.op.Key != "" {
+		if !ok || len(t) != 2 || e.key != nil && e.key != "" {
 			return false
 		}
 		if _, nested := t[1].([]any); e.op.F == "cas" && !nested {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"time"
 )
 
@@ -30,6 +31,10 @@ func TestFormats(t *testing.T) {
 		{
 			"edn tuples, and a reason as a value", "edn", "{:process 0 :type :invoke :f :write :value [7 1]}\n{:process 0 :type :info :f :write :value :timed-out}",
 			"0 invoke write \"7\" 1; 0 info write \"7\" :timed-out",
+		},
+		{
+			"transactions that are called reads", "edn", "{:process 0 :type :invoke :f :read :value [[:r 1 nil]]} {:process 0 :type :fail :f :read}",
+			`0 invoke txn "" [[r 1 <nil>]]; 0 fail txn "" <nil>`,
 		},
 		{"json numbers", "elle-json", `[{"process":0,"type":"invoke","f":"write","value":1.0},{"process":0,"type":"ok","f":"write","value":[1e3,1.5,1e300]}]`, "0 invoke write \"\" 1; 0 ok write \"\" [1000 1.5 1e+300]"},
 		{"log", "jepsen-log", "INFO  jepsen.util - 0\t:invoke\t:read\tnil\nINFO  jepsen.core - hello\nINFO  jepsen.util - 0\t:fail\t:read\t:timed-out\n", "0 invoke read \"\" <nil>; 0 fail read \"\" <nil>"},
@@ -57,7 +62,7 @@ func TestFormats(t *testing.T) {
 		},
 		{
 			"transactions of independent keys", "edn", "{:process 1, :type :invoke, :f :txn, :value [7 [[:r 1 nil] [:w 2 3]]]}",
-			"1 invoke txn \"7\" [[r 1 <nil>] [w 2 3]]",
+			"1 invoke txn \"\" [[r [7 1] <nil>] [w [7 2] 3]]",
 		},
 		{"transactions in a log", "jepsen-log", "INFO  jepsen.util - 0\t:invoke\t:txn\t[[:append 5 1] [:r 5 nil]]\n", "0 invoke txn \"\" [[append 5 1] [r 5 <nil>]]"},
 		{
@@ -262,5 +267,54 @@ func TestEqualTimes(t *testing.T) {
 				t.Errorf("invocations and returns at %v, vague %v; want %v, %v", got, h.Vague(), c.want, c.vague)
 			}
 		})
+	}
+}
+
+func TestKeysThatLookAlike(t *testing.T) {
+	for _, c := range []struct{ first, second, want string }{
+		{`:f :write :value [1 5]`, `:f :write :value ["1" 5]`, `1 "1"`},
+		{`:f :write :key "1" :value 5`, `:f :write :key 1 :value 5`, `1 1'`},
+		{`:f :write :key ["a b"] :value 5`, `:f :write :key ["a" "b"] :value 5`, `[a b] ["a","b"]`},
+		{`:f :txn :value [[:w 1 5]]`, `:f :txn :value [[:w "1" 5] [:r 1 nil]]`, `1 "1"`},
+		{`:f :txn :value [7 [[:w 1 5]]]`, `:f :txn :value [8 [[:w 1 5]]]`, `[7 1] [8 1]`},
+	} {
+		text := fmt.Sprintf(`{:process 0 :type :invoke %s} {:process 0 :type :ok %[1]s} {:process 0 :type :invoke %s}`, c.first, c.second)
+		h, _, err := Decode(strings.NewReader(text), "h", "edn")
+		if err != nil {
+			t.Fatal(err)
+		}
+		keys := h.Keys()
+		if x, err := h.Txns(); err == nil && len(x.Keys) > 0 {
+			keys = x.Keys
+		}
+		if got := strings.Join(keys, " "); got != c.want {
+			t.Errorf("%s has the keys %s, want %s", text, got, c.want)
+		}
+	}
+}
+
+// Without its error, a failed compare-and-set would prove that the register had another value.
+func TestLogKeepsErrors(t *testing.T) {
+	for rest, want := range map[string]string{"": "", "\t:no-leader": "no-leader", "\tConnection refused": "Connection refused"} {
+		text := "INFO jepsen.util - 0\t:invoke\t:cas\t[1 2]\nINFO jepsen.util - 0\t:fail\t:cas\t[1 2]" + rest + "\n"
+		h, _, err := Decode(strings.NewReader(text), "h", "auto")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if h.Error(0) != want {
+			t.Errorf("got the error %q, want %q", h.Error(0), want)
+		}
+	}
+}
+
+func TestTheRestIsNotIgnored(t *testing.T) {
+	const array = `[{"process":0,"type":"invoke","f":"read"},{"process":0,"type":"ok","f":"read"}]`
+	for format, r := range map[string]io.Reader{
+		"elle-json": strings.NewReader(array + "\n" + array),
+		"edn":       io.MultiReader(strings.NewReader("{:process 0 :type :invoke :f :read}\n"), iotest.ErrReader(io.ErrClosedPipe)),
+	} {
+		if _, _, err := Decode(r, "h", format); err == nil {
+			t.Errorf("%s: only the beginning was read, without an error", format)
+		}
 	}
 }

@@ -21,7 +21,9 @@ func ednOps(r io.Reader) iter.Seq2[loose, error] {
 		one := func() bool { // reads one value, or enters a vector
 			c, err := p.skip()
 			if err != nil {
-				if depth > 0 && errors.Is(err, io.EOF) {
+				if !errors.Is(err, io.EOF) {
+					yield(loose{line: p.line}, err)
+				} else if depth > 0 {
 					yield(loose{}, errCut)
 				}
 				return false
@@ -103,10 +105,7 @@ func (e *loose) fields(m map[string]any) error {
 		}
 		e.op.F = "txn" // histories for Elle omit the field f
 	}
-	e.op.Value = m["value"]
-	if k, ok := m["key"]; ok {
-		e.op.Key = fmt.Sprint(k)
-	}
+	e.key, e.op.Value = m["key"], m["value"]
 	if n, ok := m["time"].(int64); ok && n >= 0 {
 		e.op.Time, e.timed = time.Duration(n), true
 	}
@@ -201,5 +200,9 @@ func (e *loose) log(line string) (bool, error) {
 		return true, nil
 	}
 	e.op.Value = plain(v)
+	if t == Fail || t == Info { // an error may follow the value
+		rest, _ := io.ReadAll(p.in) // reads a string
+		e.op.Error = strings.TrimPrefix(strings.TrimSpace(string(rest)), ":")
+	}
 	return true, nil
 }
