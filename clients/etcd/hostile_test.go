@@ -171,3 +171,11 @@ func TestEndlessFramesAreRefused(t *testing.T) {
 		}
 	}
 }
+
+// An error would hide the element from the checker.
+func TestStrangeElementsAreReturned(t *testing.T) {
+	r, err := open(t, func(s *grpc.Server) { etcdserverpb.RegisterKVServer(s, &endless{}) }).Elements(t.Context(), "k")
+	if list, _ := r.Value.([]any); err != nil || len(list) != 1 {
+		t.Errorf("got %v, error %v", r.Value, err)
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
@@ -112,11 +111,7 @@ func (c *Client) Elements(ctx context.Context, key string) (history.Reply, error
 	}
 	list := []any{}
 	for _, kv := range r.Kvs {
-		n, err := strconv.ParseInt(strings.TrimPrefix(string(kv.Key), key+"/"), 10, 64)
-		if err != nil {
-			return history.Reply{}, fmt.Errorf("etcd: the set contains %q, which was never added: %w", kv.Key, err)
-		}
-		list = append(list, n)
+		list = append(list, clients.Decode(strings.TrimPrefix(string(kv.Key), key+"/")))
 	}
 	return history.Reply{Value: list}, nil
 }

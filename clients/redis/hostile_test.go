@@ -14,13 +14,14 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// TestEmptyScriptResult: a server may answer a compare-and-set with fewer values than the script returns.
-func TestEmptyScriptResult(t *testing.T) {
+// answering returns a client of a server that always gives the same answer to a command.
+func answering(t *testing.T, command, answer string) *Client {
+	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
+	t.Cleanup(func() { _ = l.Close() })
 	go func() {
 		c, err := l.Accept()
 		if err != nil {
@@ -33,8 +34,8 @@ func TestEmptyScriptResult(t *testing.T) {
 				_, _ = io.WriteString(c, "+PONG\r\n")
 			case "hello", "client":
 				_, _ = io.WriteString(c, "-ERR unknown command\r\n")
-			case "eval":
-				_, _ = io.WriteString(c, "*0\r\n")
+			case command:
+				_, _ = io.WriteString(c, answer)
 			}
 		}
 	}()
@@ -43,8 +44,21 @@ func TestEmptyScriptResult(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer own.close()
-	c := &Client{limit: 30 * time.Second, write: own, read: own}
+	t.Cleanup(own.close)
+	return &Client{limit: 30 * time.Second, write: own, read: own}
+}
+
+// An error would hide the element from the checker.
+func TestStrangeElementsAreReturned(t *testing.T) {
+	r, err := answering(t, "smembers", "*1\r\n$1\r\nx\r\n").Elements(t.Context(), "k")
+	if list, _ := r.Value.([]any); err != nil || len(list) != 1 {
+		t.Errorf("got %v, error %v", r.Value, err)
+	}
+}
+
+// TestEmptyScriptResult: a server may answer a compare-and-set with fewer values than the script returns.
+func TestEmptyScriptResult(t *testing.T) {
+	c := answering(t, "eval", "*0\r\n")
 	if _, err := c.CAS(t.Context(), "k", int64(1), int64(2)); history.TypeOf(err) != history.Info {
 		t.Errorf("the outcome is not unknown: %v", err)
 	}

@@ -3,8 +3,6 @@ package redis
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strconv"
 	"time"
 
 	driver "github.com/redis/go-redis/v9"
@@ -85,11 +83,7 @@ func (c *Client) Elements(ctx context.Context, key string) (history.Reply, error
 		}
 		list := make([]any, len(texts))
 		for i, t := range texts {
-			n, err := strconv.ParseInt(t, 10, 64)
-			if err != nil {
-				return fmt.Errorf("the set contains %q, which was never added: %w", t, err)
-			}
-			list[i] = n
+			list[i] = clients.Decode(t)
 		}
 		r.Value = list
 		return nil

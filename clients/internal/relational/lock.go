@@ -22,6 +22,7 @@ func (*Client) LockPromise(options.Values) (promise string, clocks time.Duration
 }
 
 // Load implements lock.Locker. The data that a lock guards is the register with the lock's name.
+// Load reads it at the server that accepts writes, since a standby may return old data.
 func (c *Client) Load(ctx context.Context, key string) (history.Reply, error) {
-	return c.Read(ctx, key)
+	return c.Do(ctx, true, func(ctx context.Context, tx Tx) (any, error) { return tx.Get(ctx, c.SQL.Read, key) })
 }
