@@ -280,3 +280,29 @@ func TestShrinkStartsNothingForeign(t *testing.T) {
 		}
 	}
 }
+
+func TestRealRunsShareTheirCoverage(t *testing.T) {
+	t.Parallel()
+	valid := run(1, 0)
+	valid.Simulated = 0
+	idle, slow := valid, valid
+	idle.Verdict, idle.Checks = checker.Unknown, []rundir.Check{{Checker: "power", Reason: "kill never started"}}
+	idle.Power.Rules = []coverage.Rule{{Rule: "kill", Missing: "kill never started"}}
+	slow.Verdict, slow.Checks = checker.Unknown, []rundir.Check{{Checker: "recovery", Reason: "n1 responded only after it was restarted"}}
+	for name, c := range map[string]struct {
+		runs []faultline.Run
+		want suites.State
+	}{
+		"one run lacks a fault":      {[]faultline.Run{idle, valid}, suites.Expected},
+		"all runs lack it":           {[]faultline.Run{idle, idle}, suites.Undecided},
+		"unknown for another reason": {[]faultline.Run{valid, slow}, suites.Undecided},
+	} {
+		s := NewSweep(faultline.Test{System: "etcd"}, faultline.SeedRange{First: 1, Last: 2}, Shard{1, 1})
+		for _, r := range c.runs {
+			s.Add(r, nil)
+		}
+		if s.State() != c.want {
+			t.Errorf("%s: got %v %v, want %v", name, s.State(), s.Missing(), c.want)
+		}
+	}
+}

@@ -40,8 +40,7 @@ type Sweep struct {
 	// Groups counts all runs that failed, by their anomalies.
 	Groups []Group `json:"groups"`
 	// Undecided is the number of runs with an unknown verdict. Reason explains the first of them.
-	// In the simulator, Reason ignores runs that only lack coverage, since Coverage applies to all
-	// runs together.
+	// It ignores runs that only lack coverage, since Coverage applies to all runs together.
 	Undecided int             `json:"undecided"`
 	Reason    string          `json:"reason,omitempty"`
 	Coverage  []coverage.Rule `json:"coverage"`
@@ -98,15 +97,19 @@ func (s *Sweep) Add(run faultline.Run, err error) (r Result, failed bool) {
 		Seed: run.Test.Seed, Workload: run.Test.Workload, Verdict: run.Verdict,
 		Anomalies: slices.Sorted(maps.Keys(run.AnomalyCounts())), Run: filepath.ToSlash(run.Folder),
 	}
+	rules, checked := run.Power.Rules, verdicts(run.Results)
+	// excused is true if other runs can make up for an unknown verdict.
+	excused := run.Reason == ""
 	if run.Simulated > 0 {
-		rules := append(verdicts(run.Results), run.Power.Rules...)
+		rules = append(checked, rules...)
 		if s.Test.Workload == "" { // there may be only a few runs of each workload
 			rules = []coverage.Rule{{Rule: "some runs have a verdict", Met: run.Verdict != checker.Unknown, Missing: run.Why()}}
 		}
-		s.Coverage = coverage.Together(s.Coverage, rules)
 	} else {
 		r.Problem = run.Unhealthy()
+		excused = excused && len(coverage.Missing(checked)) == 0 && len(coverage.Missing(rules)) > 0
 	}
+	s.Coverage = coverage.Together(s.Coverage, rules)
 	if err != nil {
 		r.Problem = err.Error()
 	}
@@ -130,7 +133,7 @@ func (s *Sweep) Add(run faultline.Run, err error) (r Result, failed bool) {
 		if s.Undecided++; len(s.Unknown) < maxListed {
 			s.Unknown = append(s.Unknown, r.Seed)
 		}
-		if s.Reason == "" && (run.Simulated == 0 || run.Reason != "") {
+		if s.Reason == "" && !excused {
 			s.Reason = fmt.Sprintf("seed %d: %s", r.Seed, r.Problem)
 		}
 	}

@@ -196,14 +196,18 @@ func (s *sweep) printSimulated() {
 	for _, r := range s.unknown {
 		fmt.Fprintf(s.env.Stdout, "seed %d: unknown: %s\n", r.Seed, r.Problem)
 	}
-	for _, m := range s.Missing() {
-		fmt.Fprintf(s.env.Stdout, "inconclusive: %s\n", m)
-	}
+	s.printMissing()
 	fmt.Fprintf(s.env.Stdout, "\n%10s %14s %12s %10s %10s %10s %12s\n", "seeds", "simulated", "operations", "failures", "unknown", "seeds/s", "speed-up")
 	fmt.Fprintf(s.env.Stdout, "%10d %14s %12d %10d %10d %10.1f %12.0f\n", s.Seeds, s.Simulated.Round(time.Second), s.Operations,
 		s.Failures(), s.Undecided, float64(s.Seeds)/took, s.Simulated.Seconds()/took)
 	for _, name := range slices.Sorted(maps.Keys(s.Explained)) {
 		fmt.Fprintf(s.env.Stdout, "%s in %d runs, each explained by a fault that the system is not designed to tolerate\n", name, s.Explained[name])
+	}
+}
+
+func (s *sweep) printMissing() {
+	for _, m := range s.Missing() {
+		fmt.Fprintf(s.env.Stdout, "inconclusive: %s\n", m)
 	}
 }
 
@@ -216,6 +220,9 @@ func (s *sweep) printReal() {
 	}
 	for _, r := range s.Failed {
 		fmt.Fprintf(s.env.Stdout, "seed %d: %s %s\n  folder: %s\n", r.Seed, strings.Join(r.Anomalies, ", "), r.Problem, r.Run)
+	}
+	if len(s.Failed) == 0 {
+		s.printMissing()
 	}
 	fmt.Fprintf(s.env.Stdout, "%d runs in %v: %d reverted all faults and left every node healthy, %d had anomalies, %d had an unknown verdict",
 		s.Seeds, s.Duration.Round(time.Second), s.healthy, invalid, s.Undecided)
