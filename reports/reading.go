@@ -131,10 +131,14 @@ func pauseWords(r rundir.Results, w witness) string {
 				"and the first client then continued as if it still held the lock. Leases cannot prevent this, but fencing tokens can, if the system checks them."
 		}
 	}
-	if recipe := r.Options["recipe"]; recipe != "" {
-		return "No client was paused. The system gave the lock to another client while the first client still relied on it. Clients used the lock recipe " + recipe + "."
+	text := "No client was paused."
+	if w.anomaly.Name == "double-hold" {
+		text += " The system gave the lock to another client while the first client still relied on it."
 	}
-	return "No client was paused. The system gave the lock to another client while the first client still relied on it."
+	if recipe := r.Options["recipe"]; recipe != "" {
+		text += " Clients used the lock recipe " + recipe + "."
+	}
+	return text
 }
 
 // modelWords returns a sentence with the violated consistency models and those that hold. For

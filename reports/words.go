@@ -27,10 +27,13 @@ func Sentence(r rundir.Results) string {
 		return subject(r) + " did not recover after the last fault."
 	case r.Verdict == checker.Invalid:
 		what := "its guarantees"
-		if slices.ContainsFunc(r.Checks, func(c rundir.Check) bool { return c.Checker == "linear" && c.Verdict == checker.Invalid }) {
+		invalid := func(name string) bool {
+			return slices.ContainsFunc(r.Checks, func(c rundir.Check) bool { return c.Checker == name && c.Verdict == checker.Invalid })
+		}
+		if invalid("linear") {
 			what = "linearizability"
 		}
-		if level := levels(r).Expected; level != "" {
+		if level := levels(r).Expected; level != "" && (invalid("txn") || invalid("bank")) {
 			what = "the isolation level " + level
 		}
 		return fmt.Sprintf("%s violated %s: %s.", subject(r), what, anomalyWords(r))
