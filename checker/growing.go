@@ -36,7 +36,7 @@ func Growing(ctx context.Context, checkers []Checker) func(history.Event) error 
 			return nil
 		}
 		next = n + max(growLeast, n/growShare)
-		return firstViolation(ctx, checkers, b.History(true))
+		return firstViolation(ctx, checkers, b.History(false))
 	}
 }
 

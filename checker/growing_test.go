@@ -12,6 +12,9 @@ import (
 func TestGrowing(t *testing.T) {
 	const bad = 3000
 	findsBad := checker.Func("bad", func(_ context.Context, h *history.History) checker.Result {
+		if h.Ended {
+			t.Error("the history has ended, so its last reads would count as final reads")
+		}
 		for i := range h.Len() {
 			if n, ok := h.In(i).IsInt(); ok && n == bad {
 				return checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{{Name: "bad"}}}

@@ -77,6 +77,7 @@ func objectBreaks() []Break {
 		{"lock", []string{lease, fenced}, sameToken, "a lock is granted with the same token as before", fence},
 		{"lock", []string{fenced}, lose, "an acknowledged write under the lock is lost", update},
 		{"lock", []string{fenced}, old, "a read under the lock returns an older value", update},
+		{"lock", []string{fenced}, refused, "a rejected write under the lock takes effect", []string{"aborted-read"}},
 		{"cache", nil, lose, "an acknowledged set or delete is lost", gone},
 		{"cache", nil, delay, "an acknowledged set or delete takes effect late and overwrites newer values", gone},
 		{"cache", nil, old, "a get returns an older value", gone},

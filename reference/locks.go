@@ -362,6 +362,9 @@ func (c *Client) Store(ctx context.Context, key string, value any, owner string,
 			return errOld
 		}
 		s.set(s.cell(data(key)), q, v)
+		if v.refused = s.breaks(refused); v.refused {
+			return errRefused
+		}
 		q.OnReceived(func() { s.checkStore(l, c.loaded[key], owner, token) })
 		return nil
 	})

@@ -9,8 +9,11 @@ import (
 )
 
 // quiet returns the time at which the last fault or write ended, or history.Forever if a fault or
-// write never ended.
+// write never ended or the run was not finished.
 func quiet(h *history.History, isWrite func(i int) bool) time.Duration {
+	if !faults.Finished(h) {
+		return history.Forever
+	}
 	var end time.Duration
 	for _, s := range faults.Spans(h) {
 		if !s.Ended {

@@ -167,6 +167,9 @@ func (m *measure) all() {
 		m.overwritten()
 		m.finals()
 	}
+	if slices.Contains(m.h.Fs(), "enqueue") {
+		m.emptied()
+	}
 }
 
 func (m *measure) kinds() []string {

@@ -367,3 +367,20 @@ func TestLateClients(t *testing.T) {
 		t.Errorf("%s, want %s", r.Reason, want)
 	}
 }
+
+func TestQueuesAreEmptied(t *testing.T) {
+	const begin = "p0 dequeue nil |-|\np0 enqueue 1      |-|\n"
+	for end, want := range map[string]checker.Verdict{
+		"p1 dequeue nil       |-|":  checker.Valid,
+		"p1 dequeue nil       |-!":  checker.Unknown,
+		"p1 y: dequeue nil     |-|": checker.Unknown,
+	} {
+		h, err := checkertest.Parse(begin + end)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := coverage.New(coverage.Options{MinOK: -1, MinOverlap: -1}).Check(t.Context(), h); r.Verdict != want {
+			t.Errorf("%s: got %v, want %v", end, r, want)
+		}
+	}
+}

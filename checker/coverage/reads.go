@@ -110,3 +110,27 @@ func (m *measure) finals() {
 	m.rule(good == all, "every node answers a final read of every written key", fmt.Sprintf("%d of %d", good, all),
 		fmt.Sprintf("%d of %d final reads are missing: %s; see the errors returned to clients, or use fewer --keys", all-good, all, example))
 }
+
+// emptied requires that every queue was found empty after its last acknowledged enqueue. Otherwise,
+// the elements that no dequeue returned could be lost.
+func (m *measure) emptied() {
+	h := m.h
+	filled, empty := make([]time.Duration, len(h.Keys())), make([]time.Duration, len(h.Keys()))
+	for i := range h.Len() {
+		switch k := h.KeyID(i); {
+		case h.Type(i) != history.OK:
+		case h.F(i) == "enqueue":
+			filled[k] = max(filled[k], h.Done(i))
+		case h.F(i) == "dequeue" && h.Out(i) == history.Nil:
+			empty[k] = h.Invoke(i)
+		}
+	}
+	left, example := 0, ""
+	for k, name := range h.Keys() {
+		if empty[k] < filled[k] {
+			left, example = left+1, name
+		}
+	}
+	m.rule(left == 0, "every queue is emptied at the end", fmt.Sprintf("%d of %d", len(filled)-left, len(filled)), fmt.Sprintf(
+		"%d of %d queues were not emptied at the end (%s, for example), so elements could be lost: see the errors returned to clients", left, len(filled), example))
+}

@@ -132,6 +132,13 @@ func Problems(h *history.History) []string {
 	return all
 }
 
+// Interrupted is the problem of a run that was interrupted.
+const Interrupted = "the run was interrupted before its end"
+
+// Finished reports whether the run was performed and recorded to its end. Only then are the last
+// reads in its history the final reads, which must not be stale.
+func Finished(h *history.History) bool { return h.Ended && !slices.Contains(Problems(h), Interrupted) }
+
 // Violation returns the event that records an anomaly that the environment observed on some nodes,
 // such as two leaders in one term.
 func Violation(anomaly string, nodes []string, explain string) history.Event {

@@ -30,6 +30,8 @@ type grant struct { //nolint:recvcheck // a value, filled in place
 	// wrote. knows is set if both values were recorded.
 	before, after string
 	knows         bool
+	// reader is set for an update with an unknown outcome: the update that read its value.
+	reader *grant
 }
 
 // read decodes all operations.
@@ -46,7 +48,7 @@ func (j *job) read() {
 		j.ops[i] = g
 		end := h.Done(i)
 		if end == history.Forever {
-			end = h.Invoke(i) // the recording ended here
+			continue // only the missing completion would say whether the client had lost its lock before
 		}
 		if e, ok := j.ends[h.Process(i)]; !ok || end >= e.at {
 			j.ends[h.Process(i)] = moment{end, i}
@@ -74,6 +76,9 @@ func (g *grant) fields(h *history.History, i int) {
 		if x, ok := m["read"]; ok {
 			g.before = text(x)
 			known |= 1
+		}
+		if x, ok := m["write"]; ok {
+			g.after = text(x)
 		}
 		if x, ok := m["wrote"]; ok {
 			g.after = text(x)

@@ -66,6 +66,8 @@ const (
 	DoubleHold      = "double-hold"
 	FenceRegression = "fence-regression"
 	LostUpdate      = "lost-update-under-lock"
+	AbortedRead     = "aborted-read"
+	PhantomRead     = "phantom-read"
 )
 
 // Options configure a check.
@@ -172,6 +174,7 @@ func check(ctx context.Context, h *history.History, o Options) checker.Result {
 		holds = slices.DeleteFunc(holds, func(x hold) bool { return x.end.at <= x.ret })
 		j.overlaps(h.Keys()[key], holds)
 		j.fences(h.Keys()[key], ops)
+		j.origins(h.Keys()[key], ops)
 		j.updates(h.Keys()[key], ops, holds)
 	}
 	return j.finish()

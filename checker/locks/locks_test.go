@@ -6,6 +6,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/checkertest"
 	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/history"
 )
 
 func TestHistories(t *testing.T) {
@@ -18,4 +19,23 @@ func TestHistories(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// Only the completion of a release says when the holder had learned that it had lost the lock.
+func TestRunKilledDuringARelease(t *testing.T) {
+	h, err := checkertest.Parse(`
+p0 acquire a |-|
+p1 acquire b      |-|
+p1 release b           |-|
+p0 release a             |---?`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	events := checkertest.Events(h)
+	if h, err = history.Of(events[:len(events)-1]...); err != nil {
+		t.Fatal(err)
+	}
+	if r := locks.New(locks.Options{}).Check(t.Context(), h); r.Verdict != checker.Valid {
+		t.Error(r)
+	}
 }

@@ -164,6 +164,45 @@ type update struct {
 	held bool
 }
 
+// origins finds the writer of each value that an update read, and reports values without a possible
+// writer. If the writer's outcome was unknown, origins records in ops by when it had taken effect.
+func (j *job) origins(key string, ops []grant) {
+	writers := map[string]*grant{}
+	for i, g := range ops {
+		if g.f == Update && (writers[g.after] == nil || g.typ != history.Fail) {
+			writers[g.after] = &ops[i]
+		}
+	}
+	initial := "" // the first value that was read may be older than the history
+	for i, g := range ops {
+		if j.Step(); g.f != Update || g.typ != history.OK || !g.knows {
+			continue
+		}
+		report := func(name, why string, writer int) {
+			j.Add(checker.Anomaly{Name: name, Key: key, Time: g.ret, Explain: fmt.Sprintf(
+				"%s read %s from the guarded data at %s, but %s.", j.describe(g), g.before, checker.At(g.ret), why)}, g.op, writer)
+		}
+		initial = cmp.Or(initial, g.before)
+		switch w := writers[g.before]; {
+		case w == nil && (g.before == nothing || g.before == initial):
+		case w == nil:
+			report(PhantomRead, "nobody wrote that value", -1)
+		case w.typ == history.Fail:
+			report(AbortedRead, "the update that wrote this value had failed", w.op)
+		case w.typ == history.Info && g.ret < w.ret:
+			w.reader, w.ret = &ops[i], g.ret
+		}
+	}
+}
+
+// period describes when an update took effect.
+func (g grant) period() string {
+	if g.reader != nil {
+		return fmt.Sprintf("invoked at %s, outcome unknown, but the value was read at %s", checker.At(g.inv), checker.At(g.ret))
+	}
+	return fmt.Sprintf("from %s to %s", checker.At(g.inv), checker.At(g.ret))
+}
+
 // updates finds lost updates of the guarded data. Each update writes a unique value and records
 // the value that it replaced. If two updates replaced the same value, one of them did not see the
 // other.
@@ -175,7 +214,7 @@ func (j *job) updates(key string, ops []grant, holds []hold) {
 	}
 	seen := map[string][]update{} // by the value that they replaced
 	for _, g := range ops {
-		if g.f != Update || g.typ != history.OK || !g.knows {
+		if g.f != Update || g.typ != history.OK && g.reader == nil || !g.knows {
 			continue
 		}
 		if j.stop() != nil {
@@ -235,7 +274,12 @@ func (j *job) broken(earlier []update, b update) (a grant, acquires []int, ok bo
 }
 
 // lost adds the anomaly for two updates that replaced the same value.
-func (j *job) lost(key string, a, b grant, acquires []int) {
+func (j *job) lost(key string, a, b grant, witness []int) {
+	for _, g := range []*grant{&a, &b, a.reader, b.reader} {
+		if g != nil {
+			witness = append(witness, g.op)
+		}
+	}
 	within := ""
 	if j.o.Promise == WithinLease {
 		within = ", both within their leases"
@@ -246,9 +290,9 @@ func (j *job) lost(key string, a, b grant, acquires []int) {
 	}
 	j.Add(checker.Anomaly{
 		Name: LostUpdate, Key: key, Time: max(a.ret, b.ret),
-		Explain: fmt.Sprintf("%s wrote %s (from %s to %s) and %s wrote %s (from %s to %s) under the lock%s, and %s: one of the two updates is lost.",
-			j.describe(a), a.after, checker.At(a.inv), checker.At(a.ret), j.describe(b), b.after, checker.At(b.inv), checker.At(b.ret), within, what),
-	}, append(acquires, a.op, b.op)...)
+		Explain: fmt.Sprintf("%s wrote %s (%s) and %s wrote %s (%s) under the lock%s, and %s: one of the two updates is lost.",
+			j.describe(a), a.after, a.period(), j.describe(b), b.after, b.period(), within, what),
+	}, witness...)
 }
 
 // holdOf returns the hold during which update u was made. holds contains all holds of the same

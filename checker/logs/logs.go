@@ -77,7 +77,7 @@ func Patterns() []Pattern {
 	return []Pattern{
 		{Name: "data-race", Regexp: regexp.MustCompile(`WARNING: DATA RACE`), Words: []string{"data race"}},
 		{Name: "panic", Regexp: regexp.MustCompile(`^(\S+Z )?panic: |\bgoroutine \d+ \[running\]:|"level":"panic"|\bPANIC\b`), Words: []string{"panic", "goroutine"}},
-		{Name: "fatal", Regexp: regexp.MustCompile(`^(\S+Z )?fatal error: |"level":"fatal"|\bFATAL\b([^:]|: ?[^ ]|$)|Segmentation fault|\bSIGSEGV\b|\bOutOfMemoryError\b`), Words: []string{"fatal", "segmentation fault", "sigsegv", "outofmemoryerror"}},
+		{Name: "fatal", Regexp: regexp.MustCompile(`^(\S+Z )?fatal error: |"level":"fatal"|\bFATAL\b([^:]|: ?[^ ]|$)|Segmentation fault|\bSIGSEGV\b|\bOutOfMemoryError\b|=== \w+ BUG REPORT START`), Words: []string{"fatal", "segmentation fault", "sigsegv", "outofmemoryerror", "bug report start"}},
 		{
 			Name: "corruption", Regexp: regexp.MustCompile(`(?i)data corruption|checksum mismatch|crc mismatch|\bcorrupt(ed)? (data|files?|logs?|snapshots?|wal)\b`),
 			Harmless: regexp.MustCompile(`(?i)\b(no|not|without|0|zero|avoids?|prevents?|check(s|ing)? for|can|could|may|might) ([a-z]+ ){0,2}(data corruption|corrupt)`),

@@ -24,6 +24,7 @@ func TestPatterns(t *testing.T) {
 		{"Segmentation fault (core dumped)", "fatal"},
 		{"[signal SIGSEGV: segmentation violation]", "fatal"},
 		{"java.lang.OutOfMemoryError: Java heap space", "fatal"},
+		{"=== REDIS BUG REPORT START: Cut & paste starting from here ===", "fatal"},
 		{"wal: crc mismatch at 17", "corruption"},
 		{"Checksum Mismatch", "corruption"},
 		{"DATA CORRUPTION", "corruption"},

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"fmt"
 	"sort"
 	"strconv"
 	"strings"
@@ -112,6 +113,9 @@ func (m *kv) Decode(i int) (Op, Effect, error) {
 	case "delete":
 		return Op{Code: CodeWrite, A: history.Nil}, effectOf(h.Type(i)), nil
 	case "append":
+		if _, ok := m.text(m.value(h.In(i))); !ok {
+			return Op{}, Drop, fmt.Errorf("event %d: append needs a string; record appends to lists as transactions", h.Index(i))
+		}
 		return Op{Code: codeAppend, A: m.value(h.In(i))}, effectOf(h.Type(i)), nil
 	case "cas":
 		op, effect, err := register{h: h}.decode(i)

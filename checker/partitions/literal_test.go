@@ -183,6 +183,8 @@ func (l literal) check() (checker.Verdict, []string) {
 			found[partitions.PrecommittedRead+a.key] = true
 		case l[from].typ == history.Fail:
 			found[partitions.G1a+a.key] = true
+		case from > a.op:
+			found[partitions.Phantom+a.key] = true
 		}
 		for _, b := range all {
 			if a.key == b.key && a.offset >= 0 && b.offset >= 0 {
@@ -206,6 +208,9 @@ func (l literal) check() (checker.Verdict, []string) {
 		if l.reaches(i, i, map[int]bool{}) {
 			found[partitions.G1c] = true
 		}
+	}
+	if len(found) == 0 {
+		l.unpolled(found, all)
 	}
 	names := slices.Sorted(maps.Keys(found))
 	if len(names) > 0 {
@@ -326,4 +331,20 @@ func (l literal) reaches(i, target int, visited map[int]bool) bool {
 		}
 	}
 	return false
+}
+
+// unpolled finds acknowledged messages that a consumer lacks when it has read the whole partition.
+func (l literal) unpolled(found map[string]bool, all []seen) {
+	for i, o := range l {
+		for _, m := range all {
+			if o.f != partitions.Lag || o.typ != history.OK || !m.sends || !slices.Contains(o.keys, m.key) || !l.late(o.process, m.key, i) {
+				continue
+			}
+			if !slices.ContainsFunc(all, func(p seen) bool {
+				return p.key == m.key && p.value == m.value && l[p.op].process == o.process && l.begun(o.process, m.key, i) < p.op && p.op < i
+			}) {
+				found[partitions.PollSkip+m.key] = true
+			}
+		}
+	}
 }

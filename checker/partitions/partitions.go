@@ -9,6 +9,8 @@ package partitions
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -84,6 +86,7 @@ func New(limit time.Duration) checker.Checker {
 		c.duplicates()
 		c.cycles(ctx)
 		c.losses()
+		c.unpolled()
 		return found.Done()
 	})
 }
@@ -114,6 +117,7 @@ type check struct {
 	quiet    []time.Duration
 	complete []int32 // by partition: the operation that proves that a consumer read all of it after the last send, or none
 
+	passes    []pass
 	consumers map[history.Process]*consumer
 	mixed     []bool     // by operation: it both sends and polls
 	edges     [][2]int32 // pairs of operations: the second polled a message that the first sent
@@ -131,6 +135,15 @@ type place struct {
 	message int32 // the last message with a known offset, or none
 	row     int32 // the micro-operation that returned the message
 	since   time.Duration
+	values  []int32 // the polled values, if the consumer began after the last send
+	ended   bool    // the consumer has reached the end of the partition
+}
+
+// pass says that a consumer has read a whole partition after the last send.
+type pass struct {
+	partition int32
+	lag       int32   // the operation that found no messages left
+	values    []int32 // the values that the consumer had polled by then
 }
 
 func filled(n int) []int32 {
@@ -299,6 +312,7 @@ func (c *check) poll(p *consumer, i, r, m int32) {
 		c.reached[v] = true
 		if was.since >= c.quiet[k] && was.since > 0 {
 			c.final[v] = true
+			was.values = append(was.values, v)
 			if c.at[m] != none {
 				c.finally[c.at[m]] = v
 			}
@@ -334,8 +348,15 @@ func (c *check) origin(i, m int32, first bool) {
 		c.add(G1a, m, func() string {
 			return fmt.Sprintf("%s. Process %d had sent it at %s, but the send failed.", capital(c.shows(m)), c.h.Process(int(from)), checker.At(c.h.Invoke(int(from))))
 		})
-	case c.mixed[i] && c.mixed[from]:
-		c.edges = append(c.edges, [2]int32{from, i})
+	default:
+		if sent := c.h.Invoke(int(from)); c.h.Return(int(i)) < sent {
+			c.add(Phantom, m, func() string {
+				return capital(c.shows(m)) + ", but its send was invoked only at " + checker.At(sent) + "."
+			})
+		}
+		if c.mixed[i] && c.mixed[from] {
+			c.edges = append(c.edges, [2]int32{from, i})
+		}
 	}
 }
 
@@ -401,13 +422,17 @@ func (c *check) assign(p *consumer, i int32) {
 // lag records which partitions a consumer has read to the end.
 func (c *check) lag(p *consumer, i int32) {
 	left, _ := c.h.Go(c.h.Out(int(i))).(map[string]any)
-	for name, n := range left {
+	for _, name := range slices.Sorted(maps.Keys(left)) {
 		k, ok := c.partition(name)
-		if !ok || n != int64(0) || p.subscribed {
+		if !ok || left[name] != int64(0) || p.subscribed {
 			continue
 		}
-		if at, reads := p.polls[k]; reads && at.since > 0 && at.since >= c.quiet[k] && c.complete[k] == none {
-			c.complete[k] = i
+		if at, reads := p.polls[k]; reads && at.since > 0 && at.since >= c.quiet[k] && !at.ended {
+			at.ended = true
+			c.passes = append(c.passes, pass{k, i, at.values})
+			if c.complete[k] == none {
+				c.complete[k] = i
+			}
 		}
 	}
 }

@@ -265,3 +265,28 @@ func TestFoundBeforeTheTimeLimit(t *testing.T) {
 		t.Errorf("got %v, with %d more looks at the context", r, looks)
 	}
 }
+
+// It is not enough that the consumer at one node finds all messages.
+func TestOneConsumerLacksMessages(t *testing.T) {
+	t.Parallel()
+	one, two := message{"x", 0, 1}, message{"x", 1, 2}
+	for _, polled := range [][]message{nil, {one}, {two}} {
+		l := literal{
+			send(0, 1, 0, history.OK), send(0, 2, 1, history.OK),
+			of(1, partitions.Assign, "x"), poll(1, one, two), of(1, partitions.Lag, "x"),
+			of(2, partitions.Assign, "x"), poll(2, polled...), of(2, partitions.Lag, "x"),
+		}
+		if got := compare(t, l); got != partitions.PollSkip+"x" {
+			t.Errorf("the second consumer polled %v: found %q", polled, got)
+		}
+	}
+}
+
+func TestSendsOfTransactionsAreCalledSends(t *testing.T) {
+	t.Parallel()
+	both := send(1, 2, 0, history.OK)
+	both.f, both.steps = partitions.Txn, append(both.steps, step{})
+	if got := check(t, literal{send(0, 1, 0, history.OK), both}).String(); !strings.Contains(got, "process 1 sent 2") {
+		t.Error(got)
+	}
+}

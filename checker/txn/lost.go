@@ -12,6 +12,9 @@ import (
 // lost finds acknowledged writes that are missing on every node at the end of the run. It uses only
 // reads that were invoked after all writes had ended and all faults were reverted.
 func (t *table) lost() {
+	if !faults.Finished(t.h) {
+		return
+	}
 	var quiet time.Duration
 	for _, s := range faults.Spans(t.h) {
 		if !s.Ended {

@@ -184,6 +184,8 @@ func (t *table) read(k int32) error {
 	for _, m := range t.of(k) {
 		switch {
 		case x.Kind[m] != history.KindRead:
+		case t.reads(m) && x.List[m] >= 0:
+			return fmt.Errorf("event %d reads a list from key %s, which is a register", t.h.Ret(int(t.op[m])), name)
 		case !t.reads(m) || x.Value[m] == history.None:
 			t.at[m] = none
 		case x.Value[m] == history.Nil:

@@ -93,6 +93,12 @@ func (c *check) run(h *history.History, o Options) {
 		c.failed = checker.TimeLimit
 		return
 	}
+	for _, f := range []string{"read", "write", "cas", "get", "put", "append", "delete"} {
+		if slices.Contains(h.Fs(), f) {
+			c.failed = "the history has the operation " + f + " outside of transactions; record it as a transaction with one step"
+			return
+		}
+	}
 	x, err := h.Txns()
 	if err != nil {
 		c.failed = err.Error()

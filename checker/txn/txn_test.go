@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 )
 
@@ -121,6 +122,13 @@ func TestLostWrite(t *testing.T) {
 	if r := New(Options{Level: Serializable}).Check(t.Context(), h); r.Verdict != checker.Valid {
 		t.Errorf("without final reads, found %v", r)
 	}
+	killed, interrupted := *h, *h
+	killed.Ended, interrupted.Faults = false, []history.Event{faults.Problem(faults.Interrupted)}
+	for _, h := range []*history.History{&killed, &interrupted} {
+		if r := New(Options{Level: Serializable, Final: true}).Check(t.Context(), h); r.Verdict != checker.Valid {
+			t.Errorf("in a run that ended before its final reads, found %v", r)
+		}
+	}
 }
 
 // After writes of unknown outcome, it is unknown which of two acknowledged writes was overwritten.
@@ -134,12 +142,30 @@ func TestOverwritten(t *testing.T) {
 	}
 }
 
+// The value that the transaction read is no phantom.
+func TestWritesOutsideOfTransactions(t *testing.T) {
+	t.Parallel()
+	read := []any{[]any{"r", "x", int64(1)}}
+	h, err := history.Of(
+		history.Event{Time: 1, F: "write", Key: "x", Value: int64(1)},
+		history.Event{Time: 2, Process: 1, F: "txn", Value: read},
+		history.Event{Time: 3, Process: 1, F: "txn", Value: read, Type: history.OK},
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := New(Options{}).Check(t.Context(), h); r.Verdict != checker.Unknown {
+		t.Error(r)
+	}
+}
+
 func TestRefused(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"p0 0-9 x+1\np1 0-9 x+1":     "1 was written to key x twice, by events 0 and 1",
 		"p0 0-9 x+1\np1 0-9 x:2":     "as a list and as a register",
 		"p0 0-9 x+1\np1 0-9 x=1":     "which is a list",
+		"p0 0-9 x:1\np1 0-9 x=[1]":   "which is a register",
 		"p0 0-9! x+1\np1 0-9? x=nil": "no transaction committed",
 	} {
 		r := New(Options{}).Check(t.Context(), build(parse(t, text)))

@@ -167,6 +167,9 @@ func (r *run) record(ctx context.Context) (err error) {
 	}()
 	r.startWorkers()
 	err = r.phases(ctx, mainCtx, clock)
+	if ctx.Err() != nil {
+		r.problems.add(faults.Interrupted)
+	}
 	whole = true
 	return err
 }
@@ -249,15 +252,12 @@ func (r *run) phases(ctx, mainCtx context.Context, clock func() time.Duration) e
 		if e := r.recorder.Err(); e != nil {
 			return fmt.Errorf("faultline: cannot write the history: %w", e)
 		}
-		if len(r.problems.all()) == 0 {
-			r.problems.add("the run was interrupted before its end")
-		}
 		return nil
 	}
 	r.enter("settle")
 	r.reverted = r.Runtime.Now()
 	late, err := r.ready(ctx, r.settle(), false)
-	if err != nil {
+	if err != nil && ctx.Err() == nil {
 		r.problems.add(fmt.Sprintf("not all nodes recovered after the last fault was reverted: %v", err))
 	}
 	r.recover(mainCtx, clock)
@@ -307,7 +307,7 @@ func (r *run) final(ctx context.Context, clock func() time.Duration) error {
 		return nil
 	}
 	r.enter("final")
-	ctx, cancel := r.Runtime.WithTimeout(ctx, r.Limits.Final)
+	limited, cancel := r.Runtime.WithTimeout(ctx, r.Limits.Final)
 	defer cancel()
 	keys := r.source.keys()
 	if len(r.Cluster.Nodes()) == 1 {
@@ -318,9 +318,9 @@ func (r *run) final(ctx context.Context, clock func() time.Duration) error {
 			r.moveWorkers()
 		}
 		r.source.restart(r.Workload.Final(keys))
-		r.work(ctx, clock)
+		r.work(limited, clock)
 	}
-	if ctx.Err() != nil {
+	if limited.Err() != nil && ctx.Err() == nil {
 		r.problems.add("the final operations did not end in time")
 	}
 	return nil

@@ -23,6 +23,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/runner"
 	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/reports/live"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 	"github.com/faultline-dev/faultline/workloads/register"
@@ -395,6 +396,25 @@ func TestRunStopsAndStillReports(t *testing.T) {
 			t.Errorf("%d operations were kept, the cluster was taken down %d times", res.Ops.OK, m.downs)
 		}
 	})
+}
+
+func TestInterruptionIsNotBlamedOnTheSystem(t *testing.T) {
+	for _, stage := range []string{"settle", "final"} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			test := newTest(t, &memory{latency: time.Millisecond})
+			test.Runtime = cluster.Real()
+			test.Progress = func(s live.Snapshot) {
+				if s.Stage == stage {
+					cancel()
+				}
+			}
+			if res, err := runner.Run(ctx, test); err != nil || res.Reason != "the run was interrupted before its end" {
+				t.Errorf("%s: got %v (%s), error %v", stage, res.Verdict, res.Reason, err)
+			}
+		})
+	}
 }
 
 func TestRunThatCannotTest(t *testing.T) {
