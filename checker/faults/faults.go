@@ -76,7 +76,7 @@ func (s Span) Obstacle() string {
 	}
 	e, _ := s.Gone.(map[string]any)
 	_, why, _ := strings.Cut(fmt.Sprint(e["skipped"]), "skipped: ")
-	return why
+	return strings.ReplaceAll(why, "\n", "; ")
 }
 
 // DamagesSynced reports whether the fault changed data that the store had already synced to disk. A

@@ -152,6 +152,7 @@ type job struct {
 
 	detail Detail
 	length time.Duration // sum of the lengths of all overlaps
+	usable bool          // some client could rely on a lock that it had acquired
 }
 
 // moment is the time of an event, and its operation.
@@ -171,6 +172,9 @@ func check(ctx context.Context, h *history.History, o Options) checker.Result {
 	for key, ops := range j.byKey() {
 		holds := j.holds(ops)
 		j.Figures["holds"] += float64(len(holds))
+		j.usable = j.usable || slices.ContainsFunc(holds, func(x hold) bool {
+			return x.ret < x.bound || x.until == 0 && o.Promise != WithinLease
+		})
 		holds = slices.DeleteFunc(holds, func(x hold) bool { return x.end.at <= x.ret })
 		j.overlaps(h.Keys()[key], holds)
 		j.fences(h.Keys()[key], ops)
@@ -203,6 +207,9 @@ func (j *job) finish() checker.Result {
 	}
 	if f["holds"] == 0 && j.Verdict == checker.Valid {
 		j.Unknown("no client acquired a lock")
+	}
+	if !j.usable && j.o.Promise != FencedData && j.Verdict == checker.Valid {
+		j.Unknown("every lease had ended when its acquire returned, so two holders could not be noticed: use a longer --opt ttl")
 	}
 	slices.SortStableFunc(j.detail.Losses, func(a, b Loss) int { return cmp.Compare(a.At, b.At) })
 	j.Detail = j.detail
