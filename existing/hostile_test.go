@@ -110,8 +110,7 @@ func TestMachinesWithMuchOutput(t *testing.T) {
 func TestMachineStopsReading(t *testing.T) {
 	l := hostile(t, func(command string, c ssh.Channel) {
 		if !system(command, c) {
-			const window = 2 << 20 // what the server accepts without reading
-			_, _ = io.CopyN(io.Discard, c, programSize-window)
+			_, _ = io.CopyN(io.Discard, c, programSize)
 			_, _ = io.WriteString(c, "ready\n")
 		}
 	})
@@ -120,6 +119,9 @@ func TestMachineStopsReading(t *testing.T) {
 	m, err := start(ctx, l, "127.0.0.1", nil)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if _, err := m.Write(make([]byte, programSize)); err == nil {
+		t.Error("the machine accepted everything without reading")
 	}
 	w := links.NewWire("n1", m)
 	m.keep(ctx, w)
