@@ -149,7 +149,7 @@ func recorded(r rundir.Test) Test {
 	case t.Nemesis == "":
 		t.Nemesis = "none"
 	}
-	if t.Addresses != "" {
+	if t.Addresses != "" || t.Target != "" {
 		t.Version = "" // the nodes reported it; a test cannot choose it
 	}
 	if t.Rate == 0 {
