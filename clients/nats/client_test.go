@@ -92,6 +92,18 @@ func TestLostDeliveriesAreNoLostMessages(t *testing.T) {
 	}
 }
 
+func TestAFailedPollKeepsThePosition(t *testing.T) {
+	seven := message(`{"message":{"seq":4,"data":"Nw=="}}`)
+	c := answering(t, seven, refusal(10008), seven, refusal(10037))
+	c.target.Options["polls"] = pollGet
+	if _, err := c.Poll(t.Context()); err == nil || c.assigned["k"] != (position{}) {
+		t.Errorf("got %v at %v", err, c.assigned)
+	}
+	if r, err := c.Poll(t.Context()); fmt.Sprint(r.Value) != "map[k:[[4 7]]]" || c.assigned["k"].last != 4 {
+		t.Errorf("got %v, %v at %v", r.Value, err, c.assigned)
+	}
+}
+
 func TestAMissingStreamIsLostOnlyAfterAWhile(t *testing.T) {
 	c := answering(t, refusal(10059), refusal(10059))
 	if r, err := c.Lag(t.Context()); err == nil {

@@ -19,6 +19,8 @@ import (
 const (
 	// pollMost is the maximum number of messages of one poll.
 	pollMost = 512
+	// getMost is the same for polls=get, which needs a request for each message.
+	getMost = 32
 	// idleMost is the time after which the servers remove a consumer that nobody polls.
 	idleMost = 5 * time.Second
 	// missingMost is how long the servers must deny that the log's stream exists until it counts
@@ -76,6 +78,9 @@ func (c *Client) Poll(ctx context.Context) (history.Reply, error) {
 	defer c.mu.Unlock()
 	ctx, cancel := clients.Limited(ctx, c.target.Timeout)
 	defer cancel()
+	if c.target.Options.String("polls") == pollGet {
+		return c.getNext(ctx)
+	}
 	if c.consumer == nil && len(c.assigned) > 0 {
 		if err := c.unlessLost(ctx, c.createConsumer(ctx)); err != nil {
 			return history.Reply{}, history.Definite(err)
@@ -96,17 +101,51 @@ func (c *Client) Poll(ctx context.Context) (history.Reply, error) {
 	return history.Reply{Value: polled, Node: c.consumer.node}, nil
 }
 
+// progress collects the messages of a poll. Its positions replace the client's if the poll succeeds.
+type progress struct {
+	polled    map[string]any
+	positions map[string]position
+}
+
+func (c *Client) progress() progress { return progress{map[string]any{}, maps.Clone(c.assigned)} }
+
+func (p progress) add(key string, seq uint64, value any) {
+	list, _ := p.polled[key].([]any)
+	p.polled[key] = append(list, []any{int64(seq), value})
+	p.positions[key] = position{last: seq, count: p.positions[key].count + 1}
+}
+
+// getNext polls without a consumer.
+func (c *Client) getNext(ctx context.Context) (history.Reply, error) {
+	p, left := c.progress(), getMost
+	for key := range c.assigned {
+		for ; left > 0; left-- {
+			r, err := c.get(ctx, c.name, map[string]any{"next_by_subj": c.subject(key), "seq": p.positions[key].last + 1})
+			if err := c.unlessLost(ctx, err); err != nil {
+				return history.Reply{}, history.Definite(err)
+			}
+			if r.Version == 0 {
+				break
+			}
+			p.add(key, uint64(r.Version), r.Value)
+		}
+	}
+	c.assigned = p.positions
+	return history.Reply{Value: p.polled}, nil
+}
+
 // unlessLost returns err, or nil if the log's stream has been missing for missingMost.
 func (c *Client) unlessLost(ctx context.Context, err error) error {
 	if code(err) != jetstream.JSErrCodeStreamNotFound {
 		c.missing = time.Time{}
 		return err
 	}
-	if pause(ctx); c.missing.IsZero() {
+	if c.missing.IsZero() {
 		c.missing = time.Now()
 	} else if time.Since(c.missing) >= missingMost {
 		return nil
 	}
+	pause(ctx)
 	return err
 }
 
@@ -132,14 +171,14 @@ func (c *Client) createConsumer(ctx context.Context) error {
 	return nil
 }
 
-// fetch returns the consumer's next messages. It advances the positions only if it succeeds.
+// fetch returns the consumer's next messages.
 func (c *Client) fetch(ctx context.Context) (map[string]any, error) {
 	o := c.consumer
 	request := fmt.Appendf(nil, `{"batch":%d,"no_wait":true}`, pollMost)
 	if err := c.conn.PublishRequest(apiPrefix+"CONSUMER.MSG.NEXT."+c.name+"."+o.name, o.inbox.Subject, request); err != nil {
 		return nil, err
 	}
-	polled, assigned := map[string]any{}, maps.Clone(c.assigned)
+	p := c.progress()
 	for range pollMost {
 		m, err := o.inbox.NextMsgWithContext(ctx)
 		if err != nil {
@@ -158,13 +197,11 @@ func (c *Client) fetch(ctx context.Context) (map[string]any, error) {
 		}
 		key, seq := strings.TrimPrefix(m.Subject, c.subject("")), meta.Sequence.Stream
 		if began, ok := o.began[key]; ok && seq > began.last {
-			list, _ := polled[key].([]any)
-			polled[key] = append(list, []any{int64(seq), clients.Decode(string(m.Data))})
-			assigned[key] = position{last: seq, count: assigned[key].count + 1}
+			p.add(key, seq, clients.Decode(string(m.Data)))
 		}
 	}
-	c.assigned = assigned
-	return polled, nil
+	c.assigned = p.positions
+	return p.polled, nil
 }
 
 // Lag implements log.Log. It asks the stream's leader how many messages each partition has.

@@ -32,9 +32,13 @@ const (
 	routePort   = "route"
 )
 
+// Values of the options "reads" and "polls".
 const (
-	readAny    = "any"
-	readLeader = "leader"
+	readAny, readLeader   = "any", "leader"
+	pollConsumer, pollGet = "consumer", "get"
+)
+
+const (
 	// replicasMost is JetStream's limit for the replicas of a stream.
 	replicasMost = 5
 	// election is the longest election timeout of JetStream. It cannot be configured.
@@ -52,6 +56,11 @@ func System() clients.System {
 		Doc:  "NATS JetStream 2.10 and newer, built from its Go module",
 		Options: []options.Option{
 			reads,
+			{
+				Name: "polls", Kind: options.String, Default: pollConsumer, Values: []string{pollConsumer, pollGet},
+				Mode: true, Only: []string{"log"}, Vary: []string{pollConsumer, pollGet},
+				Doc: "how clients read a log: with a consumer on any replica, or by getting single messages from the leader",
+			},
 			{Name: "sync", Kind: options.String, Default: "2m", Values: []string{"2m", "always"}, Doc: "JetStream's sync_interval: when a server syncs its files"},
 			{Name: "replicas", Kind: options.Int, Default: "0", Min: "0", Max: strconv.Itoa(replicasMost), Doc: "number of replicas of each stream; 0 for one on each node, at most 5"},
 		},

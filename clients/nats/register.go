@@ -37,13 +37,19 @@ func (c *Client) Read(ctx context.Context, key string) (history.Reply, error) {
 	if c.target.Options.String("reads") == readAny {
 		return c.readDirect(ctx, key)
 	}
+	return c.get(ctx, c.bucket(), map[string]any{"last_by_subj": c.entry(key)})
+}
+
+// get asks the leader of a stream for one message. The version of the reply is the message's
+// sequence, or 0 if there is no such message.
+func (c *Client) get(ctx context.Context, stream string, request map[string]any) (history.Reply, error) {
 	var r struct {
 		Message struct {
 			Seq  int64
 			Data []byte
 		}
 	}
-	switch err := c.api(ctx, "STREAM.MSG.GET."+c.bucket(), map[string]any{"last_by_subj": c.entry(key)}, &r); {
+	switch err := c.api(ctx, "STREAM.MSG.GET."+stream, request, &r); {
 	case code(err) == jetstream.JSErrCodeMessageNotFound:
 		return history.Reply{}, nil
 	case err != nil:

@@ -65,7 +65,8 @@ func eachStream(ctx context.Context, t clients.Target, f func(c *Client, stream 
 		return err
 	}
 	defer func() { _ = c.Close() }()
-	for _, stream := range []string{c.name, c.bucket()} {
+	// The log comes last, because NATS 2.10.22 loses only the stream that was created last.
+	for _, stream := range []string{c.bucket(), c.name} {
 		if err := f(c, stream); err != nil && code(err) != jetstream.JSErrCodeStreamNotFound {
 			return err
 		}

@@ -37,18 +37,17 @@ runs:
     repeat: 5 of 5
     expect: valid
 
-  # nats-io/nats-server#6888
+  # nats-io/nats-server#6888. The servers lose the last change of their metadata. So the clients
+  # must not create consumers after the stream.
   - name: NATS 2.10.22, all nodes killed
     version: 2.10.22
-    nemesis: kill:all
-    time: 30s
-    opts: {kill.interval: 7s, kill.for: 1s}
+    plan: '{time: 20s, steps: [{fault: kill:all, at: 4s, for: 1s}]}'
+    opts: {polls: get}
     expect:
       anomalies: lost-write
   - name: NATS 2.10.23, all nodes killed
     version: 2.10.23
-    nemesis: kill:all
-    time: 30s
-    opts: {kill.interval: 7s, kill.for: 1s}
+    plan: '{time: 20s, steps: [{fault: kill:all, at: 4s, for: 1s}]}'
+    opts: {polls: get}
     repeat: 5 of 5
     expect: valid
