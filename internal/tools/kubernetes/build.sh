@@ -11,16 +11,15 @@ export CGO_ENABLED=0 GOWORK=off
 
 new_module() { mkdir "$work/$1" && cd "$work/$1" && go mod init "$1" && go mod edit -require "$2"; }
 
-if [ ! -e "$bin/kubectl" ]; then
+if ! ls "$bin"/kube{-apiserver,-controller-manager,-scheduler,let,ctl} &>/dev/null; then
   new_module kubernetes "k8s.io/kubernetes@v$kubernetes"
   # Kubernetes replaces the other modules of its repository by folders. Use their releases.
   for module in $(awk '/=> \.\/staging/ {print $1}' "$(go list -mod=mod -m -f '{{.GoMod}}' "k8s.io/kubernetes@v$kubernetes")"); do
     go mod edit -replace "$module=$module@v0.${kubernetes#1.}"
   done
-  for program in kube-apiserver kube-controller-manager kube-scheduler kubelet kubectl; do
-    go build -mod=mod -trimpath -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=v$kubernetes" \
-      -o "$bin/" "k8s.io/kubernetes/cmd/$program"
-  done
+  go mod edit -tool=k8s.io/kubernetes/cmd/{kube-apiserver,kube-controller-manager,kube-scheduler,kubelet,kubectl}
+  go mod tidy
+  go build -trimpath -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=v$kubernetes" -o "$bin/" tool
 fi
 
 if [ ! -e "$bin/coredns" ]; then
@@ -36,7 +35,8 @@ import (
 
 func main() { coremain.Run() }
 END
-  go build -mod=mod -trimpath -ldflags '-s -w' -o "$bin/" .
+  go mod tidy
+  go build -trimpath -ldflags '-s -w' -o "$bin/" .
 fi
 
 if [ ! -e "$bin/catatonit" ]; then
