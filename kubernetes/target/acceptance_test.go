@@ -121,7 +121,8 @@ func TestKubernetesCommandInReadme(t *testing.T) {
 	if m == nil {
 		t.Fatal("README.md has no command with --target")
 	}
-	run(t, 0, strings.Fields("run --system redis --workload set --target statefulset/redis --time 3s --rate 200")...) // without the fault
+	control := run(t, 0, strings.Fields("run --system redis --workload set --target statefulset/redis --time 3s --rate 200")...)
+	run(t, 0, "replay", "--target", "statefulset/redis", filepath.Join(control.Runs, rundir.Latest))
 	o := run(t, 1, strings.Fields(m[1])...)
 	if t.Log(o.Output); o.Results.AnomalyCounts()["lost"] == 0 {
 		t.Errorf("anomalies: %v", o.Results.AnomalyCounts())

@@ -92,8 +92,9 @@ func (p *pod) list(skip map[int]bool) []process {
 		}
 		network, err := os.Readlink(dir + "/ns/net") // zombies have none
 		status, _ := os.ReadFile(dir + "/status")
+		command, _ := os.ReadFile(dir + "/cmdline")
 		// Stopping runc while it prepares a container would block the kubelet.
-		if err == nil && !strings.HasPrefix(string(status), "Name:\trunc:") {
+		if err == nil && len(command) > 0 && !strings.HasSuffix(string(command), "runc\x00init\x00") {
 			all = append(all, process{pid, m[2], network, strings.Contains(string(status), "\nState:\tT")})
 		}
 	}

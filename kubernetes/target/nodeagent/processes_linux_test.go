@@ -28,9 +28,10 @@ type machine struct {
 	signals map[int]syscall.Signal // the last signal of each process
 }
 
-func (m machine) start(pid int, cgroup string) {
+func (m machine) start(pid int, cgroup, command string) {
 	dir := fmt.Sprint(m.proc, "/", pid)
-	err := errors.Join(os.MkdirAll(dir+"/ns", 0o700), os.Symlink("net:[1]", dir+"/ns/net"), os.WriteFile(dir+"/cgroup", []byte(cgroup), 0o600))
+	err := errors.Join(os.MkdirAll(dir+"/ns", 0o700), os.Symlink("net:[1]", dir+"/ns/net"),
+		os.WriteFile(dir+"/cgroup", []byte(cgroup), 0o600), os.WriteFile(dir+"/cmdline", []byte(command), 0o600))
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -53,10 +54,10 @@ func TestOnlyTheTargetIsSignalled(t *testing.T) {
 		},
 	} {
 		m := machine{t, t.TempDir(), map[int]syscall.Signal{}}
-		m.start(1, "0::/init.scope")
-		m.start(2, cgroup(uid, id("a"))) // the sandbox
-		m.start(3, cgroup(uid, id("b")))
-		m.start(4, cgroup(stranger, id("c")))
+		m.start(1, "0::/init.scope", "init")
+		m.start(2, cgroup(uid, id("a")), "pause")
+		m.start(3, cgroup(uid, id("b")), "db")
+		m.start(4, cgroup(stranger, id("c")), "db")
 		if _, _, err := find(m.proc, uid, []string{id("c")}); err == nil {
 			t.Error("found the container of another pod")
 		}
@@ -75,7 +76,8 @@ func TestOnlyTheTargetIsSignalled(t *testing.T) {
 		}
 		expect(cluster.Paused, cluster.Paused, false)
 		expect(cluster.Dead, cluster.Dead, false)
-		m.start(5, cgroup(uid, id("d"))) // the kubelet restarts the container
+		m.start(5, cgroup(uid, id("d")), "db") // the kubelet restarts the container
+		m.start(6, cgroup(uid, id("d")), "runc\x00init\x00")
 		p.notice()
 		expect(cluster.Dead, cluster.Dead, true)
 		expect(cluster.Running, cluster.Running, true)
