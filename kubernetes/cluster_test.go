@@ -62,6 +62,20 @@ func TestEntryPointOfOtherImages(t *testing.T) {
 	}
 }
 
+func TestOtherImagesAreNotPrivileged(t *testing.T) {
+	for declared, given := range map[string]string{"mystore:1": "", "faultline/redis": "mystore:1"} {
+		s := single(cluster.Container{Image: declared, Entrypoint: []string{"start"}, Data: "/data"})
+		s.Image, s.Disks = given, true
+		if _, err := specs(s, "own"); err == nil || !strings.Contains(err.Error(), "mystore:1 in a privileged container") {
+			t.Errorf("%s: %v", declared, err)
+		}
+		s.Access = options.Values{"privileged": "true"}
+		if _, err := specs(s, "own"); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 func TestPodsAreConfined(t *testing.T) {
 	s := single(cluster.Container{Data: "/data"})
 	for _, s.Disks = range []bool{false, true} {

@@ -29,6 +29,9 @@ func Environment() clients.Environment {
 		Options: []options.Option{{
 			Name: "entrypoint", Kind: options.String,
 			Doc: "command that starts your own image, if the system names none",
+		}, {
+			Name: "privileged", Kind: options.Bool, Default: "false",
+			Doc: "allow disk faults with your own image, which then has full access to the cluster's machines",
 		}},
 		New: func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {
 			client, err := api.Connect("")
@@ -67,9 +70,13 @@ func complete(c *cluster.Container, s clients.Setup, own string) (err error) {
 	switch {
 	case c.Image == "":
 		c.Image, entrypoint = own, []string{pods.Binary}
-	case !images.Ours(c.Image):
-	case s.Image != "":
-		c.Image = s.Image
+	case !images.Ours(c.Image) || s.Image != "":
+		if images.Ours(c.Image) {
+			c.Image = s.Image
+		}
+		if s.Disks && !s.Access.Bool("privileged") {
+			return exit.Usagef("disk faults would run the image %s in a privileged container, with full access to the cluster's machines; if you trust it, add --opt privileged=true", c.Image)
+		}
 	default:
 		if c.Image, entrypoint, err = images.Describe(s.System.Images, c.Image); err != nil {
 			return err

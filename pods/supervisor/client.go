@@ -3,6 +3,7 @@ package supervisor
 import (
 	"archive/tar"
 	"bufio"
+	"compress/gzip"
 	"context"
 	"encoding/json"
 	"errors"
@@ -157,13 +158,22 @@ func (c *Client) Log(ctx context.Context, since time.Time) io.ReadCloser {
 
 // Archive opens the system's data as a tar file. It returns nil if the container has no data.
 func (c *Client) Archive(ctx context.Context) io.ReadCloser {
-	switch c.volume {
+	folder := c.volume
+	switch folder {
 	case "":
 		return nil
 	case disk.Folder:
-		return c.read(ctx, request{Op: opArchive, Path: disk.Files})
+		folder = disk.Files
 	}
-	return c.read(ctx, request{Op: opArchive, Path: c.volume})
+	return piped(func(w io.Writer) error {
+		packed := c.read(ctx, request{Op: opArchive, Path: folder})
+		defer packed.Close()
+		z, err := gzip.NewReader(packed)
+		if err == nil {
+			_, err = io.Copy(w, z)
+		}
+		return err
+	})
 }
 
 // Copy copies a folder of this machine to pods.FilesDir.

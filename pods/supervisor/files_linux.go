@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bufio"
 	"bytes"
+	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
@@ -105,7 +106,10 @@ func (f *files) beginArchive(folder string) {
 	}
 	r, w := io.Pipe()
 	f.archive = r
-	go func() { w.CloseWithError(archive(tar.NewWriter(w), folder)) }()
+	go func() {
+		z, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // many systems fill their files with zeros in advance
+		w.CloseWithError(errors.Join(archive(tar.NewWriter(z), folder), z.Close()))
+	}()
 }
 
 // archive writes the folders and regular files in a folder. The system may change them meanwhile.

@@ -44,7 +44,7 @@ const (
 	opWipe    = "wipe"    // empty the folder Path
 	opWrite   = "write"   // create Path with Mode, and write Data at Offset; for a link, Data is its target
 	opLog     = "log"     // return a chunk of the log at Offset
-	opArchive = "archive" // return the next chunk of a tar file of the folder Path; Offset 0 begins a new one
+	opArchive = "archive" // return the next chunk of a tar.gz file of the folder Path; Offset 0 begins a new one
 )
 
 // chunk is the maximum length of Data. The encoded message must fit into a line of the agent.
