@@ -1,6 +1,6 @@
 # Real stores in containers, under twelve minutes.
 name: ci
-description: etcd, ZooKeeper, Redis and the bundled Raft store in containers, under faults; each sound where it must be, and caught where it cannot be.
+description: Real systems and the bundled Raft store in containers, under faults; each sound where it must be, and caught where it cannot be.
 budget: 12m
 defaults:
   retries-unknown: 1 # a busy machine can leave a run without the successes that it needs
@@ -46,6 +46,23 @@ runs:
     repeat: at least 1 of 2
     expect:
       anomalies: stale-read|lost-write|nonlinearizable
+  - name: NATS keeps its stream
+    system: nats
+    workload: log
+    rate: 200
+    time: 8s
+    nemesis: pause:leader
+    opts: {pause.for: 1s, pause.interval: 4s}
+    expect: valid
+  - name: Kafka's transactions and groups
+    system: kafka
+    workload: log
+    keys: 3
+    rate: 100
+    time: 12s
+    nemesis: pause:leader
+    opts: {producer: transactional, consumer: subscribe, timeout: 3s, pause.for: 1s, pause.interval: 6s}
+    expect: valid
   - name: etcd's guarded lock
     system: etcd
     workload: lock

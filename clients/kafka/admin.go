@@ -64,7 +64,7 @@ func look(ctx context.Context, t clients.Target, f func(context.Context, view) e
 		return err
 	}
 	defer func() { _ = c.Close() }()
-	all, live, err := c.metadata(ctx, nil)
+	all, live, err := c.metadata(ctx, c.home, nil)
 	if err != nil {
 		return fmt.Errorf("kafka: %w", err)
 	}

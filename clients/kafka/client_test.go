@@ -175,13 +175,24 @@ func TestAccess(t *testing.T) {
 		if err := clean(t.Context(), target, access.Space); err != nil {
 			t.Fatal(err)
 		}
-		if left, _, err := session(t, target).metadata(t.Context(), nil); len(left) != 1 || left["other"].leader == nil {
+		c := session(t, target)
+		if left, _, err := c.metadata(t.Context(), c.home, nil); len(left) != 1 || left["other"].leader == nil {
 			t.Errorf("topics after the run: %v, %v", left, err)
 		}
 		access.Password = "wrong"
 		if _, target = fake(t, given{"sasl": name}, access, opts...); ready(t.Context(), target) == nil {
 			t.Errorf("%s: a wrong password works", name)
 		}
+	}
+}
+
+func TestLagIgnoresFormerLeaders(t *testing.T) {
+	k, target := fake(t, nil, clients.Access{})
+	c := session(t, target)
+	mustSend(t, c, 1)
+	answer(k, &kmsg.MetadataResponse{Topics: []kmsg.MetadataResponseTopic{{Topic: new("k"), Partitions: []kmsg.MetadataResponseTopicPartition{{LeaderEpoch: 9}}}}})
+	if r, err := c.Lag(t.Context()); err == nil {
+		t.Errorf("got %v", r.Value)
 	}
 }
 

@@ -135,6 +135,9 @@ func (c *Client) Lag(ctx context.Context) (history.Reply, error) {
 		if err := c.locate(ctx, topics...); err != nil {
 			return history.Reply{}, history.Definite(err)
 		}
+		if err := c.confirm(ctx, topics); err != nil {
+			return history.Reply{}, history.Definite(err)
+		}
 		ends, err := c.ends(ctx, topics)
 		left := map[string]any{}
 		for t, end := range ends {

@@ -20,14 +20,14 @@ type partition struct {
 	leader *broker // nil if there is none
 }
 
-// metadata asks the client's node for topics, or for all topics if the list is nil. It leaves out
+// metadata asks a broker for topics, or for all topics if the list is nil. It leaves out
 // topics that do not exist. It also returns the brokers that are not fenced, by their IDs.
-func (c *Client) metadata(ctx context.Context, topics []string) (map[string]partition, map[int32]*broker, error) {
+func (c *Client) metadata(ctx context.Context, at *broker, topics []string) (map[string]partition, map[int32]*broker, error) {
 	req := &kmsg.MetadataRequest{Version: 12}
 	for _, t := range topics {
 		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &t})
 	}
-	r, err := req.RequestWith(ctx, c.home)
+	r, err := req.RequestWith(ctx, at)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -52,7 +52,7 @@ func (c *Client) refresh(ctx context.Context, topics []string) (missing []string
 	if len(topics) == 0 {
 		return nil, nil
 	}
-	found, _, err := c.metadata(ctx, topics)
+	found, _, err := c.metadata(ctx, c.home, topics)
 	for _, t := range topics {
 		if c.partitions[t] = found[t]; found[t].topic == "" {
 			missing = append(missing, t)
@@ -104,6 +104,26 @@ func (c *Client) create(ctx context.Context, topics []string) error {
 	for _, t := range r.Topics {
 		if err := kerr.ErrorForCode(t.ErrorCode); err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
 			return err
+		}
+	}
+	return nil
+}
+
+// confirm returns an error if any node knows a newer leader of a topic than the client does. A former
+// leader answers until it learns this. A minority of the nodes may be down.
+func (c *Client) confirm(ctx context.Context, topics []string) error {
+	down := 0
+	for _, b := range c.brokers {
+		found, _, err := c.metadata(ctx, b, topics)
+		if err != nil {
+			if down++; 2*down >= len(c.brokers) {
+				return err
+			}
+		}
+		for _, t := range topics {
+			if found[t].LeaderEpoch > c.partitions[t].LeaderEpoch {
+				return fmt.Errorf("%s knows a newer leader of %s", b.node.Name, t)
+			}
 		}
 	}
 	return nil

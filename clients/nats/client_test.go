@@ -104,8 +104,26 @@ func TestAFailedPollKeepsThePosition(t *testing.T) {
 	}
 }
 
+// TestLag has a leader with 3 messages, and a replica that has lost the first two.
+func TestLag(t *testing.T) {
+	ack, end := message(`{"seq":3}`), onlyStatus(endOfBatch)
+	info := message(`{"state":{"last_seq":3,"subjects":{"faultline.k":3}}}`)
+	c := answering(t, message("{}"), end, ack, info, end, ack, info, delivery(1, 3)+end, ack, info, message(`{"seq":9}`), info)
+	for _, want := range []string{"map[k:3]", "map[k:3]", "map[k:0]"} {
+		if _, err := c.Poll(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if r, err := c.Lag(t.Context()); fmt.Sprint(r.Value) != want {
+			t.Errorf("got %v, %v; want %s", r.Value, err, want)
+		}
+	}
+	if _, err := c.Lag(t.Context()); err == nil {
+		t.Error("the answer of a former leader counts")
+	}
+}
+
 func TestAMissingStreamIsLostOnlyAfterAWhile(t *testing.T) {
-	c := answering(t, refusal(10059), refusal(10059))
+	c := answering(t, onlyStatus("503"), refusal(10059), onlyStatus("503"), refusal(10059))
 	if r, err := c.Lag(t.Context()); err == nil {
 		t.Errorf("at first: got %v", r.Value)
 	}

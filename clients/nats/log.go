@@ -1,8 +1,10 @@
 package nats
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -26,6 +28,8 @@ const (
 	// missingMost is how long the servers must deny that the log's stream exists until it counts
 	// as lost. A server that has just started may not know the stream yet.
 	missingMost = 5 * time.Second
+	// marker is the partition to which Lag sends. It is not part of the history.
+	marker = "marker"
 )
 
 // position says how far a client has read a partition.
@@ -40,7 +44,9 @@ type consumer struct {
 	name, node string
 	inbox      *driver.Subscription
 	began      map[string]position // the client's positions when the consumer was created
-	delivered  uint64
+	delivered  uint64              // number of deliveries
+	last       uint64              // sequence of the last one
+	counted    streamInfo          // the stream at an earlier call of Lag
 }
 
 // subject returns the subject of a partition.
@@ -154,6 +160,7 @@ func (c *Client) createConsumer(ctx context.Context) error {
 	config := jetstream.ConsumerConfig{
 		Name: rand.Text(), DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: math.MaxUint64,
 		AckPolicy: jetstream.AckNonePolicy, Replicas: 1, MemoryStorage: true, InactiveThreshold: idleMost,
+		FilterSubjects: []string{c.subject(marker)},
 	}
 	for k, p := range c.assigned {
 		config.FilterSubjects = append(config.FilterSubjects, c.subject(k))
@@ -196,6 +203,7 @@ func (c *Client) fetch(ctx context.Context) (map[string]any, error) {
 			return nil, fmt.Errorf("nats: received delivery %d of the consumer, expected %d", meta.Sequence.Consumer, o.delivered)
 		}
 		key, seq := strings.TrimPrefix(m.Subject, c.subject("")), meta.Sequence.Stream
+		o.last = seq
 		if began, ok := o.began[key]; ok && seq > began.last {
 			p.add(key, seq, clients.Decode(string(m.Data)))
 		}
@@ -204,20 +212,37 @@ func (c *Client) fetch(ctx context.Context) (map[string]any, error) {
 	return p.polled, nil
 }
 
-// Lag implements log.Log. It asks the stream's leader how many messages each partition has.
+// Lag implements log.Log. It compares what the client has polled with what the stream's leader has.
+// Messages that the consumer has passed without delivering them do not count, so that the checker
+// reports a replica that lacks them.
 func (c *Client) Lag(ctx context.Context) (history.Reply, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	info, err := c.info(ctx, c.name, map[string]any{"subjects_filter": c.subject(">")})
+	now, err := c.count(ctx)
 	if err := c.unlessLost(ctx, err); err != nil {
 		return history.Reply{}, history.Definite(err)
 	}
-	if listed := len(info.State.Subjects); listed < info.State.NumSubjects {
-		return history.Reply{}, history.Definite(fmt.Errorf("nats: the server lists only %d of %d subjects", listed, info.State.NumSubjects))
+	var passed map[string]int64
+	if o := c.consumer; o != nil && int64(o.last) >= o.counted.State.Last {
+		passed, o.counted = o.counted.State.Subjects, now
 	}
 	left := map[string]any{}
 	for k, p := range c.assigned {
-		left[k] = max(0, info.State.Subjects[c.subject(k)]-p.count)
+		left[k] = max(0, now.State.Subjects[c.subject(k)]-max(p.count, passed[c.subject(k)]))
 	}
-	return history.Reply{Value: left, Node: nodeOf(c.target.Cluster, info.Cluster.Leader)}, nil
+	return history.Reply{Value: left}, nil
+}
+
+// count returns the number of messages of each subject. It first stores a marker: a former leader
+// may still answer, but does not have this message.
+func (c *Client) count(ctx context.Context) (streamInfo, error) {
+	seq, unmarked := c.publish(ctx, c.subject(marker), 0, nil)
+	info, err := c.info(ctx, c.name, map[string]any{"subjects_filter": c.subject(">")})
+	if err := cmp.Or(err, unmarked); err != nil {
+		return streamInfo{}, err
+	}
+	if info.State.Last < seq || len(info.State.Subjects) < info.State.NumSubjects {
+		return streamInfo{}, errors.New("nats: the server's list of subjects is outdated or incomplete")
+	}
+	return info, nil
 }
