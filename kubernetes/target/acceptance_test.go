@@ -77,6 +77,12 @@ func TestKubernetesTarget(t *testing.T) {
 	kubetest.Apply(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+e.namespace+"}")
 	kubetest.Apply(t, read(t, "../../examples/kubernetes/target.yaml"), "-n", e.namespace)
 	kubetest.Apply(t, strings.ReplaceAll(read(t, "testdata/etcd.yaml"), "IMAGE", kubetest.Image(t, "etcd")), "-n", e.namespace)
+	t.Run("wrong port", func(t *testing.T) {
+		kubetest.Kubectl(t, "", "-n", e.namespace, "rollout", "status", "statefulset/etcd")
+		if o := e.run(t, 255, "--opt", "ports=1", "--opt", "startup=5s"); !strings.Contains(o.Output, "check --opt ports") {
+			t.Error(o.Output)
+		}
+	})
 	t.Run("network and pause", func(t *testing.T) {
 		e.run(t, 0, "--nemesis", "partition,delay,pause", "--time", "20s", "--interval", "18s")
 	})
@@ -102,6 +108,12 @@ func TestKubernetesTarget(t *testing.T) {
 			`{steps: [{fault: partition, arg: "etcd-0|etcd-1+etcd-2", at: 1s, for: 15s}, {fault: pod, arg: delete, targets: [etcd-1], at: 8s, for: 1s}]}`)
 		if m, uid := measured(t, o.Results.Faults[1]), e.field(t, "etcd-1", ".metadata.uid"); m.Pods["etcd-1"].ID != uid || m.Deleted["etcd-1"].ID == uid {
 			t.Errorf("the pod has the UID %s; evidence: %+v", uid, m)
+		}
+	})
+	t.Run("missing right", func(t *testing.T) {
+		kubetest.Kubectl(t, "", "-n", e.namespace, "patch", "role/faultline-target", "--type=json", "-p", `[{"op": "remove", "path": "/rules/3"}]`)
+		if o := e.run(t, 255, "--nemesis", "drain"); !strings.Contains(o.Output, "create pods/eviction") {
+			t.Error(o.Output)
 		}
 	})
 	kubetest.NothingLeft(t)

@@ -24,8 +24,9 @@ func (w *workload) forward(ctx context.Context, node string, port int) (string, 
 		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
 			w.tasks.Go(func() {
 				defer client.Close()
-				if host := w.Placement(node).Address; host != "" {
-					w.relay(ctx, client, net.JoinHostPort(host, strconv.Itoa(port)))
+				if server, err := w.dial(ctx, node, port); err == nil {
+					defer server.Close()
+					w.relay(ctx, client, server)
 				}
 			})
 		}
@@ -33,13 +34,17 @@ func (w *workload) forward(ctx context.Context, node string, port int) (string, 
 	return l.Addr().String(), nil
 }
 
-// relay copies data between a client and a server until one of them closes its connection.
-func (w *workload) relay(ctx context.Context, client net.Conn, addr string) {
-	server, err := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "tcp", addr)
-	if err != nil {
-		return
+// dial connects to a port of the node's current pod.
+func (w *workload) dial(ctx context.Context, node string, port int) (net.Conn, error) {
+	host := w.Placement(node).Address
+	if host == "" {
+		return nil, errors.New("the pod has no address")
 	}
-	defer server.Close()
+	return (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
+}
+
+// relay copies data between a client and a server until one of them closes its connection.
+func (w *workload) relay(ctx context.Context, client, server net.Conn) {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	w.tasks.Go(func() { _, _ = io.Copy(server, client); end() })

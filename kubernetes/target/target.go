@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/faultline-dev/faultline/clients"
@@ -53,8 +54,15 @@ func Environment() *clients.Environment {
 
 // needsAgents reports whether a fault needs more than the Kubernetes API.
 func needsAgents(fault string) bool {
+	_, byAPI := rightFor(fault)
+	return !byAPI && fault != "pause:"+cluster.Clients
+}
+
+// rightFor returns the right that a fault needs, if the Kubernetes API injects it.
+func rightFor(fault string) (api.Right, bool) {
 	name, _, _ := strings.Cut(fault, ":")
-	return name != "pod" && name != "drain" && fault != "pause:"+cluster.Clients
+	r, ok := map[string]api.Right{"pod": {Verb: "delete", Resource: "pods"}, "drain": {Verb: "create", Resource: "pods/eviction"}}[name]
+	return r, ok
 }
 
 // statefulSet has the fields of a StatefulSet that a test needs.
@@ -92,6 +100,8 @@ func lookUp(ctx context.Context, target string) (*statefulSet, error) {
 	switch {
 	case api.NotFound(err):
 		return nil, exit.Usagef("the namespace %s has no StatefulSet %s; for another namespace, use NAMESPACE/statefulset/%[2]s", client.Namespace, m[2])
+	case apierrors.IsForbidden(err):
+		return nil, fmt.Errorf("%w; %s", err, grantRights)
 	case err != nil:
 		return nil, err
 	case set.Spec.Replicas < 1 || set.Spec.Replicas > maxPods:
@@ -100,6 +110,23 @@ func lookUp(ctx context.Context, target string) (*statefulSet, error) {
 	set.home, set.client = home, client
 	return set, nil
 }
+
+// checkRights returns an error if the harness may not watch the pods, or not inject these faults.
+func (s *statefulSet) checkRights(ctx context.Context, faults []string) error {
+	rights := []api.Right{{Verb: "get", Resource: "pods"}, {Verb: "get", Resource: "pods/log"}}
+	for _, f := range faults {
+		if r, ok := rightFor(f); ok && !slices.Contains(rights, r) {
+			rights = append(rights, r)
+		}
+	}
+	denied, err := s.client.Denied(ctx, rights...)
+	if denied != nil {
+		return fmt.Errorf("the harness lacks the rights %q in the namespace %s; %s", denied, s.client.Namespace, grantRights)
+	}
+	return err
+}
+
+const grantRights = "apply examples/kubernetes/target.yaml there"
 
 // names returns the names of the pods.
 func (s *statefulSet) names() []string {

@@ -58,6 +58,9 @@ func newWorkload(ctx context.Context, s clients.Setup) (w *workload, err error) 
 	if w.set, err = lookUp(ctx, s.Target); err != nil {
 		return nil, err
 	}
+	if err := w.set.checkRights(ctx, s.Faults); err != nil {
+		return nil, err
+	}
 	if w.ports, err = w.set.ports(s.System.Ports, s.Access["ports"]); err != nil {
 		return nil, err
 	}
@@ -97,11 +100,29 @@ func (w *workload) Up(ctx context.Context) (err error) {
 		}
 		logged := map[string]bool{}
 		w.repeat(running, func() error { return w.refresh(running, n.Name, logged) })
-		if err := api.Poll(ctx, func() (bool, error) { return w.Placement(n.Name).Running, nil }); err != nil {
-			return fmt.Errorf("the pod %s does not run; `kubectl describe pod` shows why: %w", n.Name, err)
-		}
-		return nil
+		return w.awaitPod(ctx, n.Name)
 	})
+}
+
+// awaitPod waits until a pod runs and accepts connections at its first port.
+func (w *workload) awaitPod(ctx context.Context, node string) error {
+	why := fmt.Errorf("the pod %s does not run; `kubectl describe pod` shows why", node)
+	err := api.Poll(ctx, func() (bool, error) {
+		if running := w.Placement(node).Running; !running || len(w.ports) == 0 {
+			return running, nil
+		}
+		conn, err := w.dial(ctx, node, w.ports[0].Number)
+		if err == nil {
+			conn.Close()
+		} else {
+			why = fmt.Errorf("cannot connect to the pod %s: %w; check --opt ports, and that no NetworkPolicy blocks faultline's namespace", node, err)
+		}
+		return err == nil, nil
+	})
+	if err != nil {
+		return why
+	}
+	return nil
 }
 
 // each calls f for all nodes concurrently.
