@@ -123,18 +123,26 @@ func piped(write func(io.Writer) error) io.ReadCloser {
 	return r
 }
 
-// read returns the chunks that q asks for, one after another.
+// read fetches the chunks that q asks for, and decompresses them.
 func (c *Client) read(ctx context.Context, q request) io.ReadCloser {
-	return piped(func(w io.Writer) error {
+	packed := piped(func(w io.Writer) error {
 		for ; ; q.Offset += chunk {
 			a, err := c.ask(ctx, q)
 			if err == nil {
 				_, err = w.Write(a.Data)
 			}
-			if err != nil || len(a.Data) < chunk {
+			if err != nil || !a.More {
 				return err
 			}
 		}
+	})
+	return piped(func(w io.Writer) error {
+		defer packed.Close()
+		z, err := gzip.NewReader(packed)
+		if err == nil {
+			_, err = io.Copy(w, z)
+		}
+		return err
 	})
 }
 
@@ -165,15 +173,7 @@ func (c *Client) Archive(ctx context.Context) io.ReadCloser {
 	case disk.Folder:
 		folder = disk.Files
 	}
-	return piped(func(w io.Writer) error {
-		packed := c.read(ctx, request{Op: opArchive, Path: folder})
-		defer packed.Close()
-		z, err := gzip.NewReader(packed)
-		if err == nil {
-			_, err = io.Copy(w, z)
-		}
-		return err
-	})
+	return c.read(ctx, request{Op: opArchive, Path: folder})
 }
 
 // Copy copies a folder of this machine to pods.FilesDir.

@@ -23,7 +23,7 @@ const (
 	lineMost = 64 << 10 // longer lines are split
 )
 
-// files handles the requests that read or change files.
+// files contains the files that the harness reads in chunks.
 type files struct {
 	log     *os.File
 	lost    atomic.Bool    // whether the end of the log is missing
@@ -54,19 +54,35 @@ func (f *files) record(output io.Reader) {
 	}
 }
 
-func (f *files) do(q request) ([]byte, error) {
+// readLog answers opLog.
+func (f *files) readLog(offset int64) (answer, error) {
+	var b bytes.Buffer
+	z := compressor(&b)
+	n, err := io.Copy(z, io.NewSectionReader(f.log, offset, chunk))
+	if err = errors.Join(err, z.Close()); n < chunk && f.lost.Load() {
+		err = fmt.Errorf("the log is incomplete: it exceeds %d MiB, or the disk is full", logMost>>20)
+	}
+	return answer{Data: b.Bytes(), More: n == chunk}, err
+}
+
+// readArchive answers opArchive.
+func (f *files) readArchive(q request) (answer, error) {
+	if q.Offset == 0 || f.archive == nil {
+		f.beginArchive(q.Path)
+	}
+	b, err := io.ReadAll(io.LimitReader(f.archive, chunk))
+	return answer{Data: b, More: len(b) == chunk}, err
+}
+
+// compressor compresses files, since the connection through the API server is slow.
+func compressor(w io.Writer) *gzip.Writer {
+	z, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
+	return z
+}
+
+// fileOp answers the other requests that read or change files.
+func fileOp(q request) ([]byte, error) {
 	switch q.Op {
-	case opLog:
-		b, err := io.ReadAll(io.NewSectionReader(f.log, q.Offset, chunk))
-		if len(b) < chunk && f.lost.Load() {
-			err = fmt.Errorf("the log is incomplete: it exceeds %d MiB, or the disk is full", logMost>>20)
-		}
-		return b, err
-	case opArchive:
-		if q.Offset == 0 || f.archive == nil {
-			f.beginArchive(q.Path)
-		}
-		return io.ReadAll(io.LimitReader(f.archive, chunk))
 	case opDamage:
 		b, err := os.ReadFile(disk.StateFile)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -107,7 +123,7 @@ func (f *files) beginArchive(folder string) {
 	r, w := io.Pipe()
 	f.archive = r
 	go func() {
-		z, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // many systems fill their files with zeros in advance
+		z := compressor(w)
 		w.CloseWithError(errors.Join(archive(tar.NewWriter(z), folder), z.Close()))
 	}()
 }

@@ -43,11 +43,11 @@ const (
 	opDamage  = "damage"  // return the content of disk.StateFile
 	opWipe    = "wipe"    // empty the folder Path
 	opWrite   = "write"   // create Path with Mode, and write Data at Offset; for a link, Data is its target
-	opLog     = "log"     // return a chunk of the log at Offset
+	opLog     = "log"     // return a chunk of the log at Offset, compressed with gzip
 	opArchive = "archive" // return the next chunk of a tar.gz file of the folder Path; Offset 0 begins a new one
 )
 
-// chunk is the maximum length of Data. The encoded message must fit into a line of the agent.
+// chunk is the number of a file's bytes per message. A message must fit into a line of the agent.
 const chunk = 256 << 10
 
 type request struct {
@@ -67,8 +67,9 @@ type answer struct {
 	State cluster.State `json:"state,omitempty"`
 	PID   int           `json:"pid,omitempty"`
 	Code  int           `json:"code,omitempty"`
-	// Data is shorter than chunk at the end of a file.
-	Data []byte `json:"data,omitempty"`
+	Data  []byte        `json:"data,omitempty"`
+	// More is true if another chunk follows.
+	More bool `json:"more,omitempty"`
 }
 
 // stamp is the format of the time that begins each line of the log. Its texts sort like the times.

@@ -123,8 +123,12 @@ func (s *supervisor) answer(body []byte) (a answer, err error) {
 		if s.changer == 0 && s.system != 0 {
 			s.changer, err = spawn(append([]string{pods.Binary}, pods.ClockArgs(s.Container)...), s.keyed(nil), s.output, nil)
 		}
+	case opLog:
+		return s.files.readLog(q.Offset)
+	case opArchive:
+		return s.files.readArchive(q)
 	default:
-		a.Data, err = s.files.do(q)
+		a.Data, err = fileOp(q)
 	}
 	return a, err
 }
