@@ -111,7 +111,7 @@ func (j *job) drawOptions() error {
 func (j *job) drawFaults(reads string) string {
 	var all, silencing []nemesis.Fault
 	for _, f := range j.lab.Faults {
-		if f.Pods || f.Members && j.system.Members == nil || slices.Contains(j.declared, f.Name) {
+		if f.Pods || f.Commands || f.Members && j.system.Members == nil || slices.Contains(j.declared, f.Name) {
 			continue
 		}
 		all = append(all, f)

@@ -296,11 +296,25 @@ func (j *job) checkCapabilities(c cluster.Cluster) error {
 		if err == nil && f.Members {
 			err = j.checkMembers(c)
 		}
+		if err == nil && f.Commands {
+			err = j.checkCommands(f, s.Arg)
+		}
 		if err != nil && j.test.Addresses != "" {
 			err = fmt.Errorf("%w; for network faults, add --opt ssh=USER; for other faults, define your own commands with --faults FILE", err)
 		}
 		if err != nil {
 			return exit.Usagef("%w", err)
+		}
+	}
+	return nil
+}
+
+// checkCommands returns an error if the system lacks an administrative command that the fault uses.
+// Without an argument, the fault uses all of them.
+func (j *job) checkCommands(f nemesis.Fault, arg string) error {
+	for _, a := range f.Args {
+		if (arg == "" || arg == a.Name) && j.system.Commands[a.Name] == nil {
+			return fmt.Errorf("nemesis: %s:%s is not possible, because %s has no such command", f.Name, a.Name, j.system.Name)
 		}
 	}
 	return nil

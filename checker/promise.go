@@ -23,6 +23,9 @@ type Promise struct {
 	Clocks time.Duration `json:"clocks_ns,omitempty"`
 	// Level is the isolation level of transactions, such as serializable.
 	Level string `json:"level,omitempty"`
+	// Merged means that replicas merge concurrent changes of a set or counter instead of ordering
+	// them. Reads include all acknowledged changes, but may see concurrent ones in different orders.
+	Merged bool `json:"merged,omitempty"`
 	// Versions says what the system guarantees about the version numbers in its replies.
 	Versions history.Sequence `json:"versions,omitempty"`
 }

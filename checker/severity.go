@@ -10,7 +10,7 @@ import (
 // never written, locks with two holders, wrong order, outdated data, and servers that failed.
 var ranking = []string{ //nolint:gochecknoglobals // a table
 	"diverged", "version-conflict", "version-regression", "lost-write", "lost", "lost-update-under-lock", "corruption",
-	"inconsistent-offsets",
+	"inconsistent-offsets", "partial-batch",
 	"state-machine-safety", "leader-completeness", "log-matching", "election-safety",
 	"no-recovery",
 	"duplicated", "duplicate", "resurrected", "aborted-read", "phantom", "phantom-read", "future-read",

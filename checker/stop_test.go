@@ -14,6 +14,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/banks"
+	"github.com/faultline-dev/faultline/checker/batches"
 	"github.com/faultline-dev/faultline/checker/cachedstores"
 	"github.com/faultline-dev/faultline/checker/caches"
 	"github.com/faultline-dev/faultline/checker/consistency"
@@ -111,6 +112,7 @@ func TestCheckersEndWithTheirContext(t *testing.T) {
 			}
 			return banks.Read, nil, balances
 		}},
+		{batches.New(), func(i int64) (f string, in, out any) { return batches.Add, i, i }},
 		{cachedstores.New(cachedstores.Options{}), register},
 		{caches.New(caches.Options{}), func(i int64) (f string, in, out any) {
 			if i%2 == 0 {

@@ -113,6 +113,9 @@ type System struct {
 	// cluster runs, Members is also called with rt = nil, only to find out whether it returns an
 	// error.
 	Members func(c cluster.Cluster, rt cluster.Runtime, o options.Values) (cluster.Members, error)
+	// Commands maps the arguments of the fault "admin" (flush, compact, repair) to command lines that
+	// run in a node's main container.
+	Commands map[string][]string
 	// Decisions lists what the system decides by its clocks, for example that a lease has expired.
 	// Faults that change these clocks can cause wrong decisions. Only decisions that matter for the
 	// workload and options are listed. If the function is nil, every clock is assumed to matter.

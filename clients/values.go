@@ -68,3 +68,12 @@ func Limited(ctx context.Context, limit time.Duration) (context.Context, context
 	}
 	return context.WithTimeout(ctx, limit)
 }
+
+type finalKey struct{}
+
+// WithFinal returns a context for the final operations of a run.
+func WithFinal(ctx context.Context) context.Context { return context.WithValue(ctx, finalKey{}, true) }
+
+// IsFinal reports whether ctx belongs to a final operation. All faults are reverted by then, so a
+// client can use reads that need every replica.
+func IsFinal(ctx context.Context) bool { return ctx.Value(finalKey{}) != nil }

@@ -322,6 +322,13 @@ type Archiver interface {
 	Archive(ctx context.Context, node string) (map[string]io.ReadCloser, error)
 }
 
+// Executor runs programs on nodes.
+type Executor interface {
+	// Exec runs a program in the node's main container and returns the beginning of its output. It
+	// returns an error unless the program exits with 0. If ctx ends first, the program may continue.
+	Exec(ctx context.Context, node string, command []string) (output string, err error)
+}
+
 // Auditor is a cluster that checks invariants of its nodes.
 type Auditor interface {
 	// Violations returns all violations since the nodes started, in order of time.

@@ -42,6 +42,8 @@ type Fault struct {
 	Members, Disks bool
 	// Pods is set if the fault needs a cluster.Orchestrator. Such faults are never chosen at random.
 	Pods bool
+	// Commands is set if the fault's arguments name administrative commands of the system.
+	Commands bool
 	// Effect is what the fault does to its targets: history.Silences, history.Restarts, or "" if
 	// they keep responding.
 	Effect string
@@ -116,6 +118,8 @@ type Env struct {
 	// Members reads and changes the members of the cluster. It is nil if the system cannot do that.
 	// Then all nodes are members.
 	Members cluster.Members
+	// Commands contains the command lines of the system's administrative commands, by name.
+	Commands map[string][]string
 	// Decisions lists the decisions of the system that depend on the clocks of its nodes, such as
 	// elections. It is nil if they are unknown, and empty if there are none.
 	Decisions []cluster.Decision

@@ -4,6 +4,7 @@ import (
 	"github.com/faultline-dev/faultline/workloads"
 	"github.com/faultline-dev/faultline/workloads/appends"
 	"github.com/faultline-dev/faultline/workloads/bank"
+	"github.com/faultline-dev/faultline/workloads/batch"
 	"github.com/faultline-dev/faultline/workloads/cache"
 	"github.com/faultline-dev/faultline/workloads/cacheaside"
 	"github.com/faultline-dev/faultline/workloads/counter"
@@ -117,6 +118,9 @@ func Cases() []Case {
 		{Workload: set.Workload(), Mode: whole, Faults: common(stalled), Options: options{"elements": {"5", "20"}, "remove": {"0", "1", "3"}}},
 		{Workload: set.Workload(), Faults: common(stalled), Options: options{"elements": {"5", "20", "100"}, "remove": {"0", "1", "3"}}},
 		{Workload: counter.Workload(), Faults: common(stalled), Options: options{"ops-per-key": {"50", "500"}, "decrements": {"true", "false"}}},
+		{Workload: set.Workload(), Mode: merged, Faults: common(stalled), Seeds: 8, Options: options{"remove": {"0", "3"}}},
+		{Workload: counter.Workload(), Mode: merged, Faults: common(stalled), Seeds: 8, Options: options{"decrements": {"true", "false"}}},
+		{Workload: batch.Workload(), Faults: common(stalled), Seeds: 8, Options: options{"elements": {"5", "50"}}},
 		{Workload: queue.Workload(), Faults: common(stalled), Options: options{"ops-per-key": {"0", "100"}}},
 		{Workload: log.Workload(), Faults: common(stalled), Seeds: 8, Options: options{"max-length": {"1", "4"}, "writes-per-key": {"50", "1024"}}},
 		{Workload: log.Workload(), Mode: group, Faults: common(stalled), Seeds: 4, Options: options{"writes-per-key": {"50", "1024"}}},

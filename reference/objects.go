@@ -49,6 +49,9 @@ func (c *Client) Count(ctx context.Context, key string) (history.Reply, error) {
 			if x.revision > known {
 				break
 			}
+			if c.misses(x.invoked, x.known) {
+				continue
+			}
 			sum += x.n * x.times
 			newest = x.revision
 		}
@@ -57,6 +60,9 @@ func (c *Client) Count(ctx context.Context, key string) (history.Reply, error) {
 	})
 	if err != nil || newest == 0 {
 		return history.Reply{}, err
+	}
+	if c.mode == merged {
+		newest = 0 // no version describes such a sum
 	}
 	return history.Reply{Value: sum, Version: newest}, nil
 }

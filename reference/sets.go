@@ -3,6 +3,7 @@ package reference
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/faultline-dev/faultline/history"
 )
@@ -45,7 +46,11 @@ func (l lister) Elements(ctx context.Context, key string) (history.Reply, error)
 	s, all := l.s, []any{}
 	err := l.Do(ctx, func(q *Call) error {
 		for _, e := range s.sets[key] {
-			v := s.look(s.cell(element(key, e)), q)
+			at := s.cell(element(key, e))
+			if len(at.versions) == 2 && l.misses(at.shown.invoked, at.shown.known) {
+				continue
+			}
+			v := s.look(at, q)
 			if v.value != nil {
 				all = append(all, e)
 			}
@@ -64,4 +69,19 @@ func (l lister) Elements(ctx context.Context, key string) (history.Reply, error)
 		return history.Reply{}, err
 	}
 	return history.Reply{Value: all}, nil
+}
+
+// merged is the mode in which reads see concurrent changes of sets and counters in different orders.
+const merged = "merged"
+
+// merger is a client in the mode merged.
+type merger struct{ lister }
+
+// MergesChanges implements workloads.Merger.
+func (merger) MergesChanges() {}
+
+// misses decides whether a read skips a change. In the mode merged, it may skip recent ones that
+// no client knows of yet.
+func (c *Client) misses(invoked, known time.Duration) bool {
+	return c.mode == merged && known == never && c.s.now()-invoked < time.Second && c.s.chance(0.5)
 }

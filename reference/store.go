@@ -37,6 +37,7 @@ type Store struct {
 	revision  int64 // revision of the newest change; all keys share one sequence
 	cells     map[string]*cell
 	sets      map[string][]any // by key: all elements that were ever added
+	batches   map[string][]*logged
 	locks     map[string]*mutex
 	queues    map[string]*fifo
 	logs      map[string]*partition
@@ -64,7 +65,7 @@ func newStore(x Setup) *Store {
 		rng: rand.New(rand.NewPCG(x.Seed, 0x7265666572)), bug: x.Way, rate: x.Rate,
 		calls: map[string]*Call{}, cells: map[string]*cell{}, sets: map[string][]any{},
 		locks: map[string]*mutex{}, queues: map[string]*fifo{}, logs: map[string]*partition{}, counters: map[string][]*change{},
-		rows: map[string][]*state{}, forks: map[string][2]bool{},
+		batches: map[string][]*logged{}, rows: map[string][]*state{}, forks: map[string][2]bool{},
 	}
 }
 
@@ -162,6 +163,8 @@ func (s *Store) System(mode string) clients.System {
 		switch mode {
 		case whole:
 			return lister{c}
+		case merged:
+			return merger{lister{c}}
 		case group:
 			return member{c}
 		case queued:

@@ -32,6 +32,7 @@ func promises() map[string]string {
 		"lost-update-under-lock": "A client that holds a lock never overwrites an update that it has not read.",
 		"expired-read":           "A cache never returns an entry after its time to live.",
 		"resurrected":            "An element that was removed stays removed.",
+		"partial-batch":          "In the end, either all writes of a batch have taken effect or none.",
 		"lost":                   "An acknowledged element is never lost.",
 		"duplicated":             "An element that was added once is returned once.",
 		"phantom":                "Only elements that were added are returned.",

@@ -96,6 +96,8 @@ func nouns(name string) [2]string {
 		return [2]string{name + " element", name + " elements"}
 	case "diverged":
 		return [2]string{"diverged key", "diverged keys"}
+	case "partial-batch":
+		return [2]string{"partial batch", "partial batches"}
 	case "no-recovery":
 		return [2]string{"failed recovery", "failed recoveries"}
 	case "out-of-bounds":

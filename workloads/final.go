@@ -178,10 +178,19 @@ func (e everywhere) finished(now time.Duration) bool {
 // return different values for a key, it reads this key again at all nodes, for at most agreeWithin.
 // So a node that is only late can catch up.
 func Agreeing(reads []history.Event) generator.Generator {
-	return agreeing{round: everywhere{ops: reads}, pause: agreePause}
+	return Settling(reads, agreeWithin, func(any) bool { return true })
+}
+
+// Settling is like Agreeing, but also reads a key again while a node returns a value that is not
+// settled. It gives up after the duration `within`.
+func Settling(reads []history.Event, within time.Duration, settled func(value any) bool) generator.Generator {
+	return agreeing{within: within, settled: settled, round: everywhere{ops: reads}, pause: agreePause}
 }
 
 type agreeing struct {
+	within  time.Duration
+	settled func(value any) bool
+
 	round  everywhere
 	shown  *answer
 	from   time.Duration // when the round begins
@@ -222,22 +231,24 @@ func (a agreeing) Next(c generator.Context) (generator.Step, generator.Generator
 		return generator.Step{}, a
 	}
 	again := agreeing{
+		within: a.within, settled: a.settled,
 		round: everywhere{ops: open}, from: a.ended + a.pause, pause: min(2*a.pause, agreeMost), giveUp: a.giveUp,
 	}
 	if again.giveUp == 0 {
-		again.giveUp = a.ended + agreeWithin
+		again.giveUp = a.ended + a.within
 	}
 	return again.Next(c)
 }
 
-// disagreed returns the reads for which the nodes returned different values in this round.
+// disagreed returns the reads for which the nodes returned different or unsettled values in this
+// round.
 func (a agreeing) disagreed() []history.Event {
 	first, differ := make([]*answer, len(a.round.ops)), make([]bool, len(a.round.ops))
 	for x := a.shown; x != nil; x = x.before {
 		if first[x.read] == nil {
 			first[x.read] = x
 		}
-		differ[x.read] = differ[x.read] || !reflect.DeepEqual(x.value, first[x.read].value)
+		differ[x.read] = differ[x.read] || !a.settled(x.value) || !reflect.DeepEqual(x.value, first[x.read].value)
 	}
 	var open []history.Event
 	for i, d := range differ {

@@ -55,6 +55,10 @@ type Varied interface {
 	For(workload string) (any, error)
 }
 
+// Merger is a client of a system whose sets and counters are not linearizable, because replicas
+// merge concurrent changes; see checker.Promise.Merged.
+type Merger interface{ MergesChanges() }
+
 // Make creates the workload for one run.
 func (w Workload) Make(p Params) (*Instance, error) {
 	v, varied := p.Opened.(Varied)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/cassandra"
 	"github.com/faultline-dev/faultline/clients/etcd"
 	"github.com/faultline-dev/faultline/clients/kafka"
 	"github.com/faultline-dev/faultline/clients/layered"
@@ -38,6 +39,7 @@ func All(bugs []clients.Bug) []clients.System {
 		postgres.System(),
 		mariadb.System(),
 		mariadb.Galera(),
+		cassandra.System(),
 		redis.System(),
 		kafka.System(),
 		nats.System(),

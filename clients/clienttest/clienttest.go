@@ -35,6 +35,8 @@ type Kit struct {
 	// Committed is true if a write takes effect only with its last request (COMMIT). If an earlier
 	// request got no answer, the write has certainly failed.
 	Committed bool
+	// Own contains further tests that use the same cluster. They run before any fault.
+	Own func(*testing.T, clients.Target)
 }
 
 // register is the interface that the clients must implement. With the Kit's options, Read must
@@ -68,6 +70,9 @@ func Run(t *testing.T, k Kit) {
 	c, opts := dockertest.Up(t, k.System, k.Nodes, k.Options, k.Version)
 	w := &fixture{Kit: k, cluster: c, opts: opts}
 	t.Run("description", w.description)
+	if k.Own != nil {
+		t.Run("own", func(t *testing.T) { k.Own(t, w.target(0)) })
+	}
 	t.Run("close twice", w.closeTwice)
 	t.Run("many goroutines", w.manyGoroutines)
 	t.Run("deadline", w.testDeadline)
@@ -152,13 +157,6 @@ func Open(t *testing.T, k Kit) {
 		})
 	}
 }
-
-// lone is a cluster whose only node is not running.
-type lone struct{ n cluster.Node }
-
-func (l lone) Nodes() []cluster.Node      { return []cluster.Node{l.n} }
-func (l lone) Up(context.Context) error   { return nil }
-func (l lone) Down(context.Context) error { return nil }
 
 // listen calls serve for each connection to a new port, and returns the port's address. If serve is
 // nil, nothing listens there.

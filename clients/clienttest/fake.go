@@ -1,6 +1,7 @@
 package clienttest
 
 import (
+	"context"
 	"net"
 	"testing"
 	"time"
@@ -9,6 +10,13 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/options"
 )
+
+// lone is a cluster whose only node is not running.
+type lone struct{ n cluster.Node }
+
+func (l lone) Nodes() []cluster.Node      { return []cluster.Node{l.n} }
+func (l lone) Up(context.Context) error   { return nil }
+func (l lone) Down(context.Context) error { return nil }
 
 // guarded is a cluster of one node that may require TLS or a password.
 type guarded struct {

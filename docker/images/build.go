@@ -175,20 +175,23 @@ func (j *job) engineBuild(ctx context.Context, o client.ImageBuildOptions) error
 	return messages(r.Body)
 }
 
-// messages reads the engine's output until its end and returns the first error in it.
+// messages reads the engine's output until its end and returns the first error in it, with
+// the end of the output before it.
 func messages(r io.ReadCloser) error {
 	defer func() { _ = r.Close() }()
 	d := json.NewDecoder(r)
+	output := ""
 	for {
-		var m struct{ Error string }
+		var m struct{ Stream, Error string }
 		switch err := d.Decode(&m); {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
 			return err
 		case m.Error != "":
-			return errors.New(m.Error)
+			return errors.New(strings.TrimSpace(m.Error + "\n" + output))
 		}
+		output = ending(output + m.Stream)
 	}
 }
 
@@ -262,10 +265,14 @@ func command(ctx context.Context, dir string, env []string, name string, args ..
 	if err == nil {
 		return nil
 	}
-	text := strings.TrimSpace(string(out))
+	return fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, ending(strings.TrimSpace(string(out))))
+}
+
+// ending returns as much of the end of a tool's output as fits into an error.
+func ending(text string) string {
 	const most = 2000
 	if len(text) > most {
-		text = "…" + text[len(text)-most:]
+		return "…" + text[len(text)-most:]
 	}
-	return fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, text)
+	return text
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/generator"
 	"github.com/faultline-dev/faultline/history"
@@ -307,7 +308,7 @@ func (r *run) final(ctx context.Context, clock func() time.Duration) error {
 		return nil
 	}
 	r.enter("final")
-	limited, cancel := r.Runtime.WithTimeout(ctx, r.Limits.Final)
+	limited, cancel := r.Runtime.WithTimeout(clients.WithFinal(ctx), r.Limits.Final)
 	defer cancel()
 	keys := r.source.keys()
 	if len(r.Cluster.Nodes()) == 1 {
@@ -355,7 +356,8 @@ func (r *run) startNemesis(ctx context.Context, zero time.Duration) (wait func()
 			ok, _, _ := r.source.counts()
 			return ok
 		},
-		Began: zero,
+		Began:    zero,
+		Commands: r.System.Commands,
 	}
 	if _, ok := r.Cluster.(cluster.Orchestrator); ok {
 		env.Timeout = 70 * time.Second // five attempts to revert a kill cover the kubelet's longest back-off, 5 minutes

@@ -39,7 +39,7 @@ func (r *run) up(ctx context.Context) error {
 		}
 		return err
 	}
-	r.boot.Store(int64(r.Runtime.Now() - began))
+	r.boot.Add(int64(r.Runtime.Now() - began))
 	r.askVersion(ctx)
 	return nil
 }
@@ -56,9 +56,11 @@ func (r *run) create(ctx context.Context) error {
 	}
 	r.reached = true
 	if r.System.Init != nil {
+		began := r.Runtime.Now()
 		if err := r.System.Init(ctx, r.Cluster, r.Options); err != nil {
 			return fmt.Errorf("faultline: the nodes have started, but cannot form a cluster: %w", err)
 		}
+		r.boot.Store(int64(r.Runtime.Now() - began)) // Init waits for the nodes
 	}
 	if r.Kept != nil {
 		r.Kept.up = true

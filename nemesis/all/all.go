@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/nemesis/admin"
 	"github.com/faultline-dev/faultline/nemesis/clock"
 	"github.com/faultline-dev/faultline/nemesis/disk"
 	"github.com/faultline-dev/faultline/nemesis/kill"
@@ -23,7 +24,7 @@ func All() []nemesis.Fault {
 		[]nemesis.Fault{partition.Fault(), kill.Fault(), pause.Fault()},
 		restart.Faults(),
 		packet.Faults(),
-		[]nemesis.Fault{clock.Fault(), disk.Fault(), member.Fault()},
+		[]nemesis.Fault{clock.Fault(), disk.Fault(), member.Fault(), admin.Fault()},
 		pod.Faults(),
 	)
 }

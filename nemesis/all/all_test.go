@@ -72,7 +72,7 @@ func TestNames(t *testing.T) {
 		{"rolling,restart:all,delay,loss:one,duplicate,reorder,corrupt,rate,pause:clients,partition:clients", 3, ""},
 		{"partition:majorities-ring,partition:bridge,partition:one-way,partition:random", 3, ""},
 		{"partition:clients", 1, ""},
-		{"kil", 3, `unknown fault "kil"; did you mean kill? Expected one of clock, corrupt, delay, disk, drain, duplicate, kill, loss, member, partition, pause, pod, rate, reorder, restart, rolling, none`},
+		{"kil", 3, `unknown fault "kil"; did you mean kill? Expected one of admin, clock, corrupt, delay, disk, drain, duplicate, kill, loss, member, partition, pause, pod, rate, reorder, restart, rolling, none`},
 		{"member", 1, "not possible with --nodes 1; use more nodes"},
 		{"member:remove,member:replace", 3, ""},
 		{"disk:melted", 3, "expected one of: lose-unsynced, torn"},
@@ -234,7 +234,7 @@ func execute(t *testing.T, n int, seed uint64, p nemesis.Plan, cancel time.Durat
 			ctx = c
 		}
 		w.plan, w.err = nemesis.Run(ctx, rt, p, nemesis.Env{
-			Faults: all.All(), Cluster: w.cluster, Members: w.cluster, Workers: nemesistest.NewWorkers(),
+			Faults: all.All(), Cluster: w.cluster, Members: w.cluster, Commands: nemesistest.Commands(), Workers: nemesistest.NewWorkers(),
 			Served: func() int {
 				if s, err := w.cluster.State(ctx, "n1"); err == nil && s == cluster.Running {
 					served++

@@ -414,3 +414,14 @@ func (c *Cluster) Add(ctx context.Context, nodes []string) error {
 		}
 	})
 }
+
+// Commands returns the administrative commands of the simulated system.
+func Commands() map[string][]string {
+	return map[string][]string{"flush": {"ctl", "flush"}, "compact": {"ctl", "compact"}, "repair": {"ctl", "repair"}}
+}
+
+// Exec implements cluster.Executor. The output names the node and the command.
+func (c *Cluster) Exec(ctx context.Context, node string, command []string) (output string, err error) {
+	err = c.do(ctx, func() { output = fmt.Sprint(node, " ran ", command) })
+	return output, err
+}

@@ -5,6 +5,7 @@ import (
 	"github.com/faultline-dev/faultline/workloads"
 	"github.com/faultline-dev/faultline/workloads/appends"
 	"github.com/faultline-dev/faultline/workloads/bank"
+	"github.com/faultline-dev/faultline/workloads/batch"
 	"github.com/faultline-dev/faultline/workloads/cache"
 	"github.com/faultline-dev/faultline/workloads/cacheaside"
 	"github.com/faultline-dev/faultline/workloads/counter"
@@ -27,6 +28,7 @@ func All() []workloads.Workload {
 		cacheaside.Workload(),
 		set.Workload(),
 		counter.Workload(),
+		batch.Workload(),
 		queue.Workload(),
 		log.Workload(),
 		appends.Workload(),

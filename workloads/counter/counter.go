@@ -34,7 +34,10 @@ func Workload() workloads.Workload {
 			{Name: "decrements", Kind: options.Bool, Default: "true", Vary: []string{"false"}, Doc: "whether some additions are negative"},
 		},
 		New: build,
-		Check: func(_ checker.Promise, b checker.Budget) []checker.Checker {
+		Check: func(p checker.Promise, b checker.Budget) []checker.Checker {
+			if p.Merged {
+				return []checker.Checker{counters.New(counters.Options{}), diverged.New()}
+			}
 			return []checker.Checker{linear.New(linear.Options{Name: "counter-bounds", Model: model.Counter(), Timeout: b.Time, Memory: b.Memory}), diverged.New()}
 		},
 	}
@@ -54,11 +57,13 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		}
 		return history.Event{F: counters.Add, Value: 1 + c.Rand.Int64N(5)}
 	}
+	_, merged := p.Opened.(workloads.Merger)
 	return &workloads.Instance{
 		Main: generator.Keys(p.Keys, func(int) generator.Generator {
 			return generator.Limit(n, generator.Func(op))
 		}),
 		Final:     finalReads,
+		Promise:   checker.Promise{Merged: merged},
 		Perform:   perform,
 		Pure:      func(op history.Event) bool { return op.F == counters.Read },
 		Model:     "counter",

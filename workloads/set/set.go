@@ -44,7 +44,10 @@ func Workload() workloads.Workload {
 			{Name: "remove", Kind: options.Int, Default: "1", Min: "0", Max: "100", Vary: []string{"0", "10"}, Doc: "relative frequency of removals (additions: 4, reads: 5)"},
 		},
 		New: build,
-		Check: func(_ checker.Promise, b checker.Budget) []checker.Checker {
+		Check: func(p checker.Promise, b checker.Budget) []checker.Checker {
+			if p.Merged {
+				return []checker.Checker{sets.New(sets.Options{}), diverged.New()}
+			}
 			return []checker.Checker{linear.New(linear.Options{Name: "set-full", Model: model.Set(), Timeout: b.Time, Memory: b.Memory}), diverged.New()}
 		},
 	}
@@ -63,11 +66,13 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	if remove > 0 {
 		sometimes = append(sometimes, sets.Remove)
 	}
+	_, merged := p.Opened.(workloads.Merger)
 	return &workloads.Instance{
 		Main: generator.Keys(p.Keys, func(int) generator.Generator {
 			return key{elements: int64(n), remove: remove, lists: lists}
 		}),
 		Final:     func(keys []string) generator.Generator { return finalReads(keys, int64(n), lists) },
+		Promise:   checker.Promise{Merged: merged},
 		Perform:   perform,
 		Pure:      func(op history.Event) bool { return op.F == sets.Contains || op.F == sets.Read },
 		Model:     "set",

@@ -1,0 +1,112 @@
+// Package cassandra defines Apache Cassandra as a system under test. Each client has one session
+// with one node, which coordinates all of its operations.
+//
+// An error is definite if the operation certainly had no effect:
+//
+//	error                                         definite  why
+//	no session, or its connection was lost        yes       no request was written
+//	any error of a read                           yes       a read changes nothing
+//	Invalid, Syntax, Unauthorized, Bootstrapping  yes       the node refused the request
+//	[applied] is false                            yes       the condition did not hold
+//	Unavailable, for a write or a logged batch    yes       the node sent nothing to the replicas
+//	Unavailable, for a lightweight transaction    no        replicas may have accepted the proposal
+//	Unavailable, for an unlogged batch            no        the node may have sent its first write
+//	anything else, such as WriteTimeout           no        some replicas may have the write
+package cassandra
+
+import (
+	"context"
+	"time"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/options"
+)
+
+// cqlPort is the name of the port to which clients connect.
+const cqlPort = "cql"
+
+// failover is how long a node must be cut off to miss writes. No node has to take over from it, but
+// it would still accept messages that are less than 2 s old.
+const failover = 3 * time.Second
+
+// Values of the option "mode".
+const (
+	modeLWT    = "lwt"
+	modeMixed  = "mixed"
+	modeQuorum = "quorum"
+	modeOne    = "one"
+)
+
+// System returns the definition of Cassandra.
+func System() clients.System {
+	return clients.System{
+		Name:     "cassandra",
+		Doc:      "Apache Cassandra with up to three replicas; from Maven artifacts or your own image",
+		Options:  append(clientOptions(), serverOptions()...),
+		Ports:    []cluster.Port{{Name: cqlPort, Number: 9042}, {Name: "storage", Number: 7000, Peer: true}},
+		Versions: image().Versions, Images: []clients.Image{image()},
+		Pod:       pod,
+		Failover:  clients.Takes(failover),
+		Init:      initialize,
+		Ready:     ready,
+		Clean:     clean,
+		Version:   version,
+		Status:    status,
+		Open:      func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
+		Methods:   func() any { return &Client{} },
+		Commands:  map[string][]string{"flush": nodetool("flush"), "compact": nodetool("compact"), "repair": nodetool("repair", "--full")},
+		Decisions: decisions,
+	}
+}
+
+func clientOptions() []options.Option {
+	return []options.Option{
+		{
+			Name: "mode", Kind: options.String, Default: modeLWT, Values: []string{modeLWT, modeMixed, modeQuorum, modeOne},
+			Doc: "how registers are used: lwt has lightweight transactions and SERIAL reads; mixed also has plain writes; " +
+				"quorum and one have plain reads and writes at this consistency level, and a compare-and-set is a read and a write",
+			Mode: true, Only: []string{"register"}, Finds: map[string]string{modeMixed: "any", modeQuorum: "any", modeOne: "any"},
+		},
+		{Name: "timestamps", Kind: options.String, Default: "client", Values: []string{"client", "server"}, Doc: "whose clock orders plain writes"},
+		{Name: "logged", Kind: options.Bool, Default: "true", Only: []string{"batch"}, Doc: "whether batches are logged; unlogged batches are not atomic"},
+		{
+			Name: "retries", Kind: options.Int, Default: "0", Min: "0", Max: "10", Only: []string{"counter"},
+			Doc: "how often a client repeats an addition after a WriteTimeout, which nodes report after 5 s; it may then count twice",
+		},
+	}
+}
+
+func serverOptions() []options.Option {
+	return []options.Option{
+		{
+			Name: "sync", Kind: options.String, Default: "periodic", Values: []string{"periodic", "batch"},
+			Doc: "commitlog_sync: periodic acknowledges a write before it is synced, batch after",
+		},
+		{Name: "sync-period", Kind: options.Duration, Default: "10s", Min: "1ms", Max: "1h", Doc: "commitlog_sync_period, for sync=periodic"},
+		{Name: "compression", Kind: options.Bool, Default: "false", Doc: "whether the commit log is compressed with LZ4; a node then keeps writes in its own memory until it syncs"},
+		{Name: "gc-grace", Kind: options.Duration, Default: "240h", Min: "1s", Max: "8760h", Doc: "gc_grace_seconds: how long tables keep tombstones"},
+		{Name: "hints", Kind: options.Bool, Default: "false", Doc: "hinted_handoff_enabled: whether a node later delivers the writes that another node has missed"},
+		{
+			Name: "paxos", Kind: options.String, Default: "v1", Values: []string{"v1", "v2", "v1_without_linearizable_reads_or_rejected_writes"},
+			Doc: "paxos_variant, the protocol of lightweight transactions",
+		},
+	}
+}
+
+// decisions returns the nodes' decisions that depend on their clocks.
+func decisions(workload string, o options.Values) []cluster.Decision {
+	by := func(what string) cluster.Decision {
+		return cluster.Decision{Clock: cluster.RealTime, What: what, Shared: true}
+	}
+	all := []cluster.Decision{by("expiry of messages")}
+	switch mode := o.String("mode"); {
+	case workload == "lock":
+		all = append(all, by("expiry of locks"))
+	case workload == "register" && (mode == modeLWT || mode == modeMixed):
+		all = append(all, by("ballots of Paxos"))
+	case o.String("timestamps") == "server":
+		all = append(all, by("order of writes"))
+	}
+	return all
+}

@@ -1,0 +1,21 @@
+cluster_name: faultline
+partitioner: org.apache.cassandra.dht.Murmur3Partitioner
+endpoint_snitch: SimpleSnitch
+num_tokens: 1
+auto_bootstrap: false
+auto_snapshot: false
+crypto_provider: [{class_name: org.apache.cassandra.security.JREProvider}]
+commitlog_segment_size: 8MiB
+memtable_heap_space: 32MiB
+memtable_offheap_space: 32MiB
+file_cache_size: 16MiB
+networking_cache_size: 16MiB
+key_cache_size: 1MiB
+counter_cache_size: 1MiB
+index_summary_capacity: 1MiB
+native_transport_max_threads: 32
+concurrent_reads: 4
+concurrent_writes: 4
+concurrent_counter_writes: 4
+concurrent_compactors: 1
+memtable_flush_writers: 1

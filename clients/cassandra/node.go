@@ -1,0 +1,85 @@
+package cassandra
+
+import (
+	"embed"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/options"
+)
+
+var (
+	//go:embed image
+	files embed.FS
+	//go:embed image/jvm.options
+	jvmOptions string
+	//go:embed image/logback.xml
+	logging string
+	// commonSettings make a node small enough for a laptop.
+	//go:embed image/cassandra.yaml
+	commonSettings string
+)
+
+// classPath contains the jars of faultline's image and those of the official images.
+const classPath = "/opt/lib/*:/opt/cassandra/lib/*"
+
+func image() clients.Image {
+	return clients.Image{
+		Name: "cassandra", Versions: []string{"5.0.9"}, Files: files,
+		Maven: func(version string) ([]string, error) {
+			if !strings.HasPrefix(version, "5.") {
+				return nil, errors.New("expected a version of Cassandra 5")
+			}
+			return []string{"org.apache.cassandra:cassandra-all:" + version}, nil
+		},
+	}
+}
+
+func pod(l cluster.Launch) (cluster.Pod, error) {
+	return cluster.Pod{Containers: []cluster.Container{{
+		Name: "db", Image: image().Ref(l.Version), Data: l.Dir,
+		Entrypoint: []string{"java"},
+		Args: []string{
+			"@/conf/jvm.options", "-XX:+ExitOnOutOfMemoryError", "-XX:SharedArchiveFile=/opt/cassandra.jsa", "-Dcassandra.storagedir=" + l.Dir,
+			"-cp", classPath, "org.apache.cassandra.service.CassandraDaemon",
+		},
+		Env: map[string]string{"MALLOC_ARENA_MAX": "2"},
+		Configs: map[string]string{
+			"/conf/cassandra.yaml": commonSettings + strings.Join(settings(l), "\n"), "/conf/jvm.options": jvmOptions, "/conf/logback.xml": logging,
+		},
+	}}}, nil
+}
+
+// settings returns the lines of cassandra.yaml that depend on the node or the options. All nodes are
+// seeds and have fixed tokens, so that they can start at the same time.
+func settings(l cluster.Launch) []string {
+	o := options.Values(l.Options)
+	token := math.MinInt64 + int64(math.MaxUint64/uint64(len(l.Nodes))*uint64(slices.Index(l.Nodes, l.Node)))
+	lines := []string{
+		"listen_address: " + l.Node, "rpc_address: 0.0.0.0", "broadcast_rpc_address: " + l.Node, fmt.Sprint("initial_token: ", token),
+		fmt.Sprintf("seed_provider: [{class_name: org.apache.cassandra.locator.SimpleSeedProvider, parameters: [{seeds: %q}]}]", strings.Join(l.Nodes, ",")),
+		fmt.Sprint("hinted_handoff_enabled: ", o.Bool("hints")), "paxos_variant: " + o.String("paxos"), "commitlog_sync: " + o.String("sync"),
+	}
+	if o.String("sync") == "periodic" {
+		lines = append(lines, fmt.Sprintf("commitlog_sync_period: %dms", o.Duration("sync-period").Milliseconds()))
+	}
+	if o.Bool("compression") {
+		lines = append(lines, "commitlog_compression: [{class_name: LZ4Compressor}]")
+	}
+	// Runs share a cluster only if its configuration is the same, so this must mention the schema.
+	return append(lines, fmt.Sprintf("# the tables have gc_grace_seconds = %d\n", o.Duration("gc-grace")/time.Second))
+}
+
+// nodetool returns the command line of nodetool for the keyspace of the test.
+func nodetool(args ...string) []string {
+	return slices.Concat([]string{
+		"java", "-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlogback.configurationFile=/conf/logback.xml",
+		"-cp", classPath, "org.apache.cassandra.tools.NodeTool",
+	}, args, []string{ownKeyspace})
+}

@@ -1,0 +1,56 @@
+package docker
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/moby/moby/client"
+)
+
+// outputMost is the number of bytes of a program's output that Exec returns.
+const outputMost = 2 << 10
+
+// Exec implements cluster.Executor.
+func (c *Cluster) Exec(ctx context.Context, node string, command []string) (string, error) {
+	p, err := c.pod(node)
+	if err != nil {
+		return "", err
+	}
+	containers := c.Describe(node).Containers
+	if len(containers) == 0 {
+		return "", fmt.Errorf("docker: %s runs no system", node)
+	}
+	output, err := c.exec(ctx, p.id(containers[0].Name), command)
+	if err != nil {
+		err = fmt.Errorf("docker: the command on %s failed: %w", node, err)
+	}
+	return string(output), err
+}
+
+func (c *Cluster) exec(ctx context.Context, container string, command []string) ([]byte, error) {
+	created, err := c.engine.ExecCreate(ctx, container, client.ExecCreateOptions{Cmd: command, AttachStdout: true, AttachStderr: true})
+	if err != nil {
+		return nil, err
+	}
+	attached, err := c.engine.ExecAttach(ctx, created.ID, client.ExecAttachOptions{})
+	if err != nil {
+		return nil, err
+	}
+	defer attached.Close()
+	defer context.AfterFunc(ctx, attached.Close)()
+	r := demultiplex(io.NopCloser(attached.Reader))
+	defer r.Close()
+	// After an error of the stream, the engine still knows whether the program has ended.
+	output, _ := io.ReadAll(io.LimitReader(r, outputMost))
+	_, _ = io.Copy(io.Discard, r)
+	state, err := c.engine.ExecInspect(ctx, created.ID, client.ExecInspectOptions{})
+	switch {
+	case err != nil:
+	case state.Running:
+		err = io.ErrUnexpectedEOF
+	case state.ExitCode != 0:
+		err = fmt.Errorf("exit code %d", state.ExitCode)
+	}
+	return output, err
+}
