@@ -11,6 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// nameMost is Kafka's limit for the length of a topic's name.
+const nameMost = 249
+
 // partition is what a node knows about the only partition of a topic.
 type partition struct {
 	kmsg.MetadataResponseTopicPartition
@@ -38,7 +41,7 @@ func (c *Client) metadata(ctx context.Context, at *broker, topics []string) (map
 		}
 	}
 	for _, t := range r.Topics {
-		if t.Topic != nil && len(t.Partitions) == 1 && !t.IsInternal {
+		if t.Topic != nil && len(*t.Topic) <= nameMost && len(t.Partitions) == 1 && !t.IsInternal {
 			partitions[*t.Topic] = partition{t.Partitions[0], *t.Topic, t.TopicID, brokers[t.Partitions[0].Leader]}
 		}
 	}

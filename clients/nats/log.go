@@ -171,6 +171,9 @@ func (c *Client) createConsumer(ctx context.Context) error {
 		return err
 	}
 	inbox, err := c.conn.SubscribeSync(c.conn.NewInbox())
+	if err == nil {
+		err = inbox.SetPendingLimits(pollMost+1, 2*messageMost)
+	}
 	if err != nil {
 		return err
 	}
@@ -185,7 +188,7 @@ func (c *Client) fetch(ctx context.Context) (map[string]any, error) {
 	if err := c.conn.PublishRequest(apiPrefix+"CONSUMER.MSG.NEXT."+c.name+"."+o.name, o.inbox.Subject, request); err != nil {
 		return nil, err
 	}
-	p := c.progress()
+	p, size := c.progress(), 0
 	for range pollMost {
 		m, err := o.inbox.NextMsgWithContext(ctx)
 		if err != nil {
@@ -193,6 +196,9 @@ func (c *Client) fetch(ctx context.Context) (map[string]any, error) {
 		}
 		if s := m.Header.Get(statusHeader); s == noMessages || s == endOfBatch {
 			break
+		}
+		if size += len(m.Data); size > messageMost {
+			return nil, fmt.Errorf("nats: the messages of one poll have more than %d bytes", messageMost)
 		}
 		meta, err := m.Metadata()
 		if err != nil {

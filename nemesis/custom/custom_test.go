@@ -94,3 +94,14 @@ func TestOnlyTheEndOfOutputIsKept(t *testing.T) {
 		t.Errorf("%d bytes were allocated; the answer is %.100q %q", used, a.Text, a.Error)
 	}
 }
+
+// FuzzParse checks that no file of faults causes a panic, and that an accepted one has faults.
+func FuzzParse(f *testing.F) {
+	f.Add("faults: {a: {start: &c [x, '{{.Host}}'], revert: *c, probe: [x]}}")
+	f.Add("faults: &f {a: *f}")
+	f.Fuzz(func(t *testing.T, content string) {
+		if all, err := parse([]byte(content), "f.yaml", true); err == nil && len(all) == 0 {
+			t.Error("neither faults nor an error")
+		}
+	})
+}

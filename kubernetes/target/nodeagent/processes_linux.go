@@ -53,6 +53,9 @@ func find(proc, uid string, containers []string) (p *pod, member int, err error)
 		}
 		member, p.network = all[i].pid, all[i].network
 	}
+	if own, _ := os.Readlink(filepath.Join(proc, "1/ns/net")); p.network == own {
+		return nil, 0, fmt.Errorf("the process %d seems to belong to the pod, but uses the network of the machine", member)
+	}
 	for _, q := range all {
 		if !slices.Contains(containers, q.container) {
 			p.spared = append(p.spared, q.container)

@@ -28,9 +28,11 @@ type machine struct {
 	signals map[int]syscall.Signal // the last signal of each process
 }
 
-func (m machine) start(pid int, cgroup, command string) {
+func (m machine) start(pid int, cgroup, command string) { m.startIn("net:[2]", pid, cgroup, command) }
+
+func (m machine) startIn(network string, pid int, cgroup, command string) {
 	dir := fmt.Sprint(m.proc, "/", pid)
-	err := errors.Join(os.MkdirAll(dir+"/ns", 0o700), os.Symlink("net:[1]", dir+"/ns/net"),
+	err := errors.Join(os.MkdirAll(dir+"/ns", 0o700), os.Symlink(network, dir+"/ns/net"),
 		os.WriteFile(dir+"/cgroup", []byte(cgroup), 0o600), os.WriteFile(dir+"/cmdline", []byte(command), 0o600))
 	if err != nil {
 		m.t.Fatal(err)
@@ -54,7 +56,7 @@ func TestOnlyTheTargetIsSignalled(t *testing.T) {
 		},
 	} {
 		m := machine{t, t.TempDir(), map[int]syscall.Signal{}}
-		m.start(1, "0::/init.scope", "init")
+		m.startIn("net:[1]", 1, "0::/init.scope", "init")
 		m.start(2, cgroup(uid, id("a")), "pause")
 		m.start(3, cgroup(uid, id("b")), "db")
 		m.start(4, cgroup(stranger, id("c")), "db")
@@ -89,4 +91,35 @@ func TestOnlyTheTargetIsSignalled(t *testing.T) {
 			t.Errorf("signals %v, want %v", m.signals, want)
 		}
 	}
+}
+
+// A user of the machine can give a cgroup any name.
+func TestTheMachinesNetworkIsNeverEntered(t *testing.T) {
+	m := machine{t: t, proc: t.TempDir()}
+	m.startIn("net:[1]", 1, "0::/init.scope", "init")
+	m.startIn("net:[1]", 2, "0::/user.slice/pod"+uid+"/"+id("b"), "db")
+	if p, _, err := find(m.proc, uid, []string{id("b")}); err == nil {
+		t.Errorf("found the pod in %s", p.network)
+	}
+}
+
+// FuzzAnswer checks that a process of another pod gets no signal, whatever the request is and however
+// that pod names the cgroups below its own.
+func FuzzAnswer(f *testing.F) {
+	for _, want := range []cluster.State{cluster.Dead, cluster.Paused, cluster.Running, ""} {
+		f.Add(fmt.Appendf(nil, `{"want":%q}`, want), "pod"+uid+"/"+id("b"))
+	}
+	f.Fuzz(func(t *testing.T, request []byte, below string) {
+		m := machine{t, t.TempDir(), map[int]syscall.Signal{}}
+		m.start(2, "0::/pod"+uid+"/"+id("b"), "db")
+		m.start(3, "0::/pod"+stranger+"/"+id("c")+"/"+below, "db")
+		p, _, err := find(m.proc, uid, []string{id("b")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.kill = m.kill
+		if _, _ = p.answer(request); m.signals[3] != 0 {
+			t.Errorf("signals %v", m.signals)
+		}
+	})
 }
