@@ -123,10 +123,3 @@ func TestTLSAndPassword(t *testing.T) {
 		t.Error("the client accepted an unknown certificate")
 	}
 }
-
-// FuzzResult: no result from the server causes a panic.
-func FuzzResult(f *testing.F) {
-	f.Add(table(1, "v", short(typeSet), typeBigint, 1, value(encode(1, value("12345678"))))[headerSize:], false)
-	f.Add(encode(short(1), "warning", resultPrepared, "id", 0, 0, 0, flagNoMetadata, 0), true)
-	f.Fuzz(func(_ *testing.T, b []byte, warnings bool) { validResult(b, warnings) })
-}

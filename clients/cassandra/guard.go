@@ -9,6 +9,8 @@ import (
 	"net"
 	"slices"
 	"sync"
+
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 )
 
 // Constants of the native protocol, from native_protocol_v4.spec.
@@ -30,8 +32,9 @@ const (
 	opAuthResponse = 0x0f
 	opAuthSuccess  = 0x10
 
-	resultRows     = 2
-	resultPrepared = 4
+	resultRows         = 2
+	resultPrepared     = 4
+	resultSchemaChange = 5
 
 	typeLastSimple = 0x15
 	typeList       = 0x20
@@ -46,14 +49,19 @@ const (
 	rowsMost    = 10_000
 )
 
+// recursiveMost limits the total size of the replies of one connection after which the driver calls
+// itself to send further requests. Its stack grows with each of them, and can keep them in memory.
+const recursiveMost = 32 << 10
+
 // guard is a connection that passes only well-formed replies to the driver. The driver allocates as
 // much memory as a reply announces, and unexpected replies make it panic in its own goroutines.
 type guard struct {
 	net.Conn
 
-	asked   sync.Map     // stream → opcode of the request that waits for its reply
-	frame   bytes.Buffer // the reply that is being received
-	checked []byte       // the part of a checked reply that the driver has not read yet
+	asked     sync.Map     // stream → opcode of the request that waits for its reply
+	frame     bytes.Buffer // the reply that is being received
+	checked   []byte       // the part of a checked reply that the driver has not read yet
+	recursive int          // see recursiveMost
 }
 
 // Write implements net.Conn. The driver writes one whole request at a time.
@@ -100,7 +108,17 @@ func (g *guard) receive() error {
 	if op, ok := request.(byte); !ok || !slices.Contains(replies(op), head[4]) {
 		return fmt.Errorf("the server sent an unexpected reply with opcode %d", head[4])
 	}
-	if head[4] == opResult && !validResult(frame[headerSize:], head[1] == flagWarnings) {
+	r := &body{rest: frame[headerSize:]}
+	if head[1] == flagWarnings {
+		r.skipStrings(r.short())
+	}
+	kind := r.integer() // of a result or an error
+	if head[4] == opResult && kind == resultSchemaChange || head[4] == opError && kind == gocql.ErrCodeUnprepared {
+		if g.recursive += len(frame); g.recursive > recursiveMost {
+			return errors.New("the server sent too many replies that require further requests")
+		}
+	}
+	if head[4] == opResult && !r.validResult(kind) {
 		return errors.New("the server sent a result that is malformed, too large or of an unexpected type")
 	}
 	g.checked = frame
@@ -121,12 +139,8 @@ func replies(request byte) []byte {
 }
 
 // validResult reports whether a result contains everything that it announces.
-func validResult(b []byte, warnings bool) bool {
-	r := &body{rest: b}
-	if warnings {
-		r.skipStrings(r.short())
-	}
-	switch r.integer() {
+func (r *body) validResult(kind int) bool {
+	switch kind {
 	case resultRows:
 		columns := r.columns(r.integer(), r.count(columnsMost))
 		r.require(len(columns) > 0)

@@ -21,6 +21,8 @@ const (
 	ownKeyspace = "faultline"
 	// replicasMost is the replication factor, if there are enough nodes.
 	replicasMost = 3
+	// statusMost is the length of a status in bytes after which further rows are left out.
+	statusMost = 64 << 10
 	// setupPause is the pause between two attempts at a step of the setup.
 	setupPause = 500 * time.Millisecond
 )
@@ -153,6 +155,9 @@ func status(ctx context.Context, t clients.Target) (string, error) {
 				return err
 			}
 			for _, r := range rows {
+				if b.Len() > statusMost {
+					return nil
+				}
 				b.WriteString(view[0] + ":")
 				for _, column := range slices.Sorted(maps.Keys(r)) {
 					fmt.Fprintf(&b, " %s=%v", column, r[column])

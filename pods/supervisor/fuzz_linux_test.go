@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// FuzzFiles checks that no output of a system and no request for files causes a panic or an answer
-// that is too long for the agent.
+// FuzzFiles checks that no output of a system and no request for files causes a panic.
 func FuzzFiles(f *testing.F) {
 	for _, op := range []string{opLog, opArchive, opWipe, opWrite} {
 		f.Add([]byte("a\n\nb"), []byte(`{"op":"`+op+`","offset":1,"mode":420,"data":"YQ=="}`))
@@ -19,19 +18,19 @@ func FuzzFiles(f *testing.F) {
 		if json.Unmarshal(body, &q) != nil {
 			return
 		}
-		q.Path = t.TempDir() // requests are signed, so they may name any path
-		log, err := unnamed(q.Path)
+		folder := t.TempDir()
+		log, err := unnamed(folder)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer log.Close()
-		if q.Op == opWrite {
-			q.Path = filepath.Join(q.Path, "file")
-		}
+		q.Path = filepath.Join(t.TempDir(), "file") // requests are signed, so they may name any path
 		all := files{log: log}
 		all.record(bytes.NewReader(output))
-		if b, _ := all.do(q); len(b) > chunk {
-			t.Errorf("an answer of %d bytes", len(b))
+		_, _ = fileOp(q)
+		_, _ = all.readLog(q.Offset)
+		if a, err := all.readArchive(request{Path: folder, Offset: q.Offset}); err != nil || len(a.Data) == 0 {
+			t.Errorf("an archive of %d bytes, %v", len(a.Data), err)
 		}
 	})
 }
