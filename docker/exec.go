@@ -6,6 +6,8 @@ import (
 	"io"
 
 	"github.com/moby/moby/client"
+
+	"github.com/faultline-dev/faultline/pods"
 )
 
 // outputMost is the number of bytes of a program's output that Exec returns.
@@ -20,6 +22,9 @@ func (c *Cluster) Exec(ctx context.Context, node string, command []string) (stri
 	containers := c.Describe(node).Containers
 	if len(containers) == 0 {
 		return "", fmt.Errorf("docker: %s runs no system", node)
+	}
+	if c.cfg.Disks && containers[0].Data != "" { // the engine would give the image's program SYS_ADMIN
+		command = append([]string{pods.Binary, "agent", "confine", "--"}, command...)
 	}
 	output, err := c.exec(ctx, p.id(containers[0].Name), command)
 	if err != nil {

@@ -36,6 +36,11 @@ func TestIntegrationSupervisorIsProtected(t *testing.T) {
 		}
 	}
 
+	out, err := c.Exec(t.Context(), "n1", []string{"sh", "-c", `echo "key=$FAULTLINE_KEY" /.faultline/*; grep CapBnd /proc/self/status`})
+	if want := "key= /.faultline/*\nCapBnd:\t00000000a80405fb\n"; out != want || err != nil { // Docker's default without NET_RAW
+		t.Errorf("a command printed %q, want %q; %v", out, want, err)
+	}
+
 	// An image with a volume behind a link, to have its own files mounted over the supervisor.
 	const hostile = "faultline-test/hostile"
 	made, err := engine.ContainerCreate(t.Context(), client.ContainerCreateOptions{Image: image})

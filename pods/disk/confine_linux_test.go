@@ -149,3 +149,14 @@ func TestOtherSystemCallsAreForbidden(t *testing.T) {
 		t.Errorf("unshare returned %v, %v; want %d", state, err, unix.ENOSYS)
 	}
 }
+
+func TestCommandsAreConfined(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("needs to be root")
+	}
+	hidden := t.TempDir()
+	code, err := RunBeside(Config{Folder: hidden, Command: []string{"sh", "-c", `exec 2>/dev/null; touch "$0/file" || unshare -m true || exit 7`, hidden}})
+	if code != 7 || err != nil {
+		t.Errorf("exit code %d, %v", code, err)
+	}
+}

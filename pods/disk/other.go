@@ -20,3 +20,6 @@ type Config struct {
 func Run(context.Context, Config) (int, error) {
 	return 0, errors.New("disk: disk faults work on Linux only")
 }
+
+// RunBeside returns the same error as Run.
+func RunBeside(cfg Config) (int, error) { return Run(context.Background(), cfg) }

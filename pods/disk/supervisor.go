@@ -3,6 +3,7 @@
 package disk
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -62,9 +63,7 @@ type supervisor struct {
 
 // Run mounts the file system, runs the program and returns its exit code.
 func Run(ctx context.Context, cfg Config) (code int, err error) {
-	if cfg.Folder == "" {
-		cfg.Folder = Folder
-	}
+	cfg.Folder = cmp.Or(cfg.Folder, Folder)
 	s := &supervisor{Config: cfg, ended: make(chan struct{})}
 	if err := s.prepare(); err != nil {
 		return 0, fmt.Errorf("disk: %w", err)
@@ -87,6 +86,18 @@ func Run(ctx context.Context, cfg Config) (code int, err error) {
 	served := make(chan error, 1)
 	wg.Go(func() { served <- agent.ServeSide(ctx, cfg.Address, cfg.Key, s.answer) })
 	return s.wait(signals, served)
+}
+
+// RunBeside runs another program in a supervisor's container and returns its exit code. That program
+// is confined like the supervised one. Only cfg.Folder and cfg.Command apply.
+func RunBeside(cfg Config) (code int, err error) {
+	cfg.Folder = cmp.Or(cfg.Folder, Folder)
+	s := &supervisor{Config: cfg, ended: make(chan struct{})}
+	if err := s.start(); err != nil {
+		return 0, err
+	}
+	s.reap()
+	return s.code, nil
 }
 
 // wait waits until the program ends and returns its exit code.

@@ -36,7 +36,7 @@ reverts everything and exits. It is internal: run starts it.`,
 			return nil
 		},
 	}
-	cmd.AddCommand(newMachineCmd(env), newClockCmd(), newDiskCmd(), newInstallCmd(), newSupervisorCmd(env))
+	cmd.AddCommand(newMachineCmd(env), newClockCmd(), newDiskCmd(), newConfineCmd(), newInstallCmd(), newSupervisorCmd(env))
 	cmd.AddCommand(podCommands(env)...)
 	return cmd
 }
@@ -96,16 +96,34 @@ agent. It is internal: run starts it.`,
 		Hidden: true,
 		Args:   cobra.MinimumNArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			code, err := disk.Run(cmd.Context(), disk.Config{Key: agent.TakeKey(), Address: args[0], Mount: args[1], Command: args[2:]})
-			switch {
-			case err != nil:
-				return exit.Brokenf("%w", err)
-			case code != 0:
-				return &exit.Error{Code: code, Err: fmt.Errorf("the program exited with code %d", code)}
-			}
-			return nil
+			return exitLike(disk.Run(cmd.Context(), disk.Config{Key: agent.TakeKey(), Address: args[0], Mount: args[1], Command: args[2:]}))
 		},
 	}
+}
+
+// newConfineCmd returns the command that runs further programs in a container whose disk can fail.
+func newConfineCmd() *cobra.Command {
+	return &cobra.Command{
+		Use:    "confine -- PROGRAM…",
+		Short:  "Run a program without the rights that disk faults give to its container",
+		Hidden: true,
+		Args:   cobra.MinimumNArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			agent.TakeKey() // the program must not inherit it
+			return exitLike(disk.RunBeside(disk.Config{Command: args}))
+		},
+	}
+}
+
+// exitLike returns the error that passes a program's exit code on.
+func exitLike(code int, err error) error {
+	switch {
+	case err != nil:
+		return exit.Brokenf("%w", err)
+	case code != 0:
+		return &exit.Error{Code: code, Err: fmt.Errorf("the program exited with code %d", code)}
+	}
+	return nil
 }
 
 // newInstallCmd returns the command that gives the system's containers a copy of this program.
