@@ -96,8 +96,8 @@ func TestKubernetesIndexedJob(t *testing.T) {
 	merge := func(selector string) kubetest.Outcome {
 		return kubetest.Faultline(t, "merge", "--canary", saved(t, "logs", kubetest.Kubectl(t, "", "logs", "--tail=-1", "-l", selector)))
 	}
-	expect(t, merge("app=seeds"), 0, "60 seeds")
-	expect(t, merge("app=seeds,batch.kubernetes.io/job-completion-index!=2"), 255)
+	expect(t, merge("app=seeds"), 0, "60 runs, seeds 1..60")
+	expect(t, merge("app=seeds,batch.kubernetes.io/job-completion-index!=2"), 255, "no result of shard 3/4")
 }
 
 func TestKubernetesDoctor(t *testing.T) {
@@ -135,9 +135,9 @@ func TestKubernetesLostPod(t *testing.T) {
 	if !strings.Contains(machines, "m1") || !strings.Contains(machines, "m2") {
 		t.Errorf("the nodes are not spread over the machines: %s", machines)
 	}
-	time.Sleep(3 * time.Second)
+	time.Sleep(10 * time.Second) // until the operations have begun
 	kubetest.Kubectl(t, "", "delete", running[0])
-	expect(t, p.End(t), 255, `lost\s+the\s+pod`, `deleted\s+or\s+evicted`)
+	expect(t, p.End(t), 2, `lost\s+the\s+pod`, `deleted\s+or\s+evicted`)
 }
 
 // The harness is killed at 20 random moments, in turn outside the cluster and in its pod. Each moment

@@ -43,15 +43,12 @@ func TestIntegrationContainer(t *testing.T) {
 	}, 1, nil, "")
 	logged(t, c, `got $(a) $$, "b", 600000 bytes`, "old has 1 starts")
 
-	exec := c.(interface {
-		Exec(context.Context, string, []string) (string, error)
-	}).Exec
-	out, err := exec(ctx, "n1", []string{"sh", "-c", `echo "$VALUE"; grep CapBnd /proc/self/status; exit 3`})
+	out, err := c.Exec(ctx, "n1", []string{"sh", "-c", `echo "$VALUE"; grep CapBnd /proc/self/status; exit 3`})
 	const usual = "00000000a80405fb" // Docker's default without NET_RAW
 	if out != "$(a) $$\nCapBnd:\t"+usual+"\n" || err == nil || !strings.Contains(err.Error(), "exit code 3") {
 		t.Errorf("a command printed %q: %v", out, err)
 	}
-	if out, _ := exec(ctx, "n1", []string{"sh", "-c", "grep -l FAULTLINE_KEY= /proc/*/environ 2>/dev/null; ls /var/run/secrets 2>/dev/null"}); out != "" {
+	if out, _ := c.Exec(ctx, "n1", []string{"sh", "-c", "grep -l FAULTLINE_KEY= /proc/*/environ 2>/dev/null; ls /var/run/secrets 2>/dev/null"}); out != "" {
 		t.Errorf("the system can read secrets in %s", out)
 	}
 

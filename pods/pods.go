@@ -130,6 +130,7 @@ type Cluster interface {
 	cluster.Rebuilder
 	cluster.Logs
 	cluster.Watcher
+	cluster.Executor
 	cluster.Describer
 	cluster.Archiver
 	Node(name string) (*Node, error)
