@@ -40,15 +40,17 @@ func FuzzReplies(f *testing.F) {
 		new(server).answer(opPrepare, encode(value("?"))),
 		reply(opError, gocql.ErrCodeUnavailable, "no", short(1), 2, 1),
 	} {
-		f.Add(true, seed[4], seed[headerSize:])
-		f.Add(false, seed[4], seed[headerSize:])
+		f.Add(true, byte(0), seed[4], seed[headerSize:])
+		f.Add(false, byte(flagWarnings), seed[4], encode(short(1), "warning", seed[headerSize:]))
 	}
-	f.Fuzz(func(t *testing.T, prepare bool, op byte, body []byte) {
+	f.Fuzz(func(t *testing.T, prepare bool, flags, op byte, body []byte) {
 		request := byte(opExecute)
 		if prepare {
 			request = opPrepare
 		}
-		c := (&server{replies: map[byte][]byte{request: reply(op, body)}}).open(t, modeLWT)
+		frame := reply(op, body)
+		frame[1] = flags
+		c := (&server{replies: map[byte][]byte{request: frame}}).open(t, modeLWT)
 		c.timeout = time.Second
 		if _, err := c.Elements(t.Context(), "k"); strings.Contains(fmt.Sprint(err), "panic in") {
 			t.Error(err)
