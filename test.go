@@ -23,7 +23,7 @@ import (
 type Test struct { //nolint:recvcheck // Fields sets the fields
 	System   string
 	Workload string
-	On       string // name of the environment: local, docker, sim or existing
+	On       string // name of the environment: local, docker, kubernetes, sim or existing
 	Bug      string // name of the bug to plant in a bundled store
 	Nemesis  string // comma-separated faults, or "none"
 	Time     time.Duration
@@ -187,7 +187,7 @@ func (t *Test) Fields() []Field {
 	return []Field{
 		text("system", &t.System, "raft", "system to test: a name from 'faultline list systems', or the path of your system file, like ./mystore.yaml"),
 		text("workload", &t.Workload, "register", "workload; see 'faultline list workloads'"),
-		text("on", &t.On, "", "environment: sim, local, docker, or existing for nodes that are already running (default: local for bundled systems, else docker)"),
+		text("on", &t.On, "", "environment: sim, local, docker, kubernetes, or existing for nodes that are already running (default: local for bundled systems, else docker)"),
 		text("bug", &t.Bug, "", "plant a bug in a bundled store; see 'faultline list bugs'"),
 		text("nemesis", &t.Nemesis, "partition,kill", "comma-separated faults; see 'faultline list nemeses'"),
 		field("time", &t.Time, "10s", "duration of the test; longer by default if the system needs more time for two fail-overs", duration(1)),
