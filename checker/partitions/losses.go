@@ -19,7 +19,7 @@ func (c *check) duplicates() {
 		c.Step()
 		if high := c.high[v]; low != none && c.at[low] != c.at[high] {
 			c.add(Duplicate, high, func() string {
-				return fmt.Sprintf("%s was sent once, but is in the partition twice, at offsets %s and %s: %s, and %s.",
+				return fmt.Sprintf("%s was sent by one operation, but is in the partition twice, at offsets %s and %s: %s, and %s.",
 					capital(c.name(low)), c.offset(low), c.offset(high), c.shows(low), c.shows(high))
 			}, low)
 		}

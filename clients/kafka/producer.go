@@ -54,7 +54,7 @@ func (c *Client) initProducer(ctx context.Context) (err error) {
 			p.id, p.epoch, c.producer = r.ProducerID, r.ProducerEpoch, p
 		}
 		return kerr.ErrorForCode(r.ErrorCode)
-	}, kerr.CoordinatorLoadInProgress)
+	}, kerr.CoordinatorLoadInProgress, kerr.ConcurrentTransactions)
 }
 
 // Send implements log.Log. A transactional producer sends the message in its own transaction.

@@ -50,16 +50,18 @@ runs:
   # and it ends the next transaction.
   - name: Kafka, late EndTxn, transaction.version=1
     nemesis: partition:clients
-    time: 30s
-    concurrency: 5n
-    opts: {transaction-version: 1, producer: transactional, retry: 500ms, think: 500ms, abort-every: 2, timeout: 8s, partition.interval: 5s, partition.for: 2s}
+    time: 40s
+    nodes: 1
+    concurrency: 10
+    opts: {transaction-version: 1, producer: transactional, retry: 500ms, think: 500ms, abort-every: 2, timeout: 8s, partition.interval: 7s, partition.for: 2s}
     expect:
       anomalies: G1a|lost-write
   - name: Kafka, late EndTxn, transaction.version=2
     nemesis: partition:clients
-    time: 30s
-    concurrency: 5n
-    opts: {transaction-version: 2, producer: transactional, retry: 500ms, think: 500ms, abort-every: 2, timeout: 8s, partition.interval: 5s, partition.for: 2s}
+    time: 40s
+    nodes: 1
+    concurrency: 10
+    opts: {transaction-version: 2, producer: transactional, retry: 500ms, think: 500ms, abort-every: 2, timeout: 8s, partition.interval: 7s, partition.for: 2s}
     repeat: 5 of 5
     expect: valid
 
@@ -77,13 +79,15 @@ runs:
     repeat: 5 of 5
     expect: valid
 
-  # Kafka relies on replicas, not on syncs.
+  # Kafka relies on replicas, not on syncs. The single node is the last in-sync replica.
   - name: Kafka, power cut
     plan: &power '{time: 25s, steps: [{fault: disk:lose-unsynced, at: 6s, for: 2s}]}'
+    nodes: 1
     expect:
       anomalies: lost-write
   - name: Kafka, power cut with flush=true
     plan: *power
+    nodes: 1
     opts: {flush: true}
     repeat: 5 of 5
     expect: valid
