@@ -152,14 +152,16 @@ func TestKubernetesHarnessIsKilled(t *testing.T) {
 	}
 	const moments = 20
 	part := time.Since(began) / moments
-	for i := range moments {
+	for i := 0; i < moments; {
 		p, after := kubetest.Start(t, args...), time.Duration(i)*part+rand.N(part)
 		time.Sleep(after)
 		where := "in its pod"
 		if i%2 == 0 || !kill(seed, true) {
 			where = "outside"
 			if !kill(seed, false) {
-				where = "too late"
+				p.End(t)
+				part -= part / 10 // this run was faster than the first, and has ended: try again
+				continue
 			}
 		}
 		killed := time.Now()
@@ -168,6 +170,7 @@ func TestKubernetesHarnessIsKilled(t *testing.T) {
 		}
 		t.Logf("killed %s after %.1f s; nothing left %.1f s later", where, after.Seconds(), time.Since(killed).Seconds())
 		p.End(t)
+		i++
 	}
 }
 
