@@ -71,7 +71,7 @@ bugs: ## how soon the simulator finds each bug of the catalogues; fails if one i
 	$(GO) run ./internal/tools/bugscore -markdown docs/bugs.md
 
 .PHONY: mistakes bugs-local sim-outside kills
-mistakes: ## how many mistakes of the blind catalogues the simulator finds within 2,000 seeds each: an hour; writes docs/bugs.md
+mistakes: ## how many mistakes of the blind catalogues the simulator finds within 2,000 seeds each; writes docs/bugs.md
 	$(GO) run ./internal/tools/bugscore -mistakes -markdown docs/bugs.md
 
 bugs-local: ## which bugs real processes show within a minute each; fails if fewer than 8
@@ -81,16 +81,20 @@ bugs-local: ## which bugs real processes show within a minute each; fails if few
 # the workloads that simulated runs are judged by, besides the register; not cache-aside,
 # of which no strategy is right where a write cannot reach the cache
 LOADS := lock cache set counter queue
-# the workloads with transactions and logs, which only raft has
-TXNS := append rmw long-fork write-skew bank log
-# $(call seeds,FROM..TO,WORKLOADS,FLAGS,STORES) runs these seeds of each correct store
-seeds = for s in $(or $(4),raft paxos); do for w in $(2); do echo "$$s, $$w"; \
+# $(call seeds,FROM..TO,WORKLOADS,FLAGS) runs these seeds of each correct store
+seeds = for s in raft paxos; do for w in $(2); do echo "$$s, $$w"; \
 	$(GO) run ./cmd/faultline run --on sim --system $$s --workload $$w --seeds $(1) $(3) || exit 1; done; done
 
-sim: ## 200 seeds of each correct store, 50 of each other workload, and every bug of the catalogues once
-	$(call seeds,1..200,register,--quiet)
-	$(call seeds,1..50,$(LOADS),--quiet)
-	$(call seeds,1..50,$(TXNS) log,--quiet,raft)
+sim: ## 2,000 seeds of the correct stores, with a list of what they never exercise; every planted bug once
+	$(MAKE) -j2 sim-explore sim-bugs
+
+.PHONY: sim-explore sim-bugs
+sim-explore:
+	@mkdir -p bin
+	$(GO) test -v -timeout 30m -run TestExplore -coverpkg ./stores/raft,./stores/paxos,./stores/kv \
+		-coverprofile bin/sim.cover ./internal/tools/explore -seeds 2000
+
+sim-bugs:
 	$(GO) test -timeout 30m -run 'TestBugs|TestSameSeed|TestShrink' .
 
 sim-outside: ## 300 seeds of each store with a fault outside the failure model: nothing but what that may cause

@@ -14,7 +14,8 @@ import (
 // from several starting points.
 const bugSeeds = 2000
 
-// TestBugs checks that every planted bug is found with an expected anomaly.
+// TestBugs checks that every planted bug is found with an expected anomaly. The workloads must
+// find it, so the simulator's own client is off.
 func TestBugs(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
@@ -34,7 +35,7 @@ func findBug(t *testing.T, b clients.Bug) {
 	t.Helper()
 	lab := all.Lab()
 	lab.Folder = t.TempDir()
-	for run, err := range lab.Seeds(t.Context(), faultline.Test{System: b.System, Bug: b.Name, On: "sim", Options: map[string]string{"vary": "true"}}, 1, bugSeeds) {
+	for run, err := range lab.Seeds(t.Context(), faultline.Test{System: b.System, Bug: b.Name, On: "sim", Options: map[string]string{"vary": "true", "commands": "0"}}, 1, bugSeeds) {
 		if err != nil {
 			t.Fatalf("seed %d: %v", run.Test.Seed, err)
 		}
@@ -42,7 +43,7 @@ func findBug(t *testing.T, b clients.Bug) {
 			continue
 		}
 		found := run.AnomalyCounts()
-		expected := append([]string{"election-safety", "log-matching", "leader-completeness", "state-machine-safety", "version-conflict", "version-regression"}, b.Expects...)
+		expected := append([]string{"election-safety", "log-matching", "leader-completeness", "state-machine-safety", "durability", "unsafe-lease", "version-conflict", "version-regression"}, b.Expects...)
 		if !slices.ContainsFunc(expected, func(n string) bool { return found[n] > 0 }) {
 			t.Logf("seed %d shows only %v, expected one of %v", run.Test.Seed, found, expected)
 			continue

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/rundir"
+	"github.com/faultline-dev/faultline/workloads"
 )
 
 // In a simulated run, the seed chooses everything that the user has not set: the size of the test,
@@ -33,9 +35,13 @@ func shape() map[string][]string {
 		"interval":      {"2s", "2s", "1s", "3s", "4s", "300ms"},
 		"rate":          {"60", "60", "60", "60", "40", "20", "200"},
 		"check-timeout": {"5s"},
-		"time":          {"10s", "10s", "10s", "10s", "10s", "10s", "10s", "10s", "3s", "30s"},
+		"time":          {"10s", "10s", "10s", "6s", "6s", "6s", "6s", "6s", "3s", "20s"},
 	}
 }
+
+// counterTimeout limits the check of counters if the seed has chosen this workload. After many
+// additions with unknown outcome, the check could take longer than hundreds of other seeds.
+const counterTimeout = 250 * time.Millisecond
 
 // drawShape chooses the size and the workload of a simulated test.
 func (j *job) drawShape() error {
@@ -56,6 +62,9 @@ func (j *job) drawShape() error {
 	if t.Workload == "" && t.Options["model"] != modelOutside {
 		t.Workload = j.drawWorkload()
 	}
+	if t.Workload == "counter" && j.given.Workload == "" && j.given.CheckTimeout == 0 {
+		t.CheckTimeout = counterTimeout
+	}
 	return nil
 }
 
@@ -67,8 +76,11 @@ func (j *job) drawWorkload() string {
 	if i < 0 || rng.IntN(3) == 0 {
 		return ""
 	}
-	for _, n := range rng.Perm(len(j.lab.Workloads)) {
-		if w := j.lab.Workloads[n]; w.Name != "cache-aside" && (&Cell{}).prepare(j.lab.Systems[i], w) == nil {
+	// The list is fixed, so that a new workload for another system does not change the runs of all seeds.
+	names := []string{"register", "lock", "cache", "cache-aside", "set", "counter", "queue", "log", "append", "rmw", "bank", "long-fork", "write-skew"}
+	for _, n := range rng.Perm(len(names)) {
+		w, err := find("workload", names[n], j.lab.Workloads, func(w workloads.Workload) string { return w.Name })
+		if err == nil && w.Name != "cache-aside" && (&Cell{}).prepare(j.lab.Systems[i], w) == nil {
 			return w.Name
 		}
 	}
@@ -86,6 +98,15 @@ func (j *job) drawOptions() error {
 		return given || !o.Affects(t.Workload) || o.System != "" && o.System != t.System
 	})
 	chosen := options.Vary(t.Seed, all)
+	// Many bugs need several features at once, such as snapshots, sessions and late messages. So most
+	// seeds vary more of the modes, limits and disturbances.
+	share := pick(t.Seed, "features", 0, 0.4, 0.7)
+	for _, o := range all {
+		feature := o.Mode || o.System != "" || o.Kind == options.Int || o.Kind == options.Float && o.Default == "0"
+		if rng := options.Source(t.Seed, "feature "+o.Name); feature && len(o.Vary) > 0 && rng.Float64() < share {
+			chosen[o.Name] = o.Random(rng)
+		}
+	}
 	chosen[varyOption] = "false"
 	if j.given.Nemesis == "" && t.Plan == "" && t.Options["model"] != modelOutside {
 		reads := cmp.Or(t.Options["reads"], chosen["reads"])
@@ -106,25 +127,38 @@ func (j *job) drawOptions() error {
 	return nil
 }
 
-// drawFaults returns some of the faults that a correct store must tolerate. At least half of them
-// stop nodes or messages, since these find most bugs.
+// drawFaults returns some of the faults that a correct store must tolerate. Usually half of them
+// stop nodes or messages, since these find most bugs. Among the others, it prefers faults of disks and
+// members, because the parameters of the network already disturb messages.
 func (j *job) drawFaults(reads string) string {
-	var all, silencing []nemesis.Fault
+	var all, silencing, lasting []nemesis.Fault
 	for _, f := range j.lab.Faults {
 		if f.Pods || f.Commands || f.Members && j.system.Members == nil || slices.Contains(j.declared, f.Name) {
 			continue
 		}
 		all = append(all, f)
+		if f.Disks || f.Members {
+			lasting = append(lasting, f)
+		}
 		if f.Effect != "" {
 			silencing = append(silencing, f)
 		}
 	}
 	rng := options.Source(j.test.Seed, rundir.DrawnFaults)
 	var chosen []string
-	for n := range rng.IntN(10) {
+	const usual = 10
+	count := rng.IntN(usual + 1)
+	if count == usual {
+		count *= 4 // almost all faults, so that rare ones meet
+	}
+	for n := range count {
 		from := all
-		if n%2 == 0 {
+		switch {
+		case n >= usual:
+		case n%2 == 0:
 			from = silencing
+		case len(lasting) > 0 && rng.IntN(2) == 0:
+			from = lasting
 		}
 		f := from[rng.IntN(len(from))]
 		args := f.Possible(j.test.Nodes, j.system.Leader != nil)
@@ -164,16 +198,20 @@ func (j *job) needsClocks(reads string) bool {
 	return reads == "lease" || j.test.Workload == "lock" || j.test.Workload == "cache"
 }
 
-// keepToModel makes all bit flips in a simulated run affect the same node, unless the user has set
+// keepToModel makes all bit flips in a simulated run affect the same minority, unless the user has set
 // disk.on. No store can tolerate flipped bits on a majority of its nodes.
 func (j *job) keepToModel() {
 	if !j.on.Simulated || j.test.Options["disk.on"] != "" {
 		return
 	}
 	nodes := j.record.Nodes
+	first, count := int(j.record.Seed%uint64(len(nodes))), max(1, nemesis.Minority(len(nodes))) //nolint:gosec // small
+	if slices.ContainsFunc(j.specs, func(s nemesis.Spec) bool { return s.Fault == "member" }) {
+		count = 1 // fewer nodes may be members
+	}
 	for i := range j.plan.Steps {
 		if s := &j.plan.Steps[i]; s.Spec().String() == flipFault {
-			s.Targets = []string{nodes[j.record.Seed%uint64(len(nodes))]}
+			s.Targets = slices.Concat(nodes, nodes)[first : first+count]
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package faultline_test
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -23,9 +24,14 @@ func TestExtremes(t *testing.T) {
 				"restart.every": "50ms", "restart.for": "10s",
 			},
 		},
+		"a follower that learned of a new term could vote during the lease of its leader": { // seeds 2 and 9
+			Nodes: 3, Nemesis: "partition", Time: 5 * time.Second, Interval: 300 * time.Millisecond, Rate: 5, Options: map[string]string{
+				"election-ticks": "5", "pre-vote": "0", "net-late": "0.1", "net-loss": "0.1",
+			},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			test.System, test.Workload, test.On, test.Rate, test.Options["vary"] = "raft", "register", "sim", 60, "false"
+			test.System, test.Workload, test.On, test.Rate, test.Options["vary"] = "raft", "register", "sim", cmp.Or(test.Rate, 60), "false"
 			for run, err := range lab.Seeds(t.Context(), test, 1, 10) {
 				if err != nil || len(run.Anomalies) > 0 {
 					t.Errorf("seed %d: %v %v", run.Test.Seed, run, err)

@@ -50,6 +50,7 @@ func (s *shrinker) reduceSimulated(ctx context.Context) {
 	s.removeFaults(ctx)
 	s.removeGroups(ctx, func(op scripted) string { return strconv.Itoa(op.Worker) })
 	s.removeOps(ctx)
+	s.resetParams(ctx, without(s.params, func(name string) bool { return slices.Contains(s.best.defaults, name) }))
 	s.shorten(ctx)
 }
 
@@ -107,6 +108,16 @@ func (s *shrinker) startLater(ctx context.Context) {
 		if by /= 2; s.keeps(ctx, "later start", c) {
 			by = s.best.lastTime() / 2
 		}
+	}
+}
+
+// resetParams tries the defaults of parameters: of all together, else of each half, and so on.
+func (s *shrinker) resetParams(ctx context.Context, names []string) {
+	c := s.best
+	c.defaults = slices.Concat(c.defaults, names)
+	if len(names) > 0 && !s.keeps(ctx, "default parameters", c) && len(names) > 1 {
+		s.resetParams(ctx, names[:len(names)/2])
+		s.resetParams(ctx, names[len(names)/2:])
 	}
 }
 

@@ -56,6 +56,7 @@ type candidate struct {
 	plan                 nemesis.Plan
 	ops                  []scripted // operations of a simulated run; nil if the workload generates them
 	correct              bool       // run without the planted bug
+	defaults             []string   // parameters of the simulator that have their default values again
 }
 
 func (c candidate) String() string {
@@ -102,6 +103,7 @@ type shrinker struct {
 	// simulated is true in the simulator. If control is also true, each candidate must have no
 	// anomaly without the planted bug.
 	simulated, control bool
+	params             []string // parameters of the simulator that the run sets
 	// try runs a candidate once.
 	try func(context.Context, candidate) (Run, error)
 }
@@ -122,6 +124,11 @@ func newShrinker(l Lab, run Run) (*shrinker, error) {
 	s.limit = cmp.Or(l.Shrinking.Limit, 10*time.Minute)
 	s.best = candidate{nodes: j.test.Nodes, workers: j.record.Concurrency, keys: j.test.Keys, time: j.test.Time, seed: j.test.Seed, plan: j.plan, ops: j.script}
 	if j.on.Simulated {
+		for _, o := range j.on.Params {
+			if _, set := run.Test.Options[o.Name]; set {
+				s.params = append(s.params, o.Name)
+			}
+		}
 		s.simulated, s.limit, s.runs, s.share = true, cmp.Or(l.Shrinking.Limit, time.Minute), seedsPerStep, 0
 	} else if j.on.Images {
 		s.lab.Keep = &Keeper{} // runs use the same nodes, until one fails
@@ -323,6 +330,9 @@ func (s *shrinker) job(l Lab, c candidate) (*job, error) {
 	_, t.Options = nemesis.Split(t.Options) // the schedule contains the options of the faults
 	if s.simulated {
 		t.Options[varyOption] = "false" // the settings stay the same with other seeds, and without the bug
+	}
+	for _, name := range c.defaults {
+		delete(t.Options, name)
 	}
 	if c.correct {
 		t.Bug = ""

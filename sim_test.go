@@ -166,7 +166,7 @@ func firstFailure(t *testing.T, lab faultline.Lab, test faultline.Test) faultlin
 // TestShrinkNeedsTheBug checks that shrunk runs are small, and have no anomaly without their bug.
 func TestShrinkNeedsTheBug(t *testing.T) {
 	t.Parallel()
-	bugs := []string{"fence-unchecked", "start-needs-snapshot", "txn-torn", "lock-early", "double-vote", "log-tail", "forget-promise"}
+	bugs := []string{"fence-unchecked", "start-needs-snapshot", "txn-write-skew", "lock-early", "double-vote", "log-tail", "forget-promise"}
 	if testing.Short() {
 		bugs = bugs[:1]
 	}

@@ -30,7 +30,11 @@ func RandomPlan(r Request) (Plan, error) {
 	}
 	rng := rand.New(rand.NewPCG(r.Seed, randomStream))
 	starts := min(StepsMax, 1+rng.IntN(1+2*int(r.Time/time.Second)))
-	if r.Vary { // in most runs, the system must also have time to work
+	longest := r.Time / 2
+	switch {
+	case r.Vary && rng.IntN(2) == 0: // many short faults, each before the system has recovered from the last one
+		starts, longest = min(StepsMax, starts+int(2*r.Time/time.Second)), min(longest, time.Second)
+	case r.Vary: // few faults, so that the system also has time to work
 		starts = int(math.Pow(float64(1+starts), rng.Float64()))
 	}
 	for i := range starts {
@@ -46,7 +50,7 @@ func RandomPlan(r Request) (Plan, error) {
 			step.Arg = words[rng.IntN(len(words))]
 		}
 		first, last := r.Time/10, r.Time-r.Time/10
-		lasts := r.Time/20 + time.Duration(rng.Int64N(int64(r.Time/2)))
+		lasts := r.Time/20 + time.Duration(rng.Int64N(int64(longest)))
 		lasts = min(max(lasts, f.Least), last-first)
 		step.At = round(first + time.Duration(rng.Int64N(int64(last-first-lasts)+1)))
 		step.For = round(lasts)

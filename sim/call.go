@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/stores/protocol"
@@ -20,9 +21,10 @@ var (
 // call is a client's request and its reply.
 type call struct {
 	to     int
-	path   string
+	path   string // "" for the simulator's own requests, which use q and reply instead of JSON
 	body   []byte
 	q      replica.Request
+	reply  replica.Reply
 	status int
 	answer []byte
 	err    error
@@ -41,15 +43,34 @@ func (w *World) Call(ctx context.Context, name, path string, body []byte) (int, 
 	if err := ctx.Err(); err != nil {
 		return 0, nil, errors.Join(err, cluster.ErrNotSent)
 	}
-	c := &call{to: n.i, path: path, body: body, wait: w.newWaiter(ctx)}
-	if p := w.pass(w.clients(), n.i, len(body), w.now, false); !p.lost {
-		w.at(p.at, (*request)(c))
-	}
-	c.wait.wait(w)
-	if !c.done {
+	c := &call{to: n.i, path: path, body: body}
+	if w.perform(ctx, c); !c.done {
 		return 0, nil, ctx.Err()
 	}
 	return c.status, c.answer, c.err
+}
+
+// perform sends a request, and waits until its reply arrives or ctx ends.
+func (w *World) perform(ctx context.Context, c *call) {
+	c.wait = w.newWaiter(ctx)
+	if p := w.pass(w.clients(), c.to, len(c.body), w.now, false); !p.lost {
+		w.at(p.at, (*request)(c))
+	}
+	c.wait.wait(w)
+}
+
+// askTimeout is the time limit of the simulator's own requests.
+const askTimeout = 400 * time.Millisecond
+
+// ask sends a request of the simulator itself to a node, and returns the reply.
+func (w *World) ask(node int, q replica.Request) replica.Reply {
+	ctx, cancel := w.WithTimeout(context.Background(), askTimeout)
+	defer cancel()
+	c := &call{to: node, q: q}
+	if w.perform(ctx, c); !c.done || c.err != nil {
+		return replica.Reply{Err: "no reply", Definite: errors.Is(c.err, errRefused)}
+	}
+	return c.reply
 }
 
 // request is an event: a client's request arrives at a node.
@@ -76,6 +97,10 @@ func (r *request) do(n *node) { n.serve((*call)(r)) }
 
 // serve passes a request to the replica.
 func (n *node) serve(c *call) {
+	if c.path == "" {
+		n.begin(c, askTimeout*4/5)
+		return
+	}
 	if c.path == protocol.Status {
 		status, body := protocol.EncodeStatus(n.r.Status())
 		n.w.answer(n.i, c, status, body, nil)
@@ -87,14 +112,18 @@ func (n *node) serve(c *call) {
 		n.w.answer(n.i, c, status, body, nil)
 		return
 	}
-	n.nextID++
-	q.ID, q.Deadline = n.nextID, n.time()+timeout
 	c.q = q
 	if q.Reads != replica.Local {
 		n.live.asked(n.w.now)
 	}
-	n.calls[q.ID] = c
-	n.r.Request(q)
+	n.begin(c, timeout)
+}
+
+func (n *node) begin(c *call, timeout time.Duration) {
+	n.nextID++
+	c.q.ID, c.q.Deadline = n.nextID, n.time()+timeout
+	n.calls[c.q.ID] = c
+	n.r.Request(c.q)
 }
 
 // reply sends the replica's reply to the client that sent the request.
@@ -104,6 +133,14 @@ func (n *node) reply(x *replica.Reply) {
 		return
 	}
 	delete(n.calls, x.ID)
+	if x.Err == "" {
+		n.w.answered[c.q.Command.Op] = true
+	}
+	if c.path == "" {
+		c.reply = *x
+		n.w.answer(n.i, c, 0, nil, nil)
+		return
+	}
 	status, body := protocol.Encode(&c.q, x)
 	if status == http.StatusOK && c.q.Reads != replica.Local {
 		n.live.served = true

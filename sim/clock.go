@@ -41,6 +41,7 @@ func (w *World) Skew(_ context.Context, name string, s cluster.Skew) error {
 	if err != nil {
 		return err
 	}
+	w.skewed = w.skewed || s.Offset != 0 || s.Rate != 0
 	if s.Rate == 0 {
 		s.Rate = 1
 	}

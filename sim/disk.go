@@ -174,9 +174,10 @@ func (w *World) Damage(_ context.Context, name string) (cluster.Damage, error) {
 
 // synced is an event: a sync of the disk has finished.
 type synced struct {
-	n     *node
-	epoch int
-	seq   uint64
+	n       *node
+	epoch   int
+	seq     uint64
+	records [][]byte // everything that is on disk after the sync
 }
 
 // sync starts to write all waiting saves and to sync the disk. It does nothing if another sync is
@@ -200,10 +201,13 @@ func (n *node) sync() {
 	n.w.happened(cluster.Sync, n)
 	w := n.w
 	took := n.fs.latency()
+	if w.chance(w.cfg.SyncStall) {
+		took += w.spread(10*time.Millisecond, time.Second)
+	}
 	if n.i == w.slow() {
 		took += w.cfg.SlowDisk
 	}
-	w.after(took, &synced{n, n.epoch, saves[len(saves)-1].Seq})
+	w.after(took, &synced{n, n.epoch, saves[len(saves)-1].Seq, n.step.saved})
 }
 
 func (s *synced) fire(w *World) {
@@ -221,5 +225,6 @@ func (s *synced) do(n *node) {
 		n.fail(err)
 		return
 	}
+	n.step.Synced, n.step.durable = s.seq, s.records
 	n.r.Persisted(s.seq)
 }

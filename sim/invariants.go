@@ -16,17 +16,70 @@ type Invariants interface {
 	// Started is called when a process has started, before its first step.
 	Started(name string, r replica.Replica)
 	// Stepped is called after each step of a node. It returns a violation, or nil.
-	Stepped(name string, r replica.Replica) *cluster.Violation
+	Stepped(s *Step) *cluster.Violation
 }
 
-// violationsMax is the maximum number of violations that are recorded.
-const violationsMax = 16
+// Step describes a node after a step.
+type Step struct {
+	Name    string
+	Replica replica.Replica
+	Output  replica.Output
+	Synced  uint64 // the last save that is on disk
+	Skewed  bool   // a fault has changed some node's clock, now or earlier
+	// Audit is true in a few steps, in which there is time for expensive checks.
+	Audit bool
 
-func (w *World) violated(v cluster.Violation) {
-	v.Time = w.now
-	if len(w.broken) < violationsMax {
-		w.broken = append(w.broken, v)
+	node           *node
+	saved, durable [][]byte // all records that the replica has saved, and those that are synced
+	size, credit   int      // bytes in saved, and how many of them an audit may read
+}
+
+// Each step lets audits read auditCredit bytes. An audit counts as auditCost bytes plus the records.
+const (
+	auditCredit = 32
+	auditCost   = 6000
+)
+
+// next prepares s for the checks of another step.
+func (s *Step) next(out replica.Output) {
+	for _, save := range out.Saves {
+		if save.Rewrite {
+			s.saved, s.size = nil, 0
+		}
+		s.save(save.Records)
 	}
+	s.Output, s.Skewed = out, s.node.w.skewed
+	s.credit += auditCredit
+	if s.Audit = s.credit >= auditCost+s.size && len(out.Saves)+len(out.Frames) > 0; s.Audit {
+		s.credit = 0
+	}
+}
+
+func (s *Step) save(records [][]byte) {
+	s.saved = append(s.saved, records...)
+	for _, r := range records {
+		s.size += len(r)
+	}
+}
+
+// Restarted returns a new replica with everything that the node has saved. The node is not affected.
+func (s *Step) Restarted() (replica.Replica, error) { return s.node.replica(0, s.saved, nil) }
+
+// Crashed is like Restarted, but the replica lacks the saves that are not synced yet.
+func (s *Step) Crashed() (replica.Replica, error) { return s.node.replica(0, s.durable, nil) }
+
+// violation returns a violation by a node. The explanation begins with the node's name.
+func violation(name, node, format string, args ...any) *cluster.Violation {
+	return &cluster.Violation{Name: name, Nodes: []string{node}, Explain: node + " " + fmt.Sprintf(format, args...)}
+}
+
+// violated records a violation, unless there is already one with the same name.
+func (w *World) violated(v cluster.Violation) {
+	if slices.ContainsFunc(w.broken, func(old cluster.Violation) bool { return old.Name == v.Name }) {
+		return
+	}
+	v.Time = w.now
+	w.broken = append(w.broken, v)
 	if n := w.index[v.Nodes[0]]; n < len(w.nodes) {
 		w.nodes[n].logf("%s is violated: %s", v.Name, v.Explain)
 	}

@@ -130,6 +130,13 @@ func (w *World) send(from, to int, payload []byte) {
 		bit := w.rng.IntN(len(payload) * 8)
 		payload[bit/8] ^= 1 << (bit % 8)
 	}
+	if w.chance(w.cfg.Net.Late) {
+		if late := p.at + w.spread(10*time.Millisecond, 3*time.Second); w.chance(0.5) {
+			p.at = late
+		} else {
+			p.again = late
+		}
+	}
 	f := w.newFrame()
 	*f = frame{from, to, payload, w.note(from, to, payload), p.held}
 	if p.lost {
@@ -166,6 +173,7 @@ func (w *World) newFrame() *frame {
 
 // Cut implements cluster.Network.
 func (w *World) Cut(_ context.Context, id string, links []cluster.Link) error {
+	w.burst()
 	return w.apply(effect{id: id, cut: true}, links)
 }
 

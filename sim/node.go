@@ -36,6 +36,7 @@ type node struct {
 	calls   map[uint64]*call
 	nextID  uint64
 	live    liveness
+	step    Step
 
 	leads  bool     // the node was the leader when look was last called
 	voters []string // the members at that time
@@ -68,9 +69,7 @@ func (n *node) boot() error {
 	log, records, err := wal.Open(n.fs)
 	if err == nil {
 		n.log = log
-		n.r, err = w.cfg.System.Boot(Boot{
-			Name: n.name, Names: w.cfg.Names, Seed: w.rng.Uint64(), Records: records, Damage: log.Damage(), Tick: w.cfg.Tick, Round: w.cfg.round(),
-		})
+		n.r, err = n.replica(w.rng.Uint64(), records, log.Damage())
 	}
 	if err != nil {
 		n.logf("cannot start: %v", err)
@@ -83,6 +82,8 @@ func (n *node) boot() error {
 		n.logf("%v", err)
 	}
 	if w.inv != nil {
+		n.step = Step{Name: n.name, Replica: n.r, node: n, durable: records}
+		n.step.save(records)
 		w.inv.Started(n.name, n.r)
 	}
 	t := &ticker{n, n.epoch}
@@ -92,6 +93,12 @@ func (n *node) boot() error {
 	}
 	n.flush()
 	return nil
+}
+
+// replica creates the logic of the node from records.
+func (n *node) replica(seed uint64, records [][]byte, damage error) (replica.Replica, error) {
+	c := &n.w.cfg
+	return c.System.Boot(Boot{Name: n.name, Names: c.Names, Seed: seed, Records: records, Damage: damage, Tick: c.Tick, Round: c.round()})
 }
 
 // stop stops the process immediately. Clients that wait for a reply get an error.
@@ -168,7 +175,7 @@ func (n *node) take(x work) {
 		defer n.guard()
 		n.r.SetClock(n.time())
 		x.do(n)
-		if n.state == cluster.Running { // handling x may have stopped the process
+		if n.state == cluster.Running && !n.w.chance(n.w.cfg.Batch) { // handling x may have stopped the process
 			n.flush()
 		}
 	}
@@ -199,7 +206,8 @@ func (n *node) flush() {
 		n.reply(&out.Replies[i])
 	}
 	if n.w.inv != nil {
-		if v := n.w.inv.Stepped(n.name, n.r); v != nil {
+		n.step.next(out)
+		if v := n.w.inv.Stepped(&n.step); v != nil {
 			n.w.violated(*v)
 		}
 	}
@@ -258,6 +266,7 @@ func (w *World) Pause(_ context.Context, name string) error {
 	n, err := w.node(name)
 	if err == nil && n.state == cluster.Running {
 		n.become(cluster.Paused)
+		w.burst()
 	}
 	return err
 }

@@ -19,7 +19,20 @@ type param struct {
 	field                  func(*Config) any
 }
 
+// params returns all parameters. Those that are not in basics suit only the bundled stores.
 func params() []param {
+	return append(basics(), []param{
+		{"net-late", "0", "0", "0.1", "probability that a message between nodes, or a copy of it, arrives up to 3 s late", func(c *Config) any { return &c.Net.Late }},
+		{"sync-stall", "0", "0", "0.01", "probability that a sync of the disk takes up to 1 s longer", func(c *Config) any { return &c.SyncStall }},
+		{"batch-events", "0", "0", "0.7", "probability that a node handles its next event before it sends and saves anything", func(c *Config) any { return &c.Batch }},
+		{"transfers", "0", "0", "3", "how often per second an operator asks the leader to hand over to another node", func(c *Config) any { return &c.Transfers }},
+		{"bursts", "0", "0", "1", "probability that many writes arrive at once when links are cut or a node is paused", func(c *Config) any { return &c.Bursts }},
+		{"commands", "0", "0", "1000", "maximum commands per second of the simulator's own client, which mixes all kinds of commands on its own keys", func(c *Config) any { return &c.Commands }},
+	}...)
+}
+
+// basics returns the parameters that suit every simulated system.
+func basics() []param {
 	return []param{
 		{"net-delay", "1ms", "50us", "5ms", "minimum delay of a message between nodes", func(c *Config) any { return &c.Net.Least }},
 		{"net-jitter", "1ms", "50us", "10ms", "mean of the random additional delay of a message between nodes", func(c *Config) any { return &c.Net.Mean }},

@@ -1,6 +1,9 @@
 package sim
 
 import (
+	"cmp"
+
+	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/stores/paxos"
 	"github.com/faultline-dev/faultline/stores/replica"
 )
@@ -26,7 +29,51 @@ func Paxos(bug string, given map[string]string) (System, error) {
 			}
 			return paxos.NewReplica(c, b.Records, b.Damage)
 		},
+		Invariants: func() Invariants { return paxosInvariants{} },
 	}, nil
+}
+
+// paxosInvariants checks that no crash could make a node forget what it has told others (Lamport
+// 2001, §2.5).
+type paxosInvariants struct{}
+
+// Started implements Invariants.
+func (paxosInvariants) Started(string, replica.Replica) {}
+
+// Stepped implements Invariants.
+func (paxosInvariants) Stepped(step *Step) *cluster.Violation {
+	if !step.Audit || step.Replica.Status().Role == "damaged" {
+		return nil
+	}
+	restarted, err1 := step.Restarted()
+	crashed, err2 := step.Crashed()
+	if err := cmp.Or(err1, err2); err != nil {
+		return violation("durability", step.Name, "could not start again: %v", err)
+	}
+	if !restarted.(*paxos.Replica).Remembers(step.Replica.(*paxos.Replica)) {
+		return violation("durability", step.Name, "would forget a promise or an accepted state in a restart (Lamport 2001, §2.5)")
+	}
+	for _, f := range step.Output.Frames {
+		if m, err := paxos.DecodeMessage(f.Payload); err == nil && !m.Reject && contradicts(crashed.(*paxos.Replica), &m) {
+			return violation("durability", step.Name, "has sent %q, but after a power failure it could contradict this message (Lamport 2001, §2.5)", m.String())
+		}
+	}
+	return nil
+}
+
+// contradicts reports whether a node that has just started lacks what a message of its own relies on.
+func contradicts(r *paxos.Replica, m *paxos.Message) bool {
+	promised, accepted, _ := r.Register(m.Key)
+	switch m.Type {
+	case paxos.MsgPrepare, paxos.MsgAccept:
+		return r.Status().Term < max(m.Ballot.N, m.Next.N) // it could use the ballot again
+	case paxos.MsgPromise, paxos.MsgReadResp:
+		return promised.Less(m.Ballot) || accepted.Less(m.Accepted)
+	case paxos.MsgAccepted:
+		return promised.Less(m.Ballot) || accepted.Less(m.Ballot)
+	default:
+		return false
+	}
 }
 
 // ByName returns the store with the given name; see Raft and Paxos. The result `found` is false if the simulator has no such store.

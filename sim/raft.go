@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -56,10 +57,13 @@ func Raft(bug string, given map[string]string) (System, error) {
 //     earlier term.
 //   - State-machine safety: two nodes never commit different entries with the same index.
 //
-// raftInvariants checks only what has changed since the previous step.
+// raftInvariants checks only what has changed since the previous step. raftrisks.go has further checks.
 type raftInvariants struct {
 	leaders   map[uint64]string // by term
 	logs      map[string]*shadow
+	nodes     []*shadow // the values of logs, in a fixed order
+	newest    uint64    // highest term that has had a leader
+	unsettled bool      // a node may have become willing to vote since the last check of a lease
 	known     map[place]identity
 	committed []commit // by log index, which begins with 1; the zero value means that the entry is unknown
 }
@@ -80,6 +84,12 @@ type identity struct {
 
 // shadow is the state of a node at its last check.
 type shadow struct {
+	name        string
+	replica     *raft.Replica
+	state, disk raft.Persistent // in memory, and synced
+	saves       []pendingSave
+	protected   bool
+
 	term   uint64
 	role   raft.Role
 	commit uint64
@@ -95,24 +105,36 @@ func newRaftInvariants() *raftInvariants {
 }
 
 // Started implements Invariants.
-func (v *raftInvariants) Started(name string, _ replica.Replica) {
-	v.logs[name] = &shadow{terms: []uint64{0}}
+func (v *raftInvariants) Started(name string, r replica.Replica) {
+	if v.logs[name] == nil {
+		v.logs[name] = &shadow{}
+		v.nodes = append(v.nodes, v.logs[name])
+	}
+	rep, _ := r.(*raft.Replica)
+	state := rep.Core().Persistent()
+	*v.logs[name] = shadow{name: name, replica: rep, state: state, disk: state, terms: []uint64{0}}
+	v.unsettled = true
 }
 
 // Stepped implements Invariants.
-func (v *raftInvariants) Stepped(name string, r replica.Replica) *cluster.Violation {
-	rep, ok := r.(*raft.Replica)
-	if !ok {
-		return nil
+func (v *raftInvariants) Stepped(step *Step) *cluster.Violation {
+	s := v.logs[step.Name]
+	c, commits, newest := s.replica.Core(), len(v.committed), v.newest
+	changed := s.follow(step)
+	if changed || s.protected != c.Protected() {
+		v.unsettled, s.protected = true, c.Protected()
 	}
-	c, s := rep.Core(), v.logs[name]
-	if bad := v.checkEntries(name, c, s); bad != nil {
-		return bad
+	bad := cmp.Or(v.checkEntries(s.name, c, s), v.checkCommits(s.name, c, s), v.checkLeader(s.name, c, s), v.checkLease(step, s))
+	if len(v.committed) > commits || changed || step.Audit {
+		bad = cmp.Or(bad, v.checkCopies(v.committed[len(v.committed)-1].place))
 	}
-	if bad := v.checkCommits(name, c, s); bad != nil {
-		return bad
+	if v.newest > newest {
+		bad = cmp.Or(bad, v.checkVotes(s))
 	}
-	return v.checkLeader(name, c, s)
+	if changed || step.Audit {
+		bad = cmp.Or(bad, v.audit(step, s))
+	}
+	return bad
 }
 
 // checkEntries checks the new entries of a node's log.
@@ -143,9 +165,7 @@ func (v *raftInvariants) checkEntries(name string, c *raft.Core, s *shadow) *clu
 
 func (v *raftInvariants) entry(name string, c *raft.Core, e raft.Entry) *cluster.Violation {
 	id := identity{data: hash(e.Data)}
-	if before, ok := c.Entry(e.Index - 1); ok {
-		id.prev = before.Term
-	}
+	id.prev, _ = c.TermOf(e.Index - 1)
 	p := place{e.Index, e.Term}
 	old, ok := v.known[p]
 	if !ok || old.prev == 0 && old.data == id.data {
@@ -172,11 +192,11 @@ func (v *raftInvariants) checkCommits(name string, c *raft.Core, s *shadow) *clu
 		v.committed = append(v.committed, commit{})
 	}
 	for i := from; i <= to; i++ {
-		e, ok := c.Entry(i)
+		term, ok := c.TermOf(i)
 		if !ok {
 			continue // part of a snapshot; only the last entry of a snapshot is known
 		}
-		p := place{i, e.Term}
+		p := place{i, term}
 		switch v.committed[i].place {
 		case p:
 		case place{}:
@@ -184,7 +204,7 @@ func (v *raftInvariants) checkCommits(name string, c *raft.Core, s *shadow) *clu
 		default:
 			return &cluster.Violation{Name: "state-machine-safety", Nodes: []string{name}, Explain: fmt.Sprintf(
 				"%s has committed the entry of term %d at index %d, but another node has committed the entry of term %d at this index (Raft figure 3)",
-				name, e.Term, i, v.committed[i].term)}
+				name, term, i, v.committed[i].term)}
 		}
 	}
 	return nil
@@ -202,7 +222,7 @@ func (v *raftInvariants) checkLeader(name string, c *raft.Core, s *shadow) *clus
 		return &cluster.Violation{Name: "election-safety", Nodes: []string{name, other}, Explain: fmt.Sprintf(
 			"%s and %s both became leader of term %d (Raft figure 3: at most one leader in a term)", other, name, term)}
 	}
-	v.leaders[term] = name
+	v.leaders[term], v.newest = name, max(v.newest, term)
 	for i := len(v.committed) - 1; i > 0; i-- {
 		p := v.committed[i]
 		if p.place == (place{}) || p.in >= term {

@@ -5,10 +5,12 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"math/rand/v2"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/stores/kv"
 	"github.com/faultline-dev/faultline/stores/replica"
 )
 
@@ -50,6 +52,8 @@ type Net struct {
 	// Loss, Duplicate and Reorder are the probabilities that a message between nodes is lost,
 	// duplicated or reordered.
 	Loss, Duplicate, Reorder float64
+	// Late is the probability that such a message, or a copy of it, arrives up to 3 s late.
+	Late float64
 }
 
 // Config configures a World. System and Names are required.
@@ -69,6 +73,15 @@ type Config struct {
 	// Drift is the maximum error of the speed of a node's clock. With 0.01, each clock runs up to
 	// 1 % too fast or too slow. Each node gets a random speed within this limit.
 	Drift float64
+	// SyncStall is the probability that a sync takes up to 1 s longer.
+	SyncStall float64
+	// Batch is the probability that a node handles its next event before it sends and saves anything.
+	Batch float64
+	// Transfers is how often per second an operator asks the leader to hand over to another node.
+	// Commands is the maximum rate of the simulator's own client; see tester.
+	Transfers, Commands float64
+	// Bursts is the probability that many writes arrive when links are cut or a node is paused.
+	Bursts float64
 	// Reads is the read mode of requests that do not specify a read mode.
 	Reads replica.Reads
 	// If Keep is set, the nodes' logs and all messages are recorded, for the reports.
@@ -92,23 +105,25 @@ type World struct {
 	current  *task
 	tasks    []*task
 
-	nodes   []*node
-	infos   []cluster.Node
-	index   map[string]int
-	links   [][]*link // links[from][to]; the last index stands for the clients
-	up      bool
-	inv     Invariants
-	broken  []cluster.Violation
-	healed  bool // all faults were reverted
-	watches []*watch
-	trace   trace
-	message []cluster.Message
+	nodes    []*node
+	infos    []cluster.Node
+	index    map[string]int
+	links    [][]*link // links[from][to]; the last index stands for the clients
+	up       bool
+	inv      Invariants
+	broken   []cluster.Violation
+	healed   bool // all faults were reverted
+	skewed   bool // a fault has changed a clock
+	answered map[kv.Op]bool
+	watches  []*watch
+	trace    trace
+	message  []cluster.Message
 }
 
 // New creates a World. The World processes events only while the caller waits.
 func New(cfg Config) *World {
 	cfg.defaults()
-	w := &World{cfg: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, 0x73696d)), index: map[string]int{}}
+	w := &World{cfg: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, 0x73696d)), index: map[string]int{}, answered: map[kv.Op]bool{}}
 	if cfg.System.Invariants != nil {
 		w.inv = cfg.System.Invariants()
 	}
@@ -137,7 +152,7 @@ func (w *World) slow() int {
 
 // round returns the value of Boot.Round.
 func (c *Config) round() time.Duration {
-	return c.Far + 2*(c.Net.Least+3*c.Net.Mean) + c.SyncLeast + 3*c.SyncMean
+	return c.Far + 2*(c.Net.Least+3*c.Net.Mean) + c.SyncLeast + 3*c.SyncMean + time.Duration(2*c.Batch*float64(c.Tick))
 }
 
 // clients returns the index that w.links uses for the clients. Lower indexes are nodes.
@@ -158,6 +173,8 @@ func (w *World) Up(context.Context) error {
 			return err
 		}
 	}
+	w.repeat(w.cfg.Transfers, w.transfer)
+	w.repeat(w.cfg.Commands, (&tester{w: w}).next)
 	return nil
 }
 
@@ -175,6 +192,9 @@ func (w *World) Simulated() time.Duration { return w.now }
 
 // Events returns the number of events processed.
 func (w *World) Events() uint64 { return w.count }
+
+// Answered reports whether a command of this kind has succeeded.
+func (w *World) Answered(op kv.Op) bool { return w.answered[op] }
 
 // Hash returns a hash of everything that has happened so far. If two runs have the same hash, they
 // were identical.
@@ -200,6 +220,11 @@ func (w *World) Logs(_ context.Context, name string) (map[string]io.ReadCloser, 
 // at most 20 times the mean).
 func (w *World) exponential(least, mean time.Duration) time.Duration {
 	return least + min(time.Duration(w.rng.ExpFloat64()*float64(mean)), 20*mean)
+}
+
+// spread returns a random time between least and most. Each order of magnitude is equally likely.
+func (w *World) spread(least, most time.Duration) time.Duration {
+	return time.Duration(float64(least) * math.Pow(float64(most)/float64(least), w.rng.Float64()))
 }
 
 // trace is a hash of all events so far.

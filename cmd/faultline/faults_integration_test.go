@@ -205,7 +205,7 @@ func TestIntegrationPausedClients(t *testing.T) {
 			}
 			dir := t.TempDir()
 			o := faultline(t, bin, dir, "run", "--on", world, "--workload", "lock", "--nemesis", "pause:clients", "--time", "8s", "--rate", "100", "--concurrency", "10", "--keys", "5",
-				"--opt", "pause.for=2s", "--opt", "pause.interval=3s", "--seed", "1", "--json", "--quiet")
+				"--opt", "pause.for=2s", "--opt", "pause.interval=3s", "--opt", "vary=false", "--seed", "1", "--json", "--quiet")
 			h := latest(t, dir)
 			spans := faults.Spans(h)
 			var held, early, acquired, free int

@@ -77,7 +77,7 @@ func (c *Cell) observed(ok bool) Result {
 
 func (c *Cell) set(now, version int64, v []byte, ttl int64) {
 	c.Value, c.Version, c.Expires = v, version, 0
-	if ttl > 0 {
+	if ttl > 0 && v != nil { // otherwise, a later addition would expire
 		c.Expires = now + ttl
 	}
 }

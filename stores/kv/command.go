@@ -35,6 +35,15 @@ const (
 	opEnd
 )
 
+// Ops returns all kinds of commands that clients can send.
+func Ops() []Op {
+	var all []Op
+	for op := OpRead; op < opEnd; op++ {
+		all = append(all, op)
+	}
+	return all
+}
+
 // String returns the name of the operation, as clients use it.
 func (o Op) String() string {
 	names := [...]string{"none", "read", "write", "cas", "delete", "add", "acquire", "release", "update", "open-session", "txn", "read-txn"}

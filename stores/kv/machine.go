@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/faultline-dev/faultline/stores/internal/bin"
 )
 
-// MaxSessions is the maximum number of sessions. If a client opens one more, the least recently
+// MaxSessions is the usual maximum number of sessions. If a client opens one more, the least recently
 // used session is removed. Later commands of that session are refused, because the Machine can no
 // longer tell whether they are repetitions.
 const MaxSessions = 1024
@@ -34,6 +35,8 @@ type Machine struct {
 	logs     map[string]*partition
 	sessions map[uint64]*session
 
+	maxSessions int // 0 means MaxSessions
+
 	// The other fields are for planted bugs.
 	held     []Step     // steps of the last transaction that were delayed
 	replaced []replaced // states that transactions have replaced, in order
@@ -50,6 +53,14 @@ func (m *Machine) Clock() int64 { return m.clock }
 
 // Applied returns the index of the last command that was applied.
 func (m *Machine) Applied() uint64 { return m.applied }
+
+// LimitSessions replaces MaxSessions. All nodes must use the same limit.
+func (m *Machine) LimitSessions(most int) { m.maxSessions = most }
+
+// Equal reports whether two machines contain the same data. It does not rely on Snapshot.
+func (m *Machine) Equal(o *Machine) bool {
+	return m.clock == o.clock && reflect.DeepEqual(m.cells, o.cells) && reflect.DeepEqual(m.logs, o.logs) && reflect.DeepEqual(m.sessions, o.sessions)
+}
 
 // Apply applies a command. index is its place in the order of all commands. It must increase with
 // each call, but may skip numbers.
@@ -147,7 +158,7 @@ func (m *Machine) Peek(key string) Result {
 // openSession opens a session. The session's id is the index of the command. If there are too many
 // sessions, openSession removes the least recently used one.
 func (m *Machine) openSession(index uint64) {
-	for len(m.sessions) >= MaxSessions {
+	for len(m.sessions) >= cmp.Or(m.maxSessions, MaxSessions) {
 		var oldest uint64
 		for id, s := range m.sessions {
 			// The order of the map does not matter, because no two sessions have the same s.used.
@@ -224,6 +235,7 @@ func (m *Machine) Restore(snapshot []byte) error {
 	if r.Err() != nil || r.Len() != 0 {
 		return fmt.Errorf("kv: restore: %w", bin.ErrCorrupt)
 	}
+	n.maxSessions = m.maxSessions
 	*m = *n
 	return nil
 }

@@ -80,7 +80,7 @@ func (r *Replica) Request(q replica.Request) {
 	case r.lost != nil:
 		r.reply(o, replica.Reply{Err: "this node is restoring data that its disk has lost", Definite: true})
 		return
-	case len(r.order) >= maxOpen:
+	case len(r.order) >= r.cfg.MaxOpen:
 		r.reply(o, replica.Reply{Err: "too many requests are in progress", Definite: true})
 		return
 	case c.Op == kv.OpOpenSession:

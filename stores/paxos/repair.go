@@ -83,7 +83,7 @@ func (r *Replica) handleRepaired(m *Message) {
 	// still arrive.
 	r.acc.floor, r.acc.name = Ballot{N: l.Floor}, r.cfg.ID+"+"+strconv.FormatUint(l.Nonce, 36)
 	r.counter = max(r.counter, l.Floor)
-	r.acc.reserve(r.counter + 2*reserveStep)
+	r.acc.reserve(r.counter + 2*r.cfg.Reserve)
 	r.acc.rewrite = true
 	r.lost, r.repaired = nil, true
 }

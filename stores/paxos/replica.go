@@ -1,6 +1,7 @@
 package paxos
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -12,10 +13,8 @@ import (
 	"github.com/faultline-dev/faultline/stores/replica"
 )
 
-// Limits and waiting times of a node.
+// Waiting times of a node.
 const (
-	maxOpen      = 4096 // maximum number of requests in progress
-	reserveStep  = 4096 // how many ballot numbers are reserved at a time
 	pingTicks    = 25
 	aliveTicks   = 100 // a node counts as alive if it sent a message within this time
 	backoffTicks = 3   // minimum pause after a failed attempt; it gets longer with each attempt
@@ -34,6 +33,10 @@ type Config struct {
 	// CompactAfter is the number of records after which the log is rewritten. Then it contains only
 	// the current states. The default is 20,000.
 	CompactAfter int
+	// MaxOpen is the maximum number of requests in progress. The default is 4096.
+	MaxOpen int
+	// Reserve is how many ballot numbers are reserved at a time. The default is 4096.
+	Reserve uint64
 	// Bug is a bug to plant, returned by LookupBug.
 	Bug BugInfo
 }
@@ -87,6 +90,7 @@ func NewReplica(cfg Config, records [][]byte, damage error) (*Replica, error) {
 	if cfg.CompactAfter == 0 {
 		cfg.CompactAfter = 20000
 	}
+	cfg.MaxOpen, cfg.Reserve = cmp.Or(cfg.MaxOpen, 4096), cmp.Or(cfg.Reserve, 4096)
 	acc, err := newAcceptor(records, cfg.Bug.bug)
 	if err != nil {
 		return nil, err
@@ -257,8 +261,8 @@ func (r *Replica) Output() replica.Output {
 // its number is not reserved on disk yet, ballot starts to reserve it and returns false.
 func (r *Replica) ballot() (Ballot, bool) {
 	if r.counter+2 >= r.durable {
-		if r.acc.ceiling < r.counter+reserveStep {
-			r.acc.reserve(r.counter + 2*reserveStep)
+		if r.acc.ceiling < r.counter+r.cfg.Reserve {
+			r.acc.reserve(r.counter + 2*r.cfg.Reserve)
 		}
 		if r.counter+1 >= r.durable {
 			return Ballot{}, false

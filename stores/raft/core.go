@@ -78,7 +78,7 @@ type Core struct {
 
 	elapsed    int // ticks since the last message from a leader; on a leader, since the last call of checkQuorum
 	timeout    int // election timeout in ticks; a new random value for each election
-	quarantine int // number of ticks in which the node must not vote after a restart
+	quarantine int // number of ticks in which the node must not vote, for example after a restart
 
 	leadership
 
@@ -391,6 +391,10 @@ func (c *Core) becomeFollower(term uint64, leader string) {
 		if c.cfg.Bug == BugNoStepDown && c.role == Leader {
 			return
 		}
+	}
+	if c.role == Follower && c.leader != "" {
+		// The old leader may not know the new term, and still rely on its lease.
+		c.quarantine = max(c.quarantine, c.cfg.ElectionTicks-c.elapsed)
 	}
 	c.role, c.leader = Follower, leader
 	c.dropReads()

@@ -19,6 +19,8 @@ func Params() []replica.Param[ReplicaConfig] {
 		replica.NewParam("snapshot-chunk", "size of the parts in which a snapshot is sent", 64, 64<<10, func(c *config, n int) { c.Core.SnapshotChunk = n }),
 		replica.NewParam("snapshot-every", "number of entries after which a snapshot replaces the log", 1, 10000, func(c *config, n int) { c.SnapshotEvery = uint64(n) }), //nolint:gosec // positive
 		replica.NewParam("sessions", "whether nodes repeat commands that got no reply, using sessions", 0, 1, func(c *config, n int) { c.Once = n == 1 }),
+		replica.NewParam("max-sessions", "number of sessions after which the least recently used one is removed", 8, 1024, func(c *config, n int) { c.MaxSessions = n }),
+		replica.NewParam("max-requests", "maximum number of requests that a node handles at the same time", 8, 4096, func(c *config, n int) { c.MaxOpen = n }),
 	}
 }
 

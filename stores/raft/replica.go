@@ -10,7 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/stores/replica"
 )
 
-// maxOpen is the maximum number of client requests that a node handles at the same time.
+// maxOpen is the default of ReplicaConfig.MaxOpen.
 const maxOpen = 4096
 
 // retryAfter is how long a node waits for the leader's reply to a request. After that, the node
@@ -26,6 +26,9 @@ type ReplicaConfig struct {
 	// Once makes the node use sessions for all commands. Then it can send a command again if the
 	// leader changes or does not reply, and the command still takes effect only once.
 	Once bool
+	// MaxOpen is the maximum number of client requests that a node handles at the same time.
+	// MaxSessions replaces kv.MaxSessions. 0 means the default.
+	MaxOpen, MaxSessions int
 	// Bug is a bug to plant, returned by LookupBug.
 	Bug BugInfo
 }
@@ -121,6 +124,7 @@ func NewReplica(cfg ReplicaConfig, records [][]byte, damage error) (*Replica, er
 		nonce:    core.nonce,
 		forwards: map[uint64]*open{}, props: map[uint64]proposal{}, reads: map[uint64]*open{},
 	}
+	r.sm.LimitSessions(cfg.MaxSessions)
 	return r, r.collect()
 }
 

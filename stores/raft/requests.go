@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/faultline-dev/faultline/stores/internal/bin"
@@ -17,7 +18,7 @@ func (r *Replica) Request(q replica.Request) {
 		r.admin(o)
 	case q.Command.Op.ReadOnly() && (q.Reads == replica.Local || r.core.cfg.Bug == BugFollowerRead):
 		r.succeed(o, r.sm.Read(&q.Command))
-	case len(r.requests) >= maxOpen:
+	case len(r.requests) >= cmp.Or(r.cfg.MaxOpen, maxOpen):
 		r.fail(o, ErrBusy.Error(), true)
 	default:
 		r.requests = append(r.requests, o)

@@ -201,10 +201,7 @@ func catalogue() ([]bug, error) {
 func simulated(b bug, o options, runs string) (score, error) {
 	var all []score
 	for i := range o.ranges {
-		s, err := sweep(uint64(1+i*100_000), o.most, func(args ...string) ([]byte, error) { //nolint:gosec // small
-			out, _, err := faultline(append(args, "--system", b.System, "--bug", b.Name, "--opt", "vary=true", "--runs", runs)...)
-			return out, err
-		})
+		s, err := sweep(b, uint64(1+i*100_000), o.most, runs) //nolint:gosec // small
 		s.found = s.found && fits(b, s.anomalies)
 		if err != nil || !s.found {
 			return s, err
@@ -218,11 +215,12 @@ func simulated(b bug, o options, runs string) (score, error) {
 	return s, nil
 }
 
-// sweep runs simulations with consecutive seeds until a run is invalid. The parameter faultline is
-// a function that runs the faultline command.
-func sweep(first uint64, limit int, faultline func(args ...string) ([]byte, error)) (score, error) {
+// sweep runs simulations with consecutive seeds until a run is invalid. The workloads must find
+// the bug, so the simulator's own client is off.
+func sweep(b bug, first uint64, limit int, runs string) (score, error) {
 	last := first + uint64(limit) - 1 //nolint:gosec // positive
-	out, err := faultline("run", "--on", "sim", "--json", "--quiet", "--seeds", strconv.FormatUint(first, 10)+".."+strconv.FormatUint(last, 10))
+	out, _, err := faultline("run", "--on", "sim", "--system", b.System, "--bug", b.Name, "--opt", "vary=true", "--opt", "commands=0",
+		"--runs", runs, "--json", "--quiet", "--seeds", strconv.FormatUint(first, 10)+".."+strconv.FormatUint(last, 10))
 	if err != nil {
 		return score{}, err
 	}
@@ -284,7 +282,7 @@ func local(b bug, _ options, runs string) (s score, err error) {
 // fits reports whether the anomalies include one that is expected for the bug, or a violated
 // invariant of the protocol.
 func fits(b bug, anomalies []string) bool {
-	invariants := []string{"election-safety", "log-matching", "leader-completeness", "state-machine-safety", "agreement", "version-conflict", "version-regression"}
+	invariants := []string{"election-safety", "log-matching", "leader-completeness", "state-machine-safety", "durability", "unsafe-lease", "version-conflict", "version-regression"}
 	return slices.ContainsFunc(anomalies, func(a string) bool {
 		return slices.Contains(b.Expects, a) || slices.Contains(invariants, a)
 	})

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -41,8 +42,8 @@ const (
 	mistakeSeeds = 2000
 	// mistakeShare is the minimum share of mistakes that must be found.
 	mistakeShare = 0.9
-	// buildTime is the time limit for building the program with a mistake.
-	buildTime = 10 * time.Minute
+	// mistakeTime is the time limit for building the program with a mistake and running all seeds.
+	mistakeTime = 30 * time.Minute
 )
 
 // readMistakes reads a catalogue.
@@ -111,19 +112,26 @@ func (m mistake) find() (s score, err error) {
 	if err != nil {
 		return s, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), buildTime)
+	ctx, cancel := context.WithTimeout(context.Background(), mistakeTime)
 	defer cancel()
-	binary := filepath.Join(dir, "faultline")
-	if text, err := exec.CommandContext(ctx, "go", "build", "-overlay", overlay, "-o", binary, "./cmd/faultline").CombinedOutput(); err != nil {
+	binary := filepath.Join(dir, "sweep")
+	build := exec.CommandContext(ctx, "go", "build", "-ldflags=-s -w", "-overlay", overlay, "-o", binary, "./internal/tools/bugscore/sweep")
+	if text, err := build.CombinedOutput(); err != nil {
 		return s, fmt.Errorf("%s cannot be built: %w\n%s", m.Name, err, text)
 	}
-	return sweep(1, mistakeSeeds, func(args ...string) ([]byte, error) {
-		out, err := exec.Command(binary, append(args, "--system", m.system(), "--runs", dir)...).Output() //nolint:gosec,noctx // our own binary, with its own time limits
-		if failed := (*exec.ExitError)(nil); errors.As(err, &failed) && json.Valid(out) {
-			err = nil
-		}
-		return out, err
-	})
+	search := exec.CommandContext(ctx, binary, "-system", m.system(), "-last", strconv.Itoa(mistakeSeeds), "-runs", dir)
+	search.Stderr = os.Stderr
+	start := time.Now()
+	out, err := search.Output()
+	if err != nil {
+		return s, fmt.Errorf("%s: %w", m.Name, err)
+	}
+	s.wall = time.Since(start)
+	if words := strings.Fields(string(out)); len(words) > 0 {
+		s.found, s.anomalies = true, words[1:]
+		s.seeds, err = strconv.Atoi(words[0])
+	}
+	return s, err
 }
 
 // findMistakes searches for every mistake of every catalogue, and writes the results to

@@ -1,0 +1,160 @@
+// Package explore finds out what simulated runs of the correct stores never exercise. `make sim`
+// runs it as a test, because only tests can read their own code coverage cheaply.
+package explore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/sim"
+	"github.com/faultline-dev/faultline/stores/kv"
+)
+
+// goals tells, for each thing that runs should exercise, whether one has done so. An example is
+// "parameter net-loss=0.1".
+type goals map[string]bool
+
+// note adds a goal. It stays reached once it was.
+func (g goals) note(reached bool, format string, args ...any) {
+	name := fmt.Sprintf(format, args...)
+	g[name] = g[name] || reached
+}
+
+// missed returns the goals that were not reached, sorted.
+func (g goals) missed() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(g)), func(name string) bool { return g[name] })
+}
+
+// parameters notes which extreme values the parameters have. A parameter without a range is a goal
+// that no run reaches.
+func (g goals) parameters(owner string, all []options.Option, values map[string]string) {
+	for _, o := range all {
+		if len(o.Vary) == 0 {
+			g.note(false, "parameter %s.%s is never varied", owner, o.Name)
+		}
+		for _, v := range o.Vary {
+			g.note(cmp.Or(values[o.Name], o.Default) == v, "parameter %s.%s=%s", owner, o.Name, v)
+		}
+	}
+}
+
+// explorer performs runs one after another, and notes what they exercise.
+type explorer struct {
+	lab   faultline.Lab
+	goals goals
+	// These fields describe the latest run.
+	world *sim.World
+	steps map[string]nemesis.Step // by ID
+}
+
+func newExplorer() *explorer {
+	e := &explorer{lab: Lab(), goals: goals{}, steps: map[string]nemesis.Step{}}
+	e.lab.Environments[0].New = func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {
+		c, err := sim.Environment().New(ctx, s)
+		e.world, _ = c.(*sim.World)
+		return c, err
+	}
+	for i, f := range e.lab.Faults {
+		e.lab.Faults[i].Start = func(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Active, error) {
+			e.steps[step.ID] = step
+			return f.Start(ctx, env, step)
+		}
+		e.goals.parameters(f.Name, f.Options, nil)
+		for _, a := range f.Args {
+			e.goals.note(false, "fault %s:%s", f.Name, a.Name)
+		}
+		for _, other := range e.lab.Faults {
+			e.goals.pair(false, f.Name, other.Name)
+		}
+	}
+	for _, w := range e.lab.Workloads {
+		e.goals.note(false, "workload %s", w.Name)
+	}
+	return e
+}
+
+func (g goals) pair(reached bool, a, b string) {
+	g.note(reached, "faults %s and %s at the same time", min(a, b), max(a, b))
+}
+
+// observe notes what the latest run has exercised. Faults count only if they took effect, and
+// commands only if they succeeded.
+func (e *explorer) observe(run faultline.Run) {
+	g, t := e.goals, run.Test
+	g.parameters("sim", e.lab.Environments[0].Params, t.Options)
+	for _, s := range e.lab.Systems {
+		if s.Name == t.System {
+			g.parameters(s.Name, s.Options, t.Options)
+		}
+	}
+	for _, w := range e.lab.Workloads {
+		if w.Name == t.Workload {
+			g.note(true, "workload %s", w.Name)
+			g.parameters(w.Name, w.Options, t.Options)
+		}
+	}
+	for _, op := range kv.Ops() {
+		g.note(e.world.Answered(op), "command %s of %s", op, t.System)
+	}
+	for i, a := range run.Faults {
+		f, err := nemesis.Find(e.lab.Faults, a.Fault)
+		if !a.Bit || err != nil {
+			continue
+		}
+		g.note(true, "fault %s", e.steps[a.ID].Spec())
+		g.parameters(f.Name, f.Options, e.steps[a.ID].Opts)
+		for _, b := range run.Faults[:i] {
+			g.pair(b.Bit && a.Start < b.End && b.Start < a.End, a.Fault, b.Fault)
+		}
+	}
+}
+
+const (
+	// Almost each of the first runs reaches something new. After them, such a run has rare settings,
+	// which are repeated with several other seeds.
+	firstRuns = 100
+	variants  = 4
+)
+
+// explore performs n runs, and returns how many of them were variants of earlier ones. The function
+// covered returns the share of the code that has run. Runs with an anomaly or error go to `failed`.
+func (e *explorer) explore(ctx context.Context, n uint64, covered func() float64, failed func(faultline.Run, error)) (varied int) {
+	progress := func() float64 {
+		sum := covered()
+		for _, reached := range e.goals {
+			if reached {
+				sum++
+			}
+		}
+		return sum
+	}
+	var promising []faultline.Test
+	for seed, before := uint64(1), 0.0; seed <= n; seed++ {
+		test := faultline.Test{On: "sim", System: []string{"paxos", "raft", "raft"}[seed%3]} // Raft has more code
+		if len(promising) > 0 && seed%4 == 0 {
+			test, promising = promising[0], promising[1:]
+			varied++
+		}
+		for run, err := range e.lab.Seeds(ctx, test, seed, seed) {
+			if err != nil || len(run.Anomalies) > 0 {
+				failed(run, err)
+				continue
+			}
+			e.observe(run)
+			now := progress()
+			if now > before && seed > firstRuns {
+				promising = append(promising, slices.Repeat([]faultline.Test{run.Test}, variants)...)
+			}
+			before = now
+		}
+	}
+	return varied
+}

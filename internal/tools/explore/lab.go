@@ -1,0 +1,20 @@
+package explore
+
+import (
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/paxos"
+	"github.com/faultline-dev/faultline/clients/raft"
+	allfaults "github.com/faultline-dev/faultline/nemesis/all"
+	"github.com/faultline-dev/faultline/sim"
+	allworkloads "github.com/faultline-dev/faultline/workloads/all"
+)
+
+// Lab returns a Lab with only the simulator and the bundled stores. Its seeds give the same runs as
+// in the command faultline, but a program with this Lab is built much faster.
+func Lab() faultline.Lab {
+	return faultline.Lab{
+		Systems: []clients.System{raft.System(nil), paxos.System(nil)}, Workloads: allworkloads.All(), Faults: allfaults.All(),
+		Environments: []clients.Environment{sim.Environment()},
+	}
+}

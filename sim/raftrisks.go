@@ -1,0 +1,129 @@
+package sim
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/stores/raft"
+)
+
+// Many bugs harm a client only if several rare events follow, such as a power failure at the right
+// moment and the election of the right node. The checks in this file do not wait for these events.
+// They report states in which the events would do harm.
+
+// pendingSave is the state that will be on disk when a save is synced.
+type pendingSave struct {
+	seq   uint64
+	state raft.Persistent
+}
+
+// follow updates what the node has in memory and on disk. It reports whether more has changed than
+// further entries of the same term.
+func (s *shadow) follow(step *Step) bool {
+	old, damaged := s.state, s.disk.Damaged
+	s.state = s.replica.Core().Persistent()
+	if saves := step.Output.Saves; len(saves) > 0 {
+		s.saves = append(s.saves, pendingSave{saves[len(saves)-1].Seq, s.state})
+	}
+	for len(s.saves) > 0 && s.saves[0].seq <= step.Synced {
+		s.disk = s.saves[0].state
+		s.saves = slices.Delete(s.saves, 0, 1)
+	}
+	return old.HardState != s.state.HardState || old.LastTerm != s.state.LastTerm || len(old.Voters) != len(s.state.Voters) ||
+		damaged != s.disk.Damaged
+}
+
+// majority reports whether f is true for more than half of the voters.
+func (v *raftInvariants) majority(voters []string, f func(*shadow) bool) bool {
+	n := 0
+	for _, s := range v.nodes {
+		if f(s) && slices.Contains(voters, s.name) {
+			n++
+		}
+	}
+	return 2*n > len(voters)
+}
+
+// lacks reports whether a log certainly does not contain an entry.
+func (v *raftInvariants) lacks(log raft.Persistent, entry place) bool {
+	at := place{log.Last, log.LastTerm}
+	for at.index > entry.index && at.term > entry.term {
+		if at = (place{at.index - 1, v.known[at].prev}); at.term == 0 {
+			return false
+		}
+	}
+	return at.index < entry.index || at.term != entry.term
+}
+
+// checkCopies checks that no node could be elected without a committed entry, whichever nodes lose
+// power before.
+func (v *raftInvariants) checkCopies(entry place) *cluster.Violation {
+	for _, candidate := range v.nodes {
+		log := candidate.disk
+		votes := func(s *shadow) bool {
+			afterCrash := !s.disk.Damaged && (s.disk.LastTerm < log.LastTerm || s.disk.LastTerm == log.LastTerm && s.disk.Last <= log.Last)
+			return afterCrash || s.replica.Core().AcceptsLog(log.Last, log.LastTerm)
+		}
+		if entry.term > 0 && !log.Damaged && v.lacks(log, entry) && v.majority(log.Voters, votes) {
+			return violation("durability", candidate.name,
+				"could become leader, now or after a power failure, although it lacks the committed entry of term %d at index %d (Raft §5.4)", entry.term, entry.index)
+		}
+	}
+	return nil
+}
+
+// checkVotes checks that, after a power failure, no majority could vote again in the term of a new
+// leader.
+func (v *raftInvariants) checkVotes(leader *shadow) *cluster.Violation {
+	vote := raft.HardState{Term: leader.state.Term, Vote: leader.name}
+	bound := func(s *shadow) bool { return s.disk.Damaged || s.disk.Term > vote.Term || s.disk.HardState == vote }
+	if v.majority(leader.state.Voters, bound) {
+		return nil
+	}
+	return violation("durability", leader.name, "became leader of term %d, but no majority has a vote for it on disk (Raft §5.2)", vote.Term)
+}
+
+// checkLease checks that there is no newer leader while a leader has a lease, and that none could
+// be elected.
+func (v *raftInvariants) checkLease(step *Step, s *shadow) *cluster.Violation {
+	replaced := v.newest > s.term
+	if s.role != raft.Leader || step.Skewed || !replaced && !v.unsettled && !step.Audit {
+		return nil
+	}
+	v.unsettled = false
+	switch {
+	case !s.replica.Core().HasLease():
+	case replaced:
+		return violation("unsafe-lease", step.Name, "has a lease in term %d, but %s has become leader of term %d (diss. §6.4.1)", s.term, v.leaders[v.newest], v.newest)
+	case v.majority(s.state.Voters, func(o *shadow) bool { return o.replica.Core().WouldVote() }):
+		return violation("unsafe-lease", step.Name, "has a lease in term %d, but a majority would vote for another leader (diss. §6.4.1)", s.term)
+	}
+	return nil
+}
+
+// audit checks that a restart would restore the node's state, and that nodes have the same data
+// after the same entries.
+func (v *raftInvariants) audit(step *Step, s *shadow) *cluster.Violation {
+	if s.state.Damaged {
+		return nil
+	}
+	r, err := step.Restarted()
+	if err != nil {
+		return violation("durability", step.Name, "could not start again: %v", err)
+	}
+	again, _ := r.(*raft.Replica)
+	if state := again.Core().Persistent(); !reflect.DeepEqual(state, s.state) {
+		return violation("durability", step.Name, "has the state %+v, but after a restart it would have %+v (Raft figure 2)", s.state, state)
+	}
+	mine := s.replica.Machine()
+	for _, o := range append([]*shadow{{name: "its own snapshot", replica: again}}, v.nodes...) {
+		if theirs := o.replica.Machine(); o != s && theirs.Applied() == mine.Applied() {
+			if !mine.Equal(theirs) {
+				return violation("state-machine-safety", step.Name, "and %s have different data after entry %d", o.name, mine.Applied())
+			}
+			break // one comparison is enough for each audit
+		}
+	}
+	return nil
+}

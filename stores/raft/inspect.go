@@ -1,0 +1,52 @@
+package raft
+
+import "math/rand/v2"
+
+// The methods in this file let the simulator check a node. They change nothing.
+
+// Persistent describes the state that a node must keep on disk.
+type Persistent struct {
+	HardState
+	Last, LastTerm uint64   // index and term of the last entry
+	Voters         []string // callers must not change them
+	Damaged        bool     // the disk has lost data, and the node has not restored it yet
+}
+
+// Persistent returns the state that is on disk when all saves so far are.
+func (c *Core) Persistent() Persistent {
+	return Persistent{HardState{c.term, c.vote}, c.log.last(), c.log.lastTerm(), c.voters(), c.lost != nil}
+}
+
+// TermOf returns the term of an entry, which may be the last one in the snapshot.
+func (c *Core) TermOf(index uint64) (uint64, bool) { return c.log.term(index) }
+
+// Protected reports whether the node believes that a leader may rely on its lease.
+func (c *Core) Protected() bool { return c.protected() }
+
+// AcceptsLog reports whether the node considers a candidate's log new enough for a vote.
+func (c *Core) AcceptsLog(last, lastTerm uint64) bool {
+	return (c.lost == nil || !c.lost.asking) && c.upToDate(&Message{Index: last, LogTerm: lastTerm})
+}
+
+// twin returns a copy of the node that can handle a read or a request for a vote.
+func (c *Core) twin() *Core {
+	d := *c
+	d.out, d.held, d.reads, d.rng = Output{}, nil, nil, rand.New(rand.NewPCG(0, 0))
+	return &d
+}
+
+// HasLease reports whether the node would answer a read with a lease now, without asking others.
+func (c *Core) HasLease() bool {
+	d := c.twin()
+	d.cfg.MaxReads = 0 // refuse reads that must ask
+	return d.LeaseRead(0) == nil
+}
+
+// WouldVote reports whether the node would vote now for a candidate of the next term that has a
+// newer log.
+func (c *Core) WouldVote() bool {
+	const candidate = "?"
+	d := c.twin()
+	d.Step(Message{Type: MsgVote, From: candidate, To: c.cfg.ID, Term: c.term + 1, Index: c.log.last() + 1, LogTerm: c.term})
+	return d.vote == candidate
+}
