@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/internal/object"
 	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/history"
 )
@@ -36,7 +37,7 @@ type Config struct {
 // Random simulates clients that use an object, and returns their operations. Each operation takes
 // effect at a random time between its invocation and its return, so the history is correct.
 func Random(r *rand.Rand, c Config) []Row {
-	s := sim{r: r, c: c, reg: nil, set: map[int64]bool{}}
+	s := sim{r: r, c: c}
 	type running struct {
 		row     int
 		applied bool
@@ -64,12 +65,9 @@ func Random(r *rand.Rand, c Config) []Row {
 			row := &s.rows[run.row]
 			if row.Type != history.Info || r.IntN(2) == 0 {
 				row.Return = s.now
-				procs[p] = nil
-				s.open--
-			} else {
-				procs[p] = nil
-				s.open--
 			}
+			procs[p] = nil
+			s.open--
 		}
 	}
 	return s.rows
@@ -82,11 +80,7 @@ type sim struct {
 	now   int64
 	open  int
 	next  int64
-	reg   any
-	set   map[int64]bool
-	queue []int64
-	count int64
-	owner any
+	state object.State
 }
 
 func (s *sim) value() any {
@@ -103,7 +97,7 @@ func (s *sim) recent() any {
 		return s.value()
 	}
 	if s.r.IntN(4) > 0 {
-		return s.reg
+		return s.state.Value
 	}
 	return max(1, s.next-int64(s.r.IntN(3)))
 }
@@ -151,74 +145,19 @@ func (s *sim) invoke(p int) Row {
 }
 
 func (s *sim) apply(row *Row) {
-	switch row.F {
-	case "read", "get":
-		row.Out = s.reg
-		switch s.c.Model {
-		case "set":
-			list := []any{}
-			for e := range int64(8) {
-				if s.set[e] {
-					list = append(list, e)
-				}
-			}
-			row.Out = list
-		case "counter":
-			row.Out = s.count
+	in := row.In
+	if m, isLock := in.(map[string]any); isLock {
+		if in = m["owner"]; s.c.Model == "mutex" {
+			in = "anybody"
 		}
-	case "write", "put":
-		s.reg = row.In
-	case "append":
-		old, _ := s.reg.(string)
-		add, _ := row.In.(string)
-		s.reg = old + add
-	case "delete":
-		s.reg = nil
-	case "cas":
-		p, _ := row.In.([]any)
-		if s.reg == p[0] {
-			s.reg = p[1]
-		} else if row.Type != history.Info {
-			row.Type = history.Fail
-			if s.c.Observe {
-				row.Observed = &history.Seen{Value: s.reg}
-			}
-		}
-	case "contains":
-		e, _ := row.In.(int64)
-		row.Out = s.set[e]
-	case "add":
-		n, _ := row.In.(int64)
-		s.set[n] = true
-		s.count += n
-	case "remove":
-		e, _ := row.In.(int64)
-		delete(s.set, e)
-	case "enqueue":
-		v, _ := row.In.(int64)
-		s.queue = append(s.queue, v)
-	case "dequeue":
-		if len(s.queue) > 0 {
-			row.Out = s.queue[0]
-			s.queue = s.queue[1:]
-		}
-	case "acquire", "release":
-		s.lock(row)
 	}
-}
-
-func (s *sim) lock(row *Row) {
-	who := any(true)
-	if m, ok := row.In.(map[string]any); ok && s.c.Model == "owner-mutex" {
-		who = m["owner"]
+	var ok bool
+	if row.Out, ok = s.state.Apply(s.c.Model, row.F, in); ok || row.Type == history.Info {
+		return
 	}
-	switch {
-	case row.F == "acquire" && s.owner == nil:
-		s.owner = who
-	case row.F == "release" && s.owner == who:
-		s.owner = nil
-	case row.Type != history.Info:
-		row.Type = history.Fail
+	row.Type = history.Fail
+	if s.c.Observe && row.F == "cas" {
+		row.Observed = &history.Seen{Value: s.state.Value}
 	}
 }
 

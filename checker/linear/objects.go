@@ -80,7 +80,9 @@ type hold struct {
 // checkHolds ignores such an acquire, and lets the hold end when such a release was invoked. If the
 // owner continues after an unknown outcome, checkHolds returns an inapplicable error.
 //
-// Locks that can expire are checked by package checker/locks.
+// Package checker/locks has other rules, because its locks can expire. There, a hold also ends with
+// its process or with a failed release, and an owner may acquire twice or release a lock that it
+// does not hold. Here, only a release that may have taken effect frees the lock.
 func checkHolds(v view) (*flaw, error) {
 	h := v.h
 	byOwner := map[string][]int{}

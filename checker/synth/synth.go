@@ -143,7 +143,7 @@ type sim struct {
 	yield   func(history.Event) bool
 	workers []worker
 	heap    []int32 // indexes of the workers, as a heap: the one with the next event comes first
-	objects []object
+	objects []key
 	txns
 	index   int
 	started int
@@ -155,7 +155,7 @@ type sim struct {
 const meanLatency = 1_000_000 // ns
 
 func (s *sim) run() {
-	s.objects = make([]object, s.o.Keys)
+	s.objects = make([]key, s.o.Keys)
 	s.workers = make([]worker, s.o.Processes)
 	for i := range s.workers {
 		w := &s.workers[i]
@@ -262,7 +262,7 @@ func (s *sim) invoke(w *worker) {
 
 // mustWait reports whether w must wait because another worker holds the lock.
 func (s *sim) mustWait(w *worker) bool {
-	return s.o.Wait && w.op.F == "acquire" && !w.never && s.objects[w.key].owner != nil && s.started < s.o.Ops
+	return s.o.Wait && w.op.F == "acquire" && !w.never && s.objects[w.key].Owner != nil && s.started < s.o.Ops
 }
 
 func (s *sim) key(k int) string { return fmt.Sprintf("k%d", k) }
@@ -304,8 +304,8 @@ func (s *sim) complete(w *worker) {
 		x.future = true // now the value may be written
 	}
 	if op.Type == history.Info {
-		if x.owner == any(int64(w.process)) {
-			x.owner = nil // the owner's session has ended, so nobody else could release the lock
+		if x.Owner == any(int64(w.process)) {
+			x.Owner = nil // the owner's session has ended, so nobody else could release the lock
 		}
 		w.process += history.Process(s.o.Processes)
 	}
