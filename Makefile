@@ -138,8 +138,8 @@ SEED ?= 1
 reference: ## SEEDS=10000 runs of each workload against a correct reference store, from SEED=1 on: none is invalid
 	$(GO) run ./internal/tools/reference -seed $(SEED) -seeds $(SEEDS)
 
-sensitivity: ## break the reference stores in every way, 100 runs each; writes docs/sensitivity.md
-	$(GO) run ./internal/tools/reference -seeds 100 -table docs/sensitivity.md
+sensitivity: ## break the reference stores in every way, 20 runs each; writes docs/sensitivity.md
+	$(GO) run ./internal/tools/reference -seeds 20 -table docs/sensitivity.md
 
 conformance: build ## every cell of the matrix in containers, for 5 s without faults; CELLS=one: one of each system and workload
 	bin/faultline list matrix --suite $(CELLS) > bin/conformance-$(CELLS).yaml

@@ -1,157 +1,317 @@
 package reference
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // The kinds of bugs that can be planted. Break.Doc explains what they do in each workload.
 const (
-	lose      = "lose"
-	delay     = "delay"
-	repeat    = "repeat"
-	old       = "old"
-	refused   = "refused"
-	blind     = "blind"
-	swap      = "swap"
-	grantHeld = "grant-held"
-	forget    = "forget"
-	early     = "early"
-	late      = "late"
-	phantom   = "phantom"
-	twice     = "twice"
-	stuck     = "stuck"
-	sameToken = "same-token"
-	unfenced  = "unfenced"
-	share     = "share"
-	partial   = "partial"
-	overwrite = "overwrite"
-	half      = "half"
-	unread    = "unread"
-	torn      = "torn"
-	fork      = "fork"
-	cut       = "cut"
+	lose        = "lose"
+	delay       = "delay"
+	repeat      = "repeat"
+	old         = "old"
+	refused     = "refused"
+	blind       = "blind"
+	swap        = "swap"
+	grantHeld   = "grant-held"
+	forget      = "forget"
+	early       = "early"
+	late        = "late"
+	phantom     = "phantom"
+	twice       = "twice"
+	stuck       = "stuck"
+	unfenced    = "unfenced"
+	share       = "share"
+	partial     = "partial"
+	overwrite   = "overwrite"
+	half        = "half"
+	unread      = "unread"
+	torn        = "torn"
+	fork        = "fork"
+	cut         = "cut"
+	overwritten = "overwritten"
+	undelete    = "undelete"
+	rewind      = "rewind"
+	leap        = "leap"
+	inherit     = "inherit"
+	evict       = "evict"
+	immortal    = "immortal"
+	renew       = "renew"
+	front       = "front"
+	lifo        = "lifo"
+	follower    = "follower"
 )
 
-// Break is a bug that can be planted in the store. A run with this bug must report at least one of
-// the Anomalies.
+// Break is a bug that can be planted in the store.
 type Break struct {
-	Workload  string
-	Modes     []string // nil for all modes
-	Way, Doc  string
-	Anomalies []string
+	Workload string
+	Promise  string   // what the bug violates
+	Modes    []string // nil for all modes
+	Way, Doc string
+	// Anomaly is the name that a run with this bug must report. Also lists the other names that it
+	// may report, because the bug can cause the same answers as those anomalies.
+	Anomaly string
+	Also    []string
+	// Options are options of the workload without which a history seldom or never proves Anomaly.
+	Options map[string]string
 }
 
 // Of reports whether the bug can be planted in runs of this case.
 func (b Break) Of(c Case) bool {
-	if c.Mode == programs && slices.Contains(b.Anomalies, "version-conflict") {
-		return false // client programs report no versions
-	}
 	return b.Workload == c.Workload.Name && (b.Modes == nil || slices.Contains(b.Modes, c.Mode))
 }
 
-// Breaks returns all bugs that can be planted.
-func Breaks() []Break { return slices.Concat(objectBreaks(), transactionBreaks()) }
+// Reported reports whether the names contain the bug's anomaly, and none that the bug does not
+// explain.
+func (b Break) Reported(names []string) bool {
+	unexplained := func(name string) bool { return name != b.Anomaly && !slices.Contains(b.Also, name) }
+	return slices.Contains(names, b.Anomaly) && !slices.ContainsFunc(names, unexplained)
+}
 
-func objectBreaks() []Break {
-	stale := []string{"stale-read", "lost-write", "nonlinearizable", "diverged"}
-	double := []string{"double-hold"}
-	update := []string{"lost-update-under-lock"}
-	fence := []string{"fence-regression"}
-	gone := []string{"stale-read", "resurrected", "early-eviction", "expired-read"}
-	behind := []string{"stale-read", "diverged"}
-	element := []string{"lost", "resurrected", "stale-read", "diverged"}
-	bounds := []string{"out-of-bounds", "diverged"}
-	exclusive := []string{sessions, queued, setnx, lease}
-	versions := []string{"version-conflict"}
-	return []Break{
-		{"register", nil, lose, "an acknowledged write is lost", stale},
-		{"register", nil, delay, "an acknowledged write takes effect late and overwrites newer values", stale},
-		{"register", nil, repeat, "a write takes effect again and overwrites newer values", stale},
-		{"register", nil, old, "a read returns an older value", stale},
-		{"register", nil, stuck, "a node no longer learns of changes", stale},
-		{"register", nil, refused, "a rejected write takes effect", []string{"aborted-read"}},
-		{"register", nil, blind, "a compare-and-set does not compare", stale},
-		{"register", nil, share, "two changes have the same revision", versions},
-		{"cache", nil, share, "two changes have the same revision", versions},
-		{"lock", exclusive, grantHeld, "a lock is granted although another client holds it", double},
-		{"lock", exclusive, forget, "a granted lock is forgotten", double},
-		{"lock", exclusive, early, "a lock expires after a quarter of its lease", double},
-		{"lock", []string{lease, fenced}, sameToken, "a lock is granted with the same token as before", fence},
-		{"lock", []string{fenced}, lose, "an acknowledged write under the lock is lost", update},
-		{"lock", []string{fenced}, old, "a read under the lock returns an older value", update},
-		{"lock", []string{fenced}, refused, "a rejected write under the lock takes effect", []string{"aborted-read"}},
-		{"cache", nil, lose, "an acknowledged set or delete is lost", gone},
-		{"cache", nil, delay, "an acknowledged set or delete takes effect late and overwrites newer values", gone},
-		{"cache", nil, old, "a get returns an older value", gone},
-		{"cache", []string{exact, atLeast}, early, "a value expires after a quarter of its time to live", []string{"early-eviction"}},
-		{"cache", []string{exact, atMost}, late, "a value expires after three times its time to live", []string{"expired-read"}},
-		{"cache-aside", nil, lose, "an acknowledged write or delete is lost", behind},
-		{"cache-aside", nil, delay, "an acknowledged write or delete takes effect late and overwrites newer values", behind},
-		{"cache-aside", nil, old, "a read returns an older value", behind},
-		{"set", nil, lose, "an acknowledged add or remove is lost", element},
-		{"set", nil, delay, "an acknowledged add or remove takes effect late", element},
-		{"set", nil, old, "a read returns an older state", element},
-		{"set", nil, stuck, "a node no longer learns of changes", element},
-		{"set", nil, repeat, "an add or remove takes effect again", element},
-		{"set", []string{whole, merged}, twice, "a read returns an element twice", []string{"duplicated"}},
-		{"set", []string{whole, merged}, phantom, "a read returns an element that was never added", []string{"phantom"}},
-		{"set", nil, refused, "a rejected add or remove takes effect", []string{"phantom", "lost", "stale-read"}},
-		{"counter", nil, lose, "an acknowledged add is not counted", bounds},
-		{"counter", nil, repeat, "an add counts twice", bounds},
-		{"counter", nil, old, "a read returns an older sum", bounds},
-		{"counter", nil, stuck, "a node no longer learns of changes", bounds},
-		{"batch", nil, lose, "an acknowledged batch is lost", []string{"lost"}},
-		{"batch", nil, half, "an acknowledged batch changes only one table", []string{"partial-batch"}},
-		{"batch", nil, forget, "an interrupted batch is never completed", []string{"partial-batch"}},
-		{"batch", nil, old, "a read misses an acknowledged batch", []string{"stale-read", "lost"}},
-		{"batch", nil, refused, "a refused batch takes effect", []string{"phantom"}},
-		{"queue", nil, lose, "an acknowledged element is lost", []string{"lost"}},
-		{"queue", nil, repeat, "an element is dequeued twice", []string{"duplicated"}},
-		{"queue", nil, swap, "the second element is dequeued before the first", []string{"reordered"}},
-		{"log", nil, lose, "an acknowledged message is lost", []string{"lost-write"}},
-		{"log", nil, cut, "the last messages of a partition are lost", []string{"lost-write"}},
-		{"log", nil, repeat, "a message is stored twice", []string{"duplicate"}},
-		{"log", nil, share, "two messages have the same offset", []string{"inconsistent-offsets"}},
-		{"log", nil, refused, "a refused send takes effect", []string{"G1a"}},
-		{"log", nil, phantom, "a poll returns a message that was never sent", []string{"phantom"}},
-		{"log", []string{""}, unread, "a poll begins one message too late", []string{"poll-skip"}},
-		{"log", []string{""}, old, "a poll returns its last message again", []string{"nonmonotonic-poll"}},
-		{"log", nil, swap, "a poll returns two messages in the wrong order", []string{"int-nonmonotonic-poll"}},
-		{"log", nil, early, "a transaction polls messages that it has sent itself", []string{"precommitted-read"}},
+// String describes the bug, with the options that it needs.
+func (b Break) String() string {
+	if b.Options == nil {
+		return b.Doc
 	}
+	return b.Doc + " (" + strings.Join(pairs(b.Options), ", ") + ")"
+}
+
+func bug(way, doc, anomaly string, also ...string) Break {
+	return Break{Way: way, Doc: doc, Anomaly: anomaly, Also: also}
+}
+
+// in limits the bug to some modes.
+func (b Break) in(modes ...string) Break {
+	b.Modes = modes
+	return b
+}
+
+// with sets options, each in the form name=value.
+func (b Break) with(options ...string) Break {
+	b.Options = map[string]string{}
+	for _, o := range options {
+		name, value, _ := strings.Cut(o, "=")
+		b.Options[name] = value
+	}
+	return b
+}
+
+// violate returns the bugs as violations of one promise of a workload.
+func violate(workload, promise string, bugs ...Break) []Break {
+	for i := range bugs {
+		bugs[i].Workload, bugs[i].Promise = workload, promise
+	}
+	return bugs
+}
+
+// Breaks returns all bugs that can be planted. docs/workloads.md explains why some of them cause
+// more than one anomaly.
+func Breaks() []Break {
+	return slices.Concat(
+		registerBreaks(), lockBreaks(), cacheBreaks(), setBreaks(), counterBreaks(), batchBreaks(), queueBreaks(), logBreaks(), transactionBreaks(),
+		versionBreaks("register", ""), versionBreaks("cache", exact), versionBreaks("counter", ""),
+	)
+}
+
+func registerBreaks() []Break {
+	return violate("register", "linearizability",
+		bug(lose, "an acknowledged write is lost", "lost-write", "stale-read", "nonlinearizable").with("cas=3"),
+		bug(overwritten, "an acknowledged write is lost, but later writes hide the loss", "stale-read", "lost-write", "nonlinearizable").with("cas=0").in(""),
+		bug(delay, "an acknowledged write takes effect late and overwrites newer values", "stale-read", "lost-write", "nonlinearizable"),
+		bug(repeat, "a write takes effect again and overwrites newer values", "stale-read", "lost-write", "nonlinearizable"),
+		bug(follower, "a read at any node but the first returns an older value", "stale-read", "nonlinearizable"),
+		bug(stuck, "a node no longer learns of changes", "diverged", "stale-read"),
+		bug(refused, "a rejected write takes effect", "aborted-read"),
+		bug(blind, "a compare-and-set does not compare", "lost-write", "stale-read", "nonlinearizable").with("cas=3"),
+	)
+}
+
+func versionBreaks(workload, mode string) []Break {
+	return violate(workload, "versions",
+		bug(share, "two changes have the same revision", "version-conflict", "version-regression").in(mode),
+		bug(rewind, "the revisions continue from an earlier one", "version-regression", "version-conflict").in(mode),
+		bug(leap, "a change has a higher revision than the following ones", "version-regression").in(mode),
+	)
+}
+
+func lockBreaks() []Break {
+	const double, update, fence = "double-hold", "lost-update-under-lock", "fence-regression"
+	exclusive, guarding := []string{sessions, queued, setnx, redlock, lease}, []string{guarded, fenced, row}
+	careless := []string{"watch=false", "ttl=100ms", "hold=300ms", "updates=20"} // clients often write after they have lost the lock
+	return slices.Concat(
+		violate("lock", "exclusion",
+			bug(grantHeld, "a lock is granted although another client holds it", double, update).in(exclusive...),
+			bug(forget, "a granted lock is forgotten", double, update).in(exclusive...),
+			bug(early, "a lock expires after a quarter of its lease", double, update).in(exclusive...),
+		),
+		violate("lock", "tokens",
+			bug(share, "a lock is granted with the same token as before", fence).in(lease, guarded),
+			bug(rewind, "the tokens continue from an earlier one", fence).in(lease, guarded),
+			bug(leap, "a token is higher than the following ones", fence).in(lease, guarded),
+			bug(share, "a lock is granted with the same token as before", fence, update).in(fenced),
+		),
+		violate("lock", "guarded data",
+			bug(lose, "an acknowledged write under the lock is lost", update).in(guarding...),
+			bug(old, "a read under the lock returns an older value", update).in(guarding...),
+			bug(refused, "a rejected write under the lock takes effect", "aborted-read").in(fenced),
+			bug(unfenced, "a write with an old token is accepted", fence, update).in(guarded, fenced).with(careless...),
+			bug(unfenced, "a write of an earlier holder is accepted", update).in(row).with(careless...),
+		),
+	)
+}
+
+func cacheBreaks() []Break {
+	return slices.Concat(
+		violate("cache", "newest value",
+			bug(lose, "an acknowledged set or delete is lost", "stale-read", "early-eviction", "resurrected"),
+			bug(delay, "an acknowledged set or delete takes effect late and overwrites newer values", "stale-read", "early-eviction", "resurrected"),
+			bug(old, "a get returns an older value", "stale-read", "early-eviction", "expired-read", "resurrected"),
+		),
+		violate("cache", "no early expiry",
+			bug(early, "a value expires after a quarter of its time to live", "early-eviction").in(exact, atLeast),
+			bug(evict, "a value is evicted at random", "early-eviction").in(exact, atLeast),
+			bug(inherit, "a value expires when the value before it would have", "early-eviction").in(exact, atLeast),
+		),
+		violate("cache", "no late expiry",
+			bug(late, "a value expires after three times its time to live", "expired-read").in(exact, atMost),
+			bug(immortal, "a value never expires", "expired-read").in(exact, atMost),
+			bug(renew, "a get renews the time to live", "expired-read").in(exact, atMost),
+		),
+		violate("cache-aside", "newest value",
+			bug(lose, "an acknowledged write or delete is lost", "stale-read", "diverged"),
+			bug(delay, "an acknowledged write or delete takes effect late and overwrites newer values", "stale-read", "diverged"),
+			bug(old, "a read returns an older value", "stale-read", "diverged"),
+		),
+	)
+}
+
+func setBreaks() []Break {
+	return slices.Concat(
+		violate("set", "changes last",
+			bug(lose, "an acknowledged add is lost", "lost").with("remove=0"),
+			bug(undelete, "an acknowledged remove is lost", "resurrected").with("remove=3"),
+			bug(repeat, "an add takes effect again after a remove", "resurrected", "stale-read").with("remove=3"),
+		),
+		violate("set", "newest state",
+			bug(delay, "an acknowledged add takes effect late", "stale-read", "lost").with("remove=0"),
+			bug(old, "a read returns an older state", "stale-read", "lost", "resurrected").with("remove=3"),
+			bug(stuck, "a node no longer learns of changes", "diverged", "stale-read", "lost", "resurrected"),
+		),
+		violate("set", "no extra elements",
+			bug(twice, "a read returns an element twice", "duplicated").in(whole, merged),
+			bug(phantom, "a read returns an element that was never added", "phantom").in(whole, merged),
+			bug(refused, "a rejected add takes effect", "phantom").with("remove=0"),
+		),
+	)
+}
+
+func counterBreaks() []Break {
+	return violate("counter", "sum",
+		bug(lose, "an acknowledged add is not counted", "out-of-bounds"),
+		bug(repeat, "an add counts twice", "out-of-bounds"),
+		bug(old, "a read returns an older sum", "out-of-bounds"),
+		bug(stuck, "a node no longer learns of changes", "diverged", "out-of-bounds"),
+	)
+}
+
+func batchBreaks() []Break {
+	return violate("batch", "all or nothing",
+		bug(lose, "an acknowledged batch is lost", "lost"),
+		bug(half, "an acknowledged batch changes only one table", "partial-batch"),
+		bug(forget, "an interrupted batch is never completed", "partial-batch"),
+		bug(old, "a read misses an acknowledged batch", "stale-read", "lost"),
+		bug(refused, "a refused batch takes effect", "phantom"),
+	)
+}
+
+func queueBreaks() []Break {
+	return slices.Concat(
+		violate("queue", "no loss",
+			bug(lose, "an acknowledged element is lost", "lost"),
+			bug(cut, "all elements in the queue are lost", "lost").in(""),
+			bug(unread, "a dequeue removes two elements", "lost").in(""),
+		),
+		violate("queue", "no extra elements",
+			bug(repeat, "a dequeue does not remove its element", "duplicated"),
+			bug(twice, "an element is stored twice", "duplicated").in(""),
+			bug(refused, "a rejected enqueue takes effect", "phantom").in(""),
+		),
+		violate("queue", "order",
+			bug(swap, "the second element is dequeued before the first", "reordered", "lost"),
+			bug(lifo, "the newest element is dequeued first", "reordered", "lost").in(""),
+			bug(front, "an element is enqueued at the front", "reordered", "lost").in(""),
+		),
+	)
+}
+
+func logBreaks() []Break {
+	return slices.Concat(
+		violate("log", "no loss",
+			bug(lose, "an acknowledged message is lost", "lost-write", "poll-skip", "int-poll-skip"),
+			bug(cut, "the last messages of a partition are lost", "lost-write", "poll-skip", "int-poll-skip"),
+			bug(unread, "a poll begins one message too late", "poll-skip").in(""),
+		),
+		violate("log", "no extra messages",
+			bug(repeat, "a message is stored twice", "duplicate"),
+			bug(refused, "a refused send takes effect", "G1a"),
+			bug(phantom, "a poll returns a message that was never sent", "phantom", "poll-skip", "int-poll-skip", "nonmonotonic-poll"),
+			bug(early, "a transaction polls messages that it has sent itself", "precommitted-read"),
+		),
+		violate("log", "order",
+			bug(share, "two messages have the same offset", "inconsistent-offsets", "nonmonotonic-poll", "int-nonmonotonic-poll", "nonmonotonic-send", "int-nonmonotonic-send"),
+			bug(old, "a poll returns its last message again", "nonmonotonic-poll").in(""),
+			bug(swap, "a poll returns two messages in the wrong order", "int-nonmonotonic-poll", "poll-skip", "int-poll-skip"),
+		),
+	)
+}
+
+// cycles returns the names of the cycles that a missed write can be part of, and the given names.
+// The other transactions decide which of these cycles a history contains.
+func cycles(names ...string) []string {
+	for _, name := range []string{"G-single", "G-nonadjacent", "G2-item"} {
+		names = append(names, name, name+"-process", name+"-realtime")
+	}
+	return names
 }
 
 func transactionBreaks() []Break {
-	realtime := []string{"G-single-realtime", "G-nonadjacent-realtime", "G2-item-realtime"}
-	skewed := append([]string{"lost-update", "G-single", "G-nonadjacent", "G2-item"}, realtime...)
-	parts := []string{"fractured-read", "lost-update", "G-single"}
-	conflict := append([]string{"incompatible-order"}, parts...)           // incompatible-order is reported if a transaction read its own append
-	lostTxn := []string{"lost-write", "lost-update", "incompatible-order"} // incompatible-order is reported if the transaction's own reads showed the append
-	total := []string{"wrong-total", "nil-balance"}
-	strict, snapshot, stronger := []string{""}, []string{snapshots}, []string{"", snapshots}
-	return []Break{
-		{"append", nil, lose, "an acknowledged transaction is lost", lostTxn},
-		{"append", nil, refused, "a refused transaction takes effect", []string{"G1a"}},
-		{"append", nil, partial, "a read returns an intermediate value of another transaction", []string{"G1b"}},
-		{"append", nil, repeat, "an element is appended twice", []string{"duplicate-elements"}},
-		{"append", strict, old, "a transaction reads an old state", realtime},
-		{"append", strict, unread, "a transaction commits although another transaction has changed the data that it read", skewed},
-		{"append", stronger, torn, "a transaction sees only some of another transaction's writes", parts},
-		{"append", snapshot, overwrite, "two concurrent transactions change the same key", conflict},
-		{"rmw", nil, lose, "an acknowledged transaction is lost", lostTxn},
-		{"rmw", nil, refused, "a refused transaction takes effect", []string{"G1a"}},
-		{"rmw", nil, partial, "a read returns an intermediate value of another transaction", []string{"G1b"}},
-		{"rmw", strict, old, "a transaction reads an old state", realtime},
-		{"rmw", strict, unread, "a transaction commits although another transaction has changed the data that it read", skewed},
-		{"rmw", nil, torn, "a transaction sees only some of another transaction's writes", parts},
-		{"rmw", snapshot, overwrite, "two concurrent transactions change the same key", parts},
-		{"bank", nil, half, "a transfer changes only one account", total},
-		{"bank", nil, torn, "a read sees only a part of a transfer", total},
-		{"bank", nil, forget, "an account is missing in a read", []string{"nil-balance"}},
-		{"bank", snapshot, overwrite, "two concurrent transfers change the same account", total},
-		{"long-fork", nil, fork, "a read misses one of two writes at random", skewed},
-		{"long-fork", nil, lose, "an acknowledged write is lost", []string{"lost-write"}},
-		{"long-fork", nil, refused, "a refused write takes effect", []string{"G1a"}},
-		{"write-skew", nil, unread, "a transaction commits although another transaction has changed the data that it read", skewed},
-		{"write-skew", nil, lose, "an acknowledged insertion is lost", []string{"lost-write", "G2-item"}},
-		{"write-skew", nil, refused, "a refused insertion takes effect", []string{"G1a"}},
-	}
+	const (
+		lost    = "an acknowledged transaction is lost"
+		changed = "a transaction commits although another transaction has changed the data that it read"
+		both    = "two concurrent transactions change the same key"
+	)
+	aborted := bug(refused, "a refused transaction takes effect", "G1a", "dirty-update")
+	intermediate := bug(partial, "a read returns an intermediate value of another transaction", "G1b", cycles("internal")...)
+	stale := bug(old, "a transaction reads an old state", "G-single-realtime", cycles("lost-write")...).in("")
+	fractured := bug(torn, "a transaction sees only some of another transaction's writes", "fractured-read", cycles("lost-write")...).in("", snapshots)
+	return slices.Concat(
+		violate("append", "isolation", aborted, intermediate, stale, fractured,
+			bug(lose, lost, "lost-write", cycles("G0-process", "G0-realtime")...).with("max-length=1"),
+			bug(repeat, "an element is appended twice", "duplicate-elements"),
+			bug(unread, changed, "G2-item", cycles("lost-update")...).in(""),
+			bug(overwrite, both, "incompatible-order", cycles("lost-update")...).in(snapshots).with("max-length=8"),
+		),
+		violate("rmw", "isolation", aborted, intermediate, stale, fractured,
+			bug(lose, lost, "lost-update", cycles("lost-write")...),
+			bug(unread, changed, "lost-update", cycles("fractured-read")...).in(""),
+			bug(overwrite, both, "lost-update", cycles()...).in(snapshots),
+		),
+		violate("bank", "total",
+			bug(half, "a transfer changes only one account", "wrong-total"),
+			bug(torn, "a read sees only a part of a transaction", "wrong-total", "nil-balance"),
+			bug(forget, "an account is missing in a read", "nil-balance"),
+			bug(overwrite, "two concurrent transfers change the same account", "wrong-total").in(snapshots),
+		),
+		violate("long-fork", "isolation",
+			bug(fork, "a read misses one of two writes at random", "G-nonadjacent", cycles()...),
+			bug(lose, "an acknowledged write is lost", "lost-write", cycles()...),
+			bug(refused, "a refused write takes effect", "G1a"),
+		),
+		violate("write-skew", "isolation",
+			bug(unread, changed, "G2-item", cycles()...),
+			bug(lose, "an acknowledged insertion is lost", "lost-write", cycles()...),
+			bug(refused, "a refused insertion takes effect", "G1a"),
+		),
+	)
 }

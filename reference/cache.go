@@ -28,12 +28,16 @@ func (c *Client) Set(ctx context.Context, key string, value any, ttl time.Durati
 	return c.put(ctx, key, &version{value: value, ttl: ttl}, nil)
 }
 
-// setExpiry sets the time at which value v expires.
-func (c *Client) setExpiry(q *Call, v *version) {
+// setExpiry sets the time at which value v expires. It replaces the version `before`.
+func (c *Client) setExpiry(q *Call, v, before *version) {
 	lasts := v.ttl
 	switch {
 	case c.s.breaks(early):
 		lasts /= 4
+	case before.expires > 0 && c.s.breaks(inherit):
+		lasts = min(lasts, before.expires-q.Clock)
+	case c.s.breaks(immortal):
+		return
 	case c.s.breaks(late):
 		lasts *= 3
 	case c.mode == atLeast:
@@ -47,8 +51,13 @@ func (c *Client) setExpiry(q *Call, v *version) {
 // skewed reports whether a fault has changed the node's clock so much that the cache may violate
 // its guarantees.
 func (c *Client) skewed() bool {
+	return c.offset().Abs() > clockBound/4
+}
+
+// offset returns by how much faults have changed the node's clock.
+func (c *Client) offset() time.Duration {
 	off, _ := c.s.world.Offsets(context.Background(), []string{c.node})
-	return max(off[c.node], -off[c.node]) > clockBound/4
+	return off[c.node]
 }
 
 // Delete implements cache.Cache and cacheaside.Cache.
@@ -62,12 +71,15 @@ func (c *Client) Get(ctx context.Context, key string) (history.Reply, error) {
 	var v *version
 	err := c.Do(ctx, func(q *Call) error { //nolint:contextcheck // the simulator returns the offsets at once
 		at, skewed := c.s.cell(key), c.skewed()
-		if x := at.shown; x.expires > 0 && q.Clock >= x.expires {
+		if x := at.shown; x.expires > 0 && (q.Clock >= x.expires || c.s.breaks(evict)) {
 			x.skewed = x.skewed || skewed
 			gone := &version{invoked: q.Invoked, known: never, place: len(at.versions), expiry: true}
 			at.versions, at.shown = append(at.versions, gone), gone
 		}
 		v = at.shown
+		if v.expires > 0 && c.s.breaks(renew) {
+			v.expires = q.Clock + v.ttl
+		}
 		if n := len(at.versions); n > 2 && c.s.breaks(old) {
 			v = at.versions[n-2-c.s.rng.IntN(min(n-1, 5))]
 		}

@@ -1,6 +1,8 @@
 package reference
 
 import (
+	"time"
+
 	"github.com/faultline-dev/faultline/workloads"
 	"github.com/faultline-dev/faultline/workloads/appends"
 	"github.com/faultline-dev/faultline/workloads/bank"
@@ -30,6 +32,9 @@ type Case struct {
 	Extremes map[string][]string
 	// Faults lists the faults that a correct store must tolerate. The seed selects some of them.
 	Faults []string
+	// Skew limits clock faults: all of them together set a clock ahead by at most this time. 0 means
+	// no limit.
+	Skew time.Duration
 	// Workers is the number of workers. 0 means that the seed selects it.
 	Workers int
 	// Reliable is set if the workload guarantees nothing after a failed request. Then the nodes
@@ -55,22 +60,25 @@ func common(more ...string) []string {
 	return append([]string{"partition", "kill", "pause:one", "pause:all", "restart", "rolling", "delay", "loss", "duplicate", "reorder", "corrupt", "rate"}, more...)
 }
 
+// lockOf returns the case of a lock that tolerates the common faults and the given ones.
+func lockOf(mode string, skew time.Duration, faults ...string) Case {
+	c := Case{
+		Workload: lock.Workload(), Mode: mode, Faults: common(faults...), Skew: skew,
+		Options: map[string][]string{
+			"ttl": {"300ms", "500ms", "1s"}, "hold": {"0s", "300ms"}, "acquire": {"try", "wait"}, "contention": {"0", "2"}, "updates": {"1", "3"},
+		},
+		Extremes: map[string][]string{"ttl": {"2s"}, "hold": {"3s"}, "contention": {"5"}, "updates": {"0"}},
+	}
+	if guardsData(mode) {
+		c.Options["watch"] = []string{"true", "false"} // the data is safe even if holders ignore their leases
+	}
+	return c
+}
+
 // Cases returns all combinations of workloads and modes.
 func Cases() []Case {
 	const stalled = "pause:clients"
 	type options = map[string][]string
-	locks := Case{
-		Workload: lock.Workload(),
-		Options: options{
-			"ttl": {"300ms", "500ms", "1s"}, "hold": {"0s", "300ms"}, "acquire": {"try", "wait"}, "contention": {"0", "2"}, "updates": {"1", "3"},
-		},
-		Extremes: options{"ttl": {"2s"}, "hold": {"3s"}, "contention": {"5"}, "updates": {"0"}},
-	}
-	lockOf := func(mode string, faults []string) Case {
-		c := locks
-		c.Mode, c.Faults = mode, faults
-		return c
-	}
 	cacheOf := func(mode string) Case {
 		return Case{
 			Workload: cache.Workload(), Mode: mode, Faults: common("clock"),
@@ -96,11 +104,16 @@ func Cases() []Case {
 		programOf(queue.Workload(), "100"),
 		programOf(appends.Workload()),
 		{Workload: register.Workload(), Faults: common(stalled), Options: options{"ops-per-key": {"0", "100"}, "cas": {"0", "1", "3"}}},
-		lockOf(sessions, common()),
-		lockOf(queued, common()),
-		lockOf(setnx, nil),
-		lockOf(lease, common(stalled)),
-		lockOf(fenced, common(stalled)),
+		lockOf(sessions, 0),
+		lockOf(queued, 0),
+		lockOf(guarded, 0, stalled),
+		// Holders of a lease allow for an error of 1 %, and Redlock for 1 % and 2 ms more.
+		lockOf(setnx, 3*time.Millisecond, "clock:jump", "clock:strobe"),
+		lockOf(redlock, 7*time.Millisecond, "clock:jump", "clock:strobe"),
+		// Without faults, the clocks already differ by a little more than half of clockBound.
+		lockOf(lease, clockBound*2/5, stalled, "clock:jump", "clock:strobe"),
+		lockOf(fenced, 0, stalled, "clock"),
+		lockOf(row, 0, stalled, "clock"),
 		cacheOf(exact),
 		cacheOf(atLeast),
 		cacheOf(atMost),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -48,15 +49,10 @@ func (s *Store) cell(key string) *cell {
 
 // set makes v the newest version of the cell.
 func (s *Store) set(c *cell, q *Call, v *version) {
-	if s.breaks(share) && s.revision > 0 {
-		q.OnReceived(func() { s.wrong++ })
-	} else {
-		s.revision++
-	}
-	v.revision, v.invoked, v.known, v.place = s.revision, q.Invoked, never, len(c.versions)
+	v.revision, v.invoked, v.known, v.place = s.nextRevision(q), q.Invoked, never, len(c.versions)
 	c.versions = append(c.versions, v)
 	switch {
-	case s.breaks(lose):
+	case s.breaks(lose), s.breaks(overwritten), v.value == nil && s.breaks(undelete):
 	case s.breaks(delay):
 		c.again, c.due = v, s.now()+s.randomDelay()
 	case s.breaks(repeat):
@@ -75,7 +71,7 @@ func (s *Store) randomDelay() time.Duration {
 // look returns the version that a read sees.
 func (s *Store) look(c *cell, q *Call) *version {
 	v := c.shown
-	if n := len(c.versions); n > 2 && s.breaks(old) {
+	if n := len(c.versions); n > 2 && (s.breaks(old) || q.node != s.nodes[0] && s.breaks(follower)) {
 		v = c.versions[n-2-s.rng.IntN(min(n-1, 5))]
 	}
 	for v.revision > s.knownRevision(q) {
@@ -94,14 +90,15 @@ func (s *Store) knownRevision(q *Call) int64 {
 	if s.stuckNode == q.node {
 		return s.stuckAt
 	}
-	return s.revision
+	return math.MaxInt64
 }
 
 // checkRead is called when a client has received version v. It counts a wrong answer if a newer
 // version had certainly replaced v before the client sent its request.
 func (s *Store) checkRead(c *cell, invoked time.Duration, v *version) {
 	replaced := func(w *version) bool { return !w.refused && v.known < w.invoked && w.known < invoked }
-	if v.refused || slices.ContainsFunc(c.versions[v.place+1:], replaced) {
+	current := v.value == c.versions[len(c.versions)-1].value // several versions can have no value
+	if v.refused || !current && slices.ContainsFunc(c.versions[v.place+1:], replaced) {
 		s.wrong++
 	}
 	v.known = min(v.known, s.now())
@@ -137,7 +134,7 @@ func (c *Client) put(ctx context.Context, key string, v *version, condition func
 			}
 		}
 		if v.ttl > 0 {
-			c.setExpiry(q, v)
+			c.setExpiry(q, v, to.shown)
 		}
 		c.s.set(to, q, v)
 		if c.s.breaks(refused) {

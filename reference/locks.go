@@ -11,14 +11,24 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// The modes of the lock.
+// The modes of the lock. docs/workloads.md lists the recipes of real systems for each mode.
 const (
 	sessions = "session" // the lock ends with the client's session, which heartbeats keep alive
-	queued   = "queue"   // like session, but clients wait in a queue
+	queued   = "queue"   // like session, but clients wait in a queue, and can write without a session
+	guarded  = "guarded" // like queue, but the store may revoke the lock, and only its holder can write
 	setnx    = "setnx"   // the lock ends with its lease, but claims to be exclusive
+	redlock  = "redlock" // like setnx, on a majority of independent nodes
 	lease    = "lease"   // the lock ends with its lease, and its users know that
 	fenced   = "fenced"  // like lease, and each write under the lock contains a fencing token
+	row      = "row"     // like lease, and only the last client that got the lock can write
 )
+
+func hasSessions(mode string) bool { return mode == sessions || mode == queued || mode == guarded }
+func hasTokens(mode string) bool   { return mode != setnx && mode != redlock && mode != row }
+func guardsData(mode string) bool  { return mode == fenced || mode == guarded || mode == row }
+
+// revoked is the share of the locks that the store revokes in mode guarded.
+const revoked = 0.3
 
 // mutex is the state of one lock.
 type mutex struct {
@@ -45,6 +55,14 @@ type grant struct {
 	over    bool          // the client no longer relies on the lock
 }
 
+// startLease notes that the client requested the lease at the given time.
+func (g *grant) startLease(at time.Duration) { g.sure = at + g.ttl*99/100 - clockBound }
+
+// reliedOn reports whether the client certainly relies on the lock now.
+func (g *grant) reliedOn(now time.Duration) bool {
+	return !g.over && now < g.sure && (g.session == nil || !g.session.mayBeOver(now))
+}
+
 // session is the session of a client with the store.
 type session struct {
 	timeout time.Duration
@@ -67,6 +85,8 @@ func (*Client) LockPromise(o options.Values) (promise string, clocks time.Durati
 		return "exclusion-within-lease", clockBound
 	case fenced:
 		return "fenced-data", clockBound
+	case guarded, row:
+		return "fenced-data", 0
 	}
 	return "exclusion", 0
 }
@@ -75,7 +95,6 @@ var (
 	errOver = errors.New("the session has ended")
 	errHeld = errors.New("another client holds the lock")
 	errGone = errors.New("the lock is no longer held")
-	errOld  = errors.New("the fencing token is outdated")
 )
 
 // inSession performs a request as part of the client's session, if there is one.
@@ -173,13 +192,15 @@ func (s *Store) lock(key string) *mutex {
 	return s.locks[key]
 }
 
-// clock returns the time with which the store decides whether a lease has ended. In modes that
-// depend on clocks, this is the time that the node's clock shows.
+// clock returns the time with which the store decides whether a lease has ended.
 func (c *Client) clock(q *Call) time.Duration {
-	if c.mode == lease || c.mode == fenced {
-		return q.Clock
+	switch {
+	case hasSessions(c.mode):
+		return c.s.now()
+	case c.mode == setnx: // one server decides, so only faults make a difference
+		return c.s.now() + c.offset()
 	}
-	return c.s.now()
+	return q.Clock
 }
 
 // held reports whether some client holds the lock now.
@@ -200,7 +221,7 @@ func (c *Client) Acquire(ctx context.Context, key, owner string, ttl time.Durati
 // newGrant prepares a grant that the client can request from the store. If the mode uses sessions,
 // newGrant opens a session.
 func (c *Client) newGrant(ctx context.Context, owner string, ttl time.Duration) (*grant, error) {
-	if (c.mode == sessions || c.mode == queued) && c.session == nil {
+	if hasSessions(c.mode) && c.session == nil {
 		if err := c.openSession(ctx, ttl); err != nil {
 			return nil, err
 		}
@@ -208,9 +229,22 @@ func (c *Client) newGrant(ctx context.Context, owner string, ttl time.Duration) 
 	return &grant{client: c, owner: owner, session: c.session, ttl: ttl, until: never, sure: never}, nil
 }
 
-// take makes g the holder of the lock. It fails if another client holds the lock, or if g is not
-// the first grant in the queue.
+// take grants the lock to a client, with a new token.
 func (c *Client) take(q *Call, l *mutex, g *grant) error {
+	if err := c.occupy(q, l, g); err != nil {
+		return err
+	}
+	if hasTokens(c.mode) {
+		g.token, _ = c.s.next(&l.token)
+	}
+	known := l.known
+	q.OnReceived(func() { c.s.checkGrant(l, g, known) })
+	return nil
+}
+
+// occupy makes g the holder of the lock. It fails if another client holds the lock, or if g is not
+// the first grant in the queue.
+func (c *Client) occupy(q *Call, l *mutex, g *grant) error {
 	s := c.s
 	l.queue = slices.DeleteFunc(l.queue, func(x *grant) bool { return x.session.isOver(s.now()) })
 	if (l.held(c.clock(q), s.now()) || len(l.queue) > 0 && l.queue[0] != g) && !s.breaks(grantHeld) {
@@ -218,21 +252,15 @@ func (c *Client) take(q *Call, l *mutex, g *grant) error {
 	}
 	l.leave(g)
 	if g.session == nil {
-		g.sure = q.Invoked + g.ttl*99/100 - clockBound
+		g.startLease(q.Invoked)
 		g.until = c.clock(q) + g.ttl
 	}
-	if s.breaks(early) {
+	if s.breaks(early) || c.mode == guarded && s.chance(revoked) {
 		g.until = c.clock(q) + g.ttl/4
 	}
-	if l.token == 0 || !s.breaks(sameToken) {
-		l.token++
-	}
-	g.token = l.token
 	if !s.breaks(forget) {
 		l.holder = g
 	}
-	known := l.known
-	q.OnReceived(func() { s.checkGrant(l, g, known) })
 	return nil
 }
 
@@ -245,7 +273,10 @@ func (g *grant) reply(err error) (history.Reply, error) {
 	if err != nil {
 		return history.Reply{}, err
 	}
-	v := map[string]any{"owner": g.owner, "token": g.token}
+	v := map[string]any{"owner": g.owner}
+	if g.token > 0 {
+		v["token"] = g.token
+	}
 	if g.session == nil {
 		v["lease_ns"] = int64(g.ttl)
 	}
@@ -300,18 +331,10 @@ func (w waiter) AcquireWait(ctx context.Context, key, owner string, ttl time.Dur
 // checkGrant counts a wrong answer if a client got the lock while another client still relied on
 // it. It also counts a wrong answer if the token is not higher than lastToken.
 func (s *Store) checkGrant(l *mutex, g *grant, lastToken int64) {
-	held := false
-	live := l.live[:0]
-	for _, x := range l.live {
-		if !x.over {
-			live = append(live, x)
-		}
-		if !x.over && s.now() < x.sure && (x.session == nil || !x.session.mayBeOver(s.now())) {
-			held = true
-		}
-	}
-	l.live = append(live, g)
-	if g.token <= lastToken || held && g.client.mode != fenced {
+	l.live = slices.DeleteFunc(l.live, func(x *grant) bool { return x.over })
+	held := slices.ContainsFunc(l.live, func(x *grant) bool { return x.reliedOn(s.now()) })
+	l.live = append(l.live, g)
+	if g.token > 0 && g.token <= lastToken || held && !guardsData(g.client.mode) {
 		s.wrong++
 	}
 	l.known = max(l.known, g.token)
@@ -320,21 +343,28 @@ func (s *Store) checkGrant(l *mutex, g *grant, lastToken int64) {
 // Release implements lock.Locker.
 func (c *Client) Release(ctx context.Context, key, owner string, _ int64) (history.Reply, error) {
 	l := c.s.lock(key)
-	for _, g := range l.live {
-		g.over = g.over || g.owner == owner
-	}
-	gone := false
-	err := c.inSession(ctx, func(q *Call) error {
-		if gone = !l.held(c.clock(q), c.s.now()) || l.holder.owner != owner; gone {
-			return errGone
-		}
-		l.holder = nil
-		return nil
-	})
-	if gone && history.TypeOf(err) == history.Fail {
+	l.giveUp(owner)
+	err := c.inSession(ctx, func(q *Call) error { return c.free(q, l, owner) })
+	if errors.Is(err, errGone) {
 		return history.Reply{Observed: &history.Seen{}}, err
 	}
 	return history.Reply{}, err
+}
+
+// giveUp notes that the owner no longer relies on the lock.
+func (l *mutex) giveUp(owner string) {
+	for _, g := range l.live {
+		g.over = g.over || g.owner == owner
+	}
+}
+
+// free releases the lock if the owner still holds it.
+func (c *Client) free(q *Call, l *mutex, owner string) error {
+	if !l.held(c.clock(q), c.s.now()) || l.holder.owner != owner {
+		return errGone
+	}
+	l.holder = nil
+	return nil
 }
 
 func data(key string) string { return key + "~data" }
@@ -356,35 +386,47 @@ func (c *Client) Load(ctx context.Context, key string) (history.Reply, error) {
 // Store implements lock.Locker.
 func (c *Client) Store(ctx context.Context, key string, value any, owner string, token int64) (history.Reply, error) {
 	s, l, v := c.s, c.s.lock(key), &version{value: value}
-	old := false
-	err := c.inSession(ctx, func(q *Call) error {
-		if old = c.mode == fenced && token < l.token && !s.breaks(unfenced); old {
-			return errOld
+	outdated := token < l.used
+	do := c.Do
+	if c.mode == sessions {
+		do = c.inSession
+	}
+	err := do(ctx, func(q *Call) error {
+		if !c.mayWrite(l, owner, token) && !s.breaks(unfenced) {
+			return errGone
 		}
 		s.set(s.cell(data(key)), q, v)
 		if v.refused = s.breaks(refused); v.refused {
 			return errRefused
 		}
-		q.OnReceived(func() { s.checkStore(l, c.loaded[key], owner, token) })
+		q.OnReceived(func() { s.checkStore(l, c.loaded[key], owner, token, outdated) })
 		return nil
 	})
-	if old && history.TypeOf(err) == history.Fail {
+	if errors.Is(err, errGone) {
 		return history.Reply{Observed: &history.Seen{Value: l.token}}, err
 	}
 	return history.Reply{Version: v.revision}, err
 }
 
-// checkStore counts a wrong answer if a write used an old token, or overwrote an update that it had
-// not read. In mode lease, this applies only to writes that were acknowledged before the lease
-// ended.
-func (s *Store) checkStore(l *mutex, replaced *version, owner string, token int64) {
+// mayWrite reports whether the store accepts a write of the guarded data.
+func (c *Client) mayWrite(l *mutex, owner string, token int64) bool {
+	if c.mode == fenced {
+		return token >= l.token
+	}
+	return !guardsData(c.mode) || l.holder != nil && l.holder.owner == owner
+}
+
+// checkStore counts a wrong answer if a write overwrote an update that it had not read, or if its
+// token was outdated when it was sent. If the store does not guard the data, this applies only to
+// writes that were acknowledged while the client relied on the lock.
+func (s *Store) checkStore(l *mutex, replaced *version, owner string, token int64, outdated bool) {
 	i := slices.IndexFunc(l.live, func(g *grant) bool { return g.owner == owner })
-	if i < 0 || l.live[i].client.mode == lease && s.now() >= l.live[i].sure {
+	if i < 0 || !guardsData(l.live[i].client.mode) && !l.live[i].reliedOn(s.now()) {
 		return
 	}
 	g := l.live[i]
 	x := l.replaced[replaced]
-	if x != nil && x != g || g.client.mode == fenced && token < l.used {
+	if x != nil && x != g || guardsData(g.client.mode) && outdated {
 		s.wrong++
 	}
 	l.replaced[replaced] = g

@@ -76,6 +76,9 @@ func (c *Client) Exchange(ctx context.Context, mops []history.Mop) (history.Repl
 		for i, m := range mops {
 			if v, sends := m.Value.(int64); sends {
 				done[i].Value = []any{s.append(q, m.Key, v, refuses), v}
+				if s.bug == cut { // the partition may be shorter now, but the new message must stay hidden
+					ends[m.Key] = min(ends[m.Key], len(s.log(m.Key).messages)-1)
+				}
 				continue
 			}
 			all := map[string]any{}

@@ -72,6 +72,9 @@ func (n *node) Request(q replica.Request) {
 	case n.s.chance(n.s.behaviour.refuse):
 		n.drop(q)
 		return
+	case c.local:
+		n.apply(q)
+		return
 	}
 	r := &request{q: q, heard: []byte{n.place(n.name)}, giveUp: n.ticks + int(n.s.behaviour.patience/tick)}
 	n.waiting = append(n.waiting, r)

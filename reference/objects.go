@@ -20,9 +20,8 @@ type change struct {
 func (c *Client) Increment(ctx context.Context, key string, n int64) (history.Reply, error) {
 	s, r := c.s, history.Reply{}
 	err := c.Do(ctx, func(q *Call) error {
-		s.revision++
-		r.Version = s.revision
-		x := &change{n: n, invoked: q.Invoked, known: never, times: 1, revision: s.revision}
+		r.Version = s.nextRevision(q)
+		x := &change{n: n, invoked: q.Invoked, known: never, times: 1, revision: r.Version}
 		switch {
 		case s.breaks(lose):
 			x.times = 0
@@ -95,7 +94,15 @@ type item struct {
 	value          any
 	invoked, known time.Duration
 	taken          time.Duration // when a client received it
-	overtaken      *item         // with a planted bug: the newer element that was dequeued first
+	overtaken      []*item       // with a planted bug: newer elements that were put or dequeued before it
+	refused        bool          // with a planted bug: it is in the queue although its enqueue failed
+}
+
+// overtake notes that x leaves the queue before these older elements.
+func (x *item) overtake(older []*item) {
+	for _, y := range older {
+		y.overtaken = append(y.overtaken, x)
+	}
 }
 
 func (s *Store) queue(key string) *fifo {
@@ -110,10 +117,21 @@ func (c *Client) Enqueue(ctx context.Context, key string, e any) (history.Reply,
 	s := c.s
 	return history.Reply{}, c.Do(ctx, func(q *Call) error {
 		x, to := &item{value: e, invoked: q.Invoked, known: never, taken: never}, s.queue(key)
-		if s.breaks(lose) {
+		switch {
+		case s.breaks(lose):
 			to.lost = append(to.lost, x)
-		} else {
+		case s.breaks(cut):
+			to.lost, to.items = append(to.lost, to.items...), []*item{x}
+		case s.breaks(twice):
+			to.items = append(to.items, x, x)
+		case s.breaks(front):
+			x.overtake(to.items)
+			to.items = slices.Insert(to.items, 0, x)
+		default:
 			to.items = append(to.items, x)
+		}
+		if x.refused = s.breaks(refused); x.refused {
+			return errRefused
 		}
 		q.OnReceived(func() { x.known = s.now() })
 		return nil
@@ -130,13 +148,17 @@ func (c *Client) Dequeue(ctx context.Context, key string) (history.Reply, error)
 			return nil
 		}
 		i := 0
-		if len(from.items) > 1 && s.breaks(swap) {
+		switch {
+		case len(from.items) == 1:
+		case s.breaks(swap):
 			i = 1
+		case s.breaks(lifo):
+			i = len(from.items) - 1
+		case s.breaks(unread):
+			from.lost, from.items = append(from.lost, from.items[0]), from.items[1:]
 		}
 		x = from.items[i]
-		if i > 0 {
-			from.items[0].overtaken = x
-		}
+		x.overtake(from.items[:i])
 		if !s.breaks(repeat) {
 			from.items = slices.Delete(from.items, i, i+1)
 		}
@@ -152,11 +174,11 @@ func (c *Client) Dequeue(ctx context.Context, key string) (history.Reply, error)
 	return history.Reply{}, err
 }
 
-// checkDequeue counts a wrong answer if clients received the same element twice, or received a
-// newer element before an older element.
+// checkDequeue counts a wrong answer if clients received a refused element, the same element twice,
+// or a newer element before an older element.
 func (s *Store) checkDequeue(q *Call, x *item) {
-	y := x.overtaken
-	if x.taken < never || y != nil && x.known < y.invoked && y.taken < q.Invoked {
+	newer := func(y *item) bool { return x.known < y.invoked && y.taken < q.Invoked }
+	if x.refused || x.taken < never || slices.ContainsFunc(x.overtaken, newer) {
 		s.wrong++
 	}
 	x.taken = s.now()

@@ -26,10 +26,10 @@ type Setup struct {
 	Seed uint64
 	// Standard selects 3 nodes, 10 workers and a duration of 10 s.
 	Standard bool
-	// Way is the bug to plant, or "" for a correct store. Whenever the bug is possible, it occurs
-	// with the probability Rate.
-	Way  string
-	Rate float64
+	// Break is the bug to plant; the zero value means a correct store. Whenever the bug is possible,
+	// it occurs with the probability Rate.
+	Break Break
+	Rate  float64
 	// Runs is the folder in which the run creates its own folder. If it is empty, the run writes no
 	// files.
 	Runs string
@@ -106,6 +106,7 @@ func (c Case) choose(rng *rand.Rand, x Setup) rundir.Test {
 		}
 		t.Options[k] = pick(rng, values...)
 	}
+	maps.Copy(t.Options, x.Break.Options)
 	for n := rng.IntN(4); n > 0 && len(c.Faults) > 0; n-- {
 		f := pick(rng, c.Faults...)
 		_, err := nemesis.Parse(faults.All(), f, t.Nodes, nil) // some faults need more than one node
@@ -121,6 +122,7 @@ func (c Case) test(x Setup) (*Store, runner.Test, error) {
 	const ms = time.Millisecond
 	rng := rand.New(rand.NewPCG(x.Seed, 0x63617365))
 	s, rec := newStore(x), c.choose(rng, x)
+	s.nodes = rec.Nodes
 	t := runner.Test{
 		System: s.System(c.Mode), Record: rec, Faults: faults.All(), OpTimeout: pick(rng, 500*ms, 1000*ms, 2000*ms),
 		Concurrency: rec.Concurrency, Time: rec.Time, Rate: rec.Rate, Seed: rec.Seed,
@@ -135,6 +137,9 @@ func (c Case) test(x Setup) (*Store, runner.Test, error) {
 	var err error
 	if t.Plan, err = plan(rec, pick(rng, false, false, true)); err != nil {
 		return nil, t, err
+	}
+	if c.Skew > 0 {
+		t.Plan = limitClocks(t.Plan, c.Skew)
 	}
 	t.Coverage.Faults = t.Plan.Faults() // a random schedule may contain only some of them
 	if rec.Concurrency == 1 {
@@ -183,6 +188,24 @@ func plan(t rundir.Test, random bool) (nemesis.Plan, error) {
 		return nemesis.RandomPlan(r)
 	}
 	return nemesis.NewPlan(r)
+}
+
+// limitClocks makes each clock fault set clocks ahead by the given time. The offsets of overlapping
+// faults would add up, so it removes faults that begin before the previous one has ended.
+func limitClocks(p nemesis.Plan, by time.Duration) nemesis.Plan {
+	var steps []nemesis.Step
+	end := time.Duration(-1)
+	for _, s := range p.Steps {
+		if s.Fault == "clock" {
+			if s.At <= end {
+				continue
+			}
+			s.Opts["by"], s.Opts["way"], end = by.String(), "ahead", s.At+s.For
+		}
+		steps = append(steps, s)
+	}
+	p.Steps = steps
+	return p
 }
 
 // pairs returns the options in the form name=value.

@@ -27,6 +27,7 @@ import (
 // Store is the state of one run. All nodes share it.
 type Store struct {
 	world     *sim.World
+	nodes     []string
 	rng       *rand.Rand
 	behaviour nodeBehaviour
 	bug       string  // the planted bug, or "" for a correct store
@@ -62,7 +63,7 @@ type nodeBehaviour struct {
 
 func newStore(x Setup) *Store {
 	return &Store{
-		rng: rand.New(rand.NewPCG(x.Seed, 0x7265666572)), bug: x.Way, rate: x.Rate,
+		rng: rand.New(rand.NewPCG(x.Seed, 0x7265666572)), bug: x.Break.Way, rate: x.Rate,
 		calls: map[string]*Call{}, cells: map[string]*cell{}, sets: map[string][]any{},
 		locks: map[string]*mutex{}, queues: map[string]*fifo{}, logs: map[string]*partition{}, counters: map[string][]*change{},
 		batches: map[string][]*logged{}, rows: map[string][]*state{}, forks: map[string][2]bool{},
@@ -77,6 +78,37 @@ func (s *Store) chance(p float64) bool { return p > 0 && s.rng.Float64() < p }
 // has another kind.
 func (s *Store) breaks(way string) bool { return s.bug == way && s.chance(s.rate) }
 
+// next returns the next number of a sequence of revisions or tokens. The result `wrong` is set if
+// a planted bug has chosen the number.
+func (s *Store) next(last *int64) (n int64, wrong bool) {
+	const back, ahead = 5, 1_000_000
+	switch {
+	case *last > 0 && s.breaks(share):
+		return *last, true
+	case *last > back && s.breaks(rewind):
+		*last -= back
+		return *last, true
+	}
+	*last++
+	if s.breaks(leap) {
+		return *last + ahead, true
+	}
+	return *last, false
+}
+
+// nextRevision returns the revision of the change that q makes.
+func (s *Store) nextRevision(q *Call) int64 {
+	if len(s.locks) > 0 {
+		s.revision++ // the planted bugs apply to the tokens instead
+		return s.revision
+	}
+	n, wrong := s.next(&s.revision)
+	if wrong {
+		q.OnReceived(func() { s.wrong++ })
+	}
+	return n
+}
+
 // never is a time after the end of every run.
 const never = time.Duration(1<<63 - 1)
 
@@ -84,6 +116,7 @@ const never = time.Duration(1<<63 - 1)
 type Call struct {
 	apply func(*Call) error
 	node  string
+	local bool // the node does not wait for a majority
 	err   error
 	// Clock is the time that the node's clock showed when the request took effect.
 	Clock time.Duration
@@ -114,15 +147,20 @@ var errClosed = errors.New("the client is closed")
 // Do sends a request to the client's node, and the node calls f in a single step. If f returns an
 // error, the request is refused. In that case, f must not have changed anything.
 func (c *Client) Do(ctx context.Context, f func(*Call) error) error {
+	return c.send(ctx, &Call{apply: f, node: c.node})
+}
+
+// send sends a request to q.node and waits for the reply.
+func (c *Client) send(ctx context.Context, q *Call) error {
 	s := c.s
 	if c.closed {
 		return history.SessionLost(history.Definite(errClosed))
 	}
 	s.number++
 	id := strconv.FormatUint(s.number, 10)
-	q := &Call{apply: f, node: c.node, Invoked: s.now()}
+	q.Invoked = s.now()
 	s.calls[id] = q
-	status, _, err := s.world.Call(ctx, c.node, "/v1/read", []byte(`{"key":"`+id+`"}`))
+	status, _, err := s.world.Call(ctx, q.node, "/v1/read", []byte(`{"key":"`+id+`"}`))
 	switch {
 	case errors.Is(err, cluster.ErrNotSent):
 		delete(s.calls, id)
@@ -130,7 +168,7 @@ func (c *Client) Do(ctx context.Context, f func(*Call) error) error {
 	case err != nil:
 		return err
 	case status != 200:
-		return history.Definite(errors.New("refused by " + c.node))
+		return history.Definite(errors.New("refused by " + q.node))
 	case q.err != nil:
 		return history.Definite(q.err)
 	}
@@ -167,7 +205,9 @@ func (s *Store) System(mode string) clients.System {
 			return merger{lister{c}}
 		case group:
 			return member{c}
-		case queued:
+		case redlock:
+			return redlocker{c}
+		case queued, guarded:
 			return waiter{c}
 		}
 		return c

@@ -2,7 +2,6 @@ package reference
 
 import (
 	"cmp"
-	"slices"
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -82,12 +81,12 @@ func (c Case) run(t *testing.T, x Setup) Outcome {
 func (c Case) testBug(t *testing.T, b Break) {
 	t.Helper()
 	for seed := range uint64(brokenSeeds) {
-		o := c.run(t, Setup{Seed: seed, Standard: true, Way: b.Way, Rate: min(1, 0.1*float64(1+seed))})
+		o := c.run(t, Setup{Seed: seed, Standard: true, Break: b, Rate: min(0.9, 0.3*float64(1+seed))})
 		if o.Wrong < enough {
 			continue
 		}
-		if !slices.ContainsFunc(o.Anomalies, func(a string) bool { return slices.Contains(b.Anomalies, a) }) {
-			t.Errorf("seed %d: got the verdict %v with the anomalies %v after %d wrong answers; expected one of %v (%s)", seed, o.Verdict, o.Anomalies, o.Wrong, b.Anomalies, o.Shape)
+		if !b.Reported(o.Anomalies) {
+			t.Errorf("seed %d: got the verdict %v with the anomalies %v after %d wrong answers; expected %s, and no others than %v (%s)", seed, o.Verdict, o.Anomalies, o.Wrong, b.Anomaly, b.Also, o.Shape)
 		}
 		return
 	}

@@ -98,7 +98,7 @@ func (t *transaction) spoil(done []history.Mop) {
 func (t *transaction) tear(done []history.Mop) {
 	for _, m := range done {
 		by := t.seen(m.Key).by
-		if !slices.ContainsFunc(done, func(o history.Mop) bool { return o.Key != m.Key && by.writes[o.Key] }) {
+		if !slices.ContainsFunc(done, func(o history.Mop) bool { return o.Key != m.Key && t.seen(o.Key).by == by }) {
 			continue
 		}
 		all := t.s.states(m.Key)

@@ -160,7 +160,7 @@ func (t *transaction) finish(q *Call) error {
 	s.commits = append(s.commits, s.now())
 	aborted := s.breaks(refused)
 	for i, k := range slices.Sorted(maps.Keys(t.written)) {
-		if i > 0 && s.breaks(half) {
+		if i > 0 && s.last(k).value != nil && s.breaks(half) {
 			continue
 		}
 		t.write(k, aborted)

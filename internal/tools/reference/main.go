@@ -123,9 +123,18 @@ const enough = 100
 func (f flags) correct() error {
 	var bad []error
 	for _, c := range f.cases() {
+		var bug reference.Break
+		for _, b := range reference.Breaks() {
+			if b.Of(c) && b.Way == f.way {
+				bug = b
+			}
+		}
+		if bug.Way != f.way {
+			return fmt.Errorf("%s has no bug %q: select other cases with -only", c.Name(), f.way)
+		}
 		all, standard := map[checker.Verdict]int{}, map[checker.Verdict]int{}
 		err := f.each(c, func(n int) reference.Setup {
-			return reference.Setup{Standard: n%standardEvery == 0, Way: f.way, Rate: f.rate}
+			return reference.Setup{Standard: n%standardEvery == 0, Break: bug, Rate: f.rate}
 		}, func(x reference.Setup, o reference.Outcome) {
 			all[o.Verdict]++
 			if x.Standard {
