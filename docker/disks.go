@@ -94,8 +94,8 @@ func (c *Cluster) fillSupervisor(ctx context.Context, agent string) error {
 	return nil
 }
 
-// checkMounts returns an error if the path of a mount contains a symbolic link. With such a link,
-// an image could replace the supervisor by its own program.
+// checkMounts returns an error if the path of a mount is ambiguous or contains a symbolic link.
+// With such a path, an image could replace the supervisor by its own program.
 func (c *Cluster) checkMounts(ctx context.Context, id string) error {
 	if !c.cfg.Disks {
 		return nil
@@ -106,6 +106,9 @@ func (c *Cluster) checkMounts(ctx context.Context, id string) error {
 	}
 	paths := []string{"/etc/hosts", "/etc/hostname", "/etc/resolv.conf"} // mounted by the engine itself
 	for _, m := range in.Container.Mounts {
+		if ambiguous(m.Destination) {
+			return fmt.Errorf("the image has a volume at %.100q; --nemesis disk needs absolute paths outside of /proc, /sys, /dev and faultline's folders", m.Destination)
+		}
 		paths = append(paths, m.Destination)
 	}
 	seen := map[string]bool{"/": true}
@@ -122,6 +125,16 @@ func (c *Cluster) checkMounts(ctx context.Context, id string) error {
 		}
 	}
 	return nil
+}
+
+// ambiguous reports whether a volume at this path could cover the supervisor's files without a link in
+// the image. The engine accepts paths like ../x, and links like /proc/self/root exist only while the
+// container runs.
+func ambiguous(volume string) bool {
+	inside := func(dir string) bool { return strings.HasPrefix(volume, dir+"/") }
+	return !path.IsAbs(volume) || volume != path.Clean(volume) ||
+		slices.Contains([]string{"/", "/proc", "/sys", "/dev"}, volume) ||
+		slices.ContainsFunc([]string{"/proc", "/sys", "/dev", pods.BinaryDir, disk.Folder}, inside)
 }
 
 // letMount gives a container the rights that the supervisor needs to mount its file system.
