@@ -15,6 +15,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/internal/relational"
@@ -195,12 +196,26 @@ func (t transaction) Get(ctx context.Context, query string, args ...any) (any, e
 
 // first returns the value in the first column of a row, or nil if there is no row.
 func first(r pgx.Row) (any, error) {
-	var v any
-	err := r.Scan(&v)
+	var c cell
+	err := r.Scan(&c)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil //nolint:nilnil // an absent key
 	}
-	return v, err
+	return c.value, err
+}
+
+// cell is a value of one of the types that the workloads' queries return. With other types, such as
+// nested records, a short answer could make the driver fill the memory.
+type cell struct{ value any }
+
+// ScanRow implements pgx.RowScanner.
+func (c *cell) ScanRow(r pgx.Rows) error {
+	for _, column := range r.FieldDescriptions() {
+		if oid := column.DataTypeOID; oid != pgtype.Int8OID && oid != pgtype.Int8ArrayOID && oid != pgtype.BoolOID {
+			return fmt.Errorf("the server returned the unexpected type %d instead of bigint, bigint[] or boolean", oid)
+		}
+	}
+	return r.Scan(&c.value)
 }
 
 // Exec implements relational.Tx.

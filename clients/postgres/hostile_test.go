@@ -127,6 +127,15 @@ func TestLittleIsKept(t *testing.T) {
 
 // refuse accepts one session and answers each statement with a message and an error.
 func refuse(l net.Listener, message func(n int) pgproto3.BackendMessage) {
+	respond(l, func(server *pgproto3.Backend, _ pgproto3.FrontendMessage, n int) {
+		server.Send(message(n))
+		server.Send(&pgproto3.ErrorResponse{Severity: "ERROR", Code: "40001", Message: "no"})
+		server.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
+	})
+}
+
+// respond accepts one session and calls answer with each message and its number.
+func respond(l net.Listener, answer func(*pgproto3.Backend, pgproto3.FrontendMessage, int)) {
 	c, err := l.Accept()
 	if err != nil {
 		return
@@ -139,12 +148,11 @@ func refuse(l net.Listener, message func(n int) pgproto3.BackendMessage) {
 	server.Send(&pgproto3.AuthenticationOk{})
 	server.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
 	for n := 0; server.Flush() == nil; n++ {
-		if _, err := server.Receive(); err != nil {
+		request, err := server.Receive()
+		if err != nil {
 			return
 		}
-		server.Send(message(n))
-		server.Send(&pgproto3.ErrorResponse{Severity: "ERROR", Code: "40001", Message: "no"})
-		server.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
+		answer(server, request, n)
 	}
 }
 
