@@ -136,6 +136,7 @@ func readJournal(path string, s Suite) (*Journal, error) {
 	in := bufio.NewReader(f)
 	var j *Journal
 	whole := int64(0)
+	cases := map[string]int{} // indexes by fingerprint
 	for n := 1; ; n++ {
 		line, err := rundir.ReadLine(in, maxOutcome)
 		if errors.Is(err, io.EOF) {
@@ -154,14 +155,17 @@ func readJournal(path string, s Suite) (*Journal, error) {
 				return nil, nil //nolint:nilnil // the journal belongs to another suite
 			}
 			j = &Journal{Dir: filepath.Dir(path), Seed: h.Seed, s: s}
+			for i, c := range s.Cases {
+				cases[c.fingerprint()] = i
+			}
 			continue
 		}
 		var o entryLine
 		if err := errors.Join(rundir.Bounded(line), json.Unmarshal(line, &o)); err != nil {
 			return nil, fmt.Errorf("%s:%d: the line is not the outcome of a run; remove the folder to start again", path, n)
 		}
-		if o.Case = slices.IndexFunc(s.Cases, func(c Case) bool { return c.fingerprint() == o.Asked }); o.Case >= 0 {
-			o.State = stateOf(s.Cases[o.Case].Expect, o.Results, o.failure())
+		if i, unchanged := cases[o.Asked]; unchanged {
+			o.Case, o.State = i, stateOf(s.Cases[i].Expect, o.Results, o.failure())
 			j.Done = append(j.Done, o.Outcome)
 		}
 	}

@@ -33,3 +33,21 @@ func TestRunsWithManyFaultsCanBeContinued(t *testing.T) {
 		t.Errorf("got %d runs, %v", len(again.Done), err)
 	}
 }
+
+// TestLinesOfJournalsAreCheap checks that the work for a line does not grow with the number of cases.
+func TestLinesOfJournalsAreCheap(t *testing.T) {
+	const lines = 1000
+	s := Suite{Name: "s", Cases: make([]Case, 100)}
+	j, err := NewJournal(t.TempDir(), s, 1, time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = j.Close() }()
+	if _, err := j.f.WriteString(strings.Repeat("{}\n", lines)); err != nil {
+		t.Fatal(err)
+	}
+	allocations := testing.AllocsPerRun(1, func() { _, err = readJournal(j.f.Name(), s) })
+	if err != nil || allocations > 100*lines {
+		t.Errorf("%.0f allocations for %d lines; %v", allocations, lines, err)
+	}
+}

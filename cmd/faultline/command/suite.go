@@ -190,7 +190,7 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite) (m s
 	if f.seed == "" && s.Seed != 0 {
 		seed = s.Seed
 	}
-	j, err := f.journal(env, s, seed, begun)
+	j, err := f.journal(ctx, env, s, seed, begun)
 	if err != nil {
 		return suites.Summary{}, &exit.Error{Code: exit.Usage, Err: err}
 	}
@@ -272,11 +272,16 @@ func watchSuite(env *Env, loud bool, s suites.Suite, begun time.Time) (view *sui
 
 // journal creates the journal of this execution of the suite. With --resume, it opens the journal
 // of the last interrupted execution instead.
-func (f *suiteFlags) journal(env *Env, s suites.Suite, seed uint64, now time.Time) (*suites.Journal, error) {
+func (f *suiteFlags) journal(ctx context.Context, env *Env, s suites.Suite, seed uint64, now time.Time) (*suites.Journal, error) {
 	if f.resume {
-		j, err := suites.Resume(f.runs, s)
-		if j != nil || err != nil {
-			return j, err
+		_, stop := env.watchInput(f.runs)
+		defer stop()
+		var j *suites.Journal
+		if err := untilSignal(ctx, func() (err error) { j, err = suites.Resume(f.runs, s); return err }); err != nil {
+			return nil, err
+		}
+		if j != nil {
+			return j, nil
 		}
 		fmt.Fprintf(env.Stderr, "found no interrupted execution of the suite %s in %s: starting from the beginning\n", s.Name, f.runs)
 	}
