@@ -100,22 +100,26 @@ func fields(b []byte, depth int) (n int) {
 		}
 		return v
 	}
-	for ; len(b) > 0; n++ {
+	for grouped := false; len(b) > 0; n++ {
 		key, size := number(), uint64(0)
-		if int32(key>>3) <= 0 {
-			break // the decoder refuses it
+		if int32(key>>3) <= 0 && !grouped {
+			break // the decoder refuses it, except in a group
 		}
 		switch key & 7 { // the type of the field
 		case 0: // a number
 			number()
 		case 1:
 			size = 8
+		case 3:
+			grouped = true
 		case 5:
 			size = 4
 		case 2: // bytes, text or a message
 			size = min(number(), uint64(len(b)))
 			if depth > 0 {
 				n += fields(b[:size], depth-1)
+			} else { // transactions can be nested without limit
+				n += len(b[:size]) / 2
 			}
 		}
 		b = b[min(size, uint64(len(b))):]
