@@ -289,7 +289,7 @@ func (t *table) searchSequential(ctx context.Context) Outcome {
 			ops = append(ops, int(list[n]))
 		}
 	}
-	return t.anomaly(Sequential, "no order of all operations explains all reads if each process's operations keep their order (all orders were tried).", ops...)
+	return t.anomaly(Sequential, "no interleaving of the processes explains the results of the reads.", ops...)
 }
 
 type seqSearch struct {

@@ -98,7 +98,7 @@ func (t *table) readYourWrites() Outcome {
 					l := latest[k]
 					for _, o := range l {
 						if o.own > p && o.source != w && place[o.source] < count[k] {
-							return t.anomaly(ReadYourWrites, fmt.Sprintf("%s, and %s. The process had written both values before each of these reads, so each write would have to come before the other.",
+							return t.anomaly(ReadYourWrites, fmt.Sprintf("%s, and %s. The process had already written both values, so the two reads disagree about which write came last.",
 								t.say(int(o.by)), t.say(int(i))), int(o.source), int(w), int(o.by), int(i))
 						}
 					}

@@ -58,8 +58,8 @@ type pick struct {
 	passed int32
 }
 
-// moment is a dead end: a state from which the search found no order. hash is a hash of the blocks
-// that have started.
+// A moment is a state of the search in which the remaining operations have no valid order. Its hash
+// identifies the blocks that the search has already placed.
 type moment struct {
 	at, cur, since int32
 	hash           uint64

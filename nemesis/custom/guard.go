@@ -273,7 +273,7 @@ func (g *guard) revert(ctx context.Context) error {
 func (g *guard) probe(ctx context.Context) (bool, error) {
 	a, err := g.ask(ctx, opProbe)
 	if err == nil && a.Code > 1 {
-		err = fmt.Errorf("probe: %s; expected exit code 0 while the fault acts, otherwise 1", a.problem())
+		err = fmt.Errorf("probe: %s; expected exit code 0 (fault active) or 1 (not active)", a.problem())
 	}
 	return a.Code == 0, err
 }

@@ -30,7 +30,7 @@ type files struct {
 	archive *io.PipeReader // the rest of the latest archive, or nil
 }
 
-// unnamed creates a file in a folder. The file has no name, so the system cannot open it.
+// unnamed creates a file in a folder. The file has no name, so the tested system cannot open it.
 func unnamed(folder string) (*os.File, error) {
 	f, err := os.CreateTemp(folder, "")
 	if err != nil {

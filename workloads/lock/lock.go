@@ -47,8 +47,8 @@ type Locker interface {
 	Store(ctx context.Context, key string, value any, owner string, token int64) (history.Reply, error)
 }
 
-// Waiter is a Locker with a queue of waiting clients. With any other Locker, the workload tries
-// again until it gets the lock.
+// Waiter is a Locker with a queue of waiting clients. If a Locker has no such queue, the workload
+// retries until it gets the lock.
 type Waiter interface {
 	// AcquireWait is like Acquire, but waits for the lock until shortly before the deadline of ctx.
 	AcquireWait(ctx context.Context, key, owner string, ttl time.Duration) (history.Reply, error)

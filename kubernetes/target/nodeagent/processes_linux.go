@@ -156,8 +156,8 @@ func (p *pod) change(want cluster.State) error {
 	return p.signal(all, s)
 }
 
-// state measures the state of the processes. A killed pod counts as dead while its new processes
-// are stopped.
+// state measures the state of the processes. If the kubelet restarts a killed pod too early, the
+// agent pauses the new processes, and the pod still counts as dead.
 func (p *pod) state() cluster.State {
 	all := p.list(nil)
 	active := slices.ContainsFunc(all, func(q process) bool { return !q.stopped })
