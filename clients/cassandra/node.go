@@ -78,8 +78,6 @@ func settings(l cluster.Launch) []string {
 
 // nodetool returns the command line of nodetool for the keyspace of the test.
 func nodetool(args ...string) []string {
-	return slices.Concat([]string{
-		"java", "-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlogback.configurationFile=/conf/logback.xml",
-		"-cp", classPath, "org.apache.cassandra.tools.NodeTool",
-	}, args, []string{ownKeyspace})
+	java := []string{"java", "@/conf/jvm.options", "-Duser.home=/tmp", "-cp", classPath, "org.apache.cassandra.tools.NodeTool"}
+	return slices.Concat(java, args, []string{ownKeyspace})
 }

@@ -30,18 +30,18 @@ runs:
     workload: register
     nemesis: none
     time: 60s # Paxos is slow under contention
-    concurrency: 6
+    concurrency: 3
     keys: 3
-    opts: {mode: lwt}
+    opts: {mode: lwt, read: 1}
     repeat: 5 of 5
     expect: valid
   - name: Cassandra, lost updates with reads and writes at QUORUM
     workload: register
     nemesis: none
     time: 60s
-    concurrency: 6
+    concurrency: 3
     keys: 3
-    opts: {mode: quorum}
+    opts: {mode: quorum, read: 1}
     expect:
       anomalies: lost-write|nonlinearizable
 
@@ -61,6 +61,38 @@ runs:
     opts: {mode: one, cas: 0}
     expect:
       anomalies: stale-read
+
+  # The coordinator has counted an addition before it reports that the other replicas did not reply.
+  - name: Cassandra, correct counters without retries
+    workload: counter
+    plan: &alone '{steps: [{fault: pause, targets: [n2, n3], at: 5s, for: 7s}]}'
+    concurrency: 10n
+    opts: {retries: 0, decrements: false, timeout: 15s}
+    repeat: 5 of 5
+    expect: valid
+  - name: Cassandra, additions that count twice after a retry
+    workload: counter
+    plan: *alone
+    concurrency: 10n
+    opts: {retries: 1, decrements: false, timeout: 15s}
+    expect:
+      anomalies: out-of-bounds
+
+  # A write through the node whose clock is ahead hides later writes.
+  - name: Cassandra, no lost writes with a wrong clock and lightweight transactions
+    workload: register
+    time: 30s
+    plan: &skew '{steps: [{fault: clock:jump, targets: [n1], at: 3s, for: 10s, opts: {by: 1s, way: ahead}}]}'
+    opts: {mode: lwt, cas: 0, timestamps: server}
+    repeat: 5 of 5
+    expect: valid
+  - name: Cassandra, lost writes with timestamps from a wrong clock
+    workload: register
+    time: 30s
+    plan: *skew
+    opts: {mode: quorum, cas: 0, timestamps: server}
+    expect:
+      anomalies: lost-write|stale-read
 
   # n3 misses removals. The others drop the tombstones before n3 returns with the old elements.
   - name: Cassandra, no resurrected elements within gc_grace_seconds
@@ -94,35 +126,3 @@ runs:
     opts: {sync: periodic, sync-period: 60s, compression: true, remove: 0}
     expect:
       anomalies: lost
-
-  # The coordinator has counted an addition before it reports that the other replicas did not reply.
-  - name: Cassandra, correct counters without retries
-    workload: counter
-    plan: &alone '{steps: [{fault: pause, targets: [n2, n3], at: 5s, for: 7s}]}'
-    concurrency: 10n
-    opts: {retries: 0, decrements: false, timeout: 15s}
-    repeat: 5 of 5
-    expect: valid
-  - name: Cassandra, additions that count twice after a retry
-    workload: counter
-    plan: *alone
-    concurrency: 10n
-    opts: {retries: 1, decrements: false, timeout: 15s}
-    expect:
-      anomalies: out-of-bounds
-
-  # A write through the node whose clock is ahead hides later writes.
-  - name: Cassandra, no lost writes with a wrong clock and lightweight transactions
-    workload: register
-    time: 30s
-    plan: &skew '{steps: [{fault: clock:jump, targets: [n1], at: 3s, for: 10s, opts: {by: 1s, way: ahead}}]}'
-    opts: {mode: lwt, cas: 0, timestamps: server}
-    repeat: 5 of 5
-    expect: valid
-  - name: Cassandra, lost writes with timestamps from a wrong clock
-    workload: register
-    time: 30s
-    plan: *skew
-    opts: {mode: quorum, cas: 0, timestamps: server}
-    expect:
-      anomalies: lost-write|stale-read
