@@ -226,7 +226,7 @@ func (w *fixture) write(ctx context.Context, c clients.Client, key string, v int
 }
 
 func (w *fixture) read(ctx context.Context, c clients.Client, key string) (any, error) {
-	ctx, cancel := context.WithTimeout(ctx, opTimeout)
+	ctx, cancel := context.WithTimeout(ctx, time.Minute) // the tests read only without faults
 	defer cancel()
 	r, err := c.(register).Read(ctx, key)
 	return r.Value, err
@@ -253,11 +253,13 @@ func (w *fixture) manyGoroutines(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = c.Close() }()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // a new JVM is slow
+	defer cancel()
 	var wg sync.WaitGroup
 	for i := range 20 {
 		wg.Go(func() {
 			key := fmt.Sprint("many", i)
-			if err := w.write(t.Context(), c, key, int64(i)); err != nil {
+			if _, err := c.(register).Write(ctx, key, int64(i)); err != nil {
 				t.Error(err)
 				return
 			}

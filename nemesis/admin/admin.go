@@ -100,6 +100,9 @@ func (c *command) Probe(ctx context.Context) (bool, any, error) {
 		*r = result{Node: node, Succeeded: err == nil, Output: strings.TrimSpace(output)}
 		return err
 	})
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		err = joined.Unwrap()[0] // one line for the verdict; the evidence lists all nodes
+	}
 	return err == nil, c.choice.Evidence(map[string]any{"command": strings.Join(c.line, " "), "results": c.results}), err
 }
 

@@ -101,7 +101,7 @@ runs:
     plan: &compacted >-
       {steps: [{fault: pause, targets: [n3], at: 10s, for: 40s},
       {fault: admin:flush, targets: [n1, n2], at: 20s, for: 2s},
-      {fault: admin:compact, targets: [n1, n2], at: 28s, for: 2s}]}
+      {fault: admin:compact, targets: [n1, n2], at: 27s, for: 2s}]}
     opts: {gc-grace: 240h, remove: 4, elements: 100}
     repeat: 5 of 5
     expect: valid
