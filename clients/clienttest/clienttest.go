@@ -396,7 +396,7 @@ func (w *fixture) outage(t *testing.T, name string, length time.Duration, begin,
 	w.checkOutcomes(t, attempts)
 }
 
-// work writes in a loop, as a worker of the runner does.
+// work writes in a loop, as a worker of the runner does, until ctx ends and some writes succeeded.
 func (w *fixture) work(ctx context.Context, prefix string) (done []attempt) {
 	var c clients.Client
 	defer func() {
@@ -404,7 +404,8 @@ func (w *fixture) work(ctx context.Context, prefix string) (done []attempt) {
 			_ = c.Close()
 		}
 	}()
-	for i := int64(0); ctx.Err() == nil; i++ {
+	count, limit := map[history.Type]int{}, time.Now().Add(2*time.Minute)
+	for i := int64(0); ctx.Err() == nil || count[history.OK] < 3 && time.Now().Before(limit); i++ {
 		a := attempt{key: fmt.Sprint(prefix, i), value: i, start: time.Now()}
 		if c == nil {
 			c, a.err = w.open(context.WithoutCancel(ctx), 0)
@@ -417,6 +418,7 @@ func (w *fixture) work(ctx context.Context, prefix string) (done []attempt) {
 		}
 		a.end, a.outcome = time.Now(), history.TypeOf(a.err)
 		done = append(done, a)
+		count[a.outcome]++
 		lost := history.IsSessionLost(a.err) || a.outcome == history.Info
 		if lost && c != nil {
 			_ = c.Close()
