@@ -75,11 +75,16 @@ func printSuite(w io.Writer, cells []faultline.Cell) error {
 			// even on a busy machine.
 			set = append(set, "ttl: 5s", "hold: 300ms")
 		}
+		load := ""
+		if c.System == "cassandra" && (c.Workload == "lock" || c.Workload == "register") {
+			// With more clients per key, lightweight transactions interrupt each other until they time out.
+			load, set = "    concurrency: 3\n    keys: 2\n    rate: 10\n    time: 15s\n", append(set, "timeout: 5s")
+		}
 		for _, k := range slices.Sorted(maps.Keys(c.Options)) {
 			set = append(set, k+": "+c.Options[k])
 		}
-		fmt.Fprintf(&text, "  - name: %s\n    system: %s\n    workload: %s\n    nodes: %d\n    opts: {%s}\n",
-			c.Name, c.System, c.Workload, c.Nodes, strings.Join(set, ", "))
+		fmt.Fprintf(&text, "  - name: %s\n    system: %s\n    workload: %s\n    nodes: %d\n    opts: {%s}\n%s",
+			c.Name, c.System, c.Workload, c.Nodes, strings.Join(set, ", "), load)
 		if c.Expect == "valid" || c.Expect == "any" {
 			text.WriteString("    expect: " + c.Expect + "\n")
 		} else {
