@@ -76,7 +76,7 @@ remove_cgroups() { find /sys/fs/cgroup -depth -type d -path "/sys/fs/cgroup/*/$N
 down() {
   local pid
   if pid=$(leader); then kill -KILL "$pid"; fi
-  await test ! -e /sys/class/net/$NAME
+  ip link delete $NAME 2>/dev/null || true # the namespace can outlive its processes by more than a minute
   await remove_cgroups
   rm -rf "$state"
 }
