@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -156,23 +155,31 @@ func (s *supervisor) state() cluster.State {
 	switch {
 	case s.system == 0:
 		return cluster.Dead
-	case s.paused && s.stopped():
+	case s.paused:
 		return cluster.Paused
 	}
 	return cluster.Running
 }
 
-// stopped reports whether, according to the kernel, no thread of the system can run.
-func (s *supervisor) stopped() bool {
+// stopThreads sends SIGSTOP to each thread of the system that can still run, and reports whether
+// there was none. A signal to a process is not enough: the kernel may give it to a thread that waits
+// for a stopped process, such as that of the disk, and the other threads then continue.
+func (s *supervisor) stopThreads() (stopped bool) {
+	stopped = true
 	threads, _ := filepath.Glob("/proc/[0-9]*/task/*/stat")
-	return !slices.ContainsFunc(threads, func(path string) bool {
-		if strings.HasPrefix(path, "/proc/1/") || strings.HasPrefix(path, fmt.Sprintf("/proc/%d/", s.changer)) {
-			return false
+	for _, path := range threads {
+		var pid, tid int
+		if _, err := fmt.Sscanf(path, "/proc/%d/task/%d/stat", &pid, &tid); err != nil || pid == 1 || pid == s.changer {
+			continue
 		}
 		stat, _ := os.ReadFile(path) // empty if the thread has ended
 		state := stat[bytes.LastIndexByte(stat, ')')+1:]
-		return bytes.HasPrefix(state, []byte(" R")) || bytes.HasPrefix(state, []byte(" S"))
-	})
+		if bytes.HasPrefix(state, []byte(" R")) || bytes.HasPrefix(state, []byte(" S")) {
+			_ = syscall.Tgkill(pid, tid, syscall.SIGSTOP)
+			stopped = false
+		}
+	}
+	return stopped
 }
 
 // until repeats signal until it reports success.
@@ -193,16 +200,18 @@ func (s *supervisor) kill() error {
 	})
 }
 
-// pause stops the system's processes and waits until they have stopped.
+// pause stops the system's processes and waits until the kernel shows them as stopped. If that
+// fails, they all continue.
 func (s *supervisor) pause() error {
-	s.paused = s.system != 0
-	return until("stop", func() bool {
-		_ = syscall.Kill(everybody, syscall.SIGSTOP)
-		if s.changer != 0 {
-			_ = syscall.Kill(s.changer, syscall.SIGCONT)
-		}
-		return s.stopped()
-	})
+	_ = syscall.Kill(everybody, syscall.SIGSTOP)
+	if s.changer != 0 {
+		_ = syscall.Kill(s.changer, syscall.SIGCONT)
+	}
+	err := until("stop", s.stopThreads)
+	if s.paused = err == nil && s.system != 0; !s.paused {
+		_ = syscall.Kill(everybody, syscall.SIGCONT)
+	}
+	return err
 }
 
 func (s *supervisor) start(q request) (err error) {
