@@ -23,6 +23,8 @@ const (
 	pollMost = 512
 	// getMost is the same for polls=get, which needs a request for each message.
 	getMost = 32
+	// placeMost is the maximum number of consumers that placeConsumer creates.
+	placeMost = 20
 	// idleMost is the time after which the servers remove a consumer that nobody polls.
 	idleMost = 5 * time.Second
 	// missingMost is how long the servers must deny that the log's stream exists until it counts
@@ -88,7 +90,7 @@ func (c *Client) Poll(ctx context.Context) (history.Reply, error) {
 		return c.getNext(ctx)
 	}
 	if c.consumer == nil && len(c.assigned) > 0 {
-		if err := c.unlessLost(ctx, c.createConsumer(ctx)); err != nil {
+		if err := c.unlessLost(ctx, c.placeConsumer(ctx)); err != nil {
 			return history.Reply{}, history.Definite(err)
 		}
 	}
@@ -153,6 +155,22 @@ func (c *Client) unlessLost(ctx context.Context, err error) error {
 	}
 	pause(ctx)
 	return err
+}
+
+// placeConsumer creates a consumer. The final reads should cover all replicas, but a client cannot
+// choose one. So it then tries a few times to get the replica on its own server.
+func (c *Client) placeConsumer(ctx context.Context) error {
+	began := time.Now()
+	for tries := 1; ; tries++ {
+		err := c.createConsumer(ctx)
+		if err != nil || !clients.IsFinal(ctx) || tries == placeMost || time.Since(began) > c.target.Timeout/2 {
+			return err
+		}
+		if node := c.consumer.node; node == "" || node == c.target.Node.Name {
+			return nil
+		}
+		c.dropConsumer()
+	}
 }
 
 // createConsumer creates a consumer that begins at the lowest position of the assigned partitions.
