@@ -346,7 +346,11 @@ func (c *check) origin(i, m int32, first bool) {
 	case c.h.Type(int(from)) == history.Fail && !first:
 	case c.h.Type(int(from)) == history.Fail:
 		c.add(G1a, m, func() string {
-			return fmt.Sprintf("%s. Process %d had sent it at %s, but the send failed.", capital(c.shows(m)), c.h.Process(int(from)), checker.At(c.h.Invoke(int(from))))
+			why := c.h.Error(int(from))
+			if why != "" {
+				why = fmt.Sprintf(" with %.200q", why)
+			}
+			return fmt.Sprintf("%s. Process %d had sent it at %s, but the send failed%s.", capital(c.shows(m)), c.h.Process(int(from)), checker.At(c.h.Invoke(int(from))), why)
 		})
 	default:
 		if sent := c.h.Invoke(int(from)); c.h.Return(int(i)) < sent {

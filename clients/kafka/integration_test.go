@@ -20,7 +20,8 @@ type writes struct {
 	last atomic.Int64
 }
 
-// registers makes a log look like the registers that clienttest needs.
+// registers makes a log look like the registers that clienttest needs. Concurrent operations wait
+// for each other, so they use the client's own time limit, which begins after that.
 type registers struct {
 	*Client
 
@@ -32,7 +33,7 @@ type registers struct {
 func (r *registers) Write(ctx context.Context, key string, value any) (history.Reply, error) {
 	id := r.writes.last.Add(1)
 	r.writes.Store(id, [2]any{key, value})
-	return r.Send(ctx, registersTopic, id)
+	return r.Send(context.WithoutCancel(ctx), registersTopic, id)
 }
 
 func (r *registers) Read(ctx context.Context, key string) (history.Reply, error) {
@@ -42,7 +43,7 @@ func (r *registers) Read(ctx context.Context, key string) (history.Reply, error)
 		return history.Reply{}, err
 	}
 	for r.values[key] == nil { // the tests read only keys that they write once
-		reply, err := r.Poll(ctx)
+		reply, err := r.Poll(context.WithoutCancel(ctx))
 		polled, _ := reply.Value.(map[string]any)
 		if len(polled) == 0 {
 			return history.Reply{}, err
