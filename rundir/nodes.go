@@ -26,7 +26,7 @@ type Program struct {
 	Command []string `json:"command,omitempty"`
 	// Files contains configuration files by their paths. Some systems get theirs through Env.
 	Files map[string]string `json:"files,omitempty"`
-	Env map[string]string `json:"env,omitempty"`
+	Env   map[string]string `json:"env,omitempty"`
 }
 
 // WriteNodes writes nodes.json.
