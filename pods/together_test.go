@@ -69,14 +69,3 @@ func TestIntegrationFaultsOnTheSameNode(t *testing.T) {
 		t.Errorf("%v %v", r.Reason, r.Anomalies)
 	}
 }
-
-// A node can be paused while it starts, when its threads often wait for the process of its disk.
-func TestIntegrationPauseDuringStart(t *testing.T) {
-	c, _ := upDisks(t, raft.System(nil), 1, nil, "")
-	for range 5 {
-		must(t, c.Kill(t.Context(), "n1"), c.Start(t.Context(), "n1"))
-		for range 30 {
-			must(t, c.Pause(t.Context(), "n1"), c.Resume(t.Context(), "n1"))
-		}
-	}
-}

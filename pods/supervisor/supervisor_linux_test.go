@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -108,4 +109,31 @@ func TestSupervisor(t *testing.T) {
 		t.Fatal(err)
 	}
 	await(func() bool { s, _ := c.State(ctx); return s == cluster.Dead && sleepers() == "" })
+}
+
+// TestMain makes the test binary a system whose main thread starts processes without end.
+func TestMain(m *testing.M) {
+	for os.Getenv("FAULTLINE_TEST_FORKS") != "" {
+		runtime.LockOSThread()
+		_ = exec.Command("/nonexistent").Run()
+	}
+	os.Exit(m.Run())
+}
+
+// A system stops even if its main thread waits for a new child that has stopped first.
+func TestPauseWhileForking(t *testing.T) {
+	if !contained(t) {
+		return
+	}
+	s := &supervisor{output: os.Stderr}
+	err := s.start(request{Command: os.Args[:1], Env: map[string]string{"FAULTLINE_TEST_FORKS": "1"}})
+	for i := 0; i < 100 && err == nil; i++ {
+		time.Sleep(2 * time.Millisecond)
+		if err = s.pause(); err == nil {
+			_, err = s.answer([]byte(`{"op": "resume"}`))
+		}
+	}
+	if err != nil || s.state() != cluster.Running {
+		t.Errorf("the system is %s: %v", s.state(), err)
+	}
 }
