@@ -28,6 +28,7 @@ func TestCheckRepeatsTheVerdict(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			test.On, test.Rate, test.Time, test.Seed = "sim", 100, 5*time.Second, 1
 			run, err := lab.Run(t.Context(), test)
 			if err != nil {

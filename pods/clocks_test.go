@@ -26,25 +26,25 @@ import (
 // These tests read the nodes' time over their client ports.
 
 func TestIntegrationClockRedis(t *testing.T) {
-	c, _ := up(t, redis.System(), 1, map[string]string{"mode": "single"}, "")
+	c, _ := up(t, redis.System(), 1, map[string]string{"mode": "single"})
 	wrong(t, c, 200*time.Millisecond, redisTime)
 	drifts(t, c, redisTime)
 }
 
 func TestIntegrationClockEtcd(t *testing.T) {
-	c, _ := up(t, etcd.System(), 1, nil, "")
+	c, _ := up(t, etcd.System(), 1, nil)
 	wrong(t, c, 2*time.Second, httpDate) // the header has a resolution of one second
 }
 
 func TestIntegrationClockZooKeeper(t *testing.T) {
-	c, _ := up(t, zookeeper.System(), 1, nil, "")
+	c, _ := up(t, zookeeper.System(), 1, nil)
 	wrong(t, c, time.Second, modified)
 }
 
 // The bundled Raft store is a static Go program that uses its monotonic clock.
 func TestIntegrationClockRaft(t *testing.T) {
 	s := raft.System(nil)
-	c, opts := up(t, s, 3, nil, "")
+	c, opts := up(t, s, 3, nil)
 	client := bundled.New(clients.Target{Node: c.Nodes()[0], Cluster: c, Options: opts, Timeout: time.Second})
 	defer func() { _ = client.Close() }()
 	pace := func() float64 {

@@ -19,7 +19,7 @@ import (
 func link(from, to string) cluster.Link { return cluster.Link{From: from, To: to} }
 
 func TestIntegrationCluster(t *testing.T) {
-	c, _ := up(t, raft.System(nil), 3, nil, "")
+	c, _ := up(t, raft.System(nil), 3, nil)
 	t.Run("cuts", func(t *testing.T) { cuts(t, c) })
 	t.Run("clients", func(t *testing.T) { clientLinks(t, c) })
 	t.Run("processes", func(t *testing.T) { processes(t, c) })

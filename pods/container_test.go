@@ -79,8 +79,8 @@ func must(t *testing.T, errs ...error) {
 // logged waits until the log of n1 contains all texts.
 func logged(t *testing.T, c pods.Cluster, texts ...string) {
 	t.Helper()
-	eventually(t, func(context.Context) (any, error) {
-		logs, err := c.Logs(t.Context(), "n1")
+	eventually(t, func(ctx context.Context) (any, error) {
+		logs, err := c.Logs(ctx, "n1")
 		must(t, err)
 		b, err := io.ReadAll(logs["db.log"])
 		for _, log := range logs {

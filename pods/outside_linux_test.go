@@ -229,7 +229,7 @@ func (e eyes) members() int {
 // independently of their own probes: each one takes effect and is reverted.
 func TestIntegrationFaultsFromOutside(t *testing.T) {
 	s := etcd.System()
-	c, opts := up(t, s, 3, nil, "")
+	c, opts := up(t, s, 3, nil)
 	e := eyes{t, c, opts}
 	quietLink := func(proto, name string) func(eyes) bool {
 		return func(e eyes) bool {

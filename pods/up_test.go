@@ -18,12 +18,12 @@ import (
 // Kubernetes: see TestKubernetesFaults.
 
 // up starts a cluster for the duration of a test, and waits until its nodes respond.
-func up(t *testing.T, s clients.System, nodes int, given map[string]string, version string) (pods.Cluster, options.Values) {
+func up(t *testing.T, s clients.System, nodes int, given map[string]string) (pods.Cluster, options.Values) {
 	t.Helper()
 	if api.Inside() {
-		return inKubernetes(t, clients.Setup{System: s, Nodes: dockertest.Names(nodes), Options: given, Version: version})
+		return inKubernetes(t, clients.Setup{System: s, Nodes: dockertest.Names(nodes), Options: given})
 	}
-	return dockertest.Up(t, s, nodes, given, version)
+	return dockertest.Up(t, s, nodes, given, "")
 }
 
 // upDisks is like up, but the disks can fail.

@@ -55,6 +55,8 @@ func (c *Client) skewed() bool {
 }
 
 // offset returns by how much faults have changed the node's clock.
+//
+//nolint:contextcheck // reading a simulated clock never waits
 func (c *Client) offset() time.Duration {
 	off, _ := c.s.world.Offsets(context.Background(), []string{c.node})
 	return off[c.node]

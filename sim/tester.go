@@ -17,13 +17,13 @@ import (
 
 // repeat starts a task that calls f with random pauses, at most about `rate` times per second. The
 // task ends when all faults were reverted, or with the cluster.
-func (w *World) repeat(rate float64, f func()) {
+func (w *World) repeat(ctx context.Context, rate float64, f func()) {
 	if rate <= 0 {
 		return
 	}
 	mean := time.Duration(min(float64(time.Second)/rate, float64(time.Hour)))
 	w.Go(func() {
-		for w.Sleep(context.Background(), w.exponential(0, mean)) == nil && w.up && !w.healed {
+		for w.Sleep(ctx, w.exponential(0, mean)) == nil && w.up && !w.healed {
 			f()
 		}
 	})

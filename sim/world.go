@@ -162,7 +162,7 @@ func (w *World) clients() int { return len(w.nodes) }
 func (w *World) Nodes() []cluster.Node { return w.infos }
 
 // Up implements cluster.Cluster.
-func (w *World) Up(context.Context) error {
+func (w *World) Up(ctx context.Context) error {
 	if w.up {
 		return nil
 	}
@@ -173,8 +173,9 @@ func (w *World) Up(context.Context) error {
 			return err
 		}
 	}
-	w.repeat(w.cfg.Transfers, w.transfer)
-	w.repeat(w.cfg.Commands, (&tester{w: w}).next)
+	ctx = context.WithoutCancel(ctx) // these tasks continue after Up
+	w.repeat(ctx, w.cfg.Transfers, w.transfer)
+	w.repeat(ctx, w.cfg.Commands, (&tester{w: w}).next)
 	return nil
 }
 

@@ -12,17 +12,17 @@ import (
 
 // step is an operation that is invoked at the given second and lasts one second.
 type step struct {
-	at      time.Duration
+	at      int
 	f       string
 	in, out any
 	outcome history.Type
 }
 
-func add(at time.Duration, element int64, outcome history.Type) step {
+func add(at int, element int64, outcome history.Type) step {
 	return step{at, batches.Add, element, element, outcome}
 }
 
-func read(at time.Duration, tables ...any) step {
+func read(at int, tables ...any) step {
 	return step{at, batches.Read, nil, tables, history.OK}
 }
 
@@ -55,7 +55,7 @@ func TestHistories(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var b history.Builder
 			for i, s := range c.steps {
-				e := history.Event{Index: 2 * i, Time: s.at * time.Second, Process: history.Process(i), F: s.f, Key: "k", Value: s.in}
+				e := history.Event{Index: 2 * i, Time: time.Duration(s.at) * time.Second, Process: history.Process(i), F: s.f, Key: "k", Value: s.in}
 				done := e
 				done.Index, done.Time, done.Type, done.Value = e.Index+1, e.Time+time.Second, s.outcome, s.out
 				for _, e := range []history.Event{e, done} {

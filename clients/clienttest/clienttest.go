@@ -263,7 +263,7 @@ func (w *fixture) manyGoroutines(t *testing.T) {
 				t.Error(err)
 				return
 			}
-			if v, err := w.read(t.Context(), c, key); err != nil || v != int64(i) {
+			if v, err := w.read(ctx, c, key); err != nil || v != int64(i) {
 				t.Errorf("%s holds %v, %v; want %d", key, v, err, i)
 			}
 		})

@@ -407,7 +407,8 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request) {
 	}
 	f, err := s.folder(name)
 	if err == nil {
-		err = s.exclusively(func() error { return s.o.Report(r.Context(), f) })
+		ctx := r.Context()
+		err = s.exclusively(func() error { return s.o.Report(ctx, f) })
 	}
 	if errors.Is(err, errBusy) {
 		s.fail(w, http.StatusTooManyRequests, err)
