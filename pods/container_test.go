@@ -40,7 +40,7 @@ func TestIntegrationContainer(t *testing.T) {
 				Env: map[string]string{"VALUE": "$(a) $$"}, Configs: map[string]string{"/etc/test/config": `"b"`},
 			}}}, nil
 		},
-	}, 1, nil, "")
+	}, 1, nil)
 	logged(t, c, `got $(a) $$, "b", 600000 bytes`, "old has 1 starts")
 
 	out, err := c.Exec(ctx, "n1", []string{"sh", "-c", `echo "$VALUE"; grep CapBnd /proc/self/status; exit 3`})
