@@ -8,7 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -63,10 +63,8 @@ func TestSupervisor(t *testing.T) {
 	}
 	// sleepers returns the kernel's letters for the states of the system's processes.
 	sleepers := func() (letters string) {
-		all, _ := filepath.Glob("/proc/[0-9]*/stat")
-		for _, path := range all {
-			b, _ := os.ReadFile(path)
-			if _, state, ok := strings.Cut(string(b), "(sleep) "); ok {
+		for _, stat := range stats() {
+			if _, state, ok := strings.Cut(stat, "(sleep) "); ok {
 				letters += state[:1]
 			}
 		}
@@ -111,13 +109,13 @@ func TestSupervisor(t *testing.T) {
 	await(func() bool { s, _ := c.State(ctx); return s == cluster.Dead && sleepers() == "" })
 }
 
-// TestMain makes the test binary a system whose main thread starts processes without end.
-func TestMain(m *testing.M) {
-	for os.Getenv("FAULTLINE_TEST_FORKS") != "" {
-		runtime.LockOSThread()
-		_ = exec.Command("/nonexistent").Run()
+// init makes the test binary a system whose main thread waits in vfork for a child that is stopped.
+func init() { //nolint:gochecknoinits // only init is certain to run on the main thread
+	if os.Getenv("FAULTLINE_TEST_FORKS") == "" {
+		return
 	}
-	os.Exit(m.Run())
+	_, _, _ = syscall.RawSyscall(syscall.SYS_CLONE, syscall.CLONE_VFORK|uintptr(syscall.SIGCHLD), 0, 0)
+	_ = syscall.Kill(syscall.Getpid(), syscall.SIGSTOP)
 }
 
 // A system stops even if its main thread waits for a new child that has stopped first.
@@ -127,13 +125,23 @@ func TestPauseWhileForking(t *testing.T) {
 	}
 	s := &supervisor{output: os.Stderr}
 	err := s.start(request{Command: os.Args[:1], Env: map[string]string{"FAULTLINE_TEST_FORKS": "1"}})
-	for i := 0; i < 100 && err == nil; i++ {
-		time.Sleep(2 * time.Millisecond)
-		if err = s.pause(); err == nil {
-			_, err = s.answer([]byte(`{"op": "resume"}`))
-		}
+	if err != nil {
+		t.Fatal(err)
 	}
-	if err != nil || s.state() != cluster.Running {
+	for !slices.ContainsFunc(stats(), func(stat string) bool { return strings.Contains(stat, ") T ") }) {
+		time.Sleep(5 * time.Millisecond)
+	}
+	if err := s.pause(); err != nil || s.state() != cluster.Paused {
 		t.Errorf("the system is %s: %v", s.state(), err)
 	}
+}
+
+// stats returns the kernel's status line of each process.
+func stats() (lines []string) {
+	all, _ := filepath.Glob("/proc/[0-9]*/stat")
+	for _, path := range all {
+		b, _ := os.ReadFile(path)
+		lines = append(lines, string(b))
+	}
+	return lines
 }
