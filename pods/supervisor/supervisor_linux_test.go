@@ -124,7 +124,8 @@ func TestPauseWhileForking(t *testing.T) {
 		return
 	}
 	s := &supervisor{output: os.Stderr}
-	err := s.start(request{Command: os.Args[:1], Env: map[string]string{"FAULTLINE_TEST_FORKS": "1"}})
+	// The kernel prefers the main thread only if no other signal, such as that for preemption, is pending.
+	err := s.start(request{Command: os.Args[:1], Env: map[string]string{"FAULTLINE_TEST_FORKS": "1", "GODEBUG": "asyncpreemptoff=1"}})
 	if err != nil {
 		t.Fatal(err)
 	}
