@@ -7,8 +7,8 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -109,16 +109,17 @@ func TestSupervisor(t *testing.T) {
 	await(func() bool { s, _ := c.State(ctx); return s == cluster.Dead && sleepers() == "" })
 }
 
-// init makes the test binary a system whose main thread waits in vfork for a child that is stopped.
+// init makes the test binary a system whose main thread waits in vfork for a child that sleeps forever.
 func init() { //nolint:gochecknoinits // only init is certain to run on the main thread
 	if os.Getenv("FAULTLINE_TEST_FORKS") == "" {
 		return
 	}
+	signal.Ignore(syscall.SIGCHLD) // it would wake another thread, which would then handle SIGSTOP
 	_, _, _ = syscall.RawSyscall(syscall.SYS_CLONE, syscall.CLONE_VFORK|uintptr(syscall.SIGCHLD), 0, 0)
-	_ = syscall.Kill(syscall.Getpid(), syscall.SIGSTOP)
+	_, _, _ = syscall.RawSyscall(syscall.SYS_PPOLL, 0, 0, 0)
 }
 
-// A system stops even if its main thread waits for a new child that has stopped first.
+// A system stops even if its main thread waits for a new child and cannot handle signals.
 func TestPauseWhileForking(t *testing.T) {
 	if !contained(t) {
 		return
@@ -129,7 +130,7 @@ func TestPauseWhileForking(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for !slices.ContainsFunc(stats(), func(stat string) bool { return strings.Contains(stat, ") T ") }) {
+	for len(stats()) < 3 { // this process, the system and its child
 		time.Sleep(5 * time.Millisecond)
 	}
 	if err := s.pause(); err != nil || s.state() != cluster.Paused {
