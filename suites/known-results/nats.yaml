@@ -51,3 +51,19 @@ runs:
     opts: {polls: get}
     repeat: 5 of 5
     expect: valid
+
+  # nats-io/nats-server#7567. After the first sync, only n1 and n2 get new messages. n1 loses them,
+  # and forms a majority with n3.
+  - name: NATS 2.12.1, power cut on one node
+    version: 2.12.1
+    rate: 100
+    plan: &one '{time: 165s, steps: [{fault: partition:n3, at: 125s, for: 16s}, {fault: pause:n2, at: 139s, for: 20s}, {fault: disk:lose-unsynced, targets: [n1], at: 139s, for: 1s}]}'
+    expect:
+      anomalies: lost-write
+  - name: NATS 2.12.1, power cut on one node with sync=always
+    version: 2.12.1
+    rate: 100
+    plan: *one
+    opts: {sync: always}
+    repeat: 5 of 5
+    expect: valid
