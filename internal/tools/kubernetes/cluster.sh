@@ -48,6 +48,7 @@ up() {
   # When the first process in these namespaces ends, the kernel removes all processes, mounts and links.
   setsid unshare --pid --net --mount --mount-proc --kill-child "$here/inside.sh" control "$state" &>"$state/control.log" </dev/null &
   echo $! >"$state/pid"
+  disown
   await test -e "$KUBECONFIG"
   ip link add $NAME type veth peer name outside netns "$(leader)"
   ip address add 198.18.0.2 peer 198.18.0.1 dev $NAME
