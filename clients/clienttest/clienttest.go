@@ -75,9 +75,7 @@ func Run(t *testing.T, k Kit) {
 	}
 	t.Run("close twice", w.closeTwice)
 	t.Run("many goroutines", w.manyGoroutines)
-	t.Run("deadline", w.testDeadline)
 	t.Run("versions", w.testVersions)
-	t.Run("lost session", w.lostSession)
 	node := 0
 	open := func() (clients.Client, error) {
 		node++
@@ -89,6 +87,9 @@ func Run(t *testing.T, k Kit) {
 	if _, ok := k.System.Methods().(log); ok {
 		t.Run("log", func(t *testing.T) { Log(t, open) })
 	}
+	// The tests with faults come last, since a system may still elect leaders after them.
+	t.Run("deadline", w.testDeadline)
+	t.Run("lost session", w.lostSession)
 	n := c.Nodes()[0].Name
 	t.Run("killed", func(t *testing.T) { w.outage(t, "killed", 5*time.Second, c.Kill, c.Start) })
 	t.Run("paused", func(t *testing.T) { w.outage(t, "paused", 3*time.Second, c.Pause, c.Resume) })
@@ -228,15 +229,12 @@ func (w *fixture) write(ctx context.Context, c clients.Client, key string, v int
 func (w *fixture) read(ctx context.Context, c clients.Client, key string) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute) // the tests read only without faults
 	defer cancel()
-	r, err := c.(register).Read(ctx, key)
+	r, err := retry(func() (history.Reply, error) { return c.(register).Read(ctx, key) })
 	return r.Value, err
 }
 
 func (w *fixture) closeTwice(t *testing.T) {
-	c, err := w.open(t.Context(), 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := w.session(t, 0)
 	for range 2 {
 		if err := c.Close(); err != nil {
 			t.Error(err)
@@ -248,18 +246,14 @@ func (w *fixture) closeTwice(t *testing.T) {
 }
 
 func (w *fixture) manyGoroutines(t *testing.T) {
-	c, err := w.open(t.Context(), 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := w.session(t, 0)
 	defer func() { _ = c.Close() }()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // a new JVM is slow
-	defer cancel()
+	ctx := t.Context()
 	var wg sync.WaitGroup
 	for i := range 20 {
 		wg.Go(func() {
 			key := fmt.Sprint("many", i)
-			if _, err := c.(register).Write(ctx, key, int64(i)); err != nil {
+			if err := w.store(ctx, c, key, int64(i)); err != nil {
 				t.Error(err)
 				return
 			}
@@ -274,17 +268,14 @@ func (w *fixture) manyGoroutines(t *testing.T) {
 // testDeadline tests that an operation at a paused node ends by its deadline. The operation's
 // outcome must be unknown if its first request can already take effect.
 func (w *fixture) testDeadline(t *testing.T) {
-	c, err := w.open(t.Context(), 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := w.session(t, 0)
 	defer func() { _ = c.Close() }()
 	n := w.cluster.Nodes()[0].Name
 	if err := w.cluster.Pause(t.Context(), n); err != nil {
 		t.Fatal(err)
 	}
 	start := time.Now()
-	err = w.write(t.Context(), c, "deadline", 1)
+	err := w.write(t.Context(), c, "deadline", 1)
 	took := time.Since(start)
 	if e := w.cluster.Resume(t.Context(), n); e != nil {
 		t.Fatal(e)
@@ -307,10 +298,7 @@ func (w *fixture) testVersions(t *testing.T) {
 	if w.Unversioned {
 		t.Skip("the system has no versions")
 	}
-	c, err := w.open(t.Context(), 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := w.session(t, 0)
 	defer func() { _ = c.Close() }()
 	var last int64
 	for i := range int64(3) {
@@ -329,19 +317,16 @@ func (w *fixture) testVersions(t *testing.T) {
 // lostSession tests that an operation on a lost session returns history.SessionLost, and that the
 // session stays lost even after the node responds again.
 func (w *fixture) lostSession(t *testing.T) {
-	c, err := w.open(t.Context(), 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := w.session(t, 0)
 	defer func() { _ = c.Close() }()
-	if err := w.write(t.Context(), c, "session", 1); err != nil {
+	if err := w.store(t.Context(), c, "session", 1); err != nil {
 		t.Fatal(err)
 	}
 	n := w.cluster.Nodes()[0].Name
 	if err := w.cluster.(cluster.Killer).Kill(t.Context(), n); err != nil {
 		t.Fatal(err)
 	}
-	err = w.write(t.Context(), c, "session", 2)
+	err := w.write(t.Context(), c, "session", 2)
 	if e := w.cluster.(cluster.Killer).Start(t.Context(), n); e != nil {
 		t.Fatal(e)
 	}
@@ -457,17 +442,7 @@ func (w *fixture) noFlood(t *testing.T, attempts []attempt, down, up time.Time) 
 // checkOutcomes tests that failed writes did not take effect and acknowledged ones did.
 func (w *fixture) checkOutcomes(t *testing.T, attempts []attempt) {
 	t.Helper()
-	var c clients.Client
-	var err error
-	for range 50 {
-		if c, err = w.open(t.Context(), len(w.cluster.Nodes())-1); err == nil {
-			break
-		}
-		time.Sleep(backOff)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := w.session(t, len(w.cluster.Nodes())-1)
 	defer func() { _ = c.Close() }()
 	count, took := map[history.Type]int{}, 0
 	wrong := 0

@@ -42,7 +42,7 @@ func Log(t *testing.T, open func() (clients.Client, error)) {
 		t.Helper()
 		got := map[string][]int64{}
 		for {
-			lag, err := consumer.Lag(t.Context())
+			lag, err := retry(func() (history.Reply, error) { return consumer.Lag(t.Context()) })
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -53,7 +53,7 @@ func Log(t *testing.T, open func() (clients.Client, error)) {
 			if left == 0 {
 				break
 			}
-			r, err := consumer.Poll(t.Context())
+			r, err := retry(func() (history.Reply, error) { return consumer.Poll(t.Context()) })
 			if err != nil {
 				t.Fatal(err)
 			}
