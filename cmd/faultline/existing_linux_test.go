@@ -91,6 +91,10 @@ func runningStore(t *testing.T, dir string) []string {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
+		within(t, time.Minute, name+" listens", func() bool {
+			c, err := net.Dial("tcp", addr)
+			return err == nil && c.Close() == nil
+		})
 	}
 	file := filepath.Join(dir, "faults.yaml")
 	if err := os.WriteFile(file, []byte(cuts), 0o600); err != nil {
