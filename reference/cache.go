@@ -55,8 +55,6 @@ func (c *Client) skewed() bool {
 }
 
 // offset returns by how much faults have changed the node's clock.
-//
-//nolint:contextcheck // reading a simulated clock never waits
 func (c *Client) offset() time.Duration {
 	off, _ := c.s.world.Offsets(context.Background(), []string{c.node})
 	return off[c.node]
@@ -71,7 +69,7 @@ func (c *Client) Delete(ctx context.Context, key string) (history.Reply, error) 
 // change.
 func (c *Client) Get(ctx context.Context, key string) (history.Reply, error) {
 	var v *version
-	err := c.Do(ctx, func(q *Call) error { //nolint:contextcheck // the simulator returns the offsets at once
+	err := c.Do(ctx, func(q *Call) error {
 		at, skewed := c.s.cell(key), c.skewed()
 		if x := at.shown; x.expires > 0 && (q.Clock >= x.expires || c.s.breaks(evict)) {
 			x.skewed = x.skewed || skewed

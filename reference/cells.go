@@ -126,7 +126,7 @@ var errRefused = errors.New("the write was rejected")
 
 // put writes a version. If the function `condition` returns an error, put writes nothing.
 func (c *Client) put(ctx context.Context, key string, v *version, condition func(*cell, *Call) error) (history.Reply, error) {
-	err := c.Do(ctx, func(q *Call) error { //nolint:contextcheck // as for Get
+	err := c.Do(ctx, func(q *Call) error {
 		to := c.s.cell(key)
 		if condition != nil {
 			if err := condition(to, q); err != nil {

@@ -131,7 +131,7 @@ func (c *Client) openSession(ctx context.Context, timeout time.Duration) error {
 		return history.Definite(err) // the lock was not requested yet
 	}
 	c.session = x
-	w.Go(func() { //nolint:contextcheck // the session lasts longer than this operation
+	w.Go(func() { // the session lasts longer than this operation
 		for !c.closed && w.Sleep(context.Background(), timeout/4) == nil {
 			if c.closed || x.frozen {
 				continue

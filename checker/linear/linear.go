@@ -120,7 +120,7 @@ func check(ctx context.Context, h *history.History, o Options) checker.Result {
 		r.Engine = Fast
 		return r
 	}
-	p.run() //nolint:contextcheck // witnesses are verified with their own time limit
+	p.run() // witnesses are verified with their own time limit
 	p.result(&r)
 	return r
 }

@@ -79,7 +79,7 @@ func (c *Client) session(ctx context.Context, ttl time.Duration) (*concurrency.S
 	}
 	l.held = map[string]*concurrency.Mutex{}
 	lease := l.session.Lease()
-	clients.Go(func() error { c.renew(lease); return nil }) //nolint:contextcheck // runs until the driver is closed
+	clients.Go(func() error { c.renew(lease); return nil }) // runs until the driver is closed
 	return l.session, nil
 }
 

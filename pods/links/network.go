@@ -186,7 +186,7 @@ func (c *Network) Cut(ctx context.Context, id string, links []cluster.Link) erro
 
 // Shape starts a fault with the given ID, which degrades the links as s specifies.
 func (c *Network) Shape(ctx context.Context, id string, links []cluster.Link, s cluster.Shape) error {
-	if err := c.Shapes(s); err != nil { //nolint:contextcheck // Shapes takes no context and has its own timeout
+	if err := c.Shapes(s); err != nil {
 		return err
 	}
 	q := agent.Request{Op: agent.OpShape, ID: id, Shape: agent.Shape{

@@ -63,7 +63,7 @@ func (r *release) build(ctx context.Context, platforms []string) error {
 	if err := os.RemoveAll(r.dir); err != nil {
 		return err
 	}
-	common, err := r.documents() //nolint:contextcheck // runs no command
+	common, err := r.documents()
 	if err != nil {
 		return err
 	}
