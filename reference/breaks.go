@@ -250,6 +250,7 @@ func logBreaks() []Break {
 		violate("log", "no loss",
 			bug(lose, "an acknowledged message is lost", "lost-write", "poll-skip", "int-poll-skip"),
 			bug(cut, "the last messages of a partition are lost", "lost-write", "poll-skip", "int-poll-skip"),
+			bug(stuck, "a node no longer learns of changes", "diverged"),
 			bug(unread, "a poll begins one message too late", "poll-skip").in(""),
 		),
 		violate("log", "no extra messages",

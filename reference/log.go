@@ -21,7 +21,8 @@ type partition struct {
 // entry is a message in a partition.
 type entry struct {
 	offset, value int64
-	wrong         bool // with a planted bug: no poll may return this message
+	wrong         bool   // with a planted bug: no poll may return this message
+	lostAt        string // with a planted bug: this node does not have the message
 }
 
 func (s *Store) log(key string) *partition {
@@ -111,9 +112,11 @@ func (c *Client) Exchange(ctx context.Context, mops []history.Mop) (history.Repl
 func (s *Store) append(q *Call, key string, v int64, wrong bool) int64 {
 	p := s.log(key)
 	p.next += 1 + s.rng.Int64N(2)
-	x := &entry{p.next, v, wrong}
+	x := &entry{offset: p.next, value: v, wrong: wrong, lostAt: s.stuckNode}
 	count := func() { s.wrong++ }
 	switch {
+	case s.stuckNode == "" && s.breaks(stuck):
+		s.stuckNode = q.node
 	case s.breaks(lose):
 		q.OnReceived(count)
 		return x.offset
@@ -126,7 +129,7 @@ func (s *Store) append(q *Call, key string, v int64, wrong bool) int64 {
 	case s.breaks(repeat):
 		p.messages = append(p.messages, x)
 		p.next++
-		x = &entry{p.next, v, wrong}
+		x = &entry{offset: p.next, value: v, wrong: wrong}
 		q.OnReceived(count)
 	}
 	p.messages = append(p.messages, x)
@@ -146,6 +149,10 @@ func (s *Store) polled(q *Call, p *partition, from, to int) []any {
 	}
 	all := []any{}
 	for _, x := range p.messages[min(from, len(p.messages)):min(to, len(p.messages))] {
+		if x.lostAt == q.node {
+			q.OnReceived(count)
+			continue
+		}
 		if x.wrong {
 			q.OnReceived(count)
 		}

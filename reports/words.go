@@ -110,11 +110,17 @@ func nouns(name string) [2]string {
 		return [2]string{"offset with several messages", "offsets with several messages"}
 	case "duplicate":
 		return [2]string{"duplicate message", "duplicate messages"}
-	case "poll-skip", "int-poll-skip":
+	case "int-poll-skip":
+		return [2]string{"gap within a poll", "gaps within a poll"}
+	case "int-nonmonotonic-poll":
+		return [2]string{"reordering within a poll", "reorderings within a poll"}
+	case "int-nonmonotonic-send":
+		return [2]string{"reordered send within a transaction", "reordered sends within a transaction"}
+	case "poll-skip":
 		return [2]string{"poll that skipped messages", "polls that skipped messages"}
-	case "nonmonotonic-poll", "int-nonmonotonic-poll":
+	case "nonmonotonic-poll":
 		return [2]string{"poll that went back to earlier messages", "polls that went back to earlier messages"}
-	case "nonmonotonic-send", "int-nonmonotonic-send":
+	case "nonmonotonic-send":
 		return [2]string{"message with a smaller offset than before", "messages with a smaller offset than before"}
 	case "corruption":
 		return [2]string{name, "corruptions"}

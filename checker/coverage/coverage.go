@@ -170,6 +170,9 @@ func (m *measure) all() {
 	if slices.Contains(m.h.Fs(), "enqueue") {
 		m.emptied()
 	}
+	if slices.Contains(m.h.Fs(), history.MopPoll) {
+		m.caughtUp()
+	}
 }
 
 func (m *measure) kinds() []string {

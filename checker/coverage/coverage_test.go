@@ -384,3 +384,22 @@ func TestQueuesAreEmptied(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryNodeReachesTheEndOfTheLog(t *testing.T) {
+	for lag, want := range []checker.Verdict{checker.Valid, checker.Unknown} {
+		h, err := history.Of(
+			history.Event{Time: 1, F: "poll", Node: "n1", Value: []any{[]any{"poll"}}},
+			history.Event{Time: 2, F: "poll", Node: "n1", Type: history.OK, Value: []any{[]any{"poll", map[string]any{}}}},
+			history.Event{Time: 3, F: "lag", Node: "n1"},
+			history.Event{Time: 4, F: "lag", Node: "n1", Type: history.OK, Value: map[string]any{"x": int64(0)}},
+			history.Event{Time: 5, F: "lag", Node: "n2", Process: 1},
+			history.Event{Time: 6, F: "lag", Node: "n2", Process: 1, Type: history.OK, Value: map[string]any{"x": int64(lag)}},
+		)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := coverage.New(coverage.Options{MinOK: -1, MinOverlap: -1}).Check(t.Context(), h); r.Verdict != want {
+			t.Errorf("n2 has %d messages left: got %v, want %v", lag, r, want)
+		}
+	}
+}

@@ -2,6 +2,8 @@ package coverage
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
@@ -133,4 +135,24 @@ func (m *measure) emptied() {
 	}
 	m.rule(left == 0, "every queue is emptied at the end", fmt.Sprintf("%d of %d", len(filled)-left, len(filled)), fmt.Sprintf(
 		"%d of %d queues were not emptied at the end (%s, for example), so elements could be lost: see the errors returned to clients", left, len(filled), example))
+}
+
+// caughtUp requires that a consumer at each node reached the end of the log after the last fault.
+// Otherwise, a replica that has stopped receiving messages would go unnoticed.
+func (m *measure) caughtUp() {
+	h, reverted := m.h, m.reverted()
+	done := map[string]bool{}
+	for i := range h.Len() {
+		if h.F(i) != "lag" || h.Type(i) != history.OK || h.Invoke(i) < reverted {
+			continue
+		}
+		lags, atEnd := h.Go(h.Out(i)).(map[string]any)
+		for _, lag := range lags {
+			atEnd = atEnd && lag == int64(0)
+		}
+		done[h.Nodes()[h.NodeID(i)]] = atEnd
+	}
+	behind := slices.DeleteFunc(slices.Clone(m.o.Nodes), func(node string) bool { return done[node] })
+	m.rule(len(behind) == 0, "a consumer at every node reads the log to the end", fmt.Sprintf("%d of %d", len(m.o.Nodes)-len(behind), len(m.o.Nodes)),
+		"no consumer at "+strings.Join(behind, ", ")+" reached the end of the log, so messages could be missing there: see the errors returned to clients and the nodes' logs")
 }

@@ -17,6 +17,7 @@ type operation struct {
 	typ     history.Type
 	keys    []string // assign, subscribe, and lag: those read to the end
 	steps   []step
+	node    string
 }
 
 // step sends a message if sends is set, else it polls messages.
@@ -32,7 +33,7 @@ type message struct {
 }
 
 func (o operation) events(i int) (invoke, done history.Event) {
-	invoke = history.Event{Time: time.Duration(2*i + 1), Process: history.Process(o.process), F: o.f}
+	invoke = history.Event{Time: time.Duration(2*i + 1), Process: history.Process(o.process), F: o.f, Node: o.node}
 	done = invoke
 	done.Time, done.Type = invoke.Time+1, o.typ
 	if o.steps == nil {

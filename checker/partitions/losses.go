@@ -122,32 +122,6 @@ func (c *check) losses() {
 	}
 }
 
-// unpolled reports consumers that read a whole partition, but did not get an acknowledged message
-// that others got. Example: one node has lost the end of the partition. If there are other
-// anomalies, unpolled reports nothing, because it would repeat them.
-func (c *check) unpolled() {
-	if c.Verdict == checker.Invalid {
-		return
-	}
-	polledIn := filled(len(c.sender)) // by value: the lag of the latest pass that has it
-	for _, p := range c.passes {
-		for _, v := range p.values {
-			polledIn[v] = p.lag
-		}
-		for v := c.values.base[p.partition]; v < c.values.base[p.partition+1]; v++ {
-			c.Step()
-			lag, sender, m := int(p.lag), int(c.sender[v]), c.polled[v]
-			if polledIn[v] == p.lag || m == none || c.h.Type(sender) != history.OK {
-				continue
-			}
-			c.Add(checker.Anomaly{Name: PollSkip, Key: c.x.Keys[p.partition], Time: c.h.Return(lag), Explain: fmt.Sprintf(
-				"Process %d read the whole partition after the last send, until %s, and did not get %s. But this message was acknowledged at %s, and %s.",
-				c.h.Process(lag), checker.At(c.h.Return(lag)), c.name(m), checker.At(c.h.Return(sender)), c.shows(m))}, lag, sender, int(c.by[m]))
-			break
-		}
-	}
-}
-
 // shorten formats a list of partitions: the names of the first three, and the number of the others.
 func shorten(names []string) string {
 	if len(names) > 3 {

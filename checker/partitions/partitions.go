@@ -86,6 +86,7 @@ func New(limit time.Duration) checker.Checker {
 		c.duplicates()
 		c.cycles(ctx)
 		c.losses()
+		c.divergence()
 		c.unpolled()
 		return found.Done()
 	})
@@ -126,6 +127,7 @@ type check struct {
 // consumer is the state of one process.
 type consumer struct {
 	subscribed bool
+	node       string           // the node that answered the last poll
 	polls      map[int32]*place // by partition
 	sends      map[int32]place
 }
@@ -137,13 +139,6 @@ type place struct {
 	since   time.Duration
 	values  []int32 // the polled values, if the consumer began after the last send
 	ended   bool    // the consumer has reached the end of the partition
-}
-
-// pass says that a consumer has read a whole partition after the last send.
-type pass struct {
-	partition int32
-	lag       int32   // the operation that found no messages left
-	values    []int32 // the values that the consumer had polled by then
 }
 
 func filled(n int) []int32 {
@@ -267,6 +262,8 @@ func (c *check) operation(i int32) {
 	case Lag:
 		c.lag(p, i)
 		return
+	case Poll:
+		p.node = c.h.Server(int(i))
 	}
 	c.each(i, func(r, m int32) {
 		if c.x.Kind[r] == history.KindPoll {
@@ -433,7 +430,7 @@ func (c *check) lag(p *consumer, i int32) {
 		}
 		if at, reads := p.polls[k]; reads && at.since > 0 && at.since >= c.quiet[k] && !at.ended {
 			at.ended = true
-			c.passes = append(c.passes, pass{k, i, at.values})
+			c.passes = append(c.passes, pass{k, i, at.values, p.node})
 			if c.complete[k] == none {
 				c.complete[k] = i
 			}

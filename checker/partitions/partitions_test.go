@@ -290,3 +290,35 @@ func TestSendsOfTransactionsAreCalledSends(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestReplicasThatDiffer(t *testing.T) {
+	t.Parallel()
+	read := func(process int, node string, messages ...message) literal {
+		l := literal{of(process, partitions.Assign, "x"), poll(process, messages...), of(process, partitions.Lag, "x")}
+		for i := range l {
+			l[i].node = node
+		}
+		return l
+	}
+	one, two := message{"x", 0, 1}, message{"x", 1, 2}
+	for name, c := range map[string]struct {
+		second history.Type // outcome of the second send
+		read   literal
+		want   string
+	}{
+		"same messages":    {history.OK, read(2, "n2", one, two), ""},
+		"end missing":      {history.OK, read(2, "n2", one), "diverged"},
+		"empty":            {history.OK, read(2, "n2"), "diverged"},
+		"same node":        {history.OK, read(2, "n1", one), "poll-skip"},
+		"not acknowledged": {history.Info, read(2, "n2", one), ""},
+	} {
+		got := ""
+		r := check(t, slices.Concat(literal{send(0, 1, 0, history.OK), send(0, 2, 1, c.second)}, c.read, read(1, "n1", one, two)))
+		if len(r.Anomalies) > 0 {
+			got = r.Anomalies[0].Name
+		}
+		if got != c.want {
+			t.Errorf("%s: got %v, want %q", name, r, c.want)
+		}
+	}
+}

@@ -126,7 +126,6 @@ func synchronousCommit(n cluster.Node, t clients.Target) string {
 // closeTimeout is the time limit for closing the session, since the server may not answer.
 const closeTimeout = 200 * time.Millisecond
 
-// It uses its own context, because the one of the caller may have ended.
 func (c *conn) close() {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
