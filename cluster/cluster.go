@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// Clients stands for all clients in a Link, such as "n1>clients".
+// Clients is the name that represents all clients as one end of a Link, as in "n1>clients".
 const Clients = "clients"
 
 // Node is one node of the system under test. Its fields never change, even if the node's
@@ -28,7 +28,7 @@ type Node struct {
 
 // Cluster is a set of nodes. Its methods are safe for concurrent use.
 type Cluster interface {
-	// Nodes returns the nodes, always as the same slice. The slice is valid only after Up.
+	// Nodes returns the nodes. It must be called after Up, and always returns the same slice.
 	Nodes() []Node
 	// Up creates and starts the nodes; it does not wait until they respond. If Up fails or ctx
 	// ends, Up removes everything that it has created.
@@ -87,15 +87,15 @@ type Link struct {
 // String returns the link as "n1>n2".
 func (l Link) String() string { return l.From + ">" + l.To }
 
-// Network cuts links. Each fault has an ID. Several faults can affect the same link. The link works
-// normally when all these faults are reverted.
+// Network cuts links. Each fault has an ID, so several faults can affect the same link at once. The
+// link works normally again only after all of them are reverted.
 type Network interface {
 	// Cut silently drops everything on the links until the fault is reverted. A second Cut with the
 	// same id replaces the first.
 	Cut(ctx context.Context, id string, links []Link) error
-	// Mend reverts the cut or shape with the given id. If there is none, Mend does nothing.
+	// Mend reverts the Cut or Shape call with the given id. It does nothing if id is unknown.
 	Mend(ctx context.Context, id string) error
-	// Heal reverts all cuts and shapes.
+	// Heal reverts all network faults.
 	Heal(ctx context.Context) error
 	// Reach measures which links work, by sending data over each link. The result does not depend
 	// on whether the nodes' processes run.
@@ -113,15 +113,15 @@ type Shape struct {
 	Rate      int64         // bits per second, 0 for no limit
 }
 
-// Shaper degrades links without cutting them; Network.Mend reverts a shape.
+// Shaper degrades links without cutting them. Use Network.Mend to revert a call to Shape.
 type Shaper interface {
 	// Shapes returns an error if the environment does not support s.
 	Shapes(s Shape) error
 	Shape(ctx context.Context, id string, links []Link, s Shape) error
 }
 
-// Probes are the numbered frames or packets that Meter sends over each link: Count probes of Size
-// bytes, at the interval Every.
+// Probes configures a link measurement: how many test packets to send (Count), their size in bytes
+// (Size), and the interval between them (Every).
 type Probes struct {
 	Count int
 	Size  int
@@ -165,7 +165,7 @@ const (
 type Decision struct {
 	Clock Clock
 	What  string // for reports: "elections", "expiry of keys", …
-	// Shared is true if nodes compare the times of their clocks with each other.
+	// Shared is true if the decision compares timestamps from different nodes.
 	Shared bool
 }
 
@@ -182,11 +182,11 @@ type Clocks interface {
 	Offsets(ctx context.Context, nodes []string) (map[string]time.Duration, error)
 }
 
-// DriftKeeper is an environment in which Reset does not fully correct monotonic clocks. A clock
-// that ran too fast or too slow keeps its offset until the process that reads it ends.
+// DriftKeeper marks an environment in which Reset restores the rate of a monotonic clock, but not
+// its value. The accumulated drift remains until the node's process exits.
 type DriftKeeper interface{ KeepsDrift() }
 
-// ClockRefuser is an environment that can change clocks only on some machines.
+// ClockRefuser is implemented by environments whose support for clock faults depends on the host.
 type ClockRefuser interface {
 	// ClockFaults returns an error if clocks cannot be changed on this machine.
 	ClockFaults() error
@@ -226,8 +226,8 @@ type Damage struct {
 	Flipped int `json:"flipped,omitempty"`
 	Failed  int `json:"failed,omitempty"` // operations
 	Slowed  int `json:"slowed,omitempty"` // operations
-	// Cut counts the power failures that were simulated while the node was writing, even if they
-	// lost no data.
+	// Cut counts the simulated power failures that hit the node while it was writing, whether or
+	// not data was lost.
 	Cut int `json:"cut,omitempty"`
 }
 
@@ -241,7 +241,7 @@ func (d Damage) Minus(o Damage) Damage {
 	return d.Plus(Damage{-o.Lost, -o.Torn, -o.Flipped, -o.Failed, -o.Slowed, -o.Cut})
 }
 
-// InUse defines the word "writing" in Damage.Cut: the last write was less than this time ago.
+// InUse is how long a node still counts as writing after its last write. See Damage.Cut.
 const InUse = time.Second
 
 // Disks injects disk faults. Each fault has an ID and is reverted separately.
@@ -257,31 +257,32 @@ type Disks interface {
 // Members changes the membership of a running system with the system's own protocol.
 // clients.System.Members creates it.
 //
-// Each method makes one attempt and respects ctx' deadline. After an error, the change may be
-// complete, partial or missing, or may take effect later. Callers may repeat a call.
+// Each method makes one attempt and respects the deadline of ctx. After an error, the outcome is
+// unknown: the change may have been applied fully, partly or not at all, or may still be applied
+// later. Calls are safe to retry.
 type Members interface {
 	// Members returns the names of the current voting nodes, sorted, as the system reports them. It
 	// does not include uncommitted changes.
 	Members(ctx context.Context) ([]string, error)
-	// Remove removes nodes from the membership and returns when this change is committed. The
-	// system determines whether the removed nodes exit.
+	// Remove removes nodes from the membership and returns when this change is committed. Whether
+	// the removed nodes exit depends on the system.
 	Remove(ctx context.Context, nodes []string) error
-	// Add adds removed nodes to the membership again and returns when this change is committed. Add
-	// restarts nodes that exited because they were removed, but not nodes that a fault has killed.
+	// Add makes removed nodes members again and returns when the change is committed. It restarts
+	// nodes that exited on removal. It does not restart nodes killed by a fault.
 	Add(ctx context.Context, nodes []string) error
 }
 
 // Rebuilder replaces a node by a new one without data. The new node has the same name, address and
 // ports, but may have other arguments. Active faults on the old node also affect the new node.
 type Rebuilder interface {
-	// Wanted returns the state that the active faults require, for example Paused while a fault
-	// pauses the node.
+	// Wanted returns the state the node should be in, given the active faults: for example, Paused
+	// during a pause fault.
 	Wanted(node string) State
 	Rebuild(ctx context.Context, node string, change func(*Pod)) error
 }
 
-// Moment is an event in a cluster, such as the election of a leader. Faults directly after such
-// events find more bugs.
+// Moment is an event in a cluster, such as the election of a leader. Faults injected right after
+// such events are more likely to expose bugs.
 type Moment string
 
 // The kinds of moments.
@@ -298,8 +299,8 @@ func AllMoments() []Moment { return []Moment{NewLeader, NewMembers, Snapshot, Re
 
 // Moments waits for events in a cluster.
 type Moments interface {
-	// Await waits for the next event of this kind, at most for the duration limit. It returns the
-	// node where the event occurred, or "".
+	// Await waits for the next event of kind m and returns the node where it occurred. It returns
+	// "" if no such event occurs within the time limit.
 	Await(ctx context.Context, m Moment, limit time.Duration) (node string)
 }
 
@@ -311,14 +312,15 @@ type Logs interface {
 
 // Describer is a cluster that knows how its nodes were started.
 type Describer interface {
-	// Describe returns the programs of a node. A local process is a container without an image.
+	// Describe returns the programs that run on a node. A local process is represented as a
+	// Container with an empty Image.
 	Describe(node string) Pod
 }
 
 // Archiver is a cluster that can copy the data of its nodes.
 type Archiver interface {
-	// Archive opens the data folders of a node as tar files: name of the program → content. The
-	// caller closes them.
+	// Archive returns one tar stream for each data folder of the node, keyed by program name. The
+	// caller must close the streams.
 	Archive(ctx context.Context, node string) (map[string]io.ReadCloser, error)
 }
 
@@ -339,16 +341,16 @@ type Auditor interface {
 type Violation struct {
 	Name    string
 	Nodes   []string
-	Time    time.Duration // time of the violation by the runtime's clock
+	Time    time.Duration // when it occurred, from Runtime.Now
 	Explain string
 }
 
 // Message is a message between two nodes. From and To are indices of Cluster.Nodes. Sent and
-// Received are times of the runtime's clock.
+// Received are timestamps from Runtime.Now.
 type Message struct {
 	From, To int
 	Sent     time.Duration
-	Received time.Duration // 0 for never
+	Received time.Duration // 0 if the message never arrived
 	Label    string
 }
 
@@ -377,7 +379,7 @@ type Port struct {
 	Shared bool
 }
 
-// Launch is the information from which a system determines the command or containers of a node.
+// Launch holds the information needed to build a node's command line or containers.
 type Launch struct {
 	Node  string   // name of the node to start
 	Nodes []string // names of all nodes, in order
@@ -411,8 +413,7 @@ type Container struct {
 	// Entrypoint and Args replace those of the image if they are set.
 	Entrypoint, Args []string
 	Env              map[string]string
-	// Data is the folder in the container whose content is kept when the container restarts; ""
-	// means none.
+	// Data is the path of a folder in the container that survives restarts, or "" if there is none.
 	Data string
 	// Files, if set, is a folder of this machine. The container gets a copy of the folder and runs
 	// its command there.
@@ -433,7 +434,7 @@ type Pod struct {
 type Runtime interface {
 	// Now returns the time since the start of the run, by a monotonic clock.
 	Now() time.Duration
-	// Sleep waits for d. If ctx is done earlier, it returns ctx' error.
+	// Sleep waits for d. If ctx is done earlier, it returns ctx.Err().
 	Sleep(ctx context.Context, d time.Duration) error
 	// WithTimeout is like context.WithTimeout, but uses the clock of the Runtime.
 	WithTimeout(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc)

@@ -13,9 +13,11 @@ type Placement struct {
 	Address string `json:"address,omitempty"`
 	// Running is true if all containers run, and the pod is not being deleted.
 	Running bool `json:"-"`
-	// Restarts counts the restarts of the pod's containers, including those after liveness probes.
+	// Restarts counts the restarts of the pod's containers, including those caused by failed
+	// liveness probes.
 	Restarts int `json:"restarts"`
-	// Delay is the time from the last kill or deletion until all containers had started again, or 0.
+	// Delay is how long the containers took to start again after the last kill or deletion, or 0 if
+	// that is not known.
 	Delay time.Duration `json:"-"`
 }
 
@@ -29,7 +31,8 @@ type Orchestrator interface {
 	DeletePod(ctx context.Context, node string, grace time.Duration) error
 	// Evict is like DeletePod, but returns false if a disruption budget forbids the deletion.
 	Evict(ctx context.Context, node string) (bool, error)
-	// Cordon keeps new pods of all nodes off a machine, until Uncordon is called with the same id.
+	// Cordon prevents the cluster's pods from being scheduled on a machine until Uncordon is called
+	// with the same id.
 	Cordon(ctx context.Context, id, machine string) error
 	Uncordon(ctx context.Context, id string) error
 }

@@ -32,8 +32,8 @@ func (machine) WithTimeout(ctx context.Context, d time.Duration) (context.Contex
 	return context.WithTimeout(ctx, d)
 }
 
-// Go implements Runtime. If f panics, the function wait panics too, so that its caller can recover.
-// A panic in another goroutine would end the process.
+// Go implements Runtime. A panic in f is caught and raised again by the returned wait function,
+// where the caller can recover from it.
 func (machine) Go(f func()) (wait func()) {
 	done := make(chan struct{})
 	var crash any

@@ -8,12 +8,12 @@ import (
 	"github.com/faultline-dev/faultline/workloads"
 )
 
-// In the workload cache-aside, keys with this suffix belong to the store behind the cache. All
+// In the cache-aside workload, keys with this suffix belong to the store behind the cache. All
 // other keys belong to the cache.
 const storeSuffix = "~stored"
 
-// countAnswers makes s count wrong results of operations instead of wrong replies. In the workload
-// cache-aside, a client computes each result from several replies.
+// countAnswers makes s count wrong answers per operation rather than per request. This is for the
+// cache-aside workload, where one operation consists of several requests.
 func (s *Store) countAnswers(w *workloads.Instance) {
 	s.layered = true
 	perform := w.Perform

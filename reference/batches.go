@@ -11,16 +11,16 @@ import (
 const (
 	// interruptions is the share of batches that stop after their first write.
 	interruptions = 0.02
-	// replayMost is the longest time after which the store completes such a batch.
+	// replayMost is the maximum delay before the store completes an interrupted batch.
 	replayMost = 30 * time.Second
 )
 
 var errInterrupted = errors.New("the batch was interrupted")
 
-// logged is a batch.
+// logged is a batch that writes one element to two tables.
 type logged struct {
 	element int64
-	from    [2]time.Duration // by table: the time from which it contains the element
+	from    [2]time.Duration // when the element becomes visible in each table
 	known   time.Duration    // when the batch was acknowledged
 	wrong   bool             // a planted bug has affected the batch, and no read has shown that yet
 }

@@ -49,11 +49,11 @@ type Break struct {
 	Promise  string   // what the bug violates
 	Modes    []string // nil for all modes
 	Way, Doc string
-	// Anomaly is the name that a run with this bug must report. Also lists the other names that it
-	// may report, because the bug can cause the same answers as those anomalies.
+	// Anomaly is the anomaly that a run with this bug must report. The Also field lists other
+	// anomalies that the bug can cause, which the run may report too.
 	Anomaly string
 	Also    []string
-	// Options are options of the workload without which a history seldom or never proves Anomaly.
+	// Options are the workload options needed to detect the anomaly reliably.
 	Options map[string]string
 }
 
@@ -62,8 +62,7 @@ func (b Break) Of(c Case) bool {
 	return b.Workload == c.Workload.Name && (b.Modes == nil || slices.Contains(b.Modes, c.Mode))
 }
 
-// Reported reports whether the names contain the bug's anomaly, and none that the bug does not
-// explain.
+// Reported reports whether names includes b.Anomaly, and otherwise only anomalies from b.Also.
 func (b Break) Reported(names []string) bool {
 	unexplained := func(name string) bool { return name != b.Anomaly && !slices.Contains(b.Also, name) }
 	return slices.Contains(names, b.Anomaly) && !slices.ContainsFunc(names, unexplained)
@@ -81,7 +80,7 @@ func bug(way, doc, anomaly string, also ...string) Break {
 	return Break{Way: way, Doc: doc, Anomaly: anomaly, Also: also}
 }
 
-// in limits the bug to some modes.
+// in restricts the bug to the given modes.
 func (b Break) in(modes ...string) Break {
 	b.Modes = modes
 	return b
@@ -97,7 +96,7 @@ func (b Break) with(options ...string) Break {
 	return b
 }
 
-// violate returns the bugs as violations of one promise of a workload.
+// violate labels each bug with its workload and the guarantee that it violates.
 func violate(workload, promise string, bugs ...Break) []Break {
 	for i := range bugs {
 		bugs[i].Workload, bugs[i].Promise = workload, promise
@@ -130,7 +129,7 @@ func registerBreaks() []Break {
 func versionBreaks(workload, mode string) []Break {
 	return violate(workload, "versions",
 		bug(share, "two changes have the same revision", "version-conflict", "version-regression").in(mode),
-		bug(rewind, "the revisions continue from an earlier one", "version-regression", "version-conflict").in(mode),
+		bug(rewind, "the revision counter jumps back", "version-regression", "version-conflict").in(mode),
 		bug(leap, "a change has a higher revision than the following ones", "version-regression").in(mode),
 	)
 }
@@ -147,7 +146,7 @@ func lockBreaks() []Break {
 		),
 		violate("lock", "tokens",
 			bug(share, "a lock is granted with the same token as before", fence).in(lease, guarded),
-			bug(rewind, "the tokens continue from an earlier one", fence).in(lease, guarded),
+			bug(rewind, "the token counter jumps back", fence).in(lease, guarded),
 			bug(leap, "a token is higher than the following ones", fence).in(lease, guarded),
 			bug(share, "a lock is granted with the same token as before", fence, update).in(fenced),
 		),
@@ -156,7 +155,7 @@ func lockBreaks() []Break {
 			bug(old, "a read under the lock returns an older value", update).in(guarding...),
 			bug(refused, "a rejected write under the lock takes effect", "aborted-read").in(fenced),
 			bug(unfenced, "a write with an old token is accepted", fence, update).in(guarded, fenced).with(careless...),
-			bug(unfenced, "a write of an earlier holder is accepted", update).in(row).with(careless...),
+			bug(unfenced, "a write from a previous lock holder is accepted", update).in(row).with(careless...),
 		),
 	)
 }
@@ -171,7 +170,7 @@ func cacheBreaks() []Break {
 		violate("cache", "no early expiry",
 			bug(early, "a value expires after a quarter of its time to live", "early-eviction").in(exact, atLeast),
 			bug(evict, "a value is evicted at random", "early-eviction").in(exact, atLeast),
-			bug(inherit, "a value expires when the value before it would have", "early-eviction").in(exact, atLeast),
+			bug(inherit, "a value inherits the expiry time of the value that it replaces", "early-eviction").in(exact, atLeast),
 		),
 		violate("cache", "no late expiry",
 			bug(late, "a value expires after three times its time to live", "expired-read").in(exact, atMost),
@@ -267,8 +266,8 @@ func logBreaks() []Break {
 	)
 }
 
-// cycles returns the names of the cycles that a missed write can be part of, and the given names.
-// The other transactions decide which of these cycles a history contains.
+// cycles appends to names every cycle anomaly that can arise when a transaction misses a write.
+// Which one appears depends on the other transactions in the history.
 func cycles(names ...string) []string {
 	for _, name := range []string{"G-single", "G-nonadjacent", "G2-item"} {
 		names = append(names, name, name+"-process", name+"-realtime")

@@ -28,7 +28,7 @@ func (c *Client) Set(ctx context.Context, key string, value any, ttl time.Durati
 	return c.put(ctx, key, &version{value: value, ttl: ttl}, nil)
 }
 
-// setExpiry sets the time at which value v expires. It replaces the version `before`.
+// setExpiry sets the expiry time of v, which is about to replace the given earlier version.
 func (c *Client) setExpiry(q *Call, v, before *version) {
 	lasts := v.ttl
 	switch {
@@ -54,7 +54,7 @@ func (c *Client) skewed() bool {
 	return c.offset().Abs() > clockBound/4
 }
 
-// offset returns by how much faults have changed the node's clock.
+// offset returns the node's clock offset caused by faults.
 func (c *Client) offset() time.Duration {
 	off, _ := c.s.world.Offsets(context.Background(), []string{c.node})
 	return off[c.node]
@@ -65,8 +65,7 @@ func (c *Client) Delete(ctx context.Context, key string) (history.Reply, error) 
 	return c.put(ctx, key, &version{}, nil)
 }
 
-// Get implements cache.Cache. When a value has expired, the next Get removes it, as a separate
-// change.
+// Get implements cache.Cache. Expiry is lazy: the first Get of an expired value removes it.
 func (c *Client) Get(ctx context.Context, key string) (history.Reply, error) {
 	var v *version
 	err := c.Do(ctx, func(q *Call) error {

@@ -27,20 +27,20 @@ type Case struct {
 	// Options lists possible values of the workload's options. The seed selects one value for each
 	// option.
 	Options map[string][]string
-	// Extremes lists values with which a run may be too short for the verdict "valid". Standard
-	// runs do not use them.
+	// Extremes lists additional option values that can make a short run inconclusive. Runs with
+	// Setup.Standard do not use them.
 	Extremes map[string][]string
 	// Faults lists the faults that a correct store must tolerate. The seed selects some of them.
 	Faults []string
-	// Skew limits clock faults: all of them together set a clock ahead by at most this time. 0 means
-	// no limit.
+	// Skew is the maximum total offset that clock faults may add to a clock; 0 means no limit.
 	Skew time.Duration
 	// Workers is the number of workers. 0 means that the seed selects it.
 	Workers int
-	// Reliable is set if the workload guarantees nothing after a failed request. Then the nodes
-	// never refuse requests.
+	// Reliable makes the nodes never refuse requests. It is for workloads whose guarantees do not
+	// survive a failed request.
 	Reliable bool
-	// Seeds is the number of runs with the correct store, each with another seed; 20 by default.
+	// Seeds is the number of runs with the correct store, each with a different seed; 20 by
+	// default.
 	Seeds uint64
 	// Layered is set if an operation of the workload consists of several requests to the store.
 	Layered bool
@@ -60,7 +60,8 @@ func common(more ...string) []string {
 	return append([]string{"partition", "kill", "pause:one", "pause:all", "restart", "rolling", "delay", "loss", "duplicate", "reorder", "corrupt", "rate"}, more...)
 }
 
-// lockOf returns the case of a lock that tolerates the common faults and the given ones.
+// lockOf returns the test case for a lock mode that must tolerate the common faults and the given
+// ones.
 func lockOf(mode string, skew time.Duration, faults ...string) Case {
 	c := Case{
 		Workload: lock.Workload(), Mode: mode, Faults: common(faults...), Skew: skew,
@@ -107,7 +108,8 @@ func Cases() []Case {
 		lockOf(sessions, 0),
 		lockOf(queued, 0),
 		lockOf(guarded, 0, stalled),
-		// Holders of a lease allow for an error of 1 %, and Redlock for 1 % and 2 ms more.
+		// Keep the skew within the lease's safety margin: 1 % of the TTL, plus another 1 % and 2 ms
+		// for Redlock.
 		lockOf(setnx, 3*time.Millisecond, "clock:jump", "clock:strobe"),
 		lockOf(redlock, 7*time.Millisecond, "clock:jump", "clock:strobe"),
 		// Without faults, the clocks already differ by a little more than half of clockBound.

@@ -20,8 +20,8 @@ type cell struct {
 	due      time.Duration
 }
 
-// version is one value of a cell. The field `known` is the time of the first reply that contained
-// or confirmed the value.
+// version is one value of a cell. Its known field is the time when a client first learned of it,
+// through an acknowledgement or a read.
 type version struct {
 	value          any
 	revision       int64
@@ -93,8 +93,8 @@ func (s *Store) knownRevision(q *Call) int64 {
 	return math.MaxInt64
 }
 
-// checkRead is called when a client has received version v. It counts a wrong answer if a newer
-// version had certainly replaced v before the client sent its request.
+// checkRead is called when a read returns v. It counts a wrong answer if v was provably stale when
+// the read was invoked.
 func (s *Store) checkRead(c *cell, invoked time.Duration, v *version) {
 	replaced := func(w *version) bool { return !w.refused && v.known < w.invoked && w.known < invoked }
 	current := v.value == c.versions[len(c.versions)-1].value // several versions can have no value

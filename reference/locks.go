@@ -16,9 +16,9 @@ const (
 	sessions = "session" // the lock ends with the client's session, which heartbeats keep alive
 	queued   = "queue"   // like session, but clients wait in a queue, and can write without a session
 	guarded  = "guarded" // like queue, but the store may revoke the lock, and only its holder can write
-	setnx    = "setnx"   // the lock ends with its lease, but claims to be exclusive
+	setnx    = "setnx"   // expires with its lease, yet promises mutual exclusion
 	redlock  = "redlock" // like setnx, on a majority of independent nodes
-	lease    = "lease"   // the lock ends with its lease, and its users know that
+	lease    = "lease"   // promises mutual exclusion only while the lease lasts
 	fenced   = "fenced"  // like lease, and each write under the lock contains a fencing token
 	row      = "row"     // like lease, and only the last client that got the lock can write
 )
@@ -27,7 +27,7 @@ func hasSessions(mode string) bool { return mode == sessions || mode == queued |
 func hasTokens(mode string) bool   { return mode != setnx && mode != redlock && mode != row }
 func guardsData(mode string) bool  { return mode == fenced || mode == guarded || mode == row }
 
-// revoked is the share of the locks that the store revokes in mode guarded.
+// revoked is the fraction of locks that the store revokes early in "guarded" mode.
 const revoked = 0.3
 
 // mutex is the state of one lock.
@@ -49,13 +49,13 @@ type grant struct {
 	owner   string
 	token   int64
 	ttl     time.Duration
-	until   time.Duration // end of the lease for the store, by the node's clock
+	until   time.Duration // when the store expires the lease, by the node's clock
 	session *session
 	sure    time.Duration // the client relies on the lease at least until then
 	over    bool          // the client no longer relies on the lock
 }
 
-// startLease notes that the client requested the lease at the given time.
+// startLease computes how long the client relies on a lease that it requested at the given time.
 func (g *grant) startLease(at time.Duration) { g.sure = at + g.ttl*99/100 - clockBound }
 
 // reliedOn reports whether the client certainly relies on the lock now.
@@ -192,12 +192,12 @@ func (s *Store) lock(key string) *mutex {
 	return s.locks[key]
 }
 
-// clock returns the time with which the store decides whether a lease has ended.
+// clock returns the current time as used for lease expiry.
 func (c *Client) clock(q *Call) time.Duration {
 	switch {
 	case hasSessions(c.mode):
 		return c.s.now()
-	case c.mode == setnx: // one server decides, so only faults make a difference
+	case c.mode == setnx: // a single server, so ignore the normal skew between nodes
 		return c.s.now() + c.offset()
 	}
 	return q.Clock
@@ -416,9 +416,9 @@ func (c *Client) mayWrite(l *mutex, owner string, token int64) bool {
 	return !guardsData(c.mode) || l.holder != nil && l.holder.owner == owner
 }
 
-// checkStore counts a wrong answer if a write overwrote an update that it had not read, or if its
-// token was outdated when it was sent. If the store does not guard the data, this applies only to
-// writes that were acknowledged while the client relied on the lock.
+// checkStore counts a wrong answer if a write caused a lost update or was accepted with a stale
+// fencing token. In modes without fencing, it ignores writes acknowledged after the client stopped
+// relying on the lock.
 func (s *Store) checkStore(l *mutex, replaced *version, owner string, token int64, outdated bool) {
 	i := slices.IndexFunc(l.live, func(g *grant) bool { return g.owner == owner })
 	if i < 0 || !guardsData(l.live[i].client.mode) && !l.live[i].reliedOn(s.now()) {

@@ -196,8 +196,8 @@ func (m member) Assign(ctx context.Context, keys []string) error {
 	return m.Client.Assign(ctx, keys)
 }
 
-// Subscribe implements log.Subscriber. Each member gets a random part of the partitions. The group
-// remembers a position in each partition.
+// Subscribe implements log.Subscriber. Each member gets a random subset of the partitions. The
+// group remembers a position in each partition.
 func (m member) Subscribe(ctx context.Context, keys []string) error {
 	s, at := m.s, map[string]int{}
 	err := m.Do(ctx, func(*Call) error {

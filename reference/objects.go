@@ -61,13 +61,13 @@ func (c *Client) Count(ctx context.Context, key string) (history.Reply, error) {
 		return history.Reply{}, err
 	}
 	if c.mode == merged {
-		newest = 0 // no version describes such a sum
+		newest = 0 // the sum may skip changes, so it matches no version
 	}
 	return history.Reply{Value: sum, Version: newest}, nil
 }
 
-// checkCount counts a wrong answer if the counter cannot have had this value. The value may include
-// concurrent increments or not.
+// checkCount counts a wrong answer if the counter cannot have had this value. Concurrent increments
+// may or may not be included.
 func (s *Store) checkCount(q *Call, key string, sum int64) {
 	low, high := int64(0), int64(0)
 	for _, x := range s.counters[key] {
@@ -184,9 +184,9 @@ func (s *Store) checkDequeue(q *Call, x *item) {
 	x.taken = s.now()
 }
 
-// checkEmpty is called when a client is told that the queue is empty. It counts a wrong answer for
-// each lost element whose enqueue was acknowledged before. It subtracts one for each dequeue with
-// an unknown outcome, because this dequeue may have removed an element.
+// checkEmpty is called when a dequeue finds the queue empty. It counts one wrong answer for each
+// acknowledged element that was lost. Each dequeue with an unknown outcome reduces the count by
+// one, since it might have taken such an element.
 func (s *Store) checkEmpty(q *Call, from *fifo) {
 	known := func(x *item) bool { return x.known < q.Invoked }
 	n := len(from.lost)

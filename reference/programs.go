@@ -12,9 +12,9 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// programs is the mode in which clients use the store through a client program, with the protocol
-// of system files. The program is faulty: sometimes it hangs, dies, or prints garbage, late answers
-// or repeated answers.
+// programs is the mode that accesses the store through a simulated external client program (see
+// package systemfile). The program is unreliable: it sometimes hangs, dies, prints garbage, or
+// answers late or twice.
 const programs = "program"
 
 // program simulates a client program. It implements systemfile.Pipe in virtual time.
@@ -101,8 +101,8 @@ type answered struct {
 	Error    string `json:"error,omitempty"`
 }
 
-// work performs the operation that a line requests, and prints the result. It makes a mistake in
-// one of 50 operations.
+// work performs the operation that a line requests, and prints the result. It misbehaves in one out
+// of 50 operations.
 func (p *program) work(ctx context.Context, line []byte) error {
 	var q asked
 	if err := json.Unmarshal(line, &q); err != nil {
@@ -157,7 +157,7 @@ func (p *program) perform(ctx context.Context, q asked) answered {
 	var number int64
 	var pair [2]int64
 	var list any
-	_, _, _ = json.Unmarshal(q.Value, &number), json.Unmarshal(q.Value, &pair), json.Unmarshal(q.Value, &list) // one of them fits
+	_, _, _ = json.Unmarshal(q.Value, &number), json.Unmarshal(q.Value, &pair), json.Unmarshal(q.Value, &list) // the value has one of these types
 	var r history.Reply
 	var err error
 	switch q.F {
@@ -203,7 +203,7 @@ func (p *program) txn(ctx context.Context, list any) (history.Reply, error) {
 		if n, ok := m.Value.(float64); ok {
 			mops[i].Value = int64(n)
 		}
-		mops[i].List = true // the workload append
+		mops[i].List = true // only the append workload sends transactions here
 	}
 	r, err := p.client.Txn(ctx, mops)
 	if done, ok := r.Value.([]history.Mop); ok {

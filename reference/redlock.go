@@ -8,13 +8,13 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// redlocker is a client that uses the algorithm Redlock. Each node is an independent master with
+// redlocker is a client that uses the Redlock algorithm. Each node is an independent master with
 // its own locks and its own clock. A client holds a lock if a majority of the masters has granted
 // it. The masters keep their locks when they restart, as the algorithm requires.
 type redlocker struct{ *Client }
 
-// perMaster is the time limit for one master, so that an unreachable master does not use up the
-// lease. It is long enough for the slow networks of the simulator.
+// perMaster is the timeout for one master, so that an unreachable master does not use up the lease.
+// It is long enough for the slow networks of the simulator.
 const perMaster = 150 * time.Millisecond
 
 // majority sends a request for a lock to one master after another. It reports whether the request

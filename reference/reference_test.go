@@ -9,7 +9,8 @@ import (
 	"github.com/faultline-dev/faultline/workloads/all"
 )
 
-// TestEveryWorkload checks that every workload has a case, and each case at least three breaks.
+// TestEveryWorkload checks that every workload has a case, and each case at least three planted
+// bugs.
 func TestEveryWorkload(t *testing.T) {
 	t.Parallel()
 	for _, w := range all.All() {

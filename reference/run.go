@@ -26,8 +26,8 @@ type Setup struct {
 	Seed uint64
 	// Standard selects 3 nodes, 10 workers and a duration of 10 s.
 	Standard bool
-	// Break is the bug to plant; the zero value means a correct store. Whenever the bug is possible,
-	// it occurs with the probability Rate.
+	// Break is the bug to plant; the zero value means a correct store. Rate is the probability that
+	// the bug triggers at each opportunity.
 	Break Break
 	Rate  float64
 	// Runs is the folder in which the run creates its own folder. If it is empty, the run writes no
@@ -141,7 +141,7 @@ func (c Case) test(x Setup) (*Store, runner.Test, error) {
 	if c.Skew > 0 {
 		t.Plan = limitClocks(t.Plan, c.Skew)
 	}
-	t.Coverage.Faults = t.Plan.Faults() // a random schedule may contain only some of them
+	t.Coverage.Faults = t.Plan.Faults() // a random schedule may omit some requested faults
 	if rec.Concurrency == 1 {
 		t.Coverage.MinOverlap = -1 // operations of a single client cannot overlap
 	}

@@ -74,14 +74,14 @@ func (l lister) Elements(ctx context.Context, key string) (history.Reply, error)
 // merged is the mode in which reads see concurrent changes of sets and counters in different orders.
 const merged = "merged"
 
-// merger is a client in the mode merged.
+// merger is the client for "merged" mode.
 type merger struct{ lister }
 
 // MergesChanges implements workloads.Merger.
 func (merger) MergesChanges() {}
 
-// misses decides whether a read skips a change. In the mode merged, it may skip recent ones that
-// no client knows of yet.
+// misses randomly decides whether a read skips a change. That happens only in "merged" mode, and
+// only for recent changes that no client has seen yet.
 func (c *Client) misses(invoked, known time.Duration) bool {
 	return c.mode == merged && known == never && c.s.now()-invoked < time.Second && c.s.chance(0.5)
 }

@@ -50,7 +50,7 @@ type Store struct {
 	forks     map[string][2]bool  // by the first key of a pair: which of the two writes a read has missed
 	stuckNode string              // with a planted bug: this node ignores all revisions after stuckAt
 	stuckAt   int64
-	layered   bool // count wrong results of operations, not wrong replies of the cache and the store
+	layered   bool // count wrong answers per operation, not per request
 	wrong     int  // number of wrong answers that clients received
 }
 
@@ -74,12 +74,11 @@ func (s *Store) now() time.Duration { return s.world.Simulated() }
 
 func (s *Store) chance(p float64) bool { return p > 0 && s.rng.Float64() < p }
 
-// breaks decides at random whether the planted bug occurs now. It returns false if the planted bug
-// has another kind.
+// breaks reports whether the given kind of bug triggers now. If it is the planted bug, it triggers
+// with probability s.rate.
 func (s *Store) breaks(way string) bool { return s.bug == way && s.chance(s.rate) }
 
-// next returns the next number of a sequence of revisions or tokens. The result `wrong` is set if
-// a planted bug has chosen the number.
+// next returns the next revision or token in a sequence, and whether a planted bug corrupted it.
 func (s *Store) next(last *int64) (n int64, wrong bool) {
 	const back, ahead = 5, 1_000_000
 	switch {
@@ -144,8 +143,8 @@ type Client struct {
 
 var errClosed = errors.New("the client is closed")
 
-// Do sends a request to the client's node, and the node calls f in a single step. If f returns an
-// error, the request is refused. In that case, f must not have changed anything.
+// Do sends a request to the client's node, which runs f atomically. To refuse the request, f
+// returns an error without changing anything.
 func (c *Client) Do(ctx context.Context, f func(*Call) error) error {
 	return c.send(ctx, &Call{apply: f, node: c.node})
 }

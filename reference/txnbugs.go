@@ -6,8 +6,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// delay plants a bug: the transaction reads an old state, although a newer state was acknowledged
-// before.
+// delay injects a stale read: the transaction reads from an older snapshot.
 func (t *transaction) delay(q *Call) {
 	if len(t.s.commits) == 0 || !t.s.breaks(old) {
 		return
@@ -60,7 +59,7 @@ func (t *transaction) rememberTotal(found []any, writes []history.Mop) {
 	}
 }
 
-// spoil plants bugs in the results of a transaction that only reads.
+// spoil applies planted bugs to the results of a read-only transaction.
 func (t *transaction) spoil(done []history.Mop) {
 	s := t.s
 	if s.breaks(torn) {
@@ -93,8 +92,8 @@ func (t *transaction) spoil(done []history.Mop) {
 	t.wrong = append(t.wrong, func() bool { return none < len(done) && (none > 0 || total != s.total) })
 }
 
-// tear plants a bug: a read sees only some of the writes of another transaction. For one of the
-// keys, tear replaces the value of the other transaction with the previous value.
+// tear injects a fractured read. If the transaction read several keys written by one other
+// transaction, tear replaces one of the results with that key's previous value.
 func (t *transaction) tear(done []history.Mop) {
 	for _, m := range done {
 		by := t.seen(m.Key).by

@@ -33,16 +33,13 @@ func (*Client) Isolation(o options.Values) string {
 	return txn.StrictSerializable
 }
 
-// state is a committed value of a key. The field `number` is the number of the commit that wrote
-// the value, beginning with 1.
+// state is a committed value of a key, with the sequence number of its commit (starting at 1).
 type state struct {
-	number int
-	value  any
-	by     *commit
-	// The other fields are for planted bugs. If the transaction wrote several values to this key,
-	// `part` is the first value. The field `tainted` is set if no read may return the value.
-	part    any
-	tainted bool
+	number  int
+	value   any
+	by      *commit
+	part    any  // for planted bugs: the first value, if the transaction wrote the key repeatedly
+	tainted bool // written by a planted bug; reading it counts as a wrong answer
 }
 
 type commit struct {
@@ -53,16 +50,13 @@ type commit struct {
 type transaction struct {
 	*commit
 
-	s       *Store
-	at      int              // number of the last commit that it sees
-	written map[string][]any // by key: the values that it wrote, in order
-	lists   bool
-	pinned  map[string]int // by key: number of the state that must not have changed when the transaction commits
-	// The other fields are for planted bugs. The transaction does not see the last state of the key
-	// `outdated`. The functions in the list `wrong` run when the client has received the reply.
-	// They report whether the result was wrong.
-	outdated string
-	wrong    []func() bool
+	s        *Store
+	at       int              // number of the last commit that it sees
+	written  map[string][]any // by key: the values that it wrote, in order
+	lists    bool
+	pinned   map[string]int // by key: the version that must still be current at commit
+	outdated string         // with a planted bug: the key whose latest value is hidden
+	wrong    []func() bool  // run when the reply arrives; true means that the result was wrong
 }
 
 func (s *Store) begin(at int) *transaction {

@@ -99,7 +99,7 @@ type measurer struct {
 	starts []time.Duration // start times of all faults, sorted
 	// first contains, for each node, the time at which its first successful operation returned.
 	first map[int]time.Duration
-	// latest[i] is the latest time at which one of the operations 0 to i returned successfully.
+	// latest[i] is the latest completion time among the successful operations 0 to i.
 	latest []time.Duration
 	left   int // how many more operations Measure may read; see maxOverlap
 }
@@ -130,7 +130,7 @@ func (m *measurer) fault(f Fault) FaultAvailability {
 		end = m.end
 	}
 	a := FaultAvailability{ID: f.ID, Fault: f.Fault, Start: f.Start, Recovery: -1}
-	var done, took []time.Duration // when operations succeeded during the fault, and the durations of those that were invoked during it
+	var done, took []time.Duration // completion times and latencies of successes during the fault
 	until := m.nextStart(end)
 	before, back := make([]bool, len(h.Nodes())), make([]time.Duration, len(h.Nodes()))
 	for node, t := range m.first {

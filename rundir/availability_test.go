@@ -92,7 +92,7 @@ func TestMeasure(t *testing.T) {
 	}
 }
 
-// TestMeasureEnds checks that many faults at the same time do not take time without limit.
+// TestMeasureEnds checks that Measure takes bounded time with many overlapping faults.
 func TestMeasureEnds(t *testing.T) {
 	t.Parallel()
 	h := randomHistory(t, rand.New(rand.NewPCG(1, 2)), 200)

@@ -20,7 +20,7 @@ const maxFile = 64 << 20
 // maxLogs is the maximum number of node logs that are read.
 const maxLogs = 50
 
-// OpenRegular opens a regular file below root. It follows links only within root, and does not
+// OpenRegular opens a regular file below root. It follows symlinks only within root, and does not
 // block if the file is a named pipe.
 func OpenRegular(root *os.Root, name string) (*os.File, error) {
 	f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
@@ -50,8 +50,8 @@ func regular(f *os.File, name string, err error) (*os.File, error) {
 	return f, nil
 }
 
-// Open opens a file in the run's folder, which may come from an untrusted source. So it opens only
-// regular files, and follows links only within the folder. The caller closes the file.
+// Open opens a file in the run's folder. Since the folder may be untrusted, it opens only regular
+// files and does not follow symlinks out of the folder. The caller closes the file.
 func (f *Folder) Open(name string) (*os.File, error) {
 	if f.Path == "" {
 		return nil, fmt.Errorf("runs: %s is a single file, not a run's folder; it has no %s", f.history, name)
@@ -68,10 +68,10 @@ func (f *Folder) Open(name string) (*os.File, error) {
 	return file, nil
 }
 
-// ErrDeadline means that a history was not read before the Deadline of its folder.
+// ErrDeadline means that Folder.Deadline passed while the history was being read.
 var ErrDeadline = errors.New("the time limit was reached while reading the history")
 
-// timedFile is a file that cannot be read after its deadline, unless the deadline is zero.
+// timedFile is a file whose reads fail after a deadline. A zero deadline means no limit.
 type timedFile struct {
 	fs.File
 
@@ -149,8 +149,8 @@ func (f *Folder) nodeFiles(suffix string) []string {
 	return NodeFiles(root.FS(), suffix)
 }
 
-// NodeFiles returns the paths nodes/NODE/NAME in a run's folder that end with suffix. It ignores
-// links in place of a node's folder: n links to their own folder would result in n² paths.
+// NodeFiles returns all paths of the form nodes/NODE/NAME that end with suffix. It does not follow
+// symlinks to folders, with which a malicious run folder could produce a huge number of paths.
 func NodeFiles(run fs.FS, suffix string) []string {
 	var names []string
 	_ = fs.WalkDir(run, NodesDir, func(name string, d fs.DirEntry, _ error) error { // skips what it cannot read
@@ -188,7 +188,7 @@ func (f *Folder) NodeLogs() ([]NodeLog, error) {
 	return all, nil
 }
 
-// Files returns the names of the files that belong to the verdict: the results, the history, the
+// Files returns the names of the files that support the verdict: the results, the history, the
 // nodes' logs, and so on.
 func (f *Folder) Files() []string {
 	var files []string

@@ -28,8 +28,8 @@ func TestLinksMultiplyNoLogs(t *testing.T) {
 	}
 }
 
-// TestDeadlineAtEveryByte checks that no reader mistakes the deadline for the end of the file or for a
-// mistake in it.
+// TestDeadlineAtEveryByte checks that an expired deadline is never reported as EOF or a parse
+// error.
 func TestDeadlineAtEveryByte(t *testing.T) {
 	for format, text := range map[string]string{
 		"faultline":  `{"index":0,"time":0,"process":0,"type":"invoke","f":"read"}` + "\n",

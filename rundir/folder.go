@@ -49,7 +49,7 @@ type Folder struct {
 	history string // path of the history file
 }
 
-// Create creates the folder of a new run and makes the link `latest` point to it.
+// Create creates the folder of a new run and points the "latest" symlink at it.
 func Create(runsDir, system, workload string, now time.Time, seed uint64) (*Folder, error) {
 	stem := strings.Join([]string{
 		fileName(system), fileName(workload), now.UTC().Format("20060102T150405Z"), strconv.FormatUint(seed, 10),
@@ -103,8 +103,7 @@ func fileName(s string) string {
 	}, s)
 }
 
-// linkLatest makes the link `latest` point to the run with the given name. The replacement is
-// atomic.
+// linkLatest atomically points the "latest" symlink at the named run.
 func linkLatest(runsDir, name string) error {
 	link := filepath.Join(runsDir, Latest)
 	if fi, err := os.Lstat(link); err == nil && fi.Mode()&fs.ModeSymlink == 0 {
@@ -121,8 +120,7 @@ func linkLatest(runsDir, name string) error {
 	return nil
 }
 
-// LatestIn returns the name of the run to which the link `latest` points, or "" if there is no
-// link.
+// LatestIn returns the name of the run that the "latest" symlink points to, or "" if there is none.
 func LatestIn(runs string) string {
 	name, err := os.Readlink(filepath.Join(runs, Latest))
 	if err != nil {
@@ -131,8 +129,8 @@ func LatestIn(runs string) string {
 	return name
 }
 
-// Discard removes the folder, and makes the link `latest` point to the run with the given name. If
-// this name is "", Discard removes the link.
+// Discard removes the folder and points the "latest" symlink at the named run. If the name is
+// empty, it removes the symlink.
 func (f *Folder) Discard(latest string) error {
 	runs := filepath.Dir(f.Path)
 	err := os.RemoveAll(f.Path)
@@ -179,8 +177,8 @@ func Open(path string) (*Folder, error) {
 	return f, nil
 }
 
-// leavesFolder reports whether path is a link to a file outside the folder that contains the link.
-// If the folder comes from an untrusted source, such a link could lead to any file of the user.
+// leavesFolder reports whether path is a symlink that points outside its own folder. In an
+// untrusted folder, such a symlink could expose any of the user's files.
 func leavesFolder(path string) bool {
 	path, err := filepath.Abs(path)
 	dir, e1 := filepath.EvalSymlinks(filepath.Dir(path))
@@ -253,7 +251,7 @@ func (f *Folder) write(name string, b []byte) error {
 	})
 }
 
-// WriteFile replaces a file atomically with the content that the function fill writes.
+// WriteFile atomically replaces a file with the content written by the fill callback.
 func (f *Folder) WriteFile(name string, fill func(io.Writer) error) (err error) {
 	if f.Path == "" {
 		return fmt.Errorf("runs: %s is a single file, not a run's folder; cannot write %s next to it", f.history, name)

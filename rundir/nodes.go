@@ -12,7 +12,7 @@ const NodesFile = "nodes.json"
 // Node is an entry of nodes.json.
 type Node struct {
 	Name string `json:"name"`
-	// Programs is empty if the node was already running.
+	// Programs is empty if faultline did not start the node.
 	Programs []Program `json:"programs,omitempty"`
 	// Status is what the node's admin interface reported at the end of the run.
 	Status string `json:"status,omitempty"`
@@ -24,7 +24,7 @@ type Program struct {
 	Image string `json:"image,omitempty"`
 	// Command is empty if the container runs the default command of its image.
 	Command []string `json:"command,omitempty"`
-	// Files contains configuration files by their paths. Some systems get theirs through Env.
+	// Files maps the paths of configuration files to their contents.
 	Files map[string]string `json:"files,omitempty"`
 	Env   map[string]string `json:"env,omitempty"`
 }

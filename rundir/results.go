@@ -7,8 +7,8 @@
 //	...
 //	fmt.Println(results.System, results.Verdict, results.AnomalyCounts())
 //
-// A folder may come from an untrusted source, so only regular files inside it are read. Package
-// reports shows runs.
+// A folder may come from an untrusted source, so only regular files inside it are read. For
+// rendering a run, see package reports.
 package rundir
 
 import (
@@ -48,8 +48,8 @@ type Results struct {
 	BugDoc   string   `json:"bug_doc,omitempty"`
 	Workload string   `json:"workload"`
 	Nemesis  []string `json:"nemesis"`
-	// Drawn lists the settings that were chosen at random and not by the user: the names of
-	// options, and DrawnFaults for the faults.
+	// Drawn lists the names of the options that were chosen at random rather than by the user. It
+	// includes DrawnFaults if the faults were random too.
 	Drawn []string `json:"drawn,omitempty"`
 	// Options contains the given options of the system, the workload and the faults.
 	Options map[string]string `json:"options,omitempty"`
@@ -62,9 +62,10 @@ type Results struct {
 	Duration    time.Duration `json:"duration_ns"`
 	Ops         Ops           `json:"ops"`
 	Checks      []Check       `json:"checks"`
-	// Anomalies contains a few anomalies of each name, beginning with the easiest to understand.
+	// Anomalies contains a few examples of each kind of anomaly, beginning with the easiest to
+	// understand.
 	Anomalies []Anomaly `json:"anomalies"`
-	// Totals contains the number of all anomalies, by name.
+	// Totals counts the anomalies by name, including those omitted from Anomalies.
 	Totals       map[string]checker.Total   `json:"totals"`
 	Ladder       map[string]checker.Verdict `json:"ladder"`
 	Availability Availability               `json:"availability"`
@@ -194,7 +195,7 @@ func (r *Results) Add(res checker.Result) error {
 	if r.Totals == nil {
 		r.Totals = map[string]checker.Total{}
 	}
-	for name, t := range res.Count() { // checkers that report anomalies with the same name report the same anomalies, so their numbers are not added
+	for name, t := range res.Count() { // two checkers may find the same anomalies, so take the maximum, not the sum
 		was := r.Totals[name]
 		r.Totals[name] = checker.Total{Count: max(was.Count, t.Count), Keys: max(was.Keys, t.Keys)}
 	}
@@ -220,8 +221,8 @@ func (r *Results) sort() {
 	})
 }
 
-// take copies the coverage or the verdicts on consistency models from a checker's detail to r. It
-// returns the detail as JSON, or nil if the detail was the coverage.
+// take extracts coverage data and consistency-model verdicts from res.Detail into r. It returns
+// res.Detail as JSON, except for coverage data, which is stored only in r.Power.
 func (r *Results) take(res checker.Result) (json.RawMessage, error) {
 	if res.Detail == nil {
 		return nil, nil
@@ -264,8 +265,8 @@ func (r *Results) Found() int {
 	return n
 }
 
-// Count returns the number of anomalies by name. If Totals lacks a name, as in results of older
-// versions, Count counts the entries of Anomalies with this name.
+// Count returns the number of anomalies by name. For results from older versions, which lack
+// Totals, it counts the entries in Anomalies.
 func (r *Results) Count() map[string]checker.Total {
 	described := make([]checker.Anomaly, len(r.Anomalies))
 	for i, a := range r.Anomalies {
@@ -306,7 +307,7 @@ func (r *Results) RequestedFaults() []string {
 	return names
 }
 
-// maxMissing is the maximum number of reasons for insufficient coverage that Why returns.
+// maxMissing is the maximum number of coverage gaps listed by Results.Why.
 const maxMissing = 2
 
 // Why returns the main reason for an unknown verdict.

@@ -109,7 +109,7 @@ func TestTypicalAnomaliesComeFirst(t *testing.T) {
 	}
 }
 
-// TestManyValuesAreRefused checks that small text cannot become large values.
+// TestManyValuesAreRefused checks that a small JSON file cannot use much memory when decoded.
 func TestManyValuesAreRefused(t *testing.T) {
 	t.Parallel()
 	objects := func(n int) []byte {
@@ -136,7 +136,7 @@ func TestManyValuesAreRefused(t *testing.T) {
 }
 
 // TestHistoryLinks checks that a link to a history is followed only within its folder, even if the
-// folder is no run's.
+// folder is not a run folder.
 func TestHistoryLinks(t *testing.T) {
 	t.Parallel()
 	top := t.TempDir()

@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// leastEntries is the number of entries that a shortened list or object keeps at least. It is
-// larger than the number of fields of any struct in results.json, so no field is removed.
+// leastEntries is the minimum length to which a list or object is truncated. It exceeds the number
+// of fields of any struct in results.json, so no field is ever dropped.
 const leastEntries = 64
 
 // shortened removes the last entries of long lists and objects from a results.json, so that
@@ -44,8 +44,8 @@ func (r *Results) Shortened() (Results, error) {
 
 func readable(results []byte) bool { return len(results) < maxFile && Bounded(results) == nil }
 
-// cut shortens each list and object in v to its first entries, and adds the number of removed
-// entries to `left`.
+// cut recursively truncates the lists and objects in v to the given length. It adds the number of
+// dropped entries to *left.
 func cut(v any, most int, left *int) any {
 	switch v := v.(type) {
 	case []any:

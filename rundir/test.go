@@ -19,7 +19,7 @@ type Test struct {
 	BugDoc      string            `json:"bug_doc,omitempty"` // description of the planted bug
 	Workload    string            `json:"workload"`
 	Nemesis     []string          `json:"nemesis"`
-	Drawn       []string          `json:"drawn,omitempty"` // what the seed has chosen; see Results.Drawn
+	Drawn       []string          `json:"drawn,omitempty"` // randomly chosen settings; see Results.Drawn
 	On          string            `json:"on"`
 	Seed        uint64            `json:"seed"`
 	Time        time.Duration     `json:"time_ns"`
@@ -27,7 +27,7 @@ type Test struct {
 	Nodes       []string          `json:"nodes"`
 	Addresses   string            `json:"addresses,omitempty"` // addresses of the nodes, if they were already running
 	Target      string            `json:"target,omitempty"`    // the StatefulSet of the nodes, if they were already running in Kubernetes
-	Space       string            `json:"space,omitempty"`     // prefix of everything that the run created on nodes that were already running
+	Space       string            `json:"space,omitempty"`     // the run's key prefix on an existing cluster
 	Concurrency int               `json:"concurrency"`
 	Keys        int               `json:"keys"`
 	Rate        float64           `json:"rate"` // operations per second, 0: no limit
@@ -41,8 +41,8 @@ type Test struct {
 	// as the minimum number of successful operations.
 	Promise  checker.Promise  `json:"promise"`
 	Coverage coverage.Options `json:"coverage"`
-	// Logs is true if the run has stored the logs of all nodes. Without these logs, the verdict
-	// cannot be valid.
+	// Logs is true if the run has stored the logs of all nodes. If they are missing in a later
+	// check, the run cannot be reported as valid.
 	Logs bool `json:"logs,omitempty"`
 	// LogBytes contains the sizes of the logs by "node/file"; -1 if a log could not be copied
 	// completely.

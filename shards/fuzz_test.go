@@ -11,7 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/suites"
 )
 
-// FuzzMerge checks that no results cause a panic, and that accepted ones give harmless reports.
+// FuzzMerge checks that no input causes a panic or an unsafe report.
 func FuzzMerge(f *testing.F) {
 	f.Add(sweep(1, "", run(1, 0)) + "other output\n" + sweep(2, "", run(2, time.Second, "stale-read")))
 	f.Add(line(suites.Report{Shard: "1/1", Name: "s\x1b", State: suites.Expected, Cases: []suites.CaseReport{{Name: "a", State: suites.Expected}}}))

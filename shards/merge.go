@@ -19,9 +19,9 @@ import (
 type Summary struct { //nolint:recvcheck // Merge adds the cases
 	Results    int           `json:"results"` // number of results that were merged
 	Runs       int           `json:"runs"`
-	Operations int           `json:"operations"`   // of tests with many seeds
+	Operations int           `json:"operations"`   // counted only for seed sweeps
 	Simulated  time.Duration `json:"simulated_ns"` // virtual time
-	Duration   time.Duration `json:"duration_ns"`  // of all machines together
+	Duration   time.Duration `json:"duration_ns"`  // summed over all machines
 	Cases      []Case        `json:"cases"`
 }
 
@@ -31,7 +31,7 @@ type Case struct {
 	Suite string       `json:"suite"` // "seeds" for a test with many seeds
 	Name  string       `json:"name"`
 	State suites.State `json:"state"`
-	// Canary is true if the runs have a planted bug. Then they must find this bug.
+	// Canary is true if the runs have a planted bug, which they are expected to find.
 	Canary bool `json:"canary,omitempty"`
 	// Seeds is a range of seeds without gaps, such as "1..1000".
 	Seeds  string         `json:"seeds,omitempty"`
@@ -45,7 +45,7 @@ type Case struct {
 // seedsSuite is the value of Case.Suite for tests with many seeds.
 const seedsSuite = "seeds"
 
-// set contains the results of one sweep or suite, by the index of the shard.
+// set holds the results of one seed sweep or suite, keyed by shard index.
 type set struct {
 	total int
 	parts map[int]part
@@ -65,7 +65,7 @@ func (m *Merger) Merge() (Summary, error) {
 			if canaries[key] == nil {
 				canaries[key] = &set{p.Total, map[int]part{}}
 			}
-			canaries[key].parts[i] = p // the number of results does not matter
+			canaries[key].parts[i] = p // canaries may have missing or duplicate shards
 			continue
 		}
 		if sets[key] == nil {
@@ -98,7 +98,7 @@ func (m *Merger) Merge() (Summary, error) {
 	return s, nil
 }
 
-// incomplete names the input without a complete result.
+// incomplete returns a suffix for error messages that lists the inputs with no complete result.
 func (m *Merger) incomplete() string {
 	if len(m.empty) == 0 {
 		return ""
@@ -111,7 +111,7 @@ func (p part) key() string {
 	if p.suite != nil {
 		return fmt.Sprintf("suite %q %d", p.suite.Name, p.Total)
 	}
-	test, _ := json.Marshal(p.sweep.Test) // a map of strings
+	test, _ := json.Marshal(p.sweep.Test) // cannot fail for this type
 	return fmt.Sprintf("seeds %s %s %d", test, p.sweep.Range, p.Total)
 }
 
@@ -133,8 +133,8 @@ func (p part) interrupted() bool {
 	return p.sweep != nil && p.sweep.Interrupted || p.suite != nil && p.suite.State == suites.Skipped
 }
 
-// missing returns a text that lists the shards without a result. Shards that ran with a planted bug
-// are not missing.
+// missing describes which shards have no result. A canary shard, which ran with a planted bug,
+// counts as present.
 func (s *set) missing(canaries map[string]*set) string {
 	present := maps.Clone(s.parts)
 	for _, c := range canaries {
@@ -224,10 +224,10 @@ func suiteCase(suite string, k suites.CaseReport) Case {
 	return c
 }
 
-// addSweep adds the sum of all shards of a test with many seeds.
+// addSweep merges the shards of a seed sweep into one Case and adds it to s.
 func (s *Summary) addSweep(parts []part, canary bool) {
 	var all Sweep
-	first, _ := faultline.ParseSeedRange(parts[0].sweep.Range) // was checked when it was read
+	first, _ := faultline.ParseSeedRange(parts[0].sweep.Range) // already validated by Read
 	last := first.Last
 	for _, p := range parts {
 		all.Seeds += p.sweep.Seeds

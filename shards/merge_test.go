@@ -216,7 +216,8 @@ func TestShardsInFolders(t *testing.T) {
 	}
 }
 
-// TestHostileResultsStayText checks that the content of results cannot become markup or steer a terminal.
+// TestHostileResultsStayText checks that the content of results cannot inject markup or terminal
+// escape sequences.
 func TestHostileResultsStayText(t *testing.T) {
 	t.Parallel()
 	const evil = "<script>alert(1)</script>\x1b[31m\n::error::owned"
@@ -265,7 +266,8 @@ func TestHostileResultsStaySmall(t *testing.T) {
 	}
 }
 
-// TestShrinkStartsNothingForeign checks that results of others cannot start commands or name files.
+// TestShrinkStartsNothingForeign checks that untrusted results cannot make Shrink run commands or
+// read files.
 func TestShrinkStartsNothingForeign(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]faultline.Test{

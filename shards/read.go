@@ -25,7 +25,7 @@ const (
 	maxFiles = 100_000  // maximum number of files and folders in a folder
 )
 
-// wanted describes the input in errors.
+// wanted is the part of an error message that describes the expected input.
 const wanted = "expected the output of `faultline run --seeds A..B --json` or `faultline suite --json`"
 
 // Merger reads the results of shards and merges them.
@@ -125,7 +125,7 @@ func (m *Merger) Read(in io.Reader, name string) error {
 	}
 }
 
-// line reads the results in a line. Text may precede them, such as the name of a pod.
+// line parses the JSON results in one log line. The line may have a prefix, such as a pod name.
 func (m *Merger) line(text []byte, at string) error {
 	if !bytes.Contains(text, []byte(`"shard"`)) {
 		return nil

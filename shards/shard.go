@@ -11,7 +11,7 @@ import (
 // maxShards is the maximum number of shards.
 const maxShards = 10_000
 
-// Shard is one of several parts. The first one has the index 1.
+// Shard identifies one machine's share of the runs. Index ranges from 1 to Total.
 type Shard struct{ Index, Total int }
 
 // String returns the shard in the form that Parse accepts, such as "2/4".
@@ -24,8 +24,8 @@ type service struct {
 	index string
 	first int    // index of the first machine
 	total string // "" if there is no such variable
-	// done is the name of an environment variable that contains a path. A machine creates a file
-	// with this path to tell the service that it runs only its shard.
+	// done is the environment variable with the path of a status file, if the service has one.
+	// Bazel requires a test to create this file to show that it supports sharding.
 	done string
 }
 
@@ -91,7 +91,7 @@ func detect(total int, getenv func(string) string) (Shard, error) {
 func (s service) shard(index, count string, total int, getenv func(string) string) (Shard, error) {
 	switch n, err := strconv.Atoi(count); {
 	case count == "" && total == 0:
-		return Shard{}, fmt.Errorf("%s does not tell the number of shards (it sets only %s=%s); write auto/20 if there are 20 shards", s.name, s.index, index)
+		return Shard{}, fmt.Errorf("%s does not provide the number of shards (it sets only %s=%s); write auto/20 if there are 20 shards", s.name, s.index, index)
 	case count == "":
 	case err != nil || n < 1 || n > maxShards:
 		return Shard{}, fmt.Errorf("%s=%s: expected a number from 1 to %d", s.total, count, maxShards)
@@ -107,7 +107,7 @@ func (s service) shard(index, count string, total int, getenv func(string) strin
 	return Shard{i - s.first + 1, total}, s.confirm(getenv)
 }
 
-// confirm tells the service that the machine runs only its shard.
+// confirm creates the sharding status file, if the CI service asks for one.
 func (s service) confirm(getenv func(string) string) error {
 	if s.done == "" || getenv(s.done) == "" {
 		return nil

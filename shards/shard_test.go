@@ -21,7 +21,7 @@ func TestParse(t *testing.T) {
 		{"auto/20", "NOMAD_ALLOC_INDEX=19", "20/20"},
 		{"auto/4", "CI_NODE_INDEX=2 CI_NODE_TOTAL=4", "2/4"},
 
-		{"auto", "JOB_COMPLETION_INDEX=3", "Kubernetes does not tell the number of shards (it sets only JOB_COMPLETION_INDEX=3); write auto/20"},
+		{"auto", "JOB_COMPLETION_INDEX=3", "Kubernetes does not provide the number of shards (it sets only JOB_COMPLETION_INDEX=3); write auto/20"},
 		{"auto", "CI_NODE_INDEX=3", "write auto/20"},
 		{"auto", "", "write i/n instead"},
 		{"auto/20", "", "write i/n instead"},
@@ -54,7 +54,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// TestBazelFile checks that Bazel learns that the shards are used.
+// TestBazelFile checks that Parse creates Bazel's sharding status file.
 func TestBazelFile(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "status")

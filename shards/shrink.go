@@ -35,8 +35,8 @@ func (s Summary) Shrink(ctx context.Context, l faultline.Lab) error {
 	return all
 }
 
-// shrink returns the folder of the smallest run. The test comes from a file that can be untrusted.
-// So the test must neither start commands nor read other files.
+// shrink reruns t, minimizes it, and returns the folder of the smallest failing run. Since t may
+// come from an untrusted file, shrink rejects tests that could run commands or read other files.
 func shrink(ctx context.Context, l faultline.Lab, t faultline.Test) (string, error) {
 	if t.On != "sim" {
 		return "", errors.New("only simulated runs can be repeated here; use the printed command, and then `faultline shrink runs/latest`")

@@ -27,7 +27,7 @@ type Sweep struct {
 	Shard string `json:"shard"` // such as "2/4"
 	// Test is the test without its seed.
 	Test faultline.Test `json:"test"`
-	// Range is the range of seeds that all shards together run, such as "1..1000".
+	// Range is the full range of seeds across all shards, such as "1..1000".
 	Range string `json:"range"`
 	Seeds int    `json:"seeds"` // number of runs
 	Last  uint64 `json:"last"`  // seed of the last run
@@ -39,8 +39,9 @@ type Sweep struct {
 	Unknown []uint64 `json:"unknown"`
 	// Groups counts all runs that failed, by their anomalies.
 	Groups []Group `json:"groups"`
-	// Undecided is the number of runs with an unknown verdict. Reason explains the first of them.
-	// It ignores runs that only lack coverage, since Coverage applies to all runs together.
+	// Undecided is the number of runs with an unknown verdict, and Reason explains the first one. A
+	// run that merely lacks coverage does not set Reason, because coverage is evaluated across all
+	// runs.
 	Undecided int             `json:"undecided"`
 	Reason    string          `json:"reason,omitempty"`
 	Coverage  []coverage.Rule `json:"coverage"`
@@ -70,7 +71,7 @@ type Group struct {
 	Workload  string   `json:"workload"`
 	Anomalies []string `json:"anomalies"`
 	Count     int      `json:"count"`
-	// Soonest lists the 5 runs that needed the least time to fail.
+	// Soonest lists the 5 runs that failed fastest.
 	Soonest []Result `json:"soonest"`
 	// Shrunk is the folder of a smaller run with the same anomalies; see Summary.Shrink.
 	Shrunk string `json:"shrunk,omitempty"`
@@ -85,9 +86,8 @@ func NewSweep(t faultline.Test, seeds faultline.SeedRange, s Shard) *Sweep {
 	}
 }
 
-// Add adds a run. err is the error of a run that could not be performed. failed is true if the run
-// had anomalies or could not be performed. On real nodes, it is also true if nodes were not healthy
-// after the run.
+// Add records a run, or the error that prevented it. The run counts as failed if it had anomalies,
+// returned an error, or left real nodes unhealthy.
 func (s *Sweep) Add(run faultline.Run, err error) (r Result, failed bool) {
 	s.Seeds++
 	s.Last = run.Test.Seed
@@ -98,7 +98,7 @@ func (s *Sweep) Add(run faultline.Run, err error) (r Result, failed bool) {
 		Anomalies: slices.Sorted(maps.Keys(run.AnomalyCounts())), Run: filepath.ToSlash(run.Folder),
 	}
 	rules, checked := run.Power.Rules, verdicts(run.Results)
-	// excused is true if other runs can make up for an unknown verdict.
+	// excused is true if an unknown verdict of this run need not make the whole sweep inconclusive.
 	excused := run.Reason == ""
 	if run.Simulated > 0 {
 		rules = append(checked, rules...)
@@ -140,8 +140,8 @@ func (s *Sweep) Add(run faultline.Run, err error) (r Result, failed bool) {
 	return r, false
 }
 
-// verdicts returns one rule for each checker: the checker must reach a verdict in at least one run.
-// It need not do so in every run, because it has a time limit.
+// verdicts returns one coverage rule per checker, which requires a verdict in at least one run. A
+// checker may time out in the other runs.
 func verdicts(r rundir.Results) []coverage.Rule {
 	var rules []coverage.Rule
 	for _, c := range r.Checks {
@@ -182,8 +182,8 @@ func addGroup(all []Group, g Group) []Group {
 	return all
 }
 
-// mergeGroups merges groups with the same workload and anomalies. Results from an untrusted source
-// can have so many groups that calling addGroup for each of them would take hours.
+// mergeGroups merges groups with the same workload and anomalies. Unlike repeated calls to
+// addGroup, it takes linear time, which matters for huge untrusted inputs.
 func mergeGroups(groups []Group) []Group {
 	merged, index := []Group{}, map[string]int{}
 	for _, g := range groups {
@@ -198,7 +198,7 @@ func mergeGroups(groups []Group) []Group {
 	return merged
 }
 
-// with returns g with the runs of other.
+// with returns the result of merging two groups.
 func (g Group) with(other Group) Group {
 	g.Count += other.Count
 	g.Soonest = slices.Concat(g.Soonest, other.Soonest)
@@ -230,8 +230,8 @@ func (s *Sweep) Missing() []string {
 	return coverage.Missing(s.Coverage)
 }
 
-// State returns Unexpected if there are anomalies, Untested if a run could not be tested, Undecided if
-// something is missing, or else Expected.
+// State returns the sweep's overall state: Unexpected if there are anomalies, Untested if a run
+// ended with an error, Undecided if the sweep could have missed a bug, and Expected otherwise.
 func (s *Sweep) State() suites.State {
 	switch {
 	case slices.ContainsFunc(s.Groups, func(g Group) bool { return len(g.Anomalies) > 0 }):

@@ -36,8 +36,8 @@ func (g Group) String() string {
 	return checker.Short(fmt.Sprintf("%d × %s", g.Count, name))
 }
 
-// Seeds lists the seeds of the runs that needed the least time to fail: "seed 17 after 0.8s, seed
-// 42 after 1.1s, and 10 more".
+// Seeds lists the seeds of the runs that failed fastest: "seed 17 after 0.8s, seed 42 after 1.1s,
+// and 10 more".
 func (g Group) Seeds() string {
 	var seeds []string
 	for _, r := range g.Soonest {

@@ -59,10 +59,10 @@ func (w *World) perform(ctx context.Context, c *call) {
 	c.wait.wait(w)
 }
 
-// askTimeout is the time limit of the simulator's own requests.
+// askTimeout is the timeout of the simulator's own requests.
 const askTimeout = 400 * time.Millisecond
 
-// ask sends a request of the simulator itself to a node, and returns the reply.
+// ask sends a request from the simulator's built-in client to a node and returns the reply.
 func (w *World) ask(node int, q replica.Request) replica.Reply {
 	ctx, cancel := w.WithTimeout(context.Background(), askTimeout)
 	defer cancel()

@@ -14,13 +14,12 @@ const epoch = 1000 * time.Hour
 // clock is the clock of a node. Even without faults, it runs a little too fast or too slow.
 type clock struct {
 	own    float64       // speed without faults; 1 is exact
-	offset time.Duration // by how much the last fault set the clock forward
-	rate   float64       // speed that this fault has set, as a multiple of own
+	offset time.Duration // offset set by the last fault
+	rate   float64       // speed factor set by the last fault
 	since  time.Duration // virtual time at which this fault changed the clock
 }
 
-// skew returns by how much faults have set the clock forward. It is negative if the clock is
-// behind.
+// skew returns the clock offset caused by faults. It is negative if the clock is behind.
 func (c *clock) skew(now time.Duration) time.Duration {
 	return c.offset + time.Duration(float64(now-c.since)*c.own*(c.rate-1))
 }

@@ -20,7 +20,7 @@ type deadline struct {
 
 type afterCall struct{ f func() }
 
-// ownKey is the context key with which the function own finds the nearest deadline.
+// ownKey is the context key for finding the innermost *deadline in a context chain.
 type ownKey struct{}
 
 func own(ctx context.Context) *deadline {
@@ -108,8 +108,8 @@ func (c *deadline) Value(key any) any {
 	return c.parent.Value(key)
 }
 
-// AfterFunc calls f when the context has ended, but never before AfterFunc has returned. The reason
-// is that the standard library holds a lock during AfterFunc, and f needs this lock.
+// AfterFunc arranges for f to be called when the context ends. It never calls f synchronously:
+// package context calls AfterFunc while holding a mutex that f also locks.
 func (c *deadline) AfterFunc(f func()) (stop func() bool) {
 	if c.err != nil {
 		go f()

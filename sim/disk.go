@@ -148,7 +148,7 @@ func (w *World) Break(ctx context.Context, id, name string, f cluster.Disk) erro
 	}
 	if err == nil {
 		n.fs.effects = append(n.fs.effects, diskEffect{id, f})
-		n.logf("its disk: %s", f.Fault)
+		n.logf("disk fault injected: %s", f.Fault)
 	}
 	return err
 }

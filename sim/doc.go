@@ -1,6 +1,6 @@
 // Package sim runs the bundled stores in a simulated cluster, with simulated networks, disks and
-// clocks. Time is simulated too, so a run of 60 s takes much less. Only one goroutine runs at a
-// time. The runner, the clients, the faults and the checkers are the same as in the other
+// clocks. Time is simulated too, so a run of 60 s takes far less real time. Only one goroutine runs
+// at a time. The runner, the clients, the faults and the checkers are the same as in the other
 // environments: World implements cluster.Cluster, with all optional capabilities, and
 // cluster.Runtime.
 //

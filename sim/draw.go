@@ -2,8 +2,8 @@ package sim
 
 import "github.com/faultline-dev/faultline/options"
 
-// Draw returns a configuration in which the seed has chosen some parameters of the network, the disks
-// and the clocks. The caller sets System and Names.
+// Draw returns a Config with random network, disk and clock parameters derived from seed. The
+// caller must set System and Names.
 func Draw(seed uint64) Config {
 	c := Config{Seed: seed}
 	for name, value := range options.Vary(seed, Options()[:len(basics())]) {

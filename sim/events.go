@@ -78,15 +78,15 @@ func (w *World) at(t time.Duration, do action) {
 	w.events.push(event{max(t, w.now), w.seq, do})
 }
 
-// These constants limit the number of messages between nodes. Otherwise, a faulty store that sends
-// more and more messages could stop the simulation.
+// These constants limit the number of messages between nodes, so that a message storm in a buggy
+// store cannot hang the simulation.
 const (
 	framesFree    = 100_000
 	framesPair    = 500 // per simulated second
 	framesRequest = 60  // per node
 )
 
-// framesMost returns how many messages may have arrived by the current time.
+// framesMost returns the current limit on the total number of delivered messages.
 func (w *World) framesMost() uint64 {
 	n := uint64(len(w.nodes))
 	return framesFree + uint64(w.now/time.Second)*n*n*framesPair + w.requests*n*framesRequest //nolint:gosec // positive

@@ -26,15 +26,16 @@ type Step struct {
 	Output  replica.Output
 	Synced  uint64 // the last save that is on disk
 	Skewed  bool   // a fault has changed some node's clock, now or earlier
-	// Audit is true in a few steps, in which there is time for expensive checks.
+	// Audit is true if expensive checks should run in this step. It is set only occasionally.
 	Audit bool
 
 	node           *node
 	saved, durable [][]byte // all records that the replica has saved, and those that are synced
-	size, credit   int      // bytes in saved, and how many of them an audit may read
+	size, credit   int      // total bytes saved, and the budget for the next audit
 }
 
-// Each step lets audits read auditCredit bytes. An audit counts as auditCost bytes plus the records.
+// Expensive checks (audits) are rate-limited. Each step earns auditCredit units, and an audit costs
+// auditCost units plus one per byte of saved records.
 const (
 	auditCredit = 32
 	auditCost   = 6000
@@ -62,10 +63,11 @@ func (s *Step) save(records [][]byte) {
 	}
 }
 
-// Restarted returns a new replica with everything that the node has saved. The node is not affected.
+// Restarted returns a new replica recovered from all of the node's saved records, as after a
+// restart. The node itself is not affected.
 func (s *Step) Restarted() (replica.Replica, error) { return s.node.replica(0, s.saved, nil) }
 
-// Crashed is like Restarted, but the replica lacks the saves that are not synced yet.
+// Crashed is like Restarted, but drops unsynced records, as a power failure would.
 func (s *Step) Crashed() (replica.Replica, error) { return s.node.replica(0, s.durable, nil) }
 
 // violation returns a violation by a node. The explanation begins with the node's name.
@@ -85,18 +87,17 @@ func (w *World) violated(v cluster.Violation) {
 	}
 }
 
-// LivenessBound is the maximum time for which clients must ask a node until it responds again, when
-// all faults were reverted.
+// LivenessBound is how long a node may keep failing requests after all faults are reverted.
 const LivenessBound = 5 * time.Second
 
-// askingGap is the most that the time between two requests counts towards LivenessBound. A node
-// that gets no requests cannot show that it works.
+// askingGap caps how much of the idle time between two requests counts towards LivenessBound. A
+// node should not be blamed for time in which it received no requests.
 const askingGap = time.Second
 
 // liveness records whether a node has responded since the last fault was reverted.
 type liveness struct {
 	last   time.Duration // when the latest request arrived; 0 if there was none
-	waited time.Duration // for how long clients have asked before a request succeeded
+	waited time.Duration // how long requests kept failing before the first success
 	served bool
 }
 

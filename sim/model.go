@@ -10,7 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/stores/kv"
 )
 
-// model is a state that a key of a correct store may have. It shares no logic with package kv.
+// model is one possible state of a key in a correct store. It shares no logic with package kv.
 type model struct {
 	value          string // "" if there is none
 	version        int64  // of the last change
@@ -19,10 +19,10 @@ type model struct {
 	expires, until interval // when the value and the lock end; zero if they never do
 }
 
-// interval contains a time that a client cannot know exactly, in ns.
+// interval is a lower and an upper bound on a point in time, in nanoseconds.
 type interval struct{ from, to int64 }
 
-// after returns the interval in which a time to live ends.
+// after returns the bounds on the expiry time of a TTL that starts within i.
 func (i interval) after(ttl int64) interval {
 	if ttl == 0 {
 		return interval{}
@@ -30,7 +30,7 @@ func (i interval) after(ttl int64) interval {
 	return interval{i.from + ttl, i.to + ttl}
 }
 
-// passed returns the possible answers to the question whether the time has passed.
+// passed reports whether time i has passed: {true}, {false}, or both if the intervals overlap.
 func (i interval) passed(now interval) []bool {
 	switch {
 	case i == interval{} || now.to < i.from:
@@ -41,8 +41,8 @@ func (i interval) passed(now interval) []bool {
 	return []bool{false, true}
 }
 
-// advance returns the states that a key may have after a successful command. If there are none,
-// the result x is wrong.
+// advance returns the possible states of a key after command c returned x. An empty slice means
+// that no correct store could have returned x.
 func advance(before []model, now interval, c *kv.Command, x *kv.Result) (after []model) {
 	for _, old := range before {
 		for _, expired := range old.expires.passed(now) {

@@ -42,7 +42,7 @@ func (l *link) set(h effect, on bool) {
 	}
 }
 
-// combine returns the shape of a link that has the two shapes a and b at the same time.
+// combine returns the combined effect of two faults on the same link.
 func combine(a, b cluster.Shape) cluster.Shape {
 	either := func(p, q float64) float64 { return 1 - (1-p)*(1-q) }
 	a.Delay += b.Delay
@@ -55,8 +55,8 @@ func combine(a, b cluster.Shape) cluster.Shape {
 	return a
 }
 
-// backlog is the maximum time that a message waits for a link with limited speed. Messages that
-// would have to wait longer are lost.
+// backlog is the maximum queueing delay on a rate-limited link. Messages that would wait longer are
+// dropped.
 const backlog = 500 * time.Millisecond
 
 // passage is what happens to one message on its way over a link.
@@ -221,8 +221,8 @@ func (w *World) release(id string) {
 	w.letGo()
 }
 
-// letGo is called when a fault was reverted. It lets the messages that this fault has delayed
-// arrive earlier, but keeps the order of the messages.
+// letGo reschedules messages in flight after a fault is reverted. It removes the fault's delay but
+// preserves message order.
 func (w *World) letGo() {
 	var frames []*event
 	for i := range w.events {

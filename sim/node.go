@@ -38,7 +38,7 @@ type node struct {
 	live    liveness
 	step    Step
 
-	leads  bool     // the node was the leader when look was last called
+	leads  bool     // whether the node was leader at the last call to n.look
 	voters []string // the members at that time
 
 	role string // the last role that was written to the log
@@ -95,7 +95,7 @@ func (n *node) boot() error {
 	return nil
 }
 
-// replica creates the logic of the node from records.
+// replica creates a replica for this node from log records.
 func (n *node) replica(seed uint64, records [][]byte, damage error) (replica.Replica, error) {
 	c := &n.w.cfg
 	return c.System.Boot(Boot{Name: n.name, Names: c.Names, Seed: seed, Records: records, Damage: damage, Tick: c.Tick, Round: c.round()})
@@ -122,7 +122,7 @@ func (n *node) logf(format string, args ...any) {
 	}
 }
 
-// time returns the time of the node's clock as the process reads it.
+// time returns the node's current time as the process reads it.
 func (n *node) time() time.Duration {
 	now := n.clock.at(n.w.now)
 	if !n.w.cfg.System.Backwards {
@@ -193,7 +193,7 @@ func (n *node) guard() {
 	}
 }
 
-// flush performs what the replica wants to do: write to disk, send messages and reply to clients.
+// flush carries out the replica's output: it writes to disk, sends messages and replies to clients.
 func (n *node) flush() {
 	out := n.r.Output()
 	n.saves = append(n.saves, out.Saves...)

@@ -16,7 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/sim"
 )
 
-// seen is what can be observed in a time span of a run without the nemesis.
+// seen holds observations about part of a run, made independently of the nemesis.
 type seen struct {
 	// Messages from n1 to n2.
 	sent, lost, late, twice, damaged int

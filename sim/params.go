@@ -11,41 +11,41 @@ import (
 	"github.com/faultline-dev/faultline/stores/replica"
 )
 
-// param is a parameter of the simulator. A correct store must tolerate all values from least to
-// most. The function field returns a pointer to the parameter in a configuration.
+// param is a simulator parameter. A correct store must tolerate any value in the range [least,
+// most]. The field callback returns a pointer to the corresponding Config field.
 type param struct {
 	name, def, least, most string
 	doc                    string
 	field                  func(*Config) any
 }
 
-// params returns all parameters. Those that are not in basics suit only the bundled stores.
+// params returns all parameters: the basic ones, plus those that apply only to the bundled stores.
 func params() []param {
 	return append(basics(), []param{
 		{"net-late", "0", "0", "0.1", "probability that a message between nodes, or a copy of it, arrives up to 3 s late", func(c *Config) any { return &c.Net.Late }},
-		{"sync-stall", "0", "0", "0.01", "probability that a sync of the disk takes up to 1 s longer", func(c *Config) any { return &c.SyncStall }},
-		{"batch-events", "0", "0", "0.7", "probability that a node handles its next event before it sends and saves anything", func(c *Config) any { return &c.Batch }},
-		{"transfers", "0", "0", "3", "how often per second an operator asks the leader to hand over to another node", func(c *Config) any { return &c.Transfers }},
+		{"sync-stall", "0", "0", "0.01", "probability that a disk sync takes up to 1 s longer", func(c *Config) any { return &c.SyncStall }},
+		{"batch-events", "0", "0", "0.7", "probability that a node defers its messages and disk writes until after its next event", func(c *Config) any { return &c.Batch }},
+		{"transfers", "0", "0", "3", "leadership transfers requested per second", func(c *Config) any { return &c.Transfers }},
 		{"bursts", "0", "0", "1", "probability that many writes arrive at once when links are cut or a node is paused", func(c *Config) any { return &c.Bursts }},
-		{"commands", "0", "0", "1000", "maximum commands per second of the simulator's own client, which mixes all kinds of commands on its own keys", func(c *Config) any { return &c.Commands }},
+		{"commands", "0", "0", "1000", "maximum commands per second from the simulator's built-in client, which sends random commands to separate keys", func(c *Config) any { return &c.Commands }},
 	}...)
 }
 
-// basics returns the parameters that suit every simulated system.
+// basics returns the parameters that apply to every simulated system.
 func basics() []param {
 	return []param{
 		{"net-delay", "1ms", "50us", "5ms", "minimum delay of a message between nodes", func(c *Config) any { return &c.Net.Least }},
-		{"net-jitter", "1ms", "50us", "10ms", "mean of the random additional delay of a message between nodes", func(c *Config) any { return &c.Net.Mean }},
+		{"net-jitter", "1ms", "50us", "10ms", "mean random delay added to a message between nodes", func(c *Config) any { return &c.Net.Mean }},
 		{"net-loss", "0", "0", "0.1", "probability that a message between nodes is lost", func(c *Config) any { return &c.Net.Loss }},
 		{"net-duplicate", "0", "0", "0.3", "probability that a message between nodes arrives twice", func(c *Config) any { return &c.Net.Duplicate }},
 		{"net-reorder", "0", "0", "0.3", "probability that a message between nodes arrives after later messages", func(c *Config) any { return &c.Net.Reorder }},
 		{"client-delay", "2ms", "100us", "20ms", "minimum delay of a message between a client and a node", func(c *Config) any { return &c.Net.ClientLeast }},
-		{"client-jitter", "4ms", "100us", "20ms", "mean of the random additional delay of a message between a client and a node", func(c *Config) any { return &c.Net.ClientMean }},
+		{"client-jitter", "4ms", "100us", "20ms", "mean random delay added to a message between a client and a node", func(c *Config) any { return &c.Net.ClientMean }},
 		{"far-node", "0s", "0s", "20ms", "additional delay of all messages from one of the nodes", func(c *Config) any { return &c.Far }},
-		{"sync", "500us", "50us", "5ms", "minimum duration of a sync of the disk", func(c *Config) any { return &c.SyncLeast }},
-		{"sync-jitter", "1500us", "50us", "10ms", "mean of the random additional duration of a sync of the disk", func(c *Config) any { return &c.SyncMean }},
+		{"sync", "500us", "50us", "5ms", "minimum duration of a disk sync", func(c *Config) any { return &c.SyncLeast }},
+		{"sync-jitter", "1500us", "50us", "10ms", "mean random delay added to a disk sync", func(c *Config) any { return &c.SyncMean }},
 		{"slow-disk", "0s", "0s", "50ms", "additional duration of a sync on one of the nodes", func(c *Config) any { return &c.SlowDisk }},
-		{"clock-error", "0", "0", "0.01", "maximum error of the speed of a node's clock", func(c *Config) any { return &c.Drift }},
+		{"clock-error", "0", "0", "0.01", "maximum drift of a node's clock; 0.01 is 1 %", func(c *Config) any { return &c.Drift }},
 		{"tick", "10ms", "5ms", "10ms", "interval between two ticks of a node", func(c *Config) any { return &c.Tick }},
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/faultline-dev/faultline/stores/replica"
 )
 
-// Paxos returns the bundled Paxos store. bug is the name of a bug to plant, from the store's
-// catalogue; "" means none. given contains parameters of the store by name; see paxos.Params.
+// Paxos returns the bundled Paxos store with the named bug planted, or with no bug if the name is
+// empty. The map sets store parameters by name; see paxos.Params.
 func Paxos(bug string, given map[string]string) (System, error) {
 	info, err := paxos.LookupBug(bug)
 	if err != nil {
@@ -61,7 +61,8 @@ func (paxosInvariants) Stepped(step *Step) *cluster.Violation {
 	return nil
 }
 
-// contradicts reports whether a node that has just started lacks what a message of its own relies on.
+// contradicts reports whether r, a replica recovered after a crash, has forgotten the ballot,
+// promise or accepted value that it sent in m.
 func contradicts(r *paxos.Replica, m *paxos.Message) bool {
 	promised, accepted, _ := r.Register(m.Key)
 	switch m.Type {

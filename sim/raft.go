@@ -15,8 +15,8 @@ const (
 	raftHeartbeat = 5
 )
 
-// Raft returns the bundled Raft store. bug is the name of a bug to plant, from the store's
-// catalogue; "" means none. given contains parameters of the store by name; see raft.Params.
+// Raft returns the bundled Raft store with the named bug planted, or with no bug if the name is
+// empty. The map sets store parameters by name; see raft.Params.
 func Raft(bug string, given map[string]string) (System, error) {
 	info, err := raft.LookupBug(bug)
 	if err != nil {
@@ -31,8 +31,8 @@ func Raft(bug string, given map[string]string) (System, error) {
 		Boot: func(b Boot) (replica.Replica, error) {
 			c := cfg
 			c.Core.ID, c.Core.Voters, c.Core.Seed, c.Core.TickLength = b.Name, b.Names, b.Seed, b.Tick
-			// An election can succeed only if the timeout is much longer than a round of messages
-			// (Raft §5.6).
+			// An election can succeed only if the timeout is much longer than a round trip (Raft
+			// §5.6).
 			c.Core.ElectionTicks = max(c.Core.ElectionTicks, int(4*b.Round/b.Tick))
 			c.Core.HeartbeatTicks = min(c.Core.HeartbeatTicks, c.Core.ElectionTicks/3)
 			return raft.NewReplica(c, b.Records, b.Damage)

@@ -8,9 +8,9 @@ import (
 	"github.com/faultline-dev/faultline/stores/raft"
 )
 
-// Many bugs harm a client only if several rare events follow, such as a power failure at the right
-// moment and the election of the right node. The checks in this file do not wait for these events.
-// They report states in which the events would do harm.
+// Many bugs become visible to clients only after several rare events, such as a badly timed power
+// failure followed by the election of a particular node. The checks in this file do not wait for
+// that to happen. They report any state in which such events would violate safety.
 
 // pendingSave is the state that will be on disk when a save is synced.
 type pendingSave struct {
@@ -18,8 +18,8 @@ type pendingSave struct {
 	state raft.Persistent
 }
 
-// follow updates what the node has in memory and on disk. It reports whether more has changed than
-// further entries of the same term.
+// follow updates s with the node's in-memory and on-disk state. It reports whether anything changed
+// besides new log entries in the same term.
 func (s *shadow) follow(step *Step) bool {
 	old, damaged := s.state, s.disk.Damaged
 	s.state = s.replica.Core().Persistent()
@@ -56,8 +56,8 @@ func (v *raftInvariants) lacks(log raft.Persistent, entry place) bool {
 	return at.index < entry.index || at.term != entry.term
 }
 
-// checkCopies checks that no node could be elected without a committed entry, whichever nodes lose
-// power before.
+// checkCopies checks that every node that could win an election has the given committed entry. This
+// must hold even if some nodes first lose power.
 func (v *raftInvariants) checkCopies(entry place) *cluster.Violation {
 	for _, candidate := range v.nodes {
 		log := candidate.disk
@@ -73,19 +73,18 @@ func (v *raftInvariants) checkCopies(entry place) *cluster.Violation {
 	return nil
 }
 
-// checkVotes checks that, after a power failure, no majority could vote again in the term of a new
-// leader.
+// checkVotes checks that a majority has persisted its vote for a new leader. Otherwise a power
+// failure would allow a second leader in the same term.
 func (v *raftInvariants) checkVotes(leader *shadow) *cluster.Violation {
 	vote := raft.HardState{Term: leader.state.Term, Vote: leader.name}
 	bound := func(s *shadow) bool { return s.disk.Damaged || s.disk.Term > vote.Term || s.disk.HardState == vote }
 	if v.majority(leader.state.Voters, bound) {
 		return nil
 	}
-	return violation("durability", leader.name, "became leader of term %d, but no majority has a vote for it on disk (Raft §5.2)", vote.Term)
+	return violation("durability", leader.name, "became leader of term %d, before a majority had persisted their votes for it (Raft §5.2)", vote.Term)
 }
 
-// checkLease checks that there is no newer leader while a leader has a lease, and that none could
-// be elected.
+// checkLease checks that while a leader holds a lease, no newer leader exists or could be elected.
 func (v *raftInvariants) checkLease(step *Step, s *shadow) *cluster.Violation {
 	replaced := v.newest > s.term
 	if s.role != raft.Leader || step.Skewed || !replaced && !v.unsettled && !step.Audit {
@@ -95,15 +94,15 @@ func (v *raftInvariants) checkLease(step *Step, s *shadow) *cluster.Violation {
 	switch {
 	case !s.replica.Core().HasLease():
 	case replaced:
-		return violation("unsafe-lease", step.Name, "has a lease in term %d, but %s has become leader of term %d (diss. §6.4.1)", s.term, v.leaders[v.newest], v.newest)
+		return violation("unsafe-lease", step.Name, "has a lease in term %d, but %s has become leader of term %d (Raft thesis §6.4.1)", s.term, v.leaders[v.newest], v.newest)
 	case v.majority(s.state.Voters, func(o *shadow) bool { return o.replica.Core().WouldVote() }):
-		return violation("unsafe-lease", step.Name, "has a lease in term %d, but a majority would vote for another leader (diss. §6.4.1)", s.term)
+		return violation("unsafe-lease", step.Name, "has a lease in term %d, but a majority would vote for another leader (Raft thesis §6.4.1)", s.term)
 	}
 	return nil
 }
 
-// audit checks that a restart would restore the node's state, and that nodes have the same data
-// after the same entries.
+// audit checks that a restart would restore the node's state, and that nodes with the same applied
+// index have the same data.
 func (v *raftInvariants) audit(step *Step, s *shadow) *cluster.Violation {
 	if s.state.Damaged {
 		return nil

@@ -39,8 +39,7 @@ func (e *echo) Output() replica.Output {
 
 func (e *echo) Status() replica.Status { return replica.Status{} }
 
-// TestStormEnds checks that messages that cause ever more messages end the run early, with a
-// violation of their own.
+// TestStormEnds checks that a message storm ends the run early and is reported as a violation.
 func TestStormEnds(t *testing.T) {
 	w := sim.New(sim.Config{Names: names(2), Seed: 1, System: sim.System{
 		Name: "echo",

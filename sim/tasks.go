@@ -16,7 +16,7 @@ type task struct {
 	waiting []*waiter // tasks that wait until this one has ended
 }
 
-// errStopped is the value of the panic that ends a waiting task when the World is closed.
+// errStopped is the panic value used to unwind blocked tasks when the World is closed.
 var errStopped = errors.New("sim: the simulation has ended")
 
 // fire starts or resumes the task.
@@ -69,10 +69,10 @@ func (w *World) Go(f func()) (wait func()) {
 	}
 }
 
-// waiter lets a task wait until another task wakes it, until a given time, or until its context
-// ends. If the test itself waits, it processes the events of the simulation in the meantime.
+// waiter blocks a task until it is woken, a timeout expires, or its context ends. If the caller is
+// the main goroutine rather than a task, it runs the event loop while it waits.
 type waiter struct {
-	t     *task           // nil if the test itself waits
+	t     *task           // nil if the main goroutine is waiting
 	ctx   context.Context //nolint:containedctx // the wait ends when this context ends
 	until time.Duration
 	timed bool
@@ -122,7 +122,7 @@ func (x *waiter) wake(w *World) {
 	}
 }
 
-// wait lets the caller wait until wake is called.
+// wait blocks until wake is called.
 func (x *waiter) wait(w *World) {
 	v := own(x.ctx)
 	if v != nil {

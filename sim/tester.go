@@ -15,8 +15,8 @@ import (
 	"github.com/faultline-dev/faultline/stores/replica"
 )
 
-// repeat starts a task that calls f with random pauses, at most about `rate` times per second. The
-// task ends when all faults were reverted, or with the cluster.
+// repeat starts a task that calls f at random intervals, at roughly the given rate per second. The
+// task ends when the last fault has been reverted or the cluster stops.
 func (w *World) repeat(ctx context.Context, rate float64, f func()) {
 	if rate <= 0 {
 		return
@@ -47,9 +47,9 @@ func (w *World) transfer() {
 	w.ask(w.leader(), replica.Request{Admin: &replica.Admin{Transfer: oneOf(w, w.cfg.Names...)}})
 }
 
-// burst sometimes sends up to 64 writes to a leader, and ignores the replies. It is called when a
-// fault begins. Other clients wait for each reply, so they never cause long queues, or logs that
-// differ in many entries.
+// burst is called when a fault begins. With probability Config.Bursts, it sends up to 64 writes to
+// a leader without waiting for replies. This produces long queues and widely diverging logs, which
+// clients that wait for each reply never do.
 func (w *World) burst() {
 	if !w.chance(w.cfg.Bursts) {
 		return
@@ -60,9 +60,9 @@ func (w *World) burst() {
 	}
 }
 
-// tester is a client that does what no workload does. It mixes all kinds of commands on one key,
-// such as an addition to a value that expires, and repeats commands at other nodes with a session.
-// It sends one command at a time, and compares each result with a model.
+// tester is the simulator's built-in client, which covers cases that the workloads miss. It mixes
+// all kinds of commands on one key, for example incrementing a value that has a TTL, and retries
+// commands on other nodes. It sends one command at a time and checks each result against a model.
 type tester struct {
 	w            *World
 	keys         int     // number of the current key
@@ -73,10 +73,10 @@ type tester struct {
 }
 
 const (
-	// testerCommands is the number of commands on each key. The Paxos store recognizes a late copy of
-	// a command only among the last 16 commands of its key.
+	// testerCommands is the number of commands per key. It is 16 because the Paxos store
+	// deduplicates only the last 16 commands of a key.
 	testerCommands = 16
-	// testerTries is how often a command with a session is sent.
+	// testerTries is the maximum number of attempts for a command that has a session.
 	testerTries = 4
 )
 
@@ -102,11 +102,11 @@ func (t *tester) next() {
 		fields("ok", r.OK, "value", string(r.Value), "version", r.Version, "owner", r.Owner, "token", r.Token)))
 	if t.possible = advance(t.possible, w.clocksSince(from), c, r); len(t.possible) == 0 {
 		w.violated(cluster.Violation{Name: "wrong-result", Nodes: []string{node.name}, Explain: fmt.Sprintf(
-			"%s gave an impossible result for the last of these commands of the simulator's own client: %s", node.name, strings.Join(t.log, "; "))})
+			"%s returned an impossible result to the simulator's built-in client; see the last of these commands: %s", node.name, strings.Join(t.log, "; "))})
 	}
 }
 
-// fields formats pairs of a name and a value. It omits empty texts and zeros.
+// fields formats name-value pairs, omitting empty strings and zeros.
 func fields(pairs ...any) string {
 	var b []byte
 	for i := 0; i < len(pairs); i += 2 {
@@ -117,7 +117,7 @@ func fields(pairs ...any) string {
 	return string(b)
 }
 
-// clocksSince returns the times that the nodes' clocks may have shown between `from` and now.
+// clocksSince returns bounds on what any node's clock has shown since the given time.
 func (w *World) clocksSince(from time.Duration) interval {
 	if w.skewed {
 		return interval{0, math.MaxInt64 / 2}
@@ -125,7 +125,7 @@ func (w *World) clocksSince(from time.Duration) interval {
 	return interval{int64(float64(from) * (1 - w.cfg.Drift)), int64(float64(w.now) * (1 + w.cfg.Drift))}
 }
 
-// newKey continues with an unused key and other kinds of commands. Sometimes it changes the session.
+// newKey switches to a fresh key and a new random mix of commands, and sometimes to a new session.
 func (t *tester) newKey() {
 	w := t.w
 	t.keys++
@@ -145,8 +145,8 @@ func (t *tester) newKey() {
 	}
 }
 
-// send sends a request to a random node. If the command has a session, send repeats it after an
-// unknown outcome, and sometimes as if the reply had been lost.
+// send sends a request to a random node. A command with a session is retried if its outcome is
+// unknown. It is sometimes retried after a success too, to simulate a lost reply.
 func (t *tester) send(q replica.Request) (replica.Reply, *node) {
 	for try := 1; ; try++ {
 		n := oneOf(t.w, t.w.nodes...)

@@ -22,8 +22,7 @@ type Boot struct {
 	Records [][]byte
 	Damage  error // not nil if the disk has lost records that were synced
 	Tick    time.Duration
-	// Round is the usual maximum time for a request to another node and its reply, including a sync
-	// of the disk.
+	// Round is a typical upper bound on the round-trip time between nodes, including one disk sync.
 	Round time.Duration
 }
 
@@ -36,23 +35,23 @@ type System struct {
 	Invariants func() Invariants
 	// Label describes a message in a few words.
 	Label func(payload []byte) string
-	// Backwards is true if nodes can see their clock go backwards. Otherwise, it stands still until
-	// it is right again, as for the real servers of the bundled stores.
+	// Backwards is true if nodes can see their clock go backwards. If false, a clock that is set
+	// back appears frozen until it catches up, as it does in the bundled stores' real servers.
 	Backwards bool
 }
 
 // Net describes the network without faults.
 type Net struct {
-	// The delay of a message between nodes is Least plus a random time. Mean is the average of this
-	// random time.
+	// Least is the minimum delay of a message between nodes. Mean is the mean of the random delay
+	// added to it.
 	Least, Mean time.Duration
-	// ClientLeast and ClientMean describe the delay of messages between clients and nodes in the
-	// same way.
+	// ClientLeast and ClientMean are like Least and Mean, for messages between clients and nodes.
 	ClientLeast, ClientMean time.Duration
 	// Loss, Duplicate and Reorder are the probabilities that a message between nodes is lost,
 	// duplicated or reordered.
 	Loss, Duplicate, Reorder float64
-	// Late is the probability that such a message, or a copy of it, arrives up to 3 s late.
+	// Late is the probability that a message between nodes, or a copy of it, arrives up to 3 s
+	// late.
 	Late float64
 }
 
@@ -65,24 +64,25 @@ type Config struct {
 	// A sync of a disk takes SyncLeast plus a random time. SyncMean is the average of this random
 	// time.
 	SyncLeast, SyncMean time.Duration
-	// In clusters of at least 3 nodes, one node can be slower than the others: SlowDisk is added to
-	// each sync of its disk, and Far to the delay of each message that it sends.
+	// SlowDisk and Far make one node slower than the others, in clusters of 3 or more. SlowDisk is
+	// its extra delay per disk sync, and Far its extra delay per outgoing message.
 	SlowDisk, Far time.Duration
 	// Tick is the interval between two ticks of a node, measured by the node's clock.
 	Tick time.Duration
-	// Drift is the maximum error of the speed of a node's clock. With 0.01, each clock runs up to
+	// Drift is the maximum drift of a node's clock; 0.01 is 1 %. With 0.01, each clock runs up to
 	// 1 % too fast or too slow. Each node gets a random speed within this limit.
 	Drift float64
 	// SyncStall is the probability that a sync takes up to 1 s longer.
 	SyncStall float64
-	// Batch is the probability that a node handles its next event before it sends and saves anything.
+	// Batch is the probability that a node defers its messages and disk writes until after its next
+	// event.
 	Batch float64
-	// Transfers is how often per second an operator asks the leader to hand over to another node.
-	// Commands is the maximum rate of the simulator's own client; see tester.
+	// Transfers is the number of leadership transfers requested per second. Commands is the maximum
+	// request rate of the simulator's built-in client; see tester.
 	Transfers, Commands float64
 	// Bursts is the probability that many writes arrive when links are cut or a node is paused.
 	Bursts float64
-	// Reads is the read mode of requests that do not specify a read mode.
+	// Reads is the default read mode.
 	Reads replica.Reads
 	// If Keep is set, the nodes' logs and all messages are recorded, for the reports.
 	Keep bool
@@ -120,7 +120,8 @@ type World struct {
 	message  []cluster.Message
 }
 
-// New creates a World. The World processes events only while the caller waits.
+// New creates a World. The simulation advances only while the caller is blocked in a method such as
+// Sleep.
 func New(cfg Config) *World {
 	cfg.defaults()
 	w := &World{cfg: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, 0x73696d)), index: map[string]int{}, answered: map[kv.Op]bool{}}
@@ -217,13 +218,13 @@ func (w *World) Logs(_ context.Context, name string) (map[string]io.ReadCloser, 
 	return map[string]io.ReadCloser{"node.log": io.NopCloser(bytes.NewReader(n.text.Bytes()))}, nil
 }
 
-// exponential returns least plus a random time with the given mean (exponentially distributed, and
-// at most 20 times the mean).
+// exponential returns a minimum duration plus an exponentially distributed one, which is capped at
+// 20 times its mean.
 func (w *World) exponential(least, mean time.Duration) time.Duration {
 	return least + min(time.Duration(w.rng.ExpFloat64()*float64(mean)), 20*mean)
 }
 
-// spread returns a random time between least and most. Each order of magnitude is equally likely.
+// spread returns a log-uniformly distributed duration in [least, most].
 func (w *World) spread(least, most time.Duration) time.Duration {
 	return time.Duration(float64(least) * math.Pow(float64(most)/float64(least), w.rng.Float64()))
 }

@@ -1,9 +1,9 @@
-# Real stores in containers, under twelve minutes.
+# Tests real systems in containers. Takes less than twelve minutes.
 name: ci
-description: Real systems and the bundled Raft store in containers, under faults; each sound where it must be, and caught where it cannot be.
+description: Real systems and the bundled Raft store in containers, under faults. Safe configurations must pass, and unsafe ones must show anomalies.
 budget: 12m
 defaults:
-  retries-unknown: 1 # a busy machine can leave a run without the successes that it needs
+  retries-unknown: 1 # on a busy machine, too few operations may succeed
   workload: register
   on: docker
   time: 20s
@@ -60,7 +60,7 @@ runs:
     keys: 3
     rate: 100
     time: 12s
-    nemesis: none # the tests of the client have faults
+    nemesis: none # the client's own tests cover faults
     opts: {producer: transactional, consumer: subscribe, timeout: 3s, min-ok: 5}
     expect: valid
   - name: etcd's guarded lock
@@ -74,7 +74,7 @@ runs:
     system: redis
     workload: lock
     nodes: 1
-    keys: 3 # fewer than clients, or each has a lock of its own
+    keys: 3 # fewer keys than clients, so that clients compete for locks
     time: 15s
     opts: {mode: single}
     nemesis: pause:clients

@@ -1,12 +1,12 @@
-# Sound configurations under every fault that they must bear: any alarm would be the
-# harness'. `make controls` runs it.
+# Correct configurations under faults that they must tolerate. Any anomaly would be a bug in
+# faultline. Run this suite with `make controls`.
 name: controls
-description: Sound configurations under partition, kill, pause and pause:clients, 5 runs of 30 s each; any anomaly would be a false alarm.
+description: Correct configurations under partition, kill, pause and pause:clients, 5 runs of 30 s each; any anomaly would be a false alarm.
 defaults:
   on: docker
   time: 30s
   interval: 7s
-  rate: 400 # a machine that is busy otherwise is to keep up
+  rate: 400 # low enough for a busy machine
   nemesis: [partition, kill, pause, pause:clients]
   opts: {min-ok: 10}
   repeat: 5 of 5
@@ -34,4 +34,4 @@ runs:
     workload: cache
     matrix:
       system: [raft, paxos]
-    nemesis: [partition, kill, pause] # a cache has no step that a stalled client could be late with
+    nemesis: [partition, kill, pause] # pause:clients does not apply to the cache workload

@@ -1,9 +1,9 @@
-# Under two minutes, without Docker: does faultline find what it must, and nothing else?
+# Checks that faultline finds planted bugs and raises no false alarms. Under two minutes, no Docker.
 name: smoke
-description: The bundled stores on local processes and in the simulator, sound and with planted bugs.
+description: The bundled stores on local processes and in the simulator, with and without planted bugs.
 budget: 2m
 defaults:
-  retries-unknown: 1 # a busy machine can leave a run without the successes that it needs
+  retries-unknown: 1 # on a busy machine, too few operations may succeed
   system: raft
   workload: register
   on: local

@@ -1,8 +1,8 @@
-# Long runs of what must never raise an alarm.
+# Run this suite with `make soak`.
 name: soak
-description: Long runs of sound configurations; any anomaly is news.
+description: Long runs of correct configurations; no anomaly is expected.
 defaults:
-  retries-unknown: 1 # a busy machine can leave a run without the successes that it needs
+  retries-unknown: 1 # on a busy machine, too few operations may succeed
   workload: register
   time: 5m
   repeat: 12 of 12

@@ -94,9 +94,9 @@ func (m model) held(l cluster.Link) Held {
 }
 
 // Overlap starts, replaces and reverts overlapping faults in random order. After each step it
-// checks that every link has exactly the effects of the active faults. The parameter held must
-// return the effects that the network applies to a link. At the end, Overlap reverts all faults and
-// checks that no effects remain.
+// checks that every link has exactly the effects of the active faults. The held callback must
+// return the effects that the network currently applies to a link. At the end, Overlap reverts all
+// faults and checks that no effects remain.
 func Overlap(t *testing.T, net Network, nodes []string, seed uint64, steps int, held func(cluster.Link) Held) {
 	t.Helper()
 	o := &overlap{net: net, rng: rand.New(rand.NewPCG(seed, 1)), links: Links(nodes), model: model{}, held: held}

@@ -52,11 +52,11 @@ func Names(n int) []string {
 const logName = "node.log"
 
 const (
-	// settleMax is the time limit for a started process to listen on its ports.
+	// settleMax is the timeout for a started process to listen on its ports.
 	settleMax = 5 * time.Second
-	// signalMax is the time limit for a signal to take effect.
+	// signalMax is the timeout for a signal to take effect.
 	signalMax = 10 * time.Second
-	// downMax is the time limit for Down.
+	// downMax is the timeout for Down.
 	downMax = 20 * time.Second
 )
 

@@ -15,10 +15,10 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 )
 
-// programName is the name of a node's only program in the evidence of a run.
+// programName is the name under which Describe and Archive report a node's process.
 const programName = "db"
 
-// Describe implements cluster.Describer. It omits variables that the process inherits.
+// Describe implements cluster.Describer. It omits inherited environment variables.
 func (c *local) Describe(name string) cluster.Pod {
 	p, err := c.node(name)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 
 const (
 	frameMax    = 64 << 20 // a longer frame means that the stream is broken
-	waitingMax  = 8192     // frames that a line may contain, including delayed ones
+	waitingMax  = 8192     // maximum number of delayed frames per relay
 	outgoingMax = 4096     // frames that may wait for the receiver to read them
 	bytesMax    = 64 << 20 // maximum total size of these frames in bytes
 	redialAfter = 5 * time.Millisecond
@@ -26,22 +26,22 @@ const (
 	// Any process on this machine can connect to a relay. These limits bound how much memory such a
 	// process can make faultline use.
 	helloMax   = pieceMax     // size of a connection's first frame, which is kept
-	sendersMax = 64           // open connections of a line
-	pieceMax   = 64 << 10     // memory that is allocated for a frame before more of its data arrives
+	sendersMax = 64           // maximum number of open connections per relay
+	pieceMax   = 64 << 10     // frames are allocated and read in pieces of this size
 	readingMax = 2 * frameMax // total size of a cluster's incomplete frames, without the first piece of each
 )
 
-// kind says what an item on a line is, such as a frame.
+// kind is the type of an item.
 type kind uint8
 
 const (
 	frame  kind = iota // data to be sent to the receiver
 	hello              // a sender has connected
 	goodby             // a sender's connection has ended
-	probe              // part of a measurement: counted at the end of the line, and not sent to the receiver
+	probe              // a test frame; the relay counts it instead of forwarding it
 )
 
-// item is something that passes through a line: a frame, a probe, or the beginning or end of a
+// item is an entry in a relay's queue: a frame, a probe, or a marker for the start or end of a
 // connection.
 type item struct {
 	kind    kind
@@ -53,7 +53,7 @@ type item struct {
 
 	passage
 	due time.Time
-	seq uint64 // number of the item, for the order of items with the same due time
+	seq uint64 // breaks ties between items with the same due time
 }
 
 // line relays the frames in one direction of a link. As on a real network, frames to a dead
@@ -68,10 +68,10 @@ type line struct {
 	mu       sync.Mutex
 	waiting  queue
 	epoch    int // value of wire.epoch for which the due times were computed
-	held     int // total size of waiting in bytes
+	held     int // bytes in the waiting queue
 	seq      uint64
 	sessions int
-	pending  int // total size of the items in out in bytes
+	pending  int // bytes in the out channel
 	conns    conns
 	reading  *atomic.Int64 // size of incomplete frames on all lines of the cluster
 }
@@ -174,17 +174,17 @@ func (l *line) readFrame(r io.Reader, limit int) ([]byte, error) {
 	return b, nil
 }
 
-// submit puts a frame or probe on the line. It returns the number of delivered copies: usually 1,
-// but 0 for a lost frame and 2 for a duplicated one.
+// submit queues an item for delivery, subject to the link's faults. It returns the number of copies
+// queued: usually 1, but 0 if the item is dropped and 2 if it is duplicated.
 func (l *line) submit(it item) int {
 	now := time.Now()
 	body := len(it.data)
 	if it.kind == frame {
-		body -= 4 // the length prefix is never corrupted, since the receiver could not find the next frame
+		body -= 4 // never corrupt the length prefix: that would break the framing
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	copies := l.w.outcomes(now, body, it.kind == hello || it.kind == goodby) // called under the lock, since release computes new due times for all waiting items
+	copies := l.w.outcomes(now, body, it.kind == hello || it.kind == goodby) // under l.mu, to avoid a race with l.release
 	for _, f := range copies {
 		c := it
 		c.passage, c.due = f.passage, f.due
@@ -198,7 +198,7 @@ func (l *line) submit(it item) int {
 	return len(copies)
 }
 
-// enqueue delivers an item when it is due. If too many items are waiting, the item is lost. The
+// enqueue schedules an item for delivery at its due time, or drops it if the queue is full. The
 // caller holds mu.
 func (l *line) enqueue(it item, now time.Time) {
 	if len(l.waiting) == 0 && !it.due.After(now) {
@@ -219,8 +219,8 @@ func (l *line) enqueue(it item, now time.Time) {
 	}
 }
 
-// deliver handles an item at the end of the line: it counts a probe, and passes a frame to the
-// goroutine that writes to the receiver. If the link is cut, the item is lost. The caller holds mu.
+// deliver handles an item that is due. Probes are counted, and frames are handed to the writer
+// goroutine. If the link is cut, the item is dropped. The caller holds mu.
 func (l *line) deliver(it item) {
 	switch {
 	case l.w.isCut():
@@ -271,14 +271,14 @@ func (l *line) release(now time.Time) time.Duration {
 		if it := l.waiting[0]; it.due.After(now) {
 			return it.due.Sub(now)
 		}
-		it := heap.Pop(&l.waiting).(item) //nolint:forcetypeassert // ours
+		it := heap.Pop(&l.waiting).(item) //nolint:forcetypeassert // the queue holds only items
 		l.held -= len(it.data)
 		l.deliver(it)
 	}
 	return time.Hour
 }
 
-// wake makes forward check the due times again, after the link's faults have changed.
+// wake tells the forward goroutine to recompute delivery times after the link's faults change.
 func (l *line) wake() {
 	select {
 	case l.kick <- struct{}{}:
@@ -304,7 +304,7 @@ func (l *line) write(ctx context.Context) {
 	}
 }
 
-// outgoing is a line's connection to the receiver. Only the goroutine write uses it.
+// outgoing is the relay's connection to the receiving node. Only the writer goroutine uses it.
 type outgoing struct {
 	target  string
 	conns   *conns
@@ -364,8 +364,8 @@ func (o *outgoing) dial(ctx context.Context, it item) bool {
 		return false
 	}
 	o.watchers.Go(func() {
-		// The receiver sends nothing. This read returns when the receiver closes the connection, so
-		// that the next frame uses a new connection.
+		// The receiver never writes, so this read blocks until it closes the connection. Close our
+		// end too, so that the next frame triggers a reconnect.
 		_, _ = io.Copy(io.Discard, c)
 		_ = c.Close()
 	})
@@ -430,7 +430,7 @@ func (q *queue) Less(i, j int) bool {
 	return a.due.Before(b.due)
 }
 func (q *queue) Swap(i, j int) { (*q)[i], (*q)[j] = (*q)[j], (*q)[i] }
-func (q *queue) Push(x any)    { *q = append(*q, x.(item)) } //nolint:forcetypeassert // ours
+func (q *queue) Push(x any)    { *q = append(*q, x.(item)) } //nolint:forcetypeassert // the queue holds only items
 func (q *queue) Pop() any {
 	old := *q
 	it := old[len(old)-1]

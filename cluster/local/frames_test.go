@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// TestAnnouncedFramesTakeNoMemory checks that memory is allocated only for the data that arrives, and not for
-// many long frames at once.
+// TestAnnouncedFramesTakeNoMemory checks that a length prefix alone allocates little memory, and
+// that the total size of incomplete frames is bounded.
 func TestAnnouncedFramesTakeNoMemory(t *testing.T) {
 	frame := func(size int) []byte {
 		return append(binary.BigEndian.AppendUint32(nil, uint32(size)), make([]byte, size)...)

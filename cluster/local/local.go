@@ -161,7 +161,7 @@ func (c *local) listen() (net.Listener, error) {
 	return ln, nil
 }
 
-// place creates a node's folders, the relays to the other nodes, and its command.
+// place sets up one node: it creates its folders and outgoing relays, and builds its command line.
 func (c *local) place(name string, ports map[string]map[string]*port) error {
 	dir := filepath.Join(c.cfg.Dir, name)
 	data := filepath.Join(dir, "data")
@@ -249,7 +249,7 @@ func (c *local) down(ctx context.Context) error {
 		errs = append(errs, p.end(ctx))
 	}
 	if c.stop == nil {
-		c.run(ctx) // start relays that never ran, since relays close their ports only when they end
+		c.run(ctx) // Up failed early; start and stop the relays to close their listeners
 	}
 	c.stop()
 	c.relay.Wait()

@@ -16,16 +16,16 @@ import (
 )
 
 const (
-	// probeTries is the number of frames that Reach sends before it considers a link cut. A
-	// degraded link can lose some of them.
+	// probeTries is the number of probes that Reach sends before it considers a link cut. One is
+	// not enough, because a lossy link may drop it.
 	probeTries = 32
-	// probeMax is the time limit for a measurement, in addition to the time for sending.
+	// probeMax is the timeout of a measurement, not counting the time it takes to send the probes.
 	probeMax = 5 * time.Second
 	// stallMax is the time after which a byte stream without progress is considered cut.
 	stallMax = 50 * time.Millisecond
 )
 
-// wiresOf returns the wires of the links.
+// wiresOf looks up the wire (the fault state) of each link.
 func (c *local) wiresOf(links []cluster.Link) ([]*wire, error) {
 	ws := make([]*wire, 0, len(links))
 	for _, l := range links {
@@ -48,8 +48,8 @@ func (c *local) Cut(_ context.Context, id string, links []cluster.Link) error {
 	return nil
 }
 
-// put starts the fault with the given ID on the wires ws, and ends it on all other wires. If
-// degrade is nil, the fault is a cut.
+// put applies a fault to the wires in ws and removes any fault with the same ID from the other
+// wires. A nil degrade means that the links are cut.
 func (c *local) put(id string, ws []*wire, degrade *cluster.Shape) {
 	for _, w := range c.wires {
 		if slices.Contains(ws, w) {
@@ -83,8 +83,7 @@ func lossy(s cluster.Shape) bool {
 	return s.Loss > 0 || s.Duplicate > 0 || s.Reorder > 0 || s.Corrupt > 0
 }
 
-// Shape degrades the links. When the shape is reverted, it no longer delays any frames, including
-// those that are already waiting.
+// Shape degrades the links. Reverting the fault also releases the frames that it is still delaying.
 func (c *local) Shape(_ context.Context, id string, links []cluster.Link, s cluster.Shape) error {
 	if err := c.Shapes(s); err != nil {
 		return err
@@ -132,9 +131,8 @@ func (c *local) wake() {
 	}
 }
 
-// Reach sends test frames over each link and reports over which links at least one frame arrives.
-// The receiver does not get these frames. For a byte stream, Reach reports whether a byte passes
-// within stallMax.
+// Reach sends probes over each link, and reports a link as working if at least one arrives. The
+// nodes never see the probes. A byte stream counts as working if it passes data within stallMax.
 func (c *local) Reach(ctx context.Context, links []cluster.Link) (map[cluster.Link]bool, error) {
 	out := map[cluster.Link]bool{}
 	err := c.forEach(links, func(l cluster.Link, put func(func())) {
@@ -163,8 +161,8 @@ func (c *local) Measure(ctx context.Context, links []cluster.Link, p cluster.Pro
 	return out, err
 }
 
-// forEach calls f concurrently for all links. To store its result, f passes a function to put,
-// which runs these functions one after another.
+// forEach calls f concurrently for each link. The put callback runs its argument under a mutex, so
+// f can use it to store results safely.
 func (c *local) forEach(links []cluster.Link, f func(l cluster.Link, put func(func()))) error {
 	if _, err := c.wiresOf(links); err != nil {
 		return err
@@ -201,7 +199,7 @@ type meter struct {
 	mu      sync.Mutex
 	sent    []time.Time
 	arrived []arrival
-	open    int           // copies that have neither arrived nor been lost
+	open    int           // probes in flight, including duplicates
 	news    chan struct{} // receives a value when a probe has arrived or was lost
 }
 
@@ -271,7 +269,7 @@ func (m *meter) settle(a *arrival) {
 	}
 }
 
-// await waits until every copy has arrived or is lost. It returns false if the deadline comes
+// await waits until no probes are in flight. It returns false if the deadline passes or ctx is done
 // first.
 func (m *meter) await(ctx context.Context, deadline <-chan time.Time) bool {
 	for {

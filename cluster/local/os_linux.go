@@ -67,16 +67,15 @@ func (s *spawner) close() {
 	s.waiters.Wait()
 }
 
-// wait waits until the process has ended, and kills the rest of its process group. It calls
-// cmd.Wait last, since the kernel could then reuse the process ID for another program.
+// wait waits until the process has ended, and kills the rest of its process group. It reaps the
+// process only after the kill, so that the process ID cannot have been reused.
 func (*spawner) wait(cmd *exec.Cmd) error {
 	awaitEnd(cmd.Process.Pid)
 	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 	return cmd.Wait()
 }
 
-// awaitEnd returns when the process has ended. It leaves the process ID reserved until cmd.Wait is
-// called.
+// awaitEnd waits for the process to exit without reaping it.
 func awaitEnd(pid int) {
 	const byPID = 1 // P_PID
 	var info [128]byte
@@ -154,8 +153,8 @@ func (p *port) release() {
 	}
 }
 
-// listening reports for each port whether a process listens on it. It opens no connection, since
-// the node would notice it.
+// listening reports for each port whether a process listens on it. It reads /proc instead of
+// connecting, so that the node sees no stray connections.
 func listening(ports []int) (map[int]bool, error) {
 	found := map[int]bool{}
 	for _, file := range []string{"/proc/self/net/tcp", "/proc/self/net/tcp6"} {

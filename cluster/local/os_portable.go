@@ -33,12 +33,11 @@ while read -r pid; do
 done
 for pid in $all; do kill -9 -"$pid" 2>/dev/null; done`
 
-// startScript sends its process ID to the guard and then becomes the node. So the guard can kill
-// the node.
+// startScript registers its process ID with guardScript, then execs the node's command.
 const startScript = `echo $$ >&3; exec "$0" "$@" 3>&-`
 
-// spawner starts processes that do not outlive the harness: the guard, a shell that runs
-// guardScript, kills them when the harness dies.
+// spawner starts processes that do not outlive faultline. A watchdog shell (the guard) kills them
+// if faultline dies.
 type spawner struct {
 	waiters sync.WaitGroup
 
@@ -54,7 +53,7 @@ func (s *spawner) start(cmd *exec.Cmd) error {
 	defer s.mu.Unlock()
 	if s.guard == nil {
 		if err := s.watch(); err != nil {
-			return fmt.Errorf("cannot start the process that ends the nodes if faultline dies: %w", err)
+			return fmt.Errorf("cannot start the watchdog process for the nodes: %w", err)
 		}
 	}
 	shell, err := exec.LookPath("sh")
@@ -68,7 +67,7 @@ func (s *spawner) start(cmd *exec.Cmd) error {
 	return cmd.Start()
 }
 
-// watch starts the guard.
+// watch starts the watchdog shell that runs guardScript.
 func (s *spawner) watch() error {
 	in, out, err := os.Pipe()
 	if err != nil {
@@ -119,8 +118,8 @@ func stat(pid int) (state, birth string, err error) {
 	return string(b[:1]), "", nil
 }
 
-// port is a loopback port that is reserved for one node. Its number is outside the range from which
-// systems choose free ports.
+// port is a loopback port that is reserved for one node. Its number is outside the ephemeral port
+// range.
 type port struct{ number int }
 
 const (

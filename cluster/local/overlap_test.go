@@ -30,8 +30,8 @@ func TestOverlap(t *testing.T) {
 	}
 }
 
-// meets sends a frame into a wire. Effects that are certain under the shape must happen;
-// effects that the shape does not have must not.
+// meets sends a frame into a wire, and checks that effects with probability 1 occur and those with
+// probability 0 do not.
 func meets(t *testing.T, l cluster.Link, w *wire, u clustertest.Hold) {
 	t.Helper()
 	now := time.Now()

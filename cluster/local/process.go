@@ -62,7 +62,7 @@ func (p *process) alive() *running {
 }
 
 // start starts the process if it is not running. It waits until the process listens on its ports,
-// or until settleMax is over. If the process exits, the error includes the end of its log.
+// for at most settleMax. If the process exits, the error includes the end of its log.
 func (p *process) start(ctx context.Context) error {
 	p.turn.Lock()
 	defer p.turn.Unlock()
@@ -117,7 +117,7 @@ func (p *process) prepare() (*exec.Cmd, *os.File, error) {
 	return cmd, log, nil
 }
 
-// settle waits until the process listens on all its ports, or until settleMax is over.
+// settle waits until the process listens on all its ports, for at most settleMax.
 func (p *process) settle(ctx context.Context, r *running) error {
 	deadline := time.Now().Add(settleMax)
 	for pause := 2 * time.Millisecond; time.Now().Before(deadline); pause = min(2*pause, 50*time.Millisecond) {
@@ -150,7 +150,7 @@ func ending(err error) string {
 	return err.Error()
 }
 
-// tail returns the end of the log, formatted as the end of an error message.
+// tail returns the last lines of the log, formatted for appending to an error message.
 func (p *process) tail() string {
 	const lines, most = 10, 4096
 	f, err := os.Open(filepath.Join(p.dir, logName))

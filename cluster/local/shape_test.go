@@ -28,7 +28,7 @@ func virtual(t *testing.T, f func(t *testing.T, c *local, link cluster.Link)) {
 	})
 }
 
-// TestShapesMeasured checks that a shape is measured as configured, and no longer after Mend.
+// TestShapesMeasured checks that Measure sees the configured degradation, and that Mend removes it.
 func TestShapesMeasured(t *testing.T) {
 	ms := time.Millisecond
 	for _, tc := range []struct {
@@ -141,8 +141,8 @@ func TestShapesTakeEffect(t *testing.T) {
 	got(t, c, "n2", "n1", n+101)
 }
 
-// TestShapeTakenBack checks that frames delayed by one shape leave when it is reverted, that
-// those delayed by others stay, and that all keep their order.
+// TestShapeTakenBack checks that reverting a fault releases the frames that it delayed, in order.
+// Delays from other faults must still apply.
 func TestShapeTakenBack(t *testing.T) {
 	virtual(t, func(t *testing.T, c *local, link cluster.Link) {
 		t.Helper()

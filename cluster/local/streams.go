@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// dialMax is the time limit for connecting to a node.
+// dialMax is the timeout for connecting to a node.
 const dialMax = 5 * time.Second
 
 // stream relays TCP connections, through one wire for each direction. Data that is sent during a
@@ -71,8 +71,7 @@ func (s *stream) serve(ctx context.Context, near net.Conn) {
 	wg.Wait()
 }
 
-// pump copies data from src to dst until src ends. Then it ends dst in the same way as src ended:
-// with EOF or with a reset.
+// pump copies data from src to dst. When src ends with EOF or a reset, pump propagates that to dst.
 func pump(ctx context.Context, w *wire, src, dst net.Conn) {
 	buf := make([]byte, 64<<10)
 	for {
@@ -97,7 +96,8 @@ func pump(ctx context.Context, w *wire, src, dst net.Conn) {
 	}
 }
 
-// awaitDelay waits as long as the wire's shapes delay the data, or until the shapes are reverted.
+// awaitDelay sleeps for the delay that the link's faults add to the data. It returns early if the
+// faults are reverted.
 func awaitDelay(ctx context.Context, w *wire, size int) {
 	p := w.stream(time.Now(), size)
 	for len(p.waits) > 0 {

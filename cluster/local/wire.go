@@ -17,22 +17,22 @@ import (
 const overtakeDelay = 10 * time.Millisecond
 
 // wire decides what happens to the data in one direction of a link: whether it is lost, delayed,
-// duplicated or corrupted. The types line and stream transport the data. A wire is safe for
-// concurrent use.
+// duplicated or corrupted. It only holds the fault state; the relays (line and stream) move the
+// data. A wire is safe for concurrent use.
 type wire struct {
 	link cluster.Link
 
 	mu     sync.Mutex
 	cuts   map[string]bool
 	shapes []*shape
-	open   chan struct{} // closed when nothing cuts the wire
+	open   chan struct{} // closed while the link is not cut
 	change chan struct{} // closed and replaced when the shapes change
 	epoch  int           // counts changes of the shapes
 	last   time.Time     // due time of the latest frame that must not be overtaken
 	rng    *rand.Rand
 }
 
-// shape is a cluster.Shape on one wire.
+// shape is an active fault that degrades a wire.
 type shape struct {
 	cluster.Shape
 	id   string
@@ -46,13 +46,14 @@ type outcome struct {
 	flip int // number of the bit to flip; -1 for none
 }
 
-// passage describes data that crosses a wire: when it entered the wire, and which shapes delay it.
+// passage records when a piece of data was sent and which faults delay it.
 type passage struct {
 	entered time.Time
 	waits   []wait
 }
 
-// wait is the delay that one shape adds to data. It no longer counts when the shape is reverted.
+// wait is the delay that one fault adds to a piece of data. It is ignored once the fault is
+// reverted.
 type wait struct {
 	shape *shape
 	by    time.Duration
@@ -127,8 +128,8 @@ func (w *wire) heal() {
 	w.changed()
 }
 
-// changed is called when the wire's shapes have changed. Delayed data then gets a new due time,
-// without the delays of reverted shapes.
+// changed signals that w.shapes has changed, so that the relays recompute the delivery times of
+// data in flight.
 func (w *wire) changed() {
 	w.epoch++
 	w.last = time.Time{}
@@ -136,8 +137,8 @@ func (w *wire) changed() {
 	w.change = make(chan struct{})
 }
 
-// due returns the time at which the wire must deliver data, given the current shapes. ordered is
-// false if later data may overtake this data. The caller holds mu.
+// due returns the delivery time of p under the faults that are still active, and whether p must be
+// delivered in order. The caller holds mu.
 func (w *wire) due(p passage) (due time.Time, ordered bool) {
 	due, ordered = p.entered, true
 	for _, x := range p.waits {
@@ -152,8 +153,8 @@ func (w *wire) due(p passage) (due time.Time, ordered bool) {
 	return due, ordered
 }
 
-// dueAfter is like due, but keeps data in order: the result is not before *last, the due time of
-// the previous data. The caller holds mu.
+// dueAfter is like due, but preserves FIFO order: unless p is reordered, it is due no earlier than
+// *last, the previous delivery time. The caller holds mu.
 func (w *wire) dueAfter(p passage, last *time.Time) time.Time {
 	due, ordered := w.due(p)
 	if !ordered {
@@ -166,8 +167,8 @@ func (w *wire) dueAfter(p passage, last *time.Time) time.Time {
 	return due
 }
 
-// arrange computes new due times for the waiting items of a line, given the current shapes. The
-// items must be sorted by age, the oldest first. arrange returns the current epoch.
+// arrange recomputes the delivery times of queued items after the faults have changed, and returns
+// w.epoch. The items must be sorted oldest first.
 func (w *wire) arrange(items []item) (epoch int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -188,14 +189,14 @@ func (w *wire) isCut() bool {
 	return len(w.cuts) > 0
 }
 
-// currentEpoch returns the number of changes of the wire's shapes.
+// currentEpoch returns a counter that increases whenever w.shapes changes.
 func (w *wire) currentEpoch() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.epoch
 }
 
-// wait waits until the wire is not cut. If ctx ends first, it returns ctx' error.
+// wait waits until the wire is not cut. If ctx ends first, it returns ctx.Err().
 func (w *wire) wait(ctx context.Context) error {
 	for {
 		w.mu.Lock()
@@ -246,7 +247,7 @@ func (w *wire) outcomes(t time.Time, size int, control bool) []outcome {
 	return slices.Repeat([]outcome{{passage: p, due: w.dueAfter(p, &w.last), flip: flip}}, copies)
 }
 
-// stream returns the delays of size bytes that enter the wire at the time t.
+// stream computes the delays for a chunk of a byte stream that is sent at time t.
 func (w *wire) stream(t time.Time, size int) passage {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -259,8 +260,8 @@ func (w *wire) stream(t time.Time, size int) passage {
 	return p
 }
 
-// rest returns the time at which data is due, and a channel that is closed when the shapes change.
-// After such a change, the caller must call rest again.
+// rest returns the delivery time of p. The returned channel is closed when the faults change; the
+// caller must then ask for the time again.
 func (w *wire) rest(p passage) (time.Time, <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -268,8 +269,8 @@ func (w *wire) rest(p passage) (time.Time, <-chan struct{}) {
 	return due, w.change
 }
 
-// sentAt applies the rate limit. It returns when the link has sent size more bytes that arrive at
-// the time t.
+// sentAt applies the rate limit to data queued at time t, and returns the time at which its
+// transmission finishes.
 func (s *shape) sentAt(t time.Time, size int) time.Time {
 	if s.Rate <= 0 {
 		return t

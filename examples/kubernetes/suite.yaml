@@ -8,7 +8,7 @@ defaults:
   nemesis: [partition, delay, kill, pause]
   time: 60s
   rate: 200
-  retries-unknown: 2 # a busy machine can leave a run without the successes that it needs
+  retries-unknown: 2 # on a busy machine, too few operations may succeed
 runs:
   - name: linearizable
     matrix:

@@ -43,8 +43,8 @@ func timed(work func()) time.Duration {
 	}
 }
 
-// compare measures ours and theirs alternately. It returns the median of our times and the median of
-// the ratios of their time to ours. Without theirs, it only measures ours.
+// compare runs both functions alternately, and returns our median time and the median speedup. If
+// the second function is nil, it measures only the first.
 func compare(b *testing.B, ours, theirs func()) (took time.Duration, ratio float64) {
 	b.Helper()
 	var times []time.Duration

@@ -16,8 +16,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// These benchmarks are in the first file, because Linux includes the memory of the starting process in
-// the maximum of its child.
+// These benchmarks must run early, because Linux counts the parent's memory towards a child's peak
+// RSS.
 
 // BenchmarkCheckJSON compares `faultline check` with reading the lines of its file with encoding/json.
 func BenchmarkCheckJSON(b *testing.B) {

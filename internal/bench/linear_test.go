@@ -69,7 +69,7 @@ func (s subject) check(b *testing.B, h *history.History, o linear.Options) func(
 	return func() checker.Result { return linear.New(o).Check(b.Context(), h) }
 }
 
-// register is a kind of register and what is promised for it.
+// register is a kind of register history with its performance targets.
 type register struct {
 	model            string
 	sorting          float64 // maximum time, as a multiple of sorting
@@ -184,7 +184,7 @@ func BenchmarkPorcupine(b *testing.B) {
 	}
 }
 
-// BenchmarkSearch compares the search with Porcupine, on histories that also need one.
+// BenchmarkSearch compares the search engine with Porcupine, on histories that have no fast path.
 func BenchmarkSearch(b *testing.B) {
 	for _, model := range []string{"cas-register", "kv", "mutex", "owner-mutex"} {
 		run := func(promised float64, ops, processes, keys int, unknown float64) {

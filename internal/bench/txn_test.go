@@ -11,8 +11,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// BenchmarkTransactions measures checks of all isolation levels. It compares them with the least that
-// they must do: search for cycles among the transactions.
+// BenchmarkTransactions measures checks of all isolation levels. The baseline is a plain cycle
+// search over the transactions.
 func BenchmarkTransactions(b *testing.B) {
 	run := func(name string, h *history.History, want checker.Verdict, ns, bytes float64) {
 		b.Run(name, func(b *testing.B) {
@@ -65,8 +65,7 @@ func BenchmarkGrowing(b *testing.B) {
 	atLeast(b, 50_000, n/took.Seconds(), "txns/s")
 }
 
-// circular returns transactions of which each missed what the next one appended, and the last one what
-// the first one appended.
+// circular returns n transactions that form a cycle: each one misses the next one's append.
 func circular(b *testing.B, n int) *history.History {
 	b.Helper()
 	var h history.Builder

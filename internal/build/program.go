@@ -11,16 +11,16 @@ import (
 // command is true if this program accepts the arguments of the faultline command.
 var command atomic.Bool //nolint:gochecknoglobals // it describes this process
 
-// SetCommand records that this program accepts the arguments of the faultline command. So faultline
-// can start it again as a node or an agent.
+// SetCommand records that this program accepts the arguments of the faultline command, so it can be
+// re-executed as a node or an agent.
 func SetCommand() { command.Store(true) }
 
 // IsCommand reports whether SetCommand was called.
 func IsCommand() bool { return command.Load() }
 
-// Program returns the path of a program that accepts the arguments of the faultline command: this
-// program, or else an installed faultline. Other programs are not suitable. A test binary, for
-// example, would run its tests again.
+// Program returns the path of a faultline executable: the running program if SetCommand was called,
+// otherwise $FAULTLINE_BIN or the faultline in PATH. Re-executing an arbitrary program would not
+// work: a test binary, for example, would run its tests again.
 func Program() (string, error) {
 	if IsCommand() {
 		return os.Executable()

@@ -105,8 +105,8 @@ func budgetOf(t rundir.Test) checker.Budget {
 	return checker.Budget{Time: t.Check.Timeout, Memory: t.Check.Memory}
 }
 
-// CheckFolder checks a run's folder and writes nothing. It uses the given limits, not those stored
-// in the folder, which can come from an untrusted source.
+// CheckFolder checks a stored run without modifying its folder. The folder may be untrusted, so the
+// given limits override the ones stored in it.
 func CheckFolder(ctx context.Context, w workloads.Workload, f *rundir.Folder, limits rundir.CheckBudget) (rundir.Results, *history.History, error) {
 	t, err := f.Test()
 	if err != nil {
@@ -137,19 +137,19 @@ func CheckFolder(ctx context.Context, w workloads.Workload, f *rundir.Folder, li
 	return res, h, errors.Join(err, Measure(ctx, w, e, &res))
 }
 
-// report checks the run's folder, and writes the results and reports. The parameter `failed` is the
-// reason why the system could not be tested, or nil.
-func (r *run) report(ctx context.Context, failed error) (rundir.Results, error) {
+// report checks the run's folder, and writes the results and reports. If the run ended with an
+// error, runErr is that error.
+func (r *run) report(ctx context.Context, runErr error) (rundir.Results, error) {
 	r.Progress(live.Snapshot{Stage: "check"})
 	res, h, err := CheckFolder(ctx, r.Workload.Workload, r.Folder, r.Record.Check)
-	// A failure after the end of the history, such as a cluster that could not be removed, does not
+	// An error that occurred after the history was complete, for example during teardown, does not
 	// affect the verdict. The caller reports it.
-	if failed != nil && (h == nil || !h.Ended) {
-		res.Error = failed.Error()
+	if runErr != nil && (h == nil || !h.Ended) {
+		res.Error = runErr.Error()
 		res.Verdict = checker.Merge(res.Verdict, checker.Unknown)
 		res.Reason = res.Error
 		if h == nil {
-			err = nil // the run ended before it recorded a history; failed says why
+			err = nil // the run ended before it recorded a history; runErr says why
 		}
 	}
 	res.Reproduce = r.Reproduce
@@ -188,9 +188,9 @@ func (r *run) keepTrace(res rundir.Results, h *history.History) error {
 	return r.Folder.WriteTrace(t)
 }
 
-// Finish writes the results and reports of a run whose process ended before it could write them.
-// The parameter `failed` says why the process ended.
-func Finish(ctx context.Context, w workloads.Workload, f *rundir.Folder, failed error) (rundir.Results, error) {
+// Finish writes the results and reports for a run whose process died before writing them. runErr
+// describes how it died.
+func Finish(ctx context.Context, w workloads.Workload, f *rundir.Folder, runErr error) (rundir.Results, error) {
 	t, err := f.Test()
 	if err != nil {
 		return rundir.Results{}, err
@@ -200,13 +200,13 @@ func Finish(ctx context.Context, w workloads.Workload, f *rundir.Folder, failed 
 		Workload: &workloads.Instance{Workload: w}, Folder: f, Reproduce: "faultline replay " + f.Path,
 		Progress: func(live.Snapshot) {}, Warn: func(string) {},
 	}}
-	return r.report(ctx, failed)
+	return r.report(ctx, runErr)
 }
 
 // Unchecked returns the results of a run that failed and has no history to check.
-func Unchecked(t rundir.Test, failed error) rundir.Results {
+func Unchecked(t rundir.Test, runErr error) rundir.Results {
 	res := describe(t)
-	res.Verdict, res.Error, res.Reason = checker.Unknown, failed.Error(), failed.Error()
+	res.Verdict, res.Error, res.Reason = checker.Unknown, runErr.Error(), runErr.Error()
 	return res
 }
 
@@ -218,7 +218,7 @@ func describe(t rundir.Test) rundir.Results {
 	}
 }
 
-// grace is the time that a checker gets after its time limit to return a result.
+// grace is the extra time that a checker gets to return after its timeout expires.
 const grace = time.Second
 
 // check runs one checker. The result is unknown if the checker panics, or if it has not returned

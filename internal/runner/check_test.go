@@ -13,8 +13,8 @@ import (
 	"github.com/faultline-dev/faultline/workloads"
 )
 
-// TestCheckersThatIgnoreTheTimeLimit checks that a check ends although a checker does not, both at
-// the time limit and when the check is canceled. The other checkers' results stand.
+// TestCheckersThatIgnoreTheTimeLimit checks that a hung checker cannot block a check after a
+// timeout or cancellation, and that the other checkers' results are kept.
 func TestCheckersThatIgnoreTheTimeLimit(t *testing.T) {
 	stuck := checker.Func("stuck", func(context.Context, *history.History) checker.Result {
 		time.Sleep(time.Hour)

@@ -8,8 +8,8 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 )
 
-// clean removes the run's data from nodes that continue to run after the test. If that fails, it
-// warns the user that the run's keys remain, and names the prefix of these keys.
+// clean deletes the run's keys from an existing cluster, which outlives the test. If that fails, it
+// prints a warning with the prefix of the leftover keys.
 func (r *run) clean(ctx context.Context) {
 	space := clients.AccessTo(r.Cluster).Space
 	if space == "" || !r.reached {

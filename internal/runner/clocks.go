@@ -12,7 +12,7 @@ import (
 // clocksMax is the maximum time by which clock faults extend the main phase.
 const clocksMax = 20 * time.Second
 
-// clocks contains the events of clock faults.
+// clocks collects the history events of clock faults.
 type clocks struct {
 	mu     sync.Mutex
 	events []history.Event

@@ -10,8 +10,8 @@ import (
 	"github.com/faultline-dev/faultline/internal/runner"
 )
 
-// TestClocksRight checks from when on clock faults affect nothing: a replicated clock that was
-// ahead has to wait for the others.
+// TestClocksRight checks when the effects of clock faults end. If a replicated clock was pushed
+// ahead, they last until real time catches up.
 func TestClocksRight(t *testing.T) {
 	const s = time.Second
 	fault := func(name, id string, from, to time.Duration, evidence map[string]any) []history.Event {

@@ -20,7 +20,7 @@ func Feed(ctx context.Context, t Test) (int, error) {
 	return ok + fail + info, err
 }
 
-// ClocksRight returns the time from which clock faults with these events affect nothing.
+// ClocksRight returns the time at which the effects of the given clock faults end.
 func ClocksRight(events ...history.Event) time.Duration {
 	var c clocks
 	for _, e := range events {
@@ -29,8 +29,7 @@ func ClocksRight(events ...history.Event) time.Duration {
 	return c.harmlessFrom()
 }
 
-// Settle returns how long nodes that took boot to respond after their first start have to respond after
-// the last fault.
+// Settle returns the recovery timeout for a cluster with the given startup time.
 func Settle(boot time.Duration) time.Duration {
 	r := &run{Test: Test{Limits: Limits{Settle: 30 * time.Second}}}
 	r.boot.Store(int64(boot))

@@ -34,11 +34,11 @@ func (k *Kept) next() (prefix string) {
 	return fmt.Sprintf("r%d-", k.runs)
 }
 
-// respondLimit is the time limit for all nodes to respond after the last fault was reverted.
+// respondLimit is the timeout for all nodes to respond after the last fault was reverted.
 const respondLimit = 30 * time.Second
 
-// verifyHealthy verifies that all nodes are healthy. If the run failed before any fault was
-// reverted, it does nothing, and the caller removes the cluster.
+// verifyHealthy verifies that all nodes are healthy. It does nothing if the run was aborted early,
+// because the caller then removes the cluster anyway.
 func (r *run) verifyHealthy(ctx context.Context) error {
 	if r.reverted == 0 {
 		return nil
@@ -60,8 +60,8 @@ func (r *run) verifyHealthy(ctx context.Context) error {
 	return r.nothingLeft(ctx)
 }
 
-// respond returns nil if the node responds. If clients of the system can read and write, respond
-// writes a value to the node and reads it.
+// respond checks that a node is healthy by writing a key and reading it back. If the client does
+// not support that, it falls back to System.Ready.
 func (r *run) respond(ctx context.Context, n cluster.Node) error {
 	ctx, cancel := r.Runtime.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -118,8 +118,8 @@ func (r *run) nothingLeft(ctx context.Context) error {
 	return err
 }
 
-// reachTries is the maximum number of measurements of a link that seems to be cut. On a busy
-// machine, a datagram can be late.
+// reachTries is how many times a link is probed before it counts as cut. On a busy machine, a
+// single probe may time out.
 const reachTries = 5
 
 func (r *run) allOpen(ctx context.Context, links []cluster.Link) error {

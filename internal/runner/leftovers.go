@@ -30,8 +30,8 @@ func Claim(data string) (release func(), err error) {
 // lock locks an open folder. It returns an error if another process has locked it.
 func lock(f *os.File) error { return unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) }
 
-// RemoveLeftovers removes the data of local nodes whose run was killed. It looks only into folders
-// of runs, and does not follow links.
+// RemoveLeftovers removes the data of local nodes whose run was killed. It only touches run
+// folders, and does not follow symlinks.
 func RemoveLeftovers(dir string) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {

@@ -52,8 +52,7 @@ func TestLeftoversOfKilledRuns(t *testing.T) {
 	}
 }
 
-// TestLeftoversOfOthersStay checks that only data of runs is removed: no folder that happens to lie
-// among the runs, and nothing behind a link.
+// TestLeftoversOfOthersStay checks that RemoveLeftovers ignores unrelated folders and symlinks.
 func TestLeftoversOfOthersStay(t *testing.T) {
 	top := t.TempDir()
 	runs := filepath.Join(top, "runs")

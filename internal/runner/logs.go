@@ -54,7 +54,7 @@ func (r *run) copyLog(node, name string, from io.ReadCloser) int64 {
 	return size
 }
 
-// lastWords returns the last lines of a node's logs as the end of an error message.
+// lastWords returns the last lines of a node's logs to append to an error message.
 func (r *run) lastWords(ctx context.Context, node string) string {
 	lines := r.lastLines(ctx, node)
 	if len(lines) == 0 {

@@ -12,18 +12,18 @@ import (
 const (
 	// restarts is the maximum number of restarts of a node that exits by itself.
 	restarts = 3
-	// reaches is the maximum number of measurements of a link that seems to be cut. On a busy
-	// machine, a probe can be late.
+	// reaches is how many times a link is probed before it counts as cut. On a busy machine, a
+	// single probe may time out.
 	reaches = 3
 )
 
 // restartLate restarts nodes that did not respond in time after the last fault. It records whether
-// they respond after the restart. The caller must wait for the end of all operations, since a
-// restart may lose data.
+// they respond after the restart. Call it only after all operations have finished, since a restart
+// may lose data.
 func (r *run) restartLate(ctx context.Context, late []cluster.Node, since time.Duration) {
 	killer, kills := r.Cluster.(cluster.Killer)
 	observer, observes := r.Cluster.(cluster.Observer)
-	_, delayed := r.Cluster.(cluster.Orchestrator) // the kubelet's back-off would use up the node's time
+	_, delayed := r.Cluster.(cluster.Orchestrator) // the kubelet's restart back-off could exceed the timeout
 	if !kills || !observes || delayed {
 		return
 	}

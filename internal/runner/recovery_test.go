@@ -163,8 +163,8 @@ func (lost) Watch(ctx context.Context) error {
 	}
 }
 
-// TestRunStopsWhenTheClusterIsOutOfControl checks that such a run ends early and reports its
-// results so far.
+// TestRunStopsWhenTheClusterIsOutOfControl checks that a run that loses control of its cluster ends
+// early and reports its results so far.
 func TestRunStopsWhenTheClusterIsOutOfControl(t *testing.T) {
 	res, _, err := inVirtualTime(t, &memory{latency: time.Millisecond}, func(x *runner.Test) {
 		x.Cluster, x.Time = lost{x.Cluster.(*memory)}, time.Hour

@@ -29,7 +29,7 @@ const (
 // run is the state of a running Test.
 type run struct {
 	Test
-	secrets  []string // texts that errors must not contain
+	secrets  []string // strings to redact from errors
 	rng      *rand.Rand
 	stage    atomic.Value // string
 	recorder *history.Recorder
@@ -41,7 +41,7 @@ type run struct {
 	clocks   clocks
 	problems problems
 	executed nemesis.Plan    // the faults as executed, with their actual times
-	start    time.Duration   // the beginning of the history, by the runtime's clock
+	start    time.Duration   // Runtime.Now() at the start of the history
 	reached  bool            // the nodes could be reached
 	boot     atomic.Int64    // how long the nodes took to respond after the cluster was started
 	reverted time.Duration   // when the last fault was reverted
@@ -175,7 +175,7 @@ func (r *run) record(ctx context.Context) (err error) {
 	return err
 }
 
-// observe adds other events to the history: problems of the run, and violated invariants.
+// observe appends the run's problems and any invariant violations to the history.
 func (r *run) observe() {
 	lane := r.recorder.Lane()
 	for _, reason := range r.problems.all() {
@@ -271,21 +271,21 @@ func (r *run) phases(ctx, mainCtx context.Context, clock func() time.Duration) e
 }
 
 const (
-	// The main phase is extended in steps of recoverStep, until each kind of operation has
-	// succeeded often enough. The maximum sum of these steps is recoverMax.
+	// After faults, the main phase is extended by recoverStep at a time, up to recoverMax in total,
+	// until each kind of operation has succeeded often enough.
 	recoverStep = 500 * time.Millisecond
 	recoverMax  = 10 * time.Second
-	// While clocks are wrong, it may be impossible to check when values expire. So after clock
-	// faults, the main phase continues for at least expiryFor, and until each kind of operation has
+	// Expiry times cannot always be checked while clocks are skewed. After clock faults, the main
+	// phase therefore continues for at least expiryFor, and until each kind of operation has
 	// succeeded expiryMin times.
 	expiryMin = 30
 	expiryFor = 4 * time.Second
 )
 
-// recover extends the main phase of a run with faults, to show whether the system recovers. It
-// waits until each kind of operation has succeeded often enough, also after the last fault. If the
-// system promises when values expire, recover also waits until clock faults have no effect any
-// more.
+// recover extends the main phase after the last fault, to show whether the system recovers. It
+// continues until each kind of operation has succeeded often enough, including at least once since
+// the last fault. If the workload checks expiry times, it also waits for the effects of clock
+// faults to wear off.
 func (r *run) recover(ctx context.Context, clock func() time.Duration) {
 	most, since, until := recoverMax, 1, time.Duration(0)
 	if right := r.clocks.harmlessFrom(); right > 0 && (r.Workload.Promise.NotEarly || r.Workload.Promise.NotLate) {
@@ -312,7 +312,7 @@ func (r *run) final(ctx context.Context, clock func() time.Duration) error {
 	defer cancel()
 	keys := r.source.keys()
 	if len(r.Cluster.Nodes()) == 1 {
-		r.moveWorkers() // otherwise a worker could be the only one to read the values that it has written
+		r.moveWorkers() // reconnect, so that the final reads do not use the writers' sessions
 	}
 	for visited := 0; visited < len(r.Cluster.Nodes()); visited += r.Concurrency {
 		if visited > 0 {
@@ -360,11 +360,11 @@ func (r *run) startNemesis(ctx context.Context, zero time.Duration) (wait func()
 		Commands: r.System.Commands,
 	}
 	if _, ok := r.Cluster.(cluster.Orchestrator); ok {
-		env.Timeout = 70 * time.Second // five attempts to revert a kill cover the kubelet's longest back-off, 5 minutes
+		env.Timeout = 70 * time.Second // five attempts must outlast the kubelet's maximum back-off of 5 minutes
 	}
 	if r.System.Members != nil {
 		if m, err := r.System.Members(r.Cluster, r.Runtime, r.Options); err == nil {
-			env.Members = m // after an error, a fault that changes the membership reports it when it starts
+			env.Members = m // if this stays nil, membership faults fail when they start
 		}
 	}
 	if r.System.Decisions != nil {

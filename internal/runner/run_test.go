@@ -254,8 +254,7 @@ func TestVersionIsAsked(t *testing.T) {
 	}
 }
 
-// TestRunWaitsForSlowNodes checks that a machine on which a node needs 3 s to respond is slow, not
-// broken.
+// TestRunWaitsForSlowNodes checks that a run tolerates nodes that take 3 s to respond.
 func TestRunWaitsForSlowNodes(t *testing.T) {
 	res, _, err := inVirtualTime(t, &memory{latency: time.Millisecond}, func(x *runner.Test) {
 		x.System.Ready = func(ctx context.Context, _ clients.Target) error {
@@ -543,8 +542,8 @@ func TestSeedDecidesOperations(t *testing.T) {
 
 func noCheck(checker.Promise, checker.Budget) []checker.Checker { return nil }
 
-// TestFailedRemoval checks that a cluster that cannot be removed is an error, and changes
-// nothing of the verdict: a later check of the folder says the same.
+// TestFailedRemoval checks that a failed teardown returns an error but does not change the verdict,
+// even when the folder is checked again.
 func TestFailedRemoval(t *testing.T) {
 	res, folder, err := inVirtualTime(t, &memory{latency: 2 * time.Millisecond, downErr: errors.New("still there")}, nil)
 	if err == nil || !strings.Contains(err.Error(), "still there") || res.Verdict != checker.Valid {
@@ -556,8 +555,8 @@ func TestFailedRemoval(t *testing.T) {
 	}
 }
 
-// TestMissingLogs checks that a run is not valid without the complete logs of its nodes, in which a panic
-// may have been found.
+// TestMissingLogs checks that a run is not valid without the complete logs of its nodes, since they
+// might contain a panic.
 func TestMissingLogs(t *testing.T) {
 	res, folder, err := inVirtualTime(t, &memory{latency: 2 * time.Millisecond, log: true}, nil)
 	if err != nil || res.Verdict != checker.Valid {

@@ -46,11 +46,11 @@ type Test struct {
 	Runtime cluster.Runtime
 	// Folder is where the history, logs, results and reports are written.
 	Folder *rundir.Folder
-	// Record contains further fields of test.json: versions, command line, host. If Test has its
-	// own field for a value, such as Time, the value in Record is ignored.
+	// Record holds extra metadata for test.json, such as versions, command line and host. Fields
+	// that also exist in Test, such as Time, are overwritten.
 	Record rundir.Test
-	// Coverage is what the run must exercise for a valid verdict. By default, these are the faults
-	// in Record.Nemesis and Plan, and the workload's kinds of operation.
+	// Coverage is what the run must exercise to be reported as valid. The default is every
+	// requested fault and the workload's kinds of operation.
 	Coverage coverage.Options
 	// Budget limits each checker; default 60 s.
 	Budget checker.Budget
@@ -71,14 +71,14 @@ type Test struct {
 	// Kept is a cluster that several runs share. If it is not nil, the run uses it instead of
 	// Cluster.
 	Kept *Kept
-	// Began receives the time at which the history begins, by the runtime's clock; may be nil.
+	// Began, if not nil, is called with Runtime.Now() when recording of the history starts.
 	Began func(start time.Duration)
 	// Stream receives every recorded event in order during the run; may be nil. If it returns an
 	// error, the main phase ends.
 	Stream func(history.Event) error
 }
 
-// NodesDir is the subfolder of a run's folder with the data of running local nodes. RemoveLeftovers
+// NodesDir is the subfolder of a run's folder in which local nodes keep their data. RemoveLeftovers
 // deletes folders with this name, so it must not be used for anything else.
 const NodesDir = "faultline-nodes"
 
@@ -88,11 +88,11 @@ type Limits struct {
 	Ready time.Duration // until all nodes respond; default 2 min
 	// Settle is how long the nodes may take to respond after the last fault was reverted; default
 	// 30 s. Nodes that started slowly get more time. Nodes that do not respond in time are
-	// restarted and get twice as long.
+	// restarted and then get twice this timeout.
 	Settle time.Duration
 	Final  time.Duration // the final phase; default 1 min plus half of Time
 	Down   time.Duration // stopping the cluster; default 60 s
-	Slack  time.Duration // added to the sum of the other limits; a run that takes longer is considered hanging; default 60 s
+	Slack  time.Duration // extra time before the whole run counts as hung; default 60 s
 }
 
 // total returns the time limit of a whole run whose main phase lasts d.
@@ -141,8 +141,8 @@ func set[T comparable](v *T, to T) {
 	}
 }
 
-// runStream selects the runner's sequence of random numbers. Other parts of faultline use the same
-// seed, but other sequences.
+// runStream is the runner's PCG stream. It keeps the runner's random numbers independent of other
+// components that use the same seed.
 const runStream = 0x6661756c74
 
 // Run performs the whole test: it starts the cluster, runs the workload and the faults, reverts the
@@ -175,8 +175,8 @@ func newRun(t Test) *run {
 	return &run{Test: t, secrets: secrets, rng: rand.New(rand.NewPCG(t.Seed, runStream))}
 }
 
-// record returns the content of test.json. All values that a later check needs come from Test, not
-// from Test.Record.
+// record returns the content of test.json: t.Record, filled in with the settings needed to check
+// the run again later.
 func (t *Test) record() rundir.Test {
 	r := t.Record
 	r.System, r.Workload = t.System.Name, t.Workload.Name
@@ -203,7 +203,7 @@ func nodesOf(c cluster.Cluster) []string {
 	return names
 }
 
-// requested returns the faults in `named`, and the names of all other faults in the schedule.
+// requested returns the given fault names, plus the names of any other faults in the schedule.
 func requested(named []string, plan nemesis.Plan) []string {
 	all := slices.Clone(named)
 	for _, s := range plan.Steps {

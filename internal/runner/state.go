@@ -12,7 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/workloads"
 )
 
-// problems contains the reasons why the verdict of a run cannot be valid.
+// problems collects the reasons why a run is inconclusive.
 type problems struct {
 	mu    sync.Mutex
 	texts []string
@@ -30,8 +30,7 @@ func (p *problems) all() []string {
 	return p.texts
 }
 
-// activeFaults contains the faults that are active now. The method `see` updates the list after
-// each event.
+// activeFaults tracks which faults are currently active.
 type activeFaults struct {
 	mu    sync.Mutex
 	items []activeFault
@@ -137,9 +136,8 @@ func (s *stall) holding() bool {
 // stallPoll is the interval at which a paused worker checks whether it can continue.
 const stallPoll = 20 * time.Millisecond
 
-// context returns a context for one operation with the given time limit. With this context,
-// workloads.Stall can pause the operation. After a pause, the operation gets a new deadline, as if
-// no time had passed.
+// context returns the context for one operation, with the given timeout. The workload can pause the
+// operation by calling workloads.Stall; the timeout restarts after the pause.
 func (s *stall) context(run context.Context, rt cluster.Runtime, limit time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := rt.WithTimeout(run, limit)
 	cancels := []context.CancelFunc{cancel}

@@ -36,7 +36,7 @@ func (t *tally) add(done history.Event, took time.Duration) {
 	case history.Info, history.Invoke:
 		t.info++
 	}
-	if done.Error == "" || done.Observed != nil { // the operation worked, for example a compare-and-set that found another value
+	if done.Error == "" || done.Observed != nil { // not a real error, such as a compare-and-set mismatch
 		return
 	}
 	kind := kindOf(done.Error)
@@ -49,8 +49,9 @@ func (t *tally) add(done history.Event, took time.Duration) {
 	t.errors[kind]++
 }
 
-// kindOf returns what similar errors have in common: the last part of the text, in which words with
-// digits are replaced by "…". For "read n1: timeout after 5s", this is "timeout after …".
+// kindOf reduces an error message to a key for grouping similar errors. It keeps the text after the
+// last colon and masks words that contain digits: "read n1: timeout after 5s" becomes "timeout
+// after …".
 func kindOf(text string) string {
 	root := text[strings.LastIndex(text, ": ")+1:]
 	words := strings.Fields(root)

@@ -13,9 +13,9 @@ import (
 
 const settleMost = 2 * time.Minute
 
-// settle returns how long the nodes may take to respond after the last fault was reverted. If they
-// started slowly, for example on a busy machine, they get three times as long as the start took,
-// but at most settleMost.
+// settle returns the timeout for nodes to respond after the last fault is reverted. It is normally
+// Limits.Settle. On a slow machine it grows to three times the cluster's startup time, capped at
+// settleMost.
 func (r *run) settle() time.Duration {
 	return max(r.Limits.Settle, min(3*time.Duration(r.boot.Load()), settleMost))
 }
@@ -90,9 +90,9 @@ func (r *run) askVersion(ctx context.Context) {
 var errEnded = errors.New("the processes of the node exited")
 
 // ready waits until all nodes respond, and returns the nodes that have not responded in time. It
-// does not wait for a node whose processes have exited. If `all` is true, it returns as soon as one
+// does not wait for a node whose processes have exited. With failFast, it returns as soon as any
 // node has exited.
-func (r *run) ready(ctx context.Context, limit time.Duration, all bool) (late []cluster.Node, err error) {
+func (r *run) ready(ctx context.Context, limit time.Duration, failFast bool) (late []cluster.Node, err error) {
 	if r.System.Ready == nil {
 		return nil, nil
 	}
@@ -103,7 +103,7 @@ func (r *run) ready(ctx context.Context, limit time.Duration, all bool) (late []
 	var waits []func()
 	for i, n := range nodes {
 		waits = append(waits, r.Runtime.Go(func() {
-			if errs[i] = r.readyNode(ctx, n); all && errors.Is(errs[i], errEnded) {
+			if errs[i] = r.readyNode(ctx, n); failFast && errors.Is(errs[i], errEnded) {
 				cancel()
 			}
 		}))
@@ -111,8 +111,8 @@ func (r *run) ready(ctx context.Context, limit time.Duration, all bool) (late []
 	for _, wait := range waits {
 		wait()
 	}
-	if i := slices.IndexFunc(errs, func(err error) bool { return errors.Is(err, errEnded) }); all && i >= 0 {
-		return nodes[i : i+1], errs[i] // if others fail too, this node may be the reason
+	if i := slices.IndexFunc(errs, func(err error) bool { return errors.Is(err, errEnded) }); failFast && i >= 0 {
+		return nodes[i : i+1], errs[i] // report only this node: it may have caused the other failures
 	}
 	for i, n := range nodes {
 		if errs[i] != nil {
@@ -123,19 +123,19 @@ func (r *run) ready(ctx context.Context, limit time.Duration, all bool) (late []
 }
 
 const (
-	// looks is the number of failed attempts after which ready checks again whether a node's
-	// processes run.
-	looks = 10
+	// stateCheckEvery is the number of failed readiness probes between checks that the node's
+	// processes are still alive.
+	stateCheckEvery = 10
 	// readyPause is the pause between two attempts to reach a node.
 	readyPause = 50 * time.Millisecond
-	// The first attempt may take readyTry, the second twice as long, and so on, up to readyTries
-	// times readyTry.
+	// The timeout of a readiness probe starts at readyTry and grows linearly with each attempt, up
+	// to readyTries*readyTry.
 	readyTry   = time.Second
 	readyTries = 5
 )
 
-// tryReady checks once whether a node responds. The parameter `failed` is the number of earlier
-// attempts, which all failed.
+// tryReady checks once whether a node responds. The timeout grows with the number of failed
+// attempts so far.
 func (r *run) tryReady(ctx context.Context, n cluster.Node, failed int) error {
 	ctx, cancel := r.Runtime.WithTimeout(ctx, time.Duration(min(1+failed, readyTries))*readyTry)
 	defer cancel()
@@ -149,7 +149,7 @@ func (r *run) readyNode(ctx context.Context, n cluster.Node) error {
 		if err == nil {
 			return nil
 		}
-		if observer != nil && tries%looks == 0 {
+		if observer != nil && tries%stateCheckEvery == 0 {
 			if s, e := observer.State(ctx, n.Name); e == nil && s == cluster.Dead {
 				return fmt.Errorf("faultline: %s does not respond: %w%s", n.Name, errEnded, r.lastWords(ctx, n.Name))
 			}

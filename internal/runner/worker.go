@@ -25,8 +25,8 @@ const (
 	// failOff is how long a worker waits after a failed operation. If a failed compare-and-set
 	// returned the current value, the worker does not wait.
 	failOff = 10 * time.Millisecond
-	// idleLeast and idleMost are the shortest and longest pause of a worker that waits for events of
-	// other workers.
+	// idleLeast and idleMost bound the polling interval of a worker that is waiting for other
+	// workers.
 	idleLeast = time.Millisecond
 	idleMost  = 16 * time.Millisecond
 )
@@ -111,12 +111,12 @@ func (s *source) fault(at time.Duration) {
 	s.faulted, s.successes = max(s.faulted, at), map[string]int{}
 }
 
-// recovered reports whether each kind of operation has succeeded at least `all` times in the run,
-// and `since` times after the last fault. Without faults, it returns true.
-func (s *source) recovered(kinds []string, all, since int) bool {
+// recovered reports whether each kind of operation has succeeded at least minTotal times overall
+// and minSinceFault times since the last fault. It returns true if there were no faults.
+func (s *source) recovered(kinds []string, minTotal, minSinceFault int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.successes == nil || !slices.ContainsFunc(kinds, func(f string) bool { return s.good[f] < all || s.successes[f] < since })
+	return s.successes == nil || !slices.ContainsFunc(kinds, func(f string) bool { return s.good[f] < minTotal || s.successes[f] < minSinceFault })
 }
 
 // extend lets the main phase's generator continue until a later time.
@@ -152,11 +152,11 @@ func (s *source) keys() []string {
 	return s.order
 }
 
-// worker performs operations one after another. Each worker is a sequence of processes. Each
-// process has its own client, connected to one node.
+// worker performs operations sequentially through one client, which is connected to one node.
+// Whenever it has to replace the client, it continues under a new process ID in the history.
 type worker struct {
 	number  int
-	moved   int // added to number to choose the worker's node
+	moved   int // the worker's node has index (number+moved) % len(nodes)
 	node    cluster.Node
 	lane    *history.Lane
 	process history.Process
@@ -173,9 +173,9 @@ func (r *run) startWorkers() {
 	}
 }
 
-// moveWorkers connects every worker to another node, r.Concurrency positions further: two workers
-// move from n1 and n2 to n3 and n4. Each worker continues as a new process, since a process uses
-// only one node.
+// moveWorkers shifts every worker by r.Concurrency nodes. For example, two workers move from n1 and
+// n2 to n3 and n4. Each gets a new process ID, since a process in the history talks to only one
+// node.
 func (r *run) moveWorkers() {
 	nodes := r.Cluster.Nodes()
 	for _, w := range r.workers {
@@ -267,8 +267,8 @@ func (r *run) operate(ctx context.Context, w *worker, c generator.Context, op hi
 	}
 	done := w.lane.Record(r.completion(op, reply, err))
 	r.source.complete(c, done, done.Time-op.Time)
-	// If the reply to an operation is missing, the session cannot be used again: the next reply
-	// could belong to this operation.
+	// Do not reuse the session after an unanswered request: a late reply could be mistaken for the
+	// reply to the next request.
 	lost := history.IsSessionLost(err) || history.TypeOf(err) == history.Info
 	if lost {
 		w.close()

@@ -1,4 +1,4 @@
-// Package strictyaml reads YAML files that people write. Unknown and repeated fields are errors, and
+// Package strictyaml parses hand-written YAML files. Unknown and repeated fields are errors, and
 // every error begins with the file, the line and the column.
 package strictyaml
 
@@ -19,7 +19,7 @@ import (
 // File is the name of a YAML file. Its methods read the file's content and name the file in errors.
 type File string
 
-// errorMax is the maximum length of an error's text, which can contain values of the file.
+// errorMax caps the length of error messages, which may quote long values from the file.
 const errorMax = 1000
 
 // Errorf returns an error at the position of n.
@@ -62,8 +62,8 @@ func (f File) syntax(err error) error {
 	return fmt.Errorf("%s:1:1: %s", f, text)
 }
 
-// Fields calls the function `set` for each field of a mapping. Unknown fields are errors. If known
-// contains "opts.NAME", all fields that begin with "opts." are known.
+// Fields calls set for each field of a mapping, and returns an error for unknown fields. An entry
+// such as "opts.NAME" in the list of known fields matches every field that begins with "opts.".
 func (f File) Fields(n *yaml.Node, what string, known []string, set func(name string, value *yaml.Node) error) error {
 	n = Resolve(n)
 	if n.Kind != yaml.MappingNode {

@@ -11,7 +11,7 @@ import (
 )
 
 // FS is a folder without subfolders. Only synced changes are certain to survive a crash. File.Sync
-// syncs the content of a file. SyncDir syncs the list of file names.
+// syncs the content of a file. SyncDir syncs the directory entries.
 type FS interface {
 	// Create creates an empty file. If the file exists, its content is deleted.
 	Create(name string) (File, error)

@@ -9,22 +9,21 @@ import (
 	"slices"
 )
 
-// ErrCrashed is the error of every call between a crash and the call of Restart.
+// ErrCrashed is returned by every call after a simulated crash, until Restart.
 var ErrCrashed = errors.New("disk: crashed")
 
 // Mem is a folder in memory that can simulate a crash: data that was not synced is then kept, lost
 // or damaged, at random. The same random numbers always give the same result. It is not safe for
 // concurrent use.
 type Mem struct {
-	files   map[string]*memFile // the files before a crash
-	durable map[string]*memFile // the files that will exist after a crash
+	files   map[string]*memFile // the current directory entries
+	durable map[string]*memFile // the synced directory entries, which survive a crash
 	calls   int
 	crashAt int // the number of the call that will crash; 0 means none
 	crashed bool
 }
 
-// memFile is the content of a file. The first `synced` bytes survive a crash; all later bytes can
-// be lost.
+// memFile is the content of a file. Only data[:synced] is guaranteed to survive a crash.
 type memFile struct {
 	data   []byte
 	synced int
@@ -35,8 +34,7 @@ func NewMem() *Mem {
 	return &Mem{files: map[string]*memFile{}, durable: map[string]*memFile{}}
 }
 
-// CrashAt simulates a crash in the middle of the nth call that changes the disk, counted from now
-// on. If n is 0, there is no crash.
+// CrashAt arranges for a crash during the nth mutating call from now. Zero disables the crash.
 func (m *Mem) CrashAt(n int) { m.calls, m.crashAt = 0, n }
 
 // Calls returns the number of calls that have changed the disk since the last call of CrashAt.
@@ -211,7 +209,7 @@ func (h *memHandle) Write(b []byte) (int, error) {
 		return len(b) / 2, err
 	}
 	if len(h.f.data)+len(b) > cap(h.f.data) {
-		h.f.data = slices.Grow(h.f.data, len(h.f.data)+len(b)) // append would copy large files more often
+		h.f.data = slices.Grow(h.f.data, len(h.f.data)+len(b)) // double the capacity; append grows large slices more slowly
 	}
 	h.f.data = append(h.f.data, b...)
 	return len(b), nil

@@ -26,9 +26,8 @@ func (c *Cell) Timed() bool { return c.Expires != 0 && c.Value != nil }
 // a fencing token.
 func (c *Cell) Idle() bool { return c.Value == nil && c.Owner == "" && c.Token == 0 }
 
-// Apply applies a command to the cell. now is the time of the replicated clock. If the command
-// changes the value, version becomes the version of the value. now and version must not decrease
-// from one call to the next.
+// Apply applies a command to the cell at the given time of the replicated clock. If the value
+// changes, it gets the given version. Neither time nor version may decrease between calls.
 func (c *Cell) Apply(now, version int64, cmd *Command, bug Bug) Result {
 	c.expire(now)
 	switch cmd.Op {
@@ -56,8 +55,8 @@ func (c *Cell) Apply(now, version int64, cmd *Command, bug Bug) Result {
 	return Result{OK: true}
 }
 
-// expire removes the value if its time to live has passed, and the lock if its lease has ended. The
-// parameter now is the time of the replicated clock. The version does not change.
+// expire removes the value if its TTL has passed, and the lock if its lease has ended. The version
+// does not change.
 func (c *Cell) expire(now int64) {
 	if c.Timed() && now >= c.Expires {
 		c.Value, c.Expires = nil, 0
@@ -77,7 +76,7 @@ func (c *Cell) observed(ok bool) Result {
 
 func (c *Cell) set(now, version int64, v []byte, ttl int64) {
 	c.Value, c.Version, c.Expires = v, version, 0
-	if ttl > 0 && v != nil { // otherwise, a later addition would expire
+	if ttl > 0 && v != nil { // a deleted key must not keep a TTL, or a later add would inherit it
 		c.Expires = now + ttl
 	}
 }
@@ -103,7 +102,7 @@ func (c *Cell) delete(version int64, bug Bug) Result {
 	return Result{OK: found, Version: c.Version}
 }
 
-// add adds delta to the value. It fails if the value is no integer, or if the sum is too large.
+// add adds delta to the value. It fails if the value is not an integer or the sum overflows.
 func (c *Cell) add(version, delta int64) Result {
 	var old int64
 	if c.Value != nil {

@@ -1,7 +1,7 @@
 // Package kv contains the data of the bundled stores and the commands that change it. There are
 // registers with compare-and-set, transactions over several keys, keys that expire, counters, locks
-// with leases and fencing tokens, and logs. Clients can open a session: then a command that they
-// repeat takes effect only once.
+// with leases and fencing tokens, and logs. Sessions deduplicate retries, so that a command takes
+// effect only once.
 //
 // The data depends only on the commands and their order. So all nodes that apply the same commands
 // have the same data. This includes time: each command contains the time of the node that has added
@@ -68,9 +68,8 @@ type Command struct {
 	Owner  string // acquire, release
 	Token  int64  // update: the fencing token, 0 if it must not be checked; txn, read-txn: see Machine.faulty
 
-	// Session and Seq identify a command that a client may repeat. Only the first copy takes
-	// effect. Later copies change nothing, and return the result of the first one. If Session is 0,
-	// every copy takes effect.
+	// Session and Seq are used to deduplicate retries: a duplicate changes nothing and returns the
+	// original result. A Session of 0 disables deduplication.
 	Session uint64
 	Seq     uint64
 

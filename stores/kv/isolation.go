@@ -54,7 +54,7 @@ func (m *Machine) faulty(version int64, c *Command, steps []Step) Result {
 			_, cells = m.perform(version, steps[:first+1], m.copyOf)
 			m.held = steps[first+1:]
 		}
-	default: // observe contains the bug
+	default: // the other bugs are implemented in m.observe
 	}
 	m.commit(version, cells)
 	if overtakes {
@@ -63,7 +63,7 @@ func (m *Machine) faulty(version int64, c *Command, steps []Step) Result {
 	return x
 }
 
-// faultyRead performs a transaction that only reads, with a planted bug.
+// faultyRead performs a read-only transaction with a planted bug.
 func (m *Machine) faultyRead(c *Command, steps []Step) Result {
 	if m.bug == BugTxnTorn {
 		m.finish()
@@ -73,7 +73,7 @@ func (m *Machine) faultyRead(c *Command, steps []Step) Result {
 	return x
 }
 
-// finish performs those steps of the last transaction that a planted bug has delayed.
+// finish applies the steps that a planted bug held back from the previous transaction.
 func (m *Machine) finish() {
 	if len(m.held) == 0 {
 		return

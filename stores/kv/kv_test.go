@@ -107,8 +107,8 @@ func TestSessions(t *testing.T) {
 	}
 }
 
-// TestSnapshot takes a snapshot at every position of a random sequence of commands. After
-// restoring it, the remaining commands must return the same results as without.
+// TestSnapshot takes a snapshot at every position of a random sequence of commands. After restoring
+// it, the remaining commands must return the same results as without the snapshot.
 func TestSnapshot(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	var cmds []Command

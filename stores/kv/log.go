@@ -62,7 +62,7 @@ func (m *Machine) log(key string) *partition {
 	return &partition{}
 }
 
-// The planted bugs of logs affect only one of 16 messages.
+// rare makes the planted log bugs affect only every 16th message.
 const rare = 16
 
 // send appends a message and returns its offset.

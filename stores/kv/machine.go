@@ -10,16 +10,16 @@ import (
 	"github.com/faultline-dev/faultline/stores/internal/bin"
 )
 
-// MaxSessions is the usual maximum number of sessions. If a client opens one more, the least recently
-// used session is removed. Later commands of that session are refused, because the Machine can no
-// longer tell whether they are repetitions.
+// MaxSessions is the default maximum number of sessions. If a client opens one more, the least
+// recently used session is removed. Later commands of that session are refused, because the Machine
+// can no longer tell whether they are retries.
 const MaxSessions = 1024
 
 // ErrSession is the error of a command whose session was removed or has already performed a later
 // command. In this case, an earlier copy of the command may have taken effect.
 const ErrSession = "the session was removed, or has already performed a later command"
 
-// session ensures that a command takes effect only once, even if the client repeats it.
+// session ensures that a command takes effect only once, even if the client retries it.
 type session struct {
 	seq    uint64 // number of the last command
 	result Result // result of the last command
@@ -40,10 +40,10 @@ type Machine struct {
 	// The other fields are for planted bugs.
 	held     []Step     // steps of the last transaction that were delayed
 	replaced []replaced // states that transactions have replaced, in order
-	caughtUp int64      // index of the state that the next transaction sees if it only reads
+	caughtUp int64      // log index that the next read-only transaction sees
 }
 
-// NewMachine returns a Machine without data. bug is a bug to plant.
+// NewMachine returns an empty Machine with the given bug planted.
 func NewMachine(bug Bug) *Machine {
 	return &Machine{bug: bug, cells: map[string]*Cell{}, logs: map[string]*partition{}, sessions: map[uint64]*session{}}
 }
@@ -54,7 +54,7 @@ func (m *Machine) Clock() int64 { return m.clock }
 // Applied returns the index of the last command that was applied.
 func (m *Machine) Applied() uint64 { return m.applied }
 
-// LimitSessions replaces MaxSessions. All nodes must use the same limit.
+// LimitSessions overrides the default limit, MaxSessions. All nodes must use the same limit.
 func (m *Machine) LimitSessions(most int) { m.maxSessions = most }
 
 // Equal reports whether two machines contain the same data. It does not rely on Snapshot.
@@ -62,8 +62,7 @@ func (m *Machine) Equal(o *Machine) bool {
 	return m.clock == o.clock && reflect.DeepEqual(m.cells, o.cells) && reflect.DeepEqual(m.logs, o.logs) && reflect.DeepEqual(m.sessions, o.sessions)
 }
 
-// Apply applies a command. index is its place in the order of all commands. It must increase with
-// each call, but may skip numbers.
+// Apply applies the command at the given log index. Indexes must increase, but may have gaps.
 func (m *Machine) Apply(index uint64, c *Command) Result {
 	m.applied = index
 	m.clock = max(m.clock, c.Now)
@@ -171,7 +170,7 @@ func (m *Machine) openSession(index uint64) {
 	m.sessions[index] = &session{used: index}
 }
 
-// Snapshot returns all data in encoded form. Equal data has equal bytes.
+// Snapshot returns all data in encoded form. The encoding is deterministic.
 func (m *Machine) Snapshot() []byte {
 	if m.bug != BugTxnTorn {
 		m.finish()

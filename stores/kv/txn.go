@@ -20,8 +20,8 @@ const (
 	StepCheck  = "check"  // refuse the transaction unless the key has the given version; 0 means that the key must be missing
 )
 
-// Step is one step of a transaction. In a Command with the Op OpTxn or OpReadTxn, Value is a list
-// of steps, as JSON.
+// Step is one step of a transaction. The Value of an OpTxn or OpReadTxn command is a JSON array of
+// steps.
 type Step struct {
 	F       string          `json:"f"`
 	Key     string          `json:"key"`
@@ -63,7 +63,7 @@ func ParseSteps(value []byte) ([]Step, error) {
 	return steps, nil
 }
 
-// plainSteps reads steps if their JSON is plain.
+// plainSteps is the fast path of ParseSteps. It returns false if the input needs encoding/json.
 func plainSteps(list []byte) (steps []Step, ok bool) {
 	steps = make([]Step, 0, min(bytes.Count(list, []byte("{")), 64))
 	for sep := byte('['); len(list) > 0 && list[0] == sep; sep = ',' {
@@ -200,7 +200,7 @@ func (m *Machine) copyOf(key string) *Cell {
 }
 
 // appended returns a copy of a JSON list with one more element. It returns false if the first
-// argument is not a list but, for example, a number.
+// argument is not a list.
 func appended(list, element []byte) ([]byte, bool) {
 	switch {
 	case len(list) == 0 || string(list) == "[]":

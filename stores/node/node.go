@@ -33,7 +33,7 @@ type Config struct {
 
 	Bug   string        // name of a bug to plant, from the store's catalogue; "" means none
 	Tick  time.Duration // interval between two ticks; 10 ms by default
-	Reads string        // read mode of requests that do not specify a read mode: linearizable (default), lease or local
+	Reads string        // default read mode: linearizable (if empty), lease or local
 	Seed  uint64        // seed of the node's random choices; 0 chooses one
 
 	Log *slog.Logger `json:"-"` // no log by default
@@ -45,8 +45,8 @@ type Config struct {
 // Names returns the names of all nodes, including this one.
 func (c *Config) Names() []string { return append(slices.Collect(maps.Keys(c.Peers)), c.Name) }
 
-// Make creates the replica of a node from the records on its disk. cfg already contains all default
-// values. damage is not nil if the disk has lost records that were synced.
+// Make creates a node's replica from the records on its disk. Defaults are already filled in to
+// cfg. A non-nil damage error means that the disk has lost synced records.
 type Make func(cfg Config, records [][]byte, damage error) (replica.Replica, error)
 
 // check sets missing fields to their default values. It returns an error if a field is invalid.
@@ -76,14 +76,13 @@ const (
 	savesUnderWay = 256  // writes that may wait for the disk
 )
 
-// call is a client's request that the HTTP server passes to the method loop.
+// call is a client's request that the HTTP server passes to the event loop.
 type call struct {
 	q     replica.Request
 	reply chan replica.Reply // has a buffer, so the loop never has to wait
 }
 
-// node is a running node. Only the goroutine that runs the method loop uses the fields replica,
-// open and nextID.
+// node is a running node. Only the event loop accesses its replica, open and nextID fields.
 type node struct {
 	cfg     Config
 	reads   replica.Reads
@@ -182,8 +181,8 @@ func (n *node) run(ctx context.Context, log *wal.Log) error {
 	return nil
 }
 
-// now returns the time of the node's clock. It reads the time of day only at the start, so the
-// node's clock never jumps or goes backwards.
+// now returns the node's current time. It reads the time of day only at the start, so the node's
+// clock never jumps or goes backwards.
 func (n *node) now() time.Duration {
 	return time.Duration(n.start.UnixNano()) + time.Since(n.start)
 }
@@ -246,7 +245,7 @@ func (n *node) request(c call) {
 	n.replica.Request(c.q)
 }
 
-// carryOut performs what the replica wants to do: write to disk, send messages and reply to
+// carryOut processes the replica's output: it writes to disk, sends messages and replies to
 // clients.
 func (n *node) carryOut(ctx context.Context) error {
 	out := n.replica.Output()
@@ -270,7 +269,7 @@ func (n *node) carryOut(ctx context.Context) error {
 	return nil
 }
 
-// write writes the saves to disk, in order. It syncs once for all saves that are waiting.
+// write persists the replica's records in order. Pending writes are batched into one sync.
 func (n *node) write(ctx context.Context, log *wal.Log) error {
 	for {
 		var s replica.Save

@@ -24,7 +24,7 @@ type acceptor struct {
 	name    string // name that the node uses in its ballots
 	bug     Bug
 
-	pending [][]byte // records that take has not returned yet
+	pending [][]byte // records not yet handed out for writing
 	written int      // number of records in the log
 	rewrite bool     // the next records must replace the whole log
 }
@@ -80,8 +80,8 @@ func (a *acceptor) promised(g *register) Ballot {
 	return g.promised
 }
 
-// prepare promises a ballot, unless a higher ballot was promised before (Lamport 2001, P1a). It
-// answers a repeated request again.
+// prepare promises a ballot, unless a higher ballot was promised before (Lamport 2001, P1a). It is
+// idempotent.
 func (a *acceptor) prepare(m *Message) Message {
 	g := a.get(m.Key)
 	if p := a.promised(g); m.Ballot.Less(p) {

@@ -4,8 +4,8 @@ import "bytes"
 
 // The methods in this file let the simulator check a node. They change nothing.
 
-// Remembers reports whether the node has all promises and states that another Replica of the same
-// node had before a restart.
+// Remembers reports whether r, a restarted replica, still has every promise and accepted value that
+// it had before the restart.
 func (r *Replica) Remembers(before *Replica) bool {
 	for key, old := range before.acc.regs { // the order does not matter
 		promised, accepted, value := r.Register(key)

@@ -19,7 +19,7 @@ const (
 	done
 )
 
-// answer returns the type of the messages for which a phase waits.
+// answer returns the type of reply expected in phase p.
 func (p phase) answer() Type {
 	switch p {
 	case reading:
@@ -51,14 +51,14 @@ type op struct {
 
 	result kv.Result
 	next   Ballot // ballot for the next change, promised together with the acceptance
-	// risky is set if the proposer does not know whether its new state was accepted. rev is the
-	// revision on which the change was based.
+	// risky is set while the change may have been accepted without the proposer knowing. rev is the
+	// revision that the change was based on.
 	risky bool
 	rev   int64
 }
 
-// keyQueue contains a proposer's requests on one key, and the ballot with which it can skip the
-// first round.
+// keyQueue holds a proposer's pending requests for one key. It also caches an already promised
+// ballot, which lets the next request skip the prepare phase.
 type keyQueue struct {
 	ops    []*op  // only the first one is in progress
 	ballot Ballot // promised by a majority; zero if there is none
@@ -84,8 +84,8 @@ func (r *Replica) Request(q replica.Request) {
 		r.reply(o, replica.Reply{Err: "too many requests are in progress", Definite: true})
 		return
 	case c.Op == kv.OpOpenSession:
-		// A session needs no data, because each state contains its last commands. So the store only
-		// returns a random number.
+		// Sessions need no state of their own, because each key remembers its recent commands. A
+		// random session ID is enough.
 		r.reply(o, replica.Reply{Result: kv.Result{OK: true, Token: int64(r.rng.Uint64() >> 2)}})
 		return
 	}
@@ -135,8 +135,8 @@ func (r *Replica) read(o *op) {
 	r.broadcast(Message{Type: MsgRead, Key: o.q.Command.Key, Attempt: o.attempt}, true)
 }
 
-// begin starts a change. It needs one round if a ballot is already promised (Rystsov §2.2.1), and
-// otherwise two.
+// begin starts a proposal. It skips the prepare phase if a ballot is already promised (Rystsov
+// §2.2.1).
 func (r *Replica) begin(o *op) {
 	k := r.keys[o.q.Command.Key]
 	if k.ballot != (Ballot{}) {
@@ -209,7 +209,7 @@ func add(list []string, s string) []string {
 }
 
 // readDone answers a read if the replies agree and the value cannot expire. Otherwise, the read
-// must be performed like a change.
+// must go through a full Paxos round, like a write.
 func (r *Replica) readDone(o *op) {
 	s, err := decodeState(o.value)
 	if err != nil {
@@ -224,8 +224,7 @@ func (r *Replica) readDone(o *op) {
 	r.enqueue(o)
 }
 
-// propose starts the second round, with the latest state that an acceptor reported in the first
-// round.
+// propose starts the accept phase, using the latest state reported in the prepare phase.
 func (r *Replica) propose(o *op) {
 	value := o.value
 	r.try(o, accepting)
@@ -251,8 +250,8 @@ func (r *Replica) change(o *op, value []byte) {
 		r.reply(o, replica.Reply{Err: "the outcome of the change is unknown"})
 		return
 	default:
-		// A majority has promised to refuse the earlier attempt, and has not accepted its change.
-		// So that change never took effect and never will.
+		// The state does not contain this command, and a majority has promised to reject older
+		// ballots. So no earlier attempt has taken effect, and none ever will.
 		o.risky = false
 		o.rev = s.Rev
 		x = s.apply(o.id, &c, r.cfg.Bug.kv)
@@ -312,7 +311,7 @@ func (r *Replica) reply(o *op, x replica.Reply) {
 	}
 }
 
-// sweep refuses requests whose deadline has passed, and starts attempts that are due.
+// sweep fails requests whose deadline has passed, and starts attempts that are due.
 func (r *Replica) sweep() {
 	rest := r.order[:0]
 	for _, o := range r.order {

@@ -10,7 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/stores/internal/repair"
 )
 
-// askTicks is the number of ticks after which a damaged node repeats its question.
+// askTicks is the number of ticks after which a damaged node resends its repair request.
 const askTicks = 5
 
 // beginRepair starts to restore data that the disk has lost, if damage is not nil. Package repair
@@ -36,14 +36,14 @@ func (r *Replica) highest() uint64 {
 	return n
 }
 
-// askRepair sends the current question to all other nodes, once every askTicks ticks.
+// askRepair sends the current repair request to all other nodes, once every askTicks ticks.
 func (r *Replica) askRepair() {
 	if r.lost != nil && r.ticks%askTicks == 0 {
 		r.broadcast(Message{Type: MsgRepair, Attempt: r.lost.Nonce, Ballot: Ballot{N: r.lost.Floor}}, false)
 	}
 }
 
-// answerRepair answers a question of a damaged node. Package repair explains the questions.
+// answerRepair answers a repair request from a damaged node; see package repair.
 func (r *Replica) answerRepair(m *Message) {
 	if r.lost != nil {
 		r.send(Message{Type: MsgRepaired, To: m.From, Attempt: m.Attempt, Reject: true})
@@ -59,8 +59,8 @@ func (r *Replica) answerRepair(m *Message) {
 	r.answer(m, a)
 }
 
-// handleRepaired handles another node's reply to a question that askRepair has sent. After the last
-// reply to the second question, this node has restored its data.
+// handleRepaired handles a reply to this node's repair request. The repair is complete once all
+// nodes have replied in the second phase.
 func (r *Replica) handleRepaired(m *Message) {
 	l := r.lost
 	if l == nil || m.Attempt != l.Nonce {
@@ -114,7 +114,7 @@ func (a *acceptor) encode() []byte {
 // merge adopts states from another node if they have higher ballots.
 func (a *acceptor) merge(b []byte) error {
 	if len(b) == 0 {
-		return nil // the reply to the first question contains no states
+		return nil // replies in the first phase of repair carry no data
 	}
 	r := bin.NewReader(b)
 	for range r.Count() {

@@ -13,7 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/stores/replica"
 )
 
-// Waiting times of a node.
+// Timeouts and intervals, in ticks.
 const (
 	pingTicks    = 25
 	aliveTicks   = 100 // a node counts as alive if it sent a message within this time
@@ -41,7 +41,7 @@ type Config struct {
 	Bug BugInfo
 }
 
-// heldMessage is a message that must wait until the save with number seq is on disk.
+// heldMessage is a message that must not be sent until disk write number seq is synced.
 type heldMessage struct {
 	seq uint64
 	m   Message
@@ -74,8 +74,8 @@ type Replica struct {
 	err   error
 	out   replica.Output
 
-	lost     *repair.Asking // not nil until the node has restored the data that its disk has lost
-	repaired bool           // the data is restored, but no Save has said so yet
+	lost     *repair.Asking // non-nil while the node is recovering lost data
+	repaired bool           // the next Save must have Repaired set
 }
 
 // NewReplica creates a node from the records on its disk. If damage is not nil, the disk has lost
@@ -206,7 +206,7 @@ func (r *Replica) send(m Message) {
 	r.out.Frames = append(r.out.Frames, replica.Frame{To: m.To, Payload: m.Encode()})
 }
 
-// broadcast sends a message to all other nodes and, if `own` is true, also to this node.
+// broadcast sends a message to all other nodes, and optionally to this node too.
 func (r *Replica) broadcast(m Message, own bool) {
 	for _, n := range r.nodes {
 		m.To = n
@@ -218,7 +218,7 @@ func (r *Replica) broadcast(m Message, own bool) {
 	}
 }
 
-// Persisted tells the node that all saves up to and including seq are on disk.
+// Persisted tells the node that every Save with Seq <= seq has been synced to disk.
 func (r *Replica) Persisted(seq uint64) {
 	r.saved = max(r.saved, seq)
 	n := 0
@@ -235,7 +235,7 @@ func (r *Replica) Persisted(seq uint64) {
 	}
 }
 
-// Output returns what the driver must do now.
+// Output returns the pending disk writes, messages and replies for the caller to carry out.
 func (r *Replica) Output() replica.Output {
 	for len(r.own) > 0 {
 		m := r.own[0]
@@ -279,7 +279,7 @@ func (r *Replica) ballot() (Ballot, bool) {
 // see records the ballot number of another node. The next ballots of this node will be higher.
 func (r *Replica) see(b Ballot) { r.counter = max(r.counter, b.N) }
 
-// fatal stops the node because it cannot read a state.
+// fatal stops the node after it has failed to decode a key's state.
 func (r *Replica) fatal(err error) {
 	if r.err == nil {
 		r.err = fmt.Errorf("paxos: %s: %w", r.cfg.ID, err)

@@ -40,8 +40,8 @@ type Config struct {
 	Listener net.Listener      // accepts the connections of other nodes
 	Peers    map[string]string // names and addresses of the other nodes
 	Log      *slog.Logger
-	// Receive is called with each message. Each connection has its own goroutine. So if a call
-	// takes long, other connections do not have to wait.
+	// Receive is called for each message, on a separate goroutine per connection. A slow call
+	// therefore blocks only its own connection.
 	Receive func(payload []byte)
 }
 
@@ -85,8 +85,8 @@ func (t *Transport) Send(to string, payload []byte) {
 	}
 }
 
-// track adds a connection to those that the transport closes when it stops. If ctx has ended
-// already, track closes the connection and returns false.
+// track registers a connection to be closed on shutdown. If ctx has ended already, track closes the
+// connection and returns false.
 func (t *Transport) track(ctx context.Context, c net.Conn) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -133,7 +133,7 @@ func (t *Transport) sendAll(ctx context.Context, name, addr string, q chan []byt
 	}
 }
 
-// discard throws away the messages in the queue for the given time.
+// discard waits for the given duration, dropping any messages queued in the meantime.
 func discard(ctx context.Context, q chan []byte, wait time.Duration) {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
@@ -252,7 +252,7 @@ func Hello(from, to string) []byte { return []byte(helloMagic + " " + from + " "
 func ParseHello(b []byte) (from, to string, err error) {
 	f := strings.Fields(string(b[:min(len(b), 512)]))
 	if len(f) != 3 || f[0] != helloMagic {
-		return "", "", errors.New("peer: no hello")
+		return "", "", errors.New("peer: invalid handshake message")
 	}
 	return f[1], f[2], nil
 }

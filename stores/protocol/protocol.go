@@ -74,7 +74,7 @@ type failure struct {
 }
 
 // names contains the path of each operation.
-var names = [...]string{ //nolint:gochecknoglobals // a constant that Go has no words for
+var names = [...]string{ //nolint:gochecknoglobals // read-only table
 	kv.OpRead: "read", kv.OpWrite: "write", kv.OpCAS: "cas", kv.OpDelete: "delete",
 	kv.OpAdd: "add", kv.OpAcquire: "acquire", kv.OpRelease: "release",
 	kv.OpUpdate: "update", kv.OpOpenSession: "session", kv.OpTxn: "txn",
@@ -91,13 +91,12 @@ func Paths() []string {
 	return paths
 }
 
-// Decode decodes a request. The argument `reads` is the read mode of requests that do not specify a
-// read mode. The result `timeout` is how long the node may work on the request. An error means that
-// the request is invalid and had no effect.
+// Decode parses a request and returns it with its timeout. The reads argument is the default read
+// mode. An error means that the request is invalid and had no effect.
 func Decode(path string, body []byte, reads replica.Reads) (q replica.Request, timeout time.Duration, err error) {
 	var b request
 	if !b.quick(body) {
-		var slow request // a variable of its own, so that only this case allocates memory
+		var slow request // a separate variable, so that b does not escape to the heap
 		if err = json.Unmarshal(body, &slow); err != nil {
 			return q, 0, fmt.Errorf("body: %w", err)
 		}
@@ -200,7 +199,7 @@ func EncodeStatus(s replica.Status) (status int, body []byte) { return http.Stat
 
 func encode(body any) []byte {
 	b, err := json.Marshal(body)
-	if err != nil { // the value is no JSON, so it did not come from Decode
+	if err != nil { // only possible if a stored value is not valid JSON
 		b, _ = json.Marshal(failure{err.Error(), false})
 	}
 	return append(b, '\n')

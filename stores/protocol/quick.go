@@ -6,7 +6,8 @@ import (
 	"github.com/faultline-dev/faultline/stores/internal/plain"
 )
 
-// quick reads a plain request. If it returns false, the caller must not use the fields of b.
+// quick is the fast path for parsing a request. If it returns false, the caller must discard b and
+// use encoding/json.
 func (b *request) quick(body []byte) bool {
 	rest, ok := plain.Object(body, func(name, v []byte) bool {
 		switch string(name) {

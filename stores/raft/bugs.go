@@ -111,7 +111,7 @@ func electionBugs() []BugInfo {
 		{
 			Name: "one-phase-membership", bug: BugOnePhase,
 			Doc:      "Several members can change at once, even before the previous change is committed.",
-			Rule:     "Diss. §4.1: one server is added or removed at a time, so that every old majority and every new majority have a server in common.",
+			Rule:     "Raft thesis §4.1: one server is added or removed at a time, so that every old majority and every new majority have a server in common.",
 			Workload: "register", Nemesis: "member,partition", Expects: diverged(),
 		},
 	}
@@ -139,7 +139,7 @@ func commitBugs() []BugInfo {
 		},
 		{
 			Name: "commit-no-quorum", bug: BugCommitNoQuorum,
-			Doc:      "An entry is committed although one copy is missing for a majority.",
+			Doc:      "An entry is committed when it is still one copy short of a majority.",
 			Rule:     "Raft §5.3: an entry is committed once the leader has replicated it on a majority of the servers.",
 			Workload: "register", Nemesis: "partition,kill", Expects: lost(),
 		},
@@ -181,7 +181,7 @@ func readBugs() []BugInfo {
 		{
 			Name: "follower-read", bug: BugFollowerRead,
 			Doc:      "Every node answers linearizable reads from its own data, without asking the leader.",
-			Rule:     "Diss. §6.4: a follower must ask the leader for a read index, and apply the log up to this index before it answers.",
+			Rule:     "Raft thesis §6.4: a follower must ask the leader for a read index, and apply the log up to this index before it answers.",
 			Workload: "register", Nemesis: "partition,kill", Expects: stale(),
 		},
 		{
@@ -193,7 +193,7 @@ func readBugs() []BugInfo {
 		{
 			Name: "lease-drift", bug: BugLeaseDrift,
 			Doc:      "A leader answers reads under a lease that is three times as long as the election timeout.",
-			Rule:     "Diss. §6.4.1: a lease lasts for the election timeout divided by the clock drift bound.",
+			Rule:     "Raft thesis §6.4.1: a lease lasts for the election timeout divided by the clock drift bound.",
 			Workload: "register", Nemesis: "partition,kill", Expects: stale(),
 		},
 	}
@@ -221,8 +221,8 @@ func logBugs() []BugInfo {
 		},
 		{
 			Name: "snapshot-loses-sessions", kv: kv.BugSessionsLost,
-			Doc:      "A snapshot does not contain the clients' sessions, so a later retry is executed as a new command. (This also makes nodes repeat commands that got no reply.)",
-			Rule:     "Diss. §6.3: the sessions are part of the state machine, and of its snapshots.",
+			Doc:      "A snapshot does not contain the clients' sessions, so a later retry is executed as a new command. (This also makes nodes retry unanswered commands.)",
+			Rule:     "Raft thesis §6.3: the sessions are part of the state machine, and of its snapshots.",
 			Workload: "register", Nemesis: "restart:leader,loss:all", Options: []string{"loss.for=8s", "loss.p=0.2", "restart.interval=700ms"},
 			Expects: []string{"stale-read", "lost-write", "aborted-read", "nonlinearizable"},
 		},
@@ -233,7 +233,7 @@ func requestBugs() []BugInfo {
 	return []BugInfo{
 		{
 			Name: "duplicate-apply", kv: kv.BugDuplicate,
-			Doc:      "A command that is twice in the log is applied twice, although both copies have the same session and number. (This also makes nodes repeat commands that got no reply.)",
+			Doc:      "A command that appears twice in the log is applied twice, although both copies have the same session and number. (This also makes nodes retry unanswered commands.)",
 			Rule:     "Raft §8: the state machine tracks the latest serial number of each client, and answers a repeated one without executing it again.",
 			Workload: "register", Nemesis: "partition,kill",
 			Expects: []string{"stale-read", "lost-write", "aborted-read", "nonlinearizable"},
@@ -257,7 +257,7 @@ func machineBugs() []BugInfo {
 	return []BugInfo{
 		{
 			Name: "cas-not-atomic", kv: kv.BugCASBlind,
-			Doc:      "The leader compares the value when it receives a CAS, but sets it later. So it overwrites writes in between.",
+			Doc:      "The leader compares the value when it receives a CAS, but sets it later. Any write in between is overwritten.",
 			Rule:     "Herlihy (1991): compare-and-swap compares and sets in one indivisible step.",
 			Workload: "register", Nemesis: "partition,kill", Expects: []string{"nonlinearizable", "lost-write", "stale-read"},
 		},

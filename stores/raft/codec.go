@@ -38,7 +38,7 @@ func (m *Message) Encode() []byte {
 }
 
 // DecodeMessage decodes a message. If the message is damaged, DecodeMessage returns an error, and
-// the caller must ignore the message. The result contains parts of payload, not copies.
+// the caller must ignore the message. Byte slices in the result alias payload.
 func DecodeMessage(payload []byte) (Message, error) {
 	body, ok := bin.Open(payload)
 	if !ok {

@@ -18,24 +18,24 @@ type peer struct {
 	start   int64  // when that round started, by this node's clock in ns
 }
 
-// leadership is what only a leader uses.
+// leadership is the state that only a leader uses.
 type leadership struct {
 	start      uint64 // index of its first entry
 	round      uint64 // number of the last heartbeat round
 	beat       int    // ticks since that round
 	needRound  bool   // the next call of Output must start a round
 	reads      []pendingRead
-	transferee string // the node that will become leader instead, or ""
-	forced     bool   // it has told another node to start an election, so its lease has ended
+	transferee string // target of the leadership transfer in progress, or ""
+	forced     bool   // MsgTimeoutNow was sent, which voids the lease
 }
 
-// savePoint is a Save that is not on disk yet, as far as the node knows.
+// savePoint describes a disk write that is still in flight.
 type savePoint struct {
 	seq         uint64
 	index, term uint64 // the last entry of the log in this save
 }
 
-// heldMessage is a message that must wait until the save with number seq is on disk.
+// heldMessage is a message that must not be sent until disk write number seq is synced.
 type heldMessage struct {
 	seq uint64
 	m   Message
@@ -46,7 +46,7 @@ type pendingRead struct {
 	id, index, round uint64
 }
 
-// votersAt contains the voters that a log entry has set. index is the index of this entry.
+// votersAt is a set of voters, with the index of the log entry that introduced it.
 type votersAt struct {
 	index  uint64
 	voters []string
@@ -88,7 +88,7 @@ type Core struct {
 	saves     []savePoint
 	held      []heldMessage
 	dirtyHard bool
-	dirtyFrom uint64 // index of the first entry that is in no Save yet; 0 if there is none
+	dirtyFrom uint64 // first index not yet handed out for persisting, or 0
 	dirtySnap bool
 	restore   bool // the next Output must return the snapshot
 
@@ -96,8 +96,8 @@ type Core struct {
 	out Output
 
 	nonce    uint64   // different after each start of the node
-	lost     *missing // not nil until the node has restored the data that its disk has lost
-	repaired bool     // the data is restored, but no Save has reported that yet
+	lost     *missing // non-nil while the node is recovering lost data
+	repaired bool     // the next Save must have Repaired set
 }
 
 // New creates a node from the state on its disk. The node starts as a follower.
@@ -133,8 +133,8 @@ func New(cfg Config, r Restored) (*Core, error) {
 		c.commit = c.log.last()
 	}
 	if c.term > 0 || r.Damage != nil {
-		// Before the restart, the node may have replied to a leader's heartbeat. This reply is a
-		// promise to vote for no other node for some time (diss. §6.4.1).
+		// Before the restart, the node may have acknowledged a heartbeat and so extended the
+		// leader's lease. It must not vote until that lease has expired (Raft thesis §6.4.1).
 		c.quarantine = cfg.ElectionTicks
 	}
 	c.setPeers()
@@ -190,7 +190,7 @@ func (c *Core) voters() []string { return c.config[len(c.config)-1].voters }
 func (c *Core) isVoter() bool { return slices.Contains(c.voters(), c.cfg.ID) }
 
 // campaigns reports whether the node may start an election. A removed voter may do so until its
-// removal is committed (diss. §4.2.2).
+// removal is committed (Raft thesis §4.2.2).
 func (c *Core) campaigns() bool { return c.isVoter() || !c.settled() }
 
 func (c *Core) peer(id string) *peer {
@@ -225,8 +225,8 @@ func (c *Core) resetTimeout() {
 	c.timeout = c.cfg.ElectionTicks + c.rng.IntN(c.cfg.ElectionTicks)
 }
 
-// Tick tells the node that a tick has passed. The argument is the time of the node's clock, which
-// must not go backwards. If the process was paused, it gets no ticks for that time.
+// Tick tells the node that a tick has passed. The argument is the node's current time, which must
+// not go backwards. If the process was paused, it gets no ticks for that time.
 func (c *Core) Tick(now time.Duration) {
 	c.now = max(c.now, int64(now))
 	c.elapsed++
@@ -254,14 +254,14 @@ func (c *Core) tickLeader() {
 		return
 	}
 	c.elapsed = 0
-	c.transferee = "" // the transfer has taken too long (diss. §3.10)
+	c.transferee = "" // the transfer has taken too long (Raft thesis §3.10)
 	if !c.checkQuorum() {
 		c.becomeFollower(c.term, "")
 	}
 }
 
 // checkQuorum reports whether a majority has replied to the leader since the last call. If not, the
-// leader gives up its role, so that clients go to another node (diss. §6.2).
+// leader steps down, so that clients go to another node (Raft thesis §6.2).
 func (c *Core) checkQuorum() bool {
 	n := 0
 	if c.isVoter() {
@@ -273,7 +273,7 @@ func (c *Core) checkQuorum() bool {
 		}
 		p.active = false
 	}
-	serving := []Bug{BugStaleRead, BugAckBeforeCommit, BugLeaseDrift, BugNoStepDown} // with these bugs, the leader does not give up its role either
+	serving := []Bug{BugStaleRead, BugAckBeforeCommit, BugLeaseDrift, BugNoStepDown} // with these bugs, the leader does not step down
 	return n >= c.quorum() || c.cfg.NoCheckQuorum || slices.Contains(serving, c.cfg.Bug)
 }
 
@@ -311,11 +311,11 @@ func (c *Core) newTerm(m *Message) bool {
 		return true // no node is in that term yet
 	case MsgPreVoteResp:
 		if !m.Reject {
-			return true // the reply contains the term of the question
+			return true // a granted pre-vote echoes the proposed term
 		}
 	case MsgVote:
 		if c.protected() && !m.Force {
-			return false // there is a leader; do not disturb it (diss. §4.2.3)
+			return false // there is a leader; do not disturb it (Raft thesis §4.2.3)
 		}
 	default:
 	}
@@ -328,8 +328,8 @@ func (c *Core) newTerm(m *Message) bool {
 }
 
 // protected reports whether the node must not vote now, because a leader may rely on its lease
-// (diss. §4.2.3 and §6.4.1). With NoCheckQuorum, the node may always vote, so that it can replace a
-// leader that receives no messages.
+// (Raft thesis §4.2.3 and §6.4.1). With NoCheckQuorum, the node may always vote, so that it can
+// replace a leader that receives no messages.
 func (c *Core) protected() bool {
 	if c.cfg.NoCheckQuorum {
 		return false

@@ -1,22 +1,22 @@
-// Package raft is the bundled Raft store. Core is the consensus algorithm. Replica uses it to bring
-// the commands of stores/kv into the same order on all nodes.
+// Package raft is the bundled Raft store. Core is the consensus algorithm. Replica uses it to apply
+// the commands of stores/kv in the same order on all nodes.
 //
 // Core and Replica contain no goroutines, clocks, disks or connections, and all random choices come
-// from a seed. A driver tells them what happens: ticks, messages, requests, and that data is on
-// disk. They return what to do: send messages, write to disk, and reply to clients. So the same
+// from a seed. A driver tells them what happens: ticks, messages, requests, and completed disk
+// writes. They return what to do: send messages, write to disk, and reply to clients. So the same
 // code runs as a real process (stores/raft/server) and in the simulator.
 //
 // References: "Raft §n" is a section of Ongaro and Ousterhout, "In Search of an Understandable
-// Consensus Algorithm" (2014, extended version). "diss. §n" is a section of Ongaro's dissertation,
-// "Consensus: Bridging Theory and Practice" (2014).
+// Consensus Algorithm" (2014, extended version). "Raft thesis §n" is a section of Ongaro's
+// dissertation, "Consensus: Bridging Theory and Practice" (2014).
 //
 // # Writing to disk
 //
 // A node must not promise anything that it could forget in a crash. So Core holds back votes and
 // acknowledgements until they are on disk. The driver reports this by calling Persisted. Before
 // that, the node does not count its own vote or its own copy of an entry either (Raft §5). But a
-// leader sends new entries to the followers at once, while it writes them to its own disk (diss.
-// §10.2.1).
+// leader sends new entries to the followers at once, while it writes them to its own disk (Raft
+// thesis §10.2.1).
 //
 // # How to run a Core
 //

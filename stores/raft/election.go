@@ -1,8 +1,8 @@
 package raft
 
 // campaign starts an election (Raft §5.2). If `pre` is true, it starts a pre-vote instead: the node
-// asks whether it would win, without changing its term (diss. §9.6). `force` is true if the leader
-// has asked for the election (diss. §3.10).
+// asks whether it would win, without changing its term (Raft thesis §9.6). The force flag marks an
+// election for a leadership transfer (Raft thesis §3.10).
 func (c *Core) campaign(pre, force bool) {
 	for _, p := range c.peers {
 		p.granted = false
@@ -50,12 +50,12 @@ func (c *Core) won() bool {
 }
 
 // handlePreVote answers whether the node would vote for the sender. This answer is not a promise
-// (diss. §9.6).
+// (Raft thesis §9.6).
 func (c *Core) handlePreVote(m *Message) {
 	ok := m.Term > c.term && !c.protected() && c.upToDate(m)
 	r := Message{Type: MsgPreVoteResp, To: m.From, Reject: !ok, Nonce: m.Nonce}
 	if ok {
-		r.Term = m.Term // the term of the question
+		r.Term = m.Term // echo the proposed term
 	}
 	c.send(r)
 }
@@ -93,8 +93,8 @@ func (c *Core) upToDate(m *Message) bool {
 	return c.log.newer(m.Index, m.LogTerm) || c.cfg.Bug == BugVoteAnyLog
 }
 
-// handleVoteResp counts a vote. The parameter `role` tells whether the vote belongs to an election
-// or to a pre-vote.
+// handleVoteResp counts a vote. The role is Candidate for a real vote and PreCandidate for a
+// pre-vote.
 func (c *Core) handleVoteResp(m *Message, role Role) {
 	if c.role != role {
 		return
@@ -166,10 +166,10 @@ func (c *Core) appendOwn(k Kind, data []byte) uint64 {
 	return e.Index
 }
 
-// Transfer makes another voter the leader (diss. §3.10). The leader first sends the rest of the log
-// to this voter, and then tells the voter to start an election. Meanwhile, the leader accepts no
-// new entries. If the transfer takes longer than an election timeout, the leader gives up the
-// transfer.
+// Transfer makes another voter the leader (Raft thesis §3.10). The leader first sends the rest of
+// the log to this voter, and then tells the voter to start an election. Meanwhile, the leader
+// accepts no new entries. If the transfer takes longer than an election timeout, the leader gives
+// up the transfer.
 func (c *Core) Transfer(to string) error {
 	p := c.peer(to)
 	switch {

@@ -12,15 +12,15 @@ type Persistent struct {
 	Damaged        bool     // the disk has lost data, and the node has not restored it yet
 }
 
-// Persistent returns the state that is on disk when all saves so far are.
+// Persistent returns the state that will be on disk once all pending writes are synced.
 func (c *Core) Persistent() Persistent {
 	return Persistent{HardState{c.term, c.vote}, c.log.last(), c.log.lastTerm(), c.voters(), c.lost != nil}
 }
 
-// TermOf returns the term of an entry, which may be the last one in the snapshot.
+// TermOf returns the term of the entry at index. It also works for the snapshot's last index.
 func (c *Core) TermOf(index uint64) (uint64, bool) { return c.log.term(index) }
 
-// Protected reports whether the node believes that a leader may rely on its lease.
+// Protected reports whether the node is refusing to vote because a leader may hold a lease.
 func (c *Core) Protected() bool { return c.protected() }
 
 // AcceptsLog reports whether the node considers a candidate's log new enough for a vote.
@@ -28,7 +28,8 @@ func (c *Core) AcceptsLog(last, lastTerm uint64) bool {
 	return (c.lost == nil || !c.lost.asking) && c.upToDate(&Message{Index: last, LogTerm: lastTerm})
 }
 
-// twin returns a copy of the node that can handle a read or a request for a vote.
+// twin returns a shallow copy of c on which a read or vote request can be tried without affecting
+// c.
 func (c *Core) twin() *Core {
 	d := *c
 	d.out, d.held, d.reads, d.rng = Output{}, nil, nil, rand.New(rand.NewPCG(0, 0))
@@ -38,7 +39,7 @@ func (c *Core) twin() *Core {
 // HasLease reports whether the node would answer a read with a lease now, without asking others.
 func (c *Core) HasLease() bool {
 	d := c.twin()
-	d.cfg.MaxReads = 0 // refuse reads that must ask
+	d.cfg.MaxReads = 0 // make the fallback to ReadIndex fail
 	return d.LeaseRead(0) == nil
 }
 

@@ -32,7 +32,7 @@ func (l *entryLog) term(i uint64) (uint64, bool) {
 }
 
 // slice returns the entries from index lo to hi, both included. Callers must not change them. The
-// entries stay valid even if the log is shortened later.
+// entries stay valid even if the log is truncated later.
 func (l *entryLog) slice(lo, hi uint64) []Entry {
 	if lo <= l.snap.Index || hi > l.last() || lo > hi {
 		return nil

@@ -14,8 +14,8 @@ const maxOwnSessions = 32
 // ownSession is a session of the node, with the number of its last command.
 type ownSession struct{ id, seq uint64 }
 
-// sessions contains the sessions of a node (diss. §6.3). The node can send a command with a session
-// several times, and the command takes effect only once. Each session is used for one command at a
+// sessions is a pool of sessions that the node opens on behalf of its clients (Raft thesis §6.3).
+// They let it retry a command without applying it twice. Each session carries one command at a
 // time.
 type sessions struct {
 	free    []ownSession
@@ -56,8 +56,8 @@ func (r *Replica) assign() {
 	r.park(o)
 }
 
-// sessionOpened handles the reply to a request that should open a session. If the request failed
-// and commands still wait for a session, assign sends a new request.
+// sessionOpened handles the reply to an OpOpenSession request. If the request failed and commands
+// still wait for a session, assign sends a new request.
 func (r *Replica) sessionOpened(x *replica.Reply) {
 	r.own.opening = false
 	if x.Err == "" {

@@ -2,7 +2,7 @@ package raft
 
 import "slices"
 
-// send sends a message that does not depend on the disk.
+// send sends a message without waiting for pending disk writes.
 func (c *Core) send(m Message) {
 	m.From = c.cfg.ID
 	if m.Term == 0 {
@@ -11,7 +11,7 @@ func (c *Core) send(m Message) {
 	c.out.Messages = append(c.out.Messages, m)
 }
 
-// dirty reports whether the state has changes that are not in a Save yet.
+// dirty reports whether there are state changes that Output has not yet handed out for persisting.
 func (c *Core) dirty() bool { return c.dirtyHard || c.dirtyFrom != 0 || c.dirtySnap || c.repaired }
 
 // sendDurable sends a message as soon as the current state is on disk. The message may be for the
@@ -30,13 +30,13 @@ func (c *Core) sendDurable(m Message) {
 	c.held = append(c.held, heldMessage{seq, m})
 }
 
-// Persisted tells the node that all saves up to and including seq are on disk.
+// Persisted tells the node that every Save with Seq <= seq has been synced to disk.
 func (c *Core) Persisted(seq uint64) {
 	c.saved = max(c.saved, seq)
 	for len(c.saves) > 0 && c.saves[0].seq <= seq {
 		s := c.saves[0]
 		c.saves = slices.Delete(c.saves, 0, 1)
-		// The log may have been shortened in the meantime. Count the entry only if it is still
+		// The log may have been truncated in the meantime. Count the entry only if it is still
 		// there.
 		if t, ok := c.log.term(s.index); ok && t == s.term {
 			c.stable = max(c.stable, s.index)
@@ -63,8 +63,8 @@ func (c *Core) Persisted(seq uint64) {
 	}
 }
 
-// Output returns what the driver must do now. The driver may keep the slices, but must not change
-// them.
+// Output returns the pending work: state to persist, messages to send, entries to apply and reads
+// to answer. The caller may keep the slices, but must not modify them.
 func (c *Core) Output() Output {
 	if c.role == Leader {
 		c.replicate()

@@ -188,8 +188,8 @@ func TestCommitOnlyOwnTermByCounting(t *testing.T) {
 	}
 }
 
-// Diss. §10.2.1: a leader may count its followers' copies before its own write is durable, but
-// its own copy only afterwards.
+// Raft thesis §10.2.1: a leader may count its followers' copies before its own write is durable,
+// but its own copy only afterwards.
 func TestOwnCopyWaitsForTheDisk(t *testing.T) {
 	c := newNode(t)
 	elect(t, c)
@@ -243,8 +243,8 @@ func TestReadIndex(t *testing.T) {
 	}
 }
 
-// Diss. §6.4.1: with a lease, a read needs no messages; the lease ends before another node can
-// be elected.
+// Raft thesis §6.4.1: with a lease, a read needs no messages; the lease ends before another node
+// can be elected.
 func TestLease(t *testing.T) {
 	c := newNode(t, 1)
 	c.Tick(time.Second)
@@ -266,8 +266,8 @@ func TestLease(t *testing.T) {
 	}
 }
 
-// Diss. §4.2.3: a node that hears from a leader ignores other candidates, unless the leader
-// requested the election (diss. §3.10).
+// Raft thesis §4.2.3: a node that hears from a leader ignores other candidates, unless the leader
+// requested the election (Raft thesis §3.10).
 func TestLeaderIsNotDisturbed(t *testing.T) {
 	c := newNode(t, 1)
 	c.Step(Message{Type: MsgAppend, From: "n3", To: "n1", Term: 1, Index: 1, LogTerm: 1})
@@ -284,7 +284,7 @@ func TestLeaderIsNotDisturbed(t *testing.T) {
 	}
 }
 
-// Diss. §6.2: a leader that hears from no majority steps down.
+// Raft thesis §6.2: a leader that hears from no majority steps down.
 func TestCheckQuorum(t *testing.T) {
 	c := newNode(t)
 	elect(t, c)
@@ -296,7 +296,7 @@ func TestCheckQuorum(t *testing.T) {
 	}
 }
 
-// Diss. §9.6: a pre-vote does not raise any node's term.
+// Raft thesis §9.6: a pre-vote does not raise any node's term.
 func TestPreVoteRaisesNoTerm(t *testing.T) {
 	c := newNode(t, 1)
 	m := vote(2, 1, 1)
@@ -307,7 +307,7 @@ func TestPreVoteRaisesNoTerm(t *testing.T) {
 	}
 }
 
-// Diss. §4.1: the membership changes by one node at a time, after the previous change and an
+// Raft thesis §4.1: the membership changes by one node at a time, after the previous change and an
 // entry of this term are committed.
 func TestMembership(t *testing.T) {
 	c := newNode(t)
@@ -333,7 +333,7 @@ func TestMembership(t *testing.T) {
 	}
 }
 
-// Diss. §4.2.2: a node removed from the membership still starts elections until it knows that
+// Raft thesis §4.2.2: a node removed from the membership still starts elections until it knows that
 // the removal is committed. Its own vote does not count.
 func TestNodeOnItsWayOutCampaigns(t *testing.T) {
 	c := newNode(t)
@@ -373,7 +373,7 @@ func TestNodeOnItsWayOutCampaigns(t *testing.T) {
 	}
 }
 
-// Diss. §3.10: the target is told to start an election once it has the complete log.
+// Raft thesis §3.10: the target is told to start an election once it has the complete log.
 func TestTransfer(t *testing.T) {
 	c := newNode(t)
 	elect(t, c)

@@ -25,7 +25,7 @@ type progress struct {
 }
 
 // ready reports whether the leader may send more entries. window is the maximum number of entries
-// without a reply.
+// in flight.
 func (p *progress) ready(window int) bool {
 	return (p.state == replicating || !p.paused) && p.next <= p.match+uint64(window)
 }
@@ -54,8 +54,8 @@ func (p *progress) accepted(index uint64) bool {
 	return true
 }
 
-// rejected notes that the logs differ at the given index. The follower suggests that they match at
-// the index `hint`.
+// rejected handles a follower's rejection at the given index. The hint is the follower's guess at
+// the last index where the logs match.
 func (p *progress) rejected(index, hint uint64) {
 	if (index <= p.match || p.state == probing) && index != p.next-1 {
 		return // an old reply

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// ReadIndex starts a linearizable read (Raft §8; diss. §6.4). First, a majority must confirm that
-// the node is still the leader. Then Output returns the read with an index. The read can be
-// answered when the entry with that index is applied.
+// ReadIndex starts a linearizable read (Raft §8; Raft thesis §6.4). First, a majority must confirm
+// that the node is still the leader. Output then returns the read index, and the read can be
+// answered once that index is applied.
 func (c *Core) ReadIndex(id uint64) error {
 	switch {
 	case c.role != Leader:
@@ -34,9 +34,9 @@ func (c *Core) readIndex() uint64 {
 }
 
 // LeaseRead is like ReadIndex, but does not ask the other nodes as long as the leader has a lease
-// (diss. §6.4.1). After a node has replied to a heartbeat, it does not vote for another leader
-// until an election timeout has passed. The lease ends before that, even if the clocks' speeds
-// differ as much as Config.Drift allows.
+// (Raft thesis §6.4.1). After a node has replied to a heartbeat, it does not vote for another
+// leader until an election timeout has passed. The lease ends before that, even if the clocks'
+// speeds differ as much as Config.Drift allows.
 func (c *Core) LeaseRead(id uint64) error {
 	if c.role == Leader && !c.forced && c.now < c.leaseEnd() {
 		c.out.Reads = append(c.out.Reads, Read{ID: id, Index: c.readIndex()})

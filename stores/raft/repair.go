@@ -7,17 +7,17 @@ import (
 	"github.com/faultline-dev/faultline/stores/internal/repair"
 )
 
-// missing is the state of a node whose disk has lost data. The node first asks the two questions
-// that package repair explains.
+// missing is the state of a node whose disk has lost data. The node first runs the protocol
+// described in package repair.
 //
 // Then the node accepts entries from leaders again. Until its log is complete, it never becomes a
-// candidate. It votes only for candidates whose log is at least as new as the newest log in the
-// replies.
+// candidate. It votes only for candidates whose log is at least as new as any log that the other
+// nodes reported during the repair.
 type missing struct {
 	q      *repair.Asking
 	asking bool
 	others []string
-	wait   int // ticks until the question is repeated
+	wait   int // ticks until the repair request is resent
 
 	index, term uint64 // last entry of the newest log in the replies
 }
@@ -43,7 +43,7 @@ func (c *Core) beginRepair(damage error) error {
 	return nil
 }
 
-// askRepair sends the current question to the other nodes, once every HeartbeatTicks ticks.
+// askRepair sends the current repair request to the other nodes, once every HeartbeatTicks ticks.
 func (c *Core) askRepair() {
 	l := c.lost
 	if l.wait--; !l.asking || l.wait > 0 {
@@ -55,8 +55,7 @@ func (c *Core) askRepair() {
 	}
 }
 
-// stepRepair answers the question of a damaged node, or handles a reply to this node's own
-// question.
+// stepRepair handles a repair request from a damaged node, or a reply to this node's own request.
 func (c *Core) stepRepair(m *Message) {
 	if m.Type == MsgRepairResp {
 		if l := c.lost; l != nil && l.asking && m.Nonce == l.q.Nonce && slices.Contains(l.others, m.From) {
@@ -87,7 +86,7 @@ func (c *Core) handleRepairResp(l *missing, m *Message) {
 		}
 	}
 	if l.q.Next() {
-		l.wait = 0 // the next tick sends the second question
+		l.wait = 0 // start the second phase at the next tick
 		return
 	}
 	if l.q.Floor > 0 && l.q.Complete() {

@@ -55,7 +55,7 @@ func TestDamagedVote(t *testing.T) {
 	}
 }
 
-// A damaged node ignores all other messages until both questions are answered.
+// A damaged node ignores all other messages until both phases of the repair are complete.
 func TestDamagedIsSilent(t *testing.T) {
 	c, err := New(Config{ID: "n1", Voters: []string{"n1", "n2", "n3"}, ElectionTicks: 10}, Restored{Damage: errors.New("lost")})
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 const maxOpen = 4096
 
 // retryAfter is how long a node waits for the leader's reply to a request. After that, the node
-// sends the request again if it is repeatable.
+// retries the request, if that is safe.
 const retryAfter = 200 * time.Millisecond
 
 // ReplicaConfig configures a Replica.
@@ -23,11 +23,11 @@ type ReplicaConfig struct {
 	// SnapshotEvery is the number of entries after which a snapshot replaces the log. The default
 	// is 10,000.
 	SnapshotEvery uint64
-	// Once makes the node use sessions for all commands. Then it can send a command again if the
-	// leader changes or does not reply, and the command still takes effect only once.
+	// Once enables exactly-once retries. The node attaches a session to each command, so it can
+	// safely retry when the leader changes or does not reply.
 	Once bool
 	// MaxOpen is the maximum number of client requests that a node handles at the same time.
-	// MaxSessions replaces kv.MaxSessions. 0 means the default.
+	// MaxSessions overrides kv.MaxSessions. 0 means the default.
 	MaxOpen, MaxSessions int
 	// Bug is a bug to plant, returned by LookupBug.
 	Bug BugInfo
@@ -38,8 +38,8 @@ type state uint8
 
 const (
 	fresh       state = iota
-	sessionless       // waits for a session of the node; it is in no log
-	parked            // waits for a leader; it is in no log
+	sessionless       // waiting for a free session; not yet proposed
+	parked            // waiting for a leader
 	forwarded         // was sent to the leader; it may be in the leader's log
 	taken             // is in this node's log, or waits for a majority if it is a read
 	done              // was answered
@@ -52,11 +52,11 @@ type open struct {
 	own    bool // it uses a session of this node
 	opener bool // the node itself has created this request, to open a session
 
-	// These fields tell to which node to send the reply, if the request came from another node.
+	// If another node forwarded the request: where to send the reply.
 	node      string
 	nonce, id uint64
 
-	// These fields tell to which leader the request was sent, in which term, and when.
+	// If this node forwarded the request: to which leader, in which term, and when.
 	to   string
 	term uint64
 	at   int64
@@ -161,7 +161,7 @@ func (r *Replica) Tick(now time.Duration) {
 	r.sweep()
 }
 
-// Persisted tells the node that all saves up to and including seq are on disk.
+// Persisted tells the node that every Save with Seq <= seq has been synced to disk.
 func (r *Replica) Persisted(seq uint64) { r.core.Persisted(seq) }
 
 // Receive handles a message from another node. Damaged messages are ignored.
@@ -180,7 +180,8 @@ func (r *Replica) Receive(payload []byte) {
 	}
 }
 
-// Output continues all requests as far as possible, and returns what the driver must do now.
+// Output advances all requests as far as possible. It returns the pending disk writes, messages and
+// replies for the caller to carry out.
 func (r *Replica) Output() replica.Output {
 	r.again = true
 	for r.again && r.err == nil {
@@ -300,8 +301,8 @@ func (r *Replica) serveReads(reads []Read) {
 	r.ready = rest
 }
 
-// refuseRead handles a read that Core has refused. A read from a client of this node waits for the
-// next leader. A read from another node is sent back with an error, and waits there.
+// refuseRead handles a read that Core has rejected. A local client's read is retried with the next
+// leader. A forwarded read fails, so that the forwarding node retries it.
 func (r *Replica) refuseRead(o *open, err error) {
 	if o.node == "" && o.state != done {
 		r.park(o)

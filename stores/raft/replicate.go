@@ -19,8 +19,8 @@ func (c *Core) Propose(data []byte) (index, term uint64, err error) {
 	return c.appendOwn(KindCommand, data), c.term, nil
 }
 
-// ProposeVoters changes the set of voters. Only one node may join or leave at a time (diss. §4.1).
-// The change applies as soon as it is in a node's log, even before it is committed.
+// ProposeVoters changes the set of voters. Only one node may join or leave at a time (Raft thesis
+// §4.1). The change applies as soon as it is in a node's log, even before it is committed.
 func (c *Core) ProposeVoters(voters []string) (index, term uint64, err error) {
 	switch {
 	case c.role != Leader:
@@ -66,8 +66,7 @@ func (c *Core) noteVoters(e Entry) {
 	}
 }
 
-// forgetVoters restores the voters that applied at index i. It is called after the later entries
-// were removed.
+// forgetVoters rolls back membership changes after index i, once the log has been truncated there.
 func (c *Core) forgetVoters(i uint64) {
 	for len(c.config) > 1 && c.config[len(c.config)-1].index > i {
 		c.config = c.config[:len(c.config)-1]
@@ -90,8 +89,8 @@ func (c *Core) replicate() {
 	}
 }
 
-// sendAppends sends entries to a follower until Config.MaxInflight entries are unconfirmed. If
-// round is set, it sends at least one message, which may contain no entries.
+// sendAppends sends entries to a follower until Config.MaxInflight entries are in flight. In a
+// heartbeat round, it sends at least one message, which may contain no entries.
 func (c *Core) sendAppends(p *peer, round bool) {
 	if p.next <= c.log.snap.Index {
 		c.sendSnap(p, round)
@@ -175,9 +174,9 @@ func (c *Core) heard(leader string) {
 	c.leader, c.elapsed = leader, 0
 }
 
-// hint returns an index up to which this log and the leader's log may be equal, after they differed
-// at index i. If this log ends before i, the result is its last index. Otherwise, it is the index
-// before the first entry with the same term as entry i (Raft §5.3, end).
+// hint returns the index from which the leader should retry after a mismatch at index i. If the log
+// ends before i, that is its last index. Otherwise hint skips back over all entries of the
+// conflicting term (Raft §5.3).
 func (c *Core) hint(i uint64) uint64 {
 	if i > c.log.last() {
 		return c.log.last()
@@ -281,6 +280,6 @@ func (c *Core) maybeCommit() {
 	}
 	c.commitTo(i)
 	if !c.isVoter() && c.settled() {
-		c.becomeFollower(c.term, "") // the node is no longer a member (diss. §4.2.2)
+		c.becomeFollower(c.term, "") // the node is no longer a member (Raft thesis §4.2.2)
 	}
 }

@@ -48,8 +48,8 @@ func (r *Replica) admin(o *open) {
 }
 
 // changeMembers proposes the next step of a membership change. In each step, one node joins or
-// leaves, and the next step starts when the previous one is committed (diss. §4.1). `definite` is
-// true if no step was proposed yet. Then an error means that nothing has changed.
+// leaves, and the next step starts when the previous one is committed (Raft thesis §4.1). The
+// definite flag is set for the first step, where an error guarantees that nothing has changed.
 func (r *Replica) changeMembers(o *open, definite bool) {
 	present := r.core.voters()
 	next := slices.Clone(present)
@@ -75,13 +75,13 @@ func (r *Replica) changeMembers(o *open, definite bool) {
 	r.props[index] = proposal{term, o}
 }
 
-// mayStep reports whether one more node may join or leave in the same step. `present` is the
-// current set of voters, and `next` is the new set so far.
+// mayStep reports whether another node may join or leave in the same membership change, given the
+// current and the proposed voters.
 func (r *Replica) mayStep(present, next []string) bool {
 	return distance(present, next) == 0 || r.core.cfg.Bug == BugOnePhase
 }
 
-// unpark continues the requests that wait for a leader, if there is one now.
+// unpark resumes the requests that are waiting for a leader, if one is now known.
 func (r *Replica) unpark() {
 	if r.waiting == 0 || r.core.leader == "" {
 		return
@@ -170,14 +170,13 @@ func (r *Replica) handleForward(m *Message) {
 	if leads {
 		r.seen.begin(m.Term)
 		if r.seen.full(m) {
-			// There is no room for another sender. The list of senders becomes empty only in a new
-			// term, so the node gives up its role as leader.
+			// The deduplication table is full. It is only cleared in a new term, so step down.
 			r.core.becomeFollower(m.Term, "")
 			return
 		}
 	}
-	// If mark returns false, the node may have accepted a copy of the request, so it does not
-	// reply. If mark returns true, the node can safely refuse the request.
+	// Silently drop possible duplicates. An error reply would be wrong, because the first copy may
+	// have been accepted.
 	if !r.seen.mark(m) && (r.core.cfg.Bug != BugDuplicateForward || !leads) {
 		return
 	}
@@ -216,7 +215,7 @@ func (r *Replica) handleForwardResp(m *Message) {
 	}
 }
 
-// park lets a request wait for a leader.
+// park queues a request until a leader is known.
 func (r *Replica) park(o *open) {
 	if o.state == forwarded {
 		delete(r.forwards, o.id)
@@ -274,8 +273,7 @@ func (r *Replica) reply(o *open, x replica.Reply) {
 	}
 }
 
-// sweep refuses requests whose deadline has passed. It sends other requests again if they are
-// repeatable and got no reply.
+// sweep fails requests whose deadline has passed, and retries unanswered ones where that is safe.
 func (r *Replica) sweep() {
 	var late []*open
 	rest := r.requests[:0]
@@ -302,8 +300,7 @@ func (r *Replica) sweep() {
 	}
 }
 
-// repeatable reports whether a command may be sent again although it may have taken effect already.
-// That is true for reads, and for commands with a session.
+// repeatable reports whether a command is safe to retry: it is a read, or it has a session.
 func repeatable(c *kv.Command) bool { return c.Op.ReadOnly() || c.Session != 0 }
 
 // moved reports whether the reply to a request will probably never come: the leader has changed, or
@@ -312,8 +309,7 @@ func (r *Replica) moved(o *open) bool {
 	return o.to != r.core.leader || o.term != r.core.term || r.now-o.at > int64(retryAfter)
 }
 
-// seen remembers which requests from other nodes this node has accepted as the leader of one term.
-// So a message that the network delivers twice takes effect only once.
+// seen deduplicates the requests forwarded to this node during its term as leader.
 type seen struct {
 	term uint64
 	from map[sender]*window
@@ -343,12 +339,12 @@ func (s *seen) begin(term uint64) {
 	}
 }
 
-// full reports whether there is no room for the sender of the message.
+// full reports whether m comes from a new sender and the table already has maxSenders entries.
 func (s *seen) full(m *Message) bool {
 	return len(s.from) >= maxSenders && s.from[sender{m.From, m.Nonce}] == nil
 }
 
-// mark records a message. It returns whether the message is certainly new.
+// mark records a message. It returns false if the message may be a duplicate.
 func (s *seen) mark(m *Message) bool {
 	if m.Term != s.term {
 		return false

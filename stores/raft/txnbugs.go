@@ -2,7 +2,7 @@ package raft
 
 import "github.com/faultline-dev/faultline/stores/kv"
 
-// partitionBugs returns the bugs of logs with partitions.
+// partitionBugs returns the bugs of the Kafka-style partitioned logs.
 func partitionBugs() []BugInfo {
 	const (
 		kreps = "Kreps, Narkhede, Rao (2011), "
@@ -123,7 +123,7 @@ func txnBugs() []BugInfo {
 		},
 		{
 			Name: "txn-duplicate", kv: kv.BugDuplicate,
-			Doc:      "A transaction that is twice in the log is applied twice. (This also makes nodes repeat commands that got no reply.)",
+			Doc:      "A transaction that appears twice in the log is applied twice. (This also makes nodes retry unanswered commands.)",
 			Rule:     "Raft §8: the state machine answers a repeated command without executing it again.",
 			Workload: "append", Nemesis: "partition,kill", Expects: []string{"duplicate-elements"},
 		},

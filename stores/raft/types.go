@@ -13,14 +13,14 @@ var (
 	ErrBusy         = errors.New("too many requests are in progress")
 	ErrTransferring = errors.New("a leadership transfer is in progress")
 	ErrVoters       = errors.New("only one voter can change at a time, after the previous change is committed")
-	ErrTarget       = errors.New("not another voter")
+	ErrTarget       = errors.New("the transfer target must be a voter other than the leader")
 )
 
 // Role is a node's role in its term (Raft §5.1).
 type Role uint8
 
-// Roles. A PreCandidate finds out whether it would win an election, before it starts one (diss.
-// §9.6).
+// Roles. A PreCandidate finds out whether it would win an election, before it starts one (Raft
+// thesis §9.6).
 const (
 	Follower Role = iota
 	PreCandidate
@@ -129,9 +129,9 @@ type Message struct {
 	Entries []Entry // append
 	Reject  bool    // replies: the request was refused
 	Hint    uint64  // append-resp, if refused: the logs may be equal up to this index; snap-resp: the next offset
-	Force   bool    // vote: the leader has asked for this election (diss. §3.10)
+	Force   bool    // vote: the leader has asked for this election (Raft thesis §3.10)
 	Round   uint64  // append, snap: number of the heartbeat round; replies contain the same number (Raft §8, reads)
-	Sent    int64   // append, snap: time of the leader's clock in ns; replies contain the same time (diss. §6.4.1, leases)
+	Sent    int64   // append, snap: time of the leader's clock in ns; replies contain the same time (Raft thesis §6.4.1, leases)
 
 	Voters []string // snap
 	Offset uint64   // snap: offset of Data in the snapshot
@@ -143,8 +143,8 @@ type Message struct {
 	Nonce, ID uint64 // forward; vote and repair use only Nonce
 }
 
-// Read tells how to continue with a linearizable read. The read can be answered when the entry with
-// number Index is applied. If Err is not nil, the read must be refused.
+// Read is the result of ReadIndex. The read can be answered once the log is applied up to Index. If
+// Err is not nil, the read must fail.
 type Read struct {
 	ID    uint64
 	Index uint64
@@ -157,7 +157,7 @@ type Read struct {
 type Save struct {
 	Seq     uint64
 	Hard    *HardState // nil if it has not changed
-	Entries []Entry    // the log's entries beginning with index Entries[0].Index are replaced by these entries
+	Entries []Entry    // overwrite the log from Entries[0].Index onward
 
 	// Snapshot, if set, replaces the log up to its Index. Then Entries contains all entries after
 	// it, and Hard is set.
@@ -167,8 +167,8 @@ type Save struct {
 	Repaired bool
 }
 
-// Output is what the driver of a Core must do. The documentation of the package explains in which
-// order.
+// Output is the work that the caller of a Core must carry out. See the package documentation for
+// the required order.
 type Output struct {
 	Save      *Save
 	Messages  []Message
@@ -198,8 +198,8 @@ type Config struct {
 	// Seed determines the random election timeouts. Each node needs a different seed.
 	Seed uint64
 
-	NoPreVote     bool // start elections without a pre-vote (diss. §9.6)
-	NoCheckQuorum bool // a leader keeps its role even if no majority replies (see diss. §6.2)
+	NoPreVote     bool // start elections without a pre-vote (Raft thesis §9.6)
+	NoCheckQuorum bool // a leader keeps its role even if no majority replies (see Raft thesis §6.2)
 
 	MaxUncommitted int // maximum number of entries that are not committed yet; default 4096
 	MaxInflight    int // maximum number of entries that a follower has not confirmed yet; default 1024

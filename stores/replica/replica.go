@@ -67,12 +67,12 @@ type Save struct {
 	Seq     uint64
 	Records [][]byte // records to append; if Rewrite is set, they replace all earlier ones
 	Rewrite bool
-	// Repaired is set if the node has restored everything that its disk had lost. When this Save is
-	// on disk, the log must forget the damage.
+	// Repaired is set if the node has restored everything that its disk had lost. Once this Save is
+	// synced, the log must no longer be marked as damaged.
 	Repaired bool
 }
 
-// Output is what the driver must do for a Replica.
+// Output is the I/O that a Replica asks its caller to perform.
 type Output struct {
 	Frames  []Frame
 	Saves   []Save
@@ -101,8 +101,8 @@ type Status struct {
 
 // Replica is the logic of one node. It is not safe for concurrent use.
 type Replica interface {
-	// Tick tells the node that a tick has passed. The argument is the time of the node's clock. The
-	// clocks of all nodes must count from the same moment, and must not go backwards.
+	// Tick tells the node that a tick has passed. The argument is the node's current time. The
+	// clocks of all nodes must share the same epoch, and must not go backwards.
 	Tick(now time.Duration)
 	// SetClock sets the node's clock between two ticks.
 	SetClock(now time.Duration)
@@ -110,10 +110,10 @@ type Replica interface {
 	Receive(payload []byte)
 	// Request starts a client's request.
 	Request(q Request)
-	// Persisted tells the node that all saves up to and including seq are on disk.
+	// Persisted tells the node that every Save with Seq <= seq has been synced to disk.
 	Persisted(seq uint64)
-	// Output returns what the driver must do now. Its three lists are valid until the next call of
-	// another method than Status. The driver may keep copies of their elements.
+	// Output returns the pending disk writes, messages and replies. The slices are reused by the
+	// next call of any method except Status, so the caller must copy the elements that it keeps.
 	Output() Output
 	// Status describes the node.
 	Status() Status

@@ -10,20 +10,19 @@
 //
 // # After a crash
 //
-// Bytes after the synced length may be incomplete, but nobody relies on them. So the log is cut at
-// the first incomplete record after this length. If a record before the synced length is damaged,
-// the disk has lost data that it had confirmed.
+// Bytes after the synced length may be incomplete, but nobody relies on them. So the log is
+// truncated at the first incomplete record after this length. If a record before the synced length
+// is damaged, the disk has lost data that it had confirmed.
 //
-// A mark is written only when the whole log is synced. So after a crash, the end of the log or the
-// end of the mark may be incomplete, but not both. If both are incomplete, the disk has lost synced
-// data.
+// The mark file is written only after the log is synced. So a crash can leave the end of the log or
+// of the mark file incomplete, but not both. If both are incomplete, the disk has lost synced data.
 //
 // # After a disk failure
 //
-// A damaged log is never cut. It is copied to damaged-N, and a new log starts with the records
-// before the damage. From then on, Damage returns an error after every start. This ends when the
-// node has copied the missing data from other nodes, and calls Put with repaired = true and then
-// Sync.
+// A damaged log is never truncated. It is copied to damaged-N, and a new log starts with the
+// records before the damage. From then on, Damage returns an error after every start. This ends
+// when the node has copied the missing data from other nodes, and calls Put with repaired = true
+// and then Sync.
 package wal
 
 import (
@@ -66,7 +65,7 @@ type Log struct {
 
 	damage   error    // which data is missing; nil if none
 	aside    []string // names of the copies of damaged logs, in order
-	repaired bool     // the next Sync ends the damage
+	repaired bool     // the next Sync clears l.damage
 }
 
 // Open opens the log in a folder, or creates one, and returns its records. After Open, call Damage:
@@ -101,7 +100,8 @@ func logName(gen uint64) string   { return fmt.Sprintf("log-%016d", gen) }
 func markName(gen uint64) string  { return fmt.Sprintf("mark-%016d", gen) }
 func asideName(gen uint64) string { return fmt.Sprintf("damaged-%016d", gen) }
 
-// setAside copies the newest log, which is damaged. The original stays until there is a newer log.
+// setAside saves a copy of the damaged log as damaged-N. The original is kept until a new log
+// replaces it.
 func (l *Log) setAside() error {
 	data, err := l.fs.ReadFile(logName(l.gen))
 	if err != nil {
@@ -197,8 +197,8 @@ func (l *Log) load() ([][]byte, error) {
 	return records, l.Sync()
 }
 
-// readMark returns the synced length of the log. size is the size of the mark file up to its last
-// valid entry. torn is set if the file contains anything after this entry.
+// readMark returns the log's synced length as recorded in the mark file. It also returns the offset
+// just past the last valid entry, and whether a torn write follows that entry.
 func (l *Log) readMark() (marked, size int64, torn bool, err error) {
 	data, err := l.fs.ReadFile(markName(l.gen))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -273,7 +273,7 @@ func (l *Log) Append(records [][]byte) error {
 	return l.broken("append", err)
 }
 
-// Sync syncs everything that was appended, and then writes the new length to the mark.
+// Sync syncs everything that was appended, and then writes the new length to the mark file.
 func (l *Log) Sync() error {
 	if l.err == nil && l.synced != l.size {
 		if err := l.log.Sync(); err != nil {
@@ -345,7 +345,8 @@ func (l *Log) writeNew(gen uint64, records [][]byte) error {
 	if err = writeMark(mark, int64(len(b))); err != nil {
 		return err
 	}
-	// The mark must exist before the log gets its name: a log without a mark counts as damaged.
+	// Make the mark file durable before renaming the log into place: a log without a mark file
+	// counts as damaged.
 	if err = l.fs.SyncDir(); err != nil {
 		return err
 	}

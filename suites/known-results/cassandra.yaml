@@ -62,7 +62,7 @@ runs:
     expect:
       anomalies: stale-read
 
-  # The coordinator has counted an addition before it reports that the other replicas did not reply.
+  # The coordinator applies an increment even if it then reports that the replicas did not reply.
   - name: Cassandra, correct counters without retries
     workload: counter
     plan: &alone '{steps: [{fault: pause, targets: [n2, n3], at: 5s, for: 7s}]}'
@@ -113,7 +113,7 @@ runs:
     expect:
       anomalies: resurrected
 
-  # A compressed commit log stays in the process until it is synced, so a kill acts as a power cut.
+  # A compressed commit log is buffered in memory until it is synced, so a kill acts as a power cut.
   - name: Cassandra, no lost elements with a commit log in batch mode
     workload: set
     plan: &crash '{steps: [{fault: kill:all, at: 12s, for: 2s}]}'

@@ -58,7 +58,7 @@ runs:
     opts: {recipe: guarded, ttl: 2s, hold: 4s}
     repeat: 5 of 5
     expect: valid
-  # etcd#20418, fixed in 3.6.9: rare, so the rate over this time is the result.
+  # etcd#20418, fixed in 3.6.9. The bug is rare, so this case measures how often it occurs.
   - name: etcd 3.6.8, linearizable reads after pauses (etcd#20418)
     version: 3.6.8
     workload: register

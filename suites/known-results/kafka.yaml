@@ -65,7 +65,7 @@ runs:
     repeat: 5 of 5
     expect: valid
 
-  # Of the partitions on n1 and n2, only n2 stays in sync. Then n1 returns without n2.
+  # For partitions replicated on n1 and n2, n1 falls out of sync. It then returns while n2 is away.
   - name: Kafka, unclean elections
     plan: &unclean '{time: 40s, steps: [{fault: partition:n1, at: 5s, for: 15s}, {fault: partition:n2, at: 19s, for: 15s}]}'
     keys: 12

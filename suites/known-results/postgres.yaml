@@ -8,7 +8,7 @@ defaults:
   online: true # stop at the first anomaly
   repeat: at least 4 of 5
 runs:
-  # Each pair differs in one setting; both runs are checked against the level that the control keeps.
+  # Each pair differs in one setting; both are checked against the control's isolation level.
   - name: PostgreSQL, lost updates at read committed
     workload: rmw
     nemesis: none

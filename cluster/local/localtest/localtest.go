@@ -78,7 +78,7 @@ func Ask(c cluster.Cluster, node, line string, limit time.Duration) (string, err
 		if n.Name != node {
 			continue
 		}
-		conn, err := net.DialTimeout("tcp", n.Ports["client"], limit) //nolint:noctx // a test's
+		conn, err := net.DialTimeout("tcp", n.Ports["client"], limit) //nolint:noctx // test helper
 		if err != nil {
 			return "", err
 		}
@@ -110,12 +110,12 @@ type counts struct {
 
 func run() {
 	n := &node{from: map[string]*counts{}, out: map[string]net.Conn{}, sent: map[string]int{}}
-	peer, err := net.Listen("tcp", os.Getenv("PEER")) //nolint:noctx // a node's
+	peer, err := net.Listen("tcp", os.Getenv("PEER")) //nolint:noctx // runs until the process is killed
 	if err != nil {
 		fmt.Println("panic:", err) //nolint:forbidigo // written to the node's log
 		return
 	}
-	client, err := net.Listen("tcp", os.Getenv("CLIENT")) //nolint:noctx // a node's
+	client, err := net.Listen("tcp", os.Getenv("CLIENT")) //nolint:noctx // runs until the process is killed
 	if err != nil {
 		fmt.Println("panic:", err) //nolint:forbidigo // written to the node's log
 		return
@@ -244,7 +244,7 @@ func (n *node) send(to string, count int) string {
 		c := n.out[to]
 		if c == nil {
 			var err error
-			if c, err = net.Dial("tcp", os.Getenv("DIAL_"+to)); err != nil { //nolint:noctx // a node's
+			if c, err = net.Dial("tcp", os.Getenv("DIAL_"+to)); err != nil { //nolint:noctx // runs until the process is killed
 				return err.Error()
 			}
 			n.out[to] = c

@@ -22,12 +22,12 @@ import (
 )
 
 const (
-	// On two idle cores, the simulator should find each bug within the time slowAfter. At most
-	// slowMost bugs may take longer.
+	// The simulator should find each bug within slowAfter on two idle cores. Up to slowMost bugs
+	// may take longer.
 	slowAfter = 10 * time.Second
 	slowMost  = 3
-	// localTime is the time limit for each bug with real processes. localLeast is the minimum
-	// number of bugs that must be found.
+	// localTime is the timeout for each bug with real processes. localLeast is the minimum number
+	// of bugs that must be found.
 	localTime  = time.Minute
 	localLeast = 8
 	// localRate is the number of operations per second, low enough for a busy machine.
@@ -70,7 +70,7 @@ func main() {
 		os.Exit(command.Main(os.Args[1:], command.Default())) //nolint:forbidigo // this is a main
 	}
 	var o options
-	flag.IntVar(&o.ranges, "ranges", 5, "number of searches for each bug, each with other seeds")
+	flag.IntVar(&o.ranges, "ranges", 5, "number of searches for each bug, each with different seeds")
 	flag.IntVar(&o.most, "most", 1000, "maximum number of seeds in each search")
 	flag.StringVar(&o.only, "only", "", "test only bugs whose SYSTEM/NAME contains this text")
 	flag.StringVar(&o.page, "markdown", "", "write the results to this page of the documentation")
@@ -215,8 +215,8 @@ func simulated(b bug, o options, runs string) (score, error) {
 	return s, nil
 }
 
-// sweep runs simulations with consecutive seeds until a run is invalid. The workloads must find
-// the bug, so the simulator's own client is off.
+// sweep runs simulations with consecutive seeds until a run is invalid. It disables the simulator's
+// built-in test client, so that the workload has to find the bug.
 func sweep(b bug, first uint64, limit int, runs string) (score, error) {
 	last := first + uint64(limit) - 1 //nolint:gosec // positive
 	out, _, err := faultline("run", "--on", "sim", "--system", b.System, "--bug", b.Name, "--opt", "vary=true", "--opt", "commands=0",

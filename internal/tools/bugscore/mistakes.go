@@ -16,8 +16,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// mistake is a realistic bug in a bundled store. Its author did not know the simulator. So these
-// bugs test the simulator better than the planted bugs do.
+// mistake is a patch that adds a realistic bug to a bundled store. Mistakes were written without
+// knowledge of the simulator, so they are a fairer test of it than the planted bugs.
 type mistake struct {
 	Name string `yaml:"name"`
 	edit `yaml:",inline"`
@@ -36,13 +36,13 @@ type edit struct {
 }
 
 const (
-	// mistakesDir contains the catalogues of mistakes.
+	// mistakesDir contains the YAML files that list the mistakes (bugs applied as patches).
 	mistakesDir = "internal/tools/bugscore/mistakes"
 	// mistakeSeeds is the number of seeds within which a mistake must be found.
 	mistakeSeeds = 2000
 	// mistakeShare is the minimum share of mistakes that must be found.
 	mistakeShare = 0.9
-	// mistakeTime is the time limit for building the program with a mistake and running all seeds.
+	// mistakeTime is the timeout for building the program with a mistake and running all seeds.
 	mistakeTime = 30 * time.Minute
 )
 
@@ -68,8 +68,8 @@ func (m mistake) system() string {
 	return "raft"
 }
 
-// apply writes the changed files to dir. It returns the path of a file that makes `go build
-// -overlay` use the changed files. The parameter root is the repository's folder.
+// apply writes patched copies of the source files under root to dir. It returns the path of an
+// overlay file for `go build -overlay`.
 func (m mistake) apply(root, dir string) (string, error) {
 	changed := map[string]string{}
 	for i, e := range m.Edits {

@@ -26,7 +26,7 @@ Without a bug it must find nothing.
 Both commands write this page; the descriptions come from ` + "`faultline list bugs`" + `.
 `
 
-// mistakesHead is the heading of the page's last part, which contains the results for the mistakes.
+// mistakesHead is the heading of the last section of docs/bugs.md, which `make mistakes` writes.
 const mistakesHead = "\n## Mistakes that nobody planted for the simulator\n"
 
 const mistakesIntro = `
@@ -35,7 +35,7 @@ its faults. Each mistake changes a few lines. The default settings search for it
 ` + "`faultline run --on sim --system SYSTEM --seeds 1..2000`" + `. ` + "`make mistakes`" + ` measures this.
 `
 
-// writeMistakes replaces the page's last part.
+// writeMistakes replaces the section of the page that begins with mistakesHead.
 func writeMistakes(path, text string) error {
 	old, err := os.ReadFile(path)
 	if err != nil {

@@ -188,7 +188,7 @@ func (r *release) archive(prefix string, files []file) ([]byte, error) {
 func compress(data []byte) []byte {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
-	_, _ = w.Write(data) // a buffer accepts everything
+	_, _ = w.Write(data) // writes to a bytes.Buffer cannot fail
 	_ = w.Close()
 	return b.Bytes()
 }

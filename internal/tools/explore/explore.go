@@ -1,5 +1,6 @@
-// Package explore finds out what simulated runs of the correct stores never exercise. `make sim`
-// runs it as a test, because only tests can read their own code coverage cheaply.
+// Package explore reports the code, parameter values and faults that simulated runs of the bundled
+// stores never exercise. `make sim` runs it as a test, because only tests can read their own code
+// coverage cheaply.
 package explore
 
 import (
@@ -18,11 +19,11 @@ import (
 	"github.com/faultline-dev/faultline/stores/kv"
 )
 
-// goals tells, for each thing that runs should exercise, whether one has done so. An example is
-// "parameter net-loss=0.1".
+// goals maps each coverage goal, such as "parameter net-loss=0.1", to whether any run has reached
+// it.
 type goals map[string]bool
 
-// note adds a goal. It stays reached once it was.
+// note registers a goal and records whether it was reached. A reached goal is never reset.
 func (g goals) note(reached bool, format string, args ...any) {
 	name := fmt.Sprintf(format, args...)
 	g[name] = g[name] || reached
@@ -33,8 +34,8 @@ func (g goals) missed() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(g)), func(name string) bool { return g[name] })
 }
 
-// parameters notes which extreme values the parameters have. A parameter without a range is a goal
-// that no run reaches.
+// parameters adds a goal for each value in each option's Vary list, and marks the values in use as
+// reached. An option with an empty Vary list is always reported as missed.
 func (g goals) parameters(owner string, all []options.Option, values map[string]string) {
 	for _, o := range all {
 		if len(o.Vary) == 0 {
@@ -118,14 +119,15 @@ func (e *explorer) observe(run faultline.Run) {
 }
 
 const (
-	// Almost each of the first runs reaches something new. After them, such a run has rare settings,
-	// which are repeated with several other seeds.
+	// When a run increases coverage, its settings are retried with several other seeds (variants).
+	// The first runs are exempt, because almost all of them increase coverage.
 	firstRuns = 100
 	variants  = 4
 )
 
-// explore performs n runs, and returns how many of them were variants of earlier ones. The function
-// covered returns the share of the code that has run. Runs with an anomaly or error go to `failed`.
+// explore performs n runs, and returns how many of them were variants of earlier ones. The covered
+// callback returns the current code coverage. The failed callback receives each run that had an
+// anomaly or error.
 func (e *explorer) explore(ctx context.Context, n uint64, covered func() float64, failed func(faultline.Run, error)) (varied int) {
 	progress := func() float64 {
 		sum := covered()

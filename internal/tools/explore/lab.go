@@ -10,8 +10,8 @@ import (
 	allworkloads "github.com/faultline-dev/faultline/workloads/all"
 )
 
-// Lab returns a Lab with only the simulator and the bundled stores. Its seeds give the same runs as
-// in the command faultline, but a program with this Lab is built much faster.
+// Lab returns a Lab with only the simulator and the bundled stores. It produces the same runs as
+// the faultline command, but compiles much faster.
 func Lab() faultline.Lab {
 	return faultline.Lab{
 		Systems: []clients.System{raft.System(nil), paxos.System(nil)}, Workloads: allworkloads.All(), Faults: allfaults.All(),

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// code adds the blocks of a coverage profile as goals. The files are in `module`. A goal contains the
-// function and the block's first two lines, so that reasons need no line numbers.
+// code adds a goal for each block in a coverage profile. The goal's name includes the function name
+// and the block's first two lines, so that unreached.txt can match it without line numbers.
 func (g goals) code(profile string, module fs.FS) error {
 	function := regexp.MustCompile(`^func (?:\(.*?\) )?(\w+)`)
 	files := map[string][]string{}
@@ -39,8 +39,8 @@ func (g goals) code(profile string, module fs.FS) error {
 	return nil
 }
 
-// report lists the goals that were missed, each under its reason. It returns an error if some have no
-// reason. unreached.txt shows the format of the reasons.
+// report prints the missed goals, grouped by the reasons given in unreached.txt. It returns an
+// error if a missed goal has no reason there.
 func (g goals) report(w io.Writer, reasons string) error {
 	left := g.missed()
 	total := len(left)
@@ -65,7 +65,7 @@ func (g goals) report(w io.Writer, reasons string) error {
 	}
 	fmt.Fprintf(w, "\nexercised: %d of %d parameter values, workloads, commands, faults, pairs of faults and blocks of code\n", len(g)-total, len(g))
 	if len(left) > 0 {
-		return fmt.Errorf("no run has exercised the following; let the simulator reach it, or add the reason to internal/tools/explore/unreached.txt:\n    %s",
+		return fmt.Errorf("no run has exercised the following; extend the simulator, or explain why in internal/tools/explore/unreached.txt:\n    %s",
 			strings.Join(left, "\n    "))
 	}
 	return nil

@@ -91,8 +91,7 @@ func (c *catalogue) draw(rng *rand.Rand) faultline.Test {
 		}
 	}
 	maps.Copy(t.Options, x.Options)
-	// On a slow machine, nodes start slowly and few operations succeed. With these limits, hunt
-	// does not report such runs.
+	// Relax the limits, so that a run is not reported merely because the machine is slow.
 	t.Options["startup"] = "5m"
 	t.Options["min-ok"], t.Options["min-share"], t.Options["min-overlap"] = "5", "0.005", "1"
 	t.Nemesis = strings.Join(specs, ",")
@@ -103,14 +102,14 @@ func (c *catalogue) draw(rng *rand.Rand) faultline.Test {
 	t.Concurrency = pick(rng, "5", "10", "30", "60")
 	t.Keys = pick(rng, 1, 3, 10, 60)
 	t.Rate = pick(rng, faultline.NoLimit, 50.0, 50, 200, 200)
-	// Each fault gets the time of 1 to 3 fail-overs. In less time, the system could not recover.
+	// Allow 1 to 3 times the failover time per fault, so that the system can recover in between.
 	t.Interval = time.Duration(len(specs)*pick(rng, 1, 2, 3)) * c.failover(x)
 	t.Time = max(pick(rng, 20*time.Second, 30*time.Second), t.Interval+3*time.Second)
 	t.Seed = rng.Uint64N(1 << 40)
 	return t
 }
 
-// failover returns the fail-over time of the cell's system, limited to the range from 1 s to 8 s.
+// failover returns the failover time of x.System, clamped to between 1 s and 8 s.
 func (c *catalogue) failover(x faultline.Cell) time.Duration {
 	for _, s := range c.Systems {
 		if s.Name != x.System || s.Failover == nil {
@@ -125,7 +124,7 @@ func (c *catalogue) failover(x faultline.Cell) time.Duration {
 	return time.Second
 }
 
-// mode reports whether a cell of the matrix sets the option, for example reads=local.
+// mode reports whether the option selects a mode in the test matrix, as in reads=local.
 func (c *catalogue) mode(option string) bool {
 	return slices.ContainsFunc(c.cells, func(x faultline.Cell) bool { return x.Options[option] != "" })
 }
@@ -140,8 +139,8 @@ func distinct(cells []faultline.Cell, name func(faultline.Cell) string) []faultl
 	})
 }
 
-// someFaults returns one to four different faults. It never returns only the fault clock, which has
-// no effect on many systems.
+// someFaults returns one to four different faults. It never returns the clock fault alone, because
+// many systems are unaffected by it.
 func (c *catalogue) someFaults(rng *rand.Rand) []nemesis.Fault {
 	mixed := slices.DeleteFunc(slices.Clone(c.Faults), func(f nemesis.Fault) bool { return f.Pods })
 	rng.Shuffle(len(mixed), func(i, j int) { mixed[i], mixed[j] = mixed[j], mixed[i] })

@@ -71,8 +71,7 @@ func TestDraw(t *testing.T) {
 	}
 }
 
-// TestHunt runs programs that end like faultline (valid, refused, with an anomaly, or broken) and
-// one that hangs until it is interrupted.
+// TestHunt runs fake faultline binaries: one for each kind of exit, and one that hangs.
 func TestHunt(t *testing.T) {
 	dir := t.TempDir()
 	program := filepath.Join(dir, "faultline")

@@ -31,10 +31,10 @@ import (
 )
 
 const (
-	// runMax is the time limit of a run including all checks. A run that takes longer is considered
+	// runMax is the timeout of a run including all checks. A run that takes longer is considered
 	// hanging.
 	runMax = 25 * time.Minute
-	// buildMax is the time limit for building the images of a run.
+	// buildMax is the timeout for building the images of a run.
 	buildMax = 30 * time.Minute
 	// stopMax is the time that an interrupted run has to clean up.
 	stopMax = time.Minute
@@ -151,7 +151,7 @@ func (h *hunt) runOne(ctx context.Context, args []string) (r row, ran bool, err 
 	cmd := exec.CommandContext(ctx, h.faultline, append(slices.Clone(args), "--json", "--quiet", "--runs", folder)...)
 	var out, log bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that Ctrl-C in a terminal does not reach this process directly, but only through cmd.Cancel
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C must reach the child only once, through cmd.Cancel
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = stopMax
 	start := time.Now()

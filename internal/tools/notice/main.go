@@ -78,9 +78,8 @@ func notice(ctx context.Context) (string, error) {
 	return head + out.String(), nil
 }
 
-// list finds the modules in the binary for an operating system, and adds their licence files to the
-// map `files`. The licence files of a module are in the folders of the used packages, or in their
-// parent folders.
+// list adds to files the licence files of every module linked into the binary for the given OS. It
+// searches the folder of each imported package and its parents, up to the module root.
 func list(ctx context.Context, system string, files map[string][]string) error {
 	cmd := exec.CommandContext(ctx, "go", "list", "-deps", "-f",
 		"{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}\t{{.Dir}}\t{{$.Dir}}{{end}}{{end}}", "github.com/faultline-dev/faultline/cmd/faultline")

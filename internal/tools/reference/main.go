@@ -43,7 +43,7 @@ func main() {
 	flag.Uint64Var(&f.first, "seed", 1, "the first seed")
 	flag.IntVar(&f.seeds, "seeds", 1, "number of seeds for each case or, with -table, for each planted bug")
 	flag.StringVar(&f.way, "break", "", "bug to plant; default: none")
-	flag.Float64Var(&f.rate, "rate", 0.01, "probability of the planted bug each time that it is possible")
+	flag.Float64Var(&f.rate, "rate", 0.01, "probability that the planted bug triggers at each opportunity")
 	flag.StringVar(&f.table, "table", "", "measure all planted bugs, and write the results to the table in this file; with -only or -break, measure only some of them")
 	flag.StringVar(&f.runs, "runs", "", "folder in which to keep the runs; default: delete them")
 	flag.BoolVar(&f.verbose, "v", false, "print every run")
@@ -74,8 +74,8 @@ func (f flags) selected(c reference.Case) bool {
 	return f.only == "" || slices.Contains(names, c.Name()) || slices.Contains(names, c.Workload.Name)
 }
 
-// each runs a case with all seeds, on all cores. It passes each outcome to the function take, one
-// at a time.
+// each runs a case with all seeds, on all cores. It passes each outcome to the take callback, under
+// a mutex.
 func (f flags) each(c reference.Case, setup func(n int) reference.Setup, take func(reference.Setup, reference.Outcome)) error {
 	var next atomic.Int64
 	var mu sync.Mutex

@@ -23,8 +23,8 @@ func columns() []column {
 	return []column{{"1", 1}, {"2–4", 4}, {"5–9", 9}, {"10 and more", 1 << 30}}
 }
 
-// If the store gives at least 10 wrong answers, faultline must find the right anomaly in this share
-// of the runs.
+// foundShare is the required detection rate for runs in which the store gave at least 10 wrong
+// answers.
 const foundShare = 0.95
 
 const head = `# What a run can miss
@@ -84,7 +84,7 @@ func (f flags) broken() error {
 	return errors.Join(append(bad, os.WriteFile(f.table, page.Bytes(), 0o644))...) //nolint:gosec // documentation
 }
 
-// begin returns the beginning of a row.
+// begin returns the first four cells of the table row for bug b in case c.
 func begin(c reference.Case, b reference.Break) string {
 	return fmt.Sprintf("| %s | %s | %s | `%s` |", c.Name(), b.Promise, b, b.Anomaly)
 }

@@ -48,7 +48,7 @@ type Reader struct {
 	err error
 }
 
-// NewReader returns a Reader for b. The slices that the Reader returns are parts of b, not copies.
+// NewReader returns a Reader for b. Byte slices returned by the Reader alias b.
 func NewReader(b []byte) *Reader { return &Reader{b: b} }
 
 // Err returns the first error, or nil.
@@ -143,8 +143,7 @@ func (r *Reader) String() string {
 	return string(v)
 }
 
-// nodeNames contains the usual names of nodes. Each message has several, and String need not
-// allocate them.
+// nodeNames lets Reader.String return common node names, such as "n1", without allocating.
 const nodeNames = "n0n1n2n3n4n5n6n7n8n9"
 
 // Count reads the number of elements that follow. It fails if the number is greater than Len,

@@ -31,8 +31,7 @@ type Options struct {
 	Boot func(name string, names []string, seed uint64, records [][]byte, damage error) (replica.Replica, error)
 	// Check, if set, is called after each step of a node.
 	Check func(name string, r replica.Replica) error
-	// Admin, if set, returns a random change of the leader or the membership. It is called from
-	// time to time.
+	// Admin, if set, is called occasionally to generate a leadership transfer or membership change.
 	Admin    func(rng *rand.Rand, names []string) *replica.Admin
 	Reads    replica.Reads
 	Sessions bool // clients repeat additions, which must take effect only once
@@ -41,7 +40,7 @@ type Options struct {
 	// Flips changes random bits on the disk of n1 whenever n1 crashes, even in data that was
 	// synced.
 	Flips bool
-	// CrashAt lets n1 crash during the nth call that changes its disk; 0 means never.
+	// CrashAt makes n1 crash during its nth mutating disk call; 0 means never.
 	CrashAt int
 }
 
@@ -208,8 +207,8 @@ func (w *World) flip(x *Node) {
 	}
 }
 
-// failed handles an error of a node's disk, and returns false if err is nil. If the disk has
-// simulated a crash (Options.CrashAt), the node crashes too.
+// failed handles the result of a disk call and reports whether it was an error. A simulated disk
+// crash (Options.CrashAt) also crashes the node.
 func (w *World) failed(x *Node, err error) bool {
 	if errors.Is(err, disk.ErrCrashed) {
 		w.crash(x)
@@ -306,7 +305,7 @@ func (w *World) Step() {
 	w.net = append(later, w.net...)
 }
 
-// flush performs what a replica wants to do: write to disk, send messages and reply to clients.
+// flush carries out a replica's output: it writes to disk, sends messages and replies to clients.
 func (w *World) flush(x *Node) {
 	out := x.Replica.Output()
 	if out.Err != nil {
@@ -432,7 +431,7 @@ func (w *World) load() {
 	}
 }
 
-// number returns n in the form in which the store contains it: as text, or nil for 0.
+// number encodes n as a stored value: decimal text, or nil for 0.
 func number(n int64) []byte {
 	if n == 0 {
 		return nil

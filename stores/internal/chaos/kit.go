@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Worlds returns the options of a random simulation of one store. The same seed always gives the
-// same options. bug is the name of a bug to plant, from the store's catalogue; "" means none.
+// Worlds derives the options of a simulation from a seed, with the named bug planted. An empty name
+// means no bug.
 type Worlds func(seed uint64, bug string) Options
 
 // Run tests a store. The store must work correctly under all faults, and give the same results for
@@ -94,8 +94,8 @@ func (w Worlds) repair(t *testing.T) {
 	}
 }
 
-// crashEverywhere runs one simulation for each call that changes a node's disk, and lets the node
-// crash in that call. No acknowledged change may be lost.
+// crashEverywhere runs one simulation for each call that changes a node's disk, and crashes the
+// node during that call. No acknowledged change may be lost.
 func (w Worlds) crashEverywhere(t *testing.T) {
 	t.Helper()
 	run := func(crashAt int) Result {

@@ -1,6 +1,6 @@
-// Package plain reads and writes simple JSON several times as fast as encoding/json. Simulated runs
-// would otherwise spend much of their time on it. For anything that is not plain, callers use
-// encoding/json, with the same result.
+// Package plain is a fast parser for a simple subset of JSON; see Value. It exists because
+// simulated runs would otherwise spend much of their time in encoding/json. Callers fall back to
+// encoding/json for input outside the subset.
 package plain
 
 import (
@@ -8,13 +8,13 @@ import (
 	"strconv"
 )
 
-// Value returns the length of the plain value at the beginning of b, or 0 if there is none. Plain
-// values are null, natural numbers, strings of ASCII characters that need no escapes, and lists and
-// objects of plain values that are neither empty nor nested deeply. They contain no white space,
-// except in strings.
+// Value returns the length of the JSON value at the start of b, or 0 if the value is outside the
+// supported subset. The subset consists of null, non-negative integers, ASCII strings without
+// escapes, and non-empty arrays and objects up to three levels deep. White space is allowed only
+// inside strings.
 func Value(b []byte) int { return value(b, 0) }
 
-// deepest is how deeply plain values can be nested.
+// deepest is the maximum nesting depth.
 const deepest = 3
 
 func value(b []byte, depth int) int {
@@ -33,7 +33,7 @@ func value(b []byte, depth int) int {
 	return number(b)
 }
 
-// Is reports whether b is exactly one plain value.
+// Is reports whether b is exactly one JSON value in the supported subset.
 func Is(b []byte) bool { return len(b) > 0 && Value(b) == len(b) }
 
 func number(b []byte) int {
@@ -79,9 +79,9 @@ func elements(b []byte, end byte, depth int) int {
 	}
 }
 
-// Object reads the object at the beginning of b, such as {"key":"k3","value":12}. It calls set for
-// each field. The name includes the quotation marks. Object returns what follows the object. ok is
-// false if the object is not plain, or if set returned false.
+// Object parses the object at the start of b, such as {"key":"k3","value":12}, and returns the
+// remaining input. It calls set for each field, with the name still in quotes. It fails if the
+// object is outside the supported subset or if set returns false.
 func Object(b []byte, set func(name, value []byte) bool) (rest []byte, ok bool) {
 	if len(b) == 0 || b[0] != '{' {
 		return nil, false
@@ -101,7 +101,8 @@ func Object(b []byte, set func(name, value []byte) bool) (rest []byte, ok bool) 
 	}
 }
 
-// Text sets *s to a string that Value has found. It returns false if v is no string.
+// Text stores the JSON string v in *s, or returns false if v is not a string. v must have been
+// validated by Value.
 func Text(v []byte, s *string) bool {
 	if v[0] != '"' {
 		return false
@@ -110,7 +111,7 @@ func Text(v []byte, s *string) bool {
 	return true
 }
 
-// Number sets *n to a number that Value has found. It returns false if v is no int64.
+// Number stores the JSON number v in *n, or returns false if v is not an int64.
 func Number(v []byte, n *int64) bool {
 	var err error
 	*n, err = strconv.ParseInt(string(v), 10, 64)

@@ -1,7 +1,7 @@
 // Package repair lets a node restore data that its disk has lost after a sync.
 //
-// The node has also forgotten what it has promised to other nodes. So it first asks all other nodes
-// two questions:
+// Such a node has also forgotten its promises to other nodes. It therefore runs two phases, each of
+// which asks all other nodes a question:
 //
 //  1. What is the highest number that you have seen? (In Raft, numbers are terms; in Paxos, they are
 //     ballots.) The node then chooses a higher number, the floor.
@@ -13,25 +13,25 @@
 // damaged, the node waits forever, because it could only guess which data was lost.
 package repair
 
-// Slack is added to the highest reported number to get the floor. The reason is that another
-// damaged node may have used higher numbers and forgotten them.
+// Slack is a safety margin added to the highest term or ballot that the other nodes report. Another
+// damaged node may have used higher ones and forgotten them.
 const Slack = 1 << 14
 
-// Asking is the state of a damaged node that asks the two questions. Create it with New.
+// Asking tracks a damaged node's progress through the two phases of repair. Create it with New.
 type Asking struct {
-	// Nonce distinguishes these questions from those that the node asked after an earlier start.
+	// Nonce distinguishes this repair attempt from attempts before a restart.
 	Nonce uint64
-	// Floor is the limit in the second question: the other nodes must refuse all numbers below it.
-	// It is 0 during the first question.
+	// Floor is the term or ballot below which the other nodes must reject requests. It is 0 until
+	// the second phase.
 	Floor uint64
 
 	others  int
 	highest uint64
-	whole   map[string]bool // the nodes that have answered the current question; the value is false if the node is damaged
+	whole   map[string]bool // nodes that replied in this phase: true if healthy, false if damaged
 }
 
-// New starts with the first question. others is the number of other nodes. highest is the highest
-// number that the node itself still knows.
+// New starts the first phase of a repair. It takes the highest term or ballot that the node still
+// remembers, and the number of other nodes.
 func New(nonce, highest uint64, others int) *Asking {
 	return &Asking{Nonce: nonce, highest: highest, others: others, whole: map[string]bool{}}
 }
@@ -43,14 +43,13 @@ func (a *Asking) Damaged(from string) {
 	}
 }
 
-// Number records a reply: the highest number that another node has used or seen.
+// Number records a reply: the highest term or ballot that another node has used or seen.
 func (a *Asking) Number(from string, n uint64) {
 	a.highest = max(a.highest, n)
 	a.whole[from] = true
 }
 
-// Next starts the second question if all nodes have answered the first question. Otherwise, it
-// returns false.
+// Next advances to the second phase if the first is complete, and reports whether it did.
 func (a *Asking) Next() bool {
 	if a.Floor != 0 || !a.Complete() {
 		return false
@@ -59,7 +58,7 @@ func (a *Asking) Next() bool {
 	return true
 }
 
-// Complete reports whether all other nodes have answered the current question, and fewer than a
+// Complete reports whether all other nodes have replied in the current phase, and fewer than a
 // majority of all nodes are damaged. Of 5 nodes, at most 2 may be damaged, including this one.
 func (a *Asking) Complete() bool {
 	whole := 0

@@ -59,7 +59,7 @@ func (n *Node) Start() {
 	go func() { n.done <- n.serve(ctx, n.Config) }()
 }
 
-// Stop stops the node and waits for its end.
+// Stop stops the node and waits for it to exit.
 func (n *Node) Stop(t *testing.T) {
 	t.Helper()
 	n.cancel()
@@ -74,7 +74,7 @@ func (n *Node) Stop(t *testing.T) {
 	}
 }
 
-// freeAddr returns an unused address. Outgoing connections never use its port, so the address stays
+// freeAddr returns an unused address. Its port is below the ephemeral range, so the address stays
 // free while the node is not running.
 func freeAddr(t *testing.T) string {
 	t.Helper()

@@ -68,10 +68,10 @@
   file: stores/raft/core.go
   old: |2
     		if c.protected() && !m.Force {
-    			return false // there is a leader; do not disturb it (diss. §4.2.3)
+    			return false // there is a leader; do not disturb it (Raft thesis §4.2.3)
   new: |2
     		if c.cfg.NoPreVote && c.protected() && !m.Force {
-    			return false // there is a leader; do not disturb it (diss. §4.2.3)
+    			return false // there is a leader; do not disturb it (Raft thesis §4.2.3)
   wrong: "With pre-votes, a node votes for a candidate although it has just heard from its leader, which may have a lease."
   events: |
     1. a is the leader, and x=1 is acknowledged. a is cut off from b and c. It keeps its role for now, because checkQuorum looks back only once per election timeout.
@@ -354,9 +354,9 @@
 - name: raft-late-transfer-restores-lease
   file: stores/raft/core.go
   old: |2
-    	c.transferee = "" // the transfer has taken too long (diss. §3.10)
+    	c.transferee = "" // the transfer has taken too long (Raft thesis §3.10)
   new: |2
-    	c.transferee, c.forced = "", false // the transfer has taken too long (diss. §3.10)
+    	c.transferee, c.forced = "", false // the transfer has taken too long (Raft thesis §3.10)
   wrong: "When a leadership transfer takes too long, the leader uses its lease again, although its request to start an election may still arrive."
   events: |
     1. a is the leader, and x=1 is acknowledged. An operator transfers the leadership to b. a's message to b (timeout-now) is delayed.

@@ -1,6 +1,6 @@
 // Command sweep runs seeds like `faultline run --on sim --seeds`, and prints the first seed with an
-// anomaly and the names of its anomalies. bugscore builds it once for each mistake, which takes much
-// less time than building faultline.
+// anomaly and the names of its anomalies. It exists because bugscore needs a new binary for every
+// patch, and sweep builds much faster than faultline.
 package main
 
 import (
