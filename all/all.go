@@ -45,7 +45,7 @@ func bugs() []clients.Bug {
 	return all
 }
 
-// pairs converts texts such as "reads=lease" to a map.
+// pairs converts strings such as "reads=lease" to a map.
 func pairs(texts []string) map[string]string {
 	m := map[string]string{}
 	for _, t := range texts {

@@ -13,8 +13,8 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 )
 
-// Existing is a cluster that faultline has not started. Other applications may use the same nodes.
-// Clients must not change the settings or data of these applications.
+// Existing is implemented by clusters that faultline did not start. Other applications may share
+// these nodes, so clients must leave their settings and data alone.
 type Existing interface {
 	Access() Access
 }
@@ -24,8 +24,8 @@ type Access struct {
 	TLS            *tls.Config // nil for connections without TLS
 	User, Password string
 	Database       string // name of the database; "" for the default or if the system has only one
-	// Space is the prefix of the names of everything that a run creates. It consists of letters,
-	// digits and _.
+	// Space is the run's namespace: a prefix for every key, table or topic that the run creates. It
+	// consists of letters, digits and _.
 	Space string
 }
 
@@ -78,8 +78,8 @@ type Address struct {
 	Ports      []int // in the order of the system's ports; missing ports at the end get their default numbers
 }
 
-// nodesMost is the maximum number of nodes.
-const nodesMost = 9
+// maxNodes is the maximum number of nodes.
+const maxNodes = 9
 
 // ParseAddresses parses comma-separated addresses: "n1=10.0.0.1:6379,n2=10.0.0.2:6379". Without
 // names, the nodes are n1, n2, … If the system has several ports, they are separated by slashes:
@@ -100,15 +100,15 @@ func ParseAddresses(text string) ([]Address, error) {
 		}
 		all = append(all, a)
 	}
-	if len(all) > nodesMost {
-		return nil, fmt.Errorf("%d addresses; expected at most %d", len(all), nodesMost)
+	if len(all) > maxNodes {
+		return nil, fmt.Errorf("%d addresses; expected at most %d", len(all), maxNodes)
 	}
 	return all, nil
 }
 
 func parseAddress(name, at string) (Address, error) {
 	if strings.Contains(at, "@") {
-		return Address{}, fmt.Errorf("%s: an address may contain no user and no password; use --opt user=NAME --opt password-env=VARIABLE", name)
+		return Address{}, fmt.Errorf("%s: an address must not contain a user or password; use --opt user=NAME --opt password-env=VARIABLE", name)
 	}
 	wrong := fmt.Errorf("%q: expected addresses like n1=10.0.0.1:7000,n2=10.0.0.2:7000", at)
 	plain := func(r rune) bool {
@@ -140,7 +140,7 @@ func parseAddress(name, at string) (Address, error) {
 	return a, nil
 }
 
-// Node returns the node at the address. ports lists the ports that the system needs.
+// Node converts the address to a cluster.Node. ports lists the ports that the system needs.
 func (a Address) Node(ports []cluster.Port) (cluster.Node, error) {
 	n := cluster.Node{Name: a.Name, Host: a.Host, Ports: map[string]string{}}
 	given := a.Ports

@@ -13,21 +13,21 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// Client is one session with a system, opened at one node. Workloads check whether it implements
-// the interfaces that they need, such as register.Store. Its methods are safe for concurrent use,
-// make one attempt and respect the deadline of ctx. They return a history.Definite error only if
-// the operation did not take effect and never will.
+// Client is one session with one node of a system. Each workload requires further methods, such as
+// those of register.Store. All methods must be safe for concurrent use, must not retry, and must
+// respect the deadline of ctx. They return a history.Definite error only if the operation did not
+// take effect and never will.
 type Client interface {
 	// Close ends the session. It may be called twice.
 	Close() error
 }
 
-// Target is the node at which a client is opened.
+// Target describes the node that a client connects to.
 type Target struct {
 	Node    cluster.Node
 	Cluster cluster.Cluster
 	Options options.Values
-	// Timeout is the time limit for a single operation.
+	// Timeout is the timeout for a single operation.
 	Timeout time.Duration
 }
 
@@ -44,8 +44,8 @@ type Bug struct {
 	Options map[string]string `json:"options,omitempty"`
 }
 
-// System describes a system under test. If a function is nil, the system lacks this feature or uses
-// the default that the function's comment describes.
+// System describes a system under test. A nil function field means that the system lacks the
+// feature, unless the field's comment names a default.
 type System struct {
 	Name    string
 	Doc     string
@@ -61,8 +61,8 @@ type System struct {
 	// are "" for a system that is written in Go.
 	File, Source string
 
-	// Program is the executable that Process needs, or "" if it needs only faultline's own
-	// executable.
+	// Program is the executable that must be installed to run nodes as local processes. It is "" if
+	// the faultline binary is enough.
 	Program string
 	// Process returns the command that runs a node as a local process.
 	Process func(cluster.Launch) (cluster.Command, error)
@@ -90,9 +90,9 @@ type System struct {
 
 	// Ready returns nil if the node responds. It is called repeatedly until the node responds.
 	Ready func(context.Context, Target) error
-	// Clean removes the data of a run from nodes that other applications use too: everything whose
-	// name begins with the given prefix (see Access.Space). Clean is called for one node after
-	// another until a call succeeds.
+	// Clean deletes a run's data from a cluster that faultline did not start. It removes everything
+	// whose name has the prefix `space` (see Access.Space). The caller tries the nodes in turn
+	// until one call succeeds.
 	Clean func(ctx context.Context, t Target, space string) error
 	// Version returns the version that a node runs. It is needed if users can run versions that are
 	// not in Versions.
@@ -100,25 +100,25 @@ type System struct {
 	// Status returns what the node's admin interface says about its role and its data, as lines of
 	// text. It is called at the end of a run, for the report.
 	Status func(context.Context, Target) (string, error)
-	// Methods returns a client without a connection. It only shows which interfaces the system's
-	// clients implement.
+	// Methods returns an unconnected client. Workloads use it only for type assertions, to find out
+	// which operations the system supports.
 	Methods func() any
-	// Learn, if set, finds out which methods the clients have. A run calls Learn before it starts
-	// anything else. Until then, Methods returns a client that has all methods.
+	// Learn, if set, discovers at run time which operations the clients support. A run calls it
+	// first. Until then, the client from Methods claims to support every operation.
 	Learn func(context.Context, options.Values) error
-	// Open opens a session and completes the protocol's handshake. Its errors are always definite,
-	// since it sends no operation.
+	// Open opens a session and completes the protocol's handshake. It sends no operation, so all
+	// its errors are marked with history.Definite.
 	Open func(context.Context, Target) (Client, error)
-	// Members returns the functions that change the cluster's membership during a run. Before the
-	// cluster runs, Members is also called with rt = nil, only to find out whether it returns an
-	// error.
+	// Members returns the functions that change the cluster's membership during a run. It is also
+	// called with a nil rt before the cluster starts, to check that membership changes are
+	// supported.
 	Members func(c cluster.Cluster, rt cluster.Runtime, o options.Values) (cluster.Members, error)
 	// Commands maps the arguments of the fault "admin" (flush, compact, repair) to command lines that
 	// run in a node's main container.
 	Commands map[string][]string
-	// Decisions lists what the system decides by its clocks, for example that a lease has expired.
-	// Faults that change these clocks can cause wrong decisions. Only decisions that matter for the
-	// workload and options are listed. If the function is nil, every clock is assumed to matter.
+	// Decisions lists the system's clock-dependent behavior, such as lease expiry, for the given
+	// workload and options. Clock faults use the list to tell whether they can affect the result.
+	// If Decisions is nil, every clock is assumed to matter.
 	Decisions func(workload string, o options.Values) []cluster.Decision
 	// Ordered returns how the versions in the system's replies are ordered, for example per key. It
 	// may be nil, so call Sequence instead.
@@ -144,8 +144,8 @@ func Takes(d time.Duration) func(options.Values) time.Duration {
 	return func(options.Values) time.Duration { return d }
 }
 
-// Reads returns the option that decides where or how clients read. The first value is the default.
-// stale lists the values with which reads may return old data even without faults.
+// Reads returns the option "reads", which selects where or how clients read. The first value is the
+// default. `stale` lists the values that allow stale reads even without faults.
 func Reads(doc string, stale []string, values ...string) options.Option {
 	finds := map[string]string{}
 	for _, v := range stale {
@@ -166,8 +166,8 @@ func Recipe(doc string, values ...string) options.Option {
 	}
 }
 
-// AtOnce calls the function ask for all nodes of a cluster at the same time, and waits until all
-// calls have returned. i is the index of the node.
+// AtOnce calls ask concurrently for each node, with the node's index, and waits for all calls to
+// return.
 func AtOnce(rt cluster.Runtime, c cluster.Cluster, ask func(i int, n cluster.Node)) {
 	var waits []func()
 	for i, n := range c.Nodes() {

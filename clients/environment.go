@@ -31,14 +31,15 @@ type Environment struct {
 	Images bool
 	// Addressed is true if the nodes are already running, and users specify their addresses or a target.
 	Addressed bool
-	// Targets, if set, replaces this environment in tests that name running nodes with --target.
+	// Targets, if set, is the environment to use instead of this one when the user passes --target.
 	Targets *Environment
-	// Find returns the names of the nodes of a target. Only Targets has this function.
+	// Find resolves a --target, such as statefulset/redis, to node names. It is set only in the
+	// environment that the Targets field points to.
 	Find func(target string) ([]string, error)
 	// Options are the options of the environment itself, such as user and database.
 	Options []options.Option
-	// Params are the parameters of a simulation and of the stores in it. The seed of a run chooses
-	// those that the user has not set.
+	// Params are the tunable parameters of the simulator and its stores. Any that the user has not
+	// set are derived from the run's seed.
 	Params []options.Option
 }
 
@@ -57,7 +58,7 @@ type Setup struct {
 	Faults []string
 	// Access holds the values of Environment.Options, such as user and database.
 	Access options.Values
-	// Params holds the values of Environment.Params that are not the default.
+	// Params holds the non-default values of Environment.Params.
 	Params map[string]string
 	Seed   uint64
 	// Dir is a folder for the nodes' data. It is "" if the cluster will not be started.
@@ -67,9 +68,9 @@ type Setup struct {
 	// Drift is the maximum deviation of a clock's rate in the simulator, for example 0.05 for 5 %;
 	// 0 means no limit.
 	Drift float64
-	// Keep is true if the cluster must record everything that reports can show.
+	// Keep is true if the cluster must record full details for the report.
 	Keep bool
-	// Log receives messages about steps that take long.
+	// Log receives progress messages about slow steps.
 	Log func(text string)
 }
 

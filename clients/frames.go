@@ -12,15 +12,15 @@ const (
 	// AnswerMost is the maximum length of a message or string from a server. Without this limit, a
 	// server could make a driver allocate any amount of memory.
 	AnswerMost = 16 << 20
-	// elementsMost is the maximum number of elements of an array from a server.
-	elementsMost = 1 << 20
+	// maxElements is the maximum number of elements of an array from a server.
+	maxElements = 1 << 20
 )
 
 // Frames returns a function for Wire.Inspect that rejects messages that are too long or too short.
-// Each message must begin with its length, in four bytes.
+// Each message must begin with a 4-byte length prefix.
 func Frames(least int) func([]byte) error {
 	var head []byte
-	left := 0 // bytes left of the message
+	left := 0 // unread bytes of the current message
 	return func(b []byte) error {
 		for len(b) > 0 {
 			if left > 0 {
@@ -44,10 +44,10 @@ func Frames(least int) func([]byte) error {
 }
 
 const (
-	// lineMost is the maximum length of a line, such as an error message. Strings may be longer.
-	lineMost = 64 << 10
-	// depthMost is the maximum depth of nested arrays.
-	depthMost = 8
+	// maxLine is the maximum length of a line, such as an error message. Strings may be longer.
+	maxLine = 64 << 10
+	// maxDepth is the maximum depth of nested arrays.
+	maxDepth = 8
 )
 
 // Replies returns a function for Wire.Inspect that accepts only RESP 2, the protocol of Redis.
@@ -65,8 +65,8 @@ func Replies() func([]byte) error {
 			if end > 0 {
 				part = b[:end]
 			}
-			if len(r.line)+len(part) > lineMost {
-				return fmt.Errorf("the server sent a line of more than %d bytes", lineMost)
+			if len(r.line)+len(part) > maxLine {
+				return fmt.Errorf("the server sent a line of more than %d bytes", maxLine)
 			}
 			r.line, b = append(r.line, part...), b[len(part):]
 			if end == 0 {
@@ -84,7 +84,7 @@ func Replies() func([]byte) error {
 // replies checks the replies of a Redis server.
 type replies struct {
 	line []byte // the incomplete current line
-	left int    // bytes left of a string, including its line end
+	left int    // unread bytes of the current string, including CRLF
 	open []int  // for each incomplete array, the number of elements left
 }
 
@@ -98,7 +98,7 @@ func (r *replies) next(line string) error {
 		n, err := strconv.Atoi(text[1:])
 		most := AnswerMost
 		if text[0] == '*' {
-			most = elementsMost
+			most = maxElements
 			for _, others := range r.open {
 				most -= others
 			}
@@ -107,8 +107,8 @@ func (r *replies) next(line string) error {
 			return fmt.Errorf("the server announced a reply of length %.40q; at most %d is allowed", text[1:], most)
 		}
 		if text[0] == '*' && n > 0 {
-			if r.open = append(r.open, n); len(r.open) > depthMost {
-				return fmt.Errorf("the server sent more than %d nested arrays", depthMost)
+			if r.open = append(r.open, n); len(r.open) > maxDepth {
+				return fmt.Errorf("the server sent more than %d nested arrays", maxDepth)
 			}
 			return nil // the elements follow
 		}

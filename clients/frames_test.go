@@ -8,7 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 )
 
-// The server's data is checked correctly however it is split.
+// Validation does not depend on how the server's data is split into reads.
 func TestInspect(t *testing.T) {
 	frames := func() func([]byte) error { return clients.Frames(16) }
 	whole := "\x00\x00\x00\x10" + strings.Repeat("x", 16)
@@ -45,7 +45,7 @@ func TestInspect(t *testing.T) {
 	}
 }
 
-// A server cannot reserve memory by a line without an end.
+// A server cannot exhaust memory with an endless line.
 func TestInspectEndlessLine(t *testing.T) {
 	inspect, piece := clients.Replies(), []byte("+"+strings.Repeat("x", 1<<10))
 	for range 100 {
@@ -63,7 +63,7 @@ func (endless) Read(b []byte) (int, error)  { return len(b), nil }
 func (endless) Write(b []byte) (int, error) { return len(b), nil }
 func (endless) Close() error                { return nil }
 
-// A server cannot fill the memory with messages that nobody asked for.
+// A server cannot exhaust memory with messages that nobody asked for.
 func TestEndlessAnswersAreRefused(t *testing.T) {
 	w, b := &clients.Wire{Conn: endless{}}, make([]byte, clients.AnswerMost)
 	for range 10 { // answers to requests

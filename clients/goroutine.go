@@ -8,8 +8,8 @@ import (
 )
 
 // Go calls f in a new goroutine and sends its error to the returned channel. If f panics, Go sends
-// an error instead of ending the process. Drivers can panic if a server sends an answer that they
-// do not expect.
+// an error instead of ending the process. This matters because unexpected responses make some
+// drivers panic.
 func Go(f func() error) <-chan error {
 	result := make(chan error, 1)
 	go func() {

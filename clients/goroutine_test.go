@@ -25,8 +25,8 @@ func TestGo(t *testing.T) {
 	}
 }
 
-// TestDriversPanicInsideGo checks that clients start goroutines only with Go, so that a server cannot
-// crash the harness by an answer on which a driver panics.
+// TestDriversPanicInsideGo checks that clients start goroutines only with clients.Go, which
+// recovers from driver panics.
 func TestDriversPanicInsideGo(t *testing.T) {
 	t.Parallel()
 	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {

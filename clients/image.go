@@ -11,8 +11,8 @@ type Image struct {
 	Versions []string
 	// Files contains image/packages and image/Dockerfile. The file image/packages lists all Debian
 	// packages of the image, including dependencies. The Dockerfile builds the same image on
-	// machines without Debian's tools. On all machines, it sets the environment and the entry point
-	// of the image.
+	// machines without Debian's tools. The image's environment variables and entry point always
+	// come from the Dockerfile.
 	Files fs.FS
 	// Copy maps files in the folder "image" to their paths in the container, for example "passwd"
 	// to "etc/passwd". It applies only to images of Debian packages.
@@ -24,13 +24,15 @@ type Image struct {
 	// Debian packages. If Module and Maven are nil, only the listed versions exist.
 	Module func(version string) (*Module, error)
 	// Maven returns the artifacts (GROUP:ARTIFACT:VERSION) for a version, or nil if the image for
-	// this version consists of Debian packages. faultline builds a base image with java (17) in PATH,
-	// BusyBox as /bin/sh, and the artifacts and their dependencies in /opt/lib. Then it builds
-	// image/maven.Dockerfile of Files, without a network and with the base image as the argument BASE.
+	// this version consists of Debian packages. faultline builds a base image with java (17) in
+	// PATH, BusyBox as /bin/sh, and the artifacts and their dependencies in /opt/lib. Then it
+	// builds image/maven.Dockerfile (from Files) offline, passing the base image in the build
+	// argument BASE.
 	Maven func(version string) ([]string, error)
 }
 
-// Ref returns the name of the image in containers. An empty version means the default.
+// Ref returns the image reference, such as faultline/etcd:3.5.9. An empty version means the
+// default.
 func (i Image) Ref(version string) string {
 	if version != "" {
 		version = ":" + version

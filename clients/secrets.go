@@ -9,8 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// Secrets returns the texts that must not appear in errors: the password itself, and the forms in
-// which HTTP requests contain it.
+// Secrets returns the strings to redact from errors: the password and its HTTP basic auth forms.
 func (a Access) Secrets() []string {
 	if a.Password == "" {
 		return nil
@@ -19,8 +18,8 @@ func (a Access) Secrets() []string {
 	return []string{base64.StdEncoding.EncodeToString([]byte(pair)), pair, a.Password}
 }
 
-// Without removes secrets from the text of an answer. A server may repeat parts of a request in its
-// answer.
+// Without redacts secrets from a response. This is needed because servers may echo parts of a
+// request.
 func Without(secrets []string, text string) string {
 	for _, s := range secrets {
 		text = strings.ReplaceAll(text, s, "[removed]")

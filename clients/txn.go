@@ -14,8 +14,8 @@ import (
 type Guarded struct {
 	// Read reads the keys and returns one Guard for each, in the same order.
 	Read func(ctx context.Context, keys []string) ([]Guard, error)
-	// Write atomically writes the values of all guards whose field Writes is true. It fails if the
-	// key of any guard has changed after the call of Read.
+	// Write atomically stores the value of each guard that has Writes set. It fails if any guard's
+	// key has changed since Read.
 	Write func(ctx context.Context, guards []Guard) error
 	// Snapshot is true if Read returns the state of all keys at one moment. Read-only transactions
 	// then do not call Write.
@@ -25,9 +25,9 @@ type Guarded struct {
 // Guard is a key that a transaction has read.
 type Guard struct {
 	Key     string
-	Version int64 // the version that it read; 0 if the key did not exist
+	Version int64 // version read; 0 if the key did not exist
 	Writes  bool  // the transaction also writes the key
-	Value   any   // the value to write, or else the value that it read
+	Value   any   // new value if Writes is set, otherwise the value read
 }
 
 // Txn performs the operations as one transaction.

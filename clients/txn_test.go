@@ -61,7 +61,8 @@ func TestGuarded(t *testing.T) {
 	if x := m.keys["x"]; !reflect.DeepEqual(x.Value, []any{int64(1), int64(2)}) || x.Version != 1 {
 		t.Errorf("x was written as %v", x)
 	}
-	// Another client writes between the reads and the writes, even of a key that is only read.
+	// Another client interferes between the reads and the writes. That is a conflict even for a key
+	// that is only read.
 	m.race = func() { m.keys["x"] = clients.Guard{Value: int64(9), Version: 7} }
 	if r, err := m.txns().Txn(t.Context(), []history.Mop{op("r", "x", nil), op("w", "y", int64(6))}); history.TypeOf(err) != history.Fail || r.Value != nil {
 		t.Errorf("a conflict returned %v, %v", r.Value, err)

@@ -31,19 +31,19 @@ func Encode(v any) (string, error) {
 	return "", history.Definite(fmt.Errorf("a value must be an integer or a list of integers, not %T", v))
 }
 
-// textMost is the maximum length of a text that Decode returns, so that the history stays readable.
-const textMost = 64 << 10
+// maxText is the maximum length of a text that Decode returns, so that the history stays readable.
+const maxText = 64 << 10
 
-// Decode converts a text from Encode back to an integer or a list. It returns any other text as it
-// is, so that a checker reports it, but at most textMost bytes.
+// Decode is the inverse of Encode. Text that it cannot parse is returned as a string, truncated to
+// maxText bytes, so that a checker reports the unexpected value.
 func Decode(text string) any {
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return n
 	}
-	other := text[:min(len(text), textMost)]
+	other := text[:min(len(text), maxText)]
 	inner, opened := strings.CutPrefix(text, "[")
 	inner, closed := strings.CutSuffix(inner, "]")
-	if !opened || !closed || strings.Count(inner, ",") >= elementsMost {
+	if !opened || !closed || strings.Count(inner, ",") >= maxElements {
 		return other
 	}
 	list := []any{}
@@ -60,8 +60,8 @@ func Decode(text string) any {
 	return list
 }
 
-// Limited returns a context that ends when ctx ends. If ctx has no deadline, the given time limit
-// applies; 0 means no limit.
+// Limited derives a context from ctx, with the given timeout unless ctx already has a deadline. A
+// limit of 0 means no timeout.
 func Limited(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	if _, ok := ctx.Deadline(); ok || limit <= 0 {
 		return context.WithCancel(ctx)
@@ -71,7 +71,7 @@ func Limited(ctx context.Context, limit time.Duration) (context.Context, context
 
 type finalKey struct{}
 
-// WithFinal returns a context for the final operations of a run.
+// WithFinal marks ctx as belonging to a final operation, such as a read at the end of a run.
 func WithFinal(ctx context.Context) context.Context { return context.WithValue(ctx, finalKey{}, true) }
 
 // IsFinal reports whether ctx belongs to a final operation. All faults are reverted by then, so a

@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// Wire is a connection that counts the writes and records when it was closed. From this, clients
-// learn whether a request was sent. Wire is safe for concurrent use, like any net.Conn.
+// Wire is a connection that counts the writes and records when it was closed. Clients use the count
+// to tell whether a failed request was ever sent. Wire is safe for concurrent use, like any
+// net.Conn.
 type Wire struct {
 	net.Conn
 	// Inspect, if not nil, is called with all data from the server before the driver receives the
@@ -21,11 +22,11 @@ type Wire struct {
 	received atomic.Int64 // bytes received since the last Write
 }
 
-// answersMost is the maximum number of bytes that a server may send between two requests. Drivers
+// maxReceived is the maximum number of bytes that a server may send between two requests. Drivers
 // keep this data in memory.
-const answersMost = AnswerMost + 1<<20
+const maxReceived = AnswerMost + 1<<20
 
-// thawPoll is the interval at which a frozen connection checks whether it may continue.
+// thawPoll is how often a Write that is blocked by Freeze checks whether Thaw was called.
 const thawPoll = 5 * time.Millisecond
 
 // Write implements net.Conn. It waits while the connection is frozen.
@@ -41,9 +42,9 @@ func (w *Wire) Write(b []byte) (int, error) {
 // Read implements net.Conn.
 func (w *Wire) Read(b []byte) (int, error) {
 	n, err := w.Conn.Read(b)
-	if w.received.Add(int64(n)) > answersMost {
+	if w.received.Add(int64(n)) > maxReceived {
 		_ = w.Close()
-		return 0, fmt.Errorf("the server sent more than %d bytes without a request", answersMost)
+		return 0, fmt.Errorf("the server sent more than %d bytes without a request", maxReceived)
 	}
 	if w.Inspect != nil && n > 0 {
 		if refused := w.Inspect(b[:n]); refused != nil {

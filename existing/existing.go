@@ -99,7 +99,7 @@ func Access(o options.Values) (clients.Access, error) {
 	env, file := o.String("password-env"), o.String("password-file")
 	switch {
 	case env != "" && file != "":
-		return a, errors.New("--opt password-env and password-file exclude each other; use one of them")
+		return a, errors.New("--opt password-env and password-file are mutually exclusive; use one of them")
 	case env != "":
 		if a.Password = os.Getenv(env); a.Password == "" {
 			return a, fmt.Errorf("--opt password-env=%s: the environment variable is not set, or is empty", env)
@@ -134,7 +134,7 @@ func tlsConfig(o options.Values) (*tls.Config, error) {
 		}
 	}
 	if (cert == "") != (key == "") {
-		return nil, errors.New("--opt tls-cert and tls-key belong together: give both")
+		return nil, errors.New("--opt tls-cert and tls-key must be used together")
 	}
 	if cert != "" {
 		pair, err := tls.LoadX509KeyPair(cert, key)
@@ -152,7 +152,7 @@ func (c *Cluster) Nodes() []cluster.Node { return c.nodes }
 // Access implements clients.Existing.
 func (c *Cluster) Access() clients.Access { return c.access }
 
-// dialTimeout is the time limit for the first connection to each node.
+// dialTimeout is the timeout for the first connection to each node.
 const dialTimeout = 5 * time.Second
 
 // Up checks that every node can be reached.

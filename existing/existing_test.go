@@ -21,7 +21,7 @@ func TestAddresses(t *testing.T) {
 		"x:0":                         "expected addresses like",
 		"a=x:1,a=y:1":                 "used twice",
 		"a=x:1/2/3":                   "too many",
-		"me:secret@db:1":              "no user and no password",
+		"me:secret@db:1":              "must not contain a user or password",
 		"clients=x:1":                 "cannot be the name of a node",
 		":7000":                       "expected addresses like",
 	} {
@@ -53,9 +53,9 @@ func TestAccess(t *testing.T) {
 		{options.Values{"password-env": "DB_PASSWORD"}, "from the environment", ""},
 		{options.Values{"password-file": file}, "from a file", ""},
 		{options.Values{"password-env": "DB_PASSWORD_2"}, "", "not set"},
-		{options.Values{"password-env": "DB_PASSWORD", "password-file": file}, "", "exclude each other"},
+		{options.Values{"password-env": "DB_PASSWORD", "password-file": file}, "", "mutually exclusive"},
 		{options.Values{"tls-ca": file}, "from a file", "no certificate"},
-		{options.Values{"tls-cert": file}, "", "belong together"},
+		{options.Values{"tls-cert": file}, "", "must be used together"},
 	} {
 		a, err := Access(c.given)
 		if err == nil != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) || err == nil && a.Password != c.want {

@@ -20,8 +20,8 @@ import (
 	"github.com/faultline-dev/faultline/pods/links"
 )
 
-// programSize is the size of the agent's program in these tests. It is larger than what a machine accepts
-// without reading.
+// programSize is the size of the agent's program in these tests. It exceeds the SSH window, so
+// sending it blocks unless the machine reads.
 const programSize = 4 << 20
 
 // hostile starts an SSH server that runs f for each command, and returns how to log in there. It also
@@ -51,7 +51,7 @@ func hostile(t *testing.T, f func(command string, c ssh.Channel)) login {
 	return l
 }
 
-// system answers the question for the machine's system, and reports whether command was this question.
+// system responds to the uname command. It returns false for any other command.
 func system(command string, c ssh.Channel) bool {
 	if !strings.Contains(command, "uname") {
 		return false

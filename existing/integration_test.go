@@ -86,7 +86,7 @@ func (a authority) options(t *testing.T) map[string]string {
 	return o
 }
 
-// proxy ends TLS in front of a server. It requires the client's certificate.
+// proxy terminates TLS in front of a server. It requires the client's certificate.
 func (a authority) proxy(t *testing.T, target string, protocols ...string) string {
 	t.Helper()
 	pair, err := tls.X509KeyPair([]byte(a.cert), []byte(a.key))
@@ -120,7 +120,8 @@ func (a authority) proxy(t *testing.T, target string, protocols ...string) strin
 	return l.Addr().String()
 }
 
-// inside lets a container write the certificates for the user who runs the server, and then changes it.
+// inside makes the container install the certificates for the server's user. The callback can edit
+// the container's environment.
 func (a authority) inside(s clients.System, user string, change func(env map[string]string)) clients.System {
 	pod := s.Pod
 	s.Init, s.Ready = nil, func(context.Context, clients.Target) error { return nil } // the run waits for it

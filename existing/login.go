@@ -26,7 +26,8 @@ type login struct {
 	known ssh.HostKeyCallback // checks the machines' keys
 }
 
-// newLogin reads the user's keys and the known hosts. The caller must call end after the last dial.
+// newLogin reads the user's keys and the known hosts. The caller must call the returned function
+// after the last dial.
 func newLogin(ctx context.Context, o options.Values) (l login, end func(), err error) {
 	l = login{user: o.String("ssh"), port: o.Int("ssh-port")}
 	end = func() {}
@@ -48,7 +49,7 @@ func newLogin(ctx context.Context, o options.Values) (l login, end func(), err e
 	}
 	if c, err := (&net.Dialer{}).DialContext(ctx, "unix", os.Getenv("SSH_AUTH_SOCK")); err == nil {
 		end = func() { _ = c.Close() }
-		l.keys, _ = agent.NewClient(c).Signers() // without the agent, the files are left
+		l.keys, _ = agent.NewClient(c).Signers() // on error, fall back to the key files
 	}
 	var errs error
 	for _, name := range []string{"id_ed25519", "id_ecdsa", "id_rsa"} {
@@ -115,8 +116,7 @@ func (l login) dial(ctx context.Context, host string) (*ssh.Client, error) {
 	return ssh.NewClient(c, channels, requests), nil
 }
 
-// algorithms returns the types of a machine's keys in the known_hosts files, or nil if there are
-// none.
+// algorithms returns the host key algorithms that known_hosts lists for a machine, or nil.
 func (l login) algorithms(addr string, remote net.Addr) (all []string) {
 	if e, ok := errors.AsType[*knownhosts.KeyError](l.known(addr, remote, noKey{})); ok {
 		for _, k := range e.Want {
@@ -130,8 +130,8 @@ func (l login) algorithms(addr string, remote net.Addr) (all []string) {
 	return all
 }
 
-// noKey matches no known key. Checking it returns an error that lists all known keys of the
-// machine.
+// noKey is a dummy host key. Verifying it always fails, with an error that lists the machine's
+// known keys.
 type noKey struct{}
 
 func (noKey) Type() string                        { return "none" }
@@ -144,7 +144,7 @@ func (l login) explain(host string, err error) error {
 	e, unproven := errors.AsType[*knownhosts.KeyError](err)
 	switch {
 	case unproven && len(e.Want) == 0:
-		return fmt.Errorf("the key of %s is not in ~/.ssh/known_hosts: run `%s` once, and compare the key", host, try)
+		return fmt.Errorf("the key of %s is not in ~/.ssh/known_hosts: run `%s` once and verify the fingerprint", host, try)
 	case unproven:
 		return fmt.Errorf("the key of %s differs from the one in %s, line %d: if the machine has a new key, remove that line, and run `%s` once", host, e.Want[0].Filename, e.Want[0].Line, try)
 	case strings.Contains(err.Error(), "unable to authenticate"):

@@ -19,9 +19,9 @@ import (
 	"github.com/faultline-dev/faultline/pods/links"
 )
 
-// script receives faultline's program and starts it as an agent. %d is the program's size. If the
-// agent is killed, the script starts it again, to revert the faults. The script must not contain
-// single quotes.
+// script runs on the remote machine. It reads the faultline binary (%d bytes) from stdin and runs
+// it as the network agent. If the agent is killed, the script restarts it to revert the faults. The
+// script must not contain single quotes.
 var script = strings.Join([]string{ //nolint:gochecknoglobals // a constant in several lines
 	`umask 077`,
 	`d=$(mktemp -d) || exit 1`,
@@ -41,18 +41,18 @@ type machine struct {
 	session *ssh.Session
 	in      io.WriteCloser
 	out     *bufio.Reader
-	printed local.Tail // the script's errors
+	printed local.Tail // the script's stderr
 	pings   sync.WaitGroup
 	stop    context.CancelFunc
 
 	once sync.Once
-	// Close sets text to the script's errors. It sets err if the agent may not have reverted all
-	// faults.
+	// These fields are set by Close. text is the script's stderr; err is non-nil if faults may
+	// still be active.
 	text string
 	err  error
 }
 
-// starting is the time limit for starting an agent, including building and copying its program.
+// starting is the timeout for starting an agent, including building and copying its program.
 const starting = 10 * time.Minute
 
 // start copies faultline to a machine and starts an agent there.
@@ -139,7 +139,7 @@ func (m *machine) arch() (string, error) {
 	return arch, nil
 }
 
-// ending is the time limit for an agent to accept a request, or to revert all faults.
+// ending is the timeout for an agent to accept a request, or to revert all faults.
 const ending = 10 * time.Second
 
 // failed closes the connection after an error. It adds the script's output to the error.
@@ -155,8 +155,8 @@ func (m *machine) failed(err error) error {
 	return err
 }
 
-// keep sends a request at regular intervals until Close is called, since an agent without requests
-// exits. If a request fails, keep closes the connection.
+// keep pings the agent until Close is called, because an idle agent exits. If a ping fails, keep
+// closes the connection.
 func (m *machine) keep(ctx context.Context, w *links.Wire) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	m.stop = cancel
@@ -209,6 +209,6 @@ func (m *machine) end() {
 	if _, ran := errors.AsType[*ssh.ExitError](m.err); ran {
 		m.err = fmt.Errorf("the network agent failed; check with `nft list ruleset` that the table faultline is gone: %s", m.text)
 	} else if m.err != nil {
-		m.err = fmt.Errorf("lost the connection to the network agent, which then reverts all faults itself within a minute: %w", m.err)
+		m.err = fmt.Errorf("lost the connection to the network agent (it will revert all faults by itself within a minute): %w", m.err)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/pods/links"
 )
 
-// reached is a running cluster. faultline has started an agent on each of its machines over SSH.
+// reached is an existing cluster with a network agent on each machine, started over SSH.
 type reached struct {
 	*Cluster
 	*links.Network

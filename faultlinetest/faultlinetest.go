@@ -27,8 +27,8 @@ func Run(tb testing.TB, s clients.System, w workloads.Workload, addrs ...string)
 	})
 }
 
-// Check performs a test and reports every anomaly as an error of tb. An unknown verdict also fails
-// the test. After a failure, Check keeps the run's folder and logs its path.
+// Check runs a test and reports each anomaly with tb.Errorf. An unknown verdict also fails the
+// test. After a failure, Check keeps the run's folder and logs its path.
 func Check(tb testing.TB, lab faultline.Lab, test faultline.Test) faultline.Run {
 	tb.Helper()
 	dir, err := os.MkdirTemp("", "faultline-*") //nolint:usetesting // the folder must remain after a failure

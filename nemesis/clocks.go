@@ -37,14 +37,13 @@ func (e *Env) Unskew(ctx context.Context, id, node string) error {
 	return err
 }
 
-// combinedSkew returns how all faults together change the clock of a node, and the number of these
+// combinedSkew returns the combined skew of all faults on a node's clock, and the number of these
 // faults.
 func (e *Env) combinedSkew(node string) (sum cluster.Skew, n int) {
 	e.held.mu.Lock()
 	defer e.held.mu.Unlock()
 	sum.Rate = 1
-	// Sort the ids, so that equal faults always have equal results: the last digits of a
-	// floating-point product depend on the order of its factors.
+	// Sort the IDs to get a deterministic result: floating-point multiplication is not associative.
 	for _, id := range slices.Sorted(maps.Keys(e.held.skews[node])) {
 		s := e.held.skews[node][id]
 		sum.Offset += s.Offset
@@ -94,7 +93,7 @@ func (e *Env) setClock(ctx context.Context, c cluster.Clocks, node string, s clu
 	return c.Skew(ctx, node, s)
 }
 
-// Offsets measures how wrong the clocks of the nodes are.
+// Offsets measures the clock offset of each node.
 func (e *Env) Offsets(ctx context.Context, nodes []string) (map[string]time.Duration, error) {
 	c, ok := e.Cluster.(cluster.Clocks)
 	if !ok {

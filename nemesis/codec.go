@@ -9,7 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 )
 
-// planJSON and stepJSON are the JSON form of a schedule. Durations are texts such as "2.5s".
+// planJSON and stepJSON are the JSON form of a schedule. Durations are strings such as "2.5s".
 type planJSON struct {
 	Format int      `json:"format"`
 	Seed   uint64   `json:"seed"`
@@ -30,7 +30,7 @@ type stepJSON struct {
 	Done    *Report           `json:"done,omitempty"`
 }
 
-// duration is a time.Duration that becomes a text such as "2.5s" in JSON.
+// duration is a time.Duration that is encoded as a string such as "2.5s" in JSON.
 type duration time.Duration
 
 // MarshalText implements encoding.TextMarshaler.

@@ -20,8 +20,8 @@ func (p Plan) Planned() Plan {
 	})
 }
 
-// Pinned returns the schedule with the targets that the faults chose in the run. So a replay
-// affects the same nodes. Steps that never started have no fixed targets.
+// Pinned returns the schedule with each step pinned to the nodes that it hit in the run, so that a
+// replay hits the same nodes. Steps that never started keep their original targets.
 func (p Plan) Pinned() Plan {
 	return p.each(func(s *Step) bool {
 		if s.Done != nil && len(s.Done.Targets) > 0 && s.pinnable() {
@@ -50,7 +50,8 @@ func (p Plan) Only(id string) Plan {
 	return p.each(func(s *Step) bool { return s.ID == id })
 }
 
-// Earlier returns the schedule with all steps starting earlier by the given time, but not before 0.
+// Earlier returns the schedule with all steps moved earlier by the given duration. Start times are
+// clamped to 0.
 func (p Plan) Earlier(by time.Duration) Plan {
 	return p.each(func(s *Step) bool {
 		s.At = max(0, s.At-by)
@@ -73,8 +74,7 @@ func (p Plan) Shortened(id string, to time.Duration) Plan {
 	})
 }
 
-// Lasting returns the schedule with one step extended, so that this step does not end before the
-// given time.
+// Lasting returns the schedule with one step extended to last at least until the given time.
 func (p Plan) Lasting(id string, until time.Duration) Plan {
 	return p.each(func(s *Step) bool {
 		if s.ID == id {
@@ -136,8 +136,7 @@ func (p Plan) CheckLeader(system string) error {
 	return nil
 }
 
-// Check returns the options of the step, with default values. It returns an error if the step
-// cannot be executed.
+// Check validates the step and returns its options, with defaults filled in.
 func (s Step) Check(faults []Fault, nodes []string) (options.Values, error) {
 	f, err := Find(faults, s.Fault)
 	if err != nil {

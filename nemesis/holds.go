@@ -20,8 +20,8 @@ func (e *Env) Hold(id, fault, node string, revert func(context.Context) error) {
 	e.held.holds[id] = append(e.held.holds[id], hold{fault, node, revert})
 }
 
-// HeldBy returns the ID of a step that affects the node, or "" if there is none. It considers only
-// effects that Hold has recorded. If fault is not "", it considers only steps with this fault.
+// HeldBy returns the ID of a step that has called Hold for the node, or "" if there is none. A
+// non-empty `fault` restricts the search to steps of that fault.
 func (e *Env) HeldBy(fault, node string) string {
 	e.held.mu.Lock()
 	defer e.held.mu.Unlock()
@@ -33,8 +33,8 @@ func (e *Env) HeldBy(fault, node string) string {
 	return ""
 }
 
-// letGo reverts what Hold recorded for id.
-func (e *Env) letGo(ctx context.Context, id string) error {
+// releaseHolds reverts what Hold recorded for id.
+func (e *Env) releaseHolds(ctx context.Context, id string) error {
 	e.held.mu.Lock()
 	all := slices.Clone(e.held.holds[id])
 	e.held.mu.Unlock()

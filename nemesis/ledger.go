@@ -11,9 +11,9 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 )
 
-// ledger records which faults affect a node, link, clock or disk at the moment. For example, a node
-// that two faults have killed starts again only after both were reverted. The mutex is never locked
-// during a call that can block.
+// ledger tracks which faults currently affect each node, link, clock and disk, so that faults can
+// overlap. For example, a node killed by two faults restarts only after both are reverted. mu is
+// never held during a blocking call.
 type ledger struct {
 	mu     sync.Mutex
 	killed map[string]map[string]bool // by node and id
@@ -28,8 +28,8 @@ type ledger struct {
 
 	holds map[string][]hold // by id; see Env.Hold
 
-	// claimed contains the nodes that a step may break until it is reverted. The mutex `choosing`
-	// is locked while a step chooses its nodes.
+	// claimed holds the nodes that active steps have reserved as targets; see Env.claim. `choosing`
+	// serializes the selection of targets.
 	claimed  map[string]map[string]bool // by node and id
 	choosing sync.Mutex
 }
@@ -76,8 +76,8 @@ func (h *ledger) nodesOf(m map[string]map[string]bool, id string) []string {
 	return nodes
 }
 
-// settleMax is the maximum number of attempts to bring a node or clock into the required state. One
-// attempt is not enough if other faults change the required state in the meantime.
+// settleMax limits the attempts to bring a node or clock into its desired state. Retries are needed
+// because concurrent faults can change the desired state.
 const settleMax = 16
 
 // Kill kills the processes of a node. They stay dead until Revive is called with the same id.
@@ -86,7 +86,7 @@ func (e *Env) Kill(ctx context.Context, id, node string) error {
 	return e.settleKill(ctx, node)
 }
 
-// Revive reverts a Kill. The node starts when no fault requires it to be dead any more. If Revive
+// Revive reverts a Kill. The node restarts unless another fault has also killed it. If Revive
 // returns an error, it can be called again.
 func (e *Env) Revive(ctx context.Context, id, node string) error {
 	e.held.set(e.held.killed, node, id, false)
@@ -97,8 +97,8 @@ func (e *Env) Revive(ctx context.Context, id, node string) error {
 	return err
 }
 
-// settleKill kills or starts a node, as the recorded faults require. Then it reads the records
-// again, since they may have changed in the meantime.
+// settleKill kills or starts a node to match the ledger. It retries if a concurrent fault has
+// changed the ledger in the meantime.
 func (e *Env) settleKill(ctx context.Context, node string) error {
 	k, ok := e.Cluster.(cluster.Killer)
 	if !ok {
@@ -124,11 +124,11 @@ func (e *Env) live(ctx context.Context, k cluster.Killer, node string, dead bool
 	}
 	if err := k.Start(ctx, node); err != nil {
 		if e.held.held(e.held.broken, node) {
-			return nil // it cannot start; the fault that repairs its disk will start it
+			return nil // its disk is failing; it restarts when the disk fault is reverted
 		}
 		return err
 	}
-	// The new processes are not paused. Pause them if another fault still requires that.
+	// If a pause fault is still active on this node, pause the restarted processes.
 	if e.held.held(e.held.paused, node) {
 		return e.settlePause(ctx, node)
 	}
@@ -141,8 +141,8 @@ func (e *Env) Pause(ctx context.Context, id, node string) error {
 	return e.settlePause(ctx, node)
 }
 
-// Resume reverts a Pause. The node continues when no fault requires it to be paused any more. If
-// Resume returns an error, it can be called again.
+// Resume reverts a Pause. The node resumes unless another fault has also paused it. If Resume
+// returns an error, it can be called again.
 func (e *Env) Resume(ctx context.Context, id, node string) error {
 	e.held.set(e.held.paused, node, id, false)
 	err := e.settlePause(ctx, node)
@@ -178,8 +178,8 @@ func (e *Env) freeze(ctx context.Context, p cluster.Pauser, node string, want bo
 	return p.Resume(ctx, node)
 }
 
-// disrupts reports whether the fault with the given ID prevents nodes from responding, cuts or
-// degrades links, or pauses clients.
+// disrupts reports whether the fault with the given ID can block operations, for example by killing
+// nodes, cutting links or pausing clients.
 func (e *Env) disrupts(id string) bool {
 	if e.Workers != nil {
 		if now, _ := e.Workers.Stalled(id); now > 0 {
@@ -197,7 +197,7 @@ func (e *Env) disrupts(id string) bool {
 	return h.cuts[id] != nil || h.holds[id] != nil
 }
 
-// Wanted returns the state that the active faults require for a node.
+// Wanted returns the state that a node should be in, given the active faults.
 func (e *Env) Wanted(node string) cluster.State {
 	switch {
 	case e.held.held(e.held.killed, node):
@@ -209,8 +209,8 @@ func (e *Env) Wanted(node string) cluster.State {
 	}
 }
 
-// Fits reports whether the active faults explain the state of a node. A node that was removed from
-// the cluster, or whose disk fails, is allowed to exit.
+// Fits reports whether state s is expected for the node, given the active faults. Dead is also
+// accepted if the node was removed from the cluster or has a failing disk.
 func (e *Env) Fits(node string, s cluster.State) bool {
 	return s == e.Wanted(node) || s == cluster.Dead && (e.Away(node) || e.held.held(e.held.broken, node))
 }
@@ -226,8 +226,8 @@ func (e *Env) State(ctx context.Context, node string) (cluster.State, error) {
 	return o.State(ctx, node)
 }
 
-// Cut cuts links until Mend is called with the same id. If the same id has already cut other links,
-// the new links replace them.
+// Cut cuts links until Mend is called with the same id. A second call with the same id replaces the
+// set of links.
 func (e *Env) Cut(ctx context.Context, id string, links []cluster.Link) error {
 	n, ok := e.Cluster.(cluster.Network)
 	if !ok {
@@ -334,13 +334,13 @@ func (e *Env) Release(ctx context.Context, id string) error {
 		errs = append(errs, e.Unskew(ctx, id, n))
 	}
 	for _, n := range broken {
-		// Stores can exit when their disk fails. So start the node if necessary.
+		// The store may have exited because of the disk fault, so restart it if needed.
 		errs = append(errs, e.RepairDisk(ctx, id, n), e.Revive(ctx, id, n))
 	}
 	if linked {
 		errs = append(errs, e.Mend(ctx, id))
 	}
-	errs = append(errs, e.letGo(ctx, id))
+	errs = append(errs, e.releaseHolds(ctx, id))
 	for _, n := range paused {
 		errs = append(errs, e.Resume(ctx, id, n))
 	}
@@ -358,7 +358,8 @@ func (e *Env) Release(ctx context.Context, id string) error {
 	return errors.Join(errs...)
 }
 
-// claim records that a step may break these nodes at any time until unclaim is called.
+// claim reserves nodes as targets of a step. Until unclaim is called, other steps count them as
+// unhealthy.
 func (e *Env) claim(id string, nodes []string) {
 	for _, n := range nodes {
 		e.held.set(e.held.claimed, n, id, true)

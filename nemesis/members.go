@@ -8,23 +8,22 @@ import (
 )
 
 const (
-	// changeMax limits one attempt to change or read the membership.
-	changeMax = 3 * time.Second
-	// changePause is the time between two attempts.
+	// changeTimeout is the timeout for one attempt to change or read the membership.
+	changeTimeout = 3 * time.Second
+	// changePause is the delay between attempts.
 	changePause = 200 * time.Millisecond
 )
 
 // Voters returns the current members of the cluster, sorted.
 func (e *Env) Voters(ctx context.Context) ([]string, error) {
-	ctx, cancel := e.Runtime.WithTimeout(ctx, min(changeMax, e.Timeout))
+	ctx, cancel := e.Runtime.WithTimeout(ctx, min(changeTimeout, e.Timeout))
 	defer cancel()
 	return e.Members.Members(ctx)
 }
 
-// Removable chooses the nodes that a fault removes. It takes as many as possible from the beginning
-// of the list, but a majority of the remaining members must be healthy. If it cannot choose any
-// node, it returns the nodes that other faults have removed. Until the fault with the given ID is
-// reverted, other faults treat the returned nodes as broken.
+// Removable returns the longest prefix of nodes that can leave the cluster while a healthy majority
+// remains. If no node can leave, it returns the nodes that other faults have already removed. Other
+// faults count the returned nodes as unhealthy until fault id is reverted.
 func (e *Env) Removable(id string, nodes, members []string) []string {
 	e.held.choosing.Lock()
 	defer e.held.choosing.Unlock()
@@ -51,14 +50,14 @@ func (e *Env) Remove(ctx context.Context, id string, nodes []string) error {
 	for _, n := range nodes {
 		e.held.set(e.held.removed, n, id, true)
 	}
-	ctx, cancel := e.Runtime.WithTimeout(ctx, min(changeMax, e.Timeout))
+	ctx, cancel := e.Runtime.WithTimeout(ctx, min(changeTimeout, e.Timeout))
 	defer cancel()
 	return e.Members.Remove(ctx, nodes)
 }
 
 // Rejoin reverts a Remove. It adds the nodes again, except those that other faults have removed,
-// and returns all members. While the system has no majority, Rejoin tries again until the time is
-// over. If it returns an error, it can be called again.
+// and returns all members. While the system has no majority, Rejoin retries for up to e.Timeout. If
+// it returns an error, it can be called again.
 func (e *Env) Rejoin(ctx context.Context, id string, nodes []string) (members []string, err error) {
 	for _, n := range nodes {
 		e.held.set(e.held.returning, n, id, true)
@@ -85,7 +84,7 @@ func (e *Env) Rejoin(ctx context.Context, id string, nodes []string) (members []
 // add adds nodes to the cluster, unless they are members already. It returns all members.
 func (e *Env) add(ctx context.Context, nodes []string) ([]string, error) {
 	if len(nodes) > 0 {
-		c, cancel := e.Runtime.WithTimeout(ctx, changeMax)
+		c, cancel := e.Runtime.WithTimeout(ctx, changeTimeout)
 		defer cancel()
 		if err := e.Members.Add(c, nodes); err != nil {
 			return nil, err
@@ -100,7 +99,8 @@ func (e *Env) add(ctx context.Context, nodes []string) ([]string, error) {
 	return members, err
 }
 
-// Away reports whether a fault has removed the node from the cluster, or is still adding it again.
+// Away reports whether a fault has removed the node from the cluster and the node has not finished
+// rejoining.
 func (e *Env) Away(node string) bool {
 	return e.HeldOut(node) || e.held.held(e.held.returning, node)
 }

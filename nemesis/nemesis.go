@@ -3,9 +3,9 @@
 // effect. Later it is reverted, and another measurement shows whether the effect has ended.
 //
 // Each subfolder implements one fault or several similar faults. The package nemesis/all lists all
-// faults. A fault changes the cluster only through the interfaces of package cluster. For time,
-// tasks and random numbers, it must use the runtime and the seed that it gets. So it also works in
-// the simulator.
+// faults. A fault changes the cluster only through the interfaces of package cluster. To work in
+// the simulator, it must use Env.Runtime for time and concurrency, and the step's seed for
+// randomness.
 package nemesis
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// Fault describes a fault, such as a partition. Start starts it and returns its state, an Active.
+// Fault describes a kind of fault, such as a partition. A running instance of it is an Active.
 type Fault struct {
 	Name string
 	Doc  string
@@ -29,16 +29,16 @@ type Fault struct {
 	// If Names is set, the argument can also consist of node names, such as n1+n2. If Groups is
 	// set, it can also consist of groups of node names, such as n1+n2|n3.
 	Names, Groups bool
-	// Deck returns the arguments that are used in turn if the user has chosen none. The parameter
-	// leader is true if the system can name its leader. Deck is nil if the fault has no arguments.
+	// Deck returns the arguments to cycle through if the user gives none. `leader` is true if the
+	// system can report its leader. Deck is nil if the fault takes no arguments.
 	Deck    func(nodes int, leader bool) []string
 	Options []options.Option
-	// Color is the color of the fault in plots, in the syntax of CSS.
+	// Color is the CSS color of the fault in plots.
 	Color string
 	// Least is the shortest useful duration of the fault; 0 means no minimum.
 	Least time.Duration
-	// Members is set if the fault needs a system that can change its members. Disks is set if it
-	// needs data folders whose disk can fail.
+	// Members is set if the fault needs membership changes. Disks is set if it needs data
+	// directories that support fault injection.
 	Members, Disks bool
 	// Pods is set if the fault needs a cluster.Orchestrator. Such faults are never chosen at random.
 	Pods bool
@@ -56,8 +56,8 @@ type Fault struct {
 	Refuse func(arg string, nodes int, o options.Values) error
 	// Needs returns an error if the cluster does not support the fault. It may be nil.
 	Needs func(c cluster.Cluster, arg string, o options.Values) error
-	// Start starts the fault of a step. It must pass the step's ID to the methods of env: then the
-	// fault can be reverted even if Start fails halfway.
+	// Start injects the fault. It must pass step.ID to the methods of env, so that the fault can be
+	// reverted even if Start fails halfway.
 	Start func(ctx context.Context, env *Env, step Step) (Active, error)
 }
 
@@ -67,7 +67,8 @@ type Arg struct {
 	Doc  string `json:"doc"`
 }
 
-// Active is a fault that was started. Its methods are called one at a time, each with a deadline.
+// Active is a fault that has been started. Its methods are called one at a time, each with a
+// deadline.
 type Active interface {
 	// Targets returns the nodes that the fault affects, always in the same order.
 	Targets() []string
@@ -80,14 +81,14 @@ type Active interface {
 	Gone(ctx context.Context) (healed bool, evidence any, err error)
 }
 
-// Driver is an Active that does something during its whole duration, such as a rolling restart.
-// Drive returns when the runtime's clock reaches the given time, or when ctx ends.
+// Driver is implemented by faults that keep acting while they are active, such as a rolling
+// restart. Drive returns when the runtime's clock reaches the given time, or when ctx is done.
 type Driver interface {
 	Drive(ctx context.Context, until time.Duration) error
 }
 
-// Aimed is an Active that reports whether it can influence the system. For example, a wrong clock
-// that the system never reads is not relevant.
+// Aimed is implemented by active faults that can tell whether they matter to the system. For
+// example, skewing a clock is irrelevant if the system never reads it.
 type Aimed interface {
 	Relevant() bool
 }
@@ -112,7 +113,7 @@ type Env struct {
 	Cluster cluster.Cluster
 	// Record adds an event to the history, with the current time. Run never calls it concurrently.
 	Record func(history.Event)
-	// Leader returns the name of the current leader. It is nil if the system cannot name its
+	// Leader returns the name of the current leader. It is nil if the system cannot report its
 	// leader.
 	Leader func(ctx context.Context) (string, error)
 	// Members reads and changes the members of the cluster. It is nil if the system cannot do that.
@@ -120,8 +121,8 @@ type Env struct {
 	Members cluster.Members
 	// Commands contains the command lines of the system's administrative commands, by name.
 	Commands map[string][]string
-	// Decisions lists the decisions of the system that depend on the clocks of its nodes, such as
-	// elections. It is nil if they are unknown, and empty if there are none.
+	// Decisions lists the system's clock-dependent behavior, such as elections. Nil means unknown;
+	// an empty slice means that there is none.
 	Decisions []cluster.Decision
 	// Workers pauses the clients of the test. It is nil if that is not possible.
 	Workers Staller
@@ -130,8 +131,8 @@ type Env struct {
 	// Timeout limits each call that starts, measures or reverts a fault; 30 s by default.
 	Timeout time.Duration
 
-	// Began is the time at which the schedule begins, by the clock of the runtime. 0 means the time
-	// at which Run is called.
+	// Began is the start time of the schedule on the runtime's clock. If it is 0, the schedule
+	// starts when Run is called.
 	Began time.Duration
 
 	// Runtime is set by Run.
@@ -140,8 +141,8 @@ type Env struct {
 	held *ledger
 }
 
-// Prepare returns a copy of e with a new state, and with default values for missing fields. Use it
-// to start faults without Run.
+// Prepare returns a copy of e with no active faults, and with default values for missing fields.
+// Use it to start faults without Run.
 func (e *Env) Prepare(rt cluster.Runtime) *Env {
 	p := *e
 	return p.prepared(rt)
@@ -208,7 +209,7 @@ func (e *Env) deadline(ctx context.Context) (context.Context, context.CancelFunc
 	return e.Runtime.WithTimeout(ctx, e.Timeout)
 }
 
-// Offer tells whether a cluster supports a fault with one of its arguments.
+// Offer describes one variant of a fault, and whether a cluster supports it.
 type Offer struct {
 	Fault string `json:"fault"`
 	Arg   string `json:"arg,omitempty"`

@@ -28,12 +28,11 @@ type Step struct {
 	ID    string
 	Fault string
 	Arg   string
-	// At is the start of the fault, counted from the start of the schedule. The field For is the
-	// duration of the fault.
+	// At is the fault's start time, relative to the start of the schedule. For is its duration.
 	At, For time.Duration
-	// After names an event in the cluster, such as an election. The step waits for this event, but
-	// at most for its own duration. A step that affects a single node often affects the node of the
-	// event.
+	// After optionally names a cluster event, such as an election, that triggers the step. The step
+	// waits for the event for at most Step.For. Single-node faults then often target the node where
+	// the event occurred.
 	After cluster.Moment
 	// Targets lists the nodes to affect. If it is empty, the fault chooses nodes at random when it
 	// starts. Seed determines these random choices.
@@ -44,7 +43,7 @@ type Step struct {
 	Done *Report
 }
 
-// Rand returns a new generator of random numbers with the seed of the step.
+// Rand returns a new random number generator seeded with s.Seed.
 func (s Step) Rand() *rand.Rand { return rand.New(rand.NewPCG(s.Seed, 0)) }
 
 // Spec returns the fault of the step, as in the flag --nemesis.
@@ -59,8 +58,8 @@ type Report struct {
 	Start   time.Duration `json:"start_ns"` // when the fault had started, by the clock of the run
 	End     time.Duration `json:"end_ns"`   // when the fault had been reverted
 	Bit     bool          `json:"bit"`
-	// Relevant is false if the fault has taken effect, but no result depends on it. Otherwise it is
-	// nil.
+	// Relevant points to false if the fault took effect but cannot influence the system, such as
+	// skew of an unused clock. Otherwise it is nil.
 	Relevant *bool  `json:"relevant,omitempty"`
 	Healed   bool   `json:"healed"`
 	Evidence any    `json:"evidence"`
@@ -68,8 +67,8 @@ type Report struct {
 	Error    string `json:"error,omitempty"`
 }
 
-// Faults returns the different faults of all steps in the syntax of the flag --nemesis, such as
-// "partition:leader". The result is never nil.
+// Faults returns the schedule's distinct faults in --nemesis syntax, such as "partition:leader".
+// The result is never nil.
 func (p Plan) Faults() []string {
 	names := []string{}
 	for _, s := range p.Steps {
@@ -96,18 +95,18 @@ type Request struct {
 	Faults []Fault
 	Specs  []Spec // from Parse
 	Nodes  int
-	// Leader is set if the system can name its leader.
+	// Leader is set if the system can report its leader.
 	Leader bool
 	Seed   uint64
 	Time   time.Duration
-	// Interval is the time between the starts of two faults of the same kind; 5 s by default. The
-	// option interval of a fault, such as partition.interval, overrides this value.
+	// Interval is the time between the starts of two faults of the same kind; 5 s by default.
+	// Per-fault options such as partition.interval override it.
 	Interval time.Duration
 	// Failover is how long the system needs to replace a failed node; 0 if unknown. Unless an
 	// interval is set, faults last longer than this, and so do the pauses between them.
 	Failover time.Duration
-	// If Vary is set, RandomPlan also chooses the options of the faults, except those in Given.
-	// Some faults then start right after an event in the cluster, such as an election.
+	// If Vary is set, RandomPlan also randomizes the fault options that are not in Given. It also
+	// makes some faults start right after a cluster event, such as an election.
 	Vary  bool
 	Given map[string]string
 }
@@ -116,7 +115,7 @@ type Request struct {
 const StepsMax = 10_000
 
 // NewPlan creates a schedule in which each fault starts at regular intervals, and at least once.
-// There are no faults at the beginning and at the end. The same request always gives the same
+// The run begins and ends with a fault-free period. The same request always gives the same
 // schedule.
 func NewPlan(r Request) (Plan, error) {
 	p := Plan{Format: 1, Seed: r.Seed, Time: r.Time}
@@ -151,9 +150,9 @@ func NewPlan(r Request) (Plan, error) {
 
 const defaultInterval = 5 * time.Second
 
-// failoverRound returns the time in which each fault occurs once: it lasts 1.5 times r.Failover, and
-// then the system gets the same time to recover. The result is 0 if the user has set an interval, or
-// if no fault causes a fail-over.
+// failoverRound returns the length of one cycle through all faults. Each fault gets 3 × r.Failover:
+// half to be active, and half for recovery. The result is 0 if the user has set an interval, or if
+// no fault causes a fail-over.
 func (r Request) failoverRound() time.Duration {
 	causesFailover := func(s Spec) bool {
 		f, err := Find(r.Faults, s.Fault)
@@ -165,10 +164,10 @@ func (r Request) failoverRound() time.Duration {
 	return max(defaultInterval, 3*r.Failover*time.Duration(len(r.Specs)))
 }
 
-// TwoRounds returns the duration of a run in which each fault can cause two fail-overs. It returns 0
-// if r.Failover does not affect the schedule.
+// TwoRounds returns how long a run must be for each fault to cause two fail-overs. It returns 0 if
+// r.Failover does not affect the schedule.
 func (r Request) TwoRounds() time.Duration {
-	const quiet = 3 * time.Second // without faults, at the beginning and the end together
+	const quiet = 3 * time.Second // total fault-free time at the start and end of a run
 	if cycle := r.failoverRound(); cycle > 0 {
 		return (2*cycle + quiet).Round(time.Second)
 	}
@@ -219,7 +218,7 @@ func (r Request) steps(f Fault, s Spec, i int) ([]Step, error) {
 		if deck = f.deck(r.Nodes, r.Leader, s.Options); len(deck) == 0 {
 			return nil, fmt.Errorf("nemesis: %s is not possible with --nodes %d; use more nodes", f.Name, r.Nodes)
 		}
-		// The first argument stays first, because it finds bugs most often.
+		// Shuffle all variants but the first, which is the most likely to find bugs.
 		rng.Shuffle(len(deck)-1, func(a, b int) { deck[a+1], deck[b+1] = deck[b+1], deck[a+1] })
 	}
 	var steps []Step

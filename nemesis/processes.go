@@ -15,8 +15,8 @@ type Processes struct {
 	Choice Choice
 	// Want is the state that the fault causes: cluster.Dead or cluster.Paused.
 	Want cluster.State
-	// Break brings a node into the state Want. Mend lets the node run again, unless another fault
-	// still keeps it dead or paused.
+	// Break kills or pauses a node, according to Want. Mend undoes that, unless another fault still
+	// keeps the node dead or paused.
 	Break, Mend func(ctx context.Context, id, node string) error
 }
 
@@ -44,8 +44,8 @@ func (e *Env) Each(nodes []string, f func(node string) error) error {
 // Targets returns the nodes that the fault affects.
 func (p *Processes) Targets() []string { return p.Choice.Nodes }
 
-// Probe reports whether all chosen nodes are in the state Want. Nodes that another fault has killed
-// also count, but at least one node must be in the state Want.
+// Probe reports whether all chosen nodes are in state p.Want. It tolerates nodes that another fault
+// has killed, as long as at least one node is in state p.Want.
 func (p *Processes) Probe(ctx context.Context) (bool, any, error) {
 	some := false
 	all, evidence, err := p.observe(ctx, func(node string, s cluster.State) bool {
@@ -82,8 +82,8 @@ func (p *Processes) observe(ctx context.Context, fit func(string, cluster.State)
 	return all, p.Env.WithPlacements(evidence, p.Choice.Nodes, p.Want == cluster.Dead), nil
 }
 
-// WithPlacements adds the pods of the nodes to the evidence, if the cluster is a
-// cluster.Orchestrator. If the fault restarts the nodes, it also adds how long that took.
+// WithPlacements adds each node's Kubernetes pod to the evidence, and also the restart delays if
+// `restarts` is true. It does nothing unless the cluster is a cluster.Orchestrator.
 func (e *Env) WithPlacements(evidence map[string]any, nodes []string, restarts bool) map[string]any {
 	o, ok := e.Cluster.(cluster.Orchestrator)
 	if !ok {
@@ -100,8 +100,8 @@ func (e *Env) WithPlacements(evidence map[string]any, nodes []string, restarts b
 	return evidence
 }
 
-// Evidence returns a copy of the given measured values. If the choice of nodes depended on the
-// leader, the copy also contains the leader's name.
+// Evidence returns a copy of the given measurements, with the leader's name added if it was used to
+// choose the nodes.
 func (c Choice) Evidence(more map[string]any) map[string]any {
 	out := maps.Clone(more)
 	if c.Leader != "" {

@@ -13,7 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// randomStream selects a sequence of random numbers that only RandomPlan uses.
+// randomStream is the second PCG seed. It gives RandomPlan its own random sequence.
 const randomStream = 0x72616e646f6d
 
 // RandomPlan creates a schedule in which the requested faults start at random times, with random
@@ -63,9 +63,8 @@ func RandomPlan(r Request) (Plan, error) {
 	return p, nil
 }
 
-// vary changes a step of a random schedule, so that different steps of the same fault have
-// different options and durations. Some steps start at the same time as an earlier step, others
-// right after an event in the cluster, such as an election.
+// vary randomizes a step's options and duration. It may also make the step start together with an
+// earlier step, or right after a cluster event such as an election.
 func (r Request) vary(f Fault, step *Step, earlier []Step, rng *rand.Rand) {
 	for _, o := range f.Options {
 		if _, given := r.Given[f.Name+"."+o.Name]; !given && len(o.Vary) > 0 && rng.IntN(2) == 0 {
@@ -88,7 +87,7 @@ func (r Request) vary(f Fault, step *Step, earlier []Step, rng *rand.Rand) {
 }
 
 // Possible returns the arguments that the fault accepts with this number of nodes. The parameter
-// `leader` tells whether the system can name its leader.
+// `leader` tells whether the system can report its leader.
 func (f Fault) Possible(nodes int, leader bool) []string { return f.possible(nodes, leader, nil) }
 
 // possible is like Possible, but for a fault with options.

@@ -18,21 +18,21 @@ import (
 )
 
 const (
-	// healTries is how often Run tries to revert a fault.
+	// healTries is the maximum number of attempts to revert a fault.
 	healTries = 5
-	// goneMax is how long Run waits for the effect of a reverted fault to end. This time starts
-	// again when another fault ends, because the other fault can delay the recovery.
-	goneMax = 20 * time.Second
+	// goneTimeout is how long Run waits for the effect of a reverted fault to end. The timer is
+	// reset while other faults are active, since they can delay recovery.
+	goneTimeout = 20 * time.Second
 	// probePause and pauseMax are the shortest and the longest pause between two measurements of a
 	// fault.
 	probePause = 50 * time.Millisecond
 	pauseMax   = 400 * time.Millisecond
-	// A step that waits for an event in the cluster (see Step.After) starts at most latestAfter
-	// after this event.
+	// latestAfter is the maximum delay between a cluster event and the step that it triggers (see
+	// Step.After).
 	latestAfter = 100 * time.Millisecond
-	// momentStream selects the random numbers for these steps.
+	// momentStream is the second PCG seed for the random choices of event-triggered steps.
 	momentStream = 0x6d6f6d656e74
-	// skipPause is the pause before Run tries again to start a fault.
+	// skipPause is the delay before Run retries a fault that failed to start.
 	skipPause = 200 * time.Millisecond
 )
 
@@ -42,8 +42,8 @@ const (
 // the faults that could not be started or reverted. A fault that has not taken effect is not an
 // error.
 //
-// Overlapping faults can hide each other's effects. So Run delays or extends a fault if no
-// operation has succeeded during the fault.
+// Overlapping faults can hide each other's effects. Run therefore delays a fault that cannot start
+// yet, and extends one during which no operation has succeeded.
 //
 // Each step runs in its own task of rt, so steps can overlap.
 func Run(ctx context.Context, rt cluster.Runtime, plan Plan, env Env) (Plan, error) {
@@ -80,7 +80,7 @@ type executor struct {
 
 	mu     sync.Mutex // protects the fields below and calls of Record; never held during a call that can block
 	errs   []error
-	tested map[string]bool // the faults that have tested something; see linger
+	tested map[string]bool // kinds of fault that were exercised at least once; see linger
 	acting int             // number of steps that were started and not reverted yet
 	ended  map[string]bool // by ID: steps that have ended
 	due    map[string]int  // by fault: number of steps that wait for the end of an earlier step
@@ -106,7 +106,7 @@ func (x *executor) awaitTurn(ctx context.Context, s *Step, earlier []Step) bool 
 	x.countWaiting(s, +1)
 	defer x.countWaiting(s, -1)
 	for late() {
-		if rt.Now()+probePause > x.patience(s) || rt.Sleep(ctx, probePause) != nil {
+		if rt.Now()+probePause > x.stepDeadline(s) || rt.Sleep(ctx, probePause) != nil {
 			return false
 		}
 	}
@@ -140,8 +140,8 @@ func (x *executor) acts(delta int) int {
 	return x.acting
 }
 
-// subject returns the name under which x.tested records the step. Faults that affect clients are
-// recorded separately from those that affect nodes.
+// subject returns the step's key in executor.tested. Client faults and node faults have different
+// keys, such as "pause:clients" and "pause".
 func (s Step) subject() string {
 	if s.Arg == cluster.Clients {
 		return s.Fault + ":" + s.Arg
@@ -149,8 +149,10 @@ func (s Step) subject() string {
 	return s.Fault
 }
 
-// patience returns the time until which a step can start or take effect.
-func (x *executor) patience(s *Step) time.Duration {
+// stepDeadline returns the deadline for a step to start and take effect. If this kind of fault has
+// already been exercised, that is the step's scheduled end. Otherwise the deadline is extended to
+// nearly the end of the run.
+func (x *executor) stepDeadline(s *Step) time.Duration {
 	planned := x.base + s.At + s.For
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -226,8 +228,8 @@ func (x *executor) step(ctx context.Context, s *Step, earlier []Step) {
 	x.heal(context.WithoutCancel(ctx), s, active)
 }
 
-// await waits for the event that s.After names. If the step affects a single node, await chooses
-// the node of the event in half of the cases.
+// await waits for the cluster event s.After. For a single-node fault, it then targets the node
+// where the event occurred, with probability 1/2.
 func (x *executor) await(ctx context.Context, s Step) Step {
 	m, ok := x.env.Cluster.(cluster.Moments)
 	if s.After == "" || !ok {
@@ -243,8 +245,8 @@ func (x *executor) await(ctx context.Context, s Step) Step {
 	return s
 }
 
-// effect returns what the fault does to its targets, for the start event: history.Silences or
-// history.Restarts. It returns nil if the targets keep responding.
+// effect returns the "effect" field of a fault's start event: history.Silences or history.Restarts.
+// It returns nil if the targets keep responding.
 func (x *executor) effect(s *Step) map[string]any {
 	if f, err := Find(x.env.Faults, s.Fault); err == nil && f.Effect != "" {
 		return map[string]any{"effect": f.Effect}
@@ -252,7 +254,7 @@ func (x *executor) effect(s *Step) map[string]any {
 	return nil
 }
 
-// start starts the fault. If other faults or the step's options prevent that, it tries again.
+// start injects the fault. It retries on failure, for example while other faults are in the way.
 func (x *executor) start(ctx context.Context, s Step) (Active, error) {
 	f, err := Find(x.env.Faults, s.Fault)
 	if err != nil {
@@ -268,7 +270,7 @@ func (x *executor) start(ctx context.Context, s Step) (Active, error) {
 		c, cancel := x.env.deadline(context.WithoutCancel(ctx))
 		held := x.env.Release(c, s.ID)
 		cancel()
-		if held != nil || rt.Now()+skipPause > x.patience(&s) || rt.Sleep(ctx, skipPause) != nil {
+		if held != nil || rt.Now()+skipPause > x.stepDeadline(&s) || rt.Sleep(ctx, skipPause) != nil {
 			return nil, err
 		}
 	}
@@ -285,7 +287,7 @@ func (x *executor) cleanUp(ctx context.Context, s *Step, err error) {
 	if stuck != nil {
 		x.fail(fmt.Errorf("nemesis: cannot revert %s after its start failed: %w", s.ID, stuck))
 	}
-	if errors.Is(err, errSkipped) && s.Done.Healed { // nothing was changed, so nothing is left
+	if errors.Is(err, errSkipped) && s.Done.Healed { // a skipped step has no effects to wait for
 		x.event(s, history.OK, "gone", map[string]any{"healed": true, "evidence": map[string]any{"skipped": err.Error()}}, nil)
 	}
 	if !errors.Is(err, errSkipped) && ctx.Err() == nil {
@@ -293,8 +295,8 @@ func (x *executor) cleanUp(ctx context.Context, s *Step, err error) {
 	}
 }
 
-// probe measures the fault again and again until the fault has taken effect. It gives up at the
-// time that patience returns.
+// probe polls until the fault has taken effect or the step's deadline has passed (see
+// stepDeadline).
 func (x *executor) probe(ctx context.Context, s *Step, active Active, end time.Duration) {
 	rt := x.env.Runtime
 	var err error
@@ -308,7 +310,7 @@ func (x *executor) probe(ctx context.Context, s *Step, active Active, end time.D
 			s.Done.Evidence = jsonTypes(evidence)
 		}
 		s.Done.Bit = bit && err == nil
-		if s.Done.Bit || ctx.Err() != nil || rt.Now()+pause > max(end, x.patience(s)) || rt.Sleep(ctx, pause) != nil {
+		if s.Done.Bit || ctx.Err() != nil || rt.Now()+pause > max(end, x.stepDeadline(s)) || rt.Sleep(ctx, pause) != nil {
 			break
 		}
 	}
@@ -320,7 +322,7 @@ func (x *executor) probe(ctx context.Context, s *Step, active Active, end time.D
 	x.event(s, outcome(s.Done.Bit, err), "probe", found, err)
 }
 
-// sustain lets the fault continue until the time `end`.
+// sustain keeps the fault active until `end`.
 func (x *executor) sustain(ctx context.Context, s *Step, active Active, end time.Duration) {
 	rt := x.env.Runtime
 	d, ok := active.(Driver)
@@ -334,13 +336,13 @@ func (x *executor) sustain(ctx context.Context, s *Step, active Active, end time
 	}
 }
 
-// linger keeps a fault active until an operation succeeds, so that the fault tests something. It
-// does not wait if the fault itself prevents operations. It gives up if the next fault of the same
-// kind must start, or if the run ends soon.
+// linger extends a fault until at least one operation has succeeded during it; otherwise the fault
+// would test nothing. Faults that block operations themselves are not extended. linger gives up
+// when the next fault of the same kind is due, or at the step's deadline.
 func (x *executor) linger(ctx context.Context, s *Step, served int) {
 	rt := x.env.Runtime
 	for s.Done.Bit && x.env.Served != nil && x.served() == served && !x.env.disrupts(s.ID) {
-		if x.hasSuccessor(s) || rt.Now()+pauseMax > x.patience(s) || rt.Sleep(ctx, pauseMax) != nil {
+		if x.hasSuccessor(s) || rt.Now()+pauseMax > x.stepDeadline(s) || rt.Sleep(ctx, pauseMax) != nil {
 			return
 		}
 	}
@@ -375,7 +377,7 @@ func (x *executor) heal(ctx context.Context, s *Step, active Active) {
 	x.awaitGone(ctx, s, active)
 }
 
-// retry calls f until it succeeds, but healTries times at most.
+// retry calls f until it succeeds, at most healTries times.
 func (x *executor) retry(ctx context.Context, f func(context.Context) error) error {
 	var err error
 	for try := range healTries {
@@ -389,11 +391,11 @@ func (x *executor) retry(ctx context.Context, f func(context.Context) error) err
 	return err
 }
 
-// awaitGone measures the fault again and again until its effect has ended. It gives up if the
-// effect remains for the time goneMax while no other fault is active.
+// awaitGone polls until the effect of a reverted fault has ended. It times out after goneTimeout;
+// the timer is reset while other faults are active.
 func (x *executor) awaitGone(ctx context.Context, s *Step, active Active) {
 	rt := x.env.Runtime
-	end := rt.Now() + goneMax
+	end := rt.Now() + goneTimeout
 	var err error
 	for pause := probePause; ; pause = min(2*pause, pauseMax) {
 		c, cancel := x.env.deadline(ctx)
@@ -403,14 +405,14 @@ func (x *executor) awaitGone(ctx context.Context, s *Step, active Active) {
 		s.Done.Gone = jsonTypes(s.Done.Gone)
 		s.Done.Healed = healed && err == nil
 		if x.acts(0) > 0 {
-			end = rt.Now() + goneMax
+			end = rt.Now() + goneTimeout
 		}
 		if s.Done.Healed || rt.Now()+pause > end || rt.Sleep(ctx, pause) != nil {
 			break
 		}
 	}
 	if !s.Done.Healed {
-		x.fail(fmt.Errorf("nemesis: %s still has an effect %v after it was reverted: %s", s.ID, goneMax, words(s.Done.Gone, err)))
+		x.fail(fmt.Errorf("nemesis: %s still has an effect %v after it was reverted: %s", s.ID, goneTimeout, words(s.Done.Gone, err)))
 	}
 	x.event(s, outcome(s.Done.Healed, err), "gone", map[string]any{"healed": s.Done.Healed, "evidence": s.Done.Gone}, err)
 }
@@ -426,8 +428,8 @@ func words(evidence any, err error) string {
 	return string(b)
 }
 
-// outcome returns the type of the event that records a measurement. It is Info if the measurement
-// failed.
+// outcome maps the result of a probe to an event type: OK for true, Fail for false, and Info for an
+// error.
 func outcome(yes bool, err error) history.Type {
 	switch {
 	case yes:

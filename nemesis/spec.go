@@ -33,12 +33,12 @@ func (s Spec) NeedsLeader() bool {
 	return byLeader(s.Arg) || byLeader(s.Options["on"])
 }
 
-// Parse reads a list of faults, separated by commas, for a cluster with these nodes. "none" means
-// no faults. The map `given` contains the options of all faults, with names such as
+// Parse parses a comma-separated list of faults for a cluster with these nodes. "none" means no
+// faults. The map `given` contains the options of all faults, with names such as
 // partition.interval.
 func Parse(faults []Fault, text string, nodes []string, given map[string]string) ([]Spec, error) {
 	if strings.TrimSpace(text) == "" {
-		return nil, errors.New("nemesis: no faults are given, perhaps because a variable is empty; use none for a run without faults")
+		return nil, errors.New("nemesis: the list of faults is empty (is a shell variable unset?); use none for a run without faults")
 	}
 	var specs []Spec
 	for part := range strings.SplitSeq(text, ",") {
@@ -184,7 +184,7 @@ func Split(given map[string]string) (faults, others map[string]string) {
 // refuses returns an error if the options make no sense with this argument.
 func (f Fault) refuses(arg string, nodes int, o options.Values) error {
 	if o["keep"] != "" && o["break"] != "" {
-		return errors.New("the options keep and break exclude each other; use one of them")
+		return errors.New("the options keep and break are mutually exclusive; use one of them")
 	}
 	if f.Refuse == nil {
 		return nil

@@ -17,8 +17,8 @@ import (
 func TargetArgs() []Arg {
 	return []Arg{
 		{"one", "one node at random"},
-		{"minority", "as many random nodes as possible, but less than half (2 of 5)"},
-		{"majority", "random nodes, just more than half (3 of 5)"},
+		{"minority", "the largest minority (2 of 5), chosen at random"},
+		{"majority", "the smallest majority (3 of 5), chosen at random"},
 		{"leader", "the leader (Redis: the primary)"},
 		{"followers", "all nodes except the leader"},
 		{"all", "every node"},
@@ -26,9 +26,9 @@ func TargetArgs() []Arg {
 	}
 }
 
-// TargetDeck returns the arguments that faults such as kill and pause use in turn if the user has
-// given none. These arguments never select more than a minority of the nodes, so the system must
-// continue to work.
+// TargetDeck returns the arguments that kill, pause and similar faults cycle through by default.
+// These arguments never select more than a minority of the nodes, so the system must continue to
+// work.
 func TargetDeck(nodes int, leader bool) []string {
 	var deck []string
 	if leader {
@@ -58,8 +58,8 @@ func CheckTarget(arg string, nodes int) error {
 // nodes stays healthy during a fault.
 func QuorumOptions() []options.Option {
 	return []options.Option{
-		{Name: "keep", Doc: "majority: if necessary, affect fewer nodes, so that a majority stays healthy even during other faults", Kind: options.String, Values: []string{"", "majority"}},
-		{Name: "break", Doc: "quorum: affect more nodes until no healthy majority is left", Kind: options.String, Values: []string{"", "quorum"}},
+		{Name: "keep", Doc: "with keep=majority, affect fewer nodes if needed to keep a majority healthy, even when faults overlap", Kind: options.String, Values: []string{"", "majority"}},
+		{Name: "break", Doc: "with break=quorum, affect more nodes until no healthy majority is left", Kind: options.String, Values: []string{"", "quorum"}},
 	}
 }
 
@@ -96,10 +96,10 @@ func (e *Env) Choose(ctx context.Context, step Step) (Choice, error) {
 		if err != nil {
 			return c, Skip(step, err.Error())
 		}
-		c.Nodes = e.weigh(step, c.Nodes, members, rng)
+		c.Nodes = e.adjustTargets(step, c.Nodes, members, rng)
 	}
 	if len(c.Nodes) == 0 {
-		return c, Skip(step, "no healthy majority would remain, whichever nodes fail")
+		return c, Skip(step, "failing even one more node would leave no healthy majority")
 	}
 	slices.SortFunc(c.Nodes, func(a, b string) int { return slices.Index(nodes, a) - slices.Index(nodes, b) })
 	return c, nil
@@ -148,8 +148,8 @@ func (e *Env) broken(node string) int {
 	return 1
 }
 
-// leaderMax is how long LeaderNow waits for a leader. During an election, there is no leader.
-const leaderMax = 3 * time.Second
+// leaderTimeout is how long LeaderNow waits for a leader. During an election, there is no leader.
+const leaderTimeout = 3 * time.Second
 
 // LeaderNow returns the current leader. If there is none, the error explains why.
 func (e *Env) LeaderNow(ctx context.Context) (string, error) {
@@ -158,8 +158,8 @@ func (e *Env) LeaderNow(ctx context.Context) (string, error) {
 	}
 	nodes := e.Nodes()
 	var last error
-	for end := e.Runtime.Now() + leaderMax; e.Runtime.Now() < end; {
-		c, cancel := e.Runtime.WithTimeout(ctx, leaderMax)
+	for end := e.Runtime.Now() + leaderTimeout; e.Runtime.Now() < end; {
+		c, cancel := e.Runtime.WithTimeout(ctx, leaderTimeout)
 		name, err := e.Leader(c)
 		cancel()
 		if err == nil && slices.Contains(nodes, name) {
@@ -188,8 +188,8 @@ func (e *Env) members(ctx context.Context) ([]string, error) {
 	return m, nil
 }
 
-// healthy returns the voters that would still be healthy if the chosen nodes were broken and the
-// links cut. A healthy voter is connected to a majority, and no active fault can break it.
+// healthy returns the voters that would stay healthy after failing the chosen nodes and cutting the
+// links. A voter is healthy if it can reach a majority and is not the target of an active fault.
 func (e *Env) healthy(voters, chosen []string, links []cluster.Link) []string {
 	cut := e.CutByOthers("")
 	for _, l := range links {
@@ -201,8 +201,8 @@ func (e *Env) healthy(voters, chosen []string, links []cluster.Link) []string {
 	return connected(up, Majority(len(voters)), cut)
 }
 
-// connected returns the nodes that are connected in both directions to enough nodes for a quorum.
-// Each node also counts itself.
+// connected returns the nodes that have two-way links to at least `quorum` nodes, counting
+// themselves.
 func connected(nodes []string, quorum int, cut map[cluster.Link]bool) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(a string) bool {
 		n := 0
@@ -231,10 +231,10 @@ func (e *Env) stands(voters, chosen []string, links []cluster.Link) bool {
 	return len(voters) > 0 && len(e.healthy(voters, chosen, links)) >= Majority(len(voters))
 }
 
-// weigh changes the chosen nodes so that they satisfy the step's options. With keep=majority, it
-// removes nodes until a healthy majority remains. With break=quorum, it adds random nodes until no
+// adjustTargets adjusts the list of targets to satisfy the step's options. With keep=majority, it
+// drops targets until a healthy majority remains. With break=quorum, it adds random nodes until no
 // healthy majority remains.
-func (e *Env) weigh(step Step, chosen, members []string, rng *rand.Rand) []string {
+func (e *Env) adjustTargets(step Step, chosen, members []string, rng *rand.Rand) []string {
 	chosen = slices.Clone(chosen)
 	if step.Opts["keep"] == "majority" {
 		e.held.choosing.Lock()
@@ -254,9 +254,9 @@ func (e *Env) weigh(step Step, chosen, members []string, rng *rand.Rand) []strin
 	return chosen
 }
 
-// keeps reports whether a majority stays healthy if the chosen nodes are broken and the links cut.
-// Members may change during the fault. So the current members, the members that stay, and all nodes
-// must each have a healthy majority.
+// keeps reports whether a majority stays healthy after failing the chosen nodes and cutting the
+// links. Membership may change during the fault, so it checks three sets: the current members, the
+// members that are not being removed, and all nodes.
 func (e *Env) keeps(chosen []string, links []cluster.Link, members []string) bool {
 	staying := slices.DeleteFunc(slices.Clone(members), e.HeldOut)
 	for _, voters := range [][]string{members, staying, e.Nodes()} {
@@ -267,9 +267,8 @@ func (e *Env) keeps(chosen []string, links []cluster.Link, members []string) boo
 	return true
 }
 
-// Links returns the links that a step cuts. The parameter `find` is a function that chooses them,
-// or returns nil. It must call fits, which reports whether links satisfy the options keep and
-// break.
+// Links selects the links that a step cuts, honoring the options "keep" and "break". The callback
+// `find` proposes sets of links and tests each with `fits`. It returns a set that fits, or nil.
 func (e *Env) Links(ctx context.Context, step Step, find func(fits func([]cluster.Link) bool) []cluster.Link) ([]cluster.Link, error) {
 	keep, breaks := step.Opts["keep"] != "", step.Opts["break"] != ""
 	if !keep && !breaks {
@@ -289,10 +288,10 @@ func (e *Env) Links(ctx context.Context, step Step, find func(fits func([]cluste
 	})
 	if len(links) == 0 {
 		if breaks {
-			return nil, Skip(step, "a healthy majority would remain, whichever links are cut")
+			return nil, Skip(step, "cannot cut enough links to break the quorum (break=quorum)")
 		}
-		return nil, Skip(step, "no healthy majority would remain, whichever links are cut")
+		return nil, Skip(step, "cannot cut links without losing the healthy majority (keep=majority)")
 	}
-	e.held.note(e.held.cuts, step.ID, links) // so that the next choice knows about them
+	e.held.note(e.held.cuts, step.ID, links) // record them now, so that concurrent steps see them
 	return links, nil
 }

@@ -37,8 +37,8 @@ type Option struct {
 	Min string `json:"min,omitempty"`
 	Max string `json:"max,omitempty"`
 
-	// Vary contains the values that simulated runs choose at random (see Random). If it is empty,
-	// they use the default.
+	// Vary lists the values from which simulated runs choose at random (see Random). If Vary is
+	// empty, the default is used.
 	Vary []string `json:"-"`
 
 	// Mode is set if each value is a different way to use the system, which must be tested
@@ -49,8 +49,8 @@ type Option struct {
 	// Only lists the workloads that the option affects; if it is empty, the option affects all
 	// workloads. Except lists workloads that the option does not affect.
 	Only, Except []string `json:"-"`
-	// Finds contains the values with which a run may be invalid even without faults. It maps each
-	// value to the expected anomaly, or to "any".
+	// Finds lists the values that can cause anomalies even without faults, such as reads=local. It
+	// maps each value to the expected anomaly, or to "any".
 	Finds map[string]string `json:"-"`
 }
 
@@ -99,7 +99,7 @@ func (o Option) check(s string) error {
 		return nil
 	}
 	if o.Kind == String && strings.ContainsFunc(s, unicode.IsControl) {
-		return fmt.Errorf("option %s=%q: expected a text without line breaks and other control characters", o.Name, s)
+		return fmt.Errorf("option %s=%q: the value must not contain line breaks or other control characters", o.Name, s)
 	}
 	n, err := o.number(s)
 	if err != nil {

@@ -29,8 +29,8 @@ func Source(seed uint64, name string) *rand.Rand {
 }
 
 // Random returns a random value from Vary. For a number or a duration, Vary contains the minimum
-// and the maximum. Random returns each of them in a quarter of the cases, and otherwise a value
-// between them.
+// and the maximum. Each bound is chosen with probability 1/4; otherwise the result lies between
+// them.
 func (o Option) Random(rng *rand.Rand) string {
 	if o.Kind == String || o.Kind == Bool {
 		return o.Vary[rng.IntN(len(o.Vary))]

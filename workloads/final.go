@@ -9,29 +9,29 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Limits of the operations that are performed after the last fault was reverted.
+// Limits for the final operations, which run after all faults are reverted.
 const (
-	// An operation is skipped when it has failed finalTries times in a row, and for at least
-	// failingFor.
+	// An operation is abandoned once it has failed finalTries times in a row and failingFor has
+	// elapsed.
 	finalTries = 20
 	failingFor = 5 * time.Second
-	// silentFor is the time without successful operations after which a node is skipped.
+	// silentFor is how long a node may go without a successful operation before it is skipped.
 	silentFor = 10 * time.Second
-	// If nodes return different data, they are read again for at most agreeWithin. The pause before
-	// the first repetition is agreePause. Each further pause is twice as long, up to agreeMost.
-	agreeWithin = 10 * time.Second
-	agreePause  = 100 * time.Millisecond
-	agreeMost   = time.Second
+	// If nodes disagree, the reads are retried for up to agreeWithin, with exponential backoff from
+	// agreePause to maxAgreePause.
+	agreeWithin   = 10 * time.Second
+	agreePause    = 100 * time.Millisecond
+	maxAgreePause = time.Second
 )
 
 // Somebody returns a generator that performs each of the given operations on any free worker, and
 // repeats it until it succeeds. Operations that fail for too long are skipped.
 func Somebody(ops []history.Event) generator.Generator { return shared{ops: ops} }
 
-// shared is a list of operations that several workers perform together.
+// shared is a queue of operations that several workers share.
 type shared struct {
 	ops     []history.Event
-	enough  func(history.Event) bool // tells whether a successful operation is complete or must be repeated; nil if it is always complete
+	enough  func(history.Event) bool // if set, an operation is repeated until this returns true
 	first   int                      // index of the operation with which to start
 	next    int                      // number of operations that were started
 	busy    []task                   // by worker: the operation in progress
@@ -41,16 +41,15 @@ type shared struct {
 	heard   time.Duration // time of the last success; before the first success, the start time
 }
 
-// task is an operation that must succeed. n is the operation's index plus 1, or 0 if there is no
-// operation. `failed` is the number of its failures in a row, and `since` is the time of the first
-// of them.
+// task tracks the retries of one operation. n is the operation's 1-based index, or 0 for none.
+// `failed` counts consecutive failures, and `since` is the time of the first one.
 type task struct {
 	n, failed int
 	since     time.Duration
 }
 
 // Next implements generator.Generator. First, all operations are started once. After that, free
-// workers repeat those that have failed or have no sufficient result.
+// workers retry those that failed or that s.enough rejected.
 func (s shared) Next(c generator.Context) (generator.Step, generator.Generator) {
 	if !s.started {
 		s.started, s.heard = true, c.Now
@@ -107,7 +106,7 @@ func (s shared) completed(c generator.Context, ev history.Event) (shared, int) {
 	return s, t.n - 1
 }
 
-// distributed reports whether no operation waits for a worker.
+// distributed reports whether every operation has been handed to a worker.
 func (s shared) distributed() bool { return s.next == len(s.ops) && len(s.redo) == 0 }
 
 // finished reports whether all operations are complete or skipped.
@@ -117,8 +116,8 @@ func (s shared) finished(now time.Duration) bool {
 
 // Everywhere returns a generator that performs all given operations at every node. It repeats an
 // operation until it succeeds and the function `enough` returns true for its result. If `enough` is
-// nil, any successful result is sufficient. The workers of a node share its operations. Operations
-// that fail for too long at a node are skipped there.
+// nil, any successful result is sufficient. Each node's operations are divided among its workers.
+// Operations that fail for too long at a node are skipped there.
 func Everywhere(ops []history.Event, enough func(history.Event) bool) generator.Generator {
 	return everywhere{ops: ops, enough: enough}
 }
@@ -129,8 +128,8 @@ type everywhere struct {
 	nodes  []shared
 }
 
-// place returns the number of the worker's node, and the number of nodes. If c does not contain
-// them, each worker counts as a node.
+// place returns the index of the worker's node and the node count. If c.Nodes is 0, each worker
+// counts as a node.
 func place(c generator.Context) (node, nodes int) {
 	if c.Nodes == 0 {
 		return c.Worker, c.Workers
@@ -138,7 +137,7 @@ func place(c generator.Context) (node, nodes int) {
 	return c.Node, c.Nodes
 }
 
-// own returns a copy of e that the caller may change, and the number of the worker's node.
+// own returns a mutable copy of e, and the index of the worker's node.
 func (e everywhere) own(c generator.Context) (everywhere, int) {
 	node, n := place(c)
 	nodes := make([]shared, max(n, len(e.nodes)))
@@ -176,13 +175,13 @@ func (e everywhere) finished(now time.Duration) bool {
 
 // Agreeing returns a generator that performs reads at every node after the last write. If nodes
 // return different values for a key, it reads this key again at all nodes, for at most agreeWithin.
-// So a node that is only late can catch up.
+// This gives lagging nodes time to catch up.
 func Agreeing(reads []history.Event) generator.Generator {
 	return Settling(reads, agreeWithin, func(any) bool { return true })
 }
 
-// Settling is like Agreeing, but also reads a key again while a node returns a value that is not
-// settled. It gives up after the duration `within`.
+// Settling is like Agreeing, but also rereads a key until the callback `settled` accepts every
+// node's value. It gives up after the duration `within`.
 func Settling(reads []history.Event, within time.Duration, settled func(value any) bool) generator.Generator {
 	return agreeing{within: within, settled: settled, round: everywhere{ops: reads}, pause: agreePause}
 }
@@ -200,8 +199,7 @@ type agreeing struct {
 	over   bool          // the nodes agree, or it is too late to read again
 }
 
-// answer is what a node returned for one read. The field `before` is the previous answer, as in a
-// linked list.
+// answer is one node's result for one read. Answers form a linked list through `before`.
 type answer struct {
 	read   int
 	value  any
@@ -214,7 +212,7 @@ func (a agreeing) Next(c generator.Context) (generator.Step, generator.Generator
 		return generator.Step{}, a
 	}
 	if node, _ := place(c); node < len(a.round.nodes) && a.round.nodes[node].distributed() && !a.round.finished(c.Now) {
-		return generator.Step{Kind: generator.Wait}, a // the most frequent case needs no copy of the round
+		return generator.Step{Kind: generator.Wait}, a // fast path: avoids copying the round
 	}
 	step, next := a.round.Next(c)
 	if step.Kind == generator.Do {
@@ -232,7 +230,7 @@ func (a agreeing) Next(c generator.Context) (generator.Step, generator.Generator
 	}
 	again := agreeing{
 		within: a.within, settled: a.settled,
-		round: everywhere{ops: open}, from: a.ended + a.pause, pause: min(2*a.pause, agreeMost), giveUp: a.giveUp,
+		round: everywhere{ops: open}, from: a.ended + a.pause, pause: min(2*a.pause, maxAgreePause), giveUp: a.giveUp,
 	}
 	if again.giveUp == 0 {
 		again.giveUp = a.ended + a.within
@@ -240,8 +238,8 @@ func (a agreeing) Next(c generator.Context) (generator.Step, generator.Generator
 	return again.Next(c)
 }
 
-// disagreed returns the reads for which the nodes returned different or unsettled values in this
-// round.
+// disagreed returns the reads to retry: either the nodes returned different values, or a.settled
+// rejected a value.
 func (a agreeing) disagreed() []history.Event {
 	first, differ := make([]*answer, len(a.round.ops)), make([]bool, len(a.round.ops))
 	for x := a.shown; x != nil; x = x.before {

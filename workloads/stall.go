@@ -11,7 +11,7 @@ type (
 	clockKey struct{}
 )
 
-// Clock is the clock of a run. The times in the history come from it, too.
+// Clock is the clock of a run. It also provides the timestamps in the history.
 type Clock interface {
 	// Now returns the time since the start of the history.
 	Now() time.Duration
@@ -32,8 +32,8 @@ func Now(ctx context.Context) time.Duration {
 	return 0
 }
 
-// Sleep waits during an operation. It returns early, with the error of ctx, when ctx is done. It
-// also returns an error if ctx has no clock.
+// Sleep waits for d on the run's clock. It returns early, with the error of ctx, when ctx is done.
+// It also returns an error if ctx has no clock.
 func Sleep(ctx context.Context, d time.Duration) error {
 	if c, ok := ctx.Value(clockKey{}).(Clock); ok {
 		return c.Sleep(ctx, d)
@@ -48,9 +48,9 @@ func WithStall(ctx context.Context, stall func(context.Context) context.Context)
 	return context.WithValue(ctx, stallKey{}, stall)
 }
 
-// Stall is called between two steps of a client if the second step relies on the first one.
-// Example: a client checks that it still holds a lock, and then writes the guarded data. If the
-// client stalls between these steps, the lock can expire.
+// Stall marks a point where the fault pause:clients may pause a worker. Workloads call it between
+// two dependent steps. Example: a client checks that it still holds a lock, and then writes the
+// guarded data. If the client stalls between these steps, the lock can expire.
 //
 // If a fault stalls the worker, Stall waits until the fault ends, and returns a new context for the
 // second step. Without such a fault, it returns ctx at once.

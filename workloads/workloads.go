@@ -22,12 +22,12 @@ type Params struct {
 	Nodes       []string
 	// System contains the options of the system, such as the kind of lock or of reads.
 	System options.Values
-	// Opened is a client of the type that will perform the operations. It is not connected. The
-	// workload only checks which methods it has.
+	// Opened is an unconnected client of the system. Workloads use it only to find out what the
+	// system supports.
 	Opened any
-	// Versions tells what the system guarantees about the version numbers in its replies.
+	// Versions describes what the system guarantees about the version numbers in its replies.
 	Versions history.Sequence
-	// Budget limits each checker.
+	// Budget is the time and memory limit of each checker.
 	Budget checker.Budget
 }
 
@@ -39,8 +39,8 @@ type Workload struct {
 	// New creates the workload for one run. Call Make instead, which also sets the fields that all
 	// workloads share.
 	New func(Params) (*Instance, error)
-	// Check returns the checkers of this workload. They depend only on the promise and the budget.
-	// Call Checkers instead, which adds the checkers that all workloads share.
+	// Check returns the checkers of this workload. Call Checkers instead, which adds the checkers
+	// that all workloads share.
 	Check func(checker.Promise, checker.Budget) []checker.Checker
 	// Measure returns checkers that do not influence the verdict. For example, they find out which
 	// weaker consistency models the history satisfies. Measure may be nil.
@@ -55,8 +55,8 @@ type Varied interface {
 	For(workload string) (any, error)
 }
 
-// Merger is a client of a system whose sets and counters are not linearizable, because replicas
-// merge concurrent changes; see checker.Promise.Merged.
+// Merger marks clients of systems that merge concurrent updates, such as Cassandra. Their sets and
+// counters are not linearizable; see checker.Promise.Merged.
 type Merger interface{ MergesChanges() }
 
 // Make creates the workload for one run.
@@ -87,7 +87,7 @@ func (w Workload) Make(p Params) (*Instance, error) {
 	return i, nil
 }
 
-// Checkers returns all checkers that decide whether the system kept its promise.
+// Checkers returns all checkers that decide whether the system met its guarantees.
 func (w Workload) Checkers(p checker.Promise, b checker.Budget) []checker.Checker {
 	all := w.Check(p, b)
 	if p.Versions != history.Unordered {
@@ -101,7 +101,7 @@ type Instance struct {
 	Workload
 	// Promise is what the system guarantees with the options of this run.
 	Promise checker.Promise
-	// Main generates the operations, until the time of the run is over.
+	// Main generates the operations for the main phase of the run.
 	Main generator.Generator
 	// Final generates the operations that are performed after the last fault was reverted, such as
 	// a read of every key at every node. Its argument contains the keys that Main used. Final may
@@ -110,9 +110,10 @@ type Instance struct {
 	// Perform performs one operation with a client. The history records the reply. The error
 	// determines the outcome; see history.TypeOf.
 	Perform func(ctx context.Context, client any, op history.Event) (history.Reply, error)
-	// Repeat adapts a recorded operation to a shrunk run, in which earlier operations may be missing
-	// or have other results. `done` contains the completions so far, newest first. Repeat returns
-	// false if a client must not perform op now. It is nil if operations do not depend on each other.
+	// Repeat adapts a recorded operation for replay while a failing run is being shrunk. Earlier
+	// operations may have been dropped or may now have other results; `done` yields the completed
+	// ones, newest first. Repeat returns false if op must be skipped. It is nil if operations are
+	// independent.
 	Repeat func(op history.Event, done iter.Seq[history.Event]) (history.Event, bool)
 	// Pure reports whether an operation only reads. If the outcome of such an operation is unknown,
 	// it is recorded as failed.
@@ -120,9 +121,9 @@ type Instance struct {
 	// Online, if set, checks the history during the run. It is called with each event, in order,
 	// and returns an error for the first violation.
 	Online func(history.Event) error
-	// Model is the name of the model with which `faultline check --model` checks the history.
+	// Model is the value to pass to `faultline check --model` for this workload's histories.
 	Model string
-	// Sometimes lists kinds of operations. At least one operation of each kind must succeed for the
-	// verdict "valid".
+	// Sometimes lists the kinds of operation that must each succeed at least once for a run to be
+	// valid.
 	Sometimes []string
 }

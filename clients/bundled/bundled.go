@@ -31,7 +31,7 @@ import (
 // ClientPort is the name of the clients' port.
 const ClientPort = "client"
 
-// maxAnswer is the maximum size of an answer's body in bytes.
+// maxAnswer is the maximum size of a response's body in bytes.
 const maxAnswer = 1 << 20
 
 // Client is one session with one node.
@@ -41,12 +41,12 @@ type Client struct {
 	reads  string
 	fenced bool // true if writes of data guarded by a lock contain the lock's fencing token
 	limit  time.Duration
-	at     map[string]int64 // by log that the client polls: the offset of the next message
+	at     map[string]int64 // next offset to read in each assigned log
 	close  func()
 	closed atomic.Bool
 }
 
-// Open returns a client after the target's node has answered a request.
+// Open returns a client once the target node has answered a status request.
 func Open(ctx context.Context, t clients.Target) (clients.Client, error) {
 	c := New(t)
 	if _, err := c.Status(ctx); err != nil {
@@ -96,7 +96,7 @@ type request struct {
 	Timeout time.Duration `json:"timeout_ns,omitempty"`
 }
 
-// answer is the body of all answers, including errors.
+// answer is the body of all responses, including errors.
 type answer struct {
 	OK       bool          `json:"ok"`
 	Value    value         `json:"value"`
@@ -151,7 +151,7 @@ func decode(op, node string, status int, text []byte) (answer, error) {
 }
 
 // value is the value of a key. An integer is decoded as int64, and an array of integers as a list
-// of int64. All other arrays and objects become text; no client can have written them.
+// of int64. Clients never write other arrays or objects, so those are kept as raw text.
 type value struct{ any }
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -243,16 +243,15 @@ func newHTTP(addr string) *overHTTP {
 			MaxResponseHeaderBytes: 64 << 10,
 			Proxy:                  nil,
 		},
-		// A redirect would be a second attempt, and a node could redirect the client to any other
-		// server.
+		// Do not follow redirects: that would resend the request, possibly to an arbitrary server.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
 
 func (h *overHTTP) close() { h.client.CloseIdleConnections() }
 
-// Call implements cluster.Caller. It makes a single attempt: net/http sends a POST again only if
-// nothing of the first attempt was sent.
+// Call implements cluster.Caller. The server receives the request at most once, because net/http
+// retries a POST only if no bytes were sent.
 func (h *overHTTP) Call(ctx context.Context, _, path string, body []byte) (int, []byte, error) {
 	method := http.MethodPost
 	if body == nil {

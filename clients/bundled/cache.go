@@ -8,8 +8,8 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// CachePromise implements cache.Cache: keys expire neither early nor late, by the clock of the node
-// that orders the commands.
+// CachePromise implements cache.Cache. Keys expire exactly on time, as measured by the node that
+// orders the commands.
 func (*Client) CachePromise(options.Values) (earliest, latest bool, tolerance, clocks time.Duration) {
 	return true, true, clockBound + 2*tick, clockBound
 }
@@ -23,7 +23,7 @@ func (c *Client) Set(ctx context.Context, key string, v any, ttl time.Duration) 
 	return history.Reply{Version: a.Version}, err
 }
 
-// Get reads a key as the option "reads" specifies.
+// Get reads a key. The option "reads" selects the read consistency.
 func (c *Client) Get(ctx context.Context, key string) (history.Reply, error) {
 	return c.Read(ctx, key)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// read reads a register of a node that answers everything with answer.
+// read reads a register from a fake node that is served by the given handler.
 func read(t *testing.T, answer http.HandlerFunc) (history.Reply, error) {
 	t.Helper()
 	s := httptest.NewServer(answer)
@@ -44,7 +44,8 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 	}
 }
 
-// TestStrangeValuesAreRecorded checks that a value that no client wrote cannot end the recording.
+// TestStrangeValuesAreRecorded checks that an unexpected value does not stop the history from being
+// recorded.
 func TestStrangeValuesAreRecorded(t *testing.T) {
 	deep := strings.Repeat("[", 1000) + strings.Repeat("]", 1000)
 	r, err := read(t, func(w http.ResponseWriter, _ *http.Request) {

@@ -25,7 +25,7 @@ func RecipeOption() options.Option {
 }
 
 // clockBound is the tolerated difference between the nodes' clocks. The node that handles a command
-// measures leases and times to live by its own clock.
+// measures leases and TTLs with its own clock.
 const clockBound = 50 * time.Millisecond
 
 // LockPromise implements lock.Locker.

@@ -9,8 +9,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Assign selects the logs that the client polls. In logs that were already assigned, the client
-// keeps its position. In all others, it starts at offset 0.
+// Assign selects the logs that the client polls. Logs that were already assigned keep their offset;
+// new ones start at 0.
 func (c TxnClient) Assign(_ context.Context, keys []string) error {
 	at := make(map[string]int64, len(keys))
 	for _, k := range keys {
@@ -95,7 +95,7 @@ func (c TxnClient) polls(keys []string) []step {
 
 var errMessages = errors.New("a poll returned something other than messages")
 
-// received returns the messages of a poll and advances the client's offsets.
+// received decodes the messages of a poll and advances the client's offsets.
 func (c TxnClient) received(keys []string, results []seen) (map[string]any, error) {
 	all, at := map[string]any{}, maps.Clone(c.at)
 	for i, k := range keys {

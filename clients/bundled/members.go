@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// askMax is the time limit for reading one node's status. It is short, so that an unreachable
-	// or paused node does not delay the caller for long.
-	askMax = 300 * time.Millisecond
-	// changeMax is the maximum time for a change of the membership.
-	changeMax = 2 * time.Second
+	// statusTimeout is the timeout for reading one node's status. It is short, so that an
+	// unreachable or paused node does not delay the caller for long.
+	statusTimeout = 300 * time.Millisecond
+	// changeTimeout is the maximum time for a change of the membership.
+	changeTimeout = 2 * time.Second
 )
 
 // Members implements clients.System.Members for bundled stores with leaders. A removed node keeps
@@ -52,7 +52,7 @@ func (m members) change(ctx context.Context, q request) error {
 	if err != nil {
 		return err
 	}
-	c := New(clients.Target{Node: n, Cluster: m.cluster, Timeout: changeMax})
+	c := New(clients.Target{Node: n, Cluster: m.cluster, Timeout: changeTimeout})
 	defer func() { _ = c.Close() }()
 	_, err = c.do(ctx, "members", q)
 	return err
@@ -85,7 +85,7 @@ func (m members) leader(ctx context.Context) (leader cluster.Node, best Status, 
 }
 
 func (m members) ask(ctx context.Context, n cluster.Node) (Status, error) {
-	ctx, cancel := m.rt.WithTimeout(ctx, askMax)
+	ctx, cancel := m.rt.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	c := New(clients.Target{Node: n, Cluster: m.cluster})
 	defer func() { _ = c.Close() }()

@@ -22,9 +22,8 @@ type fixed struct {
 
 func (f fixed) Nodes() []cluster.Node { return f.nodes }
 
-// TestLeaderAmongMute: the leader is found although some nodes accept connections but never
-// answer, as paused ones do. Of two nodes that report to lead, the one with the higher term
-// wins.
+// TestLeaderAmongMute: the leader is found although some nodes accept connections but never answer,
+// as paused ones do. If two nodes claim to be the leader, the one with the higher term wins.
 func TestLeaderAmongMute(t *testing.T) {
 	var f fixed
 	add := func(addr string) {
@@ -54,8 +53,8 @@ func TestLeaderAmongMute(t *testing.T) {
 	}
 }
 
-// patient is a runtime whose timeouts expire only after a number of calls have returned by
-// themselves, however long that takes.
+// patient is a runtime whose timeouts fire only after a given number of calls have returned,
+// regardless of elapsed time.
 type patient struct {
 	cluster.Runtime
 	answers sync.WaitGroup

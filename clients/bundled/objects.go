@@ -23,15 +23,16 @@ func (c *Client) RemoveElement(ctx context.Context, key string, element any) (hi
 	return c.Delete(ctx, elementKey(key, element))
 }
 
-// HasElement returns whether an element is in a set, as the option "reads" specifies.
+// HasElement reports whether an element is in a set. The option "reads" selects the read
+// consistency.
 func (c *Client) HasElement(ctx context.Context, key string, element any) (history.Reply, error) {
 	r, err := c.Read(ctx, elementKey(key, element))
 	r.Value, r.Version = r.Value != nil, 0
 	return r, err
 }
 
-// A queue is a register whose value is the elements in order, for example "3 1 7". Each change
-// reads the register and replaces its value by compare-and-set.
+// A queue is a register that holds the elements as a string, for example "3 1 7". Each change reads
+// the register and replaces its value by compare-and-set.
 
 // Enqueue adds an element to the end of a queue.
 func (c *Client) Enqueue(ctx context.Context, key string, e any) (history.Reply, error) {
@@ -64,7 +65,7 @@ type queue struct {
 	held any // the register's value as returned; nil if it was never written
 }
 
-// queued reads a queue. Its errors are definite, since a read changes nothing.
+// queued reads a queue. A read changes nothing, so all errors are marked with history.Definite.
 func (c *Client) queued(ctx context.Context, key string) (queue, error) {
 	a, err := c.do(ctx, "read", request{Key: key, Reads: "linearizable"})
 	if err != nil {
@@ -77,8 +78,8 @@ func (c *Client) queued(ctx context.Context, key string) (queue, error) {
 // errRaced means that another client changed the queue after it was read.
 var errRaced = errors.New("another client changed the value at the same time")
 
-// requeue replaces the elements of the queue old. It fails if the queue has changed since it was
-// read.
+// requeue replaces the queue's elements with a compare-and-set. It fails if the queue no longer
+// equals `old`.
 func (c *Client) requeue(ctx context.Context, key string, old queue, elements []string) (history.Reply, error) {
 	r, err := c.CAS(ctx, key, old.held, strings.Join(elements, " "))
 	if r.Observed != nil {
@@ -93,7 +94,7 @@ func (c *Client) Increment(ctx context.Context, key string, n int64) (history.Re
 	return history.Reply{Version: a.Version}, err
 }
 
-// Count reads a counter as the option "reads" specifies.
+// Count reads a counter. The option "reads" selects the read consistency.
 func (c *Client) Count(ctx context.Context, key string) (history.Reply, error) {
 	return c.Read(ctx, key)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 )
 
-// The functions in this file handle the usual requests and answers several times as fast as
-// encoding/json, which matters in simulated runs.
+// This file encodes and decodes the most common requests and responses by hand. That is several
+// times faster than encoding/json, which matters in simulated runs.
 
 // object is a JSON object that is being written. It omits empty fields.
 type object struct {
@@ -86,8 +86,8 @@ func (q *request) encode() ([]byte, error) {
 	return append(o.b, '}'), o.err
 }
 
-// usual decodes the usual answers to operations on registers and to transactions, such as
-// {"ok":true,"value":5,"version":3}. It returns false for any other answer.
+// usual is the fast path for decoding common responses, such as {"ok":true,"value":5,"version":3}.
+// It returns false if the caller must fall back to encoding/json.
 func usual(text []byte) (a answer, ok bool) {
 	text, began := bytes.CutPrefix(text, []byte(`{"ok":`))
 	text, ended := bytes.CutSuffix(text, []byte("}\n"))

@@ -9,8 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// System returns the definition of a bundled store with everything that all bundled stores have in
-// common.
+// System returns the part of a system definition that all bundled stores share.
 func System(name string, bugs []clients.Bug) clients.System {
 	process := func(l cluster.Launch) (cluster.Command, error) { //nolint:unparam // clients.System requires the error
 		args := []string{

@@ -26,8 +26,8 @@ import (
 // cqlPort is the name of the port to which clients connect.
 const cqlPort = "cql"
 
-// failover is how long a node must be cut off to miss writes. No node has to take over from it, but
-// it would still accept messages that are less than 2 s old.
+// failover is how long a partition must last for a node to miss writes. Cassandra has no real
+// fail-over, but it still accepts delayed messages for up to 2 s.
 const failover = 3 * time.Second
 
 // Values of the option "mode".
@@ -64,15 +64,15 @@ func clientOptions() []options.Option {
 	return []options.Option{
 		{
 			Name: "mode", Kind: options.String, Default: modeLWT, Values: []string{modeLWT, modeMixed, modeQuorum, modeOne},
-			Doc: "how registers are used: lwt has lightweight transactions and SERIAL reads; mixed also has plain writes; " +
-				"quorum and one have plain reads and writes at this consistency level, and a compare-and-set is a read and a write",
+			Doc: "how registers are accessed: lwt uses lightweight transactions and SERIAL reads; mixed is like lwt, but with plain writes; " +
+				"quorum and one use plain reads and writes at that consistency level, so compare-and-set is not atomic",
 			Mode: true, Only: []string{"register"}, Finds: map[string]string{modeMixed: "any", modeQuorum: "any", modeOne: "any"},
 		},
 		{Name: "timestamps", Kind: options.String, Default: "client", Values: []string{"client", "server"}, Doc: "whose clock orders plain writes"},
 		{Name: "logged", Kind: options.Bool, Default: "true", Only: []string{"batch"}, Doc: "whether batches are logged; unlogged batches are not atomic"},
 		{
 			Name: "retries", Kind: options.Int, Default: "0", Min: "0", Max: "10", Only: []string{"counter"},
-			Doc: "how often a client repeats an addition after a WriteTimeout, which nodes report after 5 s; it may then count twice",
+			Doc: "number of retries after a WriteTimeout (5 s); a retried increment may count twice",
 		},
 	}
 }
@@ -94,7 +94,7 @@ func serverOptions() []options.Option {
 	}
 }
 
-// decisions returns the nodes' decisions that depend on their clocks.
+// decisions lists the clock-dependent behavior of Cassandra.
 func decisions(workload string, o options.Values) []cluster.Decision {
 	by := func(what string) cluster.Decision {
 		return cluster.Decision{Clock: cluster.RealTime, What: what, Shared: true}

@@ -20,8 +20,8 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// longest is the time limit of a request whose caller has set none.
-const longest = time.Minute
+// defaultTimeout is the default request timeout.
+const defaultTimeout = time.Minute
 
 var (
 	errLost  = errors.New("the connection is lost")
@@ -38,7 +38,8 @@ type Client struct {
 	closing  sync.Once
 }
 
-// connections gives the driver the connections that Open has made, and then no others.
+// connections is a dialer that hands out the connections made by Open. Further dials fail, so the
+// driver cannot reconnect.
 type connections chan net.Conn
 
 // DialHost implements gocql.HostDialer.
@@ -54,12 +55,12 @@ func (c connections) DialHost(context.Context, *gocql.HostInfo) (*gocql.DialedHo
 // Open opens a session with the target's node.
 func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	access, addr := clients.AccessTo(t.Cluster), t.Node.Ports[cqlPort]
-	c := &Client{keyspace: strings.ToLower(cmp.Or(access.Space, ownKeyspace)), options: t.Options, timeout: cmp.Or(t.Timeout, longest)}
+	c := &Client{keyspace: strings.ToLower(cmp.Or(access.Space, ownKeyspace)), options: t.Options, timeout: cmp.Or(t.Timeout, defaultTimeout)}
 	ctx, cancel := clients.Limited(ctx, c.timeout)
 	defer cancel()
 	if err := c.connect(ctx, access, addr); err != nil {
 		_ = c.Close()
-		// The driver returns only the text of such errors.
+		// The driver has no error type for a failed login, so match on the text.
 		if text := err.Error(); strings.Contains(text, "authentication required") || strings.Contains(text, "password are incorrect") {
 			err = errLogin
 		}
@@ -69,7 +70,7 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 }
 
 func (c *Client) connect(ctx context.Context, access clients.Access, addr string) error {
-	conns := make(connections, 2) // the driver reads the list of nodes over one, and sends queries over the other
+	conns := make(connections, 2) // one control connection, one for queries
 	for range cap(conns) {
 		conn, err := access.Dial(ctx, addr)
 		if err != nil {
@@ -99,13 +100,14 @@ func (c *Client) connect(ctx context.Context, access clients.Access, addr string
 func config(addr string) *gocql.ClusterConfig {
 	cfg := gocql.NewCluster(addr)
 	cfg.ProtoVersion, cfg.NumConns, cfg.SerialConsistency = protocolVersion, 1, gocql.Serial
-	cfg.Timeout, cfg.ConnectTimeout = longest, longest
+	cfg.Timeout, cfg.ConnectTimeout = defaultTimeout, defaultTimeout
 	cfg.ReconnectInterval, cfg.ReconnectionPolicy = 0, &gocql.ConstantReconnectionPolicy{MaxRetries: 1}
-	cfg.PageSize, cfg.DisableSkipMetadata = 0, true // guard accepts only whole results with their types
+	cfg.PageSize, cfg.DisableSkipMetadata = 0, true // guard rejects paged results and those without metadata
 	cfg.Metadata.CacheMode = gocql.Disabled
 	cfg.Events.DisableNodeStatusEvents, cfg.Events.DisableTopologyEvents, cfg.Events.DisableSchemaEvents = true, true, true
-	// Nodes report other addresses than their published ones. But the first node that the driver asks
-	// about is the one to which it is connected.
+	// Restrict the driver to the connected node. Filtering by address does not work, because nodes
+	// report their internal addresses. Instead, accept only the first host passed to the filter,
+	// which is always the connected one.
 	var own atomic.Pointer[string]
 	cfg.HostFilter = gocql.HostFilterFunc(func(h *gocql.HostInfo) bool {
 		id := h.HostID()
@@ -131,7 +133,7 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// effect is what a statement can do. It determines which errors are definite.
+// effect classifies statements, to decide which errors prove that nothing was written.
 type effect int
 
 const (
@@ -150,7 +152,7 @@ func (c *Client) query(ctx context.Context, e effect, level gocql.Consistency, s
 	}
 	ctx, cancel := clients.Limited(ctx, c.timeout)
 	defer cancel()
-	defer context.AfterFunc(ctx, c.disconnect)() // a write to a full connection would ignore ctx
+	defer context.AfterFunc(ctx, c.disconnect)() // a blocked socket write would ignore ctx
 	var rows []row
 	err := <-clients.Go(func() error {
 		iter := c.session.Query(strings.ReplaceAll(statement, "$", c.keyspace), args...).Consistency(level).IterContext(ctx)
@@ -184,7 +186,7 @@ func scan(iter *gocql.Iter) (rows []row) {
 	return rows
 }
 
-// code returns the code of an error that a node has sent, or -1.
+// code returns the Cassandra error code of err, or -1 if it has none.
 func code(err error) int {
 	if e, ok := errors.AsType[gocql.RequestError](err); ok {
 		return e.Code()
@@ -192,7 +194,8 @@ func code(err error) int {
 	return -1
 }
 
-// classify marks the errors that are definite; see the package's documentation.
+// classify marks an error with history.Definite if the statement certainly had no effect; see the
+// package's documentation.
 func classify(e effect, err error) error {
 	refusals := []int{gocql.ErrCodeInvalid, gocql.ErrCodeSyntax, gocql.ErrCodeUnauthorized, gocql.ErrCodeBootstrapping}
 	switch {

@@ -42,16 +42,17 @@ const (
 	typeSet        = 0x22
 )
 
-// Limits of a reply. The largest one that a workload causes is a set of 100,000 elements: 1.2 MB.
+// Size limits for replies. The largest reply in any workload is a set of 100,000 elements (1.2 MB).
 const (
-	frameMost   = 2 << 20
-	columnsMost = 100
-	rowsMost    = 10_000
+	maxFrame   = 2 << 20
+	maxColumns = 100
+	maxRows    = 10_000
 )
 
-// recursiveMost limits the total size of the replies of one connection after which the driver calls
-// itself to send further requests. Its stack grows with each of them, and can keep them in memory.
-const recursiveMost = 32 << 10
+// maxRecursiveBytes limits the total size of "schema change" and "unprepared" replies on one
+// connection. The driver handles these replies recursively, so an endless series would exhaust its
+// stack and memory.
+const maxRecursiveBytes = 32 << 10
 
 // guard is a connection that passes only well-formed replies to the driver. The driver allocates as
 // much memory as a reply announces, and unexpected replies make it panic in its own goroutines.
@@ -61,7 +62,7 @@ type guard struct {
 	asked     sync.Map     // stream → opcode of the request that waits for its reply
 	frame     bytes.Buffer // the reply that is being received
 	checked   []byte       // the part of a checked reply that the driver has not read yet
-	recursive int          // see recursiveMost
+	recursive int          // see maxRecursiveBytes
 }
 
 // Write implements net.Conn. The driver writes one whole request at a time.
@@ -97,8 +98,8 @@ func (g *guard) receive() error {
 	}
 	head := [headerSize]byte(g.frame.Bytes())
 	size := binary.BigEndian.Uint32(head[5:])
-	if head[0] != fromServer|protocolVersion || head[1]&^flagWarnings != 0 || size > frameMost {
-		return fmt.Errorf("the server sent the header %x; expected protocol version %d and at most %d bytes", head, protocolVersion, frameMost)
+	if head[0] != fromServer|protocolVersion || head[1]&^flagWarnings != 0 || size > maxFrame {
+		return fmt.Errorf("the server sent the header %x; expected protocol version %d and at most %d bytes", head, protocolVersion, maxFrame)
 	}
 	if err := g.fill(headerSize + int(size)); err != nil {
 		return err
@@ -112,10 +113,10 @@ func (g *guard) receive() error {
 	if head[1] == flagWarnings {
 		r.skipStrings(r.short())
 	}
-	kind := r.integer() // of a result or an error
+	kind := r.integer() // result kind or error code
 	if head[4] == opResult && kind == resultSchemaChange || head[4] == opError && kind == gocql.ErrCodeUnprepared {
-		if g.recursive += len(frame); g.recursive > recursiveMost {
-			return errors.New("the server sent too many replies that require further requests")
+		if g.recursive += len(frame); g.recursive > maxRecursiveBytes {
+			return errors.New("the server sent too many schema-change or unprepared-statement replies")
 		}
 	}
 	if head[4] == opResult && !r.validResult(kind) {
@@ -138,13 +139,13 @@ func replies(request byte) []byte {
 	return []byte{opError, opResult}
 }
 
-// validResult reports whether a result contains everything that it announces.
+// validResult reports whether the counts and lengths in a result match its data.
 func (r *body) validResult(kind int) bool {
 	switch kind {
 	case resultRows:
-		columns := r.columns(r.integer(), r.count(columnsMost))
+		columns := r.columns(r.integer(), r.count(maxColumns))
 		r.require(len(columns) > 0)
-		for range r.count(rowsMost) {
+		for range r.count(maxRows) {
 			for _, collection := range columns {
 				if cell := (body{rest: r.take(max(0, r.integer()))}); collection && len(cell.rest) > 0 {
 					cell.count(len(cell.rest) / 4) // each element begins with its length
@@ -154,15 +155,15 @@ func (r *body) validResult(kind int) bool {
 		}
 	case resultPrepared:
 		r.skipStrings(1) // the statement's ID
-		flags, n := r.integer(), r.count(columnsMost)
-		r.take(2 * r.count(columnsMost)) // the partition key
+		flags, n := r.integer(), r.count(maxColumns)
+		r.take(2 * r.count(maxColumns)) // the partition key
 		r.columns(flags, n)
-		r.columns(r.integer(), r.count(columnsMost))
+		r.columns(r.integer(), r.count(maxColumns))
 	}
 	return !r.bad
 }
 
-// body reads the body of a reply. After a violation, its methods return zero values.
+// body parses the body of a reply. Once it finds malformed data, its methods return zero values.
 type body struct {
 	rest []byte
 	bad  bool

@@ -14,12 +14,12 @@ import (
 
 func TestEndlessRecursionIsRefused(t *testing.T) {
 	c := (&server{replies: map[byte][]byte{opExecute: reply(opError, gocql.ErrCodeUnprepared, strings.Repeat("again", 1000), "id")}}).open(t, modeLWT)
-	if _, err := c.Elements(t.Context(), "k"); !strings.Contains(fmt.Sprint(err), "further requests") {
+	if _, err := c.Elements(t.Context(), "k"); !strings.Contains(fmt.Sprint(err), "too many schema-change") {
 		t.Errorf("endless requests to prepare: %v", err)
 	}
-	change := reply(opResult, resultSchemaChange, "CREATED", "KEYSPACE", "k", make([]byte, frameMost/2))
+	change := reply(opResult, resultSchemaChange, "CREATED", "KEYSPACE", "k", make([]byte, maxFrame/2))
 	c = (&server{replies: map[byte][]byte{opExecute: change}}).open(t, modeLWT)
-	if _, err := c.Elements(t.Context(), "k"); !strings.Contains(fmt.Sprint(err), "further requests") {
+	if _, err := c.Elements(t.Context(), "k"); !strings.Contains(fmt.Sprint(err), "too many schema-change") {
 		t.Errorf("a long change of the schema: %v", err)
 	}
 }
@@ -28,7 +28,7 @@ func TestEndlessRecursionIsRefused(t *testing.T) {
 func TestTheStatusStaysShort(t *testing.T) {
 	rows := table(1, strings.Repeat("x", 60_000), typeText, 100, bytes.Repeat(encode(value("v")), 100))
 	text, err := status(t.Context(), clienttest.Fake(t, kit(), (&server{replies: map[byte][]byte{opExecute: rows}}).serve))
-	if text == "" || len(text) > frameMost {
+	if text == "" || len(text) > maxFrame {
 		t.Errorf("a status of %d bytes, %v", len(text), err)
 	}
 }

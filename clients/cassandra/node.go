@@ -72,7 +72,8 @@ func settings(l cluster.Launch) []string {
 	if o.Bool("compression") {
 		lines = append(lines, "commitlog_compression: [{class_name: LZ4Compressor}]")
 	}
-	// Runs share a cluster only if its configuration is the same, so this must mention the schema.
+	// Runs with identical config files share a cluster. Add gc-grace as a comment, so that runs
+	// with different table settings get separate clusters.
 	return append(lines, fmt.Sprintf("# the tables have gc_grace_seconds = %d\n", o.Duration("gc-grace")/time.Second))
 }
 

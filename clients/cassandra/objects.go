@@ -26,8 +26,8 @@ const (
 	addElement    = "UPDATE $.sets SET v = v + ? WHERE k = ?"
 )
 
-// orAll returns the consistency level of a plain read. Final reads ask all replicas: so an element is
-// lost only if no replica has it, and one that a single replica has kept is found.
+// orAll returns level, or ALL for the final reads of a run. With ALL, an element counts as lost
+// only if no replica has it.
 func orAll(ctx context.Context, level gocql.Consistency) gocql.Consistency {
 	if clients.IsFinal(ctx) {
 		return gocql.All
@@ -35,7 +35,7 @@ func orAll(ctx context.Context, level gocql.Consistency) gocql.Consistency {
 	return level
 }
 
-// recorded converts a cell to a value that a history can hold, whichever type the node has sent.
+// recorded converts a cell of any CQL type to a value for the history.
 func recorded(v any) any {
 	if v == nil {
 		return nil
@@ -88,7 +88,8 @@ func (c *Client) Read(ctx context.Context, key string) (history.Reply, error) {
 // Write implements register.Store.
 func (c *Client) Write(ctx context.Context, key string, value any) (history.Reply, error) {
 	if c.options.String("mode") == modeLWT {
-		// Only statements with a condition use Paxos. This one always holds, since only locks have owners.
+		// Cassandra uses Paxos only for conditional statements, so add a condition that is always
+		// true. Only lock rows have an owner.
 		_, err := c.transact(ctx, "owner", errHeld, writeRegister+" IF owner = null", value, key)
 		return history.Reply{}, err
 	}
@@ -150,14 +151,14 @@ func (c *Client) Elements(ctx context.Context, key string) (history.Reply, error
 	return history.Reply{Value: list}, nil
 }
 
-// Increment implements counter.Counter. With the option "retries" it repeats the addition, to show
-// why applications must not do that.
+// Increment implements counter.Counter. With the option "retries" it retries after a timeout, to
+// demonstrate that such retries can count twice.
 func (c *Client) Increment(ctx context.Context, key string, n int64) (history.Reply, error) {
 	const add = "UPDATE $.counters SET v = v + ? WHERE k = ?"
 	err := c.write(ctx, gocql.Quorum, add, n, key)
 	for range c.options.Int("retries") {
 		if code(err) == gocql.ErrCodeWriteTimeout && c.write(ctx, gocql.Quorum, add, n, key) == nil {
-			err = nil // after any error, the outcome of the first attempt stays unknown
+			err = nil // if the retry fails, keep the first error: its outcome is unknown
 		}
 	}
 	return history.Reply{}, err
@@ -168,8 +169,8 @@ func (c *Client) Count(ctx context.Context, key string) (history.Reply, error) {
 	return c.number(ctx, orAll(ctx, gocql.Quorum), "SELECT v FROM $.counters WHERE k = ?", key)
 }
 
-// copyOf returns the key of a batch's second write. With equal keys, Cassandra would combine both
-// writes into one mutation and skip the batch log.
+// copyOf returns the key for a batch's second write. If both writes had the same key, Cassandra
+// would merge them into one mutation and skip the batch log.
 func copyOf(key string) string { return key + "-copy" }
 
 // Batch implements batch.Store.
@@ -179,7 +180,7 @@ func (c *Client) Batch(ctx context.Context, key string, element int64) error {
 	if c.options.Bool("logged") {
 		return c.write(ctx, gocql.Quorum, "BEGIN "+writes, e, key, e, copyOf(key))
 	}
-	// The second write can be Unavailable after the first one was sent.
+	// An unlogged batch can fail with Unavailable after its first write was already sent.
 	_, err := c.query(ctx, stepwise, gocql.Quorum, "BEGIN UNLOGGED "+writes, e, key, e, copyOf(key))
 	return err
 }
@@ -194,12 +195,12 @@ func (c *Client) Tables(ctx context.Context, key string) (tables [2][]int64, err
 
 // A lock is the column "owner" of a register, with a time to live. It guards the register's value.
 
-// clocksMost is the largest difference between the nodes' clocks that locks tolerate.
-const clocksMost = 100 * time.Millisecond
+// maxClockSkew is the largest difference between the nodes' clocks that locks tolerate.
+const maxClockSkew = 100 * time.Millisecond
 
 // LockPromise implements lock.Locker.
 func (*Client) LockPromise(options.Values) (promise string, clocks time.Duration) {
-	return "exclusion-within-lease", clocksMost
+	return "exclusion-within-lease", maxClockSkew
 }
 
 // LockTTL implements lock.Leaser.
@@ -207,8 +208,8 @@ func (*Client) LockTTL(_ options.Values, ttl time.Duration) time.Duration {
 	return max(time.Second, ttl.Round(time.Second))
 }
 
-// seconds returns the time to live with which a lock lasts for at least the lease. Cassandra counts
-// whole seconds, from the beginning of the current one.
+// seconds converts a lease duration to a TTL in whole seconds. It rounds up and adds one, because
+// Cassandra counts the TTL from the start of the current second.
 func seconds(lease time.Duration) int { return 1 + int((lease+time.Second-1)/time.Second) }
 
 // Acquire implements lock.Locker.

@@ -19,29 +19,29 @@ import (
 const (
 	// ownKeyspace is the keyspace of the test on nodes that faultline has started.
 	ownKeyspace = "faultline"
-	// replicasMost is the replication factor, if there are enough nodes.
-	replicasMost = 3
-	// statusMost is the length of a status in bytes after which further rows are left out.
-	statusMost = 64 << 10
-	// setupPause is the pause between two attempts at a step of the setup.
+	// maxReplicas is the replication factor, if there are enough nodes.
+	maxReplicas = 3
+	// maxStatus is the size in bytes at which the status output is truncated.
+	maxStatus = 64 << 10
+	// setupPause is the delay before a failed setup step is retried.
 	setupPause = 500 * time.Millisecond
 )
 
 // schema returns the statements that create the tables of all workloads.
 func schema(nodes int, o options.Values) []string {
-	all := []string{fmt.Sprintf("CREATE KEYSPACE IF NOT EXISTS $ WITH replication = {'class': 'SimpleStrategy', 'replication_factor': %d}", min(nodes, replicasMost))}
+	all := []string{fmt.Sprintf("CREATE KEYSPACE IF NOT EXISTS $ WITH replication = {'class': 'SimpleStrategy', 'replication_factor': %d}", min(nodes, maxReplicas))}
 	for _, table := range []string{
 		"sets (k text PRIMARY KEY, v set<bigint>)",
 		"copies (k text PRIMARY KEY, v set<bigint>)",
 		"counters (k text PRIMARY KEY, v counter)",
-		"registers (k text PRIMARY KEY, v bigint, owner text)", // the last one, which probe reads
+		"registers (k text PRIMARY KEY, v bigint, owner text)", // must be last: the probe query reads it
 	} {
 		all = append(all, fmt.Sprintf("CREATE TABLE IF NOT EXISTS $.%s WITH gc_grace_seconds = %d", table, o.Duration("gc-grace")/time.Second))
 	}
 	return all
 }
 
-// probe succeeds if the schema is complete and enough replicas respond.
+// probe is a query that succeeds if the schema is complete and enough replicas respond.
 const probe = "SELECT v FROM $.registers WHERE k = 'ready'"
 
 // initialize creates the tables. First it waits until the nodes know each other, since a node that
@@ -66,7 +66,7 @@ func initialize(ctx context.Context, c cluster.Cluster, o options.Values) error 
 	return nil
 }
 
-// persist calls f with new sessions until it succeeds, ctx ends or a node exits.
+// persist retries f, each time with a new session, until it succeeds, ctx is done or a node exits.
 func persist(ctx context.Context, t clients.Target, f func(*Client) error) error {
 	for {
 		err := withSession(ctx, t, f)
@@ -106,7 +106,7 @@ func (c *Client) execute(ctx context.Context, level gocql.Consistency, statement
 	return nil
 }
 
-// agrees returns nil if the node knows at least this number of other nodes with its own schema.
+// agrees returns nil if at least `others` peers have the same schema version as this node.
 func (c *Client) agrees(ctx context.Context, others int) error {
 	own, err := cell[gocql.UUID](ctx, c, gocql.One, "SELECT schema_version AS v FROM system.local")
 	if err != nil {
@@ -115,7 +115,7 @@ func (c *Client) agrees(ctx context.Context, others int) error {
 	peers, err := c.query(ctx, reading, gocql.One, "SELECT schema_version FROM system.peers_v2")
 	peers = slices.DeleteFunc(peers, func(r row) bool { return r["schema_version"] != own })
 	if err == nil && len(peers) < others {
-		err = fmt.Errorf("only %d of %d have the same schema", len(peers), others)
+		err = fmt.Errorf("only %d of %d peers have the same schema", len(peers), others)
 	}
 	return err
 }
@@ -155,7 +155,7 @@ func status(ctx context.Context, t clients.Target) (string, error) {
 				return err
 			}
 			for _, r := range rows {
-				if b.Len() > statusMost {
+				if b.Len() > maxStatus {
 					return nil
 				}
 				b.WriteString(view[0] + ":")

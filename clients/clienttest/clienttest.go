@@ -35,7 +35,7 @@ type Kit struct {
 	// Committed is true if a write takes effect only with its last request (COMMIT). If an earlier
 	// request got no answer, the write has certainly failed.
 	Committed bool
-	// Own contains further tests that use the same cluster. They run before any fault.
+	// Own runs system-specific tests on the same cluster, before any fault is injected.
 	Own func(*testing.T, clients.Target)
 }
 
@@ -50,10 +50,10 @@ const (
 	opTimeout = time.Second
 	// backOff is the pause after a connection error. The runner uses the same pause.
 	backOff = 100 * time.Millisecond
-	// breath is the pause between a worker's operations. It limits the number of keys that the test
-	// must read at the end.
-	breath = 5 * time.Millisecond
-	// workers is the number of concurrent writers, all at the node with the fault.
+	// opPause is the pause between a worker's operations. It limits the number of keys that the
+	// test must read at the end.
+	opPause = 5 * time.Millisecond
+	// workers is the number of concurrent writers. All of them connect to the faulty node.
 	workers = 4
 	// perSecond is the maximum number of operations per second that a worker may attempt at a dead
 	// node.
@@ -130,7 +130,7 @@ func Open(t *testing.T, k Kit) {
 	}
 	for name, serve := range map[string]func(net.Conn){
 		"refused": nil,
-		// The proxy of a published port accepts connections even if nothing listens behind it.
+		// Docker's port proxy accepts connections even if nothing listens in the container.
 		"accepted and closed": func(c net.Conn) { _ = c.Close() },
 		"accepted and silent": func(c net.Conn) { _, _ = io.Copy(io.Discard, c) },
 	} {
@@ -265,8 +265,8 @@ func (w *fixture) manyGoroutines(t *testing.T) {
 	wg.Wait()
 }
 
-// testDeadline tests that an operation at a paused node ends by its deadline. The operation's
-// outcome must be unknown if its first request can already take effect.
+// testDeadline tests that a write to a paused node returns by its deadline. Its outcome must be
+// unknown, or failed if Kit.Committed is set.
 func (w *fixture) testDeadline(t *testing.T) {
 	c := w.session(t, 0)
 	defer func() { _ = c.Close() }()
@@ -381,7 +381,8 @@ func (w *fixture) outage(t *testing.T, name string, length time.Duration, begin,
 	w.checkOutcomes(t, attempts)
 }
 
-// work writes in a loop, as a worker of the runner does, until ctx ends and some writes succeeded.
+// work writes in a loop, like a worker in a real run. It stops once ctx is done and three writes
+// have succeeded.
 func (w *fixture) work(ctx context.Context, prefix string) (done []attempt) {
 	var c clients.Client
 	defer func() {
@@ -412,15 +413,14 @@ func (w *fixture) work(ctx context.Context, prefix string) (done []attempt) {
 		if lost || !opened {
 			time.Sleep(backOff)
 		} else {
-			time.Sleep(breath)
+			time.Sleep(opPause)
 		}
 	}
 	return done
 }
 
-// noFlood tests that workers attempt few operations while the node is down. Only operations that
-// were in progress when the node went down, or that waited until their deadline, may have an
-// unknown outcome.
+// noFlood tests that workers back off while the node is down. It also checks that unknown outcomes
+// are rare: about one per worker and timeout period.
 func (w *fixture) noFlood(t *testing.T, attempts []attempt, down, up time.Time) {
 	t.Helper()
 	count := map[history.Type]int{}

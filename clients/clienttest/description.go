@@ -9,7 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 )
 
-// description tests that a node reports its version and its status, which reports show.
+// description tests that a node returns its version and status.
 func (w *fixture) description(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

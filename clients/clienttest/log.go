@@ -37,7 +37,7 @@ func Log(t *testing.T, open func() (clients.Client, error)) {
 			t.Fatal(err)
 		}
 	}
-	// polls reads until no messages are left and compares the values of each log.
+	// polls reads all remaining messages and compares them with want.
 	polls := func(want map[string][]int64) {
 		t.Helper()
 		got := map[string][]int64{}

@@ -9,8 +9,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// retry repeats a request that may safely be repeated. On a busy machine, servers sometimes time out
-// or refuse requests even without faults.
+// retry retries an idempotent request. On a busy machine, servers sometimes time out or refuse
+// requests even without faults.
 func retry[T any](request func() (T, error)) (result T, err error) {
 	const attempts = 100
 	for range attempts {

@@ -19,19 +19,19 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 )
 
-// Limits for the server's answers, since the driver only limits the length of a message.
+// Limits for the server's responses, since the driver only limits the length of a message.
 const (
-	// headersMost is the maximum size of an answer's headers.
-	headersMost = 64 << 10
-	// bytesMost and framesMost limit the bytes and HTTP/2 frames that a server may send for one
+	// maxHeaders is the maximum size of a response's headers.
+	maxHeaders = 64 << 10
+	// maxBytes and maxFrames limit the bytes and HTTP/2 frames that a server may send for one
 	// operation. The driver stores each frame in its own buffer, even if it has only one byte.
-	bytesMost  = clients.AnswerMost + 1<<20
-	framesMost = 1 << 16
-	// fieldsMost is the maximum number of fields in a message. A field of two bytes can take more than a
-	// hundred bytes in memory.
-	fieldsMost = 1 << 20
-	// depthMost is the maximum depth of messages within messages in etcd's answers.
-	depthMost = 6
+	maxBytes  = clients.AnswerMost + 1<<20
+	maxFrames = 1 << 16
+	// maxFields is the maximum number of fields in a message. A field of two bytes can take more
+	// than a hundred bytes in memory.
+	maxFields = 1 << 20
+	// maxDepth is the maximum nesting depth of protobuf messages in etcd's responses.
+	maxDepth = 6
 )
 
 // frames counts the HTTP/2 frames from the server, and their bytes.
@@ -39,7 +39,7 @@ type frames struct {
 	received atomic.Int64 // frames since the last operation began
 	bytes    int64        // number of bytes in these frames
 	head     []byte       // beginning of the current frame
-	left     int          // bytes left of the current frame
+	left     int          // unread bytes of the current frame
 }
 
 // frameHead is the length of a frame's header. Its first three bytes are the length of the frame's
@@ -64,7 +64,7 @@ func (f *frames) inspect(b []byte) error {
 		if received == 1 {
 			f.bytes = 0
 		}
-		if f.bytes += int64(f.left); received > framesMost || f.bytes > bytesMost {
+		if f.bytes += int64(f.left); received > maxFrames || f.bytes > maxBytes {
 			return fmt.Errorf("etcd: the server sent too much for one operation: %d frames with %d bytes", received, f.bytes)
 		}
 	}
@@ -78,17 +78,17 @@ func newCodec() codec { return codec{encoding.GetCodecV2("proto")} }
 
 // Unmarshal implements encoding.CodecV2.
 func (c codec) Unmarshal(data mem.BufferSlice, m any) error {
-	if data.Len() > 2*fieldsMost { // each field has at least two bytes
-		if n := fields(data.Materialize(), depthMost); n > fieldsMost {
-			return fmt.Errorf("etcd: the server sent a message with %d fields, expected at most %d", n, fieldsMost)
+	if data.Len() > 2*maxFields { // each field has at least two bytes
+		if n := fields(data.Materialize(), maxDepth); n > maxFields {
+			return fmt.Errorf("etcd: the server sent a message with %d fields, expected at most %d", n, maxFields)
 		}
 	}
 	return c.CodecV2.Unmarshal(data, m)
 }
 
-// fields counts the fields of an encoded message. The bytes in a field may be a message too, so
-// fields also counts the fields in these bytes. Like the driver's decoder, it accepts numbers that
-// do not fit into 64 bits.
+// fields counts the fields of an encoded protobuf message. It recurses into every length-delimited
+// field, since any of them may be a nested message. Like the driver's decoder, it accepts varints
+// that overflow 64 bits.
 func fields(b []byte, depth int) (n int) {
 	number := func() (v uint64) {
 		for shift := 0; shift < 64 && len(b) > 0; shift += 7 {
@@ -103,7 +103,7 @@ func fields(b []byte, depth int) (n int) {
 	for grouped := false; len(b) > 0; n++ {
 		key, size := number(), uint64(0)
 		if int32(key>>3) <= 0 && !grouped {
-			break // the decoder refuses it, except in a group
+			break // invalid field number; the decoder accepts it only in a group
 		}
 		switch key & 7 { // the type of the field
 		case 0: // a number
@@ -127,14 +127,14 @@ func fields(b []byte, depth int) (n int) {
 	return n
 }
 
-// openChecked is an interceptor that wraps each stream of the driver in a value of type watches.
+// openChecked is a gRPC stream interceptor that validates watch responses; see the watches type.
 func openChecked(ctx context.Context, d *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
 	s, err := open(ctx, d, conn, method, opts...)
 	return &watches{ClientStream: s, last: -1, active: map[int64]bool{}}, err
 }
 
-// watches is a stream that returns an error for each WatchResponse that a correct etcd server never
-// sends. Such responses would crash the driver or fill the memory.
+// watches wraps a gRPC stream and rejects invalid watch responses, which could crash the driver or
+// exhaust memory.
 type watches struct {
 	grpc.ClientStream
 

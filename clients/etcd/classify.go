@@ -12,8 +12,8 @@ import (
 )
 
 // classify marks an error with history.Definite if the operation certainly had no effect, and with
-// history.SessionLost if the connection is lost. sent is false if certainly nothing of the request
-// was sent.
+// history.SessionLost if the connection is lost. sent is false only if the request never left the
+// client.
 func classify(err error, sent bool) error {
 	var own rpctypes.EtcdError
 	known := errors.As(rpctypes.Error(err), &own) // true if etcd's server returned the error, not the driver
@@ -32,7 +32,7 @@ func classify(err error, sent bool) error {
 }
 
 // refused reports whether the server rejected a request before it had any effect. ErrGRPCNoSpace is
-// missing here: etcd returns it although it executes the write.
+// deliberately not listed, because etcd may apply the write anyway.
 func refused(e rpctypes.EtcdError) bool {
 	for _, r := range []error{rpctypes.ErrGRPCNoLeader, rpctypes.ErrGRPCRequestTooManyRequests, rpctypes.ErrGRPCNotSupportedForLearner, rpctypes.ErrGRPCNotCapable} {
 		var own rpctypes.EtcdError

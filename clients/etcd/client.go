@@ -20,7 +20,7 @@ import (
 )
 
 // Client is one connection to one member. It never reconnects: if the connection is lost, the
-// session ends. So the driver cannot repeat a request.
+// session ends. This keeps the driver from retrying requests.
 type Client struct {
 	driver *clientv3.Client
 	weak   bool // true if the member answers reads from its own data, without a quorum
@@ -36,9 +36,9 @@ type Client struct {
 // errRedial is the error that the driver gets if it tries to reconnect.
 var errRedial = errors.New("the connection is lost")
 
-// Open connects to the target's member and waits for the end of the HTTP/2 handshake. A
-// connection alone proves nothing, since the proxy of a published port accepts connections even
-// if nothing listens behind it.
+// Open connects to the target's member and waits for the end of the HTTP/2 handshake. A TCP
+// connection is not enough, because Docker's port proxy accepts connections even if the member is
+// down.
 func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	addr := t.Node.Ports[clientPort]
 	reads := t.Options.String("reads")
@@ -55,7 +55,7 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 		MaxCallRecvMsgSize: clients.AnswerMost,
 		DialOptions: []grpc.DialOption{
 			grpc.WithDisableRetry(),
-			grpc.WithMaxHeaderListSize(headersMost),
+			grpc.WithMaxHeaderListSize(maxHeaders),
 			grpc.WithDefaultCallOptions(grpc.ForceCodecV2(newCodec())),
 			grpc.WithStatsHandler(sendRecorder{}),
 			grpc.WithChainStreamInterceptor(openChecked),
@@ -72,7 +72,7 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 			}),
 		},
 	})
-	if err != nil { // also if it refuses the password
+	if err != nil { // includes a rejected password
 		return nil, history.Definite(fmt.Errorf("etcd: no session with %s at %s: %w", t.Node.Name, addr, err))
 	}
 	ctx, cancel := clients.Limited(ctx, c.limit)
@@ -223,11 +223,11 @@ func (c *Client) CAS(ctx context.Context, key string, prev, next any) (history.R
 	return seen, history.Definite(errUnequal)
 }
 
-// sentKey is the context key of an *atomic.Bool. It is true if the operation's request was sent.
+// sentKey is the context key for an *atomic.Bool that records whether the request was sent.
 type sentKey struct{}
 
-// sendRecorder sets the flag of sentKey when the driver writes a request's headers or data. If the
-// flag stays false, the server cannot have received the request.
+// sendRecorder sets the flag stored under sentKey when the driver writes a request's headers or
+// data. If the flag stays false, the server cannot have received the request.
 type sendRecorder struct{}
 
 // TagRPC implements stats.Handler.

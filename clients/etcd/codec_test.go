@@ -13,9 +13,9 @@ import (
 // TestHiddenFieldsAreCounted checks that the limit includes all fields that the driver would decode.
 func TestHiddenFieldsAreCounted(t *testing.T) {
 	const responses, responseTxn = 3<<3 | 2, 4<<3 | 2 // keys of fields
-	many := bytes.Repeat([]byte{responses, 0}, fieldsMost+1)
+	many := bytes.Repeat([]byte{responses, 0}, maxFields+1)
 	nested := many
-	for _, key := range bytes.Repeat([]byte{responseTxn, responses}, depthMost) {
+	for _, key := range bytes.Repeat([]byte{responseTxn, responses}, maxDepth) {
 		nested = append(binary.AppendUvarint([]byte{key}, uint64(len(nested))), nested...)
 	}
 	for name, b := range map[string][]byte{

@@ -130,7 +130,7 @@ func pod(l cluster.Launch) (cluster.Pod, error) {
 	}}, nil
 }
 
-// readyKey is the key that the function ready reads. It is never written.
+// readyKey is the key that the readiness check reads. It is never written.
 const readyKey = "faultline/ready"
 
 // ready performs a linearizable read, which proves that the member responds and that there is a
@@ -189,7 +189,7 @@ func describe(ctx context.Context, t clients.Target) (string, error) {
 	return text + fmt.Sprintf("revision: %d\nhash: %d", h.GetHeader().GetRevision(), h.Hash), nil
 }
 
-// statusTimeout is the time limit for reading a member's status.
+// statusTimeout is the timeout for reading a member's status.
 const statusTimeout = 500 * time.Millisecond
 
 // leader returns the member that reports itself as leader in the highest term.

@@ -54,7 +54,7 @@ func TestLongAnswersAreRefused(t *testing.T) {
 	}
 }
 
-// repeating creates a watch, and then answers it with the same answers, again and again.
+// repeating is a server that creates a watch and then sends the same responses forever.
 type repeating struct {
 	etcdserverpb.UnimplementedWatchServer
 
@@ -132,13 +132,14 @@ func TestUnexpectedWatchesAreRefused(t *testing.T) {
 
 // TestManyFieldsAreRefused checks that a short answer cannot take much memory.
 func TestManyFieldsAreRefused(t *testing.T) {
-	many := bytes.Repeat([]byte{2<<3 | 2, 0}, fieldsMost+1) // empty elements of RangeResponse.Kvs
+	many := bytes.Repeat([]byte{2<<3 | 2, 0}, maxFields+1) // empty elements of RangeResponse.Kvs
 	if err := newCodec().Unmarshal(mem.BufferSlice{mem.SliceBuffer(many)}, &etcdserverpb.RangeResponse{}); err == nil {
 		t.Errorf("%d elements in %d bytes were accepted", len(many)/2, len(many))
 	}
-	// An element, and an element in an element whose number only the driver's decoder accepts.
+	// Two elements. The second contains a nested field with an oversized number, which only the
+	// driver's decoder accepts.
 	nested := []byte{2<<3 | 2, 0, 2<<3 | 2, 7, 2<<3 | 2 | 0x80, 0x80, 0x80, 0x80, 0x80, 1, 0}
-	if n := fields(nested, depthMost); n != 3 {
+	if n := fields(nested, maxDepth); n != 3 {
 		t.Errorf("%d fields were counted, expected 3", n)
 	}
 }
@@ -150,8 +151,8 @@ func TestEndlessFramesAreRefused(t *testing.T) {
 		frame []byte
 		most  int
 	}{
-		"short frames": {[]byte{0, 0, 1, 0, 0, 0, 0, 0, 1, 'x'}, framesMost},
-		"long frames":  {long, bytesMost >> 14},
+		"short frames": {[]byte{0, 0, 1, 0, 0, 0, 0, 0, 1, 'x'}, maxFrames},
+		"long frames":  {long, maxBytes >> 14},
 	} {
 		for _, piece := range []int{len(c.frame), 7} {
 			var f frames

@@ -96,7 +96,7 @@ func TestIntegrationLock(t *testing.T) {
 	if _, err := a.Store(ctx, "k", int64(1), owner, token); err != nil {
 		t.Error(err)
 	}
-	// While its process is stopped, its lease expires and another client takes the lock.
+	// While client a is frozen, its lease expires and another client takes the lock.
 	a.Freeze()
 	var next int64
 	for start := time.Now(); ; time.Sleep(100 * time.Millisecond) {

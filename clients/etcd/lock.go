@@ -17,9 +17,9 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// The lock recipes. Both use the driver's concurrency.Mutex, on a session whose lease the driver
-// renews. With recipe=guarded, clients write the data that the lock protects in a transaction,
-// which fails if the lock's key no longer exists.
+// The lock recipes. Both use concurrency.Mutex with an automatically renewed lease. With
+// recipe=guarded, each write of the protected data is a transaction that checks that the lock is
+// still held.
 const (
 	recipeMutex   = "mutex"
 	recipeGuarded = "guarded"
@@ -46,7 +46,7 @@ func (*Client) LockTTL(_ options.Values, ttl time.Duration) time.Duration {
 	return max(2*time.Second, (ttl + time.Second - 1).Truncate(time.Second))
 }
 
-// locks holds a client's lock session and, by owner, the locks that were acquired in it.
+// locks holds a client's lock session and its acquired locks, keyed by owner.
 type locks struct {
 	mu      sync.Mutex
 	session *concurrency.Session
@@ -55,7 +55,7 @@ type locks struct {
 }
 
 // session returns the client's lock session. The first call creates the session and its lease. All
-// returned errors are definite, since no lock has been requested yet.
+// errors are marked with history.Definite, since no lock has been requested yet.
 func (c *Client) session(ctx context.Context, ttl time.Duration) (*concurrency.Session, error) {
 	l := &c.locks
 	l.mu.Lock()
@@ -83,9 +83,9 @@ func (c *Client) session(ctx context.Context, ttl time.Duration) (*concurrency.S
 	return l.session, nil
 }
 
-// renew keeps a lease alive until the driver is closed or the lease has expired. The driver renews
-// it too, but notices late that a lease has expired. renew counts the lease's duration from the
-// time when it sent the request, so the lease never expires before locks.until.
+// renew keeps a lease alive until the driver is closed or the lease expires. The driver renews
+// leases too, but is slow to notice expiry. renew measures the TTL from when it sent each request,
+// so locks.until is a lower bound on the expiry time.
 func (c *Client) renew(id clientv3.LeaseID) {
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(c.driver.Ctx()))
 	defer cancel()
@@ -147,7 +147,7 @@ var (
 // Acquire tries to take the lock.
 func (c *Client) Acquire(ctx context.Context, key, owner string, ttl time.Duration) (history.Reply, error) {
 	return c.acquire(ctx, key, owner, ttl, func(m *concurrency.Mutex, ctx context.Context) error {
-		return placed(m, m.TryLock(ctx))
+		return lockError(m, m.TryLock(ctx))
 	})
 }
 
@@ -157,9 +157,9 @@ func (c *Client) AcquireWait(ctx context.Context, key, owner string, ttl time.Du
 	return c.acquire(ctx, key, owner, ttl, c.queue)
 }
 
-// queue waits for the lock until three quarters of the time have passed, and then leaves the lock's
-// queue. If ctx ends first, the outcome is unknown, because the driver removes the client from the
-// queue in the background.
+// queue waits for the lock for up to 3/4 of the operation's timeout, and then leaves the lock's
+// queue. If ctx is done first, the outcome is unknown, because the driver removes the client from
+// the queue in the background.
 func (c *Client) queue(m *concurrency.Mutex, ctx context.Context) error { //nolint:revive // has the parameters of the driver's methods
 	limit := c.limit
 	if deadline, ok := ctx.Deadline(); ok {
@@ -168,21 +168,20 @@ func (c *Client) queue(m *concurrency.Mutex, ctx context.Context) error { //noli
 	waiting, cancel := context.WithTimeout(ctx, limit*3/4)
 	defer cancel()
 	select {
-	case err := <-clients.Go(func() error { return m.Lock(waiting) }): // ends with the driver at the latest
+	case err := <-clients.Go(func() error { return m.Lock(waiting) }): // returns at the latest when the driver is closed
 		if err != nil && waiting.Err() != nil && m.Key() == leftQueue {
 			return concurrency.ErrLocked
 		}
-		return placed(m, err)
+		return lockError(m, err)
 	case <-ctx.Done():
 		return history.SessionLost(ctx.Err())
 	}
 }
 
-// leftQueue is the value of the driver's field Mutex.Key after the driver has deleted the mutex's
-// entry from the lock's queue.
+// leftQueue is what Mutex.Key returns once the mutex has left the lock's wait queue.
 const leftQueue = "\x00"
 
-// acquire takes the lock by calling the function lock with a new mutex.
+// acquire creates a mutex and locks it with the given callback.
 func (c *Client) acquire(ctx context.Context, key, owner string, ttl time.Duration, lock func(*concurrency.Mutex, context.Context) error) (history.Reply, error) {
 	session, err := c.session(ctx, ttl)
 	if err != nil {
@@ -206,14 +205,14 @@ func (c *Client) acquire(ctx context.Context, key, owner string, ttl time.Durati
 	c.locks.mu.Lock()
 	c.locks.held[owner] = m
 	c.locks.mu.Unlock()
-	// The reply has no Version: if the client had to wait for the lock, the token is the revision
-	// of a later change.
+	// Leave Version unset. If the client had to wait, the token is the revision of some later
+	// write, not of this operation.
 	return history.Reply{Value: map[string]any{"owner": owner, "token": token}}, nil
 }
 
-// placed returns the error of an attempt to lock m. If m is still in the lock's queue, it may get
-// the lock later, so the error is not definite.
-func placed(m *concurrency.Mutex, err error) error {
+// lockError adjusts the error of a failed attempt to lock m. If m is still queued, it may get the
+// lock later, so lockError returns an error that means "outcome unknown".
+func lockError(m *concurrency.Mutex, err error) error {
 	place := m.IsOwner()
 	if err != nil && (*pb.Compare)(&place).GetCreateRevision() > 0 {
 		return fmt.Errorf("cannot leave the lock's queue: %s", err.Error())

@@ -18,9 +18,9 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// members changes etcd's membership. A removed member exits and cannot return. To add its node
-// again, the method Add creates a new member with an empty disk. The new member starts as a
-// learner, which has no vote, until it has caught up.
+// members changes etcd's membership. A removed member exits and cannot rejoin, so Add creates a new
+// member with an empty disk. The new member starts as a learner, which has no vote, until it has
+// caught up.
 type members struct {
 	cluster cluster.Cluster
 	build   cluster.Rebuilder
@@ -79,7 +79,7 @@ func (m *members) askOne(ctx context.Context, n cluster.Node, f func(context.Con
 	return nil
 }
 
-// list returns the cluster's members. The read is linearizable, so the answer is never outdated.
+// list returns the cluster's members. The read is linearizable, so the response is never outdated.
 func (m *members) list(ctx context.Context) (all []*pb.Member, err error) {
 	err = m.ask(ctx, nil, func(ctx context.Context, c pb.ClusterClient) error {
 		r, err := c.MemberList(ctx, &pb.MemberListRequest{Linearizable: true})
@@ -186,8 +186,8 @@ func (m *members) add(ctx context.Context, node string, existing *pb.Member) err
 		return m.promote(ctx, node, existing.GetID())
 	}
 	if existing != nil {
-		// An earlier attempt left this learner. It must not restart with an empty disk, so add
-		// removes it, and join creates a new member.
+		// This learner is left over from an earlier attempt. A member must not restart with an
+		// empty disk, so remove it and let join create a new one.
 		if err := m.remove(ctx, []string{node}, existing.GetID()); err != nil {
 			return err
 		}
@@ -230,11 +230,11 @@ func (m *members) join(ctx context.Context, node string) error {
 	return m.promote(ctx, node, id)
 }
 
-// promotePause is the time between two attempts to promote a learner.
+// promotePause is the delay between attempts to promote a learner.
 const promotePause = 50 * time.Millisecond
 
 // promote makes a learner a voting member. etcd refuses this until the learner has caught up, so
-// promote repeats the request until then.
+// promote keeps retrying.
 func (m *members) promote(ctx context.Context, node string, id uint64) error {
 	for {
 		var behind error
@@ -261,7 +261,7 @@ func (m *members) promote(ctx context.Context, node string, id uint64) error {
 
 func peerURL(node string) string { return fmt.Sprintf("http://%s:%d", node, peerNumber) }
 
-// joining changes the arguments of etcd so that it joins an existing cluster.
+// joining rewrites etcd's command line so that it joins an existing cluster.
 func joining(args []string, members string) {
 	for i, a := range args[:len(args)-1] {
 		switch a {

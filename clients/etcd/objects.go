@@ -17,15 +17,15 @@ import (
 // CachePromise implements cache.Cache. A key never expires early, but it can expire late if etcd's
 // leader changes.
 func (*Client) CachePromise(options.Values) (earliest, latest bool, tolerance, clocks time.Duration) {
-	return true, false, rates, 0
+	return true, false, driftTolerance, 0
 }
 
-// rates is how much earlier than expected a lease may end, because the clocks of etcd and the
-// harness run at slightly different rates.
-const rates = 50 * time.Millisecond
+// driftTolerance is the tolerance for early lease expiry. It allows for clock drift between etcd
+// and faultline.
+const driftTolerance = 50 * time.Millisecond
 
-// CacheTTL rounds a time to live up to a multiple of 4 s. The workload also uses a half and a
-// quarter of the result, and etcd requires whole seconds.
+// CacheTTL rounds ttl up to a multiple of 4 s, because the workload also uses ttl/2 and ttl/4, and
+// etcd requires whole seconds.
 func (*Client) CacheTTL(_ options.Values, ttl time.Duration) time.Duration {
 	const least = 4 * time.Second
 	return max(least, (ttl + least - 1).Truncate(least))
@@ -59,7 +59,7 @@ func (c *Client) Set(ctx context.Context, key string, value any, ttl time.Durati
 	return history.Reply{Version: r.Header.GetRevision()}, nil
 }
 
-// Get reads a key as the option "reads" specifies.
+// Get reads a key. The option "reads" selects the read consistency.
 func (c *Client) Get(ctx context.Context, key string) (history.Reply, error) { return c.Read(ctx, key) }
 
 // Delete removes a key.
@@ -89,7 +89,8 @@ func (c *Client) RemoveElement(ctx context.Context, key string, e any) (history.
 	return c.Delete(ctx, element(key, e))
 }
 
-// HasElement returns whether an element is in a set, as the option "reads" specifies.
+// HasElement reports whether an element is in a set. The option "reads" selects the read
+// consistency.
 func (c *Client) HasElement(ctx context.Context, key string, e any) (history.Reply, error) {
 	r, err := c.Read(ctx, element(key, e))
 	return history.Reply{Value: r.Value != nil}, err
@@ -116,8 +117,7 @@ func (c *Client) Elements(ctx context.Context, key string) (history.Reply, error
 	return history.Reply{Value: list}, nil
 }
 
-// errRaced means that another client changed the data after it was read, so the transaction that
-// depended on it was not executed.
+// errRaced means that a conditional write failed because another client changed the key first.
 var errRaced = errors.New("etcd: another client changed the value at the same time")
 
 // Increment adds n to a counter: it reads the counter, and then writes the sum in a transaction
@@ -138,7 +138,7 @@ func (c *Client) Increment(ctx context.Context, key string, n int64) (history.Re
 	return c.ifUnchanged(ctx, clientv3.Compare(clientv3.ModRevision(key), "=", old.Version), clientv3.OpPut(key, text))
 }
 
-// Count reads a counter as the option "reads" specifies.
+// Count reads a counter. The option "reads" selects the read consistency.
 func (c *Client) Count(ctx context.Context, key string) (history.Reply, error) {
 	return c.Read(ctx, key)
 }

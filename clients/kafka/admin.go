@@ -19,11 +19,11 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// readyTopic is the end of the name of the topic that the function ready uses.
+// readyTopic is the name, without the run's prefix, of the topic for readiness checks.
 const readyTopic = "ready"
 
-// ready sends a message and polls as the workload's clients do. At the first time, this also makes
-// Kafka create the internal topics that these clients need.
+// ready sends a message and polls, like a workload client. The first call also makes Kafka create
+// its internal topics.
 func ready(ctx context.Context, t clients.Target) error {
 	t.Options = maps.Clone(t.Options)
 	delete(t.Options, "think")
@@ -51,11 +51,11 @@ func ready(ctx context.Context, t clients.Target) error {
 type view struct {
 	*Client
 
-	topics []partition       // of the run, the newest first
+	topics []partition       // the run's topics, newest first
 	live   map[int32]*broker // brokers that are not fenced
 }
 
-// look opens a session and calls f with the node's view.
+// look opens a session, fetches the node's cluster metadata and passes it to f.
 func look(ctx context.Context, t clients.Target, f func(context.Context, view) error) error {
 	ctx, cancel := clients.Limited(ctx, t.Timeout)
 	defer cancel()
@@ -73,8 +73,8 @@ func look(ctx context.Context, t clients.Target, f func(context.Context, view) e
 	return f(ctx, view{c, slices.SortedFunc(maps.Values(all), newestFirst()), live})
 }
 
-// newestFirst orders partitions by the numbers in their names, which the workload counts up, and
-// then by their leaders' epochs.
+// newestFirst returns a comparison that sorts the newest partition first. The workload numbers its
+// topics in order of creation, so k12 is newer than k9. Ties go to the higher leader epoch.
 func newestFirst() func(a, b partition) int {
 	numbers := regexp.MustCompile(`\d+`)
 	return func(a, b partition) int {
@@ -84,10 +84,10 @@ func newestFirst() func(a, b partition) int {
 	}
 }
 
-// leaderTimeout is the time limit for asking a node for the leader.
+// leaderTimeout is the timeout for asking a node for the leader.
 const leaderTimeout = 500 * time.Millisecond
 
-// leader returns the leader of the newest partition, which is always in use.
+// leader returns the leader of the newest partition. Older partitions may no longer be in use.
 func leader(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, o options.Values) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
@@ -106,10 +106,10 @@ func leader(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, o option
 	return "", errors.Join(errors.New("kafka: the newest partition has no leader"), errors.Join(errs...))
 }
 
-// statusMost is the maximum number of partitions in a status.
-const statusMost = 50
+// maxStatus is the maximum number of partitions in a status.
+const maxStatus = 50
 
-// status describes the partitions as the node knows them, and the ends of its own replicas.
+// status lists the node's metadata for each partition, and the end offset of its local replica.
 func status(ctx context.Context, t clients.Target) (string, error) {
 	var lines []string
 	err := look(ctx, t, func(ctx context.Context, v view) error {
@@ -121,7 +121,7 @@ func status(ctx context.Context, t clients.Target) (string, error) {
 		lines = append(lines, "unfenced brokers: "+strings.Join(live, ", "),
 			fmt.Sprintf("metadata.version %d, transaction.version %d, eligible.leader.replicas.version %d",
 				features["metadata.version"], features["transaction.version"], features["eligible.leader.replicas.version"]))
-		for _, p := range slices.Backward(v.topics[:min(len(v.topics), statusMost)]) {
+		for _, p := range slices.Backward(v.topics[:min(len(v.topics), maxStatus)]) {
 			line := fmt.Sprintf("%s: leader %d in epoch %d, replicas %v, in sync %v", p.topic, p.Leader, p.LeaderEpoch, p.Replicas, p.ISR)
 			if end, err := v.home.end(ctx, p); err == nil { // the node may have no replica
 				line += fmt.Sprint(", own log ends at ", end)

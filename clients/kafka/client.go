@@ -31,7 +31,7 @@ type Client struct {
 	mu         sync.Mutex // held during an operation
 	ended      bool
 	brokers    []*broker            // one for each node
-	partitions map[string]partition // by topic; forgotten after each error
+	partitions map[string]partition // metadata cache by topic; cleared after each error
 	producer   *producer            // nil until the first send
 	positions  map[string]int64     // by assigned topic: the next offset to fetch
 	member     *member              // nil unless the client has subscribed
@@ -74,7 +74,7 @@ func (*Client) Uses(o options.Values) (transactions, groups bool) {
 const (
 	// backOff is the delay after a refusal. Without it, clients would flood a cluster without leaders.
 	backOff = 100 * time.Millisecond
-	// busyPause is the delay before the client repeats a request that a broker asks it to repeat.
+	// busyPause is the delay between retries while a broker is busy.
 	busyPause = 20 * time.Millisecond
 )
 
@@ -110,7 +110,7 @@ func isAny(err error, of ...error) bool {
 	return slices.ContainsFunc(of, func(e error) bool { return errors.Is(err, e) })
 }
 
-// while calls f again as long as it returns one of the errors, until ctx ends.
+// while retries f as long as it fails with one of the `busy` errors, or until ctx is done.
 func while(ctx context.Context, f func() error, busy ...error) error {
 	for {
 		if err := f(); !isAny(err, busy...) || sleep(ctx, busyPause) != nil {
@@ -119,7 +119,7 @@ func while(ctx context.Context, f func() error, busy ...error) error {
 	}
 }
 
-// errShape means that an answer lacks a topic or partition of the request, or has others.
+// errShape means that the topics or partitions in a response do not match the request.
 var errShape = errors.New("the answer does not match the request")
 
 // broker sends requests to one node. It connects when necessary.
@@ -130,8 +130,8 @@ type broker struct {
 	sent   int // number of requests, including repeated ones
 }
 
-// brokerAt returns the broker that advertises an address. The client connects only to the nodes of
-// the cluster, whatever a broker says.
+// brokerAt maps an advertised address to a broker. It rejects addresses outside the cluster, so
+// that a broker cannot direct the client to another host.
 func (c *Client) brokerAt(host string, port int32) (*broker, error) {
 	addr := net.JoinHostPort(host, strconv.Itoa(int(port)))
 	i := slices.IndexFunc(c.brokers, func(b *broker) bool { return b.node.Ports[clientPort] == addr })
@@ -161,7 +161,7 @@ func (b *broker) close() {
 	}
 }
 
-// Request implements kmsg.Requestor. It repeats a request only with the option retry.
+// Request implements kmsg.Requestor. It retries only if the option "retry" is set.
 func (b *broker) Request(ctx context.Context, req kmsg.Request) (r kmsg.Response, err error) {
 	retry := b.target.Options.Duration("retry")
 	if retry == 0 {
@@ -207,7 +207,7 @@ func (c *Client) coordinator(ctx context.Context, kind int8, name string) (*brok
 	return c.brokerAt(r.Host, r.Port)
 }
 
-// named returns the name of something that is not a key of the workload, such as the group.
+// named adds the run's prefix to an internal name, such as that of the consumer group.
 func (c *Client) named(name string) string {
 	if space := clients.AccessTo(c.target.Cluster).Space; space != "" {
 		return space + "-" + name
@@ -215,5 +215,5 @@ func (c *Client) named(name string) string {
 	return "faultline-" + name
 }
 
-// millis returns the time limit of an operation, for requests that tell it to the broker.
+// millis returns the operation timeout in milliseconds, for the timeout fields of requests.
 func (c *Client) millis() int32 { return int32(min(c.target.Timeout, 5*time.Minute).Milliseconds()) }

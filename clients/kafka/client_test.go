@@ -209,7 +209,7 @@ func TestNewestFirst(t *testing.T) {
 
 func TestLongAnswersAreRefused(t *testing.T) {
 	_, err := Open(t.Context(), clienttest.Fake(t, clienttest.Kit{System: System()}, func(c net.Conn) {
-		_ = binary.Write(c, binary.BigEndian, uint32(answerMost+1))
+		_ = binary.Write(c, binary.BigEndian, uint32(maxAnswer+1))
 		_, _ = io.Copy(io.Discard, c)
 	}))
 	if !strings.Contains(fmt.Sprint(err), "at most") {

@@ -21,11 +21,11 @@ import (
 )
 
 const (
-	// answerMost is the maximum length of an answer. It is small because the decoder may allocate a
+	// maxAnswer is the maximum length of a response. It is small because the decoder may allocate a
 	// whole struct for each byte.
-	answerMost = 256 << 10
-	// listMost is the maximum length of the list of all topics.
-	listMost = 1 << 20
+	maxAnswer = 256 << 10
+	// maxList is the maximum size in bytes of a metadata response that lists all topics.
+	maxList = 1 << 20
 )
 
 // conn is a connection to one broker, with one request at a time.
@@ -36,7 +36,7 @@ type conn struct {
 	features map[string]int16 // the cluster's finalized features, such as transaction.version
 }
 
-// dial connects to a node, waits for its first answer, and logs in.
+// dial connects to a node, waits for its first response, and logs in.
 func dial(ctx context.Context, t clients.Target, n cluster.Node) (*conn, error) {
 	access := clients.AccessTo(t.Cluster)
 	tcp, err := access.Dial(ctx, n.Ports[clientPort])
@@ -104,9 +104,9 @@ func (c *conn) roundTrip(req kmsg.Request) (kmsg.Response, error) {
 	if _, err := c.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID("faultline")).AppendRequest(nil, req, c.requests)); err != nil {
 		return nil, err
 	}
-	var size, most uint32 = 0, answerMost
+	var size, most uint32 = 0, maxAnswer
 	if m, ok := req.(*kmsg.MetadataRequest); ok && m.Topics == nil {
-		most = listMost
+		most = maxList
 	}
 	if err := binary.Read(c, binary.BigEndian, &size); err != nil {
 		return nil, err
@@ -119,7 +119,7 @@ func (c *conn) roundTrip(req kmsg.Request) (kmsg.Response, error) {
 		return nil, err
 	}
 	if b.Int32() != c.requests {
-		return nil, errors.New("the broker answered another request")
+		return nil, errors.New("the broker's response has the wrong correlation ID")
 	}
 	r := req.ResponseKind()
 	if r.IsFlexible() && r.Key() != kmsg.ApiVersions.Int16() {

@@ -15,8 +15,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Maximum bytes of records in one answer, and of one partition in it.
-const fetchMost, partitionMost = answerMost / 2, 16 << 10
+// Byte limits for a fetch response: in total, and per partition.
+const maxFetch, maxPartition = maxAnswer / 2, 16 << 10
 
 // Assign implements log.Log.
 func (c *Client) Assign(ctx context.Context, keys []string) error {
@@ -47,8 +47,8 @@ func (c *Client) Poll(ctx context.Context) (history.Reply, error) {
 	})
 }
 
-// poll fetches from each leader once, and advances the positions. It skips partitions without a
-// leader, unless no partition has one.
+// poll fetches once from each partition leader and advances the positions. It skips leaderless
+// partitions, and fails if all partitions are leaderless.
 func (c *Client) poll(ctx context.Context, positions map[string]int64) (history.Reply, error) {
 	topics := slices.Collect(maps.Keys(positions))
 	if err := c.locate(ctx, topics...); err != nil {
@@ -67,7 +67,7 @@ func (c *Client) poll(ctx context.Context, positions map[string]int64) (history.
 	return history.Reply{Value: polled, Node: c.onlyLeader(topics)}, nil
 }
 
-// byLeader groups the topics that have a leader.
+// byLeader groups the topics' partitions by leader. It omits leaderless partitions.
 func (c *Client) byLeader(topics []string) map[*broker][]partition {
 	led := map[*broker][]partition{}
 	for _, t := range topics {
@@ -90,10 +90,10 @@ func (c *Client) onlyLeader(topics []string) string {
 func (b *broker) fetch(ctx context.Context, partitions []partition, positions map[string]int64, polled map[string]any) error {
 	const readCommitted = 1
 	req := kmsg.NewPtrFetchRequest()
-	req.Version, req.MaxBytes, req.IsolationLevel = 12, fetchMost, readCommitted
+	req.Version, req.MaxBytes, req.IsolationLevel = 12, maxFetch, readCommitted
 	for _, p := range partitions {
 		from := kmsg.NewFetchRequestTopicPartition()
-		from.CurrentLeaderEpoch, from.FetchOffset, from.PartitionMaxBytes = p.LeaderEpoch, positions[p.topic], partitionMost
+		from.CurrentLeaderEpoch, from.FetchOffset, from.PartitionMaxBytes = p.LeaderEpoch, positions[p.topic], maxPartition
 		req.Topics = append(req.Topics, kmsg.FetchRequestTopic{Topic: p.topic, Partitions: []kmsg.FetchRequestTopicPartition{from}})
 	}
 	r, err := req.RequestWith(ctx, b)
@@ -120,7 +120,8 @@ func (b *broker) fetch(ctx context.Context, partitions []partition, positions ma
 	return kerr.ErrorForCode(r.ErrorCode)
 }
 
-// uncompressed refuses compressed records: the client sends none, and they could fill its memory.
+// uncompressed is a decompressor that always fails. The client never sends compressed records, and
+// decompressing them could exhaust memory.
 type uncompressed struct{}
 
 // Decompress implements kgo.Decompressor.
@@ -128,7 +129,8 @@ func (uncompressed) Decompress([]byte, kgo.CompressionCodecType) ([]byte, error)
 	return nil, errors.New("the broker sent compressed records")
 }
 
-// Lag implements log.Log. It counts offsets, including those of aborted messages and of markers.
+// Lag implements log.Log. It counts offsets, including those of aborted messages and transaction
+// markers.
 func (c *Client) Lag(ctx context.Context) (history.Reply, error) {
 	return c.do(ctx, func(ctx context.Context) (history.Reply, error) {
 		topics := slices.Collect(maps.Keys(c.positions))

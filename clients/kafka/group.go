@@ -17,7 +17,7 @@ type member struct {
 	group, id   string
 	topics      []string
 	epoch       int32                                     // 0 until the client has joined
-	coordinator *broker                                   // likewise nil
+	coordinator *broker                                   // nil until the client has joined
 	owned       []kmsg.ConsumerGroupHeartbeatRequestTopic // the last assignment
 	committed   map[string]int64
 }
@@ -42,7 +42,7 @@ func (c *Client) leave(ctx context.Context) {
 		return
 	}
 	c.member, c.positions = nil, nil
-	if m.coordinator != nil { // after an error, the coordinator removes the member when its session expires
+	if m.coordinator != nil { // best effort: otherwise the member's session expires
 		_, _ = (&kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: m.group, MemberID: m.id, MemberEpoch: -1, RebalanceTimeoutMillis: -1}).RequestWith(ctx, m.coordinator)
 	}
 }
@@ -73,7 +73,7 @@ func (c *Client) rebalance(ctx context.Context) error {
 	return err
 }
 
-// commit stores the positions that have changed.
+// commit commits the consumer offsets that have changed since the last commit.
 func (m *member) commit(ctx context.Context, positions map[string]int64) error {
 	req := &kmsg.OffsetCommitRequest{Version: 9, Group: m.group, MemberID: m.id, Generation: m.epoch}
 	for t, at := range positions {
@@ -117,8 +117,8 @@ func (m *member) heartbeat(ctx context.Context, timeout int32) error {
 	return kerr.ErrorForCode(r.ErrorCode)
 }
 
-// ownedPositions returns the positions in the topics that the group has assigned to the client. In
-// new topics, it continues where the previous owner has committed.
+// ownedPositions returns the positions in the topics that the group has assigned to the client.
+// Newly assigned topics start at the group's committed offset.
 func (c *Client) ownedPositions(ctx context.Context) (map[string]int64, error) {
 	m, positions := c.member, map[string]int64{}
 	req := &kmsg.OffsetFetchRequest{Version: 7, Group: m.group}

@@ -38,7 +38,7 @@ func listing(topics ...string) []byte {
 	return r.AppendTo(nil)
 }
 
-// Sorting would parse a long name again for each other topic.
+// Overlong topic names would make sorting slow, because each comparison parses them.
 func TestLongTopicsAreIgnored(t *testing.T) {
 	found, _, err := new(Client).metadata(t.Context(), answering(listing("k", strings.Repeat("9-", 16_000))), nil)
 	if len(found) != 1 || err != nil {

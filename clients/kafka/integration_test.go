@@ -21,7 +21,7 @@ type writes struct {
 }
 
 // registers makes a log look like the registers that clienttest needs. Concurrent operations wait
-// for each other, so they use the client's own time limit, which begins after that.
+// for each other, so each one's timeout starts only when it gets its turn.
 type registers struct {
 	*Client
 

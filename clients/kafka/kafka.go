@@ -56,7 +56,8 @@ func System() clients.System {
 		Versions: image().Versions, Images: []clients.Image{image()},
 		Pod:   pod,
 		Check: check,
-		// If the node was the controller too, its session begins again after the election.
+		// Allow for more than one session timeout: if the failed broker was also the controller,
+		// the new controller restarts that timeout.
 		Failover: func(o options.Values) time.Duration { return o.Duration("session") * 5 / 2 },
 		Ready:    ready,
 		Clean:    clean,
@@ -77,15 +78,15 @@ func settings() []options.Option {
 	}
 	return []options.Option{
 		mode(choice("producer", "idempotent producers number their messages, raw ones do not; transactional ones send only in transactions", idempotent, raw, transactional)),
-		mode(choice("consumer", "with subscribe, half of the assignments come from a consumer group", "assign", "subscribe")),
+		mode(choice("consumer", "how consumers get partitions: assign picks them directly; subscribe uses a consumer group half of the time", "assign", "subscribe")),
 		choice("acks", "who must have a message before it is acknowledged: all in-sync replicas, or only the leader (needs producer=raw)", "all", "1"),
 		choice("transaction-version", "the feature transaction.version; with 2, each transaction has its own epoch (KIP-890)", "2", "1", "0"),
 		choice("sasl", "how clients log in to existing nodes with --opt user", "plain", "scram-sha-256", "scram-sha-512"),
-		{Name: "retry", Kind: options.Duration, Default: "0s", Min: "0s", Doc: "repeat a request on a new connection after this time without an answer, as Kafka's own clients do; 0 for never"},
+		{Name: "retry", Kind: options.Duration, Default: "0s", Min: "0s", Doc: "timeout after which a request is retried on a new connection, as Kafka's own clients do; 0 disables retries"},
 		{Name: "think", Kind: options.Duration, Default: "0s", Min: "0s", Doc: "how long a transaction waits after each send"},
-		{Name: "abort-every", Kind: options.Int, Default: "10", Min: "0", Doc: "a producer aborts one of this many transactions on purpose; 0 for none"},
+		{Name: "abort-every", Kind: options.Int, Default: "10", Min: "0", Doc: "abort every Nth transaction on purpose; 0 for none"},
 		{Name: "replicas", Kind: options.Int, Default: "3", Min: "1", Max: "9", Doc: "replication factor of the topics; at most one replica on each node"},
-		{Name: "min-isr", Kind: options.Int, Default: "2", Min: "1", Max: "9", Doc: "min.insync.replicas of the topics; at most all replicas"},
+		{Name: "min-isr", Kind: options.Int, Default: "2", Min: "1", Max: "9", Doc: "min.insync.replicas of the topics; capped at the replication factor"},
 		{Name: "unclean-election", Kind: options.Bool, Default: "false", Doc: "unclean.leader.election.enable of the topics: a replica that lacks messages may become the leader"},
 		{Name: "flush", Kind: options.Bool, Default: "false", Doc: "flush.messages=1 for the topics: sync each message to disk"},
 		{Name: "session", Kind: options.Duration, Default: "2s", Min: "2s", Max: "60s", Doc: "broker.session.timeout.ms; the other timeouts of a fail-over are proportional to it"},

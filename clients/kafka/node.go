@@ -33,10 +33,11 @@ func artifacts(version string) ([]string, error) {
 	}, nil
 }
 
-// dataDir is the folder to which the user of the official image, apache/kafka, may write.
+// dataDir is a directory that is writable in the official apache/kafka image.
 const dataDir = "/var/lib/kafka/data"
 
-// start starts a node. The official image has its jars in /opt/kafka/libs, and no /opt/kafka.jsa.
+// start is the shell script that starts a node. It also works with the official image, which keeps
+// its jars in /opt/kafka/libs and lacks the class archive /opt/kafka.jsa.
 const start = `set -ef
 lib=/opt/kafka/libs
 [ -d $lib ] || lib=/opt/lib

@@ -14,7 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// producer identifies the messages of a client, so that brokers can detect repeated ones.
+// producer holds the ID, epoch and sequence numbers that brokers use to detect duplicate messages.
 type producer struct {
 	id        int64 // -1 for a raw producer
 	epoch     int16
@@ -43,7 +43,8 @@ func (c *Client) initProducer(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	// An abandoned transaction blocks consumers until its timeout, so that is short.
+	// Keep the transaction timeout short, because an abandoned transaction blocks consumers until
+	// it expires.
 	req := &kmsg.InitProducerIDRequest{Version: 4, TransactionalID: p.name, TransactionTimeoutMillis: 2 * c.millis(), ProducerID: -1, ProducerEpoch: -1}
 	return while(ctx, func() error {
 		r, err := req.RequestWith(ctx, p.coordinator)
@@ -113,8 +114,8 @@ func (c *Client) send(ctx context.Context, topic string, value int64) (history.R
 	return reply, nil
 }
 
-// classify implements the table in the package's documentation for a message that the client has
-// sent the given number of times.
+// classify marks a send error with history.Definite if the message was certainly not appended; see
+// the package comment. sent is the number of times the request was sent.
 func classify(err error, sent int) error {
 	switch {
 	case sent > 1:
@@ -130,8 +131,8 @@ func classify(err error, sent int) error {
 // batch encodes a record batch with one message.
 func (p *producer) batch(topic string, value int64) []byte {
 	const (
-		inTransaction     = 0x10   // an attribute
-		lengthEnd, crcEnd = 12, 21 // these fields cover all bytes after them
+		inTransaction     = 0x10   // attribute bit of a transactional batch
+		lengthEnd, crcEnd = 12, 21 // offsets where the length and CRC fields end
 	)
 	record := kmsg.Record{Value: strconv.AppendInt(nil, value, 10)}
 	record.Length = int32(len(record.AppendTo(nil)) - 1) // without the length itself

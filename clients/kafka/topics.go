@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// nameMost is Kafka's limit for the length of a topic's name.
-const nameMost = 249
+// maxName is Kafka's limit for the length of a topic's name.
+const maxName = 249
 
 // partition is what a node knows about the only partition of a topic.
 type partition struct {
@@ -41,15 +41,15 @@ func (c *Client) metadata(ctx context.Context, at *broker, topics []string) (map
 		}
 	}
 	for _, t := range r.Topics {
-		if t.Topic != nil && len(*t.Topic) <= nameMost && len(t.Partitions) == 1 && !t.IsInternal {
+		if t.Topic != nil && len(*t.Topic) <= maxName && len(t.Partitions) == 1 && !t.IsInternal {
 			partitions[*t.Topic] = partition{t.Partitions[0], *t.Topic, t.TopicID, brokers[t.Partitions[0].Leader]}
 		}
 	}
 	return partitions, brokers, nil
 }
 
-// refresh updates the topics whose leaders the client does not know, and returns those that do not
-// exist.
+// refresh fetches metadata for the topics that have no known leader. It returns the topics that do
+// not exist.
 func (c *Client) refresh(ctx context.Context, topics []string) (missing []string, err error) {
 	topics = slices.DeleteFunc(slices.Clone(topics), func(t string) bool { return c.partitions[t].leader != nil })
 	if len(topics) == 0 {
@@ -64,7 +64,8 @@ func (c *Client) refresh(ctx context.Context, topics []string) (missing []string
 	return missing, err
 }
 
-// locate stores the topics in c.partitions. It creates missing topics and waits for their leaders.
+// locate caches the topics' metadata in c.partitions. It creates missing topics and waits for their
+// leaders.
 func (c *Client) locate(ctx context.Context, topics ...string) error {
 	missing, err := c.refresh(ctx, topics)
 	if err != nil || len(missing) == 0 {
@@ -82,7 +83,8 @@ func (c *Client) locate(ctx context.Context, topics ...string) error {
 	}, kerr.LeaderNotAvailable, kerr.UnknownTopicOrPartition, kerr.NotLeaderForPartition, kerr.UnknownLeaderEpoch)
 }
 
-// create creates topics. They have their own settings, which therefore apply to existing clusters too.
+// create creates topics. It applies the test's settings per topic, so that they also work on
+// clusters that faultline did not start.
 func (c *Client) create(ctx context.Context, topics []string) error {
 	replicas := min(c.options.Int("replicas"), len(c.brokers))
 	configs := []kmsg.CreateTopicsRequestTopicConfig{
@@ -112,8 +114,8 @@ func (c *Client) create(ctx context.Context, topics []string) error {
 	return nil
 }
 
-// confirm returns an error if any node knows a newer leader of a topic than the client does. A former
-// leader answers until it learns this. A minority of the nodes may be down.
+// confirm asks all brokers whether the client's cached leaders are still current, because a deposed
+// leader may keep serving requests. It tolerates a minority of unreachable brokers.
 func (c *Client) confirm(ctx context.Context, topics []string) error {
 	down := 0
 	for _, b := range c.brokers {
@@ -148,8 +150,8 @@ func (c *Client) ends(ctx context.Context, topics []string) (map[string]int64, e
 	return ends, nil
 }
 
-// end returns the end of the broker's own log. Consumers would only learn the high watermark, which
-// can be before acknowledged messages.
+// end returns the log end offset of the broker's replica. It does not use the high watermark, which
+// can lag behind acknowledged messages.
 func (b *broker) end(ctx context.Context, p partition) (int64, error) {
 	const debugging, latest = -2, -1
 	r, err := (&kmsg.ListOffsetsRequest{Version: 6, ReplicaID: debugging, Topics: []kmsg.ListOffsetsRequestTopic{{

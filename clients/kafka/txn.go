@@ -43,8 +43,9 @@ func (c *Client) Exchange(ctx context.Context, mops []history.Mop) (history.Repl
 	})
 }
 
-// transact calls body and commits what it has sent. After an error the session ends, so that no
-// later commit includes these messages. If mayAbort is true, the option abort-every applies.
+// transact runs the callback in a transaction and commits it. An error ends the session, so that a
+// later commit cannot include this transaction's messages. If mayAbort is true, some transactions
+// are aborted on purpose (option "abort-every").
 func (c *Client) transact(ctx context.Context, mayAbort bool, body func() error) error {
 	err := body()
 	p := c.producer
@@ -69,8 +70,8 @@ func (c *Client) transact(ctx context.Context, mayAbort bool, body func() error)
 	return nil
 }
 
-// sendInTransaction adds a message to the current transaction. Brokers refuse it until they have
-// completed the previous transaction.
+// sendInTransaction adds a message to the current transaction. It retries while the brokers are
+// still completing the previous transaction.
 func (c *Client) sendInTransaction(ctx context.Context, topic string, value int64) (r history.Reply, err error) {
 	if _, err := c.prepare(ctx, topic); err != nil {
 		return r, err

@@ -2,7 +2,8 @@
 // cache-aside. The store runs on every node. The cache runs on the first node or on every node,
 // depending on its options. A fault on a node affects both.
 //
-// The package comments of the cache's and the store's clients list which errors are definite.
+// The package comments of the cache's and the store's clients list which errors prove that an
+// operation had no effect.
 package layered
 
 import (
@@ -65,7 +66,7 @@ func (l Layers) System() clients.System {
 	}
 }
 
-// methods is a client without connections. It only shows which interfaces the clients implement.
+// methods is an unconnected client, used only for type assertions.
 type methods struct{ cache, store any }
 
 // Layers implements cacheaside.Layered.

@@ -60,7 +60,7 @@ func open(ctx context.Context, t clients.Target, database string) (*Client, erro
 	cfg := mysql.NewConfig()
 	cfg.Net, cfg.Addr, cfg.User, cfg.Passwd, cfg.DBName = "tcp", addr, cmp.Or(access.User, "root"), cmp.Or(access.Password, os.Getenv("MYSQL_PWD")), database
 	if access.TLS != nil {
-		cfg.Net = "unix" // the driver then sends a password as it would with TLS
+		cfg.Net = "unix" // makes the driver treat the connection as secure
 	}
 	cfg.InterpolateParams = true // the driver inserts the parameters itself, so that each statement is one request
 	cfg.Logger = &mysql.NopLogger{}
@@ -87,7 +87,7 @@ func open(ctx context.Context, t clients.Target, database string) (*Client, erro
 	return c, nil
 }
 
-// closeTimeout is the time limit for closing the session, since the server may not answer.
+// closeTimeout is the timeout for closing the session, since the server may not answer.
 const closeTimeout = 200 * time.Millisecond
 
 // Close implements clients.Client.
@@ -126,7 +126,8 @@ func (t transaction) Exec(ctx context.Context, statement string, args ...any) (c
 	return done.RowsAffected()
 }
 
-// do calls f in a transaction. The package comment lists which errors are definite.
+// do calls f in a transaction. The package comment lists which errors prove that an operation had
+// no effect.
 func (c *Client) do(ctx context.Context, _ bool, f func(context.Context, relational.Tx) (any, error)) (history.Reply, error) {
 	ctx, cancel := clients.Limited(ctx, c.limit)
 	defer cancel()
@@ -206,12 +207,12 @@ func shortLogin(opened *atomic.Bool, inspect func([]byte) error) func([]byte) er
 	}
 }
 
-// oneResult returns a function for Wire.Inspect. The function rejects results with more than 250
+// oneResult returns a function for Wire.Inspect. That function rejects results with more than 250
 // columns, since the driver allocates memory for each announced column. It also rejects a second
 // result for the same statement.
 func oneResult() func([]byte) error {
 	var head []byte // length of a packet (3 bytes), its number in the reply (1 byte), and its first byte of data
-	left := 0       // bytes left of the packet
+	left := 0       // unread bytes of the current packet
 	ended := false  // whether the first packet was the complete reply
 	return func(b []byte) error {
 		for len(b) > 0 {
@@ -228,8 +229,8 @@ func oneResult() func([]byte) error {
 			if len(head) == 4 && size > 0 {
 				continue
 			}
-			// The first packet of a reply has the number 1 and begins with the number of columns.
-			// This number takes one byte, or several bytes that begin with 0xfc to 0xfe.
+			// The first packet of a reply has sequence number 1 and starts with the column count. A
+			// first byte from 0xfc to 0xfe means that the count is above 250.
 			switch {
 			case size == 0:
 			case head[3] == 1 && head[4] >= 0xfc && head[4] <= 0xfe:

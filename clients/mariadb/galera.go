@@ -43,14 +43,13 @@ func Galera() clients.System {
 	return s
 }
 
-// serveGalera is the shell script that starts the server, and restarts it whenever it ends. At the
-// first start, the first node creates the cluster and the others copy its data. After a crash of
-// all nodes, the nodes of the last majority wait for each other (pc.recovery), so that no
+// serveGalera is the shell script that starts the server and restarts it whenever it exits. On
+// first start, the first node bootstraps the cluster and the others copy its data. If all nodes
+// crash, the members of the last primary component wait for each other (pc.recovery), so that no
 // transaction is lost.
 //
-// Sometimes these nodes do not recognize that they are the last majority. The server then logs a
-// message, and the script restarts the server. If a node crashed while it copied data from another
-// node, it starts again without data.
+// This recovery sometimes gets stuck. The script detects that in the log and restarts the server. A
+// node that crashed during a state transfer starts over with an empty data directory.
 const serveGalera = `cd "$ROOT"; echo "$CONF" > my.cnf; ` + install + `
 while :; do
   position=
@@ -81,8 +80,7 @@ func galeraPod(l cluster.Launch) (cluster.Pod, error) {
 	)), nil
 }
 
-// synced returns nil if the node belongs to the majority and has applied all transactions of the
-// majority.
+// synced returns nil if the node is in Galera's primary component and has caught up.
 func synced(ctx context.Context, t clients.Target) error {
 	state, err := ask(ctx, t, "SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'wsrep_local_state_comment'")
 	if err == nil && state != "Synced" {

@@ -98,7 +98,7 @@ func (*Client) Isolation(o options.Values) string {
 	return "read-committed"
 }
 
-// decisions returns the server's decisions that depend on a clock.
+// decisions lists the clock-dependent behavior of the server.
 func decisions(workload string, _ options.Values) []cluster.Decision {
 	if workload == "lock" {
 		return []cluster.Decision{{Clock: cluster.RealTime, What: "expiry of locks"}}
@@ -129,7 +129,7 @@ func schema() []string {
 	}
 }
 
-// initialize creates the tables. It tries again until a node accepts writes.
+// initialize creates the tables. It retries until a node accepts writes.
 func initialize(ctx context.Context, c cluster.Cluster, o options.Values) error {
 	database, statements := "test", schema()
 	if space := clients.AccessTo(c).Space; space != "" {

@@ -15,10 +15,10 @@ import (
 // secure encrypts a driver's connection with TLS. If the driver itself used TLS, Wire.Inspect would
 // see only encrypted data.
 //
-// To begin TLS, secure sends an additional packet before the login. The driver does not know this
-// packet, so secure changes the numbers of the packets that follow until the login ends.
+// To start TLS, secure inserts an SSLRequest packet before the login. The driver is unaware of this
+// packet, so secure adjusts the sequence numbers for the rest of the login.
 type secure struct {
-	net.Conn // before TLS; also closes the connection and sets its deadlines
+	net.Conn // the raw connection; handles Close and deadlines
 
 	encrypt func(net.Conn) (net.Conn, error)
 	data    net.Conn  // the connection that carries data: Conn until TLS begins
@@ -40,7 +40,7 @@ const (
 	flagTLS    = 1 << 11 // in the client's capabilities, which are the first 4 bytes of the login
 )
 
-// Write implements net.Conn. Each packet of the login arrives in one call.
+// Write implements net.Conn. The driver writes each login packet with a single call.
 func (s *secure) Write(b []byte) (int, error) {
 	if s.begun && !s.ready && b[3] == 0 { // the first command
 		s.ready = true

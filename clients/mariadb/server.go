@@ -11,8 +11,8 @@ import (
 const start = `mkdir -p "$ROOT" && chown mysql "$ROOT" && exec su mysql -c "$RUN"`
 
 // install is a shell script that creates the database if there is none. In a cluster, only the
-// first node ($FIRST) fills it. The script uses the temporary directory "new" and renames it to
-// "db" at the end, so that an interrupted installation starts again.
+// first node ($FIRST) initializes it. The script uses the temporary directory "new" and renames it
+// to "db" at the end, so that an interrupted installation starts again.
 const install = `
 if [ ! -d db ]; then
   rm -rf new; mkdir new

@@ -16,21 +16,21 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Client is one connection to one server. It never reconnects. It sends the requests of JetStream's
-// API itself, because the driver's key-value store and consumers repeat requests.
+// Client is one connection to one server. It never reconnects. It calls the JetStream API directly,
+// because the driver's key-value and consumer helpers retry requests.
 type Client struct {
 	target clients.Target
 	conn   *driver.Conn
 	wire   *clients.Wire
-	name   string // of the log's stream, and of the bucket
+	name   string // name of both the log stream and the key-value bucket
 
 	mu       sync.Mutex          // guards the fields below
 	assigned map[string]position // by partition
 	consumer *consumer           // nil until the next poll
-	missing  time.Time           // since when the log's stream does not exist
+	missing  time.Time           // when the log stream was first reported missing
 }
 
-// Open connects to the target's server and waits for its answer to a ping.
+// Open connects to the target's server and waits for its response to a ping.
 func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	ctx, cancel := clients.Limited(ctx, t.Timeout)
 	defer cancel()
@@ -44,7 +44,7 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	if c.wire, err = dial(ctx, access, addr); err == nil {
 		defer context.AfterFunc(ctx, func() { _ = c.wire.Close() })()
 		c.conn, err = driver.Connect(addr, login, driver.SetCustomDialer(dialed{c.wire}), driver.SkipHostLookup(),
-			driver.NoReconnect(), driver.IgnoreDiscoveredServers(), driver.SyncQueueLen(pollMost+1),
+			driver.NoReconnect(), driver.IgnoreDiscoveredServers(), driver.SyncQueueLen(maxPoll+1),
 			driver.Timeout(max(t.Timeout, driver.DefaultTimeout)), driver.FlusherTimeout(t.Timeout),
 			driver.ErrorHandler(func(*driver.Conn, *driver.Subscription, error) {})) // by default, it prints errors
 		if err != nil {
@@ -67,11 +67,12 @@ func (c *Client) Close() error {
 // JetStream's error codes that the driver has no names for.
 const (
 	codeUnavailable jetstream.ErrorCode = 10008
-	// codeInFlight is "wrong last sequence" while another write of the key is being replicated.
+	// codeInFlight is the "wrong last sequence" error that JetStream returns while another write to
+	// the key is still being replicated.
 	codeInFlight jetstream.ErrorCode = 10164
 )
 
-// code returns JetStream's code of an error, or 0.
+// code returns the JetStream error code of err, or 0 if it has none.
 func code(err error) jetstream.ErrorCode {
 	if e, ok := errors.AsType[*jetstream.APIError](err); ok {
 		return e.ErrorCode
@@ -84,7 +85,8 @@ func leaderless(err error) bool {
 	return errors.Is(err, driver.ErrNoResponders) || code(err) == codeUnavailable
 }
 
-// classify implements the table in the package's documentation, for a request that was written.
+// classify marks an error with history.Definite if the request was sent but certainly had no
+// effect; see the package comment.
 func classify(err error) error {
 	if leaderless(err) || code(err) == jetstream.JSErrCodeStreamWrongLastSequence || code(err) == codeInFlight {
 		return history.Definite(err)
@@ -102,7 +104,7 @@ func pause(ctx context.Context) {
 	}
 }
 
-// request sends a message once. It decodes the answer into reply, unless reply is nil.
+// request sends a message once. It decodes the response into reply, unless reply is nil.
 func (c *Client) request(ctx context.Context, m *driver.Msg, reply any) (*driver.Msg, error) {
 	if c.conn.IsClosed() {
 		return nil, history.SessionLost(history.Definite(driver.ErrConnectionClosed))
@@ -144,7 +146,7 @@ func (c *Client) api(ctx context.Context, subject string, request map[string]any
 	return err
 }
 
-// publish stores a message, and returns its sequence in the stream.
+// publish stores a message, and returns its sequence number in the stream.
 func (c *Client) publish(ctx context.Context, subject string, value any, h driver.Header) (int64, error) {
 	text, err := clients.Encode(value)
 	if err != nil {
@@ -152,7 +154,7 @@ func (c *Client) publish(ctx context.Context, subject string, value any, h drive
 	}
 	var ack struct{ Seq int64 }
 	if _, err = c.request(ctx, &driver.Msg{Subject: subject, Header: h, Data: []byte(text)}, &ack); err == nil && ack.Seq <= 0 {
-		return 0, errors.New("nats: the acknowledgement has no sequence")
+		return 0, errors.New("nats: the acknowledgement lacks a sequence number")
 	}
 	return ack.Seq, err
 }

@@ -127,7 +127,7 @@ func TestAMissingStreamIsLostOnlyAfterAWhile(t *testing.T) {
 	if r, err := c.Lag(t.Context()); err == nil {
 		t.Errorf("at first: got %v", r.Value)
 	}
-	c.missing = time.Now().Add(-missingMost)
+	c.missing = time.Now().Add(-missingGrace)
 	if r, err := c.Lag(t.Context()); fmt.Sprint(r.Value) != "map[k:0]" {
 		t.Errorf("later: got %v, %v", r.Value, err)
 	}
@@ -137,12 +137,12 @@ func TestLongAnswersAreRefused(t *testing.T) {
 	for text, valid := range map[string]bool{
 		"PING\r\nMSG a 1 0\r\n\r\n" + message("\nMSG a 1 999999999\r\n") + onlyStatus("404"): true,
 
-		"MSG a 1 1048577\r\n":                   false,
-		"HMSG a 1 2 1048577\r\n":                false,
-		"msg a 1 1048577\r\n":                   false,
-		"MSG a 1\t1048577\r\n":                  false,
-		"MSG a 1 0\r\nMSG a 1 30\r\n":           false, // the driver skips the second line
-		"INFO " + strings.Repeat("x", lineMost): false,
+		"MSG a 1 1048577\r\n":                  false,
+		"HMSG a 1 2 1048577\r\n":               false,
+		"msg a 1 1048577\r\n":                  false,
+		"MSG a 1\t1048577\r\n":                 false,
+		"MSG a 1 0\r\nMSG a 1 30\r\n":          false, // the driver skips the second line
+		"INFO " + strings.Repeat("x", maxLine): false,
 	} {
 		for _, size := range []int{1, len(text)} {
 			var p protocol

@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// The driver's answers to pings count as requests, so the limit of clients.Wire is not enough.
+// Each PONG from the driver resets the byte limit of clients.Wire, so polls need their own limit.
 func TestLongPollsAreRefused(t *testing.T) {
-	const size = messageMost/2 + 1
+	const size = maxMessage/2 + 1
 	long := func(n int) string {
 		return fmt.Sprintf("MSG TO $JS.ACK.faultline.c.1.%d.%[1]d.0.0 %d\r\n%s\r\n", n, size, strings.Repeat("x", size))
 	}

@@ -19,18 +19,20 @@ import (
 )
 
 const (
-	// pollMost is the maximum number of messages of one poll.
-	pollMost = 512
-	// getMost is the same for polls=get, which needs a request for each message.
-	getMost = 32
-	// placeMost is the maximum number of consumers that placeConsumer creates.
-	placeMost = 20
-	// idleMost is the time after which the servers remove a consumer that nobody polls.
-	idleMost = 5 * time.Second
-	// missingMost is how long the servers must deny that the log's stream exists until it counts
-	// as lost. A server that has just started may not know the stream yet.
-	missingMost = 5 * time.Second
-	// marker is the partition to which Lag sends. It is not part of the history.
+	// maxPoll is the maximum number of messages of one poll.
+	maxPoll = 512
+	// maxGet is the maximum number of messages per poll with polls=get, where each message takes
+	// one request.
+	maxGet = 32
+	// maxPlacements is the maximum number of consumers that placeConsumer creates.
+	maxPlacements = 20
+	// consumerIdleTimeout is the time after which the servers remove a consumer that nobody polls.
+	consumerIdleTimeout = 5 * time.Second
+	// missingGrace is how long "stream not found" errors must persist before the stream counts as
+	// lost. A server that has just started may not know the stream yet.
+	missingGrace = 5 * time.Second
+	// marker is an extra partition that Lag writes to in order to detect a stale leader. Its
+	// messages are not part of the history.
 	marker = "marker"
 )
 
@@ -47,14 +49,14 @@ type consumer struct {
 	inbox      *driver.Subscription
 	began      map[string]position // the client's positions when the consumer was created
 	delivered  uint64              // number of deliveries
-	last       uint64              // sequence of the last one
-	counted    streamInfo          // the stream at an earlier call of Lag
+	last       uint64              // stream sequence number of the last delivery
+	counted    streamInfo          // stream state saved by an earlier call to Lag
 }
 
 // subject returns the subject of a partition.
 func (c *Client) subject(key string) string { return c.name + "." + key }
 
-// Send implements log.Log. The offset of a message is its sequence in the stream.
+// Send implements log.Log. The offset of a message is its sequence number in the stream.
 func (c *Client) Send(ctx context.Context, key string, value int64) (history.Reply, error) {
 	seq, err := c.publish(ctx, c.subject(key), value, nil)
 	return history.Reply{Value: seq}, err
@@ -80,7 +82,7 @@ func (c *Client) dropConsumer() {
 	}
 }
 
-// Poll implements log.Log. A stream that is lost has no messages.
+// Poll implements log.Log. If the servers have lost the stream, Poll returns an empty result.
 func (c *Client) Poll(ctx context.Context) (history.Reply, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -109,7 +111,8 @@ func (c *Client) Poll(ctx context.Context) (history.Reply, error) {
 	return history.Reply{Value: polled, Node: c.consumer.node}, nil
 }
 
-// progress collects the messages of a poll. Its positions replace the client's if the poll succeeds.
+// progress collects the messages and new read positions of one poll. The client adopts the
+// positions only if the poll succeeds.
 type progress struct {
 	polled    map[string]any
 	positions map[string]position
@@ -125,7 +128,7 @@ func (p progress) add(key string, seq uint64, value any) {
 
 // getNext polls without a consumer.
 func (c *Client) getNext(ctx context.Context) (history.Reply, error) {
-	p, left := c.progress(), getMost
+	p, left := c.progress(), maxGet
 	for key := range c.assigned {
 		for ; left > 0; left-- {
 			r, err := c.get(ctx, c.name, map[string]any{"next_by_subj": c.subject(key), "seq": p.positions[key].last + 1})
@@ -142,7 +145,8 @@ func (c *Client) getNext(ctx context.Context) (history.Reply, error) {
 	return history.Reply{Value: p.polled}, nil
 }
 
-// unlessLost returns err, or nil if the log's stream has been missing for missingMost.
+// unlessLost passes err through, except that it suppresses "stream not found" once that error has
+// persisted for missingGrace.
 func (c *Client) unlessLost(ctx context.Context, err error) error {
 	if code(err) != jetstream.JSErrCodeStreamNotFound {
 		c.missing = time.Time{}
@@ -150,20 +154,21 @@ func (c *Client) unlessLost(ctx context.Context, err error) error {
 	}
 	if c.missing.IsZero() {
 		c.missing = time.Now()
-	} else if time.Since(c.missing) >= missingMost {
+	} else if time.Since(c.missing) >= missingGrace {
 		return nil
 	}
 	pause(ctx)
 	return err
 }
 
-// placeConsumer creates a consumer. The final reads should cover all replicas, but a client cannot
-// choose one. So it then tries a few times to get the replica on its own server.
+// placeConsumer creates a consumer, which NATS places on a random replica. The final reads of a run
+// should cover every replica, so for those it retries until the consumer lands on the client's own
+// server.
 func (c *Client) placeConsumer(ctx context.Context) error {
 	began := time.Now()
 	for tries := 1; ; tries++ {
 		err := c.createConsumer(ctx)
-		if err != nil || !clients.IsFinal(ctx) || tries == placeMost || time.Since(began) > c.target.Timeout/2 {
+		if err != nil || !clients.IsFinal(ctx) || tries == maxPlacements || time.Since(began) > c.target.Timeout/2 {
 			return err
 		}
 		if node := c.consumer.node; node == "" || node == c.target.Node.Name {
@@ -177,7 +182,7 @@ func (c *Client) placeConsumer(ctx context.Context) error {
 func (c *Client) createConsumer(ctx context.Context) error {
 	config := jetstream.ConsumerConfig{
 		Name: rand.Text(), DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: math.MaxUint64,
-		AckPolicy: jetstream.AckNonePolicy, Replicas: 1, MemoryStorage: true, InactiveThreshold: idleMost,
+		AckPolicy: jetstream.AckNonePolicy, Replicas: 1, MemoryStorage: true, InactiveThreshold: consumerIdleTimeout,
 		FilterSubjects: []string{c.subject(marker)},
 	}
 	for k, p := range c.assigned {
@@ -190,7 +195,7 @@ func (c *Client) createConsumer(ctx context.Context) error {
 	}
 	inbox, err := c.conn.SubscribeSync(c.conn.NewInbox())
 	if err == nil {
-		err = inbox.SetPendingLimits(pollMost+1, 2*messageMost)
+		err = inbox.SetPendingLimits(maxPoll+1, 2*maxMessage)
 	}
 	if err != nil {
 		return err
@@ -202,12 +207,12 @@ func (c *Client) createConsumer(ctx context.Context) error {
 // fetch returns the consumer's next messages.
 func (c *Client) fetch(ctx context.Context) (map[string]any, error) {
 	o := c.consumer
-	request := fmt.Appendf(nil, `{"batch":%d,"no_wait":true}`, pollMost)
+	request := fmt.Appendf(nil, `{"batch":%d,"no_wait":true}`, maxPoll)
 	if err := c.conn.PublishRequest(apiPrefix+"CONSUMER.MSG.NEXT."+c.name+"."+o.name, o.inbox.Subject, request); err != nil {
 		return nil, err
 	}
 	p, size := c.progress(), 0
-	for range pollMost {
+	for range maxPoll {
 		m, err := o.inbox.NextMsgWithContext(ctx)
 		if err != nil {
 			return nil, err
@@ -215,14 +220,15 @@ func (c *Client) fetch(ctx context.Context) (map[string]any, error) {
 		if s := m.Header.Get(statusHeader); s == noMessages || s == endOfBatch {
 			break
 		}
-		if size += len(m.Data); size > messageMost {
-			return nil, fmt.Errorf("nats: the messages of one poll have more than %d bytes", messageMost)
+		if size += len(m.Data); size > maxMessage {
+			return nil, fmt.Errorf("nats: the messages of one poll have more than %d bytes", maxMessage)
 		}
 		meta, err := m.Metadata()
 		if err != nil {
 			return nil, statusError(m)
 		}
-		// Deliveries may get lost between servers. That is no loss of data.
+		// A delivery can be dropped between servers. Fail the poll, so that the gap is not mistaken
+		// for data loss.
 		if o.delivered++; meta.Sequence.Consumer != o.delivered {
 			return nil, fmt.Errorf("nats: received delivery %d of the consumer, expected %d", meta.Sequence.Consumer, o.delivered)
 		}
@@ -236,9 +242,9 @@ func (c *Client) fetch(ctx context.Context) (map[string]any, error) {
 	return p.polled, nil
 }
 
-// Lag implements log.Log. It compares what the client has polled with what the stream's leader has.
-// Messages that the consumer has passed without delivering them do not count, so that the checker
-// reports a replica that lacks them.
+// Lag implements log.Log. It compares the number of polled messages with the leader's count.
+// Messages that the consumer has skipped are not counted as lag. This lets the final reads finish,
+// so that the checker can report the missing messages.
 func (c *Client) Lag(ctx context.Context) (history.Reply, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -257,8 +263,8 @@ func (c *Client) Lag(ctx context.Context) (history.Reply, error) {
 	return history.Reply{Value: left}, nil
 }
 
-// count returns the number of messages of each subject. It first stores a marker: a former leader
-// may still answer, but does not have this message.
+// count returns the number of messages per subject. It first publishes a marker message, to detect
+// a stale leader: a response that lacks the marker is rejected.
 func (c *Client) count(ctx context.Context) (streamInfo, error) {
 	seq, unmarked := c.publish(ctx, c.subject(marker), 0, nil)
 	info, err := c.info(ctx, c.name, map[string]any{"subjects_filter": c.subject(">")})

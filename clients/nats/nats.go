@@ -39,8 +39,8 @@ const (
 )
 
 const (
-	// replicasMost is JetStream's limit for the replicas of a stream.
-	replicasMost = 5
+	// maxReplicas is JetStream's limit for the replicas of a stream.
+	maxReplicas = 5
 	// election is the longest election timeout of JetStream. It cannot be configured.
 	election   = 9 * time.Second
 	configFile = "/faultline.conf"
@@ -62,7 +62,7 @@ func System() clients.System {
 				Doc: "how clients read a log: with a consumer on any replica, or by getting single messages from the leader",
 			},
 			{Name: "sync", Kind: options.String, Default: "2m", Values: []string{"2m", "always"}, Doc: "JetStream's sync_interval: when a server syncs its files"},
-			{Name: "replicas", Kind: options.Int, Default: "0", Min: "0", Max: strconv.Itoa(replicasMost), Doc: "number of replicas of each stream; 0 for one on each node, at most 5"},
+			{Name: "replicas", Kind: options.Int, Default: "0", Min: "0", Max: strconv.Itoa(maxReplicas), Doc: "number of replicas of each stream; 0 for one on each node, at most 5"},
 		},
 		Ports: []cluster.Port{
 			{Name: clientPort, Number: 4222},
@@ -95,7 +95,8 @@ func pod(l cluster.Launch) (cluster.Pod, error) {
 		}
 		config += fmt.Sprintf("cluster { name: faultline, listen: %q, routes: [%s] }\n", l.Listen[routePort], strings.Join(routes, ", "))
 	}
-	// The official images have the server at different paths, so the entry point is the image's own.
+	// Keep the image's entry point, because the path of the server binary differs between the
+	// official images.
 	return cluster.Pod{Containers: []cluster.Container{{
 		Name: "db", Image: image().Ref(l.Version), Data: l.Dir,
 		Args: []string{"--config", configFile}, Configs: map[string]string{configFile: config},

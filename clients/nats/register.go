@@ -40,8 +40,8 @@ func (c *Client) Read(ctx context.Context, key string) (history.Reply, error) {
 	return c.get(ctx, c.bucket(), map[string]any{"last_by_subj": c.entry(key)})
 }
 
-// get asks the leader of a stream for one message. The version of the reply is the message's
-// sequence, or 0 if there is no such message.
+// get asks the leader of a stream for one message. Reply.Version is the message's sequence number,
+// or 0 if there is no such message.
 func (c *Client) get(ctx context.Context, stream string, request map[string]any) (history.Reply, error) {
 	var r struct {
 		Message struct {

@@ -20,9 +20,10 @@ import (
 )
 
 const (
-	// createMost is the time limit for creating the streams, and createTry that for one request.
-	createMost, createTry = time.Minute, 3 * time.Second
-	// leaderTimeout is the time limit for asking a server for the leader.
+	// createTimeout is the overall timeout for creating the streams; createTry is the timeout per
+	// request.
+	createTimeout, createTry = time.Minute, 3 * time.Second
+	// leaderTimeout is the timeout for asking a server for the leader.
 	leaderTimeout = time.Second
 )
 
@@ -40,7 +41,7 @@ type streamInfo struct {
 	}
 }
 
-// info asks the leader of a stream. Other servers answer only if they know no leader.
+// info fetches a stream's state from its leader. It fails if the stream has no leader.
 func (c *Client) info(ctx context.Context, stream string, request map[string]any) (info streamInfo, err error) {
 	err = c.api(ctx, "STREAM.INFO."+stream, request, &info)
 	if err == nil && info.Cluster.Name != "" && info.Cluster.Leader == "" {
@@ -49,7 +50,7 @@ func (c *Client) info(ctx context.Context, stream string, request map[string]any
 	return info, err
 }
 
-// nodeOf returns the name of a server if a node has this name, and "" otherwise.
+// nodeOf returns server if it is the name of a cluster node, and "" otherwise.
 func nodeOf(c cluster.Cluster, server string) string {
 	if slices.ContainsFunc(c.Nodes(), func(n cluster.Node) bool { return n.Name == server }) {
 		return server
@@ -57,15 +58,16 @@ func nodeOf(c cluster.Cluster, server string) string {
 	return ""
 }
 
-// eachStream opens a session, and calls f for the streams of the log and of the bucket. A stream
-// that does not exist is no error: the workload reports its loss.
+// eachStream opens a session and calls f for the key-value stream and the log stream. It ignores a
+// missing stream, since the workload reports that as data loss.
 func eachStream(ctx context.Context, t clients.Target, f func(c *Client, stream string) error) error {
 	c, err := Open(ctx, t)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = c.Close() }()
-	// The log comes last, because NATS 2.10.22 loses only the stream that was created last.
+	// Keep the log last. A bug in NATS 2.10.22 loses the most recently created stream, and the log
+	// workload should expose it.
 	for _, stream := range []string{c.bucket(), c.name} {
 		if err := f(c, stream); err != nil && code(err) != jetstream.JSErrCodeStreamNotFound {
 			return err
@@ -74,9 +76,9 @@ func eachStream(ctx context.Context, t clients.Target, f func(c *Client, stream 
 	return nil
 }
 
-// create creates the streams. It waits for servers that faultline has just started.
+// create creates the streams. If faultline started the servers, it retries until they are up.
 func create(ctx context.Context, nodes cluster.Cluster, o options.Values) error {
-	ctx, cancel := context.WithTimeout(ctx, createMost)
+	ctx, cancel := context.WithTimeout(ctx, createTimeout)
 	defer cancel()
 	t := clients.Target{Node: nodes.Nodes()[0], Cluster: nodes, Timeout: createTry}
 	for {
@@ -85,7 +87,7 @@ func create(ctx context.Context, nodes cluster.Cluster, o options.Values) error 
 			defer cancel()
 			config := map[string]any{
 				"name": stream, "subjects": []string{c.subject(">")}, "storage": "file", "discard": "new",
-				"num_replicas": cmp.Or(o.Int("replicas"), min(len(nodes.Nodes()), replicasMost)),
+				"num_replicas": cmp.Or(o.Int("replicas"), min(len(nodes.Nodes()), maxReplicas)),
 			}
 			if stream == c.bucket() {
 				config["subjects"], config["max_msgs_per_subject"] = []string{c.entry(">")}, 1
@@ -126,8 +128,8 @@ func version(ctx context.Context, t clients.Target) (string, error) {
 	return c.conn.ConnectedServerVersion(), nil
 }
 
-// leader returns the leader that has stored the newest message. So it is the leader of the stream
-// that the workload uses, and not a former leader that is cut off.
+// leader returns the stream leader with the most recent write. That rules out both the unused
+// stream and a stale leader behind a partition.
 func leader(ctx context.Context, nodes cluster.Cluster, rt cluster.Runtime, _ options.Values) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
@@ -150,10 +152,10 @@ func leader(ctx context.Context, nodes cluster.Cluster, rt cluster.Runtime, _ op
 			return nodes.Nodes()[i].Name, nil
 		}
 	}
-	return "", errors.Join(errors.New("nats: no stream with messages has a leader"), errors.Join(errs...))
+	return "", errors.Join(errors.New("nats: cannot find the leader: all streams are empty or leaderless"), errors.Join(errs...))
 }
 
-// status describes the server's own replicas. Only its monitoring port offers this.
+// status describes the server's local replicas, using its HTTP monitoring port.
 func status(ctx context.Context, t clients.Target) (string, error) {
 	ctx, cancel := clients.Limited(ctx, t.Timeout)
 	defer cancel()
@@ -161,8 +163,8 @@ func status(ctx context.Context, t clients.Target) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// A transport follows no redirects.
-	transport := &http.Transport{DisableKeepAlives: true, MaxResponseHeaderBytes: lineMost}
+	// Use the transport directly, so that redirects are not followed.
+	transport := &http.Transport{DisableKeepAlives: true, MaxResponseHeaderBytes: maxLine}
 	resp, err := transport.RoundTrip(req)
 	if err != nil {
 		return "", fmt.Errorf("nats: monitoring port: %w", err)
@@ -174,7 +176,7 @@ func status(ctx context.Context, t clients.Target) (string, error) {
 			Streams []streamInfo `json:"stream_detail"`
 		} `json:"account_details"`
 	}
-	if err := json.NewDecoder(io.LimitReader(resp.Body, messageMost)).Decode(&jsz); err != nil {
+	if err := json.NewDecoder(io.LimitReader(resp.Body, maxMessage)).Decode(&jsz); err != nil {
 		return "", fmt.Errorf("nats: invalid answer to /jsz: %w", err)
 	}
 	name := streamName(t.Cluster)
@@ -191,7 +193,7 @@ func status(ctx context.Context, t clients.Target) (string, error) {
 	return strings.Join(lines, "\n"), nil
 }
 
-// bucketPrefix makes the name of a bucket's stream from the name of the bucket.
+// bucketPrefix is prepended to a bucket's name to get the name of its stream.
 const bucketPrefix = "KV_"
 
 // streamName returns the name of the log's stream, which is also the name of the bucket.

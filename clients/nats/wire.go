@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	// lineMost is the maximum length of a line of the protocol.
-	lineMost = 64 << 10
-	// messageMost is the maximum length of a message. It is the default limit of a server.
-	messageMost = 1 << 20
+	// maxLine is the maximum length of a line of the protocol.
+	maxLine = 64 << 10
+	// maxMessage is the maximum length of a message. It is the default limit of a server.
+	maxMessage = 1 << 20
 )
 
 // dial connects to a server. The server greets in plain text, and TLS begins after that. dial
-// performs the TLS handshake itself, so that the limits apply to the decrypted data.
+// performs the TLS handshake itself, so that Wire.Inspect sees the decrypted data.
 func dial(ctx context.Context, access clients.Access, addr string) (*clients.Wire, error) {
 	raw, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 	if err != nil {
@@ -42,9 +42,9 @@ func dial(ctx context.Context, access clients.Access, addr string) (*clients.Wir
 	return &clients.Wire{Conn: greeted{conn, io.MultiReader(bytes.NewReader(line), conn)}, Inspect: new(protocol).inspect}, nil
 }
 
-// greeting returns the first line of a server.
+// greeting reads the INFO line that a server sends first.
 func greeting(conn net.Conn, encrypt bool) ([]byte, error) {
-	line, err := bufio.NewReader(io.LimitReader(conn, lineMost)).ReadBytes('\n')
+	line, err := bufio.NewReader(io.LimitReader(conn, maxLine)).ReadBytes('\n')
 	if err != nil {
 		return nil, fmt.Errorf("no greeting: %w", err)
 	}
@@ -60,7 +60,7 @@ func greeting(conn net.Conn, encrypt bool) ([]byte, error) {
 	return line, nil
 }
 
-// greeted is a connection that repeats the server's greeting for the driver.
+// greeted is a connection that replays the server's greeting to the driver.
 type greeted struct {
 	net.Conn
 
@@ -83,7 +83,7 @@ func (dialed) SkipTLSHandshake() bool { return true }
 // announces.
 type protocol struct {
 	line    []byte // the incomplete current line
-	left    int    // bytes left of a message
+	left    int    // unread bytes of the current message
 	message bool   // the current line ends a message, so it must be empty
 }
 
@@ -92,8 +92,8 @@ func (p *protocol) inspect(b []byte) error {
 		n := min(p.left, len(b))
 		b, p.left = b[n:], p.left-n
 		part, rest, complete := bytes.Cut(b, []byte("\n"))
-		if len(p.line)+len(part) > lineMost {
-			return fmt.Errorf("the server sent a line of more than %d bytes", lineMost)
+		if len(p.line)+len(part) > maxLine {
+			return fmt.Errorf("the server sent a line of more than %d bytes", maxLine)
 		}
 		if p.line = append(p.line, part...); !complete {
 			return nil
@@ -116,8 +116,8 @@ func (p *protocol) next(line string) error {
 		case "MSG", "HMSG":
 			size := text[strings.LastIndexByte(text, ' ')+1:]
 			n, err := strconv.ParseUint(size, 10, 31)
-			if err != nil || n > messageMost {
-				return fmt.Errorf("the server announced a message of length %.40q; at most %d is allowed", size, messageMost)
+			if err != nil || n > maxMessage {
+				return fmt.Errorf("the server announced a message of length %.40q; at most %d is allowed", size, maxMessage)
 			}
 			p.left, p.message = int(n), true
 			return nil

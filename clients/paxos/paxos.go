@@ -9,9 +9,9 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// ordered returns whether a greater version means a newer value. This is not true for sets, since
-// each element has its own versions, nor for local reads, which can return a value that was never
-// chosen.
+// ordered reports how the store's versions are ordered: normally per key. There are two exceptions.
+// In a set, each element has its own versions. And a local read can return a value that Paxos never
+// chose.
 func ordered(workload string, o options.Values) history.Sequence {
 	if workload == "set" || o.String("reads") == "local" {
 		return history.Unordered

@@ -56,7 +56,7 @@ func dial(ctx context.Context, n cluster.Node, t clients.Target) (*conn, error) 
 		return fail(err)
 	}
 	c := &conn{
-		Session: relational.NewSession("postgres", n.Name, &clients.Wire{Conn: tcp, Inspect: littleKept()}),
+		Session: relational.NewSession("postgres", n.Name, &clients.Wire{Conn: tcp, Inspect: limitRetained()}),
 		level:   pgx.TxIsoLevel(strings.ReplaceAll(t.Options.String("isolation"), "-", " ")),
 	}
 	cfg.RuntimeParams["synchronous_commit"] = synchronousCommit(n, t)
@@ -111,8 +111,8 @@ func connect(ctx context.Context, access clients.Access, addr string) (net.Conn,
 	return clients.Encrypt(ctx, tcp, access.Config(addr, "postgresql"))
 }
 
-// synchronousCommit returns the setting synchronous_commit for a session between a client of t.Node
-// and the server on node n.
+// synchronousCommit returns the value of synchronous_commit for a connection to node n. In mixed
+// mode, it is "on" only if n is the client's own node.
 func synchronousCommit(n cluster.Node, t clients.Target) string {
 	switch how := t.Options.String("synchronous-commit"); {
 	case how != mixed:
@@ -123,7 +123,7 @@ func synchronousCommit(n cluster.Node, t clients.Target) string {
 	return "off"
 }
 
-// closeTimeout is the time limit for closing the session, since the server may not answer.
+// closeTimeout is the timeout for closing the session, since the server may not answer.
 const closeTimeout = 200 * time.Millisecond
 
 func (c *conn) close() {
@@ -133,7 +133,7 @@ func (c *conn) close() {
 	_ = c.Wire.Close()
 }
 
-// alone calls f while no other operation uses the connection.
+// alone calls f with exclusive use of the connection.
 func (c *conn) alone(ctx context.Context, f func() error) error {
 	return c.Alone(ctx, func() error {
 		err := f()
@@ -153,7 +153,8 @@ func readOnly(err error) bool {
 // errWarned means that the transaction was committed, but perhaps only on the primary.
 var errWarned = errors.New("the server committed with a warning")
 
-// tx calls f in a transaction. The package comment lists which errors are definite.
+// tx calls f in a transaction. The package comment lists which errors prove that an operation had
+// no effect.
 func (c *conn) tx(ctx context.Context, f func(relational.Tx) error) error {
 	return c.alone(ctx, func() error {
 		tx, err := c.db.BeginTx(ctx, pgx.TxOptions{IsoLevel: c.level})
@@ -203,8 +204,8 @@ func first(r pgx.Row) (any, error) {
 	return c.value, err
 }
 
-// cell is a value of one of the types that the workloads' queries return. With other types, such as
-// nested records, a short answer could make the driver fill the memory.
+// cell scans a bigint, bigint[] or boolean. It rejects other types, because a small response with
+// nested records could make the driver exhaust memory.
 type cell struct{ value any }
 
 // ScanRow implements pgx.RowScanner.
@@ -286,19 +287,19 @@ func (c *Client) do(ctx context.Context, writes bool, f func(context.Context, re
 }
 
 const (
-	// keptMost is the maximum total size of a session's notifications and parameters. The driver
+	// maxKept is the maximum total size of a session's notifications and parameters. The driver
 	// keeps them in memory until the session ends.
-	keptMost = 1 << 20
-	// columnsMost limits the description of a result's columns, which the driver keeps for each
-	// statement.
-	columnsMost = 64 << 10
+	maxKept = 1 << 20
+	// maxColumns is the maximum size in bytes of a RowDescription message. The driver caches one
+	// per statement.
+	maxColumns = 64 << 10
 )
 
-// littleKept returns a function for Wire.Inspect. It limits how much memory a server can make the
-// driver use.
-func littleKept() func([]byte) error {
+// limitRetained returns a function for Wire.Inspect. It limits how much memory a server can make
+// the driver use.
+func limitRetained() func([]byte) error {
 	var head []byte // type and length (4 bytes) of a message
-	left := 0       // bytes left of the message
+	left := 0       // unread bytes of the current message
 	kept := 0
 	return func(b []byte) error {
 		for len(b) > 0 {
@@ -314,12 +315,12 @@ func littleKept() func([]byte) error {
 			size := int(binary.BigEndian.Uint32(head[1:]))
 			switch head[0] {
 			case 'A', 'K', 'S': // notification, the session's cancellation key, parameter
-				if kept += size; kept > keptMost {
-					return fmt.Errorf("the server sent more than %d bytes of parameters and notifications", keptMost)
+				if kept += size; kept > maxKept {
+					return fmt.Errorf("the server sent more than %d bytes of parameters and notifications", maxKept)
 				}
 			case 'T':
-				if size > columnsMost {
-					return fmt.Errorf("the server's description of a result's columns has %d bytes; at most %d are allowed", size, columnsMost)
+				if size > maxColumns {
+					return fmt.Errorf("the server's description of a result's columns has %d bytes; at most %d are allowed", size, maxColumns)
 				}
 			}
 			head, left = head[:0], max(size-4, 0) // the length includes its own 4 bytes

@@ -63,8 +63,7 @@ func check(o options.Values) error {
 	return nil
 }
 
-// decisions returns which decisions of Patroni and its etcd depend on a clock. PostgreSQL itself
-// makes no such decisions.
+// decisions lists the clock-dependent behavior of Patroni and its etcd. PostgreSQL itself has none.
 func decisions(_ string, o options.Values) []cluster.Decision {
 	if o.String("mode") != patroni {
 		return nil

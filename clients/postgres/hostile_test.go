@@ -79,7 +79,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 	}
 }
 
-// TestLittleIsKept checks that a server cannot fill the memory with messages that the driver keeps.
+// TestLittleIsKept checks that a server cannot exhaust memory with messages that the driver keeps.
 func TestLittleIsKept(t *testing.T) {
 	long := strings.Repeat("x", 200<<10)
 	for name, c := range map[string]struct {
@@ -161,7 +161,7 @@ func TestLittleIsKeptOfPieces(t *testing.T) {
 	for last, bad := range map[string]bool{"S\x00\x0f\xff\xf0": false, "S\x00\x0f\xff\xf1": true, "T\x00\x01\x00\x01": true} {
 		data := "Z\x00\x00\x00\x05IS\x00\x00\x00\x10" + strings.Repeat("S", 12) + last
 		for piece := 1; piece <= len(data); piece++ {
-			inspect, refused := littleKept(), false
+			inspect, refused := limitRetained(), false
 			for at := 0; at < len(data) && !refused; at += piece {
 				refused = inspect([]byte(data[at:min(at+piece, len(data))])) != nil
 			}

@@ -14,8 +14,8 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// runPatroni is the shell script that starts Patroni as a child process. As process 1, Patroni
-// would start a second copy of itself.
+// runPatroni is the shell script that starts Patroni as a child process. As PID 1, Patroni would
+// start a second copy of itself.
 const runPatroni = `rm -f "$PGROOT/db/postmaster.pid"
 echo "$CONF" > /tmp/patroni.json
 python3 /usr/bin/patroni /tmp/patroni.json
@@ -38,8 +38,8 @@ func patroniPod(l cluster.Launch, ref string) (cluster.Pod, error) {
 		"etcd3":   object{"hosts": "127.0.0.1:2379"},
 		"bootstrap": object{
 			"dcs": object{
-				// Patroni replaces a crashed leader after the time ttl, whose minimum is 20 s. If
-				// the crashed leader restarts earlier, it gives up its role at once, since
+				// Patroni replaces a crashed leader after ttl seconds (20 is the minimum). If the
+				// crashed leader restarts earlier, it gives up its role at once, since
 				// primary_start_timeout is 0.
 				"ttl": 20, "loop_wait": 2, "retry_timeout": 3, "primary_start_timeout": 0,
 				"synchronous_mode": options.Values(l.Options).Bool("synchronous"),
@@ -83,8 +83,8 @@ func patroniPod(l cluster.Launch, ref string) (cluster.Pod, error) {
 // member is a node as Patroni describes it.
 type member struct{ Name, Role string }
 
-// answerMost is the maximum length in bytes that we accept for Patroni's answer.
-const answerMost = 1 << 20
+// maxAnswer is the maximum length in bytes that we accept for Patroni's response.
+const maxAnswer = 1 << 20
 
 // memberWith asks Patroni on node n and returns the name of the member with the given role.
 func memberWith(ctx context.Context, role string, n cluster.Node) (string, error) {
@@ -106,7 +106,7 @@ func memberWith(ctx context.Context, role string, n cluster.Node) (string, error
 	}
 	defer func() { _ = answer.Body.Close() }()
 	var all struct{ Members []member }
-	if err := json.NewDecoder(io.LimitReader(answer.Body, answerMost)).Decode(&all); err != nil {
+	if err := json.NewDecoder(io.LimitReader(answer.Body, maxAnswer)).Decode(&all); err != nil {
 		return fail(err)
 	}
 	i := slices.IndexFunc(all.Members, func(m member) bool { return m.Role == role })

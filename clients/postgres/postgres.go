@@ -142,8 +142,8 @@ func pod(l cluster.Launch) (cluster.Pod, error) {
 	}}}, nil
 }
 
-// schema creates the tables of all workloads. The lists to which transactions append are stored in
-// the table "lists" or in the table "items", depending on the option "lists".
+// schema creates the tables of all workloads. The append workload uses either the table "lists" or
+// the table "items", depending on the option "lists".
 const schema = `
 CREATE TABLE IF NOT EXISTS registers (k text PRIMARY KEY, v bigint NOT NULL);
 CREATE TABLE IF NOT EXISTS elements (k text, e bigint, PRIMARY KEY (k, e));
@@ -153,7 +153,7 @@ CREATE INDEX IF NOT EXISTS lists_s ON lists (s);
 CREATE TABLE IF NOT EXISTS items (k text, s text NOT NULL, n int, e bigint NOT NULL, PRIMARY KEY (k, n));
 CREATE INDEX IF NOT EXISTS items_s ON items (s);`
 
-// initialize creates the tables. It tries again until a node accepts writes.
+// initialize creates the tables. It retries until a node accepts writes.
 func initialize(ctx context.Context, c cluster.Cluster, o options.Values) error {
 	return relational.CreateTables(ctx, "postgres", c, func(ctx context.Context, n cluster.Node) error {
 		return create(ctx, n, clients.Target{Node: n, Cluster: c, Options: o, Timeout: 10 * time.Second})
@@ -235,12 +235,11 @@ func ask(ctx context.Context, t clients.Target, query string) (text string, err 
 	return text, nil
 }
 
-// askTimeout is the time limit for requesting a node's role.
+// askTimeout is the timeout for requesting a node's role.
 const askTimeout = 500 * time.Millisecond
 
-// leader returns the node that accepts writes. If several nodes accept writes, it returns the
-// newest primary: the one whose log file has the highest name, since this name begins with the
-// number of fail-overs.
+// leader returns the primary. If several nodes accept writes, it picks the one with the highest WAL
+// file name. That name starts with the timeline ID, which increases with each fail-over.
 func leader(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, o options.Values) (string, error) {
 	nodes := c.Nodes()
 	logs, errs := make([]string, len(nodes)), make([]error, len(nodes))

@@ -23,11 +23,11 @@ func listOptions() []options.Option {
 	return []options.Option{
 		{
 			Name: "lists", Kind: options.String, Default: arrays, Values: []string{arrays, rows},
-			Doc: "how the lists of the workload append are stored: one row with an array, or one row per element",
+			Doc: "how the append workload stores a list: one row with an array, or one row per element",
 		},
 		{
 			Name: "index", Kind: options.String, Default: primary, Values: []string{primary, secondary},
-			Doc: "index by which the lists of the workload append are looked up",
+			Doc: "which index the append workload uses to look up lists",
 		},
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 )
 
-// clean removes all keys of a run: their names contain the given text. It skips replicas, since
-// they copy the changes of their primaries.
+// clean removes all keys that contain the run's namespace. It skips replicas, which receive the
+// deletions from their primaries.
 func clean(ctx context.Context, t clients.Target, space string) error {
 	for _, n := range t.Cluster.Nodes() {
 		if _, err := replicasOf(ctx, t.Cluster, n); errors.Is(err, errReplica) {

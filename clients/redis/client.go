@@ -21,7 +21,7 @@ type conn struct {
 	node string
 	rdb  *driver.Client
 	raw  *clients.Wire
-	turn chan struct{} // contains a value while an operation runs
+	turn chan struct{} // semaphore, held during an operation
 }
 
 // silent keeps the driver from logging.
@@ -71,7 +71,8 @@ func connect(ctx context.Context, t clients.Target, n cluster.Node, port string,
 		},
 	})
 	// A proxy may accept connections although the server is down, so only a reply proves that the
-	// server runs. An error is enough, since a server that is loading its data rejects commands.
+	// server runs. An error reply counts too, since a server that is loading its data rejects
+	// commands.
 	var refused driver.Error
 	if err := c.rdb.Ping(ctx).Err(); err != nil && (!errors.As(err, &refused) || driver.IsAuthError(err)) {
 		c.close()
@@ -207,8 +208,8 @@ func primaryFor(ctx context.Context, t clients.Target) (cluster.Node, error) {
 	return t.Node, nil
 }
 
-// nodeAt returns the node with the given address. Redis reports either the address that clients
-// use, or the address that other nodes use.
+// nodeAt returns the node with the given address. Redis may report either a node's client-facing
+// address or its internal one.
 func nodeAt(t clients.Target, host, port string) (cluster.Node, error) {
 	var found []cluster.Node
 	locator, _ := t.Cluster.(cluster.Locator)
@@ -249,7 +250,7 @@ func (c *Client) Close() error {
 type command func(context.Context, *driver.Client, *history.Reply) error
 
 // perform calls f with the given connection or, in a cluster, with a connection to the server that
-// owns the key. The reply names the server.
+// owns the key. It sets Reply.Node to the server used.
 func (c *Client) perform(ctx context.Context, own *conn, key string, f command) (r history.Reply, err error) {
 	ctx, cancel := clients.Limited(ctx, c.limit)
 	defer cancel()
@@ -307,7 +308,7 @@ func (c *Client) Write(ctx context.Context, key string, value any) (history.Repl
 	return c.Set(ctx, key, value, 0)
 }
 
-// compareAndSet returns 1 on success, otherwise 0 and the value found.
+// compareAndSet is a Lua script that returns {1} on success, and otherwise {0, current value}.
 const compareAndSet = `local v = redis.call('GET', KEYS[1])
 if (v or '') ~= ARGV[1] then return {0, v} end
 redis.call('SET', KEYS[1], ARGV[2])

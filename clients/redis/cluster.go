@@ -42,13 +42,13 @@ func initialize(ctx context.Context, c cluster.Cluster, o options.Values) error 
 	j.primaries = len(j.nodes) / 2
 	for _, step := range []func(context.Context) error{j.meet, j.deal, j.replicate} {
 		if err := step(ctx); err != nil {
-			return fmt.Errorf("redis: cannot join the nodes to a cluster: %w", err)
+			return fmt.Errorf("redis: cannot form a cluster: %w", err)
 		}
 	}
 	return nil
 }
 
-// pause is the time between two attempts.
+// pause is the delay between attempts.
 const pause = 50 * time.Millisecond
 
 // dialStarting connects to a node that may still be starting.
@@ -87,8 +87,8 @@ func (j *joining) close() {
 	}
 }
 
-// meet gives every node a different epoch, and then connects the nodes. Redis allows only this
-// order.
+// meet gives every node a different epoch, and then connects the nodes. Redis refuses to set the
+// epoch once a node has peers.
 func (j *joining) meet(ctx context.Context) error {
 	for i, c := range j.conns {
 		if err := c.rdb.Do(ctx, "CLUSTER", "SET-CONFIG-EPOCH", i+1).Err(); err != nil {

@@ -32,7 +32,8 @@ func (*Client) LockPromise(options.Values) (promise string, clocks time.Duration
 	return "exclusion", 0
 }
 
-// removeOwn deletes a key if it has the given value, and returns the number of deleted keys.
+// removeOwn is a Lua script that deletes a key if it has the given value, and returns the number of
+// deleted keys.
 const removeOwn = `if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end
 return 0`
 
@@ -95,8 +96,8 @@ func (c *Client) Store(ctx context.Context, key string, value any, _ string, _ i
 // server that could not be reached is nil.
 type masters struct{ conns []*conn }
 
-// openMasters connects to the masters. It needs a majority of them, and the first master, which
-// stores the guarded data.
+// openMasters connects to the masters. It must reach a majority that includes the first master,
+// which stores the guarded data.
 func openMasters(ctx context.Context, t clients.Target) (*masters, error) {
 	nodes := t.Cluster.Nodes()
 	m := &masters{conns: make([]*conn, len(nodes))}
@@ -116,7 +117,7 @@ func openMasters(ctx context.Context, t clients.Target) (*masters, error) {
 	}
 	if 2*up <= len(nodes) || m.conns[0] == nil {
 		m.close()
-		return nil, history.Definite(fmt.Errorf("redis: cannot reach a majority of the masters and the first master, which stores the guarded data: %w", last))
+		return nil, history.Definite(fmt.Errorf("redis: Redlock must reach a majority of the masters, including the first one, which stores the guarded data: %w", last))
 	}
 	return m, nil
 }
@@ -129,8 +130,7 @@ func (m *masters) close() {
 	}
 }
 
-// perMaster is the time limit for one master, so that an unreachable master does not use up the
-// lease.
+// perMaster is the timeout for one master, so that an unreachable master does not use up the lease.
 const perMaster = 50 * time.Millisecond
 
 // forEach calls f for one master after another, and returns the number of successes.

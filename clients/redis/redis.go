@@ -44,8 +44,7 @@ const (
 	busPort      = "bus"
 )
 
-// decisions returns which decisions of Redis depend on a clock. All of them use the real-time
-// clock.
+// decisions lists the clock-dependent behavior of Redis. All of it uses the real-time clock.
 func decisions(workload string, o options.Values) []cluster.Decision {
 	var d []cluster.Decision
 	if workload == "lock" || workload == "cache" {
@@ -214,7 +213,7 @@ func sentinelConf(l cluster.Launch, o options.Values) []string {
 	}
 }
 
-// ready returns nil if the node responds and has its role (primary, replica, …).
+// ready returns nil if the node responds and replication is set up.
 func ready(ctx context.Context, t clients.Target) error {
 	c, err := dial(ctx, t, t.Node, redisPort)
 	if err != nil {
@@ -343,7 +342,7 @@ func sentinelReady(ctx context.Context, t clients.Target) error {
 	return nil
 }
 
-// askTimeout is the time limit for requesting a node's role.
+// askTimeout is the timeout for requesting a node's role.
 const askTimeout = 500 * time.Millisecond
 
 // leader returns the primary with the most replicas.

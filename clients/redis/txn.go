@@ -135,7 +135,7 @@ func valueOf(result any) any {
 		return clients.Decode(x)
 	case []any:
 		if len(x) == 0 {
-			return nil // there are no empty lists
+			return nil // in Redis, an empty list means a missing key
 		}
 		for i := range x {
 			x[i] = valueOf(x[i])

@@ -13,8 +13,8 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// caller performs operations, either with a client program or by HTTP. An error is definite only if
-// the operation certainly had no effect.
+// caller performs operations, either with a client program or by HTTP. Errors are marked with
+// history.Definite only if the operation certainly had no effect.
 type caller interface {
 	call(ctx context.Context, f, key string, value any) (reply, error)
 	Close() error
@@ -68,8 +68,8 @@ type Client struct {
 	greeting
 }
 
-// Unconnected returns a client without a connection. It only shows which operations a client
-// program supports.
+// Unconnected returns a client that has no connection and only reports which operations it
+// supports.
 func Unconnected(operations ...string) *Client {
 	return &Client{greeting: greeting{Operations: operations}}
 }

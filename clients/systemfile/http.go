@@ -20,8 +20,8 @@ import (
 	"github.com/faultline-dev/faultline/internal/strictyaml"
 )
 
-// answerMost is the maximum size of an HTTP answer's body in bytes.
-const answerMost = 1 << 20
+// maxAnswer is the maximum size of an HTTP answer's body in bytes.
+const maxAnswer = 1 << 20
 
 // request is the template of the HTTP request for one operation. path and body may contain
 // placeholders.
@@ -32,11 +32,11 @@ type request struct {
 	fail               []int  // status codes that mean that the operation certainly had no effect
 }
 
-// invocation is an operation with its arguments. They replace the placeholders in a request.
+// invocation is an operation and its arguments, which fill the placeholders of a request template.
 type invocation struct {
 	f, key string
 	value  any
-	quote  func(string) string // for the path
+	quote  func(string) string // escapes values for use in a URL path
 }
 
 // placeholder returns the value of the placeholder {{.name}}.
@@ -130,7 +130,7 @@ func (r *reader) request(f string, n *yaml.Node) (q request, err error) {
 
 // codes reads a list of status codes.
 func (r *reader) codes(n *yaml.Node) ([]int, error) {
-	items, err := r.List(n, "status codes", itemsMost)
+	items, err := r.List(n, "status codes", maxItems)
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +145,7 @@ func (r *reader) codes(n *yaml.Node) ([]int, error) {
 	return all, nil
 }
 
-// newHTTPClient returns a client for the node at addr, and the beginning of its URLs, such as
+// newHTTPClient returns a client for the node at addr, and its base URL, such as
 // "http://127.0.0.1:8080". The client does not follow redirects, since they could lead to any
 // server.
 func newHTTPClient(a clients.Access, addr string) (*http.Client, string) {
@@ -206,8 +206,8 @@ func (c *requester) attempt(ctx context.Context, f, key string, value any) (repl
 		return reply{}, err
 	}
 	defer r.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(r.Body, answerMost))
-	text := clients.Without(c.secrets, string(body)) // before the text is cut, since a part of a password could remain
+	body, err := io.ReadAll(io.LimitReader(r.Body, maxAnswer))
+	text := clients.Without(c.secrets, string(body)) // redact before truncating, which could split a password
 	status := fmt.Errorf("%s %s: HTTP status %s%s", q.method, req.URL.Path, r.Status, detail(text))
 	switch {
 	case slices.Contains(q.absent, r.StatusCode):
@@ -221,8 +221,8 @@ func (c *requester) attempt(ctx context.Context, f, key string, value any) (repl
 	case f == "contains" && q.value == "":
 		return reply{hasValue: true, value: true}, nil
 	}
-	// The password itself is not removed here, since a short password could also be a part of the
-	// value.
+	// Redact only the basic auth forms here. A short password such as "1" could also occur in a
+	// legitimate value.
 	v, err := q.find([]byte(clients.Without(c.secrets[:min(2, len(c.secrets))], string(body))))
 	if err != nil {
 		err = fmt.Errorf("%w: %.200s", err, text)
@@ -275,7 +275,8 @@ func (q request) find(body []byte) (reply, error) {
 	return reply{hasValue: true, value: decode(at)}, nil
 }
 
-// detail returns a colon and the first line of an error's text. It returns "" for HTML pages.
+// detail returns the first line of an error response, prefixed with ": ". It returns "" for HTML
+// pages.
 func detail(text string) string {
 	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
 	if line == "" || line[0] == '<' {

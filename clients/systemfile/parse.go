@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	// fileMost is the maximum size of a system file in bytes.
-	fileMost = 1 << 20
-	// itemsMost is the maximum length of a list in a system file.
-	itemsMost = 1000
+	// maxFileSize is the maximum size of a system file in bytes.
+	maxFileSize = 1 << 20
+	// maxItems is the maximum length of a list in a system file.
+	maxItems = 1000
 )
 
 // reader parses a system file.
@@ -28,16 +28,16 @@ type reader struct {
 	texts []text
 }
 
-// text is a text with placeholders, such as {{.Options.mode}}. The placeholders are checked at the
-// end, when all ports and options of the file are known.
+// text is a string with placeholders, such as {{.Options.mode}}. The placeholders are checked at
+// the end, when all ports and options of the file are known.
 type text struct {
 	at *yaml.Node
 	s  string
 }
 
 func parse(content []byte, path string) (*declaration, error) {
-	if len(content) > fileMost {
-		return nil, fmt.Errorf("%s: the file is too large; a system file has at most %d bytes", path, fileMost)
+	if len(content) > maxFileSize {
+		return nil, fmt.Errorf("%s: the file is too large; a system file has at most %d bytes", path, maxFileSize)
 	}
 	r := &reader{File: strictyaml.File(path)}
 	doc, err := r.Parse(content, "a system with name, nodes and client")
@@ -93,8 +93,8 @@ func (r *reader) system(n *yaml.Node) error {
 	return nil
 }
 
-// name reads the system's name. The names of the runs' folders contain this name, so it may only
-// contain characters for file names.
+// name reads the system's name. It becomes part of directory names, so only safe characters are
+// allowed.
 func (r *reader) name(n *yaml.Node) (string, error) {
 	s, err := r.Text(n)
 	if err == nil && (s == "" || len(s) > 60 || strings.ContainsFunc(s, func(c rune) bool {
@@ -137,7 +137,7 @@ func (r *reader) nodes(n *yaml.Node) error {
 	case len(d.ports) == 0:
 		return r.Errorf(n, "the field \"ports\" is missing; name the ports of a node, like ports: {client: 8080}")
 	case d.nodes.image != "" && d.nodes.packages != nil:
-		return r.Errorf(n, "expected either an image or packages, from which faultline builds one")
+		return r.Errorf(n, "set either image or packages, not both")
 	case d.nodes.command == nil && d.nodes.image == "":
 		return r.Errorf(n, "the field \"command\" is missing; give the command that starts a node")
 	}
@@ -146,7 +146,7 @@ func (r *reader) nodes(n *yaml.Node) error {
 
 // packages reads the names of Debian packages.
 func (r *reader) packages(n *yaml.Node) ([]string, error) {
-	items, err := r.List(n, "Debian packages", itemsMost)
+	items, err := r.List(n, "Debian packages", maxItems)
 	if err == nil && len(items) == 0 {
 		err = r.Errorf(n, "the list of Debian packages is empty")
 	}
@@ -187,8 +187,8 @@ func (r *reader) options(n *yaml.Node) error {
 	})
 }
 
-// pairs reads a mapping in which users choose the names, such as the environment variables. It
-// calls the function set for each entry.
+// pairs reads a YAML mapping with user-defined keys, such as environment variables. It calls set
+// for each entry.
 func (r *reader) pairs(n *yaml.Node, expected string, set func(name string, v *yaml.Node) error) error {
 	n = strictyaml.Resolve(n)
 	if n.Kind != yaml.MappingNode {
@@ -202,7 +202,7 @@ func (r *reader) pairs(n *yaml.Node, expected string, set func(name string, v *y
 		}
 		names = append(names, k.Value)
 	}
-	if len(names) == 0 || len(names) > itemsMost {
+	if len(names) == 0 || len(names) > maxItems {
 		return r.Errorf(n, "expected %s, found %d entries", expected, len(names))
 	}
 	return r.Fields(n, expected, names, set)
@@ -236,8 +236,8 @@ func (r *reader) client(n *yaml.Node) error {
 	return err
 }
 
-// command reads a program with its arguments. They are a list, such as [db, --port, "80"], or a
-// text, such as "db --port 80".
+// command reads a command line, given either as a list ([db, --port, "80"]) or as a string ("db
+// --port 80").
 func (r *reader) command(n *yaml.Node, filled bool) ([]string, error) {
 	n = strictyaml.Resolve(n)
 	var all []string
@@ -247,7 +247,7 @@ func (r *reader) command(n *yaml.Node, filled bool) ([]string, error) {
 			r.texts = append(r.texts, text{n, s})
 		}
 	} else {
-		items, err := r.List(n, "the command's words", itemsMost)
+		items, err := r.List(n, "the command's words", maxItems)
 		if err != nil {
 			return nil, err
 		}
@@ -268,7 +268,7 @@ func (r *reader) command(n *yaml.Node, filled bool) ([]string, error) {
 	return all, nil
 }
 
-// text reads a text with placeholders.
+// text reads a string that may contain placeholders.
 func (r *reader) text(n *yaml.Node) (string, error) {
 	s, err := r.Text(n)
 	if err == nil && strings.ContainsRune(s, 0) {

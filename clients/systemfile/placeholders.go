@@ -114,7 +114,8 @@ func (p place) value(name, field string) (string, error) {
 	return strings.Join(all, ","), nil
 }
 
-// sample returns a place with example values, to find wrong placeholders before a cluster starts.
+// sample returns dummy placeholder values, so that templates can be validated before a cluster
+// starts.
 func sample(ports []cluster.Port, known []options.Option) place {
 	p := place{node: "n1", nodes: []string{"n1", "n2"}, listen: map[string]string{}, options: map[string]string{}, dial: map[string]map[string]string{"n2": {}}}
 	for _, port := range ports {

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// lineMost is the maximum length of a line that a client program may print.
-	lineMost = 1 << 20
-	// endTime is how long faultline waits for the end of a program that has closed its output.
-	endTime = 200 * time.Millisecond
+	// maxLine is the maximum length of a line that a client program may print.
+	maxLine = 1 << 20
+	// exitTimeout is how long to wait for a program to exit after it has closed its output.
+	exitTimeout = 200 * time.Millisecond
 )
 
 // program is a client program that runs as a process. It implements Pipe.
@@ -49,8 +49,8 @@ func run(cmd *exec.Cmd) (*program, error) {
 	return p, nil
 }
 
-// limited sets a deadline for reads or writes, so that they end when ctx ends. The caller must call
-// stop afterwards.
+// limited makes pipe I/O honor the deadline and cancellation of ctx. `set` is the pipe's
+// SetReadDeadline or SetWriteDeadline. The caller must call stop afterwards.
 func limited(ctx context.Context, set func(time.Time) error) (stop func() bool, err error) {
 	deadline, _ := ctx.Deadline()
 	if err := set(deadline); err != nil {
@@ -87,8 +87,8 @@ func (p *program) Receive(ctx context.Context) ([]byte, error) {
 		switch {
 		case err == nil:
 			return bytes.TrimRight(long, "\r\n"), nil
-		case len(long) > lineMost:
-			return nil, fmt.Errorf("the client program printed a line of more than %d bytes", lineMost)
+		case len(long) > maxLine:
+			return nil, fmt.Errorf("the client program printed a line of more than %d bytes", maxLine)
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return nil, p.explain(ctx, err)
 		}
@@ -105,7 +105,7 @@ func (p *program) explain(ctx context.Context, err error) error {
 	case errors.Is(err, os.ErrClosed):
 		return errOver
 	}
-	late := time.NewTimer(endTime)
+	late := time.NewTimer(exitTimeout)
 	defer late.Stop()
 	select {
 	case <-p.process.Done():
@@ -122,7 +122,7 @@ func (p *program) Close() error {
 	return err
 }
 
-// words returns the last lines of a program's error output, for the end of an error message.
+// words formats the last lines of a program's stderr as a suffix for an error message.
 func words(t *local.Tail) string {
 	const lines = 5
 	text := t.String()

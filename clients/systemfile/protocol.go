@@ -70,14 +70,13 @@ func excerpt(line []byte) string {
 	return fmt.Sprintf("%q", line)
 }
 
-// Connect sends the first line to a client program and returns a Client that performs operations
-// with it.
+// Connect performs the handshake with a client program and returns a Client that talks to it.
 func Connect(ctx context.Context, p Pipe, node, address string) (*Client, error) {
 	return connect(ctx, p, hello{Node: node, Address: address})
 }
 
-// connect sends the first line and reads which operations the program supports. Its errors are
-// definite, since no operation was sent.
+// connect sends the hello line and reads which operations the program supports. No operation has
+// been sent yet, so all errors are marked with history.Definite.
 func connect(ctx context.Context, p Pipe, h hello) (*Client, error) {
 	g, err := greet(ctx, p, h)
 	if err != nil {
@@ -87,7 +86,7 @@ func connect(ctx context.Context, p Pipe, h hello) (*Client, error) {
 }
 
 func greet(ctx context.Context, p Pipe, h hello) (greeting, error) {
-	const expected = `expected {"operations": ["read", …]} as the answer to the first line, before it connects to its node`
+	const expected = `expected {"operations": ["read", …]} as the answer to the first line, before the program connects to its node`
 	var g greeting
 	line, err := json.Marshal(h)
 	if err == nil {
@@ -150,8 +149,8 @@ func (s *session) call(ctx context.Context, f, key string, value any) (reply, er
 	return r, err
 }
 
-// exchange sends a question and reads the answer. An error is definite only if the program has
-// answered "fail".
+// exchange sends a request and reads the answer. It marks an error with history.Definite only if
+// the program answered "fail".
 func (s *session) exchange(ctx context.Context, line []byte) (reply, error) {
 	if err := s.pipe.Send(ctx, line); err != nil {
 		return reply{}, err

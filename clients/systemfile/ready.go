@@ -71,15 +71,15 @@ func isHealthy(ctx context.Context, a clients.Access, addr, path string) error {
 		return err
 	}
 	defer r.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(r.Body, answerMost)) // only the status matters
+	_, _ = io.Copy(io.Discard, io.LimitReader(r.Body, maxAnswer)) // only the status matters
 	if r.StatusCode >= http.StatusBadRequest {
 		return fmt.Errorf("%s: HTTP status %s", url, r.Status)
 	}
 	return nil
 }
 
-// outside returns the placeholders' values for a command that runs next to the clients, not on a
-// node.
+// outside returns the placeholders' values for a command that runs on faultline's own machine, not
+// on a node.
 func outside(c cluster.Cluster, n cluster.Node, o options.Values) place {
 	p := place{node: n.Name, listen: n.Ports, dial: map[string]map[string]string{}, options: o}
 	for _, n := range c.Nodes() {

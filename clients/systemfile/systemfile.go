@@ -25,8 +25,9 @@ func Is(name string) bool {
 	return strings.Contains(name, "/") || strings.HasSuffix(name, ".yaml") || strings.HasSuffix(name, ".yml")
 }
 
-// Beside resolves the name of a system that another file mentions. A path is relative to that file:
-// in suites/a.yaml, "db.yaml" means suites/db.yaml. Other names, such as "etcd", do not change.
+// Beside resolves a system name that appears in the given file. Paths are relative to that file: in
+// suites/a.yaml, "db.yaml" means suites/db.yaml. Other names, such as "etcd", are returned
+// unchanged.
 func Beside(file, name string) string {
 	if !Is(name) || filepath.IsAbs(name) {
 		return name
@@ -48,7 +49,7 @@ func Open(path string) (clients.System, error) {
 		return clients.System{}, fmt.Errorf("the system file %s: %w", path, cause(err))
 	}
 	defer f.Close()
-	b, err := io.ReadAll(io.LimitReader(f, fileMost+1))
+	b, err := io.ReadAll(io.LimitReader(f, maxFileSize+1))
 	if err != nil {
 		return clients.System{}, fmt.Errorf("the system file %s: %w", path, cause(err))
 	}
@@ -67,8 +68,8 @@ func cause(err error) error {
 	return err
 }
 
-// Parse returns the system that a system file with the given content defines. path is the file's
-// name in errors, and folder is the directory in which commands run.
+// Parse parses the content of a system file. path is used in error messages, and folder is the
+// working directory for commands.
 func Parse(content []byte, path, folder string) (clients.System, error) {
 	d, err := parse(content, path)
 	if err != nil {
@@ -192,7 +193,7 @@ func (d *declaration) open(ctx context.Context, t clients.Target) (clients.Clien
 	if d.client.http != nil {
 		return d.openHTTP(t), nil
 	}
-	ctx, cancel := patient(ctx)
+	ctx, cancel := startContext(ctx)
 	defer cancel()
 	access := clients.AccessTo(t.Cluster)
 	return d.start(ctx, hello{
@@ -201,10 +202,10 @@ func (d *declaration) open(ctx context.Context, t clients.Target) (clients.Clien
 	})
 }
 
-// patient returns a context for starting a client program. It allows more time than the context of
-// an operation.
-func patient(ctx context.Context) (context.Context, context.CancelFunc) {
-	longer, cancel := context.WithTimeout(context.WithoutCancel(ctx), startTime)
+// startContext replaces the deadline of ctx with the longer startTimeout, since a client program
+// may be slow to start. Cancellation still propagates.
+func startContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	longer, cancel := context.WithTimeout(context.WithoutCancel(ctx), startTimeout)
 	context.AfterFunc(ctx, func() {
 		if errors.Is(ctx.Err(), context.Canceled) {
 			cancel()
@@ -213,7 +214,7 @@ func patient(ctx context.Context) (context.Context, context.CancelFunc) {
 	return longer, cancel
 }
 
-// start starts the client program and sends its first line.
+// start starts the client program and performs the handshake.
 func (d *declaration) start(ctx context.Context, h hello) (*Client, error) {
 	args := slices.Clone(d.client.command)
 	cmd := exec.Command(d.program(args[0]), args[1:]...) //nolint:noctx // ends with its session
@@ -229,10 +230,9 @@ func (d *declaration) start(ctx context.Context, h hello) (*Client, error) {
 }
 
 const (
-	// startTime is the time limit for a client program to answer the first line.
-	startTime = 10 * time.Second
-	// nowhere is the address that a client program receives if there is no node. Nothing listens
-	// there.
+	// startTimeout is the timeout for a client program to start and complete the handshake.
+	startTimeout = 10 * time.Second
+	// nowhere is a dummy node address on which nothing listens.
 	nowhere = "127.0.0.1:1"
 )
 
@@ -250,7 +250,7 @@ func (l *learner) learn(ctx context.Context, o options.Values) error {
 	if l.client.http != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, startTime)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	first := l.ports[0].Name
 	c, err := l.start(ctx, hello{Node: "n1", Address: nowhere, Ports: map[string]string{first: nowhere}, Options: o, Timeout: 1})

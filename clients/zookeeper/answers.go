@@ -9,27 +9,27 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 )
 
-// answers checks the lengths in the server's messages before the driver decodes them. The driver
-// would allocate as much memory as a wrong length demands.
+// answers checks the lengths in the server's messages before the driver decodes them. Otherwise a
+// bogus length could make the driver allocate any amount of memory.
 type answers struct {
 	mu  sync.Mutex
-	ops map[int32]int32 // pending requests: number → operation
+	ops map[int32]int32 // pending requests: xid → opcode
 
 	frames func([]byte) error
 	head   []byte // first bytes of the current message, including its length field
 	size   int    // size of the current message, including its length field
-	left   int    // bytes left of the current message after head
+	left   int    // unread bytes of the current message after head
 	first  bool   // whether the first answer, which opens the session, has arrived
 }
 
-// Operations whose answers begin with the length of a list or of data.
+// Opcodes whose responses start with a length field, and header sizes.
 const (
 	opGetData      = 4
 	opGetChildren  = 12
 	opReconfigure  = 16
-	requestHeadMin = 12 // length, number, operation
-	// answerHead is the number of bytes that the method check needs: a message's length, its header
-	// and the first field after the header.
+	requestHeadMin = 12 // length, xid, opcode
+	// answerHead is the number of bytes that are checked in each response: the length prefix, the
+	// header and the first field.
 	answerHead = 4 + headerSize + 4
 )
 
@@ -37,7 +37,7 @@ func newAnswers() *answers {
 	return &answers{ops: map[int32]int32{}, frames: clients.Frames(headerSize)}
 }
 
-// requests is a connection that records the number and operation of each request sent.
+// requests is a connection that records the ID (xid) and opcode of each request sent.
 type requests struct {
 	net.Conn
 	to *answers

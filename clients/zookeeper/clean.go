@@ -23,11 +23,11 @@ func clean(ctx context.Context, t clients.Target, space string) error {
 		if _, err := c.driver.Sync("/"); err != nil {
 			return err
 		}
-		left := znodesMost
+		left := maxZnodes
 		all, _, err := c.driver.Children("/")
 		for _, name := range all {
 			if err == nil && strings.HasPrefix(name, space) {
-				err = c.remove("/"+name, &left, depthMost)
+				err = c.remove("/"+name, &left, maxDepth)
 			}
 		}
 		return err
@@ -36,15 +36,15 @@ func clean(ctx context.Context, t clients.Target, space string) error {
 
 // Limits for removing znodes. Without limits, a broken server could list new znodes forever.
 const (
-	depthMost  = 4
-	znodesMost = 1_000_000
+	maxDepth  = 4
+	maxZnodes = 1_000_000
 )
 
-// remove removes a znode with its children. It fails if there are more than depth levels or *left
-// znodes.
+// remove deletes a znode recursively. It fails if the tree is more than `depth` levels deep, or has
+// more than *left znodes.
 func (c *Client) remove(node string, left *int, depth int) error {
 	if *left--; *left < 0 || depth == 0 {
-		return fmt.Errorf("%.200s is not removed: it contains more than %d levels or %d znodes", node, depthMost, znodesMost)
+		return fmt.Errorf("%.200s cannot be removed: it contains more than %d levels or %d znodes", node, maxDepth, maxZnodes)
 	}
 	err := c.driver.Delete(node, anyVersion)
 	if !errors.Is(err, zk.ErrNotEmpty) {

@@ -28,7 +28,8 @@ type Client struct {
 	closed sync.Once
 }
 
-// headerSize is the size of the header of each answer. The driver panics if an answer is shorter.
+// headerSize is the size of the header of each response. The driver panics if a response is
+// shorter.
 const headerSize = 16
 
 var errRedial = errors.New("the connection is lost")
@@ -94,8 +95,8 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	return c, nil
 }
 
-// follow reads the driver's events until the end of the session. It sends one value to the channel
-// established: nil when the session is open, or an error if the session cannot be opened.
+// follow reads the driver's events until the end of the session. It sends exactly one value on
+// `established`: nil once the session is open, or else an error.
 func (c *Client) follow(events <-chan zk.Event, established chan<- error) {
 	defer close(c.done)
 	settled := false
@@ -117,7 +118,7 @@ func (c *Client) follow(events <-chan zk.Event, established chan<- error) {
 	settle(errors.New("the connection ended"))
 }
 
-// closeTimeout is the time limit for closing the session, since the server may not answer.
+// closeTimeout is the timeout for closing the session, since the server may not answer.
 const closeTimeout = 200 * time.Millisecond
 
 // Close implements clients.Client. It closes the session at the server, if possible, and stops the
@@ -133,8 +134,8 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// do calls f and classifies its error. The driver's calls accept no deadline. So if ctx ends first,
-// do closes the connection, which ends the call and the session.
+// do calls f and classifies its error. The driver's calls accept no deadline. So if ctx is done
+// first, do closes the connection, which ends the call and the session.
 func (c *Client) do(ctx context.Context, f func() error) error {
 	ctx, cancel := clients.Limited(ctx, c.limit)
 	defer cancel()

@@ -22,8 +22,8 @@ func image() clients.Image {
 	}
 }
 
-// artifacts returns ZooKeeper's Maven artifact, and two that a server needs but that Maven does not
-// add by itself.
+// artifacts returns ZooKeeper's Maven artifact, plus two runtime dependencies that Maven does not
+// pull in automatically.
 func artifacts(version string) ([]string, error) {
 	if version == debianVersion {
 		return nil, nil

@@ -10,7 +10,7 @@ import (
 func kit() clienttest.Kit {
 	return clienttest.Kit{
 		System: zookeeper.System(),
-		// The kit's final reads go to another server than its writes.
+		// The tests verify writes by reading from a different server.
 		Options: map[string]string{"reads": "sync"},
 	}
 }

@@ -60,7 +60,7 @@ var (
 
 func lockPath(key string) string { return path(key + "~lock") }
 
-// prefix is the beginning of the names of numbered znodes, for example "n-0000000017".
+// prefix is the name prefix of sequential znodes, as in "n-0000000017".
 const prefix = "n-"
 
 // everybody returns an access list that permits everything to all clients.
@@ -81,8 +81,8 @@ func (c *Client) AcquireWait(ctx context.Context, key, owner string, _ time.Dura
 	return c.acquire(ctx, key, owner, time.Now().Add(limit*3/4))
 }
 
-// acquire takes the lock. If another client holds the lock, acquire waits until the given time at
-// most.
+// acquire takes the lock. If another client holds it, acquire waits, but not past the given
+// deadline.
 func (c *Client) acquire(ctx context.Context, key, owner string, until time.Time) (history.Reply, error) {
 	token := int64(0)
 	err := c.do(ctx, func() (err error) {
@@ -123,8 +123,8 @@ func (c *Client) create(key, owner string, until time.Time) error {
 	}
 }
 
-// awaitRemoval waits for the removal of a znode, but not longer than until the given time. It
-// reports whether the znode was removed.
+// awaitRemoval waits for a znode to be deleted, and reports whether that happened before the
+// deadline.
 func (c *Client) awaitRemoval(node string, until time.Time) (bool, error) {
 	if time.Until(until) <= 0 {
 		return false, nil
@@ -143,9 +143,9 @@ func (c *Client) awaitRemoval(node string, until time.Time) (bool, error) {
 	}
 }
 
-// queue creates a numbered znode and waits until no other znode has a lower number. Then the client
-// holds the lock. If this takes too long, queue removes its znode. The token is the znode's number
-// plus 1.
+// queue creates a sequential znode and waits until no other znode has a lower number. Then the
+// client holds the lock. If this takes too long, queue removes its znode. The token is the znode's
+// number plus 1.
 func (c *Client) queue(key string, until time.Time) (token int64, err error) {
 	parent := lockPath(key)
 	if _, err := c.driver.Create(parent, nil, 0, everybody()); err != nil && !errors.Is(err, zk.ErrNodeExists) {
@@ -200,8 +200,8 @@ func (c *Client) leave(mine string) error {
 	return errHeld
 }
 
-// unknown returns an error that is not definite, with the text of err. The client may hold the
-// lock, since the znode was created.
+// unknown converts err to an error that means "outcome unknown". The lock's znode was already
+// created, so the client may hold the lock.
 func unknown(err error) error {
 	return fmt.Errorf("the lock's znode was created, but then an error occurred: %s", err.Error())
 }

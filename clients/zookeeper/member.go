@@ -54,7 +54,7 @@ func newMembers(c cluster.Cluster, rt cluster.Runtime, _ options.Values) (cluste
 	return &members{cluster: c, build: b, rt: rt, built: map[string]bool{}}, nil
 }
 
-// memberTimeout is the time limit for a request to one server.
+// memberTimeout is the timeout for a request to one server.
 const memberTimeout = time.Second
 
 // ask calls f with a connection to each server in turn, until f succeeds. It skips the excluded

@@ -32,7 +32,7 @@ func (c *Client) RemoveElement(ctx context.Context, key string, e any) (history.
 }
 
 // HasElement reports whether a set contains an element. The option "reads" determines whether the
-// answer may be stale.
+// response may be stale.
 func (c *Client) HasElement(ctx context.Context, key string, e any) (history.Reply, error) {
 	r, err := c.Read(ctx, element(key, e))
 	return history.Reply{Value: r.Value != nil}, err
@@ -76,7 +76,7 @@ func (c *Client) Count(ctx context.Context, key string) (history.Reply, error) {
 	return c.Read(ctx, key)
 }
 
-// Enqueue adds a numbered znode below the queue's znode.
+// Enqueue adds a sequential znode below the queue's znode.
 func (c *Client) Enqueue(ctx context.Context, key string, e any) (history.Reply, error) {
 	err := c.do(ctx, func() error {
 		data, err := encode(e)

@@ -136,7 +136,7 @@ func version(ctx context.Context, t clients.Target) (string, error) {
 	return v, err
 }
 
-// srvrTimeout is the time limit for the command srvr.
+// srvrTimeout is the timeout for ZooKeeper's "srvr" command.
 const srvrTimeout = 500 * time.Millisecond
 
 // leader returns the node whose server reports that it is the leader.
@@ -152,8 +152,8 @@ func leader(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, _ option
 	return "", errors.Join(errors.New("zookeeper: no server reports that it is the leader"), errors.Join(errs...))
 }
 
-// srvrField sends the command srvr. In the answer, it finds the line that begins with the given
-// word, and returns the rest of this line, or "".
+// srvrField returns one field of the "srvr" output, or "" if it is missing. `word` is the field's
+// label, such as "Mode: ".
 func srvrField(ctx context.Context, c cluster.Cluster, n cluster.Node, word string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, srvrTimeout)
 	defer cancel()
@@ -166,7 +166,7 @@ func srvrField(ctx context.Context, c cluster.Cluster, n cluster.Node, word stri
 	return "", err
 }
 
-// srvr returns the server's answer to the command srvr: its version, role and latest zxid.
+// srvr returns the server's response to the command srvr: its version, role and latest zxid.
 func srvr(ctx context.Context, c cluster.Cluster, n cluster.Node) (string, error) {
 	conn, err := clients.AccessTo(c).Dial(ctx, n.Ports[clientPort])
 	if err != nil {

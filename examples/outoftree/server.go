@@ -48,7 +48,7 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(map[string]any{"Value": before, "Swapped": swapped})
 }
 
-// restore applies the changes in a file, and opens it for further changes.
+// restore replays the change log and keeps it open for appending.
 func (s *store) restore(file string) (err error) {
 	if s.log, err = os.OpenFile(file, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600); err != nil {
 		return err

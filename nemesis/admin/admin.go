@@ -1,5 +1,6 @@
-// Package admin is the fault that runs a system's administrative commands while clients use it.
-// Such commands rewrite, drop and copy data, which a short run would otherwise never cause.
+// Package admin implements the fault that runs a system's administrative commands while clients use
+// it. Such commands rewrite, drop and copy data. A short run would otherwise never exercise that
+// code.
 package admin
 
 import (
@@ -19,7 +20,7 @@ func Fault() nemesis.Fault {
 		Name: "admin",
 		Doc:  "nodes run an administrative command of the system",
 		Args: []nemesis.Arg{
-			{Name: "flush", Doc: "nodes write the data in their memory to their files"},
+			{Name: "flush", Doc: "nodes flush in-memory data to disk"},
 			{Name: "compact", Doc: "nodes rewrite their files and drop deleted data"},
 			{Name: "repair", Doc: "nodes compare their data with other replicas and copy what is missing"},
 		},
@@ -45,7 +46,7 @@ func executor(c cluster.Cluster) (cluster.Executor, error) {
 	return e, nil
 }
 
-// command is a fault that was started.
+// command is the state of an active fault.
 type command struct {
 	env      *nemesis.Env
 	executor cluster.Executor

@@ -117,7 +117,7 @@ func TestOptions(t *testing.T) {
 		"partition.interval=1ms":               "at least 10ms",
 		"partition.keep=majority":              "partition:majorities-ring: option keep=majority: majorities-ring of 3 nodes leaves no connected majority",
 		"partition.break=quorum":               "partition:bridge: option break=quorum: bridge of 3 nodes leaves a connected majority",
-		"kill.keep=majority kill.break=quorum": "exclude each other",
+		"kill.keep=majority kill.break=quorum": "mutually exclusive",
 	} {
 		m := map[string]string{}
 		for o := range strings.FieldsSeq(given) {
@@ -358,8 +358,7 @@ func TestEdit(t *testing.T) {
 	}
 }
 
-// TestRelevance checks that a wrong clock by which the system decides nothing is recorded as
-// not relevant.
+// TestRelevance checks that skewing a clock that the system does not use is recorded as irrelevant.
 func TestRelevance(t *testing.T) {
 	for _, tc := range []struct {
 		form      string

@@ -80,8 +80,8 @@ func (l lab) flow(from, to string, n int) (got, twice, late, bad int, took time.
 	return last[0] - before[0], last[1] - before[1], last[2] - before[2], last[3] - before[3], changed.Sub(start)
 }
 
-// quiet returns how long nothing must arrive before flow stops waiting: longer if nothing has
-// arrived at all, since the machine may be busy.
+// quiet returns the idle timeout for flow. It is longer before the first frame arrives, since the
+// machine may be busy.
 func quiet(n int, last, before *[4]int) time.Duration {
 	if last[0] == before[0] || last[0]-before[0] > n*9/10 {
 		return 800 * time.Millisecond

@@ -37,7 +37,7 @@ func TestQuorum(t *testing.T) {
 		if w.err != nil || len(r[1].Targets) != 1 || r[1].Targets[0] == r[0].Targets[0] {
 			t.Errorf("seed %d: %v kept no majority of 5 besides %v; %v", seed, r[1].Targets, r[0].Targets, w.err)
 		}
-		if len(r[2].Targets) != 0 || !strings.Contains(r[2].Error, "no healthy majority would remain") {
+		if len(r[2].Targets) != 0 || !strings.Contains(r[2].Error, "would leave no healthy majority") {
 			t.Errorf("seed %d: a third of five was taken: %+v", seed, r[2])
 		}
 		if len(r[3].Targets) != 1 || r[3].Start < r[0].End {
@@ -141,8 +141,7 @@ func TestBreakQuorum(t *testing.T) {
 	}
 }
 
-// without is a membership that accepts no members before a given time, because there is no
-// majority.
+// without simulates a cluster that has no quorum until a given time, and so cannot add members.
 type without struct {
 	*nemesistest.Cluster
 
@@ -157,8 +156,8 @@ func (w without) Add(ctx context.Context, nodes []string) error {
 	return w.Cluster.Add(ctx, nodes)
 }
 
-// TestLateRejoin checks that a fault that adds a node again late does not do so if another
-// fault has removed the node meanwhile.
+// TestLateRejoin checks that a delayed rejoin skips a node that another fault has removed in the
+// meantime.
 func TestLateRejoin(t *testing.T) {
 	step := func(id string, at, lasts time.Duration) nemesis.Step {
 		return nemesis.Step{ID: id, Fault: "member", Arg: "remove", Targets: []string{"n1"}, At: at, For: lasts}
@@ -188,8 +187,8 @@ func TestLateRejoin(t *testing.T) {
 	}
 }
 
-// TestRejoinTogether checks that a fault counts as gone even if another fault, which removed
-// the same node and ended at about the same time, takes long to add it again.
+// TestRejoinTogether has two faults remove the same node and end together. One must count as
+// reverted even if the other is slow to add the node back.
 func TestRejoinTogether(t *testing.T) {
 	for later := -60 * time.Millisecond; later < 60*time.Millisecond; later += 200 * time.Microsecond {
 		step := func(id string, lasts time.Duration) nemesis.Step {
@@ -287,9 +286,9 @@ func TestNoPileUp(t *testing.T) {
 	}
 }
 
-// TestPatience checks that a fault continues until it is tested, even into the fault-free
-// time at the end, if another fault hides it or no operation succeeds. It ends as planned if
-// an earlier start was tested, or if the plan does not say how long its phase is.
+// TestPatience checks that a fault is extended while another fault masks it or no operation
+// succeeds. It ends on schedule if the same kind of fault was already exercised, or if the schedule
+// has no duration.
 func TestPatience(t *testing.T) {
 	step := func(fault, arg string, at, lasts time.Duration) nemesis.Step {
 		return nemesis.Step{ID: fmt.Sprint(fault, at), Fault: fault, Arg: arg, At: at, For: lasts, Seed: 1}

@@ -1,5 +1,5 @@
-// Package clock is the fault that changes the clocks of nodes. They jump, run too fast or too slow,
-// or jump back and forth.
+// Package clock implements the fault that changes the clocks of nodes. They jump, run too fast or
+// too slow, or jump back and forth.
 package clock
 
 import (
@@ -55,7 +55,7 @@ func needs(c cluster.Cluster, _ string, _ options.Values) error {
 	return nil
 }
 
-// clockFault is a fault that was started.
+// clockFault is the state of an active fault.
 type clockFault struct {
 	env    *nemesis.Env
 	id     string
@@ -63,7 +63,7 @@ type clockFault struct {
 	choice nemesis.Choice
 	skew   map[string]cluster.Skew // by node: how its clock is changed
 	moves  []cluster.Clock
-	read   []string // what the system decides with these clocks
+	read   []string // system behavior that depends on the changed clocks
 	lasts  bool     // the system uses a clock that stays wrong after Heal
 	every  time.Duration
 	before map[string]time.Duration // by node: offset before the fault
@@ -113,8 +113,8 @@ func (w *clockFault) draw(step nemesis.Step) {
 	}
 }
 
-// aim finds out which clocks the fault changes, and which decisions of the system, such as
-// elections, depend on these clocks.
+// aim records which clocks the fault changes, and which system behavior (such as elections) depends
+// on them.
 func (w *clockFault) aim() {
 	c, ok := w.env.Cluster.(cluster.Clocks)
 	if !ok {
@@ -148,8 +148,8 @@ func (w *clockFault) set(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// Drive lasts until the fault ends. With the variant strobe, it lets the clocks jump repeatedly. It
-// measures the clocks at the end, since a clock that runs too fast needs time to become wrong.
+// Drive blocks until the fault ends. For clock:strobe, it toggles the offset repeatedly. It
+// measures the offsets at the end, because drift takes time to accumulate.
 func (w *clockFault) Drive(ctx context.Context, until time.Duration) error {
 	rt := w.env.Runtime
 	for w.form == "strobe" && w.every > 0 && rt.Now()+w.every < until {
@@ -176,8 +176,8 @@ func (w *clockFault) Drive(ctx context.Context, until time.Duration) error {
 // Targets returns the nodes whose clocks are changed.
 func (w *clockFault) Targets() []string { return w.choice.Nodes }
 
-// Probe reports whether each clock is wrong by at least half of the expected amount. It ignores
-// nodes that do not answer, but at least one must answer.
+// Probe reports whether each clock is off by at least half of the expected amount. It ignores nodes
+// that do not answer, but at least one must answer.
 func (w *clockFault) Probe(ctx context.Context) (bool, any, error) {
 	now, err := w.env.Offsets(ctx, w.choice.Nodes)
 	if err != nil {
@@ -221,7 +221,7 @@ func millis(offsets map[string]time.Duration) map[string]any {
 
 func abs(d time.Duration) time.Duration { return max(d, -d) }
 
-// Heal sets the clocks right, unless other faults change them too.
+// Heal removes this fault's skew from the clocks. Skew from other faults remains.
 func (w *clockFault) Heal(ctx context.Context) error {
 	var errs []error
 	for _, n := range w.choice.Nodes {
@@ -239,8 +239,8 @@ func (w *clockFault) Gone(ctx context.Context) (bool, any, error) {
 	}
 	right := 0
 	for n, at := range now {
-		// If another fault has changed the clock before and has ended since, an offset near 0 is
-		// also correct.
+		// The baseline may include skew from another fault that has since ended, so also accept an
+		// offset near 0.
 		off := min(abs(at-w.before[n]), abs(at))
 		if w.env.ClockHeldByOthers(w.id, n) || off < 50*time.Millisecond {
 			right++

@@ -20,18 +20,18 @@ import (
 )
 
 const (
-	// fileMost is the maximum size of a file in bytes.
-	fileMost = 1 << 20
-	// faultsMost is the maximum number of faults in a file.
-	faultsMost = 100
-	// commandMost is the maximum length of a command in bytes.
-	commandMost = 64 << 10
+	// maxFileSize is the maximum size of a file in bytes.
+	maxFileSize = 1 << 20
+	// maxFaults is the maximum number of faults in a file.
+	maxFaults = 100
+	// maxCommand is the maximum length of a command in bytes.
+	maxCommand = 64 << 10
 )
 
 // Read reads the faults from a file that declares only faults.
 func Read(path string) ([]nemesis.Fault, error) {
-	if i, err := os.Stat(path); err == nil && (!i.Mode().IsRegular() || i.Size() > fileMost) {
-		return nil, fmt.Errorf("%s: expected a file of at most %d bytes", path, fileMost)
+	if i, err := os.Stat(path); err == nil && (!i.Mode().IsRegular() || i.Size() > maxFileSize) {
+		return nil, fmt.Errorf("%s: expected a file of at most %d bytes", path, maxFileSize)
 	}
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -45,7 +45,8 @@ func OfSystem(content, path string) ([]nemesis.Fault, error) {
 	return parse([]byte(content), path, false)
 }
 
-// declared is a fault in a file. Its commands can contain placeholders, such as {{.Host}}.
+// declared is a fault defined in a YAML file. Its commands can contain placeholders, such as
+// {{.Host}}.
 type declared struct {
 	Name   string
 	doc    string
@@ -76,8 +77,8 @@ func parse(content []byte, path string, alone bool) ([]nemesis.Fault, error) {
 		}
 		n = strictyaml.Resolve(n)
 		names := keys(n)
-		if len(names) > faultsMost {
-			return file.Errorf(n, "the file has %d faults; at most %d are possible", len(names), faultsMost)
+		if len(names) > maxFaults {
+			return file.Errorf(n, "the file has %d faults; at most %d are possible", len(names), maxFaults)
 		}
 		return file.Fields(n, "faults", names, func(name string, n *yaml.Node) error {
 			d := &declared{Name: name, folder: folder}
@@ -95,7 +96,7 @@ func parse(content []byte, path string, alone bool) ([]nemesis.Fault, error) {
 	return all, err
 }
 
-// keys returns the names in a mapping.
+// keys returns the keys of a YAML mapping.
 func keys(n *yaml.Node) []string {
 	var all []string
 	if n.Kind == yaml.MappingNode {
@@ -133,8 +134,8 @@ func (d *declared) read(file strictyaml.File, n *yaml.Node) error {
 }
 
 func command(file strictyaml.File, n *yaml.Node) ([]string, error) {
-	const wordsMost = 1000
-	items, err := file.List(n, "the words of a command, like [./cut.sh, \"{{.Node}}\"]", wordsMost)
+	const maxWords = 1000
+	items, err := file.List(n, "the words of a command, like [./cut.sh, \"{{.Node}}\"]", maxWords)
 	if err != nil {
 		return nil, err
 	}
@@ -145,8 +146,8 @@ func command(file strictyaml.File, n *yaml.Node) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		if length += len(w); length > commandMost {
-			return nil, file.Errorf(i, "the command is too long; at most %d bytes are possible", commandMost)
+		if length += len(w); length > maxCommand {
+			return nil, file.Errorf(i, "the command is too long; at most %d bytes are possible", maxCommand)
 		}
 		if strings.Contains(fill([]string{w}, []cluster.Node{{}}, cluster.Node{})[0], "{{") {
 			return nil, file.Errorf(i, "%.60q contains an unknown placeholder; use only {{.Node}}, {{.Host}}, {{.Address}} and {{.Others}}", w)
@@ -226,7 +227,7 @@ func (d *declared) begin(ctx context.Context, env *nemesis.Env, step nemesis.Ste
 		env.Hold(step.ID, d.Name, name, func(ctx context.Context) error {
 			err := g.revert(ctx)
 			if err == nil && !a.whole {
-				g.close() // otherwise Gone still needs it
+				g.close() // the start failed, so Gone will not need the guard
 			}
 			return err
 		})
@@ -256,7 +257,7 @@ func (a *active) Gone(ctx context.Context) (bool, any, error) {
 // Heal implements nemesis.Active.
 func (a *active) Heal(ctx context.Context) error { return a.env.Release(ctx, a.id) }
 
-// measure runs the probe for each node. It reports whether all probes return the value of want.
+// measure runs the probe for each node. It reports whether every result equals want.
 func (a *active) measure(ctx context.Context, want bool) (bool, any, error) {
 	acts, all := map[string]any{}, true
 	var errs error

@@ -18,9 +18,9 @@ import (
 	"github.com/faultline-dev/faultline/cluster/local"
 )
 
-// A separate process, the guard, executes the commands of a fault. The guard survives Ctrl-C and the
-// end of the harness. When its standard input ends, the guard waits for the running command and
-// reverts the fault.
+// A fault's commands run in a separate process, the guard, which survives Ctrl-C and a crash of
+// faultline. When its stdin is closed, the guard waits for the running command and then reverts the
+// fault.
 
 // Orders are the commands for one node. The guard reads them from the first line of its input.
 type Orders struct {
@@ -45,22 +45,23 @@ type request struct {
 type answer struct {
 	N     int    `json:"n"`
 	Code  int    `json:"code"`            // exit code
-	Error string `json:"error,omitempty"` // why there is none
+	Error string `json:"error,omitempty"` // set if the command produced no exit code
 	Text  string `json:"text,omitempty"`  // the end of the output
 }
 
 const (
-	// commandTime limits each command. It is shorter than the time limit of a step's methods.
-	commandTime = 25 * time.Second
-	// alone is how long a guard without a harness tries to revert the fault.
+	// commandTimeout is the timeout for each command. It is shorter than the default
+	// nemesis.Env.Timeout.
+	commandTimeout = 25 * time.Second
+	// alone is how long the guard keeps trying to revert the fault after faultline has exited.
 	alone = 10 * time.Minute
 )
 
-// Guard reads the harness' requests and runs the requested commands. At the end of its input, or
-// when ctx is done, it reverts the fault.
+// Guard is the main loop of the guard process. It runs the commands that faultline requests, and
+// reverts the fault on EOF or when ctx is done.
 func Guard(ctx context.Context, in io.Reader, out, log io.Writer) error {
 	s := bufio.NewScanner(in)
-	s.Buffer(nil, fileMost)
+	s.Buffer(nil, maxFileSize)
 	var o Orders
 	if !s.Scan() || json.Unmarshal(s.Bytes(), &o) != nil || len(o.Start) == 0 || len(o.Revert) == 0 || len(o.Probe) == 0 {
 		return errors.New("guard: the first line of the input does not contain the commands start, revert and probe")
@@ -96,7 +97,7 @@ func Guard(ctx context.Context, in io.Reader, out, log io.Writer) error {
 		case q.Op == opProbe && a.Code == 1 && reverted:
 			acts = false
 		}
-		b, _ := json.Marshal(a)           // text and numbers
+		b, _ := json.Marshal(a)           // cannot fail
 		_, _ = out.Write(append(b, '\n')) // fails only if the harness has ended
 	}
 	if !acts {
@@ -105,9 +106,9 @@ func Guard(ctx context.Context, in io.Reader, out, log io.Writer) error {
 	return o.revertAlone(context.WithoutCancel(ctx), reverted, log)
 }
 
-// revertAlone reverts the fault after the harness has ended. It tries again until the probe shows
-// that the fault is gone. If reverted is true, the revert command has already succeeded, so
-// revertAlone begins with the probe.
+// revertAlone reverts the fault after the harness has ended. It retries until the probe shows that
+// the fault is gone. If reverted is true, the revert command has already succeeded, so revertAlone
+// begins with the probe.
 func (o Orders) revertAlone(ctx context.Context, reverted bool, log io.Writer) error {
 	var last answer
 	rt := cluster.Real()
@@ -126,19 +127,19 @@ func (o Orders) revertAlone(ctx context.Context, reverted bool, log io.Writer) e
 	return err
 }
 
-// run runs a command until it ends or commandTime is over, even if ctx ends.
+// run runs a command with the timeout commandTimeout. It ignores cancellation of ctx.
 func (o Orders) run(ctx context.Context, op string) answer {
 	words := map[string][]string{opStart: o.Start, opRevert: o.Revert, opProbe: o.Probe}[op]
 	if words == nil {
 		return answer{Error: "unknown operation"}
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commandTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commandTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
 	cmd.Dir = o.Folder
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = time.Second // what it leaves in the background may keep the output open
+	cmd.WaitDelay = time.Second // background children may keep the output pipe open
 	var text local.Tail         // the output can be endless
 	cmd.Stdout = &text
 	cmd.Stderr = &text
@@ -146,7 +147,7 @@ func (o Orders) run(ctx context.Context, op string) answer {
 	a := answer{Text: text.String()}
 	switch exited, ok := errors.AsType[*exec.ExitError](err); {
 	case ctx.Err() != nil:
-		a.Error = fmt.Sprintf("%s did not end within %v", words[0], commandTime)
+		a.Error = fmt.Sprintf("%s did not end within %v", words[0], commandTimeout)
 	case ok && exited.ExitCode() >= 0:
 		a.Code = exited.ExitCode()
 	case err != nil && !errors.Is(err, exec.ErrWaitDelay):
@@ -155,7 +156,7 @@ func (o Orders) run(ctx context.Context, op string) answer {
 	return a
 }
 
-// problem describes an answer other than success.
+// problem describes why a command failed.
 func (a answer) problem() string {
 	s := a.Error
 	if s == "" {
@@ -178,8 +179,8 @@ type guard struct {
 	ended    sync.Once
 }
 
-// newGuard starts a guard. It runs this program again, with the argument "guard". So this program
-// must accept the arguments of the faultline command.
+// newGuard starts a guard process by re-executing the current binary with the argument "guard". The
+// binary must therefore support faultline's subcommands.
 func newGuard(o Orders) (*guard, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -206,7 +207,7 @@ func newGuard(o Orders) (*guard, error) {
 			var a answer
 			if json.Unmarshal(s.Bytes(), &a) == nil {
 				select {
-				case <-g.answers: // nobody waits for it any more
+				case <-g.answers: // drop a stale answer
 				default:
 				}
 				g.answers <- a

@@ -1,6 +1,6 @@
-// Package disk is the fault that makes the disks of nodes fail. In a power failure, they lose data
-// that was not synced, or keep only a part of it. They can also return errors, be full, be slow, or
-// change random bits.
+// Package disk implements the fault that makes the disks of nodes fail. In a power failure, they
+// lose data that was not synced, or keep only a part of it. They can also return errors, be full,
+// be slow, or change random bits.
 package disk
 
 import (
@@ -67,7 +67,7 @@ func needs(c cluster.Cluster, arg string, _ options.Values) error {
 	return d.DiskFaults(cluster.DiskFault(arg))
 }
 
-// diskFault is a fault that was started.
+// diskFault is the state of an active fault.
 type diskFault struct {
 	env    *nemesis.Env
 	id     string
@@ -105,8 +105,8 @@ func (f *diskFault) power() bool {
 }
 
 // inject makes the disks fail. In a power failure, it also kills the nodes repeatedly, until one of
-// them loses data. The parameter `lasts` is the duration of the step, but the first crashes may
-// take longer.
+// them loses data. It stops trying after crashMax. Once a crash has hit a writing node, the step's
+// duration (`lasts`) also limits the attempts.
 func (f *diskFault) inject(ctx context.Context, lasts time.Duration) error {
 	if err := f.each(func(n string) error { return f.env.BreakDisk(ctx, f.id, n, f.disk) }); err != nil || !f.power() {
 		return err
@@ -152,8 +152,8 @@ func (f *diskFault) damage(ctx context.Context) (cluster.Damage, error) {
 // Targets returns the nodes whose disks fail.
 func (f *diskFault) Targets() []string { return f.choice.Nodes }
 
-// Probe reports whether the disks have taken damage. A power failure counts as damage if a node was
-// writing, even if the node lost no data.
+// Probe reports whether the fault has affected any disk. A power failure counts if a node was
+// writing, even if no data was lost.
 func (f *diskFault) Probe(ctx context.Context) (bool, any, error) {
 	d, err := f.damage(ctx)
 	if err != nil {

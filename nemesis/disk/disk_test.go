@@ -41,7 +41,7 @@ func TestPowerCutWithoutLoss(t *testing.T) {
 			env := nemesis.Env{Faults: []nemesis.Fault{disk.Fault()}, Cluster: synced{nemesistest.NewCluster(rt, 3, 1), writes}}
 			plan, _ = nemesis.Run(context.Background(), rt, nemesis.Plan{Steps: []nemesis.Step{step}}, env)
 		})
-		// Once it has taken effect, it is not repeated for longer than the step lasts.
+		// Once the fault has taken effect, the crashes must stop by the end of the step.
 		if r := plan.Steps[0].Done; err != nil || r.Bit != writes || !r.Healed || writes && r.Start > 3*time.Second {
 			t.Errorf("nodes that write: %v: %v, %+v", writes, err, r)
 		}

@@ -1,5 +1,5 @@
-// Package kill is the fault that kills the processes of nodes, like kill -9 or a power failure.
-// Later it starts them again. They keep their data.
+// Package kill implements the fault that kills the processes of nodes, like kill -9 or a power
+// failure. Later it starts them again. They keep their data.
 package kill
 
 import (

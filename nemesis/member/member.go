@@ -1,5 +1,5 @@
-// Package member is the fault that removes nodes from the cluster while it runs, and adds them
-// again. It uses the system's own commands for that.
+// Package member implements the fault that removes nodes from the cluster while it runs, and adds
+// them again. It uses the system's own commands for that.
 package member
 
 import (
@@ -52,7 +52,7 @@ func Fault() nemesis.Fault {
 // on returns the values of the option "on".
 func on() []string { return []string{"one", "minority", "majority", "leader", "followers", "random"} }
 
-// change is a fault that was started.
+// change is the state of an active fault.
 type change struct {
 	env    *nemesis.Env
 	id     string
@@ -60,8 +60,8 @@ type change struct {
 	every  time.Duration
 	choice nemesis.Choice
 	before []string
-	during []string // the members when the system had removed the nodes
-	rounds int      // how often the system had removed all chosen nodes
+	during []string // the membership after the removal
+	rounds int      // number of completed removals
 	after  []string
 }
 
@@ -72,7 +72,8 @@ func start(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Ac
 	o := options.Values(step.Opts)
 	c := &change{env: env, id: step.ID, again: step.Arg == replace, every: o.Duration("every")}
 	if err := c.begin(ctx, step); err != nil {
-		// Skip the fault. Other faults have broken the majority, or need these nodes as members.
+		// Skip this step: the cluster has no healthy majority, or would lose it without these
+		// nodes.
 		return nil, nemesis.Skip(step, err.Error())
 	}
 	_ = c.leave(ctx) // the probe measures the result
@@ -103,9 +104,8 @@ func (c *change) leave(ctx context.Context) error {
 	return c.verify(ctx)
 }
 
-// verify checks whether the system has removed the nodes. With the argument replace, it then adds
-// them again. It returns an error if the members could not be read, or the nodes could not be added
-// yet.
+// verify checks whether the system has removed the nodes. For member:replace, it then adds them
+// back. It returns an error if the members could not be read, or the nodes could not be added yet.
 func (c *change) verify(ctx context.Context) error {
 	out, err := c.allRemoved(ctx)
 	if err != nil || !out {
@@ -131,8 +131,7 @@ func (c *change) allRemoved(ctx context.Context) (bool, error) {
 	return out, nil
 }
 
-// Drive waits until the fault ends. With the argument replace, it repeatedly removes and adds the
-// nodes.
+// Drive waits until the fault ends. For member:replace, it repeatedly removes and adds the nodes.
 func (c *change) Drive(ctx context.Context, until time.Duration) error {
 	rt := c.env.Runtime
 	for c.again && c.every > 0 && rt.Now()+c.every < until {
@@ -150,8 +149,8 @@ func (c *change) Drive(ctx context.Context, until time.Duration) error {
 // Targets returns the nodes to remove.
 func (c *change) Targets() []string { return c.choice.Nodes }
 
-// Probe reports whether the system has removed the nodes at least once. If it has not, Probe tries
-// again, because other faults may have prevented it.
+// Probe reports whether the system has removed the nodes at least once. If it has not, Probe
+// retries, because other faults may have prevented it.
 func (c *change) Probe(ctx context.Context) (bool, any, error) {
 	var err error
 	if c.rounds == 0 {
@@ -186,8 +185,8 @@ func (c *change) Heal(ctx context.Context) error {
 	return err
 }
 
-// Gone reports whether the nodes are members again. If other faults have broken the majority, the
-// members cannot be read. Then Gone uses the members that Heal has read.
+// Gone reports whether the nodes are members again. If the membership cannot be read, for example
+// without a quorum, Gone uses the list that Heal last saw.
 func (c *change) Gone(ctx context.Context) (bool, any, error) {
 	if now, err := c.env.Voters(ctx); err == nil {
 		c.after = now

@@ -71,7 +71,7 @@ func NewCluster(rt cluster.Runtime, n int, seed uint64) *Cluster {
 }
 
 // FailAt makes some calls return ErrInjected. For example, FailAt(1, 3) selects the first and the
-// third call. Some of the selected calls, chosen at random, return the error but take effect.
+// third call. Each of these calls still takes effect with probability 1/2.
 func (c *Cluster) FailAt(calls ...int) {
 	for _, n := range calls {
 		c.failAt[n] = true
@@ -115,8 +115,8 @@ func (c *Cluster) Broken() string {
 	return strings.Join(words, ", ")
 }
 
-// Quorum reports whether the cluster can agree on changes: a majority of the members must run, and
-// each node of this majority must be connected to a majority of the members.
+// Quorum reports whether the cluster has a quorum: a majority of the members are running, and each
+// of them can reach a majority.
 func (c *Cluster) Quorum() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -149,14 +149,14 @@ func (c *Cluster) quorum() bool {
 	return 2*whole > members
 }
 
-// Calls returns the number of calls so far of methods that change the cluster.
+// Calls returns the number of mutating calls so far.
 func (c *Cluster) Calls() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.calls
 }
 
-// do performs a call: it waits, changes the cluster, and waits again.
+// do simulates a mutating call, with random latency before and after the change.
 func (c *Cluster) do(ctx context.Context, act func()) error {
 	c.mu.Lock()
 	c.calls++
@@ -221,7 +221,7 @@ func (c *Cluster) Start(ctx context.Context, node string) error {
 	})
 }
 
-// exitIfBroken lets a running node exit if its disk fails or it is not a member.
+// exitIfBroken makes a running node exit if its disk fails or it is not a member.
 func (c *Cluster) exitIfBroken(node string) {
 	if c.dead[node] {
 		return
@@ -284,7 +284,7 @@ func (c *Cluster) Skew(ctx context.Context, node string, s cluster.Skew) error {
 	return c.do(ctx, func() { c.skews[node] = skewed{s, c.rt.Now()} })
 }
 
-// Reset sets the clock of a node right.
+// Reset removes the skew from a node's clock.
 func (c *Cluster) Reset(ctx context.Context, node string) error {
 	return c.do(ctx, func() { delete(c.skews, node) })
 }
@@ -297,7 +297,7 @@ func (c *Cluster) Moves(s cluster.Skew) []cluster.Clock {
 	return []cluster.Clock{cluster.RealTime}
 }
 
-// Offsets returns how wrong the clocks of the running nodes are.
+// Offsets returns the clock offsets of the running nodes.
 func (c *Cluster) Offsets(ctx context.Context, nodes []string) (map[string]time.Duration, error) {
 	if err := c.rt.Sleep(ctx, time.Millisecond); err != nil {
 		return nil, err
@@ -375,7 +375,7 @@ func (c *Cluster) Members(ctx context.Context) ([]string, error) {
 // errMinority means that the members could not be changed, because there is no majority.
 var errMinority = errors.New("nemesistest: there is no majority")
 
-// change changes the members if there is a majority.
+// change applies a membership change if the cluster has a quorum.
 func (c *Cluster) change(ctx context.Context, act func()) error {
 	agreed := false
 	err := c.do(ctx, func() {

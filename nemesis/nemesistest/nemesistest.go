@@ -119,7 +119,7 @@ type play struct {
 }
 
 // run executes the steps. It first calls prepare, which may change the cluster. If `cancel` is not
-// 0, the run stops at this time.
+// 0, the run is canceled after that duration.
 func (s scene) run(t *testing.T, steps []nemesis.Step, cancel time.Duration, prepare func(*Cluster)) play {
 	t.Helper()
 	var p play
@@ -228,7 +228,8 @@ func cancelled(t *testing.T, s scene) {
 	}
 }
 
-// overlaps starts the fault twice. The second fault ends during the first one, or after it.
+// overlaps tests two overlapping instances of the fault. The second ends before, with or after the
+// first.
 func overlaps(t *testing.T, s scene) {
 	t.Helper()
 	for _, second := range []nemesis.Step{

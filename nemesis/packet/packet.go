@@ -151,7 +151,7 @@ func (e effect) needs(c cluster.Cluster, _ string, o options.Values) error {
 	return s.Shapes(e.shape(e.filled(o)))
 }
 
-// filled returns the options of the effect: the values from o, and default values for the rest.
+// filled returns the effect's options from o, with defaults filled in.
 func (e effect) filled(o options.Values) options.Values {
 	v := options.Values{}
 	for _, opt := range e.options {
@@ -163,7 +163,7 @@ func (e effect) filled(o options.Values) options.Values {
 	return v
 }
 
-// degraded is a fault that was started.
+// degraded is the state of an active fault.
 type degraded struct {
 	effect
 	env    *nemesis.Env
@@ -171,7 +171,7 @@ type degraded struct {
 	choice nemesis.Choice
 	links  []cluster.Link
 	shaped cluster.Shape
-	clean  map[cluster.Link]bool // links that a measurement after the fault has found to be without the effect
+	clean  map[cluster.Link]bool // links measured as normal after the revert
 }
 
 func (e effect) start(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Active, error) {

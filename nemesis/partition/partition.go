@@ -1,4 +1,5 @@
-// Package partition is the fault that cuts links between nodes, or between clients and nodes.
+// Package partition implements the fault that cuts links between nodes, or between clients and
+// nodes.
 package partition
 
 import (
@@ -46,8 +47,8 @@ func Fault() nemesis.Fault {
 	}
 }
 
-// deck returns the variants that are used in turn if the user has chosen none. "leader" comes
-// first, because it finds bugs most often.
+// deck returns the variants to cycle through by default. "leader" comes first, because it finds
+// bugs most often.
 func deck(nodes int, leader bool) []string {
 	if nodes < 2 {
 		return nil
@@ -124,7 +125,7 @@ func needs(c cluster.Cluster, _ string, _ options.Values) error {
 	return nil
 }
 
-// partition is a fault that was started.
+// partition is the state of an active fault.
 type partition struct {
 	env  *nemesis.Env
 	id   string

@@ -10,7 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/nemesis"
 )
 
-// cut tells which links a step cuts.
+// cut describes the links that a partition blocks.
 type cut struct {
 	choice nemesis.Choice
 	sides  string // for reports, such as "n1|n2+n3"
@@ -34,7 +34,7 @@ func shape(ctx context.Context, env *nemesis.Env, step nemesis.Step) (cut, error
 	}
 }
 
-// drawMax is the maximum number of random orders that the function `draw` tries.
+// drawMax is the maximum number of shuffles that draw tries.
 const drawMax = 100
 
 // draw shuffles the nodes, and calls the function `form` to get the links to cut. It repeats this
@@ -112,7 +112,7 @@ func isolate(ctx context.Context, env *nemesis.Env, step nemesis.Step) (cut, err
 	return c, err
 }
 
-// singletons returns a group for each node.
+// singletons puts each node in its own group.
 func singletons(nodes []string) [][]string {
 	var groups [][]string
 	for _, n := range nodes {
@@ -173,8 +173,8 @@ func bridge(nodes []string) cut {
 	}
 }
 
-// cutRandomly cuts each direction of each link with probability 1/2, but at least one. Then it
-// removes or adds cuts until they satisfy the step's options, such as keep=majority.
+// cutRandomly cuts each direction of each link with probability 1/2, and always makes at least one
+// cut. Then it removes or adds cuts until they satisfy the step's options, such as keep=majority.
 func cutRandomly(ctx context.Context, env *nemesis.Env, step nemesis.Step) (c cut, err error) {
 	var all []cluster.Link
 	for _, a := range env.Nodes() {

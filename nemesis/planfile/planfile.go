@@ -128,8 +128,8 @@ func (d *reader) plan(root *yaml.Node) (nemesis.Plan, error) {
 	return p, d.fit(steps, &p)
 }
 
-// fit checks that no step ends after the schedule, and sorts the steps by their start. Without the
-// field "time", the schedule ends with its last step.
+// fit checks that no step runs past the end of the schedule, and sorts the steps by their start.
+// Without the field "time", the schedule ends with its last step.
 func (d *reader) fit(steps *yaml.Node, p *nemesis.Plan) error {
 	for i, s := range p.Steps {
 		if p.Time > 0 && s.At+s.For > p.Time {

@@ -30,13 +30,13 @@ func Faults() []nemesis.Fault {
 			Options: append(nemesis.QuorumOptions(),
 				options.Option{Name: "on", Doc: "which nodes", Kind: options.String, Default: "one", Values: targets},
 				// Without a grace period, the old and the new pod could run at the same time.
-				options.Option{Name: "grace", Doc: "time between SIGTERM and SIGKILL, at least 1s; 0 for the pod's own", Kind: options.Duration, Default: "0s", Min: "0s"},
+				options.Option{Name: "grace", Doc: "time between SIGTERM and SIGKILL, at least 1s; 0 uses the pod's grace period", Kind: options.Duration, Default: "0s", Min: "0s"},
 			),
 			Refuse: func(_ string, nodes int, o options.Values) error { return nemesis.CheckTarget(o["on"], nodes) },
 			Color:  "#326ce5", Pods: true, Effect: history.Restarts, Needs: needs, Start: remove,
 		},
 		{
-			Name: "drain", Doc: "the pods of all nodes on one machine are evicted and kept off it; needs --target",
+			Name: "drain", Doc: "one machine is cordoned, and the system's pods on it are evicted; needs --target",
 			Args:  []nemesis.Arg{{Name: "one", Doc: "the machine of a random node"}, {Name: "leader", Doc: "the machine of the leader"}},
 			Deck:  func(_ int, leader bool) []string { return nemesis.TargetDeck(1, leader) },
 			Color: "#17becf", Pods: true, Effect: history.Restarts, Needs: needs, Start: drain,
@@ -51,13 +51,13 @@ func needs(c cluster.Cluster, _ string, _ options.Values) error {
 	return nil
 }
 
-// replacement is a fault that was started.
+// replacement is the state of an active fault.
 type replacement struct {
 	env    *nemesis.Env
 	pods   cluster.Orchestrator
 	step   nemesis.Step
 	choice nemesis.Choice
-	before map[string]cluster.Placement // of all nodes
+	before map[string]cluster.Placement // each node's pod before the fault
 	facts  map[string]any               // further evidence
 }
 
@@ -106,7 +106,7 @@ func drain(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Ac
 	others := slices.DeleteFunc(env.Nodes(), func(n string) bool { return n == chosen || r.before[n].Machine != machine })
 	r.choice.Nodes, r.facts["machine"] = nil, machine
 	var protected []string
-	for _, n := range append([]string{chosen}, others...) { // a budget may allow only the first eviction
+	for _, n := range append([]string{chosen}, others...) { // a disruption budget may allow only the first eviction
 		switch evicted, err := r.pods.Evict(ctx, n); {
 		case err != nil:
 			r.hold(n) // the eviction may have begun
@@ -124,13 +124,14 @@ func drain(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Ac
 	return r, nil
 }
 
-// hold records that the fault affects a node until the node runs again.
+// hold marks the node as affected by this fault. Reverting the fault then waits for the node's pod
+// to run.
 func (r *replacement) hold(node string) {
 	r.env.Hold(r.step.ID, r.step.Fault, node, func(ctx context.Context) error {
 		ctx, cancel := r.env.Runtime.WithTimeout(ctx, r.env.Timeout)
 		defer cancel()
 		if !r.await(ctx, node, r.runs) {
-			return fmt.Errorf("the pod %s does not run again; `kubectl describe pod` shows why", node)
+			return fmt.Errorf("the pod %s has not restarted; `kubectl describe pod` shows why", node)
 		}
 		return nil
 	})
@@ -142,7 +143,7 @@ func (r *replacement) deleted(node string) bool {
 	return r.pods.Placement(node).ID != r.before[node].ID
 }
 
-// await reports whether a condition becomes true for a node before ctx ends.
+// await reports whether a condition becomes true for a node before ctx is done.
 func (r *replacement) await(ctx context.Context, node string, condition func(string) bool) bool {
 	for !condition(node) {
 		if r.env.Runtime.Sleep(ctx, 50*time.Millisecond) != nil {
@@ -169,7 +170,7 @@ func (r *replacement) Probe(ctx context.Context) (bool, any, error) {
 	return len(deleted) == len(r.choice.Nodes), r.choice.Evidence(evidence), nil
 }
 
-// Heal allows pods on the machine again, and waits until the new pods run.
+// Heal uncordons the machine after a drain, and waits until the new pods are running.
 func (r *replacement) Heal(ctx context.Context) error { return r.env.Release(ctx, r.step.ID) }
 
 // Gone reports whether the pods run.

@@ -43,7 +43,7 @@ func needs(c cluster.Cluster, _ string, _ options.Values) error {
 	return nil
 }
 
-// restarts is a fault that was started.
+// restarts is the state of an active fault.
 type restarts struct {
 	env    *nemesis.Env
 	id     string
@@ -87,8 +87,8 @@ func begin(env *nemesis.Env, step nemesis.Step, c nemesis.Choice) *restarts {
 	}
 }
 
-// round kills the nodes together, and starts them again after the time r.down. It adds to r.killed
-// only nodes that no other fault had killed before.
+// round kills the nodes together, and starts them again after the time r.down. Nodes that another
+// fault had already killed are not added to r.killed.
 func (r *restarts) round(ctx context.Context, nodes []string) error {
 	alive := slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return r.env.Wanted(n) == cluster.Dead })
 	errs := []error{r.env.Each(nodes, func(n string) error { return r.env.Kill(ctx, r.id, n) })}
@@ -117,7 +117,7 @@ func (r *restarts) countRestarts(ctx context.Context) {
 }
 
 // Drive performs the remaining restarts. A rolling restart spreads them over the time that is left.
-// A crash loop restarts its nodes again and again, at the interval r.every.
+// A crash loop restarts its nodes repeatedly, at the interval r.every.
 func (r *restarts) Drive(ctx context.Context, until time.Duration) error {
 	rt := r.env.Runtime
 	step := r.every

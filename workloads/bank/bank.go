@@ -1,5 +1,5 @@
-// Package bank is the workload of bank accounts. Transfers move money from one account to another.
-// Reads return the balances of all accounts, and their sum must always be the same.
+// Package bank implements a workload of bank accounts. Transfers move money from one account to
+// another. Reads return the balances of all accounts, and their sum must always be the same.
 package bank
 
 import (
@@ -98,8 +98,8 @@ func (b bank) Update(_ generator.Context, e history.Event) generator.Generator {
 	return b
 }
 
-// repeat implements workloads.Instance.Repeat. Reads and transfers need the accounts, which the first
-// successful operation has created.
+// repeat implements workloads.Instance.Repeat. It skips reads and transfers until the accounts have
+// been created.
 func repeat(op history.Event, done iter.Seq[history.Event]) (history.Event, bool) {
 	for e := range done {
 		if e.Type == history.OK {

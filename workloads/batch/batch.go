@@ -1,5 +1,6 @@
-// Package batch is the workload of batches that are atomic but not isolated, such as Cassandra's
-// logged batches. Each batch adds a new element to two tables, which must be equal in the end.
+// Package batch implements a workload of batches that are atomic but not isolated, such as
+// Cassandra's logged batches. Each batch adds a new element to two tables, which must be equal in
+// the end.
 package batch
 
 import (
@@ -56,8 +57,8 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	}, nil
 }
 
-// finalReads reads every key at every node until its tables are equal, or until they have differed
-// for longer than the checker allows.
+// finalReads reads every key at every node until both tables agree. It gives up shortly after the
+// checker's grace period, batches.Patience.
 func finalReads(keys []string) generator.Generator {
 	reads := make([]history.Event, len(keys))
 	for i, k := range keys {

@@ -1,5 +1,5 @@
-// Package cache is the workload of keys that can expire. Clients set keys with and without a time
-// to live, read them and delete them. Each set writes a unique value.
+// Package cache implements a workload of keys that can expire. Clients set keys with and without a
+// time to live, read them and delete them. Each set writes a unique value.
 package cache
 
 import (
@@ -20,8 +20,8 @@ import (
 type Cache interface {
 	// CachePromise returns what the system guarantees with the given options. `earliest` is true if
 	// no value disappears before its time to live has passed. `latest` is true if no value is
-	// returned after its time to live has passed. `tolerance` is how much too early or too late a
-	// value may expire. All this holds only while the nodes' clocks differ by at most `clocks`.
+	// returned after its time to live has passed. `tolerance` is the allowed error of an expiry
+	// time. All this holds only while the nodes' clocks differ by at most `clocks`.
 	CachePromise(o options.Values) (earliest, latest bool, tolerance, clocks time.Duration)
 	// Set sets a key. A ttl of 0 means that the key never expires.
 	Set(ctx context.Context, key string, value any, ttl time.Duration) (history.Reply, error)
@@ -31,9 +31,9 @@ type Cache interface {
 	Delete(ctx context.Context, key string) (history.Reply, error)
 }
 
-// Limiter is a Cache that supports only some times to live.
+// Limiter is a Cache that supports only certain TTLs, such as whole seconds.
 type Limiter interface {
-	// CacheTTL returns the shortest supported time to live that is not below ttl.
+	// CacheTTL rounds ttl up to a supported value.
 	CacheTTL(o options.Values, ttl time.Duration) time.Duration
 }
 
@@ -43,7 +43,7 @@ func Workload() workloads.Workload {
 		Name: "cache",
 		Doc:  "keys with a time to live; checks that no value is lost before its expiry or returned after it",
 		Options: []options.Option{
-			{Name: "ttl", Kind: options.Duration, Default: "400ms", Min: "10ms", Max: "10m", Vary: []string{"200ms", "2s"}, Doc: "time to live of keys; some keys have a half or a quarter of this time, and some never expire"},
+			{Name: "ttl", Kind: options.Duration, Default: "400ms", Min: "10ms", Max: "10m", Vary: []string{"200ms", "2s"}, Doc: "time to live of keys; each write uses ttl, ttl/2, ttl/4 or no expiry"},
 			{Name: "ops-per-key", Kind: options.Int, Default: "120", Min: "10", Max: "100000", Vary: []string{"10", "500"}, Doc: "number of operations on a key before a new key replaces it"},
 		},
 		New: build,

@@ -1,7 +1,7 @@
-// Package cacheaside is the workload of a store with a separate cache that the clients keep up to
-// date. A read asks the cache first. If the key is missing there, the client reads the store and
-// fills the cache. A write changes the store, and then updates the cache or deletes the key there,
-// depending on the strategy. Each write of a key has a unique value.
+// Package cacheaside tests the cache-aside pattern, in which clients keep a cache in sync with a
+// store. A read tries the cache first. On a miss, the client reads the store and fills the cache. A
+// write goes to the store, and then updates or invalidates the cache entry, depending on the
+// strategy. Each write of a key has a unique value.
 package cacheaside
 
 import (
@@ -42,8 +42,8 @@ type Cache interface {
 	Delete(ctx context.Context, key string) (history.Reply, error)
 }
 
-// Layered is a client with a cache and a store that are separate systems. Any other client is used
-// for both, with different keys.
+// Layered is a client with a cache and a store that are separate systems. A client that does not
+// implement Layered serves as both cache and store, under different keys.
 type Layered interface {
 	Layers() (cache, store any)
 }
@@ -124,7 +124,7 @@ func (k key) Next(c generator.Context) (generator.Step, generator.Generator) {
 // Update implements generator.Generator.
 func (k key) Update(generator.Context, history.Event) generator.Generator { return k }
 
-// strategy tells how clients keep the cache up to date.
+// strategy describes how clients keep the cache up to date.
 type strategy string
 
 func (s strategy) perform(ctx context.Context, client any, op history.Event) (history.Reply, error) {
@@ -188,11 +188,11 @@ func (s strategy) read(ctx context.Context, cache Cache, store Store, op history
 	return r, err
 }
 
-// leased is a read with leases, as memcached does it at Facebook (Nishtala et al., "Scaling
-// Memcache at Facebook", 2013, §3.2.1). If a key is missing in the cache, the first client that
-// reads it gets a lease. Only this client may fill the cache. Other clients wait. A write of the
-// key also deletes the lease. So a client that has read an old value from the store can no longer
-// put it into the cache.
+// leased is a read with leases, as in Facebook's memcache (Nishtala et al., "Scaling Memcache at
+// Facebook", 2013, §3.2.1). If a key is missing in the cache, the first client that reads it gets a
+// lease. Only this client may fill the cache. Other clients wait. A write of the key also deletes
+// the lease. So a client that has read an old value from the store can no longer put it into the
+// cache.
 //
 // The lease is stored in the cache instead of the value, as a negative number.
 type leased struct {
@@ -208,7 +208,8 @@ const (
 	// client may have crashed.
 	leasePolls = 10
 	leasePoll  = 10 * time.Millisecond
-	// leaseTries is how often a read may start again because a write deleted its lease.
+	// leaseTries is the maximum number of attempts for one read. A read retries if a write revokes
+	// its lease.
 	leaseTries = 100
 )
 

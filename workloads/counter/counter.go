@@ -1,4 +1,4 @@
-// Package counter is the workload of counters that are incremented, decremented and read.
+// Package counter implements a workload of counters that are incremented, decremented and read.
 package counter
 
 import (
@@ -91,7 +91,7 @@ func perform(ctx context.Context, client any, op history.Event) (history.Reply, 
 		if !ok {
 			return history.Reply{}, history.Definite(fmt.Errorf("counter: an addition needs an integer, not %v", op.Value))
 		}
-		ctx = workloads.Stall(ctx) // a stalled client only makes the operation longer
+		ctx = workloads.Stall(ctx) // pause:clients may delay the operation here
 		r, err := s.Increment(ctx, op.Key, n)
 		r.Value = op.Value
 		return r, err

@@ -22,7 +22,7 @@ type operations struct {
 	workers []holder
 }
 
-// stage tells what a worker is doing.
+// stage describes what a worker is doing.
 type stage uint8
 
 const (
@@ -67,7 +67,7 @@ func (l operations) with(worker int, h holder) operations {
 func (l operations) Next(c generator.Context) (generator.Step, generator.Generator) {
 	h := l.of(c.Worker)
 	if h.process != c.Process {
-		// The worker has a new process. The session of the old process has ended, and with it the
+		// The worker has a new process ID, so its old session has ended and it no longer holds a
 		// lock.
 		h = holder{process: c.Process, after: h.after}
 	}
@@ -155,8 +155,7 @@ func (l operations) acquired(c generator.Context, h holder, e history.Event) hol
 		h.owner = v["owner"]
 	}
 	h.token, h.until = v["token"], v["until_ns"]
-	// In half of the cases, the worker holds the lock only for a short time, so there are more
-	// acquires.
+	// Half of the time, hold the lock only briefly, so that it changes hands more often.
 	longest := l.hold
 	if c.Rand.IntN(2) == 0 {
 		longest /= 8
@@ -174,8 +173,9 @@ func (operations) part(c generator.Context, d time.Duration) time.Duration {
 	return time.Duration(c.Rand.Int64N(int64(d) + 1))
 }
 
-// repeat implements workloads.Instance.Repeat. A process updates and releases only the lock that it
-// has acquired last, with the token and the lease that it got in this run.
+// repeat implements workloads.Instance.Repeat. It skips an update or release unless the process
+// holds that lock in the replay. It replaces the recorded owner, token and lease with the newly
+// granted ones.
 func repeat(op history.Event, done iter.Seq[history.Event]) (history.Event, bool) {
 	recorded, ok := op.Value.(map[string]any)
 	if !ok || op.F == locks.Acquire {

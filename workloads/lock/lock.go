@@ -1,9 +1,9 @@
-// Package lock is the workload of locks that guard data. A worker acquires a lock and holds it for
-// some time. Meanwhile it reads the guarded data, writes a new value, and finally releases the
-// lock.
+// Package lock implements a workload of locks that guard data. A worker acquires a lock and holds
+// it for some time. Meanwhile it reads the guarded data, writes a new value, and finally releases
+// the lock.
 //
-// Each update writes a unique value, and records the value that it replaced. So a lost update
-// is easy to see: two updates have replaced the same value.
+// Each update writes a unique value, and records the value that it replaced. So a lost update is
+// easy to see: two updates have replaced the same value.
 package lock
 
 import (
@@ -20,8 +20,8 @@ import (
 	"github.com/faultline-dev/faultline/workloads"
 )
 
-// Locker is the interface that clients must implement. The client itself chooses the names that
-// locks and their data have in the system.
+// Locker is the interface that clients must implement. Each client decides how to map a key to a
+// lock and its guarded data.
 type Locker interface {
 	// LockPromise returns what the lock guarantees with the given options: exclusion,
 	// exclusion-within-lease or fenced-data (see package checker/locks). The guarantee holds only
@@ -56,19 +56,19 @@ type Waiter interface {
 
 // Watcher is a Locker that notices if a lock is lost, for example because the session has ended.
 type Watcher interface {
-	// Lost reports whether the owner has lost the lock, as far as the client knows or must assume.
-	// The result `ago` is the time since the client learned of the loss.
+	// Lost reports whether the owner has lost the lock, or must assume so. The result `ago` is the
+	// time since the client learned of the loss.
 	Lost(key, owner string, token int64) (ago time.Duration, lost bool)
 }
 
-// Freezer is a Locker that also works in the background, for example to keep its session alive.
-// When the client's process is stalled, Freeze stops this work, and Thaw continues it.
+// Freezer is a Locker with background activity, such as session heartbeats. To simulate a paused
+// client process, Freeze suspends this activity and Thaw resumes it.
 type Freezer interface {
 	Freeze()
 	Thaw()
 }
 
-// Leaser is a Locker that supports only some durations of leases.
+// Leaser is a Locker that supports only certain lease durations, such as whole seconds.
 type Leaser interface {
 	// LockTTL returns the supported duration that is closest to ttl.
 	LockTTL(o options.Values, ttl time.Duration) time.Duration
@@ -81,7 +81,7 @@ func Workload() workloads.Workload {
 		Doc:  "locks with leases that guard data; finds locks with two holders, and lost updates",
 		Options: []options.Option{
 			{Name: "ttl", Kind: options.Duration, Default: "500ms", Min: "10ms", Max: "10m", Vary: []string{"50ms", "3s"}, Doc: "lease or session timeout of a lock, adjusted to what the system supports"},
-			{Name: "hold", Kind: options.Duration, Default: "0s", Min: "0s", Max: "10m", Vary: []string{"1ms", "3s"}, Doc: "maximum of the random time for which a client holds a lock; 0 means 1.2 times the lease"},
+			{Name: "hold", Kind: options.Duration, Default: "0s", Min: "0s", Max: "10m", Vary: []string{"1ms", "3s"}, Doc: "maximum time that a client holds a lock (the actual time is random); 0 means 1.2 times the lease"},
 			{Name: "watch", Kind: options.Bool, Default: "true", Doc: "whether a client stops using a lock when its lease ends"},
 			{
 				Name: "acquire", Kind: options.String, Default: "try", Values: []string{"try", "wait"}, Vary: []string{"wait"},
@@ -140,8 +140,8 @@ func lockOptions(p checker.Promise) locks.Options {
 	return locks.Options{Promise: locks.Promise(p.Lock), Drift: drift, Clocks: p.Clocks}
 }
 
-// recipe tells how clients use locks. If `wait` is true, they wait for a lock. If `watch` is true,
-// they stop using a lock when its lease or session has ended.
+// recipe describes how clients use locks. If `wait` is true, they wait for a lock. If `watch` is
+// true, they stop using a lock when its lease or session has ended.
 type recipe struct {
 	wait, watch bool
 	rules       locks.Options
@@ -178,7 +178,7 @@ func (r recipe) perform(ctx context.Context, client any, op history.Event) (hist
 // tryEvery is the pause between two attempts to acquire a lock that has no queue.
 const tryEvery = 25 * time.Millisecond
 
-// acquire acquires a lock. If r.wait is true, it tries again until it gets the lock. All attempts
+// acquire acquires a lock. If r.wait is true, it retries until it gets the lock. All attempts
 // together are one operation.
 func (r recipe) acquire(ctx context.Context, h held, ttl time.Duration) (history.Reply, error) {
 	try := h.locker.Acquire
@@ -202,9 +202,8 @@ func (r recipe) acquire(ctx context.Context, h held, ttl time.Duration) (history
 	}
 }
 
-// stall waits if a fault stalls the client now. The client's background work is paused meanwhile.
-// The result `after` is the context for the next step, and `stalled` reports whether there was such
-// a fault.
+// stall blocks while the fault pause:clients is active, and suspends the client's heartbeats
+// meanwhile. It returns the context for the next step, and whether it had to wait.
 func stall(ctx context.Context, l Locker) (after context.Context, stalled bool) {
 	if f, ok := l.(Freezer); ok {
 		f.Freeze()
@@ -241,8 +240,8 @@ func (r recipe) lost(ctx context.Context, h held) time.Duration {
 	return at
 }
 
-// record returns a copy of v for the history. It adds the end of a stall, and the time at which the
-// client learned that it had lost the lock.
+// record returns a copy of v for the history, with two optional timestamps: when the client resumed
+// after a pause (resumed_ns), and when it learned that it had lost the lock (lost_ns).
 func (r recipe) record(ctx context.Context, h held, v map[string]any, stallEnd time.Duration) map[string]any {
 	v = maps.Clone(v)
 	if stallEnd > 0 {

@@ -104,19 +104,19 @@ func (g random) Update(c generator.Context, e history.Event) generator.Generator
 
 // Limits of the reads at the end of a run.
 const (
-	// stuck is the time without new messages after which a consumer reads all partitions again from
-	// the start.
+	// stuck is how long a consumer may go without new messages before it restarts from the
+	// beginning.
 	stuck = 10 * time.Second
-	// silent is the time without successful operations after which a node is skipped.
+	// silent is how long a node may go without a successful operation before it is skipped.
 	silent = 10 * time.Second
 	// giveUp is the maximum duration of all final reads together.
 	giveUp = 200 * time.Second
-	// pause is how long a consumer waits if the partitions contain more messages, but polls do not
-	// return them yet.
+	// pause is the delay between polls while a consumer is behind but receives nothing.
 	pause = 50 * time.Millisecond
 )
 
-// final lets one worker for each node read all partitions from start to end.
+// final returns the generator for the final reads: one worker per node reads all partitions from
+// start to end.
 func final(keys []string) generator.Generator {
 	all := []any{}
 	for _, k := range keys {
@@ -132,11 +132,11 @@ type readers struct {
 	workers []reader
 }
 
-// stage tells what a reader does next.
+// stage describes what a reader does next.
 type stage int
 
 const (
-	forget stage = iota // give up all partitions, to forget its positions
+	forget stage = iota // unassign all partitions, to reset the read positions
 	begin               // start to read all partitions
 	read
 	ask // ask whether it has reached the end of all partitions
@@ -148,7 +148,7 @@ type reader struct {
 	began  time.Duration
 	heard  time.Duration // when an operation last succeeded
 	moved  time.Duration // when a poll last returned messages, or when the reader last restarted
-	waits  bool          // it waits for messages that polls do not return yet
+	waits  bool          // the last poll was empty
 	active bool
 }
 

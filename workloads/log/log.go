@@ -1,4 +1,4 @@
-// Package log is the workload of logs such as Kafka's topics. Producers append messages to
+// Package log implements a workload of logs such as Kafka's topics. Producers append messages to
 // partitions. Consumers read the messages of each partition in their order.
 package log
 
@@ -16,8 +16,8 @@ import (
 	"github.com/faultline-dev/faultline/workloads"
 )
 
-// Log is the interface that clients must implement. A client remembers up to which message it has
-// read each partition. Only Assign and successful polls change this position.
+// Log is the interface that clients must implement. A client keeps a read position for each
+// partition. Only Assign and successful polls change this position.
 type Log interface {
 	// Send appends a message. The value of the reply is the message's offset as an int64, or nil if
 	// it is unknown.
@@ -49,7 +49,8 @@ type Subscriber interface {
 	Subscribe(ctx context.Context, keys []string) error
 }
 
-// Configurable is a Log whose system has options that turn transactions and groups on and off.
+// Configurable is a Log whose support for transactions and consumer groups depends on the system's
+// options.
 type Configurable interface {
 	// Uses reports whether the workload may call Exchange and Subscribe.
 	Uses(system options.Values) (transactions, groups bool)
@@ -128,7 +129,7 @@ func perform(ctx context.Context, client any, op history.Event) (history.Reply, 
 		return history.Reply{}, history.Definite(fmt.Errorf("log: unknown operation %q: %w", op.F, err))
 	}
 	if op.F != partitions.Poll {
-		ctx = workloads.Stall(ctx) // a stalled client only makes the operation longer
+		ctx = workloads.Stall(ctx) // pause:clients may delay the operation here
 	}
 	var r history.Reply
 	if op.F == partitions.Txn {

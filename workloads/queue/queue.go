@@ -1,5 +1,5 @@
-// Package queue is the workload of first-in, first-out queues. Each element is enqueued once. At
-// the end, all queues are emptied.
+// Package queue implements a workload of first-in, first-out queues. Each element is enqueued once.
+// At the end, all queues are emptied.
 package queue
 
 import (
@@ -60,8 +60,8 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 // longest is the approximate maximum length of a queue. Long queues would take too long to empty.
 const longest = 20
 
-// key generates the operations on one queue. It lets the queue grow and then empties it, again and
-// again. The queue must become empty, because only then can the checker notice lost elements.
+// key generates the operations on one queue. It lets the queue grow and then empties it,
+// repeatedly. The queue must become empty, because only then can the checker notice lost elements.
 type key struct {
 	next    int64
 	held    int // approximate number of elements in the queue
@@ -110,7 +110,7 @@ func perform(ctx context.Context, client any, op history.Event) (history.Reply, 
 	}
 	switch op.F {
 	case queues.Enqueue:
-		ctx = workloads.Stall(ctx) // a stalled client only makes the operation longer
+		ctx = workloads.Stall(ctx) // pause:clients may delay the operation here
 		r, err := q.Enqueue(ctx, op.Key, op.Value)
 		r.Value = op.Value
 		return r, err

@@ -1,6 +1,6 @@
-// Package register is the workload of registers with reads, writes and compare-and-sets. Each value
-// is written to a key only once. So a read shows which write it saw, and checking the history is
-// fast.
+// Package register implements a workload of registers with reads, writes and compare-and-sets. Each
+// value is written to a key only once. So a read shows which write it saw, and checking the history
+// is fast.
 package register
 
 import (
@@ -32,7 +32,8 @@ type Store interface {
 	Write(ctx context.Context, key string, value any) (history.Reply, error)
 }
 
-// Swapper is a Store with compare-and-sets. Any other Store is tested only with reads and writes.
+// Swapper is a Store with compare-and-sets. A Store without CAS is tested only with reads and
+// writes.
 type Swapper interface {
 	Store
 	// CAS sets the register to next if its current value is prev. Otherwise it returns an error
@@ -71,8 +72,8 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		weights[2] = 0
 	}
 	limit := p.Options.Int("ops-per-key")
-	// One worker at each node only reads. So an isolated node is tested even while writes to it
-	// wait for their timeouts.
+	// Reserve one read-only worker per node. It keeps testing an isolated node while the other
+	// workers are blocked in writes.
 	readers := 0
 	if p.Concurrency >= 2*len(p.Nodes) {
 		readers = len(p.Nodes)
@@ -167,7 +168,7 @@ func perform(ctx context.Context, client any, op history.Event) (history.Reply, 
 	case Read:
 		return store.Read(ctx, op.Key)
 	case Write:
-		ctx = workloads.Stall(ctx) // a stalled client only makes the operation longer
+		ctx = workloads.Stall(ctx) // pause:clients may delay the operation here
 		r, err := store.Write(ctx, op.Key, op.Value)
 		r.Value = op.Value
 		return r, err

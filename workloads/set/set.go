@@ -1,5 +1,5 @@
-// Package set is the workload of sets. Each element is added once, and some are removed. Clients
-// look for single elements, or read the whole set if the system supports that.
+// Package set implements a workload of sets. Each element is added once, and some are removed.
+// Clients look for single elements, or read the whole set if the system supports that.
 package set
 
 import (
@@ -24,7 +24,7 @@ type Set interface {
 	AddElement(ctx context.Context, key string, element any) (history.Reply, error)
 	// RemoveElement removes the element if it exists.
 	RemoveElement(ctx context.Context, key string, element any) (history.Reply, error)
-	// HasElement returns true or false.
+	// HasElement reports, as a bool in Reply.Value, whether the set contains the element.
 	HasElement(ctx context.Context, key string, element any) (history.Reply, error)
 }
 
@@ -80,13 +80,11 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	}, nil
 }
 
-// askingFor is the maximum duration of the final reads if they must look for each element
-// separately.
-const askingFor = 15 * time.Second
+// lookupTimeout limits the duration of the final reads for systems that cannot list a whole set.
+const lookupTimeout = 15 * time.Second
 
 // finalReads reads every set at every node. If the system cannot return whole sets, finalReads
-// first looks for the element 1 of each set at every node. Then it looks for all
-// elements, each of them at only one node.
+// looks up element 1 of each set at every node, and then every element at any one node.
 func finalReads(keys []string, elements int64, lists bool) generator.Generator {
 	var each, all []history.Event
 	for _, k := range keys {
@@ -96,12 +94,12 @@ func finalReads(keys []string, elements int64, lists bool) generator.Generator {
 			each = append(each, history.Event{F: sets.Contains, Key: k, Value: int64(1)})
 		}
 	}
-	for e := int64(1); e <= elements && !lists; e++ { // the first element of every set, then the second one, and so on: so every set is covered if time runs out
+	for e := int64(1); e <= elements && !lists; e++ { // interleave the sets, so that each is sampled if time runs out
 		for _, k := range keys {
 			all = append(all, history.Event{F: sets.Contains, Key: k, Value: e})
 		}
 	}
-	return generator.Concat(workloads.Agreeing(each), generator.TimeLimit(askingFor, workloads.Somebody(all)))
+	return generator.Concat(workloads.Agreeing(each), generator.TimeLimit(lookupTimeout, workloads.Somebody(all)))
 }
 
 // key generates the operations on one set. The elements are 1, 2, 3, and so on.
@@ -149,7 +147,7 @@ func perform(ctx context.Context, client any, op history.Event) (history.Reply, 
 	}
 	switch op.F {
 	case sets.Add:
-		ctx = workloads.Stall(ctx) // a stalled client only makes the operation longer
+		ctx = workloads.Stall(ctx) // pause:clients may delay the operation here
 		r, err := s.AddElement(ctx, op.Key, op.Value)
 		r.Value = op.Value
 		return r, err

@@ -1,6 +1,6 @@
-// Package writeskew is the workload of pairs of transactions. Both read the same two rows. If
-// neither row exists, one transaction inserts the first row, and the other one the second row.
-// Under serializability, only one of the two transactions can succeed.
+// Package writeskew looks for write skew with pairs of transactions. Both transactions read the
+// same two rows. If neither row exists, each transaction inserts a different one. Under
+// serializability, at most one of them can succeed.
 package writeskew
 
 import (

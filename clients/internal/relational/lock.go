@@ -21,8 +21,8 @@ func (*Client) LockPromise(options.Values) (promise string, clocks time.Duration
 	return "fenced-data", 0
 }
 
-// Load implements lock.Locker. The data that a lock guards is the register with the lock's name.
-// Load reads it at the server that accepts writes, since a standby may return old data.
+// Load implements lock.Locker. Each lock guards the register of the same name. Load reads it from
+// the primary, since a standby may be stale.
 func (c *Client) Load(ctx context.Context, key string) (history.Reply, error) {
 	return c.Do(ctx, true, func(ctx context.Context, tx Tx) (any, error) { return tx.Get(ctx, c.SQL.Read, key) })
 }

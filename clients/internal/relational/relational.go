@@ -51,7 +51,7 @@ type Client struct {
 	ReadAll func(ctx context.Context, tx Tx, reads []history.Mop) error
 }
 
-// Query returns a reply with the value that a query selects.
+// Query runs a query and returns its single result value.
 func (c *Client) Query(ctx context.Context, query string, args ...any) (history.Reply, error) {
 	return c.Do(ctx, false, func(ctx context.Context, tx Tx) (any, error) { return tx.Get(ctx, query, args...) })
 }

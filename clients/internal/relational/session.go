@@ -32,7 +32,7 @@ var ErrLost = errors.New("the connection is lost")
 // flood the server with new sessions.
 const backOff = 100 * time.Millisecond
 
-// Alone calls f while no other operation uses the connection.
+// Alone calls f with exclusive use of the connection.
 func (s *Session) Alone(ctx context.Context, f func() error) error {
 	select {
 	case s.turn <- struct{}{}:
@@ -57,11 +57,11 @@ func (s *Session) Alone(ctx context.Context, f func() error) error {
 	return err
 }
 
-// pause is the time between two attempts to create the tables.
+// pause is the delay between attempts to create the tables.
 const pause = 50 * time.Millisecond
 
-// CreateTables calls the function create for one node after another until a call succeeds, since
-// some nodes refuse writes.
+// CreateTables calls create on each node in turn until one call succeeds. Read-only nodes refuse
+// it.
 func CreateTables(ctx context.Context, system string, c cluster.Cluster, create func(context.Context, cluster.Node) error) error {
 	for {
 		var errs error

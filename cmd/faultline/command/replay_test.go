@@ -136,7 +136,7 @@ func TestReplayPassesNoForeignOptions(t *testing.T) {
 		opts        []string
 	}{
 		{"local\ntouch " + proof, `repeat them: --opt '"reads=local\ntouch`, nil},
-		{"local\ntouch " + proof, "without line breaks", []string{"--opt", "reads=local\ntouch " + proof}},
+		{"local\ntouch " + proof, "must not contain line breaks", []string{"--opt", "reads=local\ntouch " + proof}},
 		{"a'$(touch " + proof + ")", `repeat them: --opt 'reads=a'\''$(touch `, nil},
 		{"fast", "exited", []string{"--opt", "reads=fast"}},
 		{"local", "exited", nil},

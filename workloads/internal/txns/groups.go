@@ -8,9 +8,9 @@ import (
 // FinalGroup is the number of registers that one final read returns.
 const FinalGroup = 20
 
-// Groups generates transactions on groups of keys, one group after the other. First, it generates
-// one transaction for each key of the group, which writes only this key. These transactions are
-// concurrent. Then it generates transactions that read all keys of the group.
+// Groups generates transactions for one group of keys at a time. For each group, it first generates
+// concurrent transactions that each write one key. Then it generates transactions that read the
+// whole group.
 type Groups struct {
 	// Keys is the number of keys in a group.
 	Keys int

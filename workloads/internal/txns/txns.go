@@ -25,8 +25,8 @@ const (
 	Read = uses.Read
 )
 
-// Level returns the option for the isolation level to check. It lists no values, so that tests with
-// random options do not choose a level that the system does not promise.
+// Level returns the option for the isolation level to check. Values is left empty on purpose:
+// randomized tests could otherwise pick a stronger level than the system promises.
 func Level() options.Option {
 	return options.Option{Name: "level", Kind: options.String, Doc: "isolation level to check, such as serializable (default: the level that the system promises)"}
 }
@@ -85,7 +85,7 @@ func Perform(lists bool) func(context.Context, any, history.Event) (history.Repl
 }
 
 // Do performs the micro-operations as one transaction, and stores the results of the reads in mops.
-// In the system, the names of the keys begin with the prefix.
+// It prepends prefix to each key that it sends.
 func Do(ctx context.Context, client any, prefix string, mops []history.Mop, lists bool) (history.Reply, error) {
 	t, ok := client.(workloads.Transactor)
 	if !ok {
@@ -97,7 +97,7 @@ func Do(ctx context.Context, client any, prefix string, mops []history.Mop, list
 	}
 	changes := slices.ContainsFunc(mops, writes)
 	if changes {
-		ctx = workloads.Stall(ctx) // a stalled client only makes the operation longer
+		ctx = workloads.Stall(ctx) // pause:clients may delay the operation here
 	}
 	r, err := t.Txn(ctx, sent)
 	got, _ := r.Value.([]history.Mop)
@@ -114,7 +114,7 @@ func Do(ctx context.Context, client any, prefix string, mops []history.Mop, list
 		}
 	}
 	if !changes {
-		r.Version = 0 // only changes have a version of their own
+		r.Version = 0 // a read-only transaction creates no version
 	}
 	return r, nil
 }
