@@ -124,3 +124,19 @@ func (r *replies) next(line string) error {
 	}
 	return nil
 }
+
+// maxRounds is the maximum number of SCRAM iterations. PostgreSQL and Kafka use 4096 by default.
+const maxRounds = 100_000
+
+// CheckSCRAM returns an error if a server's message during a login asks for too many iterations of
+// SCRAM. No time limit can interrupt a driver that computes them.
+func CheckSCRAM(message []byte) error {
+	for field := range bytes.SplitSeq(message, []byte(",")) {
+		if text, ok := bytes.CutPrefix(field, []byte("i=")); ok {
+			if n, err := strconv.Atoi(string(text)); err != nil || n > maxRounds {
+				return fmt.Errorf("the server asked for %.20q iterations of SCRAM; store the user's password with at most %d", text, maxRounds)
+			}
+		}
+	}
+	return nil
+}

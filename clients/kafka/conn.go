@@ -85,7 +85,7 @@ func (c *conn) login(ctx context.Context, m sasl.Mechanism) error {
 		if r, err = (&kmsg.SASLAuthenticateRequest{Version: 1, SASLAuthBytes: message}).RequestWith(ctx, c); err != nil {
 			return err
 		}
-		if err = kerr.ErrorForCode(r.ErrorCode); err == nil {
+		if err = cmp.Or(kerr.ErrorForCode(r.ErrorCode), clients.CheckSCRAM(r.SASLAuthBytes)); err == nil {
 			done, message, err = session.Challenge(r.SASLAuthBytes)
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/faultline-dev/faultline/clients"
 )
 
 // canned is a connection whose answers are known in advance.
@@ -43,6 +45,22 @@ func TestLongTopicsAreIgnored(t *testing.T) {
 	found, _, err := new(Client).metadata(t.Context(), answering(listing("k", strings.Repeat("9-", 16_000))), nil)
 	if len(found) != 1 || err != nil {
 		t.Errorf("%d topics, %v", len(found), err)
+	}
+}
+
+func TestManyRoundsAreRefused(t *testing.T) {
+	var answers []byte
+	for i, r := range []kmsg.Response{
+		&kmsg.SASLHandshakeResponse{Version: 1},
+		&kmsg.SASLAuthenticateResponse{Version: 1, SASLAuthBytes: []byte("r=a,s=YQ==,i=1000000")},
+	} {
+		body := r.AppendTo([]byte{0, 0, 0, byte(i + 1)})
+		answers = append(binary.BigEndian.AppendUint32(answers, uint32(len(body))), body...)
+	}
+	c := &conn{Conn: canned{answers: bytes.NewReader(answers)}}
+	err := c.login(t.Context(), mechanism("scram-sha-512", clients.Access{User: "me", Password: "secret"}))
+	if err == nil || !strings.Contains(err.Error(), "iterations of SCRAM") {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/binary"
@@ -293,19 +294,30 @@ const (
 	// maxColumns is the maximum size in bytes of a RowDescription message. The driver caches one
 	// per statement.
 	maxColumns = 64 << 10
+	// saslContinue begins the message that contains the server's parameters for SCRAM.
+	saslContinue = "\x00\x00\x00\x0b"
 )
 
-// limitRetained returns a function for Wire.Inspect. It limits how much memory a server can make
+// limitRetained returns a function for Wire.Inspect. It limits how much memory and time a server can make
 // the driver use.
 func limitRetained() func([]byte) error {
 	var head []byte // type and length (4 bytes) of a message
 	left := 0       // unread bytes of the current message
 	kept := 0
+	var login []byte // content of the current message if it belongs to the login, or nil
 	return func(b []byte) error {
 		for len(b) > 0 {
 			if left > 0 {
 				n := min(left, len(b))
-				b, left = b[n:], left-n
+				if login != nil {
+					login = append(login, b[:n]...)
+				}
+				if b, left = b[n:], left-n; left > 0 {
+					return nil
+				}
+				if err := clients.CheckSCRAM(bytes.TrimPrefix(login, []byte(saslContinue))); err != nil {
+					return err
+				}
 				continue
 			}
 			head, b = append(head, b[0]), b[1:]
@@ -313,7 +325,10 @@ func limitRetained() func([]byte) error {
 				continue
 			}
 			size := int(binary.BigEndian.Uint32(head[1:]))
-			switch head[0] {
+			switch login = nil; head[0] {
+			case 'R':
+				login = []byte{}
+				fallthrough
 			case 'A', 'K', 'S': // notification, the session's cancellation key, parameter
 				if kept += size; kept > maxKept {
 					return fmt.Errorf("the server sent more than %d bytes of parameters and notifications", maxKept)

@@ -156,6 +156,15 @@ func respond(l net.Listener, answer func(*pgproto3.Backend, pgproto3.FrontendMes
 	}
 }
 
+func TestManyRoundsAreRefused(t *testing.T) {
+	for rounds, refused := range map[string]bool{"4096": false, "100000": false, "100001": true, "+09999999": true} {
+		message, _ := (&pgproto3.AuthenticationSASLContinue{Data: []byte("r=a,s=YQ==,i=" + rounds)}).Encode(nil)
+		if err := limitRetained()(message); (err != nil) != refused {
+			t.Errorf("%s rounds: %v", rounds, err)
+		}
+	}
+}
+
 // TestLittleIsKeptOfPieces checks that the limits hold however the server's data is split.
 func TestLittleIsKeptOfPieces(t *testing.T) {
 	for last, bad := range map[string]bool{"S\x00\x0f\xff\xf0": false, "S\x00\x0f\xff\xf1": true, "T\x00\x01\x00\x01": true} {
