@@ -9,7 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// FuzzFolder checks that no test.json or results.json makes a report panic.
+// FuzzFolder checks that no test.json, results.json or nodes.json makes a report panic.
 func FuzzFolder(f *testing.F) {
 	folder := synthFolder(f, 50, nil)
 	test, err := folder.Read(rundir.TestFile)
@@ -20,10 +20,10 @@ func FuzzFolder(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	f.Add(test, results)
-	f.Add([]byte(`{}`), []byte(`{"anomalies":[{"name":"x","ops":[-1,99999]}],"faults":[{"start":-9}],"checks":[{}]}`))
-	f.Fuzz(func(t *testing.T, test, results []byte) {
-		for name, b := range map[string][]byte{rundir.TestFile: test, rundir.ResultsFile: results} {
+	f.Add(test, results, []byte(`[{"name":"n1","status":"up","programs":[{"command":["a"],"env":{"a":"b"},"files":{"a":"b"}}]}]`))
+	f.Add([]byte(`{}`), []byte(`{"anomalies":[{"name":"x","ops":[-1,99999]}],"faults":[{"start":-9}],"checks":[{}]}`), []byte(`[null]`))
+	f.Fuzz(func(t *testing.T, test, results, nodes []byte) {
+		for name, b := range map[string][]byte{rundir.TestFile: test, rundir.ResultsFile: results, rundir.NodesFile: nodes} {
 			if err := os.WriteFile(filepath.Join(folder.Path, name), b, 0o600); err != nil {
 				t.Fatal(err)
 			}
