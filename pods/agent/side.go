@@ -38,8 +38,7 @@ func TakeKey() Key {
 	return Key(k)
 }
 
-// sealed is a signed message, sent as one line. The signature includes a random nonce of the
-// server, so that old messages cannot be replayed.
+// sealed is a signed message, sent as one line. The signature includes the exchange.
 type sealed struct {
 	Body []byte `json:"body"`
 	MAC  []byte `json:"mac"`
@@ -50,16 +49,20 @@ const (
 	fromSide = "answer"
 )
 
-func (k Key) mac(direction, nonce string, body []byte) []byte {
+// exchange identifies one request and its answer: the helper's address, and a random nonce of each
+// side. So a message can be neither replayed nor passed to another helper.
+type exchange struct{ name, helper, agent string }
+
+func (k Key) mac(direction string, x exchange, body []byte) []byte {
 	h := hmac.New(sha256.New, k)
-	fmt.Fprintf(h, "%s %s ", direction, nonce)
+	fmt.Fprintf(h, "%s %q %q %q ", direction, x.name, x.helper, x.agent)
 	h.Write(body)
 	return h.Sum(nil)
 }
 
 // write sends a line.
-func (k Key) write(to io.Writer, direction, nonce string, body []byte) error {
-	b, err := json.Marshal(sealed{body, k.mac(direction, nonce, body)})
+func (k Key) write(to io.Writer, direction string, x exchange, body []byte) error {
+	b, err := json.Marshal(sealed{body, k.mac(direction, x, body)})
 	if err == nil {
 		_, err = to.Write(append(b, '\n'))
 	}
@@ -67,12 +70,12 @@ func (k Key) write(to io.Writer, direction, nonce string, body []byte) error {
 }
 
 // open verifies a line's signature and returns the message.
-func (k Key) open(direction, nonce string, line []byte) ([]byte, error) {
+func (k Key) open(direction string, x exchange, line []byte) ([]byte, error) {
 	var s sealed
 	if err := json.Unmarshal(line, &s); err != nil {
 		return nil, err
 	}
-	if len(k) == 0 || !hmac.Equal(s.MAC, k.mac(direction, nonce, s.Body)) {
+	if len(k) == 0 || !hmac.Equal(s.MAC, k.mac(direction, x, s.Body)) {
 		return nil, errors.New("the answer is not signed with this run's key")
 	}
 	return s.Body, nil
@@ -108,16 +111,16 @@ func ServeSide(ctx context.Context, name string, key Key, answer func(context.Co
 			_ = c.SetDeadline(time.Now().Add(sideTimeout))
 			stop := context.AfterFunc(ctx, func() { _ = c.SetReadDeadline(time.Now()) }) // stops reading; the current answer is still sent
 			defer stop()
-			serveOne(ctx, c, key, answer)
+			serveOne(ctx, c, name, key, answer)
 		})
 	}
 }
 
 // serveOne answers one request. It ignores write errors, since the client may have
 // disconnected.
-func serveOne(ctx context.Context, c net.Conn, key Key, answer func(context.Context, json.RawMessage) (any, error)) {
-	nonce := rand.Text()
-	if _, err := io.WriteString(c, nonce+"\n"); err != nil {
+func serveOne(ctx context.Context, c io.ReadWriter, name string, key Key, answer func(context.Context, json.RawMessage) (any, error)) {
+	x := exchange{name: name, helper: rand.Text()}
+	if _, err := io.WriteString(c, x.helper+"\n"); err != nil {
 		return
 	}
 	s := bufio.NewScanner(c)
@@ -125,7 +128,10 @@ func serveOne(ctx context.Context, c net.Conn, key Key, answer func(context.Cont
 	if !s.Scan() {
 		return
 	}
-	body, err := key.open(toSide, nonce, s.Bytes())
+	if x.agent = s.Text(); !s.Scan() {
+		return
+	}
+	body, err := key.open(toSide, x, s.Bytes())
 	if err != nil {
 		return
 	}
@@ -138,7 +144,7 @@ func serveOne(ctx context.Context, c net.Conn, key Key, answer func(context.Cont
 		a.Error = err.Error()
 	}
 	if b, err := json.Marshal(a); err == nil {
-		_ = key.write(c, fromSide, nonce, b)
+		_ = key.write(c, fromSide, x, b)
 	}
 }
 
@@ -159,14 +165,17 @@ func forward(ctx context.Context, name string, key Key, body json.RawMessage) (j
 	if !s.Scan() {
 		return nil, errors.Join(errNoAnswer, s.Err())
 	}
-	nonce := s.Text()
-	if err := key.write(c, toSide, nonce, body); err != nil {
+	x := exchange{name: name, helper: s.Text(), agent: rand.Text()}
+	if _, err := io.WriteString(c, x.agent+"\n"); err != nil {
+		return nil, err
+	}
+	if err := key.write(c, toSide, x, body); err != nil {
 		return nil, err
 	}
 	if !s.Scan() {
 		return nil, errors.Join(errNoAnswer, s.Err())
 	}
-	b, err := key.open(fromSide, nonce, s.Bytes())
+	b, err := key.open(fromSide, x, s.Bytes())
 	if err != nil {
 		return nil, fmt.Errorf("another process answers at the port of %s: %w", name, err)
 	}

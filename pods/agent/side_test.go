@@ -12,7 +12,6 @@ import (
 	"runtime"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 )
@@ -64,7 +63,8 @@ func TestSideServesOnlyItsAgent(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	_ = Key("right").write(c, toSide, "an older nonce", []byte(`{}`))
+	fmt.Fprintln(c, "nonce")
+	_ = Key("right").write(c, toSide, exchange{name, "an older nonce", "nonce"}, []byte(`{}`))
 	if b, _ := io.ReadAll(c); strings.Count(string(b), "\n") > 1 || served.Load() != 1 {
 		t.Errorf("a repeated request was served: %s", b)
 	}
@@ -85,29 +85,59 @@ func TestSideServesBesideIdleConnections(t *testing.T) {
 
 // A process that took the name first cannot answer for the one that is meant.
 func TestForwardRefusesAnotherListener(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("needs sockets without a file")
-	}
-	name := SideName(t.Name(), fmt.Sprint(os.Getpid()))
+	key := Key("right")
+	other, served := begin(t, key)
+	name := other + "/taken"
 	l, err := net.Listen("unix", name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	go func() {
-		c, err := l.Accept()
-		if err != nil {
-			return
-		}
-		defer c.Close()
-		_, _ = io.WriteString(c, "nonce\n")
-		line, err := bufio.NewReader(c).ReadString('\n')
-		if err == nil {
-			_, _ = io.WriteString(c, line) // the only message with a valid code that it has
-		}
-	}()
-	_, err = forward(t.Context(), name, Key("right"), json.RawMessage(`{}`))
-	if err == nil || errors.Is(err, syscall.ECONNREFUSED) || !strings.Contains(err.Error(), "another process answers") {
-		t.Errorf("the answer was accepted: %v", err)
+	request := func(c net.Conn) string {
+		fmt.Fprintln(c, "nonce")
+		lines := bufio.NewScanner(c)
+		_ = lines.Scan() && lines.Scan()
+		return lines.Text()
 	}
+	for attack, answer := range map[string]func(net.Conn){
+		"the request itself": func(c net.Conn) { fmt.Fprintln(c, request(c)) },
+		"an older answer": func(c net.Conn) {
+			request(c)
+			_ = key.write(c, fromSide, exchange{name, "nonce", "an older nonce"}, []byte(`{}`))
+		},
+		"the answer of another helper": func(c net.Conn) {
+			if helper, err := net.Dial("unix", other); err == nil {
+				defer helper.Close()
+				go func() { _, _ = io.Copy(helper, c) }()
+				_, _ = io.Copy(c, helper)
+				fmt.Fprintln(c, "{}")
+			}
+		},
+	} {
+		go func() {
+			if c, err := l.Accept(); err == nil {
+				defer c.Close()
+				answer(c)
+			}
+		}()
+		_, err = forward(t.Context(), name, key, json.RawMessage(`{}`))
+		if err == nil || !strings.Contains(err.Error(), "another process answers") || served.Load() > 0 {
+			t.Errorf("%s: %v; the other helper served %d requests", attack, err, served.Load())
+		}
+	}
+}
+
+// FuzzSide checks that a helper serves nothing that the system under test can send.
+func FuzzSide(f *testing.F) {
+	f.Add("nonce\n" + `{"body":"e30=","mac":""}` + "\n")
+	f.Fuzz(func(t *testing.T, lines string) {
+		c := struct {
+			io.Reader
+			io.Writer
+		}{strings.NewReader(lines), io.Discard}
+		serveOne(t.Context(), c, "name", Key("right"), func(_ context.Context, body json.RawMessage) (any, error) {
+			t.Errorf("%q was served", body)
+			return body, nil
+		})
+	})
 }
