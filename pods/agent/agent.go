@@ -207,7 +207,7 @@ func (a *Agent) do(q Request, r *Response) error {
 		if a.on != nil {
 			return a.meet()
 		}
-		return enclose(a.probe.harnessAddr(), q.Addrs)
+		return enclose(a.probe.harnessAddr(), q.Addrs, a.rules != nil)
 	case OpCut:
 		a.put(q.ID, fault{in: a.resolve(q.In), out: a.resolve(q.Out)})
 	case OpShape:

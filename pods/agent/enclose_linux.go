@@ -6,12 +6,15 @@ import (
 	"net"
 	"net/netip"
 
+	"github.com/google/nftables"
+	"github.com/google/nftables/binaryutil"
+	"github.com/google/nftables/expr"
 	"github.com/vishvananda/netlink"
 )
 
 // enclose removes the node's routes to other networks. The system can then reach only its own
-// network, the other nodes and the harness.
-func enclose(harness netip.Addr, peers []string) error {
+// network, the other nodes and the harness. canFilter is whether the kernel has nf_tables.
+func enclose(harness netip.Addr, peers []string, canFilter bool) error {
 	if !harness.IsValid() {
 		return errors.New(NoHarness)
 	}
@@ -36,10 +39,42 @@ func enclose(harness netip.Addr, peers []string) error {
 	for _, r := range kept {
 		err = errors.Join(err, netlink.RouteReplace(&r))
 	}
+	if err == nil && canFilter {
+		err = dropUnrouted()
+	}
 	if err != nil {
 		return fmt.Errorf("cannot block the routes to other networks: %w", err)
 	}
 	return nil
+}
+
+// dropUnrouted drops outgoing IPv4 packets to addresses that have no route. A socket that is bound to
+// a device needs none, and a machine that acts as an ARP proxy would forward its packets.
+func dropUnrouted() error {
+	const loopback = 1 // index of this device in every namespace
+	routes, err := netlink.RouteList(nil, netlink.FAMILY_V4)
+	if err != nil {
+		return err
+	}
+	var conn nftables.Conn
+	table := conn.AddTable(&nftables.Table{Family: nftables.TableFamilyIPv4, Name: tableName + "-enclosure"})
+	chain := conn.AddChain(&nftables.Chain{
+		Name: "out", Table: table, Type: nftables.ChainTypeFilter,
+		Hooknum: nftables.ChainHookOutput, Priority: nftables.ChainPriorityFilter, Policy: new(nftables.ChainPolicyDrop),
+	})
+	conn.FlushChain(chain)
+	accept := func(condition ...expr.Any) {
+		conn.AddRule(&nftables.Rule{Table: table, Chain: chain, Exprs: append(condition, &expr.Verdict{Kind: expr.VerdictAccept})})
+	}
+	for _, r := range routes {
+		accept(
+			&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: uint32(destination), Len: 4},
+			&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: 4, Mask: r.Dst.Mask, Xor: make([]byte, 4)},
+			&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: r.Dst.IP.To4()},
+		)
+	}
+	accept(&expr.Meta{Key: expr.MetaKeyOIF, Register: 1}, &expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: binaryutil.NativeEndian.PutUint32(loopback)})
+	return conn.Flush()
 }
 
 // routeTo returns the most specific route to an IPv4 address, or an empty route.

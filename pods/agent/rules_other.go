@@ -12,6 +12,6 @@ func newRules(*Machine) (rules, error) {
 	return nil, errors.New("the network agent runs on Linux only")
 }
 
-func enclose(netip.Addr, []string) error { return errors.New(NoHarness) }
+func enclose(netip.Addr, []string, bool) error { return errors.New(NoHarness) }
 
 func enlargeBuffer(*net.UDPConn) {}
