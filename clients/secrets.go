@@ -3,6 +3,7 @@ package clients
 import (
 	"context"
 	"encoding/base64"
+	"fmt"
 	"strings"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -48,38 +49,45 @@ func (c concealed) Error() string { return c.text }
 // Unwrap returns the original error, whose type says whether the operation had an effect.
 func (c concealed) Unwrap() error { return c.error }
 
-// Concealing returns the same system, but removes secrets from all its errors.
+// Maximum numbers of characters in a system's version and in its errors.
+const maxVersion, maxError = 100, 16 << 10
+
+// Concealing returns the same system, but removes secrets from its version and its errors. It also
+// shortens them, since a server could otherwise make the files of a run too large to be read.
 func (s System) Concealing(secrets []string) System {
-	if secrets == nil {
-		return s
+	brief := func(err error) error {
+		if err = Conceal(secrets, err); err == nil || len(err.Error()) <= maxError {
+			return err
+		}
+		return concealed{err, fmt.Sprintf("%.*s…", maxError, err.Error())}
 	}
 	if f := s.Init; f != nil {
 		s.Init = func(ctx context.Context, c cluster.Cluster, o options.Values) error {
-			return Conceal(secrets, f(ctx, c, o))
+			return brief(f(ctx, c, o))
 		}
 	}
 	if f := s.Ready; f != nil {
-		s.Ready = func(ctx context.Context, t Target) error { return Conceal(secrets, f(ctx, t)) }
+		s.Ready = func(ctx context.Context, t Target) error { return brief(f(ctx, t)) }
 	}
 	if f := s.Clean; f != nil {
-		s.Clean = func(ctx context.Context, t Target, space string) error { return Conceal(secrets, f(ctx, t, space)) }
+		s.Clean = func(ctx context.Context, t Target, space string) error { return brief(f(ctx, t, space)) }
 	}
 	if f := s.Version; f != nil {
 		s.Version = func(ctx context.Context, t Target) (string, error) {
 			v, err := f(ctx, t)
-			return Without(secrets, v), Conceal(secrets, err)
+			return fmt.Sprintf("%.*s", maxVersion, Without(secrets, v)), brief(err)
 		}
 	}
 	if f := s.Leader; f != nil {
 		s.Leader = func(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, o options.Values) (string, error) {
 			name, err := f(ctx, c, rt, o)
-			return name, Conceal(secrets, err)
+			return name, brief(err)
 		}
 	}
 	open := s.Open
 	s.Open = func(ctx context.Context, t Target) (Client, error) {
 		c, err := open(ctx, t)
-		return c, Conceal(secrets, err)
+		return c, brief(err)
 	}
 	return s
 }

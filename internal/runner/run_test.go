@@ -232,6 +232,23 @@ func TestRedirected(t *testing.T) {
 	}
 }
 
+func TestLongVersionsAndErrorsAreShort(t *testing.T) {
+	long := strings.Repeat("<", 1<<20)
+	res, _, err := inVirtualTime(t, &memory{latency: time.Millisecond}, func(x *runner.Test) {
+		x.Record.Version, x.Time = "", time.Second
+		x.System.Version = func(context.Context, clients.Target) (string, error) { return long, nil }
+	})
+	if err != nil || len(res.Version) != 100 {
+		t.Errorf("a version of %d bytes, %v", len(res.Version), err)
+	}
+	_, _, err = inVirtualTime(t, &memory{}, func(x *runner.Test) {
+		x.System.Ready = func(context.Context, clients.Target) error { return errors.New(long) }
+	})
+	if err == nil || len(err.Error()) > 100<<10 {
+		t.Errorf("want a short error, got %.100v", err)
+	}
+}
+
 // TestVersionIsAsked checks that the nodes report their version if the caller does not know it.
 func TestVersionIsAsked(t *testing.T) {
 	for chosen, want := range map[string]string{"": "3.9.6", "3.8.0": "3.8.0"} {
