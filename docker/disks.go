@@ -2,8 +2,11 @@ package docker
 
 import (
 	"archive/tar"
+	"bytes"
 	"context"
+	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -105,11 +108,16 @@ func (c *Cluster) checkMounts(ctx context.Context, id string) error {
 		return err
 	}
 	paths := []string{"/etc/hosts", "/etc/hostname", "/etc/resolv.conf"} // mounted by the engine itself
+	parents := map[string]bool{}
 	for _, m := range in.Container.Mounts {
 		if ambiguous(m.Destination) {
 			return fmt.Errorf("the image has a volume at %.100q; --nemesis disk needs absolute paths outside of /proc, /sys, /dev and faultline's folders", m.Destination)
 		}
 		paths = append(paths, m.Destination)
+		// A container can move the folders above a volume, but not the volume's own folder.
+		if dir := path.Dir(m.Destination); dir != "/" || in.Container.State.Status == container.StateCreated {
+			parents[dir] = true
+		}
 	}
 	seen := map[string]bool{"/": true}
 	for _, mounted := range paths {
@@ -122,6 +130,39 @@ func (c *Cluster) checkMounts(ctx context.Context, id string) error {
 			if r.Stat.Mode&os.ModeSymlink != 0 {
 				return fmt.Errorf("%s is a symbolic link in the image, in the path of the mount %s; --nemesis disk does not support such images", dir, mounted)
 			}
+		}
+	}
+	return c.checkUncovered(ctx, id, slices.Sorted(maps.Keys(parents)))
+}
+
+// checkUncovered returns an error if a volume covers one of the folders. The engine mounts volumes
+// before it looks at a path, so a volume could hide links, even the one through which it was mounted.
+//
+// The function creates an empty file in each folder. The engine's list of changes contains that file
+// only if the file is outside of all volumes, and its path has no link.
+func (c *Cluster) checkUncovered(ctx context.Context, id string, folders []string) (err error) {
+	if len(folders) == 0 {
+		return nil
+	}
+	var b bytes.Buffer
+	archive, files := tar.NewWriter(&b), make([]string, len(folders))
+	for i, dir := range folders {
+		files[i] = path.Join(dir, ".faultline-"+rand.Text())
+		err = errors.Join(err, archive.WriteHeader(&tar.Header{Name: files[i][1:], Mode: 0o444}))
+	}
+	if err := errors.Join(err, archive.Close()); err != nil {
+		return err
+	}
+	if _, err := c.engine.CopyToContainer(ctx, id, client.CopyToContainerOptions{DestinationPath: "/", Content: &b}); err != nil {
+		return fmt.Errorf("cannot check the paths of the image's volumes: %w", err)
+	}
+	diff, err := c.engine.ContainerDiff(ctx, id, client.ContainerDiffOptions{})
+	if err != nil {
+		return fmt.Errorf("cannot check the paths of the image's volumes: %w", err)
+	}
+	for _, file := range files {
+		if !slices.Contains(diff.Changes, container.FilesystemChange{Kind: container.ChangeAdd, Path: file}) {
+			return fmt.Errorf("a volume of the image covers %.100q, which is in the path of a volume; --nemesis disk does not support such images", path.Dir(file))
 		}
 	}
 	return nil
@@ -142,6 +183,7 @@ func letMount(h *container.HostConfig) {
 	h.CapAdd = append(h.CapAdd, "SYS_ADMIN")
 	h.Devices = append(h.Devices, container.DeviceMapping{PathOnHost: fuse, PathInContainer: fuse, CgroupPermissions: "rwm"})
 	h.SecurityOpt = append(h.SecurityOpt, "apparmor=unconfined") // Docker's profile forbids mounts
+	h.SecurityOpt = append(h.SecurityOpt, "no-new-privileges")   // setuid programs must not get SYS_ADMIN
 }
 
 // program returns a container's command: the one in its spec, or else the one of its image.

@@ -23,7 +23,7 @@ func TestVolumesCoverNoSupervisor(t *testing.T) {
 			if strings.HasSuffix(r.URL.Path, "/archive") {
 				w.WriteHeader(http.StatusNotFound)
 			}
-			fmt.Fprintf(w, `{"Mounts": [{"Destination": %q}]}`, volume)
+			fmt.Fprintf(w, `{"State": {"Status": "exited"}, "Mounts": [{"Destination": %q}]}`, volume)
 		}))
 		engine, err := client.New(client.WithHost("tcp://" + server.Listener.Addr().String()))
 		if err != nil {

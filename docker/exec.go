@@ -23,18 +23,20 @@ func (c *Cluster) Exec(ctx context.Context, node string, command []string) (stri
 	if len(containers) == 0 {
 		return "", fmt.Errorf("docker: %s runs no system", node)
 	}
+	how := client.ExecCreateOptions{Cmd: command, AttachStdout: true, AttachStderr: true}
 	if c.cfg.Disks && containers[0].Data != "" { // the engine would give the image's program SYS_ADMIN
-		command = append([]string{pods.Binary, "agent", "confine", "--"}, command...)
+		how.Cmd = append([]string{pods.Binary, "agent", "confine", "--"}, command...)
+		how.User = "0" // the system could give a name another ID in /etc/passwd, and then trace the process
 	}
-	output, err := c.exec(ctx, p.id(containers[0].Name), command)
+	output, err := c.exec(ctx, p.id(containers[0].Name), how)
 	if err != nil {
 		err = fmt.Errorf("docker: the command on %s failed: %w", node, err)
 	}
 	return string(output), err
 }
 
-func (c *Cluster) exec(ctx context.Context, container string, command []string) ([]byte, error) {
-	created, err := c.engine.ExecCreate(ctx, container, client.ExecCreateOptions{Cmd: command, AttachStdout: true, AttachStderr: true})
+func (c *Cluster) exec(ctx context.Context, container string, how client.ExecCreateOptions) ([]byte, error) {
+	created, err := c.engine.ExecCreate(ctx, container, how)
 	if err != nil {
 		return nil, err
 	}

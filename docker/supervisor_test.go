@@ -3,6 +3,7 @@ package docker_test
 import (
 	"archive/tar"
 	"bytes"
+	"context"
 	"errors"
 	"path"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/clients/redis"
 	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/pods"
 )
 
 // A system cannot replace the program that supervises its disk, whose rights it does not have.
@@ -30,7 +32,7 @@ func TestIntegrationSupervisorIsProtected(t *testing.T) {
 		}
 		image = in.Container.Config.Image
 		program := in.Container.Path
-		err = put(t, engine, i.ID, path.Dir(program), tar.Header{Name: path.Base(program), Mode: 0o755})
+		err = put(t, engine, i.ID, path.Dir(program), tar.Header{Name: path.Base(program), Mode: 0o755}, "")
 		if err == nil {
 			t.Errorf("%s was replaced in the system's container", program)
 		}
@@ -41,46 +43,89 @@ func TestIntegrationSupervisorIsProtected(t *testing.T) {
 		t.Errorf("a command printed %q, want %q; %v", out, want, err)
 	}
 
-	// An image with a volume behind a link, to have its own files mounted over the supervisor.
-	const hostile = "faultline-test/hostile"
-	made, err := engine.ContainerCreate(t.Context(), client.ContainerCreateOptions{Image: image})
+	link := tar.Header{Name: "a", Typeflag: tar.TypeSymlink, Linkname: pods.BinaryDir}
+	for name, tc := range map[string]struct {
+		changes         []string
+		files           []tar.Header
+		script, refusal string // the script runs before a restart
+	}{
+		"a link": {changes: []string{"VOLUME /a"}, files: []tar.Header{link}, refusal: "/a is a symbolic link"},
+		"a link that hides itself": {
+			changes: []string{"VOLUME /a/b"}, script: "mv /a /old && mkdir /a && ln -s /a /a/b", refusal: `covers "/a"`,
+		},
+		"nested volumes": {changes: []string{"VOLUME /a /a/b"}, refusal: `covers "/a"`},
+		"volumes of official images, and a user that changes": {
+			changes: []string{
+				"VOLUME /data /datalog /logs /var/lib/postgresql/data /var/lib/mysql /var/lib/cassandra",
+				"VOLUME /etc/kafka/secrets /mnt/shared/config /var/lib/kafka/data", "USER root",
+			},
+			script: "echo root:x:7:7::/: >/etc/passwd",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ctx, changed := t.Context(), derive(t, engine, image, tc.changes, tc.files)
+			other, err := docker.New(docker.Config{Nodes: dockertest.Names(1), Ports: s.Ports, Pod: s.Pod, Options: opts, Image: changed, Disks: true})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err = other.Up(ctx); err == nil {
+				for _, script := range []string{tc.script, "true"} {
+					if out, err := other.Exec(ctx, "n1", []string{"sh", "-c", script}); err != nil {
+						t.Errorf("%s: %v: %s", script, err, out)
+					}
+				}
+				err = errors.Join(other.Kill(ctx, "n1"), other.Start(ctx, "n1"))
+			}
+			if (err == nil) != (tc.refusal == "") || err != nil && !strings.Contains(err.Error(), tc.refusal) {
+				t.Errorf("got %v, want %q", err, tc.refusal)
+			}
+			if err := other.Down(ctx); err != nil {
+				t.Error(err)
+			}
+			dockertest.Clean(t, engine, other.RunID())
+		})
+	}
+}
+
+// derive returns a changed copy of an image, which exists until the test ends.
+func derive(t *testing.T, engine *client.Client, image string, changes []string, files []tar.Header) string {
+	t.Helper()
+	const name = "faultline-test/hostile"
+	ctx := context.WithoutCancel(t.Context())
+	made, err := engine.ContainerCreate(ctx, client.ContainerCreateOptions{Image: image})
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = put(t, engine, made.ID, "/", tar.Header{Name: "innocent", Typeflag: tar.TypeSymlink, Linkname: "/.faultline-supervisor"})
-	if err == nil {
-		_, err = engine.ContainerCommit(t.Context(), made.ID, client.ContainerCommitOptions{Reference: hostile, Changes: []string{"VOLUME /innocent"}})
+	err = put(t, engine, made.ID, "/etc", tar.Header{Name: "passwd", Mode: 0o644}, "root:x:0:0::/:\n")
+	for _, h := range files {
+		err = errors.Join(err, put(t, engine, made.ID, "/", h, ""))
 	}
-	_, e := engine.ContainerRemove(t.Context(), made.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+	if err == nil {
+		_, err = engine.ContainerCommit(ctx, made.ID, client.ContainerCommitOptions{Reference: name, Changes: changes})
+	}
+	_, e := engine.ContainerRemove(ctx, made.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 	if err = errors.Join(err, e); err != nil {
 		t.Fatal(err)
 	}
-	defer func() {
-		if _, err := engine.ImageRemove(t.Context(), hostile, client.ImageRemoveOptions{Force: true}); err != nil {
+	t.Cleanup(func() {
+		if _, err := engine.ImageRemove(ctx, name, client.ImageRemoveOptions{Force: true}); err != nil {
 			t.Error(err)
 		}
-	}()
-	other, err := docker.New(docker.Config{Nodes: dockertest.Names(1), Ports: s.Ports, Pod: s.Pod, Options: opts, Image: hostile, Disks: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := other.Up(t.Context()); err == nil || !strings.Contains(err.Error(), "/innocent is a symbolic link") {
-		t.Errorf("an image with a volume behind a link: %v", err)
-	}
-	if err := other.Down(t.Context()); err != nil {
-		t.Error(err)
-	}
-	dockertest.Clean(t, engine, other.RunID())
+	})
+	return name
 }
 
-// put writes an empty file or a link into a container.
-func put(t *testing.T, engine *client.Client, id, dir string, h tar.Header) error {
+// put writes a file or a link into a container.
+func put(t *testing.T, engine *client.Client, id, dir string, h tar.Header, content string) error {
 	t.Helper()
 	var b bytes.Buffer
 	w := tar.NewWriter(&b)
-	if err := errors.Join(w.WriteHeader(&h), w.Close()); err != nil {
+	h.Size = int64(len(content))
+	_ = w.WriteHeader(&h) // Write and Close report a failure
+	_, err := w.Write([]byte(content))
+	if err := errors.Join(err, w.Close()); err != nil {
 		t.Fatal(err)
 	}
-	_, err := engine.CopyToContainer(t.Context(), id, client.CopyToContainerOptions{DestinationPath: dir, Content: &b})
+	_, err = engine.CopyToContainer(t.Context(), id, client.CopyToContainerOptions{DestinationPath: dir, Content: &b})
 	return err
 }

@@ -62,6 +62,7 @@ grep -E '^(Cap(Prm|Eff|Bnd)|NoNewPrivs|Seccomp):' /proc/self/status
 unshare -U true 2>/dev/null && echo "a user namespace"
 unshare -m true 2>/dev/null && echo "a mount namespace"
 mount -t tmpfs none /mnt 2>/dev/null && echo "a mount"
+dmesg -S >/dev/null 2>&1 && echo "the kernel's log"
 (sleep 0 & wait) && echo children`
 	p, err := startConfined("/bin/sh", []string{"sh", "-c", script, hidden}, hidden, &os.ProcAttr{Files: []*os.File{nil, w, w}})
 	if err != nil {
@@ -90,7 +91,7 @@ mount -t tmpfs none /mnt 2>/dev/null && echo "a mount"
 	}
 	for _, got := range []string{
 		"a user namespace", "a mount namespace", "a mount", "the hidden file", "the hidden folder", "an unmount",
-		"the supervisor's files", "the supervisor's environment", "a thread's environment",
+		"the supervisor's files", "the supervisor's environment", "a thread's environment", "the kernel's log",
 	} {
 		if _, ok := seen[got]; ok {
 			t.Errorf("it got %s", got)
