@@ -71,16 +71,15 @@ type Anomaly struct {
 	// Name is the usual name of the anomaly: stale-read, lost-write, double-hold, …
 	Name string `json:"name"`
 	Key  string `json:"key"`
-	// Ops is the witness: a few operations that no correct system can produce together. Ops
-	// contains the indexes of their invocations in the history, in ascending order.
+	// Ops is the witness: a few operations that no correct system can produce together. Each is
+	// identified by the event index of its invocation, in ascending order.
 	Ops []int `json:"ops"`
 	// Explain says in a sentence or two why the witness is impossible.
 	Explain string `json:"explain"`
 	// Time is when the violation became provable, measured from the start of the run.
 	Time time.Duration `json:"time_ns,omitempty"`
-	// Forces lists pairs of operations in the witness. The first operation of a pair must come
-	// before the second. The numbers are the indexes of their invocations. Reports draw an arrow
-	// for each pair.
+	// Forces lists ordering constraints within the witness: {a, b} means that operation a must
+	// precede operation b. Both are event indexes, as in Ops. Reports draw an arrow for each pair.
 	Forces [][2]int `json:"forces,omitempty"`
 	// Edges form a cycle of transactions. Each transaction must come before the next.
 	Edges []Edge `json:"edges,omitempty"`
@@ -119,17 +118,17 @@ type Result struct {
 	Verdict Verdict `json:"verdict"`
 	// Anomalies describes the first few anomalies of each name.
 	Anomalies []Anomaly `json:"anomalies,omitempty"`
-	// Totals is the number of anomalies by name. If a name is missing, Anomalies contains all
-	// anomalies with this name.
+	// Totals counts the anomalies by name. A name may be omitted if Anomalies lists all its
+	// occurrences.
 	Totals    map[string]Total `json:"totals,omitempty"`
 	Reason    string           `json:"reason,omitempty"` // why the verdict is unknown, or what was not checked
 	Ops       int              `json:"ops"`              // number of operations checked
 	Duration  time.Duration    `json:"duration_ns"`
 	PeakBytes int64            `json:"peak_bytes"` // peak memory of the check, without the history
-	// Figures are measured numbers. Their names contain the unit: lost_updates_percent,
+	// Figures are the checker's metrics. Their names include the unit: lost_updates_percent,
 	// stale_ms_p99, …
 	Figures map[string]float64 `json:"figures,omitempty"`
-	// Detail holds additional data for reports. It must be possible to encode it as JSON.
+	// Detail holds additional data for reports. It must be JSON-encodable.
 	Detail any `json:"detail,omitempty"`
 }
 
@@ -174,7 +173,7 @@ type Checker interface {
 // Budget holds the limits for all checkers of a run together; zero means no limit.
 type Budget struct {
 	Time   time.Duration
-	Memory int64 // bytes beyond the loaded history
+	Memory int64 // in bytes, not counting the loaded history
 }
 
 // Func returns a Checker with the given name that calls check. It shortens long texts in the

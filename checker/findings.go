@@ -9,7 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// MaxAnomalies is the default number of anomalies of each name that a checker describes.
+// MaxAnomalies is the default limit on how many anomalies a checker describes per anomaly name.
 const MaxAnomalies = 16
 
 // Findings collects the anomalies that a checker finds. It counts all of them and describes the
@@ -17,7 +17,7 @@ const MaxAnomalies = 16
 type Findings struct {
 	Result
 
-	ctx       context.Context //nolint:containedctx // the check's own
+	ctx       context.Context //nolint:containedctx // a Findings lives only during one check
 	steps     int
 	h         *history.History
 	limit     int
@@ -25,10 +25,9 @@ type Findings struct {
 	keys      map[[2]string]bool // pairs of anomaly name and key that were counted already
 }
 
-// Find begins a check of h. engine is the name of the algorithm. limit is the number of anomalies
-// of each name that the result describes; 0 means MaxAnomalies. The result always contains the
-// given figures, even if they are 0. If h has no operations, Find returns false, and the caller
-// must return Findings.Done().
+// Find begins a check of h. engine is the name of the algorithm. limit is the maximum number of
+// anomalies to describe per name; 0 means MaxAnomalies. The named figures are initialized to 0. If
+// h has no operations, Find returns false, and the caller must return Findings.Done().
 func Find(ctx context.Context, h *history.History, engine string, limit int, figures ...string) (*Findings, bool) {
 	f := &Findings{ctx: ctx, h: h, limit: limit, described: map[string]int{}, keys: map[[2]string]bool{}}
 	if limit == 0 {
@@ -45,24 +44,24 @@ func Find(ctx context.Context, h *history.History, engine string, limit int, fig
 	return f, true
 }
 
-// Unknown says why the check is incomplete. It changes the verdict Valid to Unknown. The verdict
-// Invalid stays, because the anomalies that were found are proven.
+// Unknown marks the check as incomplete and records why. A Valid verdict becomes Unknown. An
+// Invalid verdict stands, because its anomalies are already proven.
 func (f *Findings) Unknown(why string) { f.Verdict, f.Reason = Merge(f.Verdict, Unknown), why }
 
-// stepsMost is the number of steps after which Step checks the context again.
-const stepsMost = 1 << 10
+// stepsPerPoll is the number of Step calls between checks of the context.
+const stepsPerPoll = 1 << 10
 
-// Step ends the check if its context is done. The checker's result then contains the anomalies that
-// were found so far. This works only in checkers made with Func. Every loop over the history must
-// call Step, in the goroutine that runs the check.
+// Step aborts the check, by panicking, if its context is done. The checker's result then contains
+// the anomalies that were found so far. Use it only in checkers made with Func, which recovers the
+// panic. Every loop over the history must call Step, in the goroutine that runs the check.
 func (f *Findings) Step() {
-	if f.steps%stepsMost == 0 && f.ctx.Err() != nil {
+	if f.steps%stepsPerPoll == 0 && f.ctx.Err() != nil {
 		panic(stopped{f})
 	}
 	f.steps++
 }
 
-// stopped is the value of the panic with which Step ends a check.
+// stopped is the panic value that Step uses to abort a check.
 type stopped struct{ so *Findings }
 
 // untilStopped returns the result of check. If Step has ended the check early, the result contains
@@ -99,8 +98,9 @@ func (f *Findings) Count(name, key string, n int) {
 // name. The caller can then use Count instead of Add.
 func (f *Findings) Enough(name string) bool { return f.described[name] >= f.limit }
 
-// Add counts an anomaly. The result also describes it if Enough(a.Name) is false. ops are the
-// operations that prove the anomaly, in any order. Duplicates and negative numbers are ignored.
+// Add counts an anomaly and, unless the limit for its name is reached, includes it in the result.
+// ops are the operations that prove the anomaly, in any order. Duplicates and negative numbers are
+// ignored.
 func (f *Findings) Add(a Anomaly, ops ...int) {
 	f.Count(a.Name, a.Key, 1)
 	if f.described[a.Name]++; f.described[a.Name] > f.limit {

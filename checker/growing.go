@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	// The history is checked again when it has grown by 1/growShare, and by at least growLeast
+	// The history is checked again when it has grown by 1/growShare, and by at least minGrowth
 	// events. So all checks together take about five times as long as the last one.
-	growLeast = 200
+	minGrowth = 200
 	growShare = 4
 	// growTimeout limits the duration of one check, because the run has to wait for it.
 	growTimeout = 2 * time.Second
 
-	broken = -1 // value of next after an invalid event: do not check again
+	broken = -1 // sentinel: an event was invalid, so stop checking
 )
 
 // Growing returns a function that checks a history during the run. Call it with each event, in
@@ -25,7 +25,7 @@ const (
 // concurrent use.
 func Growing(ctx context.Context, checkers []Checker) func(history.Event) error {
 	var b history.Builder
-	n, next := 0, growLeast
+	n, next := 0, minGrowth
 	return func(op history.Event) error {
 		op.Index = n
 		if next == broken || b.Add(op) != nil {
@@ -35,7 +35,7 @@ func Growing(ctx context.Context, checkers []Checker) func(history.Event) error 
 		if n++; n < next {
 			return nil
 		}
-		next = n + max(growLeast, n/growShare)
+		next = n + max(minGrowth, n/growShare)
 		return firstViolation(ctx, checkers, b.History(false))
 	}
 }

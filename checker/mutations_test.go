@@ -21,8 +21,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// mutationTarget is a checker under test. rate is the minimum fraction that it must detect of the
-// mutants that brute force finds impossible.
+// mutationTarget is a checker under test. rate is the minimum fraction of invalid mutants that it
+// must detect. Brute force decides which mutants are invalid.
 type mutationTarget struct {
 	name, model string
 	checker     checker.Checker

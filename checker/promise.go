@@ -8,18 +8,17 @@ import (
 
 // Promise describes what a system guarantees with the options of a run. Checkers need it to tell
 // violations from permitted behavior. Example: a lock that expires may be given to a second client
-// after its lifetime. A Promise is stored in test.json, so that a later check uses the same rules.
+// after its lease ends. A Promise is stored in test.json, so that a later check uses the same
+// rules.
 type Promise struct {
 	// Lock is the guarantee of a lock: exclusion, exclusion-within-lease or fenced-data.
 	Lock string `json:"lock,omitempty"`
-	// NotEarly means that no value expires before the end of its lifetime. NotLate means that no
-	// value expires after the end of its lifetime. A value may still expire too early or too late
-	// by at most Tolerance.
+	// NotEarly means that values never expire before their TTL. NotLate means that they never
+	// outlive it. Both allow an error of up to Tolerance.
 	NotEarly  bool          `json:"expires_not_early,omitempty"`
 	NotLate   bool          `json:"expires_not_late,omitempty"`
 	Tolerance time.Duration `json:"expiry_tolerance_ns,omitempty"`
-	// Clocks is the largest difference between the nodes' clocks for which the guarantees hold. 0
-	// means that they hold for any difference.
+	// Clocks is the maximum clock skew under which the guarantees hold; 0 means unlimited.
 	Clocks time.Duration `json:"clocks_ns,omitempty"`
 	// Level is the isolation level of transactions, such as serializable.
 	Level string `json:"level,omitempty"`

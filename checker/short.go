@@ -28,8 +28,7 @@ func Short(text string) string {
 	return middle(string(short), maxText)
 }
 
-// middle omits the middle of a text, so that the result is not longer than the given number of
-// bytes.
+// middle shortens text to the given number of bytes by replacing its middle with "…".
 func middle(text string, most int) string {
 	if len(text) <= most {
 		return text

@@ -62,7 +62,7 @@ func of(t *testing.T, o object) *history.History {
 	return b.History(true)
 }
 
-// ending is a context that ends when it is looked at for the last time.
+// ending is a context that expires after it has been polled a given number of times.
 type ending struct {
 	context.Context //nolint:containedctx // it is one
 
@@ -159,7 +159,7 @@ func TestCheckersEndWithTheirContext(t *testing.T) {
 		t.Run(c.Name(), func(t *testing.T) {
 			t.Parallel()
 			run := func(h *history.History, last int64) (r checker.Result, looks int64) {
-				synctest.Test(t, func(t *testing.T) { // ends when all goroutines have
+				synctest.Test(t, func(t *testing.T) { // returns only after all goroutines have exited
 					ctx := &ending{Context: t.Context(), done: make(chan struct{})}
 					ctx.last.Store(last)
 					r, looks = c.Check(ctx, h), ctx.looks.Load()

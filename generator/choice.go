@@ -126,7 +126,7 @@ func (e eachWorker) of(c Context) eachWorker {
 func (e eachWorker) Next(c Context) (Step, Generator) {
 	e = e.of(c)
 	s, g := e.own[c.Worker].Next(c)
-	e.own[c.Worker] = g // of has copied the slice
+	e.own[c.Worker] = g // safe: e.of copied the slice
 	return s, e
 }
 
@@ -136,8 +136,7 @@ func (e eachWorker) Update(c Context, ev history.Event) Generator {
 	return e
 }
 
-// Reserve gives the first n workers the operations of the generator g. All other workers get the
-// operations of the generator rest.
+// Reserve assigns the first n workers to generator g and all other workers to the second generator.
 func Reserve(n int, g, rest Generator) Generator { return reserve{n, g, rest} }
 
 type reserve struct {
@@ -178,7 +177,7 @@ func (f flipFlop) Next(c Context) (Step, Generator) {
 	case Do:
 		return s, flipFlop{f.b, g}
 	case Wait:
-		s.Early = true // when another worker takes the operation of a, it is the turn of b
+		s.Early = true // if another worker takes a's operation, it becomes b's turn
 		return s, flipFlop{g, f.b}
 	case Done:
 	}
@@ -189,10 +188,10 @@ func (f flipFlop) Update(c Context, e history.Event) Generator {
 	return flipFlop{updated(f.a, c, e), updated(f.b, c, e)}
 }
 
-// Keys returns a generator that uses several keys at the same time. The parameter `active` is the
-// number of these keys: if it is 5, the generator begins with the keys k0 to k4. The call perKey(3)
-// returns the generator for the operations on k3. When the generator of a key has ended, the next
-// unused key replaces this key. If an operation has no Key, Keys sets it.
+// Keys returns a generator that spreads operations over a fixed number of active keys. With 5
+// active keys, it starts with k0 to k4, and perKey(3) supplies the generator for k3. When a key's
+// generator ends, the next unused key takes its place. Operations with an empty Key get the key's
+// name.
 func Keys(active int, perKey func(key int) Generator) Generator {
 	k := keys{make: perKey, next: active}
 	for i := range active {

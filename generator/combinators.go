@@ -43,7 +43,7 @@ func (s sequence) Next(c Context) (Step, Generator) {
 
 func (s sequence) Update(Context, history.Event) Generator { return s }
 
-// Func is a function that is used as a generator. It is called for each operation, and the
+// Func adapts a function to the Generator interface. It is called for each operation, and the
 // generator never ends. The function's result must depend only on its argument.
 type Func func(c Context) history.Event
 
@@ -119,7 +119,7 @@ func updatedAll(gs []Generator, c Context, e history.Event) []Generator {
 	return out
 }
 
-// Concat performs the generators one after the other. When a generator has no more operations for a
+// Concat runs the generators one after the other. When a generator has no more operations for a
 // worker, this worker continues with the next generator, without waiting for other workers.
 func Concat(gs ...Generator) Generator { return concat(gs) }
 
@@ -140,14 +140,14 @@ func (q concat) Next(c Context) (Step, Generator) {
 
 func (q concat) Update(c Context, e history.Event) Generator { return concat(updatedAll(q, c, e)) }
 
-// Phases performs the generators one after the other. Each generator starts when all operations of
-// the previous generator have completed.
+// Phases runs the generators one after the other. Each generator starts when all operations of the
+// previous generator have completed.
 func Phases(gs ...Generator) Generator { return phases{gs: gs} }
 
 type phases struct {
 	gs   []Generator
 	busy int    // number of operations in progress
-	done []bool // by worker: gs[0] has no more operations for it
+	done []bool // per worker: gs[0] has no more operations for it
 }
 
 func (p phases) Next(c Context) (Step, Generator) {
@@ -188,7 +188,7 @@ func (p phases) Update(c Context, e history.Event) Generator {
 	return p
 }
 
-// UntilOK performs g until one of its operations succeeds.
+// UntilOK runs g until one of its operations succeeds.
 func UntilOK(g Generator) Generator { return untilOK{g: g} }
 
 type untilOK struct {

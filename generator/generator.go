@@ -1,6 +1,6 @@
-// Package generator generates the operations of a test. A generator is a value that never changes:
-// Next returns the next operation, and a new generator for the operations after it. So a run can be
-// repeated exactly from its seed (see Simulate).
+// Package generator generates the operations of a test. Generators are immutable: Next returns the
+// next operation, and a new generator for the operations after it. So a run can be repeated exactly
+// from its seed (see Simulate).
 //
 // The design follows jepsen.generator, with one difference: each worker asks for its next operation
 // itself, so there is no scheduler.
@@ -16,14 +16,14 @@ import (
 // Context describes the worker that needs an operation.
 type Context struct {
 	Now time.Duration // since the start of the run
-	// Worker is the number of the worker, 0 to Workers-1. A worker exists during the whole run, but
+	// Worker is the index of the worker, 0 to Workers-1. A worker exists during the whole run, but
 	// its Process can change, for example after a timeout.
 	Worker  int
 	Workers int
-	// Node is the number of the worker's node, 0 to Nodes-1. Nodes is 0 in Simulate.
+	// Node is the index of the worker's node, 0 to Nodes-1. Nodes is 0 in Simulate.
 	Node, Nodes int
 	Process     history.Process
-	// Rand is the run's source of random numbers. Next and Update must not keep it.
+	// Rand is the run's source of random numbers. Next and Update must not retain it.
 	Rand *rand.Rand
 }
 
@@ -33,14 +33,14 @@ type Step struct {
 	// Op is the operation, if Kind is Do. The generator sets F, Key and Value. The caller sets the
 	// other fields.
 	Op history.Event
-	// At is the time at which the worker performs Op. If Kind is Wait, the worker calls Next again
-	// at this time, or after the next event if At is 0.
+	// At is the time when the worker performs Op. If Kind is Wait, the worker calls Next again at
+	// this time, or after the next event if At is 0.
 	At time.Duration
 	// Urgent means that a rate limit must not delay Op. An example is a write while the worker
 	// holds a lock.
 	Urgent bool
-	// Early means that an event of another worker may provide an operation before At. So the worker
-	// does not wait until At, but calls Next again earlier.
+	// Early means that another worker's event may make an operation available before At, so the
+	// worker should call Next again sooner.
 	Early bool
 }
 

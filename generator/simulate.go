@@ -11,7 +11,7 @@ import (
 
 func keyName(n int) string { return "k" + strconv.Itoa(n) }
 
-// Completion simulates an operation. It returns the completion, and the duration of the operation.
+// Completion simulates an operation. It returns the completion event and the operation's latency.
 type Completion func(r *rand.Rand, op history.Event) (history.Event, time.Duration)
 
 // Perfect lets every operation succeed after 10 ns.
@@ -28,8 +28,8 @@ func Imperfect(r *rand.Rand, op history.Event) (history.Event, time.Duration) {
 }
 
 // Simulate performs the operations of g in virtual time, and returns the history. The same seed
-// always gives the same history. The simulation ends when g has no more operations. The parameter
-// limit is the maximum number of events.
+// always gives the same history. The simulation ends when g has no more operations. It also ends
+// after limit events.
 func Simulate(g Generator, workers int, seed uint64, limit int, complete Completion) []history.Event {
 	s := simulation{
 		g: g, workers: workers, complete: complete, limit: limit,

@@ -39,7 +39,7 @@ func (t timeLimit) Update(c Context, e history.Event) Generator {
 	return t
 }
 
-// Extend moves the end of a TimeLimit generator to the given time, even if this generator has
+// Extend moves the deadline of a TimeLimit generator to the given time, even if this generator has
 // already ended. Extend returns all other generators unchanged.
 func Extend(g Generator, until time.Duration) Generator {
 	if t, ok := g.(timeLimit); ok {
@@ -49,11 +49,11 @@ func Extend(g Generator, until time.Duration) Generator {
 	return g
 }
 
-// Stagger starts operations at random intervals. The parameter mean is the average interval between
-// two operations of all workers together.
+// Stagger starts operations at random intervals with the given mean. The intervals apply across all
+// workers, not per worker.
 func Stagger(mean time.Duration, g Generator) Generator { return pace{mean: mean, random: true, g: g} }
 
-// Delay lets all workers together start one operation in each interval of length d.
+// Delay starts one operation every d, across all workers.
 func Delay(d time.Duration, g Generator) Generator { return pace{mean: d, g: g} }
 
 // Rate starts perSecond operations per second on average, at random intervals. 0 means no limit.
@@ -69,12 +69,13 @@ type pace struct {
 	random  bool
 	started bool
 	next    time.Duration   // time of the next free slot
-	slots   []time.Duration // by worker: when its next operation may start; 0 if it has no slot
+	slots   []time.Duration // per worker: when its next operation may start; 0 if it has no slot
 	g       Generator
 }
 
-// Next returns an operation only when the worker's time slot has begun. Before that, it discards
-// the operations of g, since they could be outdated when they start. Urgent operations do not wait.
+// Next returns an operation only when the worker's time slot has begun. Until then, it does not
+// advance the wrapped generator, because an operation chosen early could be outdated by the time it
+// starts. Urgent operations do not wait.
 func (p pace) Next(c Context) (Step, Generator) {
 	s, g := p.g.Next(c)
 	if s.Kind != Do {

@@ -12,15 +12,15 @@ import (
 type Builder struct {
 	h     History
 	open  openOperations
-	index map[string]Value // the Value of each text, array and object, by its JSON
+	index map[string]Value // interned strings, arrays and objects, keyed by their JSON
 	last  time.Duration    // time of the last event
-	now   time.Duration    // the last event's time in the history; see the method order
+	now   time.Duration    // time of the last event, as adjusted by Builder.order
 	tie   tie              // events with the same time as the last event
 	steps steps            // micro-operations of the current event
 }
 
-// openOperations stores the operation in progress for each process, as 1 + its number. 0 means that
-// there is none. The constant ended (-1) means that the process must not invoke another operation.
+// openOperations tracks each process's in-flight operation. An entry is the operation's index plus
+// 1, 0 if the process is idle, or ended (-1) if it may not invoke any more.
 type openOperations struct {
 	low  []int32            // for processes below maxLow
 	high map[Process]*int32 // for all other processes
@@ -32,7 +32,7 @@ const (
 )
 
 func (o *openOperations) of(p Process) *int32 {
-	if uint(p) < uint(len(o.low)) { //nolint:gosec // a negative number becomes a large one
+	if uint(p) < uint(len(o.low)) { //nolint:gosec // a negative p wraps around and fails the check
 		return &o.low[p]
 	}
 	return o.add(p)
@@ -52,12 +52,12 @@ func (o *openOperations) add(p Process) *int32 {
 	return o.high[p]
 }
 
-// tie describes the latest events if their times are equal.
+// tie tracks the most recent group of events that share a timestamp.
 type tie struct {
-	start    time.Duration // their time in the history, unless the method order moved them
+	start    time.Duration // the shared time, before any adjustment by Builder.order
 	first    int           // the first operation that was invoked at this time
 	returned []int32       // the operations that returned at this time
-	mixed    bool          // the method order must not move invocations at this time
+	mixed    bool          // Builder.order must not move invocations at this time
 }
 
 // Add appends the next event. It returns an error for an impossible event, such as a completion
@@ -94,10 +94,9 @@ func (b *Builder) add(op *Event) error {
 	}
 }
 
-// order ensures that process p invokes an operation after its previous operation returned. If both
-// events have the same time, order moves the invocation 1 ns later. If operations of other
-// processes returned at this time too, this is impossible, and all events with this time become
-// concurrent.
+// order keeps the operations of process p sequential when timestamps tie. If an invocation has the
+// same time as p's previous return, it is moved 1 ns later. That is unsafe if another process also
+// returned at that time, so all the tied events then count as concurrent.
 func (b *Builder) order(p Process) {
 	s := &b.tie
 	if len(s.returned) == 0 {
@@ -139,7 +138,7 @@ func (b *Builder) check(op *Event) error {
 	case op.Type == Invoke && busy:
 		return fmt.Errorf("process %d invokes %s before its %s (event %d) has completed", op.Process, op.F, b.h.F(i), b.h.invIdx[i])
 	case op.Type == Invoke && open == ended:
-		return fmt.Errorf("process %d continues after an operation with type info; after that type, use a new process number", op.Process)
+		return fmt.Errorf("process %d continues after an operation with type info (unknown outcome); use a new process number after such an operation", op.Process)
 	case op.Type != Invoke && !busy:
 		return fmt.Errorf("%s of %s: process %d has no operation in progress", op.Type, op.F, op.Process)
 	case op.Type != Invoke && (b.h.F(i) != op.F || b.h.keys.names[b.h.key[i]] != op.Key):
@@ -167,12 +166,12 @@ func (b *Builder) invoke(op *Event) error {
 	h.done = append(h.done, int64(Forever))
 	h.in = append(h.in, in)
 	h.out = append(h.out, None)
-	h.process = append(h.process, int32(op.Process)) //nolint:gosec // refused by the decoder above an int32
+	h.process = append(h.process, int32(op.Process)) //nolint:gosec // the decoder rejects larger process numbers
 	h.key = append(h.key, h.keys.of(op.Key))
-	h.invIdx = append(h.invIdx, int32(op.Index)) //nolint:gosec // bounded by check
+	h.invIdx = append(h.invIdx, int32(op.Index)) //nolint:gosec // Builder.check limits the index
 	h.retIdx = append(h.retIdx, -1)
-	h.node = append(h.node, uint16(node)) //nolint:gosec // bounded above
-	h.kind = append(h.kind, uint8(f))     //nolint:gosec // bounded above
+	h.node = append(h.node, uint16(node)) //nolint:gosec // range checked above
+	h.kind = append(h.kind, uint8(f))     //nolint:gosec // range checked above
 	h.typ = append(h.typ, Info)
 	if h.observed != nil {
 		h.observed = append(h.observed, None)
@@ -181,7 +180,7 @@ func (b *Builder) invoke(op *Event) error {
 		h.version = append(h.version, 0)
 	}
 	if h.server != nil {
-		h.server = append(h.server, uint16(node)) //nolint:gosec // bounded above
+		h.server = append(h.server, uint16(node)) //nolint:gosec // range checked above
 	}
 	if h.errors != nil {
 		h.errors = append(h.errors, 0)
@@ -220,7 +219,7 @@ func (b *Builder) complete(op *Event) error {
 	}
 	b.tie.mixed = b.tie.mixed || len(b.tie.returned) > 0 && h.Process(int(b.tie.returned[0])) != op.Process
 	b.tie.returned = append(b.tie.returned, i)
-	h.done[i], h.typ[i], h.out[i], h.retIdx[i] = int64(op.Time), op.Type, out, int32(op.Index) //nolint:gosec // bounded by check
+	h.done[i], h.typ[i], h.out[i], h.retIdx[i] = int64(op.Time), op.Type, out, int32(op.Index) //nolint:gosec // Builder.check limits the index
 	if op.Observed != nil {
 		if h.observed == nil {
 			h.observed = make([]Value, len(h.invoke), cap(h.invoke))
@@ -240,7 +239,7 @@ func (b *Builder) complete(op *Event) error {
 		if h.server == nil {
 			h.server = append(make([]uint16, 0, cap(h.node)), h.node...)
 		}
-		h.server[i] = uint16(server) //nolint:gosec // bounded above
+		h.server[i] = uint16(server) //nolint:gosec // range checked above
 	}
 	if op.Version != 0 {
 		if h.version == nil {
@@ -317,8 +316,8 @@ func (b *Builder) other(v any) (Value, error) {
 	return i, nil
 }
 
-// History returns the history of all events added so far. The parameter `ended` tells whether the
-// run was recorded to its end. The builder must not be used afterwards.
+// History returns the history of all events added so far. ended says whether the run was recorded
+// to its end. The result shares memory with the builder, so it is valid only until the next Add.
 func (b *Builder) History(ended bool) *History {
 	b.h.Ended = ended
 	return &b.h

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// canonical reads an event in exactly the form that AppendJSON writes. It is much faster than the
-// method `general`. For a line in any other form it returns false, and op contains garbage.
+// canonical is the fast path of decode. It parses only the exact format that AppendJSON writes. For
+// any other line it returns false and may leave op partly filled.
 func (d *decoder) canonical(line []byte, op *Event) bool {
 	d.b, d.i, d.values = line, 0, 0
 	var index, at, process int64
@@ -28,7 +28,7 @@ func (d *decoder) canonical(line []byte, op *Event) bool {
 	return ok
 }
 
-// skip reports whether the input continues with the given text. If so, skip moves past this text.
+// skip consumes text if it comes next in the input, and reports whether it did.
 func (d *decoder) skip(text string) bool {
 	if len(d.b)-d.i < len(text) || string(d.b[d.i:d.i+len(text)]) != text {
 		return false

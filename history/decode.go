@@ -16,7 +16,7 @@ import (
 // in the file.
 const maxValues = 1 << 20
 
-// objectValues is the number of values whose memory an object takes in addition to its content.
+// objectValues is the extra cost of an object toward maxValues, to account for the map's overhead.
 const objectValues = 3
 
 var errValues = fmt.Errorf("the event has more than %d values", maxValues)
@@ -42,14 +42,13 @@ type decoder struct {
 		n int64
 		v any // n, or nil if the slot is empty
 	}
-	txns *stepBuffer // receives the transactions; nil to decode them as other values
+	txns *stepBuffer // receives the transactions; if nil, they are decoded like any other value
 }
 
-// slots is the size of the tables with recently read strings and integers. Each string or integer
-// belongs to one slot. When it is read, it replaces the slot's previous content.
+// slots is the size of the direct-mapped caches of recently read strings and integers.
 const slots = 256
 
-// slotOf returns the slot of s. For example, the keys k0 to k99 all get different slots.
+// slotOf hashes s to a cache slot. For example, the keys k0 to k99 all get different slots.
 func slotOf[S string | []byte](s S) int {
 	n := len(s)
 	if n < 2 {
@@ -84,7 +83,7 @@ func (d *decoder) decode(line []byte, op *Event) error {
 	return d.general(line, op)
 }
 
-// general reads a line in any valid form. It is slower than canonical.
+// general is the slow path of decode. It accepts any field order and white space.
 func (d *decoder) general(line []byte, op *Event) error {
 	d.b, d.i, d.values = line, 0, 0
 	var seen uint16
@@ -150,8 +149,7 @@ func missing(seen uint16) error {
 	return nil
 }
 
-// name reads the name of a field and the colon after it. If the parameter `comma` is true, it first
-// reads a comma.
+// name reads the name of a field and the colon after it. If comma is true, it first reads a comma.
 func (d *decoder) name(comma bool) (field, error) {
 	if comma {
 		if !d.take(',') {
@@ -284,8 +282,7 @@ func (d *decoder) str() (string, error) {
 	return "", d.errorf("the string has no closing quote")
 }
 
-// unquote returns the value of a string in quotes. The parameter `plain` is true if the string
-// contains no escapes.
+// unquote decodes a quoted string. plain is true if the string contains no escapes.
 func (d *decoder) unquote(quoted []byte, plain bool) (string, error) {
 	s := string(quoted[1 : len(quoted)-1])
 	if !plain {
@@ -351,7 +348,7 @@ func notInteger(c byte) bool { return c == '.' || c == 'e' || c == 'E' || c == '
 // integer that does not fit into an int64 becomes a json.Number, which is not rounded.
 func (d *decoder) number() (any, error) {
 	if n, ok := d.int(); ok {
-		seen := &d.ints[uint64(n)%slots] //nolint:gosec // any part of n can choose the slot
+		seen := &d.ints[uint64(n)%slots] //nolint:gosec // wraparound is harmless in a hash
 		if seen.n != n || seen.v == nil {
 			seen.n, seen.v = n, n
 		}

@@ -16,11 +16,12 @@ import (
 // keyword is a keyword in EDN, such as :invoke, without its colon.
 type keyword string
 
-// maxSets is the maximum nesting depth of sets. Sorting a set takes time for everything in it.
+// maxSets is the maximum nesting depth of sets. It is limited because each level encodes its whole
+// contents again for sorting.
 const maxSets = 3
 
-// ednReader reads EDN (github.com/edn-format/edn), the data format of Clojure, as far as histories
-// use it. It ignores tags, comments and values after #_.
+// ednReader parses the subset of EDN that histories use. EDN is Clojure's data format
+// (github.com/edn-format/edn). It ignores tags, comments and values after #_.
 type ednReader struct {
 	in        *bufio.Reader
 	line, col int
@@ -176,7 +177,7 @@ type discarded struct{}
 
 func isDiscarded(v any) bool { _, ok := v.(discarded); return ok }
 
-// ednMap holds a map with its keys in their order. Keys can have any type, not only string.
+// ednMap is a map that preserves key order. Keys can have any type, not only string.
 type ednMap struct {
 	keys   []any
 	values []any

@@ -30,9 +30,8 @@ func WriteEDN(w io.Writer, h *History) error {
 	return out.Flush()
 }
 
-// invokedFirst yields invocations before the other events with the same time. Events with the same
-// time are concurrent, but other tools assume that they happened in the order in which they are
-// written.
+// invokedFirst reorders events with equal timestamps so that invocations come first. Other tools go
+// by file order, and would otherwise not see these operations as concurrent.
 func invokedFirst(ops iter.Seq[Event]) iter.Seq[Event] {
 	return func(yield func(Event) bool) {
 		var now, later []Event // events with the same time

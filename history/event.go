@@ -1,5 +1,5 @@
-// Package history records operations and their outcomes. The packages in the folder checker analyze
-// such histories.
+// Package history records operations and their outcomes. The checker packages analyze such
+// histories.
 //
 // ReadFile reads a history that faultline or another tool recorded. NewRecorder records the
 // operations of your own program. To see what a History contains, use its methods Operations and
@@ -55,9 +55,9 @@ func parseType(s string) (Type, error) {
 	return 0, fmt.Errorf("type %q is not one of invoke, ok, fail, info", s)
 }
 
-// Process is the number of a client's session with one node, or the constant Nemesis. After an
-// operation with an unknown outcome, the client opens a new session. With 10 clients, process 3
-// then continues as process 13.
+// Process identifies a client's session with one node. Fault events use the special value Nemesis.
+// After an operation with an unknown outcome, the client opens a new session. With 10 clients,
+// process 3 then continues as process 13.
 type Process int
 
 // Nemesis is the process of the events that describe faults.
@@ -77,7 +77,7 @@ const Forever = time.Duration(1<<63 - 1)
 // Value and Observed contain only types that JSON has: nil, bool, int64, float64, string, and []any
 // and map[string]any with such values.
 type Event struct {
-	Index   int           // position in the history, from 0 on
+	Index   int           // position in the history, starting at 0
 	Time    time.Duration // since the start of the run, on one monotonic clock
 	Process Process
 	Type    Type
@@ -93,9 +93,9 @@ type Event struct {
 	// to another node. Only completions have it.
 	Server string
 	Error  string
-	// Version is a number with which the system orders its changes, such as etcd's revision,
-	// ZooKeeper's zxid or a log index. It is 0 if the system returns none. It has at most 53 bits,
-	// because some JSON readers round larger numbers.
+	// Version is the system's sequence number for a change, such as etcd's revision, ZooKeeper's
+	// zxid or a log index. It is 0 if the system returns none. It has at most 53 bits, because some
+	// JSON readers round larger numbers.
 	Version int64
 }
 
@@ -112,7 +112,7 @@ type Reply struct {
 	Node string
 }
 
-// Sequence tells what a system guarantees about the versions in its replies. Later changes have
+// Sequence specifies what a system guarantees about the versions in its replies. Later changes have
 // higher versions. A read returns the version of the change that set the value.
 type Sequence string
 

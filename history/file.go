@@ -5,8 +5,8 @@ import (
 	"os" //nolint:depguard // all other files of this package take an io.Reader or io.Writer
 )
 
-// ReadFile reads a history in any of the formats that Formats lists. If the end of the history is
-// missing, ReadFile returns the complete events, and ErrIncomplete.
+// ReadFile reads a history in any supported format (see Formats). If the file is truncated, it
+// returns the events read so far along with ErrIncomplete.
 func ReadFile(name string) (*History, error) {
 	f, err := os.Open(name)
 	if err != nil {

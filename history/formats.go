@@ -30,8 +30,8 @@ func Decode(r io.Reader, name, format string) (*History, string, error) {
 	return h, format, err
 }
 
-// source remembers that reading has failed. The reader of a format may take a failure for the end of
-// the file, and a part of a history must never be checked as if it were complete.
+// source is a reader that records I/O errors. A parser might mistake such an error for EOF, and a
+// truncated history must never be checked as if it were complete.
 type source struct {
 	r      io.Reader
 	failed error
@@ -80,7 +80,7 @@ func decodeFormat(r io.Reader, name, format string, size int) (*History, string,
 // bufferSize is the number of bytes from which the format is detected.
 const bufferSize = 1 << 16
 
-// readers contains buffers for reuse, which makes reading many small histories faster.
+// readers pools bufio.Readers, which makes reading many small histories faster.
 var readers sync.Pool //nolint:gochecknoglobals // holds no state
 
 // sniff guesses the format from the beginning of the file.
@@ -102,7 +102,7 @@ func sniff(head []byte) string {
 		bytes.HasPrefix(text, []byte(";")) || bytes.HasPrefix(text, []byte("(")):
 		return "edn"
 	}
-	return "faultline" // its reader explains what it expected
+	return "faultline" // fall back to this parser for its helpful error message
 }
 
 func noSpace(r rune) rune {
@@ -115,7 +115,7 @@ func noSpace(r rune) rune {
 // loose is an event from another tool. Its time may be missing.
 type loose struct {
 	op    Event
-	key   any // nil if the event names none
+	key   any // nil if the event has no key
 	timed bool
 	line  int
 	col   int
@@ -158,7 +158,7 @@ func build(events iter.Seq2[loose, error], name string) (*History, error) {
 			op.Time = time.Duration(i)
 		}
 		if op.Time <= now && i > 0 {
-			op.Time = now + 1 // the events are in the order in which they happened, even those with equal times
+			op.Time = now + 1 // break ties by file order, which is the real order in these formats
 		}
 		now = op.Time
 		if t, ok := op.Value.([]any); tuples && op.Process != Nemesis && ok && len(t) == 2 {
@@ -177,7 +177,8 @@ func build(events iter.Seq2[loose, error], name string) (*History, error) {
 	return b.History(true), nil
 }
 
-// hiddenTxn reports whether a read or write is a transaction, as in Jepsen's test for long forks.
+// hiddenTxn reports whether an operation named "read" or "write" is really a transaction, as in
+// Jepsen's long-fork test.
 func (b *Builder) hiddenTxn(op Event) bool {
 	if op.Process == Nemesis || op.F != "read" && op.F != "write" {
 		return false

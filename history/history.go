@@ -11,7 +11,7 @@ import (
 // elements, compare the elements that History.Pair returns. For transactions, use History.Txns.
 type Value int64
 
-// The lowest two bits of a Value tell what the other bits mean.
+// The lowest two bits of a Value are its type tag.
 const (
 	tagSpecial = iota
 	tagInt
@@ -39,8 +39,8 @@ func (v Value) IsInt() (int64, bool) { return int64(v) >> 2, v&3 == tagInt }
 // IsPair reports whether v is an array of two elements. History.Pair returns these elements.
 func (v Value) IsPair() bool { return v&3 == tagPair }
 
-// History holds the operations of a run, in the order of their invocations. Each operation contains
-// its completion. The data is stored in columns, so that ten million operations fit into memory.
+// History holds the operations of a run, in invocation order. Each operation contains its
+// completion. The data is stored in columns, so that ten million operations fit into memory.
 //
 // Use a Builder to create a History. A History never changes, so several goroutines can read it at
 // the same time.
@@ -76,14 +76,14 @@ type History struct {
 	tied, vague           bool
 
 	file  string  // the file from which the history was read, or ""
-	lines []int32 // by event: its line in the file; nil if event i is in line i+1
+	lines []int32 // per event: its line in the file; nil if event i is in line i+1
 }
 
-// table numbers strings: each different string is stored once and gets an index.
+// table interns strings: each distinct string is stored once and gets an index.
 type table struct {
 	names []string
 	index map[string]int32
-	seen  []int32 // by slot: the index of the string that was looked up last
+	seen  []int32 // cache of recent lookups, indexed by slotOf
 }
 
 func (t *table) of(s string) int32 {
@@ -115,7 +115,7 @@ type Operation struct {
 	Invoke   time.Duration
 	// Return is the time of the completion. It is Forever if the outcome is unknown.
 	Return time.Duration
-	// Done is the time at which the completion was recorded, even if the outcome is unknown. It is
+	// Done is the time when the completion was recorded, even if the outcome is unknown. It is
 	// Forever if there is no completion.
 	Done    time.Duration
 	Node    string
@@ -170,9 +170,8 @@ func (h *History) Columns() Columns {
 	return Columns{h.invIdx, h.retIdx, h.in, h.out, h.kind, h.typ, h.key}
 }
 
-// Tied reports whether an operation was invoked at the same time at which another operation
-// completed. If not, Ret(a) < Index(b) means that operation a returned before operation b was
-// invoked.
+// Tied reports whether an operation was invoked at the exact time another one completed. If not,
+// Ret(a) < Index(b) means that operation a returned before operation b was invoked.
 func (h *History) Tied() bool { return h.tied }
 
 // Vague reports whether the recorded times are too imprecise to order the operations of each
@@ -195,10 +194,10 @@ func (h *History) InOrder() *History {
 
 // The following methods return one field of operation i, which is a number from 0 to Len()-1.
 
-// Invoke returns the time at which operation i was invoked.
+// Invoke returns the time when operation i was invoked.
 func (h *History) Invoke(i int) time.Duration { return time.Duration(h.invoke[i]) }
 
-// Return returns the time at which operation i completed. It is Forever if the outcome is unknown.
+// Return returns the time when operation i completed. It is Forever if the outcome is unknown.
 func (h *History) Return(i int) time.Duration {
 	if h.typ[i] == Info {
 		return Forever
@@ -206,8 +205,8 @@ func (h *History) Return(i int) time.Duration {
 	return time.Duration(h.done[i])
 }
 
-// Done returns the time at which the completion of operation i was recorded. It is Forever if there
-// is no completion.
+// Done returns the time when the completion of operation i was recorded. It is Forever if there is
+// no completion.
 func (h *History) Done(i int) time.Duration { return time.Duration(h.done[i]) }
 
 // Type returns the outcome of operation i: OK, Fail or Info.
@@ -251,10 +250,11 @@ func (h *History) ServerID(i int) int {
 // Server returns the name of the node that handled operation i, or "" if it is unknown.
 func (h *History) Server(i int) string { return h.nodes.names[h.ServerID(i)] }
 
-// In returns the value of the invocation of operation i.
+// In returns the argument of operation i: the value in its invocation.
 func (h *History) In(i int) Value { return h.in[i] }
 
-// Out returns the value of the completion of operation i. It is None if there is no completion.
+// Out returns the result of operation i: the value in its completion. It is None if there is no
+// completion.
 func (h *History) Out(i int) Value { return h.out[i] }
 
 // Observed returns the value that a failed compare-and-set found, or None.
@@ -285,11 +285,10 @@ func (h *History) Error(i int) string {
 	return h.errs.names[h.errors[i]]
 }
 
-// Index returns the index of the invocation of operation i in the history.
+// Index returns the event index of operation i's invocation.
 func (h *History) Index(i int) int { return int(h.invIdx[i]) }
 
-// Ret returns the index of the completion of operation i in the history. It is -1 if there is no
-// completion.
+// Ret returns the event index of operation i's completion, or -1 if there is none.
 func (h *History) Ret(i int) int { return int(h.retIdx[i]) }
 
 // Pair returns the two elements of an array for which IsPair is true.
@@ -335,7 +334,7 @@ func (h *History) Operation(i int) Operation {
 	return o
 }
 
-// Operations returns all operations in the order of their invocations.
+// Operations returns all operations in invocation order.
 func (h *History) Operations() iter.Seq[Operation] {
 	return func(yield func(Operation) bool) {
 		for i := range h.Len() {
@@ -346,8 +345,8 @@ func (h *History) Operations() iter.Seq[Operation] {
 	}
 }
 
-// At returns the number of the operation whose invocation has the given index in the history. It
-// returns -1 if that event is not an invocation. At takes O(log n).
+// At maps the event index of an invocation to the index of its operation, in O(log n). It returns
+// -1 if the event is not an invocation.
 func (h *History) At(index int) int {
 	lo, hi := 0, len(h.invIdx)
 	for lo < hi {
@@ -363,8 +362,8 @@ func (h *History) At(index int) int {
 	return -1
 }
 
-// ErrorAt adds the position of an event to err. The parameter index is the event's index in the
-// history. If the history was read from a file, the result is an *Error with the file and line.
+// ErrorAt wraps err with the position of the event with the given index. If the history was read
+// from a file, the result is an *Error with the file and line.
 func (h *History) ErrorAt(index int, err error) error {
 	switch {
 	case h.file == "":
@@ -378,7 +377,7 @@ func (h *History) ErrorAt(index int, err error) error {
 // Events returns the events of h in order.
 func (h *History) Events() iter.Seq[Event] {
 	return func(yield func(Event) bool) {
-		at := make([]int32, h.events) // by event: 1 + its operation, negative for a completion; 0 for a fault
+		at := make([]int32, h.events) // per event: i+1 if it invokes operation i, -(i+1) if it completes it, 0 for a fault
 		for i := range h.Len() {
 			at[h.invIdx[i]] = int32(i + 1) //nolint:gosec // fewer than 2^31 events
 			if r := h.retIdx[i]; r >= 0 {

@@ -10,8 +10,8 @@ import (
 )
 
 // NewRecorder returns a Recorder that keeps the history in memory. Use it in your own program: call
-// Invoke before each operation and Return after it. At the end, pass the result of the method
-// History to a checker.
+// Invoke before each operation and Return after it. At the end, pass the result of Recorder.History
+// to a checker.
 func NewRecorder() *Recorder {
 	start := time.Now()                                                          //nolint:forbidigo // the caller has no clock of its own
 	r := RecordTo(io.Discard, func() time.Duration { return time.Since(start) }) //nolint:forbidigo // see above
@@ -19,7 +19,7 @@ func NewRecorder() *Recorder {
 	return r
 }
 
-// Invocation is an operation that was invoked. Return completes it.
+// Invocation is an in-flight operation. Return completes it.
 type Invocation struct {
 	r        *Recorder
 	lane     *Lane
@@ -32,10 +32,10 @@ type Invocation struct {
 const nextProcess = 1000
 
 // Invoke records that a worker starts an operation. Example: Invoke(0, "write", "x", 1). Workers
-// are numbered from 0 on, and each performs one operation at a time.
+// are numbered from 0, and each performs one operation at a time.
 //
-// Numbers, strings, slices and maps are recorded as described at Event. Other values are recorded
-// as text, with fmt.Sprint.
+// Numbers, strings, slices and maps are converted to JSON types (see Event). Other values are
+// recorded as text, with fmt.Sprint.
 func (r *Recorder) Invoke(worker int, f, key string, value any) *Invocation {
 	r.lanesMu.Lock()
 	l := r.workers[worker]
@@ -106,7 +106,7 @@ func (r *Recorder) last() time.Duration {
 	return last
 }
 
-// jsonValue converts v to one of the types described at Event.
+// jsonValue converts v to one of the JSON types that Event.Value allows.
 func jsonValue(v any) any {
 	x := reflect.ValueOf(v)
 	switch x.Kind() {

@@ -88,10 +88,10 @@ func (e *loose) fields(m map[string]any) error {
 		e.op.Process = Process(p)
 	case string:
 		if e.op.Process = Nemesis; p != "nemesis" {
-			return fmt.Errorf("expected a number as the process of a client, or nemesis; found %q", p)
+			return fmt.Errorf("the process must be a number or nemesis; found %q", p)
 		}
 	default:
-		return errors.New("the field process is missing")
+		return errors.New("the field \"process\" is missing")
 	}
 	t, _ := m["type"].(string)
 	var err error
@@ -101,7 +101,7 @@ func (e *loose) fields(m map[string]any) error {
 	var named bool
 	if e.op.F, named = m["f"].(string); !named {
 		if _, err := MopsOf(m["value"]); err != nil {
-			return errors.New("the field f is missing")
+			return errors.New("the field \"f\" is missing")
 		}
 		e.op.F = "txn" // histories for Elle omit the field f
 	}
@@ -191,7 +191,7 @@ func (e *loose) log(line string) (bool, error) {
 	v, err := p.value()
 	if err != nil || isDiscarded(v) {
 		if e.op.Process == Nemesis {
-			return true, nil // any text
+			return true, nil // nemesis events may contain free-form text
 		}
 		return false, fmt.Errorf("expected a value after :%s, found %q", e.op.F, strings.Join(words[3:], " "))
 	}
@@ -201,7 +201,7 @@ func (e *loose) log(line string) (bool, error) {
 	}
 	e.op.Value = plain(v)
 	if t == Fail || t == Info { // an error may follow the value
-		rest, _ := io.ReadAll(p.in) // reads a string
+		rest, _ := io.ReadAll(p.in) // reading from a string cannot fail
 		e.op.Error = strings.TrimPrefix(strings.TrimSpace(string(rest)), ":")
 	}
 	return true, nil

@@ -137,10 +137,10 @@ type lineCounter struct {
 	dropped int
 }
 
-// maxStarts limits the number of lines that contain no complete operation.
+// maxStarts limits the line offsets kept in memory, and thus how many lines one operation may span.
 const maxStarts = 1 << 20
 
-// forget drops the lines before the given offset if there are many.
+// forget discards the line starts before offset, once enough have accumulated.
 func (l *lineCounter) forget(offset int64) {
 	if len(l.starts) < maxStarts/2 {
 		return
@@ -176,7 +176,7 @@ func (l *lineCounter) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// first returns the first byte that is no white space. The byte stays in the input.
+// first returns the first non-space byte without consuming it.
 func (l *lineCounter) first() (byte, error) {
 	var one [1]byte
 	for {

@@ -2,15 +2,15 @@ package history
 
 import "fmt"
 
-// keyNames names the keys in the history of another tool, where a key can be any value. Keys that
-// look alike, such as 1 and "1", get different names.
+// keyNames assigns string names to the keys of an imported history, where a key can be any value.
+// Keys that look alike, such as 1 and "1", get different names.
 type keyNames struct {
-	names map[string]string // by the JSON of the key
+	names map[string]string // keyed by the JSON of the key
 	taken map[string]bool
 	text  []byte
 }
 
-// of returns the name of a key. The key nil has the name "".
+// of returns the name of a key. A nil key has the name "".
 func (k *keyNames) of(key any) string {
 	if key == nil {
 		return ""
@@ -30,8 +30,9 @@ func (k *keyNames) of(key any) string {
 	return name
 }
 
-// apply sets the key of an event, or else the keys of its micro-operations. If a transaction
-// has a key itself, it belongs to one of several independent tests, which share no data.
+// apply sets op.Key or, for a transaction, the keys of its micro-operations. A key on the
+// transaction itself identifies one of several independent tests, so it is used to namespace those
+// keys.
 func (k *keyNames) apply(op *Event, key any) {
 	if !hasMops(op.F) {
 		op.Key = k.of(key)

@@ -22,7 +22,7 @@ type message struct {
 // hasMops reports whether the value of operations of kind f is a list of micro-operations.
 func hasMops(f string) bool { return f == "txn" || f == MopSend || f == MopPoll }
 
-var errMessage = errors.New(`expected messages such as {"k0":[[0,17],[1,18]]}, offset first`)
+var errMessage = errors.New(`expected messages such as {"k0":[[0,17],[1,18]]}, where each pair is [offset,value]`)
 
 // addMessages appends a send or poll to the micro-operations.
 func (s *steps) addMessages(m Mop) error {
@@ -80,8 +80,8 @@ func (s *steps) message(key string, pair []any) error {
 	return err
 }
 
-// sent returns the value of a micro-operation. The parameter v is its entry in steps.value. The
-// parameter messages begins with the messages of this micro-operation; sent removes them.
+// sent returns the value of a micro-operation, given its entry v in steps.value. It consumes the
+// micro-operation's messages from the front of the slice and returns the rest.
 func sent(kind MopKind, v Value, messages []message) (Value, []message) {
 	if kind < KindSend || v&3 != tagOther {
 		return v, messages
@@ -93,8 +93,8 @@ func sent(kind MopKind, v Value, messages []message) (Value, []message) {
 	return v, messages[n:]
 }
 
-// recordedMessages returns a completed send or poll in the form in which a history contains it,
-// such as ["send", "k0", [3, 17]].
+// recordedMessages returns a completed send or poll in its Event.Value form, such as ["send", "k0",
+// [3, 17]].
 func recordedMessages(kind MopKind, key string, of []message) []any {
 	pair := func(m message) []any {
 		v, _ := m.value.IsInt()
@@ -114,8 +114,7 @@ func recordedMessages(kind MopKind, key string, of []message) []any {
 	return []any{MopPoll, all}
 }
 
-// exact reports whether m can be converted back to exactly x, the micro-operation from which m was
-// parsed.
+// exact reports whether m, which was parsed from x, converts back to x without loss.
 func exact(x []any, m Mop) bool {
 	if m.F != MopPoll {
 		return len(x) == 3 && x[0] == m.F && x[1] == m.Key
@@ -129,8 +128,7 @@ func exact(x []any, m Mop) bool {
 	return x[0] == m.F && (len(x) == 1) == (m.Value == nil)
 }
 
-// keepMessages stores the messages that a micro-operation returned. The parameter row is the index
-// of the micro-operation.
+// keepMessages stores the messages returned by the micro-operation in the given row.
 func (c *txnColumns) keepMessages(row int, of []message) {
 	c.List[row], c.Length[row] = int32(len(c.Messages)), int32(len(of)) //nolint:gosec // bounded by memory
 	if c.Kind[row] == KindPoll {
@@ -145,8 +143,7 @@ func (c *txnColumns) keepMessages(row int, of []message) {
 	}
 }
 
-// messages returns the messages that a micro-operation returned. The parameter row is the index of
-// the micro-operation.
+// messages returns the messages of the micro-operation in the given row.
 func (c *txnColumns) messages(row int32) []message {
 	from := c.List[row]
 	all := make([]message, c.Length[row])
@@ -156,7 +153,7 @@ func (c *txnColumns) messages(row int32) []message {
 	return all
 }
 
-// messages reads the rest of a send or poll that has returned, up to its closing bracket.
+// messages reads the result of a completed send or poll, up to its closing bracket.
 func (d *decoder) messages(kind MopKind, key string) bool {
 	if kind == KindSend {
 		return d.message(key)

@@ -9,12 +9,11 @@ import (
 type steps struct {
 	kind []MopKind
 	key  []string
-	// value contains what each micro-operation wrote or read: Nil or an integer. If a
-	// micro-operation returned a list or messages, value contains the number of elements or
-	// messages, with the tag tagOther.
+	// value contains what each micro-operation wrote or read: Nil or an integer. For a list or
+	// messages, the entry is their count, tagged with tagOther.
 	value    []Value
 	elements []Value   // elements of all lists, one list after another
-	messages []message // messages of all micro-operations that returned some, one after another
+	messages []message // messages of all micro-operations, concatenated
 }
 
 func (s *steps) reset() {
@@ -52,7 +51,7 @@ func (s *steps) add(m Mop) error {
 	return err
 }
 
-// recorded returns the micro-operations in the form that Event.Value has.
+// recorded returns the micro-operations in the format of Event.Value.
 func (s *steps) recorded() any {
 	mops, elements, messages := make([]any, len(s.kind)), s.elements, s.messages
 	for i, v := range s.value {
@@ -101,7 +100,7 @@ func integer(v any) (Value, error) {
 	return Int(n), nil
 }
 
-// set replaces all micro-operations by the given ones. It returns false if the value has an
+// set replaces all micro-operations with those in value. It returns false if the value has an
 // unsupported form.
 func (s *steps) set(value any) bool {
 	s.reset()
@@ -126,8 +125,8 @@ func (s *steps) set(value any) bool {
 type txnColumns struct {
 	Txns
 	keys table
-	// newest contains the index of the latest list of each key. The slice `older` contains, for
-	// each list, the index of the previous list of the same key. -1 means none.
+	// newest and older chain together the stored lists of each key. newest[key] is the index of the
+	// key's latest list, and older[i] is the list before list i. -1 ends the chain.
 	newest, older []int32
 	// incomplete is set if some transaction has an unsupported form.
 	incomplete bool
@@ -205,8 +204,8 @@ func (c *txnColumns) complete(i int, s *steps) {
 	}
 }
 
-// maxBranches is the number of stored lists with which a new list is compared. For a correct
-// system, one comparison is enough.
+// maxBranches limits how many stored lists keep searches for a shared prefix. With a correct
+// system, the first one always matches.
 const maxBranches = 4
 
 // keep stores a list and returns its index. Lists that begin with the same elements share their
@@ -229,8 +228,8 @@ func (c *txnColumns) keep(list []Value, key int32) int32 {
 	return c.newest[key]
 }
 
-// value returns the value of operation i in the form that Event.Value has. If done is true, the
-// value includes the results of reads.
+// value returns the value of operation i in the format of Event.Value. If done is true, the value
+// includes the results of reads.
 func (c *txnColumns) value(i int, done bool) any {
 	var s steps
 	for row := c.From[i]; row < c.From[i+1]; row++ {
@@ -252,7 +251,7 @@ func (c *txnColumns) value(i int, done bool) any {
 	return s.recorded()
 }
 
-// Values from firstTxn<<2 on stand for transactions.
+// firstTxn is where references to transactions start among the Values tagged tagSpecial.
 const firstTxn = int(None)>>2 + 1
 
 // txnValue returns the Value that stands for transaction i. If done is true, the transaction
@@ -274,7 +273,7 @@ func (v Value) txn() (i int, done, ok bool) {
 // unsupported form.
 func (b *Builder) stepsOf(value any) (*steps, bool) {
 	if s, ok := value.(*steps); ok {
-		return s, true // decoder.transaction has done the work
+		return s, true // already parsed by decoder.transaction
 	}
 	return &b.steps, b.steps.set(value)
 }

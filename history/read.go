@@ -13,7 +13,7 @@ import (
 // maxLine is the maximum length of a line of history.jsonl, in bytes.
 const maxLine = 16 << 20
 
-// Error is an error in a history file. The text is not valid, or the events contradict each other.
+// Error is an error in a history file. Either the syntax is invalid or the events are inconsistent.
 type Error struct {
 	File string
 	Line int // the first line is 1
@@ -35,11 +35,11 @@ const maxError = 400
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// Read reads a history in the format JSON Lines: one event per line. The parameter name is the name
-// of the file, which appears in errors.
+// Read reads a history in JSON Lines format: one event per line. The file name is used only in
+// errors.
 //
-// If the end of the file is missing, Read returns all complete events, and the field Ended is
-// false. If the file contains an invalid event, Read returns an *Error.
+// If the file is truncated, Read returns all complete events and leaves Ended false. If the file
+// contains an invalid event, Read returns an *Error.
 func Read(r io.Reader, name string) (*History, error) { return read(r, name, sizeOf(r), pieceSize) }
 
 // sizeOf returns the size of the file that r reads. It returns 0 if r does not read a file.
@@ -52,8 +52,8 @@ func sizeOf(r io.Reader) int {
 	return 0
 }
 
-// read is like Read. It decodes `size` bytes at a time. The parameter `total` is the size of the
-// file, or 0 if the size is unknown.
+// read is like Read, but decodes in chunks of the given size. total is the file size, or 0 if
+// unknown.
 func read(r io.Reader, name string, total, size int) (*History, error) {
 	b := Builder{h: History{file: name}}
 	ended, line := false, 0
@@ -64,7 +64,7 @@ func read(r io.Reader, name string, total, size int) (*History, error) {
 				return nil, &Error{name, line, err}
 			}
 		}
-		if line == len(events) && total > size { // the other pieces probably contain as many events as the first piece
+		if line == len(events) && total > size { // preallocate, extrapolating from the first chunk
 			b.h.reserve(total / size * b.h.Len())
 		}
 		switch {
@@ -85,9 +85,9 @@ func read(r io.Reader, name string, total, size int) (*History, error) {
 // ErrIncomplete means that the end of a history is missing, because the recording was interrupted.
 var ErrIncomplete = errors.New("the history is incomplete: its end is missing")
 
-// Scan reads the events of a history in the format JSON Lines. It yields them one by one and does
-// not keep them in memory. Scan stops after the first error, which is ErrIncomplete if the end of
-// the history is missing.
+// Scan reads the events of a history in JSON Lines format. It yields them one by one and does not
+// keep them in memory. Scan stops after the first error, which is ErrIncomplete if the end of the
+// history is missing.
 func Scan(r io.Reader, name string) iter.Seq2[Event, error] {
 	return func(yield func(Event, error) bool) {
 		ended := false
@@ -130,7 +130,7 @@ func readLine(in *bufio.Reader, long *[]byte) ([]byte, error) {
 	return (*long)[:len(*long)-1], nil
 }
 
-// Writer writes a history in the format JSON Lines. It is not safe for concurrent use.
+// Writer writes a history in JSON Lines format. It is not safe for concurrent use.
 type Writer struct {
 	w   *bufio.Writer
 	buf []byte

@@ -9,20 +9,21 @@ import (
 	"time"
 )
 
-// laneLimit is the maximum number of events that a worker collects until the next Flush. When it is
-// reached, the worker calls Flush itself, to limit the memory.
+// laneLimit is the maximum number of events that a Lane buffers. When the buffer is full,
+// Lane.Record calls Flush.
 const laneLimit = 1 << 15
 
 // Recorder records the operations of many workers in one history, in the order of their times. Use
-// Invoke in your own program. The runner of tests uses Lane instead, because lanes do not wait for
-// each other.
+// Invoke in your own program. The test runner gives each worker a Lane instead, which avoids lock
+// contention.
 //
 // If the process is killed, the file can still be checked: it contains all events up to a certain
 // time, and no later events.
 type Recorder struct {
 	clock func() time.Duration
-	// moved is the latest time to which Lane.Record has moved an invocation. No completion gets an
-	// earlier time. Otherwise, a read could seem to return a value that was not written yet.
+	// moved is the highest timestamp that Lane.Record has bumped an invocation to. It is a lower
+	// bound for the timestamps of later completions. Without it, a read could appear to return a
+	// value before its write was invoked.
 	moved atomic.Int64
 
 	lanesMu sync.Mutex
@@ -47,8 +48,8 @@ type laneOp struct {
 }
 
 // RecordTo returns a Recorder that writes to w. It never closes w. If w is io.Discard, the events
-// are only passed to the function that Tee has set. The function `clock` must return the time since
-// the start of the run, and never run backwards.
+// are only passed to the Tee callback. clock must return the time since the start of the run, and
+// never run backwards.
 func RecordTo(w io.Writer, clock func() time.Duration) *Recorder {
 	r := &Recorder{clock: clock, workers: map[int]*Lane{}, processes: map[Process]bool{}}
 	if w != io.Discard {
@@ -57,9 +58,8 @@ func RecordTo(w io.Writer, clock func() time.Duration) *Recorder {
 	return r
 }
 
-// Tee makes the recorder pass each event to the function `sink` after the event was written. The
-// events arrive in order, and sink runs in the goroutine that calls Flush. Call Tee before the
-// first Flush.
+// Tee registers sink to be called with each event after it is written. The events arrive in order,
+// and sink runs in the goroutine that calls Flush. Call Tee before the first Flush.
 func (r *Recorder) Tee(sink func(Event)) { r.sink = sink }
 
 // Lane records the events of one worker. The caller sets all fields of an Event, except its time. A
@@ -67,9 +67,9 @@ func (r *Recorder) Tee(sink func(Event)) { r.sink = sink }
 type Lane struct {
 	r      *Recorder
 	number int
-	// process is the worker's current process. The field `open` is set if its last operation has
-	// not returned, or has an unknown outcome. The next operation then needs a new process number.
-	// Only Invoke uses these two fields, protected by Recorder.lanesMu.
+	// process is the worker's current process. open is true if its last operation is in flight or
+	// has an unknown outcome; the next operation then needs a new process number. Both fields serve
+	// Recorder.Invoke and are guarded by Recorder.lanesMu.
 	process Process
 	open    bool
 
@@ -92,8 +92,8 @@ func (r *Recorder) addLane() *Lane {
 	return l
 }
 
-// Record sets the time of op to the current time, and keeps op until the next Flush. Two events of
-// a lane never have the same time: if necessary, op gets a time 1 ns after the previous event.
+// Record sets the time of op to the current time, and buffers op until the next Flush. Two events
+// of a lane never have the same time: if necessary, op gets a time 1 ns after the previous event.
 func (l *Lane) Record(op Event) Event {
 	l.mu.Lock()
 	full := len(l.ops) >= laneLimit
@@ -104,11 +104,11 @@ func (l *Lane) Record(op Event) Event {
 	if !full {
 		return op
 	}
-	if op.Type != Invoke { // a completion gets its time before the worker waits for Flush
+	if op.Type != Invoke { // timestamp a completion before blocking on Flush
 		l.mu.Lock()
 		l.record(&op)
 		l.mu.Unlock()
-		_ = l.r.Flush() // Err returns the error
+		_ = l.r.Flush() // reported by Recorder.Err
 		return op
 	}
 	_ = l.r.Flush()
@@ -138,8 +138,8 @@ func (l *Lane) record(op *Event) {
 func (r *Recorder) Flush() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	// The lanes can record new events while take runs. Write only events from before, so that no
-	// event is missing.
+	// Lanes keep recording while r.take drains them. Write only events older than this cutoff,
+	// because newer ones may not all have been collected.
 	until := r.clock()
 	r.take()
 	n, _ := slices.BinarySearchFunc(r.pending, until, func(o laneOp, t time.Duration) int { return cmp.Compare(o.Time, t) })

@@ -14,29 +14,29 @@ import (
 // pieceSize is the number of bytes of a file that are decoded at once.
 const pieceSize = 1 << 18
 
-// piece is a part of a file. Several pieces are decoded at the same time, each by its own
+// piece is a chunk of a file. Several pieces are decoded at the same time, each by its own
 // goroutine. A piece contains complete lines. Only the last piece of the file can end with an
 // incomplete line.
 type piece struct {
 	text    []byte
 	first   bool  // it is the first piece of the file
 	last    bool  // it is the last piece of the file
-	readErr error // the error that ended reading, after text
+	readErr error // I/O error that occurred after text was read
 
 	decoder decoder
 	txns    stepBuffer
 	events  []Event
-	err     error // error in the line after events; errEnd and errCut mark the end of the history
+	err     error // error in the first line that yielded no event; errEnd and errCut mark the end of the history
 	rest    int   // number of bytes after that line
 	decoded sync.WaitGroup
 }
 
-// pieces contains pieces for reuse, which makes reading many small histories faster.
+// pieces pools file chunks, which makes reading many small histories faster.
 var pieces = sync.Pool{New: func() any { return new(piece) }} //nolint:gochecknoglobals // holds no state
 
-// read reads size bytes from r into the piece, or more if a line is longer. The parameter `start`
-// is the incomplete last line of the previous piece, which becomes the beginning of this piece. The
-// result is the incomplete last line of this piece.
+// read reads size bytes from r into the piece, or more if a line is longer. start is the partial
+// line left over from the previous piece and is prepended. read returns the partial line left over
+// from this piece.
 func (p *piece) read(r io.Reader, start []byte, size int) (next []byte) {
 	p.text, p.last, p.readErr = append(p.text[:0], start...), false, nil
 	for size = max(size, 2*len(start)); ; size *= 2 {
@@ -99,9 +99,9 @@ func (p *piece) decode(columns bool) {
 	}
 }
 
-// scan yields the events of a history in order, many at a time. The caller must not keep the
-// yielded slices. At the end, scan yields an error: errEnd after a complete history, errCut after
-// an incomplete line, or an *Error. If columns is true, the value of a transaction can be a *steps.
+// scan yields the events of a history in order, in batches. The caller must not retain the yielded
+// slices. At the end, scan yields an error: errEnd after a complete history, errCut after an
+// incomplete line, or an *Error. If columns is true, the value of a transaction can be a *steps.
 func scan(r io.Reader, name string, columns bool, size int) iter.Seq2[[]Event, error] {
 	return func(yield func([]Event, error) bool) {
 		var queue []*piece // pieces that are being decoded, in the order of the file

@@ -12,7 +12,7 @@ const (
 )
 
 // Mop is a micro-operation: one step of a transaction. A transaction is an operation with F "txn".
-// A single send or poll of a log also has a Mop as its value.
+// Standalone sends and polls on a log use Mops too.
 type Mop struct {
 	F   string // MopAppend, MopWrite, …
 	Key string // empty for a poll
@@ -74,7 +74,7 @@ func MopsOf(value any) ([]Mop, error) {
 	return mops, nil
 }
 
-// MopsValue returns micro-operations in the form that Event.Value has.
+// MopsValue returns micro-operations in the format of Event.Value.
 func MopsValue(mops []Mop) any {
 	list := make([]any, len(mops))
 	for i, m := range mops {

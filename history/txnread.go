@@ -5,8 +5,8 @@ import "bytes"
 // stepBuffer holds the micro-operations of many transactions.
 type stepBuffer struct {
 	all  steps
-	each []steps         // by transaction: its part of all
-	last [slots]readList // by slot of the key: the list that was read last
+	each []steps         // per transaction: its subslices of stepBuffer.all
+	last [slots]readList // the last list parsed for each key, indexed by slotOf(key)
 }
 
 // readList is a list of integers: its text without brackets, and its elements.
@@ -93,8 +93,8 @@ func (d *decoder) poll() bool {
 	return d.take(']')
 }
 
-// list reads a list of integers. The parameter `last` is the previous list. Most lists begin with
-// the elements of the previous list. To save time, list copies these elements.
+// list parses a list of integers. Most lists extend the previous one (last), so the common prefix
+// is copied instead of parsed again.
 func (d *decoder) list(last *readList) bool {
 	if !d.take('[') {
 		return false

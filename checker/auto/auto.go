@@ -1,6 +1,6 @@
-// Package auto checks the operations of a history, which may come from another tool. It chooses
-// the model from the operations, and does not call a history valid that could not show an anomaly.
-// `faultline check FILE` uses it.
+// Package auto checks the operations of a history, which may come from another tool. It infers the
+// model from the operations. If the history cannot reveal an anomaly (for example, it has no
+// reads), the verdict is unknown rather than valid. `faultline check FILE` uses it.
 package auto
 
 import (
@@ -29,14 +29,15 @@ type Options struct {
 	Level string
 	// Initial is the value of registers before the first operation, as JSON or a plain word.
 	Initial string
-	// Format is the format that history.Decode has returned.
+	// Format is the file format, as returned by history.Decode.
 	Format string
-	// NeedsEnd is set if the history is incomplete without its end line, as in a run's folder.
+	// NeedsEnd treats a history without the final {"end":true} line as incomplete. Set it for
+	// histories from a run directory.
 	NeedsEnd bool
 }
 
 // Check checks whether h is linearizable, or whether its transactions satisfy an isolation level.
-// It also returns the name of the model that it has used.
+// It also returns the name of the model it used.
 func Check(ctx context.Context, h *history.History, o Options) (r checker.Result, modelName string, err error) {
 	guessed := o.Model.Name == ""
 	if guessed {
@@ -61,7 +62,7 @@ func Check(ctx context.Context, h *history.History, o Options) (r checker.Result
 		r.Verdict, r.Anomalies = checker.Unknown, nil
 		r.Reason = "the history contains only reads, so the correct values are unknown"
 		if o.Model.Name != Transactions {
-			r.Reason += "; if the registers have an initial value, name it with --initial"
+			r.Reason += "; if the registers have an initial value, pass it with --initial"
 		}
 	case !read && r.Verdict == checker.Valid:
 		r.Verdict, r.Reason = checker.Unknown, "no read succeeded, so there is nothing to check"

@@ -49,7 +49,8 @@ func literal(text string) any {
 	return v
 }
 
-// renumber corrects the event numbers in anomalies, after events were added before the history.
+// renumber maps the event indexes in anomalies back to the original history. added is the number of
+// events that were prepended to it.
 func renumber(anomalies []checker.Anomaly, added int) {
 	for i := range anomalies {
 		a := &anomalies[i]
@@ -83,12 +84,13 @@ func activity(h *history.History) (wrote, read bool) {
 	return wrote, read
 }
 
-// suggestInitial suggests the flag --initial if a read may have returned a register's initial value.
+// suggestInitial suggests the --initial flag if a read may have returned a register's initial
+// value.
 func suggestInitial(h *history.History, anomalies []checker.Anomaly) {
 	for k := range anomalies {
 		a := &anomalies[k]
 		if a.Name == reads.Phantom && len(a.Ops) == 1 && first(h, h.At(a.Ops[0])) {
-			a.Explain += " If this is the initial value of the key, name it with --initial."
+			a.Explain += " If this is the initial value of the key, pass it with --initial."
 		}
 	}
 }

@@ -1,6 +1,6 @@
 // Package banks checks bank accounts. Transfers move money between accounts, so the sum of all
 // balances never changes: every read of all accounts must return the same total. The checker also
-// reports negative balances and unknown or missing accounts. It does not check whether single
+// reports negative balances and unknown or missing accounts. It does not check whether individual
 // balances are right, because a balance does not show which transfers led to it.
 //
 // Isolation levels weaker than parallel snapshot isolation allow wrong totals, because a read may
@@ -41,7 +41,7 @@ type Results struct {
 	Expected string `json:"expected"`
 }
 
-// New returns the checker "bank" for a system that promises the given isolation level.
+// New returns the "bank" checker for a system that promises the given isolation level.
 func New(level string) checker.Checker {
 	return checker.Func("bank", func(ctx context.Context, h *history.History) checker.Result {
 		r := totals(ctx, h, level)
@@ -59,7 +59,7 @@ func totals(ctx context.Context, h *history.History, level string) checker.Resul
 	}
 	c := check{Findings: found, stop: ctx.Err, h: h, atomic: implies(level, txn.ParallelSnapshotIsolation), current: implies(level, txn.StrongSnapshotIsolation)}
 	if !c.readAccounts() {
-		c.Unknown("the history has no operation " + Open + ", which contains the accounts and their balances")
+		c.Unknown("the history has no operation " + Open + ", so the accounts and their initial balances are unknown")
 		return c.Done()
 	}
 	for i := 0; i < h.Len() && ctx.Err() == nil; i++ {
@@ -84,8 +84,8 @@ type check struct {
 
 	stop func() error // returns an error when the time limit is reached
 	h    *history.History
-	// atomic is set if a read must see all changes of a transaction or none. current is set if a
-	// read must see all transactions that were acknowledged before the read was invoked.
+	// atomic is set if a read must see all of a transaction's changes or none. current is set if a
+	// read must see every previously acknowledged transaction.
 	atomic, current bool
 	accounts        map[string]any // initial balances, by account
 	total           int64
@@ -149,7 +149,7 @@ func (c *check) read(i int) {
 	switch {
 	case !c.atomic:
 	case len(none) > 0 && len(none) < len(c.accounts):
-		add(NilBalance, fmt.Sprintf(": %s has no balance, but one transaction created all accounts, and none removes any.", none[0]), c.open)
+		add(NilBalance, fmt.Sprintf(": %s has no balance, but one transaction created all accounts and accounts are never removed.", none[0]), c.open)
 	case len(none) > 0 && c.current && c.open >= 0 && c.h.Return(c.open) < c.h.Invoke(i):
 		add(NilBalance, fmt.Sprintf(": no account has a balance, but all were created at %s.", checker.At(c.h.Return(c.open))), c.open)
 	case len(none) == 0 && total != c.total:
@@ -166,8 +166,8 @@ func list(balances map[string]any) string {
 	return strings.Join(all, ", ")
 }
 
-// lost finds accounts that were created, but that no node has at the end of the run. No isolation
-// level allows that.
+// lost reports accounts that were created but are missing on every node at the end of the run. No
+// isolation level allows that.
 func (c *check) lost() {
 	if c.open < 0 || c.Totals[NilBalance].Count > 0 {
 		return

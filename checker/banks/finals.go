@@ -8,8 +8,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// quiet returns the time at which the last fault or write ended, or history.Forever if a fault or
-// write never ended or the run was not finished.
+// quiet returns the time when the last fault or write ended. It returns history.Forever if one of
+// them never ended, or if the run did not finish.
 func quiet(h *history.History, isWrite func(i int) bool) time.Duration {
 	if !faults.Finished(h) {
 		return history.Forever

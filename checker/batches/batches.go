@@ -27,17 +27,17 @@ const (
 
 // Names of anomalies.
 const (
-	Partial = "partial-batch" // in only one table in the end
-	Lost    = "lost"          // acknowledged, but in neither table in the end
-	Stale   = "stale-read"    // acknowledged and present in the end, but a read missed it
-	Phantom = "phantom"       // found, but no add of it can have taken effect
+	Partial = "partial-batch" // in only one table at the end of the run
+	Lost    = "lost"          // acknowledged, but in neither table at the end of the run
+	Stale   = "stale-read"    // acknowledged and eventually present, but a read missed it
+	Phantom = "phantom"       // read, but its add failed or had not been invoked
 )
 
 // Patience is how long a healthy and idle system may take to complete a batch. Cassandra looks for
 // incomplete batches every 10 s.
 const Patience = 45 * time.Second
 
-// New returns the checker "batch".
+// New returns the "batch" checker.
 func New() checker.Checker { return checker.Func("batch", check) }
 
 // place is the set of tables that contain an element.
@@ -56,8 +56,8 @@ func (p place) String() string {
 
 // key holds the operations on one key.
 type key struct {
-	adds  map[int64]int // by element
-	reads []int         // successful ones, in the order of their invocations
+	adds  map[int64]int // keyed by element
+	reads []int         // successful reads, in invocation order
 }
 
 // read is a successful read, and where it found each element.
@@ -105,7 +105,7 @@ func (j *job) checkKeys() error {
 		case h.F(i) == Add && number && !again:
 			k.adds[element], j.quiet = i, max(j.quiet, h.Done(i))
 		case h.F(i) != Read:
-			return fmt.Errorf("event %d: expected a read, or an add of a new whole number", h.Index(i))
+			return fmt.Errorf("event %d: expected a read, or an add of a unique integer", h.Index(i))
 		case h.Type(i) == history.OK:
 			k.reads = append(k.reads, i)
 		}
@@ -126,7 +126,7 @@ func (j *job) checkKey(k key) error {
 	for n, i := range k.reads {
 		found, ok := j.places(i)
 		if !ok {
-			return fmt.Errorf("event %d: a read must return two lists of whole numbers", j.h.Index(i))
+			return fmt.Errorf("event %d: a read must return two lists of integers", j.h.Index(i))
 		}
 		reads[n] = read{i, found}
 	}
@@ -164,7 +164,8 @@ func (j *job) places(op int) (map[int64]place, bool) {
 	return found, len(tables) == 2
 }
 
-// phantoms reports the first read of each element that cannot exist.
+// phantoms reports elements that were read although their add failed or had not been invoked. Each
+// element is reported once.
 func (j *job) phantoms(k key, reads []read) {
 	reported := map[int64]bool{}
 	for _, r := range reads {
@@ -188,8 +189,9 @@ func (j *job) phantoms(k key, reads []read) {
 	}
 }
 
-// complete reports the last read that missed a part of a complete batch. proof is the add that was
-// acknowledged, or a read that found the element in both tables.
+// complete checks that a completed batch stays visible in both tables, and reports the last read
+// that missed it. proof shows that the batch completed: it is the acknowledged add, or a read that
+// found the element in both tables.
 func (j *job) complete(element int64, proof int, reads []read) {
 	h, how := j.h, "acknowledged"
 	if h.F(proof) == Read {
@@ -237,7 +239,7 @@ func (j *job) unknownOutcome(element int64, add int, reads []read) {
 		element, checker.At(h.Invoke(add)), checker.At(h.Return(reads[i].op)), checker.At(h.Invoke(last.op)), last.found[element]), last.op, reads[i].op, add)
 }
 
-// report adds an anomaly. ops begins with the read that shows it.
+// report adds an anomaly. ops[0] is the read that exposed the anomaly.
 func (j *job) report(name, explain string, ops ...int) {
 	j.Add(checker.Anomaly{Name: name, Key: j.h.Keys()[j.h.KeyID(ops[0])], Time: j.h.Return(ops[0]), Explain: explain}, ops...)
 }

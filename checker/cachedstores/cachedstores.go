@@ -1,20 +1,20 @@
 // Package cachedstores checks the histories of stores behind a cache. The operations are write,
-// read (through the cache) and load (directly from the store). All writes of a key write different
+// read (through the cache) and load (directly from the store). All writes to a key write different
 // values.
 //
 // A read is stale if it returns a value that had certainly been replaced before the read was
 // invoked. Example: somebody wrote 2 after 1, and a load returned 2. If a later read returns 1, the
 // cache was not updated. A read that is in progress while 2 replaces 1 may return either value.
 //
-// A value was certainly in the store once its write had returned, or once a read or load had
-// returned the value. If another value was written or loaded after that, the other value is newer.
-// Reads do not show which value is newer, because they may be stale. If a write has an unknown
-// outcome, loads of its value are ignored, because the writer may not have updated the cache.
+// A value is known to be in the store once its write has returned, or once a read or load has
+// returned it. If another value was written or loaded after that, the other value is newer. Reads
+// do not show which value is newer, because they may be stale. If a write has an unknown outcome,
+// loads of its value are ignored, because the writer may not have updated the cache.
 //
-// A read is reported if the writes, the loads and this read have no valid order (Gibbons and
+// A read is reported if it cannot be linearized together with the writes and loads (Gibbons and
 // Korach, "Testing shared memories", 1997).
 //
-// If all writes of the key had ended before a stale read, the anomaly is called diverged: nothing
+// If all writes to the key had ended before a stale read, the anomaly is called diverged: nothing
 // will update the cache any more.
 package cachedstores
 
@@ -47,10 +47,10 @@ const (
 
 // Options configure a check.
 type Options struct {
-	MaxAnomalies int // number of anomalies of each name to describe; 16 by default
+	MaxAnomalies int // maximum number of anomalies to describe per name; 16 by default
 }
 
-// New returns the checker "cache-aside". It takes O(n log n) time.
+// New returns the "cache-aside" checker. It takes O(n log n) time.
 func New(o Options) checker.Checker {
 	return checker.Func("cache-aside", func(ctx context.Context, h *history.History) checker.Result { return check(ctx, h, o) })
 }
@@ -64,7 +64,7 @@ type job struct {
 // never is a time before all events of a history.
 const never = time.Duration(-1 << 62)
 
-// moment is the time at which operation op was invoked or returned. op is -1 if there is no such
+// moment is the time when operation op was invoked or returned. op is -1 if there is no such
 // operation.
 type moment struct {
 	at time.Duration
@@ -75,8 +75,8 @@ type moment struct {
 type block struct {
 	value history.Value
 	write int // the operation that wrote the value
-	// shown is the first time at which the value was certainly in the store. current is the last
-	// time at which a write or load of the value was invoked.
+	// shown is the earliest time the value is known to be in the store. current is the latest
+	// invocation of a write or load of the value.
 	shown, current moment
 }
 
@@ -137,7 +137,7 @@ func (j *job) read() ([]*object, error) {
 			k.of[v] = b
 			k.blocks = append(k.blocks, b)
 		case f != Read && f != Load:
-			return nil, fmt.Errorf("unknown operation %q: a store behind a cache has read, write and load", f)
+			return nil, fmt.Errorf("unknown operation %q: expected read, write or load", f)
 		case h.Type(i) == history.OK:
 			k.looks = append(k.looks, i)
 		}
@@ -145,8 +145,8 @@ func (j *job) read() ([]*object, error) {
 	return keys, nil
 }
 
-// learn records when each value was certainly in the store. It reports reads of values that cannot
-// have been in the store.
+// learn records when each value was known to be in the store. It reports reads of values that
+// cannot have been in the store.
 func (j *job) learn(k *object) {
 	h := j.h
 	kept := k.looks[:0]
@@ -214,7 +214,7 @@ func (j *job) findStale(k *object) {
 		}
 		f["stale_reads"]++
 		f["stale_ms_max"] = max(f["stale_ms_max"], float64(h.Invoke(i)-x.shown.at)/float64(time.Millisecond))
-		name, again := StaleRead, stale // each name is reported only once for each value
+		name, again := StaleRead, stale // report each kind of anomaly once per value
 		if h.F(i) == Read && h.Invoke(i) > k.over {
 			name, again = Diverged, diverged
 		}
@@ -237,7 +237,7 @@ func (t latestTwo) except(b *block) *block {
 	return t.first
 }
 
-// newestOf returns a list. Element n holds the two newest values of blocks[:n].
+// newestOf returns a slice whose element n holds the two newest values in blocks[:n].
 func newestOf(blocks []*block) []latestTwo {
 	out := make([]latestTwo, len(blocks)+1)
 	for i, b := range blocks {
@@ -253,7 +253,7 @@ func newestOf(blocks []*block) []latestTwo {
 	return out
 }
 
-// explain explains why operation i is stale: the newer value x had already replaced the returned
+// explain describes why operation i is stale: the newer value x had already replaced the returned
 // value.
 func (j *job) explain(i int, shown moment, x *block, name string) string {
 	h := j.h

@@ -8,8 +8,8 @@
 //	earliest = invocation of the set + TTL − tolerance
 //	latest   = end of the set + TTL + tolerance
 //
-// The set ended when it returned, or when a get returned its value, whichever was first. A system
-// may promise that no value expires before the window, that no value remains after it, or both. If
+// A set ends when it returns or when a get returns its value, whichever comes first. A system may
+// promise that no value expires before the window, that no value remains after it, or both. If
 // faults changed clocks while the value existed, the window grows by the measured clock offsets.
 //
 // A get that finds a deleted value is a stale read. If all later gets find the value too, the
@@ -47,15 +47,15 @@ const (
 	EarlyEviction = "early-eviction"
 )
 
-// Names of figures: the number of values with a TTL, and the number of those whose expiry could not
-// be checked because the clocks were too inaccurate.
+// Keys of Result.Figures. expiring counts the values with a TTL. uncheckedExpiry counts those whose
+// expiry could not be checked because the clocks were too inaccurate.
 const (
 	expiring        = "expiring_values"
 	uncheckedExpiry = "expiring_values_unchecked"
 )
 
-// minChecked is the number of values whose expiry must be checked. If fewer can be checked, the
-// verdict is unknown.
+// minChecked is the minimum number of expiries that must remain checkable when inaccurate clocks
+// rule out others. Below it, the verdict is unknown.
 const minChecked = 20
 
 // Options configure a check.
@@ -65,8 +65,7 @@ type Options struct {
 	Earliest, Latest bool
 	// Tolerance is the maximum time by which a value may expire too early or too late.
 	Tolerance time.Duration
-	// MaxAnomalies is the number of anomalies of each name that the result describes; 16 by
-	// default.
+	// MaxAnomalies is the maximum number of anomalies to describe per anomaly name; 16 by default.
 	MaxAnomalies int
 	// Budget limits the search; zero means no limit.
 	Budget checker.Budget
@@ -74,7 +73,7 @@ type Options struct {
 	WindowsOnly bool
 }
 
-// New returns the checker "cache".
+// New returns the "cache" checker.
 func New(o Options) checker.Checker {
 	return checker.Func("cache", func(ctx context.Context, h *history.History) checker.Result { return check(ctx, h, o) })
 }

@@ -15,13 +15,13 @@ import (
 // if a fault sets one clock 10 s ahead, the time of such a system stands still for 10 s after the
 // fault.
 type clocks struct {
-	phases []phase // in the order of time; they do not overlap
+	phases []phase // in chronological order; they do not overlap
 	// unmeasured is the time after which the offsets of the clocks are unknown.
 	unmeasured time.Duration
 }
 
-// phase is a period in which clocks were wrong. Their lowest offset was behind (≤ 0), their highest
-// offset was ahead (≥ 0).
+// phase is a period of clock skew. All clock offsets lie in [behind, ahead], where behind ≤ 0 ≤
+// ahead.
 type phase struct{ from, to, behind, ahead time.Duration }
 
 func clocksOf(h *history.History) clocks {
@@ -59,7 +59,7 @@ func clocksOf(h *history.History) clocks {
 	return c
 }
 
-// highest returns the highest time that any clock has shown until t.
+// highest returns the highest reading of any node's clock up to time t.
 func (c clocks) highest(t time.Duration) time.Duration {
 	most := t
 	for _, p := range c.phases {
@@ -70,7 +70,7 @@ func (c clocks) highest(t time.Duration) time.Duration {
 	return most
 }
 
-// lowest returns the lowest time that any clock has shown in the given period.
+// lowest returns the lowest reading of any node's clock in the given period.
 func (c clocks) lowest(from, to time.Duration) time.Duration {
 	least := from
 	for _, p := range c.phases {
@@ -81,7 +81,7 @@ func (c clocks) lowest(from, to time.Duration) time.Duration {
 	return least
 }
 
-// reached returns the first time after start at which some clock may show x.
+// reached returns the earliest time, not before start, when some node's clock may read x.
 func (c clocks) reached(x, start time.Duration) time.Duration {
 	first := max(x, start)
 	for _, p := range c.phases {

@@ -68,7 +68,7 @@ func (cell) Step(s model.State, op model.Op) (model.State, bool) {
 // event is an event of the history that the search checks.
 type event struct {
 	op   history.Event
-	from int // number of the operation in the original history
+	from int // index of the operation in the original history
 }
 
 // exact searches for an order of all operations that explains their results. It is used if the
@@ -106,7 +106,7 @@ func (j *job) exact(ctx context.Context, keys []*object) {
 	}
 }
 
-// describe describes the operations of a witness found by the search.
+// describe lists the operations of a witness found by the search.
 func (j *job) describe(ops []int) string {
 	slices.Sort(ops)
 	var list []string
@@ -119,7 +119,7 @@ func (j *job) describe(ops []int) string {
 		}
 		list = append(list, text)
 	}
-	return "No order of these operations explains their results, even if each value expired at the best possible time: " + strings.Join(list, ", ") + "."
+	return "No order of these operations explains their results, for any permitted expiry times: " + strings.Join(list, ", ") + "."
 }
 
 // events appends the operations on one key to the history for the search. Each operation gets a
@@ -143,7 +143,7 @@ func (k *object) events(out []event) []event {
 		if s.earliest < history.Forever {
 			latest := s.latest
 			if s.wide {
-				latest = history.Forever // the search would be slow if it had to respect many latest times
+				latest = history.Forever // drop the deadline: many wide expiry windows slow down the search
 			}
 			add(s.op, expire, v, v, s.earliest, latest)
 		}

@@ -17,11 +17,11 @@ type call struct {
 	value    history.Value // value set or returned
 	ttl      time.Duration
 	failed   bool          // the operation certainly had no effect
-	end      time.Duration // when the value of a set was certainly in the cache
+	end      time.Duration // for a set: when its value is known to be in the cache
 	reader   int           // a get that returned the value before the set returned, or -1
 	earliest time.Duration // the window in which the value expires
 	latest   time.Duration
-	skewed   bool // clock faults made the window longer
+	skewed   bool // clock faults widened the window
 	wide     bool // the window is too long to check the expiry
 }
 
@@ -62,7 +62,7 @@ func (j *job) read() ([]*object, error) {
 				k.gets = append(k.gets, c)
 			}
 		default:
-			return nil, fmt.Errorf("unknown operation %q: a cache has set, get and delete", f)
+			return nil, fmt.Errorf("unknown operation %q: a cache supports set, get and delete", f)
 		}
 	}
 	for _, k := range keys {
@@ -71,13 +71,13 @@ func (j *job) read() ([]*object, error) {
 	return keys, nil
 }
 
-// set adds an operation of kind "set". Its value has the form {"v": …, "ttl_ns": …}.
+// set records a "set" operation. Its value has the form {"v": …, "ttl_ns": …}.
 func (k *object) set(c call) error {
 	h := k.j.h
 	m, ok := h.Go(h.In(c.op)).(map[string]any)
 	n, isInt := m["v"].(int64)
 	if !ok || !isInt {
-		return fmt.Errorf("event %d: a set needs a whole number \"v\" and a \"ttl_ns\"", h.Index(c.op))
+		return fmt.Errorf("event %d: the value of a set operation needs the integer fields \"v\" and \"ttl_ns\"", h.Index(c.op))
 	}
 	c.value = history.Int(n)
 	if ttl, ok := m["ttl_ns"].(int64); ok {
@@ -91,7 +91,7 @@ func (k *object) set(c call) error {
 	return nil
 }
 
-// windows computes, for each set, when its value was certainly in the cache, and when it expires.
+// windows computes, for each set, when its value was known to be in the cache, and when it expires.
 func (k *object) windows() {
 	for i := range k.sets {
 		k.sets[i].end = k.sets[i].ret
@@ -120,7 +120,7 @@ func (s *call) expiry(j *job) {
 		latest = j.clocks.passed(j.clocks.highest(s.end) + s.ttl + j.o.Tolerance)
 	}
 	measured := latest < j.clocks.unmeasured || j.clocks.unmeasured == history.Forever
-	early, late := s.inv+s.ttl-j.o.Tolerance-earliest, latest-(s.end+s.ttl+j.o.Tolerance) // how much clock faults make the window longer at its start and end
+	early, late := s.inv+s.ttl-j.o.Tolerance-earliest, latest-(s.end+s.ttl+j.o.Tolerance) // how far clock faults widen the window at each end
 	s.skewed = early > 0 || late > 0
 	s.wide = !measured || s.skewed && (j.o.Earliest && early >= s.ttl-j.o.Tolerance || j.o.Latest && late >= s.ttl)
 	if s.end < history.Forever && (j.o.Earliest || j.o.Latest) {
@@ -164,10 +164,10 @@ func (k *object) hit(g call, x *indexes) {
 	s := k.sets[i]
 	switch {
 	case s.failed:
-		j.add(k.name, AbortedRead, g.ret, []int{s.op, g.op}, fmt.Sprintf("the get from %s to %s found %v, but the set of that value had failed.", checker.At(g.inv), checker.At(g.ret), v))
+		j.add(k.name, AbortedRead, g.ret, []int{s.op, g.op}, fmt.Sprintf("the get from %s to %s found %v, but the operation that set it had failed.", checker.At(g.inv), checker.At(g.ret), v))
 		return
 	case g.ret < s.inv:
-		j.add(k.name, FutureRead, g.ret, []int{s.op, g.op}, fmt.Sprintf("the get returned %v at %s, but the set of that value was invoked only at %s.", v, checker.At(g.ret), checker.At(s.inv)))
+		j.add(k.name, FutureRead, g.ret, []int{s.op, g.op}, fmt.Sprintf("the get returned %v at %s, but the operation that set it was invoked only at %s.", v, checker.At(g.ret), checker.At(s.inv)))
 		return
 	case g.inv > s.latest:
 		j.Figures["expired_reads"]++
@@ -196,8 +196,8 @@ func (k *object) hit(g call, x *indexes) {
 	}
 }
 
-// witness adds the set s to ops. If a get returned the value before s returned, witness also adds
-// this get.
+// witness appends the set operation s to ops. If a get saw the value before s returned, that get is
+// appended too.
 func (k *object) witness(s call, ops ...int) []int {
 	ops = append(ops, s.op)
 	if s.reader >= 0 {
@@ -242,19 +242,19 @@ func (k *object) miss(g call, x *indexes) {
 	}
 	lives := "without a time to live"
 	if s.ttl > 0 {
-		lives = fmt.Sprintf("with %s to live, that is until %s at least%s", checker.At(s.ttl), checker.At(s.earliest), k.j.accuracy(s))
+		lives = fmt.Sprintf("with %s to live, so it had to last until %s at least%s", checker.At(s.ttl), checker.At(s.earliest), k.j.accuracy(s))
 	}
 	k.j.Figures["early_evictions"]++
 	k.j.add(k.name, EarlyEviction, g.ret, k.witness(s, g.op), fmt.Sprintf("%v was set at %s %s; the get from %s to %s found nothing, and nobody had deleted it.",
 		k.j.h.Go(s.value), checker.At(s.end), lives, checker.At(g.inv), checker.At(g.ret)))
 }
 
-// indexes finds operations within a given period.
+// indexes supports looking up a key's operations by time.
 type indexes struct {
 	deletes, misses, sets spans
-	byEnd                 []call // the sets, sorted by the time at which their value was certainly in the cache
+	byEnd                 []call // the sets, sorted by the time when their value was known to be in the cache
 	last                  []int  // last[n] is the set that was invoked last among byEnd[:n+1]
-	// newest[0] is the last get. newest[1] is the last get that returned another value than
+	// newest[0] is the last get. newest[1] is the last get that returned a different value from
 	// newest[0].
 	newest [2]call
 }
@@ -300,7 +300,7 @@ func newIndexes(k *object) *indexes {
 	return x
 }
 
-// lastBefore returns the latest set whose value was certainly in the cache before t.
+// lastBefore returns the latest set whose value was known to be in the cache before t.
 func (x *indexes) lastBefore(t time.Duration) (call, bool) {
 	n, _ := slices.BinarySearchFunc(x.byEnd, t, func(s call, t time.Duration) int { return cmp.Compare(s.end, t) })
 	if n == 0 {
@@ -309,8 +309,8 @@ func (x *indexes) lastBefore(t time.Duration) (call, bool) {
 	return x.byEnd[x.last[n-1]], true
 }
 
-// spans holds calls in the order of their invocations. first[i] is the index of the call that
-// returned first among calls[i:].
+// spans holds calls in invocation order. first[i] is the index of the call that returned first
+// among calls[i:].
 type spans struct {
 	calls []call
 	first []int

@@ -18,8 +18,8 @@ type Step struct {
 }
 
 // Ordered reports whether the steps can be put in an order that is legal for their object, such as
-// a queue. It tries all orders, so it is slow, but easy to understand. Tests compare the results of
-// checkers with it.
+// a queue. It tries all orders, so it is slow, but easy to understand. Tests use it as a reference
+// for the real checkers.
 //
 // Ordered ignores failed steps, and may ignore steps with an unknown outcome. apply returns the
 // state after a step, or false if the step is impossible.

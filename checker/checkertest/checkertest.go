@@ -18,8 +18,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Run tests a checker with the readable histories in the folder dir. A file contains cases like
-// this:
+// Run tests a checker against the text histories in directory dir. A file contains cases like this:
 //
 //	check
 //	p0 write 1 |--|
@@ -27,9 +26,9 @@ import (
 //	----
 //	valid
 //
-// The first line is a command. Run passes it to the function checkers, which returns the checker to
+// The first line is a command. Run passes it to the checkers callback, which returns the checker to
 // test. The next lines are the history, in the format of Parse. The expected result comes after
-// "----". Run `go test -rewrite` to replace it by the actual result.
+// "----". Run `go test -rewrite` to replace it with the actual result.
 //
 // Run also renames the processes and keys of each history, which must not change the verdict. Each
 // prefix of a valid history must be valid too.

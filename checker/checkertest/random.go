@@ -208,7 +208,7 @@ func Mutate(r *rand.Rand, rows []Row) {
 		d := min(a.Invoke, int64(1+r.IntN(6)))
 		a.Invoke -= d
 		a.Return -= d
-	case 6: // a compare-and-set expects the value that another compare-and-set expected
+	case 6: // a compare-and-set copies the expected value of another one
 		if p, ok := a.In.([]any); ok {
 			if q, ok := b.In.([]any); ok {
 				a.In = []any{q[0], p[1]}
@@ -285,9 +285,9 @@ func History(rows []Row) *history.History {
 	return b.History(true)
 }
 
-// Brute decides whether h is linearizable by trying all orders of its operations. It ignores the
-// keys: all operations count as operations on one object. It is slow, but too simple to be wrong.
-// Use it for up to about ten operations.
+// Brute decides whether h is linearizable by trying all orders of its operations. It ignores keys
+// and treats all operations as acting on one object. It is slow, but too simple to be wrong. Use it
+// for up to about ten operations.
 func Brute(h *history.History, spec model.Spec) (checker.Verdict, error) {
 	m := spec.New(h)
 	var b brute
@@ -327,8 +327,8 @@ type brute struct {
 	musts int
 }
 
-// try tries each operation that can come next. An operation can come next if no other remaining
-// operation had returned before its invocation.
+// try tries each operation that can come next. An operation cannot come next if another remaining
+// one returned before it was invoked.
 func (b *brute) try(s model.State, left int) bool {
 	if left == 0 {
 		return true

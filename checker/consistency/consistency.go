@@ -1,10 +1,9 @@
 // Package consistency checks which consistency models a history of registers satisfies, from
-// linearizable (the strongest) down to eventual. It also measures how old the values were that
-// reads returned.
+// linearizable (the strongest) down to eventual. It also measures how stale the reads were.
 //
-// A history satisfies a model if, for each process p, all writes and p's reads have an order in
-// which each read returns the last value written before it. The models differ in what this order
-// must respect:
+// Each model is checked from the viewpoint of one process p at a time. There must be an order of
+// all writes and p's reads in which every read returns the latest write. The models differ in what
+// this order must respect:
 //
 //	sequential           the order of operations in each process; all processes share one order
 //	causal               each write comes after everything that its process had written or read
@@ -80,7 +79,7 @@ type Outcome struct {
 
 // Results holds the results for all consistency models.
 type Results struct {
-	// results.json contains Verdicts, but not Models.
+	// Verdicts maps each model to its verdict. Models adds the details, which results.json omits.
 	Verdicts  map[string]checker.Verdict `json:"ladder"`
 	Models    map[string]Outcome         `json:"rungs"`
 	Staleness Staleness                  `json:"staleness"`
@@ -96,7 +95,7 @@ type Options struct {
 	Linear *checker.Result
 }
 
-// New returns the checker "ladder". It only measures, so its verdict is always valid.
+// New returns the "ladder" checker. It only measures, so its verdict is always valid.
 func New(o Options) checker.Checker {
 	return checker.Func("ladder", func(ctx context.Context, h *history.History) checker.Result {
 		start := time.Now()
@@ -138,8 +137,9 @@ func Check(ctx context.Context, h *history.History, o Options) Results {
 	return l
 }
 
-// set records the outcome for a model, and for all models to which it extends. Example: if causal
-// holds, pram holds too. If this contradicts an earlier outcome, the verdict becomes Unknown.
+// set records the outcome for a model and propagates it: Valid to weaker models, Invalid to
+// stronger ones. For example, if causal holds, so does pram. If two outcomes conflict, the verdict
+// becomes Unknown.
 func (l *Results) set(name string, r Outcome) {
 	if old, ok := l.Models[name]; ok && old.Verdict != checker.Unknown {
 		if r.Verdict != checker.Unknown && r.Verdict != old.Verdict {
@@ -173,8 +173,7 @@ type job struct {
 	l   *Results
 }
 
-// checkAll checks the models whose verdict is still unknown. It starts with those that need the
-// least time.
+// checkAll checks the models whose verdict is still unknown. It runs the cheapest checks first.
 func (j *job) checkAll() {
 	if j.l.known(Sequential) && j.l.known(Eventual) {
 		return
@@ -207,8 +206,8 @@ const (
 	both    = reads.CAS
 )
 
-// table holds the operations of a history. The source of a read is the write of the value that it
-// returned. Writes with an unknown outcome are missing if nobody read their value.
+// table holds the operations of a history. The source of a read is the write that it observed. A
+// write with an unknown outcome is skipped unless its value was read.
 type table struct {
 	h    *history.History
 	kind []reads.Kind
@@ -224,7 +223,7 @@ type table struct {
 
 const initial = -1
 
-// read creates the table of a history. It returns an error if two writes of a key have the same
+// read creates the table of a history. It returns an error if two writes to a key have the same
 // value.
 func read(h *history.History) (*table, error) {
 	n := h.Len()
@@ -238,7 +237,7 @@ func read(h *history.History) (*table, error) {
 	for i := range n {
 		kind, see, give, ok := reads.Decode(h, i)
 		if !ok {
-			return nil, fmt.Errorf("the consistency models are for registers, which have no operation %q", h.F(i))
+			return nil, fmt.Errorf("consistency models can be checked only for registers, which do not support the operation %q", h.F(i))
 		}
 		t.kind[i], saw[i], t.from[i] = kind, see, initial
 		if kind == writer || kind == both {
@@ -273,8 +272,8 @@ func read(h *history.History) (*table, error) {
 	return t, nil
 }
 
-// keepSeen finds, for each read, the write of its value. It removes writes with an unknown outcome
-// whose value nobody read.
+// keepSeen links each read to the write that it observed. A write with an unknown outcome is
+// dropped unless its value was read.
 func (t *table) keepSeen(source func(i int) (int32, bool)) {
 	h := t.h
 	keep := make([]bool, len(t.kind))

@@ -177,8 +177,7 @@ func before(t *table, name string, p int32) func(a, b int32) bool {
 	return func(a, b int32) bool { return co[a][b] }
 }
 
-// order reports whether some order of the nodes is legal. Of the reads, it checks only those in the
-// list reads.
+// order reports whether some order of the nodes is legal. It checks only the given reads.
 func order(t *table, nodes, reads []int32, before func(a, b int32) bool) bool {
 	isRead := map[int32]bool{}
 	for _, r := range reads {

@@ -10,10 +10,9 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// graph says which operations must come before which others. It stores the predecessors of each
-// node. Node i is operation i. For writes-follow-reads, each read i has a second node, n+i, where n
-// is the number of operations. Node n+i stands for everything that the process had read when read i
-// returned.
+// graph is a precedence graph over operations. It stores the predecessors of each node. Node i is
+// operation i. For writes-follow-reads, each read i has a second node, n+i, where n is the number
+// of operations. Node n+i stands for everything that the process had read when read i returned.
 type graph struct {
 	first []int32 // predecessors of node v are preds[first[v]:first[v+1]]
 	preds []int32
@@ -47,8 +46,7 @@ func (g *graph) each(v int32, visit func(u int32)) {
 	}
 }
 
-// cycle returns a cycle among the given nodes and all nodes that must come before them, or nil if
-// there is no cycle.
+// cycle returns a cycle among the roots and their transitive predecessors, or nil if there is none.
 func (g *graph) cycle(roots []int32) []int32 {
 	const grey, black = 1, 2
 	color := make([]uint8, g.nodes())
@@ -97,7 +95,7 @@ func (g *graph) cycle(roots []int32) []int32 {
 	return nil
 }
 
-// base returns the part of a model's order that is the same for all processes, as a graph.
+// base returns the graph of the named model's ordering constraints that all processes share.
 func (t *table) base(name string) *graph {
 	n := int32(len(t.kind)) //nolint:gosec // fewer than 2^31 events
 	var edges [][2]int32
@@ -124,7 +122,7 @@ func (t *table) base(name string) *graph {
 					}
 					last = i
 				}
-			case WritesFollowReads: // node n+i: all that the process had read after its read i
+			case WritesFollowReads: // node n+i: everything the process has read up to and including read i
 				if t.reads(i) {
 					if last >= 0 {
 						edges = append(edges, [2]int32{last, n + i})
@@ -146,15 +144,14 @@ func (t *table) base(name string) *graph {
 // saturate checks the models causal, pram, monotonic-writes and writes-follow-reads.
 //
 // For each process, it starts with the order that the model requires, and adds what follows from
-// the reads. Example: write A must come before a read that returned the value of write B of the
-// same key. Then A must also come before B, because otherwise the read would have returned A's
-// value. Adding this can lead to further conclusions, so saturate repeats it until there is nothing
-// to add. The model is violated if the result has a cycle, or if a write must come before a read
-// that returned the initial value (Bouajjani et al., §5).
+// the reads. For example, let A and B be writes to the same key, and let A precede a read that
+// returned B's value. Then A must also come before B, because otherwise the read would have
+// returned A's value. New edges can imply further edges, so saturate iterates to a fixed point. The
+// model is violated if the result has a cycle, or if a write must come before a read that returned
+// the initial value (Bouajjani et al., §5).
 //
-// Each repetition takes O(n) per process, because saturate stores for each write only the first
-// read that must come after it. If one of the likely orders of the writes explains all reads of a
-// process, saturate skips the process.
+// Each iteration takes O(n) per process, because only the first read after each write is tracked. A
+// process is skipped if a candidate write order (see orders) already explains all its reads.
 func (t *table) saturate(ctx context.Context, name string) Outcome {
 	g := t.base(name)
 	all := make([]int32, g.nodes())
@@ -187,7 +184,7 @@ type view struct {
 	g       *graph
 	name    string
 	reads   []int32
-	enter   []int32 // by node: the number of the first read that must come after it, counted from 1; or 0
+	enter   []int32 // per node: 1-based index of the first read that must follow it, or 0
 	visited []int32
 }
 
@@ -265,8 +262,8 @@ func (v *view) walk() {
 	}
 }
 
-// add adds the order of writes that follows from the reads. It returns whether it added anything,
-// and a violation if it found one.
+// add adds the edges between writes that the reads imply. It reports whether any edge was new, and
+// returns a violation if it found one.
 func (v *view) add() (bool, Outcome) {
 	t := v.t
 	byKey := map[int][]int32{} // the writes that must precede some read, sorted by that read
@@ -326,8 +323,8 @@ func (v *view) known(a, b int32) bool {
 }
 
 // cyclic returns the outcome for a model that is violated because of cycle c. Each operation in c
-// must come before the next one. Of consecutive operations of one process, the explanation names only
-// the first and the last.
+// must come before the next one. The explanation abbreviates a run of operations by one process to
+// its first and last.
 func (t *table) cyclic(name string, c []int32, p history.Process) Outcome {
 	var ops []int
 	var list []string

@@ -23,7 +23,8 @@ func (t *table) sequential(ctx context.Context) Outcome {
 	return t.searchSequential(ctx)
 }
 
-// orders returns the likely orders of the writes. They are computed only once.
+// orders returns a few candidate orders of the writes, such as by return time. The result is
+// cached.
 func (t *table) orders() []*layout {
 	if t.layouts == nil {
 		for _, r := range t.ranks() {
@@ -33,8 +34,8 @@ func (t *table) orders() []*layout {
 	return t.layouts
 }
 
-// ranks returns the likely orders of the writes. Each order has one number per write, and the write
-// with the smallest number comes first.
+// ranks returns the sort keys for each candidate order of the writes. Within an order, the write
+// with the smallest key comes first.
 func (t *table) ranks() [][]int64 {
 	h := t.h
 	n := len(t.kind)
@@ -64,7 +65,7 @@ func (t *table) ranks() [][]int64 {
 	return ranks
 }
 
-// zones sorts the writes by the time at which their value appeared. If the history of a key is
+// zones sorts the writes by the time when their value appeared. If the history of a key is
 // linearizable, this order is legal (see package linear, register.go).
 func (t *table) zones(sure, late []int64) []int64 {
 	writes := t.chained(sure, late)
@@ -85,8 +86,8 @@ func (t *table) zones(sure, late []int64) []int64 {
 	return zone
 }
 
-// chained sorts the writes by the time at which their value appeared. A write and the
-// compare-and-sets that follow it form a chain, which stays together.
+// chained sorts the writes by the time when their value appeared. A write and the compare-and-sets
+// that follow it form a chain, which stays together.
 func (t *table) chained(sure, late []int64) []int32 {
 	writes := t.byRank(late)
 	head, place := make([]int32, len(t.kind)), make([]int32, len(t.kind))
@@ -98,7 +99,7 @@ func (t *table) chained(sure, late []int64) []int32 {
 		chain = chain[:0]
 		for u := w; head[u] == initial; u = t.from[u] { // go back to a write whose chain is known, or to the start of the chain
 			chain = append(chain, u)
-			head[u] = u // preliminary; stays only if compare-and-sets form a cycle
+			head[u] = u // overwritten below, unless compare-and-sets form a cycle
 			if t.kind[u] != both || t.from[u] == initial {
 				break
 			}
@@ -136,7 +137,7 @@ func (t *table) byRank(rank []int64) []int32 {
 // that were invoked after the next value had certainly been written.
 func (t *table) setLate(writes []int32, sure, late []int64) {
 	h := t.h
-	next := make([]int32, len(t.kind)) // by write: the next write of the same key, or 0
+	next := make([]int32, len(t.kind)) // per write: the next write to the same key, or 0
 	last := make([]int32, len(h.Keys()))
 	for k := range last {
 		last[k] = initial
@@ -158,13 +159,13 @@ func (t *table) setLate(writes []int32, sure, late []int64) {
 	}
 }
 
-// layout is an order of all writes. The first write has place 1.
+// layout is a total order of the writes. Positions start at 1.
 type layout struct {
 	t      *table
-	place  []int  // by write: its place
-	until  []int  // by write: the place of the next write of its key
-	behind []bool // by compare-and-set: it replaced the value of the previous write of its key
-	first  []int  // by key: the place of its first write
+	place  []int  // per write: its position
+	until  []int  // per write: the position of the next write to its key
+	behind []bool // per compare-and-set: whether it directly follows the write that it replaced
+	first  []int  // per key: the position of its first write
 	causal bool   // the order respects causality; see isCausal
 }
 
@@ -172,7 +173,7 @@ func (t *table) lay(rank []int64) *layout {
 	order := t.byRank(rank)
 	n := len(t.kind)
 	l := &layout{t: t, place: make([]int, n), until: make([]int, n), behind: make([]bool, n), first: make([]int, len(t.h.Keys()))}
-	last := make([]int32, len(t.h.Keys())) // by key: its last write so far
+	last := make([]int32, len(t.h.Keys())) // per key: its last write so far
 	for k := range last {
 		l.first[k], last[k] = len(order)+1, initial
 	}
@@ -191,8 +192,8 @@ func (t *table) lay(rank []int64) *layout {
 	return l
 }
 
-// isCausal reports whether each write comes after all writes whose values its process had written
-// or read before.
+// isCausal reports whether each write is ordered after every write that its process had already
+// made or observed.
 func (l *layout) isCausal() bool {
 	for _, ops := range l.t.sessions {
 		most := 0
@@ -244,8 +245,8 @@ func (l *layout) fits(ops []int32) bool {
 	return true
 }
 
-// fitsCausal reports whether one of the likely orders of the writes respects causality and explains
-// all reads of a process. Then these reads satisfy causal and all weaker models.
+// fitsCausal reports whether some candidate write order respects causality and explains all reads
+// of a process. If so, these reads satisfy causal consistency and all weaker models.
 func (t *table) fitsCausal(ops []int32) bool {
 	for _, l := range t.orders() {
 		if l.causal && l.fits(ops) {
@@ -310,7 +311,7 @@ func (s *seqSearch) key() string {
 		b = binary.LittleEndian.AppendUint32(b, uint32(a)) //nolint:gosec // fewer than 2^31 events
 	}
 	for _, w := range s.held {
-		b = binary.LittleEndian.AppendUint32(b, uint32(w)) //nolint:gosec // only the bits matter
+		b = binary.LittleEndian.AppendUint32(b, uint32(w)) //nolint:gosec // only the bit pattern matters
 	}
 	return string(b)
 }

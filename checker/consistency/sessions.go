@@ -17,8 +17,8 @@ func sortInts(a []int) { sort.Ints(a) }
 // again. O(n).
 func (t *table) monotonicReads() Outcome {
 	for _, ops := range t.sessions {
-		last := map[int]int32{}  // by key: the previous read
-		now := map[int]int32{}   // by key: the write whose value was seen last
+		last := map[int]int32{}  // per key: the previous read
+		now := map[int]int32{}   // per key: the write whose value was seen last
 		past := map[int32]bool{} // writes whose values were replaced by newer ones
 		for _, i := range ops {
 			if !t.reads(i) {
@@ -27,7 +27,7 @@ func (t *table) monotonicReads() Outcome {
 			k := t.h.KeyID(int(i))
 			if src, ok := now[k]; ok && src != t.from[i] {
 				if t.from[i] == initial || past[t.from[i]] {
-					return t.anomaly(MonotonicReads, fmt.Sprintf("%s, after %s, which is newer: the process went back to an older value.", t.say(int(i)), t.say(int(last[k]))),
+					return t.anomaly(MonotonicReads, fmt.Sprintf("%s, after %s: the process went back from a newer value to an older one.", t.say(int(i)), t.say(int(last[k]))),
 						int(last[k]), int(i), int(src), int(t.from[i]), int(t.firstRead(ops, i)))
 				}
 				past[src] = true
@@ -62,12 +62,12 @@ func (t *table) firstRead(ops []int32, i int32) int32 {
 //   - The process wrote A and B to a key, then read A's value, then B's value. The first read
 //     requires that B came before A, the second that A came before B.
 //
-// For the second case, it is enough to remember the last two own writes that the process has read.
-// O(n).
+// For the second case, it is enough to remember the last two of its own writes that the process has
+// read. O(n).
 func (t *table) readYourWrites() Outcome {
 	type seen struct {
 		source, by int32
-		own        int // number of earlier own writes of the key
+		own        int // how often the process had written the key by then
 	}
 	for _, ops := range t.sessions {
 		if slices.ContainsFunc(ops, func(i int32) bool { return t.kind[i] == both }) {
@@ -76,10 +76,10 @@ func (t *table) readYourWrites() Outcome {
 			}
 			continue
 		}
-		count := map[int]int{}      // by key: number of own writes so far
-		first := map[int]int32{}    // by key: the first own write
-		place := map[int32]int{}    // by own write: number of own writes of the key before it
-		latest := map[int][2]seen{} // by key: the last two different own writes that were read
+		count := map[int]int{}      // per key: how often this process has written it so far
+		first := map[int]int32{}    // per key: this process's first write
+		place := map[int32]int{}    // per write: its index among this process's writes to the key
+		latest := map[int][2]seen{} // per key: the last two distinct writes that this process read back
 		for _, i := range ops {
 			if k := t.h.KeyID(int(i)); t.writes(i) {
 				place[i] = count[k]
@@ -126,7 +126,7 @@ func (t *table) readYourWrites() Outcome {
 // before that write.
 //
 // If n is the number of operations, node n+i stands for the process's write i and all its earlier
-// writes of the same key.
+// writes to the same key.
 func (t *table) ownGraph(ops []int32) Outcome {
 	o := own{t: t, n: int32(len(t.kind)), last: map[int]int32{}, prev: map[int32]int32{}} //nolint:gosec // fewer than 2^31 events
 	for _, i := range ops {
@@ -178,8 +178,8 @@ func (o *own) cycle() []int32 {
 type own struct {
 	t     *table
 	n     int32
-	last  map[int]int32   // by key: the last own write
-	prev  map[int32]int32 // by own write: the previous own write of the key, or initial
+	last  map[int]int32   // per key: this process's last write
+	prev  map[int32]int32 // per write: this process's previous write to the key, or initial
 	edges [][2]int32
 }
 
@@ -193,10 +193,12 @@ func (o *own) write(i int32, key int) {
 	o.last[key] = i
 }
 
-// need is called when a process has read the value of write w after its own write last. All its
-// writes up to last must then come before w, and also before the chain of compare-and-sets to which
-// w belongs. need returns false if that is impossible, because the chain starts with the initial
-// value.
+// need adds the edges implied by a read of write w. last is the reading process's most recent write
+// to the key.
+//
+// The process's writes so far must all precede w. If w is part of a compare-and-set chain, they
+// must precede the whole chain. need returns false if that is impossible because the chain starts
+// at the initial value.
 func (o *own) need(last, w int32) bool {
 	chain := map[int32]bool{}
 	head := w
@@ -210,7 +212,7 @@ func (o *own) need(last, w int32) bool {
 		}
 		head = o.t.from[head]
 	}
-	left := 0 // own writes of the chain that the loop has not passed yet
+	left := 0 // this process's writes in the chain that are still to be visited
 	for c := range chain {
 		if _, mine := o.prev[c]; mine {
 			left++
@@ -236,7 +238,7 @@ func (o *own) need(last, w int32) bool {
 // same value at every node.
 func (t *table) eventual() Outcome {
 	if t.thinAir != nil {
-		return Outcome{Reason: "a value was read that was never written: " + t.thinAir.Explain}
+		return Outcome{Reason: "a read returned a value that was never written: " + t.thinAir.Explain}
 	}
 	h := t.h
 	var reverted time.Duration

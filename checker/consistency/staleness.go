@@ -8,7 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/reads"
 )
 
-// Stale describes how old the values were that reads returned. They may have been even older.
+// Stale summarizes how stale a group of reads was. The numbers are lower bounds.
 type Stale struct {
 	Reads    int           `json:"reads"`
 	Behind   int           `json:"stale_reads"` // reads that were certainly stale
@@ -16,22 +16,21 @@ type Stale struct {
 	Time     TimeQuantiles `json:"time"`
 }
 
-// Quantiles are quantiles of numbers of versions.
+// Quantiles summarizes how many versions behind the reads were.
 type Quantiles struct {
 	Median int `json:"median"`
 	P99    int `json:"p99"`
 	Max    int `json:"max"`
 }
 
-// TimeQuantiles are quantiles of durations.
+// TimeQuantiles summarizes how far behind in time the reads were.
 type TimeQuantiles struct {
 	Median time.Duration `json:"median_ns"`
 	P99    time.Duration `json:"p99_ns"`
 	Max    time.Duration `json:"max_ns"`
 }
 
-// Staleness describes how old the values were that reads returned: for all reads, by node and by
-// fault.
+// Staleness describes how stale the reads were: overall, by node and by fault.
 type Staleness struct {
 	All     Stale            `json:"all"`
 	ByNode  map[string]Stale `json:"by_node,omitempty"`

@@ -1,5 +1,5 @@
-// Package counters checks the histories of counters with the operations read and add. An add can
-// also add a negative number.
+// Package counters checks the histories of counters with the operations read and add. The added
+// amount may be negative.
 //
 // Each read must return a value between two bounds. Example: an add of 1 has returned, and an add
 // of 2 is in progress. Then a read must return 1 or 3, so the bounds are 1 and 3. An add with an
@@ -34,24 +34,24 @@ type Options struct {
 	MaxAnomalies int // number of anomalies to describe; 16 by default
 }
 
-// New returns the checker "counter-bounds".
+// New returns the "counter-bounds" checker.
 func New(o Options) checker.Checker {
 	return checker.Func("counter-bounds", func(ctx context.Context, h *history.History) checker.Result { return check(ctx, h, o) })
 }
 
-// Incomplete explains which errors New's checker cannot find.
+// Incomplete explains which violations this package's checker can miss.
 func Incomplete(*history.History) string {
-	return "comparing each read with its lowest and highest possible value can prove that a counter is wrong, but not that it is right"
+	return "counter reads are only checked against lower and upper bounds, which can miss violations"
 }
 
-// change is an add.
+// change is an add operation.
 type change struct {
 	op       int
 	n        int64
 	inv, ret time.Duration
 }
 
-// look is a read.
+// look is a read operation, with the bounds on its result.
 type look struct {
 	op        int
 	n         int64
@@ -121,7 +121,7 @@ func read(h *history.History, step func()) ([]*object, error) {
 			}
 			k.looks = append(k.looks, look{op: i, n: n, inv: h.Invoke(i), ret: h.Return(i)})
 		default:
-			return nil, fmt.Errorf("unknown operation %q: a counter has read and add", f)
+			return nil, fmt.Errorf("unknown operation %q: a counter supports read and add", f)
 		}
 	}
 	return keys, nil
@@ -174,7 +174,7 @@ func (k *object) anomaly(l look) (a checker.Anomaly, ops []int) {
 	if l.n < l.low {
 		side, bound = "less", l.low
 	}
-	a.Explain = fmt.Sprintf("the read from %s to %s returned %d, %s than the %d that the adds before it allow (between %d and %d).",
+	a.Explain = fmt.Sprintf("the read from %s to %s returned %d, %s than the %d that the preceding adds allow (expected between %d and %d).",
 		checker.At(l.inv), checker.At(l.ret), l.n, side, bound, l.low, l.high)
 	for _, c := range k.changes {
 		if k.step(); len(ops) == maxWitness {

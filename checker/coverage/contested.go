@@ -12,9 +12,9 @@ import (
 // the run could not have noticed a system that gives the same lock to several clients.
 func (m *measure) contention() {
 	h := m.h
-	holders := map[int]int{} // by lock: the last successful acquire, if its process has not invoked a release yet
+	holders := map[int]int{} // per lock: the acquire of its current holder
 	asked := 0
-	for i := range h.Len() { // in the order of invocations
+	for i := range h.Len() { // in invocation order
 		last, held := holders[h.KeyID(i)]
 		other := held && h.Process(last) != h.Process(i)
 		switch h.F(i) {
@@ -35,8 +35,8 @@ func (m *measure) contention() {
 		"no client asked for a lock that another one held: use more clients (--concurrency) or fewer --keys")
 }
 
-// overlap requires that enough operations overlap with an operation of another client, and that one
-// of the two writes. Otherwise, lost updates and other errors of concurrency cannot occur.
+// overlap requires enough concurrency between clients. Two overlapping operations count only if at
+// least one is a write. Without such overlaps, races such as lost updates cannot occur.
 func (m *measure) overlap() {
 	if m.o.MinOverlap < 0 || m.h.Len() == 0 {
 		return
@@ -47,7 +47,7 @@ func (m *measure) overlap() {
 	}
 	n := 0
 	var op, write time.Duration // the latest return of the operations so far, and of the writes so far
-	for i := range m.h.Len() {  // in the order of invocations
+	for i := range m.h.Len() {  // in invocation order
 		if m.h.Type(i) != history.OK && m.h.Observed(i) == history.None {
 			continue
 		}

@@ -18,7 +18,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Options tell what a run must have exercised. They are stored in test.json.
+// Options specify what a run must have exercised. They are stored in test.json.
 type Options struct {
 	// Faults lists the faults that must have taken effect. A name with a variant, such as
 	// partition:leader, requires this variant. "none" requires nothing.
@@ -27,8 +27,8 @@ type Options struct {
 	// history. A transaction that writes nothing counts as "read".
 	Kinds []string `json:"kinds,omitempty"`
 	// MinOK is the required number of successful operations of each kind, 20 by default. MinShare
-	// is the required share, 0.05 by default. It does not apply to operations for which clients
-	// compete, such as acquire. Negative values disable these rules.
+	// is the required success rate, 0.05 by default. It does not apply to operations for which
+	// clients compete, such as acquire. Negative values disable these rules.
 	MinOK    int     `json:"min_ok,omitempty"`
 	MinShare float64 `json:"min_share,omitempty"`
 	// MinOverlap is the required number of operations that overlap with an operation of another
@@ -55,8 +55,8 @@ func isRead(f string) bool { return f == uses.Read || f == "get" || f == "contai
 // acquire. How many of them succeed depends on the number of clients, not on the system.
 func isCompeting(f string) bool { return f == "acquire" || f == "cas" || f == uses.Txn }
 
-// byHolder reports whether only the holder of a lock performs operations of kind f. During a fault,
-// few clients may hold a lock, so all such kinds are counted together.
+// byHolder reports whether operations of kind f require holding a lock. Such operations can be rare
+// during a fault, so their kinds are counted together.
 func byHolder(f string) bool { return f == "release" || f == "update" }
 
 // Rule is a requirement, with the measured value.
@@ -76,7 +76,7 @@ type Detail struct {
 }
 
 // Together combines the rules of two runs of the same test. A rule is met if one of the runs met
-// it. Together may change the first slice.
+// it. Together may modify its first argument.
 func Together(all, more []Rule) []Rule {
 	at := map[string]int{}
 	for i, r := range all {
@@ -95,7 +95,7 @@ func Together(all, more []Rule) []Rule {
 	return all
 }
 
-// Missing returns what was missing for the rules that are not met.
+// Missing returns the explanation of each unmet rule.
 func Missing(rules []Rule) (missing []string) {
 	for _, r := range rules {
 		if !r.Met {
@@ -105,7 +105,8 @@ func Missing(rules []Rule) (missing []string) {
 	return missing
 }
 
-// New returns the checker "power". This old name stays because results.json contains it.
+// New returns the coverage checker. It is named "power" for compatibility with existing
+// results.json files.
 func New(o Options) checker.Checker {
 	o.MinOK = o.Enough()
 	o.MinShare = cmp.Or(o.MinShare, defaultMinShare)
@@ -182,10 +183,9 @@ func (m *measure) kinds() []string {
 	return m.h.Fs()
 }
 
-// count counts the operations of a kind that were invoked in the given period, and how many of them
-// succeeded, even if they returned later. The kind "" means all kinds.
-//
-// Correct refusals count as successes. Example: a compare-and-set that saw another value.
+// count returns how many operations of a kind were invoked in [from, until), and how many of those
+// eventually succeeded. An empty kind matches all. A legitimate rejection, such as a
+// compare-and-set that saw a different value, counts as a success.
 func (m *measure) count(kind string, from, until time.Duration) (served, tried int) {
 	if m.stop() != nil {
 		return 0, 0
@@ -247,7 +247,7 @@ func (m *measure) successes(kind string) {
 	}
 }
 
-// reverted returns the time at which the last fault ended. It is 0 if there were no faults.
+// reverted returns the time when the last fault ended. It is 0 if there were no faults.
 func (m *measure) reverted() time.Duration {
 	var last time.Duration
 	for _, s := range m.spans {
@@ -294,7 +294,7 @@ func (m *measure) faults() {
 func (m *measure) fault(name string) (ok, irrelevant bool) {
 	var started, reverted, effective, met int
 	var over time.Duration                 // when the last of these faults ended
-	missing := name + " never took effect" // or the reason why it last took no effect
+	missing := name + " never took effect" // replaced below if a more specific reason is known
 	for _, s := range m.spans {
 		if m.stop() != nil {
 			return false, false
@@ -310,7 +310,7 @@ func (m *measure) fault(name string) (ok, irrelevant bool) {
 		_, tried := m.count("", s.Start, s.End)
 		switch {
 		case !s.TookEffect && s.Unmeasured != "":
-			missing = "it could not be measured whether " + name + " took effect: " + s.Unmeasured
+			missing = "could not measure whether " + name + " took effect: " + s.Unmeasured
 		case !s.TookEffect:
 			missing = name + " never took effect"
 			if why := s.Obstacle(); why != "" {
@@ -367,7 +367,7 @@ func (m *measure) duringFaults(kinds ...string) {
 		}
 		_, all := m.count("", s.Start, s.End)
 		worked = worked || all > 0 || m.waited(s.Start, s.End)
-		outages = outages && (s.Outage || 2*m.hit(s) >= len(m.o.Nodes)) // half of the nodes are no majority
+		outages = outages && (s.Outage || 2*m.hit(s) >= len(m.o.Nodes)) // exactly half is not a majority
 	}
 	kind := strings.Join(kinds, " or ")
 	missing := fmt.Sprintf("no %s operation succeeded while faults were active (%d were invoked), although a majority of the nodes was unaffected: give the system more time between faults (--interval), or see the errors returned to clients", kind, tried)
@@ -378,8 +378,8 @@ func (m *measure) duringFaults(kinds ...string) {
 		fmt.Sprintf("%d of %d during %d faults", ok, tried, spans), missing)
 }
 
-// hit counts the nodes that the fault s affected. It also counts the nodes that another fault
-// restarted, or kept from responding, while s was active.
+// hit counts the nodes affected while fault s was active: its own targets, plus nodes that an
+// overlapping fault restarted or made unresponsive.
 func (m *measure) hit(s faults.Span) int {
 	hit := map[string]bool{}
 	add := func(nodes []string) {

@@ -17,8 +17,8 @@ import (
 
 const ms = time.Millisecond
 
-// fault is a fault with its start and end. It takes effect and is reverted, unless the field not
-// says otherwise.
+// fault is a fault with its start and end. It takes effect and is reverted, unless fault.not
+// overrides that.
 type fault struct {
 	name, arg string
 	targets   []any
@@ -125,7 +125,7 @@ func TestCoverage(t *testing.T) {
 		"another fault":                    {"partition,kill", []fault{partition}, always, "kill never started"},
 		"no effect":                        {"partition", []fault{masked}, always, "partition never took effect: another fault"},
 		"could not start":                  {"partition", []fault{skipped}, always, "partition never took effect: cannot find the leader"},
-		"effect not measured":              {"partition", []fault{unmeasured}, always, "it could not be measured whether partition took effect: timed out"},
+		"effect not measured":              {"partition", []fault{unmeasured}, always, "could not measure whether partition took effect: timed out"},
 		"not reverted":                     {"partition", []fault{not("healed")}, always, "partition was verifiably reverted only 0 of 1 times"},
 		"no result depends on it":          {"partition", []fault{not("relevant")}, always, "no result depends on it, and nothing else was tested"},
 		"nor on it, but on another":        {"partition,kill", []fault{not("relevant"), kill}, always, ""},
@@ -170,7 +170,7 @@ func TestCoverage(t *testing.T) {
 	}
 }
 
-// Half of the nodes are no majority.
+// Exactly half of the nodes is not a majority.
 func TestHalf(t *testing.T) {
 	t.Parallel()
 	h := run(t, during(200*ms, 400*ms, ""), fault{name: "kill", targets: []any{"n1"}, from: 200 * ms, to: 400 * ms})
@@ -212,8 +212,8 @@ func TestTogether(t *testing.T) {
 	}
 }
 
-// Most attempts to get a lock fail when many clients compete for it; that is no lack of coverage. But
-// one client alone tests no exclusion.
+// Most attempts to get a lock fail when many clients compete for it; that does not reduce coverage.
+// A single client, however, cannot test mutual exclusion.
 func TestContention(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

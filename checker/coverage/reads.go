@@ -10,8 +10,8 @@ import (
 )
 
 // overwritten requires that 90 % of the written keys were read after a write by another process.
-// Otherwise, the run could not have noticed stale data. The other 10 % are allowed because only one
-// client may have used the last keys of a run.
+// Otherwise, the run could not have noticed stale data. The 10 % slack covers keys created near the
+// end of the run, which only one client may have used.
 func (m *measure) overwritten() {
 	h := m.h
 	type first struct { // the first two successful writes by different processes
@@ -67,10 +67,10 @@ func (m *measure) overwritten() {
 }
 
 // finals requires that, after the last fault, every node answered a read of every written key. The
-// read must be invoked after the last write of the key.
+// read must be invoked after the last write to the key.
 func (m *measure) finals() {
 	h := m.h
-	since := make([]time.Duration, len(m.uses.Keys)) // by key: when its last write ended; 0 if it was never written
+	since := make([]time.Duration, len(m.uses.Keys)) // per key: when its last write ended; 0 if it was never written
 	for u := range m.uses.All() {
 		i := u.Op
 		if !u.Write || h.Type(i) == history.Fail {
@@ -114,7 +114,7 @@ func (m *measure) finals() {
 }
 
 // emptied requires that every queue was found empty after its last acknowledged enqueue. Otherwise,
-// the elements that no dequeue returned could be lost.
+// a lost element cannot be told from one that is still queued.
 func (m *measure) emptied() {
 	h := m.h
 	filled, empty := make([]time.Duration, len(h.Keys())), make([]time.Duration, len(h.Keys()))
@@ -134,7 +134,7 @@ func (m *measure) emptied() {
 		}
 	}
 	m.rule(left == 0, "every queue is emptied at the end", fmt.Sprintf("%d of %d", len(filled)-left, len(filled)), fmt.Sprintf(
-		"%d of %d queues were not emptied at the end (%s, for example), so elements could be lost: see the errors returned to clients", left, len(filled), example))
+		"%d of %d queues were not emptied at the end (%s, for example), so lost elements could go unnoticed: see the errors returned to clients", left, len(filled), example))
 }
 
 // caughtUp requires that a consumer at each node reached the end of the log after the last fault.

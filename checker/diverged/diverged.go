@@ -29,7 +29,7 @@ const lasting = 5 * time.Second
 // isRead reports whether operations of kind f only read.
 func isRead(f string) bool { return f == "read" || f == "get" || f == "contains" }
 
-// New returns the checker "diverged".
+// New returns the "diverged" checker.
 func New() checker.Checker {
 	return checker.Func("diverged", func(ctx context.Context, h *history.History) checker.Result { return check(ctx, h) })
 }
@@ -41,7 +41,7 @@ type question struct {
 	in     history.Value
 }
 
-// questionOf returns the question of a read.
+// questionOf returns what the read u asked for.
 func questionOf(h *history.History, u uses.Use) question {
 	if u.Row >= 0 {
 		return question{key: u.Key, f: h.FID(u.Op)}
@@ -56,7 +56,7 @@ type state struct {
 	use         uses.Use // how the last operation used its key
 }
 
-// difference describes a node that returns other data than most nodes.
+// difference describes a node that disagrees with the majority.
 type difference struct {
 	node, other state
 	others      []int // the nodes that agree with each other
@@ -71,7 +71,7 @@ func check(ctx context.Context, h *history.History) checker.Result {
 	spans := faults.Spans(h)
 	table := uses.Of(h, isRead)
 	answers := finals(found, h, table, spans)
-	keys := map[int]bool{} // keys that several nodes have answered
+	keys := map[int]bool{} // keys that were read from more than one node
 	odd := map[int]map[int]difference{}
 	for _, q := range slices.SortedFunc(maps.Keys(answers), func(a, b question) int {
 		return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.f, b.f), cmp.Compare(a.in, b.in))
@@ -94,8 +94,8 @@ func check(ctx context.Context, h *history.History) checker.Result {
 	return found.Done()
 }
 
-// finals returns the last answer of each node to each question. It uses only reads that were
-// invoked after the last fault and after the last write of the key.
+// finals returns each node's last read result for each key or set element. It uses only reads that
+// were invoked after the last fault and after the last write to the key.
 func finals(found *checker.Findings, h *history.History, table uses.Table, spans []faults.Span) map[question]map[int]state {
 	quiet := make([]time.Duration, len(table.Keys))
 	for k := range quiet {
@@ -132,8 +132,8 @@ func finals(found *checker.Findings, h *history.History, table uses.Table, spans
 	return answers
 }
 
-// compare returns the nodes whose answer has differed from that of most nodes for a long time. If
-// two answers are equally frequent, the first node's answer is assumed to be right.
+// compare returns the nodes that have persistently disagreed with the majority. In a tie, the first
+// node's answer is taken as correct.
 func compare(found *checker.Findings, h *history.History, nodes map[int]state) map[int]difference {
 	by := map[uint64][]int{}
 	for _, n := range slices.Sorted(maps.Keys(nodes)) {
@@ -160,8 +160,8 @@ func compare(found *checker.Findings, h *history.History, nodes map[int]state) m
 	return odd
 }
 
-// report adds the anomaly of one node. keys are the keys for which this node returned different
-// data than the others.
+// report adds the anomaly for one diverged node. keys holds the keys on which it disagrees with the
+// other nodes.
 func report(found *checker.Findings, h *history.History, table uses.Table, spans []faults.Span, node int, keys map[int]difference, all int) {
 	key := slices.Min(slices.Collect(maps.Keys(keys)))
 	d := keys[key]

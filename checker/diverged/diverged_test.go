@@ -56,7 +56,7 @@ func check(t *testing.T, events []history.Event) checker.Result {
 	return diverged.New().Check(t.Context(), h)
 }
 
-// reads reads a key on all three nodes; n2 returns another value than the others.
+// reads reads a key on all three nodes; n2 returns a different value from the others.
 func (r *run) reads(key string, at int, value, second int64) {
 	for node, v := range map[string]int64{"n1": value, "n2": second, "n3": value} {
 		r.op("read", key, node, v, at)

@@ -13,9 +13,9 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// faultSince returns the fault that probably made the node's data different. It is the only fault
-// that affected the node after its last correct answer and before its first different answer. If
-// there are several such faults or none, faultSince returns "".
+// faultSince names the fault that probably made the node diverge. It looks for faults that hit the
+// node between its last matching answer and its first differing one. Unless there is exactly one,
+// it returns "".
 func faultSince(found *checker.Findings, h *history.History, table uses.Table, spans []faults.Span, node int, keys map[int]difference) string {
 	agreed, parted := lastAgreement(found, h, table, node, keys)
 	var hits []faults.Span
@@ -63,9 +63,8 @@ func lastAgreement(found *checker.Findings, h *history.History, table uses.Table
 	return agreed, parted
 }
 
-// pauses compares the node's answers with those of other nodes in the periods in which nobody wrote
-// the key. It returns the last time at which the answers were the same, and all times at which they
-// were different.
+// pauses compares the node's reads of a key with those of other nodes, during the gaps between
+// writes. It returns the last time they agreed and every time they disagreed.
 func pauses(found *checker.Findings, h *history.History, table uses.Table, node int, writes []int, reads []uses.Use) (same time.Duration, differ []time.Duration) {
 	over := make([]time.Duration, len(writes)+1) // over[n] is the time by which the first n writes had ended
 	for n, w := range writes {

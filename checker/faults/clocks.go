@@ -66,7 +66,7 @@ func (s Span) Skipped() bool {
 	return gone["skipped"] != nil
 }
 
-// field returns a field of the evidence as a text.
+// field returns the named field of s.Evidence as a string.
 func (s Span) field(name string) string {
 	e, _ := s.Evidence.(map[string]any)
 	return fmt.Sprint(e[name])

@@ -15,14 +15,14 @@ import (
 )
 
 // Span is one fault, from its start to its end.
-type Span struct { //nolint:recvcheck // a value, folded in place
+type Span struct { //nolint:recvcheck // only the methods that build a Span need a pointer
 	ID    string `json:"id,omitempty"`
 	Fault string `json:"fault"`
 	// Arg is the variant that was executed, such as leader in partition:leader.
 	Arg     string        `json:"arg,omitempty"`
 	Targets []string      `json:"targets"`
 	Start   time.Duration `json:"start_ns"`
-	// End is the time at which the fault was reverted, or the end of the history if Ended is false.
+	// End is the time when the fault was reverted, or the end of the history if Ended is false.
 	End   time.Duration `json:"end_ns"`
 	Ended bool          `json:"-"`
 	// TookEffect is set if a measurement showed that the fault took effect. Reverted is set if a
@@ -41,7 +41,7 @@ type Span struct { //nolint:recvcheck // a value, folded in place
 	// Evidence holds what was measured during the fault. Gone holds what was measured after it.
 	Evidence any `json:"-"`
 	Gone     any `json:"-"`
-	// Clocks are the measured offsets of the nodes' clocks, in the order of time.
+	// Clocks are the measured offsets of the nodes' clocks, in chronological order.
 	Clocks []Clock `json:"-"`
 
 	reverting time.Duration // when the harness began to revert the fault
@@ -53,8 +53,7 @@ func (s Span) Kind() string {
 	return kind
 }
 
-// Spec returns the fault as in the flag --nemesis, with the variant that was executed, such as
-// partition:leader.
+// Spec returns the fault and its executed variant in --nemesis syntax, such as partition:leader.
 func (s Span) Spec() string {
 	if s.Arg == "" {
 		return s.Fault
@@ -68,7 +67,7 @@ func (s Span) Is(requested string) bool {
 	return requested == s.Kind() || requested == s.Spec()
 }
 
-// Obstacle returns why the fault took no effect, such as "cannot find the leader", or "" if the
+// Obstacle returns why the fault had no effect, such as "cannot find the leader", or "" if the
 // reason is unknown.
 func (s Span) Obstacle() string {
 	if e, _ := s.Evidence.(map[string]any); e["masked"] != nil {
@@ -132,15 +131,15 @@ func Problems(h *history.History) []string {
 	return all
 }
 
-// Interrupted is the problem of a run that was interrupted.
+// Interrupted is the reason passed to Problem when a run is interrupted.
 const Interrupted = "the run was interrupted before its end"
 
-// Finished reports whether the run was performed and recorded to its end. Only then are the last
-// reads in its history the final reads, which must not be stale.
+// Finished reports whether the run completed and was fully recorded. If not, checkers must not
+// treat the last reads in the history as the final state.
 func Finished(h *history.History) bool { return h.Ended && !slices.Contains(Problems(h), Interrupted) }
 
-// Violation returns the event that records an anomaly that the environment observed on some nodes,
-// such as two leaders in one term.
+// Violation returns an event for an anomaly observed directly on the nodes, such as two leaders in
+// one term.
 func Violation(anomaly string, nodes []string, explain string) history.Event {
 	var on []any
 	for _, n := range nodes {
@@ -149,8 +148,8 @@ func Violation(anomaly string, nodes []string, explain string) history.Event {
 	return history.Event{Process: history.Nemesis, Type: history.Info, F: ViolationEvent, Value: map[string]any{"anomaly": anomaly, "nodes": on, "explain": explain}}
 }
 
-// Observed returns the checker "observed". It reports the anomalies recorded by Violation, but only
-// the first with each name.
+// Observed returns the "observed" checker. It reports the anomalies recorded by Violation, one per
+// anomaly name.
 func Observed() checker.Checker {
 	return checker.Func("observed", func(_ context.Context, h *history.History) checker.Result {
 		r := checker.Result{Verdict: checker.Valid, Ops: h.Len()}
@@ -170,9 +169,9 @@ func Observed() checker.Checker {
 	})
 }
 
-// Spans returns the faults in h, in the order of their start. The events of one fault have the same
-// id or, if they have no id, the same name and targets. A "probe" event with "bit": true proves
-// that the fault took effect. A "gone" event with "healed": true proves that it was reverted.
+// Spans returns the faults in h, in order of start time. Events are grouped into faults by id or,
+// if they have none, by name and targets. A "probe" event with "bit": true proves that the fault
+// took effect. A "gone" event with "healed": true proves that it was reverted.
 func Spans(h *history.History) []Span {
 	var spans []Span
 	open := map[string]int{}

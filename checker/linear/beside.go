@@ -9,20 +9,20 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 )
 
-// If a search takes long, the library Porcupine runs in parallel, and the first answer counts.
+// If a search takes long, the Porcupine library runs in parallel, and the first answer counts.
 // Porcupine tries other orders first, and is sometimes much faster.
 
 const (
 	// grace is how long the search runs before Porcupine is started.
 	grace = 200 * time.Millisecond
-	// besideMost and besideLeast are the maximum and the minimum memory, in bytes, of a Porcupine
-	// process that runs in parallel with a search.
-	besideMost, besideLeast = 1 << 30, 64 << 20
+	// maxPorcupineBytes and minPorcupineBytes are the maximum and the minimum memory, in bytes, of
+	// a Porcupine process that runs in parallel with a search.
+	maxPorcupineBytes, minPorcupineBytes = 1 << 30, 64 << 20
 )
 
 // decide solves a problem with the search and, if that takes long, also with Porcupine. It returns
 // the first answer and the name of the engine that gave it. If Porcupine answers "invalid", out.bad
-// is -1, because Porcupine does not report the wrong operation.
+// is -1, because Porcupine does not identify the offending operation.
 func (p *plan) decide(pr *problem) (out outcome, by string, err error) {
 	if b := p.searchBudget(); p.o.Engine != Auto || p.o.Porcupine == nil || b.steps > 0 {
 		out, err = runSearch(pr, b)
@@ -51,7 +51,7 @@ func (p *plan) decide(pr *problem) (out outcome, by string, err error) {
 	}
 }
 
-// runBeside waits for the duration grace and then runs Porcupine on v. It returns Unknown if
+// runBeside waits for the grace period and then runs Porcupine on v. It returns Unknown if
 // Porcupine found no answer, or if ctx was cancelled because the search was faster.
 func (p *plan) runBeside(ctx context.Context, v view) checker.Verdict {
 	select {
@@ -65,8 +65,8 @@ func (p *plan) runBeside(ctx context.Context, v view) checker.Verdict {
 	case p.beside <- struct{}{}:
 		defer func() { <-p.beside }()
 	}
-	memory := p.b.lend(besideMost)
-	if memory < besideLeast {
+	memory := p.b.lend(maxPorcupineBytes)
+	if memory < minPorcupineBytes {
 		p.b.returned(0)
 		return checker.Unknown
 	}
@@ -74,7 +74,7 @@ func (p *plan) runBeside(ctx context.Context, v view) checker.Verdict {
 	p.b.returned(peak)
 	p.measured.Store(true)
 	if err != nil {
-		return checker.Unknown // only the search continues
+		return checker.Unknown // leave the decision to the search
 	}
 	return answer
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// assignBlocks creates a block for each value, and the table that finds the block of a value. It
-// fails if a value was written twice.
+// assignBlocks creates a block for each value and indexes the blocks by value. It fails if a value
+// was written twice.
 func (z *zones) assignBlocks() error {
 	if err := z.makeBlocks(); err != nil {
 		return err
@@ -55,7 +55,7 @@ func (z *zones) makeBlocks() error {
 	// This needs one extra block.
 	blocks := make([]block, writers+2)
 	n := int32(len(z.col.code))                                                              //nolint:gosec // fewer than 2^31 events
-	blocks[0] = block{writer: -1, minRet: -1, first: n, last: -1, prev: -1, flags: flagKept} // the initial value's
+	blocks[0] = block{writer: -1, minRet: -1, first: n, last: -1, prev: -1, flags: flagKept} // block of the initial value
 	i := 1
 	for k, c := range z.col.code {
 		blocks[i].writer = int32(k) //nolint:gosec // fewer than 2^31 events
@@ -72,8 +72,8 @@ func (z *zones) makeBlocks() error {
 	return nil
 }
 
-// prefix checks the history up to the event with the index cut. Operations that returned later get
-// an unknown outcome.
+// prefix checks the history up to event index cut. Operations that returned later get an unknown
+// outcome.
 func (z *zones) prefix(cut int) (*zones, conflict, error) {
 	v := z.v.asOf(cut)
 	n := v.len()
@@ -106,7 +106,7 @@ func (z *zones) prefix(cut int) (*zones, conflict, error) {
 }
 
 // fill adds every operation to the block of its value. It records impossible reads in z.found, such
-// as reads of a value that nobody wrote.
+// as reads of a value that was never written.
 func (z *zones) fill() {
 	blocks, table := z.blocks, z.table
 	inv, ret, read, written := z.col.inv, z.col.ret[:len(z.col.code)], z.col.read[:len(z.col.code)], z.col.written[:len(z.col.code)]
@@ -134,8 +134,8 @@ func (z *zones) fill() {
 	}
 }
 
-// phantomBlock is the value of block.prev for a compare-and-set that cannot have taken effect,
-// because nobody wrote the value that it expected.
+// phantomBlock is stored in block.prev when a compare-and-set expected a value that was never
+// written. Such a compare-and-set cannot have taken effect.
 const phantomBlock = -2
 
 // block returns the index of the block of value v, and false if v was never written.
@@ -173,7 +173,7 @@ func (z *zones) link() conflict {
 	return conflict{}
 }
 
-// attach records that a compare-and-set replaced the value of block b with the value of block own.
+// attach makes block own the successor of block b: a compare-and-set replaced b's value with own's.
 // It returns a violation if another compare-and-set has already replaced the value of b.
 func (z *zones) attach(b, own int32) conflict {
 	x := &z.blocks[b]
@@ -185,9 +185,9 @@ func (z *zones) attach(b, own int32) conflict {
 	return conflict{}
 }
 
-// promote finds writes and compare-and-sets that took effect although their outcome was unknown:
-// their value was read or replaced. Example: a read returned 3, which only the compare-and-set 2→3
-// wrote. Then 2→3 took effect, and so did the write of 2.
+// promote resolves unknown outcomes: a write or compare-and-set must have taken effect if its value
+// was later read or replaced. Example: a read returned 3, which only the compare-and-set 2→3 wrote.
+// Then 2→3 took effect, and so did the write of 2.
 func (z *zones) promote() conflict {
 	if !z.mays {
 		return conflict{}

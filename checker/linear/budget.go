@@ -35,8 +35,8 @@ func newBudget(ctx context.Context, memory int64) *budget {
 	return &budget{ledger: &ledger{ctx: ctx, limit: memory}}
 }
 
-// beatenBy returns a copy of the budget for a search that runs in parallel with Porcupine. When
-// beaten is set, this search stops.
+// beatenBy returns a copy of the budget for a search that runs in parallel with Porcupine. Setting
+// the beaten flag stops that search.
 func (b *budget) beatenBy(beaten *atomic.Bool) *budget { return &budget{b.ledger, beaten, b.steps} }
 
 // spent returns an error if the caller must stop, because a limit was reached or Porcupine answered
@@ -77,8 +77,8 @@ func (b *budget) reached(u int64) {
 }
 
 // lend reserves memory for a Porcupine process: half of the free memory, but at most the given
-// number of bytes. The caller frees it with b.returned when the process has ended. Only one
-// Porcupine process may run at a time.
+// number of bytes. The caller releases it by calling b.returned after the process has ended. Only
+// one Porcupine process may run at a time.
 func (b *budget) lend(most int64) int64 {
 	if b.limit > 0 {
 		most = max(0, min(most, (b.limit-b.used.Load())/2))

@@ -24,7 +24,7 @@ func (p *plan) byClaim(pt part) bool {
 	if p.b.grow(bytes) != nil {
 		return false
 	}
-	defer p.b.grow(-bytes) //nolint:errcheck // giving back cannot fail
+	defer p.b.grow(-bytes) //nolint:errcheck // releasing memory cannot fail
 	pr, err := newProblem(pt.v, p.o.Model)
 	if err != nil {
 		return false

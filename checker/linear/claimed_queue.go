@@ -8,21 +8,20 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// claim is the version of an operation on a queue. It determines the place of the operation in the
-// order.
+// claim is a queue operation with the version that the system reported for it.
 type claim struct {
 	entry   int32 // index into problem.must
 	version int64
-	// An enqueue without a version gets the version of a later operation. Then ahead is greater
-	// than 0, and the enqueue comes before the other operations with this version.
+	// ahead breaks ties between equal versions: higher values sort first. It is positive for an
+	// enqueue that has no version and borrows one from a later operation.
 	ahead int
 }
 
 // claimedLine sorts the operations on a queue by version. The resulting order may be illegal.
 //
-// If the outcome of an enqueue is unknown, but its element was dequeued, it comes before the
-// enqueue of the next element. A dequeue with an unknown result removes the first element that no
-// other dequeue returned.
+// An enqueue with an unknown outcome has no version. If its element was dequeued, the enqueue is
+// ordered before that of the next dequeued element. A dequeue with an unknown result removes the
+// first element that no other dequeue returned.
 func (p *problem) claimedLine(m model.Lined, version func(int32) int64) []int32 {
 	claims, empty := p.claims(version)
 	soonest := make([]int64, len(claims)+1) // the earliest return among claims[i:]
@@ -60,10 +59,10 @@ func (p *problem) claimedLine(m model.Lined, version func(int32) int64) []int32 
 	return order
 }
 
-// claims sorts the operations of p.must by version. It returns the dequeues that found the queue
-// empty separately, in the order of their invocations.
+// claims sorts the operations of p.must by version. Dequeues that found the queue empty are
+// returned separately, in invocation order.
 func (p *problem) claims(version func(int32) int64) (claims []claim, empty []int32) {
-	enqueued := map[history.Value]int{} // by element: index in claims
+	enqueued := map[history.Value]int{} // per element: index in claims
 	var dequeues []claim
 	for i, e := range p.must {
 		c := claim{entry: int32(i)} //nolint:gosec // fewer than 2^31 events

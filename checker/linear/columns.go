@@ -16,7 +16,7 @@ const (
 	swapping uint8 = 4  // a compare-and-set that succeeded or has an unknown outcome
 	failing  uint8 = 8  // a compare-and-set that failed because the register had another value
 	alien    uint8 = 16 // an operation that registers do not have
-	open     uint8 = 32 // also set if the outcome is unknown
+	open     uint8 = 32 // flag added to a code if the outcome is unknown
 )
 
 // never is the value of columns.ret for operations that did not return.
@@ -28,8 +28,8 @@ const never = math.MaxInt32
 type columns struct {
 	inv, ret []int32
 	code     []uint8
-	// read holds the value of each read, and written the value of each other operation. Both fields
-	// can contain the same slice.
+	// read holds the value of each read, and written the value of each other operation. The two
+	// slices may alias.
 	read, written []history.Value
 	// from holds the value u of each compare-and-set u→v. It is nil if there are no
 	// compare-and-sets.
@@ -56,9 +56,9 @@ func (c *columns) part(lo, hi int) columns {
 	return p
 }
 
-// ownColumns creates columns that use the history's own slices where possible, instead of copies.
-// This works only if all operations are reads and writes of one key and all events have different
-// times. O(n).
+// ownColumns creates columns that share the history's slices where possible, to avoid copying. This
+// works only if all operations are reads and writes of one key and all events have different times.
+// O(n).
 func ownColumns(h *history.History, codes [][4]uint8, b *budget) (columns, error) {
 	from, n := h.Columns(), h.Len()
 	if err := b.grow(int64(n)); err != nil {
@@ -148,8 +148,8 @@ func (c *columns) fill(h *history.History, starts, stamps []int32, codes [][4]ui
 	}
 }
 
-// codesOf returns the code for each kind and outcome of operations: codes[kind][outcome]. swaps is
-// true if h has compare-and-sets.
+// codesOf returns a lookup table of operation codes, indexed as codes[kind][outcome]. swaps is true
+// if h has compare-and-sets.
 func codesOf(h *history.History) (codes [][4]uint8, swaps bool) {
 	codes = make([][4]uint8, len(h.Fs()))
 	for f, name := range h.Fs() {
@@ -191,7 +191,7 @@ func (c *columns) swap(h *history.History, i, k int, excluding bool) {
 	}
 }
 
-// stampsOf returns, for each event of h, its position in the order of time. If byKey is set, the
+// stampsOf returns, for each event of h, its position in chronological order. If byKey is set, the
 // events of each key are numbered separately. It returns nil if each position equals the index of
 // the event. O(n).
 func stampsOf(h *history.History, byKey bool, b *budget) ([]int32, error) {
@@ -202,7 +202,7 @@ func stampsOf(h *history.History, byKey bool, b *budget) ([]int32, error) {
 		return nil, err
 	}
 	const nobody = math.MinInt32
-	s := make([]int32, h.EventCount()) // by event: first the operation i that was invoked, or ^i if it returned; later the position
+	s := make([]int32, h.EventCount()) // per event: initially i if it invokes operation i, ^i if it completes it; then overwritten with its position
 	for e := range s {
 		s[e] = nobody
 	}
@@ -218,7 +218,7 @@ func stampsOf(h *history.History, byKey bool, b *budget) ([]int32, error) {
 		}
 		return h.Done(int(^who))
 	}
-	next := make([]int32, len(h.Keys())) // by key: the next position
+	next := make([]int32, len(h.Keys())) // per key: the next position
 	stamp := func(i int32) int32 {
 		k := 0
 		if byKey {

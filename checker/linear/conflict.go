@@ -5,15 +5,15 @@ import "slices"
 // This file turns a violation found by the algorithm in register.go into a witness: the few
 // operations that prove it. It runs once per violation and takes O(n).
 
-// member is an operation of a chain: its position in the columns, its invocation and return, and
-// the number of its block within the chain.
+// member is an operation in a chain of blocks (see register.go). pos is its position in the
+// columns, and block is the index of its block within the chain.
 type member struct{ pos, inv, ret, block int32 }
 
 func (z *zones) member(k, block int32) member { return member{k, z.col.inv[k], z.col.ret[k], block} }
 
 // inChain finds two operations that contradict each other within a chain. Example: in the chain
-// 1→2, a read of 2 returned before a read of 1 was invoked. Here b is the block of 2, and first is
-// the block of 1.
+// 1→2, a read of 2 returned before a read of 1 was invoked. In that case the arguments are the
+// block of 1 and the block of 2.
 func (z *zones) inChain(first, b int32) conflict {
 	c := conflict{kind: kindChain, a: z.blocks[b].writer}
 	if c.a < 0 || !z.lateBefore(first, b, z.col.ret[c.a]) {
@@ -133,8 +133,8 @@ func (z *zones) members(first int32) []member {
 	return ms
 }
 
-// knownBy returns the time at which operation k had certainly taken effect: when it returned, or
-// when a read of its value returned, if that was earlier.
+// knownBy returns the time by which operation k must have taken effect: its own return or the first
+// return of a read of its value, whichever is earlier.
 func (z *zones) knownBy(k int32) int32 {
 	r := z.col.ret[k]
 	if z.col.code[k]&(writing|swapping) != 0 {
@@ -145,8 +145,8 @@ func (z *zones) knownBy(k int32) int32 {
 	return r
 }
 
-// earliest returns the violation that could be proven first: one of the given pairs of chains, or a
-// read in z.found.
+// earliest returns the violation that became provable first. The candidates are the given pairs of
+// overlapping chains and the impossible reads in z.found.
 func (z *zones) earliest(pairs [][2]int32) conflict {
 	var best conflict
 	when := int32(never)
@@ -164,8 +164,8 @@ func (z *zones) earliest(pairs [][2]int32) conflict {
 	return best
 }
 
-// clash returns operations that prove that two chains overlap, so that each chain must come before
-// the other. c and d are the first blocks of the chains.
+// clash returns a witness that two chains overlap, meaning that each would have to precede the
+// other. c and d are the first blocks of the chains.
 func (z *zones) clash(c, d int32) conflict {
 	cs, ds := z.members(c), z.members(d)
 	var a, cc, b, dd member
@@ -200,8 +200,8 @@ func (z *zones) firstOf(ms []member, chain int32) member {
 	return best
 }
 
-// firstAfter returns the operation with the earliest return among those that were invoked after the
-// given time.
+// firstAfter considers the operations invoked after the given time and returns the one that
+// completed first.
 func firstAfter(ms []member, at int32) member {
 	best := member{pos: -1, ret: never}
 	for _, m := range ms {
@@ -212,9 +212,9 @@ func firstAfter(ms []member, at int32) member {
 	return best
 }
 
-// closest returns two operations of a chain with a.ret < before and c.inv > after. It prefers
-// operations whose blocks are close together, so that the witness is short. If initial is set, a
-// can be the write of the initial value (position -1).
+// closest picks operations a and c from a chain such that a.ret < before and c.inv > after. It
+// prefers operations whose blocks are close together, so that the witness is short. If initial is
+// set, a can be the write of the initial value (position -1).
 func closest(ms []member, before, after int32, initial bool) (a, c member) {
 	sorted := slices.Clone(ms)
 	slices.SortStableFunc(sorted, func(x, y member) int { return int(x.block - y.block) })
@@ -225,7 +225,7 @@ func closest(ms []member, before, after int32, initial bool) (a, c member) {
 			best, a, c = dist, x, y
 		}
 	}
-	var x, y *member // the last operations so far that can be a and c
+	var x, y *member // the latest candidates for a and c
 	if initial {
 		x = &member{pos: -1, inv: -1, ret: -1}
 	}

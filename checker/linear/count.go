@@ -8,9 +8,8 @@ import (
 	"github.com/faultline-dev/faultline/checker/reads"
 )
 
-// count counts the wrong reads of a key by the name of their anomaly, such as stale-read, and
-// describes the first one of each name. It removes the violation in d if a wrong read could be
-// proven earlier.
+// count tallies a key's invalid reads by anomaly name, such as stale-read, and describes the first
+// of each. The violation already in d is kept only if it precedes all of them.
 func (p *plan) count(pt part, d *decision) {
 	d.totals = map[string]int{}
 	defer func() {
@@ -68,15 +67,15 @@ func (p *plan) count(pt part, d *decision) {
 	d.anomalies = found
 }
 
-// wrongRead describes a wrong read. The second result is true if the search confirms that no order
-// explains the operations of the witness.
+// wrongRead builds the anomaly for an invalid read. It also reports whether the search confirms
+// that the witness is not linearizable.
 func (p *plan) wrongRead(pt part, ops []int32, s reads.Seen) (checker.Anomaly, bool) {
 	h := pt.v.h
 	v := pt.v.asOf(lastAt(pt.v, int(s.Op)))
 	witness := reads.Evidence(h, ops, s)
 	slices.Sort(witness)
 	witness = slices.Compact(witness)
-	a := tellRead(h, witness, s)
+	a := explainRead(h, witness, s)
 	if a.Name == reads.Phantom {
 		a.Explain += otherType(h, ops, int(s.Op))
 	}

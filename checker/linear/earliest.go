@@ -7,11 +7,11 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// maxAmong is the maximum number of operations that clashingOnly checks again.
-const maxAmong = 10_000
+// maxRecheck is the maximum number of operations that clashingOnly checks again.
+const maxRecheck = 10_000
 
-// clashingOnly repeats the check with only the chains that contradict something, so that earliest
-// has fewer operations to check. It returns false if this could hide an earlier violation.
+// clashingOnly repeats the check on just the chains involved in conflicts, which speeds up the
+// search for the earliest violation. It returns false if this could hide an earlier violation.
 func clashingOnly(z *zones, full view, c conflict) (*zones, conflict, bool) {
 	if c.kind != kindZones && c.kind != kindChain || len(z.clashing) >= maxPairs || z.swaps && len(z.found) > 0 {
 		return nil, c, false
@@ -43,7 +43,7 @@ func clashingOnly(z *zones, full view, c conflict) (*zones, conflict, bool) {
 			col.from = append(col.from, z.col.from[k])
 		}
 	}
-	if len(ops) > maxAmong {
+	if len(ops) > maxRecheck {
 		return nil, c, false
 	}
 	col.written = col.read
@@ -51,9 +51,9 @@ func clashingOnly(z *zones, full view, c conflict) (*zones, conflict, bool) {
 	return small, k, err == nil && (k.kind == kindZones || k.kind == kindChain)
 }
 
-// earliest finds the violation that could be proven first during the run. It starts with any
-// violation c, and looks for another violation in the history up to just before c was proven. It
-// repeats this until there is none. After a few rounds, it uses bisection.
+// earliest finds the violation that became provable first. Starting from any violation c, it
+// truncates the history just before c and checks again, until the prefix is linearizable. After a
+// few rounds, it switches to bisection.
 func earliest(whole, z *zones, c conflict) (*zones, conflict) {
 	m := momentsOf(z.v.h)
 	z.v = z.v.asOf(m.last(lastNeeded(z, c)))
@@ -97,12 +97,12 @@ func momentsOf(h *history.History) moments {
 		}
 	}
 	for e := 1; e < len(m); e++ {
-		m[e] = max(m[e], m[e-1]) // the history has no times of nemesis events: use the time of the event before
+		m[e] = max(m[e], m[e-1]) // nemesis events inherit the time of the previous event
 	}
 	return m
 }
 
-// last returns the last event with the same time as event e, and first returns the first one.
+// last returns the last event with the same time as event e.
 func (m moments) last(e int) int {
 	for e >= 0 && e+1 < len(m) && m[e+1] == m[e] {
 		e++
@@ -121,7 +121,7 @@ func (m moments) first(e int) int {
 func lastNeeded(z *zones, c conflict) int {
 	v, h := z.v, z.v.h
 	last := 0
-	add := func(k int32) { // k and its return are needed
+	add := func(k int32) { // the proof needs operation k to have returned
 		if k >= 0 {
 			i := v.at(int(k))
 			if last = max(last, h.Index(i)); v.typ(i) != history.Info {
@@ -129,7 +129,7 @@ func lastNeeded(z *zones, c conflict) int {
 			}
 		}
 	}
-	late := func(k int32) { // k must have taken effect
+	late := func(k int32) { // the proof needs operation k to have taken effect
 		switch {
 		case k < 0:
 		case z.col.code[k] == reading:
@@ -164,9 +164,9 @@ func lastNeeded(z *zones, c conflict) int {
 	return min(last, v.cut)
 }
 
-// proofOf returns the event that proves that the write at position k took effect: its own return,
-// or an earlier return of a read of its value. If there is no such event, it returns the last event
-// of the view.
+// proofOf returns the earliest event proving that the write at position k took effect. This is the
+// return of either the write or a read of its value. If there is no such event, it returns the last
+// event of the view.
 func (z *zones) proofOf(k int32) int {
 	h := z.v.h
 	at := int(^uint(0) >> 1)

@@ -1,11 +1,11 @@
 package linear
 
-// This file remembers the dead ends of the search: states from which no order of the remaining
-// operations was possible.
+// This file memoizes the search's dead ends: states from which the remaining operations cannot be
+// linearized.
 
 // key returns a hash of the operations placed so far and of the object's state.
 func (s *search) key() key {
-	x := mix(uint64(s.state) ^ 0x510e527fade682d1) //nolint:gosec // only the bits matter
+	x := mix(uint64(s.state) ^ 0x510e527fade682d1) //nolint:gosec // only the bit pattern matters
 	return key{s.h1 ^ x, s.h2 ^ mix(x)}
 }
 
@@ -30,9 +30,9 @@ func (s *search) pruned() bool {
 	return false
 }
 
-// subset reports whether all operations with an unknown outcome in list a are also in the current
-// list s.used. If the lists are too different, subset gives up and returns false. This makes the
-// search slower, but not wrong.
+// subset reports whether list a is a subset of s.used. Both are lists of linearized operations with
+// an unknown outcome. If they differ too much, subset gives up and returns false, which costs time
+// but not correctness.
 func (s *search) subset(a int32) bool {
 	b := s.used
 	if a == b || a == 0 {

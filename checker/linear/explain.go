@@ -14,8 +14,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// explainAny explains a violation that Porcupine found, because Porcupine gives no explanation. It
-// checks the operations again with engine Fast if possible, else with Search.
+// explainAny builds the explanation for a violation found by Porcupine, which provides none. It
+// rechecks the operations with the fast engine if possible, and otherwise with the search.
 func (p *plan) explainAny(pt part, d *decision) {
 	d2, err := p.byFast(pt)
 	if err != nil || d2.verdict != checker.Invalid || len(d2.anomalies) == 0 {
@@ -24,8 +24,8 @@ func (p *plan) explainAny(pt part, d *decision) {
 	d.anomalies = d2.anomalies
 }
 
-// explainSearch explains a violation that the search found. bad is the first operation whose result
-// no order explains, or -1 if it is not known.
+// explainSearch explains a violation that the search found. bad is the first operation that cannot
+// be linearized, or -1 if it is not known.
 func (p *plan) explainSearch(pt part, bad int32, d *decision) {
 	h := pt.v.h
 	if bad < 0 || slices.Contains(h.Fs(), "append") || p.o.Model.Name == "queue" {
@@ -47,7 +47,7 @@ func (p *plan) explainSearch(pt part, bad int32, d *decision) {
 	if p.keyed() && proven {
 		a = explainWitness(pt.v, ops)
 	} else {
-		a = checker.Anomaly{Name: anomalyName(p.o.Model.Name), Explain: fmt.Sprintf("%s%s at %s, but no valid order of the operations up to then explains that%s.",
+		a = checker.Anomaly{Name: anomalyName(p.o.Model.Name), Explain: fmt.Sprintf("%s%s at %s, but no valid order of the operations so far explains this%s.",
 			sentence(h, i), node(h, i), ms(h.Done(i)), describeOthers(h, ops, i))}
 		for _, o := range ops {
 			a.Ops = append(a.Ops, h.Index(int(o)))
@@ -57,9 +57,8 @@ func (p *plan) explainSearch(pt part, bad int32, d *decision) {
 	d.anomalies = append(d.anomalies, a)
 }
 
-// bisect finds the operation at whose return the history stopped being linearizable. The search
-// starts at operation bad, which is a guess or -1. If time runs out, bisect returns a later
-// operation.
+// bisect finds the first operation whose return makes the history non-linearizable. bad is an
+// initial guess, or -1. If time runs out, the result may be a later operation.
 func (p *plan) bisect(v view, bad int32) int32 {
 	h := v.h
 	var ops []int32
@@ -95,7 +94,7 @@ func (p *plan) bisect(v view, bad int32) int32 {
 	return ops[hi]
 }
 
-// lastAt returns the index of the last event that has the same time as the return of operation i.
+// lastAt returns the index of the last event whose timestamp equals operation i's return time.
 // Events with equal times have no order, so they must stay together.
 func lastAt(v view, i int) int {
 	h, cut := v.h, v.h.Ret(i)
@@ -138,10 +137,10 @@ func node(h *history.History, i int) string {
 	return ""
 }
 
-// describeOthers describes the operations of a witness, except the wrong operation bad.
+// describeOthers describes the operations of a witness, except the offending one (bad).
 func describeOthers(h *history.History, ops []int32, bad int) string {
 	if len(ops) > 8 {
-		return fmt.Sprintf(" (%d operations matter)", len(ops))
+		return fmt.Sprintf(" (%d operations are involved)", len(ops))
 	}
 	var list []string
 	for _, o := range ops {
@@ -164,8 +163,8 @@ func interval(h *history.History, i int) string {
 }
 
 // window reduces v to a small witness, and returns false if it found none. For registers, it tries
-// the last 8 operations, then the last 16, 32 and so on, each with the writes of the values that
-// they saw. Then it removes operations that are not needed.
+// the last 8 operations, then the last 16, 32 and so on, adding the writes that they observed. Then
+// it removes operations that are not needed.
 func (p *plan) window(v view, bad int32, all writeCount) ([]int32, bool) {
 	if all != nil {
 		for w := 8; ; w *= 2 {
@@ -230,8 +229,8 @@ func (p *plan) keyed() bool {
 	return false
 }
 
-// tail returns the last w operations of v and the wrong operation bad. If closed is set, it adds
-// the writes of all values that these operations need.
+// tail returns the last w operations of v, plus the offending operation (bad). If closed is true,
+// it also includes the writes that they depend on, transitively.
 func tail(v view, w int, bad int32, closed bool) []int32 {
 	set := map[int32]bool{bad: true}
 	n := v.len()

@@ -11,8 +11,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// flaw is a violation found on a lock: the numbers of the operations that prove it, and an
-// explanation.
+// flaw is a violation in the history of a lock, with its explanation and the operations that prove
+// it.
 type flaw struct {
 	name, explain string
 	ops           []int
@@ -51,8 +51,8 @@ type event struct {
 }
 
 // firstFlaw finds the earliest violation by running check on shorter and shorter prefixes of the
-// history. It also returns the event at which the violation became provable. The index of this
-// event is -1 if the witness proves no violation.
+// history. It also returns the event at which the violation became provable. That event's index is
+// -1 if the witness turns out to be linearizable.
 func firstFlaw(v view, spec model.Spec, f *flaw, check func(view) (*flaw, error)) (*flaw, event) {
 	last, lo := impossibleSince(v, spec, f.sorted()), 0 // up to lo there is no violation
 	for round := 0; last.index > 0; round++ {

@@ -9,9 +9,9 @@ import (
 
 // This file contains the rules by which the search places operations with an unknown outcome.
 
-// tryMay places an operation with an unknown outcome. Equal operations, such as two "write 5", form
-// a class. cursor-base is the index of the first class to try. Operations that were invoked after
-// minRet cannot come next, because another operation had returned before.
+// tryMay tries to linearize an operation with an unknown outcome next. Equal operations, such as
+// two "write 5", form a class. Classes are tried starting at index cursor-base. Operations invoked
+// after minRet, the earliest pending return, cannot come next.
 func (s *search) tryMay(cursor, base int32, minRet int64) bool {
 	n := int32(len(s.p.must)) //nolint:gosec // fewer than 2^31 events
 	useful, all := s.usefulClasses(minRet)
@@ -56,8 +56,9 @@ func (s *search) overwrites(op model.Op, to model.State) bool {
 	return ok && alone == to
 }
 
-// usefulClasses returns the classes whose value another operation needs. Example: a read returned
-// 5, so "write 5" is useful. If all is true, every class may be useful.
+// usefulClasses returns the classes (groups of identical operations) that write a value needed by
+// another operation. For example, "write 5" is useful if a read returned 5. If the second result is
+// true, every class must be tried.
 func (s *search) usefulClasses(minRet int64) (list []int32, all bool) {
 	if s.keyed == nil {
 		return nil, true

@@ -9,10 +9,10 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// line helps the search to see early that a state of a queue is a dead end. Elements leave a queue
-// in the order in which they were added. Example: the queue is [a b], and the dequeue of b has
-// returned. Then a dequeue that was invoked before that return must have removed element a. If
-// there is no such dequeue, no order is possible.
+// line lets the search prune impossible queue states early. Elements leave a queue in the order in
+// which they were added. Example: the queue is [a b], and the dequeue of b has returned. Then a
+// must have been removed by a dequeue invoked before that point. If there is no such dequeue, no
+// order is possible.
 type line struct {
 	m model.Lined
 	// spans holds, for each element, when it was dequeued.
@@ -27,8 +27,8 @@ type line struct {
 type span struct {
 	// from is the earliest invocation of a dequeue that returned the element, or forever.
 	from int64
-	// by is the time at which the last dequeue of the element returned. It is forever if the
-	// element may still be in the queue, because it was enqueued more often than dequeued.
+	// by is when the last dequeue of the element returned. It is forever if the element was
+	// enqueued more often than dequeued, and so may still be in the queue.
 	by           int64
 	times, taken int // how often it was enqueued (including unknown outcomes), and dequeued
 }
@@ -73,8 +73,8 @@ func spans(p *problem) map[history.Value]span {
 }
 
 // blocked reports whether some elements cannot have left the queue by the given time. from[i] is
-// the time at which the dequeue of element i was invoked. If it was invoked too late, only a
-// dequeue with an unknown result can have removed the element.
+// the time when the dequeue of element i was invoked. If it was invoked too late, only a dequeue
+// with an unknown result can have removed the element.
 func (l *line) blocked(from []int64, by int64) bool {
 	blind := sort.Search(len(l.blind), func(i int) bool { return l.blind[i] > by })
 	for _, t := range from {
@@ -87,7 +87,7 @@ func (l *line) blocked(from []int64, by int64) bool {
 	return false
 }
 
-// lookAhead is the maximum number of calls and returns that the method stuck examines.
+// lookAhead is the maximum number of calls and returns that search.stuck examines.
 const lookAhead = 32
 
 // stuck reports whether the current state of the queue is a dead end. There are two cases:
@@ -126,8 +126,8 @@ func (s *search) stuck() bool {
 	return false
 }
 
-// sure reports whether op is a dequeue that the search can place at once if it is legal now,
-// without trying alternatives. This is possible if its element was enqueued once and dequeued once.
+// sure reports whether op is a dequeue that the search can linearize greedily, as soon as it is
+// legal. That is safe if its element was enqueued once and dequeued once.
 //
 // Proof: the element is now at the front of the queue. If another dequeue came before op, it would
 // remove this element, and op could not return it. If an enqueue came before op, the order would
@@ -140,8 +140,8 @@ func (l *line) sure(op model.Op) bool {
 	return x.times == 1 && x.taken == 1
 }
 
-// takesNeeded reports whether op is a dequeue with an unknown result that would take an element
-// needed by another dequeue.
+// takesNeeded reports whether op, a dequeue with an unknown result, would remove an element that
+// another dequeue is known to have returned.
 func (s *search) takesNeeded(op model.Op) bool {
 	if s.line == nil || op.Code != model.CodeDequeue {
 		return false
@@ -153,8 +153,8 @@ func (s *search) takesNeeded(op model.Op) bool {
 
 // shrinkLine simplifies enqueues with an unknown outcome. If no dequeue returned the element, it
 // removes the enqueue. If the element was dequeued as often as it was enqueued (counting unknown
-// outcomes), all its enqueues took effect. So shrinkLine moves them to the list problem.must and
-// lets them return just after the last dequeue.
+// outcomes), all its enqueues took effect. They then move to problem.must, with a return time just
+// after the last dequeue.
 //
 // Removing an enqueue is correct: in a legal order, its element stayed in the queue or was removed
 // by a dequeue with an unknown result. If both operations are left out, all other dequeues still

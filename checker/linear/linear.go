@@ -12,7 +12,7 @@
 // key are. Operations that cannot influence the verdict are removed first. Registers, mutexes,
 // sets, queues and counters then usually have an algorithm that needs about linear time (engine
 // "fast"). For all other histories, engine "search" tries the possible orders. If that takes long,
-// the library Porcupine runs in parallel, and the first answer counts.
+// the Porcupine library runs in parallel, and the first answer counts.
 package linear
 
 import (
@@ -25,7 +25,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Values of Options.Engine and of the engine names in results.
+// Engine names, as used in Options.Engine and in results.
 const (
 	Auto      = "auto"
 	Fast      = "fast"
@@ -62,7 +62,7 @@ type Options struct {
 type Job struct {
 	Model   string
 	History *history.History
-	Ops     []int32 // numbers of the operations to check; nil means all
+	Ops     []int32 // indexes of the operations to check; nil means all
 	Cut     int     // events of History after this index are ignored
 	Memory  int64   // bytes; 0 for no limit
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// TestLongValuesAreExplainedQuickly checks that the hint about types formats no long value once for
-// each operation. It counts allocations, which do not depend on the machine's load.
+// TestLongValuesAreExplainedQuickly checks that the type-mismatch hint does not reformat long
+// values for every operation. It counts allocations, which do not depend on the machine's load.
 func TestLongValuesAreExplainedQuickly(t *testing.T) {
 	const writes = 200
 	hint := func(written, read any) (text string, allocations float64) {

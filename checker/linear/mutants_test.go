@@ -15,7 +15,7 @@ type mutant struct {
 	what, file, from, to string
 }
 
-// also separates the edits of a mutant with more than one edit.
+// also is the separator between the edits of one mutant.
 const also = "\n\n"
 
 func mutants() []mutant {

@@ -15,7 +15,7 @@ import (
 // This file contains the fast algorithms for objects other than registers.
 
 // byObject checks a part of the history with the fast algorithm for its model. If that is not
-// possible, it returns an inapplicable error.
+// possible, it returns an error of type inapplicable.
 func (p *plan) byObject(pt part) (decision, error) {
 	switch {
 	case p.ruled != nil && p.ruled.open != "":
@@ -76,13 +76,14 @@ type hold struct {
 // checkHolds checks a lock whose operations name their owners. It returns the first violation, or
 // nil. O(n log n).
 //
-// If the last operation of an owner has an unknown outcome, the lock may still be held or not. So
-// checkHolds ignores such an acquire, and lets the hold end when such a release was invoked. If the
-// owner continues after an unknown outcome, checkHolds returns an inapplicable error.
+// If the last operation of an owner has an unknown outcome, the lock may still be held or not. To
+// avoid false anomalies, such an acquire is ignored, and such a release ends the hold at its
+// invocation. If the owner continues after an unknown outcome, checkHolds returns an error of type
+// inapplicable.
 //
-// Package checker/locks has other rules, because its locks can expire. There, a hold also ends with
-// its process or with a failed release, and an owner may acquire twice or release a lock that it
-// does not hold. Here, only a release that may have taken effect frees the lock.
+// Package checker/locks uses different rules, because its locks can expire. In that package, a hold
+// also ends when its process ends or a release fails. Repeated acquires and releases by non-holders
+// are allowed there too. Here, only a release that may have taken effect frees the lock.
 func checkHolds(v view) (*flaw, error) {
 	h := v.h
 	byOwner := map[string][]int{}
@@ -111,7 +112,7 @@ func checkHolds(v view) (*flaw, error) {
 	return overlap(v, holds), nil
 }
 
-// holdsOf finds the intervals in which one owner held the lock. ops are the numbers of the owner's
+// holdsOf finds the intervals in which one owner held the lock. ops are the indexes of the owner's
 // operations.
 func holdsOf(v view, ops []int) ([]hold, *flaw, error) {
 	h := v.h
@@ -151,7 +152,7 @@ func holdsOf(v view, ops []int) ([]hold, *flaw, error) {
 	return holds, nil, nil
 }
 
-// overlap finds two holds that overlap. The caller must sort the holds by g.
+// overlap finds two holds that overlap. The caller must sort the holds by end time (field g).
 func overlap(v view, holds []hold) *flaw {
 	h := v.h
 	last := -1

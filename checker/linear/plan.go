@@ -31,7 +31,7 @@ type decision struct {
 	why     []string
 	reason  string
 	passed  int
-	name    string // name of the violation if no anomaly describes it
+	name    string // anomaly name to count if the anomalies list is empty
 	// anomalies are the violations with an explanation; totals counts all violations by name.
 	anomalies []checker.Anomaly
 	totals    map[string]int
@@ -48,7 +48,8 @@ type plan struct {
 	measured atomic.Bool // some memory was measured in a child process
 	detail   *Detail
 
-	// columns holds the columns of all parts of a register. columnsOf creates them on first use.
+	// columns holds the register operations of all keys, in columnar form. columnsOf creates them
+	// on first use.
 	columns    columns
 	columnsErr error
 	once       sync.Once
@@ -126,7 +127,7 @@ func (p *plan) split() error {
 	return nil
 }
 
-// columnsOf returns the operations of one part of a register, as columns.
+// columnsOf returns the register operations of pt in columnar form.
 func (p *plan) columnsOf(pt part) (columns, error) {
 	p.once.Do(func() {
 		var starts []int32
@@ -232,8 +233,8 @@ func thousands(n int) string {
 	return s
 }
 
-// byFast checks a part of the history with the fast engine. It returns an inapplicable error if
-// there is no fast algorithm for it.
+// byFast checks a part of the history with the fast engine. If no fast algorithm applies, it
+// returns an error of type inapplicable.
 func (p *plan) byFast(pt part) (decision, error) {
 	switch p.o.Model.Name {
 	case "register", "cas-register", "excluding-register":
@@ -269,8 +270,8 @@ func (p *plan) problem(pt part) (*problem, error) {
 	return pr, nil
 }
 
-// decodeAll decodes all keys at once, which is faster than key by key. It does so only if engine
-// Search will need all of them and there is enough memory.
+// decodeAll decodes all keys at once, which is faster than key by key. It does so only if the
+// search engine will need all of them and there is enough memory.
 func (p *plan) decodeAll() {
 	if p.o.Engine != Search && !slices.Contains([]string{"kv", "mutex"}, p.o.Model.Name) || p.o.Engine == Porcupine || p.o.Engine == Fast {
 		return
@@ -283,10 +284,10 @@ func (p *plan) decodeAll() {
 		p.problems = ps
 		return
 	}
-	_ = p.b.grow(-bytes) // decoding this key again later reports the error
+	_ = p.b.grow(-bytes) // the error resurfaces when the key is decoded on its own
 }
 
-// bySearch checks a part of the history with engine Search, or with Porcupine if that answers
+// bySearch checks a part of the history with the search engine, or with Porcupine if that answers
 // first.
 func (p *plan) bySearch(pt part, why []string) decision {
 	pr, err := p.problem(pt)

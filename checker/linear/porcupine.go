@@ -87,7 +87,7 @@ func porcupineOps(p *problem) []porcupine.Operation {
 }
 
 // indeterminate is an operation with an unknown outcome. In Porcupine's model, it takes effect if
-// that is legal, and does nothing if not.
+// legal and is a no-op otherwise.
 type indeterminate model.Op
 
 func porcupineModel(m model.Machine) porcupine.Model {
@@ -109,7 +109,7 @@ func porcupineModel(m model.Machine) porcupine.Model {
 		Equal: func(a, b any) bool { return a == b },
 		Hash: func(state any) uint64 {
 			s, _ := state.(model.State)
-			return mix(uint64(s)) //nolint:gosec // only the bits matter
+			return mix(uint64(s)) //nolint:gosec // only the bit pattern matters
 		},
 	}
 }

@@ -6,9 +6,9 @@ import "slices"
 // was written twice. It extends an algorithm of Gibbons & Korach ("Testing shared memories", SIAM
 // J. Comput. 26(4), 1997, §4) to compare-and-sets.
 //
-// The idea: if each value is written once, all operations on one value are neighbors in every legal
-// order. First comes the write, then the reads, then the write of another value. So whole groups
-// can be sorted instead of single operations. Example:
+// The idea: if each value is written once, all operations on one value are contiguous in every
+// legal order. First comes the write, then the reads, then the write of another value. So whole
+// groups can be sorted instead of single operations. Example:
 //
 //   write 1: 0–2 s     read 1: 5–6 s     value 1 was present at least from 2 s to 5 s
 //   write 2: 1–3 s     read 2: 7–8 s     value 2 was present at least from 3 s to 7 s
@@ -16,8 +16,8 @@ import "slices"
 // These periods overlap, so the history is not linearizable.
 //
 // A block contains the operations on one value. A compare-and-set 1→2 writes 2 directly after the
-// last read of 1. So it connects the blocks of 1 and 2 into a chain, whose blocks are neighbors
-// too. A write without compare-and-sets is a chain of one block.
+// last read of 1. So it connects the blocks of 1 and 2 into a chain, whose blocks are also
+// contiguous. A write without compare-and-sets is a chain of one block.
 //
 // For a chain C, let f(C) be the earliest return and g(C) the latest invocation of its operations.
 // If f(C) < g(D), some operation of C returned before one of D was invoked, so C must come before
@@ -43,7 +43,7 @@ import "slices"
 // A write with an unknown outcome counts only if a read returned its value or a compare-and-set
 // replaced it.
 
-// zones is the state of the algorithm for registers.
+// zones holds the state of the linear-time register check.
 type zones struct {
 	v   view
 	b   *budget
@@ -54,7 +54,8 @@ type zones struct {
 	// blocks[0] is the block of the initial value. The others are in the order in which their
 	// writes were invoked.
 	blocks []block
-	// ends[g] is 1 + the first block of the chain whose last invoked operation has position g.
+	// ends indexes the chains by the position of their last invoked operation. Each entry is the
+	// chain's first block plus 1, or 0 if no chain ends there.
 	ends  []int32
 	swaps bool // the history has compare-and-sets
 	mays  bool // some writes have an unknown outcome
@@ -71,8 +72,8 @@ type block struct {
 	writer      int32 // position of the write or compare-and-set; -1 for the initial value
 	minRet      int32 // the earliest return
 	first, last int32 // all operations of the block are between these positions
-	next        int32 // block whose writer replaced this value by compare-and-set, or 0
-	prev        int32 // block whose value this writer replaced by compare-and-set, or -1
+	next        int32 // next block in the compare-and-set chain, or 0
+	prev        int32 // previous block in the compare-and-set chain, or -1
 	flags       uint8
 }
 
@@ -88,10 +89,10 @@ const (
 // conflict is a violation: the positions of operations that contradict each other.
 type conflict struct {
 	kind conflictKind
-	// a, b, c and d are the positions of these operations. See conflictKind for the meaning of
-	// each.
+	// a, b, c and d are the positions of the conflicting operations. See conflictKind for the
+	// meaning of each.
 	a, b, d, c int32
-	// with holds the positions of the writes and compare-and-sets that connect a, b, c and d.
+	// with lists the positions of the writes and compare-and-sets that connect a, b, c and d.
 	with []int32
 }
 
@@ -99,7 +100,7 @@ type conflictKind uint8
 
 const (
 	kindNone    conflictKind = iota
-	kindPhantom              // operation a read a value that nobody wrote
+	kindPhantom              // operation a read a value that was never written
 	kindFuture               // read a returned before the write of its value (b) was invoked
 	kindTwice                // compare-and-sets a and b replaced the same value
 	kindCycle                // compare-and-sets that expect each other's values
@@ -107,13 +108,14 @@ const (
 	kindZones                // a and b show that chain C precedes chain D; d and c show that D precedes C
 )
 
-// inapplicable is the error of an engine that cannot decide a history. why is the reason.
+// inapplicable is the error that an engine returns for a history it cannot handle.
 type inapplicable struct{ why string }
 
 func (e inapplicable) Error() string { return e.why }
 
-// checkZones checks the operations of v, which are also in col. It returns an inapplicable error if
-// a value was written twice or is an array. The returned zones are needed to explain the violation.
+// checkZones runs the linear-time register check on v. col holds the same operations in columnar
+// form. If a value was written twice or is an array, the error has type inapplicable. The returned
+// state is needed to explain a violation.
 func checkZones(v view, col columns, b *budget) (*zones, conflict, error) {
 	z := &zones{v: v, b: b, n: len(col.code), col: col}
 	defer z.release()
@@ -165,7 +167,7 @@ func (z *zones) check() (conflict, error) {
 	}
 	ends := z.ends
 	clear(ends)
-	var broken conflict // contradiction in the first wrong chain
+	var broken conflict // the first conflict found within a single chain
 	seen, kept := 0, 0
 	for i := range z.blocks {
 		b := &z.blocks[i]
@@ -232,8 +234,8 @@ func (z *zones) chain(b int32) (f, g int32, n int, c conflict) {
 // maxPairs is the number of overlapping pairs after which sweep stops.
 const maxPairs = 256
 
-// sweep returns the pairs of chains that overlap, so that each must come before the other. It
-// visits the chains in the reverse order of their last invocations.
+// sweep returns the pairs of chains that overlap, meaning that each would have to precede the
+// other. It visits the chains in the reverse order of their last invocations.
 func (z *zones) sweep(ends []int32) [][2]int32 {
 	var pairs [][2]int32
 	type zone struct{ b, f, g int32 }

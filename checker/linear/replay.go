@@ -1,8 +1,8 @@
 package linear
 
 // replay checks that an order is legal: it contains every operation of problem.must exactly once,
-// it respects real time, and in this order the model gives the recorded results. Every answer
-// "valid" of the search is checked in this way.
+// it respects real time, and in this order the model gives the recorded results. It double-checks
+// every order that the search finds.
 func replay(p *problem, order []int32) bool {
 	n := len(p.must)
 	s := p.m.Init()

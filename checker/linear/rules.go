@@ -15,8 +15,8 @@ import (
 // O(n log n), and each violation that it finds is also a violation of linearizability.
 type object struct {
 	rules checker.Checker
-	// incomplete explains why a history may still be wrong although the checker found nothing. It
-	// returns "" if the history is certainly linearizable.
+	// incomplete returns why the checker could miss a violation in this history. It returns "" if
+	// the history is certainly linearizable.
 	incomplete func(*history.History) string
 }
 
@@ -32,15 +32,15 @@ func objectOf(model string, most int) (object, bool) {
 	return object{}, false
 }
 
-// ruled is the result of an object's own checker. open says why the history may still be wrong
-// although the checker found nothing.
+// ruled is the result of a specialized checker, such as the one for queues. If the checker could
+// have missed a violation, the open field says why.
 type ruled struct {
 	checker.Result
 
 	open string
 }
 
-// byRules runs the object's own checker, if it has one, and returns true if it found a violation.
+// byRules runs the model's specialized checker, if any, and reports whether it found a violation.
 // If the checker found none, byObject uses its result.
 func (p *plan) byRules(ctx context.Context) bool {
 	o, ok := objectOf(p.o.Model.Name, p.o.MaxAnomalies)
@@ -60,10 +60,10 @@ func (p *plan) byRules(ctx context.Context) bool {
 }
 
 // Maximum number of search steps for one key, and for all keys together. At the limit, the verdict
-// is unknown. Steps, unlike time, give the same verdict on every machine.
+// is unknown. Unlike a timeout, a step limit gives the same verdict on every machine.
 const (
-	stepsOfKey = 1 << 20
-	stepsOfAll = 1 << 24
+	maxStepsPerKey = 1 << 20
+	maxStepsTotal  = 1 << 24
 )
 
 var errSteps = errors.New("the search reached its default limit, because too many operations are concurrent: use --engine search, which has no such limit")
@@ -74,6 +74,6 @@ func (p *plan) searchBudget() *budget {
 		return p.b
 	}
 	b := *p.b
-	b.steps = min(stepsOfKey, stepsOfAll/len(p.parts))
+	b.steps = min(maxStepsPerKey, maxStepsTotal/len(p.parts))
 	return &b
 }

@@ -11,35 +11,35 @@ import "cmp"
 // several ways. This file looks for an order that also explains each failed compare-and-set: at
 // some moment while it was in progress, the register did not have the expected value.
 //
-// It builds the order from the front and starts each block as late as possible. Example: the
-// register had the value 1 during the whole compare-and-set 1→2, which failed and now returns. Then
-// another block must start before this return. This can be the next block of the chain. If the
-// chain has ended, it can be another chain whose operations were already invoked, or a write with
-// an unknown outcome. The search tries these alternatives depth-first.
+// It builds the order from the front and starts each block as late as possible. For example, a
+// failed compare-and-set 1→2 is about to return, and the register has held 1 ever since its
+// invocation. Then another block must start before this return. This can be the next block of the
+// chain. If the chain has ended, it can be another chain whose operations were already invoked, or
+// a write with an unknown outcome. The search tries these alternatives depth-first.
 //
 // The search stops after O(n) steps. If it finds an order, verify checks that order, and the
 // history is linearizable. If it finds none, another engine must decide.
 type schedule struct {
 	z *zones
-	// due[t] is what must happen before the return at time t. A positive number is a block that
-	// must start. The number -1-k means that the value expected by the failed compare-and-set k
-	// must have been absent for a moment.
+	// due[t] is the constraint to satisfy before the return at time t. A positive entry is a block
+	// that must have started. An entry -1-k refers to the failed compare-and-set k: the register
+	// must have differed from its expected value at some point.
 	due   []int32
-	start []int32 // by block: the time just before which it starts; 0 if it has not started
-	named []int32 // by block: the last return of a failed compare-and-set that expected its value
-	head  []int32 // by block: the first block of its chain
-	last  []int32 // by the first block of a chain: when the chain's last operation was invoked
-	// spare[b] is the block of a compare-and-set that can replace the value of block b, or 0. The
-	// outcome of this compare-and-set is unknown, and nobody saw the value that it wrote.
+	start []int32 // per block: its start time; 0 if it has not started
+	named []int32 // per block: the last return of a failed compare-and-set that expected its value
+	head  []int32 // per block: the first block of its chain
+	last  []int32 // per chain head: when the chain's last operation was invoked
+	// spare[b] is an optional successor of block b, or 0. It comes from a compare-and-set with an
+	// unknown outcome whose new value was never observed.
 	spare []int32
 	// openNext and openPrev form two linked lists of blocks that can start next. One list contains
-	// the first blocks of chains. The other list contains writes with an unknown outcome whose
-	// value nobody saw. The last two elements are the heads of the lists.
+	// the first blocks of chains. The other list contains unobserved writes with an unknown
+	// outcome. The last two elements are the heads of the lists.
 	openNext, openPrev []int32
 
 	cur    int32 // the current block
 	order  []int32
-	passed int32  // smallest block that invoke has not visited yet
+	passed int32  // the next block for schedule.invoke to visit
 	hash   uint64 // hash of the set of blocks that have started
 	done   []int32
 	picks  []pick
@@ -58,8 +58,8 @@ type pick struct {
 	passed int32
 }
 
-// A moment is a state of the search in which the remaining operations have no valid order. Its hash
-// identifies the blocks that the search has already placed.
+// A moment identifies a search state, so that dead ends can be memoized. Its hash identifies the
+// blocks that the search has already placed.
 type moment struct {
 	at, cur, since int32
 	hash           uint64
@@ -67,7 +67,7 @@ type moment struct {
 
 const scheduleBytes = 4 * 10 // per block
 
-// schedule returns nil if it finds a valid order, and an inapplicable error if not.
+// schedule returns nil if it finds a valid order, and otherwise an error of type inapplicable.
 func (z *zones) schedule() error {
 	w, events := len(z.blocks), z.events()
 	if err := z.reserve(int64(w)*scheduleBytes + int64(events)*4); err != nil {
@@ -90,7 +90,7 @@ func (z *zones) schedule() error {
 	return nil
 }
 
-// events returns a number that is greater than all times.
+// events returns an exclusive upper bound on the logical times in z.col.
 func (z *zones) events() int {
 	most := int32(-1)
 	for k, r := range z.col.ret {
@@ -135,7 +135,7 @@ func (s *schedule) prepare() {
 	s.order = append(s.order, 0)
 }
 
-// chain computes the latest possible starts of all blocks in the chain whose last block is tail.
+// chain computes the latest possible start of each block in a chain, given the chain's last block.
 func (s *schedule) chain(tail int32) {
 	latest, last, head := int32(never), int32(-1), tail
 	for b := tail; b >= 0; b = s.z.blocks[b].prev {
@@ -157,7 +157,7 @@ func (s *schedule) chain(tail int32) {
 	}
 }
 
-// run visits all returns in the order of time and starts blocks when they are due.
+// run visits all returns in chronological order and starts blocks when they are due.
 func (s *schedule) run() (bool, error) {
 	limit := 16*s.z.n + 10_000
 	ticks := 0
@@ -198,8 +198,8 @@ func (s *schedule) account() error {
 	return s.z.b.spent()
 }
 
-// missing reports whether the failed compare-and-set at position k is still unexplained, because
-// the register has had the expected value since the invocation.
+// missing reports whether the compare-and-set at position k has had no reason to fail so far: the
+// register has held its expected value ever since it was invoked.
 func (s *schedule) missing(k int32) bool {
 	b, _ := s.z.block(s.z.col.value(int(k)))
 	return b == s.cur && s.start[b] < s.z.col.inv[k]
@@ -217,13 +217,13 @@ func (s *schedule) undo(p pick) {
 	for len(s.done) > p.done {
 		b := s.done[len(s.done)-1]
 		s.done = s.done[:len(s.done)-1]
-		if b < 0 { // it was added to a list
+		if b < 0 { // undo the insertion of block -b into a list
 			s.unlink(-b)
 			continue
 		}
 		s.start[b] = 0
 		s.order = s.order[:len(s.order)-1]
-		s.hash ^= mix(uint64(b)) //nolint:gosec // only the bits matter
+		s.hash ^= mix(uint64(b)) //nolint:gosec // only the bit pattern matters
 		if s.listOf(b) >= 0 {
 			s.relink(b)
 		}
@@ -232,8 +232,7 @@ func (s *schedule) undo(p pick) {
 }
 
 // endCurrent replaces the current value just before the given time, by starting another block. It
-// tries the blocks returned by options, beginning with number choice, and starts the first possible
-// one.
+// starts the first feasible block in s.options(at)[choice:].
 func (s *schedule) endCurrent(at int32, choice int) bool {
 	x := &s.z.blocks[s.cur]
 	if !s.allInvoked(s.cur, at) {
@@ -259,12 +258,12 @@ func (s *schedule) endCurrent(at int32, choice int) bool {
 	return false
 }
 
-// maxOptions is the maximum number of alternatives of one choice.
+// maxOptions limits the alternatives tried at each choice point.
 const maxOptions = 64
 
-// options returns the blocks that can follow the current one before the given time. Blocks whose
-// value no later failed compare-and-set expects come first, then those that must start soonest.
-// Writes whose value nobody read come last.
+// options returns the blocks that can start next, most promising first. It postpones a block if a
+// later failed compare-and-set expects its value. Otherwise, blocks are sorted by deadline.
+// Unobserved writes with an unknown outcome come last.
 func (s *schedule) options(at int32) []int32 {
 	w := int32(len(s.z.blocks)) //nolint:gosec // fewer than 2^31 blocks
 	var list []int32
@@ -333,7 +332,7 @@ func (s *schedule) runTo(b, at int32) bool {
 	return true
 }
 
-// flush starts the chains that must come before the chain that begins with block head.
+// flush starts all chains that must precede the chain with the given head block.
 func (s *schedule) flush(head, at int32) bool {
 	for t := at + 1; t < s.last[head]; t++ {
 		d := s.due[t]
@@ -387,14 +386,14 @@ func (s *schedule) begin(b, at int32) {
 	s.start[b] = at
 	s.order = append(s.order, b)
 	s.done = append(s.done, b)
-	s.hash ^= mix(uint64(b)) //nolint:gosec // only the bits matter
+	s.hash ^= mix(uint64(b)) //nolint:gosec // only the bit pattern matters
 	s.cur = b
 	if s.listOf(b) >= 0 {
 		s.unlink(b)
 	}
 }
 
-// listOf returns the number of the linked list that contains block b until it starts, or -1.
+// listOf returns the head of the linked list in which block b waits to be started, or -1.
 func (s *schedule) listOf(b int32) int32 {
 	x := &s.z.blocks[b]
 	w := int32(len(s.z.blocks)) //nolint:gosec // fewer than 2^31 blocks
@@ -407,7 +406,8 @@ func (s *schedule) listOf(b int32) int32 {
 	return w
 }
 
-// invoke adds to the linked lists all blocks whose writers were invoked before the given time.
+// invoke makes blocks available to start: it adds a block to its linked list if its write was
+// invoked before the given time.
 func (s *schedule) invoke(at int32) {
 	for ; int(s.passed) < len(s.z.blocks) && s.z.col.inv[s.z.blocks[s.passed].writer] < at; s.passed++ {
 		b := s.passed
@@ -434,7 +434,7 @@ func (s *schedule) relink(b int32) {
 // from start[b] until the next block starts.
 func (s *schedule) verify() bool {
 	z := s.z
-	end := s.openNext // by block: the time just before which the next block starts
+	end := s.openNext // per block: the start time of the next block
 	kept := 0
 	for n, b := range s.order {
 		x := &z.blocks[b]

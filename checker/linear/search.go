@@ -10,12 +10,12 @@ import (
 // outcome is the answer of a search.
 type outcome struct {
 	valid bool
-	// order is the legal order that was found, if valid is set. Numbers below len(problem.must) are
-	// indexes in problem.must. The others continue with problem.may.
+	// order is the linearization found, if valid is true. Its elements index the concatenation of
+	// problem.must and problem.may.
 	order []int32
-	// If valid is false, bad is the first operation whose result no order explains.
+	// If valid is false, bad is the first operation that cannot be linearized.
 	bad int32
-	// passed is the number of operations that returned before bad.
+	// passed counts the operations that returned before the offending one.
 	passed int
 	// exhausted is the number of dead ends found; see Detail.Exhausted.
 	exhausted int
@@ -28,15 +28,15 @@ type outcome struct {
 // returned first. If that is the read, it is not legal yet, because the register is still empty. So
 // the write comes first, then the read.
 //
-// Consider the earliest return of an operation that has no place yet. Only operations that were
+// Consider the earliest return among the operations not yet linearized. Only operations that were
 // invoked before this return can come next. So the candidates are the calls at the start of a
 // linked list of calls and returns. The following rules reduce the number of orders to try:
 //
-//   - A read that is legal now gets its place at once, without alternatives. This is safe,
+//   - A read that is legal now is linearized at once, without alternatives. This is safe,
 //     because a read does not change the state: if an order with the read at a later place is
 //     legal, it stays legal when the read moves forward.
-//   - The operation that returned first is tried first, because it needs a place soonest.
-//   - Dead ends are stored in the table dead, by a hash of 128 bits. Two of N dead ends have the
+//   - The operation that returned first is tried first, because it has the earliest deadline.
+//   - Dead ends are memoized in search.dead, by a 128-bit hash. Two of N dead ends have the
 //     same hash with a probability below N²/2^129. As a precaution, a valid answer is replayed, and
 //     the witness of an invalid one is checked again.
 //   - Operations with an unknown outcome are tried last, because perhaps they never took effect.
@@ -58,7 +58,7 @@ type search struct {
 	state  model.State
 	hashed bool // h1 and h2 are up to date; they are needed only after the first dead end
 	h1, h2 uint64
-	used   int32 // last element of the list of used operations with an unknown outcome; see usedNode
+	used   int32 // index in arena of the list of linearized unknown-outcome operations
 	stack  []frame
 
 	classes  []class
@@ -72,8 +72,8 @@ type search struct {
 	reserved int64
 
 	pure    bool // some operations do not change the state, such as reads
-	left    int  // number of operations of must without a place
-	passed  int  // largest number of returns passed so far
+	left    int  // number of operations in p.must not yet linearized
+	passed  int  // furthest progress so far, counted in returns
 	bad     int32
 	cand    []candidate
 	retRank []int32 // retRank[k] is the number of returns before that of must[k]
@@ -90,8 +90,8 @@ const forced = -1
 
 type usedNode struct{ id, parent, depth int32 }
 
-// class holds equal operations with an unknown outcome, such as two "write 5", in the order of
-// their invocations. The search has used items[:taken].
+// class holds equal operations with an unknown outcome, such as two "write 5", in invocation order.
+// The search has used items[:taken].
 type class struct {
 	op    model.Op
 	items []int32
@@ -190,7 +190,7 @@ func (s *search) relink(node int32) {
 }
 
 func zobrist(k int32) (uint64, uint64) {
-	x := mix(uint64(k)*2 + 1) //nolint:gosec // only the bits matter
+	x := mix(uint64(k)*2 + 1) //nolint:gosec // only the bit pattern matters
 	return x, mix(x ^ 0x6a09e667f3bcc909)
 }
 
@@ -237,8 +237,8 @@ func (s *search) hash() {
 	}
 }
 
-// note records how far the search has come: up to return n, whose operation has no place yet. If
-// the search fails, the operation with the latest return n is reported as wrong.
+// note records the search's furthest progress. n is the list node of the earliest return not yet
+// linearized. If the search fails, it blames the operation at the furthest such node.
 func (s *search) note(n int32) {
 	if r := int(s.retRank[n/2]); r > s.passed || s.bad < 0 {
 		s.passed, s.bad = r, s.p.must[n/2].id
@@ -271,8 +271,8 @@ func (s *search) undo() frame {
 	return f
 }
 
-// run performs the depth-first search. It returns true if it found a place for every operation of
-// must.
+// run performs the depth-first search. It reports whether all operations in p.must could be
+// linearized.
 func (s *search) run() (bool, error) {
 	cursor := int32(0)
 	for {
@@ -331,8 +331,8 @@ func (s *search) account() error {
 	return nil
 }
 
-// purge places operations that need no alternatives: reads that are legal now, and dequeues that
-// must come next (see line.sure).
+// purge greedily linearizes operations that never need backtracking: reads that are legal now, and
+// dequeues that must come next (see line.sure).
 func (s *search) purge() {
 	if !s.pure && s.line == nil {
 		return
@@ -362,9 +362,9 @@ func (s *search) purge() {
 	}
 }
 
-// try places one of the operations that can come next. The alternatives are numbered from 0: first
-// the operations of must, in the order of their returns, then those with an unknown outcome. cursor
-// is the first alternative to try. try returns false if no alternative is left.
+// try linearizes one of the operations that can come next. The alternatives are numbered from 0:
+// first the operations in p.must, by return time, then those with an unknown outcome. cursor is the
+// first alternative to try. try returns false if no alternative is left.
 func (s *search) try(cursor int32) bool {
 	if cursor == 0 && s.tryFirst() {
 		return true
@@ -395,8 +395,8 @@ func (s *search) try(cursor int32) bool {
 	return s.tryMay(cursor, int32(len(s.cand)), minRet) //nolint:gosec // few
 }
 
-// tryFirst places alternative 0: the legal operation with the earliest deadline (see due). It is
-// faster than try, which has to sort the alternatives.
+// tryFirst is the fast path of try. Without sorting the candidates, it linearizes the legal
+// operation with the earliest deadline (see due).
 func (s *search) tryFirst() bool {
 	best := candidate{entry: -1, ret: forever}
 	n := s.next[s.head]
@@ -421,8 +421,8 @@ func (s *search) tryFirst() bool {
 	return true
 }
 
-// due returns the time by which the search must have placed an operation. Operations with an
-// earlier deadline are tried first.
+// due returns the deadline for linearizing an operation. Operations with an earlier deadline are
+// tried first.
 func (s *search) due(e *entry) int64 {
 	if s.line != nil && e.op.Code == model.CodeEnqueue {
 		return s.line.spans[e.op.A].by // elements are dequeued in the order in which they were enqueued

@@ -93,9 +93,9 @@ func (s *Stream) Add(e history.Event) *checker.Anomaly {
 	return s.found
 }
 
-// End finishes the check and returns the verdict, the violation and the reason for the verdict
-// Unknown. Operations without a reply get an unknown outcome. The verdict is Unknown if the check
-// of some key was stopped.
+// End finishes the check. It returns the verdict, along with the violation if Invalid or the reason
+// if Unknown. Operations without a reply get an unknown outcome. The verdict is Unknown if the
+// check of some key was stopped.
 func (s *Stream) End() (checker.Verdict, *checker.Anomaly, string) {
 	for _, o := range s.open {
 		o.done.Type, o.known = history.Info, true
@@ -224,7 +224,7 @@ type frontier struct {
 type config struct {
 	state any
 	set   string // the slots whose operations took effect, one bit each
-	used  string // the indexes of mays that took effect, ascending, two bytes each
+	used  string // sorted indexes into frontier.mays of the operations that took effect, two bytes each
 }
 
 func (f *frontier) call(o *streamOp) {
@@ -384,8 +384,8 @@ func use(used string, i int) string {
 	return used[:n] + string([]byte{byte(i >> 8), byte(i)}) + used[n:]
 }
 
-// minimal removes unnecessary configurations. A configuration is unnecessary if another one is the
-// same, but used fewer writes with an unknown outcome.
+// minimal removes redundant configurations. If two differ only in the unknown-outcome writes they
+// have used, and one used a subset of the other's, only that one is kept.
 func minimal(cs []config) []config {
 	var out []config
 	for i, c := range cs {
@@ -433,7 +433,7 @@ func (f *frontier) forget() {
 }
 
 // without16 removes index i from a list in the format of config.used. Larger indexes decrease by
-// one, because the list mays has become shorter.
+// one, because frontier.mays has become shorter.
 func without16(used string, i int) string {
 	var b []byte
 	for n := 0; n < len(used); n += 2 {

@@ -49,7 +49,7 @@ func (t *values) put(v history.Value, block int32) bool {
 		return true
 	}
 	mask := uint64(len(t.keys) - 1)
-	i := mix(uint64(v)) & mask //nolint:gosec // only the bits matter
+	i := mix(uint64(v)) & mask //nolint:gosec // only the bit pattern matters
 	for t.blocks[i] != 0 {
 		if t.keys[i] == v {
 			return false
@@ -62,7 +62,7 @@ func (t *values) put(v history.Value, block int32) bool {
 
 // get returns the block of v, or 0 if v was never written.
 func (t *values) get(v history.Value) int32 {
-	if i := uint64(int64(v>>2) - t.base); v&3 == t.tag && i < uint64(len(t.dense)) { //nolint:gosec // wraps below the base
+	if i := uint64(int64(v>>2) - t.base); v&3 == t.tag && i < uint64(len(t.dense)) { //nolint:gosec // values below base wrap around and fail the bounds check
 		return t.dense[i]
 	}
 	return t.sparse(v)
@@ -73,7 +73,7 @@ func (t *values) sparse(v history.Value) int32 {
 		return 0
 	}
 	mask := uint64(len(t.keys) - 1)
-	for i := mix(uint64(v)) & mask; t.blocks[i] != 0; i = (i + 1) & mask { //nolint:gosec // only the bits matter
+	for i := mix(uint64(v)) & mask; t.blocks[i] != 0; i = (i + 1) & mask { //nolint:gosec // only the bit pattern matters
 		if t.keys[i] == v {
 			return t.blocks[i]
 		}

@@ -12,11 +12,11 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// view selects operations of a history, in the order of their invocations, and ignores all events
-// after a given one. So it shows the history as it was at that moment.
+// view is a subset of a history's operations, in invocation order. It shows them as they were at a
+// cutoff event and ignores everything later.
 type view struct {
 	h *history.History
-	// ops holds the numbers of the selected operations, ascending; nil selects all of them.
+	// ops holds the indexes of the selected operations, ascending; nil selects all of them.
 	ops []int32
 	// cut is the index of the last event in the view. Operations that returned later have an
 	// unknown outcome, and operations invoked later are missing.
@@ -37,8 +37,8 @@ func (v view) at(k int) int {
 	return k
 }
 
-// typ returns the outcome of operation i. It is history.Info if the operation returned after the
-// cut.
+// typ returns the outcome of operation i. It is history.Info if the operation returned after event
+// v.cut.
 func (v view) typ(i int) history.Type {
 	if v.h.Ret(i) > v.cut {
 		return history.Info
@@ -91,28 +91,28 @@ func (v view) subview(ops []int32) view { return view{h: v.h, ops: ops, cut: v.c
 
 const forever = int64(math.MaxInt64)
 
-// entry is an operation for which the search looks for a place in the order.
+// entry is an operation to be linearized.
 type entry struct {
 	inv, ret int64 // ret is forever if the outcome is unknown
 	op       model.Op
-	id       int32 // number in the history
+	id       int32 // index of the operation in the history
 }
 
 // problem is the input of the search: the decoded operations of a view.
 type problem struct {
 	v    view
 	m    model.Machine
-	must []entry // operations that certainly took effect, in the order of their invocations
-	may  []entry // operations with an unknown outcome, in the order of their invocations
+	must []entry // operations that certainly took effect, in invocation order
+	may  []entry // operations with an unknown outcome, in invocation order
 }
 
-// decode decodes operation i for the model m. If the operation returned after the cut of the view,
-// its outcome is unknown.
+// decode decodes operation i for the model m. If the operation returned after event v.cut, its
+// outcome is unknown.
 func (v view) decode(m model.Machine, i int) (model.Op, model.Effect, error) {
 	op, f, err := m.Decode(i)
 	if f == model.Must && v.typ(i) == history.Info {
-		// The operation returned after the cut. A write may have taken effect; a read proves
-		// nothing, because its result is not known yet.
+		// The operation returned after the view's cutoff. A write may have taken effect; a read
+		// proves nothing, because its result is not known yet.
 		if op.Pure {
 			f = model.Drop
 		} else {
@@ -158,9 +158,9 @@ func (p *problem) add(i int) error {
 	return nil
 }
 
-// problems decodes all operations of h into one problem per key. The caller must call the method
-// shrink of each problem. Every worker reads the whole history in order, because reading it key by
-// key would be slower.
+// problems decodes all operations of h into one problem per key. The caller must call shrink on
+// each problem. Every worker reads the whole history in order, because reading it key by key would
+// be slower.
 func problems(h *history.History, parts []part, spec model.Spec, workers int) ([]*problem, error) {
 	ps := make([]*problem, len(parts))
 	var wg sync.WaitGroup
@@ -183,9 +183,9 @@ func problems(h *history.History, parts []part, spec model.Spec, workers int) ([
 	return ps, errors.Join(errs...)
 }
 
-// shrink removes writes with an unknown outcome whose value no operation needs. Example: a write of
-// 7 timed out, and no read returned 7 and no compare-and-set expected it. Then removing this write
-// does not change whether the history is linearizable.
+// shrink removes a write with an unknown outcome if no operation depends on its value. Example: a
+// write of 7 timed out, and no read returned 7 and no compare-and-set expected it. Then removing
+// this write does not change whether the history is linearizable.
 //
 // This is correct because in any legal order the next operation after the write of 7 must be
 // another write: everything else would need the value 7. So the order stays legal without the write
@@ -212,7 +212,7 @@ func (p *problem) shrink() {
 		return e.op.Code == model.CodeNot
 	}
 	if slices.ContainsFunc(p.must, want) {
-		return // it needs any value except u, so every write can matter
+		return // any write could explain why a compare-and-set failed
 	}
 	gives := map[history.Value][]int{}
 	for i, e := range p.may {
@@ -245,15 +245,15 @@ func (p *problem) shrink() {
 	p.may = kept
 }
 
-// indexed does the same as the method events, but faster, because it uses the order of events in
-// the history. It returns false if that is impossible (some events have equal times) or slower
-// (most events belong to other keys).
+// indexed is the fast path of problem.events: it reuses the history's event order. It returns false
+// if it does not apply, for example because timestamps are tied or most events belong to other
+// keys.
 func (p *problem) indexed(visit func(node int32)) bool {
 	h := p.v.h
 	if _, lined := p.m.(model.Lined); lined || h.Tied() || h.EventCount() > 4*len(p.must) { // see shrinkLine
 		return false
 	}
-	nodes := make([]int32, h.EventCount()) // by event: 1 + the node, or 0
+	nodes := make([]int32, h.EventCount()) // per event: 1 + the node, or 0
 	for k, e := range p.must {
 		call, ret := h.Index(int(e.id)), h.Ret(int(e.id))
 		if ret < 0 {
@@ -269,8 +269,8 @@ func (p *problem) indexed(visit func(node int32)) bool {
 	return true
 }
 
-// events visits the calls (2k) and returns (2k+1) of the operations in must, in the order of time.
-// Calls come before returns with the same time, because such operations count as concurrent.
+// events visits the calls (2k) and returns (2k+1) of the operations in p.must, in chronological
+// order. Calls come before returns with the same time, because such operations count as concurrent.
 func (p *problem) events(visit func(node int32)) {
 	if p.indexed(visit) {
 		return

@@ -14,9 +14,10 @@ import (
 // written v.
 type writeCount func(v history.Value, from, until int64) int
 
-// weaken makes a witness independent of all operations that it leaves out. Example: the witness
-// contains a read of 7 and one write of 7, but the history has a second write of 7. Then the read
-// proves nothing, because the second write may explain it. So weaken removes the read.
+// weaken relaxes a witness so that its violation cannot be an artifact of the operations it omits.
+// Example: the witness contains a read of 7 and one write of 7, but the history has a second write
+// of 7. Then the read proves nothing, because the second write may explain it. So weaken removes
+// the read.
 //
 // In detail, the result of an operation counts only if the witness contains every write that can
 // explain it. If not, a read is removed, and a compare-and-set becomes a plain write. Writes that
@@ -61,16 +62,15 @@ func (p *problem) weaken(all writeCount) {
 	p.must = must
 }
 
-// replacing returns a function that finds overwritten writes. For a value and a time inv, it
-// returns another time: all writes of the value that returned before that time were certainly
-// overwritten before inv. Example: a write of 8 took from 2 s to 3 s. For the value 7 and inv = 4
-// s, the result is 2 s.
+// replacing returns a function that computes a cutoff time from a value and an invocation time inv.
+// Any write of that value that returned before the cutoff had been overwritten by time inv.
+// Example: a write of 8 ran from 2 s to 3 s. For the value 7 and inv = 4 s, the result is 2 s.
 func (p *problem) replacing() func(id uint64, inv int64) int64 {
 	type latest struct {
 		ret       int64
 		inv       int64 // latest invocation of this write and those that returned before it
 		id        uint64
-		otherwise int64 // the same, but without writes of the value id
+		otherwise int64 // like inv, but ignoring writes of the value identified by id
 	}
 	var ws []latest
 	for _, e := range p.must {
@@ -138,7 +138,7 @@ func seenOrLeft(h *history.History, i int) []history.Value {
 	return slices.DeleteFunc([]history.Value{saw, left}, func(x history.Value) bool { return x == history.None })
 }
 
-// counts holds the writes of each value, in the order of their invocations.
+// counts holds the writes of each value, in invocation order.
 type counts struct {
 	h    *history.History
 	of   map[uint64]*written

@@ -49,7 +49,8 @@ func (p *plan) impossible(w view, all writeCount) bool {
 }
 
 // violates reports whether the operations of w have no legal order. It has its own limits on time
-// and memory. If w is a part of a history, the function all counts the writes in the whole history.
+// and memory. If w is only part of a history, the last argument must count the writes in the whole
+// history.
 func violates(w view, spec model.Spec, all writeCount) (bool, error) {
 	pr, err := newProblem(w, spec)
 	if err != nil {
@@ -72,8 +73,8 @@ type explainer struct {
 	full view   // the whole history; operations have the same positions as in z
 }
 
-// writes is the writeCount of the history. It returns 0 or 1, because the register engine is used
-// only if each value was written once.
+// writes implements writeCount. It returns 0 or 1, because the register engine is used only if each
+// value was written once.
 func (e *explainer) writes(v history.Value, from, until int64) int {
 	b, _ := e.z.block(v)
 	if b <= 0 || int(b) >= len(e.z.blocks) {
@@ -86,10 +87,10 @@ func (e *explainer) writes(v history.Value, from, until int64) int {
 	return 1
 }
 
-// op returns the number of the operation at position k.
+// op returns the index of the operation at position k.
 func (e *explainer) op(k int32) int { return e.full.at(int(k)) }
 
-// witness returns the numbers of the operations that contradict each other.
+// witness returns the indexes of the operations that contradict each other.
 func (e *explainer) witness(c conflict) []int32 {
 	at := slices.Clone(c.with)
 	switch c.kind {
@@ -106,8 +107,8 @@ func (e *explainer) witness(c conflict) []int32 {
 	return e.withWriters(at)
 }
 
-// withWriters returns the operations at the given positions and the writes of the values that they
-// read. It also returns the operations that prove that these writes took effect; see addObservers.
+// withWriters returns the operations at the given positions, plus the writes that they observed. It
+// also adds evidence that those writes took effect; see addObservers.
 func (e *explainer) withWriters(at []int32) []int32 {
 	set := map[int32]bool{}
 	for _, k := range at {
@@ -126,9 +127,9 @@ func (e *explainer) withWriters(at []int32) []int32 {
 	return sortedOps(set)
 }
 
-// addObservers adds a proof for each write with an unknown outcome: a read that returned its value
-// or, if there is none, the compare-and-set that replaced the value. If the outcome of this
-// compare-and-set is unknown, it needs a proof too, and so on.
+// addObservers adds evidence that each write with an unknown outcome took effect. The evidence is a
+// read of its value or, failing that, the compare-and-set that replaced the value. That
+// compare-and-set may need evidence in turn.
 func (e *explainer) addObservers(set map[int32]bool) {
 	for again := true; again; {
 		again = false
@@ -169,9 +170,8 @@ func (e *explainer) proven(set map[int32]bool) map[int32]bool {
 	return proven
 }
 
-// observer returns the operation that proves that w was written: the read of w that returned first
-// or, if there is none, the compare-and-set that replaced w. If nothing proves it, observer returns
-// -1.
+// observer returns an operation proving that value w was written, or -1. It prefers the earliest
+// read of w and falls back to the compare-and-set that replaced w.
 func (e *explainer) observer(w history.Value) int32 {
 	b, ok := e.z.block(w)
 	if !ok || b == 0 {

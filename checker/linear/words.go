@@ -14,10 +14,10 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// story explains an anomaly of a register.
+// story builds the explanation of a register anomaly.
 type story struct {
 	h   *history.History
-	ops []int32 // the witness, in the order of the invocations
+	ops []int32 // the witness, in invocation order
 }
 
 // involves reports whether operation i read or wrote v.
@@ -27,8 +27,8 @@ func (s story) involves(i int32, v history.Value) bool {
 	return saw != history.None && reads.Identity(s.h, saw) == id || left != history.None && reads.Identity(s.h, left) == id
 }
 
-// firstOn returns the operation that read or wrote v and returned first, or -1 if there is none. It
-// ignores operation skip.
+// firstOn returns the earliest operation to complete that read or wrote v, or -1. The operation
+// with index skip is ignored.
 func (s story) firstOn(v history.Value, skip int32) int32 {
 	found := int32(-1)
 	for _, i := range s.ops {
@@ -56,7 +56,7 @@ func (s story) anomaly(name, explain string, forces ...[2]int32) checker.Anomaly
 	return a
 }
 
-// describe describes operation i, as in "process 16 read 34 from n1 at 2.249 s".
+// describe formats operation i, as in "process 16 read 34 from n1 at 2.249 s".
 func (s story) describe(i int32) string {
 	h := s.h
 	kind, saw, left, _ := reads.Decode(h, int(i))
@@ -74,8 +74,8 @@ func (s story) describe(i int32) string {
 	return fmt.Sprintf("process %d %s at %s", h.Process(int(i)), text, ms(h.Invoke(int(i))))
 }
 
-// otherType returns a hint if the value that operation i read was written with another type: the
-// string "1" instead of the number 1. ops are all operations on the key.
+// otherType returns a hint if operation i read a value that differs from a written one only in
+// type, such as "1" and 1. ops are all operations on the key.
 func otherType(h *history.History, ops []int32, i int) string {
 	_, saw, _, _ := reads.Decode(h, i)
 	if long(h, saw) {
@@ -97,7 +97,7 @@ func otherType(h *history.History, ops []int32, i int) string {
 	return ""
 }
 
-// long reports whether the value is an array, an object or a long text. Formatting these once for
+// long reports whether the value is an array, an object or a long string. Formatting these once for
 // each operation would take too much time.
 func long(h *history.History, v history.Value) bool {
 	const most = 100
@@ -112,11 +112,11 @@ func long(h *history.History, v history.Value) bool {
 	return false
 }
 
-// tellRead explains a read that is wrong by itself, such as a stale one. ops is the witness.
-func tellRead(h *history.History, ops []int32, r reads.Seen) checker.Anomaly {
+// explainRead explains a read that is wrong by itself, such as a stale one. ops is the witness.
+func explainRead(h *history.History, ops []int32, r reads.Seen) checker.Anomaly {
 	s := story{h, ops}
 	_, saw, _, _ := reads.Decode(h, int(r.Op))
-	other := r.Op // the write that explains why it is wrong
+	other := r.Op // the write that the read conflicts with
 	for _, i := range ops {
 		if i != r.Op {
 			other = i
@@ -190,7 +190,7 @@ func gap(d time.Duration) string {
 func explainWitness(v view, ops []int32) checker.Anomaly {
 	s := story{v.h, ops}
 	all := writesIn(v, ops)
-	once := func(x history.Value) bool { // x was the value during one period at most
+	once := func(x history.Value) bool { // reports whether the register held x for at most one period
 		n := all(x, 0, forever)
 		return n == 0 && reads.Identity(v.h, x) == uint64(history.Nil) || n == 1 && reads.Identity(v.h, x) != uint64(history.Nil)
 	}

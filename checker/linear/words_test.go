@@ -115,7 +115,7 @@ func strays(h *history.History, a checker.Anomaly) string {
 	return ""
 }
 
-// valuesOf returns the values that operation i saw or wrote, or was to expect and write.
+// valuesOf returns the values that operation i saw or wrote, or tried to.
 func valuesOf(h *history.History, i int) []string {
 	_, saw, left, _ := reads.Decode(h, i)
 	all := []history.Value{saw, left, reads.Refused(h, i)}

@@ -70,8 +70,8 @@ func TestAround(t *testing.T) {
 	}
 }
 
-// TestManyHoldsOfOneOwner checks that the time does not grow with the square of the number of holds, or
-// the test would not end, and that the time limit is kept.
+// TestManyHoldsOfOneOwner checks that the time limit is respected and that the check is not
+// quadratic in the number of holds. If it were, the test would time out.
 func TestManyHoldsOfOneOwner(t *testing.T) {
 	t.Parallel()
 	var b history.Builder

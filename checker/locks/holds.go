@@ -12,7 +12,7 @@ import (
 )
 
 // grant is a decoded operation on a lock or on the data that it guards.
-type grant struct { //nolint:recvcheck // a value, filled in place
+type grant struct { //nolint:recvcheck // only the method that decodes a grant needs a pointer
 	op    int
 	f     string
 	typ   history.Type
@@ -22,15 +22,15 @@ type grant struct { //nolint:recvcheck // a value, filled in place
 	inv   time.Duration
 	ret   time.Duration // ret is history.Forever if the operation may still take effect
 	saw   bool          // it failed because another client held the lock
-	// until is the time until which the holder relied on its lease. lost is when the holder learned
-	// that it had lost the lock. resumed is when a stalled client continued and sent this update.
-	// Each of these times is 0 if the event did not happen.
+	// These times are 0 if the event did not happen. until is when the holder stopped relying on
+	// its lease. lost is when it learned that it had lost the lock. resumed is when it sent this
+	// update after a stall.
 	until, lost, resumed time.Duration
-	// For an update, before holds the value that it replaced, and after holds the value that it
-	// wrote. knows is set if both values were recorded.
+	// before and after are the old and new value of an update. knows is true if both were recorded.
 	before, after string
 	knows         bool
-	// reader is set for an update with an unknown outcome: the update that read its value.
+	// reader is a later update that read this update's value. It is set only if this update's
+	// outcome is unknown.
 	reader *grant
 }
 
@@ -40,7 +40,7 @@ func (j *job) read() {
 	j.ends = map[history.Process]moment{}
 	j.ops = make([]grant, h.Len())
 	for i := range h.Len() {
-		if j.Findings != nil { // not for Holds
+		if j.Findings != nil { // nil when called from Holds
 			j.Step()
 		}
 		g := grant{op: i, f: h.F(i), typ: h.Type(i), inv: h.Invoke(i), ret: h.Return(i), saw: h.Observed(i) != history.None}
@@ -48,7 +48,7 @@ func (j *job) read() {
 		j.ops[i] = g
 		end := h.Done(i)
 		if end == history.Forever {
-			continue // only the missing completion would say whether the client had lost its lock before
+			continue // no completion, so the client may already have lost its lock
 		}
 		if e, ok := j.ends[h.Process(i)]; !ok || end >= e.at {
 			j.ends[h.Process(i)] = moment{end, i}
@@ -56,8 +56,8 @@ func (j *job) read() {
 	}
 }
 
-// fields reads the details of an operation, such as owner and token. If the invocation and the
-// completion contain the same detail, fields uses that of the completion.
+// fields decodes an operation's owner, token and other fields. Values in the completion override
+// those in the invocation.
 func (g *grant) fields(h *history.History, i int) {
 	g.owner = model.Owner(h, i)
 	known := 0
@@ -99,7 +99,7 @@ func duration(m map[string]any, name string, d time.Duration) time.Duration {
 // nothing is the text for a missing value.
 const nothing = "nothing"
 
-// text formats v. Different values have different texts.
+// text formats v. Distinct values yield distinct strings.
 func text(v any) string {
 	switch v := v.(type) {
 	case nil:
@@ -117,14 +117,15 @@ type hold struct {
 	bound time.Duration // when the lease expired by the holder's clock; history.Forever if there was no lease
 }
 
-// ending is the time until which a hold is certain. op is the operation that proves it.
+// ending is the last time at which a lock is known to have been held. op is the operation that
+// proves it.
 type ending struct {
 	at  time.Duration
 	op  int
 	why string
 }
 
-// promisedEnd returns the time until which promise p applies to a hold.
+// promisedEnd returns when the lock's guarantee p stops covering this hold.
 func (x hold) promisedEnd(p Promise) time.Duration {
 	if p == WithinLease {
 		return min(x.end.at, x.bound)
@@ -135,7 +136,7 @@ func (x hold) promisedEnd(p Promise) time.Duration {
 // Hold is a period in which a client certainly relied on a lock. It starts when the acquire
 // returned.
 type Hold struct {
-	Acquire int // number of the acquire in the history
+	Acquire int // index of the acquire in the history
 	Until   time.Duration
 	Ended   bool // the history shows how the hold ended
 }
@@ -153,8 +154,7 @@ func Holds(h *history.History) []Hold {
 	return all
 }
 
-// holds returns the holds of one key, in the order of their starts. ops are the operations on this
-// key.
+// holds returns the holds of one key, in order of start time. ops are the operations on this key.
 func (j *job) holds(ops []grant) []hold {
 	owners := map[string]*owner{}
 	for _, g := range ops {
@@ -183,7 +183,7 @@ func (j *job) holds(ops []grant) []hold {
 
 // owner holds the operations of one owner on one lock.
 type owner struct {
-	ops []grant // in the order of invocations
+	ops []grant // in invocation order
 	// released[i] is the index of the release in ops[:i+1] that returned last, or -1.
 	released []int
 }
@@ -199,9 +199,9 @@ func (o *owner) add(g grant) {
 	o.ops, o.released = append(o.ops, g), append(o.released, last)
 }
 
-// around returns the operations that can show when the hold of g ended. These are the operations
-// from the acquire g to the owner's next acquire. If another process of the same owner released the
-// lock while g was in progress, the list starts with that release.
+// around returns the operations that may have ended the hold begun by acquire g: those from g up to
+// the owner's next acquire. If another process of the same owner released the lock while g was in
+// progress, the list starts with that release.
 func (o *owner) around(h *history.History, g grant) []grant {
 	from, _ := slices.BinarySearchFunc(o.ops, g.op, func(x grant, op int) int { return cmp.Compare(x.op, op) })
 	for from > 0 && o.ops[from-1].inv == g.inv {
@@ -229,8 +229,8 @@ func (o *owner) around(h *history.History, g grant) []grant {
 // lastHeard is the default reason for the end of a hold.
 const lastHeard = "when its last operation ended"
 
-// endOf returns the time until which the holder certainly relied on the lock that it acquired with
-// g. own are operations of the same owner.
+// endOf returns the last time the holder is known to have relied on the lock acquired by g. own
+// lists the same owner's operations.
 func (j *job) endOf(g grant, own []grant) ending {
 	for _, x := range own {
 		if x.f == Release && x.typ != history.Fail && x.inv <= g.ret && x.ret >= g.inv && j.h.Process(x.op) != j.h.Process(g.op) {

@@ -21,9 +21,9 @@
 // recorded no until_ns and released nothing, its hold ends with the lease. If the lock promises
 // exclusion only within the lease, every hold ends with its lease.
 //
-// An acquire with an unknown outcome is no hold. If one hold ends exactly when another one starts,
-// they do not overlap. So if two holds overlap, both clients certainly relied on the lock at the
-// same time.
+// An acquire with an unknown outcome does not start a hold. If one hold ends exactly when another
+// one starts, they do not overlap. So if two holds overlap, both clients certainly relied on the
+// lock at the same time.
 package locks
 
 import (
@@ -37,7 +37,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Promise tells what a lock guarantees.
+// Promise specifies what a lock guarantees.
 type Promise string
 
 const (
@@ -72,21 +72,19 @@ const (
 
 // Options configure a check.
 type Options struct {
-	// Promise tells what the lock guarantees; the default is Exclusion.
+	// Promise specifies what the lock guarantees; the default is Exclusion.
 	Promise Promise
 	// Because clocks differ, a lease may end earlier than its holder expects. Drift is the fraction
-	// of the lease that can be missing, because clocks run at different speeds. Clocks is the
-	// largest difference between the clocks. Example: with Drift 0.01 and Clocks 50 ms, a lease of
-	// 10 s may end 150 ms early.
+	// of the lease that may be lost to clock drift. Clocks is the maximum clock skew. Example: with
+	// Drift 0.01 and Clocks 50 ms, a lease of 10 s may end 150 ms early.
 	Drift  float64
 	Clocks time.Duration
-	// MaxAnomalies is the number of anomalies of each name that the result describes; 16 by
-	// default.
+	// MaxAnomalies is the maximum number of anomalies to describe per anomaly name; 16 by default.
 	MaxAnomalies int
 }
 
-// Deadline returns the earliest time at which a lease may end. invoked is the time at which the
-// acquire was invoked. Without a lease, Deadline returns history.Forever.
+// Deadline returns the earliest time at which a lease may end. invoked is the time when the acquire
+// was invoked. Without a lease, Deadline returns history.Forever.
 func (o Options) Deadline(invoked, lease time.Duration) time.Duration {
 	if lease <= 0 {
 		return history.Forever
@@ -109,11 +107,11 @@ type Overlap struct {
 // did not see the other.
 type Loss struct {
 	Key string `json:"key"`
-	// Owners are the owners of the two updates. Probably, the update of the first owner was lost.
+	// Owners are the owners of the two updates. The first owner's update is probably the lost one.
 	Owners [2]string `json:"owners"`
 	// Wrote holds the values of the two updates.
 	Wrote [2]string `json:"wrote"`
-	// At is the time at which both updates had returned.
+	// At is the time when both updates had returned.
 	At time.Duration `json:"at_ns"`
 }
 
@@ -123,14 +121,14 @@ const (
 	maxLosses   = 1000
 )
 
-// Detail lists the overlaps and lost updates that the figures count.
+// Detail lists the overlaps and lost updates counted in Result.Figures.
 type Detail struct {
 	Promise  Promise   `json:"promise"`
 	Overlaps []Overlap `json:"overlaps,omitempty"` // the first maxOverlaps
 	Losses   []Loss    `json:"losses,omitempty"`   // the first maxLosses
 }
 
-// New returns the checker "lock".
+// New returns the "lock" checker.
 func New(o Options) checker.Checker {
 	if o.Promise == "" {
 		o.Promise = Exclusion
@@ -147,12 +145,12 @@ type job struct {
 	h   *history.History
 	o   Options
 	ops []grant // decoded operations
-	// ends maps each process to the last completion of its operations.
+	// ends maps each process to its last completion.
 	ends map[history.Process]moment
 
 	detail Detail
 	length time.Duration // sum of the lengths of all overlaps
-	usable bool          // some client could rely on a lock that it had acquired
+	usable bool          // some acquire returned before its lease had ended
 }
 
 // moment is the time of an event, and its operation.
@@ -209,7 +207,7 @@ func (j *job) finish() checker.Result {
 		j.Unknown("no client acquired a lock")
 	}
 	if !j.usable && j.o.Promise != FencedData && j.Verdict == checker.Valid {
-		j.Unknown("every lease had ended when its acquire returned, so two holders could not be noticed: use a longer --opt ttl")
+		j.Unknown("every lease expired before its acquire returned, so overlapping holders could not be detected: use a longer --opt ttl")
 	}
 	slices.SortStableFunc(j.detail.Losses, func(a, b Loss) int { return cmp.Compare(a.At, b.At) })
 	j.Detail = j.detail
@@ -218,8 +216,8 @@ func (j *job) finish() checker.Result {
 
 func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
-// describe returns a text such as "process 3 at n1 (as a)". The part "(as a)" is missing if the
-// operation names no owner.
+// describe returns a string such as "process 3 at n1 (as a)". The owner in parentheses is omitted
+// if the operation names none.
 func (j *job) describe(g grant) string {
 	who := fmt.Sprintf("process %d", j.h.Process(g.op))
 	name := ""

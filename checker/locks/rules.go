@@ -10,7 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// overlaps finds holds that overlap. It visits them in the order of their starts.
+// overlaps finds holds that overlap. It visits them in order of start time.
 func (j *job) overlaps(key string, holds []hold) {
 	var active []hold
 	for _, b := range holds {
@@ -109,7 +109,7 @@ func (j *job) fences(key string, ops []grant) {
 		return
 	}
 	j.regressions(used, func(a, b grant) {
-		j.fence(key, a, b, fmt.Sprintf("%s updated the guarded data with fencing token %d at %s. After that, %s updated it, from %s on, with the older token %d. The system should have refused that.",
+		j.fence(key, a, b, fmt.Sprintf("%s updated the guarded data with fencing token %d at %s. After that, %s updated it at %s with the older token %d. The system should have refused that.",
 			j.describe(a), a.token, checker.At(a.ret), j.describe(b), checker.At(b.inv), b.token))
 	})
 }
@@ -119,8 +119,8 @@ func (j *job) fence(key string, a, b grant, explain string) {
 	j.Add(checker.Anomaly{Name: FenceRegression, Key: key, Time: b.ret, Explain: explain}, a.op, b.op)
 }
 
-// regressions finds tokens that are too low. It calls visit if operation a returned before another
-// owner's operation b was invoked, but a has the higher token.
+// regressions finds fencing tokens that go backwards. It calls visit(a, b) when b has a lower token
+// than a, although b was invoked after a returned. Pairs with the same owner are ignored.
 func (j *job) regressions(ops []grant, visit func(a, b grant)) {
 	byRet := slices.Clone(ops)
 	slices.SortStableFunc(byRet, func(a, b grant) int { return cmp.Compare(a.ret, b.ret) })
@@ -149,7 +149,7 @@ func (j *job) sameTokens(key string, granted []grant) {
 			continue
 		}
 		if a.owner != b.owner {
-			j.fence(key, a, b, fmt.Sprintf("%s (granted at %s) and %s (granted at %s) both hold fencing token %d, so the guarded data cannot tell the newer holder from the older one.",
+			j.fence(key, a, b, fmt.Sprintf("%s (granted at %s) and %s (granted at %s) both hold fencing token %d, so the system cannot tell the newer holder from the older one.",
 				j.describe(a), checker.At(a.ret), j.describe(b), checker.At(b.ret), b.token))
 		}
 	}
@@ -164,8 +164,9 @@ type update struct {
 	held bool
 }
 
-// origins finds the writer of each value that an update read, and reports values without a possible
-// writer. If the writer's outcome was unknown, origins records in ops by when it had taken effect.
+// origins checks that every value read by an update was actually written. If the writer's outcome
+// is unknown, the read proves that it took effect, so origins sets its return time in ops to that
+// of the read.
 func (j *job) origins(key string, ops []grant) {
 	writers := map[string]*grant{}
 	for i, g := range ops {
@@ -208,11 +209,11 @@ func (g grant) period() string {
 // other.
 func (j *job) updates(key string, ops []grant, holds []hold) {
 	f := j.Figures
-	owned := map[string][]hold{} // by owner
+	owned := map[string][]hold{} // keyed by owner
 	for _, x := range holds {
 		owned[x.owner] = append(owned[x.owner], x)
 	}
-	seen := map[string][]update{} // by the value that they replaced
+	seen := map[string][]update{} // keyed by the value that they replaced
 	for _, g := range ops {
 		if g.f != Update || g.typ != history.OK && g.reader == nil || !g.knows {
 			continue
@@ -246,8 +247,8 @@ func (j *job) addLoss(key string, a, b grant) {
 	j.detail.Losses = append(j.detail.Losses, Loss{Key: key, Owners: [2]string{a.owner, b.owner}, Wrote: [2]string{a.after, b.after}, At: b.ret})
 }
 
-// broken returns an earlier update a that, together with b, violates the promise. earlier contains
-// the updates that replaced the same value as b. acquires are the operations that prove that both
+// broken looks for an earlier update that conflicts with b in violation of the lock's guarantee.
+// All candidates replaced the same value as b. It also returns the acquires proving that both
 // clients held the lock.
 func (j *job) broken(earlier []update, b update) (a grant, acquires []int, ok bool) {
 	if len(earlier) == 0 {
@@ -286,7 +287,7 @@ func (j *job) lost(key string, a, b grant, witness []int) {
 	}
 	what := "both replaced " + a.before
 	if a.before == nothing {
-		what = "both found nothing there"
+		what = "both found no previous value"
 	}
 	j.Add(checker.Anomaly{
 		Name: LostUpdate, Key: key, Time: max(a.ret, b.ret),
@@ -295,8 +296,8 @@ func (j *job) lost(key string, a, b grant, witness []int) {
 	}, witness...)
 }
 
-// holdOf returns the hold during which update u was made. holds contains all holds of the same
-// owner, in the order of their starts.
+// holdOf returns the hold during which update u was made. The slice must contain the owner's holds,
+// sorted by start time.
 func holdOf(holds []hold, u grant) (hold, bool) {
 	later, _ := slices.BinarySearchFunc(holds, u.inv+1, func(x hold, at time.Duration) int { return cmp.Compare(x.ret, at) })
 	if later == 0 {

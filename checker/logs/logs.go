@@ -22,11 +22,10 @@ import (
 type Pattern struct {
 	Name   string
 	Regexp *regexp.Regexp
-	// Harmless, if set, matches lines that show no anomaly although Regexp matches them.
+	// Harmless, if set, excludes lines that Regexp would otherwise report.
 	Harmless *regexp.Regexp
-	// Words makes the search faster: only lines that contain one of these words, in upper or lower
-	// case, are compared with Regexp. Write the words in lower case. Without Words, every line is
-	// compared.
+	// Words is an optional prefilter for speed: Regexp runs only on lines that contain one of these
+	// words, ignoring case. The words must be lowercase.
 	Words []string
 }
 
@@ -36,7 +35,7 @@ func (p Pattern) matches(line, lower []byte) bool {
 		(p.Harmless == nil || !p.Harmless.Match(line))
 }
 
-// explained lists messages that are no anomaly if a fault on the same node explains them. Example:
+// explained lists log messages that are expected after certain faults on the same node. Example:
 // the fault disk:eio makes writes fail, and the store reports an input/output error and exits.
 var explained = []struct { //nolint:gochecknoglobals // a table
 	faults []string // names with or without a variant
@@ -50,8 +49,7 @@ var explained = []struct { //nolint:gochecknoglobals // a table
 	{[]string{"member"}, regexp.MustCompile(`"error":"server is stopping|"msg":"discovery failed"|failed to find local ID in cluster members`)},
 }
 
-// traceLines is the maximum number of lines between an explained message and the stack trace that
-// belongs to it.
+// traceLines is the maximum number of lines between an expected error message and its stack trace.
 const traceLines = 10
 
 // isExplained reports whether faults on the node explain a line of its log.
@@ -67,12 +65,12 @@ func isExplained(spans []faults.Span, node string, line []byte) bool {
 	return false
 }
 
-// Patterns returns the patterns for all systems. A line may begin with a time, as in the logs of
-// containers.
+// Patterns returns the default patterns, which apply to any system. A line may begin with a
+// timestamp, as in container logs.
 //
 // PostgreSQL writes "FATAL:" with two spaces when only one session ends, for example because the
-// server was still starting. That is no anomaly. If the server itself cannot continue, it writes
-// PANIC.
+// server was still starting. That is not an anomaly. If the server itself cannot continue, it
+// writes PANIC.
 func Patterns() []Pattern {
 	return []Pattern{
 		{Name: "data-race", Regexp: regexp.MustCompile(`WARNING: DATA RACE`), Words: []string{"data race"}},
@@ -98,7 +96,7 @@ const maxLine = 64 << 10
 // perPattern is the maximum number of lines that are reported for each pattern and log.
 const perPattern = 3
 
-// New returns the checker "logs". Without patterns, it uses Patterns(). It ignores messages that a
+// New returns the "logs" checker. Without patterns, it uses Patterns(). It ignores messages that a
 // fault in the history explains.
 func New(logs []Log, patterns ...Pattern) checker.Checker {
 	return checker.Func("logs", func(ctx context.Context, h *history.History) checker.Result {

@@ -21,8 +21,8 @@ func KV() Spec {
 	}
 }
 
-// The state of a kv is its text or value, as a history.Value. Appending creates texts that are not
-// in the history; they get Values of their own (see internedValue).
+// kv implements the KV model. Its state is the key's current value, as a history.Value. Appends can
+// produce strings that never occur in the history; internedValue assigns Values to those.
 type kv struct {
 	h     *history.History
 	canon *canon
@@ -30,16 +30,16 @@ type kv struct {
 	texts []string
 	steps map[[2]history.Value]history.Value // results of appends
 	bytes int64
-	// reads contains all texts that operations have read or compared. If the current text is no
-	// prefix of any of them, no later read can return it, so the exact text does not matter. All
-	// such texts are one state: unseen.
+	// reads holds every string that an operation read or compared against. A value that is not a
+	// prefix of any of them can never be observed, so all such values collapse into one state,
+	// unseen.
 	reads  []string
 	sorted bool
 }
 
 const codeAppend = CodeNot + 1
 
-// unseen stands for all texts that are no prefix of a text in kv.reads.
+// unseen is the state for any string that is not a prefix of an entry in kv.reads.
 const unseen = history.None
 
 func (*kv) Init() State { return State(history.Nil) }
@@ -48,7 +48,7 @@ func (m *kv) Bytes() int64 { return m.bytes + int64(len(m.steps))*48 }
 
 func (m *kv) DescribeState(s State) string {
 	if s == State(unseen) {
-		return "something that nobody read"
+		return "a value that was never read"
 	}
 	if t, ok := m.text(history.Value(s)); ok {
 		return strconv.Quote(t)
@@ -56,8 +56,8 @@ func (m *kv) DescribeState(s State) string {
 	return Text(m.h, history.Value(s))
 }
 
-// internedValue returns the Value of text number i in kv.texts. The result is negative and marked
-// as a pair, so it differs from all Values of a history.
+// internedValue returns the Value for kv.texts[i]. It is negative and tagged as a pair, so it
+// cannot collide with a Value from the history.
 func internedValue(i int) history.Value { return history.Value(-i-1)<<2 | 2 }
 
 func (m *kv) text(v history.Value) (string, bool) {

@@ -2,8 +2,8 @@
 // one after another. Consistency checkers use these descriptions to decide whether concurrent
 // operations could have run in some legal order.
 //
-// Functions such as Register return a description (a Spec). Use New to describe another object. All
-// other names are used by checkers only.
+// Functions such as Register return a description (a Spec). Use New to describe another object. The
+// rest of the API is for checkers.
 package model
 
 import (
@@ -15,8 +15,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// State is a state of an object. Only the Machine that created it knows what it means. Equal states
-// are equal numbers.
+// State is a state of an object. Only the Machine that created it knows what it means. States can
+// be compared with ==.
 type State int64
 
 // Effect tells whether an operation took effect.
@@ -97,7 +97,7 @@ func Guess(h *history.History) (Spec, error) {
 			return s, nil
 		}
 	}
-	return Spec{}, fmt.Errorf("no model has all of these operations: %s", strings.Join(h.Fs(), ", "))
+	return Spec{}, fmt.Errorf("no model supports all of these operations: %s", strings.Join(h.Fs(), ", "))
 }
 
 func (s Spec) knows(h *history.History) bool {
@@ -111,7 +111,7 @@ func counts(h *history.History) bool {
 		return false
 	}
 	for i := range h.Len() {
-		if h.F(i) == "read" && h.Type(i) == history.OK && h.Out(i) != history.Nil { // both may return null at first
+		if h.F(i) == "read" && h.Type(i) == history.OK && h.Out(i) != history.Nil { // null could be an empty set or a zero counter
 			_, array := h.Go(h.Out(i)).([]any)
 			return !array
 		}
@@ -127,7 +127,7 @@ func unknownOp(spec, f string) error {
 	return fmt.Errorf("the %s model has no operation %q", spec, f)
 }
 
-// effectOf returns the Effect of an operation that can change the state and has outcome t.
+// effectOf returns the Effect of a mutating operation with outcome t.
 func effectOf(t history.Type) Effect {
 	switch t {
 	case history.OK:
@@ -139,7 +139,7 @@ func effectOf(t history.Type) Effect {
 	return Drop
 }
 
-// pureEffectOf returns the Effect of an operation that cannot change the state and has outcome t.
+// pureEffectOf returns the Effect of a read-only operation with outcome t.
 func pureEffectOf(t history.Type) Effect {
 	if t == history.OK {
 		return Must
@@ -178,7 +178,7 @@ func plain(v any) string {
 	return fmt.Sprint(v)
 }
 
-// Describe describes operation i of h, as in "wrote 17", "read nothing" or "tried to write 17".
+// Describe formats operation i of h, as in "wrote 17", "read nothing" or "tried to write 17".
 func Describe(h *history.History, i int) string {
 	in, out := Text(h, h.In(i)), Text(h, h.Out(i))
 	ok, tried := h.Type(i) == history.OK, ""

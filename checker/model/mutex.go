@@ -8,7 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Codes of mutex operations. Op.A is the number of the owner, or 0 if the lock has no owners.
+// Codes of mutex operations. Op.A is the owner's ID, or always 1 if the lock has no owners.
 const (
 	CodeAcquire uint8 = iota
 	CodeRelease
@@ -37,10 +37,10 @@ func OwnerMutex() Spec {
 
 type mutex struct {
 	h      *history.History
-	owners map[string]State // number of each owner; nil for a lock without owners
+	owners map[string]State // ID of each owner; nil for a lock without owners
 	names  []string
-	// seen finds the number of the owner by the value of an operation. If the value names no owner,
-	// processes finds the number by the operation's process.
+	// seen caches owner IDs by operation value. processes caches them by process, for operations
+	// that name no owner.
 	seen      map[history.Value]State
 	processes map[history.Process]State
 }
@@ -76,7 +76,7 @@ func (m *mutex) Decode(i int) (Op, Effect, error) {
 	return op, effect, nil
 }
 
-// owner returns the number of the owner in operation i.
+// owner returns the owner ID of operation i.
 func (m *mutex) owner(i int) State {
 	for _, v := range []history.Value{m.h.Out(i), m.h.In(i)} {
 		if v == history.None || v == history.Nil || v.IsPair() {
@@ -102,7 +102,7 @@ func (m *mutex) owner(i int) State {
 	return id
 }
 
-// number returns the number of an owner. The first owner gets 1.
+// number returns the ID of the named owner, assigning one if needed. IDs start at 1.
 func (m *mutex) number(name string) State {
 	id, ok := m.owners[name]
 	if !ok {
@@ -121,7 +121,7 @@ func (*mutex) Step(s State, op Op) (State, bool) {
 }
 
 // ownerOf returns the owner named in operation i, and false if there is none. If the invocation and
-// the completion name different owners, it returns that of the completion.
+// the completion name different owners, the completion wins.
 func ownerOf(h *history.History, i int) (string, bool) {
 	for _, v := range []history.Value{h.Out(i), h.In(i)} {
 		if name, ok := ownerIn(h, v); ok {
@@ -131,8 +131,8 @@ func ownerOf(h *history.History, i int) (string, bool) {
 	return "", false
 }
 
-// ownerIn returns a text that is different for each owner. Strings that look like numbers or like
-// "process 3" are quoted.
+// ownerIn returns the owner named in v as a string. To keep different owners distinct, it quotes
+// strings that look like JSON values or like "process 3".
 func ownerIn(h *history.History, v history.Value) (string, bool) {
 	m, _ := h.Go(v).(map[string]any)
 	o := m["owner"]

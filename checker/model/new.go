@@ -15,15 +15,15 @@ import (
 // is unknown, step is called as if the operation had taken effect.
 func New[S comparable](name string, initial S, step func(state S, op history.Operation) (next S, ok bool)) Spec {
 	if slices.ContainsFunc(All(), func(s Spec) bool { return s.Name == name }) {
-		panic(fmt.Sprintf("model: there is a model %q already; choose another name", name))
+		panic(fmt.Sprintf("model: a model named %q already exists; choose another name", name))
 	}
 	return Spec{Name: name, Doc: "a custom model", New: func(h *history.History) Machine {
 		return &custom[S]{h: h, canon: newCanon(h), step: step, ids: map[S]State{initial: 0}, states: []S{initial}, numbers: map[call]history.Value{}}
 	}}
 }
 
-// custom is the Machine of a model made with New. It numbers the states and the different
-// operations.
+// custom is the Machine of a model made with New. It assigns an ID to each distinct state and
+// operation.
 type custom[S comparable] struct {
 	h       *history.History
 	canon   *canon

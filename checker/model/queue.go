@@ -15,7 +15,7 @@ const (
 	CodeDequeue
 )
 
-// Queue is a queue: first in, first out. A dequeue from an empty queue returns nothing.
+// Queue is a FIFO queue. A dequeue from an empty queue returns nothing.
 func Queue() Spec {
 	return Spec{
 		Name: "queue", Doc: "enqueue and dequeue, first in, first out",
@@ -46,7 +46,7 @@ func (m *queue) Decode(i int) (Op, Effect, error) {
 	h := m.h
 	switch f := h.F(i); f {
 	case "enqueue":
-		return Op{Code: CodeEnqueue, A: history.Value(HashValue(h, h.In(i)))}, effectOf(h.Type(i)), nil //nolint:gosec // only the bits matter
+		return Op{Code: CodeEnqueue, A: history.Value(HashValue(h, h.In(i)))}, effectOf(h.Type(i)), nil //nolint:gosec // only the bit pattern matters
 	case "dequeue":
 		effect := effectOf(h.Type(i))
 		if effect == Must && h.Out(i) == history.Nil {
@@ -55,7 +55,7 @@ func (m *queue) Decode(i int) (Op, Effect, error) {
 		if effect == May {
 			return Op{Code: CodeDequeue, A: history.None}, May, nil
 		}
-		return Op{Code: CodeDequeue, A: history.Value(HashValue(h, h.Out(i)))}, effect, nil //nolint:gosec // only the bits matter
+		return Op{Code: CodeDequeue, A: history.Value(HashValue(h, h.Out(i)))}, effect, nil //nolint:gosec // only the bit pattern matters
 	default:
 		return Op{}, Drop, unknownOp("queue", f)
 	}
@@ -64,7 +64,7 @@ func (m *queue) Decode(i int) (Op, Effect, error) {
 func (m *queue) Step(s State, op Op) (State, bool) {
 	text := m.states[s]
 	var elem [8]byte
-	binary.LittleEndian.PutUint64(elem[:], uint64(op.A)) //nolint:gosec // only the bits matter
+	binary.LittleEndian.PutUint64(elem[:], uint64(op.A)) //nolint:gosec // only the bit pattern matters
 	switch {
 	case op.Code == CodeEnqueue:
 		return m.intern(text + string(elem[:])), true
@@ -83,10 +83,10 @@ func (m *queue) Step(s State, op Op) (State, bool) {
 	}
 }
 
-// Line appends the elements in state s to the slice. The element that leaves next comes first.
+// Line appends the contents of the queue in state s to elements, front first.
 func (m *queue) Line(s State, elements []history.Value) []history.Value {
 	for text := m.states[s]; text != ""; text = text[8:] {
-		elements = append(elements, history.Value(binary.LittleEndian.Uint64([]byte(text[:8])))) //nolint:gosec // only the bits matter
+		elements = append(elements, history.Value(binary.LittleEndian.Uint64([]byte(text[:8])))) //nolint:gosec // only the bit pattern matters
 	}
 	return elements
 }
@@ -95,7 +95,7 @@ func (m *queue) Line(s State, elements []history.Value) []history.Value {
 // search uses it to find dead ends early. The operations of the machine must be CodeEnqueue and
 // CodeDequeue.
 type Lined interface {
-	// Line appends the elements in state s to the slice. The element that leaves next comes first.
+	// Line appends the contents of the queue in state s to elements, front first.
 	Line(s State, elements []history.Value) []history.Value
 }
 

@@ -131,14 +131,14 @@ func (register) Wants(s State, op Op) (v history.Value, ok, excluded bool) {
 }
 
 // Keyed is implemented by objects that hold one value at a time. A search can ignore a write with
-// an unknown outcome if no other operation wants its value.
+// an unknown outcome if no other operation depends on its value.
 type Keyed interface {
 	Gives(op Op) (v history.Value, ok bool)
 	Wants(s State, op Op) (v history.Value, ok, excluded bool)
 }
 
-// canon gives equal arrays of two elements the same Value. For all other values, the History does
-// that already.
+// canon interns two-element arrays, so that equal arrays have the same Value. History already
+// interns all other values.
 type canon struct {
 	h     *history.History
 	pairs map[[2]history.Value]history.Value

@@ -6,8 +6,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Understood returns an error if the value of some operation does not show what happened. Example:
-// a remove that succeeded, but returned false.
+// Understood returns an error if an operation's value is ambiguous or contradicts its outcome. An
+// example is a cas that is recorded as successful but returned false.
 func Understood(h *history.History) error {
 	for i := range h.Len() {
 		problem, f, out := "", h.F(i), h.Out(i)
@@ -18,7 +18,7 @@ func Understood(h *history.History) error {
 			problem = fmt.Sprintf("the invocation of the %s has the value null, but its completion has %s; both must have the value that was written", f, Text(h, out))
 		case h.Type(i) != history.OK:
 		case f == "contains" && out != history.True && out != history.False:
-			problem = "the operation contains must return true or false"
+			problem = "a contains operation must return true or false"
 		case (f == "cas" || f == "acquire" || f == "release") && out == history.False:
 			problem = fmt.Sprintf("a successful %s returned false; if it had no effect, its type must be fail", f)
 		}

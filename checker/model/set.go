@@ -26,9 +26,8 @@ func Set() Spec {
 }
 
 // The states of a set form a tree: each node adds one element to its parent or removes one. Two
-// nodes are the same state if their hashes are equal. The hash of a state is the exclusive or of
-// the 64-bit hashes of its elements. Among 10^6 states, two have the same hash with a probability
-// below 10^-7.
+// nodes are the same state if their hashes are equal. The hash of a state is the XOR of the 64-bit
+// hashes of its elements. Among 10^6 states, two have the same hash with a probability below 10^-7.
 type set struct {
 	h     *history.History
 	ids   map[uint64]State
@@ -68,7 +67,7 @@ func (m *set) DescribeState(s State) string {
 
 func (m *set) Decode(i int) (Op, Effect, error) {
 	h := m.h
-	elem := func(v history.Value) history.Value { return history.Value(HashValue(h, v)) } //nolint:gosec // only the bits matter
+	elem := func(v history.Value) history.Value { return history.Value(HashValue(h, v)) } //nolint:gosec // only the bit pattern matters
 	switch f := h.F(i); f {
 	case "add":
 		return Op{Code: CodeAdd, A: elem(h.In(i))}, effectOf(h.Type(i)), nil
@@ -88,7 +87,7 @@ func (m *set) Decode(i int) (Op, Effect, error) {
 		for _, e := range list {
 			sum ^= HashAny(e)
 		}
-		return Op{Code: CodeReadSet, Pure: true, A: history.Value(sum), B: history.Int(int64(len(list)))}, Must, nil //nolint:gosec // only the bits matter
+		return Op{Code: CodeReadSet, Pure: true, A: history.Value(sum), B: history.Int(int64(len(list)))}, Must, nil //nolint:gosec // only the bit pattern matters
 	default:
 		return Op{}, Drop, unknownOp("set", f)
 	}
@@ -106,7 +105,7 @@ func (m *set) has(s State, elem uint64) bool {
 }
 
 func (m *set) Step(s State, op Op) (State, bool) {
-	elem := uint64(op.A) //nolint:gosec // only the bits matter
+	elem := uint64(op.A) //nolint:gosec // only the bit pattern matters
 	switch op.Code {
 	case CodeContains:
 		return s, m.has(s, elem) == (op.B == history.True)
@@ -135,7 +134,7 @@ func (m *set) Step(s State, op Op) (State, bool) {
 // HashValue returns a 64-bit hash of v. Equal values have equal hashes, in any history.
 func HashValue(h *history.History, v history.Value) uint64 {
 	if n, ok := v.IsInt(); ok {
-		return mix(uint64(n)) //nolint:gosec // only the bits matter
+		return mix(uint64(n)) //nolint:gosec // only the bit pattern matters
 	}
 	return HashAny(h.Go(v))
 }
@@ -145,12 +144,12 @@ func HashAny(v any) uint64 {
 	x := uint64(0x9e3779b97f4a7c15)
 	switch v := v.(type) {
 	case int64:
-		return mix(uint64(v)) //nolint:gosec // only the bits matter
+		return mix(uint64(v)) //nolint:gosec // only the bit pattern matters
 	case []any:
 		for _, e := range v {
 			x = mix(x ^ HashAny(e))
 		}
-		return mix(x) // not x: then [[]] would have the same hash as 0
+		return mix(x) // without this final mix, [[]] and 0 would collide
 	case map[string]any:
 		for k, e := range v { // the order does not matter
 			x += mix(HashAny(k) ^ mix(HashAny(e)))
@@ -163,8 +162,7 @@ func HashAny(v any) uint64 {
 	return x
 }
 
-// mix is the last step of the random number generator splitmix64. It spreads small differences over
-// all bits.
+// mix is the splitmix64 finalizer. It spreads small differences over all bits.
 func mix(x uint64) uint64 {
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9

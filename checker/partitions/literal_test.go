@@ -15,7 +15,7 @@ type operation struct {
 	process int
 	f       string
 	typ     history.Type
-	keys    []string // assign, subscribe, and lag: those read to the end
+	keys    []string // partitions to assign or subscribe to; for lag, those read to the end
 	steps   []step
 	node    string
 }

@@ -26,8 +26,8 @@ func (c *check) duplicates() {
 	}
 }
 
-// cycles reports transactions that polled each other's messages in a circle, so that none of them
-// can have been the first. Example: transaction T1 polled a message that T2 sent, and T2 polled a
+// cycles reports transactions that polled each other's messages in a cycle, so that none of them
+// can have committed first. Example: transaction T1 polled a message that T2 sent, and T2 polled a
 // message that T1 sent.
 func (c *check) cycles(ctx context.Context) {
 	for _, cycle := range txn.Cycles(ctx, c.h.Len(), c.edges) {
@@ -66,8 +66,8 @@ func (c *check) link(from, to int32) int32 {
 type loss struct {
 	values  []int32
 	last    time.Duration // when the last lost value was sent
-	cut     bool          // all lost messages came after all remaining ones, or their offsets were used again
-	earlier bool          // a remaining message was acknowledged before the last lost one was sent
+	cut     bool          // the partition was truncated: the lost offsets are at its end or were reused
+	earlier bool          // a surviving message was acknowledged before the last lost one was sent
 }
 
 // losses reports messages that must be in a partition, but that consumers did not find there.
@@ -76,8 +76,8 @@ func (c *check) losses() {
 	var open []string // partitions that nobody has read to the end
 	for k := range c.x.Keys {
 		from, to := c.values.base[k], c.values.base[k+1]
-		// bound is the highest offset that was reached by a consumer that started at offset 0. This
-		// consumer must have polled all lower offsets too.
+		// bound is the highest offset reached by any consumer reading from the start. That consumer
+		// should have seen every lower offset.
 		bound := int32(none)
 		top := int32(none) // last offset that a consumer saw after the last send
 		acked := false
@@ -158,7 +158,7 @@ func (c *check) lost(k int32, l loss) {
 	case l.cut && l.earlier:
 		part = "at the end of the partition"
 	case l.cut:
-		part = "all that the partition contained"
+		part = "its entire contents"
 	}
 	v := l.values[0]
 	i := c.sender[v]
@@ -184,8 +184,8 @@ func (c *check) lost(k int32, l loss) {
 	c.Count(LostWrite, c.x.Keys[k], len(l.values)-1)
 }
 
-// add reports an anomaly that message m and the other messages prove. It calls explain only for the
-// first anomalies of each name, because only these are described.
+// add reports an anomaly with the given messages as evidence. The explain callback runs only for
+// the first few anomalies of each name; the rest are just counted.
 func (c *check) add(name string, m int32, explain func() string, others ...int32) {
 	key := c.x.Keys[c.x.Messages[m].Key]
 	if c.Totals[name].Count >= checker.MaxAnomalies {
@@ -208,7 +208,7 @@ func (c *check) add(name string, m int32, explain func() string, others ...int32
 	c.Add(a, ops...)
 }
 
-// shows returns a text such as "process 3 polled 17 at 1.203 s".
+// shows returns a string such as "process 3 polled 17 at 1.203 s".
 func (c *check) shows(m int32) string {
 	i := int(c.by[m])
 	did := "polled"
@@ -218,7 +218,7 @@ func (c *check) shows(m int32) string {
 	return fmt.Sprintf("process %d %s %s at %s", c.h.Process(i), did, c.name(m), checker.At(c.h.Return(i))) + c.via(c.by[m])
 }
 
-// via returns a text such as " via n2" if the history says which node answered operation i.
+// via returns a string such as " via n2" if the history says which node answered operation i.
 func (c *check) via(i int32) string {
 	if node := c.h.Server(int(i)); node != "" {
 		return " via " + node
@@ -239,8 +239,8 @@ func (c *check) offset(m int32) string { return c.text(c.x.Messages[m].Offset) }
 
 func (c *check) text(v history.Value) string { return fmt.Sprint(c.h.Go(v)) }
 
-// partition returns the number of the partition with the given name. It returns false if nobody
-// sent or polled messages there.
+// partition returns the index of the partition with the given name. It returns false if nobody sent
+// or polled messages there.
 func (c *check) partition(name any) (int32, bool) {
 	text, _ := name.(string)
 	k, ok := c.names[text]

@@ -3,7 +3,7 @@
 //
 // An offset is the position of a message in its partition. Some offsets have no message. So the
 // checker sorts all offsets that occur in the history and numbers them 0, 1, 2, …. These numbers
-// are called ranks. Messages with consecutive ranks are neighbors.
+// are called ranks. Messages with consecutive ranks are adjacent.
 package partitions
 
 import (
@@ -53,12 +53,12 @@ const (
 	IntNonmonotonicSend = "int-nonmonotonic-send"
 )
 
-// unseen counts the acknowledged values that nobody polled.
+// unseen is the key in Result.Figures for the number of acknowledged values that were never polled.
 const unseen = "unseen"
 
 const none = -1
 
-// New returns the checker "partitions". limit is the maximum duration of a check; 0 means no limit.
+// New returns the "partitions" checker. limit is the maximum duration of a check; 0 means no limit.
 func New(limit time.Duration) checker.Checker {
 	return checker.Func("partitions", func(ctx context.Context, h *history.History) checker.Result {
 		if limit > 0 {
@@ -93,34 +93,34 @@ func New(limit time.Duration) checker.Checker {
 }
 
 // check holds what is known about all values and offsets. Values and offsets are represented by
-// their ranks, which are counted across all partitions.
+// ranks: dense indexes that are unique across partitions.
 type check struct {
 	*checker.Findings
 
 	h *history.History
 	x *history.Txns
 
-	names           map[string]int32 // ranks of the partitions
+	names           map[string]int32 // index of each partition, by name
 	offsets, values ranks
-	at, value       []int32 // by message: the ranks of its offset (or none) and of its value
-	by              []int32 // by message: the operation that returned it
+	at, value       []int32 // per message: the ranks of its offset (or none) and of its value
+	by              []int32 // per message: the operation that returned it
 
-	sent      []int32 // by value: the micro-operation that sent it, or none
-	sender    []int32 // by value: the operation that sent it, or none
-	low, high []int32 // by value: the messages with its lowest and highest offset, or none
-	polled    []int32 // by value: the first message that a poll returned, or none
-	reached   []bool  // by value: polled by a consumer that read the partition from its start
-	final     []bool  // by value: polled by a consumer that started to read the partition after the last send
+	sent      []int32 // per value: the micro-operation that sent it, or none
+	sender    []int32 // per value: the operation that sent it, or none
+	low, high []int32 // per value: the messages with its lowest and highest offset, or none
+	polled    []int32 // per value: the first message that a poll returned, or none
+	reached   []bool  // per value: polled by a consumer that read the partition from its start
+	final     []bool  // per value: polled by a consumer that started to read the partition after the last send
 
-	first    []int32 // by offset: the first message that has it, or none
-	finally  []int32 // by offset: the value that consumers polled there after the last send, or none
-	torn     []bool  // by offset: an anomaly was reported for it
+	first    []int32 // per offset: the first message that has it, or none
+	finally  []int32 // per offset: the value that consumers polled there after the last send, or none
+	torn     []bool  // per offset: an anomaly was reported for it
 	quiet    []time.Duration
-	complete []int32 // by partition: the operation that proves that a consumer read all of it after the last send, or none
+	complete []int32 // per partition: the lag operation that ended a full read after the last send, or none
 
 	passes    []pass
 	consumers map[history.Process]*consumer
-	mixed     []bool     // by operation: it both sends and polls
+	mixed     []bool     // per operation: it both sends and polls
 	edges     [][2]int32 // pairs of operations: the second polled a message that the first sent
 }
 
@@ -191,8 +191,8 @@ func load(found *checker.Findings, h *history.History, x *history.Txns) *check {
 	return c
 }
 
-// sends finds the operation that sent each value, and the time at which the last send to each
-// partition ended.
+// sends finds the operation that sent each value, and the time when the last send to each partition
+// ended.
 func (c *check) sends() error {
 	for i := range c.h.Len() {
 		c.Step()
@@ -221,7 +221,7 @@ func (c *check) sends() error {
 		c.mixed[i] = sends && polls && c.h.Type(i) != history.Fail
 		if c.h.Type(i) == history.OK {
 			c.each(int32(i), func(_, m int32) { //nolint:gosec // fewer than 2^31 events
-				c.by[m] = int32(i) //nolint:gosec // likewise
+				c.by[m] = int32(i) //nolint:gosec // fewer than 2^31 events
 				c.message(m)
 			})
 		}

@@ -28,7 +28,7 @@ func check(t *testing.T, l literal) checker.Result {
 	return partitions.New(0).Check(t.Context(), h)
 }
 
-// compare checks that the checker finds what the definitions say.
+// compare checks the checker against a direct implementation of the definitions.
 func compare(t *testing.T, l literal) string {
 	t.Helper()
 	got := check(t, l)
@@ -182,9 +182,9 @@ func TestSentences(t *testing.T) {
 	}
 	one, two, four := message{"x", 0, 1}, message{"x", 1, 2}, message{"x", 3, 4}
 	for want, l := range map[string]literal{
-		"x lost 2 messages, at the end of the partition. Process 0 sent 3 at":      read(one, two),
-		"x lost 4 messages, all that the partition contained. Process 0 sent 1 at": read(),
-		"x lost 1 message, in the middle of the partition. Process 0 sent 3 at":    read(one, two, four),
+		"x lost 2 messages, at the end of the partition. Process 0 sent 3 at":   read(one, two),
+		"x lost 4 messages, its entire contents. Process 0 sent 1 at":           read(),
+		"x lost 1 message, in the middle of the partition. Process 0 sent 3 at": read(one, two, four),
 	} {
 		got := check(t, slices.Concat(sends, l))
 		if len(got.Anomalies) == 0 || !strings.HasPrefix(got.Anomalies[0].Explain, want) {
@@ -231,7 +231,7 @@ func BenchmarkMillion(b *testing.B) {
 	}
 }
 
-// soon is a context that ends when it was looked at some times.
+// soon is a context that expires after it has been polled a given number of times.
 type soon struct {
 	context.Context //nolint:containedctx // it is one
 
@@ -260,7 +260,7 @@ func TestFoundBeforeTheTimeLimit(t *testing.T) {
 	}
 	looks := math.MaxInt
 	partitions.New(0).Check(soon{t.Context(), &looks}, h)
-	looks = math.MaxInt - looks - 1 // it ends when it is looked at for the last time
+	looks = math.MaxInt - looks - 1 // the context expires at the last poll
 	if r := partitions.New(0).Check(soon{t.Context(), &looks}, h); looks >= 0 || r.Verdict != checker.Invalid {
 		t.Errorf("got %v, with %d more looks at the context", r, looks)
 	}

@@ -27,7 +27,7 @@ type gap struct {
 // gaps returns, for each pass, the first missing acknowledged value for which expected returns
 // true.
 func (c *check) gaps(expected func(gap) bool) (all []gap) {
-	polledIn := filled(len(c.sender)) // by value: the lag operation of the latest pass that has it
+	polledIn := filled(len(c.sender)) // per value: the last full read that returned it, identified by pass.lag
 	for _, p := range c.passes {
 		for _, v := range p.values {
 			polledIn[v] = p.lag
@@ -47,7 +47,7 @@ func (c *check) gaps(expected func(gap) bool) (all []gap) {
 // divergence reports nodes that lack acknowledged messages at the end, although another node has
 // them.
 func (c *check) divergence() {
-	holder := make([]*pass, len(c.sender)) // by value: a pass that has it
+	holder := make([]*pass, len(c.sender)) // per value: a full read that returned it
 	for i, p := range c.passes {
 		for _, v := range p.values {
 			holder[v] = &c.passes[i]
@@ -80,8 +80,9 @@ func (c *check) divergence() {
 	}
 }
 
-// unpolled reports consumers that read a whole partition, but did not get an acknowledged message
-// that others got. It reports nothing if there are other anomalies, because it would repeat them.
+// unpolled reports consumers that read a whole partition but missed an acknowledged message that
+// other consumers received. It reports nothing if there are other anomalies, because it would
+// repeat them.
 func (c *check) unpolled() {
 	if c.Verdict == checker.Invalid {
 		return

@@ -7,10 +7,11 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// ranks numbers the integers of each partition in ascending order. Example: the offsets 3, 7, 9 of
-// the first partition get the ranks 0, 1, 2, and the offsets 5, 6 of the second one get 3, 4.
+// ranks maps the offsets (or values) of all partitions to consecutive indexes, preserving their
+// order. Example: the offsets 3, 7, 9 of the first partition get the ranks 0, 1, 2, and the offsets
+// 5, 6 of the second one get 3, 4.
 type ranks struct {
-	base []int32 // by partition: its first rank; the last element is the number of all ranks
+	base []int32 // per partition: its first rank; the last element is the total number of ranks
 	low  []int64
 	// dense[k][n-low[k]] is the rank of integer n in partition k. If the integers of a partition
 	// are far apart, sorted[k] contains them in ascending order instead.
@@ -18,8 +19,8 @@ type ranks struct {
 	sorted [][]int64
 }
 
-// rank creates the ranks. The function each must call add for every integer. rank calls this
-// function twice.
+// rank builds a ranks table. It calls the iterator twice, and both calls must pass every integer to
+// add.
 func rank(partitions int, each func(add func(partition int32, v history.Value))) ranks {
 	r := ranks{base: make([]int32, partitions+1), low: make([]int64, partitions), dense: make([][]int32, partitions), sorted: make([][]int64, partitions)}
 	high, count := make([]int64, partitions), make([]int64, partitions)
@@ -73,8 +74,8 @@ func (r *ranks) of(k int32, v history.Value) int32 {
 // nth returns the integer of partition k that has the given rank.
 func (r *ranks) nth(k, number int32) int64 {
 	if d := r.dense[k]; d != nil {
-		// Integers that do not occur have the rank of the next smaller integer that occurs. So the
-		// first match is the right one.
+		// d[i] increases right after each integer that occurs. So the wanted integer is just before
+		// the first entry with the next rank.
 		i, _ := slices.BinarySearchFunc(d, number+1, cmp.Compare[int32])
 		return r.low[k] + int64(i) - 1
 	}

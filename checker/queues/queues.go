@@ -47,13 +47,13 @@ type Options struct {
 	MaxAnomalies int // maximum number of anomalies to describe for each name; 16 by default
 }
 
-// New returns the checker "queue-total".
+// New returns the "queue-total" checker.
 func New(o Options) checker.Checker {
 	return checker.Func("queue-total", func(ctx context.Context, h *history.History) checker.Result { return check(ctx, h, o) })
 }
 
-// Incomplete explains why a history may be wrong although New's checker found nothing. It returns
-// "" if the history is certainly linearizable.
+// Incomplete returns why this package's checker could miss a violation in h. It returns "" if the
+// history is certainly linearizable.
 func Incomplete(h *history.History) string {
 	for i := range h.Len() {
 		switch {
@@ -67,13 +67,13 @@ func Incomplete(h *history.History) string {
 	return ""
 }
 
-// Loss describes a missing element, for reports. If dequeues with an unknown outcome may have taken
-// some of the missing elements, the list contains more losses than really happened.
+// Loss describes a missing element, for reports. The element is not necessarily lost: a dequeue
+// with an unknown outcome may have taken it.
 type Loss struct {
 	Key      string        `json:"key"`
 	Element  any           `json:"element"`
 	Enqueued time.Duration `json:"enqueued_ns"` // when its enqueue returned
-	Missing  time.Duration `json:"missing_ns"`  // when it must have left the queue
+	Missing  time.Duration `json:"missing_ns"`  // time by which it must have left the queue
 }
 
 // maxLosses is the maximum number of losses in Detail.
@@ -108,7 +108,7 @@ type element struct {
 type object struct {
 	name    string
 	elems   []*element
-	of      map[uint64]*element // by model.HashValue, because equal arrays can have different history.Values
+	of      map[uint64]*element // keyed by model.HashValue, because equal arrays can have different history.Values
 	empty   []call              // dequeues that found nothing
 	unknown []call              // dequeues with an unknown outcome
 	taken   []taking
@@ -167,7 +167,7 @@ func (j *job) read() ([]*object, error) {
 				j.Figures["enqueued"]++
 			}
 		case f != Dequeue:
-			return nil, fmt.Errorf("unknown operation %q: a queue has enqueue and dequeue", f)
+			return nil, fmt.Errorf("unknown operation %q: a queue supports enqueue and dequeue", f)
 		case h.Type(i) == history.Info:
 			k.unknown = append(k.unknown, c)
 		case c.failed:
@@ -208,8 +208,7 @@ func (j *job) checkDequeues(k *object) {
 }
 
 // order finds pairs of elements in the wrong order: a was added before b, but dequeued after b. It
-// visits the elements from the last enqueue to the first. Of the visited elements, it remembers the
-// one that was dequeued first.
+// scans the elements in reverse enqueue order, tracking the earliest dequeue so far.
 func (j *job) order(k *object) {
 	var out []*element
 	for _, e := range k.elems {
@@ -238,7 +237,7 @@ func (j *job) order(k *object) {
 			continue
 		}
 		j.Figures["reordered"]++
-		j.add(k, Reordered, a.out.inv, fmt.Sprintf("%v was enqueued at %s, and %v later, from %s on. But %v was dequeued first, at %s, and %v later, from %s on.",
+		j.add(k, Reordered, a.out.inv, fmt.Sprintf("%v was enqueued at %s, before the enqueue of %v began at %s. But %v was dequeued at %s, before the dequeue of %v began at %s.",
 			j.h.Go(a.value), checker.At(a.in.ret), j.h.Go(b.value), checker.At(b.in.inv), j.h.Go(b.value), checker.At(b.out.ret), j.h.Go(a.value), checker.At(a.out.inv)),
 			a.in.op, b.in.op, a.out.op, b.out.op)
 	}
@@ -260,7 +259,7 @@ func (j *job) lost(k *object, o Options) {
 	gaps := j.gaps(k, o)
 	slices.SortStableFunc(gaps, func(a, b gap) int { return j.compare(a.gone, b.gone) })
 	slices.SortFunc(k.unknown, func(a, b call) int { return j.compare(a.inv, b.inv) })
-	lost, takers := 0, 0 // takers: the dequeues with an unknown outcome that were invoked in time
+	lost, takers := 0, 0 // takers counts the unknown-outcome dequeues that could have taken an element
 	first := -1
 	for i, g := range gaps {
 		for takers < len(k.unknown) && k.unknown[takers].inv <= g.gone {
@@ -323,9 +322,9 @@ func (j *job) gaps(k *object, o Options) []gap {
 	return gaps
 }
 
-// witness returns the operations that prove that the element of gaps[at] is lost. If dequeues with
-// an unknown outcome may have taken some elements, the proof also needs these dequeues and the
-// earlier gaps.
+// witness returns the operations proving that gaps[at] is a lost element. If dequeues with an
+// unknown outcome may have taken some elements, the proof also needs these dequeues and the earlier
+// missing elements.
 func (k *object) witness(gaps []gap, at int) []int {
 	ops := append([]int{gaps[at].in.op}, gaps[at].proof...)
 	for _, d := range k.unknown {

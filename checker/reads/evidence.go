@@ -49,8 +49,9 @@ func source(h *history.History, ops []int32, r int32, v history.Value) int32 {
 	return last
 }
 
-// withProof returns write w. If w had not returned by the given time, it adds a proof that w took
-// effect: the first operation, except r, that saw the value of w.
+// withProof returns write w along with evidence that it took effect by the given time. If w had
+// returned by then, none is needed. Otherwise, the evidence is the first operation other than r
+// that saw w's value.
 func withProof(h *history.History, ops []int32, r, w int32, by time.Duration) []int32 {
 	if h.Return(int(w)) < by {
 		return []int32{w}

@@ -1,5 +1,5 @@
-// Package reads finds reads of a register that are certainly wrong, because the value was never
-// written, its write failed or was invoked later, or the value had been replaced.
+// Package reads finds register reads that are provably wrong. Such a read returns a value that was
+// never written, failed to be written, was written only later, or had already been overwritten.
 package reads
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Kind tells what an operation does with a register.
+// Kind says what an operation does to a register.
 type Kind uint8
 
 // Kinds of operations. A failed compare-and-set that recorded the value it saw counts as a Read.
@@ -87,7 +87,7 @@ const (
 // Seen describes which value a read or a successful compare-and-set saw, and whether that was
 // wrong.
 type Seen struct {
-	Op int32 // number of the operation
+	Op int32 // index of the operation
 	// Versions, Newest and Behind describe a stale read. Versions is the number of newer writes
 	// that had certainly taken effect before the read was invoked. Newest is the last of these
 	// writes, or -1. Behind is the time that passed between the first of these writes and the read.
@@ -124,23 +124,21 @@ type value struct {
 type write struct {
 	op, value, next int32 // next is the next write of the same value, or -1
 	inv, ret        time.Duration
-	sure            time.Duration // when the value was certainly there
+	sure            time.Duration // time by which the write must have taken effect
 	latest          time.Duration // the last return of this and all earlier writes of the same value
 }
 
-// Of checks all reads of one key. ops are the operations on this key, in the order of their
-// invocations.
+// Of checks all reads of one key. ops are the operations on this key, in invocation order.
 //
 // A read is stale if the value that it returned had certainly been replaced. Example: "write 1"
 // returned, then "write 2" was invoked and returned, and then a read is invoked and returns 1. A
-// value was certainly there once its write had returned, or once another operation had seen it.
+// write is known to have taken effect once it has returned or its value has been observed.
 //
 // If a value was written several times, only the last write that the read can have seen matters. A
-// read proves that its value was there, but not that it is newer than other values. The read itself
-// may be stale.
+// read proves that its value was written, but not that it is newer than other values. The read
+// itself may be stale.
 //
-// A stale read of an old value instead of x is reported as a lost write of x if x was acknowledged,
-// and one of these is true:
+// If a stale read missed an acknowledged write x, it is reported as a lost write in two cases:
 //
 //   - The read is a successful compare-and-set: it replaced x without having seen it. This includes
 //     two compare-and-sets that replaced the same value; then Versions is 0.
@@ -156,7 +154,7 @@ func Of(h *history.History, ops []int32) []Seen {
 }
 
 func (t *table) check(h *history.History) {
-	sure := make([]int32, len(t.writes)) // the writes, sorted by the time at which they had certainly taken effect
+	sure := make([]int32, len(t.writes)) // the writes, sorted by the time when they had certainly taken effect
 	for n := range t.writes {
 		w := &t.writes[n]
 		if w.sure = w.ret; t.values[w.value].singlePeriod() {
@@ -192,20 +190,20 @@ func (t *table) check(h *history.History) {
 // table holds the operations on one key.
 type table struct {
 	values []value
-	small  []int32          // by small integer: 1 + its index in values
-	number map[uint64]int32 // by Identity, for all other values: the index in values
-	writes []write          // in the order of the invocations
-	seen   []Seen           // in the order of the invocations
-	saw    []int32          // by element of seen: the value that it saw, as an index in values
-	newer  []int32          // by element of seen: the index of the first write that is newer than that value
+	small  []int32          // fast path for small integers: the index in values, plus 1
+	number map[uint64]int32 // keyed by Identity, for all other values: the index in values
+	writes []write          // in invocation order
+	seen   []Seen           // in invocation order
+	saw    []int32          // parallel to seen: index in values of the observed value
+	newer  []int32          // parallel to seen: index of the first write newer than the observed value
 }
 
 // Identity returns a number that is the same for equal values. The Value itself may be different,
 // because a History can store an array of two elements twice. In a key-value store (get and put),
-// an empty string is the same as nothing.
+// an empty string is the same as a missing value.
 func Identity(h *history.History, v history.Value) uint64 {
 	if _, ok := v.IsInt(); ok {
-		return uint64(v) //nolint:gosec // only the bits matter
+		return uint64(v) //nolint:gosec // only the bit pattern matters
 	}
 	if v.IsPair() {
 		return model.HashValue(h, v)
@@ -213,7 +211,7 @@ func Identity(h *history.History, v history.Value) uint64 {
 	if s, ok := h.Go(v).(string); ok && s == "" && (slices.Contains(h.Fs(), "get") || slices.Contains(h.Fs(), "put")) {
 		v = history.Nil
 	}
-	return uint64(v) //nolint:gosec // only the bits matter
+	return uint64(v) //nolint:gosec // only the bit pattern matters
 }
 
 // numberOf returns the index of v in table.values. If v is missing there, numberOf adds it.
@@ -286,10 +284,9 @@ func (v *value) see(ret time.Duration) {
 	}
 }
 
-// certainSince returns the first time at which the register certainly had the value that an
-// operation saw. It returns false if no write explains the operation. n is the index of the value
-// in table.values, and inv and ret are the operation's times. The caller must check the operations
-// in the order of inv.
+// certainSince returns the time by which the register must have held t.values[n]. inv and ret are
+// the times of the operation that observed this value. The result is false if no write can explain
+// the observation. Calls must be in ascending order of inv.
 func (t *table) certainSince(n int32, inv, ret time.Duration) (time.Duration, bool) {
 	v := &t.values[n]
 	next := func(w int32) int32 {
@@ -340,7 +337,7 @@ func (t *table) markAborted(h *history.History, ops []int32) {
 }
 
 // markLost changes the anomaly of stale reads to Lost if they prove a lost write. It also converts
-// Newest from an index in table.writes to the number of an operation.
+// Newest from an index in table.writes to an operation index.
 func (t *table) markLost(h *history.History) {
 	first, x := t.forgotten(h)
 	for n := range t.seen {
@@ -363,7 +360,7 @@ func (t *table) markLost(h *history.History) {
 // doubleSwaps finds compare-and-sets that replaced the same value, although it was written only
 // once.
 func (t *table) doubleSwaps(h *history.History) {
-	all := map[int32][]int32{} // by value, if several compare-and-sets replaced it
+	all := map[int32][]int32{} // keyed by value, if several compare-and-sets replaced it
 	for n := range t.seen {
 		kind, saw, left, _ := Decode(h, int(t.seen[n].Op))
 		v := &t.values[t.saw[n]]
@@ -391,8 +388,8 @@ func (t *table) doubleSwaps(h *history.History) {
 	}
 }
 
-// forgotten finds the newest acknowledged write x that is lost: since read number first, all nodes
-// have returned only older values. If no write is lost, first is len(t.seen).
+// forgotten finds the newest acknowledged write x that was lost, meaning that all nodes return only
+// older values in t.seen[first:]. If no write was lost, first is len(t.seen).
 func (t *table) forgotten(h *history.History) (first int, x int32) {
 	silent := map[int]bool{} // nodes that answered at some time, but not since read n
 	for _, s := range t.seen {
@@ -422,8 +419,8 @@ func (t *table) forgotten(h *history.History) (first int, x int32) {
 	return first, x
 }
 
-// fenwick is a Fenwick tree over the writes. It counts the added writes at and after a given index,
-// and finds the first time at which one of their values was certainly there.
+// fenwick is a Fenwick tree over the writes. For any suffix of the writes, it tracks how many have
+// taken effect and the earliest time one did.
 type fenwick struct {
 	count []int32
 	first []time.Duration
@@ -433,8 +430,8 @@ func newFenwick(n int) fenwick {
 	return fenwick{count: make([]int32, n+1), first: make([]time.Duration, n+1)}
 }
 
-// add adds the write with the index place. at is the time since which its value was certainly
-// there. The caller must add the writes in the order of at.
+// add records that the write with the given index had taken effect by the given time. Calls must be
+// in time order.
 func (f fenwick) add(place int, at time.Duration) {
 	for i := len(f.count) - 1 - place; i < len(f.count); i += i & -i {
 		if f.count[i]++; f.count[i] == 1 {
@@ -443,8 +440,8 @@ func (f fenwick) add(place int, at time.Duration) {
 	}
 }
 
-// countFrom returns the number of added writes whose index is at least place, and the first time at
-// which one of their values was certainly there.
+// countFrom returns how many writes were added at or after the given index, and the earliest of
+// their times.
 func (f fenwick) countFrom(place int) (n int32, first time.Duration) {
 	first = history.Forever
 	for i := len(f.count) - 1 - place; i > 0; i -= i & -i {

@@ -80,7 +80,7 @@ p1 write 1     |-|
 p1 cas 1 2         |-----|
 p2 cas 1 3           |-|
 p3 cas 1 4           |--|`: {reads.Lost, "", reads.Lost},
-		// 13 replaced 10, and so 11, without having seen 11. Later operations hide that.
+		// 13 replaced 10 without having seen 11, so 11 is lost. Later operations hide that.
 		`
 p1 write 10    |-|
 p1 write 11        |-|

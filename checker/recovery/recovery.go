@@ -1,5 +1,5 @@
-// Package recovery finds nodes that do not start or respond after all faults were reverted, and for
-// which there is no other explanation.
+// Package recovery finds nodes that fail to start or respond after all faults were reverted. It
+// reports an anomaly only if the test itself cannot be the cause.
 package recovery
 
 import (
@@ -18,7 +18,7 @@ import (
 // Anomaly is the name of the anomaly.
 const Anomaly = "no-recovery"
 
-// New returns the checker "recovery". Its verdict is valid if all nodes recovered in time.
+// New returns the "recovery" checker. Its verdict is valid if all nodes recovered in time.
 func New() checker.Checker {
 	return checker.Func("recovery", func(ctx context.Context, h *history.History) checker.Result {
 		e := evidence{h: h, spans: faults.Spans(h), all: faults.Recoveries(h), ended: map[string]bool{}}
@@ -28,7 +28,7 @@ func New() checker.Checker {
 		r := checker.Result{Verdict: checker.Valid, Ops: h.Len()}
 		var stuck []faults.Recovery
 		var reasons []string
-		alone := true // these nodes do not wait for another node that is missing
+		alone := true // false if the stuck nodes may just be waiting for another node that is down
 		for _, n := range e.all {
 			if ctx.Err() != nil {
 				return checker.Result{Reason: checker.TimeLimit}
@@ -59,8 +59,8 @@ type evidence struct {
 	ended map[string]bool // nodes whose processes exited by themselves
 }
 
-// excuse returns a reason why the system may not be responsible for the problem on node n, such as
-// "was still paused". It returns "" if there is none.
+// excuse returns why node n's failure to recover may not be a bug, such as "was still paused". It
+// returns "" if there is none.
 func (e evidence) excuse(n faults.Recovery) string {
 	switch {
 	case n.Back:
@@ -161,7 +161,7 @@ func (e evidence) explain(stuck []faults.Recovery) string {
 	} else {
 		fmt.Fprintf(&b, ": %s runs, but has not responded for %v, even after a restart: %s.", first.Node, first.Waited.Round(time.Second), first.Error)
 	}
-	if line := tellingLine(first.Log); line != "" {
+	if line := failureLine(first.Log); line != "" {
 		fmt.Fprintf(&b, " Its log says: %s", line)
 	}
 	return b.String()
@@ -186,10 +186,10 @@ func together(names []string) string {
 
 var failure = regexp.MustCompile(`(?i)exception|error|fatal|panic|broken|corrupt|cannot|can't|unable|fail|refuse`)
 
-// tellingLine returns the log line that most likely explains why a node exited. This is the first
-// line about a failure or, without one, the last line of the log. If the next line is about a
-// failure too, it is added.
-func tellingLine(log []string) string {
+// failureLine returns the log line that most likely explains why a node exited. It picks the first
+// line that mentions a failure, plus the next line if that does too. It falls back to the last line
+// of the log.
+func failureLine(log []string) string {
 	const most = 300
 	if len(log) == 0 {
 		return ""

@@ -69,9 +69,8 @@ func (j *job) checkElement(key string, e *element) {
 	}
 }
 
-// removed reports an element that an operation found although the element had certainly been
-// removed before. If all later operations found it too, the anomaly is "resurrected". Otherwise,
-// the result was just stale.
+// removed reports an element that was seen after its removal. The anomaly is "resurrected" if all
+// later reads saw it too, and a stale read otherwise.
 func (j *job) removed(key string, e *element, end time.Duration, witness []int) bool {
 	for _, p := range slices.Backward(e.present) {
 		i := slices.IndexFunc(e.removes, func(r call) bool { j.Step(); return r.inv > end && r.ret < p.inv })
@@ -96,10 +95,10 @@ func (j *job) removed(key string, e *element, end time.Duration, witness []int) 
 // find it, and a later read found it, although nobody added it again. One of the two reads was
 // stale.
 func (j *job) disagreeing(key string, e *element, end time.Duration, witness []int) bool {
-	// gone is the first operation that no longer found the element. by is the time by which a
-	// remove had certainly taken effect.
+	// Find the first operation that no longer saw the element (gone), and the time by which a
+	// remove must have taken effect (by).
 	gone, by := call{ret: history.Forever}, history.Forever
-	first, over := removable(e), overBy(e.removes)
+	first, over := removable(e), lastReturn(e.removes)
 	for _, a := range e.absent {
 		if a.inv > end && a.ret >= first && a.ret < gone.ret {
 			gone, by = a, min(a.ret, over)
@@ -118,8 +117,8 @@ func (j *job) disagreeing(key string, e *element, end time.Duration, witness []i
 	return true
 }
 
-// overBy returns the time at which the last of the calls returned.
-func overBy(calls []call) time.Duration {
+// lastReturn returns the time when the last of the calls returned.
+func lastReturn(calls []call) time.Duration {
 	last := time.Duration(0)
 	for _, c := range calls {
 		last = max(last, c.ret)
@@ -136,9 +135,8 @@ func removable(e *element) time.Duration {
 	return first
 }
 
-// missing reports a result without the element, although the element was certainly added and cannot
-// have been removed yet. If nobody ever removed it and no later operation found it either, the
-// anomaly is "lost". Otherwise, the result was just stale.
+// missing reports a read that missed an element after its add and before any remove. The anomaly is
+// "lost" if the element was never removed and never seen again, and a stale read otherwise.
 func (j *job) missing(key string, e *element, end time.Duration, witness []int) {
 	first := removable(e)
 	missed := slices.DeleteFunc(slices.Clone(e.absent), func(a call) bool { return a.inv <= end || a.ret >= first })

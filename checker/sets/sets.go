@@ -34,14 +34,14 @@ const (
 const (
 	Lost        = "lost"        // added and never removed, but missing in the last results
 	Stale       = "stale-read"  // an outdated result, which contradicts others
-	Phantom     = "phantom"     // found, but no add of it can have taken effect
+	Phantom     = "phantom"     // read, but its add failed or had not been invoked
 	Duplicated  = "duplicated"  // the same element twice in one read
 	Resurrected = "resurrected" // removed, but present in the last results
 )
 
 // Options configure a check.
 type Options struct {
-	MaxAnomalies int // number of anomalies of each name to describe; 16 by default
+	MaxAnomalies int // maximum number of anomalies to describe per name; 16 by default
 }
 
 // Loss describes a lost element, for reports.
@@ -49,8 +49,8 @@ type Loss struct {
 	Key     string        `json:"key"`
 	Element any           `json:"element"`
 	Added   time.Duration `json:"added_ns"`
-	Seen    time.Duration `json:"seen_ns,omitempty"` // when an operation found it for the last time; 0 if none did
-	Missing time.Duration `json:"missing_ns"`        // when an operation first did not find it
+	Seen    time.Duration `json:"seen_ns,omitempty"` // when it was last seen; 0 if never
+	Missing time.Duration `json:"missing_ns"`        // when it was first found missing
 }
 
 // maxLosses is the maximum number of losses in Detail.
@@ -61,13 +61,13 @@ type Detail struct {
 	Losses []Loss `json:"losses,omitempty"`
 }
 
-// New returns the checker "set-full".
+// New returns the "set-full" checker.
 func New(o Options) checker.Checker {
 	return checker.Func("set-full", func(ctx context.Context, h *history.History) checker.Result { return check(ctx, h, o) })
 }
 
-// Incomplete explains why a history may violate linearizability although New's checker found no
-// anomaly. It returns "" if the history is certainly linearizable.
+// Incomplete returns why this package's checker could miss a violation in h. It returns "" if the
+// history is certainly linearizable.
 func Incomplete(h *history.History) string {
 	type change struct {
 		remove bool
@@ -78,7 +78,7 @@ func Incomplete(h *history.History) string {
 	for i := range h.Len() {
 		switch f := h.F(i); {
 		case f == Read:
-			return "a check of single elements can prove that a read of the whole set is wrong, but not that it is right"
+			return "reads of the whole set are only checked element by element, which can miss violations"
 		case f == Contains || h.Type(i) == history.Fail:
 		default:
 			c := change{f == Remove, h.KeyID(i), model.HashValue(h, h.In(i))}
@@ -98,8 +98,8 @@ type job struct {
 	detail Detail
 }
 
-// answersMost limits the size of a set: its number of elements, multiplied by the number of reads.
-const answersMost = 1 << 25
+// maxComparisons limits the work per set, measured as elements × reads.
+const maxComparisons = 1 << 25
 
 // call is an operation on one element. A read of the whole set counts as one call for each element.
 type call struct {
@@ -108,8 +108,8 @@ type call struct {
 	failed   bool
 }
 
-// element holds the operations on one element. The operations in present found the element, and
-// those in absent did not.
+// element holds the operations on one element. Reads are split by whether they found the element
+// present or absent.
 type element struct {
 	value   any
 	adds    []call
@@ -121,7 +121,7 @@ type element struct {
 // key holds what is known about one set.
 type key struct {
 	name  string
-	elems map[uint64]*element // by model.HashValue, because equal arrays can have different history.Values
+	elems map[uint64]*element // keyed by model.HashValue, because equal arrays can have different history.Values
 	order []*element
 	reads []int // successful reads of the whole set
 }
@@ -139,7 +139,7 @@ func check(ctx context.Context, h *history.History, o Options) checker.Result {
 	}
 	for n, k := range keys {
 		keys[n] = nil // frees the memory
-		if len(k.reads)*len(k.order) > answersMost {
+		if len(k.reads)*len(k.order) > maxComparisons {
 			j.Unknown(fmt.Sprintf("%d reads of a set with %d elements are too many to compare; use smaller sets", len(k.reads), len(k.order)))
 			continue
 		}
@@ -188,7 +188,7 @@ func (j *job) read() ([]*key, error) {
 				e.removes = append(e.removes, c)
 			}
 		case f != Contains && f != Read:
-			return nil, fmt.Errorf("unknown operation %q: a set has add, remove, contains and read", f)
+			return nil, fmt.Errorf("unknown operation %q: a set supports add, remove, contains and read", f)
 		case h.Type(i) != history.OK:
 		case f == Read:
 			k.reads = append(k.reads, i)

@@ -1,6 +1,5 @@
 // Package stats counts the outcomes of operations and measures their latency, for each kind of
-// operation and for each node. Its verdict is unknown if there is a kind of operation that never
-// succeeded.
+// operation and for each node. Its verdict is unknown if some kind of operation never succeeded.
 package stats
 
 import (
@@ -21,7 +20,7 @@ type Count struct { //nolint:recvcheck // the methods that count need a pointer
 	Info int `json:"info"`
 }
 
-// Total returns the number of all operations.
+// Total returns the total number of operations.
 func (c Count) Total() int { return c.OK + c.Fail + c.Info }
 
 // Add counts an operation with outcome t.
@@ -58,7 +57,7 @@ type Detail struct {
 	Rate float64 `json:"ok_per_second"`
 }
 
-// New returns the checker "stats".
+// New returns the "stats" checker.
 func New() checker.Checker {
 	return checker.Func("stats", check)
 }
@@ -83,7 +82,7 @@ func check(ctx context.Context, h *history.History) checker.Result {
 	for f, ops := range byF {
 		g := group(r, h, ops)
 		d.ByF[h.Fs()[f]] = g
-		if g.OK == 0 && h.Fs()[f] != "crash" { // a crash of a client fails on purpose
+		if g.OK == 0 && h.Fs()[f] != "crash" { // "crash" operations are meant to fail
 			never = append(never, h.Fs()[f])
 		}
 	}

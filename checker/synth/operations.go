@@ -5,7 +5,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// key is the object of one key, and what is needed to plant anomalies in it.
+// key is the simulated state of one key, plus bookkeeping for planting anomalies.
 type key struct {
 	object.State
 
@@ -16,10 +16,10 @@ type key struct {
 	chained       bool
 	next          int64
 	version       int64
-	frozen        bool // a write was lost; no other write may hide this
+	frozen        bool // no more writes, because they could mask the planted anomaly
 	promised      int64
 	future        bool
-	lost, missing int64 // an element that was lost; after its add has returned, some operation must look for it
+	lost, missing int64 // a dropped element; moves from lost to missing when its add returns, and is then looked up
 }
 
 func reads(f string) bool { return f == "read" || f == "get" || f == "contains" || f == "dequeue" }
@@ -85,7 +85,7 @@ func (s *sim) choose(w *worker, x *key) (f string, v any) {
 	case "append":
 		return "txn", s.transaction(w)
 	default:
-		if dice < 50 || s.due("reordered") && len(x.Queue) <= 3*s.o.Processes { // first collect enough elements to change their order
+		if dice < 50 || s.due("reordered") && len(x.Queue) <= 3*s.o.Processes { // reordering needs enough elements in the queue
 			x.next++
 			return "enqueue", x.next
 		}
@@ -151,8 +151,8 @@ func (s *sim) perform(w *worker, x *key) {
 	}
 }
 
-// plantInstead performs the operation of w wrongly if an anomaly is due and the operation is
-// suitable. Otherwise, it returns false.
+// plantInstead plants an anomaly by executing w's operation incorrectly. It does nothing and
+// returns false if no anomaly is due or the operation is unsuitable.
 func (s *sim) plantInstead(w *worker, x *key) bool {
 	f, last := w.op.F, len(x.Queue)-1
 	e, _ := w.op.Value.(int64)

@@ -1,7 +1,6 @@
-// Package synth generates artificial histories to test and measure checkers. It simulates an
-// object, such as a register, and clients that use it. A history is correct, or contains one
-// anomaly at a chosen position. Events are generated one by one, so long histories need little
-// memory.
+// Package synth generates synthetic histories to test and measure checkers. It simulates an object,
+// such as a register, and clients that use it. A history is correct, or contains one anomaly at a
+// chosen position. Events are generated one by one, so long histories need little memory.
 package synth
 
 import (
@@ -15,11 +14,11 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Options configure an artificial history.
+// Options configure a synthetic history.
 type Options struct {
-	// Model is register, cas-register, mutex, owner-mutex, kv, set, counter, queue or append. With
-	// the model append, transactions append to lists and read them, and Keys is the number of lists
-	// in use at a time.
+	// Model is register, cas-register, mutex, owner-mutex, kv, set, counter, queue or append. In
+	// the "append" model, transactions append to lists and read them, and Keys is the number of
+	// lists in use at a time.
 	Model     string
 	Ops       int
 	Processes int
@@ -42,8 +41,8 @@ type Options struct {
 	// If Wait is true, an acquire waits until the lock is free, instead of failing. Each process
 	// then holds at most one lock at a time.
 	Wait bool
-	// If Planted is not nil, it is set to true if the anomaly was planted, and to false if the
-	// history had no suitable position for the anomaly.
+	// Planted, if not nil, receives whether the anomaly was planted. Planting fails if the history
+	// has no suitable position.
 	Planted *bool
 }
 
@@ -82,7 +81,7 @@ func (o *Options) check() error {
 	case o.Ops < 1 || o.Processes < 1 || o.Keys < 1:
 		return fmt.Errorf("expected at least one operation, process and key, found %d, %d and %d", o.Ops, o.Processes, o.Keys)
 	case o.Info < 0 || o.Info > 1 || o.At < 0 || o.At > 1:
-		return fmt.Errorf("the values of info and at must be from 0 to 1, found %v and %v", o.Info, o.At)
+		return fmt.Errorf("the options \"info\" and \"at\" must be between 0 and 1, found %v and %v", o.Info, o.At)
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ type list struct {
 	elements []any
 }
 
-// txns is the state of the model append.
+// txns is the state of the "append" model.
 type txns struct {
 	lists    []*list // the lists in use
 	full     []*list // lists that were replaced, but not read since then
@@ -30,8 +30,7 @@ type txns struct {
 	latestAt int64
 }
 
-// mop is a micro-operation on a list. If the field element is 0, it reads the list. Otherwise, it
-// appends this element.
+// mop is a micro-operation on a list: an append of element, or a read if element is 0.
 type mop struct {
 	*list
 
@@ -44,7 +43,7 @@ type mop struct {
 func (s *sim) transaction(w *worker) any {
 	if s.lists == nil {
 		for range s.o.Keys {
-			s.lists = append(s.lists, s.fresher())
+			s.lists = append(s.lists, s.newList())
 		}
 	}
 	w.mops = nil
@@ -72,20 +71,20 @@ func (s *sim) transaction(w *worker) any {
 		w.mops = append(w.mops, mop{l, l.next})
 		if l.next == maxLength {
 			s.full = append(s.full, l)
-			s.lists[k] = s.fresher()
+			s.lists[k] = s.newList()
 		}
 	}
 	return w.value(func(*list, int) any { return nil })
 }
 
-func (s *sim) fresher() *list {
+func (s *sim) newList() *list {
 	s.made++
 	return &list{name: fmt.Sprintf("k%d", s.made)}
 }
 
-// value returns the micro-operations of w as a value for the history. For each read, it calls the
-// function read to get the result. own is the number of elements that the transaction itself
-// appended to the list before this read.
+// value returns the micro-operations of w as a value for the history. For each read, it gets the
+// result from the callback. own is the number of elements that the transaction itself appended to
+// the list before this read.
 func (w *worker) value(read func(l *list, own int) any) any {
 	all := make([]any, len(w.mops))
 	for i, m := range w.mops {
@@ -138,9 +137,9 @@ func (s *sim) commit(w *worker) {
 	}
 }
 
-// miss plants an anomaly if the transaction of w is suitable: its reads do not see the appends of
-// the last committed transaction. The returned function tells how many elements of a list are
-// hidden. It is nil if nothing was planted.
+// miss tries to plant an anomaly by hiding the last committed transaction's appends from w's reads.
+// It returns a function giving the number of hidden elements per list, or nil if nothing was
+// planted.
 func (s *sim) miss(w *worker) func(*list) int {
 	if s.latestAt < w.inv || w.op.Type != history.OK || s.planted || !s.due(s.o.Anomaly) {
 		return nil

@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// To find the shortest cycle, the search starts once at each transaction of a strongly connected
-// component. That takes too long for components with exactSize or more vertices, or after manySteps
-// steps in total. Then the search starts at only fewStarts transactions. The cycle that it finds is
-// short, but perhaps not the shortest.
+// Finding the shortest cycle takes one breadth-first search from each transaction in a strongly
+// connected component. That is too slow once a component has exactSize transactions or the searches
+// have taken manySteps steps. Then only fewStarts searches run, and the cycle may not be the
+// shortest.
 const (
 	exactSize = 2000
 	manySteps = 1 << 26
@@ -20,9 +20,9 @@ const (
 type finder struct {
 	*view
 
-	in     []int32 // by vertex: the component that is being searched
-	seen   []int32 // by vertex: number of the last search that reached it
-	parent []int32 // by vertex: the vertex from which the search came
+	in     []int32 // per vertex: the component that is being searched
+	seen   []int32 // per vertex: number of the last search that reached it
+	parent []int32 // per vertex: the vertex from which the search came
 	search int32
 	steps  int
 	now    []int32
@@ -60,14 +60,14 @@ func (f *finder) cycle(members []int32, id int32) []int32 {
 	return best
 }
 
-// path returns the transactions on the shortest path between two vertices of a component, except
-// the transaction at the end. It returns nil if there is no path with fewer transactions than
-// limit. 0 means no limit.
+// path returns the transactions on the shortest path between two vertices of a component, excluding
+// the destination. The path must have fewer than limit transactions, unless limit is 0. The result
+// is nil if there is no such path.
 func (f *finder) path(from, to, id int32, limit int) []int32 {
 	f.search++
 	f.now, f.then = append(f.now[:0], from), f.then[:0]
 	for length := 1; len(f.now) > 0 && (limit == 0 || length < limit); length++ {
-		for at := 0; at < len(f.now); at++ { // f.now grows during the loop: moments (see view) do not add to the length of a path
+		for at := 0; at < len(f.now); at++ { // f.now grows during the loop: time vertices (see view) do not count toward the path length
 			x := f.now[at]
 			for e := int32(0); ; e++ {
 				y := f.edge(x, e)

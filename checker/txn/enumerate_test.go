@@ -194,7 +194,8 @@ func enumerate(all [][]event, first, txns int, f func(*world)) {
 	choose(0, first)
 }
 
-// arrange returns elements in another order, and the least number after which the rest ascends.
+// arrange permutes elements. It also returns the index where the permutation's ascending suffix
+// starts.
 func arrange(all []element, order []byte) (list []element, least int) {
 	for n, i := range order {
 		list = append(list, all[i])

@@ -85,8 +85,8 @@ func (w *world) sketches(s *setting) []sketch {
 // name returns the value of an element.
 func name(e element) int { return 10*int(e.txn) + int(e.at) }
 
-// examiner checks many small histories quickly: it fills in the columns of the checker and of its
-// twin directly, and leaves out the explanations.
+// examiner checks many small histories quickly: it fills in the columns of the checker and of the
+// reference implementation directly, and leaves out the explanations.
 type examiner struct {
 	x     history.Txns
 	all   small
@@ -190,7 +190,7 @@ func (e *examiner) witness(s *setting, a checker.Anomaly) small {
 }
 
 // TestExhaustive compares the checker with the definitions on all small histories over two keys in
-// which each read returns a beginning of its key's final list, with random times and outcomes. Each
+// which each read returns a prefix of its key's final list, with random times and outcomes. Each
 // subtest has the histories whose first transaction has the same shape. FAULTLINE_SHARE=i/n checks
 // the i-th of n parts, which together contain all histories.
 func TestExhaustive(t *testing.T) {
@@ -240,7 +240,7 @@ func TestExhaustive(t *testing.T) {
 // how many histories there are, and the verdicts.
 func exhaust(t *testing.T, all [][]event, first, txns int, part func(int) bool, choices []setting) (n int, count [levels][3]int) {
 	t.Helper()
-	const described = 500 // one of so many
+	const described = 500 // sampling interval
 	var e examiner
 	checked := 0
 	enumerate(all, first, txns, func(w *world) {

@@ -18,7 +18,7 @@ type link struct {
 	m        int32 // the micro-operation that proves it, or none
 }
 
-// links returns the dependencies between neighbors in a cycle.
+// links returns the dependencies between consecutive transactions in a cycle.
 func (t *table) links(v *view, cycle []int32) []link {
 	all := make([]link, len(cycle))
 	for n, from := range cycle {
@@ -56,7 +56,7 @@ func (t *table) link(v *view, from, to int32) link {
 	return l
 }
 
-// evidence returns the transaction whose read shows the order of a link's two writes, or none.
+// evidence returns the transaction whose read proves the ww dependency l, or none.
 func (t *table) evidence(l link) int32 {
 	if l.m == none || l.kind != "ww" || t.top[t.x.Key[l.m]] == none {
 		return none
@@ -162,7 +162,7 @@ func (t *table) reason(l link) string {
 		return fmt.Sprintf("%s returned at %s, before %s was invoked at %s.", from, checker.At(t.h.Return(int(l.from))), to, checker.At(t.h.Invoke(int(l.to))))
 	}
 	x, k := t.x, t.x.Keys[t.x.Key[l.m]]
-	wrote := func(i, s int32) string { // the last write with which transaction i created state s
+	wrote := func(i, s int32) string { // the value that transaction i wrote to create state s
 		for m := x.From[i]; m < x.From[i+1]; m++ {
 			if t.at[m] == s && x.Kind[m] != history.KindRead {
 				return t.text(x.Value[m])
@@ -187,7 +187,7 @@ func (t *table) reason(l link) string {
 	return fmt.Sprintf("%s read %s from %s before %s "+verb+" it.", from, t.content(l.m), k, to, wrote(l.to, s))
 }
 
-// lastBy returns the last state that transaction i created before the state of micro-operation m.
+// lastBy returns the last state of m's key that transaction i wrote before micro-operation m.
 func (t *table) lastBy(i, m int32) int32 {
 	s := int32(none)
 	for j := t.x.From[i]; j < t.x.From[i+1]; j++ {
@@ -198,8 +198,8 @@ func (t *table) lastBy(i, m int32) int32 {
 	return s
 }
 
-// fracturedCycle adds the anomaly fractured-read for a cycle. all contains the dependencies that
-// follow only if reads are atomic; see late.
+// fracturedCycle reports a cycle as a fractured-read anomaly. The second argument lists the
+// dependencies implied by atomic reads.
 func (t *table) fracturedCycle(cycle []int32, all []late) {
 	ops, key := slices.Clone(cycle), int32(none)
 	var used []late

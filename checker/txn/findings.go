@@ -25,7 +25,7 @@ type total struct {
 	checker.Total
 
 	name string
-	on   []bool // by key: whether it is affected
+	on   []bool // per key: whether it is affected
 }
 
 // count returns the number of anomalies with the given name.
@@ -131,7 +131,7 @@ func (t *table) duplicate(m int32, v history.Value) {
 
 func (t *table) incompatible(k, m, top int32) {
 	if a := t.found.add(IncompatibleOrder, k, t.op[m], t.op[top]); a != nil {
-		a.Explain = fmt.Sprintf("%s read %s from %s, and %s read %s. One of these lists should begin with the other.",
+		a.Explain = fmt.Sprintf("%s read %s from %s, and %s read %s. One of these lists should be a prefix of the other.",
 			t.name(t.op[m]), t.content(m), a.Key, t.name(t.op[top]), t.content(top))
 	}
 }
@@ -163,7 +163,7 @@ func (t *table) aborted(k int32) {
 	if !slices.ContainsFunc(t.order[begin:after], func(w int32) bool { return !t.live[w] }) {
 		return
 	}
-	early := make([]int32, after-begin) // by state: the read that shows it and returned first
+	early := make([]int32, after-begin) // per state: the earliest read that observed it
 	for s := range early {
 		early[s] = none
 	}
@@ -192,5 +192,5 @@ func (t *table) aborted(k int32) {
 	}
 }
 
-// done returns the time at which the transaction of micro-operation m returned.
+// done returns the time when the transaction of micro-operation m returned.
 func (t *table) done(m int32) time.Duration { return t.h.Done(int(t.op[m])) }

@@ -19,11 +19,11 @@ const (
 	ww kind = iota
 	wr
 	rw
-	wwUpdates // ww and rw if no update was lost
+	wwUpdates // like ww and rw, but assuming that no update was lost
 	rwUpdates
-	wwGuessed // ww and rw if a guessed order of writes is right
+	wwGuessed // like ww and rw, but based on a guessed order of writes
 	rwGuessed
-	wwUnread // ww between two appends that no read shows; their order is guessed
+	wwUnread // ww between two unobserved appends; their order is guessed
 	kindBits = 3
 )
 
@@ -37,7 +37,7 @@ const (
 func (k kind) anti() bool { return k == rw || k == rwUpdates || k == rwGuessed }
 
 // edges calls emit for each dependency that follows from the operations of transaction i. Example:
-// i is T2, which read 5. T1 had written 5, and T3 replaced it by 6. Then T1 → T2 is a wr
+// i is T2, which read 5. T1 had written 5, and T3 replaced it with 6. Then T1 → T2 is a wr
 // dependency, and T2 → T3 is an rw dependency.
 func (t *table) edges(i int32, emit func(from, to int32, k kind, m int32)) {
 	if !t.live[i] {
@@ -88,7 +88,7 @@ func (t *table) edges(i int32, emit func(from, to int32, k kind, m int32)) {
 	}
 }
 
-// replaced adds the dependencies of write m on earlier writes of its key.
+// replaced adds the dependencies of write m on earlier writes to its key.
 func (t *table) replaced(i, m int32, add func(from, to int32, k kind, m int32)) {
 	s, k := t.at[m], t.x.Key[m]
 	p, how := t.pred(m), t.step[s]
@@ -118,7 +118,7 @@ func (t *table) replaced(i, m int32, add func(from, to int32, k kind, m int32)) 
 	}
 }
 
-// laterKind returns the kind of a dependency on a write that no read shows. base is ww or rw. For a
+// laterKind returns the kind of a dependency on an unobserved write. base is ww or rw. For a
 // register, the dependency is certain only if no update was lost, so the result is wwUpdates or
 // rwUpdates.
 func (t *table) laterKind(k int32, base kind) kind {
@@ -136,7 +136,7 @@ type graph struct {
 	n    int32
 	from []int32 // the edges of transaction i are to[from[i]:from[i+1]]
 	to   []int32 // target and kind of each edge, as transaction·8 + kind
-	next []int32 // by transaction: the next one of the same process, or none
+	next []int32 // per transaction: the next one of the same process, or none
 	// after[i] is the first transaction that was invoked after transaction i had returned. It is n
 	// if there is no such transaction, and none if transaction i did not commit or never returned.
 	after []int32
@@ -146,7 +146,7 @@ type graph struct {
 
 // scratch holds the memory that view.components needs. It is reused for each isolation level.
 type scratch struct {
-	number []int32 // by vertex: 0 if new, negative if its component is complete
+	number []int32 // per vertex: 0 if new, negative if its component is complete
 	frames []frame
 	stack  []int32
 }
@@ -219,10 +219,10 @@ func (g *graph) extended(more []extra) *graph {
 // view is the part of a graph that matters for one isolation level. Its vertices are the
 // transactions.
 //
-// If realtime is set, there is also a vertex for the moment before each transaction is invoked. An
-// edge leads from each transaction to the first moment after its return, and from each moment to
-// its transaction and to the next moment. So a few edges express that a transaction comes before
-// all later ones.
+// If realtime is set, each transaction also has a time vertex, or moment, just before its
+// invocation. An edge leads from each transaction to the first moment after its return, and from
+// each moment to its transaction and to the next moment. This encodes the real-time order in O(n)
+// edges.
 //
 // Snapshot isolation allows cycles with two rw dependencies in a row. If double is set, the view
 // has no such cycles, because each transaction i has two vertices. An rw dependency leads from
@@ -238,7 +238,8 @@ type view struct {
 	only              []bool // the transactions that belong to the view; nil for all
 }
 
-// firstMoment returns the vertex of the first moment. Smaller numbers are vertices of transactions.
+// firstMoment returns the index of the first time vertex (see view). All lower indexes are
+// transactions.
 func (v *view) firstMoment() int32 {
 	if v.double {
 		return 2 * v.n
@@ -253,7 +254,7 @@ func (v *view) size() int32 {
 	return v.firstMoment()
 }
 
-// txn returns the transaction of vertex x, or none if x is a moment.
+// txn returns the transaction of vertex x, or none if x is a time vertex.
 func (v *view) txn(x int32) int32 {
 	switch {
 	case x >= v.firstMoment():
@@ -264,14 +265,14 @@ func (v *view) txn(x int32) int32 {
 	return x
 }
 
-// Results of the method edge that are not vertices.
+// Sentinel results of view.edge.
 const (
 	end  = -1
 	skip = -2
 )
 
-// edge returns the vertex to which edge number e of vertex x leads. It returns skip if the edge is
-// not part of the view, and end if x has no more edges.
+// edge returns the target of the e-th edge of vertex x. It returns skip if the edge is not part of
+// the view, and end if x has no more edges.
 func (v *view) edge(x, e int32) int32 {
 	moments := v.firstMoment()
 	if x >= moments {

@@ -205,7 +205,7 @@ func (o *ordering) accepts(t *smallTxn) bool {
 		return o.after(t) <= now && o.fromState(t, now)
 	case snapshot, sessionSnapshot, strongSnapshot:
 	}
-	// A snapshot is a state since which no other transaction wrote the keys that this one writes.
+	// No other transaction may have written this one's keys since its snapshot.
 	least := o.after(t)
 	for from := now; from >= 0 && from >= least; from-- {
 		if o.fromState(t, from) {
@@ -228,8 +228,8 @@ func (t *smallTxn) conflicts(u *smallTxn) bool {
 	return false
 }
 
-// after returns how many transactions, at least, the state must contain from which t read. It
-// returns more than exist if one of them has no place in the order yet.
+// after returns the minimum number of transactions that t's snapshot must include. If a required
+// transaction is not in the order yet, the result exceeds the number of transactions.
 func (o *ordering) after(t *smallTxn) int {
 	least := 0
 	if o.level <= serializable {
@@ -305,7 +305,7 @@ func (o *ordering) committed(t *smallTxn) bool {
 	return true
 }
 
-// others returns what the n-th operation of t, a read, returned, without t's own earlier writes at the end.
+// others returns the result of t's n-th operation, a read, without t's own trailing appends.
 func (o *ordering) others(t *smallTxn, n int) []int {
 	list := t.ops[n].list
 	for len(list) > 0 && t.wrote(n, t.ops[n].key, list[len(list)-1]) {
@@ -349,8 +349,8 @@ func (t *smallTxn) consistent() bool {
 	return true
 }
 
-// whole reports whether t, if it read what a transaction wrote last to one key, missed none of its
-// writes to the other keys that it read.
+// whole reports whether t's reads are atomic: if t saw a transaction's last write to one key, it
+// also saw that transaction's writes to the other keys it read.
 func (o *ordering) whole(t *smallTxn) bool {
 	for n, op := range t.ops {
 		if list := o.others(t, n); op.read && len(list) > 0 {

@@ -27,7 +27,7 @@ func (t *table) lost() {
 			quiet = max(quiet, t.h.Done(i))
 		}
 	}
-	last := map[int32][]int32{} // by key, for each node: 1 + the last read
+	last := map[int32][]int32{} // per key and node: index of the last read, plus 1
 	for i := len(t.live) - 1; i >= 0 && t.h.Invoke(i) > quiet; i-- {
 		for m := t.x.From[i]; m < t.x.From[i+1]; m++ {
 			k := t.x.Key[m]
@@ -65,7 +65,7 @@ func (t *table) lost() {
 	}
 }
 
-// lastWrite returns the value that the transaction wrote to key k last.
+// lastWrite returns the last value that the transaction wrote to key k.
 func (t *table) lastWrite(txn, k int32) history.Value {
 	for m := t.x.From[txn+1] - 1; m > t.x.From[txn]; m-- {
 		if t.x.Key[m] == k && t.x.Kind[m] != history.KindRead {

@@ -35,7 +35,7 @@ func (c *check) parallel() error {
 	if found, err := c.components(d, c.witness(d, parallelSnapshot)); err != nil || found {
 		return err
 	}
-	order, place := []int32{}, make([]int32, c.g.n) // each transaction comes after those on which it depends; rw dependencies do not count
+	order, place := []int32{}, make([]int32, c.g.n) // topological order, ignoring rw dependencies
 	err = d.components(c.stop, func(members []int32) { order = append(order, members...) })
 	if err != nil {
 		return err
@@ -69,7 +69,7 @@ func (c *check) parallel() error {
 	return nil
 }
 
-// reach returns those pairs {a, b} for which dependencies lead from b to a.
+// reach returns the pairs {a, b} in which a is reachable from b.
 func (c *check) reach(d *view, pairs [][2]int32, order, place []int32) ([][2]int32, error) {
 	var found [][2]int32
 	bits := make([]uint64, len(order))

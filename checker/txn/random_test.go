@@ -102,7 +102,7 @@ func (s sketch) small() smallTxn {
 	return t
 }
 
-// random returns a few transactions in which each read returns a beginning of its key's final list.
+// random returns a few transactions in which each read returns a prefix of its key's final list.
 func random(r *rand.Rand) []sketch {
 	n, keys, procs := 2+r.IntN(4), 1+r.IntN(3), 2+r.IntN(3)
 	all := make([]sketch, n)
@@ -267,7 +267,7 @@ func toRegisters(r *rand.Rand, all []sketch) []sketch {
 			switch {
 			case m.F == history.MopRead:
 				mops = append(mops, history.Mop{F: history.MopRead, Key: m.Key, Value: v})
-			case !written[m.Key]: // more writes would make the twin slow
+			case !written[m.Key]: // more writes would make the reference implementation slow
 				written[m.Key] = true
 				earlier := values[m.Key][:slices.Index(values[m.Key], m.Value)]
 				var saw any

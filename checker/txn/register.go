@@ -7,12 +7,11 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// first is a result of table.before. It means that a write replaced the initial value.
+// first is the sentinel that table.before returns for a write that replaced the initial value.
 const first = -2
 
-// before returns the write whose value write m replaced. It returns the constant first if m
-// replaced the initial value, and none if the transaction of m had not read or written the key
-// before.
+// before returns the write that m overwrote. There are two sentinel results: first if m overwrote
+// the initial value, and none if m is a blind write.
 func (t *table) before(m int32) int32 {
 	p := t.prev[m]
 	switch {
@@ -99,7 +98,7 @@ func (t *table) register(k int32) {
 			case s == t.base[k]:
 				how = sure
 			case !t.live[t.op[m]]:
-				how = tree // an aborted transaction can have missed an update
+				how = tree // an aborted transaction may have missed an update
 			}
 			t.fork[k] = t.fork[k] || how != sure
 			chain(m, how)

@@ -8,8 +8,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// run is a sequence of states of one key. The order of the states within a run is known. If a key
-// has several runs, it is not known which run came first.
+// run is a sequence of states of one key whose internal order is known. The order between different
+// runs of a key is unknown.
 type run struct{ first, last int32 }
 
 // runs returns the runs of key k whose relative order is unknown.
@@ -25,8 +25,8 @@ func (t *table) runs(k int32) (all []run) {
 	return all
 }
 
-// choice is the decision that one run comes before another. Every transaction in the field before
-// must precede the transaction in the field after.
+// choice is a decision to order one run of writes before another. All transactions in choice.before
+// must precede the transaction choice.after.
 type choice struct {
 	before []dep
 	after  int32
@@ -47,29 +47,30 @@ func (t *table) choose(k int32, a, b run) choice {
 	return c
 }
 
-// settler tries to order the runs in one component so that no cycle violates an isolation level.
+// settler searches for an order of the writes in one strongly connected component that creates no
+// forbidden cycle.
 type settler struct {
 	*view
 
-	in    []int32 // by vertex: its component
+	in    []int32 // per vertex: its component
 	id    int32
-	more  map[int32][]int32    // by vertex: additional edges
-	why   map[[2]int32][]int32 // by additional edge: the transactions that made it necessary
+	more  map[int32][]int32    // per vertex: additional edges
+	why   map[[2]int32][]int32 // per additional edge: the transactions that made it necessary
 	steps int
 }
 
-// pair is two runs of one key whose order must be decided.
+// pair is two runs of writes to one key whose order must be decided.
 type pair struct {
 	key  int32
 	a, b run
 }
 
-// unsettled is the reason that is reported for an unknown verdict.
+// unsettled is the reason reported when settle cannot reach a verdict.
 const unsettled = "the verdict depends on the order of some writes, but no read shows this order"
 
-// settle checks isolation level l if the order of some runs was only guessed. If the guessed order
-// leads to a cycle, settle tries other orders. It does nothing if a violation of l was already
-// found.
+// settle checks isolation level l when the order of some writes was only guessed. If the guessed
+// order leads to a cycle, settle tries other orders. It does nothing if a violation of l was
+// already found.
 func (c *check) settle(l level) error {
 	for _, total := range c.t.found.totals {
 		if l.implies(weakest(total.name)) {
@@ -128,8 +129,9 @@ func (c *check) settle(l level) error {
 	return nil
 }
 
-// pairs returns all pairs of runs whose order is unknown, and dependencies that put all runs of a
-// key into one component. ok is false if there are too many pairs.
+// pairs returns all pairs of write runs whose order is unknown. It also returns extra edges that
+// join each key's runs into one strongly connected component. ok is false if there are too many
+// pairs.
 func (c *check) pairs(l level) (pairs []pair, more []extra, ok bool) {
 	t := c.t
 	for k := range int32(len(t.x.Keys)) {
@@ -153,10 +155,9 @@ func (c *check) pairs(l level) (pairs []pair, more []extra, ok bool) {
 	return pairs, more, true
 }
 
-// order decides which run of each pair comes first. If one order leads to a cycle, the opposite
-// order must be right. If this decides no pair, order guesses one pair: the run whose write
-// returned first comes first. If both orders of a later pair then lead to a cycle, the result is
-// unknown.
+// order decides which run of writes comes first in each pair. If one order creates a cycle, the
+// other is forced. When no pair is forced, it guesses that the write that returned first came
+// first. It does not backtrack, so a contradiction after a guess makes the verdict unknown.
 func (c *check) order(s *settler, l level, open []pair) (valid bool, err error) {
 	free := false
 	for len(open) > 0 {
@@ -197,8 +198,8 @@ func (c *check) order(s *settler, l level, open []pair) (valid bool, err error) 
 // maxPairs is the maximum number of pairs of runs that settle considers.
 const maxPairs = 20_000
 
-// ends returns the vertices at both ends of the dependency d.from → to. An edge leads from each
-// vertex in from to the vertex enter.
+// ends maps a dependency between two transactions to graph vertices. It returns the source vertices
+// and their common target.
 func (s *settler) ends(d dep, to int32) (from []int32, enter int32) {
 	switch {
 	case !s.double:
@@ -227,8 +228,8 @@ func (s *settler) add(c choice, why []int32) {
 	}
 }
 
-// cycle returns nil if a choice creates no cycle. Otherwise, it returns the transactions of the
-// cycle, and the transactions that prove earlier choices in the cycle.
+// cycle returns the transactions of the cycle that choice c would create, or nil. If the cycle
+// relies on earlier choices, the transactions that forced those are included.
 func (s *settler) cycle(t *table, c choice) []int32 {
 	for _, d := range c.before {
 		if d.from == c.after {
@@ -245,8 +246,8 @@ func (s *settler) cycle(t *table, c choice) []int32 {
 	return nil
 }
 
-// path returns the transactions on a path from one vertex to any of several other vertices, and the
-// transactions that prove earlier choices on the path. It returns nil if there is no path.
+// path returns the transactions on a path from one vertex to any of the target vertices, or nil. If
+// the path relies on earlier choices, the transactions that forced those are included.
 func (s *settler) path(t *table, from int32, to []int32) []int32 {
 	parent := map[int32]int32{from: none}
 	queue := []int32{from}

@@ -6,26 +6,25 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// scan looks for anomalies that need no cycle. It compares the operations of one transaction with
-// each other, and with the transactions that wrote the values that it read or updated.
+// scan finds the anomalies that need no cycle search. It checks each transaction for internal
+// consistency, and against the transactions whose writes it read or overwrote.
 type scan struct {
 	*table
 
-	mine     []int32            // by key: the transaction's first read of a value that another one wrote
-	saw      []int32            // by key: the state that this read returned, without the transaction's own appends
-	updated  []int32            // by state: 1 + the transaction that read it and then wrote the key
-	next     []int32            // by state: the next write of the same transaction to the key, or 0
-	last     map[[2]int32]int32 // by transaction (only long ones) and key: its last write
-	compared []int32            // by transaction: 1 + the last transaction with which it was compared
+	mine     []int32            // per key: the current transaction's first read of another transaction's write
+	saw      []int32            // per key: the state seen by that read, excluding the transaction's own appends
+	updated  []int32            // per state: 1 + the transaction that read it and then wrote the key
+	next     []int32            // per state: the next write of the same transaction to the key, or 0
+	last     map[[2]int32]int32 // per transaction and key: the last write; only for long transactions
+	compared []int32            // per transaction: 1 + the last transaction with which it was compared
 	late     []late
 	pairs    map[[2]int32]bool // the dependencies in late, to avoid duplicates
-	steps    int               // steps since stop was called last
+	steps    int               // steps since the last check of the time limit
 }
 
-// late is a dependency that follows if reads are atomic: one transaction (from) must come before
-// another one (to). Example: T1 wrote x and y, and T2 wrote y. T3 read T1's value of x and T2's
-// value of y. So T2 replaced T1's value of y, and T1 must come before T2. Here from is T1, to is T2
-// and reader is T3.
+// late is an ordering between two writers that is implied by atomic reads. Example: T1 wrote x and
+// y, and T2 wrote y. T3 read T1's value of x and T2's value of y. So T2 replaced T1's value of y,
+// and T1 must come before T2. This is late{from: T1, to: T2, reader: T3}.
 type late struct{ from, to, reader, key int32 }
 
 // manyMops is the number of micro-operations after which scan checks the time limit again.
@@ -67,7 +66,7 @@ func (t *table) scan(stop func() error) ([]late, error) {
 	return s.late, nil
 }
 
-// read compares read m with the transaction's previous reads and writes of the same key.
+// read compares read m with the transaction's previous reads and writes to the same key.
 func (s *scan) read(i, m int32) {
 	at, k := s.at[m], s.x.Key[m]
 	if at == none {
@@ -161,8 +160,8 @@ func (s *scan) write(i, m int32) {
 	}
 }
 
-// withoutOwn returns the state that read m showed, without the latest appends of transaction i
-// itself. For a register, it returns none if i itself wrote the value.
+// withoutOwn returns the state that read m observed, excluding transaction i's own trailing
+// appends. For a register, it returns none if i itself wrote the value.
 func (t *table) withoutOwn(i, m int32) int32 {
 	s := t.at[m]
 	if t.order[s] == i && t.regs[t.x.Key[m]] {
@@ -202,8 +201,8 @@ func (s *scan) writes() {
 	}
 }
 
-// source checks whether transaction i missed other writes of the transaction that wrote the value
-// of read m.
+// source finds the transaction whose write was observed by read m. It checks that the reader,
+// transaction i, saw that transaction's other writes too.
 func (s *scan) source(i, m int32) {
 	at := s.withoutOwn(i, m)
 	if at == none {
@@ -225,8 +224,8 @@ func (s *scan) source(i, m int32) {
 	}
 }
 
-// compare checks whether transaction i, which saw the write of transaction w to key k, also saw the
-// other writes of w. It loops over the shorter of the two transactions.
+// compare checks that transaction i saw all writes of transaction w, given that it saw w's write to
+// key k. It loops over the shorter of the two transactions.
 func (s *scan) compare(i, w, k int32) {
 	if size := s.size(i); s.size(w) > max(long, size) {
 		s.steps += int(size)
@@ -247,8 +246,8 @@ func (s *scan) compare(i, w, k int32) {
 	}
 }
 
-// fractured checks whether transaction i missed write j, although it saw another write of the same
-// transaction, to key k.
+// fractured checks for a fractured read: transaction i saw another transaction's write to key k,
+// but missed its write j.
 func (s *scan) fractured(i, j, k int32) {
 	w, y := s.op[j], s.x.Key[j]
 	switch saw := s.saw[y]; {

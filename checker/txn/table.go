@@ -10,56 +10,58 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// errOrder says why isolation levels cannot be checked if the order of writes to a register is
-// unknown.
+// errOrder means that isolation levels cannot be checked, because the order of writes to a register
+// is unknown.
 var errOrder = errors.New("the history does not show in which order the values of a register were written")
 
 var errLog = errors.New("some transactions send or poll messages of a log, for which isolation levels are not defined")
 
-// step tells how certain it is that a state directly follows the one before it.
+// step says how well the history establishes that a state of a key directly follows the previous
+// state.
 type step uint8
 
 const (
-	sure    step = iota // reads or versions show it
+	sure    step = iota // proven by reads or version numbers
 	updates             // certain only if no update was lost: the writer had read the key, but got no reply
 	guessed             // unknown; assumed to be the order in which the writers returned
-	tree                // the state follows the one that its writer had read, not the one before it
+	tree                // a branch: the state follows whichever state its writer read
 )
 
 // none stands for a missing or unknown index.
 const none = -1
 
-// table holds the states of all keys. After i writes, key k is in state base[k]+i.
+// table holds the version order of every key. Each version of a key is called a state. After i
+// writes, key k is in state base[k]+i.
 type table struct {
 	h *history.History
 	x *history.Txns
 
-	live []bool  // by transaction: whether it committed
-	op   []int32 // by micro-operation: its transaction
-	prev []int32 // by micro-operation: the one before it in its transaction that used the same key, or none
-	at   []int32 // by micro-operation: the state that it read or created, or none
+	live []bool  // per transaction: whether it committed
+	op   []int32 // per micro-operation: its transaction
+	prev []int32 // per micro-operation: its transaction's previous access to the same key, or none
+	at   []int32 // per micro-operation: the state that it read or created, or none
 
-	base  []int32 // by key: its first state; the last element is the number of all states
-	end   []int32 // by key: its last state
-	shown []int32 // by key: the last state whose position is known
-	known []int32 // by key: the last state up to shown that a committed transaction created, or the first state
-	top   []int32 // by key: the read that returned the longest list, or none
-	fork  []bool  // by key: whether the order of some states is unknown or guessed
-	regs  []bool  // by key: whether it is a register, not a list
-	order []int32 // by state: the transaction that created it; none for first states
-	step  []step  // by state: how certain it is that it follows the one before it
+	base  []int32 // per key: its first state; the last element is the total number of states
+	end   []int32 // per key: its last state
+	shown []int32 // per key: the last state whose position is known
+	known []int32 // per key: like shown, but skipping states written by uncommitted transactions
+	top   []int32 // per key: the read that returned the longest list, or none
+	fork  []bool  // per key: whether the order of some states is unknown or guessed
+	regs  []bool  // per key: whether it is a register, not a list
+	order []int32 // per state: the transaction that created it; none for first states
+	step  []step  // per state: the evidence that it follows the previous state
 
 	group, from []int32 // micro-operations of key k: group[from[k]:from[k+1]]
-	child       []int32 // by write of a register: the write that replaced its value, or none if unknown
+	child       []int32 // per write of a register: the write that replaced its value, or none if unknown
 	writers     writers
 
 	unread  int   // number of dependencies on writes whose order is unknown
 	guesses bool  // the order of some states is guessed
-	unknown error // why no isolation level can be proven; nil if they can
+	unknown error // if not nil, why no isolation level can be proven
 	found   findings
 }
 
-// load finds the order of the writes of each key. It also reports anomalies that make such an order
+// load finds the order of the writes to each key. It also reports anomalies that make such an order
 // impossible.
 func load(h *history.History, x *history.Txns, terse bool) (*table, error) {
 	if slices.ContainsFunc(x.Kind, func(k history.MopKind) bool { return k > history.KindRead }) {
@@ -155,12 +157,11 @@ func (t *table) isRegister(k int32) bool {
 	return false
 }
 
-// seen marks a write whose value was read, until the state that it created is known. It is a
-// temporary value of table.at.
+// seen is a placeholder in table.at for a write that was observed but has no state assigned yet.
 const seen = -2
 
-// read finds out which writes the reads of key k show. A transaction whose write was read has
-// committed, even if its outcome is unknown.
+// read matches the reads of key k to the writes they observed. A transaction whose write was read
+// has committed, even if its outcome is unknown.
 func (t *table) read(k int32) error {
 	x, name := t.x, t.x.Keys[k]
 	t.writers.reset(int(t.base[k+1] - t.base[k]))
@@ -232,14 +233,14 @@ func (t *table) list(k int32) error {
 	}
 	t.top[k] = top
 	longest := t.elements(top)
-	good := int32(len(longest)) // number of elements at the start whose order is certain
+	good := int32(len(longest)) // length of the prefix whose order is certain
 	conflict := false
 	for _, m := range t.of(k) {
 		if t.reads(m) && x.List[m] >= 0 && x.List[m] != x.List[top] {
 			l := t.elements(m)
 			if c := common(l, longest); c < int32(len(l)) {
 				good = min(good, c)
-				t.strange(m)
+				t.badElements(m)
 				if !conflict {
 					t.incompatible(k, m, top)
 				}
@@ -248,7 +249,7 @@ func (t *table) list(k int32) error {
 		}
 	}
 	if conflict {
-		t.strange(top)
+		t.badElements(top)
 	}
 	for i, e := range longest {
 		w := t.writers.get(e)
@@ -286,9 +287,9 @@ func (t *table) list(k int32) error {
 	return nil
 }
 
-// strange looks for elements that cannot be in a list: those that nobody wrote, and those that
-// occur twice.
-func (t *table) strange(m int32) {
+// badElements reports invalid entries in the list returned by read m: duplicates, and values that
+// were never written.
+func (t *table) badElements(m int32) {
 	found := map[history.Value]bool{}
 	for _, e := range t.elements(m) {
 		switch w := t.writers.get(e); {
@@ -323,8 +324,8 @@ func common(a, b []history.Value) int32 {
 // writes and 1,000 reads of one key make a million dependencies.
 const maxUnread = 1 << 22
 
-// limit saves memory if there are too many dependencies on those writes of key k whose order is
-// unknown. It then keeps only one of these writes, so no isolation level can be proven.
+// limit bounds the size of the graph. If key k's unordered writes would create too many
+// dependencies, it drops all but one of them. No isolation level can be proven after that.
 func (t *table) limit(k int32) {
 	later := t.end[k] - t.shown[k]
 	if later < 2 || !t.fork[k] {
@@ -347,8 +348,8 @@ func (t *table) readers(k, s int32) int {
 	return n
 }
 
-// placeRest puts committed appends that no read shows after all other appends, in the order in
-// which they returned. If several transactions made these appends, their order is only a guess.
+// placeRest orders the committed appends that were never observed. They go at the end of the list,
+// sorted by return time. If several transactions made these appends, their order is only a guess.
 func (t *table) placeRest(k int32) {
 	var rest []int32
 	for _, m := range t.of(k) {
@@ -371,8 +372,8 @@ func (t *table) placeRest(k int32) {
 	t.end[k] = s
 }
 
-// sort sorts writes by the time at which they returned. The writes of the given transaction come
-// before all others.
+// sort sorts writes by the time when they returned. The writes of the given transaction come before
+// all others.
 func (t *table) sort(ms []int32, first int32) {
 	slices.SortFunc(ms, func(a, b int32) int {
 		p, q := t.op[a], t.op[b]
@@ -391,7 +392,7 @@ func (t *table) text(v history.Value) string {
 	return "nothing"
 }
 
-// writers is a hash table that finds the write of each value.
+// writers is a hash table from a value to the write that produced it.
 type writers struct {
 	value []history.Value
 	write []int32

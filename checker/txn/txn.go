@@ -30,9 +30,8 @@ import (
 type Options struct {
 	// Level is the isolation level that the system promises; the default is Serializable.
 	Level string
-	// Set Final if the test read every key at every node after the last write and the last fault,
-	// until all nodes returned the same data. The checker then reports acknowledged writes that are
-	// missing in these reads.
+	// Final makes the checker report acknowledged writes that are missing from the final reads. Set
+	// it only if the test ends by reading every key on every node until the nodes agree.
 	Final bool
 	// Timeout and Memory (in bytes) limit the check; 0 means no limit.
 	Timeout time.Duration
@@ -41,13 +40,13 @@ type Options struct {
 
 // Results holds the results for all isolation levels.
 type Results struct {
-	// results.json contains Verdicts, but not Levels.
+	// Verdicts maps each level to its verdict. Levels adds the details, which results.json omits.
 	Verdicts map[string]checker.Verdict     `json:"ladder"`
 	Levels   map[string]consistency.Outcome `json:"rungs"`
 	Expected string                         `json:"expected"`
 }
 
-// New returns the checker "txn". Its verdict and its anomalies concern Options.Level. The result's
+// New returns the "txn" checker. Its verdict and its anomalies concern Options.Level. The result's
 // Detail is a Results value with the verdicts of all levels.
 func New(o Options) checker.Checker {
 	if o.Level == "" {
@@ -78,10 +77,10 @@ type check struct {
 	t      *table
 	g      *graph
 	only   []bool  // transactions that belong to some cycle
-	marked []level // by transaction: 1 + the level violated by a reported cycle that contains it
+	marked []level // per transaction: the level that its reported cycle violates, plus 1; 0 if none
 	late   []late
-	clean  [levels]bool   // by level: no cycle violates it
-	reason [levels]string // by level: why its verdict is unknown
+	clean  [levels]bool   // per level: no cycle violates it
+	reason [levels]string // per level: why its verdict is unknown
 	failed string         // why the verdicts of all levels are unknown
 	terse  bool           // omit explanations, for tests of many histories
 }
@@ -225,8 +224,8 @@ func (c *check) level(l level) error {
 	return nil
 }
 
-// more reports whether there can be another cycle that violates level l. Such a cycle needs at
-// least two transactions for which no cycle violating l was reported yet.
+// more reports whether searching for further cycles at level l is worthwhile. A new cycle needs at
+// least two transactions that are not already in a reported violation of l.
 func (c *check) more(l level) bool {
 	n := 0
 	for i, in := range c.only {
@@ -267,8 +266,8 @@ func (c *check) components(v *view, each func(members []int32, id int32)) (bool,
 	return len(ends) > 0, err
 }
 
-// witness returns a function that reports a cycle of a component. The function reports nothing if
-// one of the transactions already belongs to a reported cycle that violates l.
+// witness returns a callback that reports one cycle per strongly connected component. The callback
+// skips components that overlap an already reported violation of l.
 func (c *check) witness(v *view, l level) func([]int32, int32) {
 	var f *finder
 	return func(members []int32, id int32) {

@@ -72,7 +72,7 @@ func TestAnomalies(t *testing.T) {
 		{G1b, ReadCommitted, "p0 0-9 x:1 x:2\np1 0-9 x=1", "without 2"},
 		{G1c, ReadCommitted, "p0 0-9 x+1 y=[1]\np1 0-9 y+1 x=[1]", "and T2 read it."},
 		{DirtyUpdate, ReadCommitted, "p0 0-9! x+1\np1 0-9 x+2\np2 0-9 x=[1,2]", "right after a write"},
-		{IncompatibleOrder, ReadCommitted, "p0 0-9 x+1\np1 0-9 x+2\np2 0-9 x=[1]\np3 0-9 x=[2]", "should begin with the other"},
+		{IncompatibleOrder, ReadCommitted, "p0 0-9 x+1\np1 0-9 x+2\np2 0-9 x=[1]\np3 0-9 x=[2]", "should be a prefix of the other"},
 		{FutureRead, ReadCommitted, "p0 0-9 x=[1] x+1", "before it wrote 1"},
 		{Internal, ReadAtomic, "p0 0-9 x+1 x=nil", "although it had wrote 1 before"},
 		{Internal, ReadAtomic, "p0 0-9 x+1\np1 0-9 x=[1] x=nil", "although it had read [1] before"},
@@ -111,7 +111,8 @@ func TestAnomalies(t *testing.T) {
 	}
 }
 
-// An acknowledged write that the last reads lack is lost, if all keys were read at the end.
+// An acknowledged write missing from the final reads is lost, provided that all keys were read at
+// the end.
 func TestLostWrite(t *testing.T) {
 	t.Parallel()
 	h := build(parse(t, "p0 0-2 x+1\np1 3-4 x+2\np2 5-6 x=[1]"))
@@ -142,7 +143,7 @@ func TestOverwritten(t *testing.T) {
 	}
 }
 
-// The value that the transaction read is no phantom.
+// The value that the transaction read is not a phantom.
 func TestWritesOutsideOfTransactions(t *testing.T) {
 	t.Parallel()
 	read := []any{[]any{"r", "x", int64(1)}}
@@ -178,7 +179,7 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// Every anomaly has a place among all others; unknown names rank highest.
+// Every anomaly has a severity rank; unknown names rank highest.
 func TestSeverity(t *testing.T) {
 	t.Parallel()
 	names := []string{

@@ -28,30 +28,30 @@ func Kind(op history.Event) string {
 	return Read
 }
 
-// Use says that an operation read or wrote a key.
+// Use records that an operation read or wrote a key.
 type Use struct {
 	Op  int
 	Key int // index in Table.Keys
-	// Row is the index of the micro-operation in Table.Txns, or -1 if the operation is no
+	// Row is the index of the micro-operation in Table.Txns, or -1 if the operation is not a
 	// transaction.
 	Row   int
 	Write bool
 }
 
-// Table contains the uses of all operations of a history.
+// Table lists the key accesses of all operations in a history.
 type Table struct {
 	Keys []string
 	// Txns are the transactions of the history; nil if there are none.
 	Txns *history.Txns
 
 	h     *history.History
-	reads []bool // by kind of operation: whether it reads without writing
-	txn   int    // number of the kind Txn, or -1 if the history has no transactions
+	reads []bool // per kind of operation: whether it reads without writing
+	txn   int    // index of Txn in h.Fs(), or -1 if the history has no transactions
 }
 
 // Of lists the keys that the operations of h use. isRead reports whether operations of kind f only
-// read. If h contains sends or polls, or a transaction that cannot be decoded, each transaction
-// counts as one operation on the key of its event.
+// read. Transactions are split into their micro-operations, unless h contains sends, polls or a
+// malformed transaction.
 func Of(h *history.History, isRead func(f string) bool) Table {
 	t := Table{Keys: h.Keys(), h: h, txn: slices.Index(h.Fs(), Txn)}
 	for _, f := range h.Fs() {
@@ -69,7 +69,7 @@ func Of(h *history.History, isRead func(f string) bool) Table {
 	return t
 }
 
-// All returns all uses, in the order of the operations.
+// All yields all key accesses, in operation order.
 func (t Table) All() iter.Seq[Use] {
 	return func(yield func(Use) bool) {
 		for i := range t.h.Len() {

@@ -21,12 +21,12 @@ import (
 const (
 	// Conflict means that two different changes have the same version.
 	Conflict = "version-conflict"
-	// Regression means that a change has a lower version than a reply that was received before the
-	// change was invoked.
+	// Regression means that versions went backwards: a change got a lower version than an operation
+	// that had already completed.
 	Regression = "version-regression"
 )
 
-// New returns the checker "versions". s says whether the system orders versions per key or across
+// New returns the "versions" checker. s says whether the system orders versions per key or across
 // all keys; it must not be history.Unordered. The check takes O(n log n).
 func New(s history.Sequence) checker.Checker {
 	return checker.Func("versions", func(ctx context.Context, h *history.History) checker.Result {
@@ -55,8 +55,8 @@ type check struct {
 	ops    []int // acknowledged operations with a version
 }
 
-// sequence returns the number of the key of operation i. If versions increase across all keys, it
-// returns 0.
+// sequence identifies the version counter that operation i uses: its key ID if versions are per
+// key, and 0 if they are global.
 func (c *check) sequence(i int) int {
 	if c.perKey {
 		return c.h.KeyID(i)
@@ -111,8 +111,8 @@ func (c *check) agree(a, b int) bool {
 	return c.h.KeyID(a) == c.h.KeyID(b) && (x == history.None || y == history.None || x == y)
 }
 
-// valueAt returns the value that belongs to the version in the reply to operation i. It returns
-// history.None if the operation does not show this value.
+// valueAt returns the key's value at the version that operation i returned, or history.None if the
+// operation does not reveal it.
 func (c *check) valueAt(i int) history.Value {
 	v := history.None
 	switch c.h.F(i) {
@@ -140,7 +140,7 @@ func (c *check) valueAt(i int) history.Value {
 func (c *check) conflict(a, b int) {
 	c.Add(checker.Anomaly{
 		Name: Conflict, Key: c.h.Keys()[c.h.KeyID(b)], Time: max(c.h.Done(a), c.h.Done(b)),
-		Explain: fmt.Sprintf("%s and %s, both with version %d. A version belongs to one change: the servers do not agree on the order of changes.",
+		Explain: fmt.Sprintf("%s and %s, both with version %d. Each change must have its own version, so the servers do not agree on the order of changes.",
 			c.describe(a), c.describe(b), c.h.Version(a)),
 	}, a, b)
 }
@@ -163,7 +163,7 @@ func (c *check) regressions() {
 		}
 		j, ok := highest[c.sequence(i)]
 		if !ok || c.isRead(i) || c.h.Version(i) > c.h.Version(j) || c.h.Version(i) == c.h.Version(j) && !c.agree(i, j) {
-			continue // the version is higher, or the method conflicts reports it
+			continue // the version is higher, or c.conflicts has already reported it
 		}
 		c.Add(checker.Anomaly{
 			Name: Regression, Key: c.h.Keys()[c.h.KeyID(i)], Time: c.h.Done(i), Forces: [][2]int{{c.h.Index(j), c.h.Index(i)}},
@@ -173,7 +173,7 @@ func (c *check) regressions() {
 	}
 }
 
-// describe describes operation i, with its process, key and node.
+// describe formats operation i, with its process, key and node.
 func (c *check) describe(i int) string {
 	s := fmt.Sprintf("process %d %s", c.h.Process(i), model.Describe(c.h, i))
 	if key := c.h.Keys()[c.h.KeyID(i)]; key != "" {

@@ -89,7 +89,7 @@ func TestHostileInputs(t *testing.T) {
 		"aborted appends":         {text, "h.jsonl", aborted(), "check h.jsonl", 1, "G1a"},
 		"reads of one writer":     {text, "h.jsonl", reads(), "check h.jsonl", 0, "valid"},
 		"a long key":              {text, "h.jsonl", strings.ReplaceAll(phantom, "KEY", strings.Repeat("k", 1<<20)), "check --ladder h.jsonl", 1, "phantom-read on kkk"},
-		"a long operation":        {text, "h.jsonl", strings.ReplaceAll(phantom, "write", strings.Repeat("w", 1<<20)), "check h.jsonl", 254, "no model has all of these operations"},
+		"a long operation":        {text, "h.jsonl", strings.ReplaceAll(phantom, "write", strings.Repeat("w", 1<<20)), "check h.jsonl", 254, "no model supports all of these operations"},
 		"a long environment":      {text, "s.yaml", strings.Replace(small, "sim", strings.Repeat("x", 1<<19), 1), "suite s.yaml --dry-run", 254, "unknown environment"},
 		"a history without lines": {sparse, "h.jsonl", `{"index":0,`, "check h.jsonl", 254, "h.jsonl"},
 		"endless results":         {sparse, "RUN/results.json", "{", "report RUN", 254, "bytes"},

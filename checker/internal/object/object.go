@@ -1,5 +1,5 @@
 // Package object simulates a correct register, set, counter, queue or lock. The generators of
-// artificial histories use it. It shares no code with the models that check these histories.
+// synthetic histories use it. It shares no code with the models that check these histories.
 package object
 
 import (
@@ -16,9 +16,8 @@ type State struct {
 	Owner    any // of a lock; nil if it is free
 }
 
-// Apply performs the operation f with the argument `in` on an object of the given model, and
-// returns its result. The argument of an operation on a lock is the owner. ok is false if the object
-// refuses the operation.
+// Apply performs operation f on an object of the given model and returns the result. For locks, the
+// operation's argument is the owner. ok is false if the object refuses the operation.
 func (s *State) Apply(model, f string, in any) (out any, ok bool) {
 	n, _ := in.(int64)
 	switch model {
