@@ -208,34 +208,3 @@ func Skip(step Step, why string) error {
 func (e *Env) deadline(ctx context.Context) (context.Context, context.CancelFunc) {
 	return e.Runtime.WithTimeout(ctx, e.Timeout)
 }
-
-// Offer describes one variant of a fault, and whether a cluster supports it.
-type Offer struct {
-	Fault string `json:"fault"`
-	Arg   string `json:"arg,omitempty"`
-	Doc   string `json:"doc"`
-	// Why explains why the fault is not supported. It is "" if the fault is supported.
-	Why string `json:"why,omitempty"`
-}
-
-// Offers returns all faults with all their arguments, and whether the cluster supports them. The
-// cluster need not be running.
-func Offers(faults []Fault, c cluster.Cluster) []Offer {
-	var offers []Offer
-	for _, f := range faults {
-		args := f.Args
-		if len(args) == 0 {
-			args = []Arg{{Doc: f.Doc}}
-		}
-		for _, a := range args {
-			o := Offer{Fault: f.Name, Arg: a.Name, Doc: a.Doc}
-			if f.Needs != nil {
-				if err := f.Needs(c, a.Name, nil); err != nil {
-					o.Why = err.Error()
-				}
-			}
-			offers = append(offers, o)
-		}
-	}
-	return offers
-}

@@ -398,17 +398,23 @@ func TestRelevance(t *testing.T) {
 // bare is a cluster without optional interfaces.
 type bare struct{ cluster.Cluster }
 
-func TestOffers(t *testing.T) {
-	ofSystem := func(f nemesis.Fault) bool { return f.Members } // the environment is not involved
-	faults := slices.DeleteFunc(all.All(), ofSystem)
-	for _, o := range nemesis.Offers(faults, bare{}) {
-		if possible := o.Fault == "pause" && o.Arg == cluster.Clients; (o.Why == "") != possible {
-			t.Errorf("a cluster without capabilities: %+v", o)
+func TestAvailable(t *testing.T) {
+	for _, f := range all.All() {
+		if f.Members { // depends on the system, not on the environment
+			continue
 		}
-	}
-	for _, o := range nemesis.Offers(faults, nemesistest.NewCluster(nil, 3, 1)) {
-		if o.Why != "" {
-			t.Errorf("a cluster with all capabilities: %+v", o)
+		args := f.Args
+		if len(args) == 0 {
+			args = []nemesis.Arg{{}}
+		}
+		for _, a := range args {
+			possible := f.Name == "pause" && a.Name == cluster.Clients
+			if err := nemesis.Available(f, bare{}, a.Name, nil); (err == nil) != possible {
+				t.Errorf("%s:%s in a cluster without capabilities: %v", f.Name, a.Name, err)
+			}
+			if err := nemesis.Available(f, nemesistest.NewCluster(nil, 3, 1), a.Name, nil); err != nil {
+				t.Errorf("a cluster with all capabilities: %v", err)
+			}
 		}
 	}
 }

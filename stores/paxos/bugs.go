@@ -35,7 +35,6 @@ type BugInfo struct {
 	Expects  []string // anomalies that the bug can cause; a test must find at least one of them
 	Nemesis  string   // the faults that are needed to find the bug, as in the flag --nemesis
 	Options  []string // other options that are needed, as key=value
-	SimOnly  bool     // can be found only in the simulator, where a whole machine can crash
 
 	bug Bug
 	kv  kv.Bug
@@ -86,9 +85,6 @@ func Catalogue() []BugInfo {
 			"A change that one acceptor has accepted may still take effect, if another proposer finds it."),
 	}
 	for i := range list {
-		if list[i].bug == BugAckBeforeSync {
-			list[i].SimOnly = true
-		}
 		if list[i].bug == BugFalseDefinite {
 			list[i].Expects = []string{"aborted-read", "nonlinearizable"}
 		}

@@ -46,7 +46,6 @@ type BugInfo struct {
 	Expects  []string // anomalies that the bug can cause; a test must find at least one of them
 	Nemesis  string   // the faults that are needed to find the bug, as in the flag --nemesis
 	Options  []string // other options that are needed, as key=value
-	SimOnly  bool     // can be found only in the simulator, where a whole machine can crash
 
 	bug Bug
 	kv  kv.Bug
@@ -126,7 +125,7 @@ func commitBugs() []BugInfo {
 			Workload: "register", Nemesis: "partition,kill", Expects: lost(),
 		},
 		{
-			Name: "ack-before-fsync", bug: BugAckBeforeSync, SimOnly: true,
+			Name: "ack-before-fsync", bug: BugAckBeforeSync,
 			Doc:      "Nodes acknowledge entries, and a leader counts its own copy, before they are on disk.",
 			Rule:     "Raft figure 2: persistent state is updated on stable storage before responding to RPCs.",
 			Workload: "register", Nemesis: "kill,disk:lose-unsynced", Expects: lost(),
