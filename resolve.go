@@ -314,7 +314,7 @@ func (j *job) checkCapabilities(c cluster.Cluster) error {
 func (j *job) checkCommands(f nemesis.Fault, arg string) error {
 	for _, a := range f.Args {
 		if (arg == "" || arg == a.Name) && j.system.Commands[a.Name] == nil {
-			return fmt.Errorf("nemesis: %s:%s is not possible, because %s has no such command", f.Name, a.Name, j.system.Name)
+			return fmt.Errorf("%s:%s is not possible, because %s has no such command", f.Name, a.Name, j.system.Name)
 		}
 	}
 	return nil
@@ -323,10 +323,10 @@ func (j *job) checkCommands(f nemesis.Fault, arg string) error {
 // checkMembers returns an error if the system cannot change its membership in this environment.
 func (j *job) checkMembers(c cluster.Cluster) error {
 	if j.system.Members == nil {
-		return fmt.Errorf("nemesis: the fault \"member\" is not possible, because %s cannot change its members while it runs", j.system.Name)
+		return fmt.Errorf("the fault \"member\" is not possible, because %s cannot change its members while it runs", j.system.Name)
 	}
 	if _, err := j.system.Members(c, nil, j.sysOpts); err != nil {
-		return fmt.Errorf("nemesis: the fault member is not possible here: %w", err)
+		return fmt.Errorf("the fault member is not possible here: %w", err)
 	}
 	return nil
 }

@@ -81,7 +81,7 @@ func (e *Env) settleClock(ctx context.Context, node string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("nemesis: faults change the clock of %s faster than the changes can be applied", node)
+	return fmt.Errorf("faults change the clock of %s faster than the changes can be applied", node)
 }
 
 func (e *Env) setClock(ctx context.Context, c cluster.Clocks, node string, s cluster.Skew, n int) error {

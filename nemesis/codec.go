@@ -57,10 +57,10 @@ func (p Plan) MarshalJSON() ([]byte, error) {
 func (p *Plan) UnmarshalJSON(b []byte) error {
 	var j planJSON
 	if err := strict(b, &j); err != nil {
-		return fmt.Errorf("nemesis: cannot read a schedule: %w", err)
+		return fmt.Errorf("cannot read a schedule: %w", err)
 	}
 	if j.Format != 1 {
-		return fmt.Errorf("nemesis: the schedule has format %d; this version of faultline reads only format 1", j.Format)
+		return fmt.Errorf("the schedule has format %d; this version of faultline reads only format 1", j.Format)
 	}
 	*p = Plan{j.Format, j.Seed, time.Duration(j.Time), j.Steps}
 	return nil

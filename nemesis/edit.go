@@ -111,15 +111,15 @@ func (p Plan) each(f func(*Step) bool) Plan {
 func (p Plan) Check(faults []Fault, nodes []string) error {
 	seen := map[string]bool{}
 	if len(p.Steps) > StepsMax {
-		return fmt.Errorf("nemesis: the schedule has %d steps; at most %d are allowed", len(p.Steps), StepsMax)
+		return fmt.Errorf("the schedule has %d steps; at most %d are allowed", len(p.Steps), StepsMax)
 	}
 	for i, s := range p.Steps {
 		if s.ID == "" || seen[s.ID] {
-			return fmt.Errorf("nemesis: step %d: the id %q is empty or repeated", i+1, s.ID)
+			return fmt.Errorf("step %d: the id %q is empty or repeated", i+1, s.ID)
 		}
 		seen[s.ID] = true
 		if _, err := s.Check(faults, nodes); err != nil {
-			return fmt.Errorf("nemesis: step %s: %w", s.ID, err)
+			return fmt.Errorf("step %s: %w", s.ID, err)
 		}
 	}
 	return nil
@@ -130,7 +130,7 @@ func (p Plan) Check(faults []Fault, nodes []string) error {
 func (p Plan) CheckLeader(system string) error {
 	for _, s := range p.Steps {
 		if len(s.Targets) == 0 && s.Spec().NeedsLeader() {
-			return fmt.Errorf("nemesis: %s is not possible: %s cannot name its leader; use another variant, such as \"one\"", s.Spec(), system)
+			return fmt.Errorf("%s is not possible: %s cannot name its leader; use another variant, such as \"one\"", s.Spec(), system)
 		}
 	}
 	return nil

@@ -113,7 +113,7 @@ func (e *Env) settleKill(ctx context.Context, node string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("nemesis: faults kill and start %s faster than the changes can be applied", node)
+	return fmt.Errorf("faults kill and start %s faster than the changes can be applied", node)
 }
 
 func (e *Env) live(ctx context.Context, k cluster.Killer, node string, dead bool) error {
@@ -166,7 +166,7 @@ func (e *Env) settlePause(ctx context.Context, node string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("nemesis: faults pause and resume %s faster than the changes can be applied", node)
+	return fmt.Errorf("faults pause and resume %s faster than the changes can be applied", node)
 }
 
 func (e *Env) freeze(ctx context.Context, p cluster.Pauser, node string, want bool) error {

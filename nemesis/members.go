@@ -76,7 +76,7 @@ func (e *Env) Rejoin(ctx context.Context, id string, nodes []string) (members []
 			for _, n := range nodes {
 				e.held.set(e.held.removed, n, id, true)
 			}
-			return nil, fmt.Errorf("nemesis: cannot add %v to the members again: %w", back, err)
+			return nil, fmt.Errorf("cannot add %v to the members again: %w", back, err)
 		}
 	}
 }

@@ -180,7 +180,7 @@ func Find(faults []Fault, name string) (Fault, error) {
 		names = append(names, f.Name)
 	}
 	slices.Sort(names)
-	return Fault{}, fmt.Errorf("nemesis: %w", options.Unknown("fault", name, append(names, "none")))
+	return Fault{}, options.Unknown("fault", name, append(names, "none"))
 }
 
 // Available returns an error if the cluster does not support the fault with this argument.
@@ -189,7 +189,7 @@ func Available(f Fault, c cluster.Cluster, arg string, o options.Values) error {
 		return nil
 	}
 	if err := f.Needs(c, arg, o); err != nil {
-		return fmt.Errorf("nemesis: %s is not possible here: %w", Spec{Fault: f.Name, Arg: arg}, err)
+		return fmt.Errorf("%s is not possible here: %w", Spec{Fault: f.Name, Arg: arg}, err)
 	}
 	return nil
 }
@@ -201,7 +201,7 @@ var errSkipped = errors.New("skipped")
 // Skip returns an error for a fault that cannot start now, for example because of an option of the
 // step. Run does not report it as a failure.
 func Skip(step Step, why string) error {
-	return fmt.Errorf("nemesis: %s: %w: %s", step.ID, errSkipped, why)
+	return fmt.Errorf("%s: %w: %s", step.ID, errSkipped, why)
 }
 
 // deadline returns a context that ends after e.Timeout.

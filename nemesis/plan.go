@@ -123,7 +123,7 @@ func NewPlan(r Request) (Plan, error) {
 		return p, nil
 	}
 	if r.Time <= 0 {
-		return p, fmt.Errorf("nemesis: a run of %v is too short for faults; use a longer --time", r.Time)
+		return p, fmt.Errorf("a run of %v is too short for faults; use a longer --time", r.Time)
 	}
 	counts := map[string]int{}
 	for i, s := range r.Specs {
@@ -143,7 +143,7 @@ func NewPlan(r Request) (Plan, error) {
 	}
 	slices.SortStableFunc(p.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	if len(p.Steps) > StepsMax {
-		return p, fmt.Errorf("nemesis: the schedule has %d faults in %v; at most %d are allowed: use a longer --interval", len(p.Steps), r.Time, StepsMax)
+		return p, fmt.Errorf("the schedule has %d faults in %v; at most %d are allowed: use a longer --interval", len(p.Steps), r.Time, StepsMax)
 	}
 	return p, nil
 }
@@ -216,7 +216,7 @@ func (r Request) steps(f Fault, s Spec, i int) ([]Step, error) {
 	var deck []string
 	if s.Arg == "" && f.Deck != nil {
 		if deck = f.deck(r.Nodes, r.Leader, s.Options); len(deck) == 0 {
-			return nil, fmt.Errorf("nemesis: %s is not possible with --nodes %d; use more nodes", f.Name, r.Nodes)
+			return nil, fmt.Errorf("%s is not possible with --nodes %d; use more nodes", f.Name, r.Nodes)
 		}
 		// Shuffle all variants but the first, which is the most likely to find bugs.
 		rng.Shuffle(len(deck)-1, func(a, b int) { deck[a+1], deck[b+1] = deck[b+1], deck[a+1] })

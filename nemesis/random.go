@@ -26,7 +26,7 @@ func RandomPlan(r Request) (Plan, error) {
 		return p, nil
 	}
 	if r.Time <= 0 {
-		return p, fmt.Errorf("nemesis: a run of %v is too short for faults; use a longer --time", r.Time)
+		return p, fmt.Errorf("a run of %v is too short for faults; use a longer --time", r.Time)
 	}
 	rng := rand.New(rand.NewPCG(r.Seed, randomStream))
 	starts := min(StepsMax, 1+rng.IntN(1+2*int(r.Time/time.Second)))

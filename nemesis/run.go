@@ -285,13 +285,13 @@ func (x *executor) cleanUp(ctx context.Context, s *Step, err error) {
 	s.Done.End, s.Done.Healed = x.env.Runtime.Now(), stuck == nil
 	x.event(s, outcome(stuck == nil, stuck), "heal", nil, stuck)
 	if stuck != nil {
-		x.fail(fmt.Errorf("nemesis: cannot revert %s after its start failed: %w", s.ID, stuck))
+		x.fail(fmt.Errorf("cannot revert %s after its start failed: %w", s.ID, stuck))
 	}
 	if errors.Is(err, errSkipped) && s.Done.Healed { // a skipped step has no effects to wait for
 		x.event(s, history.OK, "gone", map[string]any{"healed": true, "evidence": map[string]any{"skipped": err.Error()}}, nil)
 	}
 	if !errors.Is(err, errSkipped) && ctx.Err() == nil {
-		x.fail(fmt.Errorf("nemesis: cannot start %s: %w", s.ID, err))
+		x.fail(fmt.Errorf("cannot start %s: %w", s.ID, err))
 	}
 }
 
@@ -366,7 +366,7 @@ func (x *executor) heal(ctx context.Context, s *Step, active Active) {
 	err := x.retry(ctx, active.Heal)
 	if err != nil {
 		err = errors.Join(err, x.env.Release(ctx, s.ID))
-		x.fail(fmt.Errorf("nemesis: cannot revert %s: %w", s.ID, err))
+		x.fail(fmt.Errorf("cannot revert %s: %w", s.ID, err))
 		s.Done.Error = err.Error()
 	}
 	x.env.unclaim(s.ID)
@@ -412,7 +412,7 @@ func (x *executor) awaitGone(ctx context.Context, s *Step, active Active) {
 		}
 	}
 	if !s.Done.Healed {
-		x.fail(fmt.Errorf("nemesis: %s still has an effect %v after it was reverted: %s", s.ID, goneTimeout, words(s.Done.Gone, err)))
+		x.fail(fmt.Errorf("%s still has an effect %v after it was reverted: %s", s.ID, goneTimeout, words(s.Done.Gone, err)))
 	}
 	x.event(s, outcome(s.Done.Healed, err), "gone", map[string]any{"healed": s.Done.Healed, "evidence": s.Done.Gone}, err)
 }

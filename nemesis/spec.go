@@ -38,19 +38,19 @@ func (s Spec) NeedsLeader() bool {
 // partition.interval.
 func Parse(faults []Fault, text string, nodes []string, given map[string]string) ([]Spec, error) {
 	if strings.TrimSpace(text) == "" {
-		return nil, errors.New("nemesis: the list of faults is empty (is a shell variable unset?); use none for a run without faults")
+		return nil, errors.New("the list of faults is empty (is a shell variable unset?); use none for a run without faults")
 	}
 	var specs []Spec
 	for part := range strings.SplitSeq(text, ",") {
 		part = strings.TrimSpace(part)
 		if part == "" {
-			return nil, fmt.Errorf("nemesis: a fault is missing between the commas in %q", text)
+			return nil, fmt.Errorf("a fault is missing between the commas in %q", text)
 		}
 		if words := strings.Fields(part); len(words) > 1 {
-			return nil, fmt.Errorf("nemesis: separate faults with commas: %s", strings.Join(words, ","))
+			return nil, fmt.Errorf("separate faults with commas: %s", strings.Join(words, ","))
 		}
 		if part == "none" && strings.TrimSpace(text) != "none" {
-			return nil, fmt.Errorf("nemesis: the word none cannot be combined with other faults in %q", text)
+			return nil, fmt.Errorf("the word none cannot be combined with other faults in %q", text)
 		}
 		if part == "none" {
 			continue
@@ -60,7 +60,7 @@ func Parse(faults []Fault, text string, nodes []string, given map[string]string)
 			return nil, err
 		}
 		if slices.ContainsFunc(specs, func(o Spec) bool { return o.String() == s.String() }) {
-			return nil, fmt.Errorf("nemesis: %s is listed twice", s)
+			return nil, fmt.Errorf("%s is listed twice", s)
 		}
 		specs = append(specs, s)
 	}
@@ -74,7 +74,7 @@ func parse(faults []Fault, part string, nodes []string) (Spec, error) {
 		return Spec{}, err
 	}
 	if colon && arg == "" {
-		return Spec{}, fmt.Errorf("nemesis: the variant after the colon is missing in %q", part)
+		return Spec{}, fmt.Errorf("the variant after the colon is missing in %q", part)
 	}
 	return Spec{Fault: name, Arg: arg}, f.checkArg(arg, nodes)
 }
@@ -86,7 +86,7 @@ func (f Fault) checkArg(arg string, nodes []string) error {
 	case arg == "" && f.Deck == nil, word:
 	case arg == "":
 		if len(f.Deck(len(nodes), false)) == 0 {
-			return fmt.Errorf("nemesis: %s is not possible with --nodes %d; use more nodes", f.Name, len(nodes))
+			return fmt.Errorf("%s is not possible with --nodes %d; use more nodes", f.Name, len(nodes))
 		}
 		return nil
 	case f.Names || f.Groups:
@@ -94,13 +94,13 @@ func (f Fault) checkArg(arg string, nodes []string) error {
 			return err
 		}
 	default:
-		return fmt.Errorf("nemesis: %s has no variant %q; %s", f.Name, arg, f.variants(arg))
+		return fmt.Errorf("%s has no variant %q; %s", f.Name, arg, f.variants(arg))
 	}
 	if f.Check == nil {
 		return nil
 	}
 	if err := f.Check(arg, len(nodes)); err != nil {
-		return fmt.Errorf("nemesis: %s:%s: %w", f.Name, arg, err)
+		return fmt.Errorf("%s:%s: %w", f.Name, arg, err)
 	}
 	return nil
 }
@@ -109,18 +109,18 @@ func (f Fault) checkArg(arg string, nodes []string) error {
 func (f Fault) checkNames(arg string, nodes []string) error {
 	groups := Groups(arg)
 	if len(groups) > 1 && !f.Groups {
-		return fmt.Errorf("nemesis: %s does not accept groups like %q", f.Name, arg)
+		return fmt.Errorf("%s does not accept groups like %q", f.Name, arg)
 	}
 	if len(groups) == 1 && !f.Names {
-		return fmt.Errorf("nemesis: %s has no variant %q; %s", f.Name, arg, f.variants(arg))
+		return fmt.Errorf("%s has no variant %q; %s", f.Name, arg, f.variants(arg))
 	}
 	var seen []string
 	for _, name := range slices.Concat(groups...) {
 		if !slices.Contains(nodes, name) {
-			return fmt.Errorf("nemesis: %s:%s: unknown variant or node %q (nodes: %s); %s", f.Name, arg, name, strings.Join(nodes, ", "), f.variants(arg))
+			return fmt.Errorf("%s:%s: unknown variant or node %q (nodes: %s); %s", f.Name, arg, name, strings.Join(nodes, ", "), f.variants(arg))
 		}
 		if slices.Contains(seen, name) {
-			return fmt.Errorf("nemesis: %s:%s: %s is listed twice", f.Name, arg, name)
+			return fmt.Errorf("%s:%s: %s is listed twice", f.Name, arg, name)
 		}
 		seen = append(seen, name)
 	}
@@ -206,7 +206,7 @@ func resolve(faults []Fault, specs []Spec, nodes int, given map[string]string) e
 			return fmt.Errorf("option %s: %w", name, err)
 		}
 		if !slices.ContainsFunc(specs, func(s Spec) bool { return s.Fault == fault }) {
-			return fmt.Errorf("nemesis: the option %s has no effect without the fault %s; add this fault to --nemesis", name, fault)
+			return fmt.Errorf("the option %s has no effect without the fault %s; add this fault to --nemesis", name, fault)
 		}
 		if mine[fault] == nil {
 			mine[fault] = map[string]string{}
@@ -224,7 +224,7 @@ func resolve(faults []Fault, specs []Spec, nodes int, given map[string]string) e
 			err = f.refuses(s.Arg, nodes, specs[i].Options)
 		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("nemesis: %s: %w", s, err))
+			errs = append(errs, fmt.Errorf("%s: %w", s, err))
 		}
 	}
 	return errors.Join(errs...)

@@ -108,7 +108,7 @@ func TestCoverage(t *testing.T) {
 	masked := not("bit")
 	masked.evidence = map[string]any{"masked": "another fault"}
 	skipped := not("bit")
-	skipped.skipped = "nemesis: partition-1: skipped: cannot find the leader"
+	skipped.skipped = "partition-1: skipped: cannot find the leader"
 	unmeasured := not("bit")
 	unmeasured.err = "timed out"
 	kill := fault{name: "kill", targets: one, from: 600 * ms, to: 700 * ms}

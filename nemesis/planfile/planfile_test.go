@@ -90,7 +90,7 @@ func TestErrors(t *testing.T) {
 		{"p.yaml", "steps: []\n---\nsteps: []\n", "found a second YAML document"},
 		{"p.yaml", "steps:\n- at: 1s\n", "p.yaml:2:3: the field \"fault\" is missing"},
 		{"p.yaml", "steps:\n- fault: kill\n", "p.yaml:2:3: the field \"for\" is missing; expected a duration like 2s"},
-		{"p.yaml", "steps:\n- fault: kil\n  for: 1s\n", `p.yaml:2:10: nemesis: unknown fault "kil"`},
+		{"p.yaml", "steps:\n- fault: kil\n  for: 1s\n", `p.yaml:2:10: unknown fault "kil"`},
 		{"p.yaml", "steps:\n- fault: kill\n  for: 1s\n  for: 2s\n", "p.yaml:4:3: the field \"for\" is repeated"},
 		{"p.yaml", "steps:\n- fault: kill:one\n  for: 1s\n  arg: one\n", "p.yaml:4:8: the fault \"kill:one\" already names its variant; omit the field \"arg\""},
 		{"p.yaml", "steps:\n- {fault: kill, for: 1s, opts: {keep: x}}\n", "p.yaml:2:32: option keep=x: expected one of"},

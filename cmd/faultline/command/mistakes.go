@@ -103,7 +103,7 @@ func wrongArguments(cmd *cobra.Command, args []string) error {
 
 // withoutPackage removes the package name from the beginning of an error, for example "suites: ".
 func withoutPackage(text string) string {
-	for _, name := range []string{"faultline", "nemesis", "reports", "runs", "serve", "suites"} {
+	for _, name := range []string{"faultline", "reports", "runs", "serve", "suites"} {
 		if rest, ok := strings.CutPrefix(text, name+": "); ok {
 			return rest
 		}
