@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -39,10 +38,6 @@ func shape() map[string][]string {
 	}
 }
 
-// counterTimeout limits the check of counters if the seed has chosen this workload. After many
-// additions with unknown outcome, the check could take longer than hundreds of other seeds.
-const counterTimeout = 250 * time.Millisecond
-
 // drawShape chooses the size and the workload of a simulated test.
 func (j *job) drawShape() error {
 	t := &j.test
@@ -60,32 +55,43 @@ func (j *job) drawShape() error {
 		t.Nodes = max(t.Nodes, 3) // most faults need several nodes
 	}
 	if t.Workload == "" && t.Options["model"] != modelOutside {
-		t.Workload = j.drawWorkload()
-	}
-	if t.Workload == "counter" && j.given.Workload == "" && j.given.CheckTimeout == 0 {
-		t.CheckTimeout = counterTimeout
+		w := j.drawWorkload()
+		t.Workload, t.CheckTimeout = w.Name, cmp.Or(j.given.CheckTimeout, w.SweepTimeout, t.CheckTimeout)
 	}
 	return nil
 }
 
-// drawWorkload returns a workload that the system supports, or "" for the default. It prefers the
-// default, which finds most bugs. It never returns cache-aside, which has anomalies with every store.
-func (j *job) drawWorkload() string {
-	i := slices.IndexFunc(j.lab.Systems, func(s clients.System) bool { return s.Name == cmp.Or(j.test.System, "raft") })
+// drawWorkload returns a random workload that the system supports. For a third of the seeds it
+// returns the zero value, which selects the default workload, since that finds most bugs. It skips
+// workloads whose default options cause anomalies even in a correct store.
+func (j *job) drawWorkload() workloads.Workload {
+	i := slices.IndexFunc(j.lab.Systems, func(s clients.System) bool { return s.Name == cmp.Or(j.test.System, defaultSystem) })
 	rng := options.Source(j.test.Seed, "workload")
 	if i < 0 || rng.IntN(3) == 0 {
-		return ""
+		return workloads.Workload{}
 	}
-	// The list is fixed, so that a new workload for another system does not change the runs of all seeds.
-	names := []string{"register", "lock", "cache", "cache-aside", "set", "counter", "queue", "log", "append", "rmw", "bank", "long-fork", "write-skew"}
-	for _, n := range rng.Perm(len(names)) {
-		w, err := find("workload", names[n], j.lab.Workloads, func(w workloads.Workload) string { return w.Name })
-		if err == nil && w.Name != "cache-aside" && (&Cell{}).prepare(j.lab.Systems[i], w) == nil {
-			return w.Name
+	all := j.lab.simulatedWorkloads()
+	for _, n := range rng.Perm(len(all)) {
+		if w := all[n]; supports(j.lab.Systems[i], w) && expected(w.Options, subset(w.Options, nil)) == "valid" {
+			return w
 		}
 	}
-	return ""
+	return workloads.Workload{}
 }
+
+// simulatedWorkloads returns the workloads that at least one simulated system supports. Seeds choose
+// only among these, so adding a workload for other systems does not change any simulated run.
+func (l Lab) simulatedWorkloads() []workloads.Workload {
+	systems := slices.DeleteFunc(slices.Clone(l.Systems), func(s clients.System) bool {
+		return !slices.ContainsFunc(l.Environments, func(e clients.Environment) bool { return e.Simulated && e.Runs(s) == nil })
+	})
+	return slices.DeleteFunc(slices.Clone(l.Workloads), func(w workloads.Workload) bool {
+		return !slices.ContainsFunc(systems, func(s clients.System) bool { return supports(s, w) })
+	})
+}
+
+// supports reports whether a system can run a workload with the default options.
+func supports(s clients.System, w workloads.Workload) bool { return new(Cell).prepare(s, w) == nil }
 
 // drawOptions chooses the faults and the options of a simulated test.
 func (j *job) drawOptions() error {
@@ -95,7 +101,7 @@ func (j *job) drawOptions() error {
 	}
 	all := slices.DeleteFunc(slices.Concat(j.system.Options, j.workload.Options, runOptions(), j.on.Params), func(o options.Option) bool {
 		_, given := t.Options[o.Name]
-		return given || !o.Affects(t.Workload) || o.System != "" && o.System != t.System
+		return given || !j.workload.AffectedBy(o) || o.System != "" && o.System != t.System
 	})
 	chosen := options.Vary(t.Seed, all)
 	// Many bugs need several features at once, such as snapshots, sessions and late messages. So most
@@ -188,14 +194,14 @@ func (j *job) insideModel(fault, reads string) bool {
 	case "clock:jump", "clock:strobe":
 		return !j.needsClocks(reads)
 	case "pause:clients":
-		return j.test.Workload == "lock"
+		return j.workload.PauseClients
 	}
 	return true
 }
 
 // needsClocks reports whether the store relies on clocks that run at similar speeds.
 func (j *job) needsClocks(reads string) bool {
-	return reads == "lease" || j.test.Workload == "lock" || j.test.Workload == "cache"
+	return reads == "lease" || len(j.workload.ClockAnomalies) > 0
 }
 
 // keepToModel makes all bit flips in a simulated run affect the same minority, unless the user has set

@@ -23,6 +23,9 @@ type Cell struct {
 	// Expect is what a run without faults may find: the name of an anomaly, "any" for all
 	// anomalies, or "valid" if it must not find any.
 	Expect string `json:"expect,omitempty"`
+	// Conformance contains the overrides for the conformance suite that the workload and the system
+	// declare.
+	Conformance map[string]string `json:"-"`
 }
 
 // Matrix returns all combinations, including impossible combinations.
@@ -43,7 +46,7 @@ func (l Lab) Matrix() []Cell {
 func modes(s clients.System, w workloads.Workload) []map[string]string {
 	all := []map[string]string{{}}
 	for _, o := range slices.Concat(s.Options, w.Options) {
-		if !o.Mode || !o.Affects(w.Name) {
+		if !o.Mode || !w.AffectedBy(o) {
 			continue
 		}
 		var more []map[string]string
@@ -67,7 +70,10 @@ func newCell(s clients.System, w workloads.Workload, mode map[string]string) Cel
 		c.Doc, c.Expect, c.Nodes = "refused: "+err.Error(), "", 0
 		return c
 	}
-	c.Doc, c.Runs = "runs", true
+	c.Doc, c.Runs, c.Conformance = "runs", true, maps.Collect(maps.All(w.Conformance))
+	if s.Conformance != nil {
+		maps.Copy(c.Conformance, s.Conformance(w.Name))
+	}
 	switch c.Expect {
 	case "any":
 		c.Doc = "runs; these options allow stale reads"

@@ -32,32 +32,25 @@ type outsider struct {
 	// lease is an option for systems whose reads can rely on a lease. The fault affects these
 	// systems only with this option.
 	lease string
-	// causes contains the anomalies that the fault can cause, by workload.
-	causes map[string][]string
+	// causes contains the anomalies that the fault can cause in the test's workload.
+	causes []string
 	// leased contains the anomalies that the fault can cause in any workload if reads rely on a
 	// lease.
 	leased []string
 }
 
 // outsiders returns all faults that stores need not tolerate. docs/failure-model.md describes them.
-func outsiders() []outsider {
-	clocks := map[string][]string{
-		"lock":  {"double-hold", "lost-update-under-lock"},
-		"cache": {"expired-read", "early-eviction"},
-	}
+func (j *job) outsiders() []outsider {
+	clocks := j.workload.ClockAnomalies
 	stale := []string{"stale-read", "nonlinearizable", "resurrected"} // resurrected occurs only in caches
 	// With these options, the leader's clock is wrong for 8 s. During this time the leader
 	// considers its lease valid, even while it is isolated.
 	slow := []string{"clock.on=leader", "clock.way=back", "clock.for=8s"}
-	disks := map[string][]string{}
-	for _, w := range []string{"register", "lock", "cache", "set", "counter", "queue"} {
-		disks[w] = []string{"liveness"}
-	}
 	return []outsider{
 		{faults: "clock:jump,partition:leader", opts: slow, lease: "reads=lease", causes: clocks, leased: stale},
 		{faults: "clock:strobe,partition:leader", opts: slow, lease: "reads=lease", causes: clocks, leased: stale},
 		{faults: "clock:drift,partition:leader", opts: append(slow, "clock.rate=5"), lease: "reads=lease", causes: clocks, leased: stale},
-		{faults: "disk:bitflip,kill:all", opts: []string{"disk.on=majority"}, causes: disks},
+		{faults: "disk:bitflip,kill:all", opts: []string{"disk.on=majority"}, causes: []string{"liveness"}},
 	}
 }
 
@@ -71,17 +64,17 @@ func (j *job) goOutside() error {
 	if !j.on.Simulated {
 		return exit.Usagef("--opt model=%s needs --on sim", modelOutside)
 	}
-	all := outsiders()
+	all := j.outsiders()
 	drawn := pick(t.Seed, "outside", all...)
 	if j.given.Nemesis != "" || t.Plan != "" {
 		// The user has chosen the faults. So accept the anomalies that any fault outside the model
 		// can cause.
 		for _, o := range all {
-			j.explained = append(j.explained, slices.Concat(o.causes[t.Workload], o.leased)...)
+			j.explained = append(j.explained, slices.Concat(o.causes, o.leased)...)
 		}
 		return nil
 	}
-	j.explained = slices.Clone(drawn.causes[t.Workload])
+	j.explained = slices.Clone(drawn.causes)
 	t.Nemesis = drawn.faults
 	opts := drawn.opts
 	lease := func(o options.Option) bool { return o.Name == "reads" && slices.Contains(o.Values, "lease") }

@@ -55,6 +55,8 @@ type Test struct { //nolint:recvcheck // Fields sets the fields
 // NoLimit is the value of Rate for as many operations as possible.
 const NoLimit = -1
 
+const defaultSystem = "raft"
+
 // String describes the test in one line.
 func (t Test) String() string {
 	system := []string{t.System}
@@ -185,7 +187,7 @@ func (f Field) Type() string { return f.kind }
 // Fields returns all fields of t except Options.
 func (t *Test) Fields() []Field {
 	return []Field{
-		text("system", &t.System, "raft", "system to test: a name from 'faultline list systems', or the path of your system file, like ./mystore.yaml"),
+		text("system", &t.System, defaultSystem, "system to test: a name from 'faultline list systems', or the path of your system file, like ./mystore.yaml"),
 		text("workload", &t.Workload, "register", "workload; see 'faultline list workloads'"),
 		text("on", &t.On, "", "environment: sim, local, docker, kubernetes, or existing for nodes that are already running (default: local for bundled systems, else docker)"),
 		text("bug", &t.Bug, "", "plant a bug in a bundled store; see 'faultline list bugs'"),

@@ -126,6 +126,9 @@ type System struct {
 	// Leader returns the name of the current leader, according to the nodes. It asks all nodes
 	// concurrently (AtOnce) and with a timeout, since some may not answer.
 	Leader func(context.Context, cluster.Cluster, cluster.Runtime, options.Values) (string, error)
+	// Conformance returns overrides for the settings of the conformance suite, or nil. The keys are
+	// fields of a suite file, such as "rate" or "opts.timeout".
+	Conformance func(workload string) map[string]string
 }
 
 // Sequence returns how the versions in the system's replies are ordered.
@@ -154,7 +157,7 @@ func Reads(doc string, stale []string, values ...string) options.Option {
 	current := slices.DeleteFunc(slices.Clone(values), func(v string) bool { return finds[v] != "" })
 	return options.Option{
 		Name: "reads", Doc: doc, Kind: options.String, Default: values[0], Values: values,
-		Mode: true, Except: []string{"lock", "queue", "cache-aside"}, Finds: finds, Vary: current,
+		Mode: true, Finds: finds, Vary: current,
 	}
 }
 

@@ -6,6 +6,8 @@ package workloads
 import (
 	"context"
 	"iter"
+	"slices"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/versions"
@@ -45,6 +47,27 @@ type Workload struct {
 	// Measure returns checkers that do not influence the verdict. For example, they find out which
 	// weaker consistency models the history satisfies. Measure may be nil.
 	Measure func(checker.Budget) []checker.Checker
+
+	// The remaining fields are optional. They guide tests whose settings faultline chooses itself:
+	// simulated runs and the conformance suite.
+
+	// Ignores lists system options that have no effect on this workload, such as "reads".
+	Ignores []string
+	// ClockAnomalies lists the anomalies that even a correct store can have if its clocks jump.
+	ClockAnomalies []string
+	// PauseClients is true if simulated runs should also use the fault pause:clients.
+	PauseClients bool
+	// SweepTimeout replaces the default timeout of checkers when a seed selects this workload. Set it
+	// if one slow check could take longer than hundreds of other seeds.
+	SweepTimeout time.Duration
+	// Conformance overrides settings of the conformance suite. The keys are fields of a suite file,
+	// such as "rate" or "opts.ttl".
+	Conformance map[string]string
+}
+
+// AffectedBy reports whether an option has an effect on this workload.
+func (w Workload) AffectedBy(o options.Option) bool {
+	return o.Affects(w.Name) && !slices.Contains(w.Ignores, o.Name)
 }
 
 // Varied is a client whose operations are defined at run time, for example in the user's system

@@ -57,7 +57,18 @@ func System() clients.System {
 		Methods:   func() any { return &Client{} },
 		Commands:  map[string][]string{"flush": nodetool("flush"), "compact": nodetool("compact"), "repair": nodetool("repair", "--full")},
 		Decisions: decisions,
+
+		Conformance: conformance,
 	}
+}
+
+// conformance reduces the load of workloads that use lightweight transactions. With more clients per
+// key, these transactions interrupt each other until they time out.
+func conformance(workload string) map[string]string {
+	if workload != "lock" && workload != "register" {
+		return nil
+	}
+	return map[string]string{"concurrency": "3", "keys": "2", "rate": "10", "time": "15s", "opts.timeout": "5s"}
 }
 
 func clientOptions() []options.Option {

@@ -50,7 +50,7 @@ const (
 func System() clients.System {
 	reads := clients.Reads("who answers reads of the key-value store: any replica (the default of NATS), which may be stale, or the leader",
 		[]string{readAny}, readAny, readLeader)
-	reads.Except = append(reads.Except, "log")
+	reads.Except = []string{"log"}
 	return clients.System{
 		Name: "nats",
 		Doc:  "NATS JetStream 2.10 and newer, built from its Go module",

@@ -50,6 +50,7 @@ func Workload() workloads.Workload {
 		Check: func(p checker.Promise, b checker.Budget) []checker.Checker {
 			return []checker.Checker{caches.New(caches.Options{Earliest: p.NotEarly, Latest: p.NotLate, Tolerance: p.Tolerance, Budget: b}), diverged.New()}
 		},
+		ClockAnomalies: []string{"expired-read", "early-eviction"},
 	}
 }
 

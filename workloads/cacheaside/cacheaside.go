@@ -65,6 +65,7 @@ func Workload() workloads.Workload {
 		Check: func(checker.Promise, checker.Budget) []checker.Checker {
 			return []checker.Checker{cachedstores.New(cachedstores.Options{})}
 		},
+		Ignores: []string{"reads"},
 	}
 }
 

@@ -4,6 +4,7 @@ package counter
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/counters"
@@ -40,6 +41,7 @@ func Workload() workloads.Workload {
 			}
 			return []checker.Checker{linear.New(linear.Options{Name: "counter-bounds", Model: model.Counter(), Timeout: b.Time, Memory: b.Memory}), diverged.New()}
 		},
+		SweepTimeout: 250 * time.Millisecond, // many additions with unknown outcome make the check slow
 	}
 }
 

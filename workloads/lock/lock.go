@@ -94,6 +94,11 @@ func Workload() workloads.Workload {
 		Check: func(p checker.Promise, _ checker.Budget) []checker.Checker {
 			return []checker.Checker{locks.New(lockOptions(p))}
 		},
+		Ignores:        []string{"reads"},
+		ClockAnomalies: []string{"double-hold", "lost-update-under-lock"},
+		PauseClients:   true,
+		// With long leases, clients release every lock before it expires, even on a busy machine.
+		Conformance: map[string]string{"opts.ttl": "5s", "opts.hold": "300ms"},
 	}
 }
 

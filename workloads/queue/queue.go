@@ -35,6 +35,7 @@ func Workload() workloads.Workload {
 		Check: func(_ checker.Promise, b checker.Budget) []checker.Checker {
 			return []checker.Checker{linear.New(linear.Options{Name: "queue-total", Model: model.Queue(), Timeout: b.Time, Memory: b.Memory})}
 		},
+		Ignores: []string{"reads"},
 	}
 }
 

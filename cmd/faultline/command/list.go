@@ -4,12 +4,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
@@ -42,7 +44,7 @@ func newListCmd(env *Env) *cobra.Command {
 	add("systems", "systems that can be tested", func() error { return printEntries(env.Stdout, asJSON, env.systemEntries()) })
 	add("workloads", "workloads, which determine the operations of a test", func() error { return printEntries(env.Stdout, asJSON, env.workloadEntries()) })
 	add("nemeses", "faults that can be injected", func() error { return printEntries(env.Stdout, asJSON, env.faultEntries()) })
-	add("checkers", "checkers that analyze a run", func() error { return printEntries(env.Stdout, asJSON, checkerEntries()) })
+	add("checkers", "checkers that analyze a run", func() error { return printEntries(env.Stdout, asJSON, env.checkerEntries()) })
 	add("models", "consistency models for `faultline check --model`", func() error { return printEntries(env.Stdout, asJSON, modelEntries()) })
 	add("bugs", "bugs that can be planted in the bundled stores", func() error { return env.printBugs(asJSON) })
 	var asSuite string
@@ -66,15 +68,32 @@ func (env *Env) systemEntries() []entry {
 	return es
 }
 
-// checkerEntries returns the checkers for the list. A test verifies that it is complete.
-func checkerEntries() []entry {
-	return []entry{
+// checkerEntries returns the general checkers, followed by those of specific workloads.
+func (env *Env) checkerEntries() []entry {
+	es := []entry{
 		{Name: "linear", Doc: "linearizability of every key, with a witness for each violation"},
 		{Name: "ladder", Doc: "which consistency models hold, from linearizable to eventual, and how stale reads were"},
 		{Name: "stats", Doc: "number and latency of operations, by kind and node"},
 		{Name: "power", Doc: "test coverage: whether operations succeeded, faults took effect and written values were read"},
 		{Name: "logs", Doc: "panics, fatal errors, data races and corruption in the nodes' logs"},
+		{Name: "observed", Doc: "anomalies that faultline saw directly in the nodes during the run"},
+		{Name: "recovery", Doc: "whether all nodes recover after the last fault was reverted"},
+		{Name: "diverged", Doc: "whether all nodes return the same data after the last write"},
+		{Name: "versions", Doc: "whether the version numbers in replies agree with the order of changes"},
 	}
+	users := map[string][]string{}
+	for _, w := range env.Workloads {
+		for _, c := range w.Check(checker.Promise{}, checker.Budget{}) {
+			users[c.Name()] = append(users[c.Name()], w.Name)
+		}
+	}
+	for _, e := range es {
+		delete(users, e.Name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(users)) {
+		es = append(es, entry{Name: name, Doc: "checks runs with --workload " + strings.Join(users[name], "|")})
+	}
+	return es
 }
 
 func modelEntries() []entry {
