@@ -2,10 +2,8 @@ package command
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -15,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/auto"
 	"github.com/faultline-dev/faultline/checker/linear"
@@ -23,7 +20,9 @@ import (
 	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/porcupine"
 	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/recorded"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -36,9 +35,7 @@ type checkFlags struct {
 
 	spec  model.Spec // empty if the model is chosen automatically
 	bytes int64
-	// lab contains the workloads. alone is true if only a run's operations are checked, not its
-	// faults and logs.
-	lab   faultline.Lab
+	// alone is true if only a run's operations are checked, not its faults and logs.
 	alone bool
 	// watchdog limits the whole command. parallel is the number of histories checked at the same time.
 	watchdog *watchdog
@@ -69,7 +66,7 @@ verdict, 254 bad input.`,
   faultline check --edn history.edn runs/latest`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.parse(cmd, env); err != nil {
+			if err := f.parse(cmd); err != nil {
 				return err
 			}
 			if f.ladder && f.initial != "" {
@@ -88,11 +85,7 @@ verdict, 254 bad input.`,
 
 // add adds the flags that are common to check and its variants.
 func (f *checkFlags) add(c *cobra.Command) {
-	var names []string
-	for _, s := range model.All() {
-		names = append(names, s.Name)
-	}
-	c.Flags().StringVar(&f.model, "model", "auto", "consistency model of the data: auto|"+strings.Join(names, "|")+"|"+auto.Transactions)
+	c.Flags().StringVar(&f.model, "model", "auto", "consistency model of the data: auto|"+strings.Join(modelNames(), "|")+"|"+auto.Transactions)
 	c.Flags().StringVar(&f.level, "level", txn.Serializable, "isolation level that transactions must satisfy: "+strings.Join(txn.Levels(), "|"))
 	c.Flags().StringVar(&f.engine, "engine", linear.Auto, "algorithm: auto|fast|search|porcupine; auto uses the fastest exact one for each key")
 	c.Flags().StringVar(&f.format, "format", "auto", "auto|"+strings.Join(history.Formats(), "|"))
@@ -100,8 +93,7 @@ func (f *checkFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.memory, "memory", "2GiB", "memory limit of the check, in addition to the loaded history")
 }
 
-func (f *checkFlags) parse(cmd *cobra.Command, env *Env) error {
-	f.lab = env.Lab
+func (f *checkFlags) parse(cmd *cobra.Command) error {
 	f.alone = f.model != "auto" || f.engine != linear.Auto || f.format != "auto" || f.initial != "" || cmd.Flags().Changed("level")
 	var err error
 	if f.bytes, err = options.ParseSize(f.memory); err != nil {
@@ -136,16 +128,6 @@ func (f *checkFlags) parse(cmd *cobra.Command, env *Env) error {
 	return nil
 }
 
-// checked is one history with the result of checking it.
-type checked struct {
-	name, model string
-	h           *history.History
-	result      checker.Result
-	ladder      *checker.Result
-	err         error
-	run         *rundir.Results // set if a complete run was checked
-}
-
 func (f *checkFlags) limits() rundir.CheckBudget {
 	return rundir.CheckBudget{Timeout: f.timeout, Memory: f.bytes}
 }
@@ -156,89 +138,21 @@ func (f *checkFlags) watch(env *Env, paths []string) (stop func()) {
 	return stop
 }
 
-// runCheckers is an upper limit for the number of checkers of a run.
-const runCheckers = 16
-
-// announce tells the watchdog that a number of checks begin, each with the user's limits.
-func (f *checkFlags) announce(checks int) {
-	f.watchdog.allow(checks, max(1, f.parallel), f.limits())
-}
-
-// open opens a run or a history, and starts the time limit for reading it.
-func (f *checkFlags) open(path string) (*rundir.Folder, error) {
-	folder, err := rundir.Open(path)
-	if err == nil && f.timeout > 0 {
-		folder.Deadline = time.Now().Add(f.timeout)
-	}
-	return folder, err
-}
-
-// one checks the run or the history at path.
-func (f *checkFlags) one(ctx context.Context, path string) (j checked) {
-	folder, err := f.open(path)
-	if err != nil {
-		return checked{err: err}
-	}
-	o := auto.Options{Level: f.level, Initial: f.initial, Options: linear.Options{
-		Model: f.spec, Engine: f.engine, Timeout: f.timeout, Memory: f.bytes,
-		Workers: max(1, runtime.GOMAXPROCS(0)/max(1, f.parallel)), Porcupine: new(children).run,
-	}}
-	var known *checker.Result
-	if folder.Path != "" && !f.alone {
-		j = f.wholeRun(ctx, folder)
-	} else {
-		j, known = f.operations(ctx, folder, o), &j.result
-	}
-	if j.name = path; j.err == nil && f.ladder {
-		f.announce(1)
-		j.ladder = auto.Weaker(ctx, j.h, j.model, known, o)
-	}
-	return j
-}
-
-// wholeRun checks a run with its faults and logs.
-func (f *checkFlags) wholeRun(ctx context.Context, folder *rundir.Folder) (j checked) {
-	f.announce(runCheckers)
-	began := time.Now()
-	res, h, err := f.lab.Check(ctx, folder, f.limits())
-	if err != nil {
-		j.err = err
-		return j
-	}
-	j.h, j.run = h, &res
-	j.result = checker.Result{Verdict: res.Verdict, Reason: res.Why(), Ops: res.Ops.Total, Duration: time.Since(began)}
-	if res.Verdict != checker.Unknown {
-		j.result.Reason = ""
-	}
-	for _, a := range res.Anomalies {
-		j.result.Anomalies = append(j.result.Anomalies, a.Anomaly)
-	}
-	if len(res.Checks) > 0 {
-		j.result.Engine = res.Checks[0].Engine
-	}
-	j.model = res.Workload
-	return j
-}
-
-// operations checks only the operations in a file or in a run's folder.
-func (f *checkFlags) operations(ctx context.Context, folder *rundir.Folder, o auto.Options) (j checked) {
-	file, err := folder.OpenHistory()
-	if err != nil {
-		return checked{err: err}
-	}
-	defer file.Close()
-	if j.h, o.Format, j.err = history.Decode(file, folder.HistoryPath(), f.format); j.err != nil {
-		return j
+// options converts the flags to options of recorded.Check.
+func (f *checkFlags) options() recorded.Options {
+	parallel := max(1, f.parallel)
+	o := recorded.Options{
+		Options: auto.Options{Level: f.level, Initial: f.initial, Format: f.format, Options: linear.Options{
+			Model: f.spec, Engine: f.engine, Timeout: f.timeout, Memory: f.bytes,
+			Workers: max(1, runtime.GOMAXPROCS(0)/parallel), Porcupine: new(porcupine.Children).Run,
+		}},
+		OperationsOnly: f.alone, Weaker: f.ladder,
+		Starting: func(checkers int) { f.watchdog.allow(checkers, parallel, f.limits()) },
 	}
 	if f.parallel == 1 {
-		holdHeap(f.bytes)
+		o.Loaded = func() { holdHeap(f.bytes) }
 	}
-	f.announce(1)
-	o.NeedsEnd = folder.Path != "" && filepath.Base(folder.HistoryPath()) == rundir.HistoryFile
-	if j.result, j.model, err = auto.Check(ctx, j.h, o); err != nil {
-		j.err = fmt.Errorf("%s: %w", folder.HistoryPath(), err)
-	}
-	return j
+	return o
 }
 
 // check checks all histories and prints the results in the order of the arguments. It checks
@@ -264,11 +178,11 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 	}
 	var failed error
 	forEach(paths, f.parallel, func(p string) outcome {
-		j := f.one(ctx, p)
-		if j.err == nil && f.edn != "" {
-			j.err = writeFile(f.edn, func(w io.Writer) error { return history.WriteEDN(w, j.h) })
+		j, err := recorded.Check(ctx, env.Lab, p, f.options())
+		if err == nil && f.edn != "" {
+			err = writeFile(f.edn, func(w io.Writer) error { return history.WriteEDN(w, j.History) })
 		}
-		return f.render(&j)
+		return f.render(&j, err)
 	}, func(o outcome) {
 		if o.err != nil {
 			env.complain(o.err)

@@ -12,46 +12,31 @@ import (
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/checker/txn"
+	"github.com/faultline-dev/faultline/recorded"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-func (f *checkFlags) render(j *checked) outcome {
-	if errors.Is(j.err, rundir.ErrDeadline) {
+func (f *checkFlags) render(j *recorded.Checked, err error) outcome {
+	if errors.Is(err, rundir.ErrDeadline) {
 		r := checker.Result{Verdict: checker.Unknown, Reason: rundir.ErrDeadline.Error() + "; use a longer --timeout", Duration: f.timeout}
-		j = &checked{name: j.name, result: r, run: &rundir.Results{Verdict: r.Verdict, Reason: r.Reason}}
-		j.model = "-"
+		j = &recorded.Checked{Path: j.Path, Model: "-", Result: r, Run: &rundir.Results{Verdict: r.Verdict, Reason: r.Reason}}
+		err = nil
 	}
-	if j.err != nil {
-		return outcome{err: j.err}
+	if err != nil {
+		return outcome{err: err}
 	}
 	var b bytes.Buffer
-	var err error
 	if f.json {
 		err = writeResultsJSON(&b, j)
 	} else {
 		writeLine(&b, j)
 	}
-	return outcome{verdict: j.result.Verdict, text: b.Bytes(), err: err}
+	return outcome{verdict: j.Result.Verdict, text: b.Bytes(), err: err}
 }
 
-// results returns the result in the form of results.json.
-func (j *checked) results() (rundir.Results, error) {
-	if j.run != nil {
-		j.run.Run = j.name
-		return *j.run, nil
-	}
-	r := rundir.Results{Run: j.name, Ops: rundir.CountOps(j.h), Faults: rundir.FaultsOf(j.h), Nodes: len(j.h.Nodes())}
-	r.Availability = rundir.Measure(j.h, r.Faults)
-	r.Reason = j.result.Reason
-	if err := r.Add(j.result); err != nil || j.ladder == nil || j.ladder.Checker == j.result.Checker {
-		return r, err
-	}
-	return r, r.Add(*j.ladder)
-}
-
-func writeResultsJSON(w io.Writer, j *checked) error {
-	r, err := j.results()
+func writeResultsJSON(w io.Writer, j *recorded.Checked) error {
+	r, err := j.Results()
 	if err != nil {
 		return err
 	}
@@ -82,13 +67,13 @@ func say(w io.Writer, format string, args ...any) {
 // anomaly.
 const maxEdges = 20
 
-func writeLine(w io.Writer, j *checked) {
-	r := j.result
+func writeLine(w io.Writer, j *recorded.Checked) {
+	r := j.Result
 	engine := r.Engine
 	if engine == "" {
 		engine = "-"
 	}
-	say(w, "%s\t%v\t%s\t%s\t%d\t%.3f\n", j.name, r.Verdict, j.model, engine, r.Ops, float64(r.Duration.Microseconds())/1000)
+	say(w, "%s\t%v\t%s\t%s\t%d\t%.3f\n", j.Path, r.Verdict, j.Model, engine, r.Ops, float64(r.Duration.Microseconds())/1000)
 	if r.Reason != "" {
 		say(w, "  unknown: %s\n", r.Reason)
 	}
@@ -101,7 +86,7 @@ func writeLine(w io.Writer, j *checked) {
 			say(w, "    and %d more dependencies; --json prints all\n", n)
 		}
 	}
-	writeLadder(w, j.ladder)
+	writeLadder(w, j.Weaker)
 	if d, ok := r.Detail.(*linear.Detail); ok {
 		for why, n := range d.Why {
 			if r.Engine != linear.Fast && r.Verdict != checker.Valid {

@@ -1,0 +1,135 @@
+// Package recorded checks run folders and history files, and collects their results for a
+// comparison. It implements `faultline check` and `faultline compare`.
+package recorded
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/auto"
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// Options configure Check. All fields are optional.
+type Options struct {
+	// Options contains the limits, and the settings for checking operations without a workload.
+	// Timeout applies to reading the history, and again to each checker. An empty Format is detected.
+	auto.Options
+
+	// OperationsOnly treats a run like a plain history file: its workload, faults and logs are ignored.
+	OperationsOnly bool
+	// Weaker requests Checked.Weaker.
+	Weaker bool
+	// Loaded is called after a plain history file was read into memory.
+	Loaded func()
+	// Starting is called before each stage, with the maximum number of checkers in that stage.
+	Starting func(checkers int)
+}
+
+// Checked is a history with the result of checking it.
+type Checked struct {
+	Path    string
+	Model   string // name of the model or, for a run, of the workload
+	History *history.History
+	Result  checker.Result
+	// Weaker tells which weaker consistency models or isolation levels hold. It may be nil.
+	Weaker *checker.Result
+	// Run contains the results of all checkers. It is nil for a plain history file.
+	Run *rundir.Results
+}
+
+// runCheckers is an upper bound for the number of checkers of a run.
+const runCheckers = 16
+
+// Check checks the run folder or history file at path. For a run, lab must contain its workload.
+// Check writes no files.
+func Check(ctx context.Context, lab faultline.Lab, path string, o Options) (Checked, error) {
+	c := Checked{Path: path}
+	folder, err := rundir.Open(path)
+	if err != nil {
+		return c, err
+	}
+	if o.Timeout > 0 {
+		folder.Deadline = time.Now().Add(o.Timeout)
+	}
+	if o.Starting == nil {
+		o.Starting = func(int) {}
+	}
+	var known *checker.Result
+	if folder.Path != "" && !o.OperationsOnly {
+		err = c.checkRun(ctx, lab, folder, o)
+	} else {
+		err, known = c.checkOperations(ctx, folder, o), &c.Result
+	}
+	if err == nil && o.Weaker {
+		o.Starting(1)
+		c.Weaker = auto.Weaker(ctx, c.History, c.Model, known, o.Options)
+	}
+	return c, err
+}
+
+// checkRun checks a run with its faults and logs.
+func (c *Checked) checkRun(ctx context.Context, lab faultline.Lab, folder *rundir.Folder, o Options) error {
+	o.Starting(runCheckers)
+	began := time.Now()
+	res, h, err := lab.Check(ctx, folder, rundir.CheckBudget{Timeout: o.Timeout, Memory: o.Memory})
+	if err != nil {
+		return err
+	}
+	c.History, c.Run, c.Model = h, &res, res.Workload
+	c.Result = checker.Result{Verdict: res.Verdict, Ops: res.Ops.Total, Duration: time.Since(began)}
+	if res.Verdict == checker.Unknown {
+		c.Result.Reason = res.Why()
+	}
+	for _, a := range res.Anomalies {
+		c.Result.Anomalies = append(c.Result.Anomalies, a.Anomaly)
+	}
+	if len(res.Checks) > 0 {
+		c.Result.Engine = res.Checks[0].Engine
+	}
+	return nil
+}
+
+// checkOperations checks only the operations in a file or in a run's folder.
+func (c *Checked) checkOperations(ctx context.Context, folder *rundir.Folder, o Options) error {
+	file, err := folder.OpenHistory()
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if c.History, o.Format, err = history.Decode(file, folder.HistoryPath(), cmp.Or(o.Format, "auto")); err != nil {
+		return err
+	}
+	if o.Loaded != nil {
+		o.Loaded()
+	}
+	o.Starting(1)
+	o.NeedsEnd = folder.Path != "" && filepath.Base(folder.HistoryPath()) == rundir.HistoryFile
+	if c.Result, c.Model, err = auto.Check(ctx, c.History, o.Options); err != nil {
+		return fmt.Errorf("%s: %w", folder.HistoryPath(), err)
+	}
+	return nil
+}
+
+// Results returns the result in the form of results.json.
+func (c *Checked) Results() (rundir.Results, error) {
+	if c.Run != nil {
+		r := *c.Run
+		r.Run = c.Path
+		return r, nil
+	}
+	h := c.History
+	r := rundir.Results{Run: c.Path, Reason: c.Result.Reason, Ops: rundir.CountOps(h), Faults: rundir.FaultsOf(h), Nodes: len(h.Nodes())}
+	r.Availability = rundir.Measure(h, r.Faults)
+	err := r.Add(c.Result)
+	if err == nil && c.Weaker != nil && c.Weaker.Checker != c.Result.Checker {
+		err = r.Add(*c.Weaker)
+	}
+	return r, err
+}
