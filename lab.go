@@ -220,7 +220,7 @@ func Open(path string) (Run, error) {
 
 // Replay repeats a run from its folder, with the same schedule of faults and the same seed. In the
 // simulator, the history is the same too. Replay starts the programs that run.Test names, so run
-// must come from a trusted source.
+// must come from a trusted source or from OpenUntrusted.
 func (l Lab) Replay(ctx context.Context, run Run) (Run, error) {
 	j, err := l.replay(run)
 	if err != nil {

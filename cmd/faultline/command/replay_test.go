@@ -35,7 +35,7 @@ func TestReplayBuildsNoForeignVersion(t *testing.T) {
 	env, _ := quiet()
 	for _, c := range []struct{ recorded, flag, want string }{{commit, commit, commit}, {commit, "3.4.3", "3.4.3"}, {"3.4.3", "", "3.4.3"}} {
 		f := record(t, rundir.Test{System: "etcd", On: "docker", Version: c.recorded})
-		if run, err := env.open(f.Path, trusted{version: c.flag}); err != nil || run.Test.Version != c.want {
+		if run, err := env.OpenUntrusted(f.Path, faultline.Trust{Version: c.flag}); err != nil || run.Test.Version != c.want {
 			t.Errorf("%+v: got the version %q, %v", c, run.Test.Version, err)
 		}
 	}

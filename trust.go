@@ -1,0 +1,128 @@
+package faultline
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/options"
+)
+
+// Trust contains the settings that a user confirms before a recorded run is repeated. The fields
+// have the same meaning as in Test.
+type Trust struct {
+	On, Image, Version, System, Addresses, Target, FaultFile string
+	// Options may contain options of a system file, and options for connecting to running nodes.
+	Options map[string]string
+}
+
+// OpenUntrusted is like Open, for a run that someone else recorded and that will be passed to Replay
+// or Shrink. Such a run could start any program or write to any server. So images, system files,
+// addresses and similar settings are taken from trust. It is an error if trust lacks one that the run
+// needs.
+func (l Lab) OpenUntrusted(path string, trust Trust) (Run, error) {
+	run, err := Open(path)
+	t := &run.Test
+	switch declared := systemfile.Is(t.System); {
+	case err != nil:
+	case t.Addresses != "" && trust.Addresses == "":
+		err = exit.Usagef("%s would write to the running nodes %s; if you want that, name them with --nodes", path, t.Addresses)
+	case t.Target != "" && trust.Target == "":
+		err = exit.Usagef("%s would write to the pods of %q and inject faults there; if you want that, name them with --target", path, t.Target)
+	case trust.On != "" && trust.On != t.On:
+		err = exit.Usagef("%s ran with --on %s, and cannot be repeated elsewhere; omit --on", path, t.On)
+	case t.On == "kubernetes" && t.Target == "" && trust.On == "":
+		err = exit.Usagef("%s would create pods in your current Kubernetes cluster; if you want that, add --on kubernetes", path)
+	case t.FaultFile != "" && trust.FaultFile == "":
+		err = exit.Usagef("%s would start the commands in %s; if you trust them, name the file with --faults", path, t.FaultFile)
+	case t.Image != "" && trust.Image == "":
+		err = exit.Usagef("%s would start the container image %q, which faultline did not build; if you trust it, name it with --image", path, t.Image)
+	case trust.Version == "" && trust.Image == "" && l.unlisted(t.System, t.Version):
+		err = exit.Usagef("%s would download, build and start %s %q, a version that faultline does not list; if you trust it, name it with --version", path, t.System, t.Version)
+	case declared && trust.System == "":
+		err = exit.Usagef("%s would start the commands of the system file %q; if you trust it, name it with --system", path, t.System)
+	case !declared && trust.System != "":
+		err = exit.Usagef("%s used no system file, but the system %s; omit --system", path, t.System)
+	}
+	if err != nil {
+		return run, err
+	}
+	t.Image, t.System, t.Addresses = cmp.Or(trust.Image, t.Image), cmp.Or(trust.System, t.System), cmp.Or(trust.Addresses, t.Addresses)
+	t.FaultFile, t.Target, t.Version = cmp.Or(trust.FaultFile, t.FaultFile), cmp.Or(trust.Target, t.Target), cmp.Or(trust.Version, t.Version)
+	err = l.confirm(path, t, trust.Options)
+	return run, err
+}
+
+// unlisted reports whether the system has a list of versions that lacks this one. Such a version can
+// name any commit of the system's repository.
+func (l Lab) unlisted(system, version string) bool {
+	return version != "" && slices.ContainsFunc(l.Systems, func(s clients.System) bool {
+		return s.Name == system && len(s.Versions) > 0 && !slices.Contains(s.Versions, version)
+	})
+}
+
+// confirm checks the recorded options of a run that is repeated. It removes options for connecting
+// to nodes, since they can name files with secrets. If a system file defines the system, the user
+// must repeat its options, since they become part of commands.
+func (l Lab) confirm(path string, t *Test, given map[string]string) error {
+	var declared, access []options.Option
+	if systemfile.Is(t.System) {
+		s, err := systemfile.Open(t.System)
+		if err != nil {
+			return &exit.Error{Code: exit.Usage, Err: err}
+		}
+		declared = s.Options
+	}
+	for _, e := range l.Environments {
+		access = append(access, e.Options...)
+		if e.Targets != nil {
+			access = append(access, e.Targets.Options...)
+		}
+	}
+	has := func(all []options.Option, name string) bool {
+		return slices.ContainsFunc(all, func(o options.Option) bool { return o.Name == name })
+	}
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		if !has(declared, name) && !has(access, name) {
+			return exit.Usagef("--opt %s: this option is always taken from the recorded run; omit it here", name)
+		}
+	}
+	var unconfirmed, dropped []string
+	for _, o := range declared {
+		v, recorded := t.Options[o.Name]
+		if _, repeated := given[o.Name]; recorded && !repeated && v != o.Default {
+			unconfirmed = append(unconfirmed, "--opt "+shellWord(o.Name+"="+v))
+		}
+	}
+	if unconfirmed != nil {
+		return exit.Usagef("%s would pass these options to the commands in %s; if you trust them, repeat them: %s", path, t.System, strings.Join(unconfirmed, " "))
+	}
+	t.Options = maps.Collect(maps.All(t.Options)) // a copy, never nil
+	for _, o := range access {
+		if _, recorded := t.Options[o.Name]; recorded && !has(declared, o.Name) {
+			delete(t.Options, o.Name)
+			if _, replaced := given[o.Name]; !replaced {
+				dropped = append(dropped, o.Name)
+			}
+		}
+	}
+	if dropped != nil && l.Warn != nil {
+		l.Warn(fmt.Sprintf("recorded options for connecting to nodes are ignored: %s; if you need them, add them with --opt", strings.Join(dropped, ", ")))
+	}
+	maps.Copy(t.Options, given)
+	return nil
+}
+
+// shellWord quotes text for a shell and escapes control characters.
+func shellWord(text string) string {
+	if strings.ContainsFunc(text, unicode.IsControl) {
+		text = fmt.Sprintf("%q", text)
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
