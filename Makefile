@@ -58,7 +58,7 @@ verify: ## check that formatting, go.mod and generated files are up to date
 
 .PHONY: docs
 docs: ## regenerate docs/catalogue.md, the list of systems, workloads and faults
-	$(GO) test -vet=off ./cmd/faultline/command -run TestCatalogue -update
+	$(GO) test -vet=off ./doctor -run TestCatalogue -update
 
 .PHONY: dist notice
 dist: ## build reproducible release files in dist/: archives, SBOMs, an image and checksums

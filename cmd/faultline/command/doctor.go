@@ -1,43 +1,21 @@
 package command
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
-	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/cluster/local"
 	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/docker/images"
+	"github.com/faultline-dev/faultline/doctor"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/pods/agent"
-	"github.com/faultline-dev/faultline/sim"
 )
-
-// diagnosis is the output of `doctor --json`.
-type diagnosis struct {
-	docker.Report
-	Faults []ability `json:"faults"`
-	// Missing maps the name of each unavailable environment to the reason.
-	Missing map[string]string `json:"missing,omitempty"`
-	Removed []docker.Item     `json:"removed,omitempty"`
-	// RemovedImages are the images of other builds of faultline that were removed.
-	RemovedImages []images.Image `json:"removed_images,omitempty"`
-}
-
-// ability describes where a fault is possible. Worlds maps each environment to "", or to the reason
-// why the fault is not possible there.
-type ability struct {
-	Fault  string            `json:"fault"`
-	Worlds map[string]string `json:"worlds"`
-}
 
 func newDoctorCmd(env *Env) *cobra.Command {
 	var clean, asJSON bool
@@ -69,14 +47,14 @@ no test can run there.`,
 			case on != onDocker:
 				return exit.Usagef("--on %s: expected docker, which also checks sim and local, or kubernetes", on)
 			}
-			d, err := env.diagnose(cmd.Context(), clean)
+			d, err := doctor.Examine(cmd.Context(), env.Faults, clean)
 			if err != nil {
 				return containerError(err)
 			}
 			if asJSON {
 				return printJSON(env.Stdout, d)
 			}
-			return d.print(env.Stdout, clean)
+			return diagnosis(d).print(env.Stdout, clean)
 		},
 	}
 	cmd.Flags().StringVar(&on, "on", onDocker, "what to check: docker and this machine, or kubernetes")
@@ -85,117 +63,8 @@ no test can run there.`,
 	return cmd
 }
 
-func (env *Env) diagnose(ctx context.Context, clean bool) (diagnosis, error) {
-	var d diagnosis
-	if clean {
-		if e, err := docker.Open(ctx); err == nil {
-			d.Removed, err = docker.Sweep(ctx, e)
-			if err == nil {
-				d.RemovedImages, err = docker.SweepImages(ctx, e)
-			}
-			if err = errFirst(err, e.Close()); err != nil {
-				return d, err
-			}
-		}
-	}
-	bare, why := bareCluster(ctx)
-	if bare != nil {
-		defer func() { _ = bare.Down(ctx) }()
-	}
-	d.Report = docker.Examine(ctx, bare)
-	worlds := map[string]cluster.Cluster{onSim: sim.New(sim.Draw(1))}
-	reasons := map[string]string{}
-	dir, err := os.MkdirTemp("", "faultline-doctor-*")
-	if err != nil {
-		return d, err
-	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	l, err := local.New(local.Config{Names: local.Names(2), Ports: env.localPorts(), Dir: dir, Framed: true, Command: self})
-	if err != nil {
-		reasons[onLocal] = err.Error()
-	} else {
-		worlds[onLocal] = l
-	}
-	if bare == nil {
-		reasons[onDocker] = why.Error()
-	} else {
-		worlds[onDocker] = bare
-	}
-	d.Faults, d.Missing = env.abilities(worlds, reasons), reasons
-	return d, nil
-}
-
-// localPorts returns the ports of the first system that can run as local processes.
-func (env *Env) localPorts() []cluster.Port {
-	for _, s := range env.Systems {
-		if s.Process != nil {
-			return s.Ports
-		}
-	}
-	return nil
-}
-
-// self returns the command that starts this program.
-func self(cluster.Launch) (cluster.Command, error) {
-	exe, err := os.Executable()
-	return cluster.Command{Path: exe}, err
-}
-
-func errFirst(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// bareCluster starts two agents without a system, to find out which faults they can inject.
-func bareCluster(ctx context.Context) (*docker.Cluster, error) {
-	c, err := docker.New(docker.Config{Nodes: local.Names(2), Bare: true})
-	if err != nil {
-		return nil, err
-	}
-	if err := c.Up(ctx); err != nil {
-		return nil, err
-	}
-	return c, nil
-}
-
-// abilities returns which faults are possible in which environment.
-func (env *Env) abilities(worlds map[string]cluster.Cluster, reasons map[string]string) []ability {
-	all := []ability{}
-	for _, f := range env.Faults {
-		a := ability{Fault: f.Name, Worlds: maps.Clone(reasons)}
-		for name, w := range worlds {
-			a.Worlds[name] = ""
-			if f.Needs == nil {
-				continue
-			}
-			if err := f.Needs(w, "", nil); err != nil {
-				a.Worlds[name] = err.Error()
-			}
-		}
-		a.hint()
-		all = append(all, a)
-	}
-	return all
-}
-
-// hint adds a suggestion to each reason, for example "; possible with --on docker".
-func (a ability) hint() {
-	var can []string
-	for _, w := range []string{onSim, onLocal, onDocker} {
-		if why, asked := a.Worlds[w]; asked && why == "" {
-			can = append(can, "--on "+w)
-		}
-	}
-	for w, why := range a.Worlds {
-		if why != "" && len(can) > 0 {
-			a.Worlds[w] = why + "; possible with " + strings.Join(can, " or ")
-		}
-	}
-}
+// diagnosis adds methods for printing.
+type diagnosis doctor.Diagnosis
 
 func (d diagnosis) print(w io.Writer, clean bool) error {
 	p := &printer{w: w}
@@ -295,14 +164,14 @@ func (d diagnosis) printKernel(p *printer) {
 }
 
 func (d diagnosis) printFaults(p *printer) {
-	worlds := []string{onSim, onLocal, onDocker}
+	environments := []string{onSim, onLocal, onDocker}
 	t := tabwriter.NewWriter(p, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "fault\t"+strings.Join(worlds, "\t"))
+	fmt.Fprintln(t, "fault\t"+strings.Join(environments, "\t"))
 	var why []string
 	for _, a := range d.Faults {
 		cells := []string{a.Fault}
-		for _, w := range worlds {
-			if a.Worlds[w] == "" {
+		for _, w := range environments {
+			if a.Environments[w] == "" {
 				cells = append(cells, "yes")
 				continue
 			}
@@ -310,7 +179,7 @@ func (d diagnosis) printFaults(p *printer) {
 			if d.Missing[w] != "" {
 				continue
 			}
-			if text := fmt.Sprintf("%s on %s: %s", a.Fault, w, a.Worlds[w]); !slices.Contains(why, text) {
+			if text := fmt.Sprintf("%s on %s: %s", a.Fault, w, a.Environments[w]); !slices.Contains(why, text) {
 				why = append(why, text)
 			}
 		}

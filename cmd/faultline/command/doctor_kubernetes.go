@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/doctor"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/kubernetes"
 	"github.com/faultline-dev/faultline/kubernetes/api"
@@ -17,7 +19,7 @@ import (
 // clusterDiagnosis is the output of `doctor --on kubernetes --json`.
 type clusterDiagnosis struct {
 	kubernetes.Report
-	Faults []ability `json:"faults,omitempty"`
+	Faults []doctor.Ability `json:"faults,omitempty"`
 }
 
 // examineKubernetes performs `doctor --on kubernetes`. Outside the cluster, it checks the user's
@@ -26,7 +28,7 @@ func (env *Env) examineKubernetes(ctx context.Context, asJSON bool) (err error) 
 	var d clusterDiagnosis
 	if api.Inside() {
 		err = d.Examine(ctx, env.knownImages(), func(c cluster.Cluster) {
-			d.Faults = env.abilities(map[string]cluster.Cluster{onKubernetes: c}, map[string]string{})
+			d.Faults = doctor.Abilities(env.Faults, map[string]cluster.Cluster{onKubernetes: c}, nil)
 		})
 	} else if d.Connect(ctx, "your account", remote.Rights()) != nil {
 		result, err := remote.Run(ctx, remote.Command{Args: env.args, Stdout: env.Stdout, Stderr: env.Stderr})
@@ -38,9 +40,9 @@ func (env *Env) examineKubernetes(ctx context.Context, asJSON bool) (err error) 
 		env.code = exit.Broken
 	}
 	if asJSON {
-		return errFirst(printJSON(env.Stdout, d), err)
+		return cmp.Or(printJSON(env.Stdout, d), err)
 	}
-	return errFirst(d.print(env.Stdout), err)
+	return cmp.Or(d.print(env.Stdout), err)
 }
 
 func (d clusterDiagnosis) print(w io.Writer) error {
@@ -55,7 +57,7 @@ func (d clusterDiagnosis) print(w io.Writer) error {
 		line("image", d.Images[name] == "", strings.TrimSuffix(name+": "+d.Images[name], ": "))
 	}
 	for _, a := range d.Faults {
-		why := a.Worlds[onKubernetes]
+		why := a.Environments[onKubernetes]
 		line("fault", why == "", strings.TrimSuffix(a.Fault+": "+why, ": "))
 	}
 	return p.err

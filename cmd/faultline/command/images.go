@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -121,7 +122,7 @@ func withEngine(ctx context.Context, f func(*client.Client) error) error {
 	if err != nil {
 		return exit.Brokenf("%w", err)
 	}
-	if err := errFirst(f(e), e.Close()); err != nil {
+	if err := cmp.Or(f(e), e.Close()); err != nil {
 		return containerError(err)
 	}
 	return nil

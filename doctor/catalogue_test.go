@@ -1,4 +1,4 @@
-package command
+package doctor
 
 import (
 	"flag"
@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/cluster/local"
@@ -26,7 +27,7 @@ func TestCatalogue(t *testing.T) {
 		t.Skip("the page describes linux/amd64")
 	}
 	t.Setenv("DOCKER_HOST", "unix:///nowhere/docker.sock") // the capabilities of an engine can differ
-	env := Default()
+	lab := all.Lab()
 	var page strings.Builder
 	row := func(cells ...string) { fmt.Fprintf(&page, "| %s |\n", strings.Join(cells, " | ")) }
 	table := func(title string, columns ...string) {
@@ -38,16 +39,16 @@ func TestCatalogue(t *testing.T) {
 	page.WriteString("# Systems, workloads and faults\n\n`make docs` generates this page. `faultline list` also shows all options.\n")
 
 	table("Systems", "system", "versions", "workloads", "has a leader", "can change members", "fail-over by default")
-	cells := env.Matrix()
-	for _, s := range env.Systems {
+	cells := lab.Matrix()
+	for _, s := range lab.Systems {
 		row(s.Name, strings.Join(s.Versions, ", "), workloadsOf(s, cells), yes[s.Leader != nil], yes[s.Members != nil], failoverOf(s))
 	}
 	table("Workloads", "workload", "description")
-	for _, w := range env.Workloads {
+	for _, w := range lab.Workloads {
 		row(w.Name, w.Doc)
 	}
 	table("Faults", "fault", "description", "variants")
-	for _, f := range env.Faults {
+	for _, f := range lab.Faults {
 		var variants []string
 		for _, a := range f.Args {
 			variants = append(variants, a.Name)
@@ -55,7 +56,7 @@ func TestCatalogue(t *testing.T) {
 		row(f.Name, f.Doc, strings.Join(variants, ", "))
 	}
 	table("Where faults are possible", "fault", onLocal, onDocker, onSim)
-	l, err := local.New(local.Config{Names: local.Names(2), Ports: env.localPorts(), Dir: t.TempDir(), Framed: true, Command: self})
+	l, err := localCluster(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,11 +64,11 @@ func TestCatalogue(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, a := range env.abilities(map[string]cluster.Cluster{onSim: sim.New(sim.Draw(1)), onLocal: l, onDocker: d}, map[string]string{}) {
-		row(a.Fault, yes[a.Worlds[onLocal] == ""], yes[a.Worlds[onDocker] == ""], yes[a.Worlds[onSim] == ""])
+	for _, a := range Abilities(lab.Faults, map[string]cluster.Cluster{onSim: sim.New(sim.Draw(1)), onLocal: l, onDocker: d}, nil) {
+		row(a.Fault, yes[a.Environments[onLocal] == ""], yes[a.Environments[onDocker] == ""], yes[a.Environments[onSim] == ""])
 	}
 
-	const path = "../../../docs/catalogue.md"
+	const path = "../docs/catalogue.md"
 	if *update {
 		if err := os.WriteFile(path, []byte(page.String()), 0o644); err != nil {
 			t.Fatal(err)
