@@ -53,7 +53,7 @@ func TestRoomsImportOnlyDownwards(t *testing.T) {
 // TestFacadeKnowsNoImplementation checks that programs link only the systems and environments that
 // they name, apart from local processes.
 func TestFacadeKnowsNoImplementation(t *testing.T) {
-	for _, dep := range deps(t, ".", "./suites", "./shards", "./faultlinetest") {
+	for _, dep := range deps(t, ".", "./suites", "./shards", "./recorded", "./faultlinetest") {
 		for _, banned := range []string{"github.com/spf13", "github.com/testcontainers", "github.com/moby", "go.etcd.io", "k8s.io", module + "/docker", module + "/sim", module + "/stores", module + "/cmd"} {
 			if strings.HasPrefix(dep, banned) {
 				t.Errorf("the root package imports %s, directly or indirectly", dep)

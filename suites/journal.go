@@ -2,6 +2,7 @@ package suites
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -193,6 +194,25 @@ func (j *Journal) Add(o Outcome) error {
 		}
 	}
 	return j.line(entryLine{j.s.Cases[o.Case].fingerprint(), o})
+}
+
+// Execute performs the runs that the journal does not contain yet, records their outcomes, and writes
+// the summary to j.Dir. It overrides o.Seed, o.Done and o.Now.
+func (j *Journal) Execute(ctx context.Context, o Options) (m Summary, err error) {
+	begun, update := time.Now(), o.Update
+	o.Seed, o.Done, o.Now = j.Seed, j.Done, time.Now
+	o.Update = func(out Outcome) {
+		err = errors.Join(err, j.Add(out))
+		if update != nil {
+			update(out)
+		}
+	}
+	m = Sum(j.s, Execute(ctx, j.s, o))
+	m.Seed, m.Took = j.Seed, time.Since(begun).Round(time.Second)
+	m.Link = func(folder string) string { return "../" + filepath.Base(folder) }
+	// After Resume, the folder may be untrusted. WriteFile replaces symbolic links and does not follow them.
+	dir := rundir.Folder{Path: j.Dir}
+	return m, errors.Join(err, dir.WriteFile(PageFile, m.WriteHTML), dir.WriteFile(rundir.SuiteFile, m.WriteJSON))
 }
 
 // Close closes the journal's file.

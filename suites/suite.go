@@ -157,3 +157,13 @@ func (s Suite) Shard(i, n int) Suite {
 	}
 	return part
 }
+
+// Validate returns an error for the first case that lab cannot run. It starts nothing.
+func (s Suite) Validate(lab faultline.Lab) error {
+	for _, c := range s.Cases {
+		if _, err := lab.Resolve(c.Test); err != nil {
+			return fmt.Errorf("%s: %s: %w", c.Pos, c.Name, err)
+		}
+	}
+	return nil
+}

@@ -1,89 +1,28 @@
 package command
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
 	"os/signal"
 	"slices"
-	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/clients/systemfile"
-	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/cluster/local"
-	"github.com/faultline-dev/faultline/internal/exit"
-	"github.com/faultline-dev/faultline/kubernetes/api"
 	"github.com/faultline-dev/faultline/kubernetes/remote"
 	"github.com/faultline-dev/faultline/kubernetes/target/nodeagent"
-	"github.com/faultline-dev/faultline/options"
-	"github.com/faultline-dev/faultline/pods"
 	"github.com/faultline-dev/faultline/reports/plain"
 )
 
 // onKubernetes is the name of the environment.
 const onKubernetes = "kubernetes"
 
-// needsPod reports whether a test runs in Kubernetes, but this process does not.
-func needsPod(t faultline.Test) bool {
-	return (t.On == onKubernetes || t.Target != "") && !api.Inside()
-}
-
-// inPod runs a command in a pod, with the files and environment variables that its test reads.
-func inPod(ctx context.Context, t faultline.Test, c remote.Command) (remote.Result, error) {
-	files, err := systemFiles(t)
-	if err != nil {
-		return remote.Result{}, exit.Usagef("%w", err)
-	}
-	c.Files = append(slices.Concat(c.Files, files), t.FaultFile)
-	if !strings.HasPrefix(t.Plan, "{") {
-		c.Files = append(c.Files, t.Plan)
-	}
-	if t.Target != "" { // other tests have no options for connecting
-		for _, name := range []string{"password-file", "tls-ca", "tls-cert", "tls-key"} {
-			c.Files = append(c.Files, t.Options[name])
-		}
-		c.Env = strings.Fields(t.Options["password-env"])
-	}
-	c.Files = slices.DeleteFunc(c.Files, func(path string) bool { return path == "" })
-	return remote.Run(ctx, c)
-}
-
-// systemFiles returns the system file of a test, if any, and the files that its containers get.
-func systemFiles(t faultline.Test) ([]string, error) {
-	if !systemfile.Is(t.System) {
-		return nil, nil
-	}
-	files := []string{t.System}
-	s, err := systemfile.Open(t.System)
-	if err != nil || s.Pod == nil || t.Target != "" {
-		return files, err
-	}
-	defaults, _ := options.Resolve(s.Options, nil) // the folder does not depend on options
-	specs, err := pods.Specs(s.Pod, s.Ports, cluster.Launch{Nodes: local.Names(cmp.Or(t.Nodes, 3)), Options: defaults})
-	if err != nil || specs[0].Containers[0].Files == "" {
-		return files, err
-	}
-	err = pods.Walk(specs[0].Containers[0].Files, func(path string, info fs.FileInfo) error {
-		if info.Mode().IsRegular() {
-			files = append(files, path)
-		}
-		return nil
-	})
-	return files, err
-}
-
 // delegate runs a command in a pod in place of this process.
 func (env *Env) delegate(ctx context.Context, t faultline.Test, c remote.Command) error {
 	c.Stdout, c.Stderr = env.Stdout, env.Stderr
-	result, err := inPod(ctx, t, c)
+	result, err := remote.RunFor(ctx, t, c)
 	env.code = result.Code
 	return err
 }
@@ -118,19 +57,6 @@ func replaced(args []string, old, by string) []string {
 		args[i] = by
 	}
 	return args
-}
-
-// runInPod performs one test of a suite in its own pod.
-func runInPod(ctx context.Context, t faultline.Test, runs string) (run faultline.Run, err error) {
-	var complaints local.Tail
-	result, err := inPod(ctx, t, remote.Command{Args: append(t.Args(), "--runs", runs, "--json"), Runs: runs, Stdout: io.Discard, Stderr: &complaints})
-	if result.Folder != "" {
-		run, err = faultline.Open(result.Folder)
-	}
-	if result.Code > exit.Unknown {
-		err = errors.Join(err, fmt.Errorf("exit code %d: %s", result.Code, complaints.String()))
-	}
-	return run, err
 }
 
 // podCommands returns the subcommands of `faultline agent` that run in pods of their own.

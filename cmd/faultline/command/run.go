@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/kubernetes/remote"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/live"
 	"github.com/faultline-dev/faultline/rundir"
@@ -65,7 +66,7 @@ under partitions and kills; that needs neither Docker nor root.`,
 			if !cmd.Flags().Changed("seed") {
 				t.Seed = rand.Uint64N(faultline.SeedLimit)
 			}
-			if needsPod(t) {
+			if remote.Needed(t) {
 				return env.delegateRun(cmd.Context(), v, t, many)
 			}
 			if many.seeds != "" {
@@ -226,7 +227,7 @@ that differ from their defaults.`,
 			if err != nil {
 				return err
 			}
-			if needsPod(run.Test) {
+			if remote.Needed(run.Test) {
 				return env.delegateRecorded(cmd.Context(), v, run, args[0])
 			}
 			return env.show(v, &run.Test, func(l faultline.Lab) (faultline.Run, error) { return l.Replay(cmd.Context(), run) })
@@ -269,7 +270,7 @@ what it must not take from the recorded run.`,
 			if err != nil {
 				return err
 			}
-			if needsPod(run.Test) {
+			if remote.Needed(run.Test) {
 				return env.delegateRecorded(cmd.Context(), v, run, args[0])
 			}
 			return env.show(v, nil, func(l faultline.Lab) (faultline.Run, error) {

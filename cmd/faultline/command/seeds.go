@@ -97,26 +97,15 @@ func runSeeds(ctx context.Context, env *Env, v view, t faultline.Test, f seedFla
 	if err != nil {
 		return err
 	}
-	described := t
-	described.System, described.On = full.System, full.On // the workload can depend on the seed
-	s.Sweep = shards.NewSweep(described, all, part)
 	if s.simulated = full.On == onSim; s.simulated {
 		defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	} else if full.Options["reuse"] == "true" {
 		l.Keep = s.keeper
 	}
-	for run, err := range l.Sweep(ctx, t, s.seeds) {
-		hopeless := err != nil && (run.Folder == "" || s.simulated) // the next run would fail, too
-		if hopeless && s.Seeds == 0 {
-			return fmt.Errorf("seed %d: %w", run.Test.Seed, err)
-		}
-		r, failed := s.Add(run, err)
-		if s.show(run, r, err); hopeless || failed && !f.keepGoing {
-			break
-		}
+	s.Sweep, err = shards.Run(ctx, l, t, shards.Options{Seeds: all, Shard: part, KeepGoing: f.keepGoing, Update: s.show})
+	if err != nil {
+		return err
 	}
-	s.Interrupted = ctx.Err() != nil
-	s.Duration = time.Since(s.start)
 	if err := s.keeper.Close(context.WithoutCancel(ctx)); err != nil {
 		return exit.Brokenf("%w", err)
 	}
@@ -126,7 +115,7 @@ func runSeeds(ctx context.Context, env *Env, v view, t faultline.Test, f seedFla
 
 // show prints a line for each run on real nodes. For simulated runs, it prints only anomalies and,
 // from time to time, the number of runs.
-func (s *sweep) show(run faultline.Run, r shards.Result, err error) {
+func (s *sweep) show(sum *shards.Sweep, run faultline.Run, r shards.Result, err error) {
 	if r.Verdict == checker.Unknown && r.Problem != "" && len(s.unknown) < 5 {
 		s.unknown = append(s.unknown, r)
 	}
@@ -158,8 +147,8 @@ func (s *sweep) show(run faultline.Run, r shards.Result, err error) {
 		if s.env.Terminal {
 			before, after = "\r\x1b[K", ""
 		}
-		fmt.Fprintf(plain.Raw(s.env.Stderr), "%sseeds %d%s  %.0f/s  operations %d  failures %d%s", before, s.Seeds, s.total(),
-			float64(s.Seeds)/time.Since(s.start).Seconds(), s.Operations, s.Failures(), after)
+		fmt.Fprintf(plain.Raw(s.env.Stderr), "%sseeds %d%s  %.0f/s  operations %d  failures %d%s", before, sum.Seeds, s.total(),
+			float64(sum.Seeds)/time.Since(s.start).Seconds(), sum.Operations, sum.Failures(), after)
 	}
 }
 

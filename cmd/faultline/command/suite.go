@@ -16,7 +16,7 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/internal/exit"
-	"github.com/faultline-dev/faultline/rundir"
+	"github.com/faultline-dev/faultline/kubernetes/remote"
 	"github.com/faultline-dev/faultline/shards"
 	"github.com/faultline-dev/faultline/suites"
 )
@@ -97,13 +97,11 @@ func readSuites(env *Env, f *suiteFlags, paths []string) ([]suites.Suite, error)
 	var all []suites.Suite
 	for _, path := range suites.Expand(paths) {
 		s, err := suites.Open(path)
+		if err == nil {
+			err = s.Validate(env.Lab)
+		}
 		if err != nil {
 			return nil, &exit.Error{Code: exit.Usage, Err: err}
-		}
-		for _, c := range s.Cases {
-			if _, err = env.Resolve(c.Test); err != nil {
-				return nil, exit.Usagef("%s: %s: %w", c.Pos, c.Name, err)
-			}
 		}
 		all = append(all, s.Shard(f.part.Index, f.part.Total))
 	}
@@ -202,17 +200,16 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite) (m s
 		fmt.Fprintf(env.Stderr, "seed %d: suite %s, %d runs\n", j.Seed, s.Name, s.Runs())
 	}
 	shown, stop := watchSuite(env, loud, s, begun)
-	var failed error
 	var k *faultline.Keeper
 	if f.keep {
 		k = &faultline.Keeper{}
 		defer func() { err = errors.Join(err, k.Close(context.WithoutCancel(ctx))) }()
 	}
-	outcomes := suites.Execute(ctx, s, suites.Options{
-		Seed: j.Seed, Parallel: f.parallel, FailFast: f.failFast, Done: j.Done, Now: time.Now,
+	m, err = j.Execute(ctx, suites.Options{
+		Parallel: f.parallel, FailFast: f.failFast,
 		Run: func(ctx context.Context, t faultline.Test) (faultline.Run, error) {
-			if needsPod(t) {
-				return runInPod(ctx, t, f.runs)
+			if remote.Needed(t) {
+				return remote.RunTest(ctx, t, f.runs)
 			}
 			l, end := env.lab(view{runs: f.runs, quiet: true}, note{})
 			defer end()
@@ -222,22 +219,15 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite) (m s
 			return l.Run(ctx, t)
 		},
 		Update: func(o suites.Outcome) {
-			failed = errors.Join(failed, j.Add(o))
 			if loud {
 				shown.Update(o)
 			}
 		},
 	})
 	stop()
-	m = suites.Sum(s, outcomes)
-	m.Seed, m.Took = j.Seed, time.Since(begun).Round(time.Second)
-	m.Link = func(folder string) string { return "../" + filepath.Base(folder) }
-	page, dir := filepath.Join(j.Dir, suites.PageFile), rundir.Folder{Path: j.Dir}
-	// With --resume, the folder may come from someone else. WriteFile replaces links and does not follow them.
-	err = errors.Join(failed, dir.WriteFile(suites.PageFile, m.WriteHTML), dir.WriteFile(rundir.SuiteFile, m.WriteJSON))
 	if !f.json {
 		err = errors.Join(err, m.WriteText(env.Stdout))
-		fmt.Fprintf(env.Stdout, "summary:   %s\n", page)
+		fmt.Fprintf(env.Stdout, "summary:   %s\n", filepath.Join(j.Dir, suites.PageFile))
 	}
 	return m, err
 }

@@ -1,0 +1,83 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/cluster/local"
+	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/kubernetes/api"
+	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/pods"
+)
+
+// Needed reports whether a test runs in Kubernetes, but this process does not.
+func Needed(t faultline.Test) bool {
+	return (t.On == "kubernetes" || t.Target != "") && !api.Inside()
+}
+
+// RunFor is like Run, but also sends the files and environment variables that the test t reads.
+func RunFor(ctx context.Context, t faultline.Test, c Command) (Result, error) {
+	files, err := systemFiles(t)
+	if err != nil {
+		return Result{}, exit.Usagef("%w", err)
+	}
+	c.Files = append(slices.Concat(c.Files, files), t.FaultFile)
+	if !strings.HasPrefix(t.Plan, "{") {
+		c.Files = append(c.Files, t.Plan)
+	}
+	if t.Target != "" { // other tests have no options for connecting
+		for _, name := range []string{"password-file", "tls-ca", "tls-cert", "tls-key"} {
+			c.Files = append(c.Files, t.Options[name])
+		}
+		c.Env = strings.Fields(t.Options["password-env"])
+	}
+	c.Files = slices.DeleteFunc(c.Files, func(path string) bool { return path == "" })
+	return Run(ctx, c)
+}
+
+// systemFiles returns the system file of a test, if any, and the files that its containers get.
+func systemFiles(t faultline.Test) ([]string, error) {
+	if !systemfile.Is(t.System) {
+		return nil, nil
+	}
+	files := []string{t.System}
+	s, err := systemfile.Open(t.System)
+	if err != nil || s.Pod == nil || t.Target != "" {
+		return files, err
+	}
+	defaults, _ := options.Resolve(s.Options, nil) // the folder does not depend on options
+	specs, err := pods.Specs(s.Pod, s.Ports, cluster.Launch{Nodes: local.Names(cmp.Or(t.Nodes, 3)), Options: defaults})
+	if err != nil || specs[0].Containers[0].Files == "" {
+		return files, err
+	}
+	err = pods.Walk(specs[0].Containers[0].Files, func(path string, info fs.FileInfo) error {
+		if info.Mode().IsRegular() {
+			files = append(files, path)
+		}
+		return nil
+	})
+	return files, err
+}
+
+// RunTest performs a test in its own pod, and copies the run into the folder runs.
+func RunTest(ctx context.Context, t faultline.Test, runs string) (run faultline.Run, err error) {
+	var complaints local.Tail
+	result, err := RunFor(ctx, t, Command{Args: append(t.Args(), "--runs", runs, "--json"), Runs: runs, Stdout: io.Discard, Stderr: &complaints})
+	if result.Folder != "" {
+		run, err = faultline.Open(result.Folder)
+	}
+	if result.Code > exit.Unknown {
+		err = errors.Join(err, fmt.Errorf("exit code %d: %s", result.Code, complaints.String()))
+	}
+	return run, err
+}

@@ -1,0 +1,51 @@
+package shards
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/faultline-dev/faultline"
+)
+
+// Options configure Run.
+type Options struct {
+	// Seeds contains the seeds of all shards together.
+	Seeds faultline.SeedRange
+	// Shard selects the seeds to run. The zero value selects all.
+	Shard Shard
+	// KeepGoing makes Run continue after a run has failed.
+	KeepGoing bool
+	// Update, if set, is called after each run. sum contains the totals so far.
+	Update func(sum *Sweep, run faultline.Run, r Result, err error)
+}
+
+// Run performs a test with each seed of a shard, and sums up the results. It returns an error only
+// if the first run cannot be performed. Later errors are listed in Sweep.Failed.
+func Run(ctx context.Context, lab faultline.Lab, t faultline.Test, o Options) (*Sweep, error) {
+	start, shard := time.Now(), cmp.Or(o.Shard, Shard{Index: 1, Total: 1})
+	seeds := o.Seeds.Shard(shard.Index, shard.Total)
+	t.Seed = seeds.First
+	full, err := lab.Resolve(t)
+	if err != nil {
+		return nil, err
+	}
+	s := NewSweep(t, o.Seeds, shard)
+	s.Test.System, s.Test.On = full.System, full.On // but not the workload, which can depend on the seed
+	for run, err := range lab.Sweep(ctx, t, seeds) {
+		permanent := err != nil && (run.Folder == "" || full.On == "sim") // the next run would fail, too
+		if permanent && s.Seeds == 0 {
+			return nil, fmt.Errorf("seed %d: %w", run.Test.Seed, err)
+		}
+		r, failed := s.Add(run, err)
+		if o.Update != nil {
+			o.Update(s, run, r, err)
+		}
+		if permanent || failed && !o.KeepGoing {
+			break
+		}
+	}
+	s.Interrupted, s.Duration = ctx.Err() != nil, time.Since(start)
+	return s, nil
+}
