@@ -21,6 +21,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/internal/porcupine"
+	"github.com/faultline-dev/faultline/internal/watchdog"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/recorded"
 	"github.com/faultline-dev/faultline/rundir"
@@ -38,7 +39,7 @@ type checkFlags struct {
 	// alone is true if only a run's operations are checked, not its faults and logs.
 	alone bool
 	// watchdog limits the whole command. parallel is the number of histories checked at the same time.
-	watchdog *watchdog
+	watchdog *watchdog.Watchdog
 	parallel int
 }
 
@@ -147,7 +148,7 @@ func (f *checkFlags) options() recorded.Options {
 			Workers: max(1, runtime.GOMAXPROCS(0)/parallel), Porcupine: new(porcupine.Children).Run,
 		}},
 		OperationsOnly: f.alone, Weaker: f.ladder,
-		Starting: func(checkers int) { f.watchdog.allow(checkers, parallel, f.limits()) },
+		Starting: func(checkers int) { f.watchdog.Allow(checkers, parallel, f.limits()) },
 	}
 	if f.parallel == 1 {
 		o.Loaded = func() { holdHeap(f.bytes) }

@@ -28,6 +28,7 @@ import (
 	"github.com/faultline-dev/faultline/docker/images"
 	"github.com/faultline-dev/faultline/internal/build"
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/reports/plain"
 )
@@ -50,7 +51,7 @@ type Env struct {
 	// code is the exit code if a command ends without an error.
 	code int
 	// harness is not nil in the process that runs tests; see supervise.
-	harness *harness
+	harness *harness.Harness
 }
 
 // Default returns the Env of the faultline binary.
@@ -101,7 +102,11 @@ func isTerminal(f *os.File) bool {
 // Tests run in a child process, so that this process can report a crash.
 func Main(args []string, env Env) int {
 	build.SetCommand()
-	env.args, env.harness = args, newHarness(&env)
+	standard := env.Stderr == io.Writer(os.Stderr)
+	env.args, env.harness = args, harness.Attach()
+	if env.harness != nil && standard { // Attach has replaced os.Stderr
+		env.Stderr, env.Terminal = os.Stderr, isTerminal(os.Stderr)
+	}
 	env.Stdout, env.Stderr = plain.NewWriter(env.Stdout), plain.NewWriter(env.Stderr)
 	if env.supervises(args) {
 		return supervise(&env, args)
@@ -114,7 +119,7 @@ func Main(args []string, env Env) int {
 	for i, e := range env.Environments {
 		if e.Name == onDocker { // the containers belong to the process that the user started, not to this child
 			env.Environments = slices.Clone(env.Environments)
-			env.Environments[i] = docker.Environment(env.harness.owner())
+			env.Environments[i] = docker.Environment(env.harness.Owner())
 		}
 	}
 	root := newRootCmd(&env)
@@ -156,7 +161,7 @@ func containerError(err error) error {
 	return err
 }
 
-func onSignals(cancel context.CancelFunc, stderr io.Writer, h *harness, testing bool) (stop func()) {
+func onSignals(cancel context.CancelFunc, stderr io.Writer, h *harness.Harness, testing bool) (stop func()) {
 	signals := make(chan os.Signal, 4)
 	done := make(chan struct{})
 	received, report := signals, ""
@@ -165,9 +170,9 @@ func onSignals(cancel context.CancelFunc, stderr io.Writer, h *harness, testing 
 	}
 	if h != nil {
 		received = make(chan os.Signal, 1) // never read: this process ignores signals, since the supervisor forwards them
-		go h.signals(signals)
+		go h.Signals(signals)
 	}
-	notify(received)
+	harness.Notify(received)
 	pipes := make(chan os.Signal, 1) // never read; without this channel, writing to a closed standard output would end the process
 	signal.Notify(pipes, syscall.SIGPIPE)
 	go func() {

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -24,7 +25,7 @@ const (
 
 // finishInChild writes the results of a crashed run and returns the exit code. It checks the run in
 // a child process, since the check could crash too.
-func finishInChild(n note, crash string) int {
+func finishInChild(n harness.Note, crash string) int {
 	self, err := os.Executable()
 	if err != nil {
 		return exit.Broken
@@ -57,7 +58,7 @@ func newCrashedCmd(env *Env) *cobra.Command {
 			if err != nil {
 				return &exit.Error{Code: exit.Usage, Err: err}
 			}
-			crash, err := io.ReadAll(io.LimitReader(env.Stdin, mostCrash))
+			crash, err := io.ReadAll(io.LimitReader(env.Stdin, harness.MaxCrash))
 			if err != nil {
 				return err
 			}
@@ -80,6 +81,6 @@ func newCrashedCmd(env *Env) *cobra.Command {
 // finish checks the recorded part of a crashed run, and writes the results and reports.
 func finish(ctx context.Context, env *Env, folder *rundir.Folder, crash string) (rundir.Results, error) {
 	err := os.WriteFile(filepath.Join(folder.Path, crashFile), []byte(crash), 0o600)
-	res, e := env.Finish(ctx, folder, fmt.Errorf("%s (stack traces: %s)", crashReason(crash), crashFile))
+	res, e := env.Finish(ctx, folder, fmt.Errorf("%s (stack traces: %s)", harness.CrashReason(crash), crashFile))
 	return res, errors.Join(err, e)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/shards"
 )
 
@@ -54,13 +55,13 @@ func merge(ctx context.Context, env *Env, f mergeFlags, args []string) error {
 	w, stop := env.watchInput(args...)
 	defer stop()
 	var sum shards.Summary
-	err := untilSignal(ctx, func() (err error) { sum, err = readShards(w.counted(env.Stdin), f.canary, args); return err })
+	err := untilSignal(ctx, func() (err error) { sum, err = readShards(w.Counted(env.Stdin), f.canary, args); return err })
 	if err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
 	}
 	if f.shrink {
 		stop() // runs take as long as their tests say
-		l, end := env.lab(view{runs: f.runs, json: f.json}, note{})
+		l, end := env.lab(view{runs: f.runs, json: f.json}, harness.Note{})
 		if err := sum.Shrink(ctx, l); err != nil {
 			env.complain(err)
 		}

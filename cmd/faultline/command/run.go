@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/kubernetes/remote"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/live"
@@ -121,7 +122,7 @@ func parseOpts(opts []string) (map[string]string, error) {
 // lab returns a Lab that stores and shows runs as the flags specify. The parameter prints
 // determines how the results are printed if this process crashes. The caller must call end, which
 // removes the progress display.
-func (env *Env) lab(v view, prints note) (l faultline.Lab, end func()) {
+func (env *Env) lab(v view, prints harness.Note) (l faultline.Lab, end func()) {
 	l = env.Lab
 	l.Folder = v.runs
 	l.Warn = func(text string) { fmt.Fprintf(env.Stderr, "faultline: %s\n", text) }
@@ -137,9 +138,9 @@ func (env *Env) lab(v view, prints note) (l faultline.Lab, end func()) {
 		switch s.Stage {
 		case "up":
 			prints.Folder = s.Folder
-			env.harness.tell(prints)
+			env.harness.Tell(prints)
 		case "done":
-			env.harness.tell(note{Folder: s.Folder, Ended: true})
+			env.harness.Tell(harness.Note{Folder: s.Folder, Ended: true})
 			return
 		}
 		if shown != nil {
@@ -161,7 +162,7 @@ func (env *Env) lab(v view, prints note) (l faultline.Lab, end func()) {
 // show performs one run, shows its progress and prints its results. If t is not nil, show first
 // prints a description of this test.
 func (env *Env) show(v view, t *faultline.Test, perform func(faultline.Lab) (faultline.Run, error)) error {
-	l, end := env.lab(v, note{JSON: v.json, Text: !v.json})
+	l, end := env.lab(v, harness.Note{JSON: v.json, Text: !v.json})
 	if t != nil && !v.silent() {
 		fmt.Fprintf(env.Stderr, "seed %d: %s\n", t.Seed, *t)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/shards"
 )
@@ -87,7 +88,7 @@ func runSeeds(ctx context.Context, env *Env, v view, t faultline.Test, f seedFla
 		return err
 	}
 	s := &sweep{env: env, v: v, limited: f.limit > 0, seeds: all.Shard(part.Index, part.Total), start: time.Now(), keeper: &faultline.Keeper{}}
-	l, end := env.lab(view{runs: v.runs, quiet: true}, note{})
+	l, end := env.lab(view{runs: v.runs, quiet: true}, harness.Note{})
 	defer end()
 	if !v.silent() {
 		l.Log = func(text string) { fmt.Fprintln(env.Stderr, text) }

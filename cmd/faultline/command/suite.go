@@ -16,6 +16,7 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/kubernetes/remote"
 	"github.com/faultline-dev/faultline/shards"
 	"github.com/faultline-dev/faultline/suites"
@@ -211,7 +212,7 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite) (m s
 			if remote.Needed(t) {
 				return remote.RunTest(ctx, t, f.runs)
 			}
-			l, end := env.lab(view{runs: f.runs, quiet: true}, note{})
+			l, end := env.lab(view{runs: f.runs, quiet: true}, harness.Note{})
 			defer end()
 			if full, err := l.Resolve(t); err == nil && full.Nemesis == "none" && full.On == onDocker {
 				l.Keep = k

@@ -1,4 +1,9 @@
-package command
+// Package watchdog limits the time and memory of a process that reads untrusted input.
+//
+// Readers, checkers and reports have their own limits, which give precise errors. But a hostile file
+// needs only one loop without a limit. So a watchdog also measures the whole process, and ends it if
+// its time or memory is out of proportion to the size of the input.
+package watchdog
 
 import (
 	"fmt"
@@ -16,10 +21,6 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// Readers, checkers and reports have their own limits, which give precise errors. But a hostile file
-// needs only one loop without a limit. So a watchdog also measures the whole process, and ends it if
-// its time or memory is out of proportion to the size of the input.
-
 // A command may use a fixed amount of time and memory, and more for each byte of its input.
 const (
 	baseTime      = 10 * time.Second
@@ -28,12 +29,12 @@ const (
 	memoryPerByte = 50
 )
 
-// trustEnv is an environment variable. The value 1 turns the watchdog off.
-const trustEnv = "FAULTLINE_TRUST_INPUT"
+// TrustEnv is an environment variable. The value 1 turns the watchdog off.
+const TrustEnv = "FAULTLINE_TRUST_INPUT"
 
-// watchdog contains the limits of a command that reads untrusted input. It calculates with floats,
+// Watchdog contains the limits of a command that reads untrusted input. It calculates with floats,
 // since sums of the user's limits can overflow integers.
-type watchdog struct {
+type Watchdog struct {
 	mu       sync.Mutex
 	paths    []string // input that is not yet included in size
 	size     int64    // of the input, in bytes
@@ -42,13 +43,12 @@ type watchdog struct {
 	timeless bool     // the user has asked for no time limit
 }
 
-// watchInput limits this process until stop is called. paths are the files and folders that the
-// command reads. Only a harness is limited, since other processes, such as Go tests, do other work too.
-func (env *Env) watchInput(paths ...string) (w *watchdog, stop func()) {
-	w = &watchdog{paths: paths}
-	if env.harness == nil || env.Getenv(trustEnv) == "1" {
-		return w, func() {}
-	}
+// New returns a watchdog for a command that reads the given files and folders.
+func New(paths ...string) *Watchdog { return &Watchdog{paths: paths} }
+
+// Start measures this process until stop is called. If the process exceeds a limit, the watchdog
+// calls report and exits with exit.Usage.
+func (w *Watchdog) Start(report func(error)) (stop func()) {
 	done, began := make(chan struct{}), time.Now()
 	go func() {
 		tick := time.NewTicker(20 * time.Millisecond)
@@ -67,16 +67,16 @@ func (env *Env) watchInput(paths ...string) (w *watchdog, stop func()) {
 			}
 			runtime.GC() // garbage does not count
 			if err := w.exceeded(took, memoryUsed("/gc/heap/live:bytes")); err != nil {
-				env.complain(err)
+				report(err)
 				os.Exit(exit.Usage) //nolint:forbidigo // nothing else stops a goroutine that ignores its limits
 			}
 		}
 	}()
-	return w, sync.OnceFunc(func() { done <- struct{}{} })
+	return sync.OnceFunc(func() { done <- struct{}{} })
 }
 
-// allow raises the limits for a number of checks. At most `parallel` checks run at the same time.
-func (w *watchdog) allow(checks, parallel int, each rundir.CheckBudget) {
+// Allow raises the limits for a number of checks. At most `parallel` checks run at the same time.
+func (w *Watchdog) Allow(checks, parallel int, each rundir.CheckBudget) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.seconds += float64(checks) * each.Timeout.Seconds()
@@ -84,11 +84,11 @@ func (w *watchdog) allow(checks, parallel int, each rundir.CheckBudget) {
 	w.memory = max(w.memory, 2*float64(parallel)*float64(each.Memory)) // checkers only estimate their memory
 }
 
-// counted returns a reader whose bytes count as input.
-func (w *watchdog) counted(r io.Reader) io.Reader { return io.TeeReader(r, w) }
+// Counted returns a reader whose bytes count as input.
+func (w *Watchdog) Counted(r io.Reader) io.Reader { return io.TeeReader(r, w) }
 
 // Write adds the length of b to the size of the input.
-func (w *watchdog) Write(b []byte) (int, error) {
+func (w *Watchdog) Write(b []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.size += int64(len(b))
@@ -96,7 +96,7 @@ func (w *watchdog) Write(b []byte) (int, error) {
 }
 
 // exceeded returns an error if the time or the memory is above its limit.
-func (w *watchdog) exceeded(took time.Duration, memory uint64) error {
+func (w *Watchdog) exceeded(took time.Duration, memory uint64) error {
 	if took <= baseTime && memory <= baseMemory {
 		return nil // most commands end without measuring their input
 	}
@@ -114,7 +114,7 @@ func (w *watchdog) exceeded(took time.Duration, memory uint64) error {
 	default:
 		return nil
 	}
-	return fmt.Errorf("the input has %d bytes, but needs more than %s; if you trust it, set %s=1", w.size, limit, trustEnv)
+	return fmt.Errorf("the input has %d bytes, but needs more than %s; if you trust it, set %s=1", w.size, limit, TrustEnv)
 }
 
 // storedSize returns the total size of files and folders. A file of a run stands for the run's
