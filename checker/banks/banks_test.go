@@ -8,6 +8,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/banks"
+	"github.com/faultline-dev/faultline/checker/checkertest"
 	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/history"
 )
@@ -98,4 +99,15 @@ func TestTimeLimit(t *testing.T) {
 	if r := banks.New(txn.Serializable).Check(ctx, h); r.Verdict != checker.Unknown || r.Reason != "the time limit was reached" {
 		t.Errorf("%v", r)
 	}
+}
+
+func TestStops(t *testing.T) {
+	t.Parallel()
+	checkertest.Stops(t, banks.New(txn.Serializable), func(i int64) (f string, in, out any) {
+		balances := map[string]any{"a": int64(1)}
+		if i == 0 {
+			return banks.Open, balances, balances
+		}
+		return banks.Read, nil, balances
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/batches"
+	"github.com/faultline-dev/faultline/checker/checkertest"
 	"github.com/faultline-dev/faultline/history"
 )
 
@@ -74,4 +75,9 @@ func TestHistories(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestStops(t *testing.T) {
+	t.Parallel()
+	checkertest.Stops(t, batches.New(), func(i int64) (f string, in, out any) { return batches.Add, i, i })
 }

@@ -143,3 +143,8 @@ func TestAgreesWithSlowTwin(t *testing.T) {
 		t.Errorf("only %d histories with stale reads and %d without", stale, fresh)
 	}
 }
+
+func TestStops(t *testing.T) {
+	t.Parallel()
+	checkertest.Stops(t, cachedstores.New(cachedstores.Options{}), checkertest.Register)
+}

@@ -20,3 +20,13 @@ func TestHistories(t *testing.T) {
 		return nil
 	})
 }
+
+func TestStops(t *testing.T) {
+	t.Parallel()
+	checkertest.Stops(t, caches.New(caches.Options{}), func(i int64) (f string, in, out any) {
+		if i%2 == 0 {
+			return caches.Set, map[string]any{"v": i}, nil
+		}
+		return caches.Get, nil, i - 1
+	})
+}

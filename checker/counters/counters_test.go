@@ -16,3 +16,13 @@ func TestHistories(t *testing.T) {
 		return counters.New(counters.Options{})
 	})
 }
+
+func TestStops(t *testing.T) {
+	t.Parallel()
+	checkertest.Stops(t, counters.New(counters.Options{}), func(i int64) (f string, in, out any) {
+		if i%2 == 0 {
+			return counters.Add, int64(1), nil
+		}
+		return counters.Read, nil, (i + 1) / 2
+	})
+}

@@ -403,3 +403,8 @@ func TestEveryNodeReachesTheEndOfTheLog(t *testing.T) {
 		}
 	}
 }
+
+func TestStops(t *testing.T) {
+	t.Parallel()
+	checkertest.Stops(t, coverage.New(coverage.Options{}), checkertest.Register)
+}

@@ -112,3 +112,8 @@ func TestDiverged(t *testing.T) {
 		})
 	}
 }
+
+func TestStops(t *testing.T) {
+	t.Parallel()
+	checkertest.Stops(t, diverged.New(), checkertest.Register)
+}

@@ -39,3 +39,10 @@ p0 release a             |---?`)
 		t.Error(r)
 	}
 }
+
+func TestStops(t *testing.T) {
+	t.Parallel()
+	checkertest.Stops(t, locks.New(locks.Options{}), func(i int64) (f string, in, out any) {
+		return []string{"acquire", "release"}[i%2], map[string]any{"owner": "a"}, map[string]any{"owner": "a"}
+	})
+}

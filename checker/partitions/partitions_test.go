@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/checkertest"
 	"github.com/faultline-dev/faultline/checker/partitions"
 	"github.com/faultline-dev/faultline/history"
 )
@@ -321,4 +322,11 @@ func TestReplicasThatDiffer(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", name, r, c.want)
 		}
 	}
+}
+
+func TestStops(t *testing.T) {
+	t.Parallel()
+	checkertest.Stops(t, partitions.New(0), func(i int64) (f string, in, out any) {
+		return partitions.Send, history.MopsValue([]history.Mop{{F: history.MopSend, Key: "k", Value: i}}), history.MopsValue([]history.Mop{{F: history.MopSend, Key: "k", Value: []any{i, i}}})
+	})
 }

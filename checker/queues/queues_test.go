@@ -16,3 +16,13 @@ func TestHistories(t *testing.T) {
 		return queues.New(queues.Options{})
 	})
 }
+
+func TestStops(t *testing.T) {
+	t.Parallel()
+	checkertest.Stops(t, queues.New(queues.Options{}), func(i int64) (f string, in, out any) {
+		if i%2 == 0 {
+			return queues.Enqueue, i, nil
+		}
+		return queues.Dequeue, nil, i - 1
+	})
+}

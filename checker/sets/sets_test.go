@@ -16,3 +16,13 @@ func TestHistories(t *testing.T) {
 		return sets.New(sets.Options{})
 	})
 }
+
+func TestStops(t *testing.T) {
+	t.Parallel()
+	checkertest.Stops(t, sets.New(sets.Options{}), func(i int64) (f string, in, out any) {
+		if i%2 == 0 {
+			return sets.Add, i, nil
+		}
+		return sets.Contains, i - 1, true
+	})
+}

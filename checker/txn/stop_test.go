@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/faultline-dev/faultline/checker/checkertest"
 	"github.com/faultline-dev/faultline/history"
 )
 
@@ -41,4 +42,11 @@ func TestLongTransactionsKeepTheTimeLimit(t *testing.T) {
 	if _, err = all.scan(func() error { return late }); !errors.Is(err, late) {
 		t.Errorf("got %v, want %v", err, late)
 	}
+}
+
+func TestStops(t *testing.T) {
+	t.Parallel()
+	checkertest.Stops(t, New(Options{}), func(i int64) (f string, in, out any) {
+		return "txn", history.MopsValue([]history.Mop{{F: history.MopAppend, Key: "k", Value: i}}), history.MopsValue([]history.Mop{{F: history.MopAppend, Key: "k", Value: i}})
+	})
 }

@@ -16,3 +16,8 @@ func TestHistories(t *testing.T) {
 		return versions.New(history.Sequence(command))
 	})
 }
+
+func TestStops(t *testing.T) {
+	t.Parallel()
+	checkertest.Stops(t, versions.New(history.PerKey), checkertest.Register)
+}
