@@ -30,8 +30,8 @@ func (c *Cluster) ClockFaults() error {
 	return nil
 }
 
-// StartClock implements pods.Container with the clock changer: an additional container in the same
-// process namespace.
+// StartClock implements pods.Container. It runs the clock helper in an extra container that shares
+// the system's PID namespace.
 func (s *system) StartClock(ctx context.Context) error {
 	start := s.restartChanger
 	if s.changer == "" {
@@ -82,11 +82,11 @@ func (s *system) createChanger(ctx context.Context) error {
 }
 
 // removeLeftover removes the container with this name, if there is one. A slow engine may have
-// created it after a timeout.
+// created it after our request timed out.
 func (c *Cluster) removeLeftover(ctx context.Context, name string) error {
 	_, err := c.engine.ContainerRemove(ctx, name, client.ContainerRemoveOptions{Force: true})
 	if err != nil && !errdefs.IsNotFound(err) {
-		return fmt.Errorf("docker: cannot remove %s, which an earlier attempt left: %w", name, err)
+		return fmt.Errorf("docker: cannot remove %s, left over from an earlier attempt: %w", name, err)
 	}
 	return nil
 }

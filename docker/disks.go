@@ -57,8 +57,8 @@ func fuseReason(host string) string {
 	return ""
 }
 
-// underDisk changes a container's spec for disk faults: the first process is a supervisor, which
-// starts the system with its data in a file system that can fail.
+// underDisk rewrites a container's spec to enable disk faults. The entry point becomes the disk
+// supervisor, which mounts a fault-injecting file system and then starts the system.
 func (c *Cluster) underDisk(ctx context.Context, p *pod, s *cluster.Container) error {
 	program, err := c.program(ctx, *s)
 	if err != nil {
@@ -83,8 +83,8 @@ func (c *Cluster) supervisor(node string, readOnly bool) mount.Mount {
 	}
 }
 
-// fillSupervisor copies faultline's binary from the janitor's container, through the agent's
-// container, into the supervisor's volume.
+// fillSupervisor copies faultline's binary from the cleanup container to the supervisor's volume.
+// It writes through the agent's container, which mounts that volume read-write.
 func (c *Cluster) fillSupervisor(ctx context.Context, agent string) error {
 	r, err := c.engine.CopyFromContainer(ctx, c.name(roleJanitor), client.CopyFromContainerOptions{SourcePath: selfPath})
 	if err == nil {
@@ -168,9 +168,9 @@ func (c *Cluster) checkUncovered(ctx context.Context, id string, folders []strin
 	return nil
 }
 
-// ambiguous reports whether a volume at this path could cover the supervisor's files without a link in
-// the image. The engine accepts paths like ../x, and links like /proc/self/root exist only while the
-// container runs.
+// ambiguous reports whether a volume mounted at this path might shadow the supervisor's files. It
+// catches paths that a check for symbolic links in the image would miss, such as ../x and
+// /proc/self/root.
 func ambiguous(volume string) bool {
 	inside := func(dir string) bool { return strings.HasPrefix(volume, dir+"/") }
 	return !path.IsAbs(volume) || volume != path.Clean(volume) ||
@@ -178,7 +178,7 @@ func ambiguous(volume string) bool {
 		slices.ContainsFunc([]string{"/proc", "/sys", "/dev", pods.BinaryDir, disk.Folder}, inside)
 }
 
-// letMount gives a container the rights that the supervisor needs to mount its file system.
+// letMount gives a container the privileges that the supervisor needs to mount its file system.
 func letMount(h *container.HostConfig) {
 	h.CapAdd = append(h.CapAdd, "SYS_ADMIN")
 	h.Devices = append(h.Devices, container.DeviceMapping{PathOnHost: fuse, PathInContainer: fuse, CgroupPermissions: "rwm"})
@@ -186,7 +186,7 @@ func letMount(h *container.HostConfig) {
 	h.SecurityOpt = append(h.SecurityOpt, "no-new-privileges")   // setuid programs must not get SYS_ADMIN
 }
 
-// program returns a container's command: the one in its spec, or else the one of its image.
+// program returns the command from a container's spec, falling back to the image's default.
 func (c *Cluster) program(ctx context.Context, s cluster.Container) ([]string, error) {
 	entry, args := s.Entrypoint, s.Args
 	if len(entry) == 0 || len(args) == 0 {

@@ -13,7 +13,8 @@ import (
 	"github.com/faultline-dev/faultline/pods/disk"
 )
 
-// TestVolumesCoverNoSupervisor checks the volumes of an image that has no links.
+// TestVolumesCoverNoSupervisor checks that volume paths that could shadow the supervisor are
+// rejected.
 func TestVolumesCoverNoSupervisor(t *testing.T) {
 	for volume, refused := range map[string]bool{
 		"/data": false, "/devices": false, pods.BinaryDir: false, disk.Folder: false,

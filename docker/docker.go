@@ -88,7 +88,7 @@ type Cluster struct {
 	line      atomic.Pointer[line] // connection to the engine, from Prepare until Down
 
 	mu      sync.Mutex     // guards the fields that Up and Down change
-	engine  *client.Client // the engine of line
+	engine  *client.Client // same as line.engine
 	self    string         // faultline's own image
 	arch    string         // the engine's architecture
 	specs   []cluster.Pod  // the nodes' containers; nil before prepare
@@ -142,8 +142,8 @@ func (c *Cluster) askKernel(ctx context.Context) (map[string]string, error) {
 	return known, errors.Join(err, bare.Down(ctx))
 }
 
-// Prepare connects to the engine, removes leftovers of ended runs and builds missing images. Up
-// calls Prepare if necessary.
+// Prepare connects to the engine, removes resources left behind by earlier runs, and builds missing
+// images. Up calls Prepare if necessary.
 func (c *Cluster) Prepare(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -187,7 +187,7 @@ func (c *Cluster) prepare(ctx context.Context) (err error) {
 	return nil
 }
 
-// sweepDead removes leftovers of ended runs.
+// sweepDead removes the containers, networks and volumes that dead runs left behind.
 func (c *Cluster) sweepDead(ctx context.Context) {
 	swept, err := Sweep(ctx, c.engine)
 	if err != nil {
@@ -201,8 +201,7 @@ func (c *Cluster) sweepDead(ctx context.Context) {
 // as its label "faultline".
 func (c *Cluster) RunID() string { return c.cfg.RunID }
 
-// Since makes Logs return only lines from the time t on. So each run on a shared cluster gets only
-// its own logs.
+// Since makes Logs skip lines before t, so that runs that share a cluster get only their own logs.
 func (c *Cluster) Since(t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -255,7 +254,7 @@ func (c *Cluster) make(ctx context.Context) error {
 		all[i], err = c.newPod(ctx, self, c.cfg.Nodes[i])
 		return err
 	})
-	for i, p := range all { // even if one has failed
+	for i, p := range all { // even after an error, so that down can close them
 		c.pods[p.Name], nodes[i] = p, p.Node
 	}
 	if err != nil {
@@ -304,8 +303,8 @@ func (c *Cluster) askForPods() ([]cluster.Pod, error) {
 	return out, err
 }
 
-// ensureImages builds missing images and replaces the image names in specs by the names that the
-// images have in the engine. It returns the name of faultline's own image.
+// ensureImages builds any missing images and updates specs with their full tags. It returns the tag
+// of faultline's own image.
 func (c *Cluster) ensureImages(ctx context.Context, specs []cluster.Pod) (self string, err error) {
 	b := images.Builder{Engine: c.engine, Images: c.cfg.Images, Cache: c.cfg.Cache, Progress: c.cfg.Progress}
 	if self, err = b.Ensure(ctx, images.Self); err != nil {

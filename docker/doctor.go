@@ -35,7 +35,7 @@ type Report struct {
 	Left []Item `json:"left"`
 }
 
-// StaleAge is the age after which an unused image of another build of faultline may be removed.
+// StaleAge is the minimum age for removing unused images that other faultline builds left behind.
 const StaleAge = time.Hour
 
 // SweepImages removes leftover images of other builds of faultline and returns them.

@@ -20,7 +20,7 @@ var ErrNoEngine = errors.New("cannot reach Docker")
 // engineTimeout is the time limit for connecting to the engine.
 const engineTimeout = 10 * time.Second
 
-// settle configures the library testcontainers. It disables the library's cleanup container, since
+// settle configures the testcontainers library. It disables the library's cleanup container, since
 // faultline has its own.
 var settle = sync.OnceFunc(func() { //nolint:gochecknoglobals // the process has only one environment
 	_ = os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true")
@@ -28,7 +28,7 @@ var settle = sync.OnceFunc(func() { //nolint:gochecknoglobals // the process has
 	tclog.SetDefault(tclog.NewNoopLogger())
 })
 
-// Open connects to the same container engine as the command docker. The caller must close the
+// Open connects to the same container engine as the docker CLI. The caller must close the
 // connection.
 func Open(ctx context.Context) (*client.Client, error) {
 	settle()
@@ -67,6 +67,6 @@ func checkHost(ctx context.Context) error {
 }
 
 func noEngine(err error) error {
-	why, _, _ := strings.Cut(err.Error(), ";") // the rest is advice for users of that library
+	why, _, _ := strings.Cut(err.Error(), ";") // the rest is advice for users of testcontainers
 	return fmt.Errorf("docker: %w: %s: start Docker or set DOCKER_HOST; the bundled stores also run with --on local", ErrNoEngine, why)
 }

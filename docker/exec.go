@@ -48,7 +48,7 @@ func (c *Cluster) exec(ctx context.Context, container string, how client.ExecCre
 	defer context.AfterFunc(ctx, attached.Close)()
 	r := demultiplex(io.NopCloser(attached.Reader))
 	defer r.Close()
-	// After an error of the stream, the engine still knows whether the program has ended.
+	// Ignore read errors: ExecInspect below tells whether the program finished.
 	output, _ := io.ReadAll(io.LimitReader(r, outputMost))
 	_, _ = io.Copy(io.Discard, r)
 	state, err := c.engine.ExecInspect(ctx, created.ID, client.ExecInspectOptions{})

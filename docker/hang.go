@@ -124,7 +124,7 @@ func (l *line) closeReason() error {
 	return l.err
 }
 
-// lineConn is a socket of a line. Its method Close also removes the socket from the line.
+// lineConn is a socket to the engine. Close also removes it from line.open.
 type lineConn struct {
 	net.Conn
 	l *line
@@ -138,7 +138,7 @@ func (c *lineConn) Close() error {
 	return c.Conn.Close()
 }
 
-// CloseWrite ends a container's standard input.
+// CloseWrite half-closes the socket, which sends EOF to an attached container.
 func (c *lineConn) CloseWrite() error {
 	if w, ok := c.Conn.(client.CloseWriter); ok {
 		return w.CloseWrite()

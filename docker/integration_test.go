@@ -249,8 +249,8 @@ func TestIntegrationImages(t *testing.T) {
 	if again, err := b.Ensure(t.Context(), images.Self); err != nil || again != first {
 		t.Errorf("the second time: %s, %v; the first: %s", again, err, first)
 	}
-	// Images in use and this build's image are never stale. An unused image of another build is,
-	// once it is old enough.
+	// Images in use and this build's image are never stale. An unused image of another build
+	// becomes stale once it is old enough.
 	other := images.Self + ":of-another-build"
 	if _, err := engine.ImageTag(t.Context(), client.ImageTagOptions{Source: first, Target: other}); err != nil {
 		t.Fatal(err)
@@ -313,8 +313,8 @@ func TestIntegrationLeftoverOfClock(t *testing.T) {
 	}
 }
 
-// leave creates a container with the image and name of another one plus a suffix, as an engine does
-// that finishes a request after the harness has given it up.
+// leave creates a leftover container, as if the engine had finished a request after it timed out.
+// It uses the image of an existing container, and that container's name plus a suffix.
 func leave(t *testing.T, of, suffix string) {
 	t.Helper()
 	engine := dockertest.Need(t)

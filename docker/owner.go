@@ -56,7 +56,7 @@ func process(pid int) Owner {
 	return o
 }
 
-// anyStart is the start time of all processes on machines without /proc.
+// anyStart is a placeholder for the process start time on machines without /proc.
 const anyStart = "any"
 
 // startOf returns a process' start time from /proc.

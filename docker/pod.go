@@ -200,7 +200,7 @@ func (c *Cluster) address(ctx context.Context, p *pod, probePort string) error {
 		return err
 	}
 	if p.UDP, err = net.DialUDP("udp4", nil, to); err == nil {
-		_, err = p.UDP.Write(agent.Datagram{}.Encode(0)) // shows the agent the address of this process
+		_, err = p.UDP.Write(agent.Datagram{}.Encode(0)) // lets the agent learn our address
 	}
 	return err
 }
@@ -213,7 +213,8 @@ func onLoopback(ports []string) network.PortMap {
 	return m
 }
 
-// jsonLogs makes the engine store logs as JSON files. By default, some engines cannot return logs.
+// jsonLogs makes the engine store logs as JSON files. With the default log driver of some engines,
+// logs cannot be read back.
 func jsonLogs() container.LogConfig {
 	return container.LogConfig{Type: "json-file", Config: map[string]string{"max-size": "1g", "max-file": "1"}}
 }

@@ -110,7 +110,7 @@ func remove(ctx context.Context, c *client.Client, items []Item) error {
 }
 
 // Sweep removes and returns the containers, networks and volumes of runs that have certainly ended.
-// It removes nothing that belongs to runs on another machine or before the last boot.
+// It skips runs that were started on another machine or before the last reboot.
 func Sweep(ctx context.Context, c *client.Client) ([]Item, error) {
 	items, err := List(ctx, c)
 	if err != nil {
@@ -164,8 +164,8 @@ func sweepRun(ctx context.Context, c *client.Client, run, keepRole string, mayCr
 const (
 	// hello is the line that the harness sends to the janitor after connecting to it.
 	hello = "hello"
-	// patience is how long the janitor waits for hello. If the harness dies after creating the
-	// janitor, but before connecting to it, hello never arrives.
+	// patience is how long the cleanup container waits for the harness to connect. The harness may
+	// have died right after creating it.
 	patience = 60 * time.Second
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/faultline-dev/faultline/pods"
 )
 
-// A system cannot replace the program that supervises its disk, whose rights it does not have.
+// The system under test cannot replace the disk supervisor, which has more privileges.
 func TestIntegrationSupervisorIsProtected(t *testing.T) {
 	s := redis.System()
 	c, opts := dockertest.UpDisks(t, s, 1, map[string]string{"mode": "independent"}, "")

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// The engine sometimes rejects a request, for example the start of a container that has just
-	// ended. So retry repeats requests.
+	// Retry settings for transient engine errors, such as a refusal to start a container that has
+	// just exited.
 	tries    = 50
 	tryPause = 20 * time.Millisecond
 )
@@ -34,7 +34,7 @@ func retry(ctx context.Context, ask func() error) (err error) {
 	return err
 }
 
-// system is one of the system's containers. The engine kills, pauses and starts it.
+// system is a container of the system under test. It implements pods.Container with the Docker API.
 type system struct {
 	c        *Cluster
 	p        *pod
@@ -128,7 +128,7 @@ func (s *system) retire(ctx context.Context, number string) error {
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()
 	if slices.ContainsFunc(s.p.past, func(x past) bool { return x.id == id }) {
-		return nil // an earlier attempt failed after this
+		return nil // already renamed by an earlier attempt
 	}
 	_, err := s.c.engine.ContainerRename(ctx, id, client.ContainerRenameOptions{NewName: s.c.name(s.p.Name, s.name, "old", number)})
 	if err == nil {

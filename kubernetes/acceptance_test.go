@@ -17,7 +17,8 @@ import (
 	"github.com/faultline-dev/faultline/kubernetes/kubetest"
 )
 
-// begin skips a test without the test cluster, and fails it if it leaves something there.
+// begin skips the test if there is no test cluster, and checks afterwards that nothing was left
+// behind.
 func begin(t *testing.T) {
 	t.Helper()
 	kubetest.Need(t)
@@ -38,7 +39,7 @@ func expect(t *testing.T, o kubetest.Outcome, code int, patterns ...string) {
 	}
 }
 
-// example returns a file of the folder examples, with pairs of texts replaced.
+// example reads a file from examples/ and applies the given old, new replacement pairs.
 func example(t *testing.T, name string, pairs ...string) string {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join("../examples", name))
@@ -120,7 +121,7 @@ func TestKubernetesDoctor(t *testing.T) {
 	}
 }
 
-// A pod that Kubernetes takes away ends the run. The system is not blamed for it.
+// Losing a pod aborts the run. The system is not blamed for it.
 func TestKubernetesLostPod(t *testing.T) {
 	begin(t)
 	p := kubetest.Start(t, "run", "--on", "kubernetes", "--nemesis", "none", "--rate", "50", "--time", "5m")
@@ -140,8 +141,8 @@ func TestKubernetesLostPod(t *testing.T) {
 	expect(t, p.End(t), 2, `lost\s+the\s+pod`, `deleted\s+or\s+evicted`)
 }
 
-// The harness is killed at 20 random moments, in turn outside the cluster and in its pod. Each moment
-// lies in another twentieth of a run.
+// The harness is killed at 20 random times spread evenly over a run, alternating between the local
+// process and the one in the pod.
 func TestKubernetesHarnessIsKilled(t *testing.T) {
 	begin(t)
 	seed := strconv.Itoa(1e9 + rand.IntN(1e9)) // marks the processes
@@ -174,8 +175,8 @@ func TestKubernetesHarnessIsKilled(t *testing.T) {
 	}
 }
 
-// kill sends SIGKILL to the runs with this seed, either outside the cluster or in a pod, there with
-// the pod's first process. It reports whether there were any.
+// kill sends SIGKILL to the runs with this seed, either outside the cluster or in a pod. In a pod
+// it also kills PID 1. It reports whether it found any runs.
 func kill(seed string, inPod bool) bool {
 	read := func(dir, name string) string {
 		b, _ := os.ReadFile(filepath.Join(dir, name))

@@ -38,7 +38,7 @@ type Cluster struct {
 	harness *corev1.Pod
 	setup   clients.Setup
 	specs   []cluster.Pod
-	name    string // of the Service; the names of the pods begin with it
+	name    string // name of the Service, and prefix of the pod names
 
 	lose sync.Once
 	lost chan struct{} // closed when a pod can no longer be controlled
@@ -54,8 +54,8 @@ type Cluster struct {
 
 var _ pods.Cluster = (*Cluster)(nil)
 
-// New returns a cluster that is not running yet. The pod harness will own it. The image of that
-// pod's first container must have faultline as its entry point.
+// New returns a cluster that is not running yet. Its objects will be owned by the harness pod,
+// whose first container must use an image with faultline as the entry point.
 func New(client *api.Client, harness *corev1.Pod, s clients.Setup) (*Cluster, error) {
 	all, err := specs(s, harness.Spec.Containers[0].Image)
 	if err != nil {
@@ -63,7 +63,7 @@ func New(client *api.Client, harness *corev1.Pod, s clients.Setup) (*Cluster, er
 	}
 	return &Cluster{
 		Group: pods.NewGroup(pods.Config{Apart: true, Idle: func(context.Context) (map[string]string, error) {
-			return nil, errors.New("the machines of the nodes are not known yet")
+			return nil, errors.New("the pods have not been scheduled yet")
 		}}),
 		client: client, harness: harness, setup: s, specs: all,
 		name: "faultline-" + strings.ToLower(rand.Text()[:10]), lost: make(chan struct{}),
@@ -101,8 +101,8 @@ func (c *Cluster) up(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cannot create the Service of the nodes: %w", err)
 	}
-	// The Service owns the pods. So Kubernetes also deletes a pod that appears after Down, because
-	// the request to create it was interrupted.
+	// Make the Service own the pods. If a canceled request still creates a pod after Down,
+	// Kubernetes then garbage-collects it.
 	c.owner = []metav1.OwnerReference{{APIVersion: "v1", Kind: "Service", Name: s.Name, UID: s.UID}}
 	var all []*pods.Node
 	for i, name := range c.setup.Nodes {
@@ -121,7 +121,7 @@ func (c *Cluster) up(ctx context.Context) error {
 	return c.each(ctx, (*node).start)
 }
 
-// each calls f for all nodes concurrently. The first error ends the other calls.
+// each calls f for all nodes concurrently. The first error cancels the other calls.
 func (c *Cluster) each(ctx context.Context, f func(*node, context.Context) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for _, n := range c.nodes {
@@ -130,18 +130,18 @@ func (c *Cluster) each(ctx context.Context, f func(*node, context.Context) error
 	return g.Wait()
 }
 
-// checkLinks checks that all datagrams arrive with the right sender. Otherwise a partition would
-// seem to take effect even if it did not.
+// checkLinks verifies that every link works before any fault is injected. A link that is already
+// blocked would make a partition look effective even if it was not.
 func (c *Cluster) checkLinks(ctx context.Context) error {
 	closed, err := c.Blocked(ctx)
 	if len(closed) > 0 {
-		return fmt.Errorf("no datagram passes the links %s", strings.Join(closed, ", "))
+		return fmt.Errorf("UDP probes are blocked on the links %s", strings.Join(closed, ", "))
 	}
 	return err
 }
 
-// Watch implements cluster.Watcher. It returns an error if a pod is evicted, deleted or out of
-// reach. The run must then end, since the loss of the pod's data is not the system's fault.
+// Watch implements cluster.Watcher. It returns an error if a pod is evicted, deleted or
+// unreachable. The run must then end, since the loss of the pod's data is not the system's fault.
 func (c *Cluster) Watch(ctx context.Context) error {
 	select {
 	case <-ctx.Done():

@@ -16,7 +16,7 @@ import (
 
 // Report describes what is possible in a cluster.
 type Report struct {
-	// Checks lists what every test needs. It ends with the first check that failed.
+	// Checks lists the results of the prerequisite checks, up to the first failure.
 	Checks []Check `json:"checks"`
 	// Images maps the default image of each system to "", or to the reason why it cannot be started.
 	Images map[string]string `json:"images,omitempty"`
@@ -29,7 +29,7 @@ type Check struct {
 	Detail string `json:"detail"`
 }
 
-// Add adds a check, which has passed if err is nil, and reports whether it has.
+// Add records the result of a check and reports whether it passed (err is nil).
 func (r *Report) Add(name, detail string, err error) bool {
 	if err != nil {
 		detail = err.Error()
@@ -52,8 +52,8 @@ func rights() []api.Right {
 	}
 }
 
-// Connect checks that the cluster responds, and that this process has the rights. who names its
-// account for messages. Connect returns nil if a check has failed.
+// Connect checks that the cluster responds and that this process has the given rights. It returns
+// nil if either check fails. Messages refer to the account as `who`.
 func (r *Report) Connect(ctx context.Context, who string, rights []api.Right) *api.Client {
 	client, err := api.Connect("")
 	if err != nil {
@@ -68,15 +68,15 @@ func (r *Report) Connect(ctx context.Context, who string, rights []api.Right) *a
 	if len(denied) > 0 {
 		err = fmt.Errorf("%s lacks the rights %q; examples/kubernetes/faultline.yaml has a Role with them", who, denied)
 	}
-	if !r.Add("rights", who+" has all that it needs", err) {
+	if !r.Add("rights", who+" has all required permissions", err) {
 		return nil
 	}
 	return client
 }
 
-// Examine performs all checks in the pod of a harness, for which it starts a few pods. If all pass,
-// it calls faults with a running cluster that knows which faults are possible. The error is that
-// of the cleanup.
+// Examine runs all checks from inside the harness pod, starting a few test pods. If the checks
+// pass, it calls the faults callback with a running cluster. Failed checks are recorded in r; the
+// returned error covers only probing the images and cleaning up.
 func (r *Report) Examine(ctx context.Context, known []clients.Image, faults func(cluster.Cluster)) error {
 	client := r.Connect(ctx, "the service account of the harness", rights())
 	if client == nil {
@@ -98,7 +98,7 @@ func (r *Report) Examine(ctx context.Context, known []clients.Image, faults func
 	return errors.Join(err, c.Down(ctx))
 }
 
-// idle returns a cluster whose system only waits.
+// idle returns a cluster whose nodes run an idle placeholder program.
 func idle(ctx context.Context, client *api.Client, disks bool, nodes ...string) (*Cluster, error) {
 	harness, err := client.Self(ctx)
 	if err != nil {
@@ -110,7 +110,7 @@ func idle(ctx context.Context, client *api.Client, disks bool, nodes ...string) 
 	return New(client, harness, clients.Setup{System: clients.System{Pod: pod}, Nodes: nodes, Disks: disks})
 }
 
-// tried is a cluster with the errors of attempts to inject clock and disk faults.
+// tried wraps a Cluster to report the results of trial clock and disk faults.
 type tried struct {
 	*Cluster
 	clock, disk error
@@ -142,7 +142,7 @@ func tryDisk(ctx context.Context, client *api.Client) (err error) {
 		return err
 	}
 	if state, err := c.State(ctx, "n1"); state != cluster.Running {
-		return cmp.Or(err, errors.New("cannot mount a file system that fails; the machines need /dev/fuse and Linux 5.10"))
+		return cmp.Or(err, errors.New("cannot mount the file system for disk faults; the machines need /dev/fuse and Linux 5.10"))
 	}
 	return nil
 }

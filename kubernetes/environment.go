@@ -1,5 +1,5 @@
-// Package kubernetes runs the nodes of a test as pods of a Kubernetes cluster. The harness runs in a
-// pod of the same namespace, which owns all others.
+// Package kubernetes runs the nodes of a test as pods of a Kubernetes cluster. The harness runs in
+// its own pod in the same namespace, and that pod owns the others.
 //
 // Each pod contains the agent (see package pods) and the system's containers. In these, a supervisor
 // starts, kills and pauses the system, so Kubernetes never restarts anything.
@@ -28,7 +28,7 @@ func Environment() clients.Environment {
 		Name: "kubernetes", Targets: target.Environment(), Images: true, Runs: pods.Runs,
 		Options: []options.Option{{
 			Name: "entrypoint", Kind: options.String,
-			Doc: "command that starts your own image, if the system names none",
+			Doc: "entry point of your own image, if the system does not define one",
 		}, {
 			Name: "privileged", Kind: options.Bool, Default: "false",
 			Doc: "allow disk faults with your own image, which then has full access to the cluster's machines",
@@ -63,8 +63,8 @@ func specs(s clients.Setup, own string) ([]cluster.Pod, error) {
 	return all, err
 }
 
-// complete sets the image and the entry point of a container. The supervisor replaces the image's
-// entry point, and Kubernetes has no way to look that up.
+// complete sets the image and the entry point of a container. The supervisor needs the original
+// entry point to start the system, but the Kubernetes API cannot read it from the image.
 func complete(c *cluster.Container, s clients.Setup, own string) (err error) {
 	entrypoint := strings.Fields(s.Access["entrypoint"])
 	switch {
@@ -96,7 +96,7 @@ func complete(c *cluster.Container, s clients.Setup, own string) (err error) {
 func withAdvice(err error, namespace string) error {
 	switch text := fmt.Sprint(err); {
 	case strings.Contains(text, "ErrImage") || strings.Contains(text, "ImagePull"):
-		return exit.Usagef("%w; `faultline images build` builds the images of the systems, and docs/kubernetes.md shows how to give them to the cluster", err)
+		return exit.Usagef("%w; `faultline images build` builds the images of the systems, and docs/kubernetes.md shows how to load them into the cluster", err)
 	case strings.Contains(text, "PodSecurity"):
 		return fmt.Errorf("%w; allow such pods with `kubectl label --overwrite namespace %s pod-security.kubernetes.io/enforce=privileged`", err, namespace)
 	}

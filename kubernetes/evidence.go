@@ -18,8 +18,7 @@ func (c *Cluster) Describe(node string) cluster.Pod {
 	return cluster.Pod{}
 }
 
-// Since makes Logs return only lines from the time t on. So each run on a shared cluster gets only
-// its own logs.
+// Since makes Logs skip lines before t, so that runs that share a cluster get only their own logs.
 func (c *Cluster) Since(t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -36,8 +35,8 @@ func (c *Cluster) Archive(ctx context.Context, node string) (map[string]io.ReadC
 	return c.open(node, "", func(s *supervisor.Client) io.ReadCloser { return s.Archive(ctx) })
 }
 
-// open opens a file of each container of a node that has one. Its name is the container's name with
-// a suffix.
+// open calls file for each container of a node and returns the non-nil readers, keyed by container
+// name plus suffix.
 func (c *Cluster) open(node, suffix string, file func(*supervisor.Client) io.ReadCloser) (map[string]io.ReadCloser, error) {
 	n, err := c.node(node)
 	if err != nil {

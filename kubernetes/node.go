@@ -76,7 +76,7 @@ func (n *node) create(ctx context.Context) error {
 func (n *node) connect(ctx context.Context, p *corev1.Pod) (err error) {
 	i := slices.IndexFunc(p.Status.PodIPs, func(a corev1.PodIP) bool { return net.ParseIP(a.IP).To4() != nil })
 	if i < 0 {
-		return fmt.Errorf("the pod %s has no IPv4 address, and faultline has no faults for IPv6", n.pod)
+		return fmt.Errorf("the pod %s has no IPv4 address, and network faults do not support IPv6", n.pod)
 	}
 	n.Addr = p.Status.PodIPs[i].IP
 	for _, port := range n.c.setup.System.Ports {
@@ -95,7 +95,8 @@ func (n *node) connect(ctx context.Context, p *corev1.Pod) (err error) {
 	}
 	n.Wire = links.NewWire(n.Name, stream)
 	late := api.Poll(ctx, func() (bool, error) {
-		// The supervisors may still be starting, and the runtime may attach the output after the input.
+		// Retry with a short timeout: the supervisors may still be starting, and early replies can
+		// be lost while the runtime attaches stdout.
 		ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 		defer cancel()
 		err = n.ping(ctx)
@@ -130,7 +131,8 @@ func (n *node) ping(ctx context.Context) error {
 	return nil
 }
 
-// watch keeps the supervisors alive until ctx ends, or reports that the pod is lost.
+// watch sends heartbeats to the supervisors until ctx is done. If one fails, it marks the pod as
+// lost.
 func (n *node) watch(ctx context.Context) {
 	for {
 		select {
@@ -148,7 +150,8 @@ func (n *node) watch(ctx context.Context) {
 	}
 }
 
-// explain returns what Kubernetes knows about a pod that does not respond, or else symptom.
+// explain asks Kubernetes why a pod is not responding. If it finds no cause, it returns the
+// original error.
 func (n *node) explain(ctx context.Context, symptom error) error {
 	ctx, cancel := context.WithTimeout(ctx, heartbeat)
 	defer cancel()

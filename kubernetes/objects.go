@@ -25,7 +25,8 @@ const (
 	agentContainer = "faultline-agent"
 	// tempDir is the supervisor's folder for temporary files.
 	tempDir = "/.faultline-temp"
-	// maxSeconds limits the life of a pod if the pod of the harness has no limit.
+	// maxSeconds is the default activeDeadlineSeconds of a node's pod, used if the harness pod sets
+	// none.
 	maxSeconds int64 = 7 * 24 * 60 * 60
 )
 
@@ -40,7 +41,7 @@ func (c *Cluster) service() *corev1.Service {
 
 func (c *Cluster) podName(node string) string { return c.name + "-" + node }
 
-// pod returns the pod of a node. It may run on the same machines as the harness.
+// pod returns the pod of a node. It inherits the node selector and tolerations of the harness pod.
 func (c *Cluster) pod(n *pods.Node, spec cluster.Pod) *corev1.Pod {
 	like := c.harness.Spec
 	p := &corev1.Pod{
@@ -83,7 +84,7 @@ func (c *Cluster) pod(n *pods.Node, spec cluster.Pod) *corev1.Pod {
 	return p
 }
 
-// container returns what all containers have in common.
+// container returns a container spec with the settings common to all containers.
 func container(name, image string, memory int64) corev1.Container {
 	c := corev1.Container{
 		Name: name, Image: image, TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
@@ -107,7 +108,7 @@ func (c *Cluster) own(name string, args ...string) corev1.Container {
 	return o
 }
 
-// failing reports whether the disk of a container can fail.
+// failing reports whether disk faults are enabled for a container.
 func (c *Cluster) failing(s cluster.Container) bool { return c.setup.Disks && s.Data != "" }
 
 // system returns one of the system's containers and adds its volumes to p. The container starts
@@ -117,8 +118,9 @@ func (c *Cluster) system(p *corev1.Pod, key agent.Key, s cluster.Container) core
 	o.Command = []string{pods.Binary, "agent", "supervisor", s.Name, tempDir}
 	o.Env = []corev1.EnvVar{{Name: agent.KeyEnv, Value: string(key)}}
 	o.SecurityContext = &corev1.SecurityContext{
-		Privileged: new(c.failing(s)), // other containers cannot open /dev/fuse
-		// SYS_PTRACE changes clocks. With NET_RAW, the system could read packets that a partition drops.
+		Privileged: new(c.failing(s)), // unprivileged containers cannot open /dev/fuse
+		// SYS_PTRACE is needed for clock faults. With NET_RAW, the system could read packets that a
+		// partition drops.
 		Capabilities: &corev1.Capabilities{Add: []corev1.Capability{"SYS_PTRACE"}, Drop: []corev1.Capability{"NET_RAW"}},
 	}
 	o.VolumeMounts = []corev1.VolumeMount{emptyDir(p, tempDir)}
@@ -145,7 +147,8 @@ func emptyDir(p *corev1.Pod, path string) corev1.VolumeMount {
 	return volume(p, path, corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}})
 }
 
-// file adds a volume with one file. Its text is an annotation of the pod, so no ConfigMap is needed.
+// file adds a volume with one file. The content is stored in a pod annotation, so no ConfigMap is
+// needed.
 func file(p *corev1.Pod, path, text string) corev1.VolumeMount {
 	key := fmt.Sprint("faultline-file-", len(p.Spec.Volumes))
 	p.Annotations[key] = text

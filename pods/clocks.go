@@ -13,8 +13,8 @@ import (
 	"github.com/faultline-dev/faultline/pods/clock"
 )
 
-// ClockArgs returns the arguments with which faultline changes the clocks of the other processes in
-// a container.
+// ClockArgs returns the faultline arguments that start a container's clock helper, which skews the
+// clocks of the other processes there.
 func ClockArgs(container string) []string {
 	return []string{"agent", "clock", agent.SideName("clock", container)}
 }
@@ -57,11 +57,11 @@ func (g *Group) Reset(ctx context.Context, node string) error {
 	return g.setClocks(ctx, node, clock.Skew{Rate: 1})
 }
 
-// neutral reports whether s leaves clocks correct.
+// neutral reports whether s has neither offset nor drift.
 func neutral(s clock.Skew) bool { return s.Offset == 0 && s.Rate == 1 }
 
-// Offsets reads the clocks that the nodes' processes see. If a node's processes have different
-// clocks, Offsets returns the offset of the clock that is most wrong.
+// Offsets returns the clock offset of each running node. If a node's processes disagree, it returns
+// the offset farthest from the requested one.
 func (g *Group) Offsets(ctx context.Context, nodes []string) (map[string]time.Duration, error) {
 	var mu sync.Mutex
 	out := map[string]time.Duration{}
@@ -107,14 +107,14 @@ func (g *Group) setClocks(ctx context.Context, node string, s clock.Skew) error 
 	})
 }
 
-// applyClocks changes the clocks in the containers that are not dead.
+// applyClocks applies the node's skew in all running or paused containers.
 func (n *Node) applyClocks(ctx context.Context) error {
 	_, err := n.askClocks(ctx, clock.Request{Skew: n.skew})
 	return err
 }
 
-// askClocks calls askClock for the containers that are not dead, and returns the clocks of their
-// processes.
+// askClocks sends q to the clock helper of each running or paused container, and returns all
+// readings.
 func (n *Node) askClocks(ctx context.Context, q clock.Request) (all []clock.Reading, err error) {
 	for _, c := range n.containers {
 		a, err := n.askClock(ctx, c, q)

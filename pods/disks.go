@@ -11,7 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/pods/disk"
 )
 
-// ErrNoDisks means that a cluster was started without disks that can fail.
+// ErrNoDisks means that a cluster was started without support for disk faults.
 var ErrNoDisks = errors.New("pods: disk faults must be requested before the cluster starts: use --nemesis disk")
 
 // diskFault is an active disk fault.
@@ -20,8 +20,8 @@ type diskFault struct {
 	cluster.Disk
 }
 
-// DiskArgs returns the arguments with which faultline runs the program of s on a disk that can fail.
-// The container's volume must be mounted at disk.Folder.
+// DiskArgs returns the faultline arguments that run program on a fault-injecting file system. The
+// container's volume must be mounted at disk.Folder.
 func DiskArgs(s cluster.Container, program []string) []string {
 	return append([]string{"agent", "disk", agent.SideName("disk", s.Name), s.Data, "--"}, program...)
 }
@@ -81,8 +81,8 @@ func (n *Node) askDisks(ctx context.Context, q disk.Request) (sum cluster.Damage
 	return sum, nil
 }
 
-// askDisk sends a request to a container's disk, if it can fail, and returns its damage. If the
-// container is dead or paused, askDisk only reads the recorded damage.
+// askDisk sends q to a container's disk helper and returns the damage counters. If the container is
+// dead or paused, it reads the saved counters instead. It does nothing if disk faults are disabled.
 func (n *Node) askDisk(ctx context.Context, c container, q disk.Request) (d cluster.Damage, err error) {
 	if !c.disk {
 		return d, nil

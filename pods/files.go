@@ -19,14 +19,15 @@ const (
 	filesMost = 256 << 20
 )
 
-// Pack writes the files that Walk visits as a tar file.
+// Pack writes a folder to w as a tar archive. It skips the same files as Walk.
 func Pack(w io.Writer, folder string) error {
 	t := tar.NewWriter(w)
 	err := Walk(folder, func(path string, info fs.FileInfo) error { return packFile(t, folder, path, info) })
 	return errors.Join(err, t.Close())
 }
 
-// Walk visits the files of a folder that containers get: all except hidden ones and the results of runs.
+// Walk visits the files in folder that are copied into containers. It skips hidden files and
+// anything named "runs".
 func Walk(folder string, visit func(path string, info fs.FileInfo) error) error {
 	size := int64(0)
 	return filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error {

@@ -186,7 +186,7 @@ func (e eyes) post(node int, path, body string, answer any) {
 	}
 }
 
-// passes reports whether a datagram of its own, not an agent's, reaches another node.
+// passes reports whether a datagram sent by the test itself reaches another node.
 func (e eyes) passes(from, to string) bool {
 	e.Helper()
 	socket := func(node string) *net.UDPConn {

@@ -1,5 +1,5 @@
-// Package pods injects faults into nodes that run in containers, no matter who runs the containers.
-// The environments docker and kubernetes create the containers and leave the rest to this package.
+// Package pods injects faults into containerized nodes, independently of the container runtime.
+// Packages docker and kubernetes create the containers and then delegate to this package.
 //
 // A node is a pod: several containers that share one network namespace. One of them runs the agent,
 // which injects network faults. The agent also forwards requests to the helper processes that change
@@ -34,32 +34,32 @@ type Container interface {
 	// Pause pauses running processes, and Resume continues paused ones.
 	Pause(ctx context.Context) error
 	Resume(ctx context.Context) error
-	// Replace starts s without data, in place of dead processes.
+	// Replace replaces a dead container with a new one that has spec s and no data.
 	Replace(ctx context.Context, s cluster.Container) error
-	// StartClock starts faultline with ClockArgs among the processes, unless it runs there already.
+	// StartClock starts the container's clock helper (see ClockArgs) if it is not running yet.
 	StartClock(ctx context.Context) error
 	// Damage returns the content of disk.StateFile.
 	Damage(ctx context.Context) (cluster.Damage, error)
 }
 
-// container is a Container with the description from which it was first started.
+// container is a Container together with its original spec.
 type container struct {
 	Container
 	spec cluster.Container
-	disk bool // whether its disk can fail
+	disk bool // whether disk faults are enabled
 }
 
 // Node is a pod: its agent and the system's containers.
 type Node struct {
 	cluster.Node
 	links.End
-	// Key is the secret of the node's helper processes, which expect it in agent.KeyEnv.
+	// Key authenticates requests to the node's helper processes, which read it from agent.KeyEnv.
 	Key agent.Key
 
 	containers []container // the main one first
 
-	// mu is held while the node's processes, clocks or disks change. So a node is never paused
-	// while another goroutine waits for its answer.
+	// mu serializes changes to the node's processes, clocks and disks, so that the node is never
+	// paused while one of these requests is in flight.
 	mu     sync.Mutex
 	want   cluster.State  // the last requested state
 	skew   *clock.Skew    // nil before the first change
@@ -75,7 +75,8 @@ func NewNode(name string) *Node {
 	}
 }
 
-// Add adds a container before the first fault. disk is true if the container runs DiskArgs.
+// Add registers a container. It must be called before any fault is injected. Set disk if the
+// container was started with DiskArgs.
 func (n *Node) Add(c Container, spec cluster.Container, disk bool) {
 	n.containers = append(n.containers, container{c, spec, disk})
 }
@@ -115,7 +116,7 @@ type Group struct {
 	nodes []*Node
 }
 
-// Cluster lists the capabilities that every environment with pods has.
+// Cluster is the interface that the Docker and Kubernetes clusters both implement.
 type Cluster interface {
 	cluster.Cluster
 	cluster.Killer
@@ -145,9 +146,9 @@ func NewGroup(cfg Config) *Group {
 	return g
 }
 
-// Introduce makes nodes the nodes of the group, and sends their addresses and names to every agent.
-// After that, the nodes can reach only each other and the harness. The system must start later, so
-// that it can resolve all names.
+// Introduce sets the group's nodes and sends their names and addresses to every agent. Afterwards
+// the nodes can reach only each other and the harness. Call it before starting the system under
+// test, which needs to resolve those names.
 func (g *Group) Introduce(ctx context.Context, nodes []*Node) error {
 	g.mu.Lock()
 	g.nodes = nodes
@@ -226,12 +227,12 @@ func Parallel(n int, f func(i int) error) error {
 }
 
 const (
-	// patience is the time limit for the start of a helper process, and for the end of a container.
+	// patience is how long to wait for a helper process to start or a container to exit.
 	patience  = 30 * time.Second
 	pollPause = 10 * time.Millisecond
 )
 
-// poll repeats try until it is done, and returns its last error.
+// poll calls try until it reports done or the timeout expires, and returns the last error.
 func poll(ctx context.Context, try func(context.Context) (done bool, err error)) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

@@ -35,8 +35,9 @@ func (g *Group) Kill(ctx context.Context, node string) error {
 	})
 }
 
-// kill kills the node's processes and waits until they have ended. Where the disk can fail, the
-// request q kills them. Otherwise they could see errors of the file system before they die.
+// kill kills the node's processes and waits for them to exit. If disk faults are enabled, it sends
+// q to the disk helper instead of killing the container. Otherwise the file system could die first,
+// and the processes would see I/O errors.
 func (n *Node) kill(ctx context.Context, q disk.Request) error {
 	return Parallel(len(n.containers), func(i int) error {
 		c := n.containers[i]
@@ -92,7 +93,8 @@ func (n *Node) restore(ctx context.Context) (err error) {
 	return err
 }
 
-// Pause pauses the node's processes until Resume is called. It ignores containers that do not run.
+// Pause pauses the node's processes until Resume is called. It ignores containers that are not
+// running.
 func (g *Group) Pause(ctx context.Context, node string) error {
 	return g.locked(node, func(n *Node) error {
 		if n.want != cluster.Dead {
@@ -111,7 +113,7 @@ func (g *Group) Resume(ctx context.Context, node string) error {
 		if err := n.each(ctx, "resume", container.Resume, cluster.Paused); err != nil {
 			return err
 		}
-		return n.applyDisks(ctx) // they may have changed during the pause
+		return n.applyDisks(ctx) // the disk faults may have changed during the pause
 	})
 }
 

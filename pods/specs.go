@@ -11,14 +11,14 @@ import (
 
 // Paths in the system's containers.
 const (
-	// dataDir is the folder that is offered to the system for its data.
+	// dataDir is the data directory passed to the system under test.
 	dataDir = "/data"
 	// BinaryDir contains Binary, a copy of faultline's binary, if the container needs one.
 	BinaryDir = "/.faultline-supervisor"
 	Binary    = BinaryDir + "/faultline"
 )
 
-// Limits of memory in bytes.
+// Memory limits in bytes.
 const (
 	// SystemMemory is the limit for each of the system's containers.
 	SystemMemory = 4 << 30
@@ -27,8 +27,8 @@ const (
 	OwnMemory = 1 << 30
 )
 
-// Specs returns the containers of all nodes in l.Nodes, as the system defines them with the function
-// pod. Specs sets the node, the folder and the addresses in l.
+// Specs calls pod for each node in l.Nodes and returns the resulting specs. Each call gets a copy
+// of l with the node's name, data directory and addresses filled in.
 func Specs(pod func(cluster.Launch) (cluster.Pod, error), ports []cluster.Port, l cluster.Launch) ([]cluster.Pod, error) {
 	addresses := func(host string) map[string]string {
 		at := map[string]string{}

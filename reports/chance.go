@@ -5,14 +5,13 @@ import (
 	"slices"
 )
 
-// exactSteps is the maximum number of steps of an exact computation. If it needs more, the function
-// `chance` only approximates the result.
+// exactSteps limits the cost of computing an exact p-value. Above it, pValue approximates.
 const exactSteps = 20_000_000
 
-// chance returns the probability that the new values (now) are higher than the earlier values
-// (before) only by chance. It is the one-sided Mann-Whitney rank test. Example: the result for 0,
-// 0, 0 before and 1, 1, 1 now is 1/20, because there are 20 ways to choose 3 of 6 values.
-func chance(before, now []float64) float64 {
+// pValue returns the p-value of a one-sided Mann-Whitney U test. A small result is evidence that
+// the values in `now` are higher than those in `before`. For example, {0, 0, 0} before and {1, 1,
+// 1} now give 1/20, because there are 20 ways to choose 3 of 6 values.
+func pValue(before, now []float64) float64 {
 	if len(before) == 0 || len(now) == 0 {
 		return 1
 	}
@@ -80,8 +79,7 @@ func ranked(before, now []float64) (ranks []int, sum int) {
 	return ranks, sum
 }
 
-// approximate is a fast approximation of the function `chance`. It assumes that the rank sum has a
-// normal distribution.
+// approximate estimates the p-value, assuming that the rank sum is normally distributed.
 func approximate(ranks []int, n, sum int) float64 {
 	mean, variance := 0.0, 0.0
 	for _, r := range ranks {
@@ -94,8 +92,8 @@ func approximate(ranks []int, n, sum int) float64 {
 	return math.Erfc((float64(sum)-0.5-mean*float64(n))/math.Sqrt(2*variance)) / 2
 }
 
-// least returns the smallest possible result of the function `chance` for groups of these sizes.
-func least(before, now int) float64 {
+// minPValue returns the smallest p-value that samples of the given sizes can produce.
+func minPValue(before, now int) float64 {
 	p := 1.0
 	for i := range now {
 		p *= float64(i+1) / float64(before+i+1)
@@ -103,11 +101,10 @@ func least(before, now int) float64 {
 	return p
 }
 
-// needed returns how many values each group must have, so that the function `chance` can return a
-// result below the limit.
+// needed returns the smallest sample size that can produce a p-value of at most limit.
 func needed(limit float64) int {
 	n := 1
-	for least(n, n) > limit {
+	for minPValue(n, n) > limit {
 		n++
 	}
 	return n

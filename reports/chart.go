@@ -21,7 +21,7 @@ const (
 	chartPoints  = 2400 // maximum number of points per outcome and chart
 )
 
-// chart is a diagram over the time of the run. Its lines are SVG and scale with the page. Its
+// chart plots values over the course of the run. Its lines are SVG and scale with the page. Its
 // labels are HTML and keep their size.
 type chart struct {
 	Title  string
@@ -42,7 +42,7 @@ type chartBand struct {
 
 type chartTick struct{ At, Text string }
 
-// series contains data about the operations of one node, or of all nodes, over time.
+// series holds latency and throughput over time, for one node or for all nodes.
 type series struct {
 	length   time.Duration
 	latency  [3][]dot                // indexed by outcome: ok, fail, info
@@ -50,7 +50,7 @@ type series struct {
 	rate     [3][]float64            // operations per second, by outcome and bucket
 	lo, hi   float64                 // lowest and highest latency in seconds
 	count    [3]int                  // by outcome
-	every    [3]int                  // one of this many points is drawn
+	every    [3]int                  // sampling interval: only every nth point is drawn
 	buckets  [chartBuckets][]float32 // latencies of successful operations in seconds
 }
 
@@ -67,7 +67,7 @@ func outcome(t history.Type) int {
 	return 2
 }
 
-// newSeries returns data about the operations sent to one node, or to all nodes if node is -1.
+// newSeries returns the series of the operations sent to one node, or to all nodes if node is -1.
 func newSeries(h *history.History, node int, length time.Duration) *series {
 	s := &series{length: max(length, 1), lo: math.Inf(1)}
 	for i := range h.Len() {

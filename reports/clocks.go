@@ -19,8 +19,7 @@ const (
 	clockSamples = 4000 // maximum number of samples per node
 )
 
-// clocks shows how far the nodes' clocks were from the harness' clock, as measured during clock
-// faults.
+// clocks is the report section that shows each node's measured offset from the harness's clock.
 type clocks struct {
 	Text  string
 	Chart chart
@@ -143,7 +142,7 @@ func offsetText(seconds float64) string {
 	return "0"
 }
 
-// natural compares two names that contain numbers. It sorts n2 before n10.
+// natural orders names by length, then alphabetically, so that n2 comes before n10.
 func natural(a, b string) int {
 	return cmp.Or(cmp.Compare(len(a), len(b)), strings.Compare(a, b))
 }

@@ -20,8 +20,8 @@ const maxEmbedded = 1_250_000
 // lose precision in JavaScript.
 const maxInt = 1 << 48
 
-// Codes of values in the columns. In codes from codeFirst on, the two lowest bits contain the type,
-// and all other bits contain the value.
+// Each value in a column is encoded as an integer. Codes below codeFirst stand for fixed values.
+// All other codes have the form codeFirst + payload<<2 + type.
 const (
 	codeNone = iota
 	codeNil
@@ -35,7 +35,7 @@ const (
 	codeOther = 2 // index into meta.others
 )
 
-// meta contains what the script of the page needs to read the columns.
+// meta is the metadata that viewer.js needs to decode the columns.
 type meta struct {
 	N           int           `json:"n"`
 	Left        int           `json:"left"` // number of operations that are not embedded
@@ -174,7 +174,7 @@ func (c *columnWriter) column(of func(i int)) {
 	}
 }
 
-// columns writes all columns. The script of the page reads them in the same order.
+// columns writes all columns. viewer.js reads them in the same order.
 func (c *columnWriter) columns() {
 	h := c.h
 	var last time.Duration
@@ -182,14 +182,14 @@ func (c *columnWriter) columns() {
 		c.uint(uint64(h.Invoke(i) - last)) //nolint:gosec // times do not run backwards
 		last = h.Invoke(i)
 	})
-	c.column(func(i int) { // duration + 1; 0 without completion
+	c.column(func(i int) { // duration + 1; 0 if the operation never completed
 		if d := h.Done(i); d == history.Forever {
 			c.uint(0)
 		} else {
 			c.uint(uint64(d-h.Invoke(i)) + 1) //nolint:gosec // a completion follows its invocation
 		}
 	})
-	c.column(func(i int) { c.uint(uint64(h.Process(i))) })                     //nolint:gosec // a client's, >= 0
+	c.column(func(i int) { c.uint(uint64(h.Process(i))) })                     //nolint:gosec // client process numbers are not negative
 	c.column(func(i int) { c.uint(uint64(h.FID(i)<<2 | outcome(h.Type(i)))) }) //nolint:gosec // small
 	c.column(func(i int) { c.uint(uint64(h.KeyID(i))) })                       //nolint:gosec // small
 	c.column(func(i int) { c.uint(uint64(h.ServerID(i))) })                    //nolint:gosec // small

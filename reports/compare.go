@@ -46,13 +46,13 @@ type Section struct {
 	Rows  []Row  `json:"rows"`
 }
 
-// Row contains the values of one measure, such as the longest outage, for all columns.
+// Row contains the values of one metric, such as the longest outage, for all columns.
 type Row struct {
 	Name  string `json:"name"`
 	Cells []Cell `json:"cells"`
 }
 
-// Cell is the value of a measure for one group.
+// Cell is the value of a metric for one group.
 type Cell struct {
 	Text string `json:"text"` // "" if the group has no value
 	// Verdict is "valid", "invalid" or "unknown" if the cell shows a verdict, and otherwise "".
@@ -106,7 +106,7 @@ func (c *Comparison) section(title string, groups []Group, rows []measure) {
 			s.Rows = append(s.Rows, Row{Name: "and " + thousands(len(rows)-i) + " more", Cells: make([]Cell, len(groups))})
 			break
 		}
-		r := Row{Name: checker.Short(m.name)} // in a table of text, each row is as long as the longest name
+		r := Row{Name: checker.Short(m.name)} // one long name would widen every row of a text table
 		for _, g := range groups {
 			r.Cells = append(r.Cells, m.of(g))
 		}
@@ -226,8 +226,8 @@ func (g Group) anomalies(name string) (n int, perThousand float64) {
 	return n, perThousand
 }
 
-// found returns the number of anomalies with the given name. Results.AnomalyCounts would count the
-// anomalies of all names, which takes too long for each row of a table.
+// found returns the number of anomalies with the given name. It avoids Results.AnomalyCounts, which
+// is too slow to call for every table row.
 func found(r rundir.Results, name string) int {
 	if t, ok := r.Totals[name]; ok {
 		return t.Count
@@ -249,8 +249,7 @@ func faultRows(groups []Group, of func(Group, string) Cell) []measure {
 	return rows
 }
 
-// latencyRows returns a row with the latency in the whole run, and for each fault a row with the
-// latency during this fault.
+// latencyRows returns one row of latencies for the whole run and one for each kind of fault.
 func latencyRows(groups []Group, of func(rundir.Latency) time.Duration) []measure {
 	whole := measure{"the whole run", func(g Group) Cell {
 		slowest := time.Duration(0)
@@ -332,8 +331,8 @@ func figureRows(groups []Group) []measure {
 	return rows
 }
 
-// figure returns the mean of a number that the checkers have computed in the group's runs. If no
-// run has this number, ok is false.
+// figure returns the mean of the named checker metric over the group's runs. If no run has this
+// metric, ok is false.
 func (g Group) figure(name string) (mean float64, ok bool) {
 	sum, n := 0.0, 0
 	for _, r := range g.Runs {

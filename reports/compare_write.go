@@ -56,7 +56,7 @@ func WriteCompareText(w io.Writer, c Comparison, base Baseline) error {
 	return err
 }
 
-// WriteCompareHTML writes a comparison as an HTML page without other files.
+// WriteCompareHTML writes a comparison as a self-contained HTML page.
 func WriteCompareHTML(w io.Writer, c Comparison, base Baseline) error {
 	t, err := template.New("compare").Parse(compareTemplate)
 	if err != nil {

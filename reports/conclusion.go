@@ -15,8 +15,8 @@ import (
 const (
 	comparedNames = 4 // maximum number of names in a sentence
 
-	// A conclusion mentions two values only if they differ by at least this factor and this amount.
-	// For shares, only the amount counts.
+	// The conclusion mentions only differences that reach these thresholds. Durations must differ
+	// by both the factor `notable` and the absolute amount.
 	notable        = 1.5
 	notableLatency = 100 * time.Microsecond
 	notableOutage  = time.Second
@@ -143,7 +143,7 @@ func anomalyDifference(a, b Group) string {
 // beyondChance reports whether two counts differ by more than two standard deviations.
 func beyondChance(x, y int) bool { return math.Abs(float64(x-y)) > 2*math.Sqrt(float64(x+y)) }
 
-// anomalyNames returns the names of all anomalies in the groups, beginning with the most serious.
+// anomalyNames returns the names of all anomalies in the groups, most serious first.
 func anomalyNames(groups ...Group) []string {
 	all := map[string]checker.Total{}
 	for _, g := range groups {

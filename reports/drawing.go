@@ -22,7 +22,7 @@ const (
 	drawChar    = 6.9
 	drawSmall   = 6.0 // width of a character in the second line of a row's name
 	drawWidth   = 936
-	drawTail    = 64 // length of the bar after an operation's invocation if its end is unknown
+	drawTail    = 64 // minimum bar length for an operation that never returned
 	drawMinBar  = 20
 	drawTickGap = 64
 )
@@ -54,7 +54,7 @@ type drawnBar struct {
 	Title                        string
 	Open, Culprit                bool
 	MarkY                        string
-	Held, HeldW                  string // position at which a lock was acquired, "" for none, and for how long it was held
+	Held, HeldW                  string // position and width of the bar for a held lock, or ""
 }
 
 type drawnArrow struct {
@@ -75,7 +75,7 @@ type drawnTick struct {
 
 func px(f float64) string { return fmt.Sprintf("%.1f", f) }
 
-// plan contains the positions that are computed for a drawing.
+// plan holds the computed layout of a drawing.
 type plan struct {
 	w       *witness
 	moments []time.Duration
@@ -139,8 +139,8 @@ func (p *plan) assignRows() {
 	}
 }
 
-// subtitle returns the second line of a row's name: the nodes that the process used. If the process
-// and its client have different numbers, the subtitle also contains the number of the client.
+// subtitle returns the second line of a row's label, such as "client 8 at n1, n2". The client is
+// omitted if it has the same number as the process.
 func (p *plan) subtitle(r int) string {
 	var nodes []string
 	for s, o := range p.w.spans {
@@ -192,8 +192,8 @@ func (p *plan) placeMoments() {
 	p.right = max(p.right, drawWidth)
 }
 
-// freeFrom returns the position after all earlier labels in the row of span s. The bar of s can
-// start there.
+// freeFrom returns the leftmost position at which span s does not overlap an earlier label in its
+// row.
 func (p *plan) freeFrom(s int) float64 {
 	x := 0.0
 	for q, o := range p.w.spans {
@@ -315,7 +315,7 @@ func curve(x1, y1, x2, y2 float64) string {
 	return fmt.Sprintf("M%.1f %.1fC%.1f %.1f %.1f %.1f %.1f %.1f", x1, y1-edge, x1+side, y1-edge+(y2-y1)/3, x2-side, y2+edge-(y2-y1)/3, x2, y2+edge)
 }
 
-// place returns the horizontal position of any time, by linear interpolation between the moments.
+// place returns the horizontal position of time t, interpolating between the entries of p.moments.
 func (p *plan) place(t time.Duration) float64 {
 	last := len(p.moments) - 1
 	if t <= p.moments[0] {

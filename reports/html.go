@@ -31,7 +31,7 @@ const (
 	pageAnomalies = 10   // maximum number of anomalies described in full
 	pageMore      = 300  // maximum number of further anomalies that are only listed
 	pageFaults    = 400  // maximum number of rows in the table of faults
-	openFaults    = 12   // number of these rows that are visible before the reader opens the rest
+	openFaults    = 12   // number of fault rows shown before the table is expanded
 	pageRaw       = 4000 // maximum number of characters shown of an event
 )
 
@@ -96,7 +96,7 @@ type pageAnomaly struct {
 	Ops                      []opRow
 	Named                    []int // indices of operations that the text mentions but the drawing does not contain
 	Versions                 bool
-	Open                     bool // true for the first anomaly of each name, which is initially open
+	Open                     bool // initially expanded; true for the first anomaly of each kind
 	Left                     string
 	Renamed                  string // explanation of the process numbers
 	Logs                     []logLine
@@ -154,7 +154,7 @@ type pageCheck struct {
 	Figures                                             []fact
 }
 
-// writeHTML writes the report as an HTML page that needs no other files.
+// writeHTML writes the report as a self-contained HTML page.
 func writeHTML(w io.Writer, s Source) error {
 	p := newPage(s)
 	t, err := template.New("index").Parse(indexTemplate)
@@ -211,7 +211,7 @@ func newPage(s Source) *page {
 	return p
 }
 
-// sentence formats a sentence of a checker for the page.
+// sentence formats a checker's explanation for the page.
 func (p *page) sentence(s string) string { return withClients(joinUnits(upper(s)), p.R.Concurrency) }
 
 // joinUnits replaces the spaces between numbers and units by non-breaking spaces.

@@ -85,7 +85,7 @@ func (p *page) anomalies() {
 	}
 }
 
-// named returns the first operations that an explanation mentions. The page contains links to them.
+// named returns the first few operations of an anomaly, which the page shows as links.
 func named(ops []int) []int { return ops[:min(len(ops), 12)] }
 
 func (p *page) anomaly(a rundir.Anomaly, no int) pageAnomaly {
@@ -95,7 +95,7 @@ func (p *page) anomaly(a rundir.Anomaly, no int) pageAnomaly {
 		x.Drawing = w.draw(p.R.Faults, p.colors, p.R.Concurrency)
 	}
 	if len(w.spans) == 0 {
-		x.Left = "The history in this folder does not contain the operations of the witness, which prove this anomaly."
+		x.Left = "The operations that prove this anomaly are missing from the history file."
 		return x
 	}
 	if w.left > 0 {

@@ -123,8 +123,7 @@ func (p *page) counts() {
 	p.Recovery, p.MoreRecovery = unfolded(p.Recovery)
 }
 
-// unfolded divides rows into those that the page always shows, and those that the reader must
-// expand.
+// unfolded splits rows into the visible ones and the initially collapsed rest.
 func unfolded[T any](rows []T) (first, more []T) {
 	n := min(len(rows), openFaults)
 	return rows[:n], rows[n:]
@@ -152,8 +151,7 @@ func (p *page) checks() {
 	}
 }
 
-// figure formats a number that a checker has computed. The last word of its name is the unit, as in
-// "longest_delay_ms".
+// figure formats a checker's metric. The name may end with a unit, as in "longest_delay_ms".
 func figure(name string, v float64) fact {
 	words := strings.ReplaceAll(name, "_", " ")
 	text := strconv.FormatFloat(v, 'f', -1, 64)

@@ -17,9 +17,9 @@ const (
 	junitChecks    = 32 // maximum number of test cases; each may contain all anomalies
 )
 
-// writeJUnit writes runs as JUnit XML, with a suite for each run and a test case for each check. A
-// run with another problem, such as missing coverage, has an additional test case. Anomalies are
-// failures. Unknown verdicts and failed runs are errors, so that the CI job does not pass.
+// writeJUnit writes JUnit XML with one suite per run and one test case per check. Problems outside
+// the checks, such as insufficient coverage, get an extra test case. Anomalies are reported as
+// failures. Unknown verdicts and runs that could not finish are reported as errors.
 func writeJUnit(w io.Writer, runs ...rundir.Results) error {
 	var all []junit.Suite
 	for _, r := range runs {

@@ -109,8 +109,8 @@ func fence(s string) string {
 	return ticks + "sh\n" + plain.Clean(s) + "\n" + ticks
 }
 
-// WriteAnnotations writes the findings as commands for a CI service, which shows them next to the
-// job. An anomaly or a failed run becomes an error, and an unknown verdict becomes a warning.
+// WriteAnnotations writes the findings as CI annotations. An anomaly or a failed run becomes an
+// error, and an unknown verdict becomes a warning.
 func WriteAnnotations(w io.Writer, r rundir.Results) error {
 	var b bytes.Buffer
 	line := func(level, title, text string) { b.WriteString(plain.Annotation(level, title, text)) }

@@ -93,7 +93,7 @@ func readLog(f io.Reader, limit int, visit func(line []byte)) (read int) {
 	return read
 }
 
-// nearest contains the lines of one log that are nearest to a window.
+// nearest collects the log lines that are closest in time to a window.
 type nearest struct{ lines []logLine }
 
 func (n *nearest) add(w window, l logLine, text []byte) {

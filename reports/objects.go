@@ -32,8 +32,7 @@ type objectChart struct {
 
 type objectBar struct{ X, W, Y, Class, Title string }
 
-// hold is the time during which a client may assume that it holds a lock, or during which a cache
-// entry exists.
+// hold is a time interval in a chart: a client holding a lock, or the lifetime of a cache entry.
 type hold struct {
 	from, to time.Duration
 	process  history.Process
@@ -48,11 +47,11 @@ func newObjects(h *history.History, r rundir.Results, length time.Duration) *obj
 	fs := h.Fs()
 	switch {
 	case slices.Contains(fs, locks.Acquire):
-		return draw(holdsOf(h), h, r, length, objects{Title: "Holds", Note: "Each bar is the time for which a client relied on a lock. " +
+		return draw(holdsOf(h), h, r, length, objects{Title: "Holds", Note: "Each bar shows how long a client believed it held a lock. " +
 			"It begins with the reply to acquire, and ends when the client released or lost the lock, when the lease ended, or after the client's last operation. Overlaps are marked."})
 	case slices.Contains(fs, "set") && slices.Contains(fs, "get"):
 		return draw(lifetimesOf(h), h, r, length, objects{Title: "Lifetimes", Note: "Each bar is an entry of the cache. " +
-			"It begins with the call of set, and ends when the time to live is over, counted from the reply. Small lines are reads."})
+			"It begins when set was invoked and ends one TTL after set returned. Ticks are reads."})
 	}
 	return nil
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// clientOf returns the number of the client to which a process belongs. A client can change its
-// process number during a run: of 10 clients, client 8 uses the numbers 8, 18, 28 and so on. For
-// every number except the first, renamed is true.
+// clientOf returns the client that process p belongs to. Clients get new process numbers during a
+// run: with 10 clients, client 8 is process 8, then 18, then 28. renamed reports whether p differs
+// from the client's number.
 func clientOf(p history.Process, clients int) (client int, renamed bool) {
 	if clients <= 0 || int(p) < clients {
 		return int(p), false
@@ -21,8 +21,8 @@ func clientOf(p history.Process, clients int) (client int, renamed bool) {
 // mention returns a pattern that matches a process in a sentence, for example "process 18".
 func mention() *regexp.Regexp { return regexp.MustCompile(`(?i)\bprocess\s+(\d{1,9})\b`) }
 
-// renamed returns a sentence such as "Process 18 belongs to client 8." for the first process in the
-// text whose number is not that of its client. If there is no such process, it returns "".
+// renamed returns a note that explains process numbers, such as "Process 18 belongs to client 8."
+// It returns "" if every process mentioned in text has the same number as its client.
 func renamed(text string, clients int) string {
 	for _, m := range mention().FindAllStringSubmatch(text, -1) {
 		p, _ := strconv.Atoi(m[1])
@@ -34,8 +34,8 @@ func renamed(text string, clients int) string {
 	return ""
 }
 
-// withClients replaces "process 18" by "process 18 (client 8)" if client 8 has changed its process
-// number. It does this only once for each process.
+// withClients adds the client to the first mention of each renumbered process: "process 18" becomes
+// "process 18 (client 8)".
 func withClients(text string, clients int) string {
 	named := map[string]bool{}
 	return mention().ReplaceAllStringFunc(text, func(s string) string {

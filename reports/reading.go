@@ -51,9 +51,9 @@ func promises() map[string]string {
 		"log-matching":           "If two logs contain the same entry, all earlier entries are also the same.",
 		"leader-completeness":    "A committed entry is in the log of every later leader.",
 		"state-machine-safety":   "No two nodes apply different commands at the same position of the log.",
-		"durability":             "A node relies only on what is on disk, and a restart restores it.",
+		"durability":             "A node persists its state before relying on it, and recovers that state after a restart.",
 		"unsafe-lease":           "No other leader can be elected while a leader has a lease.",
-		"wrong-result":           "Each command returns what the earlier commands on its key imply.",
+		"wrong-result":           "The result of each command is consistent with the earlier commands on the same key.",
 		"panic":                  "A node does not crash by itself.",
 		"fatal":                  "A node does not crash by itself.",
 		"data-race":              "A node's threads never access the same data without synchronization.",
@@ -203,7 +203,7 @@ func rungAnomalies(r rundir.Results) map[string]checker.Anomaly {
 
 const (
 	shownErrors = 3
-	mostFail    = 0.5 // errors are listed if a smaller share of the operations succeeded
+	mostFail    = 0.5 // errors are listed if the success rate is below this
 )
 
 // errorWords returns the most frequent errors if most operations failed: "connection refused (412

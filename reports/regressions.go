@@ -13,9 +13,9 @@ import (
 
 // Baseline is the result of comparing runs with earlier runs.
 type Baseline struct {
-	// Worse contains the regressions: differences that are too large to be chance.
+	// Worse contains the regressions: statistically significant changes for the worse.
 	Worse []Regression `json:"worse"`
-	// Undecided contains differences that may be chance. More runs are necessary to decide this.
+	// Undecided contains possible regressions that need more runs to confirm.
 	Undecided []Regression `json:"undecided,omitempty"`
 	// New contains the configurations for which there are no earlier runs to compare with.
 	New []string `json:"new,omitempty"`
@@ -27,11 +27,11 @@ type Regression struct {
 	What   string `json:"what"`
 	Before string `json:"before"`
 	After  string `json:"after"`
-	// Chance is the probability that runs of an unchanged system differ this much. It is 0 if only
-	// a bug can cause the difference.
+	// Chance is the p-value: the probability of such a difference if the system has not changed. It
+	// is 0 if the regression is certain.
 	Chance float64 `json:"chance,omitempty"`
-	// Needs is the number of earlier runs, and also of new runs, that are necessary for a decision.
-	// It is 0 if there are enough runs.
+	// Needs is the number of runs that each side of the comparison needs for a significant result.
+	// It is 0 if there are already enough.
 	Needs int `json:"needs,omitempty"`
 }
 
@@ -67,16 +67,15 @@ func (r Regression) String() string {
 	return s
 }
 
-// errorRate is the maximum probability that a comparison reports a regression although the system
-// has not changed.
+// errorRate is the significance level: the maximum probability of reporting a false regression.
 const errorRate = 0.01
 
-// CompareBaseline compares runs with earlier runs of the same configuration, or else of the most
-// similar one. It reports worse verdicts, more violated consistency models, and worse numbers.
-// gates names the numbers to compare, for example "stale reads".
+// CompareBaseline compares new runs with the earlier runs whose configuration matches best. It
+// looks for worse verdicts and newly violated consistency models. It also compares the metrics
+// listed in gates, such as "stale reads".
 //
-// If the earlier runs have neither an INVALID run nor a planted bug, a single INVALID run is a
-// regression. Any other difference is a regression only if it is unlikely to be chance.
+// A regression must be statistically significant, with one exception: a single INVALID run is
+// enough if the baseline has no INVALID runs and no planted bugs.
 func CompareBaseline(before, now []rundir.Results, gates []string) (Baseline, error) {
 	out := Baseline{Worse: []Regression{}}
 	var trials []trial
@@ -120,17 +119,17 @@ func CompareBaseline(before, now []rundir.Results, gates []string) (Baseline, er
 	return out, nil
 }
 
-// trial compares one figure, such as the number of stale reads. before contains its values in the
-// earlier runs, and now its values in the new runs. Higher values are worse.
+// trial holds two samples of one metric: one from the earlier runs and one from the new runs.
+// Higher values are worse.
 type trial struct {
 	before, now []float64
 	found       []Regression // what to report if the new runs are worse
 	certain     bool         // the new runs are certainly worse, even if there are only a few runs
-	asked       bool         // the user has named this number in gates, so the result lists it as undecided if there are too few runs
+	asked       bool         // the user asked for this metric; with too few runs, report it as undecided
 }
 
-// decide determines which trials show a regression. If the system has not changed, the probability
-// that any trial shows a regression is at most errorRate.
+// decide records which trials show a regression. It divides errorRate among the trials (Bonferroni
+// correction), so that more trials do not cause more false alarms.
 func (out *Baseline) decide(trials []trial) {
 	varying := 0
 	for _, t := range trials {
@@ -140,14 +139,14 @@ func (out *Baseline) decide(trials []trial) {
 	}
 	limit := errorRate / float64(max(1, varying))
 	for _, t := range trials {
-		p := chance(t.before, t.now)
-		few := least(len(t.before), len(t.now)) > limit
+		p := pValue(t.before, t.now)
+		few := minPValue(len(t.before), len(t.now)) > limit
 		for _, r := range t.found {
 			r.Chance = p
 			switch {
 			case p <= limit:
 				out.Worse = append(out.Worse, r)
-			case few && (t.asked || p < chance(t.now, t.before)):
+			case few && (t.asked || p < pValue(t.now, t.before)):
 				r.Needs = needed(limit)
 				out.Undecided = append(out.Undecided, r)
 			}
@@ -180,8 +179,8 @@ func verdicts(b, n Group) trial {
 	return t
 }
 
-// badness returns a number for each run: the lowest for valid, then unknown, then invalid. Invalid
-// runs are ordered by the number of violated consistency models.
+// badness scores each run: 0 if valid, 1 if unknown, and 2 plus the number of violated consistency
+// models if invalid.
 func (g Group) badness() []float64 {
 	var all []float64
 	for _, r := range g.Runs {
@@ -216,8 +215,7 @@ func (g Group) verdictText(v checker.Verdict) string {
 	return fmt.Sprintf("%s in %d of %d", v, g.count(v), len(g.Runs))
 }
 
-// violated returns the consistency models that at least one run violates, beginning with the
-// strongest.
+// violated returns the consistency models that at least one run violates, strongest first.
 func (g Group) violated() []string {
 	all := map[string]checker.Verdict{}
 	for _, r := range g.Runs {
@@ -230,14 +228,13 @@ func (g Group) violated() []string {
 	return rungs(all)
 }
 
-// figureTrial compares one number of a report, such as the number of operations. name is the
-// number's name in the report.
+// figureTrial is a trial for a named metric of the report, such as "operations".
 type figureTrial struct {
 	trial
 	name string
 }
 
-// figuresOf returns a trial for each number that both groups have.
+// figuresOf returns a trial for each metric that both groups have.
 func figuresOf(b, n Group) []figureTrial {
 	groups := []Group{b, n}
 	for _, r := range slices.Concat(b.Runs, n.Runs) {
@@ -278,16 +275,16 @@ func higherIsBetter(name string) bool {
 		slices.Contains([]string{"runs", "operations", "ok", "ok per second", "hits", "holds", "enqueued", "dequeued"}, name)
 }
 
-// sameName reports whether two names of figures are equal. It ignores case, and treats - and _ as
+// sameName reports whether two metric names are equal. It ignores case, and treats - and _ as
 // spaces.
 func sameName(a, b string) bool {
 	plain := strings.NewReplacer("-", " ", "_", " ")
 	return strings.EqualFold(plain.Replace(a), plain.Replace(b))
 }
 
-// counterpart returns the runs of the baseline with which to compare r. These runs have the same
-// configuration as r. If the baseline has no such runs, counterpart returns runs with another
-// planted bug, or else with other options, or else with other random faults.
+// counterpart returns the baseline runs that have the same configuration as r. If there are none,
+// it relaxes the match step by step: it ignores the planted bug, then the options, then randomly
+// chosen faults.
 func counterpart(baseline []rundir.Results, r *rundir.Results) Group {
 	drawn := func(r *rundir.Results) bool { return slices.Contains(r.Drawn, rundir.DrawnFaults) }
 	for i, kind := range []func(*rundir.Results) string{(*rundir.Results).Kind, soundKind, plainKind, faultlessKind} {

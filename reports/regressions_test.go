@@ -153,7 +153,7 @@ func TestBaselineSaysWhatItNeeds(t *testing.T) {
 	}
 }
 
-// TestChance compares the result with counting all divisions of the values.
+// TestChance compares pValue with a brute-force enumeration.
 func TestChance(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(3, 4))
@@ -189,14 +189,14 @@ func TestChance(t *testing.T) {
 				atLeast++
 			}
 		}
-		if p := chance(before, now); math.Abs(p-atLeast/ways) > 1e-9 {
+		if p := pValue(before, now); math.Abs(p-atLeast/ways) > 1e-9 {
 			t.Fatalf("%v and %v: %v, want %v", before, now, p, atLeast/ways)
 		}
 	}
 	ones := func(count, of int) []float64 {
 		return append(slices.Repeat([]float64{1}, count), make([]float64, of-count)...)
 	}
-	if p := chance(ones(1, 10), ones(7, 10)); math.Abs(p-0.00989) > 1e-4 { // Fisher's exact test
+	if p := pValue(ones(1, 10), ones(7, 10)); math.Abs(p-0.00989) > 1e-4 { // Fisher's exact test
 		t.Errorf("1 of 10 and 7 of 10: %v", p)
 	}
 	before, now := make([]float64, 60), make([]float64, 60)
@@ -204,7 +204,7 @@ func TestChance(t *testing.T) {
 		before[i], now[i] = rng.Float64(), rng.Float64()+0.2
 	}
 	ranks, sum := ranked(before, now)
-	if exact, near := chance(before, now), approximate(ranks, len(now), sum); math.Abs(exact-near) > 0.1*exact {
+	if exact, near := pValue(before, now), approximate(ranks, len(now), sum); math.Abs(exact-near) > 0.1*exact {
 		t.Errorf("exact %v, approximately %v", exact, near)
 	}
 }

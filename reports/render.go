@@ -36,7 +36,7 @@ func Render(f *rundir.Folder) error {
 	return errors.Join(err, RenderSource(f, s))
 }
 
-// RenderSource is like Render, but does not read the run again, because s contains it.
+// RenderSource is like Render, but takes a run that has already been read.
 func RenderSource(f *rundir.Folder, s Source) error {
 	if f.Path == "" {
 		return errNoFolder

@@ -15,8 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// around is the time that the diagram adds before and after the beginning and the end of each
-// operation.
+// around is how much time the diagram shows on either side of each invocation and return.
 const around = 25 * time.Millisecond
 
 // stWindow is a period that the diagram shows.
@@ -69,8 +68,7 @@ const (
 	stText    = 200 // maximum number of characters of an operation or fault
 )
 
-// spacetime draws the messages that the nodes of a simulated run exchanged around the operations of
-// a witness.
+// spacetime draws the messages that simulated nodes exchanged around the time of an anomaly.
 type spacetime struct {
 	b       strings.Builder
 	s       Source
@@ -80,9 +78,9 @@ type spacetime struct {
 	ops     []int
 }
 
-// spaceTime returns a diagram of a simulated run. Nodes are lines, messages are arrows, faults are
-// bands, and the operations of the witness are bars. Without a trace of messages or a witness, it
-// returns "". left describes what the diagram omits, or is "".
+// spaceTime returns a space-time diagram of a simulated run: nodes are lines, messages are arrows,
+// faults are bands, and operations are bars. The diagram is empty unless the run has a message
+// trace and an anomaly. The second result describes anything that was omitted.
 func spaceTime(s Source) (drawing template.HTML, left string) {
 	if s.Dir == "" || s.History == nil {
 		return "", ""

@@ -295,8 +295,8 @@ func causalViolation(s *synth, _ *rundir.Results) {
 	s.climb()
 }
 
-// holds adds turns of three clients that hold one lock and update a counter. The client of turn
-// late continues for more milliseconds than allowed.
+// holds lets three clients take turns holding a lock and updating a counter. In turn number `late`,
+// the client keeps the lock too long.
 func holds(s *synth, late, more int) {
 	s.judges = []checker.Checker{locks.New(locks.Options{})}
 	at := 100

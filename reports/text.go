@@ -36,7 +36,7 @@ const (
 	textFaults    = 12
 	textScale     = 36 // width of a witness's time line in characters
 	textWidth     = 95 // maximum line width of sentences
-	textTimes     = 42 // width in characters of an operation's times and of the mark at the culprit
+	textTimes     = 42 // columns for an operation's times and the "contradiction" marker
 )
 
 type texter struct {
@@ -64,7 +64,7 @@ func Text(w io.Writer, r rundir.Results, h *history.History, o TextOptions) erro
 	return err
 }
 
-// Terminal codes for the method paint.
+// ANSI style codes for paint.
 const (
 	bold   = "1"
 	dim    = "2"
@@ -113,7 +113,7 @@ func (t *texter) verdict(r rundir.Results, h *history.History) {
 	}
 }
 
-// The method reading writes the explanations of the verdict as paragraphs.
+// reading writes the explanations of the verdict as paragraphs.
 func (t *texter) reading(r rundir.Results, h *history.History) {
 	facts := reading(r, h)
 	if len(facts) > 0 {
@@ -174,7 +174,7 @@ func (t *texter) paragraph(indent, code, s string) {
 	}
 }
 
-// columns returns the maximum length of lines with sentences.
+// columns returns the width at which paragraphs are wrapped.
 func (t *texter) columns() int {
 	if t.o.Width > 0 {
 		return max(20, min(textWidth, t.o.Width-1))

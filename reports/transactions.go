@@ -18,8 +18,8 @@ const (
 	maxElements = 4 // maximum number of elements shown of a list
 )
 
-// mopsOf returns the micro-operations of a transaction or of an operation on logs, and nil for
-// other operations. The micro-operations contain results only if o succeeded.
+// mopsOf returns the micro-operations (individual reads, writes, sends or polls) of o, or nil if it
+// has none. They include results only if o succeeded.
 func mopsOf(o history.Operation) []history.Mop {
 	value := o.In
 	if o.Type == history.OK {
@@ -66,7 +66,7 @@ func mopWords(mops []history.Mop, committed bool) []string {
 	return words
 }
 
-// elements returns the result of a read as text. Of a long list, it returns only the last elements.
+// elements formats the result of a read. Long lists are shortened to their last few elements.
 func elements(v any) string {
 	l, ok := v.([]any)
 	if !ok {
@@ -79,8 +79,8 @@ func elements(v any) string {
 	return "[…, " + plain.Clip(last, maxValue)
 }
 
-// relevant returns the operations of a transaction that use a key of the cycle. If there are none,
-// it returns all operations.
+// relevant filters a transaction's operations down to the keys involved in the dependency cycle. If
+// none match, it returns them all.
 func relevant(mops []history.Mop, index int, edges []checker.Edge) []history.Mop {
 	some := slices.DeleteFunc(slices.Clone(mops), func(m history.Mop) bool {
 		return !slices.ContainsFunc(edges, func(e checker.Edge) bool { return e.Key == m.Key && (e.From == index || e.To == index) })
@@ -198,13 +198,13 @@ func (w *witness) drawCycle() *cycle {
 	return c
 }
 
-// transactionAnomaly contains the texts for an anomaly of transactions.
+// transactionAnomaly contains the texts for a transactional anomaly.
 type transactionAnomaly struct {
 	noun    string
 	promise string // the rule that the anomaly violates
 }
 
-// transactionAnomalies returns the anomalies of transactions by name. Variants such as G0-realtime
+// transactionAnomalies returns the transactional anomalies by name. Variants such as G0-realtime
 // and G0-process are not listed, since they have the same texts as G0.
 func transactionAnomalies() map[string]transactionAnomaly {
 	return map[string]transactionAnomaly{
@@ -216,13 +216,13 @@ func transactionAnomalies() map[string]transactionAnomaly {
 		"duplicate-elements": {"duplicate element", "An element that was appended once is returned once."},
 		"cyclic-versions":    {"cyclic order of versions", "All transactions see the versions of a key in the same order."},
 		"incompatible-order": {"incompatible order", "All transactions see the elements of a list in the same order."},
-		"internal":           {"contradiction within a transaction", "A transaction sees its own writes, and reads a key twice with the same result."},
+		"internal":           {"contradiction within a transaction", "A transaction sees its own writes, and repeated reads of a key return the same value."},
 		"fractured-read":     {"fractured read", "A transaction sees either all writes of another transaction or none."},
-		"lost-update":        {"lost update", "Of two transactions that read the same version of a key and write the key, only one commits."},
+		"lost-update":        {"lost update", "If two transactions read the same version of a key and both update it, only one commits."},
 		"G-single":           {"read skew", "A transaction reads all keys as they were at one moment."},
 		"G-nonadjacent":      {"long fork", "Two transactions see the writes of other transactions in the same order."},
 		"G2-item":            {"write skew", "The result is the same as if the transactions had run one after the other."},
-		"wrong-total":        {"wrong total", "Transfers change no total: a transaction sees both sides of each transfer or none."},
+		"wrong-total":        {"wrong total", "Transfers never change the total: a transaction sees both sides of each transfer or none."},
 		"negative-value":     {"negative balance", "No transfer makes a balance negative."},
 		"unexpected-key":     {"unexpected account", "A read returns only accounts that were created."},
 		"nil-balance":        {"missing balance", "Every account has a balance."},
@@ -230,8 +230,7 @@ func transactionAnomalies() map[string]transactionAnomaly {
 	}
 }
 
-// transactionNoun returns the name of an anomaly of transactions as shown to users: "write skew
-// (G2-item)".
+// transactionNoun returns the display name of a transactional anomaly: "write skew (G2-item)".
 func transactionNoun(name string) (string, bool) {
 	base := strings.TrimSuffix(strings.TrimSuffix(name, "-realtime"), "-process")
 	a, ok := transactionAnomalies()[base]
@@ -244,8 +243,7 @@ func transactionNoun(name string) (string, bool) {
 	return a.noun + " (" + name + ")", true
 }
 
-// levelResults contains the fields that reports use from the results of the checkers `txn` and
-// `bank`.
+// levelResults is the part of the txn and bank checkers' output that reports need.
 type levelResults struct {
 	Expected string `json:"expected"`
 }

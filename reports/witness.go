@@ -17,7 +17,7 @@ const maxWitness = 40
 // witness is an anomaly with the operations that prove it, prepared for drawing.
 type witness struct {
 	anomaly rundir.Anomaly
-	number  int // from 1
+	number  int // starts at 1
 	spans   []span
 	arrows  [][2]int // pairs of spans: the first must come before the second
 	left    int      // number of operations omitted from the drawing

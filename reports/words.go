@@ -248,7 +248,7 @@ func plural(n int, what string) string {
 // Plural returns n with a noun: "13,848 operations".
 func Plural(n int, noun string) string { return plural(n, noun) }
 
-// thousands formats n with a comma as the thousands separator.
+// thousands formats n with thousands separators: "13,848".
 func thousands(n int) string {
 	s := strconv.Itoa(n)
 	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
@@ -263,7 +263,7 @@ func short(d time.Duration) string {
 	case d == history.Forever:
 		return "?"
 	case d < 0:
-		return "-" + short(-max(d, -history.Forever)) // the smallest duration has no positive counterpart
+		return "-" + short(-max(d, -history.Forever)) // negating the minimum duration would overflow
 	case d == 0:
 		return "0 s"
 	case d < time.Microsecond:
@@ -393,7 +393,8 @@ func outcomeWords(o history.Operation) string {
 	return "ok"
 }
 
-// returnsMore reports whether the operation returned a value that its invocation did not contain.
+// returnsMore reports whether an operation's output is worth showing, rather than an echo of its
+// input.
 func returnsMore(o history.Operation) bool {
 	switch o.F {
 	case "read", "get", "dequeue", "contains":

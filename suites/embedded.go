@@ -31,8 +31,8 @@ func Names() []string {
 	return names
 }
 
-// Expand replaces the name of a group of bundled suites, such as known-results, by the names of its
-// suites. It keeps all other names, and the names of existing files.
+// Expand replaces each group name, such as known-results, with the bundled suites in that group. An
+// existing file takes precedence over a group of the same name.
 func Expand(names []string) []string {
 	var all []string
 	for _, name := range names {

@@ -20,7 +20,7 @@ const (
 	Waiting    State = "waiting"
 	Running    State = "running"
 	Expected   State = "expected"   // the verdict and anomalies are as expected
-	Unexpected State = "unexpected" // the verdict is another one, or an expected anomaly was not found
+	Unexpected State = "unexpected" // the verdict differs, or an expected anomaly was not found
 	Undecided  State = "unknown"    // the verdict is unknown, which was not expected
 	Untested   State = "not tested" // the system could not be tested
 	Skipped    State = "not run"    // not run because of the time budget, an interruption or --fail-fast
@@ -139,8 +139,8 @@ func (x *execution) plan() {
 	}
 }
 
-// SeedOf returns the seed of a run: the seed of its case plus the number of the repetition. If the
-// case has no seed, it is computed from the suite's seed and the case's name.
+// SeedOf returns the seed for one repetition of a case. If the case has its own seed, that is the
+// seed plus repeat. Otherwise it is a hash of the suite's seed, repeat and the case's name.
 func SeedOf(suite uint64, c Case, repeat int) uint64 {
 	const mask = 1<<53 - 1
 	if own := c.Test.Seed; own > 0 {
@@ -182,7 +182,7 @@ func (x *execution) one(ctx context.Context, i int) {
 	}
 }
 
-// finished reports whether no further run may start.
+// finished reports whether ctx is done or the suite's time budget is used up.
 func (x *execution) finished(ctx context.Context) bool {
 	return ctx.Err() != nil || x.s.Budget > 0 && x.o.Now().Sub(x.begun) > x.s.Budget
 }
@@ -224,8 +224,7 @@ func stateOf(e Expect, r rundir.Results, err error) State {
 	return Unexpected
 }
 
-// lost reports whether a case has already failed, because too few of its runs can have the expected
-// result.
+// lost reports whether so many runs of case c have failed that the case can no longer pass.
 func (x *execution) lost(c int) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()

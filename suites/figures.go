@@ -93,8 +93,8 @@ func (c CaseSummary) firstAfter() string {
 	return time.Duration(median(at)).Round(100 * time.Millisecond).String()
 }
 
-// figures returns the numbers that the checkers have computed, and then the verdicts on consistency
-// models. It omits numbers that are always zero.
+// figures returns one line per checker metric, followed by the verdicts on consistency models. It
+// omits metrics that are zero in every run.
 func (c CaseSummary) figures() []string {
 	all := map[string][]float64{}
 	models := map[string]map[checker.Verdict]int{} // model → verdict → number of runs

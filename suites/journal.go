@@ -52,7 +52,8 @@ type entryLine struct {
 
 const journalFormat = 2
 
-// fingerprint returns a hash of the case's name and test, but not of its expectation.
+// fingerprint returns a hash of the case's name and test configuration. The expected result is not
+// included.
 func (c Case) fingerprint() string {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%q %q\n", c.Name, c.Test.Args())
@@ -188,7 +189,7 @@ func (j *Journal) Add(o Outcome) error {
 	if slices.Contains([]State{Waiting, Running, Skipped}, o.State) {
 		return nil
 	}
-	if b, err := json.Marshal(o.Results); err != nil || rundir.Bounded(b) != nil { // reading it would fail
+	if b, err := json.Marshal(o.Results); err != nil || rundir.Bounded(b) != nil { // too large to read back
 		if o.Results, err = o.Results.Shortened(); err != nil {
 			return err
 		}

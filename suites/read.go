@@ -176,8 +176,8 @@ func (p *reader) seed(n *yaml.Node) (uint64, error) {
 	return v, nil
 }
 
-// parseEntry reads an item in the list of runs (run is true) or the suite's defaults. Only items
-// can have a name and a matrix.
+// parseEntry parses an item of "runs" if run is true, and "defaults" otherwise. The defaults cannot
+// have a name or a matrix.
 func (p *reader) parseEntry(n *yaml.Node, run bool) (entry, error) {
 	e := entry{flags: map[string]string{}, retries: -1}
 	known := append(fieldNames(), "opts", "opts.NAME", "repeat", "retries-unknown", "expect")
@@ -209,8 +209,8 @@ func (p *reader) parseEntry(n *yaml.Node, run bool) (entry, error) {
 	return e, err
 }
 
-// parseFlag reads the value of a flag. A list becomes text with commas. Each entry of opts becomes
-// a separate flag.
+// parseFlag reads the value of a flag. A list becomes a comma-separated string. Each entry of opts
+// becomes a separate flag.
 func (p *reader) parseFlag(flags map[string]string, key string, v *yaml.Node) error {
 	if key == "opts" {
 		if v.Kind != yaml.MappingNode {

@@ -46,7 +46,7 @@ type RunReport struct {
 	Tries     []Try           `json:"tries,omitempty"` // earlier attempts, whose verdict was unknown
 }
 
-// Report returns the summary for programs.
+// Report returns the summary in machine-readable form.
 func (m Summary) Report() Report {
 	r := Report{cmp.Or(m.Suite.Part, "1/1"), m.Suite.Name, m.State(), m.Seed, []CaseReport{}}
 	for _, c := range m.Cases {

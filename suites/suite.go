@@ -27,7 +27,7 @@ type Suite struct {
 	// Seed determines the seeds of all runs. If it is 0, the caller chooses one.
 	Seed  uint64
 	Cases []Case
-	// Part is "2/4" in the second of four parts; see Shard.
+	// Part identifies the shard: "2/4" is the second of four. See Shard.
 	Part string
 }
 
@@ -37,10 +37,9 @@ type Case struct {
 	// Pos is the position of the case in the suite's file, as file:line:column.
 	Pos  string
 	Test faultline.Test
-	// Of is the number of runs. Need is how many of them must be as expected.
+	// A case is run Of times, and passes if at least Need runs have the expected result.
 	Of, Need int
-	// Retries is the maximum number of times that a run is repeated if its verdict is unexpectedly
-	// unknown.
+	// Retries is how often a run may be retried after an unexpected verdict of "unknown".
 	Retries int
 	Expect  Expect
 }

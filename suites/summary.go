@@ -104,9 +104,9 @@ func (c CaseSummary) Tries() []Try {
 // String returns the attempt as text: "repeated after unknown: REASON".
 func (t Try) String() string { return "repeated after unknown: " + t.Why }
 
-// Bound returns an upper limit for the rate of anomalies if no run found an anomaly: "no anomaly in
-// 10 runs; at 95 % confidence, fewer than 26 % of all runs have one". It returns "" if a run found
-// an anomaly, or if fewer than two runs had a verdict.
+// Bound describes how rare anomalies must be, given that none was found: "no anomaly in 10 runs; at
+// 95 % confidence, fewer than 26 % of all runs have one". It returns "" if any run was invalid or
+// fewer than two were valid.
 func (c CaseSummary) Bound() string {
 	n := 0
 	for _, o := range c.Runs {
@@ -124,8 +124,8 @@ func (c CaseSummary) Bound() string {
 	return fmt.Sprintf("no anomaly in %d runs; at 95 %% confidence, fewer than %s of all runs have one", n, rate(n))
 }
 
-// rate returns the maximum rate of runs with anomalies, at 95 % confidence, if n runs had no
-// anomaly. For 10 runs, it returns "26 %".
+// rate returns the 95 % upper confidence bound on the failure rate after n runs without a failure.
+// For 10 runs, it is "26 %".
 func rate(n int) string {
 	p := 1 - math.Pow(0.05, 1/float64(n))
 	return strconv.FormatFloat(100*p, 'g', 2, 64) + " %"

@@ -79,8 +79,7 @@ func (m Summary) WriteMarkdown(w io.Writer) error {
 	return err
 }
 
-// WriteAnnotations writes unexpected outcomes as commands for a CI service, which shows them next
-// to the job.
+// WriteAnnotations writes unexpected outcomes as CI annotations.
 func (m Summary) WriteAnnotations(w io.Writer) error {
 	var b strings.Builder
 	for _, c := range m.Cases {
@@ -95,7 +94,7 @@ func (m Summary) WriteAnnotations(w io.Writer) error {
 	return err
 }
 
-// WriteHTML writes the summary as an HTML page that needs no other files. It has links to the runs.
+// WriteHTML writes the summary as a self-contained HTML page with links to the runs.
 func (m Summary) WriteHTML(w io.Writer) error {
 	t, err := template.New("suite").Parse(summaryTemplate)
 	if err != nil {

@@ -127,7 +127,7 @@ func Ready(tb testing.TB, s clients.System, to clients.Target) {
 	tb.Fatalf("%s does not respond: %v", to.Node.Name, err)
 }
 
-// Clean fails the test if anything of the run is left in the engine.
+// Clean fails the test if the run left any container, network or volume behind.
 func Clean(tb testing.TB, engine *client.Client, run string) {
 	tb.Helper()
 	for _, i := range Left(tb, engine, run) {
@@ -135,7 +135,7 @@ func Clean(tb testing.TB, engine *client.Client, run string) {
 	}
 }
 
-// Left returns everything in the engine that a run has not removed.
+// Left returns the containers, networks and volumes that a run left behind.
 func Left(tb testing.TB, engine *client.Client, run string) []docker.Item {
 	tb.Helper()
 	all, err := docker.List(context.Background(), engine)

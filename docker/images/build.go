@@ -109,7 +109,7 @@ func (j *job) build(ctx context.Context) (err error) {
 	return j.load(ctx)
 }
 
-// lacking means that a tool is missing on this machine.
+// lacking is the error for a build tool that is missing on this machine.
 type lacking struct{ what string }
 
 func (l *lacking) Error() string { return l.what + " on this machine" }
@@ -175,8 +175,8 @@ func (j *job) engineBuild(ctx context.Context, o client.ImageBuildOptions) error
 	return messages(r.Body)
 }
 
-// messages reads the engine's output until its end and returns the first error in it, with
-// the end of the output before it.
+// messages reads the engine's JSON progress stream. It returns the first error, together with the
+// output that led up to it.
 func messages(r io.ReadCloser) error {
 	defer func() { _ = r.Close() }()
 	d := json.NewDecoder(r)
@@ -268,7 +268,7 @@ func command(ctx context.Context, dir string, env []string, name string, args ..
 	return fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, ending(strings.TrimSpace(string(out))))
 }
 
-// ending returns as much of the end of a tool's output as fits into an error.
+// ending returns the tail of a tool's output, for use in an error message.
 func ending(text string) string {
 	const most = 2000
 	if len(text) > most {

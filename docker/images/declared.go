@@ -41,8 +41,8 @@ func module(i clients.Image, version string) (*clients.Module, error) {
 	return m, unknownVersion(i, err)
 }
 
-// unknownVersion returns ErrVersion with the reason why a system refused a version, or nil if there
-// is no reason.
+// unknownVersion wraps reason in ErrVersion and lists the available versions. It returns nil if
+// reason is nil.
 func unknownVersion(i clients.Image, reason error) error {
 	if reason == nil {
 		return nil
@@ -75,7 +75,7 @@ func declaredRoot(ctx context.Context, j *job) error {
 	return errs
 }
 
-// place creates a file of the image and its folder.
+// place creates a file in the image, along with any missing parent directories.
 func (j *job) place(name string, create func(path string) error) error {
 	path := filepath.Join(j.root, name)
 	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), create(path))

@@ -9,7 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 )
 
-// tag returns the name of the image of a version. The name changes with the recipe.
+// tag returns the image tag for a version. It includes a hash of the recipe.
 func (r recipe) tag(version string) string {
 	if r.packages != nil {
 		return packagesTag(r.packages)
@@ -17,8 +17,8 @@ func (r recipe) tag(version string) string {
 	return Ref(r.Name, version) + "-" + recipeKey(r, version)
 }
 
-// Describe returns the name and the entry point that Builder.Ensure gives to the image of a system.
-// It needs no engine.
+// Describe returns the tag and entry point of a system's image, without building it or contacting
+// the engine.
 func Describe(known []clients.Image, ref string) (name string, entrypoint []string, err error) {
 	r, version, err := Builder{Images: known}.find(ref)
 	if err != nil {

@@ -50,7 +50,7 @@ type recipe struct {
 	files    fs.FS    // the Dockerfile and the files that it uses (see clients.Image.Files)
 	packages []string // only for images that are named after their Debian packages (see Packages)
 	java     *recipe  // the base image, if the image is built from Maven artifacts
-	pom      string   // only for such a base image: the Maven project that lists the artifacts
+	pom      string   // for a Java base image: the Maven project that lists the artifacts
 	// root writes the image's files to the folder j.root.
 	root func(ctx context.Context, j *job) error
 	// args returns the arguments for building the recipe's Dockerfile.
@@ -166,8 +166,8 @@ func (b Builder) Current(ctx context.Context) (string, error) {
 	return j.tag, nil
 }
 
-// Stale returns images of other builds of faultline that are older than the given age and not used
-// by any container. Another process may be about to use newer images.
+// Stale returns the unused images of other faultline builds that are older than age. Newer images
+// are excluded, because another process may be about to use them.
 func (b Builder) Stale(ctx context.Context, current string, age time.Duration) ([]Image, error) {
 	all, err := b.List(ctx)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 )
 
-// copyJars are the arguments with which mvn downloads the dependencies of a project. Maven runs no
-// code of these dependencies.
+// copyJars holds the mvn arguments that download a project's dependencies without running any of
+// their code.
 const copyJars = "--batch-mode --quiet --strict-checksums -DincludeScope=runtime " +
 	"org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
 
@@ -53,7 +53,7 @@ func pom(artifacts []string) (string, error) {
 		"<dependencies>" + b.String() + "</dependencies></project>", nil
 }
 
-// javaRoot is the root function of a Java base image.
+// javaRoot writes the root file system of a Java base image.
 func javaRoot(ctx context.Context, j *job) error {
 	if err := canDebian(j.arch); err != nil {
 		return err
@@ -61,7 +61,8 @@ func javaRoot(ctx context.Context, j *job) error {
 	if _, err := exec.LookPath("mvn"); err != nil {
 		return &lacking{"Maven is missing"}
 	}
-	// Without a folder .mvn, mvn takes options from the nearest parent that has one, such as /tmp.
+	// Create an empty .mvn directory. Otherwise mvn would look for options in parent directories
+	// such as /tmp.
 	err := errors.Join(os.Mkdir(filepath.Join(j.dir, ".mvn"), 0o755), os.WriteFile(filepath.Join(j.dir, "pom.xml"), []byte(j.recipe.pom), 0o644))
 	if err != nil {
 		return err

@@ -5,8 +5,8 @@ import (
 	"runtime"
 )
 
-// Own returns the name that Builder.Ensure gives to the image of this build of faultline, for this
-// machine's architecture. It needs no engine.
+// Own returns the tag of the image that contains this faultline build, for this machine's
+// architecture. It does not contact the engine.
 func Own(ctx context.Context) (string, error) {
 	path, err := Program(ctx, runtime.GOARCH, nil)
 	if err != nil {

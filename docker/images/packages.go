@@ -15,7 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 )
 
-// Packages is the prefix of the names of images with Debian packages:
+// Packages is the name prefix for images built from a list of Debian packages, as in
 // "faultline/packages:python3,redis-server".
 const Packages = prefix + "packages:"
 

@@ -199,7 +199,8 @@ func ownBinary(ctx context.Context, j *job) (string, error) {
 	path := filepath.Join(j.cache, "faultline-linux-"+j.arch)
 	j.say("building a static faultline for the containers")
 	env := []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + j.arch}
-	// The name contains the binary's hash, since other source trees give other binaries.
+	// Build under a temporary name, then rename by content hash, because several source trees may
+	// share the cache.
 	if err := command(ctx, dir, env, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags", "-s -w", "-o", path+".new", pkg); err != nil {
 		return "", fmt.Errorf("images: cannot build a static faultline: %w", err)
 	}
@@ -211,8 +212,8 @@ func ownBinary(ctx context.Context, j *job) (string, error) {
 }
 
 // sourceFolder returns the folder in which to build a program; "" means the current folder.
-// faultline itself is built only in its own source folder: in another folder, a go.mod could
-// replace its code. file is the path of this source file at compile time.
+// Faultline itself is always built in its source tree, because a foreign go.mod could replace its
+// code. file is the path of this source file at compile time.
 func sourceFolder(program, file string) (string, error) {
 	if program != mainPackage {
 		return "", nil
@@ -240,7 +241,7 @@ func prune(pattern, keep string) error {
 	return err
 }
 
-// selfRoot is the root function of faultline's own image, which contains only the binary.
+// selfRoot writes the root file system of faultline's own image, which contains only the binary.
 func selfRoot(_ context.Context, j *job) error {
 	b, err := os.ReadFile(j.self)
 	if err != nil {
@@ -249,7 +250,7 @@ func selfRoot(_ context.Context, j *job) error {
 	return os.WriteFile(filepath.Join(j.root, "faultline"), b, 0o755)
 }
 
-// static returns an error unless the file is a program that can run in an otherwise empty image.
+// static checks that path is a statically linked Linux binary for arch.
 func static(path, arch string) error {
 	f, err := elf.Open(path)
 	if err != nil {

@@ -34,8 +34,8 @@ type Client struct {
 }
 
 // Connect finds the cluster as kubectl does: by KUBECONFIG, ~/.kube/config, or the service account
-// of the pod. An empty namespace means that in FAULTLINE_NAMESPACE, or else that of the
-// configuration. Connect sends no request.
+// of the pod. The namespace defaults to $FAULTLINE_NAMESPACE, then to the kubeconfig's namespace.
+// Connect sends no request.
 func Connect(namespace string) (*Client, error) {
 	rules, overrides := clientcmd.NewDefaultClientConfigLoadingRules(), &clientcmd.ConfigOverrides{}
 	rules.WarnIfAllMissing, rules.MigrationRules = false, nil
@@ -62,7 +62,7 @@ func New(config *rest.Config, namespace string) (*Client, error) {
 	config = rest.CopyConfig(config)
 	config.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
 	config.UserAgent, config.WarningHandler = "faultline", rest.NoWarnings{}
-	config.QPS = -1 // a limit in the client would delay faults; the server has its own limits
+	config.QPS = -1 // client-side rate limiting would delay faults; the server has its own limits
 	r, err := rest.UnversionedRESTClientFor(config)
 	if err != nil {
 		return nil, fmt.Errorf("cannot use the Kubernetes configuration: %w", err)
@@ -86,7 +86,7 @@ func (c *Client) Version(ctx context.Context) (string, error) {
 	return v.GitVersion, nil
 }
 
-// send performs a request, with body as JSON unless it is nil, and decodes the response.
+// send performs a request and decodes the response. A non-nil body is sent as JSON.
 func send[T any](ctx context.Context, r *rest.Request, body any) (*T, error) {
 	if body != nil {
 		b, err := json.Marshal(body)
@@ -99,7 +99,7 @@ func send[T any](ctx context.Context, r *rest.Request, body any) (*T, error) {
 	if err := result.Error(); err != nil {
 		return nil, err
 	}
-	b, _ := result.Raw() // the same error
+	b, _ := result.Raw() // the error was checked above
 	v := new(T)
 	if err := json.Unmarshal(b, v); err != nil {
 		return nil, fmt.Errorf("invalid response of the API server: %w", err)
@@ -110,14 +110,15 @@ func send[T any](ctx context.Context, r *rest.Request, body any) (*T, error) {
 // NotFound reports whether err means that an object does not exist.
 func NotFound(err error) bool { return apierrors.IsNotFound(err) }
 
-// Resource is a kind of object. T has the fields of these objects that the caller needs.
+// Resource is a client for one kind of object. T only has to declare the fields that the caller
+// uses.
 type Resource[T any] struct {
 	client           *Client
 	prefix, resource string
 }
 
-// Of returns a resource of the client's namespace, such as "jobs" of "batch/v1". For resources that
-// belong to no namespace, use c.In("").
+// Of returns a client for a namespaced resource, such as "jobs" in "batch/v1". For cluster-scoped
+// resources, pass c.In("").
 func Of[T any](c *Client, apiVersion, resource string) Resource[T] {
 	if apiVersion == "v1" {
 		return Resource[T]{c, "api/v1", resource}
@@ -165,7 +166,7 @@ func (r Resource[T]) Patch(ctx context.Context, name string, patch any) (*T, err
 const OwnGrace = -1
 
 // Delete begins to delete an object and the objects that it owns. A pod's processes are killed
-// after graceSeconds. It is no error if the object does not exist.
+// after graceSeconds. Deleting a missing object is not an error.
 func (r Resource[T]) Delete(ctx context.Context, name string, graceSeconds int64) error {
 	o := metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}
 	if graceSeconds != OwnGrace {

@@ -26,8 +26,8 @@ type Stream struct {
 }
 
 // Attach connects to a running container whose specification sets Stdin. With StdinOnce, the
-// container's input closes when the connection ends. Earlier output is not repeated, so the program
-// should write only after it has read something. ctx limits only the time to connect.
+// container's input closes when the connection ends. Output written before Attach is lost, so the
+// program should wait for input before it writes. ctx limits only the time to connect.
 func (c *Client) Attach(ctx context.Context, pod, container string) (*Stream, error) {
 	url := c.Pods().request(http.MethodGet).Name(pod).SubResource("attach").
 		Param("container", container).Param("stdin", "true").Param("stdout", "true").URL()
@@ -46,7 +46,7 @@ func (c *Client) Attach(ctx context.Context, pod, container string) (*Stream, er
 		stdout.CloseWithError(err)
 	}()
 	defer context.AfterFunc(ctx, cancel)()
-	// The executor begins to read the input when it is connected.
+	// This empty write blocks until the executor has connected and starts reading.
 	if _, err := s.Write(nil); err != nil {
 		_ = s.Close()
 		return nil, fmt.Errorf("cannot attach to the container %s of the pod %s: %w", container, pod, cmp.Or(ctx.Err(), err))

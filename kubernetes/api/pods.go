@@ -25,8 +25,8 @@ func (c *Client) Services() Resource[corev1.Service] { return Of[corev1.Service]
 // PodVariable is the environment variable with the name of the pod in which the harness runs.
 const PodVariable = "FAULTLINE_POD"
 
-// Inside reports whether this process is a harness in its own pod. Other pods, such as those of a
-// CI service, may belong to another cluster and have another image, so they count as outside.
+// Inside reports whether this process runs in a harness pod, that is, whether PodVariable is set.
+// Other pods, such as CI runners, do not count: they may have a different cluster or image.
 func Inside() bool { return os.Getenv(PodVariable) != "" }
 
 // Self returns the pod of this process.
@@ -42,7 +42,8 @@ func OwnedBy(p *corev1.Pod) []metav1.OwnerReference {
 	return []metav1.OwnerReference{{APIVersion: "v1", Kind: "Pod", Name: p.Name, UID: p.UID}}
 }
 
-// Labels returns the labels of an object that faultline creates, such as a "harness".
+// Labels returns the labels for an object that faultline creates. The component is, for example,
+// "harness".
 func Labels(component string) map[string]string {
 	return map[string]string{
 		"app.kubernetes.io/managed-by": "faultline", "app.kubernetes.io/component": component,
@@ -64,8 +65,8 @@ func Poll(ctx context.Context, done func() (bool, error)) error {
 	}
 }
 
-// AwaitRunning waits until a pod has an address and all its containers run. It returns early if
-// the pod cannot start, for example because an image is missing. ctx must have a deadline.
+// AwaitRunning waits until a pod has an address and all its containers are running. It returns
+// early if the pod cannot start, for example because an image is missing. ctx must have a deadline.
 func (c *Client) AwaitRunning(ctx context.Context, name string) (*corev1.Pod, error) {
 	last := &corev1.Pod{}
 	err := Poll(ctx, func() (bool, error) {
@@ -87,14 +88,14 @@ func (c *Client) AwaitRunning(ctx context.Context, name string) (*corev1.Pod, er
 	return nil, fmt.Errorf("the pod %s did not start: %w", name, err)
 }
 
-// Running reports whether a pod has an address and all its containers run.
+// Running reports whether a pod has an address and all its containers are running.
 func Running(p *corev1.Pod) bool {
 	all := p.Status.ContainerStatuses
 	return p.Status.PodIP != "" && len(all) == len(p.Spec.Containers) &&
 		!slices.ContainsFunc(all, func(s corev1.ContainerStatus) bool { return s.State.Running == nil })
 }
 
-// failure returns an error if waiting longer for a pod is useless.
+// failure returns an error if the pod has ended or cannot start.
 func failure(p *corev1.Pod) error {
 	hopeless := []string{"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName", "CreateContainerConfigError"}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
@@ -111,7 +112,8 @@ func failure(p *corev1.Pod) error {
 	return nil
 }
 
-// WhyEnded waits briefly for a pod to fail. It returns the reason as the end of an error message, or "".
+// WhyEnded waits briefly for a pod to fail. It returns "; REASON" for appending to an error
+// message, or "" if the pod does not fail.
 func (c *Client) WhyEnded(ctx context.Context, name string) (why string) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()

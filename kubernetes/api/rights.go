@@ -24,7 +24,7 @@ type review struct {
 	} `json:"status"`
 }
 
-// Denied returns those of the rights that the client lacks in its namespace.
+// Denied returns the subset of rights that the client lacks in its namespace.
 func (c *Client) Denied(ctx context.Context, rights ...Right) ([]Right, error) {
 	var denied []Right
 	for _, r := range rights {

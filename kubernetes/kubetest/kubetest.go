@@ -17,8 +17,8 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// Need skips a test unless the test cluster runs. So no test touches the cluster of a developer's
-// own kubeconfig.
+// Need skips the test unless the dedicated test cluster is running. This keeps tests away from a
+// developer's own cluster.
 func Need(t *testing.T) {
 	t.Helper()
 	if os.Getenv("FAULTLINE_TEST_CLUSTER") == "" || testing.Short() {
@@ -63,7 +63,7 @@ func Image(t *testing.T, name string) string {
 	return strings.TrimSpace(o.Output)
 }
 
-// Process is the program in FAULTLINE_BIN, started in a temporary folder.
+// Process is a faultline process ($FAULTLINE_BIN) running in a temporary folder.
 type Process struct {
 	*exec.Cmd
 	output bytes.Buffer

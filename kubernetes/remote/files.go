@@ -52,8 +52,8 @@ func addFile(archive *tar.Writer, from fs.FS, path string) error {
 	return err
 }
 
-// receiveFiles stores the files of an archive at the paths that place returns for their names.
-// They get at most the permissions in mask.
+// receiveFiles extracts an incoming archive. The place callback maps each name to its destination
+// path. File modes are restricted to mask.
 func (s *session) receiveFiles(mask fs.FileMode, place func(name string) (string, error)) error {
 	packed, err := gzip.NewReader(&archiveReader{from: s})
 	if err != nil {
@@ -92,8 +92,8 @@ func writeFile(path string, mode fs.FileMode, content io.Reader) error {
 	return errors.Join(err, f.Close())
 }
 
-// receiveRuns stores run folders in the folder runs, and returns the path of the last one. It
-// writes only into folders that it has created itself.
+// receiveRuns extracts incoming run folders into the given directory, and returns the path of the
+// last one. It writes only into folders that it has created itself.
 func (s *session) receiveRuns(runs string) (folder string, err error) {
 	current := ""
 	err = s.receiveFiles(0o644, func(name string) (string, error) {

@@ -19,15 +19,15 @@ import (
 )
 
 const (
-	// The environment variables that name faultline's image, or the registry of all images that
-	// faultline builds.
+	// Environment variables that override faultline's own image and set the registry for built
+	// images.
 	imageVariable    = "FAULTLINE_IMAGE"
 	registryVariable = "FAULTLINE_REGISTRY"
 
 	container = "harness"
 	// startTime is the time limit for scheduling the pod and pulling its image.
 	startTime = 5 * time.Minute
-	// endTime is the time limit for requests that nothing depends on.
+	// endTime is the timeout for the best-effort deletion of the Job.
 	endTime = 5 * time.Second
 )
 
@@ -92,7 +92,7 @@ func (h *harness) start(ctx context.Context) (*api.Stream, error) {
 	ctx, cancel := context.WithTimeout(ctx, startTime)
 	defer cancel()
 	meta, spec := metav1.ObjectMeta{Name: h.job, Labels: api.Labels(container)}, podSpec(name)
-	// A Job does not report why its pod is refused.
+	// Dry-run the pod first, because a Job does not report why its pod was rejected.
 	if err := h.client.Pods().DryRun(ctx, &corev1.Pod{ObjectMeta: meta, Spec: spec}); err != nil {
 		return nil, fmt.Errorf("%w; apply examples/kubernetes/faultline.yaml, and set FAULTLINE_NAMESPACE to its namespace", err)
 	}
@@ -117,7 +117,7 @@ func (h *harness) start(ctx context.Context) (*api.Stream, error) {
 	if _, err := h.client.AwaitRunning(ctx, h.pod); ctx.Err() != nil {
 		return nil, cmp.Or(err, ctx.Err())
 	} else if err != nil {
-		return nil, fmt.Errorf("%w; the cluster needs the image of `faultline images build faultline`, or another one in %s", err, imageVariable)
+		return nil, fmt.Errorf("%w; run `faultline images build faultline` and load the image into the cluster, or set %s to another image", err, imageVariable)
 	}
 	if _, err := h.jobs.Patch(ctx, h.job, map[string]any{"spec": map[string]any{"activeDeadlineSeconds": nil}}); err != nil {
 		return nil, err

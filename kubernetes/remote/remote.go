@@ -1,8 +1,8 @@
-// Package remote runs a command of faultline in a pod of a Kubernetes cluster, because only pods
-// can reach the addresses of other pods. It streams the output and copies the run folders back.
+// Package remote runs a faultline command in a pod of a Kubernetes cluster, because only pods can
+// reach the addresses of other pods. It streams the output and copies the run folders back.
 //
-// The pod ends when its connection ends. It belongs to a Job that Kubernetes then deletes, with
-// everything that the pod owns. So nothing is left, whichever side is killed.
+// The pod exits when the connection closes. Kubernetes then deletes its Job and everything the pod
+// owns, so nothing is left behind even if either side is killed.
 package remote
 
 import (
@@ -17,11 +17,12 @@ import (
 	"github.com/faultline-dev/faultline/kubernetes/api"
 )
 
-// Command is a command of faultline.
+// Command describes a faultline command to run in a pod.
 type Command struct {
 	Args []string
-	// Files are the files and folders that the command reads, and Env the names of its environment
-	// variables. They travel over the connection and appear in no object of the cluster.
+	// Files lists the files and folders that the command reads, and Env names the environment
+	// variables to forward. Both are sent over the connection and never stored in a Kubernetes
+	// object.
 	Files, Env []string
 	// Runs is the folder to which the command writes runs, if any.
 	Runs           string
@@ -61,7 +62,7 @@ func Run(ctx context.Context, cmd Command) (Result, error) {
 	return result, err
 }
 
-// converse performs the command over a connection to Serve.
+// converse sends the command to Serve over conn, relays its output, and receives its results.
 func (cmd Command) converse(ctx context.Context, conn io.ReadWriter) (Result, error) {
 	s := newSession(conn, conn)
 	defer s.close()
@@ -72,7 +73,7 @@ func (cmd Command) converse(ctx context.Context, conn io.ReadWriter) (Result, er
 	for {
 		switch m, err := s.receive(); {
 		case err != nil:
-			return Result{}, fmt.Errorf("lost the connection, which ends the run: %w", err)
+			return Result{}, fmt.Errorf("lost the connection, so the run was aborted: %w", err)
 		case m.Stdout != nil:
 			_, _ = cmd.Stdout.Write(m.Stdout) // the run continues if nobody reads its output
 		case m.Stderr != nil:

@@ -20,8 +20,9 @@ import (
 // connection was lost.
 const stopTime = 15 * time.Second
 
-// Serve is the side in the harness' pod. It runs program as Run requests, and returns when the
-// connection has ended. Input files get the same paths as outside, so that all arguments stay valid.
+// Serve is the counterpart of Run inside the harness pod. It runs program with the requested
+// arguments, and returns when the connection closes. Input files keep their original paths, so the
+// arguments stay valid.
 func Serve(ctx context.Context, program string, in io.Reader, out io.Writer) error {
 	s := newSession(in, out)
 	defer s.close()
@@ -73,13 +74,15 @@ func Serve(ctx context.Context, program string, in io.Reader, out io.Writer) err
 	}
 }
 
-// command returns a command that sends its output, and is asked to stop when ctx ends.
+// command returns an exec.Cmd whose output is sent over the session. It receives SIGHUP when ctx is
+// done.
 func (s *session) command(ctx context.Context, program string, c *start) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, program, c.Args...)
 	cmd.Dir, cmd.Env, cmd.WaitDelay = c.Dir, append(os.Environ(), c.Env...), stopTime
 	cmd.Stdout = sender(func(b []byte) error { return s.send(message{Stdout: b}) })
 	cmd.Stderr = sender(func(b []byte) error { return s.send(message{Stderr: b}) })
-	// After an interrupt, any other signal would make faultline quit without reverting its faults.
+	// Use SIGHUP: if faultline was already interrupted, a second SIGINT or SIGTERM would make it
+	// quit without reverting its faults.
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGHUP) }
 	return cmd
 }

@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// message is one line of JSON between the two sides. Each message has one of the fields.
+// message is one line of JSON exchanged between Run and Serve. Exactly one field is set.
 //
-// The outer side sends Start, an archive of input files, and perhaps Interrupt. The harness sends
-// Stdout and Stderr, then Exit, and an archive of run folders.
+// Run sends Start, an archive of input files, and possibly Interrupt. Serve sends Stdout and
+// Stderr, then Exit, then an archive of run folders.
 type message struct {
 	Start     *start `json:"start,omitempty"`
 	Interrupt bool   `json:"interrupt,omitempty"`
@@ -34,9 +34,9 @@ type start struct {
 }
 
 const (
-	// silence is the time without messages after which a side considers the connection lost.
+	// silence is the idle timeout after which either side considers the connection lost.
 	silence = 30 * time.Second
-	// maxData is the maximum size of the data in a message, and maxLine that of the whole message.
+	// Size limits in bytes for a message's payload and for the encoded message.
 	maxData = 64 << 10
 	maxLine = 1 << 20
 )

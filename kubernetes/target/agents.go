@@ -18,7 +18,8 @@ import (
 	"github.com/faultline-dev/faultline/pods/links"
 )
 
-// controlled is a workload with a node agent for each pod.
+// controlled is a StatefulSet under test, with an agent for each pod that injects network and
+// process faults.
 //
 // When a pod is replaced, its agent stays until the new pod has one. The old agent sees no
 // processes and receives no packets, so measurements show that the node is down.
@@ -30,7 +31,8 @@ type controlled struct {
 	// changing is locked for reading while a fault changes, and for writing while an agent is replaced.
 	changing sync.RWMutex
 
-	// workload.mu protects these maps. The last two are the active faults, which new agents repeat.
+	// workload.mu guards these maps. `wanted` and `rules` record the active faults, so that they
+	// can be reapplied when an agent is replaced.
 	agents map[string]nodeAgent     // by node
 	wanted map[string]cluster.State // by node
 	rules  map[string]rule          // by ID
@@ -51,7 +53,7 @@ func withAgents(w *workload) *controlled {
 			a, err := c.agent(node)
 			return a.End, err
 		},
-		Idle: func(context.Context) (map[string]string, error) { return nil, errors.New("no node agent runs yet") },
+		Idle: func(context.Context) (map[string]string, error) { return nil, errors.New("no node agent is running yet") },
 	})
 	return c
 }
@@ -73,7 +75,8 @@ func (c *controlled) attached() []string {
 	return slices.Sorted(maps.Keys(c.agents))
 }
 
-// Up waits until all pods run, starts their agents, and checks that all links can be measured.
+// Up waits until all pods are running, starts their agents, and checks that all links can be
+// measured.
 func (c *controlled) Up(ctx context.Context) error {
 	if err := c.workload.Up(ctx); err != nil {
 		return err
@@ -101,8 +104,8 @@ func openPort() string {
 	return fmt.Sprintf("a NetworkPolicy must allow the UDP port %d between the pods, and from faultline's namespace", agent.Port)
 }
 
-// keep starts a new agent whenever the node's pod is replaced. It also sends requests, without
-// which an agent ends.
+// keep starts a new agent whenever the node's pod is replaced. It also sends keepalives, so that
+// the agent does not time out.
 func (c *controlled) keep(ctx context.Context, node string) {
 	c.repeat(ctx, func() error {
 		if c.workload.Placement(node).Running && !c.Placement(node).Running {
@@ -143,7 +146,8 @@ func (c *controlled) attach(ctx context.Context, node string) error {
 	return nil
 }
 
-// unsupported returns an error if faults would miss a pod's traffic, or affect that of others.
+// unsupported returns an error if network faults would not work on p, or would also affect other
+// pods.
 func unsupported(p *corev1.Pod) error {
 	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
 		if slices.Contains([]string{"istio-proxy", "linkerd-proxy", "consul-dataplane", "kuma-sidecar"}, c.Name) {
@@ -151,7 +155,7 @@ func unsupported(p *corev1.Pod) error {
 		}
 	}
 	if p.Spec.HostNetwork {
-		return errors.New("the pod uses the network of its machine")
+		return errors.New("the pod uses the host network")
 	}
 	if slices.ContainsFunc(p.Status.PodIPs, func(a corev1.PodIP) bool { return strings.Contains(a.IP, ":") }) {
 		return errors.New("the pod has an IPv6 address, but agents filter only IPv4")
@@ -197,8 +201,8 @@ func (c *controlled) launch(ctx context.Context, target *corev1.Pod) (a nodeAgen
 	return a, nil
 }
 
-// replace makes next the agent of a node, and returns the previous one. It tells all agents the new
-// address, and repeats the active faults with it.
+// replace installs a new agent for a node and returns the previous one. It sends the new pod's
+// address to all agents and reapplies the active faults.
 func (c *controlled) replace(ctx context.Context, node string, next nodeAgent) (previous nodeAgent, err error) {
 	c.changing.Lock()
 	defer c.changing.Unlock()
@@ -211,7 +215,7 @@ func (c *controlled) replace(ctx context.Context, node string, next nodeAgent) (
 	for _, a := range all {
 		peers.Addrs = append(peers.Addrs, a.Addr)
 	}
-	for _, a := range all { // first, or they would take the new agent for the harness
+	for _, a := range all { // do this first: agents treat unknown addresses as the harness
 		if _, err := a.Ask(ctx, peers); err != nil {
 			return next, err
 		}

@@ -57,7 +57,8 @@ func (c *controlled) Heal(ctx context.Context) error {
 	return c.change(ctx, func() { clear(c.rules) }, c.Network.Heal)
 }
 
-// processes asks a node's agent to bring the processes into a state. With "" it only measures.
+// processes asks a node's agent to put the processes into the given state, and returns their
+// status. An empty state changes nothing.
 func (c *controlled) processes(ctx context.Context, node string, want cluster.State) (s nodeagent.Status, err error) {
 	a, err := c.agent(node)
 	if err != nil {
@@ -71,7 +72,8 @@ func (c *controlled) processes(ctx context.Context, node string, want cluster.St
 	return s, err
 }
 
-// want brings a node's processes into a state, unless faults require one of the states in unless.
+// want puts a node's processes into the given state. It changes nothing if the currently requested
+// state is listed in `unless`.
 func (c *controlled) want(ctx context.Context, node string, state cluster.State, unless ...cluster.State) error {
 	return c.change(ctx, func() {
 		if slices.Contains(unless, c.wanted[node]) {
@@ -84,8 +86,8 @@ func (c *controlled) want(ctx context.Context, node string, state cluster.State,
 	})
 }
 
-// await waits until a node is dead, or until it is not, and records its restart delay. It returns
-// early if another fault requires the opposite.
+// await waits for a node to die (if dead is true) or to come back, and records its restart delay.
+// It returns early if another fault requests the opposite state.
 func (c *controlled) await(ctx context.Context, node string, dead bool) error {
 	return api.Poll(ctx, func() (bool, error) {
 		c.changing.RLock()
@@ -101,7 +103,7 @@ func (c *controlled) await(ctx context.Context, node string, dead bool) error {
 }
 
 // Kill kills the processes of a pod. If the kubelet restarts them before Start is called, the agent
-// stops them at once.
+// pauses them at once.
 func (c *controlled) Kill(ctx context.Context, node string) error {
 	if err := c.want(ctx, node, cluster.Dead); err != nil {
 		return err
@@ -109,7 +111,7 @@ func (c *controlled) Kill(ctx context.Context, node string) error {
 	return c.await(ctx, node, true)
 }
 
-// Start lets the new processes continue, or waits until the kubelet starts them.
+// Start resumes the processes that the kubelet has restarted, waiting for the restart if necessary.
 func (c *controlled) Start(ctx context.Context, node string) error {
 	if err := c.want(ctx, node, cluster.Running, cluster.Paused); err != nil {
 		return err

@@ -47,8 +47,9 @@ func (w *workload) deleting(node string, request func() error) error {
 	return nil
 }
 
-// Cordon puts a pod on the machine whose anti-affinity repels the StatefulSet's pods. In contrast
-// to `kubectl cordon`, this affects no other workload, and ends even if the harness is killed.
+// Cordon keeps the StatefulSet's pods off a machine by placing a pod with an anti-affinity rule
+// there. Unlike `kubectl cordon`, this affects no other workload and is undone even if the harness
+// is killed.
 func (w *workload) Cordon(ctx context.Context, id, machine string) error {
 	p := w.helper("cordon", machine)
 	p.Spec.Affinity = &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{
@@ -65,7 +66,7 @@ func (w *workload) Uncordon(ctx context.Context, id string) error {
 }
 
 // helper returns a pod that runs `faultline agent COMMAND ARGS…` on a machine. Its container is
-// named after the command. Kubernetes deletes the pod with that of the harness.
+// named after the command. Kubernetes deletes the pod when the harness pod is deleted.
 func (w *workload) helper(command, machine string, args ...string) *corev1.Pod {
 	own := w.harness.Spec.Containers[0]
 	return &corev1.Pod{
@@ -88,13 +89,13 @@ func (w *workload) helper(command, machine string, args ...string) *corev1.Pod {
 
 func (w *workload) createHelper(ctx context.Context, purpose string, p *corev1.Pod) error {
 	w.mu.Lock()
-	w.helpers[purpose] = p.Name // first, since the pod may exist even after an error
+	w.helpers[purpose] = p.Name // record it first, since the pod may exist even after an error
 	w.mu.Unlock()
 	_, err := w.set.home.Pods().Create(ctx, p)
 	return err
 }
 
-// removeHelper deletes the pod that was created for a purpose, if any.
+// removeHelper deletes the helper pod registered under the given purpose, if there is one.
 func (w *workload) removeHelper(ctx context.Context, purpose string) error {
 	w.mu.Lock()
 	name := w.helpers[purpose]

@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// forward returns a local address that leads to a port of the node's current pod, until ctx ends.
-// Clients need an address that never changes. The pod's DNS name is no substitute: it disappears
-// while the pod is not ready, and caches keep old addresses.
+// forward starts a local TCP proxy to a port of the node's current pod and returns its address. The
+// proxy runs until ctx is done. It gives clients a stable address; the pod's DNS name disappears
+// while the pod is not ready, and DNS caches go stale.
 func (w *workload) forward(ctx context.Context, node string, port int) (string, error) {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {

@@ -29,7 +29,7 @@ func Environment() *clients.Environment {
 		Name: "kubernetes", Shared: true, Addressed: true,
 		Options: append(existing.AccessOptions(), options.Option{
 			Name: "ports", Kind: options.String,
-			Doc: "the ports of the pods, like 6380/26380; default: container ports with the system's names, or its usual numbers",
+			Doc: "client ports of the pods, like 6380/26380; default: container ports with matching names, else the system's standard ports",
 		}),
 		Runs: func(clients.System) error { return nil },
 		Find: func(target string) ([]string, error) {
@@ -58,7 +58,8 @@ func needsAgents(fault string) bool {
 	return !byAPI && fault != "pause:"+cluster.Clients
 }
 
-// rightFor returns the right that a fault needs, if the Kubernetes API injects it.
+// rightFor returns the RBAC permission that a fault needs. It returns false for faults that are not
+// injected through the Kubernetes API.
 func rightFor(fault string) (api.Right, bool) {
 	name, _, _ := strings.Cut(fault, ":")
 	r, ok := map[string]api.Right{"pod": {Verb: "delete", Resource: "pods"}, "drain": {Verb: "create", Resource: "pods/eviction"}}[name]
@@ -76,7 +77,7 @@ type statefulSet struct {
 		Template    corev1.PodTemplateSpec
 	}
 
-	// home is the client for faultline's namespace, and client that for the StatefulSet's.
+	// home accesses faultline's namespace; client accesses the StatefulSet's namespace.
 	home, client *api.Client
 }
 
@@ -111,7 +112,8 @@ func lookUp(ctx context.Context, target string) (*statefulSet, error) {
 	return set, nil
 }
 
-// checkRights returns an error if the harness may not watch the pods, or not inject these faults.
+// checkRights verifies that the harness has permission to read the pods and inject the given
+// faults.
 func (s *statefulSet) checkRights(ctx context.Context, faults []string) error {
 	rights := []api.Right{{Verb: "get", Resource: "pods"}, {Verb: "get", Resource: "pods/log"}}
 	for _, f := range faults {
@@ -142,8 +144,8 @@ func (s *statefulSet) domain() string {
 	return s.Spec.ServiceName + "." + s.Metadata.Namespace + ".svc"
 }
 
-// ports returns the system's ports for clients, with their numbers in the pods. given is the value
-// of the option "ports".
+// ports returns the system's client ports, with the numbers that the pods use. The "ports" option,
+// passed as `given`, overrides these numbers.
 func (s *statefulSet) ports(system []cluster.Port, given string) ([]cluster.Port, error) {
 	ports := slices.DeleteFunc(slices.Clone(system), func(p cluster.Port) bool { return p.Peer })
 	for _, c := range s.Spec.Template.Spec.Containers {

@@ -18,7 +18,8 @@ import (
 	"github.com/faultline-dev/faultline/kubernetes/api"
 )
 
-// workload is the cluster of a StatefulSet's pods. It uses only the Kubernetes API.
+// workload presents the pods of a StatefulSet as a cluster.Cluster. It uses only the Kubernetes
+// API.
 type workload struct {
 	set     *statefulSet
 	harness *corev1.Pod
@@ -37,7 +38,7 @@ type workload struct {
 	helpers map[string]string // by purpose: names of the pods that this run has created
 }
 
-// member is what is known about the pod of a node.
+// member is the last known state of a node's pod.
 type member struct {
 	pod     *corev1.Pod // empty while there is none
 	deleted string      // UID of the last pod that a fault has deleted
@@ -84,7 +85,7 @@ func (w *workload) Nodes() []cluster.Node { return w.nodes }
 // Access implements clients.Existing.
 func (w *workload) Access() clients.Access { return w.access }
 
-// Up waits until all pods run.
+// Up waits until all pods are running.
 func (w *workload) Up(ctx context.Context) (err error) {
 	w.began = time.Now()
 	if w.logs, err = os.MkdirTemp("", "faultline-logs-"); err != nil {
@@ -106,7 +107,7 @@ func (w *workload) Up(ctx context.Context) (err error) {
 
 // awaitPod waits until a pod runs and accepts connections at its first port.
 func (w *workload) awaitPod(ctx context.Context, node string) error {
-	why := fmt.Errorf("the pod %s does not run; `kubectl describe pod` shows why", node)
+	why := fmt.Errorf("the pod %s is not running; `kubectl describe pod` shows why", node)
 	err := api.Poll(ctx, func() (bool, error) {
 		if running := w.Placement(node).Running; !running || len(w.ports) == 0 {
 			return running, nil
@@ -132,7 +133,7 @@ func (w *workload) each(f func(cluster.Node) error) error {
 	return errors.Join(errs...)
 }
 
-// patience is how long a repeated task may fail before the run ends.
+// patience is how long a background task may keep failing before the run is aborted.
 const patience = time.Minute
 
 // repeat calls f in the background, several times per second, until ctx ends.
@@ -168,8 +169,8 @@ func (w *workload) Watch(ctx context.Context) error {
 	}
 }
 
-// refresh reads the pod of a node. It begins to record the logs of containers whose IDs are not in
-// logged yet.
+// refresh fetches a node's pod and starts recording the logs of any new containers. The `logged`
+// set tracks the container IDs already seen.
 func (w *workload) refresh(ctx context.Context, node string, logged map[string]bool) error {
 	pod, err := w.set.client.Pods().Get(ctx, node)
 	if api.NotFound(err) {

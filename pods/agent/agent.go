@@ -48,7 +48,7 @@ type fault struct {
 // Agent drops and degrades the packets of a node while faults are active.
 type Agent struct {
 	rules rules
-	// broken is the error if rules could not be created.
+	// broken is the error from setting up the packet filter, or nil.
 	broken error
 	probe  *probe
 	on     *Machine // nil in a container
@@ -63,20 +63,20 @@ type Agent struct {
 // maxLine is the maximum length of a request in bytes.
 const maxLine = 1 << 20
 
-// Machine is a user's machine or pod on which an agent runs. The constant Clients then means only
-// the harness.
+// Machine configures an agent that runs on a user's own machine or pod, rather than in a container
+// that faultline created. There, faults on Clients affect only the harness's traffic.
 type Machine struct {
 	// SSH is the port of the SSH server. No fault affects it, since the harness sends its requests to the agent there.
 	SSH uint16
-	// Processes, if set, answers the Body of OpProcesses.
+	// Processes, if set, handles OpProcesses requests.
 	Processes func(body json.RawMessage) (json.RawMessage, error)
 }
 
-// silence is the time without requests after which an agent on a Machine assumes that the
-// connection is broken.
+// silence is the idle timeout of an agent on a Machine. When it expires, the agent assumes that the
+// connection is broken and exits.
 const silence = 30 * time.Second
 
-// Alive is the interval at which the harness must send requests to an agent on a Machine.
+// Alive is the keepalive interval that the harness must use for an agent on a Machine.
 const Alive = silence / 6
 
 // Run handles requests until the input ends or ctx is done. Then it reverts all faults. machine is
@@ -155,8 +155,9 @@ func (a *Agent) answer(line []byte) Response {
 	return r
 }
 
-// introduce adds names and addresses to /etc/hosts, which all containers of the node share. They
-// come first, so that a node finds no other name for its address than the one that all nodes know.
+// introduce adds the nodes' names and addresses to /etc/hosts, which the pod's containers share.
+// The entries go first, so that a reverse lookup of a node's own address returns the name its peers
+// use.
 func introduce(addrs, names []string) error {
 	if len(addrs) != len(names) {
 		return fmt.Errorf("the request has %d addresses, but %d names", len(addrs), len(names))

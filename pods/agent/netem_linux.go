@@ -22,8 +22,8 @@ const (
 	// wayIn and wayOut are the hooks of the kernel where filters for incoming and outgoing packets
 	// are attached.
 	wayIn, wayOut uint32 = netlink.HANDLE_MIN_INGRESS, netlink.HANDLE_MIN_EGRESS
-	// tableSize is the maximum length of netem's table of random delays. In this table, the number
-	// tableScale stands for one standard deviation.
+	// tableSize is the maximum length of netem's delay distribution table. An entry equal to
+	// tableScale means one standard deviation.
 	tableSize, tableScale = 16384, 8192
 	// maxJitter is the maximum jitter that netem supports. minRate is the minimum rate that the
 	// token bucket supports, in bits per second.
@@ -32,27 +32,27 @@ const (
 	// maxWaiting is the maximum number of packets that wait in netem for one link. Further packets
 	// are lost.
 	maxWaiting = 4 * maxHeld
-	// headers is the maximum size of headers that a device's packet size (MTU) does not include.
+	// headers is an upper bound on the link-layer header bytes that the MTU does not count.
 	headers = 100
-	// drained is a safety margin: an unused device is removed this long after its last packet
-	// should have left it.
+	// drained is the extra time an unused device gets to deliver its queued packets before it is
+	// removed.
 	drained = 500 * time.Millisecond
 )
 
-// netem degrades packets with the kernel's network emulator (netem). Packets from or to a degraded
-// address go through an additional network device, a lane.
+// netem degrades packets with the kernel's network emulator (netem). It redirects the traffic of
+// each affected address through a dedicated virtual device, called a lane.
 type netem struct {
 	lanes []lane
 	made  int
 }
 
-// lane is a device that degrades the packets from or to one address. To change the shapes, a new
-// lane replaces the old one, in which packets may still wait.
+// lane is a virtual (IFB) device that degrades the packets from or to one address. A lane is
+// replaced rather than reconfigured, because it may still hold queued packets.
 type lane struct {
 	way  uint32
 	addr string // address of the other node, or Clients
-	// If shapes is nil, the lane degrades nothing. Such a lane exempts a node from the filter for
-	// Clients, which matches every packet.
+	// shapes is nil for a pass-through lane, which keeps a node's packets away from the catch-all
+	// filter for Clients.
 	shapes []Shape
 
 	device  netlink.Link  // nil if shapes is nil
@@ -104,8 +104,8 @@ func (n *netem) clear() {
 // isLane reports whether a device belongs to a lane.
 func isLane(d netlink.Link) bool { return strings.HasPrefix(d.Attrs().Name, devicePrefix) }
 
-// apply creates the lanes that the filter requires and closes the others. It returns the part of
-// the filter that lanes cannot implement.
+// apply creates the netem devices that f needs and closes the others. It returns the part of f that
+// netem cannot implement.
 func (n *netem) apply(f filter) (filter, error) {
 	in, restIn := lanesFor(wayIn, f.peers, f.shapeIn)
 	out, restOut := lanesFor(wayOut, f.peers, f.shapeOut)
@@ -176,8 +176,8 @@ func lanesFor(way uint32, peers []string, shapes []shaped) (out []lane, rest []s
 	return out, rest
 }
 
-// split divides a shape into a part for netem and a part for user space. Netem cannot corrupt
-// packets as needed, nor reorder single packets if there is jitter.
+// split divides a shape between netem and user space. User space handles corruption, values outside
+// netem's limits, and reordering on links that also have jitter.
 func (s Shape) split(jitters bool) (kernel, user Shape) {
 	if s.Jitter > maxJitter || s.Rate > 0 && s.Rate < minRate {
 		return Shape{}, s
@@ -255,7 +255,7 @@ func (n *netem) build(l *lane, on []netlink.Link) error {
 	return err
 }
 
-// guard prepares a device so that filters can be attached to it.
+// guard adds a clsact qdisc to a device, so that filters can be attached to it.
 func guard(d netlink.Link) error {
 	if err := netlink.QdiscAdd(clsact(d)); !errors.Is(err, syscall.EEXIST) {
 		return unsupported("clsact", err)
@@ -328,7 +328,7 @@ func unsupported(what string, err error) error {
 type emulation struct {
 	delay, jitter   time.Duration
 	loss, duplicate float64
-	held            []float64 // held[i] is the probability of the additional delay i*overtaken, which reorders a packet
+	held            []float64 // for reordering: held[i] is the probability of an extra delay of i*overtaken
 	rate            float64   // bytes per second, 0 for unlimited
 }
 
@@ -394,14 +394,14 @@ func (e emulation) spread() (sigma time.Duration, table []byte) {
 	return sigma, table
 }
 
-// Numbers of netem's attributes that the library lacks.
+// Netem attribute types that the netlink library does not define.
 const (
 	attrLatency64 = 10
 	attrJitter64  = 11
 )
 
-// add makes netem the queue of a device. It builds the request itself, since the library supports
-// neither tables of delays nor nanoseconds.
+// add installs netem as the root qdisc of d. It builds the request by hand, because the netlink
+// library supports neither delay distributions nor nanosecond precision.
 func (e emulation) add(d netlink.Link) error {
 	share := func(p float64) uint32 { return uint32(min(p, 1) * math.MaxUint32) }
 	opt := nl.TcNetemQopt{Limit: maxWaiting, Loss: share(e.loss), Duplicate: share(e.duplicate)}

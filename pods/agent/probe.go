@@ -20,8 +20,8 @@ const (
 	// maxCount is the maximum number of datagrams per request. The agent ignores datagrams with
 	// higher numbers, since they cannot belong to a measurement.
 	maxCount = 100_000
-	// alive is the interval at which the agent sends a datagram to the harness. After 90 s without
-	// datagrams, the container engine would block this connection.
+	// alive is the interval of keepalive datagrams to the harness. The container engine drops UDP
+	// flows that are idle for 90 s.
 	alive = 20 * time.Second
 )
 
@@ -87,8 +87,8 @@ func (p *probe) receive() {
 	}
 }
 
-// record counts a datagram. A datagram without a token is not counted; it only shows the harness'
-// address.
+// record counts a datagram. A datagram without a token is not counted; it only tells the agent the
+// harness's address.
 func (p *probe) record(from netip.AddrPort, d Datagram, size int) {
 	now, token := time.Now(), d.Token
 	p.mu.Lock()
@@ -143,8 +143,7 @@ func (p *probe) send(token string, addrs []string, probes cluster.Probes) error 
 		Paced(p.done, probes, func(seq int) {
 			b := Datagram{token, seq, time.Now().UnixNano()}.Encode(probes.Size)
 			for _, dst := range to {
-				// An error can mean that a fault drops outgoing packets. It is ignored, since the
-				// receiver counts what arrives.
+				// Ignore errors: an injected fault may be dropping outgoing packets.
 				_, _ = p.conn.WriteToUDPAddrPort(b, dst)
 			}
 		})

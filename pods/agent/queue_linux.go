@@ -24,8 +24,7 @@ const (
 	// backlog is the maximum time that packets wait because of a rate limit. Packets that would
 	// wait longer are dropped.
 	backlog = 500 * time.Millisecond
-	// overtaken is the additional delay of a packet that is reordered, so that later packets
-	// overtake it.
+	// overtaken is the extra delay used to reorder a packet: it lets later packets pass.
 	overtaken = 10 * time.Millisecond
 )
 
@@ -135,7 +134,7 @@ func (q *queue) set(peers []string, in, out []shaped) {
 	clear(q.free)
 }
 
-// receive decides about a packet from the kernel: it drops, releases or delays it.
+// receive is the callback for each queued packet. It drops, releases or delays the packet.
 func (q *queue) receive(a nfqueue.Attribute) int {
 	if a.PacketID == nil {
 		return 0

@@ -22,8 +22,8 @@ const tableName = "faultline"
 const priority = -200
 
 const (
-	// queueNumber is the number of the queue for packet headers, wholeNumber that of the queue for
-	// complete packets.
+	// NFQUEUE numbers: queueNumber receives only packet headers, and wholeNumber receives whole
+	// packets.
 	queueNumber = 7
 	wholeNumber = 8
 )
@@ -318,8 +318,8 @@ func (r *nftRules) features() map[string]string {
 		r.conn.AddRule(&nftables.Rule{Table: r.table, Chain: r.in, Exprs: append(match(nobody, source, nil), exprs...)})
 		out[name] = reason(r.conn.Flush())
 	}
-	// If the table existed before, these rules stay until the next change. They have no effect,
-	// since they match no packet.
+	// If the table already existed, these probe rules remain until the next update. That is
+	// harmless, because they match no real traffic.
 	try(FeatureCut, &expr.Counter{}, &expr.Verdict{Kind: expr.VerdictDrop})
 	try(FeatureLoss, lose(0)...)
 	try(FeatureQueue, &expr.Counter{}, toQueue(queueNumber))

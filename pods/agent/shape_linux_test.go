@@ -363,8 +363,7 @@ func newLab(t *testing.T, place string) *lab {
 	return l
 }
 
-// greet sends datagrams from the harness' side until one has arrived, because an agent accepts
-// no peers before.
+// greet sends datagrams from the harness until one arrives. Until then, the agent rejects OpPeers.
 func (l *lab) greet(n *labNode) {
 	l.Helper()
 	const token = "hello"

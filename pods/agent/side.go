@@ -19,8 +19,8 @@ import (
 // sideTimeout is the time limit for a request to a helper process (see SideName).
 const sideTimeout = 25 * time.Second
 
-// SideName returns the address of a helper process: the name of a Unix socket. A helper process
-// changes the clock or injects disk faults in one of the node's containers.
+// SideName returns the Unix socket address of a helper process. Helper processes run in a node's
+// containers, where they change clocks, inject disk faults or supervise the system.
 func SideName(kind, container string) string { return "@faultline/" + kind + "/" + container }
 
 // KeyEnv is the environment variable from which a helper process reads its key.
@@ -177,7 +177,7 @@ func forward(ctx context.Context, name string, key Key, body json.RawMessage) (j
 	}
 	b, err := key.open(fromSide, x, s.Bytes())
 	if err != nil {
-		return nil, fmt.Errorf("another process answers at the port of %s: %w", name, err)
+		return nil, fmt.Errorf("an unexpected process is listening on %s: %w", name, err)
 	}
 	var a sideAnswer
 	if err := json.Unmarshal(b, &a); err != nil {

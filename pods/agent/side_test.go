@@ -47,7 +47,7 @@ func begin(t *testing.T, key Key) (name string, served *atomic.Int64) {
 	return name, served
 }
 
-// Who does not know the key is not served, nor is what somebody else said before.
+// Requests without the right key are rejected, and so are replayed requests.
 func TestSideServesOnlyItsAgent(t *testing.T) {
 	name, served := begin(t, Key("right"))
 	if b, err := forward(t.Context(), name, Key("right"), json.RawMessage(`{"a":"<1>"}`)); err != nil || !strings.Contains(string(b), "a") || served.Load() != 1 {
@@ -70,7 +70,7 @@ func TestSideServesOnlyItsAgent(t *testing.T) {
 	}
 }
 
-// One that connects and says nothing does not keep the agent waiting.
+// A client that connects but sends nothing does not block the agent.
 func TestSideServesBesideIdleConnections(t *testing.T) {
 	name, _ := begin(t, Key("right"))
 	idle, err := net.Dial("unix", name)
@@ -83,7 +83,7 @@ func TestSideServesBesideIdleConnections(t *testing.T) {
 	}
 }
 
-// A process that took the name first cannot answer for the one that is meant.
+// A process that grabs the socket name first cannot impersonate the helper.
 func TestForwardRefusesAnotherListener(t *testing.T) {
 	key := Key("right")
 	other, served := begin(t, key)

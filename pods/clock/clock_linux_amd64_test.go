@@ -236,7 +236,7 @@ func TestForeignVDSO(t *testing.T) {
 	if jumps, err := foreign.jumps(0); err != nil || len(jumps) != len(functions()) {
 		t.Errorf("it was read: %v", err)
 	}
-	// The mark of the stub at the end, without the stub.
+	// Put the stub's magic string at the end, but not the stub itself.
 	foreign.at = own.vdso + uint64(len(own.image)-len(magic))
 	if entered, err := foreign.entered(); err != nil || entered {
 		t.Errorf("the stub is at the end: %v, %v", entered, err)

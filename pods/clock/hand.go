@@ -125,8 +125,8 @@ func otherProcesses() ([]int, error) {
 	return all, err
 }
 
-// apply changes all clocks that differ from the requested skew. It skips paused processes; watch
-// changes them when they continue.
+// apply applies the requested skew to every process that does not have it yet. Paused processes are
+// skipped; watch retries them later.
 func (h *changer) apply() error {
 	if h.skew == nil {
 		return nil
@@ -177,7 +177,7 @@ func (h *changer) change(pid int) (*held, error) {
 	return &held{process: p, skew: *h.skew}, nil
 }
 
-// alive returns false for zombies and kernel threads, which have no memory.
+// alive reports whether a process exists and is neither a zombie nor a kernel thread.
 func alive(pid int) bool {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
 	return err == nil && len(b) > 0

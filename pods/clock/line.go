@@ -19,13 +19,13 @@ const one = int64(1) << 32
 // lineSize is the size of a Line in memory.
 const lineSize = 4 * 8
 
-// Line determines which time a clock shows, in nanoseconds. At the correct time Base, the clock
-// shows At. From then on, it runs at the rate Rate/2³². It never shows less than Floor.
+// Line is a linear function from the true time to the time that a skewed clock shows, in
+// nanoseconds: max(Floor, At + (now-Base) * Rate/2³²).
 type Line struct {
 	Base, At, Rate, Floor int64
 }
 
-// correctLine returns the line of a correct clock.
+// correctLine returns the Line of a clock without skew.
 func correctLine() Line { return Line{Rate: one} }
 
 // read converts the correct time to the time that the clock shows. The machine code in stub.go does
@@ -69,7 +69,7 @@ type Skew struct {
 	Since int64 `json:"since,omitempty"`
 }
 
-// neutral reports whether clocks with the skew s are correct.
+// neutral reports whether s has neither offset nor drift.
 func (s Skew) neutral() bool { return s.Offset == 0 && s.Rate == 1 }
 
 func (s Skew) rate() int64 { return int64(s.Rate * float64(one)) }

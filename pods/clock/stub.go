@@ -5,9 +5,8 @@ import (
 	"strings"
 )
 
-// The stub is the data and machine code that are written into a process. These are the positions of
-// its parts. The data contains two slots for a Face, and the number of the slot in use. A change
-// writes the unused slot and then switches to it.
+// Layout of the stub, the data and machine code injected into a process. The clock settings are
+// double-buffered: an update writes the unused slot and then flips the selector.
 const (
 	magic      = "faultclk"
 	atSelector = 8
@@ -97,8 +96,8 @@ func functions() map[string]int {
 	return map[string]int{"__vdso_clock_gettime": 0x90, "__vdso_gettimeofday": 0x104, "__vdso_time": 0x148}
 }
 
-// stub returns the data and machine code that are written into a process. They do not change the
-// clocks yet. The source of codeText is stub_amd64.S.txt.
+// stub returns the data and machine code that are written into a process. Its initial settings
+// leave the clocks unchanged. The source of codeText is stub_amd64.S.txt.
 func stub() []byte {
 	b := make([]byte, atCode)
 	copy(b, magic)

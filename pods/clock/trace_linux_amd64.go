@@ -40,15 +40,14 @@ func whileStopped(pid int, f func(t *traced) error) error {
 	return err
 }
 
-// onThread calls f on a new thread and waits until this thread has ended. The kernel then stops the
-// tracing, even of a paused process, for which PTRACE_DETACH fails.
+// onThread runs f on a new OS thread and waits for that thread to exit. The exit detaches all
+// tracees, including frozen ones, for which PTRACE_DETACH fails.
 func onThread(f func()) {
 	ended := make(chan int)
 	go func() {
 		runtime.LockOSThread() // never unlocked, so that the thread ends with the goroutine
 		if unix.Gettid() == os.Getpid() {
-			// The Go runtime never ends the first thread of a process. So f must run on another
-			// thread.
+			// The Go runtime never terminates the main thread, so f must run on another one.
 			onThread(f)
 			runtime.UnlockOSThread()
 			ended <- 0
@@ -123,7 +122,7 @@ func (t *traced) stop(tid int, end time.Time) error {
 	}
 }
 
-// write writes to the memory of the process, even where the process itself may only read.
+// write writes to the memory of the process, including read-only pages.
 func (t *traced) write(at uint64, b []byte) error {
 	for tid := range t.signals {
 		n, err := unix.PtracePokeData(tid, uintptr(at), b)
@@ -145,8 +144,7 @@ func readMemory(pid int, at uint64, b []byte) error {
 	return err
 }
 
-// numericNames returns the names of a folder's entries that are numbers, such as the process IDs in
-// /proc.
+// numericNames returns the numeric entries of a directory, such as the PIDs in /proc.
 func numericNames(dir string) ([]int, error) {
 	d, err := os.Open(dir)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 
 const (
 	jumpSize = 5
-	// A change fails while a thread executes the code to be replaced. tries is the maximum number
-	// of attempts, and tryPause is the time between two of them.
+	// Patching fails while a thread is executing the code to be replaced. These constants control
+	// the retries.
 	tries    = 50
 	tryPause = time.Millisecond
 	// mostSize is the maximum accepted size of a vDSO in bytes.
@@ -66,7 +66,7 @@ func find(pid int) (*process, error) {
 	return p, nil
 }
 
-// patched reports whether the function find has found a stub in the process.
+// patched reports whether the stub has been injected into the process.
 func (p *process) patched() bool { return p.at != 0 }
 
 // hasStub reports whether the process still has the stub. The process loses it when it executes
@@ -155,9 +155,9 @@ func (p *process) patch(t *traced) error {
 	return nil
 }
 
-// jumps returns the jump instructions from the vDSO's functions to the stub: address → instruction.
-// It parses the vDSO of this process, which is the same, since the system under test could
-// manipulate its own.
+// jumps returns the instructions that redirect the vDSO's functions to the stub, keyed by address.
+// It reads the symbols from our own vDSO, because the system under test could have tampered with
+// its copy.
 func (p *process) jumps(cave int) (map[uint64][]byte, error) {
 	own, err := find(os.Getpid())
 	if err != nil {
@@ -190,8 +190,7 @@ func (p *process) jumps(cave int) (map[uint64][]byte, error) {
 	return out, nil
 }
 
-// entered reads the process' memory and reports whether it still contains the unchanged stub and
-// the jumps to it.
+// entered reports whether the stub and the jumps to it are still intact in the process's memory.
 func (p *process) entered() (bool, error) {
 	now := make([]byte, len(p.image))
 	if err := readMemory(p.pid, p.vdso, now); err != nil {

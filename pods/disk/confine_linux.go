@@ -10,7 +10,8 @@ import (
 )
 
 // startConfined starts a process that can neither mount file systems nor read the supervisor's
-// memory. The folder hidden looks empty to this process, so that it cannot bypass the faults.
+// memory. The process sees the directory `hidden` as empty, so it cannot bypass disk faults by
+// opening the backing files.
 func startConfined(path string, args []string, hidden string, attr *os.ProcAttr) (*os.Process, error) {
 	// Prevent other processes from reading the supervisor's memory.
 	if err := unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0); err != nil {
@@ -59,7 +60,7 @@ func hideFolder(folder string) error {
 // confine removes the capabilities from this thread.
 func confine() error {
 	if architecture() == 0 {
-		return fmt.Errorf("the system calls of %s are not known", runtime.GOARCH)
+		return fmt.Errorf("no seccomp filter is available for %s", runtime.GOARCH)
 	}
 	lost := []int{unix.CAP_SYS_ADMIN, unix.CAP_SYS_PTRACE, unix.CAP_PERFMON}
 	for _, c := range lost {
@@ -88,7 +89,7 @@ func confine() error {
 		return err
 	}
 	filter := forbidden()
-	program := unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]} //nolint:gosec // a few dozen
+	program := unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]} //nolint:gosec // the filter has a few dozen instructions
 	return unix.Prctl(unix.PR_SET_SECCOMP, unix.SECCOMP_MODE_FILTER, uintptr(unsafe.Pointer(&program)), 0, 0)
 }
 
@@ -110,7 +111,7 @@ func forbidden() []unix.SockFilter {
 		// Offsets of the call's number, architecture and first argument in seccomp_data, for
 		// little-endian machines.
 		number, arch, argument = 0, 4, 16
-		x32                    = 0x40000000 // a bit that is set only in the numbers of x32
+		x32                    = 0x40000000 // marks system calls of the x32 ABI
 		retAllow               = 0x7fff0000
 		retErrno               = 0x00050000
 		namespaces             = unix.CLONE_NEWUSER | unix.CLONE_NEWNS | unix.CLONE_NEWCGROUP | unix.CLONE_NEWPID |
@@ -132,8 +133,8 @@ func forbidden() []unix.SockFilter {
 		f = append(f, unix.SockFilter{Code: equal, K: call, Jf: 1}, unix.SockFilter{Code: answer, K: retErrno | uint32(unix.EPERM)})
 	}
 	return append(f,
-		// A filter cannot check the flags of clone3, since they are in memory. If clone3 is
-		// missing, programs use clone instead.
+		// Seccomp cannot inspect the flags of clone3, which are passed by pointer. ENOSYS makes
+		// programs fall back to clone.
 		unix.SockFilter{Code: equal, K: unix.SYS_CLONE3, Jf: 1},
 		unix.SockFilter{Code: answer, K: retErrno | uint32(unix.ENOSYS)},
 		unix.SockFilter{Code: equal, K: unix.SYS_CLONE, Jf: 3},

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// confinedThread keeps a thread with the program's rights until the test ends, as there is one
-// briefly whenever a program starts.
+// confinedThread keeps a confined thread alive until the test ends. In production, such a thread
+// exists briefly whenever a program starts.
 func confinedThread(t *testing.T) {
 	t.Helper()
 	ready, end, done := make(chan error), make(chan struct{}), make(chan struct{})

@@ -45,8 +45,8 @@ func newLab(t *testing.T, faults ...cluster.Disk) *lab {
 	return l
 }
 
-// poll asks for a file's readiness. The kernel learns from it that the file system does not support
-// this. If Go's runtime was the first to ask, the file system could not answer in this process.
+// poll polls a file once, so that the kernel learns that the file system does not support polling.
+// If the Go runtime polled first, it could deadlock with the FUSE server in this process.
 func (l *lab) poll() {
 	l.t.Helper()
 	l.must(os.WriteFile(filepath.Join(l.Folder, filesDir, "polled"), nil, 0o600))

@@ -166,7 +166,7 @@ func (n *node) Fsync(_ context.Context, f fs.FileHandle, _ uint32) syscall.Errno
 	return n.j.sync(nil)
 }
 
-// folder is an open folder. Its method Fsyncdir calls the journal.
+// folder is an open directory whose fsync goes through the journal.
 type folder struct {
 	stream
 	j *journal
@@ -234,8 +234,8 @@ func (n *node) Rmdir(ctx context.Context, name string) syscall.Errno {
 		func(string) { _ = os.Mkdir(path, info.Mode()) })
 }
 
-// createEntry creates an entry of the folder. A power failure removes the entry if it is not
-// durable yet.
+// createEntry creates a directory entry. A power failure removes the entry if it is not durable
+// yet.
 func (n *node) createEntry(name string, do func() (*fs.Inode, syscall.Errno)) (child *fs.Inode, errno syscall.Errno) {
 	path := n.path(name)
 	errno = n.j.change("", true, func() (errno syscall.Errno) {
@@ -255,7 +255,7 @@ func (n *node) Mknod(ctx context.Context, name string, mode, dev uint32, out *fu
 	return n.createEntry(name, func() (*fs.Inode, syscall.Errno) { return n.LoopbackNode.Mknod(ctx, name, mode, dev, out) })
 }
 
-// Link gives a file another name.
+// Link creates a hard link.
 func (n *node) Link(ctx context.Context, target fs.InodeEmbedder, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
 	return n.createEntry(name, func() (*fs.Inode, syscall.Errno) { return n.LoopbackNode.Link(ctx, target, name, out) })
 }

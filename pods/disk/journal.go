@@ -57,7 +57,7 @@ type undo struct {
 	size int64  // previous size of the file
 }
 
-// dirChange describes how to undo a change of a folder.
+// dirChange describes how to undo a directory change.
 type dirChange struct {
 	at     time.Time
 	back   func()
@@ -99,7 +99,7 @@ func (j *journal) check(needsSpace bool) syscall.Errno {
 	return 0
 }
 
-// enter returns the inode of the file that is open as fd, and counts one more handle.
+// enter returns the inode of the file that is open as fd, and increments its handle count.
 func (j *journal) enter(fd int) (*inode, error) {
 	var st syscall.Stat_t
 	if err := syscall.Fstat(fd, &st); err != nil {
@@ -211,8 +211,8 @@ func (j *journal) allocate(in *inode, off, size int64, mode uint32) syscall.Errn
 	return errnoOf(syscall.Fallocate(in.fd, mode, off, size))
 }
 
-// sync makes earlier changes durable: all changes of folders and, if in is not nil, the writes to
-// this file. Changes that are made while sync is running are not included.
+// sync makes all earlier directory changes durable. If a file is given, its earlier writes become
+// durable too. Changes made while sync is running are not included.
 func (j *journal) sync(in *inode) syscall.Errno {
 	j.mu.Lock()
 	var upTo int
@@ -245,7 +245,7 @@ func (j *journal) sync(in *inode) syscall.Errno {
 	return 0
 }
 
-// settle makes all changes of folders with a number below upTo durable.
+// settle marks the directory changes with sequence numbers below upTo as durable.
 func (j *journal) settle(upTo int) {
 	if upTo <= j.first {
 		return
@@ -259,8 +259,9 @@ func (j *journal) settle(upTo int) {
 	j.first = upTo
 }
 
-// change calls apply, which changes a folder, and records revert, which undoes the change. If apply
-// removes a file, path must be its path, so that the journal can keep the file.
+// change calls apply to modify a directory, and records revert as its undo action. If apply removes
+// or overwrites a file, path must name that file. The journal then keeps a hard link to it and
+// passes the link to revert.
 func (j *journal) change(path string, needsSpace bool, apply func() syscall.Errno, revert func(kept string)) syscall.Errno {
 	j.mu.Lock()
 	defer j.mu.Unlock()

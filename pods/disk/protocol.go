@@ -17,12 +17,13 @@ import "github.com/faultline-dev/faultline/cluster"
 
 // Paths in the container.
 const (
-	// Folder is where the volume is mounted. It contains the data, removed files that a power
-	// failure may restore, and the record of damage.
+	// Folder is the mount point of the volume. It holds the data, StateFile, and deleted files that
+	// a power failure may bring back.
 	Folder = "/.faultline"
-	// StateFile contains the damage so far. It can be read while the supervisor is not running.
+	// StateFile counts the lost, failed and corrupted writes so far. It can be read while the
+	// supervisor is not running.
 	StateFile = Folder + "/damage.json"
-	// Files contains the data as it is stored, without the file system that can fail.
+	// Files is the backing directory of the FUSE file system.
 	Files     = Folder + "/" + filesDir
 	filesDir  = "files"
 	trashDir  = "trash"

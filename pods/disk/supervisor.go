@@ -52,7 +52,7 @@ const (
 type supervisor struct {
 	Config
 	j     *journal
-	log   *log.Logger // of all requests to the file system; nil for none
+	log   *log.Logger // logs all FUSE requests; may be nil
 	child int
 	code  int           // exit code of the program; valid once ended is closed
 	ended chan struct{} // closed when the program has ended
@@ -88,8 +88,8 @@ func Run(ctx context.Context, cfg Config) (code int, err error) {
 	return s.wait(signals, served)
 }
 
-// RunBeside runs another program in a supervisor's container and returns its exit code. That program
-// is confined like the supervised one. Only cfg.Folder and cfg.Command apply.
+// RunBeside runs an extra program in a supervisor's container, with the same restrictions as the
+// supervised program, and returns its exit code. It uses only cfg.Folder and cfg.Command.
 func RunBeside(cfg Config) (code int, err error) {
 	cfg.Folder = cmp.Or(cfg.Folder, Folder)
 	s := &supervisor{Config: cfg, ended: make(chan struct{})}
@@ -114,7 +114,7 @@ func (s *supervisor) wait(signals chan os.Signal, served chan error) (int, error
 			return 0, err
 		case <-s.ended:
 			s.killAll()
-			s.mu.Lock() // waits until the answer to the request for a power failure is written
+			s.mu.Lock() // waits for an OpPower request in flight
 			defer s.mu.Unlock()
 			if s.cut {
 				time.Sleep(answerTime)
@@ -125,8 +125,7 @@ func (s *supervisor) wait(signals chan os.Signal, served chan error) (int, error
 	}
 }
 
-// answerTime is the time to send the answer to a request for a power failure, before the supervisor
-// exits.
+// answerTime is how long the supervisor delays its exit, so that the reply to OpPower is sent.
 const answerTime = 20 * time.Millisecond
 
 // prepare creates the folders and deletes the files that the program removed before the restart.
@@ -136,8 +135,7 @@ func (s *supervisor) prepare() error {
 	if err != nil {
 		return err
 	}
-	// If Mount were a link to /proc, the program's files would hide /proc, which the supervisor
-	// uses.
+	// Reject symbolic links: a link to /proc would make us mount over /proc, which we still need.
 	if target, err := filepath.EvalSymlinks(s.Mount); err != nil || target != filepath.Clean(s.Mount) {
 		return errors.Join(fmt.Errorf("%s must be a folder, not a link", s.Mount), err)
 	}
@@ -160,8 +158,7 @@ func (s *supervisor) prepare() error {
 	return nil
 }
 
-// likeMount gives a new folder the owner and permissions of the folder over which it will be
-// mounted.
+// likeMount copies the owner and permissions of the mount point to dir.
 func likeMount(dir, mount string) error {
 	var st syscall.Stat_t
 	if err := syscall.Stat(mount, &st); err != nil {
@@ -170,8 +167,8 @@ func likeMount(dir, mount string) error {
 	return errors.Join(os.Chmod(dir, os.FileMode(st.Mode&0o777)), os.Chown(dir, int(st.Uid), int(st.Gid)))
 }
 
-// ignoreLinks disables symbolic links in a folder, by mounting the folder over itself. With a link,
-// the program could access other files with the supervisor's rights.
+// ignoreLinks bind-mounts a folder onto itself with nosymfollow. Otherwise the program could use a
+// symbolic link to reach other files with the supervisor's privileges.
 func ignoreLinks(folder string) error {
 	const noLinks = 0x2000 // ST_NOSYMFOLLOW in the answer of statfs
 	err := unix.Mount(folder, folder, "", unix.MS_BIND, "")
@@ -180,26 +177,27 @@ func ignoreLinks(folder string) error {
 	}
 	var st unix.Statfs_t
 	if err = unix.Statfs(folder, &st); err == nil {
-		keep := uintptr(st.Flags) & (unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC) // these flags have the same values in both calls
+		keep := uintptr(st.Flags) & (unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC) // these flags have the same values in statfs and mount
 		err = errors.Join(unix.Mount("", folder, "", unix.MS_REMOUNT|unix.MS_BIND|unix.MS_NOSYMFOLLOW|keep, ""), unix.Statfs(folder, &st))
 	}
 	if err == nil && st.Flags&noLinks == 0 { // older kernels ignore the unknown option
 		err = errors.New("disk faults require Linux 5.10")
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("disk: cannot ignore links in %s: %w", folder, err), unix.Unmount(folder, unix.MNT_DETACH))
+		return errors.Join(fmt.Errorf("disk: cannot disable symbolic links in %s: %w", folder, err), unix.Unmount(folder, unix.MNT_DETACH))
 	}
 	return nil
 }
 
-// unmount removes both mounts.
+// unmount removes the FUSE mount and the bind mount.
 func (s *supervisor) unmount() {
 	_ = unix.Unmount(s.Mount, unix.MNT_DETACH)
 	_ = unix.Unmount(s.Folder, unix.MNT_DETACH)
 }
 
 func (s *supervisor) mount() error {
-	// Package supervisor starts this process in new namespaces, where /proc still shows the old IDs.
+	// In a new PID namespace (see package supervisor), /proc still shows the parent namespace.
+	// Mount a fresh one.
 	if self, _ := os.Readlink("/proc/self"); isFirst() && self != "1" {
 		if err := unix.Mount("proc", "/proc", "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, ""); err != nil {
 			return fmt.Errorf("disk: cannot mount /proc: %w", err)
@@ -264,8 +262,7 @@ func (s *supervisor) start() error {
 	return nil
 }
 
-// reap waits for the end of the program. As the first process of a container, the supervisor must
-// also wait for all other processes.
+// reap waits for the program to exit. If the supervisor is PID 1, it also reaps orphans.
 func (s *supervisor) reap() {
 	which := s.child
 	if isFirst() {
@@ -352,7 +349,8 @@ func (s *supervisor) damage() cluster.Damage {
 	return s.j.damage
 }
 
-// save writes the damage to a file, to be read when this process is not running.
+// save writes the damage counters to a file, so that the harness can read them after this process
+// exits.
 func (s *supervisor) save() error {
 	b, err := json.Marshal(s.damage())
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 )
 
-// Blocked returns the links between nodes, and between clients and nodes, over which no datagrams
-// arrive.
+// Blocked probes all node-to-node and client-to-node links, and returns those that deliver no
+// datagrams.
 func (c *Network) Blocked(ctx context.Context) ([]string, error) {
 	var all []cluster.Link
 	names := append([]string{cluster.Clients}, c.cfg.Running()...)

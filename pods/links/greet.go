@@ -9,8 +9,8 @@ import (
 	"github.com/faultline-dev/faultline/pods/agent"
 )
 
-// Meet sends the addresses of all nodes to the agent, and shows it the address of this process. It
-// fails if the agent receives no datagram within the timeout.
+// Meet tells the agent the addresses of all nodes. It also sends a datagram, from which the agent
+// learns the harness's address. It fails if no datagram arrives within the timeout.
 func (e End) Meet(ctx context.Context, timeout time.Duration, addrs []string) error {
 	return greet(timeout, func() error {
 		if _, err := e.UDP.Write(agent.Datagram{}.Encode(0)); err != nil {
@@ -23,8 +23,8 @@ func (e End) Meet(ctx context.Context, timeout time.Duration, addrs []string) er
 	})
 }
 
-// greet calls send and ask until ask succeeds. After the timeout it gives up, but it makes at least
-// two attempts.
+// greet calls send and then ask, and retries until the agent has received a datagram. It gives up
+// after the timeout, but makes at least two attempts.
 func greet(timeout time.Duration, send, ask func() error) error {
 	for end, n := time.Now().Add(timeout), 1; ; n++ {
 		if err := send(); err != nil {

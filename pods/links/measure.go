@@ -53,7 +53,7 @@ func (c *Network) Measure(ctx context.Context, links []cluster.Link, p cluster.P
 	return m, err
 }
 
-// correct removes the differences between the nodes' clocks from the measured delays.
+// correct adjusts the measured delays for the clock offsets between nodes.
 func (c *Network) correct(ctx context.Context, m map[cluster.Link]cluster.Quality) error {
 	ahead := map[string]time.Duration{cluster.Clients: 0}
 	for l := range m {
@@ -78,8 +78,8 @@ func (c *Network) correct(ctx context.Context, m map[cluster.Link]cluster.Qualit
 	return nil
 }
 
-// ahead returns how far a node's clock is ahead of this machine's clock. It uses the fastest of
-// several answers, which is the most exact.
+// ahead returns how far a node's clock is ahead of this machine's clock. It takes several samples
+// and uses the one with the shortest round trip.
 func (c *Network) ahead(ctx context.Context, node string) (d time.Duration, err error) {
 	n, err := c.cfg.End(node)
 	if err != nil {
@@ -155,8 +155,7 @@ func (m *measurement) run(ctx context.Context) error {
 	if err := m.askSenders(ctx); err != nil {
 		return err
 	}
-	// The measurement ends when all datagrams should have arrived. If more datagrams arrive then,
-	// it continues until none has arrived for the duration lag.
+	// Wait until all datagrams should have arrived. Extend the deadline while more keep arriving.
 	until, before := time.Now().Add(wait), -1
 	for time.Now().Before(until) {
 		if err := m.askReceivers(ctx); err != nil {
@@ -256,7 +255,7 @@ func (m *measurement) sendFromHere(ctx context.Context, node string) {
 }
 
 // receiveHere counts the datagrams that a node sends to this process. It first sends a datagram
-// itself, which shows the node the address of this process.
+// itself, so that the node learns our address.
 func (m *measurement) receiveHere(ctx context.Context, l cluster.Link) {
 	p, err := m.c.cfg.End(l.From)
 	if err != nil {

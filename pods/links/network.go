@@ -38,7 +38,7 @@ func (e End) Close() {
 
 // Config describes the nodes of a Network.
 type Config struct {
-	// End returns a running node.
+	// End looks up a running node by name.
 	End func(name string) (End, error)
 	// Running returns the names of the running nodes.
 	Running func() []string
@@ -109,8 +109,8 @@ type side struct {
 	in, out []string
 }
 
-// sides groups links by the agent that handles them: the agent of the receiving node or, for
-// packets to the harness, of the sending node.
+// sides groups links by the agent that handles them. This is normally the receiver's agent. The
+// harness has no agent, so packets to it are handled by the sender's.
 func (c *Network) sides(links []cluster.Link) ([]side, error) {
 	var out []side
 	at := func(node string) *side {
@@ -213,7 +213,7 @@ func (c *Network) Shapes(s cluster.Shape) error {
 	defer cancel()
 	have, err := c.Features(ctx)
 	if err != nil {
-		return nil // Up reports errors of the engine
+		return nil // starting the cluster will report this error
 	}
 	netem := have[agent.FeatureNetem] == "" // netem does everything except corruption
 	for _, need := range []struct {
@@ -225,7 +225,7 @@ func (c *Network) Shapes(s cluster.Shape) error {
 		{agent.FeatureCopy, !netem && s.Duplicate > 0 || s.Corrupt > 0},
 	} {
 		if why := have[need.feature]; need.by && why != "" {
-			return fmt.Errorf("links: this kernel does not support %s of packets: %s", need.feature, why)
+			return fmt.Errorf("links: this kernel lacks the network feature %q: %s", need.feature, why)
 		}
 	}
 	return nil

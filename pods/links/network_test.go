@@ -19,7 +19,7 @@ func TestKernelThatLacksSomething(t *testing.T) {
 	} {
 		c := &Network{kernel: map[string]string{feature: why, agent.FeatureNetem: why}}
 		for _, s := range shapes {
-			if err := c.Shapes(s); err == nil || !strings.Contains(err.Error(), feature+" of packets: "+why) {
+			if err := c.Shapes(s); err == nil || !strings.Contains(err.Error(), feature+`": `+why) {
 				t.Errorf("without %s, %+v: %v", feature, s, err)
 			}
 			if err := (&Network{kernel: map[string]string{}}).Shapes(s); err != nil {
@@ -38,7 +38,7 @@ func TestKernelWithNetem(t *testing.T) {
 			t.Errorf("%+v: %v", s, err)
 		}
 	}
-	if err := c.Shapes(cluster.Shape{Delay: 1, Corrupt: 0.1}); err == nil || !strings.Contains(err.Error(), "copy of packets: "+why) {
+	if err := c.Shapes(cluster.Shape{Delay: 1, Corrupt: 0.1}); err == nil || !strings.Contains(err.Error(), `"copy": `+why) {
 		t.Errorf("damage: %v", err)
 	}
 }

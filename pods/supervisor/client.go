@@ -27,8 +27,8 @@ type Client struct {
 	start  request
 }
 
-// NewClient returns the client of a container. s must have an entry point. If failing is true, the
-// container's disk can fail.
+// NewClient returns the client of a container. s must have an entry point. If failing is true, disk
+// faults are enabled.
 func NewClient(n *pods.Node, s cluster.Container, failing bool) *Client {
 	return &Client{Name: s.Name, node: n, volume: Volume(s, failing), start: startRequest(s, failing)}
 }
@@ -103,7 +103,7 @@ func (c *Client) Replace(ctx context.Context, s cluster.Container) error {
 	return c.Start(ctx)
 }
 
-// Exec runs a program beside the system, as cluster.Executor describes.
+// Exec runs a command in the container; see cluster.Executor.
 func (c *Client) Exec(ctx context.Context, command []string, env map[string]string) (string, error) {
 	a, err := c.ask(ctx, request{Op: opExec, Command: command, Env: env})
 	for pid := a.PID; err == nil && a.State != cluster.Dead; {
@@ -116,7 +116,8 @@ func (c *Client) Exec(ctx context.Context, command []string, env map[string]stri
 	return string(a.Data), err
 }
 
-// piped returns what write writes. If the reader is closed, further writes fail.
+// piped runs write in a goroutine and returns a reader for its output. Closing the reader makes
+// further writes fail.
 func piped(write func(io.Writer) error) io.ReadCloser {
 	r, w := io.Pipe()
 	go func() { w.CloseWithError(write(w)) }()
@@ -146,7 +147,7 @@ func (c *Client) read(ctx context.Context, q request) io.ReadCloser {
 	})
 }
 
-// Log opens the output of the system from the time since on. Each line begins with its time.
+// Log returns the system's output, starting at the given time. Each line begins with a timestamp.
 func (c *Client) Log(ctx context.Context, since time.Time) io.ReadCloser {
 	return piped(func(w io.Writer) error {
 		all := c.read(ctx, request{Op: opLog})

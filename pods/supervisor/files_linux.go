@@ -23,14 +23,14 @@ const (
 	lineMost = 64 << 10 // longer lines are split
 )
 
-// files contains the files that the harness reads in chunks.
+// files holds the log and the data archive, which the harness downloads in chunks.
 type files struct {
 	log     *os.File
 	lost    atomic.Bool    // whether the end of the log is missing
 	archive *io.PipeReader // the rest of the latest archive, or nil
 }
 
-// unnamed creates a file in a folder. The file has no name, so the tested system cannot open it.
+// unnamed creates a temporary file and unlinks it, so that the system under test cannot open it.
 func unnamed(folder string) (*os.File, error) {
 	f, err := os.CreateTemp(folder, "")
 	if err != nil {
@@ -39,7 +39,7 @@ func unnamed(folder string) (*os.File, error) {
 	return f, os.Remove(f.Name())
 }
 
-// record adds lines to the log, each with its time, until the output ends.
+// record copies output to the log until EOF, adding a timestamp to each line.
 func (f *files) record(output io.Reader) {
 	for in, size := bufio.NewReaderSize(output, lineMost), 0; ; {
 		line, err := in.ReadSlice('\n')
@@ -74,13 +74,14 @@ func (f *files) readArchive(q request) (answer, error) {
 	return answer{Data: b, More: len(b) == chunk}, err
 }
 
-// compressor compresses files, since the connection through the API server is slow.
+// compressor returns a fast gzip writer. Compression pays off because transfers through the
+// Kubernetes API server are slow.
 func compressor(w io.Writer) *gzip.Writer {
 	z, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
 	return z
 }
 
-// fileOp answers the other requests that read or change files.
+// fileOp handles opDamage, opWipe and opWrite.
 func fileOp(q request) ([]byte, error) {
 	switch q.Op {
 	case opDamage:
@@ -128,7 +129,8 @@ func (f *files) beginArchive(folder string) {
 	}()
 }
 
-// archive writes the folders and regular files in a folder. The system may change them meanwhile.
+// archive writes the directories and regular files under folder to t. It skips files that are
+// deleted in the meantime.
 func archive(t *tar.Writer, folder string) error {
 	root, err := os.OpenRoot(folder)
 	if err != nil {

@@ -1,9 +1,9 @@
-// Package supervisor starts, kills and pauses a system inside its container, where the container
-// runtime cannot do that on time: Kubernetes cannot pause containers, and restarts them with a delay
-// that grows to five minutes.
+// Package supervisor starts, kills and pauses a system from inside its container. This is needed
+// because Kubernetes cannot pause containers, and restarts them with a backoff of up to five
+// minutes.
 //
-// The supervisor is the container's first process. It receives the requests of a Client through the
-// node's agent. It also keeps the system's log, of which Kubernetes would keep only the end.
+// The supervisor runs as PID 1 and receives a Client's requests through the node's agent. It also
+// stores the system's full log, because Kubernetes keeps only the most recent part.
 package supervisor
 
 import (
@@ -26,18 +26,18 @@ type Config struct {
 
 func address(container string) string { return agent.SideName("supervisor", container) }
 
-// Silence is the time after the latest request at which a supervisor assumes that the harness is
-// dead, and exits.
+// Silence is the supervisor's idle timeout. When it expires, the supervisor assumes that the
+// harness is dead, and exits.
 const Silence = 45 * time.Second
 
 // The operations of a request.
 const (
 	opState   = "state"
-	opStart   = "start" // start Command with Env, unless the system runs
+	opStart   = "start" // start Command with Env, unless the system is already running
 	opKill    = "kill"
 	opPause   = "pause"
 	opResume  = "resume"
-	opClock   = "clock"   // start the process that changes clocks, unless it runs
+	opClock   = "clock"   // start the clock helper, unless it is already running
 	opExec    = "exec"    // start Command with Env beside the system, and return its PID
 	opWait    = "wait"    // return the state of PID and, once it is dead, its Code and the beginning of its output
 	opDamage  = "damage"  // return the content of disk.StateFile
@@ -47,14 +47,15 @@ const (
 	opArchive = "archive" // return the next chunk of a tar.gz file of the folder Path; Offset 0 begins a new one
 )
 
-// chunk is the number of a file's bytes per message. A message must fit into a line of the agent.
+// chunk is the maximum number of file bytes per message. It keeps messages below the agent's line
+// length limit.
 const chunk = 256 << 10
 
 type request struct {
 	Op      string            `json:"op"`
 	Command []string          `json:"command,omitempty"`
 	Env     map[string]string `json:"env,omitempty"`
-	// Disk is true if Command is faultline with pods.DiskArgs.
+	// Disk is true if Command starts the disk helper (see pods.DiskArgs).
 	Disk   bool        `json:"disk,omitempty"`
 	PID    int         `json:"pid,omitempty"`
 	Path   string      `json:"path,omitempty"`
@@ -72,5 +73,6 @@ type answer struct {
 	More bool `json:"more,omitempty"`
 }
 
-// stamp is the format of the time that begins each line of the log. Its texts sort like the times.
+// stamp is the timestamp format of log lines. It has a fixed width, so timestamps can be compared
+// as strings.
 const stamp = "2006-01-02T15:04:05.000000000Z"

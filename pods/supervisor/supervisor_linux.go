@@ -25,7 +25,8 @@ import (
 )
 
 const (
-	// everybody makes kill and wait4 apply to all other processes of the container.
+	// everybody is the special PID that makes kill signal all other processes, and wait4 wait for
+	// any child.
 	everybody = -1
 	// signalTimeout is the time limit for all processes to end or stop after a signal.
 	signalTimeout = 20 * time.Second
@@ -45,11 +46,11 @@ type supervisor struct {
 	programs map[int]*program
 }
 
-// Run handles requests until ctx ends or the harness is silent. It copies the system's output to out.
-// The caller must then exit, which makes the kernel kill the system.
+// Run handles requests until ctx is done or the idle timeout (Silence) expires. It copies the
+// system's output to out. The caller must then exit, which makes the kernel kill the system.
 func Run(ctx context.Context, cfg Config, out io.Writer) error {
 	if self, _ := os.Readlink("/proc/self"); os.Getpid() != 1 || self != "1" {
-		return errors.New("supervisor: this must be the first process of a container, since it kills all others")
+		return errors.New("supervisor: must run as PID 1 of a container, because it kills all other processes")
 	}
 	if err := unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0); err != nil {
 		return fmt.Errorf("supervisor: cannot protect the key: %w", err)
@@ -132,8 +133,8 @@ func (s *supervisor) answer(body []byte) (a answer, err error) {
 	return a, err
 }
 
-// reap collects ended children. If the system's first process has ended, reap kills all others, as
-// the end of a container does.
+// reap reaps exited children. When the system's main process exits, reap kills all remaining
+// processes, as a container runtime would.
 func (s *supervisor) reap() {
 	for {
 		var status syscall.WaitStatus
@@ -161,9 +162,9 @@ func (s *supervisor) state() cluster.State {
 	return cluster.Running
 }
 
-// stopThreads sends SIGSTOP to each thread of the system that can still run, and reports whether
-// there was none. A signal to a process is not enough: the kernel may give it to a thread that waits
-// for a stopped process, such as that of the disk, and the other threads then continue.
+// stopThreads sends SIGSTOP to every running or sleeping thread of the system. It returns true if
+// it found none. Signaling only the process is not enough: the kernel may pick a thread that is
+// blocked on the stopped FUSE server, and the other threads would keep running.
 func (s *supervisor) stopThreads() (stopped bool) {
 	stopped = true
 	threads, _ := filepath.Glob("/proc/[0-9]*/task/*/stat")
@@ -182,7 +183,7 @@ func (s *supervisor) stopThreads() (stopped bool) {
 	return stopped
 }
 
-// until repeats signal until it reports success.
+// until calls signal repeatedly until it returns true or signalTimeout expires.
 func until(what string, signal func() bool) error {
 	for end := time.Now().Add(signalTimeout); !signal(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(end) {
@@ -201,7 +202,7 @@ func (s *supervisor) kill() error {
 }
 
 // pause stops the system's processes and waits until the kernel shows them as stopped. If that
-// fails, they all continue.
+// fails, it resumes them all.
 func (s *supervisor) pause() error {
 	_ = syscall.Kill(everybody, syscall.SIGSTOP)
 	if s.changer != 0 {
@@ -260,7 +261,7 @@ func (s *supervisor) wait(pid int) (answer, error) {
 	return answer{State: cluster.Dead, Code: p.status.ExitStatus(), Data: b}, err
 }
 
-// launch starts a program of the image, without the supervisor's additional capabilities.
+// launch starts q.Command, without the supervisor's additional capabilities.
 func (s *supervisor) launch(q request, output *os.File) (pid int, err error) {
 	if len(q.Command) == 0 {
 		return 0, errors.New("the command is empty")
@@ -286,7 +287,7 @@ func (s *supervisor) launch(q request, output *os.File) (pid int, err error) {
 	return pid, err
 }
 
-// keyed adds the key to the environment of a helper process.
+// keyed adds the authentication key to the environment of a helper process.
 func (s *supervisor) keyed(env []string) []string { return append(env, agent.KeyEnv+"="+string(s.Key)) }
 
 // spawn starts a child and returns its ID.

@@ -21,7 +21,7 @@ import (
 )
 
 func TestOnlyTheFirstProcessSupervises(t *testing.T) {
-	if err := Run(t.Context(), Config{}, io.Discard); err == nil || !strings.Contains(err.Error(), "first process") {
+	if err := Run(t.Context(), Config{}, io.Discard); err == nil || !strings.Contains(err.Error(), "PID 1") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -1,6 +1,6 @@
 'use strict';
-// The timeline of all operations: columns of numbers, decoded once, drawn on a
-// canvas. Nothing is fetched; all of it stands in this page.
+// This script draws the timeline of all operations on a canvas. The operations are embedded in the
+// page as columns of numbers, so the script makes no network requests.
 (() => {
   const $ = (id) => document.getElementById(id);
   const now = () => performance.now();
@@ -85,9 +85,9 @@
     return d;
   };
 
-  // ---- words
+  // ---- formatting
 
-  // quote writes a string as the history does.
+  // quote encodes a string as JSON, with the same escapes as in the history file.
   const quote = (s) => JSON.stringify(s).replace(/[<>&\u2028\u2029]/g, (c) => '\\u' + c.charCodeAt(0).toString(16).padStart(4, '0'));
 
   const valueText = (d, m, c, nothing) => {
@@ -100,7 +100,7 @@
 
   const outCode = (d, i) => (d.out[i] === 4 ? d.in[i] : d.out[i]);
 
-  // lines are the events of operation i as they stand in the history.
+  // lines returns the events of operation i as they appear in the history file.
   const lines = (d, m, i) => {
     const head = (index, time, type) => `{"index":${index},"time":${time},"process":${d.proc[i]},"type":"${type}","f":${quote(m.fs[d.f[i]])}` +
       (m.keys[d.key[i]] !== '' ? `,"key":${quote(m.keys[d.key[i]])}` : '');
@@ -157,7 +157,7 @@
       this.resize();
     }
 
-    // find is the operation whose invocation has an index, or -1.
+    // find returns the operation whose invocation has the given event index, or -1.
     find(index) {
       const a = this.d.idx;
       let lo = 0, hi = a.length;
@@ -182,7 +182,7 @@
 
     // ---- filters
 
-    // group gives every operation the row it is drawn in.
+    // group assigns each operation to a row.
     group() {
       const { d, m } = this, n = d.n, row = new Int32Array(n);
       if (this.rows === 'node') { row.set(d.node); this.names = m.nodes.map((s) => s || '–'); return row; }
@@ -202,7 +202,7 @@
       return row;
     }
 
-    // refilter sorts what passes the filters by rows, in time.
+    // refilter applies the filters, sorts the matching operations by row and time, and redraws.
     refilter() {
       const began = now(), { d, m, filter } = this, n = d.n;
       if (this.grouped !== this.rows) { this.row = this.group(); this.grouped = this.rows; }
@@ -243,7 +243,7 @@
       this.binned = null;
       this.draw();
       this.took = now() - began;
-      const left = m.left ? ` (${m.left.toLocaleString('en')} more lie only in the history)` : '';
+      const left = m.left ? ` (${m.left.toLocaleString('en')} more are only in the history file)` : '';
       $('status').textContent = `${total.toLocaleString('en')} of ${n.toLocaleString('en')} operations match${left}.`;
     }
 
@@ -259,7 +259,7 @@
       return nums.length ? new Set(nums) : null;
     }
 
-    // inProcs: a number names a process, and below the concurrency its worker.
+    // inProcs reports whether set contains process p or the number of its client.
     inProcs(set, p) {
       const c = this.m.concurrency;
       return set.has(p) || (c > 0 && p >= c && set.has(p % c));
@@ -303,7 +303,7 @@
       this.drawTook = now() - began;
     }
 
-    // visible are the stretches of every row that may show in the view.
+    // visible returns, for each row, the range of operations that may be in view.
     visible() {
       const { start, sinv, slow, t0, t1 } = this, ranges = [];
       let count = 0;
@@ -326,7 +326,8 @@
       g.globalAlpha = 1;
     }
 
-    // drawDense paints pixels: each shows the worst outcome of what it covers.
+    // drawDense draws many operations at once. Each pixel shows the worst outcome of its
+    // operations.
     drawDense(g, range, body) {
       const ratio = this.ratio, w = Math.round((this.width - this.left) * ratio), h = Math.round(body * ratio), lanes = this.lanes.length;
       if (w <= 0 || h <= 0 || !lanes) return;
@@ -360,7 +361,7 @@
       g.drawImage(this.layer, this.left, 0, this.width - this.left, body);
     }
 
-    // drawBars draws single operations, with words where there is room.
+    // drawBars draws one bar per operation, with a label if it fits.
     drawBars(g, range) {
       const { d, m, sinv, send, cls, op } = this, high = this.rowHeight, bar = Math.max(3, Math.min(20, high - 4));
       g.font = '11px ' + getComputedStyle(document.body).fontFamily;
@@ -393,7 +394,7 @@
       g.setLineDash([]);
     }
 
-    // drawMarks frames the operations of anomalies and the chosen one.
+    // drawMarks outlines the selected operation and all operations involved in anomalies.
     drawMarks(g, range) {
       const high = this.rowHeight, { op, sinv, send, marked } = this;
       if (!this.m.anomalies.length && this.selected < 0) return;
@@ -504,7 +505,7 @@
       this.show(this.t0 + d, this.t1 + d);
     }
 
-    // under is the operation at a place of the canvas, or -1.
+    // under returns the operation at a point of the canvas, or -1.
     under(x, y) {
       const l = Math.floor(y / this.rowHeight);
       if (l < 0 || l >= this.lanes.length || x < this.left) return -1;
@@ -533,7 +534,7 @@
       this.soon();
     }
 
-    // step goes to the next or previous operation that matches, in time.
+    // step selects the next or previous operation that matches the filters.
     step(by) {
       const { d } = this;
       if (!this.sorted || this.sorted.of !== this.op) { const list = Int32Array.from(this.op).sort(); this.sorted = { of: this.op, list }; }
@@ -545,15 +546,15 @@
       this.choose(list[Math.max(0, Math.min(list.length - 1, k))], 'pan');
     }
 
-    // open shows an operation that the page names elsewhere.
+    // open selects the operation with the given event index and zooms in on it.
     open(index) {
       const i = this.find(index);
-      if (i < 0) { $('raw').textContent = `Event ${index} is not among the operations in this page; it stands in the history.`; return; }
+      if (i < 0) { $('raw').textContent = `Event ${index} is not included in this page; see the history file.`; return; }
       if (!this.op.includes(i)) this.reset();
       this.choose(i, 'zoom');
     }
 
-    // ---- hands
+    // ---- controls
 
     buildTools() {
       const { m, filter } = this, box = $('tools');
@@ -658,7 +659,7 @@
       c.addEventListener('pointerleave', () => { $('tip').hidden = true; });
       c.addEventListener('dblclick', (e) => this.zoom(e.shiftKey ? 4 : 0.25, this.time(at(e)[0])));
       c.addEventListener('wheel', (e) => {
-        // A plain wheel scrolls the page until the timeline has the focus.
+        // The mouse wheel scrolls the page, unless the timeline has focus or Ctrl or Meta is held.
         if (!e.ctrlKey && !e.metaKey && document.activeElement !== c) return;
         e.preventDefault();
         if (Math.abs(e.deltaX) > Math.abs(e.deltaY) || e.shiftKey) this.pan((e.deltaX || e.deltaY) / 800);
@@ -712,7 +713,7 @@
     }
   }
 
-  // lower is the first place in [a, b) of a sorted array whose value is at least v.
+  // lower returns the first index in [a, b) at which the sorted array is at least v.
   const lower = (array, a, b, v) => {
     while (a < b) { const mid = (a + b) >> 1; if (array[mid] < v) a = mid + 1; else b = mid; }
     return a;

@@ -67,8 +67,7 @@ func (s *Suite) Add(c Case) {
 	s.Cases = append(s.Cases, c)
 }
 
-// Write writes the suites as one document. The parameter `name` is the name of the document; "" for
-// none.
+// Write writes the suites as one XML document. The name is optional.
 func Write(w io.Writer, name string, all []Suite) error {
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err

@@ -52,8 +52,8 @@ func New(w io.Writer, tty bool) *View { return &View{w: plain.Raw(w), tty: tty, 
 // SetWidth sets the width of the terminal in columns.
 func (v *View) SetWidth(columns int) { v.width = max(20, columns) }
 
-// Update shows the newest snapshot. It can be called very often, because it skips snapshots that
-// follow each other too quickly.
+// Update displays a snapshot. It throttles its output, so callers may call it as often as they
+// like.
 func (v *View) Update(s Snapshot) {
 	fresh := !v.seen || s.Stage != v.last.Stage
 	since := s.Elapsed - v.last.Elapsed
@@ -162,7 +162,7 @@ func (v *View) headline(s Snapshot) string {
 	return text
 }
 
-// spark returns durations as a row of small bars.
+// spark renders durations as a sparkline.
 func spark(past []time.Duration) string {
 	bars := []rune("▁▂▃▄▅▆▇█")
 	most := time.Duration(1)

@@ -35,7 +35,7 @@ func Lines(s string) string {
 // CI services execute a line as a command if it begins with "::" or contains "##[" or "##vso[".
 var lineCommand, anyCommand = regexp.MustCompile(`(?m)^([\s\p{Z}]*)::`), regexp.MustCompile(`##([A-Za-z]*\[)`)
 
-// NoCommands inserts spaces into s, so that CI services find no commands in it.
+// NoCommands defuses CI commands in s by inserting a space: a leading "::" becomes ": :".
 func NoCommands(s string) string {
 	return anyCommand.ReplaceAllString(lineCommand.ReplaceAllString(s, "$1: :"), "# #$1")
 }
@@ -74,8 +74,8 @@ func Markdown(s string) string {
 	return b.String()
 }
 
-// Annotation returns a command with which a CI service shows a text next to the job. The level is
-// "error", "warning" or "notice". Example: "::error title=Stale read::Process 16 read 34".
+// Annotation returns a log line that a CI service displays as an annotation. The level is "error",
+// "warning" or "notice". Example: "::error title=Stale read::Process 16 read 34".
 func Annotation(level, title, text string) string {
 	escaped := strings.NewReplacer("%", "%25", "\n", "%0A")
 	property := strings.NewReplacer(":", "%3A", ",", "%2C")

@@ -24,8 +24,8 @@ type Writer struct {
 // NewWriter returns a Writer that writes to w.
 func NewWriter(w io.Writer) *Writer { return &Writer{w: w} }
 
-// Raw returns the writer to which w writes if w is a Writer, and otherwise w. Use it to print
-// faultline's own colours and cursor movements.
+// Raw unwraps w if it is a *Writer, and returns any other writer unchanged. Use it to print
+// faultline's own colours and cursor movements without escaping.
 func Raw(w io.Writer) io.Writer {
 	if f, ok := w.(*Writer); ok {
 		return f.w

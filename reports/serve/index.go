@@ -22,8 +22,8 @@ import (
 // maxResults is the maximum size of a results.json in bytes.
 const maxResults = 64 << 20
 
-// maxListed is the maximum size in bytes of what the cache keeps of a run. Through links, one large
-// file can belong to thousands of runs.
+// maxListed limits the cached size of each run, in bytes. Without a limit, thousands of links to
+// one large file could exhaust memory.
 const maxListed = 32 << 10
 
 // entry is a run in the folder that the server shows.
@@ -88,8 +88,8 @@ func (x *index) runs() ([]*entry, error) {
 	return found, nil
 }
 
-// listed returns the run with the given name, from the cache if possible. The results contain only
-// what the list of runs shows.
+// listed returns the run with the given name, from the cache if possible. Only the fields needed
+// for the list page are set.
 func (x *index) listed(name string) (*entry, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -110,7 +110,7 @@ func (x *index) listed(name string) (*entry, error) {
 		Nemesis: r.Nemesis, Drawn: r.Drawn, Options: r.Options, On: r.On, Started: r.Started, Duration: r.Duration,
 		Ops: rundir.Ops{Count: r.Ops.Count}, Totals: r.Count(),
 	}
-	if b, _ := json.Marshal(e.Results); len(b) > maxListed { // what was decoded can be encoded
+	if b, _ := json.Marshal(e.Results); len(b) > maxListed { // cannot fail: the value came from JSON
 		e.Results, e.Err = rundir.Results{}, fmt.Errorf("%s: the description of the run has more than %d bytes", rundir.ResultsFile, maxListed)
 	}
 	x.seen[name] = e

@@ -53,7 +53,8 @@ func functions() template.FuncMap {
 // maxPage is the highest page number in a list of runs.
 const maxPage = 1_000_000
 
-// maxSearch limits each parameter of a search in bytes, since the page repeats it in many links.
+// maxSearch is the maximum length of a search parameter in bytes. The page repeats these parameters
+// in many links.
 const maxSearch = 200
 
 func queryOf(v url.Values) query {
@@ -131,7 +132,7 @@ func columnsOf(q query) []listColumn {
 	return columns
 }
 
-// files returns the paths, within a run's folder, of the files that can be opened in the browser.
+// files lists the files of a run that may be served, relative to the run's folder.
 func (s *Server) files(run string) ([]string, error) {
 	var files []string
 	for _, name := range []string{rundir.IndexFile, rundir.SummaryFile, rundir.ResultsFile, rundir.TestFile, rundir.PlanFile, rundir.HistoryFile, rundir.JUnitFile} {
@@ -147,8 +148,7 @@ func (s *Server) files(run string) ([]string, error) {
 	return append(files, logs[:min(len(logs), maxFiles)]...), nil
 }
 
-// allowed reports whether a path within a run's folder belongs to a file that can be opened in the
-// browser.
+// allowed reports whether a file may be served. The path is relative to the run's folder.
 func allowed(file string) bool {
 	if path.Clean(file) != file || strings.ContainsAny(file, "\\\x00") {
 		return false
@@ -218,7 +218,7 @@ func (s *Server) download(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/zip")
 	w.Header().Set("Content-Disposition", `attachment; filename="`+template.URLQueryEscaper(run)+`.zip"`)
 	if r.Method == http.MethodHead {
-		return // writing would never fail, so nothing could stop the compression
+		return // writes never fail for HEAD, so a disconnect would not stop the compression
 	}
 	z := zip.NewWriter(w)
 	for _, name := range files {

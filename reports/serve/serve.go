@@ -57,14 +57,14 @@ type Server struct {
 	runs  *index
 	pages *template.Template
 	mux   *http.ServeMux
-	// The channel busy allows only one check or report at a time, since each may need much memory.
+	// busy is a semaphore that allows one check or report at a time, to bound memory use.
 	busy chan struct{}
-	// The channel comparing allows only one comparison at a time, since each may need much memory.
+	// comparing is a semaphore that allows one comparison at a time, to bound memory use.
 	comparing chan struct{}
-	// The channel packing limits how many archives are compressed at the same time.
+	// packing is a semaphore that limits concurrent ZIP downloads.
 	packing chan struct{}
-	// The channel making limits how many pages are created at the same time. turnWait is the
-	// maximum time that a request waits for its turn.
+	// making is a semaphore that limits concurrent page rendering. Requests wait at most turnWait
+	// for a slot.
 	making   chan struct{}
 	turnWait time.Duration
 }
@@ -132,14 +132,15 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // hostAllowed reports whether the server may be reached by this host name: an IP address,
-// localhost, or one of Options.Hosts. With any other name, the request may be an attack by DNS
-// rebinding.
+// localhost, or one of Options.Hosts. With any other name, the request may be a DNS rebinding
+// attack.
 func (s *Server) hostAllowed(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}
 	host = strings.TrimSuffix(strings.Trim(host, "[]"), ".")
-	// 0.0.0.0 and ::ffff:127.0.0.1 lead to loopback too, but browsers omit Sec-Fetch-Site for them.
+	// Reject 0.0.0.0 and ::ffff:127.0.0.1. For these addresses browsers omit the Sec-Fetch-Site
+	// header, which originAllowed relies on.
 	if ip, err := netip.ParseAddr(host); host == "localhost" || err == nil && !ip.IsUnspecified() && !ip.Is4In6() {
 		return true
 	}
@@ -151,8 +152,9 @@ func (s *Server) hostAllowed(host string) bool {
 	return false
 }
 
-// originAllowed reports whether the request comes from the user or from this server's pages. Other
-// sites can only link to pages: their scripts, images and frames must not keep the server busy.
+// originAllowed reports whether the request comes from the user or from this server's pages. Links
+// from other sites are allowed too. Requests by their scripts, images and frames are not, because
+// they could overload the server.
 func (s *Server) originAllowed(r *http.Request) bool {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return sameOrigin(r)
@@ -161,8 +163,8 @@ func (s *Server) originAllowed(r *http.Request) bool {
 	case "", "none", "same-origin":
 		return true
 	}
-	// A report in its sandbox counts as another site. Its links to files must also work in browsers
-	// that do not say whether the user has clicked.
+	// Browsers treat links in a sandboxed report as cross-site, and not all browsers send
+	// Sec-Fetch-User. So links to a run's files are allowed without that header.
 	_, pattern := s.mux.Handler(r)
 	return r.Header.Get("Sec-Fetch-Dest") == "document" && (r.Header.Get("Sec-Fetch-User") == "?1" || pattern == filePattern)
 }
@@ -180,9 +182,8 @@ func (s *Server) css(w http.ResponseWriter, _ *http.Request) {
 	_, _ = io.WriteString(w, reports.Style()+style) // fails only if the browser has disconnected
 }
 
-// inTurn limits how many pages are created at the same time, since each may need much memory. The
-// returned handler waits for its turn. It sends a page only after the page is complete, so a slow
-// browser does not delay others.
+// inTurn wraps a handler to limit concurrent rendering, which can use a lot of memory. The response
+// is buffered, so a slow browser does not occupy a slot.
 func (s *Server) inTurn(handle http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if !s.await(w, r, s.making) {
@@ -197,8 +198,8 @@ func (s *Server) inTurn(handle http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// await takes one of the slots, which the caller must release. If none becomes free in time, await
-// responds with an error and returns false.
+// await acquires a semaphore slot, which the caller must release. If none becomes free in time,
+// await responds with an error and returns false.
 func (s *Server) await(w http.ResponseWriter, r *http.Request, slots chan<- struct{}) bool {
 	ctx, cancel := context.WithTimeout(r.Context(), s.turnWait)
 	defer cancel()
@@ -215,8 +216,7 @@ func (s *Server) await(w http.ResponseWriter, r *http.Request, slots chan<- stru
 // sendLimit is the time limit for sending a page.
 const sendLimit = time.Minute
 
-// send sends a page. If the browser does not read it, send closes the connection, so that the page
-// does not stay in memory.
+// send writes a page with a deadline, so that a stalled browser cannot keep it in memory forever.
 func send(w http.ResponseWriter, code int, page []byte) {
 	c := http.NewResponseController(w)
 	_ = c.SetWriteDeadline(time.Now().Add(sendLimit)) // all real connections support deadlines
@@ -226,8 +226,7 @@ func send(w http.ResponseWriter, code int, page []byte) {
 	_ = c.SetWriteDeadline(time.Time{})
 }
 
-// complete is an http.ResponseWriter that keeps the page in memory. After the handler has returned,
-// inTurn sends the page.
+// complete is an http.ResponseWriter that buffers the whole response.
 type complete struct {
 	http.ResponseWriter
 
@@ -239,8 +238,8 @@ func (p *complete) WriteHeader(code int) { p.code = code }
 
 func (p *complete) Write(b []byte) (int, error) { return p.body.Write(b) }
 
-// show creates a page from a template, and sends it only after the page is complete. So if the
-// template fails, the browser gets an error and not half a page.
+// show renders a template into a buffer and then sends it. If the template fails, the browser gets
+// an error instead of half a page.
 func (s *Server) show(w http.ResponseWriter, name string, data any) {
 	var b bytes.Buffer
 	if err := s.pages.ExecuteTemplate(&b, name, data); err != nil {
@@ -329,7 +328,7 @@ func (s *Server) recheck(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, http.StatusNotImplemented, errors.New("this server cannot check runs again"))
 		return
 	}
-	if err := readForm(w, r); err != nil { // before the exclusive part, so that a slow browser does not delay others
+	if err := readForm(w, r); err != nil { // before taking the semaphore, so that a slow browser does not delay others
 		s.fail(w, http.StatusBadRequest, err)
 		return
 	}

@@ -12,7 +12,7 @@ import (
 
 // Request is the body of agent.OpProcesses.
 type Request struct {
-	// Want is the state into which the agent brings the processes. "" changes nothing.
+	// Want is the desired state of the processes, or "" to leave them unchanged.
 	Want cluster.State `json:"want,omitempty"`
 }
 

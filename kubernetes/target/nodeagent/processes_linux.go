@@ -26,11 +26,11 @@ type pod struct {
 	uid        string
 	network    string   // the network namespace
 	containers int      // number of containers that faults affect
-	spared     []string // IDs of the others, such as the sandbox that holds the network
+	spared     []string // IDs of containers that faults skip, such as the pod sandbox
 
 	mu     sync.Mutex
 	want   cluster.State
-	old    map[int]bool // processes from before the last kill, which notice skips
+	old    map[int]bool // PIDs that existed before the last kill
 	killed time.Time    // zero when all containers have started again
 	delay  time.Duration
 }
@@ -54,7 +54,7 @@ func find(proc, uid string, containers []string) (p *pod, member int, err error)
 		member, p.network = all[i].pid, all[i].network
 	}
 	if own, _ := os.Readlink(filepath.Join(proc, "1/ns/net")); p.network == own {
-		return nil, 0, fmt.Errorf("the process %d seems to belong to the pod, but uses the network of the machine", member)
+		return nil, 0, fmt.Errorf("the process %d seems to belong to the pod, but uses the host network", member)
 	}
 	for _, q := range all {
 		if !slices.Contains(containers, q.container) {
@@ -76,8 +76,8 @@ func (p *pod) pids() map[int]bool {
 	return all
 }
 
-// inPod matches the cgroup of a container, as the drivers cgroupfs and systemd name it. It does not
-// match that of CRI-O's monitor, crio-conmon-ID.
+// inPod matches a container's cgroup path under the cgroupfs and systemd drivers. It excludes
+// CRI-O's monitor process (crio-conmon-ID).
 var inPod = regexp.MustCompile(`pod([0-9a-f_-]{36})(?:\.slice)?[/:](?:(?:cri-containerd|crio|docker)[-:])?([0-9a-f]{64})`)
 
 // list returns the living processes of the pod, except those in skip.
@@ -104,7 +104,7 @@ func (p *pod) list(skip map[int]bool) []process {
 	return all
 }
 
-// complete reports whether each container has one of the processes.
+// complete reports whether the list has at least one process from every container.
 func (p *pod) complete(all []process) bool {
 	seen := map[string]bool{}
 	for _, q := range all {
@@ -146,7 +146,7 @@ func (p *pod) change(want cluster.State) error {
 	all := p.list(nil)
 	if p.want = want; want == cluster.Dead {
 		p.old, p.killed, p.delay = p.pids(), time.Now(), 0
-		if !p.complete(all) { // one of the other processes may be about to become a container
+		if !p.complete(all) { // a container is starting, and its process may already exist outside the pod
 			clear(p.old)
 			for _, q := range all {
 				p.old[q.pid] = true
@@ -180,21 +180,21 @@ func (p *pod) notice() {
 	}
 	started := p.list(p.old)
 	if p.want == cluster.Dead {
-		_ = p.signal(started, syscall.SIGSTOP) // state shows a failure
+		_ = p.signal(started, syscall.SIGSTOP) // if this fails, p.state reports Running
 	}
 	if !p.killed.IsZero() && p.complete(started) {
 		p.delay, p.killed = time.Since(p.killed), time.Time{}
 	}
 }
 
-// watch calls notice until ctx ends. Then it lets all processes continue.
+// watch polls for restarted processes until ctx is done. Then it resumes all processes.
 func (p *pod) watch(ctx context.Context) {
 	for ctx.Err() == nil {
 		p.mu.Lock()
 		p.notice()
 		pause := 50 * time.Millisecond
 		if p.want == cluster.Dead && !p.killed.IsZero() {
-			pause = 5 * time.Millisecond // a new server should not get as far as listening
+			pause = 5 * time.Millisecond // catch a restarted server before it starts listening
 		}
 		p.mu.Unlock()
 		time.Sleep(pause)

@@ -32,8 +32,8 @@ func Run(ctx context.Context, uid string, containers []string, in io.Reader, out
 	return agent.Run(ctx, in, out, &agent.Machine{Processes: p.answer})
 }
 
-// enter starts this program again in the network namespace of a process, because a running program
-// can move only single threads there. It returns only after an error.
+// enter re-executes this program in the network namespace of pid. The exec is needed because setns
+// moves only the calling thread. It returns only on error.
 func enter(pid int) error {
 	namespace, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", pid))
 	if err != nil {

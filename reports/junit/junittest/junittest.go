@@ -38,7 +38,7 @@ func rules() map[string]rule {
 	}
 }
 
-// open is an element that has begun and not ended yet.
+// open is an XML element whose end tag has not been read yet.
 type open struct {
 	name  string
 	last  int // position of the last child in the required order
