@@ -9,7 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/exit"
 )
 
-// systemFile is the name of a file in a run's folder: the copy of the file that defines the system.
+// systemFile is the name under which a run's folder stores a copy of the user's system definition.
 const systemFile = "system.yaml"
 
 // declare reads the file that defines the system, if the test names one.
@@ -23,7 +23,7 @@ func (j *job) declare() error {
 		return exit.Usagef("%w", err)
 	}
 	if slices.ContainsFunc(j.lab.Systems, func(o clients.System) bool { return o.Name == s.Name }) {
-		return exit.Usagef("%s: faultline itself has a system with the name %s; choose another name", path, s.Name)
+		return exit.Usagef("%s: faultline already has a built-in system named %s; choose another name", path, s.Name)
 	}
 	j.lab.Systems = append(slices.Clip(j.lab.Systems), s)
 	j.test.System, j.record.SystemFile = s.Name, path

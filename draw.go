@@ -13,19 +13,19 @@ import (
 )
 
 // In a simulated run, the seed chooses everything that the user has not set: the size of the test,
-// the workload, the faults, and the options of all parts. Each choice has its own random numbers, so
+// the workload, the faults, and the options of all parts. Each choice has its own random stream, so
 // setting one value does not change the others.
 
-// varies reports whether the seed chooses the values that the user has not set. With a planted bug,
-// it does so only on request, since the defaults find most of these bugs sooner.
+// varies reports whether unset parameters are randomized, which is the default in the simulator.
+// Runs with a planted bug need vary=true, because the fixed defaults find most such bugs sooner.
 func (j *job) varies() bool {
 	simulated := slices.ContainsFunc(j.lab.Environments, func(e clients.Environment) bool { return e.Simulated && e.Name == j.test.On })
 	vary, given := j.test.Options[varyOption]
 	return simulated && (vary == "true" || !given && j.test.Bug == "")
 }
 
-// shape returns the fields of a Test that simulated runs vary, with their values. Some values are
-// listed several times, so that they are chosen more often.
+// shape returns the candidate values for each Test field that simulated runs randomize. Repeating a
+// value makes it more likely.
 func shape() map[string][]string {
 	return map[string][]string{
 		"nodes":         {"3", "3", "3", "3", "5", "5", "5", "1", "2", "4", "7", "9"},
@@ -104,8 +104,8 @@ func (j *job) drawOptions() error {
 		return given || !j.workload.AffectedBy(o) || o.System != "" && o.System != t.System
 	})
 	chosen := options.Vary(t.Seed, all)
-	// Many bugs need several features at once, such as snapshots, sessions and late messages. So most
-	// seeds vary more of the modes, limits and disturbances.
+	// Many bugs need several features at once, such as snapshots, sessions and late messages. So
+	// two thirds of the seeds randomize a larger share of these options.
 	share := pick(t.Seed, "features", 0, 0.4, 0.7)
 	for _, o := range all {
 		feature := o.Mode || o.System != "" || o.Kind == options.Int || o.Kind == options.Float && o.Default == "0"
@@ -133,9 +133,9 @@ func (j *job) drawOptions() error {
 	return nil
 }
 
-// drawFaults returns some of the faults that a correct store must tolerate. Usually half of them
-// stop nodes or messages, since these find most bugs. Among the others, it prefers faults of disks and
-// members, because the parameters of the network already disturb messages.
+// drawFaults picks random faults that a correct store must tolerate. About half are faults that
+// stop nodes or messages, because those find the most bugs. The rest favor disk and membership
+// faults, since the simulated network is already unreliable.
 func (j *job) drawFaults(reads string) string {
 	var all, silencing, lasting []nemesis.Fault
 	for _, f := range j.lab.Faults {
@@ -155,7 +155,7 @@ func (j *job) drawFaults(reads string) string {
 	const usual = 10
 	count := rng.IntN(usual + 1)
 	if count == usual {
-		count *= 4 // almost all faults, so that rare ones meet
+		count *= 4 // almost all faults, so that rare combinations occur
 	}
 	for n := range count {
 		from := all
@@ -204,8 +204,8 @@ func (j *job) needsClocks(reads string) bool {
 	return reads == "lease" || len(j.workload.ClockAnomalies) > 0
 }
 
-// keepToModel makes all bit flips in a simulated run affect the same minority, unless the user has set
-// disk.on. No store can tolerate flipped bits on a majority of its nodes.
+// keepToModel confines the bit flips of a simulated run to a fixed minority of nodes, because no
+// store can tolerate corruption on a majority. Setting disk.on overrides this.
 func (j *job) keepToModel() {
 	if !j.on.Simulated || j.test.Options["disk.on"] != "" {
 		return
@@ -213,7 +213,7 @@ func (j *job) keepToModel() {
 	nodes := j.record.Nodes
 	first, count := int(j.record.Seed%uint64(len(nodes))), max(1, nemesis.Minority(len(nodes))) //nolint:gosec // small
 	if slices.ContainsFunc(j.specs, func(s nemesis.Spec) bool { return s.Fault == "member" }) {
-		count = 1 // fewer nodes may be members
+		count = 1 // membership changes can shrink the cluster
 	}
 	for i := range j.plan.Steps {
 		if s := &j.plan.Steps[i]; s.Spec().String() == flipFault {

@@ -16,8 +16,8 @@ import (
 // itself.
 const runningReady = 10 * time.Second
 
-// checkAddresses returns an error if the addresses of running nodes are missing, or if the user has
-// given addresses for a test that starts its own nodes.
+// checkAddresses validates the flags for testing existing nodes. Such tests need addresses; tests
+// that start their own nodes must not have any.
 func (j *job) checkAddresses() error {
 	t := &j.test
 	switch {

@@ -42,7 +42,7 @@ type Lab struct {
 
 	// Folder is where runs are stored; default "runs".
 	Folder string
-	// Program is the name of this program in the command that repeats a run; default "faultline".
+	// Program is the executable name shown in commands that reproduce a run; default "faultline".
 	Program string
 	// Keep lets a run use the containers of the previous run. If it is nil, each run creates its
 	// own.
@@ -70,7 +70,8 @@ type Run struct {
 	Note string
 	// Simulated is how long the run took in virtual time; 0 on real nodes.
 	Simulated time.Duration
-	// Explained is true if all anomalies can be the effect of a fault outside the failure model.
+	// Explained is true if every anomaly could be caused by an injected fault that the store is not
+	// required to tolerate.
 	Explained bool
 }
 
@@ -146,7 +147,7 @@ func (l Lab) simulate(ctx context.Context, t Test, seeds SeedRange, yield func(R
 		run Run
 		err error
 	}
-	const ahead = 4 // maximum number of runs per processor that wait for a run with a lower seed
+	const ahead = 4 // results buffered per CPU while an earlier seed is still running
 	const maxStored = 100
 	stored := 0
 	processors := runtime.GOMAXPROCS(0)
@@ -436,7 +437,7 @@ func quoted(arg string) string {
 	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
 }
 
-// try performs the test and keeps everything in memory. Only the nodes' data is in the folder dir.
+// try runs the test without creating a run folder. The nodes store their data in dir.
 func (j *job) try(ctx context.Context, dir string) (Run, error) {
 	run := Run{Test: recorded(j.record)}
 	if err := j.learn(ctx); err != nil {
@@ -457,8 +458,8 @@ func (j *job) try(ctx context.Context, dir string) (Run, error) {
 	return run, err
 }
 
-// finish completes the description of a run. After a failure, it removes the containers that were
-// kept.
+// finish fills in the remaining fields of run. If the run failed, it removes any containers kept
+// for reuse.
 func (j *job) finish(ctx context.Context, run *Run, c cluster.Cluster, err error) error {
 	if rt, ok := c.(cluster.Runtime); ok {
 		run.Simulated = rt.Now()
@@ -474,7 +475,8 @@ func (j *job) finish(ctx context.Context, run *Run, c cluster.Cluster, err error
 	return err
 }
 
-// Unhealthy returns the reason why some nodes are possibly unhealthy after the run, or "".
+// Unhealthy returns why the nodes may still be unhealthy after the run, or "" if there is no such
+// reason.
 func (r Run) Unhealthy() string {
 	var left []string
 	for _, f := range r.Faults {

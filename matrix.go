@@ -23,12 +23,12 @@ type Cell struct {
 	// Expect is what a run without faults may find: the name of an anomaly, "any" for all
 	// anomalies, or "valid" if it must not find any.
 	Expect string `json:"expect,omitempty"`
-	// Conformance contains the overrides for the conformance suite that the workload and the system
-	// declare.
+	// Conformance holds the settings that the workload and the system override in the conformance
+	// suite.
 	Conformance map[string]string `json:"-"`
 }
 
-// Matrix returns all combinations, including impossible combinations.
+// Matrix returns every combination of system, workload and mode, including unsupported ones.
 func (l Lab) Matrix() []Cell {
 	var cells []Cell
 	for _, s := range l.Systems {
@@ -41,8 +41,8 @@ func (l Lab) Matrix() []Cell {
 	return cells
 }
 
-// modes returns the modes of a system and a workload (see Cell): all combinations of the values of
-// their mode options. Options that do not affect the workload are left out.
+// modes returns every combination of values for the mode options (such as reads=local) of s and w.
+// It skips options that do not affect the workload.
 func modes(s clients.System, w workloads.Workload) []map[string]string {
 	all := []map[string]string{{}}
 	for _, o := range slices.Concat(s.Options, w.Options) {

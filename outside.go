@@ -21,7 +21,7 @@ const (
 func modelOption() options.Option {
 	return options.Option{
 		Name: "model", Kind: options.String, Default: modelInside, Values: []string{modelInside, modelOutside},
-		Doc: "simulated runs: inside uses only faults that a correct store must tolerate; outside adds a fault that stores need not tolerate, and accepts the anomalies that this fault can cause",
+		Doc: "simulated runs: 'inside' uses only faults that a correct store must tolerate; 'outside' adds a fault that stores need not tolerate, and accepts the anomalies that this fault can cause",
 	}
 }
 
@@ -29,13 +29,12 @@ func modelOption() options.Option {
 type outsider struct {
 	faults string
 	opts   []string
-	// lease is an option for systems whose reads can rely on a lease. The fault affects these
-	// systems only with this option.
+	// lease is the option that enables lease reads, which this fault can break. It is applied only
+	// if the system supports them.
 	lease string
 	// causes contains the anomalies that the fault can cause in the test's workload.
 	causes []string
-	// leased contains the anomalies that the fault can cause in any workload if reads rely on a
-	// lease.
+	// leased lists the additional anomalies that the fault can cause when lease reads are enabled.
 	leased []string
 }
 

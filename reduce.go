@@ -19,14 +19,14 @@ const (
 	warmUp = 500 * time.Millisecond
 	// shortest is the minimum duration of a fault in a smaller run.
 	shortest = 200 * time.Millisecond
-	// nearestMax is the maximum number of runs in which the shrinker tries a single fault.
+	// nearestMax is how many of the faults just before the anomaly the shrinker tries on their own.
 	nearestMax = 3
 	// leastNodes is the minimum number of nodes. Smaller clusters could fail for other reasons:
 	// with two nodes, one failed node leaves no majority.
 	leastNodes = 3
 )
 
-// reduceGenerated reduces a run whose operations the workload generates.
+// reduceGenerated shrinks a run that has no fixed list of operations.
 func (s *shrinker) reduceGenerated(ctx context.Context) {
 	s.removeFaults(ctx)
 	s.moveEarlier(ctx)
@@ -35,8 +35,8 @@ func (s *shrinker) reduceGenerated(ctx context.Context) {
 	s.shorten(ctx)
 }
 
-// reduceSimulated reduces a simulated run. Long runs take most of the time, so it first tries
-// reductions that often succeed, with few seeds.
+// reduceSimulated shrinks a simulated run. Long runs are the slowest to test, so it starts with the
+// reductions that are most likely to succeed.
 func (s *shrinker) reduceSimulated(ctx context.Context) {
 	if s.best.ops == nil && !s.listOps(ctx) {
 		s.reduceGenerated(ctx)
@@ -74,8 +74,8 @@ func (s *shrinker) listOps(ctx context.Context) bool {
 	return s.keeps(ctx, "listed operations", c)
 }
 
-// endEarlier removes the operations and faults that begin after the anomaly, with a binary search.
-// This does not change what happens before, so one seed is enough.
+// endEarlier uses binary search to cut off the operations and faults after the anomaly. The earlier
+// part of the run is unchanged, so there is no need to try other seeds.
 func (s *shrinker) endEarlier(ctx context.Context) {
 	s.runs = 1
 	defer func() { s.runs = seedsPerStep }()
@@ -91,7 +91,8 @@ func (s *shrinker) endEarlier(ctx context.Context) {
 	}
 }
 
-// startLater removes the beginning of the run: the first half, else the first quarter, and so on.
+// startLater tries to drop the first half of the run. If that loses the anomaly, it tries the first
+// quarter, and so on.
 func (s *shrinker) startLater(ctx context.Context) {
 	for by := s.best.lastTime() / 2; by > warmUp; {
 		c := s.best
@@ -111,7 +112,8 @@ func (s *shrinker) startLater(ctx context.Context) {
 	}
 }
 
-// resetParams tries the defaults of parameters: of all together, else of each half, and so on.
+// resetParams tries to reset the named parameters to their defaults. If that loses the anomaly, it
+// recurses on each half of the list.
 func (s *shrinker) resetParams(ctx context.Context, names []string) {
 	c := s.best
 	c.defaults = slices.Concat(c.defaults, names)
@@ -137,8 +139,8 @@ func (s *shrinker) removeGroups(ctx context.Context, groupOf func(scripted) stri
 	}
 }
 
-// keepsOps tries the run with fewer operations. While many are left, another removal is more likely
-// to succeed than another seed.
+// keepsOps reports whether the anomaly still occurs with only these operations. For long lists it
+// tries just two seeds, because the time is better spent on other removals.
 func (s *shrinker) keepsOps(ctx context.Context, ops []scripted) bool {
 	if len(ops) > 30 {
 		s.runs = 2
@@ -271,8 +273,8 @@ func (s *shrinker) reduce(ctx context.Context, name string, field func(*candidat
 	}
 }
 
-// removeNodes tries smaller clusters, beginning with the smallest. Faults and workers of removed
-// nodes use other nodes instead.
+// removeNodes tries smaller clusters, beginning with the smallest. Faults and workers are
+// reassigned to the remaining nodes.
 func (s *shrinker) removeNodes(ctx context.Context) {
 	for n := leastNodes; n < s.best.nodes; n++ {
 		c := s.best
@@ -330,8 +332,8 @@ func (s *shrinker) removeOps(ctx context.Context) {
 	}
 }
 
-// compact gives each worker the lowest free number that uses the same node. With 3 nodes, worker 7
-// becomes worker 1, because both use n2.
+// compact renumbers the workers to close gaps, keeping each on its node. With 3 nodes, worker 7 can
+// become worker 1, because both use n2.
 func (s *shrinker) compact(ctx context.Context) {
 	c := s.best
 	c.ops, c.workers = slices.Clone(c.ops), 1

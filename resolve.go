@@ -147,8 +147,8 @@ func (j *job) choose() (err error) {
 	return nil
 }
 
-// chooseBug sets the workload, the faults and the options with which a planted bug is found. It
-// does not change what the user has set or what the seed will choose.
+// chooseBug applies the workload, faults and options that are known to expose the planted bug. It
+// does not override user settings or randomized values.
 func (j *job) chooseBug() error {
 	t := &j.test
 	if t.Bug == "" {
@@ -212,7 +212,7 @@ func (j *job) fitNodes() error {
 	return nil
 }
 
-// checkNumbers checks the numbers in the test and stores them in the record.
+// checkNumbers validates the test's fields and copies them to j.record.
 func (j *job) checkNumbers() error {
 	t, r := &j.test, &j.record
 	for _, f := range t.Fields() {
@@ -333,7 +333,7 @@ func (j *job) checkMembers(c cluster.Cluster) error {
 
 func (j *job) instance() (*workloads.Instance, error) {
 	if j.system.Methods == nil {
-		return nil, exit.Usagef("the system %s has no function Methods", j.system.Name)
+		return nil, exit.Usagef("the system %s does not set System.Methods", j.system.Name)
 	}
 	r := &j.record
 	w, err := j.workload.Make(workloads.Params{
@@ -381,7 +381,7 @@ func (j *job) cluster(ctx context.Context, dir string, keep bool) (cluster.Clust
 // phase.
 const aroundTime = time.Minute
 
-// task returns the test in the form that the runner needs, but without a folder for the results.
+// task converts the job to a runner.Test. It does not set the output folder.
 func (j *job) task(ctx context.Context, c cluster.Cluster) (runner.Test, error) {
 	workload, err := j.instance()
 	if err != nil {

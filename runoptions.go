@@ -12,7 +12,7 @@ const (
 	variedPlan = "varied"
 )
 
-// varyOption is the option that decides whether the seed of a simulated run chooses the settings.
+// varyOption names the option that turns randomized settings on or off in simulated runs.
 const varyOption = "vary"
 
 // runOptions returns the options that belong to the run, and not to the system, the workload or a
@@ -20,14 +20,14 @@ const varyOption = "vary"
 func runOptions() []options.Option {
 	return []options.Option{
 		{Name: "timeout", Kind: options.Duration, Default: "1s", Min: "1ms", Max: "1m", Vary: []string{"200ms", "3s"}, Doc: "time limit of an operation"},
-		{Name: "startup", Kind: options.Duration, Default: "2m", Min: "1s", Max: "1h", Doc: "time limit for starting the nodes; after that, all nodes must respond within the same time"},
-		{Name: "plan", Kind: options.String, Default: turnsPlan, Values: []string{turnsPlan, randomPlan, variedPlan}, Doc: "schedule of the faults: turns starts them one after the other at regular intervals; random starts them at random times, so that they overlap; varied also chooses their options and, in the simulator, starts some right after events such as a change of the leader"},
+		{Name: "startup", Kind: options.Duration, Default: "2m", Min: "1s", Max: "1h", Doc: "timeout for starting the nodes, and separately for waiting until they all respond"},
+		{Name: "plan", Kind: options.String, Default: turnsPlan, Values: []string{turnsPlan, randomPlan, variedPlan}, Doc: "schedule of the faults: 'turns' starts them one by one at regular intervals; 'random' starts them at random times, so they overlap; 'varied' also randomizes their options and, in the simulator, triggers some on events such as a leader change"},
 		{Name: "reuse", Kind: options.Bool, Default: "false", Doc: "keep the containers for the next seed instead of creating new containers, unless the run failed; only with --seeds and --on docker"},
 		{Name: "min-ok", Kind: options.Int, Default: "20", Min: "0", Doc: "minimum number of successful operations of each kind; with fewer, the verdict is unknown"},
 		{Name: "min-share", Kind: options.Float, Default: "0.05", Min: "0", Max: "1", Doc: "minimum share of successful operations of each kind, 0 to 1; below it, the verdict is unknown"},
 		{Name: "min-overlap", Kind: options.Int, Default: "10", Min: "0", Doc: "minimum number of operations that run at the same time as an operation of another client; with fewer, the verdict is unknown (does not apply to locks)"},
 		modelOption(),
-		{Name: varyOption, Kind: options.Bool, Default: "true", Doc: "in simulated runs, the seed chooses all settings that you have not set; with false, these settings have their defaults (also with --bug, unless vary=true)"},
+		{Name: varyOption, Kind: options.Bool, Default: "true", Doc: "in simulated runs, randomize all settings that you have not set; with --bug, this is off unless you pass vary=true"},
 	}
 }
 

@@ -53,8 +53,7 @@ func (j *job) planFaults() error {
 	return nil
 }
 
-// possibleFaults returns the default faults without those that are not possible with this number of
-// nodes.
+// possibleFaults filters the default faults down to those that work with this cluster.
 func (j *job) possibleFaults(faults string) string {
 	if j.on.Addressed { // most faults cannot be injected into nodes that are already running
 		possible := j.declared

@@ -16,8 +16,8 @@ import (
 	"github.com/faultline-dev/faultline/workloads"
 )
 
-// scriptFile is a file in a run's folder that lists the operations of the run. It exists only if
-// the workload did not generate them.
+// scriptFile is a file in a run's folder that lists the operations of the run. Only shrunk
+// simulated runs and their replays have one.
 const scriptFile = "script.json"
 
 // scripted is an operation that a worker performs at the given time. If the worker is busy at that
@@ -85,8 +85,8 @@ func (s script) Update(_ generator.Context, e history.Event) generator.Generator
 	return s
 }
 
-// recording is a generator that appends the operations of another generator to a list. A history
-// cannot replace this list, because it does not show when a worker began to connect to its node.
+// recording wraps a generator and records the operations that it issues. The history is not enough
+// for this, because it omits the time that a worker spent connecting.
 type recording struct {
 	inner generator.Generator
 	ops   *[]scripted

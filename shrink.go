@@ -29,13 +29,13 @@ type Shrinking struct {
 	Share float64
 }
 
-// Shrink finds the smallest run that shows the same anomaly as the given run. It tries smaller
-// runs, called candidates.
+// Shrink searches for a minimal run that shows the same anomaly as the given run. The smaller runs
+// that it tries are called candidates.
 //
 // In the simulator, candidates have fewer faults, nodes and operations, and run with several seeds.
-// If the run has a planted bug, a candidate must have no anomaly without this bug.
-// On real nodes, candidates have fewer faults, workers and keys, and run several times, because not
-// every run shows the anomaly.
+// If the run has a planted bug, each candidate must also pass with the bug turned off. On real
+// nodes, candidates have fewer faults, workers and keys, and run several times, because not every
+// run shows the anomaly.
 func (l Lab) Shrink(ctx context.Context, run Run) (Run, error) {
 	s, err := newShrinker(l, run)
 	if err != nil {
@@ -56,7 +56,7 @@ type candidate struct {
 	plan                 nemesis.Plan
 	ops                  []scripted // operations of a simulated run; nil if the workload generates them
 	correct              bool       // run without the planted bug
-	defaults             []string   // parameters of the simulator that have their default values again
+	defaults             []string   // simulator parameters that were reset to their defaults
 }
 
 func (c candidate) String() string {
@@ -95,13 +95,13 @@ type shrinker struct {
 	runs   int // number of runs of each candidate
 	share  float64
 	best   candidate
-	seen   []rundir.Anomaly // anomalies in the latest run that showed the anomaly
-	trials []trial          // only those on real nodes; in the simulator, there are too many
+	seen   []rundir.Anomaly // all anomalies of the latest run that reproduced the target
+	trials []trial          // recorded only for real nodes; simulations have too many
 	last   trial
 	kept   []trial
 	broken error // the latest error of a candidate that could not run
-	// simulated is true in the simulator. If control is also true, each candidate must have no
-	// anomaly without the planted bug.
+	// simulated is true in the simulator. If control is also true, each candidate must pass a
+	// control run with the planted bug turned off.
 	simulated, control bool
 	params             []string // parameters of the simulator that the run sets
 	// try runs a candidate once.
@@ -152,7 +152,7 @@ func targetOf(res rundir.Results) string {
 	return best.Name
 }
 
-// need returns in how many runs of a candidate the anomaly must appear.
+// need returns how many of a candidate's runs must show the anomaly.
 func (s *shrinker) need() int { return max(1, int(math.Ceil(s.share*float64(s.runs)))) }
 
 // shrink makes the run smaller until nothing can be removed or the time is up. Then it repeats the
@@ -200,8 +200,8 @@ func (s *shrinker) trySingleFaults(ctx context.Context) bool {
 	return false
 }
 
-// begin repeats the recorded test. If the anomaly does not appear again on real nodes, begin lets
-// the same faults choose other nodes.
+// begin repeats the recorded test. If the anomaly does not appear again on real nodes, begin
+// retries with the faults no longer pinned to their recorded nodes.
 func (s *shrinker) begin(ctx context.Context) bool {
 	if s.keeps(ctx, "as recorded", s.best) {
 		return true
@@ -293,7 +293,7 @@ func (s *shrinker) keeps(ctx context.Context, what string, c candidate) bool {
 	return t.Kept
 }
 
-// needsBug reports whether a candidate has no anomaly without the planted bug.
+// needsBug reports whether c is free of anomalies when the planted bug is turned off.
 func (s *shrinker) needsBug(ctx context.Context, c candidate) bool {
 	c.correct = true
 	run, err := s.try(ctx, c)

@@ -12,8 +12,8 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// TestShrinkLive checks that a failure that needs one of many faults for a second, and two
-// processes, shrinks to little more than that, although it does not occur in every run.
+// TestShrinkLive shrinks an intermittent failure that needs only two processes and one fault of one
+// second. The result must be close to that minimum.
 func TestShrinkLive(t *testing.T) {
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 1))
@@ -79,8 +79,8 @@ func (l Lab) TryHalf(ctx context.Context, t Test) (Run, error) {
 	return j.try(ctx, "")
 }
 
-// TestShrinkWithoutList checks a simulated run whose operations cannot be listed. It still loses
-// faults, but not the one without which the correct store fails too.
+// TestShrinkWithoutList checks a simulated run whose operations cannot be listed. Shrinking still
+// removes faults, but only while the control run without the bug passes.
 func TestShrinkWithoutList(t *testing.T) {
 	plan := nemesis.Plan{Format: 1, Time: 10 * time.Second}
 	for _, id := range []string{"a", "b", "c"} {

@@ -37,11 +37,11 @@ type Test struct { //nolint:recvcheck // Fields sets the fields
 	Concurrency string
 	Keys        int           // number of keys that are used at the same time
 	Rate        float64       // operations per second of all workers together; NoLimit for as many as possible
-	Interval    time.Duration // mean time between two starts of the same fault
+	Interval    time.Duration // mean time between injections of the same fault
 	Version     string        // of the system
 	Image       string        // container image to run instead of one that faultline builds
 	Plan        string        // file with a schedule of faults, or the schedule itself in braces; replaces Nemesis
-	FaultFile   string        // a file that declares more faults by their commands
+	FaultFile   string        // file that defines custom faults as commands
 	// CheckTimeout and CheckMemory are the limits of each checker.
 	CheckTimeout time.Duration
 	CheckMemory  string
@@ -69,7 +69,7 @@ func (t Test) String() string {
 		strings.Join(system, " "), t.Workload, cmp.Or(strings.ReplaceAll(t.Nemesis, ",", "+"), "of "+t.Plan), t.Nodes, t.On, t.Concurrency, t.Time)
 }
 
-// Args returns the arguments with which the command `faultline` performs the test.
+// Args returns the faultline command-line arguments that run the test.
 func (t Test) Args() []string {
 	args := []string{"run"}
 	for _, f := range t.Fields() {
@@ -87,7 +87,7 @@ func (t Test) Args() []string {
 	return append(args, "--seed", strconv.FormatUint(t.Seed, 10))
 }
 
-// Command returns the command that performs the test, with quotes for a shell.
+// Command returns the shell-quoted command line that runs the test.
 func (t Test) Command(program string) string {
 	words := []string{program}
 	for _, a := range t.Args() {
@@ -96,8 +96,8 @@ func (t Test) Command(program string) string {
 	return strings.Join(words, " ")
 }
 
-// MarshalJSON returns an object with the fields that are set, with the names that suite files use:
-// {"system": "etcd", "opts.reads": "serializable"}.
+// MarshalJSON encodes the fields that are set, using the same names as suite files: {"system":
+// "etcd", "opts.reads": "serializable"}.
 func (t Test) MarshalJSON() ([]byte, error) {
 	given := map[string]string{}
 	for _, f := range t.Fields() {
@@ -160,8 +160,8 @@ func recorded(r rundir.Test) Test {
 	return t
 }
 
-// Field is a field of a Test, with the name that flags and suite files use. It implements the
-// interface Value of the packages flag and pflag.
+// Field is a field of a Test, with the name that flags and suite files use. It implements
+// flag.Value and pflag.Value.
 type Field struct {
 	Name, Default, Doc string
 
@@ -192,7 +192,7 @@ func (t *Test) Fields() []Field {
 		text("on", &t.On, "", "environment: sim, local, docker, kubernetes, or existing for nodes that are already running (default: local for bundled systems, else docker)"),
 		text("bug", &t.Bug, "", "plant a bug in a bundled store; see 'faultline list bugs'"),
 		text("nemesis", &t.Nemesis, "partition,kill", "comma-separated faults; see 'faultline list nemeses'"),
-		field("time", &t.Time, "10s", "duration of the test; longer by default if the system needs more time for two fail-overs", duration(1)),
+		field("time", &t.Time, "10s", "duration of the test; the default is extended if needed to fit two failovers", duration(1)),
 		t.nodes(),
 		text("target", &t.Target, "", "test the running pods of this StatefulSet in Kubernetes: statefulset/NAME or NAMESPACE/statefulset/NAME"),
 		field("concurrency", &t.Concurrency, "10", "number of clients; 2n for two per node", func(s string) (string, error) {
@@ -201,7 +201,7 @@ func (t *Test) Fields() []Field {
 		}),
 		field("keys", &t.Keys, "10", "number of keys used at the same time", between(1, 1_000_000)),
 		field("rate", &t.Rate, "0", "operations per second of all workers together; 0 for no limit", rate),
-		field("interval", &t.Interval, "", "mean time between two starts of the same fault (default: depends on --time and on the system's fail-over time)", duration(0)),
+		field("interval", &t.Interval, "", "mean time between injections of the same fault (default: depends on --time and on the system's fail-over time)", duration(0)),
 		text("version", &t.Version, "", "version of the system; see 'faultline list systems'"),
 		text("image", &t.Image, "", "container image to run instead of the one that faultline builds"),
 		text("plan", &t.Plan, "", "run the faults of this schedule instead of random ones: a schedule file, or the schedule itself in braces"),

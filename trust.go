@@ -22,10 +22,10 @@ type Trust struct {
 	Options map[string]string
 }
 
-// OpenUntrusted is like Open, for a run that someone else recorded and that will be passed to Replay
-// or Shrink. Such a run could start any program or write to any server. So images, system files,
-// addresses and similar settings are taken from trust. It is an error if trust lacks one that the run
-// needs.
+// OpenUntrusted is like Open, for a run that someone else recorded and that will be passed to
+// Replay or Shrink. Such a run could start any program or write to any server. So images, system
+// files, addresses and similar settings must be confirmed in the Trust argument. OpenUntrusted
+// fails if a required confirmation is missing.
 func (l Lab) OpenUntrusted(path string, trust Trust) (Run, error) {
 	run, err := Open(path)
 	t := &run.Test
@@ -48,7 +48,7 @@ func (l Lab) OpenUntrusted(path string, trust Trust) (Run, error) {
 	case declared && trust.System == "":
 		err = exit.Usagef("%s would start the commands of the system file %q; if you trust it, name it with --system", path, t.System)
 	case !declared && trust.System != "":
-		err = exit.Usagef("%s used no system file, but the system %s; omit --system", path, t.System)
+		err = exit.Usagef("%s tested the built-in system %s, not a system file; omit --system", path, t.System)
 	}
 	if err != nil {
 		return run, err
@@ -59,17 +59,17 @@ func (l Lab) OpenUntrusted(path string, trust Trust) (Run, error) {
 	return run, err
 }
 
-// unlisted reports whether the system has a list of versions that lacks this one. Such a version can
-// name any commit of the system's repository.
+// unlisted reports whether version is missing from the system's list of known versions. Such a
+// version could refer to any commit in the system's repository.
 func (l Lab) unlisted(system, version string) bool {
 	return version != "" && slices.ContainsFunc(l.Systems, func(s clients.System) bool {
 		return s.Name == system && len(s.Versions) > 0 && !slices.Contains(s.Versions, version)
 	})
 }
 
-// confirm checks the recorded options of a run that is repeated. It removes options for connecting
-// to nodes, since they can name files with secrets. If a system file defines the system, the user
-// must repeat its options, since they become part of commands.
+// confirm sanitizes the options of an untrusted run. It drops connection options, because they can
+// point to files with secrets. The user must pass the options of a system file again, because they
+// are substituted into commands.
 func (l Lab) confirm(path string, t *Test, given map[string]string) error {
 	var declared, access []options.Option
 	if systemfile.Is(t.System) {

@@ -24,9 +24,9 @@ func (c *Cluster) Exec(ctx context.Context, node string, command []string) (stri
 		return "", fmt.Errorf("docker: %s runs no system", node)
 	}
 	how := client.ExecCreateOptions{Cmd: command, AttachStdout: true, AttachStderr: true}
-	if c.cfg.Disks && containers[0].Data != "" { // the engine would give the image's program SYS_ADMIN
+	if c.cfg.Disks && containers[0].Data != "" { // keep the command from inheriting SYS_ADMIN
 		how.Cmd = append([]string{pods.Binary, "agent", "confine", "--"}, command...)
-		how.User = "0" // the system could give a name another ID in /etc/passwd, and then trace the process
+		how.User = "0" // numeric, or the system could remap the user in /etc/passwd and trace the process
 	}
 	output, err := c.exec(ctx, p.id(containers[0].Name), how)
 	if err != nil {

@@ -96,8 +96,8 @@ func bareCluster(ctx context.Context) (*docker.Cluster, error) {
 	return c, nil
 }
 
-// Abilities returns which faults are possible in which environment. Both maps have names of
-// environments as keys: clusters has the available ones, and reasons explains why others are missing.
+// Abilities returns which faults each environment supports. Both maps are keyed by environment
+// name: clusters holds the available environments, and reasons says why the others are unavailable.
 func Abilities(faults []nemesis.Fault, clusters map[string]cluster.Cluster, reasons map[string]string) []Ability {
 	all := []Ability{}
 	for _, f := range faults {

@@ -19,12 +19,13 @@ import (
 // Options configure Check. All fields are optional.
 type Options struct {
 	// Options contains the limits, and the settings for checking operations without a workload.
-	// Timeout applies to reading the history, and again to each checker. An empty Format is detected.
+	// Timeout applies to reading the history, and again to each checker. If Format is empty, it is
+	// detected automatically.
 	auto.Options
 
 	// OperationsOnly treats a run like a plain history file: its workload, faults and logs are ignored.
 	OperationsOnly bool
-	// Weaker requests Checked.Weaker.
+	// Weaker also checks weaker consistency models; see Checked.Weaker.
 	Weaker bool
 	// Loaded is called after a plain history file was read into memory.
 	Loaded func()

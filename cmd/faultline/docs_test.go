@@ -85,8 +85,8 @@ func runDocumented(t *testing.T, dir, line string) {
 	}
 }
 
-// shell runs a command and returns its exit code and output. After the limit it gets the signal of
-// Ctrl-C.
+// shell runs a command and returns its exit code and output. The command gets SIGINT after the
+// timeout.
 func shell(t *testing.T, dir, command string, limit time.Duration) (int, string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)

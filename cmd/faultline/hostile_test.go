@@ -124,8 +124,8 @@ func TestHostileInputs(t *testing.T) {
 	}
 }
 
-// TestWatchdog checks that input ends a command if it is out of proportion, although each file keeps the
-// limits of its reader: a run of 1 MiB, and 1,000 links to it.
+// TestWatchdog checks that the watchdog stops a command whose input is too expensive, even though
+// each file is within its limits. The input is a 1 MiB run and 1,000 links to it.
 func TestWatchdog(t *testing.T) {
 	dir := t.TempDir()
 	run := filepath.Join(dir, "run")
@@ -140,7 +140,7 @@ func TestWatchdog(t *testing.T) {
 	}
 	cmd := exec.CommandContext(t.Context(), "faultline", "compare", dir)
 	out, err := cmd.CombinedOutput()
-	if cmd.ProcessState.ExitCode() != 254 || !bytes.Contains(out, []byte("but needs more than")) {
+	if cmd.ProcessState.ExitCode() != 254 || !bytes.Contains(out, []byte("but processing it needs more than")) {
 		t.Errorf("%v:\n%.2000s", err, out)
 	}
 }
@@ -215,8 +215,8 @@ func matrix() string {
 	return "name: s\nruns:\n- name: a\n  matrix: {nodes: " + axis + ", keys: " + axis + ", rate: " + axis + ", seed: " + axis + "}\n"
 }
 
-// TestUnrequestedAnswersAreNotPrinted checks that a server cannot have the password of HTTP requests printed
-// by sending more than one answer.
+// TestUnrequestedAnswersAreNotPrinted checks that an unsolicited HTTP response cannot leak the
+// password into the output.
 func TestUnrequestedAnswersAreNotPrinted(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -34,7 +34,7 @@ import (
 // harnessEnv is an environment variable of the harness. It contains the supervisor's process ID.
 const harnessEnv = "FAULTLINE_SUPERVISOR"
 
-// The file descriptors of the harness in addition to the standard ones.
+// Extra file descriptors that the child process inherits.
 const (
 	notesFile  = 3 // to the supervisor: notes as JSON lines, then the output of a crash
 	ordersFile = 4 // from the supervisor: signals, one byte each
@@ -71,7 +71,7 @@ func Attach() *Harness {
 		syscall.CloseOnExec(f)
 	}
 	os.Stderr = os.NewFile(stderrFile, os.Stderr.Name())
-	log.SetOutput(io.Discard) // net/http logs what a server sends without a request, such as the user's password
+	log.SetOutput(io.Discard) // net/http logs unsolicited responses, which could echo the user's password
 	h := &Harness{os.Getppid(), os.NewFile(notesFile, "notes"), os.NewFile(ordersFile, "orders")}
 	_ = debug.SetCrashOutput(h.notes, debug.CrashOptions{}) // without it, the supervisor sees only the exit code of a crash
 	return h
@@ -86,7 +86,7 @@ func (h *Harness) Tell(n Note) {
 	_, _ = h.notes.Write(append(b, '\n')) // if the supervisor has ended, this process ends too
 }
 
-// Owner returns the ID of the process that the user started, or 0 if the user started this process.
+// Owner returns the PID of the supervising parent process, or 0 if there is none.
 func (h *Harness) Owner() int {
 	if h == nil {
 		return 0
@@ -168,7 +168,7 @@ func Run(args []string, stderr io.Writer) (code int, crash string, runs []Note, 
 	return cmd.ProcessState.ExitCode(), crash, runs, nil
 }
 
-// Notify requests the signals that ask a command to stop.
+// Notify subscribes to the signals that stop a command.
 func Notify(to chan<- os.Signal) {
 	signal.Notify(to, os.Interrupt, syscall.SIGTERM)
 	if !signal.Ignored(syscall.SIGHUP) { // the command nohup ignores this signal
@@ -207,8 +207,8 @@ const (
 	fatalError = "fatal error: " // such as "out of memory"
 )
 
-// printStray prints what libraries write to standard error. It does not print a crash, but returns
-// its first line.
+// printStray relays what libraries write to standard error. When a crash dump begins, it stops
+// printing, and returns the dump's first line at EOF.
 func printStray(to io.Writer, from io.Reader) (crash string) {
 	r := bufio.NewReader(from)
 	for {

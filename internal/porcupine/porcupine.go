@@ -133,7 +133,7 @@ func watch(pid int, limit int64, stop <-chan struct{}, onExceeded func()) (peak 
 	child := process.Process{Pid: int32(pid)} //nolint:gosec // a process ID
 	for {
 		if m, err := child.MemoryInfo(); err == nil {
-			if peak = max(peak, int64(m.RSS)); limit > 0 && peak > limit { //nolint:gosec // of a process
+			if peak = max(peak, int64(m.RSS)); limit > 0 && peak > limit { //nolint:gosec // a memory size fits in an int64
 				onExceeded()
 			}
 		}

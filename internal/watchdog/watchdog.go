@@ -1,8 +1,8 @@
 // Package watchdog limits the time and memory of a process that reads untrusted input.
 //
-// Readers, checkers and reports have their own limits, which give precise errors. But a hostile file
-// needs only one loop without a limit. So a watchdog also measures the whole process, and ends it if
-// its time or memory is out of proportion to the size of the input.
+// Readers, checkers and reports have their own limits, which give precise errors. But a malicious
+// file could exploit any loop that lacks one. So a watchdog also measures the whole process, and
+// ends it if its time or memory is out of proportion to the size of the input.
 package watchdog
 
 import (
@@ -59,8 +59,8 @@ func (w *Watchdog) Start(report func(error)) (stop func()) {
 				return
 			case <-tick.C:
 			}
-			// The elapsed time alone is too long on a busy machine, and the processor time alone
-			// on a machine with many processors.
+			// Use the smaller of the two: wall time is inflated on a busy machine, and CPU time on
+			// a machine with many cores.
 			took := min(time.Since(began), processorTime())
 			if w.exceeded(took, memoryUsed("/memory/classes/heap/objects:bytes")) == nil {
 				continue
@@ -84,7 +84,7 @@ func (w *Watchdog) Allow(checks, parallel int, each rundir.CheckBudget) {
 	w.memory = max(w.memory, 2*float64(parallel)*float64(each.Memory)) // checkers only estimate their memory
 }
 
-// Counted returns a reader whose bytes count as input.
+// Counted wraps r so that the bytes read from it count towards the input size.
 func (w *Watchdog) Counted(r io.Reader) io.Reader { return io.TeeReader(r, w) }
 
 // Write adds the length of b to the size of the input.
@@ -114,11 +114,12 @@ func (w *Watchdog) exceeded(took time.Duration, memory uint64) error {
 	default:
 		return nil
 	}
-	return fmt.Errorf("the input has %d bytes, but needs more than %s; if you trust it, set %s=1", w.size, limit, TrustEnv)
+	return fmt.Errorf("the input has %d bytes, but processing it needs more than %s; if you trust it, set %s=1", w.size, limit, TrustEnv)
 }
 
-// storedSize returns the total size of files and folders. A file of a run stands for the run's
-// folder. Holes in files and links in folders do not count, since they cost an attacker nothing.
+// storedSize returns the total disk usage of paths. For a file that belongs to a run, it counts the
+// whole run folder. Sparse regions and links are not counted, because they cost an attacker
+// nothing.
 func storedSize(paths []string) (size int64) {
 	seen := map[[2]any]bool{} // by device and inode, whose types depend on the operating system
 	add := func(path string, _ fs.DirEntry, _ error) error {

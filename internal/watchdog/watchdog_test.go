@@ -27,7 +27,7 @@ func TestLimitsOfTheWatchdog(t *testing.T) {
 
 	_, _ = io.Copy(io.Discard, w.Counted(strings.NewReader(strings.Repeat("x", 1<<20))))
 	expect(12*time.Second, 306, "")
-	expect(13*time.Second, 0, "has 1048576 bytes, but needs more than 12 s")
+	expect(13*time.Second, 0, "has 1048576 bytes, but processing it needs more than 12 s")
 
 	w.Allow(3, 2, rundir.CheckBudget{Timeout: 10 * time.Second, Memory: 100 << 20})
 	expect(time.Hour, 0, "more than 42 s")

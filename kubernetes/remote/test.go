@@ -20,7 +20,8 @@ import (
 	"github.com/faultline-dev/faultline/pods"
 )
 
-// Needed reports whether a test runs in Kubernetes, but this process does not.
+// Needed reports whether t must be sent to a pod: it uses Kubernetes, and this process is not in a
+// harness pod.
 func Needed(t faultline.Test) bool {
 	return (t.On == "kubernetes" || t.Target != "") && !api.Inside()
 }
@@ -45,7 +46,7 @@ func RunFor(ctx context.Context, t faultline.Test, c Command) (Result, error) {
 	return Run(ctx, c)
 }
 
-// systemFiles returns the system file of a test, if any, and the files that its containers get.
+// systemFiles returns the system file of a test, if any, and the files to copy into its containers.
 func systemFiles(t faultline.Test) ([]string, error) {
 	if !systemfile.Is(t.System) {
 		return nil, nil
@@ -69,7 +70,7 @@ func systemFiles(t faultline.Test) ([]string, error) {
 	return files, err
 }
 
-// RunTest performs a test in its own pod, and copies the run into the folder runs.
+// RunTest performs a test in its own pod, and copies its run folder into the given directory.
 func RunTest(ctx context.Context, t faultline.Test, runs string) (run faultline.Run, err error) {
 	var complaints local.Tail
 	result, err := RunFor(ctx, t, Command{Args: append(t.Args(), "--runs", runs, "--json"), Runs: runs, Stdout: io.Discard, Stderr: &complaints})

@@ -53,7 +53,9 @@ func withAgents(w *workload) *controlled {
 			a, err := c.agent(node)
 			return a.End, err
 		},
-		Idle: func(context.Context) (map[string]string, error) { return nil, errors.New("no node agent is running yet") },
+		Idle: func(context.Context) (map[string]string, error) {
+			return nil, errors.New("no node agent is running yet")
+		},
 	})
 	return c
 }

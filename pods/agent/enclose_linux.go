@@ -49,7 +49,7 @@ func enclose(harness netip.Addr, peers []string, canFilter bool) error {
 }
 
 // dropUnrouted drops outgoing IPv4 packets to addresses that have no route. A socket that is bound to
-// a device needs none, and a machine that acts as an ARP proxy would forward its packets.
+// a device can send without a route, and an ARP proxy would forward its packets.
 func dropUnrouted() error {
 	const loopback = 1 // index of this device in every namespace
 	routes, err := netlink.RouteList(nil, netlink.FAMILY_V4)

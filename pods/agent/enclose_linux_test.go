@@ -53,7 +53,7 @@ func sendBound(to string) error {
 	return errors.Join(unix.BindToDevice(s, "eth0"), unix.Sendto(s, nil, 0, addr), unix.Close(s))
 }
 
-// enclosed are the routes that are left of a node with a default route.
+// enclosed returns the routes that remain after enclose on a node that had a default route.
 func enclosed(harness netip.Addr) (left []string, err error) {
 	device := &netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "eth0"}, PeerName: "eth1"}
 	if err := netlink.LinkAdd(device); err != nil {

@@ -38,7 +38,7 @@ func TakeKey() Key {
 	return Key(k)
 }
 
-// sealed is a signed message, sent as one line. The signature includes the exchange.
+// sealed is a signed message, sent as one line. The signature binds it to a single request.
 type sealed struct {
 	Body []byte `json:"body"`
 	MAC  []byte `json:"mac"`
@@ -60,7 +60,7 @@ func (k Key) mac(direction string, x exchange, body []byte) []byte {
 	return h.Sum(nil)
 }
 
-// write sends a line.
+// write signs body and sends it as one line.
 func (k Key) write(to io.Writer, direction string, x exchange, body []byte) error {
 	b, err := json.Marshal(sealed{body, k.mac(direction, x, body)})
 	if err == nil {

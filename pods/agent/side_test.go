@@ -121,7 +121,7 @@ func TestForwardRefusesAnotherListener(t *testing.T) {
 			}
 		}()
 		_, err = forward(t.Context(), name, key, json.RawMessage(`{}`))
-		if err == nil || !strings.Contains(err.Error(), "another process answers") || served.Load() > 0 {
+		if err == nil || !strings.Contains(err.Error(), "an unexpected process") || served.Load() > 0 {
 			t.Errorf("%s: %v; the other helper served %d requests", attack, err, served.Load())
 		}
 	}

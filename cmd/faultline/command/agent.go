@@ -27,7 +27,7 @@ func newAgentCmd(env *Env) *cobra.Command {
 		Long: `The network agent runs in a container that shares the network of a node. It reads
 requests as JSON lines from standard input, cuts and degrades links with the kernel's
 packet filter, and measures them with numbered datagrams. When standard input ends, it
-reverts everything and exits. It is internal: run starts it.`,
+reverts everything and exits. Internal; started by 'faultline run'.`,
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := agent.Run(cmd.Context(), env.Stdin, plain.Raw(env.Stdout), nil); err != nil {
@@ -47,8 +47,8 @@ func newMachineCmd(env *Env) *cobra.Command {
 		Use:   "machine PORT",
 		Short: "The network agent on your own machine",
 		Long: `This is the network agent for --opt ssh. It changes only its own table of the packet
-filter, and spares PORT, the port of the SSH server. It reverts everything and exits
-when standard input ends, or without a request for 30 s. It is internal: run starts it.`,
+filter, and never blocks PORT, the SSH server's port. It reverts everything and exits
+when standard input ends, or after 30 s without a request. Internal; started by 'faultline run'.`,
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -73,7 +73,7 @@ func newClockCmd() *cobra.Command {
 		Short: "Set the clocks of the other processes in this process namespace",
 		Long: `This process runs in the process namespace of a node's container and patches the
 node's processes, so that they see a different time. It receives requests from the
-node's network agent. It is internal: run starts it.`,
+node's network agent. Internal; started by 'faultline run'.`,
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -85,14 +85,14 @@ node's network agent. It is internal: run starts it.`,
 	}
 }
 
-// newDiskCmd returns the command that runs a node's program on a file system that can fail.
+// newDiskCmd returns the command that runs a node's program on a fault-injecting file system.
 func newDiskCmd() *cobra.Command {
 	return &cobra.Command{
 		Use:   "disk ADDRESS FOLDER -- PROGRAM…",
 		Short: "Run a program on a disk that can fail",
 		Long: `This process is the first one in a node's container. It mounts its own file system
 over the data folder, runs the program, and receives requests from the node's network
-agent. It is internal: run starts it.`,
+agent. Internal; started by 'faultline run'.`,
 		Hidden: true,
 		Args:   cobra.MinimumNArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -101,11 +101,12 @@ agent. It is internal: run starts it.`,
 	}
 }
 
-// newConfineCmd returns the command that runs further programs in a container whose disk can fail.
+// newConfineCmd returns the command that runs a program without the extra privileges that
+// containers need for disk faults.
 func newConfineCmd() *cobra.Command {
 	return &cobra.Command{
 		Use:    "confine -- PROGRAM…",
-		Short:  "Run a program without the rights that disk faults give to its container",
+		Short:  "Run a program without the extra privileges needed for disk faults",
 		Hidden: true,
 		Args:   cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -115,7 +116,7 @@ func newConfineCmd() *cobra.Command {
 	}
 }
 
-// exitLike returns the error that passes a program's exit code on.
+// exitLike returns an error that makes faultline exit with a child program's exit code.
 func exitLike(code int, err error) error {
 	switch {
 	case err != nil:
@@ -132,7 +133,7 @@ func newInstallCmd() *cobra.Command {
 		Use:   "install FILE",
 		Short: "Copy this program to a file",
 		Long: `This process runs in the init container of a node's pod, and copies faultline into a
-volume of the system's containers. It is internal: run starts it.`,
+volume of the system's containers. Internal; started by 'faultline run'.`,
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -154,8 +155,8 @@ func newSupervisorCmd(env *Env) *cobra.Command {
 		Use:   "supervisor CONTAINER FOLDER",
 		Short: "Start, kill and pause the system in this container",
 		Long: `This process is the first one in a system's container on Kubernetes. It receives
-requests from the node's network agent, and keeps the system's log in FOLDER. It is
-internal: run starts it.`,
+requests from the node's network agent, and keeps the system's log in FOLDER. Internal;
+started by 'faultline run'.`,
 		Hidden: true,
 		Args:   cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -176,7 +177,7 @@ func newGuardCmd(env *Env) *cobra.Command {
 		Short: "Run the commands of a fault, and revert it when standard input ends",
 		Long: `This process runs the commands that a file declares for a fault on one node. When its
 standard input ends, which happens at the latest when faultline dies, it reverts the
-fault. It is internal: run starts it.`,
+fault. Internal; started by 'faultline run'.`,
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := custom.Guard(cmd.Context(), env.Stdin, plain.Raw(env.Stdout), env.Stderr); err != nil {
@@ -196,7 +197,7 @@ func newJanitorCmd(env *Env) *cobra.Command {
 		Short: "Remove a run's containers, networks and volumes when standard input ends",
 		Long: `This process waits in its own container until standard input ends, which happens at the
 latest when faultline dies. Then it removes everything with the run's label from Docker.
-It is internal: run starts it.`,
+Internal; started by 'faultline run'.`,
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if run == "" {

@@ -90,7 +90,7 @@ func (f *checkFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.level, "level", txn.Serializable, "isolation level that transactions must satisfy: "+strings.Join(txn.Levels(), "|"))
 	c.Flags().StringVar(&f.engine, "engine", linear.Auto, "algorithm: auto|fast|search|porcupine; auto uses the fastest exact one for each key")
 	c.Flags().StringVar(&f.format, "format", "auto", "auto|"+strings.Join(history.Formats(), "|"))
-	c.Flags().DurationVar(&f.timeout, "timeout", time.Minute, "time limit for reading each history, and again for checking it (in a run: for each checker); 0 for no limit")
+	c.Flags().DurationVar(&f.timeout, "timeout", time.Minute, "timeout for reading a history, and separately for each checker; 0 for no limit")
 	c.Flags().StringVar(&f.memory, "memory", "2GiB", "memory limit of the check, in addition to the loaded history")
 }
 
@@ -173,7 +173,7 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 	f.parallel = 1
 	if len(paths) > 16 {
 		f.parallel = runtime.GOMAXPROCS(0)
-		// This unused memory makes the heap larger, so that the garbage collector runs less often.
+		// Heap ballast: this unused allocation makes the garbage collector run less often.
 		ballast := make([]byte, 64<<20)
 		defer runtime.KeepAlive(ballast)
 	}

@@ -50,7 +50,7 @@ type Env struct {
 	args []string
 	// code is the exit code if a command ends without an error.
 	code int
-	// harness is not nil in the process that runs tests; see supervise.
+	// harness is set only in the child process that runs the tests; see supervise.
 	harness *harness.Harness
 }
 
@@ -196,8 +196,8 @@ func onSignals(cancel context.CancelFunc, stderr io.Writer, h *harness.Harness, 
 	return func() { signal.Stop(received); signal.Stop(pipes); close(done) }
 }
 
-// untilSignal calls f, which may read input without end. If a signal ends ctx, untilSignal returns
-// an error without waiting for f.
+// untilSignal calls f, which may block on input forever. If a signal cancels ctx, untilSignal
+// returns an error without waiting for f.
 func untilSignal(ctx context.Context, f func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- f() }()
@@ -254,7 +254,8 @@ history up to then), 254 bad arguments or input, 255 the test could not be perfo
 	return root
 }
 
-// usageArgs makes errors about a command's arguments usage errors (exit code 254).
+// usageArgs wraps a command's argument validation so that it fails with a usage error (exit code
+// 254).
 func usageArgs(env *Env, c *cobra.Command) cobra.PositionalArgs {
 	check := c.Args
 	return func(cmd *cobra.Command, args []string) error {

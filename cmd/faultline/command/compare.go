@@ -30,7 +30,7 @@ func newCompareCmd(env *Env) *cobra.Command {
 folder of runs it includes all runs in it, grouped by what they tested.
 
 With --baseline it exits with 1 if a verdict or a consistency model is significantly
-worse than in the runs of that folder. --gate does the same for a figure of the table.
+worse than in the runs of that folder. --gate does the same for any metric in the table.
 Both need several runs on each side; if there are too few, compare prints how many
 to record.`,
 		Example: `  faultline compare runs/etcd-register-*
@@ -84,8 +84,8 @@ func compareRuns(ctx context.Context, env *Env, f *compareFlags, args []string) 
 	return reports.WriteCompareText(env.Stdout, c, base)
 }
 
-// compareWith compares runs with earlier runs of the same configurations. It prints the
-// configurations that have no earlier run. If none has an earlier run, it returns an error.
+// compareWith compares runs with the baseline. It warns about configurations that are missing from
+// the baseline, and fails if all of them are.
 func compareWith(env *Env, f *compareFlags, runs []rundir.Results) (reports.Baseline, error) {
 	before, err := recorded.ResultsIn(f.baseline)
 	if err != nil {

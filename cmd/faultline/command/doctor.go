@@ -23,12 +23,12 @@ func newDoctorCmd(env *Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check this machine: Docker, images, and which faults are possible",
-		Long: `Doctor shows whether Docker responds, which images exist, which faults are possible in
-each environment and why others are not, and which leftovers of runs are in Docker. To
-test the kernel it starts two containers for a moment.
+		Long: `Doctor checks Docker and lists faultline's images and anything that runs left behind.
+For each environment, it shows which faults are supported and why the others are not.
+It briefly starts two containers to test the kernel.
 
-With --clean it removes leftovers of this machine's ended runs, and unused images of
-other builds of faultline that are older than an hour.
+With --clean it removes what finished runs on this machine left behind. It also removes
+unused images from other faultline builds if they are more than an hour old.
 
 With --on kubernetes it checks the current cluster instead: rights, the security level,
 the network, images and faults. For that it starts a few pods. The exit code is 255 if
@@ -45,7 +45,7 @@ no test can run there.`,
 			case on == onKubernetes:
 				return env.examineKubernetes(cmd.Context(), asJSON)
 			case on != onDocker:
-				return exit.Usagef("--on %s: expected docker, which also checks sim and local, or kubernetes", on)
+				return exit.Usagef("--on %s: expected docker or kubernetes (docker also checks sim and local)", on)
 			}
 			d, err := doctor.Examine(cmd.Context(), env.Faults, clean)
 			if err != nil {
@@ -57,13 +57,13 @@ no test can run there.`,
 			return diagnosis(d).print(env.Stdout, clean)
 		},
 	}
-	cmd.Flags().StringVar(&on, "on", onDocker, "what to check: docker and this machine, or kubernetes")
+	cmd.Flags().StringVar(&on, "on", onDocker, "what to check: docker (includes sim and local) or kubernetes")
 	cmd.Flags().BoolVar(&clean, "clean", false, "remove leftovers of ended runs")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
 	return cmd
 }
 
-// diagnosis adds methods for printing.
+// diagnosis adds printing methods to doctor.Diagnosis.
 type diagnosis doctor.Diagnosis
 
 func (d diagnosis) print(w io.Writer, clean bool) error {

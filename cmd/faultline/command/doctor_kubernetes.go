@@ -23,7 +23,7 @@ type clusterDiagnosis struct {
 }
 
 // examineKubernetes performs `doctor --on kubernetes`. Outside the cluster, it checks the user's
-// rights and leaves the rest to a pod.
+// permissions and then runs the remaining checks in a pod.
 func (env *Env) examineKubernetes(ctx context.Context, asJSON bool) (err error) {
 	var d clusterDiagnosis
 	if api.Inside() {

@@ -92,7 +92,7 @@ func TestResumeFollowsNoLinks(t *testing.T) {
 	}
 }
 
-// TestDryRunsStartNothing checks that nobody's commands run before the user has seen what a suite would run.
+// TestDryRunsStartNothing checks that --dry-run executes no user-defined commands.
 func TestDryRunsStartNothing(t *testing.T) {
 	dir := t.TempDir()
 	started := filepath.Join(dir, "started")

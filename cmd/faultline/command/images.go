@@ -23,7 +23,7 @@ func newImagesCmd(env *Env) *cobra.Command {
   faultline images build etcd redis`,
 		Short: "Build and list the container images of the systems",
 		Long: `The images are built from Go modules, Maven artifacts, Debian packages and faultline's own
-binary, not downloaded from a registry. run builds missing images automatically.`,
+binary, not downloaded from a registry. 'faultline run' builds missing images automatically.`,
 		RunE: noSubcommand,
 		Args: noArgs,
 	}
@@ -83,7 +83,7 @@ func newImagesListCmd(env *Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list [SYSTEM[:VERSION]]",
 		Example: "  faultline images list",
-		Short:   "List the images that exist on this machine, and those that can be built",
+		Short:   "List the images that faultline has built on this machine",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withEngine(cmd.Context(), func(e *client.Client) error {

@@ -52,7 +52,7 @@ func newListCmd(env *Env) *cobra.Command {
 		Use: "matrix", Short: "which system supports which workload with which options", Example: "  faultline list matrix --suite > conformance.yaml", Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return env.printMatrix(asJSON, asSuite) },
 	}
-	matrix.Flags().StringVar(&asSuite, "suite", "", "print the supported combinations as a suite without faults: all, or one for each system and workload")
+	matrix.Flags().StringVar(&asSuite, "suite", "", "print a suite file without faults: 'all' has every supported combination, 'one' has one per system and workload")
 	list.AddCommand(matrix)
 	return list
 }

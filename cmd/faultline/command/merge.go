@@ -60,7 +60,7 @@ func merge(ctx context.Context, env *Env, f mergeFlags, args []string) error {
 		return &exit.Error{Code: exit.Usage, Err: err}
 	}
 	if f.shrink {
-		stop() // runs take as long as their tests say
+		stop() // the watchdog limits only reading, not shrinking
 		l, end := env.lab(view{runs: f.runs, json: f.json}, harness.Note{})
 		if err := sum.Shrink(ctx, l); err != nil {
 			env.complain(err)

@@ -39,6 +39,6 @@ func holdHeap(memory int64) {
 	if memory > 0 {
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
-		debug.SetMemoryLimit(int64(m.Sys-m.HeapReleased) + memory) //nolint:gosec // of a process
+		debug.SetMemoryLimit(int64(m.Sys-m.HeapReleased) + memory) //nolint:gosec // a memory size fits in an int64
 	}
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/faultline-dev/faultline/reports/plain"
 )
 
-// onKubernetes is the name of the environment.
+// onKubernetes is the name of the Kubernetes environment.
 const onKubernetes = "kubernetes"
 
-// delegate runs a command in a pod in place of this process.
+// delegate runs a command in a pod, and passes on its output and exit code.
 func (env *Env) delegate(ctx context.Context, t faultline.Test, c remote.Command) error {
 	c.Stdout, c.Stderr = env.Stdout, env.Stderr
 	result, err := remote.RunFor(ctx, t, c)
@@ -44,9 +44,10 @@ func (env *Env) delegateRun(ctx context.Context, v view, t faultline.Test, many 
 	return env.delegate(ctx, t, remote.Command{Args: args, Runs: v.runs})
 }
 
-// delegateRecorded runs `faultline replay` or `faultline shrink` in a pod. path is their argument.
+// delegateRecorded runs `faultline replay` or `faultline shrink` in a pod. path is the RUN argument
+// as the user typed it.
 func (env *Env) delegateRecorded(ctx context.Context, v view, run faultline.Run, path string) error {
-	run.Test.Plan = "" // the folder has the schedule, and must not choose which files are sent
+	run.Test.Plan = "" // never upload a file that an untrusted run names; its folder has the schedule
 	return env.delegate(ctx, run.Test, remote.Command{Args: replaced(env.args, path, run.Folder), Runs: v.runs, Files: []string{run.Folder}})
 }
 
@@ -86,7 +87,7 @@ func podCommands(env *Env) []*cobra.Command {
 		},
 	}, {
 		Use:    "cordon",
-		Short:  "Wait for a signal, in a pod that keeps other pods off its machine",
+		Short:  "Sleep until terminated (placeholder process for the drain fault)",
 		Hidden: true,
 		Run:    func(cmd *cobra.Command, _ []string) { <-cmd.Context().Done() },
 	}}

@@ -28,7 +28,7 @@ type view struct {
 
 func (v *view) add(f *pflag.FlagSet) {
 	f.StringVar(&v.runs, "runs", "runs", "folder for the results of runs")
-	f.BoolVar(&v.json, "json", false, "print the results as JSON on standard output, and nothing else there")
+	f.BoolVar(&v.json, "json", false, "print only the results, as JSON, on standard output")
 	f.BoolVar(&v.quiet, "quiet", false, "print only the result, no progress")
 }
 
@@ -119,9 +119,9 @@ func parseOpts(opts []string) (map[string]string, error) {
 	return m, nil
 }
 
-// lab returns a Lab that stores and shows runs as the flags specify. The parameter prints
-// determines how the results are printed if this process crashes. The caller must call end, which
-// removes the progress display.
+// lab returns a Lab that stores and shows runs as the flags specify. `prints` selects the output
+// format that the parent process uses if this one crashes. The caller must call end, which removes
+// the progress display.
 func (env *Env) lab(v view, prints harness.Note) (l faultline.Lab, end func()) {
 	l = env.Lab
 	l.Folder = v.runs
@@ -253,12 +253,12 @@ From a simulated run it removes faults, nodes, processes, operations and time. I
 operations run at the recorded times. Replaying the result shows the same anomaly.
 
 On real nodes an anomaly does not appear in every run. Shrink removes faults, time,
-processes and keys. It runs each candidate --tries times, and accepts it if the anomaly
-appears in at least the share --keep of these runs. After --limit it writes the smallest
+processes and keys. It runs each candidate --tries times, and --keep sets the fraction of
+these runs that must show the anomaly. When --limit expires, it writes the smallest
 run found so far. The file shrink.json in its folder lists all attempts.
 
-Like replay, it needs --image, --version, --system, --nodes, --target, --faults and --opt for
-what it must not take from the recorded run.`,
+For safety, some settings are not taken from the recorded run. As with replay, pass them
+again with --image, --version, --system, --nodes, --target, --faults or --opt.`,
 		Example: `  faultline shrink runs/latest
   faultline shrink runs/latest --tries 10 --keep 0.3 --limit 20m`,
 		Args: cobra.ExactArgs(1),

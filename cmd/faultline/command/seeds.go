@@ -31,8 +31,8 @@ type seedFlags struct {
 func (f *seedFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.seeds, "seeds", "", "run every seed of a range like 1..1000; simulated runs in parallel, others one after the other")
 	flags.BoolVar(&f.keepGoing, "keep-going", false, "with --seeds: continue after a failure")
-	flags.DurationVar(&f.limit, "for", 0, "with --seeds: start no run after this time; the range can then have no end, like 1..")
-	flags.StringVar(&f.shard, "shard", "1/1", "with --seeds: run only one part, for example 2/8 for the second of 8; auto takes both numbers from the CI service's environment, auto/8 only the first")
+	flags.DurationVar(&f.limit, "for", 0, "with --seeds: stop starting new runs after this long; allows an open range like 1..")
+	flags.StringVar(&f.shard, "shard", "1/1", "with --seeds: run only one part, for example 2/8 for the second of 8; 'auto' reads the index and total from CI variables, 'auto/8' reads only the index")
 }
 
 // parse returns the complete range of seeds, and the shard to run.

@@ -75,8 +75,8 @@ func rewrite(ctx context.Context, run *rundir.Folder) error {
 	return err
 }
 
-// inChild runs a command of faultline in a child process, and returns its output. So a hostile run
-// that causes a crash or exceeds the watchdog's limits does not end the server.
+// inChild runs a faultline command in a child process and returns its output. This keeps the server
+// alive if a malicious run folder causes a crash or exceeds the resource limits.
 func inChild(ctx context.Context, args ...string) ([]byte, error) {
 	self, err := os.Executable()
 	if err != nil {

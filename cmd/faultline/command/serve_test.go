@@ -30,8 +30,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestCrashesOfChecks checks that a crash of check has its own exit code, does not steer the terminal,
-// and does not end the server that asked for the check.
+// TestCrashesOfChecks checks that a crash of check has its own exit code, prints no terminal escape
+// sequences, and does not end the server that asked for the check.
 func TestCrashesOfChecks(t *testing.T) {
 	f := record(t, rundir.Test{System: "raft"})
 	if err := errors.Join(f.WriteTest(rundir.Test{Workload: "crash"}), os.WriteFile(f.HistoryPath(), []byte(`{"end":true}`+"\n"), 0o600)); err != nil {

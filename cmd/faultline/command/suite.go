@@ -55,7 +55,7 @@ unknown verdict, 253 faultline crashed (--resume continues the suite), 254 bad i
 			return runSuites(cmd.Context(), env, f, args)
 		},
 	}
-	c.Flags().StringVar(&f.shard, "shard", "1/1", "run only one part, for example 2/8 for the second of 8; all parts take about the same time; auto takes both numbers from the CI service's environment, auto/8 only the first")
+	c.Flags().StringVar(&f.shard, "shard", "1/1", "run only one part, for example 2/8 for the second of 8; all parts take about the same time; 'auto' reads the index and total from CI variables, 'auto/8' reads only the index")
 	c.Flags().StringVar(&f.junit, "junit", "", "write JUnit XML to this file")
 	c.Flags().StringVar(&f.markdown, "markdown", "", "write a summary in Markdown to this file")
 	c.Flags().StringVar(&f.figures, "figures", "", "write the results of all cases, with statistics, to this Markdown file")
@@ -67,7 +67,7 @@ unknown verdict, 253 faultline crashed (--resume continues the suite), 254 bad i
 	c.Flags().BoolVar(&f.failFast, "fail-fast", false, "stop after the first case that fails")
 	c.Flags().BoolVar(&f.resume, "resume", false, "continue the last interrupted execution of the same suite")
 	c.Flags().BoolVar(&f.dry, "dry-run", false, "check the suites and list their runs without running them")
-	c.Flags().BoolVar(&f.keep, "keep-clusters", false, "without faults: reuse the containers of the previous run if it had the same configuration")
+	c.Flags().BoolVar(&f.keep, "keep-clusters", false, "reuse containers between consecutive runs that have the same configuration and no faults")
 	c.Flags().IntVar(&f.parallel, "parallel", 1, "number of tests to run at the same time")
 	return c
 }

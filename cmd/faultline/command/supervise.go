@@ -50,8 +50,8 @@ func supervise(env *Env, args []string) int {
 	return code
 }
 
-// watchInput limits this process until stop is called. paths are the files and folders that the
-// command reads. Only a harness is limited, since other processes, such as Go tests, do other work too.
+// watchInput limits the time and memory of this process until stop is called. The limits grow with
+// the size of the input at paths. They apply only in the supervised child process, not in Go tests.
 func (env *Env) watchInput(paths ...string) (w *watchdog.Watchdog, stop func()) {
 	w = watchdog.New(paths...)
 	if env.harness == nil || env.Getenv(watchdog.TrustEnv) == "1" {
