@@ -96,7 +96,8 @@ func TestForwardRefusesAnotherListener(t *testing.T) {
 	request := func(c net.Conn) string {
 		fmt.Fprintln(c, "nonce")
 		lines := bufio.NewScanner(c)
-		_ = lines.Scan() && lines.Scan()
+		lines.Scan() // skip the nonce of the agent
+		lines.Scan()
 		return lines.Text()
 	}
 	for attack, answer := range map[string]func(net.Conn){
