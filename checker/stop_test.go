@@ -41,7 +41,7 @@ func TestCheckersEndWithTheirContext(t *testing.T) {
 	}
 }
 
-// TestFoundStaysFound checks that a proven violation remains one if the check cannot be completed.
+// TestFoundStaysFound checks that a proven violation is reported even if the checker cannot finish.
 func TestFoundStaysFound(t *testing.T) {
 	t.Parallel()
 	h := checkertest.Long(t, checkertest.Register)

@@ -137,7 +137,7 @@ func (p *program) work(ctx context.Context, line []byte) error {
 		p.print(a)
 		p.print(refused)
 	case 7:
-		refused.ID-- // a late answer to the operation before
+		refused.ID-- // a late answer to the previous operation
 		p.print(refused)
 		p.print(a)
 	case 8:

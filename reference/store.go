@@ -47,7 +47,7 @@ type Store struct {
 	commits   []time.Duration     // when each transaction that wrote something was committed
 	total     int64               // sum of the balances of all bank accounts
 	accounts  int                 // number of bank accounts
-	forks     map[string][2]bool  // by the first key of a pair: which of the two writes a read has missed
+	forks     map[string][2]bool  // for each pair of keys, named by its first key: whether some read has missed the write to each key
 	stuckNode string              // with a planted bug: this node ignores all revisions after stuckAt
 	stuckAt   int64
 	layered   bool // count wrong answers per operation, not per request

@@ -172,7 +172,7 @@ func (m *Merger) object(text []byte, at string) error {
 	if kind.Cases != nil {
 		p.suite = &suites.Report{}
 		err = json.Unmarshal(text, p.suite)
-		p.suite.Name = checker.Short(p.suite.Name) // reports repeat the name for each case
+		p.suite.Name = checker.Short(p.suite.Name) // a report prints the name once for each case
 	} else {
 		p.sweep = &Sweep{}
 		if err = json.Unmarshal(text, p.sweep); err == nil {

@@ -59,7 +59,7 @@ func totals(ctx context.Context, h *history.History, level string) checker.Resul
 	}
 	c := check{Findings: found, stop: ctx.Err, h: h, atomic: implies(level, txn.ParallelSnapshotIsolation), current: implies(level, txn.StrongSnapshotIsolation)}
 	if !c.readAccounts() {
-		c.Unknown("the history has no operation " + Open + ", so the accounts and their initial balances are unknown")
+		c.Unknown("the history has no \"" + Open + "\" operation, so the accounts and their initial balances are unknown")
 		return c.Done()
 	}
 	for i := 0; i < h.Len() && ctx.Err() == nil; i++ {
