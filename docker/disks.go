@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"path"
@@ -208,6 +209,9 @@ func (c *Cluster) program(ctx context.Context, s cluster.Container) ([]string, e
 	return program, nil
 }
 
+// maxDamage is the maximum size of disk.StateFile in bytes.
+const maxDamage = 4096
+
 // Damage implements pods.Container.
 func (s *system) Damage(ctx context.Context) (d cluster.Damage, err error) {
 	r, err := s.c.engine.CopyFromContainer(ctx, s.id(), client.CopyFromContainerOptions{SourcePath: disk.StateFile})
@@ -222,5 +226,5 @@ func (s *system) Damage(ctx context.Context) (d cluster.Damage, err error) {
 	if _, err := t.Next(); err != nil {
 		return d, err
 	}
-	return d, json.NewDecoder(t).Decode(&d)
+	return d, json.NewDecoder(io.LimitReader(t, maxDamage)).Decode(&d)
 }

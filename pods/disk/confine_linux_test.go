@@ -161,3 +161,17 @@ func TestCommandsAreConfined(t *testing.T) {
 		t.Errorf("exit code %d, %v", code, err)
 	}
 }
+
+// An image chooses the working directory and the environment, and its server can replace /dev/null.
+func TestNothingOpenLeadsToTheHiddenFolder(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("needs to be root")
+	}
+	hidden := t.TempDir()
+	t.Chdir(hidden)
+	t.Setenv("PWD", "/proc/self/cwd")
+	code, err := RunBeside(Config{Folder: hidden, Command: []string{"sh", "-c", `touch file 2>/dev/null && exit 1; test -p /dev/stdin || exit 2`}})
+	if code != 0 || err != nil {
+		t.Errorf("exit code %d, %v", code, err)
+	}
+}

@@ -243,12 +243,17 @@ func (s *supervisor) start() error {
 	if err != nil {
 		return fmt.Errorf("disk: %w", err)
 	}
-	null, err := os.Open(os.DevNull)
+	// Standard input is an empty pipe. The program could have replaced /dev/null by a link to a file
+	// that only the supervisor can open.
+	null, end, err := os.Pipe()
 	if err != nil {
 		return fmt.Errorf("disk: %w", err)
 	}
 	defer null.Close()
-	dir, err := os.Getwd() // look the folder up again, since it may be under the mount
+	_ = end.Close() // nothing was written
+	// Look the working directory up again, since it may be under a mount. os.Getwd could return the
+	// image's $PWD, such as /proc/self/cwd, which leads past the mount.
+	dir, err := unix.Getwd()
 	if err != nil {
 		dir = "/"
 	}
