@@ -36,6 +36,8 @@ const (
 	resultPrepared     = 4
 	resultSchemaChange = 5
 
+	typeDecimal    = 0x06
+	typeVarint     = 0x0e
 	typeLastSimple = 0x15
 	typeList       = 0x20
 	typeMap        = 0x21
@@ -225,6 +227,7 @@ func (r *body) columns(flags, n int) (collections []bool) {
 			parts = []int{r.short(), r.short()}
 		}
 		r.require(slices.Min(parts) > 0 && slices.Max(parts) <= typeLastSimple)
+		r.require(!slices.Contains(parts, typeDecimal) && !slices.Contains(parts, typeVarint)) // a few bytes can mean billions of digits
 		collections = append(collections, kind > typeLastSimple)
 	}
 	return collections

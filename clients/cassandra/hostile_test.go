@@ -33,6 +33,15 @@ func TestTheStatusStaysShort(t *testing.T) {
 	}
 }
 
+func TestNumbersOfAnyLengthAreRefused(t *testing.T) {
+	for _, kind := range []int{typeDecimal, typeVarint} {
+		rows := table(1, "v", short(kind), 1, value(encode(1_000_000, []byte{1})))
+		if text, err := status(t.Context(), clienttest.Fake(t, kit(), (&server{replies: map[byte][]byte{opExecute: rows}}).serve)); err == nil {
+			t.Errorf("type %#x: a status of %d bytes", kind, len(text))
+		}
+	}
+}
+
 // FuzzReplies checks that the guard passes no reply that makes the driver panic.
 func FuzzReplies(f *testing.F) {
 	for _, seed := range [][]byte{
