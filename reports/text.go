@@ -348,7 +348,7 @@ func rungs(l map[string]checker.Verdict) []string {
 func (t *texter) end(r rundir.Results) {
 	t.printf("\n")
 	if t.o.Folder != "" {
-		t.printf("folder:    %s\n", t.o.Folder)
+		t.printf("folder:    %s\n", plain.Clean(t.o.Folder))
 	}
 	if r.Reproduce != "" {
 		t.printf("reproduce: %s\n", plain.Clean(r.Reproduce))

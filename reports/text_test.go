@@ -126,3 +126,10 @@ func TestTextFitsTheTerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestNamesOfFoldersSteerNothing(t *testing.T) {
+	var out strings.Builder
+	if err := Text(&out, rundir.Results{}, nil, TextOptions{Color: true, Folder: "runs/a\x1b]0;title\a"}); err != nil || strings.Contains(out.String(), "\x1b]") {
+		t.Errorf("%q, %v", &out, err)
+	}
+}

@@ -8,8 +8,12 @@ import (
 )
 
 // Clean replaces control characters, and characters that change the direction of text, with "�". So
-// the result can neither control the terminal nor hide parts of a line.
+// the result can neither control the terminal nor hide parts of a line. Clean also defuses the
+// commands that CI services accept in the middle of a line.
 func Clean(s string) string {
+	if strings.Contains(s, "##") {
+		s = anyCommand.ReplaceAllString(s, "# #$1")
+	}
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r >= 0x7f && r < 0xa0 || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 {
 			return '�'
