@@ -297,6 +297,9 @@ func (l Lab) replay(run Run) (*job, error) {
 	if j.script, err = readScript(f); err != nil {
 		return nil, err
 	}
+	if j.script != nil && !j.on.Simulated { // a script could send any keys and values to real servers
+		return nil, exit.Usagef("%s: only simulated runs can have the file %s; remove it to replay the run with generated operations", f.Name(), scriptFile)
+	}
 	b, err := f.Plan()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

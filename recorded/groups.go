@@ -116,8 +116,8 @@ func ResultsIn(dir string) ([]rundir.Results, error) {
 	}
 	var all []rundir.Results
 	for _, file := range files {
-		if filepath.Base(filepath.Dir(file)) == rundir.Latest {
-			continue
+		if fi, err := os.Lstat(filepath.Dir(file)); err != nil || !fi.IsDir() {
+			continue // a link, such as "latest", or one that leads out of dir
 		}
 		folder, err := rundir.Open(filepath.Dir(file))
 		if err != nil {

@@ -1,10 +1,13 @@
 package recorded
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -38,5 +41,20 @@ func TestCompareCountsRunsOnce(t *testing.T) {
 		if got := onlyRuns(c.given); !slices.Equal(got, c.want) {
 			t.Errorf("%q: got %q, want %q", c.given, got, c.want)
 		}
+	}
+}
+
+func TestLinksToRunsAreSkipped(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	outside, err := rundir.Create(t.TempDir(), "raft", "register", time.Unix(0, 0), 1)
+	if err == nil {
+		err = errors.Join(outside.WriteResults(rundir.Results{}), os.Symlink(outside.Path, filepath.Join(dir, "link")))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if all, err := ResultsIn(dir); err == nil || !strings.Contains(err.Error(), "contains no runs") {
+		t.Errorf("%d results, %v", len(all), err)
 	}
 }

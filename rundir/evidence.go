@@ -27,6 +27,27 @@ func OpenRegular(root *os.Root, name string) (*os.File, error) {
 	return regular(f, name, err)
 }
 
+// FS returns the files and folders under root. Unlike root.FS(), it refuses named pipes and devices,
+// which could block the caller forever.
+func FS(root *os.Root) fs.FS { return safeFS{root} }
+
+type safeFS struct{ root *os.Root }
+
+// Open implements fs.FS.
+func (s safeFS) Open(name string) (fs.File, error) {
+	f, err := s.root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, err
+	}
+	if fi, err := f.Stat(); err == nil && fi.IsDir() {
+		return f, nil
+	}
+	if f, err = regular(f, name, nil); err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
 // OpenFile opens a regular file whose path the user has given. It does not block if the file is a
 // named pipe.
 func OpenFile(path string) (*os.File, error) {
@@ -146,7 +167,7 @@ func (f *Folder) nodeFiles(suffix string) []string {
 		return nil
 	}
 	defer func() { _ = root.Close() }()
-	return NodeFiles(root.FS(), suffix)
+	return NodeFiles(FS(root), suffix)
 }
 
 // NodeFiles returns all paths of the form nodes/NODE/NAME that end with suffix. It does not follow

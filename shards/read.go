@@ -70,7 +70,7 @@ func (m *Merger) openFolder(dir string) error {
 	}
 	defer func() { _ = root.Close() }()
 	n := 0
-	return fs.WalkDir(root.FS(), ".", func(name string, d fs.DirEntry, err error) error {
+	return fs.WalkDir(rundir.FS(root), ".", func(name string, d fs.DirEntry, err error) error {
 		if n++; err != nil || n > maxFiles {
 			return errors.Join(err, fmt.Errorf("%s: the folder has more than %d files; name only the files with results", dir, maxFiles))
 		}

@@ -100,6 +100,9 @@ func Resume(runsDir string, s Suite) (*Journal, error) {
 	var newest *Journal
 	var at time.Time
 	for _, path := range files {
+		if dir, e := os.Lstat(filepath.Dir(path)); e != nil || !dir.IsDir() {
+			continue // a link could lead to files that must not be overwritten
+		}
 		fi, e := os.Stat(path)
 		if e != nil || newest != nil && fi.ModTime().Before(at) {
 			continue

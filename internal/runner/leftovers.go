@@ -38,7 +38,7 @@ func RemoveLeftovers(dir string) {
 		return // there are no runs yet
 	}
 	defer func() { _ = root.Close() }()
-	folders, _ := fs.ReadDir(root.FS(), ".")
+	folders, _ := fs.ReadDir(rundir.FS(root), ".")
 	for _, f := range folders {
 		data := filepath.Join(f.Name(), NodesDir)
 		if info, err := root.Lstat(data); err != nil || !info.IsDir() {

@@ -1,10 +1,14 @@
 package serve
 
 import (
+	"errors"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -87,5 +91,20 @@ func TestLittleOfARunIsCached(t *testing.T) {
 	page := ask(s, http.MethodGet, "http://localhost/", nil).Body.String()
 	if kept := len(s.runs.seen[name].Results.Bug); kept > 0 || !strings.Contains(page, "the description of the run has more than") {
 		t.Errorf("the cache keeps %d bytes, and the list is\n%s", kept, page)
+	}
+}
+
+func TestPipesBlockNoPages(t *testing.T) {
+	dir := t.TempDir()
+	name := made(t, dir, 1, checker.Valid)
+	nodes := filepath.Join(dir, name, rundir.NodesDir)
+	if err := errors.Join(os.RemoveAll(nodes), syscall.Mkfifo(nodes, 0o600), syscall.Mkfifo(filepath.Join(dir, "pipe"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	s := start(t, dir, Options{})
+	for _, page := range []string{"/runs/" + url.PathEscape(name) + "/", "/trends"} {
+		if code, _, _ := get(t, s.URL+page, nil); code != http.StatusOK {
+			t.Errorf("%s: status %d", page, code)
+		}
 	}
 }

@@ -140,7 +140,7 @@ func (s *Server) files(run string) ([]string, error) {
 			files = append(files, name)
 		}
 	}
-	sub, err := fs.Sub(s.root.FS(), run)
+	sub, err := fs.Sub(rundir.FS(s.root), run)
 	if err != nil {
 		return files, err
 	}

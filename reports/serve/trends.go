@@ -129,7 +129,7 @@ const maxSuite = 16 << 20
 
 // suites returns all suites, sorted by name, with their latest executions.
 func (s *Server) suites() ([]suite, error) {
-	files, err := fs.Glob(s.root.FS(), "*/"+rundir.SuiteFile)
+	files, err := fs.Glob(rundir.FS(s.root), "*/"+rundir.SuiteFile)
 	if err != nil {
 		return nil, err
 	}

@@ -90,6 +90,14 @@ func TestResumeFollowsNoLinks(t *testing.T) {
 			t.Errorf("%s: the linked file now contains %.40q, %v", name, b, err)
 		}
 	}
+	folder, outside := filepath.Dir(pages[0]), filepath.Join(dir, "outside")
+	if err := errors.Join(os.Remove(pages[0]), os.Rename(folder, outside), os.Symlink(outside, folder)); err != nil {
+		t.Fatal(err)
+	}
+	Main([]string{"suite", file, "--runs", runs, "--resume"}, env)
+	if _, err := os.Stat(pages[0]); err == nil {
+		t.Error("a page was written into the linked folder")
+	}
 }
 
 // TestDryRunsStartNothing checks that --dry-run executes no user-defined commands.

@@ -235,6 +235,24 @@ func TestReplayReadsNoForeignPlan(t *testing.T) {
 	}
 }
 
+func TestReplaySendsNoForeignOperations(t *testing.T) {
+	f, err := rundir.Create(t.TempDir(), "raft", "register", time.Unix(0, 0), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	test := rundir.Test{
+		System: "raft", Workload: "register", On: "local", Seed: 1, Time: time.Second,
+		Nodes: []string{"n1"}, Concurrency: 1, Keys: 1, Check: rundir.CheckBudget{Timeout: time.Second, Memory: 1 << 30},
+	}
+	if err := errors.Join(f.WriteTest(test), os.WriteFile(filepath.Join(f.Path, "script.json"), []byte("[{}]"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	env, out := quiet()
+	if code := Main([]string{"replay", "--runs", t.TempDir(), f.Path}, env); code != 254 || !strings.Contains(out.String(), "only simulated runs") {
+		t.Errorf("exit %d: %s", code, out)
+	}
+}
+
 func TestShrinkRefuses(t *testing.T) {
 	for _, args := range [][]string{{"--tries", "0"}, {"--keep", "0"}, {"--keep", "1.5"}} {
 		env, out := quiet()
