@@ -2,6 +2,7 @@ package generator
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/faultline-dev/faultline/history"
 )
@@ -195,42 +196,41 @@ func (f flipFlop) Update(c Context, e history.Event) Generator {
 func Keys(active int, perKey func(key int) Generator) Generator {
 	k := keys{make: perKey, next: active}
 	for i := range active {
-		k.slots = append(k.slots, slot{i, perKey(i)})
+		k.names, k.gs = append(k.names, KeyName(i)), append(k.gs, perKey(i))
 	}
 	return k
 }
 
-type slot struct {
-	key int
-	g   Generator
-}
-
 type keys struct {
 	make  func(int) Generator
-	slots []slot
+	names []string    // of the active keys
+	gs    []Generator // of the active keys
 	next  int
 }
 
 func (k keys) Next(c Context) (Step, Generator) {
-	if len(k.slots) == 0 {
+	if len(k.gs) == 0 {
 		return over(Step{})
 	}
-	first := c.Rand.IntN(len(k.slots))
+	first := c.Rand.IntN(len(k.gs))
 	best := Step{}
-	for n := range k.slots {
-		i := (first + n) % len(k.slots)
-		sl := k.slots[i]
-		s, g := sl.g.Next(c)
+	for n := range k.gs {
+		i := (first + n) % len(k.gs)
+		name := k.names[i]
+		s, g := k.gs[i].Next(c)
 		if s.Kind == Done {
-			sl = slot{k.next, k.make(k.next)}
+			name = KeyName(k.next)
+			s, g = k.make(k.next).Next(c)
 			k.next++
-			s, g = sl.g.Next(c)
 		}
 		if s.Kind == Do {
 			if s.Op.Key == "" {
-				s.Op.Key = KeyName(sl.key)
+				s.Op.Key = name
 			}
-			k.slots = replaced(k.slots, i, slot{sl.key, g})
+			if name != k.names[i] {
+				k.names = replaced(k.names, i, name)
+			}
+			k.gs = replaced(k.gs, i, g)
 			return s, k
 		}
 		best = soonest(best, s)
@@ -239,14 +239,11 @@ func (k keys) Next(c Context) (Step, Generator) {
 }
 
 func (k keys) Update(c Context, e history.Event) Generator {
-	for i, s := range k.slots {
-		if KeyName(s.key) == e.Key {
-			k.slots = replaced(k.slots, i, slot{s.key, updated(s.g, c, e)})
-			return k
-		}
+	if i := slices.Index(k.names, e.Key); i >= 0 {
+		k.gs = replaced(k.gs, i, updated(k.gs[i], c, e))
 	}
 	return k
 }
 
 // KeyName returns the name of key number n, such as k3.
-func KeyName(n int) string { return keyName(n) }
+func KeyName(n int) string { return "k" + strconv.Itoa(n) }

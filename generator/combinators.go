@@ -106,9 +106,10 @@ func (p processLimit) Update(c Context, e history.Event) Generator {
 }
 
 func replaced[T any](s []T, i int, v T) []T {
-	s = slices.Clone(s)
-	s[i] = v
-	return s
+	out := make([]T, len(s))
+	copy(out, s)
+	out[i] = v
+	return out
 }
 
 func updatedAll(gs []Generator, c Context, e history.Event) []Generator {

@@ -3,13 +3,10 @@ package generator
 import (
 	"container/heap"
 	"math/rand/v2"
-	"strconv"
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
 )
-
-func keyName(n int) string { return "k" + strconv.Itoa(n) }
 
 // Completion simulates an operation. It returns the completion event and the operation's latency.
 type Completion func(r *rand.Rand, op history.Event) (history.Event, time.Duration)

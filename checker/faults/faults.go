@@ -174,17 +174,19 @@ func Observed() checker.Checker {
 // took effect. A "gone" event with "healed": true proves that it was reverted.
 func Spans(h *history.History) []Span {
 	var spans []Span
-	open := map[string]int{}
+	open := map[[2]string]int{}
 	for _, op := range h.Faults {
 		v, ok := op.Value.(map[string]any)
 		if !ok || !isFault(op) {
 			continue
 		}
-		key := op.F + fmt.Sprint(" ", v["targets"])
-		id := ""
-		if v["id"] != nil {
+		id, named := v["id"].(string)
+		if !named && v["id"] != nil {
 			id = fmt.Sprint(v["id"])
-			key = op.F + " " + id
+		}
+		key := [2]string{op.F, id}
+		if v["id"] == nil {
+			key[1] = fmt.Sprint(v["targets"])
 		}
 		i, known := open[key]
 		if !known || v["phase"] == "start" && op.Type == history.Invoke {

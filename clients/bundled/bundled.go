@@ -49,7 +49,7 @@ type Client struct {
 // Open returns a client once the target node has answered a status request.
 func Open(ctx context.Context, t clients.Target) (clients.Client, error) {
 	c := New(t)
-	if _, err := c.Status(ctx); err != nil {
+	if _, err := c.statusText(ctx); err != nil {
 		_ = c.Close()
 		return nil, history.Definite(err)
 	}
@@ -206,17 +206,26 @@ type Status struct {
 // Status gets the node's status.
 func (c *Client) Status(ctx context.Context) (Status, error) {
 	var s Status
+	text, err := c.statusText(ctx)
+	if err != nil {
+		return s, err
+	}
+	if err := json.Unmarshal(text, &s); err != nil {
+		return s, fmt.Errorf("status of %s: %w", c.node, err)
+	}
+	return s, nil
+}
+
+// statusText gets the node's status as JSON.
+func (c *Client) statusText(ctx context.Context) ([]byte, error) {
 	code, text, err := c.caller.Call(ctx, c.node, "/v1/status", nil)
 	if err == nil && code != http.StatusOK {
 		err = fmt.Errorf("HTTP status %d", code)
 	}
-	if err == nil {
-		err = json.Unmarshal(text, &s)
-	}
 	if err != nil {
-		return s, fmt.Errorf("status of %s: %w", c.node, err)
+		return nil, fmt.Errorf("status of %s: %w", c.node, err)
 	}
-	return s, nil
+	return text, nil
 }
 
 // Ready returns nil if the node answers a linearizable read.

@@ -1,7 +1,9 @@
 package bundled
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"time"
 
@@ -69,9 +71,7 @@ func (m members) leader(ctx context.Context) (leader cluster.Node, best Status, 
 	nodes := m.cluster.Nodes()
 	said := make([]Status, len(nodes))
 	clients.AtOnce(m.rt, m.cluster, func(i int, n cluster.Node) {
-		if s, err := m.ask(ctx, n); err == nil {
-			said[i] = s
-		}
+		said[i] = m.ask(ctx, n)
 	})
 	for i, s := range said {
 		if s.Role == "leader" && s.Term >= best.Term {
@@ -84,10 +84,15 @@ func (m members) leader(ctx context.Context) (leader cluster.Node, best Status, 
 	return leader, best, nil
 }
 
-func (m members) ask(ctx context.Context, n cluster.Node) (Status, error) {
+// ask returns the status of a node if it is a leader, and otherwise the zero value.
+func (m members) ask(ctx context.Context, n cluster.Node) (s Status) {
 	ctx, cancel := m.rt.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	c := New(clients.Target{Node: n, Cluster: m.cluster})
 	defer func() { _ = c.Close() }()
-	return c.Status(ctx)
+	text, _ := c.statusText(ctx) // nil after an error
+	if !bytes.Contains(text, []byte(`"role":"leader"`)) || json.Unmarshal(text, &s) != nil {
+		return Status{}
+	}
+	return s
 }

@@ -61,31 +61,26 @@ func (s *source) next(c generator.Context) generator.Step {
 		return step
 	}
 	step.Op.Process, step.Op.Type = c.Process, history.Invoke
-	for _, k := range keysOf(step.Op) {
-		if !s.seen[k] {
-			s.seen[k] = true
-			s.order = append(s.order, k)
-		}
-	}
+	s.noteKeys(&step.Op)
 	s.g = s.g.Update(c, step.Op)
 	return step
 }
 
-// keysOf returns the keys that an operation uses. For a transaction, these are the keys of its
+// noteKeys records the keys that an operation uses. For a transaction, these are the keys of its
 // parts.
-func keysOf(op history.Event) []string {
-	if op.Key != "" {
-		return []string{op.Key}
+func (s *source) noteKeys(op *history.Event) {
+	mops := []history.Mop{{Key: op.Key}}
+	if op.Key == "" {
+		if parts, err := history.MopsOf(op.Value); err == nil {
+			mops = parts
+		}
 	}
-	mops, err := history.MopsOf(op.Value)
-	if err != nil {
-		return []string{op.Key}
+	for _, m := range mops {
+		if !s.seen[m.Key] {
+			s.seen[m.Key] = true
+			s.order = append(s.order, m.Key)
+		}
 	}
-	keys := make([]string, len(mops))
-	for i, m := range mops {
-		keys[i] = m.Key
-	}
-	return keys
 }
 
 // complete reports an operation's outcome and duration to the generator.
