@@ -28,13 +28,13 @@ func (j *job) varies() bool {
 // value makes it more likely.
 func shape() map[string][]string {
 	return map[string][]string{
-		"nodes":         {"3", "3", "3", "3", "5", "5", "5", "1", "2", "4", "7", "9"},
-		"concurrency":   {"10", "10", "10", "5", "5", "15", "1", "2", "30"},
-		"keys":          {"5", "5", "3", "3", "1", "1", "10", "50"},
-		"interval":      {"2s", "2s", "1s", "3s", "4s", "300ms"},
-		"rate":          {"60", "60", "60", "60", "40", "20", "200"},
+		"nodes":         strings.Fields("3 3 3 3 3 3 3 3 3 3 3 3 5 5 5 5 4 4 1 2 2 7 9"),
+		"concurrency":   strings.Fields("10 10 10 5 5 15 1 2 30"),
+		"keys":          strings.Fields("5 5 3 3 1 1 10 50"),
+		"interval":      strings.Fields("2s 2s 1s 3s 4s 300ms"),
+		"rate":          strings.Fields("60 60 60 60 60 60 60 60 40 40 40 20 200"),
 		"check-timeout": {"5s"},
-		"time":          {"10s", "10s", "10s", "6s", "6s", "6s", "6s", "6s", "3s", "20s"},
+		"time":          strings.Fields("10s 10s 10s 10s 10s 10s 6s 6s 6s 6s 6s 6s 6s 6s 3s 20s"),
 	}
 }
 
@@ -125,6 +125,10 @@ func (j *job) drawOptions() error {
 			chosen["plan"] = pick(t.Seed, "plan", variedPlan, variedPlan, variedPlan, randomPlan, turnsPlan)
 		}
 	}
+	// Random changes of the members would disturb the fault "member", and could leave only damaged disks.
+	if j.system.Members == nil || t.Plan != "" || t.Options["model"] == modelOutside || strings.Contains(t.Nemesis, "member") || flipsBits(t.Nemesis) {
+		delete(chosen, "reconfigurations")
+	}
 	for name, value := range chosen {
 		t.Options[name] = value
 		j.record.Drawn = append(j.record.Drawn, name)
@@ -184,6 +188,11 @@ func (j *job) drawFaults(reads string) string {
 
 // flipFault is the disk fault that flips bits.
 const flipFault = "disk:bitflip"
+
+// flipsBits reports whether a list of faults can flip bits on a disk.
+func flipsBits(faults string) bool {
+	return slices.ContainsFunc(strings.Split(faults, ","), func(f string) bool { return f == flipFault || f == "disk" })
+}
 
 // insideModel reports whether a correct store must tolerate the fault. docs/failure-model.md
 // explains the model.

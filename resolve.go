@@ -396,6 +396,9 @@ func (j *job) task(ctx context.Context, c cluster.Cluster) (runner.Test, error) 
 	}
 	t.Limits.Up = j.own.Duration("startup")
 	t.Limits.Ready = t.Limits.Up
+	if j.on.Simulated {
+		t.Limits.Final = time.Hour // a few slow clients may have to read thousands of keys, and virtual time is cheap
+	}
 	if _, given := rec.Options["startup"]; rec.Addresses != "" && !given {
 		t.Limits.Up, t.Limits.Ready = runningReady, runningReady
 	}

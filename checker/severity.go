@@ -11,7 +11,7 @@ import (
 var ranking = []string{ //nolint:gochecknoglobals // a table
 	"diverged", "version-conflict", "version-regression", "lost-write", "lost", "lost-update-under-lock", "corruption",
 	"inconsistent-offsets", "partial-batch",
-	"state-machine-safety", "leader-completeness", "log-matching", "election-safety", "durability", "unsafe-lease", "wrong-result",
+	"state-machine-safety", "leader-completeness", "log-matching", "election-safety", "durability", "unsafe-lease", "unconfirmed-reply", "wrong-result",
 	"no-recovery",
 	"duplicated", "duplicate", "resurrected", "aborted-read", "phantom", "phantom-read", "future-read",
 	"precommitted-read", "poll-skip", "int-poll-skip",

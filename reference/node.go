@@ -160,10 +160,10 @@ func (n *node) SetClock(now time.Duration) { n.clock = now }
 func (*node) Persisted(uint64) {}
 
 // Output implements replica.Replica.
-func (n *node) Output() replica.Output {
+func (n *node) Output() *replica.Output {
 	out := n.out
 	n.out = replica.Output{}
-	return out
+	return &out
 }
 
 // Status implements replica.Replica.

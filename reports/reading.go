@@ -53,6 +53,7 @@ func promises() map[string]string {
 		"state-machine-safety":   "No two nodes apply different commands at the same position of the log.",
 		"durability":             "A node persists its state before relying on it, and recovers that state after a restart.",
 		"unsafe-lease":           "No other leader can be elected while a leader has a lease.",
+		"unconfirmed-reply":      "A node answers a linearizable command only after a majority has taken part in it.",
 		"wrong-result":           "The result of each command is consistent with the earlier commands on the same key.",
 		"panic":                  "A node does not crash by itself.",
 		"fatal":                  "A node does not crash by itself.",

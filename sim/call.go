@@ -29,6 +29,7 @@ type call struct {
 	answer []byte
 	err    error
 	done   bool
+	began  time.Duration // when the node began to work on it
 	wait   *waiter
 }
 
@@ -122,7 +123,8 @@ func (n *node) serve(c *call) {
 func (n *node) begin(c *call, timeout time.Duration) {
 	n.nextID++
 	c.q.ID, c.q.Deadline = n.nextID, n.time()+timeout
-	n.calls[c.q.ID] = c
+	n.calls[c.q.ID], c.began = c, n.w.now
+	n.w.resized = n.w.resized || c.q.Admin != nil && c.q.Admin.Transfer == ""
 	n.r.Request(c.q)
 }
 
@@ -138,6 +140,7 @@ func (n *node) reply(x *replica.Reply) {
 	}
 	if c.path == "" {
 		c.reply = *x
+		n.checkConfirmed(c)
 		n.w.answer(n.i, c, 0, nil, nil)
 		return
 	}

@@ -7,7 +7,8 @@ import (
 )
 
 // deadline is a context that ends at a virtual time. Because it has the method AfterFunc,
-// context.WithCancel does not start a goroutine for it.
+// context.WithCancel does not start a goroutine for it. Most deadlines are never reached, so a
+// deadline becomes an event only when Done is called.
 type deadline struct {
 	w       *World
 	parent  context.Context //nolint:containedctx // it is a context
@@ -15,6 +16,7 @@ type deadline struct {
 	done    chan struct{} // nil until somebody calls Done
 	err     error
 	waiters []*waiter
+	first   [1]*waiter // memory for waiters
 	calls   []*afterCall
 }
 
@@ -34,19 +36,13 @@ func (w *World) WithTimeout(ctx context.Context, d time.Duration) (context.Conte
 	if p := own(ctx); p != nil && ctx.Done() != nil {
 		c.at = min(c.at, p.at)
 	}
-	w.at(c.at, c)
+	c.waiters = c.first[:0]
 	return c, func() { c.end(context.Canceled) }
 }
 
 // fire ends the context if the deadline is reached or the parent context has ended.
 func (c *deadline) fire(w *World) {
-	if c.err != nil {
-		return
-	}
-	if c.Err() == nil && w.now >= c.at {
-		c.end(context.DeadlineExceeded)
-	}
-	if c.err == nil && len(c.calls) > 0 {
+	if c.Err() == nil && len(c.calls) > 0 {
 		w.at(min(c.at, w.now+pollEvery), c)
 	}
 }
@@ -60,7 +56,7 @@ func (c *deadline) end(err error) {
 	if c.done != nil {
 		close(c.done)
 	}
-	for _, x := range slices.Clone(c.waiters) {
+	for _, x := range c.waiters {
 		x.wake(c.w)
 	}
 	for _, call := range c.calls {
@@ -75,11 +71,14 @@ func (c *deadline) forget(x *waiter) {
 	}
 }
 
-// Err implements context.Context. It also ends the context if its parent has ended.
+// Err implements context.Context. It also ends the context if its parent has ended or its time is
+// over.
 func (c *deadline) Err() error {
 	if c.err == nil {
 		if err := c.parent.Err(); err != nil {
 			c.end(err)
+		} else if c.w.now >= c.at {
+			c.end(context.DeadlineExceeded)
 		}
 	}
 	return c.err
@@ -91,6 +90,8 @@ func (c *deadline) Done() <-chan struct{} {
 		c.done = make(chan struct{})
 		if c.err != nil {
 			close(c.done)
+		} else {
+			c.w.at(c.at, c)
 		}
 	}
 	return c.done

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/stores/kv"
 	"github.com/faultline-dev/faultline/stores/replica"
 )
 
@@ -14,7 +15,7 @@ import (
 // that each term has at most one leader.
 type Invariants interface {
 	// Started is called when a process has started, before its first step.
-	Started(name string, r replica.Replica)
+	Started(s *Step)
 	// Stepped is called after each step of a node. It returns a violation, or nil.
 	Stepped(s *Step) *cluster.Violation
 }
@@ -22,8 +23,9 @@ type Invariants interface {
 // Step describes a node after a step.
 type Step struct {
 	Name    string
+	Index   int // of the node in Config.Names
 	Replica replica.Replica
-	Output  replica.Output
+	Output  *replica.Output
 	Synced  uint64 // the last save that is on disk
 	Skewed  bool   // a fault has changed some node's clock, now or earlier
 	// Audit is true if expensive checks should run in this step. It is set only occasionally.
@@ -34,15 +36,27 @@ type Step struct {
 	size, credit   int      // total bytes saved, and the budget for the next audit
 }
 
-// Expensive checks (audits) are rate-limited. Each step earns auditCredit units, and an audit costs
-// auditCost units plus one per byte of saved records.
+// Expensive checks (audits) are rate-limited. Each step earns one unit, and an audit costs auditCost
+// units plus one for every auditBytes bytes of saved records.
 const (
-	auditCredit = 32
-	auditCost   = 6000
+	auditCost  = 600
+	auditBytes = 8
+	// A step that changes much, such as a new term, is audited at a part of this price.
+	auditDiscount = 16
 )
 
+// due reports whether an expensive check should run after a step that changed much.
+func (s *Step) due() bool {
+	price := (auditCost + s.size/auditBytes) / auditDiscount
+	if s.credit < price {
+		return false
+	}
+	s.credit -= price
+	return true
+}
+
 // next prepares s for the checks of another step.
-func (s *Step) next(out replica.Output) {
+func (s *Step) next(out *replica.Output) {
 	for _, save := range out.Saves {
 		if save.Rewrite {
 			s.saved, s.size = nil, 0
@@ -50,8 +64,8 @@ func (s *Step) next(out replica.Output) {
 		s.save(save.Records)
 	}
 	s.Output, s.Skewed = out, s.node.w.skewed
-	s.credit += auditCredit
-	if s.Audit = s.credit >= auditCost+s.size && len(out.Saves)+len(out.Frames) > 0; s.Audit {
+	s.credit++
+	if s.Audit = s.credit >= auditCost+s.size/auditBytes && len(out.Saves)+len(out.Frames) > 0; s.Audit {
 		s.credit = 0
 	}
 }
@@ -87,6 +101,24 @@ func (w *World) violated(v cluster.Violation) {
 	}
 }
 
+// checkConfirmed checks that a majority has taken part in a command that must be linearizable.
+// Otherwise the node would have sent the same reply if a majority had moved on without it.
+func (n *node) checkConfirmed(c *call) {
+	op := c.q.Command.Op
+	if c.reply.Err != "" || n.w.resized || c.q.Admin != nil || op == kv.OpOpenSession || op.ReadOnly() && c.q.Reads != replica.Linearizable {
+		return
+	}
+	involved := 0
+	for _, o := range n.w.nodes {
+		if o == n || o.spoke >= c.began {
+			involved++
+		}
+	}
+	if 2*involved <= len(n.w.nodes) {
+		n.w.violated(*violation("unconfirmed-reply", n.name, "answered the command %s, although only %d of %d nodes took part in it", op, involved, len(n.w.nodes)))
+	}
+}
+
 // LivenessBound is how long a node may keep failing requests after all faults are reverted.
 const LivenessBound = 5 * time.Second
 
@@ -119,18 +151,38 @@ func (w *World) noteReverted() {
 	}
 }
 
-// stuck returns the nodes that did not respond in time after the last fault was reverted.
+// stuck returns the nodes that did not respond in time after the last fault was reverted. If the
+// clients have noticed nothing, each node must still show that it accepts writes.
 func (w *World) stuck() (late []string) {
 	for _, n := range w.nodes {
 		if n.live.waited > LivenessBound {
 			late = append(late, n.name)
 		}
 	}
-	return late
+	if len(late) > 0 || len(w.broken) > 0 || !w.healed || !w.up {
+		return late
+	}
+	for _, n := range slices.Concat(w.nodes, w.nodes[:len(w.nodes)-1]) { // each node writes after each other node
+		if !n.writes() {
+			return []string{n.name}
+		}
+	}
+	return nil
+}
+
+// writes reports whether the node completes a write within LivenessBound.
+func (n *node) writes() bool {
+	q := replica.Request{Command: kv.Command{Op: kv.OpWrite, Key: "~alive", Value: []byte("1")}}
+	for until := n.w.now + LivenessBound; n.w.now < until; {
+		if n.w.ask(n.i, q).Err == "" {
+			return true
+		}
+	}
+	return false
 }
 
 // Violations implements cluster.Auditor. It returns the violations that Invariants has found. It
-// adds the violation "liveness" if some nodes do not respond any more.
+// adds the violation "liveness" if some nodes do not respond any more, which takes simulated time.
 func (w *World) Violations() []cluster.Violation {
 	late := w.stuck()
 	if len(late) == 0 {

@@ -80,6 +80,7 @@ func (w *World) pass(from, to int, size int, at time.Duration, noise bool) passa
 		least += w.cfg.Far
 	}
 	p := passage{at: at + w.exponential(least, mean), lost: l.cut > 0}
+	free := p.at
 	switch {
 	case s.Rate == 0:
 	case l.busy-at > backlog:
@@ -88,8 +89,10 @@ func (w *World) pass(from, to int, size int, at time.Duration, noise bool) passa
 		l.busy = max(l.busy, at) + time.Duration(float64(size*8)/float64(s.Rate)*float64(time.Second))
 		p.at += l.busy - at
 	}
-	free := p.at
-	p.at += max(0, s.Delay+time.Duration(w.rng.NormFloat64()*float64(s.Jitter)))
+	sent := p.at
+	if p.at += s.Delay; s.Jitter > 0 {
+		p.at = max(sent, p.at+time.Duration(w.rng.NormFloat64()*float64(s.Jitter)))
+	}
 	reorder, duplicate, loss := s.Reorder, s.Duplicate, s.Loss
 	if noise {
 		reorder, duplicate, loss = max(reorder, net.Reorder), max(duplicate, net.Duplicate), max(loss, net.Loss)
@@ -100,7 +103,7 @@ func (w *World) pass(from, to int, size int, at time.Duration, noise bool) passa
 		p.at = max(p.at, l.last+1)
 		l.last = p.at
 	}
-	if s.Delay > 0 || s.Jitter > 0 {
+	if s.Delay > 0 || s.Jitter > 0 || s.Rate > 0 {
 		p.held = p.at - free
 	}
 	if w.chance(loss) {
@@ -121,6 +124,7 @@ type frame struct {
 	payload  []byte
 	sent     int           // index in the recorded messages, or -1
 	held     time.Duration // delay caused by faults
+	left     time.Duration // when it was sent
 }
 
 func (w *World) send(from, to int, payload []byte) {
@@ -138,13 +142,14 @@ func (w *World) send(from, to int, payload []byte) {
 		}
 	}
 	f := w.newFrame()
-	*f = frame{from, to, payload, w.note(from, to, payload), p.held}
+	*f = frame{from, to, payload, w.note(from, to, payload), p.held, w.now}
 	if p.lost {
+		w.spare = append(w.spare, f)
 		return
 	}
 	w.at(p.at, f)
 	if p.again > 0 {
-		w.at(p.again, &frame{from, to, payload, w.note(from, to, payload), p.held})
+		w.at(p.again, &frame{from, to, payload, w.note(from, to, payload), p.held, w.now})
 	}
 }
 
@@ -155,7 +160,8 @@ func (f *frame) fire(w *World) {
 	}
 	w.arrived(f.sent)
 	w.countFrame()
-	n := w.nodes[f.to]
+	from, n := w.nodes[f.from], w.nodes[f.to]
+	from.spoke = max(from.spoke, f.left)
 	if n.receive(f); n.state != cluster.Paused { // a paused node keeps the frame
 		w.spare = append(w.spare, f)
 	}
@@ -235,7 +241,7 @@ func (w *World) letGo() {
 	for _, e := range slices.Backward(frames) {
 		f, _ := e.do.(*frame)
 		l := w.links[f.from][f.to]
-		if most := l.shape.Delay + 4*l.shape.Jitter; f.held > most {
+		if most := l.shape.Delay + 4*l.shape.Jitter; f.held > most && l.shape.Rate == 0 {
 			e.at = max(w.now, e.at-f.held+most)
 			f.held = most
 		}
@@ -264,8 +270,11 @@ func (w *World) Mend(_ context.Context, id string) error {
 }
 
 // Heal implements cluster.Network. It is called after all faults were reverted.
-func (w *World) Heal(context.Context) error {
+func (w *World) Heal(ctx context.Context) error {
 	w.noteReverted()
+	if w.cfg.Reconfigurations > 0 && !w.healed {
+		w.Go(func() { w.restoreMembers(context.WithoutCancel(ctx)) })
+	}
 	w.healed = true
 	for _, row := range w.links {
 		for _, l := range row {

@@ -35,6 +35,7 @@ type node struct {
 	inbox   []work // what arrived while the process was paused
 	calls   map[uint64]*call
 	nextID  uint64
+	spoke   time.Duration // when the node sent its latest message that has arrived
 	live    liveness
 	step    Step
 
@@ -82,9 +83,9 @@ func (n *node) boot() error {
 		n.logf("%v", err)
 	}
 	if w.inv != nil {
-		n.step = Step{Name: n.name, Replica: n.r, node: n, durable: records}
+		n.step = Step{Name: n.name, Index: n.i, Replica: n.r, node: n, durable: records}
 		n.step.save(records)
-		w.inv.Started(n.name, n.r)
+		w.inv.Started(&n.step)
 	}
 	t := &ticker{n, n.epoch}
 	w.after(time.Duration(w.rng.Int64N(int64(w.cfg.Tick))), t)
@@ -247,6 +248,7 @@ func (w *World) Kill(_ context.Context, name string) error {
 	n, err := w.node(name)
 	if err == nil {
 		n.stop("killed")
+		w.burst()
 	}
 	return err
 }

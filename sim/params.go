@@ -26,7 +26,8 @@ func params() []param {
 		{"sync-stall", "0", "0", "0.01", "probability that a disk sync takes up to 1 s longer", func(c *Config) any { return &c.SyncStall }},
 		{"batch-events", "0", "0", "0.7", "probability that a node defers its messages and disk writes until after its next event", func(c *Config) any { return &c.Batch }},
 		{"transfers", "0", "0", "3", "leadership transfers requested per second", func(c *Config) any { return &c.Transfers }},
-		{"bursts", "0", "0", "1", "probability that many writes arrive at once when links are cut or a node is paused", func(c *Config) any { return &c.Bursts }},
+		{"reconfigurations", "0", "0", "20", "changes of the members requested per second, whatever faults are active", func(c *Config) any { return &c.Reconfigurations }},
+		{"bursts", "0", "0", "1", "probability that many writes arrive at once when links are cut or a node is paused or killed", func(c *Config) any { return &c.Bursts }},
 		{"commands", "0", "0", "1000", "maximum commands per second from the simulator's built-in client, which sends random commands to separate keys", func(c *Config) any { return &c.Commands }},
 	}...)
 }

@@ -38,7 +38,7 @@ func Paxos(bug string, given map[string]string) (System, error) {
 type paxosInvariants struct{}
 
 // Started implements Invariants.
-func (paxosInvariants) Started(string, replica.Replica) {}
+func (paxosInvariants) Started(*Step) {}
 
 // Stepped implements Invariants.
 func (paxosInvariants) Stepped(step *Step) *cluster.Violation {
@@ -54,7 +54,8 @@ func (paxosInvariants) Stepped(step *Step) *cluster.Violation {
 		return violation("durability", step.Name, "would forget a promise or an accepted state in a restart (Lamport 2001, §2.5)")
 	}
 	for _, f := range step.Output.Frames {
-		if m, err := paxos.DecodeMessage(f.Payload); err == nil && !m.Reject && contradicts(crashed.(*paxos.Replica), &m) {
+		var m paxos.Message
+		if m.Decode(f.Payload) == nil && !m.Reject && contradicts(crashed.(*paxos.Replica), &m) {
 			return violation("durability", step.Name, "has sent %q, but after a power failure it could contradict this message (Lamport 2001, §2.5)", m.String())
 		}
 	}

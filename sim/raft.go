@@ -39,8 +39,8 @@ func Raft(bug string, given map[string]string) (System, error) {
 		},
 		Invariants: func() Invariants { return newRaftInvariants() },
 		Label: func(payload []byte) string {
-			m, err := raft.DecodeMessage(payload)
-			if err != nil {
+			var m raft.Message
+			if m.Decode(payload) != nil {
 				return "damaged"
 			}
 			return m.String()
@@ -60,10 +60,9 @@ func Raft(bug string, given map[string]string) (System, error) {
 // raftInvariants checks only what has changed since the previous step. raftrisks.go has further checks.
 type raftInvariants struct {
 	leaders   map[uint64]string // by term
-	logs      map[string]*shadow
-	nodes     []*shadow // the values of logs, in a fixed order
-	newest    uint64    // highest term that has had a leader
-	unsettled bool      // a node may have become willing to vote since the last check of a lease
+	nodes     []*shadow         // by Step.Index
+	newest    uint64            // highest term that has had a leader
+	unsettled bool              // a node may have become willing to vote since the last check of a lease
 	known     map[place]identity
 	committed []commit // by log index, which begins with 1; the zero value means that the entry is unknown
 }
@@ -99,27 +98,29 @@ type shadow struct {
 
 func newRaftInvariants() *raftInvariants {
 	return &raftInvariants{
-		leaders: map[uint64]string{}, logs: map[string]*shadow{}, known: map[place]identity{},
+		leaders: map[uint64]string{}, known: map[place]identity{},
 		committed: []commit{{}},
 	}
 }
 
 // Started implements Invariants.
-func (v *raftInvariants) Started(name string, r replica.Replica) {
-	if v.logs[name] == nil {
-		v.logs[name] = &shadow{}
-		v.nodes = append(v.nodes, v.logs[name])
+func (v *raftInvariants) Started(step *Step) {
+	for len(v.nodes) <= step.Index {
+		v.nodes = append(v.nodes, &shadow{})
 	}
-	rep, _ := r.(*raft.Replica)
+	rep, _ := step.Replica.(*raft.Replica)
 	state := rep.Core().Persistent()
-	*v.logs[name] = shadow{name: name, replica: rep, state: state, disk: state, terms: []uint64{0}}
+	*v.nodes[step.Index] = shadow{name: step.Name, replica: rep, state: state, disk: state, terms: []uint64{0}}
 	v.unsettled = true
 }
 
 // Stepped implements Invariants.
 func (v *raftInvariants) Stepped(step *Step) *cluster.Violation {
-	s := v.logs[step.Name]
+	s := v.nodes[step.Index]
 	c, commits, newest := s.replica.Core(), len(v.committed), v.newest
+	if !step.Audit && s.unchanged(step) {
+		return v.checkLease(step, s)
+	}
 	changed := s.follow(step)
 	if changed || s.protected != c.Protected() {
 		v.unsettled, s.protected = true, c.Protected()
@@ -128,10 +129,13 @@ func (v *raftInvariants) Stepped(step *Step) *cluster.Violation {
 	if len(v.committed) > commits || changed || step.Audit {
 		bad = cmp.Or(bad, v.checkCopies(v.committed[len(v.committed)-1].place))
 	}
+	if s.role == raft.Leader && (changed || step.Audit) {
+		bad = cmp.Or(bad, v.checkConfirmations(s))
+	}
 	if v.newest > newest {
 		bad = cmp.Or(bad, v.checkVotes(s))
 	}
-	if changed || step.Audit {
+	if step.Audit || changed && step.due() {
 		bad = cmp.Or(bad, v.audit(step, s))
 	}
 	return bad

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"reflect"
 	"slices"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -16,6 +15,15 @@ import (
 type pendingSave struct {
 	seq   uint64
 	state raft.Persistent
+}
+
+// unchanged reports whether a step has changed nothing that the invariants depend on. Most steps are
+// such ticks and heartbeats.
+func (s *shadow) unchanged(step *Step) bool {
+	c := s.replica.Core()
+	synced := len(s.saves) > 0 && s.saves[0].seq <= step.Synced
+	return len(step.Output.Saves) == 0 && !synced &&
+		c.Term() == s.term && c.Role() == s.role && c.Commit() == s.commit && c.LastIndex() == s.last && c.Protected() == s.protected
 }
 
 // follow updates s with the node's in-memory and on-disk state. It reports whether anything changed
@@ -84,6 +92,22 @@ func (v *raftInvariants) checkVotes(leader *shadow) *cluster.Violation {
 	return violation("durability", leader.name, "became leader of term %d, before a majority had persisted their votes for it (Raft §5.2)", vote.Term)
 }
 
+// checkConfirmations checks that the entries that a leader counts for a commit are really on the
+// disks of the voters.
+func (v *raftInvariants) checkConfirmations(leader *shadow) *cluster.Violation {
+	c := leader.replica.Core()
+	for name, index := range c.Confirmed() {
+		s := v.nodes[slices.IndexFunc(v.nodes, func(s *shadow) bool { return s.name == name })]
+		if s.disk.Damaged || s.disk.Term > leader.term {
+			continue
+		}
+		if term, known := c.TermOf(index); index > c.LastIndex() || known && term > 0 && v.lacks(s.disk, place{index, term}) {
+			return violation("durability", leader.name, "is the leader of term %d, and wrongly believes that entry %d is on the disk of %s (Raft §5.3)", leader.term, index, name)
+		}
+	}
+	return nil
+}
+
 // checkLease checks that while a leader holds a lease, no newer leader exists or could be elected.
 func (v *raftInvariants) checkLease(step *Step, s *shadow) *cluster.Violation {
 	replaced := v.newest > s.term
@@ -112,7 +136,7 @@ func (v *raftInvariants) audit(step *Step, s *shadow) *cluster.Violation {
 		return violation("durability", step.Name, "could not start again: %v", err)
 	}
 	again, _ := r.(*raft.Replica)
-	if state := again.Core().Persistent(); !reflect.DeepEqual(state, s.state) {
+	if state := again.Core().Persistent(); !state.Equal(s.state) {
 		return violation("durability", step.Name, "has the state %+v, but after a restart it would have %+v (Raft figure 2)", s.state, state)
 	}
 	mine := s.replica.Machine()

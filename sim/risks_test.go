@@ -20,11 +20,14 @@ func TestRisks(t *testing.T) {
 		{"raft", "forget-term", "durability"},
 		{"raft", "lease-drift", "unsafe-lease"},
 		{"raft", "snapshot-loses-sessions", "state-machine-safety"},
+		{"raft", "stale-read", "unconfirmed-reply"},
+		{"paxos", "learn-minority", "unconfirmed-reply"},
+		{"paxos", "blind-retry", "wrong-result"},
 		{"paxos", "ack-before-fsync", "durability"},
 		{"paxos", "forget-accepted", "durability"},
 		{"paxos", "unlock-any", "wrong-result"},
 	} {
-		system, _, err := sim.ByName(x.system, x.bug, map[string]string{"snapshot-every": "2"})
+		system, _, err := sim.ByName(x.system, x.bug, map[string]string{"snapshot-every": "2", "compact-after": "10"})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -31,10 +31,10 @@ func (e *echo) Receive(b []byte) {
 	e.out.Frames = append(e.out.Frames, f, f)
 }
 
-func (e *echo) Output() replica.Output {
+func (e *echo) Output() *replica.Output {
 	out := e.out
 	e.out = replica.Output{}
-	return out
+	return &out
 }
 
 func (e *echo) Status() replica.Status { return replica.Status{} }

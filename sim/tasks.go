@@ -4,16 +4,24 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"math"
 	"time"
 )
 
-// task is a coroutine. It runs until it has to wait. Until then, no other task runs.
+// task is a function that runs in a coroutine. It runs until it has to wait. Until then, no other
+// task runs.
 type task struct {
-	next    func() (struct{}, bool)
-	stop    func()
-	yield   func(struct{}) bool
+	f       func()
+	in      *coroutine // nil before the task starts, and after it has ended
 	done    bool
 	waiting []*waiter // tasks that wait until this one has ended
+}
+
+// coroutine runs one task after another. Reusing it saves the time that a new stack needs to grow.
+type coroutine struct {
+	next  func() (struct{}, bool)
+	stop  func()
+	yield func(struct{}) bool
 }
 
 // errStopped is the panic value used to unwind blocked tasks when the World is closed.
@@ -24,17 +32,45 @@ func (t *task) fire(w *World) {
 	if t.done {
 		return
 	}
+	if t.in == nil {
+		t.in = w.idleCoroutine()
+	}
 	outer := w.current
 	w.current = t
-	_, more := t.next()
+	t.in.next()
 	w.current = outer
-	if !more {
-		t.done = true
+	if t.done {
+		w.idle = append(w.idle, t.in)
 		for _, x := range t.waiting {
 			x.wake(w)
 		}
-		t.waiting = nil
+		t.f, t.in, t.waiting = nil, nil, nil
 	}
+}
+
+// idleCoroutine returns a coroutine that runs w.current when it is resumed.
+func (w *World) idleCoroutine() *coroutine {
+	if n := len(w.idle) - 1; n >= 0 {
+		c := w.idle[n]
+		w.idle = w.idle[:n]
+		return c
+	}
+	c := &coroutine{}
+	c.next, c.stop = iter.Pull(func(yield func(struct{}) bool) {
+		c.yield = yield
+		defer func() {
+			if p := recover(); p != nil && p != errStopped { //nolint:errorlint // panic must get exactly this value
+				panic(p)
+			}
+		}()
+		for more := true; more; more = yield(struct{}{}) {
+			t := w.current
+			t.f()
+			t.done = true
+		}
+	})
+	w.coroutines = append(w.coroutines, c)
+	return c
 }
 
 // Now implements cluster.Runtime. Each call advances the time by 1 ns, so all events in a history
@@ -47,17 +83,7 @@ func (w *World) Now() time.Duration {
 // Go implements cluster.Runtime. It does not run f at once: f starts when the caller waits for
 // something.
 func (w *World) Go(f func()) (wait func()) {
-	t := &task{}
-	t.next, t.stop = iter.Pull(func(yield func(struct{}) bool) {
-		t.yield = yield
-		defer func() {
-			if p := recover(); p != nil && p != errStopped { //nolint:errorlint // panic must get exactly this value
-				panic(p)
-			}
-		}()
-		f()
-	})
-	w.tasks = append(w.tasks, t)
+	t := &task{f: f}
 	w.after(0, t)
 	return func() {
 		if t.done {
@@ -76,7 +102,8 @@ type waiter struct {
 	ctx   context.Context //nolint:containedctx // the wait ends when this context ends
 	until time.Duration
 	timed bool
-	ends  bool // ctx can end
+	ends  bool      // ctx can end
+	limit *deadline // the innermost deadline in ctx; nil if there is none
 	over  bool
 }
 
@@ -85,6 +112,8 @@ func (w *World) newWaiter(ctx context.Context) *waiter { return &waiter{t: w.cur
 // pollEvery is how often a waiting task checks whether its context has ended. This is necessary
 // because contexts from the standard library do not tell the World when they end.
 const pollEvery = 100 * time.Millisecond
+
+const never = time.Duration(math.MaxInt64)
 
 // fire ends the wait if the time limit is reached or the context has ended. Otherwise, it schedules
 // the next check.
@@ -101,13 +130,18 @@ func (x *waiter) fire(w *World) {
 
 // arm schedules the next check.
 func (x *waiter) arm(w *World) {
-	switch {
-	case x.ends && x.timed:
-		w.at(min(x.until, w.now+pollEvery), x)
-	case x.ends:
-		w.at(w.now+pollEvery, x)
-	case x.timed:
-		w.at(x.until, x)
+	at := never
+	if x.ends {
+		at = w.now + pollEvery
+	}
+	if x.timed {
+		at = min(at, x.until)
+	}
+	if x.limit != nil && x.limit.at > w.now {
+		at = min(at, x.limit.at)
+	}
+	if at != never {
+		w.at(at, x)
 	}
 }
 
@@ -124,12 +158,11 @@ func (x *waiter) wake(w *World) {
 
 // wait blocks until wake is called.
 func (x *waiter) wait(w *World) {
-	v := own(x.ctx)
-	if v != nil {
-		v.waiters = append(v.waiters, x)
-		defer v.forget(x)
+	if x.limit = own(x.ctx); x.limit != nil {
+		x.limit.waiters = append(x.limit.waiters, x)
+		defer x.limit.forget(x)
 	}
-	x.ends = v != nil || x.ctx.Done() != nil
+	x.ends = x.limit != nil || x.ctx.Done() != nil
 	x.arm(w)
 	if x.t == nil {
 		for !x.over && w.step() {
@@ -137,7 +170,7 @@ func (x *waiter) wait(w *World) {
 		return
 	}
 	for !x.over {
-		if !x.t.yield(struct{}{}) {
+		if !x.t.in.yield(struct{}{}) {
 			panic(errStopped)
 		}
 	}
@@ -156,10 +189,8 @@ func (w *World) Sleep(ctx context.Context, d time.Duration) error {
 
 // Close ends all tasks that are still waiting. The World cannot be used afterwards.
 func (w *World) Close() {
-	for _, t := range w.tasks {
-		if !t.done {
-			t.stop()
-		}
+	for _, c := range w.coroutines {
+		c.stop()
 	}
-	w.tasks, w.events = nil, nil
+	w.coroutines, w.idle, w.events = nil, nil, nil
 }

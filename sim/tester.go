@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"context"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -10,55 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/stores/kv"
 	"github.com/faultline-dev/faultline/stores/replica"
 )
-
-// repeat starts a task that calls f at random intervals, at roughly the given rate per second. The
-// task ends when the last fault has been reverted or the cluster stops.
-func (w *World) repeat(ctx context.Context, rate float64, f func()) {
-	if rate <= 0 {
-		return
-	}
-	mean := time.Duration(min(float64(time.Second)/rate, float64(time.Hour)))
-	w.Go(func() {
-		for w.Sleep(ctx, w.exponential(0, mean)) == nil && w.up && !w.healed {
-			f()
-		}
-	})
-}
-
-func oneOf[T any](w *World, all ...T) T { return all[w.rng.IntN(len(all))] }
-
-// leader returns the index of a node that considers itself the leader, or else of any node.
-func (w *World) leader() int {
-	order := w.rng.Perm(len(w.nodes))
-	for _, i := range order {
-		if n := w.nodes[i]; n.state == cluster.Running && n.r.Status().Role == "leader" {
-			return i
-		}
-	}
-	return order[0]
-}
-
-// transfer asks a leader to hand over to a random node.
-func (w *World) transfer() {
-	w.ask(w.leader(), replica.Request{Admin: &replica.Admin{Transfer: oneOf(w, w.cfg.Names...)}})
-}
-
-// burst is called when a fault begins. With probability Config.Bursts, it sends up to 64 writes to
-// a leader without waiting for replies. This produces long queues and widely diverging logs, which
-// clients that wait for each reply never do.
-func (w *World) burst() {
-	if !w.chance(w.cfg.Bursts) {
-		return
-	}
-	to, q := w.leader(), replica.Request{Command: kv.Command{Op: kv.OpWrite, Key: "~burst", Value: []byte("1")}}
-	for range 4 << w.rng.IntN(5) {
-		w.after(w.exponential(0, time.Millisecond), &request{to: to, q: q, done: true})
-	}
-}
 
 // tester is the simulator's built-in client, which covers cases that the workloads miss. It mixes
 // all kinds of commands on one key, for example incrementing a value that has a TTL, and retries
@@ -68,8 +22,23 @@ type tester struct {
 	keys         int     // number of the current key
 	ops          []kv.Op // the kinds of commands for this key
 	session, seq uint64
-	possible     []model  // the states that the key may have; empty if they are unknown
-	log          []string // the commands on this key, with their results
+	possible     []model    // the states that the key may have; empty if they are unknown
+	log          []exchange // the commands on this key
+}
+
+// exchange is a request of the tester with its reply.
+type exchange struct {
+	at time.Duration
+	q  replica.Request
+	x  replica.Reply
+}
+
+// String describes the command and its result.
+func (e exchange) String() string {
+	c, r := &e.q.Command, &e.x.Result
+	return fmt.Sprintf("%v %s%s →%s", e.at.Round(time.Millisecond), c.Op,
+		fields("value", string(c.Value), "old", string(c.Expect), "delta", c.Delta, "ttl", time.Duration(c.TTL), "owner", c.Owner, "token", c.Token, "seq", int64(c.Seq)), //nolint:gosec // small
+		cmp.Or(fields("error", e.x.Err), fields("ok", r.OK, "value", string(r.Value), "version", r.Version, "owner", r.Owner, "token", r.Token)))
 }
 
 const (
@@ -82,29 +51,57 @@ const (
 
 // next performs a command and checks its result.
 func (t *tester) next() {
+	w := t.w
 	if len(t.possible) == 0 || len(t.log) == testerCommands {
+		if w.chance(0.1) {
+			t.keys++
+			w.contend(t.key())
+		}
 		t.newKey()
 	}
-	w, q := t.w, t.request()
-	from := w.now
-	x, node := t.send(q)
-	c, r := &q.Command, &x.Result
-	switch {
-	case x.Err != "" && (x.Definite || c.Op.ReadOnly()), q.Reads == replica.Local, q.Reads == replica.Lease && w.skewed:
-		t.log = append(t.log, c.Op.String()+" without a reliable result")
+	if len(t.log) > 0 && w.chance(0.2) && t.repeat(oneOf(w, t.log...)) {
 		return
+	}
+	from, q := w.now, t.request()
+	x, node := t.send(q)
+	t.log = append(t.log, exchange{from, q, x})
+	switch {
+	case x.Err != "" && (x.Definite || q.Command.Op.ReadOnly()), q.Reads == replica.Local, q.Reads == replica.Lease && w.skewed:
 	case x.Err != "":
 		t.possible = nil
-		return
-	}
-	t.log = append(t.log, fmt.Sprintf("%v %s%s →%s", from.Round(time.Millisecond), c.Op,
-		fields("value", string(c.Value), "old", string(c.Expect), "delta", c.Delta, "ttl", time.Duration(c.TTL), "owner", c.Owner, "token", c.Token),
-		fields("ok", r.OK, "value", string(r.Value), "version", r.Version, "owner", r.Owner, "token", r.Token)))
-	if t.possible = advance(t.possible, w.clocksSince(from), c, r); len(t.possible) == 0 {
-		w.violated(cluster.Violation{Name: "wrong-result", Nodes: []string{node.name}, Explain: fmt.Sprintf(
-			"%s returned an impossible result to the simulator's built-in client; see the last of these commands: %s", node.name, strings.Join(t.log, "; "))})
+	default:
+		if t.possible = advance(t.possible, w.clocksSince(from), &q.Command, &x.Result); len(t.possible) == 0 {
+			t.report(node)
+		}
 	}
 }
+
+// repeat sends an earlier command again, like a network that delivers a copy late. The store must
+// refuse the copy or return the earlier result. repeat returns false if the command has no session or
+// no result.
+func (t *tester) repeat(old exchange) bool {
+	if old.q.Command.Session == 0 || old.x.Err != "" {
+		return false
+	}
+	from := t.w.now
+	x, node := t.send(old.q)
+	if t.log = append(t.log, exchange{from, old.q, x}); x.Err == "" && !x.Result.Equal(&old.x.Result) {
+		t.report(node)
+	}
+	return true
+}
+
+// report records that the last result in t.log is wrong.
+func (t *tester) report(n *node) {
+	var commands []string
+	for _, e := range t.log {
+		commands = append(commands, e.String())
+	}
+	t.w.violated(*violation("wrong-result", n.name,
+		"returned an impossible result to the simulator's built-in client; see the last of these commands: %s", strings.Join(commands, "; ")))
+}
+
+func (t *tester) key() string { return "~" + strconv.Itoa(t.keys) }
 
 // fields formats name-value pairs, omitting empty strings and zeros.
 func fields(pairs ...any) string {
@@ -129,7 +126,7 @@ func (w *World) clocksSince(from time.Duration) interval {
 func (t *tester) newKey() {
 	w := t.w
 	t.keys++
-	t.possible, t.log, t.ops = []model{{}}, nil, []kv.Op{kv.OpRead}
+	t.possible, t.log, t.ops = []model{{}}, t.log[:0], []kv.Op{kv.OpRead}
 	for range 2 + w.rng.IntN(4) {
 		t.ops = append(t.ops, oneOf(w, kv.OpWrite, kv.OpCAS, kv.OpDelete, kv.OpAdd, kv.OpAcquire, kv.OpRelease, kv.OpUpdate, kv.OpTxn, kv.OpReadTxn))
 	}
@@ -161,7 +158,7 @@ func (t *tester) send(q replica.Request) (replica.Reply, *node) {
 // request returns a random request for the current key.
 func (t *tester) request() replica.Request {
 	w, known := t.w, t.possible[0]
-	c := kv.Command{Op: oneOf(w, t.ops...), Key: "~" + strconv.Itoa(t.keys)}
+	c := kv.Command{Op: oneOf(w, t.ops...), Key: t.key()}
 	ttl := int64(w.spread(10*time.Millisecond, 2*time.Second))
 	switch c.Op {
 	case kv.OpWrite:
@@ -189,8 +186,10 @@ func (t *tester) request() replica.Request {
 	if c.Op.ReadOnly() {
 		return replica.Request{Command: c, Reads: oneOf(w, replica.Linearizable, replica.Linearizable, replica.Lease, replica.Lease, replica.Local)}
 	}
-	t.seq++
-	c.Session, c.Seq = t.session, t.seq
+	if t.session != 0 && w.chance(0.7) {
+		t.seq++
+		c.Session, c.Seq = t.session, t.seq
+	}
 	return replica.Request{Command: c}
 }
 

@@ -77,10 +77,13 @@ type Config struct {
 	// Batch is the probability that a node defers its messages and disk writes until after its next
 	// event.
 	Batch float64
-	// Transfers is the number of leadership transfers requested per second. Commands is the maximum
-	// request rate of the simulator's built-in client; see tester.
-	Transfers, Commands float64
-	// Bursts is the probability that many writes arrive when links are cut or a node is paused.
+	// Transfers and Reconfigurations are the numbers of leadership transfers and of membership
+	// changes that are requested per second.
+	Transfers, Reconfigurations float64
+	// Commands is the maximum request rate of the simulator's built-in client; see tester.
+	Commands float64
+	// Bursts is the probability that many writes arrive when links are cut or a node is paused or
+	// killed.
 	Bursts float64
 	// Reads is the default read mode.
 	Reads replica.Reads
@@ -103,21 +106,24 @@ type World struct {
 	events   queue
 	spare    []*frame // frames that have arrived and can be used again
 	current  *task
-	tasks    []*task
+	// coroutines are all coroutines so far. Those without a task are also in idle.
+	coroutines, idle []*coroutine
 
-	nodes    []*node
-	infos    []cluster.Node
-	index    map[string]int
-	links    [][]*link // links[from][to]; the last index stands for the clients
-	up       bool
-	inv      Invariants
-	broken   []cluster.Violation
-	healed   bool // all faults were reverted
-	skewed   bool // a fault has changed a clock
-	answered map[kv.Op]bool
-	watches  []*watch
-	trace    trace
-	message  []cluster.Message
+	nodes     []*node
+	infos     []cluster.Node
+	index     map[string]int
+	links     [][]*link // links[from][to]; the last index stands for the clients
+	up        bool
+	inv       Invariants
+	broken    []cluster.Violation
+	disturbed bool // a fault has cut links or stopped a node
+	resized   bool // a node was asked to change the members
+	healed    bool // all faults were reverted
+	skewed    bool // a fault has changed a clock
+	answered  map[kv.Op]bool
+	watches   []*watch
+	trace     trace
+	message   []cluster.Message
 }
 
 // New creates a World. The simulation advances only while the caller is blocked in a method such as
@@ -176,6 +182,7 @@ func (w *World) Up(ctx context.Context) error {
 	}
 	ctx = context.WithoutCancel(ctx) // these tasks continue after Up
 	w.repeat(ctx, w.cfg.Transfers, w.transfer)
+	w.repeat(ctx, w.cfg.Reconfigurations, w.reconfigure)
 	w.repeat(ctx, w.cfg.Commands, (&tester{w: w}).next)
 	return nil
 }

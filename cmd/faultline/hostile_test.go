@@ -125,7 +125,7 @@ func TestHostileInputs(t *testing.T) {
 }
 
 // TestWatchdog checks that the watchdog stops a command whose input is too expensive, even though
-// each file is within its limits. The input is a 1 MiB run and 1,000 links to it.
+// each file is within its limits. The input is 1,000 runs that share 1 MiB of results through hard links.
 func TestWatchdog(t *testing.T) {
 	dir := t.TempDir()
 	run := filepath.Join(dir, "run")
@@ -133,7 +133,11 @@ func TestWatchdog(t *testing.T) {
 	err := errors.Join(os.Mkdir(run, 0o700), os.WriteFile(filepath.Join(run, "test.json"), nil, 0o600),
 		os.WriteFile(filepath.Join(run, "results.json"), []byte(results), 0o600))
 	for i := range 1000 {
-		err = errors.Join(err, os.Symlink("run", filepath.Join(dir, strconv.Itoa(i))))
+		copied := filepath.Join(dir, strconv.Itoa(i))
+		err = errors.Join(err, os.Mkdir(copied, 0o700))
+		for _, name := range []string{"test.json", "results.json"} {
+			err = errors.Join(err, os.Link(filepath.Join(run, name), filepath.Join(copied, name)))
+		}
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -168,6 +168,10 @@ func Equal(a, b []byte) bool {
 	return (a == nil) == (b == nil) && bytes.Equal(a, b)
 }
 
+func (c *Cell) equal(o *Cell) bool {
+	return Equal(c.Value, o.Value) && c.Version == o.Version && c.Expires == o.Expires && c.Owner == o.Owner && c.Token == o.Token && c.Until == o.Until
+}
+
 // Append appends the cell to b, in encoded form.
 func (c *Cell) Append(b []byte) []byte {
 	b = bin.AppendBytes(b, c.Value)

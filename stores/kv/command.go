@@ -121,6 +121,11 @@ func DecodeCommand(b []byte) (Command, error) {
 	return c, nil
 }
 
+// Equal reports whether two results are the same.
+func (x *Result) Equal(o *Result) bool {
+	return Equal(x.Value, o.Value) && x.Version == o.Version && x.OK == o.OK && x.Owner == o.Owner && x.Token == o.Token && x.Left == o.Left && x.Err == o.Err
+}
+
 // Append appends the result to b, in encoded form.
 func (x *Result) Append(b []byte) []byte {
 	b = bin.AppendBytes(b, x.Value)

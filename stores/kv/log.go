@@ -1,8 +1,8 @@
 package kv
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/faultline-dev/faultline/stores/internal/bin"
 )
@@ -35,7 +35,7 @@ func (m *Machine) exchange(steps []Step) Result {
 	for i, s := range steps {
 		p := m.log(s.Key)
 		if s.F == StepSend {
-			seen[i].Value = fmt.Append(nil, m.send(s.Key, s.Value))
+			seen[i].Value = strconv.AppendInt(nil, m.send(s.Key, s.Value), 10)
 			sent++
 			continue
 		}
@@ -105,7 +105,7 @@ func (m *Machine) poll(all []message, from int64) Seen {
 		if j > 0 {
 			text = append(text, ',')
 		}
-		text = fmt.Appendf(text, "%d,%s", x.offset, x.value)
+		text = append(append(strconv.AppendInt(text, x.offset, 10), ','), x.value...)
 	}
 	return Seen{Value: append(text, ']'), Version: int64(len(all) - n)}
 }
@@ -118,6 +118,10 @@ func (m *Machine) truncate() {
 			p.next = p.messages[len(p.messages)-1].offset + 1
 		}
 	}
+}
+
+func (p *partition) equal(o *partition) bool {
+	return p.next == o.next && slices.EqualFunc(p.messages, o.messages, func(a, b message) bool { return a.offset == b.offset && Equal(a.value, b.value) })
 }
 
 func (p *partition) append(b []byte) []byte {

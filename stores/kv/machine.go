@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 
 	"github.com/faultline-dev/faultline/stores/internal/bin"
@@ -59,7 +58,8 @@ func (m *Machine) LimitSessions(most int) { m.maxSessions = most }
 
 // Equal reports whether two machines contain the same data. It does not rely on Snapshot.
 func (m *Machine) Equal(o *Machine) bool {
-	return m.clock == o.clock && reflect.DeepEqual(m.cells, o.cells) && reflect.DeepEqual(m.logs, o.logs) && reflect.DeepEqual(m.sessions, o.sessions)
+	return m.clock == o.clock && maps.EqualFunc(m.cells, o.cells, (*Cell).equal) && maps.EqualFunc(m.logs, o.logs, (*partition).equal) &&
+		maps.EqualFunc(m.sessions, o.sessions, func(a, b *session) bool { return a.seq == b.seq && a.used == b.used && a.result.Equal(&b.result) })
 }
 
 // Apply applies the command at the given log index. Indexes must increase, but may have gaps.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/faultline-dev/faultline/stores/internal/bin"
 	"github.com/faultline-dev/faultline/stores/internal/repair"
 	"github.com/faultline-dev/faultline/stores/kv"
 	"github.com/faultline-dev/faultline/stores/replica"
@@ -73,6 +74,8 @@ type Replica struct {
 	own   []Message // messages that the node sends to itself
 	err   error
 	out   replica.Output
+	taken replica.Output // what Output has returned last
+	slab  bin.Slab       // memory for messages
 
 	lost     *repair.Asking // non-nil while the node is recovering lost data
 	repaired bool           // the next Save must have Repaired set
@@ -149,8 +152,8 @@ func (r *Replica) Tick(now time.Duration) {
 
 // Receive handles a message from another node. Damaged messages are ignored.
 func (r *Replica) Receive(payload []byte) {
-	m, err := DecodeMessage(payload)
-	if err != nil || m.To != r.cfg.ID || !slices.Contains(r.nodes, m.From) {
+	var m Message
+	if m.Decode(payload) != nil || m.To != r.cfg.ID || !slices.Contains(r.nodes, m.From) {
 		return
 	}
 	r.heard[m.From] = r.ticks
@@ -203,7 +206,7 @@ func (r *Replica) send(m Message) {
 		r.own = append(r.own, m)
 		return
 	}
-	r.out.Frames = append(r.out.Frames, replica.Frame{To: m.To, Payload: m.Encode()})
+	r.out.Frames = append(r.out.Frames, replica.Frame{To: m.To, Payload: r.slab.End(m.Append(r.slab.Begin()))})
 }
 
 // broadcast sends a message to all other nodes, and optionally to this node too.
@@ -236,7 +239,7 @@ func (r *Replica) Persisted(seq uint64) {
 }
 
 // Output returns the pending disk writes, messages and replies for the caller to carry out.
-func (r *Replica) Output() replica.Output {
+func (r *Replica) Output() *replica.Output {
 	for len(r.own) > 0 {
 		m := r.own[0]
 		r.own = slices.Delete(r.own, 0, 1)
@@ -251,10 +254,9 @@ func (r *Replica) Output() replica.Output {
 			r.ceiling[r.seq] = r.acc.ceiling
 		}
 	}
-	out := r.out
-	out.Err = r.err
-	r.out = out.Emptied()
-	return out
+	r.taken.Take(&r.out)
+	r.taken.Err = r.err
+	return &r.taken
 }
 
 // ballot returns a new ballot, which is higher than all ballots that the node has used or seen. If

@@ -70,9 +70,8 @@ type Message struct {
 	Reject   bool
 }
 
-// Encode returns the message as bytes, with a checksum at the end.
-func (m *Message) Encode() []byte {
-	b := make([]byte, 0, 44+len(m.Key)+len(m.Value))
+// Append appends the encoded message to an empty slice, with a checksum at the end.
+func (m *Message) Append(b []byte) []byte {
 	b = append(b, byte(m.Type))
 	b = bin.AppendString(b, m.From)
 	b = bin.AppendString(b, m.To)
@@ -85,23 +84,23 @@ func (m *Message) Encode() []byte {
 	return bin.Seal(bin.AppendBool(b, m.Reject))
 }
 
-// DecodeMessage decodes a message. If the message is damaged, DecodeMessage returns an error, and
-// the caller must ignore the message.
-func DecodeMessage(payload []byte) (Message, error) {
+// Decode replaces m with the decoded message. If the message is damaged, Decode returns an error,
+// and the caller must ignore m.
+func (m *Message) Decode(payload []byte) error {
 	body, ok := bin.Open(payload)
 	if !ok {
-		return Message{}, fmt.Errorf("paxos: message: %w", bin.ErrCorrupt)
+		return errMessage
 	}
 	r := bin.NewReader(body)
-	m := Message{
-		Type: Type(r.Byte()), From: r.String(), To: r.String(), Key: r.String(), Attempt: r.Uint(),
-		Ballot: readBallot(r), Next: readBallot(r), Accepted: readBallot(r), Value: r.Bytes(), Reject: r.Bool(),
-	}
+	m.Type, m.From, m.To, m.Key, m.Attempt = Type(r.Byte()), r.String(), r.String(), r.String(), r.Uint()
+	m.Ballot, m.Next, m.Accepted, m.Value, m.Reject = readBallot(r), readBallot(r), readBallot(r), r.Bytes(), r.Bool()
 	if r.Err() != nil || r.Len() != 0 || m.Type == MsgNone || m.Type >= msgEnd {
-		return Message{}, fmt.Errorf("paxos: message: %w", bin.ErrCorrupt)
+		return errMessage
 	}
-	return m, nil
+	return nil
 }
+
+var errMessage = fmt.Errorf("paxos: message: %w", bin.ErrCorrupt)
 
 // String describes the message in one line.
 func (m *Message) String() string {

@@ -6,13 +6,8 @@ import (
 	"github.com/faultline-dev/faultline/stores/internal/bin"
 )
 
-// Encode returns the message as bytes, with a checksum at the end.
-func (m *Message) Encode() []byte {
-	n := 48 + len(m.Data)
-	for i := range m.Entries {
-		n += 16 + len(m.Entries[i].Data)
-	}
-	b := make([]byte, 0, n)
+// Append appends the encoded message to an empty slice, with a checksum at the end.
+func (m *Message) Append(b []byte) []byte {
 	b = append(b, byte(m.Type))
 	b = bin.AppendString(b, m.From)
 	b = bin.AppendString(b, m.To)
@@ -37,19 +32,19 @@ func (m *Message) Encode() []byte {
 	return bin.Seal(b)
 }
 
-// DecodeMessage decodes a message. If the message is damaged, DecodeMessage returns an error, and
-// the caller must ignore the message. Byte slices in the result alias payload.
-func DecodeMessage(payload []byte) (Message, error) {
+// Decode replaces m with the decoded message. If the message is damaged, Decode returns an error,
+// and the caller must ignore m. Byte slices in m alias payload.
+func (m *Message) Decode(payload []byte) error {
 	body, ok := bin.Open(payload)
 	if !ok {
-		return Message{}, fmt.Errorf("raft: message: %w", bin.ErrCorrupt)
+		return errMessage
 	}
 	r := bin.NewReader(body)
-	m := Message{Type: Type(r.Byte()), From: r.String(), To: r.String()}
-	for _, v := range [...]*uint64{&m.Term, &m.Index, &m.LogTerm, &m.Commit, &m.Hint, &m.Round, &m.Offset, &m.Size, &m.Nonce, &m.ID} {
-		*v = r.Uint()
-	}
+	m.Type, m.From, m.To = Type(r.Byte()), r.String(), r.String()
+	m.Term, m.Index, m.LogTerm, m.Commit, m.Hint = r.Uint(), r.Uint(), r.Uint(), r.Uint(), r.Uint()
+	m.Round, m.Offset, m.Size, m.Nonce, m.ID = r.Uint(), r.Uint(), r.Uint(), r.Uint(), r.Uint()
 	m.Sent, m.Reject, m.Force = r.Int(), r.Bool(), r.Bool()
+	m.Entries = nil
 	if n := r.Count(); n > 0 {
 		m.Entries = make([]Entry, n)
 		for i := range m.Entries {
@@ -59,10 +54,12 @@ func DecodeMessage(payload []byte) (Message, error) {
 	m.Voters = readVoters(r)
 	m.Data = r.Bytes()
 	if r.Err() != nil || r.Len() != 0 || m.Type == MsgNone || m.Type >= msgEnd {
-		return Message{}, fmt.Errorf("raft: message: %w", bin.ErrCorrupt)
+		return errMessage
 	}
-	return m, nil
+	return nil
 }
+
+var errMessage = fmt.Errorf("raft: message: %w", bin.ErrCorrupt)
 
 // String describes the message in one line.
 func (m *Message) String() string {
@@ -95,7 +92,7 @@ const (
 
 // encodeSave returns a Save as records for the log. If rewrite is true, the records replace all
 // earlier ones.
-func encodeSave(s *Save) (records [][]byte, rewrite bool) {
+func encodeSave(s *Save, slab *bin.Slab) (records [][]byte, rewrite bool) {
 	if s.Snapshot != nil {
 		b := []byte{recordSnapshot}
 		b = bin.AppendUint(b, s.Snapshot.Index)
@@ -110,12 +107,11 @@ func encodeSave(s *Save) (records [][]byte, rewrite bool) {
 	}
 	for i := range s.Entries {
 		e := &s.Entries[i]
-		b := make([]byte, 0, 16+len(e.Data))
-		b = append(b, recordEntry)
+		b := append(slab.Begin(), recordEntry)
 		b = bin.AppendUint(b, e.Index)
 		b = bin.AppendUint(b, e.Term)
 		b = append(b, byte(e.Kind))
-		records = append(records, bin.AppendBytes(b, e.Data))
+		records = append(records, slab.End(bin.AppendBytes(b, e.Data)))
 	}
 	return records, s.Snapshot != nil
 }
@@ -123,7 +119,7 @@ func encodeSave(s *Save) (records [][]byte, rewrite bool) {
 // DecodeRecords returns the state of a node from the records on its disk. It returns an error if
 // the log is damaged or belongs to another store.
 func DecodeRecords(records [][]byte) (Restored, error) {
-	var x Restored
+	x := Restored{Entries: make([]Entry, 0, len(records))}
 	for i, b := range records {
 		r := bin.NewReader(b)
 		switch r.Byte() {
@@ -131,7 +127,7 @@ func DecodeRecords(records [][]byte) (Restored, error) {
 			x.Hard = HardState{Term: r.Uint(), Vote: r.String()}
 		case recordSnapshot:
 			x.Snapshot = Snapshot{Index: r.Uint(), Term: r.Uint(), Voters: readVoters(r), Data: r.Bytes()}
-			x.Entries = nil
+			x.Entries = x.Entries[:0]
 		case recordEntry:
 			e := Entry{Index: r.Uint(), Term: r.Uint(), Kind: Kind(r.Byte()), Data: r.Bytes()}
 			at := e.Index - x.Snapshot.Index - 1

@@ -11,14 +11,15 @@ import (
 // and decoding.
 func FuzzDecodeMessage(f *testing.F) {
 	m := Message{Type: 1, From: "n1", To: "n2"}
-	body, _ := bin.Open(m.Encode())
+	body, _ := bin.Open(m.Append(nil))
 	f.Add(body)
 	f.Fuzz(func(t *testing.T, body []byte) {
-		m, err := DecodeMessage(bin.Seal(append([]byte(nil), body...)))
+		var m, again Message
+		err := m.Decode(bin.Seal(append([]byte(nil), body...)))
 		if err != nil {
 			return
 		}
-		again, err := DecodeMessage(m.Encode())
+		err = again.Decode(m.Append(nil))
 		if err != nil || !reflect.DeepEqual(m, again) {
 			t.Errorf("%+v\n%+v, %v", m, again, err)
 		}

@@ -1,6 +1,10 @@
 package raft
 
-import "math/rand/v2"
+import (
+	"iter"
+	"math/rand/v2"
+	"slices"
+)
 
 // The methods in this file let the simulator check a node. They change nothing.
 
@@ -12,6 +16,11 @@ type Persistent struct {
 	Damaged        bool     // the disk has lost data, and the node has not restored it yet
 }
 
+// Equal reports whether two states are the same.
+func (p Persistent) Equal(o Persistent) bool {
+	return p.HardState == o.HardState && p.Last == o.Last && p.LastTerm == o.LastTerm && p.Damaged == o.Damaged && slices.Equal(p.Voters, o.Voters)
+}
+
 // Persistent returns the state that will be on disk once all pending writes are synced.
 func (c *Core) Persistent() Persistent {
 	return Persistent{HardState{c.term, c.vote}, c.log.last(), c.log.lastTerm(), c.voters(), c.lost != nil}
@@ -19,6 +28,17 @@ func (c *Core) Persistent() Persistent {
 
 // TermOf returns the term of the entry at index. It also works for the snapshot's last index.
 func (c *Core) TermOf(index uint64) (uint64, bool) { return c.log.term(index) }
+
+// Confirmed returns, for the node itself and for each other voter, the last index that the node
+// believes to be on that voter's disk. Only a leader keeps track of this.
+func (c *Core) Confirmed() iter.Seq2[string, uint64] {
+	return func(yield func(string, uint64) bool) {
+		more := yield(c.cfg.ID, c.stable)
+		for _, p := range c.peers {
+			more = more && yield(p.id, p.match)
+		}
+	}
+}
 
 // Protected reports whether the node is refusing to vote because a leader may hold a lease.
 func (c *Core) Protected() bool { return c.protected() }

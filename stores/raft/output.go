@@ -89,6 +89,11 @@ func (c *Core) Output() Output {
 	return out
 }
 
+// idle reports whether Output would certainly return nothing.
+func (c *Core) idle() bool {
+	return c.role != Leader && c.lost == nil && !c.dirty() && c.given == c.commit && len(c.out.Messages)+len(c.out.Reads) == 0 && !c.restore
+}
+
 func (c *Core) takeSave() *Save {
 	if !c.dirty() {
 		return nil

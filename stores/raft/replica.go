@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/faultline-dev/faultline/stores/internal/bin"
 	"github.com/faultline-dev/faultline/stores/kv"
 	"github.com/faultline-dev/faultline/stores/replica"
 )
@@ -89,7 +90,9 @@ type Replica struct {
 	again    bool  // collect must be called again
 	err      error // the error that has stopped the node
 
-	out replica.Output
+	out   replica.Output
+	taken replica.Output // what Output has returned last
+	slab  bin.Slab       // memory for messages and records
 }
 
 // NewReplica creates a node from the records on its disk. If damage is not nil, the disk has lost
@@ -166,8 +169,8 @@ func (r *Replica) Persisted(seq uint64) { r.core.Persisted(seq) }
 
 // Receive handles a message from another node. Damaged messages are ignored.
 func (r *Replica) Receive(payload []byte) {
-	m, err := DecodeMessage(payload)
-	if err != nil || m.To != r.core.cfg.ID {
+	var m Message
+	if m.Decode(payload) != nil || m.To != r.core.cfg.ID {
 		return
 	}
 	switch m.Type {
@@ -182,29 +185,30 @@ func (r *Replica) Receive(payload []byte) {
 
 // Output advances all requests as far as possible. It returns the pending disk writes, messages and
 // replies for the caller to carry out.
-func (r *Replica) Output() replica.Output {
+func (r *Replica) Output() *replica.Output {
 	r.again = true
 	for r.again && r.err == nil {
 		r.again = false
 		r.err = r.collect()
 	}
-	out := r.out
-	out.Err = r.err
-	r.out = out.Emptied()
-	return out
+	r.taken.Take(&r.out)
+	r.taken.Err = r.err
+	return &r.taken
 }
 
 // collect handles the output of Core. It sets r.again if collect must be called once more.
 func (r *Replica) collect() error {
 	r.unpark()
+	if r.core.idle() {
+		return nil
+	}
 	out := r.core.Output()
 	if out.Save != nil {
-		records, rewrite := encodeSave(out.Save)
+		records, rewrite := encodeSave(out.Save, &r.slab)
 		r.out.Saves = append(r.out.Saves, replica.Save{Seq: out.Save.Seq, Records: records, Rewrite: rewrite, Repaired: out.Save.Repaired})
 	}
 	for i := range out.Messages {
-		m := &out.Messages[i]
-		r.out.Frames = append(r.out.Frames, replica.Frame{To: m.To, Payload: m.Encode()})
+		r.sendFrame(&out.Messages[i])
 	}
 	r.core.out.Messages = out.Messages[:0] // reuse the memory
 	if out.Snapshot != nil {

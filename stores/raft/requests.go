@@ -161,7 +161,7 @@ func (r *Replica) forward(o *open) {
 
 func (r *Replica) sendFrame(m *Message) {
 	m.From = r.core.cfg.ID
-	r.out.Frames = append(r.out.Frames, replica.Frame{To: m.To, Payload: m.Encode()})
+	r.out.Frames = append(r.out.Frames, replica.Frame{To: m.To, Payload: r.slab.End(m.Append(r.slab.Begin()))})
 }
 
 // handleForward handles a request from another node. It accepts each request at most once.

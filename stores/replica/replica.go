@@ -81,9 +81,10 @@ type Output struct {
 	Err error
 }
 
-// Emptied returns an empty Output that reuses the memory of o.
-func (o Output) Emptied() Output {
-	return Output{Frames: o.Frames[:0], Saves: o.Saves[:0], Replies: o.Replies[:0]}
+// Take moves the content of another Output to o. The other Output reuses its memory afterwards.
+func (o *Output) Take(from *Output) {
+	o.Frames, o.Saves, o.Replies = from.Frames, from.Saves, from.Replies
+	from.Frames, from.Saves, from.Replies = from.Frames[:0], from.Saves[:0], from.Replies[:0]
 }
 
 // Status describes the state of a node.
@@ -112,9 +113,9 @@ type Replica interface {
 	Request(q Request)
 	// Persisted tells the node that every Save with Seq <= seq has been synced to disk.
 	Persisted(seq uint64)
-	// Output returns the pending disk writes, messages and replies. The slices are reused by the
+	// Output returns the pending disk writes, messages and replies. The result is reused by the
 	// next call of any method except Status, so the caller must copy the elements that it keeps.
-	Output() Output
+	Output() *Output
 	// Status describes the node.
 	Status() Status
 }

@@ -61,7 +61,7 @@ type Log struct {
 	size   int64 // bytes written to the log
 	synced int64 // bytes that are certainly on disk
 	err    error
-	buffer []byte // reused by Append
+	buffer []byte // reused for writing
 
 	damage   error    // which data is missing; nil if none
 	aside    []string // names of the copies of damaged logs, in order
@@ -96,9 +96,15 @@ func Open(fsys disk.FS) (*Log, [][]byte, error) {
 // Otherwise it returns nil.
 func (l *Log) Damage() error { return l.damage }
 
-func logName(gen uint64) string   { return fmt.Sprintf("log-%016d", gen) }
-func markName(gen uint64) string  { return fmt.Sprintf("mark-%016d", gen) }
-func asideName(gen uint64) string { return fmt.Sprintf("damaged-%016d", gen) }
+func logName(gen uint64) string   { return "log-" + padded(gen) }
+func markName(gen uint64) string  { return "mark-" + padded(gen) }
+func asideName(gen uint64) string { return "damaged-" + padded(gen) }
+
+// padded returns the number with at least 16 digits, so that the names of files are sorted by it.
+func padded(n uint64) string {
+	digits := strconv.FormatUint(n, 10)
+	return "0000000000000000"[min(len(digits), 16):] + digits
+}
 
 // setAside saves a copy of the damaged log as damaged-N. The original is kept until a new log
 // replaces it.
@@ -279,7 +285,7 @@ func (l *Log) Sync() error {
 		if err := l.log.Sync(); err != nil {
 			return l.broken("sync", err)
 		}
-		if err := writeMark(l.mark, l.size); err != nil {
+		if err := l.writeMark(l.mark, l.size); err != nil {
 			return l.broken("sync", err)
 		}
 		l.synced = l.size
@@ -296,8 +302,8 @@ func (l *Log) Sync() error {
 	return l.err
 }
 
-func writeMark(f disk.File, size int64) error {
-	b := bin.Seal(binary.BigEndian.AppendUint64(make([]byte, 0, markSize), uint64(size)))
+func (l *Log) writeMark(f disk.File, size int64) error {
+	b := bin.Seal(binary.BigEndian.AppendUint64(l.buffer[:0], uint64(size)))
 	if _, err := f.Write(b); err != nil {
 		return err
 	}
@@ -328,7 +334,7 @@ func (l *Log) writeNew(gen uint64, records [][]byte) error {
 	if err != nil {
 		return err
 	}
-	var b []byte
+	b := l.buffer[:0]
 	for _, r := range records {
 		b = appendRecord(b, r)
 	}
@@ -342,7 +348,7 @@ func (l *Log) writeNew(gen uint64, records [][]byte) error {
 	if err != nil {
 		return err
 	}
-	if err = writeMark(mark, int64(len(b))); err != nil {
+	if err = l.writeMark(mark, int64(len(b))); err != nil {
 		return err
 	}
 	// Make the mark file durable before renaming the log into place: a log without a mark file

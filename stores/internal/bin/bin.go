@@ -41,6 +41,32 @@ func AppendString(b []byte, s string) []byte {
 	return append(b, s...)
 }
 
+// Slab provides the memory for many short messages with one allocation. The zero value is ready to
+// use.
+type Slab struct{ free []byte }
+
+const (
+	slabSize = 8 << 10
+	slabRoom = 256 // minimum space for a message; longer ones may get their own memory
+)
+
+// Begin returns an empty slice to which the caller can append a message. Call End before the next
+// Begin.
+func (s *Slab) Begin() []byte {
+	if len(s.free) < slabRoom {
+		s.free = make([]byte, slabSize)
+	}
+	return s.free[:0]
+}
+
+// End keeps the memory of a complete message from being used again, and returns the message.
+func (s *Slab) End(b []byte) []byte {
+	if len(b) <= len(s.free) {
+		s.free = s.free[len(b):]
+	}
+	return b[:len(b):len(b)]
+}
+
 // Reader reads data that the Append functions have written. After the first error, all methods
 // return zero values, and Err returns the error.
 type Reader struct {
@@ -64,29 +90,22 @@ func (r *Reader) fail() {
 
 // Uint reads an unsigned varint.
 func (r *Reader) Uint() uint64 {
-	if len(r.b) > 0 && r.b[0] < 0x80 {
-		v := uint64(r.b[0])
-		r.b = r.b[1:]
-		return v
+	var v uint64
+	for i, c := range r.b {
+		v |= uint64(c&0x7f) << (7 * i & 63)
+		if c < 0x80 && (i < 9 || i == 9 && c <= 1) {
+			r.b = r.b[i+1:]
+			return v
+		}
 	}
-	v, n := binary.Uvarint(r.b)
-	if n <= 0 {
-		r.fail()
-		return 0
-	}
-	r.b = r.b[n:]
-	return v
+	r.fail()
+	return 0
 }
 
 // Int reads a signed varint.
 func (r *Reader) Int() int64 {
-	v, n := binary.Varint(r.b)
-	if n <= 0 {
-		r.fail()
-		return 0
-	}
-	r.b = r.b[n:]
-	return v
+	v := r.Uint()
+	return int64(v>>1) ^ -int64(v&1) //nolint:gosec // zigzag encoding
 }
 
 // Bool reads one byte. Values other than 0 and 1 are an error.
@@ -157,8 +176,10 @@ func (r *Reader) Count() int {
 	return int(n)
 }
 
+var castagnoli = crc32.MakeTable(crc32.Castagnoli) //nolint:gochecknoglobals // read-only table
+
 // Sum returns the checksum (CRC-32C) of b.
-func Sum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
+func Sum(b []byte) uint32 { return crc32.Checksum(b, castagnoli) }
 
 // Seal appends the checksum of b to b, as four bytes (big-endian).
 func Seal(b []byte) []byte { return binary.BigEndian.AppendUint32(b, Sum(b)) }

@@ -1,0 +1,79 @@
+package sim
+
+import (
+	"context"
+	"time"
+
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/stores/kv"
+	"github.com/faultline-dev/faultline/stores/replica"
+)
+
+// repeat starts a task that calls f at random intervals, at roughly the given rate per second. The
+// task ends when the last fault has been reverted or the cluster stops.
+func (w *World) repeat(ctx context.Context, rate float64, f func()) {
+	if rate <= 0 {
+		return
+	}
+	mean := time.Duration(min(float64(time.Second)/rate, float64(time.Hour)))
+	w.Go(func() {
+		for w.Sleep(ctx, w.exponential(0, mean)) == nil && w.up && !w.healed {
+			f()
+		}
+	})
+}
+
+func oneOf[T any](w *World, all ...T) T { return all[w.rng.IntN(len(all))] }
+
+// leader returns the index of a node that considers itself the leader, or else of any node.
+func (w *World) leader() int {
+	order := w.rng.Perm(len(w.nodes))
+	for _, i := range order {
+		if n := w.nodes[i]; n.state == cluster.Running && n.r.Status().Role == "leader" {
+			return i
+		}
+	}
+	return order[0]
+}
+
+// transfer asks a leader to hand over to a random node.
+func (w *World) transfer() {
+	w.ask(w.leader(), replica.Request{Admin: &replica.Admin{Transfer: oneOf(w, w.cfg.Names...)}})
+}
+
+// reconfigure asks a leader to add or remove members, once a fault has begun. Unlike the fault
+// "member", it does not care whether a majority is healthy, and it also asks leaders that have been
+// replaced.
+func (w *World) reconfigure() {
+	if !w.disturbed {
+		return
+	}
+	one := []string{oneOf(w, w.cfg.Names...)}
+	change := oneOf(w, &replica.Admin{Remove: one}, &replica.Admin{Add: one}, &replica.Admin{Add: w.cfg.Names})
+	w.after(0, &request{to: w.leader(), q: replica.Request{Admin: change}, done: true})
+}
+
+// restoreEvery is the pause between two requests of restoreMembers.
+const restoreEvery = 200 * time.Millisecond
+
+// restoreMembers adds the nodes that reconfigure has removed. It continues until the cluster stops,
+// since a removal can take effect late.
+func (w *World) restoreMembers(ctx context.Context) {
+	for w.up && w.Sleep(ctx, restoreEvery) == nil {
+		w.ask(w.leader(), replica.Request{Admin: &replica.Admin{Add: w.cfg.Names}})
+	}
+}
+
+// burst is called when links are cut or a node stops. With probability Config.Bursts, it sends up to 64 writes to
+// a leader without waiting for replies. This produces long queues and widely diverging logs, which
+// clients that wait for each reply never do.
+func (w *World) burst() {
+	w.disturbed = true
+	if !w.chance(w.cfg.Bursts) {
+		return
+	}
+	to, q := w.leader(), replica.Request{Command: kv.Command{Op: kv.OpWrite, Key: "~burst", Value: []byte("1")}}
+	for range 4 << w.rng.IntN(5) {
+		w.after(w.exponential(0, time.Millisecond), &request{to: to, q: q, done: true})
+	}
+}
