@@ -29,19 +29,25 @@ func Paxos(bug string, given map[string]string) (System, error) {
 			}
 			return paxos.NewReplica(c, b.Records, b.Damage)
 		},
-		Invariants: func() Invariants { return paxosInvariants{} },
+		Invariants: func() Invariants { return &paxosInvariants{} },
 	}, nil
 }
 
-// paxosInvariants checks that no crash could make a node forget what it has told others (Lamport
-// 2001, §2.5).
-type paxosInvariants struct{}
+// paxosInvariants checks that neither a crash nor a damaged disk makes a node forget what it has
+// told others (Lamport 2001, §2.5).
+type paxosInvariants struct {
+	disks []*paxos.Replica // by Step.Index: what was on the node's disk at its last audit
+}
 
 // Started implements Invariants.
-func (paxosInvariants) Started(*Step) {}
+func (v *paxosInvariants) Started(step *Step) {
+	for len(v.disks) <= step.Index {
+		v.disks = append(v.disks, nil)
+	}
+}
 
 // Stepped implements Invariants.
-func (paxosInvariants) Stepped(step *Step) *cluster.Violation {
+func (v *paxosInvariants) Stepped(step *Step) *cluster.Violation {
 	if !step.Audit || step.Replica.Status().Role == "damaged" {
 		return nil
 	}
@@ -59,7 +65,40 @@ func (paxosInvariants) Stepped(step *Step) *cluster.Violation {
 			return violation("durability", step.Name, "has sent %q, but after a power failure it could contradict this message (Lamport 2001, §2.5)", m.String())
 		}
 	}
+	bad := v.checkMemory(step)
+	v.disks[step.Index] = crashed.(*paxos.Replica)
+	return bad
+}
+
+// checkMemory checks that a node still keeps the promises of its last audit, and has no older state
+// than one that was chosen.
+func (v *paxosInvariants) checkMemory(step *Step) *cluster.Violation {
+	before := v.disks[step.Index]
+	if before == nil {
+		return nil
+	}
+	for key := range before.Keys() { // the order does not matter
+		promised, accepted, _ := before.Register(key)
+		promisedNow, acceptedNow, _ := step.Replica.(*paxos.Replica).Register(key)
+		if promisedNow.Less(promised) || acceptedNow.Less(accepted) && v.chosen(key, accepted) {
+			return violation("durability", step.Name, "has forgotten a promise or a chosen state (Lamport 2001, §2.5)")
+		}
+	}
 	return nil
+}
+
+// chosen reports whether a majority is known to have accepted a ballot.
+func (v *paxosInvariants) chosen(key string, b paxos.Ballot) bool {
+	n := 0
+	for _, disk := range v.disks {
+		if disk == nil {
+			continue
+		}
+		if _, accepted, _ := disk.Register(key); accepted == b {
+			n++
+		}
+	}
+	return 2*n > len(v.disks)
 }
 
 // contradicts reports whether r, a replica recovered after a crash, has forgotten the ballot,

@@ -88,6 +88,7 @@ type shadow struct {
 	state, disk raft.Persistent // in memory, and synced
 	saves       []pendingSave
 	protected   bool
+	promised    raft.HardState // the latest term and vote that were on an intact disk, even before a restart
 
 	term   uint64
 	role   raft.Role
@@ -110,7 +111,7 @@ func (v *raftInvariants) Started(step *Step) {
 	}
 	rep, _ := step.Replica.(*raft.Replica)
 	state := rep.Core().Persistent()
-	*v.nodes[step.Index] = shadow{name: step.Name, replica: rep, state: state, disk: state, terms: []uint64{0}}
+	*v.nodes[step.Index] = shadow{name: step.Name, replica: rep, state: state, disk: state, promised: v.nodes[step.Index].promised, terms: []uint64{0}}
 	v.unsettled = true
 }
 
@@ -125,7 +126,7 @@ func (v *raftInvariants) Stepped(step *Step) *cluster.Violation {
 	if changed || s.protected != c.Protected() {
 		v.unsettled, s.protected = true, c.Protected()
 	}
-	bad := cmp.Or(v.checkEntries(s.name, c, s), v.checkCommits(s.name, c, s), v.checkLeader(s.name, c, s), v.checkLease(step, s))
+	bad := cmp.Or(v.checkEntries(s.name, c, s), v.checkCommits(s.name, c, s), v.checkLeader(s.name, c, s), v.checkLease(step, s), s.checkPromise())
 	if len(v.committed) > commits || changed || step.Audit {
 		bad = cmp.Or(bad, v.checkCopies(v.committed[len(v.committed)-1].place))
 	}

@@ -42,6 +42,20 @@ func (s *shadow) follow(step *Step) bool {
 		damaged != s.disk.Damaged
 }
 
+// checkPromise checks that a node never returns to an earlier term or changes its vote, even after
+// it has restored a damaged disk.
+func (s *shadow) checkPromise() *cluster.Violation {
+	old := s.promised
+	if s.disk.Damaged {
+		return nil
+	}
+	s.promised = s.disk.HardState
+	if s.disk.Term < old.Term || s.disk.Term == old.Term && old.Vote != "" && s.disk.Vote != old.Vote {
+		return violation("durability", s.name, "has forgotten its term %d or its vote for %q (Raft figure 2)", old.Term, old.Vote)
+	}
+	return nil
+}
+
 // majority reports whether f is true for more than half of the voters.
 func (v *raftInvariants) majority(voters []string, f func(*shadow) bool) bool {
 	n := 0

@@ -59,6 +59,11 @@ func (t *tester) next() {
 		}
 		t.newKey()
 	}
+	if w.chance(0.01) { // other clients open sessions, so the store may have to remove the tester's
+		for range 10 {
+			w.after(0, &request{to: w.leader(), q: replica.Request{Command: kv.Command{Op: kv.OpOpenSession}}, done: true})
+		}
+	}
 	if len(t.log) > 0 && w.chance(0.2) && t.repeat(oneOf(w, t.log...)) {
 		return
 	}

@@ -1,6 +1,10 @@
 package paxos
 
-import "bytes"
+import (
+	"bytes"
+	"iter"
+	"maps"
+)
 
 // The methods in this file let the simulator check a node. They change nothing.
 
@@ -15,6 +19,9 @@ func (r *Replica) Remembers(before *Replica) bool {
 	}
 	return r.acc.floor == before.acc.floor && r.acc.name == before.acc.name
 }
+
+// Keys returns the keys that the node knows, in any order.
+func (r *Replica) Keys() iter.Seq[string] { return maps.Keys(r.acc.regs) }
 
 // Register returns what the node has promised and accepted for a key.
 func (r *Replica) Register(key string) (promised, accepted Ballot, value []byte) {
