@@ -28,7 +28,7 @@ func (j *job) varies() bool {
 // value makes it more likely.
 func shape() map[string][]string {
 	return map[string][]string{
-		"nodes":         strings.Fields("3 3 3 3 3 3 3 3 3 3 3 3 5 5 5 5 4 4 1 2 2 7 9"),
+		"nodes":         strings.Fields("3 3 3 3 3 3 3 3 3 3 5 5 5 5 5 5 4 4 1 2 7 9"),
 		"concurrency":   strings.Fields("10 10 10 5 5 15 1 2 30"),
 		"keys":          strings.Fields("5 5 3 3 1 1 10 50"),
 		"interval":      strings.Fields("2s 2s 1s 3s 4s 300ms"),
@@ -105,12 +105,17 @@ func (j *job) drawOptions() error {
 	})
 	chosen := options.Vary(t.Seed, all)
 	// Many bugs need several features at once, such as snapshots, sessions and late messages. So
-	// two thirds of the seeds randomize a larger share of these options.
-	share := pick(t.Seed, "features", 0, 0.4, 0.7)
+	// most seeds randomize a larger share of these options. Some use all of them, and make rare
+	// events frequent.
+	share := pick(t.Seed, "features", 0, 0.4, 0.7, 1)
 	for _, o := range all {
-		feature := o.Mode || o.System != "" || o.Kind == options.Int || o.Kind == options.Float && o.Default == "0"
+		events := o.Kind == options.Float && o.Default == "0"
+		feature := o.Mode || o.System != "" || o.Kind == options.Int || events
 		if rng := options.Source(t.Seed, "feature "+o.Name); feature && len(o.Vary) > 0 && rng.Float64() < share {
 			chosen[o.Name] = o.Random(rng)
+			if events && share == 1 && rng.IntN(2) == 0 && o.Name != "commands" { // many commands soon overwrite rare states
+				chosen[o.Name] = o.Vary[len(o.Vary)-1]
+			}
 		}
 	}
 	chosen[varyOption] = "false"
@@ -221,12 +226,21 @@ func (j *job) keepToModel() {
 	}
 	nodes := j.record.Nodes
 	first, count := int(j.record.Seed%uint64(len(nodes))), max(1, nemesis.Minority(len(nodes))) //nolint:gosec // small
+	ring := slices.Concat(nodes, nodes)[first:]
+	flips := func(s nemesis.Step) bool { return s.Spec().String() == flipFault }
+	if !slices.ContainsFunc(j.plan.Steps, flips) {
+		return
+	}
 	if slices.ContainsFunc(j.specs, func(s nemesis.Spec) bool { return s.Fault == "member" }) {
 		count = 1 // membership changes can shrink the cluster
 	}
-	for i := range j.plan.Steps {
-		if s := &j.plan.Steps[i]; s.Spec().String() == flipFault {
-			s.Targets = slices.Concat(nodes, nodes)[first : first+count]
+	for i, s := range j.plan.Steps {
+		switch {
+		case flips(s):
+			j.plan.Steps[i].Targets = ring[:count]
+		case s.Fault == "member": // the last node of the ring always stays, so the damaged one is never alone
+			others := ring[:len(nodes)-1]
+			j.plan.Steps[i].Targets = others[s.Seed%uint64(len(others)):]
 		}
 	}
 }

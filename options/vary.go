@@ -42,7 +42,7 @@ func (o Option) Random(rng *rand.Rand) string {
 	least, _ := o.number(o.Vary[0])
 	most, _ := o.number(o.Vary[1])
 	if least == 0 {
-		if least = most / 1000; o.Kind == Int {
+		if least = most / 50; o.Kind == Int {
 			least = 1
 		}
 	}

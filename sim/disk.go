@@ -201,7 +201,7 @@ func (n *node) sync() {
 	n.w.happened(cluster.Sync, n)
 	w := n.w
 	took := n.fs.latency()
-	if w.chance(w.cfg.SyncStall) {
+	if !w.healed && w.chance(w.cfg.SyncStall) {
 		took += w.spread(10*time.Millisecond, time.Second)
 	}
 	if n.i == w.slow() {

@@ -15,6 +15,7 @@ import (
 type link struct {
 	effects []effect
 	cut     int           // number of effects that cut the link
+	split   time.Duration // until when the link is cut by a split; see Net.Splits
 	shape   cluster.Shape // all effects together, except cuts
 	last    time.Duration // arrival time of the last message; later messages must not overtake it
 	busy    time.Duration // time at which a link with limited speed has sent all messages so far
@@ -128,13 +129,14 @@ type frame struct {
 }
 
 func (w *World) send(from, to int, payload []byte) {
-	p := w.pass(from, to, len(payload), w.now, true)
+	p := w.pass(from, to, len(payload), w.now, !w.healed)
+	p.lost = p.lost || w.now < w.links[from][to].split && !w.healed
 	if p.corrupt {
 		payload = slices.Clone(payload)
 		bit := w.rng.IntN(len(payload) * 8)
 		payload[bit/8] ^= 1 << (bit % 8)
 	}
-	if w.chance(w.cfg.Net.Late) {
+	if w.chance(w.lateness(payload)) {
 		if late := p.at + w.spread(10*time.Millisecond, 3*time.Second); w.chance(0.5) {
 			p.at = late
 		} else {
@@ -151,6 +153,21 @@ func (w *World) send(from, to int, payload []byte) {
 	if p.again > 0 {
 		w.at(p.again, &frame{from, to, payload, w.note(from, to, payload), p.held, w.now})
 	}
+}
+
+// lateness returns the probability that a message is late. Rare kinds of messages, such as votes and
+// snapshots, are late more often, since a run has few chances to test them. The first byte of a
+// message is its kind.
+func (w *World) lateness(payload []byte) float64 {
+	if w.cfg.Net.Late == 0 || w.healed {
+		return 0
+	}
+	const rare, factor = 100, 5 // fewer than one in 100 messages
+	w.kinds[payload[0]]++
+	if rare*w.kinds[payload[0]] < w.frames {
+		return factor * w.cfg.Net.Late
+	}
+	return w.cfg.Net.Late
 }
 
 // fire delivers the message, unless a fault has cut the link in the meantime.

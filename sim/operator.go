@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -36,6 +37,32 @@ func (w *World) leader() int {
 	return order[0]
 }
 
+// longestSplit limits a split, because some faults can only be reverted while there is a leader.
+const longestSplit = 1500 * time.Millisecond
+
+// split separates up to half of the nodes from the others, once a fault has begun. The smaller group
+// often has the leader, which then collects entries that a new leader overwrites. Sometimes a node
+// still reaches both groups.
+func (w *World) split() {
+	if !w.disturbed {
+		return
+	}
+	order := w.rng.Perm(len(w.nodes))
+	if i := slices.Index(order, w.leader()); w.chance(0.7) {
+		order[0], order[i] = order[i], order[0]
+	}
+	size := oneOf(w, 0, 1, len(order)/2, len(order)/2)
+	bridge := oneOf(w, -1, -1, size)
+	for i, from := range order {
+		for j, to := range order {
+			if w.links[from][to].split = 0; i < size != (j < size) && i != bridge && j != bridge {
+				w.links[from][to].split = w.now + longestSplit
+			}
+		}
+	}
+	w.burst()
+}
+
 // transfer asks a leader to hand over to a random node.
 func (w *World) transfer() {
 	w.ask(w.leader(), replica.Request{Admin: &replica.Admin{Transfer: oneOf(w, w.cfg.Names...)}})
@@ -64,7 +91,7 @@ func (w *World) restoreMembers(ctx context.Context) {
 	}
 }
 
-// burst is called when links are cut or a node stops. With probability Config.Bursts, it sends up to 64 writes to
+// burst is called when links are cut or a node stops. With probability Config.Bursts, it sends up to 128 writes to
 // a leader without waiting for replies. This produces long queues and widely diverging logs, which
 // clients that wait for each reply never do.
 func (w *World) burst() {
@@ -73,7 +100,7 @@ func (w *World) burst() {
 		return
 	}
 	to, q := w.leader(), replica.Request{Command: kv.Command{Op: kv.OpWrite, Key: "~burst", Value: []byte("1")}}
-	for range 4 << w.rng.IntN(5) {
+	for range 4 << w.rng.IntN(6) {
 		w.after(w.exponential(0, time.Millisecond), &request{to: to, q: q, done: true})
 	}
 }

@@ -22,7 +22,8 @@ type param struct {
 // params returns all parameters: the basic ones, plus those that apply only to the bundled stores.
 func params() []param {
 	return append(basics(), []param{
-		{"net-late", "0", "0", "0.1", "probability that a message between nodes, or a copy of it, arrives up to 3 s late", func(c *Config) any { return &c.Net.Late }},
+		{"net-late", "0", "0", "0.1", "probability that a message between nodes, or a copy of it, arrives up to 3 s late; 5 times as high for rare kinds of messages", func(c *Config) any { return &c.Net.Late }},
+		{"net-splits", "0", "0", "4", "how often per second the nodes split into two new groups that cannot reach each other, while faults last", func(c *Config) any { return &c.Net.Splits }},
 		{"sync-stall", "0", "0", "0.01", "probability that a disk sync takes up to 1 s longer", func(c *Config) any { return &c.SyncStall }},
 		{"batch-events", "0", "0", "0.7", "probability that a node defers its messages and disk writes until after its next event", func(c *Config) any { return &c.Batch }},
 		{"transfers", "0", "0", "3", "leadership transfers requested per second", func(c *Config) any { return &c.Transfers }},

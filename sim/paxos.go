@@ -70,8 +70,8 @@ func (v *paxosInvariants) Stepped(step *Step) *cluster.Violation {
 	return bad
 }
 
-// checkMemory checks that a node still keeps the promises of its last audit, and has no older state
-// than one that was chosen.
+// checkMemory checks that a node still keeps the promises of its last audit, refuses ballots below
+// the accepted one, and has no older state than one that was chosen.
 func (v *paxosInvariants) checkMemory(step *Step) *cluster.Violation {
 	before := v.disks[step.Index]
 	if before == nil {
@@ -80,7 +80,7 @@ func (v *paxosInvariants) checkMemory(step *Step) *cluster.Violation {
 	for key := range before.Keys() { // the order does not matter
 		promised, accepted, _ := before.Register(key)
 		promisedNow, acceptedNow, _ := step.Replica.(*paxos.Replica).Register(key)
-		if promisedNow.Less(promised) || acceptedNow.Less(accepted) && v.chosen(key, accepted) {
+		if promisedNow.Less(promised) || promisedNow.Less(acceptedNow) || acceptedNow.Less(accepted) && v.chosen(key, accepted) {
 			return violation("durability", step.Name, "has forgotten a promise or a chosen state (Lamport 2001, §2.5)")
 		}
 	}

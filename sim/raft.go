@@ -3,6 +3,7 @@ package sim
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/stores/raft"
@@ -72,7 +73,8 @@ type place struct{ index, term uint64 }
 
 type commit struct {
 	place
-	in uint64 // the term in which the entry was committed
+	in     uint64   // the term in which the entry was committed
+	voters []string // after the entry; nil if unknown
 }
 
 // identity contains the properties of a log entry that must be the same at all nodes.
@@ -205,13 +207,18 @@ func (v *raftInvariants) checkCommits(name string, c *raft.Core, s *shadow) *clu
 		switch v.committed[i].place {
 		case p:
 		case place{}:
-			v.committed[i] = commit{p, c.Term()}
+			v.committed[i] = commit{place: p, in: c.Term()}
 		default:
 			return &cluster.Violation{Name: "state-machine-safety", Nodes: []string{name}, Explain: fmt.Sprintf(
 				"%s has committed the entry of term %d at index %d, but another node has committed the entry of term %d at this index (Raft figure 3)",
 				name, term, i, v.committed[i].term)}
 		}
 	}
+	last, voters := &v.committed[to], c.CommittedVoters()
+	if last.voters != nil && !slices.Equal(last.voters, voters) {
+		return violation("state-machine-safety", name, "has the voters %v after entry %d, but another node has %v", voters, to, last.voters)
+	}
+	last.voters = voters
 	return nil
 }
 

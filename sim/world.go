@@ -53,6 +53,9 @@ type Net struct {
 	// Late is the probability that a message between nodes, or a copy of it, arrives up to 3 s
 	// late.
 	Late float64
+	// Splits is how often per second the nodes form two new groups, between which messages are lost.
+	// This lasts from the first fault until the last one is reverted.
+	Splits float64
 }
 
 // Config configures a World. System and Names are required.
@@ -98,9 +101,10 @@ type World struct {
 	rng    *rand.Rand
 	now    time.Duration
 	seq    uint64
-	count  uint64 // number of events processed so far
-	frames uint64 // number of messages that have arrived at nodes
-	ran    bool   // the simulation was stopped because of too many messages
+	count  uint64      // number of events processed so far
+	frames uint64      // number of messages that have arrived at nodes
+	kinds  [256]uint64 // number of messages that were sent, by their first byte
+	ran    bool        // the simulation was stopped because of too many messages
 	// requests is the number of client requests that have arrived.
 	requests uint64
 	events   queue
@@ -181,6 +185,7 @@ func (w *World) Up(ctx context.Context) error {
 		}
 	}
 	ctx = context.WithoutCancel(ctx) // these tasks continue after Up
+	w.repeat(ctx, w.cfg.Net.Splits, w.split)
 	w.repeat(ctx, w.cfg.Transfers, w.transfer)
 	w.repeat(ctx, w.cfg.Reconfigurations, w.reconfigure)
 	w.repeat(ctx, w.cfg.Commands, (&tester{w: w}).next)

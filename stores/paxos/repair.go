@@ -121,6 +121,9 @@ func (a *acceptor) merge(b []byte) error {
 		key, accepted, value := r.String(), readBallot(r), r.Bytes()
 		if g := a.get(key); g.accepted.Less(accepted) {
 			g.accepted, g.value = accepted, value
+			if g.promised.Less(accepted) {
+				g.promised = accepted // otherwise a late message could replace the state by an older one
+			}
 		}
 	}
 	if r.Err() != nil || r.Len() != 0 {

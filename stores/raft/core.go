@@ -396,10 +396,14 @@ func (c *Core) becomeFollower(term uint64, leader string) {
 		// The old leader may not know the new term, and still rely on its lease.
 		c.quarantine = max(c.quarantine, c.cfg.ElectionTicks-c.elapsed)
 	}
+	if c.role == Leader {
+		// Other nodes keep their timers. If not, a candidate with an old log could keep delaying the
+		// only nodes that can win (Raft figure 2).
+		c.resetTimeout()
+	}
 	c.role, c.leader = Follower, leader
 	c.dropReads()
 	c.transferee = ""
-	c.resetTimeout()
 }
 
 // dropReads refuses the reads that wait for a majority. Clients can safely try again, because a

@@ -29,6 +29,9 @@ func (c *Core) Persistent() Persistent {
 // TermOf returns the term of the entry at index. It also works for the snapshot's last index.
 func (c *Core) TermOf(index uint64) (uint64, bool) { return c.log.term(index) }
 
+// CommittedVoters returns the voters after the last committed entry. Callers must not change them.
+func (c *Core) CommittedVoters() []string { return c.votersAtIndex(c.commit) }
+
 // Confirmed returns, for the node itself and for each other voter, the last index that the node
 // believes to be on that voter's disk. Only a leader keeps track of this.
 func (c *Core) Confirmed() iter.Seq2[string, uint64] {

@@ -13,21 +13,13 @@ func Params() []replica.Param[ReplicaConfig] {
 		replica.NewParam("clock-drift", "maximum clock drift that leases allow for, in percent", 10, 30, func(c *config, n int) { c.Core.Drift = n }),
 		replica.NewParam("max-uncommitted", "maximum number of entries that are not committed yet", 1, 4096, func(c *config, n int) { c.Core.MaxUncommitted = n }),
 		replica.NewParam("max-inflight", "maximum number of entries that a follower has not confirmed yet", 4, 1024, func(c *config, n int) { c.Core.MaxInflight = n }),
-		replica.NewParam("max-batch", "maximum number of entries in a message", 1, 256, func(c *config, n int) { c.Core.MaxBatch = n; limitInflight(c) }),
-		replica.NewParam("max-batch-bytes", "maximum size of the entries in a message", 1, 256<<10, func(c *config, n int) { c.Core.MaxBatchBytes = n; limitInflight(c) }),
+		replica.NewParam("max-batch", "maximum number of entries in a message", 1, 256, func(c *config, n int) { c.Core.MaxBatch = n }),
+		replica.NewParam("max-batch-bytes", "maximum size of the entries in a message", 1, 256<<10, func(c *config, n int) { c.Core.MaxBatchBytes = n }),
 		replica.NewParam("max-reads", "maximum number of reads that wait for a majority", 1, 4096, func(c *config, n int) { c.Core.MaxReads = n }),
 		replica.NewParam("snapshot-chunk", "size of the parts in which a snapshot is sent", 64, 64<<10, func(c *config, n int) { c.Core.SnapshotChunk = n }),
 		replica.NewParam("snapshot-every", "number of entries after which a snapshot replaces the log", 1, 10000, func(c *config, n int) { c.SnapshotEvery = uint64(n) }), //nolint:gosec // positive
 		replica.NewParam("sessions", "whether nodes retry unanswered commands, using sessions", 0, 1, func(c *config, n int) { c.Once = n == 1 }),
 		replica.NewParam("max-sessions", "number of sessions after which the least recently used one is removed", 8, 1024, func(c *config, n int) { c.MaxSessions = n }),
 		replica.NewParam("max-requests", "maximum number of requests that a node handles at the same time", 8, 4096, func(c *config, n int) { c.MaxOpen = n }),
-	}
-}
-
-// limitInflight caps MaxInflight for use with small batches. After a lost message the leader
-// resends every later entry, which would otherwise take too many messages.
-func limitInflight(c *ReplicaConfig) {
-	if c.Core.MaxInflight = min(c.Core.MaxInflight, 128); c.Core.MaxInflight == 0 {
-		c.Core.MaxInflight = 128
 	}
 }

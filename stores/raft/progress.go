@@ -20,14 +20,24 @@ type progress struct {
 	match  uint64 // last entry that is certainly on the follower's disk
 	next   uint64 // the next entry to send
 	paused bool   // the last message or part of the snapshot has no reply yet; unused when replicating
+	// limit is the number of entries that may be in flight since a rejection; 0 before the first one.
+	// It grows with each confirmed entry. Without it, each rejection on a bad network would make the
+	// leader send all entries again, and cause more rejections.
+	limit  uint64
 	snap   uint64 // index of the snapshot that is being sent, or 0
 	offset uint64 // start of its next part
 }
 
+// firstLimit is the value of progress.limit after a rejection.
+const firstLimit = 4
+
 // ready reports whether the leader may send more entries. window is the maximum number of entries
 // in flight.
 func (p *progress) ready(window int) bool {
-	return (p.state == replicating || !p.paused) && p.next <= p.match+uint64(window)
+	if p.state == probing {
+		return !p.paused && p.next <= p.match+uint64(window)
+	}
+	return p.next <= p.match+uint64(window) && (p.limit == 0 || p.next <= p.match+p.limit)
 }
 
 // sent notes that the leader has sent the next n entries.
@@ -42,13 +52,16 @@ func (p *progress) sent(n int) {
 // accepted notes that the follower has all entries up to the given index on its disk. It returns
 // false if the leader already knew this.
 func (p *progress) accepted(index uint64) bool {
-	p.state, p.paused = replicating, false
-	if index >= p.snap {
-		p.snap = 0
+	p.state = replicating
+	if index >= p.snap { // otherwise, each duplicate of an old reply would be answered with a snapshot
+		p.snap, p.paused = 0, false
 	}
 	p.next = max(p.next, index+1)
 	if index <= p.match {
 		return false
+	}
+	if p.limit > 0 {
+		p.limit += index - p.match
 	}
 	p.match = index
 	return true
@@ -62,6 +75,7 @@ func (p *progress) rejected(index, hint uint64) {
 	}
 	// An old reply can set p.next too low. Then some entries are sent twice, which does no harm.
 	p.state, p.paused, p.next = probing, false, max(1, min(hint+1, index))
+	p.limit = firstLimit
 }
 
 // restore starts to send the snapshot with this index, unless that has begun already.
@@ -72,8 +86,9 @@ func (p *progress) restore(index uint64) {
 }
 
 // received notes that the follower has all bytes of the snapshot before the given offset.
+// Only progress lets the next part leave at once. Otherwise, each old reply would be answered.
 func (p *progress) received(index, offset uint64) {
-	if index == p.snap && offset != p.offset { // otherwise, each duplicate of a reply would be answered
-		p.offset, p.paused = offset, false
+	if index == p.snap {
+		p.offset, p.paused = offset, p.paused && offset <= p.offset
 	}
 }

@@ -93,6 +93,7 @@ func (c *Core) handleRepairResp(l *missing, m *Message) {
 		l.asking = false
 		c.becomeFollower(l.q.Floor, "")
 		c.quarantine = c.cfg.ElectionTicks
+		c.resetTimeout()
 	}
 }
 

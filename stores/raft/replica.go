@@ -72,10 +72,11 @@ type proposal struct {
 // Replica is a node of the Raft store. It contains a Core for consensus, a kv.Machine with the
 // data, and the requests in progress. It implements replica.Replica.
 type Replica struct {
-	cfg  ReplicaConfig
-	core *Core
-	sm   *kv.Machine
-	now  int64
+	cfg    ReplicaConfig
+	core   *Core
+	sm     *kv.Machine
+	now    int64
+	ticked int64 // the value of now at the last tick
 
 	nonce    uint64 // different after each start of the node; part of the requests that it sends to the leader
 	nextID   uint64
@@ -159,7 +160,13 @@ func (r *Replica) SetClock(now time.Duration) {
 
 // Tick tells the node that a tick has passed.
 func (r *Replica) Tick(now time.Duration) {
-	r.now = max(r.now, int64(now))
+	if r.now = max(r.now, int64(now)); r.now == r.ticked {
+		// The clock was set back, and stands still until it has caught up. Requests must still end.
+		for _, o := range r.requests {
+			o.q.Deadline -= r.core.cfg.TickLength
+		}
+	}
+	r.ticked = r.now
 	r.core.Tick(now)
 	r.sweep()
 }

@@ -51,6 +51,9 @@ func (r *Replica) admin(o *open) {
 // leaves, and the next step starts when the previous one is committed (Raft thesis §4.1). The
 // definite flag is set for the first step, where an error guarantees that nothing has changed.
 func (r *Replica) changeMembers(o *open, definite bool) {
+	if o.state == done {
+		return // the deadline has passed; further steps could undo a later request
+	}
 	present := r.core.voters()
 	next := slices.Clone(present)
 	for _, name := range o.q.Admin.Remove {
@@ -64,7 +67,11 @@ func (r *Replica) changeMembers(o *open, definite bool) {
 		}
 	}
 	if distance(present, next) == 0 && r.core.settled() {
-		r.succeed(o, kv.Result{OK: true})
+		if definite {
+			r.propose(o) // an empty command, which proves that no other leader has changed the voters
+		} else {
+			r.succeed(o, kv.Result{OK: true})
+		}
 		return
 	}
 	index, term, err := r.core.ProposeVoters(next)
