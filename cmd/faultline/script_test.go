@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"os"
+	"runtime"
 	"sync"
 	"testing"
 	"time"
@@ -22,7 +23,7 @@ func TestMain(m *testing.M) {
 }
 
 // crashing returns an Env with a driver that crashes in its own goroutine after the history has some
-// operations: with a panic, or with a fatal error if CRASH is fatal.
+// operations: with a panic, or as CRASH says, with a "fatal" error or too much "memory".
 func crashing() command.Env {
 	env := command.Default()
 	var once sync.Once
@@ -35,6 +36,11 @@ func crashing() command.Env {
 						if bytes.Count(b, []byte("\n")) > 100 {
 							if os.Getenv("CRASH") == "fatal" {
 								new(sync.Mutex).Unlock() // like lack of memory, a fatal error of the Go runtime
+							}
+							if os.Getenv("CRASH") == "memory" {
+								reply := make([]byte, 2<<30) // takes no real memory, since it is never written
+								time.Sleep(time.Minute)
+								runtime.KeepAlive(reply)
 							}
 							panic("hostile\n::error::reply")
 						}

@@ -46,6 +46,27 @@ type Watchdog struct {
 // New returns a watchdog for a command that reads the given files and folders.
 func New(paths ...string) *Watchdog { return &Watchdog{paths: paths} }
 
+// A run may use runMemory and opMemory for each operation. Each other run in the same process may
+// use otherMemory, which is enough for a check.
+const (
+	runMemory   = 1 << 30
+	opMemory    = 1000
+	otherMemory = 4 << 30
+)
+
+// ForRun returns a watchdog for the memory of a run. The process may perform other runs at the same
+// time.
+func ForRun(others int) *Watchdog {
+	return &Watchdog{timeless: true, memory: runMemory - baseMemory + float64(max(0, others))*otherMemory}
+}
+
+// Performed raises the limit of a run that has performed this many operations so far.
+func (w *Watchdog) Performed(operations int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.size = int64(operations) * opMemory / memoryPerByte
+}
+
 // Start measures this process until stop is called. If the process exceeds a limit, the watchdog
 // calls report and exits with exit.Usage.
 func (w *Watchdog) Start(report func(error)) (stop func()) {

@@ -24,6 +24,7 @@ import (
 type view struct {
 	runs                     string
 	json, quiet, annotations bool
+	others                   int // number of other runs that this process may perform at the same time
 }
 
 func (v *view) add(f *pflag.FlagSet) {
@@ -132,9 +133,11 @@ func (env *Env) lab(v view, prints harness.Note) (l faultline.Lab, end func()) {
 		l.Log = func(text string) { fmt.Fprintln(env.Stderr, text) }
 		shown = live.New(env.Stderr, env.Terminal)
 	}
+	guard := env.watchRuns(v.others)
 	l.Progress = func(s live.Snapshot) {
 		mu.Lock()
 		defer mu.Unlock()
+		guard(s)
 		switch s.Stage {
 		case "up":
 			prints.Folder = s.Folder

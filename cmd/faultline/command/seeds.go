@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -88,7 +89,7 @@ func runSeeds(ctx context.Context, env *Env, v view, t faultline.Test, f seedFla
 		return err
 	}
 	s := &sweep{env: env, v: v, limited: f.limit > 0, seeds: all.Shard(part.Index, part.Total), start: time.Now(), keeper: &faultline.Keeper{}}
-	l, end := env.lab(view{runs: v.runs, quiet: true}, harness.Note{})
+	l, end := env.lab(view{runs: v.runs, quiet: true, others: runtime.GOMAXPROCS(0)}, harness.Note{})
 	defer end()
 	if !v.silent() {
 		l.Log = func(text string) { fmt.Fprintln(env.Stderr, text) }

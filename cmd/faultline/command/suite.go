@@ -212,7 +212,7 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite) (m s
 			if remote.Needed(t) {
 				return remote.RunTest(ctx, t, f.runs)
 			}
-			l, end := env.lab(view{runs: f.runs, quiet: true}, harness.Note{})
+			l, end := env.lab(view{runs: f.runs, quiet: true, others: f.parallel - 1}, harness.Note{})
 			defer end()
 			if full, err := l.Resolve(t); err == nil && full.Nemesis == "none" && full.On == onDocker {
 				l.Keep = k

@@ -8,6 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/internal/watchdog"
+	"github.com/faultline-dev/faultline/reports/live"
 	"github.com/faultline-dev/faultline/reports/plain"
 )
 
@@ -58,4 +59,27 @@ func (env *Env) watchInput(paths ...string) (w *watchdog.Watchdog, stop func()) 
 		return w, func() {}
 	}
 	return w, w.Start(env.complain)
+}
+
+// watchRuns returns a function that follows the progress of runs, one after another. While clients
+// talk to servers, it lets this process crash if a driver takes too much memory. The supervisor then
+// writes the results.
+func (env *Env) watchRuns(others int) func(live.Snapshot) {
+	var w *watchdog.Watchdog
+	stop := func() {}
+	return func(s live.Snapshot) {
+		switch {
+		case env.harness == nil || env.Getenv(watchdog.TrustEnv) == "1":
+		case s.Stage == "up":
+			stop()
+			w = watchdog.ForRun(others)
+			stop = w.Start(func(error) {
+				panic("the clients use too much memory, perhaps because of a server's replies; if you trust it, set " + watchdog.TrustEnv + "=1")
+			})
+		case s.Stage == "check": // checkers have their own limits
+			stop()
+		case w != nil:
+			w.Performed(s.OK + s.Fail + s.Info)
+		}
+	}
 }
