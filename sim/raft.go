@@ -16,6 +16,9 @@ const (
 	raftHeartbeat = 5
 )
 
+// raftThroughput is the number of entries per second that every configuration must be able to commit.
+const raftThroughput = 400
+
 // Raft returns the bundled Raft store with the named bug planted, or with no bug if the name is
 // empty. The map sets store parameters by name; see raft.Params.
 func Raft(bug string, given map[string]string) (System, error) {
@@ -36,6 +39,9 @@ func Raft(bug string, given map[string]string) (System, error) {
 			// §5.6).
 			c.Core.ElectionTicks = max(c.Core.ElectionTicks, int(4*b.Round/b.Tick))
 			c.Core.HeartbeatTicks = min(c.Core.HeartbeatTicks, c.Core.ElectionTicks/3)
+			if c.Core.MaxInflight > 0 { // a store that is slower than its clients never catches up
+				c.Core.MaxInflight = max(c.Core.MaxInflight, int(b.Round.Seconds()*raftThroughput))
+			}
 			return raft.NewReplica(c, b.Records, b.Damage)
 		},
 		Invariants: func() Invariants { return newRaftInvariants() },

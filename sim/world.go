@@ -163,7 +163,7 @@ func (w *World) slow() int {
 
 // round returns the value of Boot.Round.
 func (c *Config) round() time.Duration {
-	return c.Far + 2*(c.Net.Least+3*c.Net.Mean) + c.SyncLeast + 3*c.SyncMean + time.Duration(2*c.Batch*float64(c.Tick))
+	return c.Far + c.SlowDisk/2 + 2*(c.Net.Least+3*c.Net.Mean) + c.SyncLeast + 3*c.SyncMean + time.Duration(2*c.Batch*float64(c.Tick))
 }
 
 // clients returns the index that w.links uses for the clients. Lower indexes are nodes.
