@@ -4,19 +4,26 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/options"
 )
 
-// Secrets returns the strings to redact from errors: the password and its HTTP basic auth forms.
-func (a Access) Secrets() []string {
-	if a.Password == "" {
-		return nil
+// Secrets returns the strings to redact from errors: the password with its HTTP basic auth forms,
+// and the passwords that SQL clients take from the environment.
+func (a Access) Secrets() (all []string) {
+	if a.Password != "" {
+		pair := a.User + ":" + a.Password
+		all = []string{base64.StdEncoding.EncodeToString([]byte(pair)), pair, a.Password}
 	}
-	pair := a.User + ":" + a.Password
-	return []string{base64.StdEncoding.EncodeToString([]byte(pair)), pair, a.Password}
+	for _, variable := range []string{"PGPASSWORD", "MYSQL_PWD"} {
+		if password := os.Getenv(variable); password != "" {
+			all = append(all, password)
+		}
+	}
+	return all
 }
 
 // Without redacts secrets from a response. This is needed because servers may echo parts of a

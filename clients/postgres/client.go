@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -33,8 +34,8 @@ type conn struct {
 	warned atomic.Bool
 }
 
-// dial connects to a node and completes the protocol's handshake. It ignores the file ~/.pgpass, so
-// that a server under test cannot get the passwords of other servers.
+// dial connects to a node and completes the protocol's handshake. It ignores the passwords in
+// ~/.pgpass and in service files, so that a server under test cannot get those of other servers.
 func dial(ctx context.Context, n cluster.Node, t clients.Target) (*conn, error) {
 	ctx, cancel := clients.Limited(ctx, t.Timeout)
 	defer cancel()
@@ -48,7 +49,7 @@ func dial(ctx context.Context, n cluster.Node, t clients.Target) (*conn, error) 
 	}
 	access := clients.AccessTo(t.Cluster)
 	cfg.User, cfg.Database = cmp.Or(access.User, cfg.User), cmp.Or(access.Database, cfg.Database)
-	cfg.Password = cmp.Or(access.Password, cfg.Password)
+	cfg.Password = cmp.Or(access.Password, os.Getenv("PGPASSWORD"))
 	if access.Space != "" {
 		cfg.RuntimeParams["search_path"] = access.Space
 	}

@@ -27,6 +27,12 @@ func TestNoPasswordIsSent(t *testing.T) {
 	}
 	t.Setenv("PGPASSFILE", file)
 	t.Setenv("PGPASSWORD", "")
+	services := filepath.Join(t.TempDir(), "services")
+	if err := os.WriteFile(services, []byte("[other]\npassword=secret\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PGSERVICEFILE", services)
+	t.Setenv("PGSERVICE", "other")
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
