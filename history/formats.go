@@ -91,8 +91,6 @@ func sniff(head []byte) string {
 	case bytes.HasPrefix(text, []byte(`{"`)) && bytes.Contains(first, []byte(`"time"`)) && bytes.Contains(first, []byte(`"index"`)),
 		bytes.HasPrefix(text, []byte(`{"end"`)):
 		return "faultline"
-	case bytes.HasPrefix(text, []byte("INFO")) || bytes.Contains(head, []byte("jepsen.util - ")):
-		return "jepsen-log"
 	case bytes.HasPrefix(text, []byte(`{"`)) || bytes.HasPrefix(bytes.Map(noSpace, first[:min(len(first), 64)]), []byte(`[{"`)) ||
 		bytes.HasPrefix(text, []byte("[")) && bytes.HasPrefix(bytes.TrimLeft(text[1:], " \r\n\t"), []byte(`{"`)):
 		return "elle-json"
@@ -101,6 +99,8 @@ func sniff(head []byte) string {
 	case bytes.HasPrefix(text, []byte("{")) || bytes.HasPrefix(text, []byte("[")) || bytes.HasPrefix(text, []byte("#")) ||
 		bytes.HasPrefix(text, []byte(";")) || bytes.HasPrefix(text, []byte("(")):
 		return "edn"
+	case bytes.HasPrefix(text, []byte("INFO")) || bytes.Contains(head, []byte("jepsen.util - ")):
+		return "jepsen-log" // last, since an error in any other format can contain this text
 	}
 	return "faultline" // fall back to this parser for its helpful error message
 }

@@ -318,3 +318,9 @@ func TestTheRestIsNotIgnored(t *testing.T) {
 		}
 	}
 }
+
+func TestErrorsDoNotChooseTheFormat(t *testing.T) {
+	if got := sniff([]byte(`{:process 0, :type :fail, :f :read, :error "jepsen.util - 0 :invoke :write 1"}`)); got != "edn" {
+		t.Errorf("the format is %s", got)
+	}
+}
