@@ -29,10 +29,10 @@ func writeJUnit(w io.Writer, runs ...rundir.Results) error {
 }
 
 func junitRun(r rundir.Results) junit.Suite {
-	name := checker.Short("faultline." + r.System + "." + r.Workload) // part of each test case
+	name := plain.Clean(checker.Short("faultline." + r.System + "." + r.Workload)) // part of each test case
 	s := junit.Suite{Name: name, Time: junit.Seconds(r.Duration)}
 	if r.Run != "" {
-		s.Name = r.Run
+		s.Name = plain.Clean(r.Run)
 	}
 	if !r.Started.IsZero() {
 		s.Timestamp = r.Started.UTC().Format("2006-01-02T15:04:05")

@@ -2,6 +2,7 @@ package clock
 
 import (
 	"bytes"
+	"cmp"
 	"debug/elf"
 	"encoding/binary"
 	"errors"
@@ -103,6 +104,9 @@ func (p *process) set(s Skew) error {
 
 // change changes the clocks while the process is stopped.
 func (p *process) change(t *traced, s Skew) error {
+	if now, err := find(p.pid); err != nil || now.vdso != p.vdso {
+		return cmp.Or(err, errors.New("another program has this process ID now"))
+	}
 	if p.at == 0 {
 		if err := p.patch(t); err != nil {
 			return err

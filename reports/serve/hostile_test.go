@@ -108,3 +108,20 @@ func TestPipesBlockNoPages(t *testing.T) {
 		}
 	}
 }
+
+func TestLinksRepeatNoRunsAndReachNoOtherFiles(t *testing.T) {
+	t.Parallel()
+	s, name := withRun(t)
+	plan := filepath.Join(s.dir, name, rundir.PlanFile)
+	err := errors.Join(os.WriteFile(filepath.Join(s.dir, "private"), nil, 0o600), os.RemoveAll(plan),
+		os.Symlink("../private", plan), os.Symlink(name, filepath.Join(s.dir, "again")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if runs, err := s.runs.runs(); len(runs) != 1 {
+		t.Errorf("%d runs, %v", len(runs), err)
+	}
+	if f, err := s.open(name, rundir.PlanFile); err == nil {
+		t.Error("the link was followed", f.Close())
+	}
+}

@@ -50,6 +50,9 @@ func (e *entry) Verdict() string {
 	return e.Results.Verdict.String()
 }
 
+// maxCached is the maximum number of runs in the cache.
+const maxCached = 10_000
+
 // index is a cache of the runs. For each run, it keeps only what the list of runs shows. It reads a
 // run again when its results.json has changed.
 type index struct {
@@ -67,13 +70,14 @@ func (x *index) runs() ([]*entry, error) {
 		return nil, err
 	}
 	defer d.Close()
-	names, err := d.Readdirnames(-1)
+	folders, err := d.ReadDir(-1)
 	if err != nil {
 		return nil, err
 	}
 	var found []*entry
-	for _, name := range names {
-		if name == rundir.Latest || strings.HasPrefix(name, ".") {
+	for _, folder := range folders {
+		name := folder.Name()
+		if !folder.IsDir() || strings.HasPrefix(name, ".") { // links, such as "latest", would repeat runs
 			continue
 		}
 		e, err := x.listed(name)
@@ -105,13 +109,17 @@ func (x *index) listed(name string) (*entry, error) {
 	}
 	r := e.Results
 	e.sentence = ""
-	e.Results = rundir.Results{
+	b, _ := json.Marshal(rundir.Results{ // cannot fail: the values came from JSON
 		Verdict: r.Verdict, Error: r.Error, System: r.System, Version: r.Version, Bug: r.Bug, Workload: r.Workload,
 		Nemesis: r.Nemesis, Drawn: r.Drawn, Options: r.Options, On: r.On, Started: r.Started, Duration: r.Duration,
 		Ops: rundir.Ops{Count: r.Ops.Count}, Totals: r.Count(),
+	})
+	// Keep a decoded copy, since the original can refer to much more memory than it shows.
+	if e.Results = (rundir.Results{}); len(b) > maxListed || json.Unmarshal(b, &e.Results) != nil {
+		e.Err = fmt.Errorf("%s: the description of the run has more than %d bytes", rundir.ResultsFile, maxListed)
 	}
-	if b, _ := json.Marshal(e.Results); len(b) > maxListed { // cannot fail: the value came from JSON
-		e.Results, e.Err = rundir.Results{}, fmt.Errorf("%s: the description of the run has more than %d bytes", rundir.ResultsFile, maxListed)
+	if len(x.seen) >= maxCached {
+		clear(x.seen)
 	}
 	x.seen[name] = e
 	return e, nil
