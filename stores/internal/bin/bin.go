@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
+	"slices"
 )
 
 // ErrCorrupt is the error of a Reader if the data is too short or contains an invalid length.
@@ -64,7 +65,7 @@ func (s *Slab) End(b []byte) []byte {
 	if len(b) <= len(s.free) {
 		s.free = s.free[len(b):]
 	}
-	return b[:len(b):len(b)]
+	return slices.Clip(b)
 }
 
 // Reader reads data that the Append functions have written. After the first error, all methods
