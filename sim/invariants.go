@@ -159,7 +159,7 @@ func (w *World) stuck() (late []string) {
 			late = append(late, n.name)
 		}
 	}
-	if len(late) > 0 || len(w.broken) > 0 || !w.healed || !w.up {
+	if len(late) > 0 || len(w.broken) > 0 || !w.healed || !w.up || !w.cfg.System.Commands {
 		return late
 	}
 	for _, n := range slices.Concat(w.nodes, w.nodes[:len(w.nodes)-1]) { // each node writes after each other node

@@ -20,7 +20,7 @@ func Paxos(bug string, given map[string]string) (System, error) {
 		return System{}, err
 	}
 	return System{
-		Name: "paxos",
+		Name: "paxos", Commands: true,
 		Boot: func(b Boot) (replica.Replica, error) {
 			c := cfg
 			c.ID, c.Nodes, c.Seed = b.Name, b.Names, b.Seed

@@ -31,7 +31,7 @@ func Raft(bug string, given map[string]string) (System, error) {
 		return System{}, err
 	}
 	return System{
-		Name: "raft",
+		Name: "raft", Commands: true,
 		Boot: func(b Boot) (replica.Replica, error) {
 			c := cfg
 			c.Core.ID, c.Core.Voters, c.Core.Seed, c.Core.TickLength = b.Name, b.Names, b.Seed, b.Tick

@@ -38,6 +38,8 @@ type System struct {
 	// Backwards is true if nodes can see their clock go backwards. If false, a clock that is set
 	// back appears frozen until it catches up, as it does in the bundled stores' real servers.
 	Backwards bool
+	// Commands is true if the nodes perform the commands of package kv for the simulator itself.
+	Commands bool
 }
 
 // Net describes the network without faults.
