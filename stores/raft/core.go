@@ -11,6 +11,7 @@ import (
 // peer is what a node knows about another voter.
 type peer struct {
 	progress
+	sending Snapshot // the snapshot that progress.snap refers to
 	id      string
 	granted bool   // it has voted for this node in this election
 	active  bool   // it has replied since the last call of checkQuorum

@@ -82,6 +82,7 @@ type Replica struct {
 	nextID   uint64
 	requests []*open             // requests of this node's clients, in the order of their arrival
 	waiting  int                 // number of requests in state parked
+	refused  bool                // a former leader has refused a request, so parked requests wait for the next tick
 	forwards map[uint64]*open    // requests that were sent to the leader, by their id
 	props    map[uint64]proposal // requests in the log, by index
 	reads    map[uint64]*open    // reads, by their id in Core
@@ -166,7 +167,7 @@ func (r *Replica) Tick(now time.Duration) {
 			o.q.Deadline -= r.core.cfg.TickLength
 		}
 	}
-	r.ticked = r.now
+	r.ticked, r.refused = r.now, false
 	r.core.Tick(now)
 	r.sweep()
 }

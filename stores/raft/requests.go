@@ -90,7 +90,7 @@ func (r *Replica) mayStep(present, next []string) bool {
 
 // unpark resumes the requests that are waiting for a leader, if one is now known.
 func (r *Replica) unpark() {
-	if r.waiting == 0 || r.core.leader == "" {
+	if r.waiting == 0 || r.core.leader == "" || r.refused {
 		return
 	}
 	for _, o := range r.requests {
@@ -215,6 +215,7 @@ func (r *Replica) handleForwardResp(m *Message) {
 	case x.Err() != nil:
 	case err == ErrNotLeader.Error() && definite:
 		r.park(o) // the request was certainly not accepted, so another leader may accept it
+		r.refused = true
 	case err != "":
 		r.fail(o, err, definite)
 	default:

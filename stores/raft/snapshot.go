@@ -44,7 +44,10 @@ func (c *Core) trimConfig(s Snapshot) {
 // sendSnap sends the next part of the snapshot to a follower that lacks too many entries (Raft
 // figure 13). If a part was not confirmed, the next heartbeat round sends it again.
 func (c *Core) sendSnap(p *peer, round bool) {
-	s := &c.log.snap
+	if p.snap == 0 || p.offset == 0 {
+		p.sending = c.log.snap // otherwise keep the old one, or frequent snapshots would never arrive
+	}
+	s := &p.sending
 	p.restore(s.Index)
 	if p.paused && !round {
 		return
@@ -93,7 +96,7 @@ func (c *Core) installSnap(s Snapshot) {
 func (c *Core) handleSnapResp(p *peer, m *Message) {
 	p.active = true
 	c.noteRound(p, m)
-	if m.Hint <= uint64(len(c.log.snap.Data)) {
+	if m.Hint <= uint64(len(p.sending.Data)) {
 		p.received(m.Index, m.Hint)
 	}
 }
