@@ -134,7 +134,7 @@ func (j *job) checkKey(k key) error {
 	for _, element := range slices.Sorted(maps.Keys(k.adds)) {
 		switch add := k.adds[element]; j.h.Type(add) {
 		case history.OK:
-			j.complete(element, add, reads)
+			j.complete(element, j.earliestProof(element, add, reads), reads)
 		case history.Fail:
 		default:
 			j.unknownOutcome(element, add, reads)
@@ -189,6 +189,17 @@ func (j *job) phantoms(k key, reads []read) {
 	}
 }
 
+// earliestProof returns the operation that first showed that a batch was complete: the given one, or a
+// read that found the element in both tables and returned before it.
+func (j *job) earliestProof(element int64, proof int, reads []read) int {
+	for _, r := range reads {
+		if j.Step(); r.found[element] == both && j.h.Return(r.op) < j.h.Return(proof) {
+			proof = r.op
+		}
+	}
+	return proof
+}
+
 // complete checks that a completed batch stays visible in both tables, and reports the last read
 // that missed it. proof shows that the batch completed: it is the acknowledged add, or a read that
 // found the element in both tables.
@@ -223,7 +234,7 @@ func (j *job) unknownOutcome(element int64, add int, reads []read) {
 		if slices.ContainsFunc(reads[:i], partial) {
 			j.Figures["completed_later"]++
 		}
-		j.complete(element, reads[i].op, reads)
+		j.complete(element, j.earliestProof(element, reads[i].op, reads), reads)
 		return
 	}
 	if !partial(last) {

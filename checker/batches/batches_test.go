@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/batches"
 	"github.com/faultline-dev/faultline/checker/checkertest"
 	"github.com/faultline-dev/faultline/history"
@@ -74,6 +75,25 @@ func TestHistories(t *testing.T) {
 				t.Errorf("got %+v, want %s", r, c.want)
 			}
 		})
+	}
+}
+
+// A read that finds both tables proves as much as the acknowledgement, even if it returns first.
+func TestSeenBeforeTheAcknowledgement(t *testing.T) {
+	none, one := []any{}, []any{int64(1)}
+	h, err := history.Of(
+		history.Event{Time: 1, F: batches.Add, Value: int64(1)},
+		history.Event{Time: 2, Process: 1, F: batches.Read},
+		history.Event{Time: 3, Process: 1, F: batches.Read, Type: history.OK, Value: []any{one, one}},
+		history.Event{Time: 4, Process: 1, F: batches.Read},
+		history.Event{Time: 5, Process: 1, F: batches.Read, Type: history.OK, Value: []any{none, none}},
+		history.Event{Time: 6, F: batches.Add, Type: history.OK, Value: int64(1)},
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := batches.New().Check(t.Context(), h); r.Verdict != checker.Invalid {
+		t.Error(r)
 	}
 }
 

@@ -197,6 +197,9 @@ func (l literal) check() (checker.Verdict, []string) {
 				}
 			}
 		}
+		if l.skipsStart(all, n) {
+			found[partitions.PollSkip+a.key] = true
+		}
 		for p := n - 1; p >= 0 && a.offset >= 0; p-- {
 			if b := all[p]; b.key == a.key && b.sends == a.sends && b.offset >= 0 && l[b.op].process == l[a.op].process {
 				l.successive(found, all, b, a)
@@ -272,6 +275,29 @@ func (l literal) complete(k string) bool {
 	return false
 }
 
+// firstPass returns the operation with which the first complete read of partition k began.
+func (l literal) firstPass(k string) int {
+	first := len(l)
+	for i, o := range l {
+		if o.f == partitions.Lag && o.typ == history.OK && slices.Contains(o.keys, k) && l.late(o.process, k, i) {
+			first = min(first, l.begun(o.process, k, i))
+		}
+	}
+	return first
+}
+
+// skipsStart reports whether message n is the first one that its consumer polled after an assign,
+// although the partition has earlier ones.
+func (l literal) skipsStart(all []seen, n int) bool {
+	a := all[n]
+	process := l[a.op].process
+	begun := l.begun(process, a.key, a.op)
+	earlier := func(b seen) bool {
+		return !b.sends && b.key == a.key && b.offset >= 0 && l[b.op].process == process && b.op > begun
+	}
+	return !a.sends && a.offset >= 0 && begun >= 0 && !l.subscribed(process, a.op) && !slices.ContainsFunc(all[:n], earlier) && index(all, a.key, a.offset) > 0
+}
+
 // late reports whether a process started to read partition k after the last send to it. Only
 // operations before operation i count.
 func (l literal) late(process int, k string, i int) bool {
@@ -307,7 +333,7 @@ func (l literal) losses(found map[string]bool, all []seen) {
 							highest = max(highest, index(all, x.key, x.offset))
 						}
 						polled = polled || !x.sends
-						final = final || !x.sends && l.late(l[x.op].process, x.key, x.op)
+						final = final || !x.sends && l.late(l[x.op].process, x.key, x.op) && x.op > l.firstPass(x.key)
 					}
 				}
 				limit, bounded := bound[m.key]

@@ -76,6 +76,7 @@ func (c *check) losses() {
 	var open []string // partitions that nobody has read to the end
 	for k := range c.x.Keys {
 		from, to := c.values.base[k], c.values.base[k+1]
+		final := func(v int32) bool { return c.late[v] > c.began[k] } // the value is there at the end
 		// bound is the highest offset reached by any consumer reading from the start. That consumer
 		// should have seen every lower offset.
 		bound := int32(none)
@@ -86,7 +87,7 @@ func (c *check) losses() {
 			if low := c.low[v]; c.reached[v] && low != none {
 				bound = max(bound, c.at[low])
 			}
-			if high := c.high[v]; c.final[v] && high != none {
+			if high := c.high[v]; final(v) && high != none {
 				top = max(top, c.at[high])
 			}
 			acked = acked || committed[v]
@@ -102,7 +103,7 @@ func (c *check) losses() {
 			if committed[v] && c.polled[v] == none {
 				c.Figures[unseen]++
 			}
-			if !committed[v] || !skipped && (c.complete[k] == none || c.final[v]) {
+			if !committed[v] || !skipped && (c.complete[k] == none || final(v)) {
 				continue
 			}
 			l.values = append(l.values, v)
@@ -110,7 +111,7 @@ func (c *check) losses() {
 			l.cut = l.cut && high != none && (c.at[high] > top || c.finally[c.at[high]] != none && c.finally[c.at[high]] != v)
 		}
 		for v := from; v < to && len(l.values) > 0; v++ {
-			if i := c.sender[v]; c.final[v] && i != none {
+			if i := c.sender[v]; final(v) && i != none {
 				l.earlier = l.earlier || c.h.Return(int(i)) < l.last
 			}
 		}

@@ -110,13 +110,16 @@ type check struct {
 	low, high []int32 // per value: the messages with its lowest and highest offset, or none
 	polled    []int32 // per value: the first message that a poll returned, or none
 	reached   []bool  // per value: polled by a consumer that read the partition from its start
-	final     []bool  // per value: polled by a consumer that started to read the partition after the last send
+	// late is, per value, when it was last polled by a consumer that started to read the partition
+	// after the last send; 0 if never.
+	late []time.Duration
 
 	first    []int32 // per offset: the first message that has it, or none
 	finally  []int32 // per offset: the value that consumers polled there after the last send, or none
 	torn     []bool  // per offset: an anomaly was reported for it
 	quiet    []time.Duration
-	complete []int32 // per partition: the lag operation that ended a full read after the last send, or none
+	began    []time.Duration // per partition: when the first complete read after the last send began; 0 if there is none
+	complete []int32         // per partition: the lag operation that ended a full read after the last send, or none
 
 	passes    []pass
 	consumers map[history.Process]*consumer
@@ -185,7 +188,7 @@ func load(found *checker.Findings, h *history.History, x *history.Txns) *check {
 	}
 	n := c.values.count()
 	c.sent, c.sender, c.low, c.high, c.polled = filled(n), filled(n), filled(n), filled(n), filled(n)
-	c.reached, c.final = make([]bool, n), make([]bool, n)
+	c.reached, c.late, c.began = make([]bool, n), make([]time.Duration, n), make([]time.Duration, keys)
 	n = c.offsets.count()
 	c.first, c.finally, c.torn = filled(n), filled(n), make([]bool, n)
 	return c
@@ -308,7 +311,7 @@ func (c *check) poll(p *consumer, i, r, m int32) {
 	if !p.subscribed {
 		c.reached[v] = true
 		if was.since >= c.quiet[k] && was.since > 0 {
-			c.final[v] = true
+			c.late[v] = max(c.late[v], c.h.Return(int(i)))
 			was.values = append(was.values, v)
 			if c.at[m] != none {
 				c.finally[c.at[m]] = v
@@ -325,6 +328,11 @@ func (c *check) poll(p *consumer, i, r, m int32) {
 	sameOp := was.message != none && c.by[was.message] == i
 	if was.message != none && (!p.subscribed || was.row == r) {
 		c.next(was.message, m, sameOp)
+	} else if first := c.offsets.base[k]; was.message == none && was.since > 0 && !p.subscribed && c.at[m] > first {
+		c.add(PollSkip, m, func() string {
+			return fmt.Sprintf("%s as its first message, at offset %s. It skipped %s at the start of the partition.",
+				capital(c.shows(m)), c.offset(m), count(int(c.at[m]-first), "message"))
+		}, c.first[first])
 	}
 	was.message, was.row = m, r
 }
@@ -431,6 +439,9 @@ func (c *check) lag(p *consumer, i int32) {
 		if at, reads := p.polls[k]; reads && at.since > 0 && at.since >= c.quiet[k] && !at.ended {
 			at.ended = true
 			c.passes = append(c.passes, pass{k, i, at.values, p.node})
+			if c.complete[k] == none || at.since < c.began[k] {
+				c.began[k] = at.since
+			}
 			if c.complete[k] == none {
 				c.complete[k] = i
 			}
