@@ -17,9 +17,9 @@ const (
 	failingFor = 5 * time.Second
 	// silentFor is how long a node may go without a successful operation before it is skipped.
 	silentFor = 10 * time.Second
-	// If nodes disagree, the reads are retried for up to agreeWithin, with exponential backoff from
+	// AgreeWithin is how long reads are retried if nodes disagree. The pauses double from
 	// agreePause to maxAgreePause.
-	agreeWithin   = 10 * time.Second
+	AgreeWithin   = 10 * time.Second
 	agreePause    = 100 * time.Millisecond
 	maxAgreePause = time.Second
 )
@@ -174,10 +174,10 @@ func (e everywhere) finished(now time.Duration) bool {
 }
 
 // Agreeing returns a generator that performs reads at every node after the last write. If nodes
-// return different values for a key, it reads this key again at all nodes, for at most agreeWithin.
+// return different values for a key, it reads this key again at all nodes, for at most AgreeWithin.
 // This gives lagging nodes time to catch up.
 func Agreeing(reads []history.Event) generator.Generator {
-	return Settling(reads, agreeWithin, func(any) bool { return true })
+	return Settling(reads, AgreeWithin, func(any) bool { return true })
 }
 
 // Settling is like Agreeing, but also rereads a key until the callback `settled` accepts every

@@ -130,6 +130,9 @@ type Instance struct {
 	// a read of every key at every node. Its argument contains the keys that Main used. Final may
 	// be nil.
 	Final func(keys []string) generator.Generator
+	// Observe, if set, gets each completion and the time of its invocation, so that Final can depend
+	// on what has happened. It is never called at the same time as a generator.
+	Observe func(done history.Event, invoked time.Duration)
 	// Perform performs one operation with a client. The history records the reply. The error
 	// determines the outcome; see history.TypeOf.
 	Perform func(ctx context.Context, client any, op history.Event) (history.Reply, error)

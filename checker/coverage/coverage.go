@@ -168,6 +168,9 @@ func (m *measure) all() {
 		m.overwritten()
 		m.finals()
 	}
+	if slices.Contains(m.h.Fs(), "contains") && !slices.Contains(m.h.Fs(), uses.Read) {
+		m.lookedUp()
+	}
 	if slices.Contains(m.h.Fs(), "enqueue") {
 		m.emptied()
 	}

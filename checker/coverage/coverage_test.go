@@ -404,6 +404,40 @@ func TestEveryNodeReachesTheEndOfTheLog(t *testing.T) {
 	}
 }
 
+func TestPollsAreNoWrites(t *testing.T) {
+	poll, polled := []any{[]any{"poll"}}, []any{[]any{"poll", map[string]any{}}}
+	h, err := history.Of(
+		history.Event{Time: 1, F: "txn", Value: poll},
+		history.Event{Time: 2, F: "poll", Process: 1, Value: poll},
+		history.Event{Time: 3, F: "txn", Type: history.OK, Value: polled},
+		history.Event{Time: 4, F: "poll", Process: 1, Type: history.OK, Value: polled},
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := coverage.New(coverage.Options{Kinds: []string{"txn", "poll"}, MinOK: 1, MinOverlap: 1}).Check(t.Context(), h)
+	if !strings.Contains(r.Reason, "txn") || !strings.Contains(r.Reason, "0 operations overlapped") {
+		t.Error(r)
+	}
+}
+
+func TestElementsAreLookedUp(t *testing.T) {
+	for element, missing := range map[int64]bool{1: false, 2: true} {
+		h, err := history.Of(
+			history.Event{Time: 1, F: "add", Value: int64(1)},
+			history.Event{Time: 2, F: "add", Type: history.OK, Value: int64(1)},
+			history.Event{Time: 3, F: "contains", Process: 1, Value: element},
+			history.Event{Time: 4, F: "contains", Process: 1, Type: history.OK, Value: !missing},
+		)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := coverage.New(coverage.Options{MinOK: -1, MinOverlap: -1}).Check(t.Context(), h); strings.Contains(r.Reason, "not looked up") != missing {
+			t.Errorf("after a lookup of %d: %v", element, r)
+		}
+	}
+}
+
 func TestStops(t *testing.T) {
 	t.Parallel()
 	checkertest.Stops(t, coverage.New(coverage.Options{}), checkertest.Register)

@@ -113,6 +113,28 @@ func (m *measure) finals() {
 		fmt.Sprintf("%d of %d final reads are missing: %s; see the errors returned to clients, or use fewer --keys", all-good, all, example))
 }
 
+// lookedUp requires that each acknowledged element of a set was looked up after the last fault. It
+// applies if the system cannot read whole sets.
+func (m *measure) lookedUp() {
+	type element struct {
+		key   int
+		value history.Value
+	}
+	h, reverted, added := m.h, m.reverted(), 0
+	due := map[element]time.Duration{} // when the add returned
+	for i := range h.Len() {
+		switch e := (element{h.KeyID(i), h.In(i)}); {
+		case h.Type(i) != history.OK:
+		case h.F(i) == "add":
+			due[e], added = h.Done(i), added+1
+		case h.F(i) == "contains" && h.Invoke(i) >= max(due[e], reverted):
+			delete(due, e)
+		}
+	}
+	m.rule(len(due) == 0, "every added element is looked up after the last fault", fmt.Sprintf("%d of %d", added-len(due), added), fmt.Sprintf(
+		"%d of %d elements were not looked up after the last fault, so their loss could go unnoticed: see the errors returned to clients, or use a lower --rate", len(due), added))
+}
+
 // emptied requires that every queue was found empty after its last acknowledged enqueue. Otherwise,
 // a lost element cannot be told from one that is still queued.
 func (m *measure) emptied() {

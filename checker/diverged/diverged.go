@@ -51,6 +51,7 @@ func questionOf(h *history.History, u uses.Use) question {
 
 // state is the last answer of a node.
 type state struct {
+	earliest    int // first operation with any answer
 	first, last int // first and last operation with this answer
 	answer      uint64
 	use         uses.Use // how the last operation used its key
@@ -73,12 +74,14 @@ func check(ctx context.Context, h *history.History) checker.Result {
 	answers := finals(found, h, table, spans)
 	keys := map[int]bool{} // keys that were read from more than one node
 	odd := map[int]map[int]difference{}
+	behind := ""
 	for _, q := range slices.SortedFunc(maps.Keys(answers), func(a, b question) int {
 		return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.f, b.f), cmp.Compare(a.in, b.in))
 	}) {
 		if len(answers[q]) > 1 {
 			keys[q.key] = true
 		}
+		behind = cmp.Or(behind, stillChanging(h, table.Keys[q.key], answers[q]))
 		for node, d := range compare(found, h, answers[q]) {
 			if odd[node] == nil {
 				odd[node] = map[int]difference{}
@@ -87,6 +90,9 @@ func check(ctx context.Context, h *history.History) checker.Result {
 				odd[node][q.key] = d
 			}
 		}
+	}
+	if len(odd) == 0 && behind != "" {
+		found.Unknown(behind)
 	}
 	for _, node := range slices.Sorted(maps.Keys(odd)) {
 		report(found, h, table, spans, node, odd[node], len(keys))
@@ -123,9 +129,11 @@ func finals(found *checker.Findings, h *history.History, table uses.Table, spans
 		if answers[q] == nil {
 			answers[q] = map[int]state{}
 		}
-		now := state{i, i, model.HashAny(table.Value(u)), u}
-		if s, known := answers[q][h.NodeID(i)]; known && s.answer == now.answer {
-			now.first = s.first
+		now := state{i, i, i, model.HashAny(table.Value(u)), u}
+		if s, known := answers[q][h.NodeID(i)]; known {
+			if now.earliest = s.earliest; s.answer == now.answer {
+				now.first = s.first
+			}
 		}
 		answers[q][h.NodeID(i)] = now
 	}
@@ -158,6 +166,20 @@ func compare(found *checker.Findings, h *history.History, nodes map[int]state) m
 		}
 	}
 	return odd
+}
+
+// stillChanging describes nodes that were read for a long time and still differ at the end. If they
+// have not diverged, one of them is slowly catching up, and may or may not get there.
+func stillChanging(h *history.History, key string, nodes map[int]state) string {
+	names := slices.Sorted(maps.Keys(nodes))
+	a := nodes[names[0]]
+	for _, n := range names[1:] {
+		if b := nodes[n]; a.answer != b.answer && min(h.Invoke(a.last), h.Invoke(b.last))-max(h.Done(a.earliest), h.Done(b.earliest)) >= lasting {
+			return fmt.Sprintf("%s and %s still returned different values of %s at the end, and one of them was still changing: use a lower --rate, so that the nodes can catch up",
+				h.Nodes()[names[0]], h.Nodes()[n], checker.Short(key))
+		}
+	}
+	return ""
 }
 
 // report adds the anomaly for one diverged node. keys holds the keys on which it disagrees with the

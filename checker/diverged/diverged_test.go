@@ -113,6 +113,19 @@ func TestDiverged(t *testing.T) {
 	}
 }
 
+func TestANodeThatIsStillCatchingUp(t *testing.T) {
+	t.Parallel()
+	var r run
+	r.op("write", "k", "n1", int64(9), 1)
+	for i := range 4 {
+		r.reads("k", 10+30*i, 9, int64(i))
+	}
+	slices.SortStableFunc(r.events, func(a, b history.Event) int { return int(a.Time - b.Time) })
+	if got := check(t, r.events); got.Verdict != checker.Unknown || !strings.Contains(got.Reason, "n2") {
+		t.Error(got)
+	}
+}
+
 func TestStops(t *testing.T) {
 	t.Parallel()
 	checkertest.Stops(t, diverged.New(), checkertest.Register)

@@ -16,14 +16,17 @@ const (
 	Read = "read"
 )
 
-// Kind returns op.F, or Read for a transaction that writes nothing.
+// Kind returns op.F. For a transaction that writes nothing it returns Read, or in a log "poll".
 func Kind(op history.Event) string {
 	if op.F != Txn {
 		return op.F
 	}
 	mops, err := history.MopsOf(op.Value)
-	if err != nil || slices.ContainsFunc(mops, func(m history.Mop) bool { return m.F != history.MopRead }) {
+	switch {
+	case err != nil || slices.ContainsFunc(mops, func(m history.Mop) bool { return m.F != history.MopRead && m.F != history.MopPoll }):
 		return op.F
+	case len(mops) > 0 && mops[0].F == history.MopPoll:
+		return history.MopPoll
 	}
 	return Read
 }
@@ -45,8 +48,9 @@ type Table struct {
 	Txns *history.Txns
 
 	h     *history.History
-	reads []bool // per kind of operation: whether it reads without writing
-	txn   int    // index of Txn in h.Fs(), or -1 if the history has no transactions
+	log   *history.Txns // the sends and polls if the history is that of a log; otherwise nil
+	reads []bool        // per kind of operation: whether it reads without writing
+	txn   int           // index of Txn in h.Fs(), or -1 if the history has no transactions
 }
 
 // Of lists the keys that the operations of h use. isRead reports whether operations of kind f only
@@ -57,11 +61,11 @@ func Of(h *history.History, isRead func(f string) bool) Table {
 	for _, f := range h.Fs() {
 		t.reads = append(t.reads, isRead(f))
 	}
-	if t.txn < 0 {
-		return t
-	}
 	x, err := h.Txns()
-	if err != nil || slices.ContainsFunc(x.Kind, func(k history.MopKind) bool { return k > history.KindRead }) {
+	if err == nil && slices.ContainsFunc(x.Kind, func(k history.MopKind) bool { return k > history.KindRead }) {
+		t.log = x
+	}
+	if t.txn < 0 || err != nil || t.log != nil {
 		t.txn = -1
 		return t
 	}
@@ -75,7 +79,7 @@ func (t Table) All() iter.Seq[Use] {
 		for i := range t.h.Len() {
 			f := t.h.FID(i)
 			if f != t.txn {
-				if !yield(Use{Op: i, Key: t.h.KeyID(i), Row: -1, Write: !t.reads[f]}) {
+				if !yield(Use{Op: i, Key: t.h.KeyID(i), Row: -1, Write: !t.reads[f] && (t.log == nil || t.sends(i))}) {
 					return
 				}
 				continue
@@ -88,6 +92,11 @@ func (t Table) All() iter.Seq[Use] {
 			}
 		}
 	}
+}
+
+// sends reports whether operation i of a log sends a message.
+func (t Table) sends(i int) bool {
+	return slices.Contains(t.log.Kind[t.log.From[i]:t.log.From[i+1]], history.KindSend)
 }
 
 // Value returns the value that an operation read from a key.
@@ -106,8 +115,11 @@ func (t Table) Value(u Use) any {
 	}
 }
 
-// Kind returns the kind of operation i, or Read for a transaction that writes nothing.
+// Kind is like the function Kind, for operation i.
 func (t Table) Kind(i int) string {
+	if t.log != nil && t.h.F(i) == Txn && !t.sends(i) {
+		return history.MopPoll
+	}
 	if t.h.FID(i) != t.txn || slices.ContainsFunc(t.Txns.Kind[t.Txns.From[i]:t.Txns.From[i+1]], func(k history.MopKind) bool { return k != history.KindRead }) {
 		return t.h.F(i)
 	}

@@ -29,23 +29,24 @@ const (
 // run is the state of a running Test.
 type run struct {
 	Test
-	secrets  []string // strings to redact from errors
-	rng      *rand.Rand
-	stage    atomic.Value // string
-	recorder *history.Recorder
-	workers  []*worker
-	sites    int // number of nodes to which the workers are connected at the same time
-	source   *source
-	stall    stall
-	active   activeFaults
-	clocks   clocks
-	problems problems
-	executed nemesis.Plan    // the faults as executed, with their actual times
-	start    time.Duration   // Runtime.Now() at the start of the history
-	reached  bool            // the nodes could be reached
-	boot     atomic.Int64    // how long the nodes took to respond after the cluster was started
-	reverted time.Duration   // when the last fault was reverted
-	kept     history.Builder // the history, if the run has no folder
+	secrets   []string // strings to redact from errors
+	rng       *rand.Rand
+	stage     atomic.Value // string
+	recorder  *history.Recorder
+	workers   []*worker
+	processes []atomic.Int64 // how many process IDs of each series are used; see renew
+	sites     int            // number of nodes to which the workers are connected at the same time
+	source    *source
+	stall     stall
+	active    activeFaults
+	clocks    clocks
+	problems  problems
+	executed  nemesis.Plan    // the faults as executed, with their actual times
+	start     time.Duration   // Runtime.Now() at the start of the history
+	reached   bool            // the nodes could be reached
+	boot      atomic.Int64    // how long the nodes took to respond after the cluster was started
+	reverted  time.Duration   // when the last fault was reverted
+	kept      history.Builder // the history, if the run has no folder
 }
 
 func (r *run) enter(stage string) {
@@ -155,6 +156,7 @@ func (r *run) record(ctx context.Context) (err error) {
 	defer endMain()
 	r.tee(endMain)
 	r.source = newSource(generator.TimeLimit(r.Time, generator.Rate(r.Rate, r.Workload.Main)), r.rng)
+	r.source.observe = r.Workload.Observe
 	stopFlushing := r.flush(ctx, cancel)
 	whole := false
 	defer func() {
@@ -166,7 +168,8 @@ func (r *run) record(ctx context.Context) (err error) {
 		r.observe()
 		err = errors.Join(err, r.recorder.Close())
 	}()
-	r.startWorkers()
+	r.processes = make([]atomic.Int64, r.Concurrency)
+	r.addWorkers(r.Concurrency)
 	err = r.phases(ctx, mainCtx, clock)
 	if ctx.Err() != nil {
 		r.problems.add(faults.Interrupted)
@@ -301,8 +304,8 @@ func (r *run) recover(ctx context.Context, clock func() time.Duration) {
 	}
 }
 
-// final performs the final operations at every node. If there are fewer workers than nodes, the
-// workers move to other nodes until each node has had a worker.
+// final performs the final operations at every node. If there are fewer workers than nodes, it adds
+// some, so that the nodes are compared at the same time.
 func (r *run) final(ctx context.Context, clock func() time.Duration) error {
 	if r.Workload.Final == nil {
 		return nil
@@ -310,17 +313,14 @@ func (r *run) final(ctx context.Context, clock func() time.Duration) error {
 	r.enter("final")
 	limited, cancel := r.Runtime.WithTimeout(clients.WithFinal(ctx), r.Limits.Final)
 	defer cancel()
-	keys := r.source.keys()
 	if len(r.Cluster.Nodes()) == 1 {
-		r.moveWorkers() // reconnect, so that the final reads do not use the writers' sessions
-	}
-	for visited := 0; visited < len(r.Cluster.Nodes()); visited += r.Concurrency {
-		if visited > 0 {
-			r.moveWorkers()
+		for _, w := range r.workers {
+			r.renew(w) // so that the final reads do not use the writers' sessions
 		}
-		r.source.restart(r.Workload.Final(keys))
-		r.work(limited, clock)
 	}
+	r.addWorkers(len(r.Cluster.Nodes()))
+	r.source.restart(r.Workload.Final(r.source.keys()))
+	r.work(limited, clock)
 	if limited.Err() != nil && ctx.Err() == nil {
 		r.problems.add("the final operations did not end in time")
 	}

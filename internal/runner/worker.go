@@ -33,13 +33,14 @@ const (
 
 // source distributes operations to the workers, and counts their results.
 type source struct {
-	mu    sync.Mutex
-	g     generator.Generator
-	rng   *rand.Rand
-	seen  map[string]bool
-	order []string // keys, in the order of first use
-	tally tally
-	good  map[string]int // kind of operation → number of successes
+	mu      sync.Mutex
+	g       generator.Generator
+	observe func(history.Event, time.Duration) // see workloads.Instance.Observe
+	rng     *rand.Rand
+	seen    map[string]bool
+	order   []string // keys, in the order of first use
+	tally   tally
+	good    map[string]int // kind of operation → number of successes
 	// faulted is the time at which a fault last began or ended. The map `successes` counts the
 	// successful operations of each kind since this time.
 	faulted   time.Duration
@@ -89,6 +90,9 @@ func (s *source) complete(c generator.Context, done history.Event, took time.Dur
 	defer s.mu.Unlock()
 	c.Rand = s.rng
 	s.g = s.g.Update(c, done)
+	if s.observe != nil {
+		s.observe(done, done.Time-took)
+	}
 	s.tally.add(done, took)
 	kind := uses.Kind(done)
 	if done.Type == history.OK {
@@ -151,34 +155,30 @@ func (s *source) keys() []string {
 // Whenever it has to replace the client, it continues under a new process ID in the history.
 type worker struct {
 	number  int
-	moved   int // the worker's node has index (number+moved) % len(nodes)
 	node    cluster.Node
 	lane    *history.Lane
 	process history.Process
 	client  clients.Client
 }
 
-func (r *run) startWorkers() {
+// addWorkers adds workers until there are at least n. They are spread over the nodes.
+func (r *run) addWorkers(n int) {
 	nodes := r.Cluster.Nodes()
-	r.sites = min(len(nodes), r.Concurrency)
-	for i := range r.Concurrency {
-		r.workers = append(r.workers, &worker{
-			number: i, node: nodes[i%len(nodes)], lane: r.recorder.Lane(), process: history.Process(i),
-		})
+	for i := len(r.workers); i < n; i++ {
+		w := &worker{number: i, node: nodes[i%len(nodes)], lane: r.recorder.Lane()}
+		r.renew(w)
+		r.workers = append(r.workers, w)
 	}
+	r.sites = min(len(nodes), len(r.workers))
 }
 
-// moveWorkers shifts every worker by r.Concurrency nodes. For example, two workers move from n1 and
-// n2 to n3 and n4. Each gets a new process ID, since a process in the history talks to only one
-// node.
-func (r *run) moveWorkers() {
-	nodes := r.Cluster.Nodes()
-	for _, w := range r.workers {
-		w.close()
-		w.process += history.Process(r.Concurrency)
-		w.moved += r.Concurrency
-		w.node = nodes[(w.number+w.moved)%len(nodes)]
-	}
+// renew closes a worker's client, and gives the worker a new process ID. With 10 clients, the
+// processes of worker 3 are 3, 13, 23 and so on. An extra worker of the final phase shares such a
+// series.
+func (r *run) renew(w *worker) {
+	w.close()
+	series := w.number % r.Concurrency
+	w.process = history.Process(series + r.Concurrency*int(r.processes[series].Add(1)-1))
 }
 
 func (r *run) closeClients() {
@@ -266,8 +266,7 @@ func (r *run) operate(ctx context.Context, w *worker, c generator.Context, op hi
 	// reply to the next request.
 	lost := history.IsSessionLost(err) || history.TypeOf(err) == history.Info
 	if lost {
-		w.close()
-		w.process += history.Process(r.Concurrency)
+		r.renew(w)
 	}
 	switch {
 	case err == nil || done.Observed != nil:

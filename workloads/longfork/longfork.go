@@ -34,8 +34,8 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	write := func(keys []string, i int) []history.Mop {
 		return []history.Mop{{F: history.MopWrite, Key: keys[i], Value: int64(1)}}
 	}
-	return &workloads.Instance{
+	return txns.WithFinal(&workloads.Instance{
 		Promise: promise, Main: txns.Groups{Keys: p.Options.Int("keys-per-group"), Write: write, Reads: p.Options.Int("reads-per-pair")},
-		Final: txns.Final(txns.FinalGroup), Perform: txns.Perform(false), Pure: txns.ReadOnly, Sometimes: []string{txns.F, txns.Read},
-	}, nil
+		Perform: txns.Perform(false), Pure: txns.ReadOnly, Sometimes: []string{txns.F, txns.Read},
+	}, txns.FinalGroup), nil
 }

@@ -67,11 +67,17 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		sometimes = append(sometimes, sets.Remove)
 	}
 	_, merged := p.Opened.(workloads.Merger)
+	added := map[string]int64{} // the highest element of each set
 	return &workloads.Instance{
 		Main: generator.Keys(p.Keys, func(int) generator.Generator {
 			return key{elements: int64(n), remove: remove, lists: lists}
 		}),
-		Final:     func(keys []string) generator.Generator { return finalReads(keys, int64(n), lists) },
+		Observe: func(done history.Event, _ time.Duration) {
+			if e, _ := done.Value.(int64); done.F == sets.Add {
+				added[done.Key] = max(added[done.Key], e)
+			}
+		},
+		Final:     func(keys []string) generator.Generator { return finalReads(keys, added, lists) },
 		Promise:   checker.Promise{Merged: merged},
 		Perform:   perform,
 		Pure:      func(op history.Event) bool { return op.F == sets.Contains || op.F == sets.Read },
@@ -80,26 +86,21 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	}, nil
 }
 
-// lookupTimeout limits the duration of the final reads for systems that cannot list a whole set.
-const lookupTimeout = 15 * time.Second
-
 // finalReads reads every set at every node. If the system cannot return whole sets, finalReads
 // looks up element 1 of each set at every node, and then every element at any one node.
-func finalReads(keys []string, elements int64, lists bool) generator.Generator {
+func finalReads(keys []string, added map[string]int64, lists bool) generator.Generator {
 	var each, all []history.Event
 	for _, k := range keys {
 		if lists {
 			each = append(each, history.Event{F: sets.Read, Key: k})
-		} else {
-			each = append(each, history.Event{F: sets.Contains, Key: k, Value: int64(1)})
+			continue
+		}
+		each = append(each, history.Event{F: sets.Contains, Key: k, Value: int64(1)})
+		for e := range added[k] {
+			all = append(all, history.Event{F: sets.Contains, Key: k, Value: e + 1})
 		}
 	}
-	for e := int64(1); e <= elements && !lists; e++ { // interleave the sets, so that each is sampled if time runs out
-		for _, k := range keys {
-			all = append(all, history.Event{F: sets.Contains, Key: k, Value: e})
-		}
-	}
-	return generator.Concat(workloads.Agreeing(each), generator.TimeLimit(lookupTimeout, workloads.Somebody(all)))
+	return generator.Concat(workloads.Agreeing(each), workloads.Somebody(all))
 }
 
 // key generates the operations on one set. The elements are 1, 2, 3, and so on.

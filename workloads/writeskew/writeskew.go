@@ -34,10 +34,10 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	insert := func(keys []string, i int) []history.Mop {
 		return append(txns.Reads(keys...), history.Mop{F: history.MopWrite, Key: keys[i], Value: int64(1)})
 	}
-	return &workloads.Instance{
-		Promise: promise, Main: txns.Groups{Keys: 2, Write: insert}, Final: txns.Final(txns.FinalGroup),
+	return txns.WithFinal(&workloads.Instance{
+		Promise: promise, Main: txns.Groups{Keys: 2, Write: insert},
 		Perform: perform, Pure: txns.ReadOnly, Sometimes: []string{txns.F},
-	}, nil
+	}, txns.FinalGroup), nil
 }
 
 var errExists = errors.New("the row exists")

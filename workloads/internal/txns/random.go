@@ -41,9 +41,9 @@ func New(workload string, p workloads.Params, lists bool) (*workloads.Instance, 
 	for i := range p.Keys {
 		g.keys = append(g.keys, key{name: i})
 	}
-	return &workloads.Instance{
-		Promise: promise, Main: g, Final: Final(finalGroup), Perform: Perform(lists), Pure: ReadOnly, Sometimes: []string{F, Read},
-	}, nil
+	return WithFinal(&workloads.Instance{
+		Promise: promise, Main: g, Perform: Perform(lists), Pure: ReadOnly, Sometimes: []string{F, Read},
+	}, finalGroup), nil
 }
 
 // random generates random transactions. Each write of a key has a unique value.

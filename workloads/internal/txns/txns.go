@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/diverged"
 	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/checker/uses"
-	"github.com/faultline-dev/faultline/generator"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/workloads"
@@ -147,48 +145,6 @@ func Compute(ctx context.Context, client workloads.Computer, op history.Event, k
 	}
 	r.Value = op.Value
 	return r, err
-}
-
-// Final returns a function that generates the final reads. They read all keys at every node until
-// the nodes agree. Each transaction reads a group of keys.
-func Final(group int) func(keys []string) generator.Generator {
-	return func(keys []string) generator.Generator {
-		var reads []history.Event
-		for some := range slices.Chunk(keys, group) {
-			reads = append(reads, Op(Reads(some...)))
-		}
-		return settled{Generator: workloads.Agreeing(reads)}
-	}
-}
-
-// settle is the pause before the final reads. It is needed because some isolation levels allow
-// transactions to read slightly old data.
-const settle = 100 * time.Millisecond
-
-// settled delays the first operation of a generator.
-type settled struct {
-	generator.Generator
-
-	from time.Duration
-}
-
-// Next implements generator.Generator.
-func (s settled) Next(c generator.Context) (generator.Step, generator.Generator) {
-	if s.from == 0 {
-		s.from = c.Now + settle
-	}
-	var step generator.Step
-	step, s.Generator = s.Generator.Next(c)
-	if step.Kind == generator.Do {
-		step.At = max(step.At, s.from)
-	}
-	return step, s
-}
-
-// Update implements generator.Generator.
-func (s settled) Update(c generator.Context, e history.Event) generator.Generator {
-	s.Generator = s.Generator.Update(c, e)
-	return s
 }
 
 // Reads returns the micro-operations that read the keys, one for each key.
