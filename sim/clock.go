@@ -29,9 +29,10 @@ func (c *clock) at(now time.Duration) time.Duration {
 	return epoch + time.Duration(float64(now)*c.own) + c.skew(now)
 }
 
-// span returns how much virtual time passes until the clock has advanced by d.
+// span returns how much virtual time passes until the clock has advanced by d. It returns at
+// least a tenth of d, because a process skips ticks that it has no time for.
 func (c *clock) span(d time.Duration) time.Duration {
-	return max(1, time.Duration(float64(d)/(c.own*c.rate)))
+	return max(d/10, time.Duration(float64(d)/(c.own*c.rate)))
 }
 
 // Skew implements cluster.Clocks.
@@ -44,7 +45,10 @@ func (w *World) Skew(_ context.Context, name string, s cluster.Skew) error {
 	if s.Rate == 0 {
 		s.Rate = 1
 	}
-	n.clock.offset, n.clock.rate, n.clock.since = s.Offset, s.Rate, w.now
+	changed := s.Rate != n.clock.rate
+	if n.clock.offset, n.clock.rate, n.clock.since = s.Offset, s.Rate, w.now; changed {
+		n.startTicker() // the next tick of a very slow clock may be minutes away
+	}
 	n.logf("a fault sets the clock: offset %v, rate %v", s.Offset, s.Rate)
 	return nil
 }

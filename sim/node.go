@@ -19,16 +19,17 @@ import (
 
 // node is a simulated machine, with the process that runs on it.
 type node struct {
-	w     *World
-	i     int
-	name  string
-	state cluster.State
-	epoch int // how often the process was started
-	r     replica.Replica
-	clock clock
-	shown time.Duration // latest time that the process has read from its clock
-	fs    *drive
-	log   *wal.Log
+	w      *World
+	i      int
+	name   string
+	state  cluster.State
+	epoch  int // how often the process was started
+	r      replica.Replica
+	clock  clock
+	ticker *ticker
+	shown  time.Duration // latest time that the process has read from its clock
+	fs     *drive
+	log    *wal.Log
 
 	saves   []replica.Save // data that must still be written to disk
 	syncing bool
@@ -87,8 +88,7 @@ func (n *node) boot() error {
 		n.step.save(records)
 		w.inv.Started(&n.step)
 	}
-	t := &ticker{n, n.epoch}
-	w.after(time.Duration(w.rng.Int64N(int64(w.cfg.Tick))), t)
+	n.startTicker()
 	if n.epoch > 1 {
 		w.happened(cluster.Restart, n)
 	}
@@ -134,14 +134,17 @@ func (n *node) time() time.Duration {
 }
 
 // ticker calls the process at regular intervals.
-type ticker struct {
-	n     *node
-	epoch int
+type ticker struct{ n *node }
+
+// startTicker replaces the node's ticker.
+func (n *node) startTicker() {
+	n.ticker = &ticker{n}
+	n.w.after(time.Duration(n.w.rng.Int64N(int64(n.clock.span(n.w.cfg.Tick)))), n.ticker)
 }
 
 func (t *ticker) fire(w *World) {
 	n := t.n
-	if n.epoch != t.epoch || n.state == cluster.Dead {
+	if n.ticker != t || n.state == cluster.Dead {
 		return
 	}
 	w.after(n.clock.span(w.cfg.Tick), t)

@@ -59,7 +59,7 @@ runs:
     rate: 100
     plan: &one '{time: 165s, steps: [{fault: partition:n3, at: 125s, for: 16s}, {fault: pause:n2, at: 139s, for: 20s}, {fault: disk:lose-unsynced, targets: [n1], at: 139s, for: 1s}]}'
     expect:
-      anomalies: lost-write
+      anomalies: diverged|lost-write
   - name: NATS 2.12.1, power cut on one node with sync=always
     version: 2.12.1
     rate: 100
