@@ -20,6 +20,7 @@ func ExampleLab_Run() {
 	defer func() { _ = os.RemoveAll(lab.Folder) }() // with the evidence and the reports
 	run, err := lab.Run(context.Background(), faultline.Test{
 		System: "raft", Workload: "register", On: "sim", Nemesis: "partition,kill", Time: 10 * time.Second, Seed: 1,
+		Options: map[string]string{"vary": "false"}, // otherwise the seed chooses all other settings
 	})
 	if err != nil {
 		fmt.Println(err)
