@@ -31,8 +31,14 @@ const mistakesHead = "\n## Mistakes that nobody planted for the simulator\n"
 
 const mistakesIntro = `
 The authors of these catalogues knew the stores' code and the papers, but neither the simulator nor
-its faults. Each mistake changes a few lines. The default settings search for it with 2,000 seeds:
-` + "`faultline run --on sim --system SYSTEM --seeds 1..2000`" + `. ` + "`make mistakes`" + ` measures this.
+its faults, nor each other's work. Each mistake changes a few lines. ` + "`make mistakes`" + ` applies one at
+a time and runs up to 2,000 seeds with the default settings:
+` + "`faultline run --on sim --system SYSTEM --seeds 1..2000`" + `. A mistake also counts as found if it
+violates an [invariant](failure-model.md) before a client gets a wrong answer.
+
+The search was improved with the first catalogue in view. It then found 31 of the 36 mistakes in the
+second one, and was improved again. So only the third catalogue is an unbiased test. Several authors
+thought of the same mistakes.
 `
 
 // writeMistakes replaces the section of the page that begins with mistakesHead.

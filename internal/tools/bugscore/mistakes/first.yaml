@@ -1,5 +1,4 @@
-# Realistic mistakes in the two stores and their state machine. check.py applies each one alone and
-# compiles the result. The directory scenarios contains the events as tests; run check.py --play.
+# Realistic mistakes in the two stores and their state machine. The search was improved with them in view.
 #
 # The nodes are called a, b, c and so on. Unless the events say otherwise, there are three nodes with
 # the default configuration. "With a lease" means the read mode Lease.

@@ -1,3 +1,6 @@
+# Realistic mistakes in the two stores and their state machine, by another author.
+# The search found 31 of these 36 at first, and was then improved with them in view.
+
 - name: raft-pre-votes-count-as-votes
   file: stores/raft/election.go
   old: |2

@@ -1,3 +1,6 @@
+# Realistic mistakes in the two stores and their state machine, by another author.
+# Nobody read them before the search was measured.
+
 - name: raft-pre-votes-count-as-votes
   file: stores/raft/election.go
   old: |2
