@@ -191,8 +191,16 @@ fuzz: ## fuzz each parser of untrusted input for FUZZTIME
 cover: ## measure the code coverage of the short tests
 	$(GO) test -short -timeout 60m -coverprofile=cover.out ./... && $(GO) tool cover -func=cover.out | tail -1
 
-ci: verify platforms lint sim integration suites ## run the checks that CI runs after the tests
-	$(MAKE) conformance CELLS=one
+# The tests with real nodes mostly wait, so the other checks use the idle processor time.
+.PHONY: ci-nodes ci-code
+ci: build ## run the checks that CI runs after the tests
+	$(MAKE) -j2 ci-nodes ci-code
+
+ci-nodes:
+	$(MAKE) -j1 integration suites conformance CELLS=one
+
+ci-code:
+	nice -n 19 $(MAKE) -j1 verify platforms lint sim
 
 clean: ## remove build output and runs
 	rm -rf bin dist runs cover.out

@@ -196,7 +196,7 @@ func (w *World) newFrame() *frame {
 
 // Cut implements cluster.Network.
 func (w *World) Cut(_ context.Context, id string, links []cluster.Link) error {
-	w.burst()
+	w.disturb()
 	return w.apply(effect{id: id, cut: true}, links)
 }
 

@@ -251,7 +251,7 @@ func (w *World) Kill(_ context.Context, name string) error {
 	n, err := w.node(name)
 	if err == nil {
 		n.stop("killed")
-		w.burst()
+		w.disturb()
 	}
 	return err
 }
@@ -271,7 +271,7 @@ func (w *World) Pause(_ context.Context, name string) error {
 	n, err := w.node(name)
 	if err == nil && n.state == cluster.Running {
 		n.become(cluster.Paused)
-		w.burst()
+		w.disturb()
 	}
 	return err
 }

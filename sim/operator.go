@@ -10,6 +10,10 @@ import (
 	"github.com/faultline-dev/faultline/stores/replica"
 )
 
+// calmAfter is how long the simulator's own clients go on after the latest fault has begun. Then they
+// pause, since they could keep a cluster from ever taking back a removed member.
+const calmAfter = 20 * time.Second
+
 // repeat starts a task that calls f at random intervals, at roughly the given rate per second. The
 // task ends when the last fault has been reverted or the cluster stops.
 func (w *World) repeat(ctx context.Context, rate float64, f func()) {
@@ -19,7 +23,9 @@ func (w *World) repeat(ctx context.Context, rate float64, f func()) {
 	mean := time.Duration(min(float64(time.Second)/rate, float64(time.Hour)))
 	w.Go(func() {
 		for w.Sleep(ctx, w.exponential(0, mean)) == nil && w.up && !w.healed {
-			f()
+			if w.disturbed == 0 || w.now < w.disturbed+calmAfter {
+				f()
+			}
 		}
 	})
 }
@@ -44,7 +50,7 @@ const longestSplit = 1500 * time.Millisecond
 // often has the leader, which then collects entries that a new leader overwrites. Sometimes a node
 // still reaches both groups.
 func (w *World) split() {
-	if !w.disturbed {
+	if w.disturbed == 0 {
 		return
 	}
 	order := w.rng.Perm(len(w.nodes))
@@ -72,7 +78,7 @@ func (w *World) transfer() {
 // "member", it does not care whether a majority is healthy, and it also asks leaders that have been
 // replaced.
 func (w *World) reconfigure() {
-	if !w.disturbed {
+	if w.disturbed == 0 {
 		return
 	}
 	one := []string{oneOf(w, w.cfg.Names...)}
@@ -91,11 +97,16 @@ func (w *World) restoreMembers(ctx context.Context) {
 	}
 }
 
-// burst is called when links are cut or a node stops. With probability Config.Bursts, it sends up to 128 writes to
+// disturb is called when a fault cuts links or stops a node.
+func (w *World) disturb() {
+	w.disturbed = w.now
+	w.burst()
+}
+
+// burst simulates a peak of load. With probability Config.Bursts, it sends up to 128 writes to
 // a leader without waiting for replies. This produces long queues and widely diverging logs, which
 // clients that wait for each reply never do.
 func (w *World) burst() {
-	w.disturbed = true
 	if !w.chance(w.cfg.Bursts) {
 		return
 	}

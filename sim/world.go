@@ -122,10 +122,10 @@ type World struct {
 	up        bool
 	inv       Invariants
 	broken    []cluster.Violation
-	disturbed bool // a fault has cut links or stopped a node
-	resized   bool // a node was asked to change the members
-	healed    bool // all faults were reverted
-	skewed    bool // a fault has changed a clock
+	disturbed time.Duration // when a fault last cut links or stopped a node; 0 if none has
+	resized   bool          // a node was asked to change the members
+	healed    bool          // all faults were reverted
+	skewed    bool          // a fault has changed a clock
 	answered  map[kv.Op]bool
 	watches   []*watch
 	trace     trace

@@ -232,6 +232,9 @@ func (m *measure) successes(kind string) {
 	got := fmt.Sprintf("%d of %d", ok, tried)
 	if m.o.MinOK > 0 {
 		missing := fmt.Sprintf("%d %s operations succeeded, %d are required: run longer, or set --opt min-ok=%d", ok, kind, m.o.MinOK, ok)
+		if ok == 1 {
+			missing = strings.Replace(missing, "operations", "operation", 1)
+		}
 		if tried == 0 {
 			missing = fmt.Sprintf("no %s operation was invoked: run longer", kind)
 		} else if ok == 0 {
