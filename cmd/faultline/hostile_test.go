@@ -42,6 +42,7 @@ func TestHostileInputs(t *testing.T) {
 		err := os.WriteFile(path, []byte(begin), 0o600)
 		return errors.Join(err, os.Truncate(path, 8<<30))
 	}
+	link := func(path, _ string) error { return os.Symlink("/etc/passwd", path) }
 	pipe := func(path, _ string) error {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -101,6 +102,8 @@ func TestHostileInputs(t *testing.T) {
 		"a pipe as a history":     {pipe, "h.jsonl", "", "check h.jsonl", 254, "not a regular file"},
 		"a pipe as a suite":       {pipe, "t.yaml", "", "suite t.yaml", 254, "not a regular file"},
 		"a pipe as a plan":        {pipe, "p.json", "", "run --on sim --plan p.json", 254, "not a regular file"},
+		"a link as a plan":        {link, "p.json", "", "run --on sim --plan p.json", 254, "in another folder"},
+		"a link as a suite":       {link, "t.yaml", "", "suite t.yaml", 254, "in another folder"},
 		"empty objects":           {objects, "RUN/results.json", `{"format":1,"verdict":"valid","faults":[`, "report RUN", 254, "more than 300000 values"},
 		"an endless test.json":    {sparse, "RUN/test.json", "{", "replay RUN", 254, "bytes"},
 		"an endless plan.json":    {sparse, "RUN/plan.json", "{", "replay RUN", 254, "bytes"},

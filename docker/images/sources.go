@@ -14,6 +14,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
@@ -222,7 +223,17 @@ func sourceFolder(program, file string) (string, error) {
 		return "", fmt.Errorf("images: containers need a statically linked faultline for Linux: "+
 			"build one in faultline's source folder with `CGO_ENABLED=0 GOOS=linux go build ./cmd/faultline`, and set %s to its path", binaryEnv)
 	}
-	return filepath.Dir(filepath.Dir(filepath.Dir(file))), nil
+	dir := filepath.Dir(filepath.Dir(filepath.Dir(file)))
+	if fi, err := os.Stat(dir); err == nil && strings.HasPrefix(dir, "/tmp/") && !ownedByUs(fi) { // anybody can create it again there
+		return "", fmt.Errorf("images: faultline's source folder %s belongs to another user; set %s to the path of a statically linked faultline", dir, binaryEnv)
+	}
+	return dir, nil
+}
+
+// ownedByUs reports whether a file belongs to this user, to root, or to the user who has called sudo.
+func ownedByUs(fi fs.FileInfo) bool {
+	s, ok := fi.Sys().(*syscall.Stat_t)
+	return ok && (s.Uid == 0 || int(s.Uid) == os.Getuid() || fmt.Sprint(s.Uid) == os.Getenv("SUDO_UID"))
 }
 
 // pruneAge is the minimum age of files and images to remove. Another process may be about to use

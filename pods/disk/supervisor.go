@@ -229,7 +229,8 @@ func (s *supervisor) serve() error {
 	age := attrAge
 	_, err = fs.Mount(fmt.Sprint("/dev/fd/", fd), tree(filepath.Join(s.Folder, filesDir), s.j), &fs.Options{
 		AttrTimeout: &age, EntryTimeout: &age,
-		MountOptions: fuse.MountOptions{Name: "faultline", MaxWrite: transferMost, Debug: s.log != nil, Logger: s.log},
+		// Splicing would write to /dev/null, which the program can replace by a link.
+		MountOptions: fuse.MountOptions{Name: "faultline", DisableSplice: true, MaxWrite: transferMost, Debug: s.log != nil, Logger: s.log},
 	})
 	if err != nil {
 		return errors.Join(err, unix.Unmount(s.Mount, unix.MNT_DETACH))

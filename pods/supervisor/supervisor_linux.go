@@ -293,7 +293,13 @@ func (s *supervisor) keyed(env []string) []string { return append(env, agent.Key
 // spawn starts a child and returns its ID.
 func spawn(command, env []string, output *os.File, attr *syscall.SysProcAttr) (int, error) {
 	cmd := exec.Command(command[0], command[1:]...) //nolint:noctx // the child outlives the request
-	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = env, output, output, attr
+	empty, end, err := os.Pipe()                    // not /dev/null, which the system can replace by a link to the supervisor's key
+	if err != nil {
+		return 0, err
+	}
+	defer empty.Close()
+	_ = end.Close() // nothing was written
+	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = env, empty, output, output, attr
 	if err := cmd.Start(); err != nil {
 		return 0, err
 	}

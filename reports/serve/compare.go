@@ -45,7 +45,7 @@ func (s *Server) compare(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, code, err)
 	default:
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
-		send(w, code, page)
+		s.send(w, code, page)
 	}
 }
 

@@ -125,3 +125,12 @@ func TestLinksRepeatNoRunsAndReachNoOtherFiles(t *testing.T) {
 		t.Error("the link was followed", f.Close())
 	}
 }
+
+func TestUnreadPagesAreLimited(t *testing.T) {
+	t.Parallel()
+	s, _ := withRun(t)
+	s.sending.Store(maxSending) // as if browsers had stopped reading
+	if w := ask(s, http.MethodGet, "http://localhost/", nil); w.Code != http.StatusServiceUnavailable || s.sending.Load() != maxSending {
+		t.Errorf("status %d, %d bytes", w.Code, s.sending.Load())
+	}
+}

@@ -20,6 +20,7 @@ import (
 	"os"
 	"path"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -66,6 +67,7 @@ type Server struct {
 	// making is a semaphore that limits concurrent page rendering. Requests wait at most turnWait
 	// for a slot.
 	making   chan struct{}
+	sending  atomic.Int64 // total size of the pages that are being sent
 	turnWait time.Duration
 }
 
@@ -194,7 +196,7 @@ func (s *Server) inTurn(handle http.HandlerFunc) http.HandlerFunc {
 			defer func() { <-s.making }() // runs even after a panic
 			handle(p, r)
 		}()
-		send(w, p.code, p.body.Bytes())
+		s.send(w, p.code, p.body.Bytes())
 	}
 }
 
@@ -216,8 +218,17 @@ func (s *Server) await(w http.ResponseWriter, r *http.Request, slots chan<- stru
 // sendLimit is the time limit for sending a page.
 const sendLimit = time.Minute
 
+// maxSending is the maximum total size of the pages that browsers have not read yet, in bytes.
+const maxSending = 128 << 20
+
 // send writes a page with a deadline, so that a stalled browser cannot keep it in memory forever.
-func send(w http.ResponseWriter, code int, page []byte) {
+func (s *Server) send(w http.ResponseWriter, code int, page []byte) {
+	size := int64(len(page))
+	defer s.sending.Add(-size)
+	if s.sending.Add(size) > maxSending {
+		http.Error(w, "the server is busy; try again in a minute", http.StatusServiceUnavailable)
+		return
+	}
 	c := http.NewResponseController(w)
 	_ = c.SetWriteDeadline(time.Now().Add(sendLimit)) // all real connections support deadlines
 	w.WriteHeader(code)
