@@ -176,16 +176,20 @@ func (e *Env) LeaderNow(ctx context.Context) (string, error) {
 	return "", fmt.Errorf("cannot find the leader: %w", last)
 }
 
-// members returns the nodes that currently have a vote in the cluster.
+// members returns the nodes that currently have a vote in the cluster. A cluster that is down cannot
+// answer. In that case all nodes have a vote, unless a fault has removed some.
 func (e *Env) members(ctx context.Context) ([]string, error) {
 	if e.Members == nil {
 		return e.Nodes(), nil
 	}
 	m, err := e.Voters(ctx)
-	if err != nil {
+	switch {
+	case err == nil:
+		return m, nil
+	case ctx.Err() != nil || slices.ContainsFunc(e.Nodes(), e.Away):
 		return nil, fmt.Errorf("cannot list the members: %w", err)
 	}
-	return m, nil
+	return e.Nodes(), nil
 }
 
 // healthy returns the voters that would stay healthy after failing the chosen nodes and cutting the

@@ -209,6 +209,23 @@ func TestRejoinTogether(t *testing.T) {
 	}
 }
 
+// unlisted is a cluster that cannot list its members.
+type unlisted struct{ *nemesistest.Cluster }
+
+func (unlisted) Members(context.Context) ([]string, error) { return nil, errors.New("no node answers") }
+
+// TestKeepWithoutMembers checks that keep=majority works while the cluster cannot list its members.
+func TestKeepWithoutMembers(t *testing.T) {
+	p := nemesis.Plan{Steps: []nemesis.Step{{ID: "a", Fault: "pause", Arg: "all", For: time.Second, Opts: map[string]string{"keep": "majority"}}}}
+	_, err := nemesistest.Virtual(func(rt cluster.Runtime) {
+		c := nemesistest.NewCluster(rt, 5, 1)
+		p, _ = nemesis.Run(context.Background(), rt, p, nemesis.Env{Faults: all.All(), Cluster: c, Members: unlisted{c}})
+	})
+	if r := p.Reports(); err != nil || len(r) != 1 || !r[0].Bit || len(r[0].Targets) != 2 {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
 // TestHiddenByKill checks that pausing or restarting a node that another fault keeps dead
 // takes effect only when the node runs again, or not at all.
 func TestHiddenByKill(t *testing.T) {
