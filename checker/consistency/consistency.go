@@ -100,7 +100,7 @@ func New(o Options) checker.Checker {
 	return checker.Func("ladder", func(ctx context.Context, h *history.History) checker.Result {
 		start := time.Now()
 		l := Check(ctx, h, o)
-		r := checker.Result{Verdict: checker.Valid, Ops: h.Len(), Detail: l, Figures: l.Staleness.All.figures()}
+		r := checker.Result{Verdict: checker.Valid, Ops: h.Len(), Detail: l, Figures: l.Staleness.figures()}
 		r.Duration = time.Since(start)
 		return r
 	})

@@ -508,3 +508,24 @@ p2 x: write 2             |-|`)
 		t.Error(text)
 	}
 }
+
+func TestLateWrites(t *testing.T) {
+	write := checkertest.Step{F: "write", In: 1, Type: history.Info, Inv: 1, Ret: 10}
+	read := func(value any, at time.Duration) checkertest.Step {
+		return checkertest.Step{F: "read", Out: value, Type: history.OK, Inv: at, Ret: at + 2}
+	}
+	for name, c := range map[string]struct {
+		steps []checkertest.Step
+		want  int
+	}{
+		"missed after the error, then seen":  {[]checkertest.Step{write, read(nil, 11), read(1, 20)}, 1},
+		"missed before the error, then seen": {[]checkertest.Step{write, read(nil, 9), read(1, 20)}, 0},
+		"seen by an overlapping read":        {[]checkertest.Step{write, read(nil, 11), read(1, 12)}, 0},
+		"never seen":                         {[]checkertest.Step{write, read(nil, 11), read(nil, 20)}, 0},
+	} {
+		r := New(Options{}).Check(t.Context(), checkertest.HistoryOf(t, c.steps))
+		if got := int(r.Figures["late_writes"]); got != c.want {
+			t.Errorf("%s: %d late writes, want %d", name, got, c.want)
+		}
+	}
+}

@@ -2,10 +2,12 @@ package consistency
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/checker/reads"
+	"github.com/faultline-dev/faultline/history"
 )
 
 // Stale summarizes how stale a group of reads was. The numbers are lower bounds.
@@ -35,16 +37,53 @@ type Staleness struct {
 	All     Stale            `json:"all"`
 	ByNode  map[string]Stale `json:"by_node,omitempty"`
 	ByFault map[string]Stale `json:"by_fault,omitempty"`
+	// LateWrites counts the writes that took effect after they had returned an error and a later read
+	// had missed them. Linearizability allows this, but applications rarely expect it.
+	LateWrites int `json:"late_writes,omitempty"`
 }
 
-func (s Stale) figures() map[string]float64 {
-	return map[string]float64{
+func (all Staleness) figures() map[string]float64 {
+	s := all.All
+	f := map[string]float64{
 		"stale_reads": float64(s.Behind), "stale_versions_max": float64(s.Versions.Max), "stale_versions_p99": float64(s.Versions.P99),
 		"stale_ms_p99": float64(s.Time.P99) / 1e6, "stale_ms_max": float64(s.Time.Max) / 1e6,
 	}
+	if all.LateWrites > 0 {
+		f["late_writes"] = float64(all.LateWrites)
+	}
+	return f
 }
 
-func (t *table) staleness() Staleness { return t.summary(t.lags()) }
+func (t *table) staleness() Staleness {
+	s := t.summary(t.lags())
+	s.LateWrites = t.lateWrites()
+	return s
+}
+
+// lateWrites computes Staleness.LateWrites. It compares each write of unknown outcome with the first
+// read of its key that began after the write's error.
+func (t *table) lateWrites() (n int) {
+	h := t.h
+	byKey := make([][]int, len(h.Keys()))
+	lastSeen := map[int32]time.Duration{} // by write of unknown outcome
+	for i, kind := range t.kind {
+		if kind != reads.Read {
+			continue
+		}
+		byKey[h.KeyID(i)] = append(byKey[h.KeyID(i)], i)
+		if w := t.from[i]; w != initial && h.Type(int(w)) == history.Info {
+			lastSeen[w] = h.Invoke(i)
+		}
+	}
+	for w, seen := range lastSeen {
+		rs := byKey[h.KeyID(int(w))]
+		next := sort.Search(len(rs), func(i int) bool { return h.Invoke(rs[i]) > h.Done(int(w)) })
+		if next < len(rs) && t.from[rs[next]] != w && h.Done(rs[next]) < seen {
+			n++
+		}
+	}
+	return n
+}
 
 // lags returns all reads and successful compare-and-sets, with the number of newer versions that
 // each of them missed.

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -69,14 +70,14 @@ func flagMistake(flags *pflag.FlagSet, err error) error {
 	if r, ok := errors.AsType[*repeated](err); ok {
 		return fmt.Errorf("--%s %w", e.GetFlag().Name, r)
 	}
-	name, cause := e.GetFlag().Name, e.Unwrap()
+	name, value, cause := e.GetFlag().Name, cmp.Or(e.GetValue(), `""`), e.Unwrap()
 	expected := map[string]string{
 		"int": "an integer", "float64": "a number", "bool": "true or false", "duration": "a duration like 500ms, 10s or 2m",
 	}[e.GetFlag().Value.Type()]
 	if parser, _, _ := strings.Cut(cause.Error(), ":"); expected != "" && (parser == "time" || strings.HasPrefix(parser, "strconv.")) {
-		return fmt.Errorf("--%s %s: expected %s", name, e.GetValue(), expected)
+		return fmt.Errorf("--%s %s: expected %s", name, value, expected)
 	}
-	return fmt.Errorf("--%s %s: %w", name, e.GetValue(), cause)
+	return fmt.Errorf("--%s %s: %w", name, value, cause)
 }
 
 // extraArgument returns an error for an unexpected argument. In `--nemesis kill pause`, it explains
