@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -233,7 +234,7 @@ func sourceFolder(program, file string) (string, error) {
 // ownedByUs reports whether a file belongs to this user, to root, or to the user who has called sudo.
 func ownedByUs(fi fs.FileInfo) bool {
 	s, ok := fi.Sys().(*syscall.Stat_t)
-	return ok && (s.Uid == 0 || int(s.Uid) == os.Getuid() || fmt.Sprint(s.Uid) == os.Getenv("SUDO_UID"))
+	return ok && (s.Uid == 0 || int(s.Uid) == os.Getuid() || strconv.Itoa(int(s.Uid)) == os.Getenv("SUDO_UID"))
 }
 
 // pruneAge is the minimum age of files and images to remove. Another process may be about to use

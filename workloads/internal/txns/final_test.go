@@ -21,8 +21,14 @@ func TestFinalReadsWaitForTheNewestWrites(t *testing.T) {
 		read any
 		want bool
 	}{
-		{nil, false}, {int64(0), false}, {int64(1), true}, {int64(2), true}, {int64(3), true}, {int64(4), false},
-		{[]any{int64(0), int64(3)}, false}, {[]any{int64(0), int64(3), int64(2)}, true},
+		{nil, false},
+		{int64(0), false},
+		{int64(1), true},
+		{int64(2), true},
+		{int64(3), true},
+		{int64(4), false},
+		{[]any{int64(0), int64(3)}, false},
+		{[]any{int64(0), int64(3), int64(2)}, true},
 	} {
 		if got := n.shownBy(Op([]history.Mop{{F: history.MopRead, Key: "x", Value: c.read}}).Value); got != c.want {
 			t.Errorf("%v is final: %v", c.read, got)
