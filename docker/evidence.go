@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -22,7 +23,9 @@ func (c *Cluster) Describe(node string) cluster.Pod {
 	return cluster.Pod{}
 }
 
-// Archive implements cluster.Archiver.
+// Archive implements cluster.Archiver. The node must be paused or dead until the archives are closed.
+// The engine mounts a container's volumes again for each copy. A running program could swap their
+// paths for links at that moment, and so have them mounted on the host (CVE-2026-42306).
 func (c *Cluster) Archive(ctx context.Context, node string) (map[string]io.ReadCloser, error) {
 	p, err := c.pod(node)
 	if err != nil {
@@ -32,6 +35,9 @@ func (c *Cluster) Archive(ctx context.Context, node string) (map[string]io.ReadC
 	for _, s := range c.Describe(node).Containers {
 		if s.Data == "" {
 			continue
+		}
+		if state, err := (&system{c: c, p: p, name: s.Name}).State(ctx); err != nil || state == cluster.Running {
+			return archives, cmp.Or(err, fmt.Errorf("docker: %s was not paused, and copying files from a running container is unsafe", s.Name))
 		}
 		if c.cfg.Disks {
 			s.Data = disk.Files // the engine cannot see the supervisor's file system

@@ -1,24 +1,40 @@
 package docker
 
 import (
+	"archive/tar"
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
 
 	"github.com/moby/moby/client"
-	tc "github.com/testcontainers/testcontainers-go"
 
 	"github.com/faultline-dev/faultline/pods"
 )
 
-// withConfigs gives a container the files of cluster.Container.Configs.
-func withConfigs(configs map[string]string) tc.CustomizeRequestOption {
-	var files []tc.ContainerFile
-	for path, text := range configs {
-		files = append(files, tc.ContainerFile{Reader: strings.NewReader(text), ContainerFilePath: path, FileMode: 0o444})
+// copyConfigs copies the files of cluster.Container.Configs into a container that has not started yet.
+// The archive must not be compressed. Some engines would unpack it with a program of the image, as
+// root on the host (CVE-2026-41567).
+func (c *Cluster) copyConfigs(ctx context.Context, id string, configs map[string]string) (err error) {
+	if len(configs) == 0 {
+		return nil
 	}
-	return tc.WithFiles(files...)
+	var b bytes.Buffer
+	archive := tar.NewWriter(&b)
+	for path, text := range configs {
+		err = errors.Join(err, archive.WriteHeader(&tar.Header{Name: strings.TrimPrefix(path, "/"), Mode: 0o444, Size: int64(len(text))}))
+		_, written := io.WriteString(archive, text)
+		err = errors.Join(err, written)
+	}
+	if err = errors.Join(err, archive.Close()); err == nil {
+		_, err = c.engine.CopyToContainer(ctx, id, client.CopyToContainerOptions{DestinationPath: "/", Content: &b})
+	}
+	if err != nil {
+		return fmt.Errorf("docker: cannot copy the configuration files: %w", err)
+	}
+	return nil
 }
 
 // copyFiles copies a folder of this machine into a container that has not started yet. If folder is

@@ -272,7 +272,6 @@ func (c *Cluster) startContainer(ctx context.Context, p *pod, s cluster.Containe
 		tc.WithName(c.name(p.Name, s.Name)),
 		tc.WithLabels(labels),
 		tc.WithEnv(s.Env),
-		withConfigs(s.Configs),
 		tc.WithEntrypoint(s.Entrypoint...),
 		tc.WithCmd(s.Args...),
 		tc.WithConfigModifier(func(cfg *container.Config) {
@@ -294,7 +293,7 @@ func (c *Cluster) startContainer(ctx context.Context, p *pod, s cluster.Containe
 		}),
 		tc.WithAdditionalLifecycleHooks(tc.ContainerLifecycleHooks{PreStarts: []tc.ContainerHook{
 			func(ctx context.Context, ctr tc.Container) error {
-				return c.copyFiles(ctx, ctr.GetContainerID(), s.Files)
+				return errors.Join(c.copyConfigs(ctx, ctr.GetContainerID(), s.Configs), c.copyFiles(ctx, ctr.GetContainerID(), s.Files))
 			},
 			func(ctx context.Context, ctr tc.Container) error { return c.checkMounts(ctx, ctr.GetContainerID()) },
 		}}))

@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/redis"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/pods"
 )
 
@@ -57,6 +58,12 @@ func TestIntegrationContainer(t *testing.T) {
 	must(t, c.Rebuild(ctx, "n1", func(p *cluster.Pod) { p.Containers[0].Args[0] = "new" }))
 	logged(t, c, "new has 1 starts")
 
+	if _, isDocker := c.(*docker.Cluster); isDocker {
+		if _, err := c.Archive(ctx, "n1"); err == nil {
+			t.Error("the engine was asked to copy from a running container")
+		}
+		must(t, c.Pause(ctx, "n1"))
+	}
 	archives, err := c.Archive(ctx, "n1")
 	must(t, err)
 	defer archives["db"].Close()
