@@ -359,7 +359,7 @@ func (j *job) run(ctx context.Context) (Run, error) {
 			return run, err
 		}
 	}
-	rec.Started, rec.Argv = started.UTC(), os.Args[1:]
+	rec.Started, rec.Argv, rec.About = started.UTC(), os.Args[1:], j.about()
 	rec.Faultline.Version, rec.Faultline.Commit = build.Version()
 	rec.Faultline.Go = runtime.Version()
 	rec.Host = rundir.Host{OS: runtime.GOOS, Arch: runtime.GOARCH, CPUs: runtime.NumCPU()}

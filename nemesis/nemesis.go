@@ -24,6 +24,8 @@ import (
 type Fault struct {
 	Name string
 	Doc  string
+	// Method tells readers of reports how the fault is injected, if they could doubt it. It may be "".
+	Method string
 	// Args lists the possible arguments. They follow the name, as in partition:leader.
 	Args []Arg
 	// If Names is set, the argument can also consist of node names, such as n1+n2. If Groups is

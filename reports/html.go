@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/rundir"
@@ -51,6 +52,10 @@ type page struct {
 	Script                             template.JS
 	R                                  rundir.Results
 	Reading, Facts, Asked              []fact
+	Settings, FaultDocs                []fact
+	Client                             []string
+	Errors                             []*repeated
+	Notable                            []notableLog
 	Notes                              []note
 	Anomalies                          []pageAnomaly
 	More                               []pageAnomaly
@@ -196,6 +201,9 @@ func newPage(s Source) *page {
 	}
 	p.facts()
 	p.describeNodes()
+	if r.Verdict != checker.Valid {
+		p.Notable = notableLogs(s.Dir, r.Started)
+	}
 	p.notes()
 	p.anomalies()
 	p.faults()
@@ -205,6 +213,7 @@ func newPage(s Source) *page {
 	if p.HasOps {
 		p.length = faults.Last(s.History)
 		p.charts()
+		p.Errors = clientErrors(s.History, pageErrors)
 		p.Clocks = newClocks(s.History, r.Faults, p.length, p.colors)
 		p.Objects = newObjects(s.History, r, p.length)
 	}

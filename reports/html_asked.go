@@ -30,12 +30,15 @@ func (p *page) facts() {
 	if r.Ops.Total > 0 {
 		add("Operations", fmt.Sprintf("%s, %s ok", thousands(r.Ops.Total), percent(r.Ops.Share())))
 	}
-	if r.Duration > 0 {
+	if strings.HasPrefix(r.Reason, "stopped early") {
+		add("Lasted", short(r.Duration)+", until the first anomaly")
+	} else if r.Duration > 0 {
 		add("Lasted", short(r.Duration))
 	}
 	add("Seed", strconv.FormatUint(r.Seed, 10))
 	if t := p.src.Test; t != nil {
 		p.asked(*t)
+		p.about(t.About)
 	}
 }
 

@@ -23,6 +23,9 @@ func writeSummary(w io.Writer, r rundir.Results) error {
 	if r.Bug != "" {
 		fmt.Fprintf(&b, "\nPlanted bug %s\n", plain.Markdown(bugWords(r)))
 	}
+	if len(r.Causes) > 0 {
+		fmt.Fprintf(&b, "\nPossible cause: %s\n", plain.Markdown(causes(r)))
+	}
 	for i, a := range r.Anomalies {
 		if i == summaryAnomalies {
 			fmt.Fprintf(&b, "\n%s in %s.\n", upper(moreText(len(r.Anomalies)-i)), rundir.ResultsFile)

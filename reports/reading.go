@@ -1,10 +1,8 @@
 package reports
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -85,12 +83,19 @@ func reading(r rundir.Results, h *history.History) []fact {
 		a := r.Anomalies[0]
 		add("Expected", promises()[strings.TrimSuffix(strings.TrimSuffix(a.Name, "-realtime"), "-process")])
 		add("Required level", requiredLevel(r))
+		add("Possible cause", causes(r))
 		add("Not caused by the client", blame(r, newWitness(h, a, 1)))
+		add("Errors returned to clients", errorWords(r, h))
 		add("Consistency", modelWords(r))
 	case r.Verdict == checker.Valid:
 		add("Consistency", violatedLevels(r))
 	}
 	return facts
+}
+
+// causes returns the documented behavior that can explain the anomalies.
+func causes(r rundir.Results) string {
+	return plain.Clip(strings.Join(r.Causes, " "), 2*aboutRunes)
 }
 
 // blame explains why the anomaly comes from the system and not from the test.
@@ -101,7 +106,7 @@ func blame(r rundir.Results, w witness) string {
 	if w.anomaly.Name == "no-recovery" {
 		return "All faults were reverted (verified), the node's machine and network were healthy, and the node was restarted."
 	}
-	if len(w.spans) == 0 {
+	if len(w.spans) == 0 || w.anomaly.Name == "duplicate" { // a client's retries can cause duplicates
 		return ""
 	}
 	answered, open := 0, 0
@@ -114,9 +119,7 @@ func blame(r rundir.Results, w witness) string {
 		}
 	}
 	var b strings.Builder
-	switch answered {
-	case 0:
-	default:
+	if answered > 0 {
 		b.WriteString("All times come from one clock, taken before each call and after its reply. Client delays can hide anomalies, never cause false ones.")
 	}
 	if open > 0 {
@@ -213,18 +216,9 @@ func errorWords(r rundir.Results, h *history.History) string {
 	if h == nil || r.Ops.Total == 0 || r.Ops.Share() >= mostFail {
 		return ""
 	}
-	counts := map[string]int{}
-	for i := range h.Len() {
-		if e := h.Error(i); h.Type(i) != history.OK && e != "" {
-			counts[plain.Clip(e, 120)]++
-		}
-	}
-	names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
-		return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b))
-	})
 	var words []string
-	for _, n := range names[:min(len(names), shownErrors)] {
-		words = append(words, fmt.Sprintf("%s (%s)", n, plural(counts[n], "time")))
+	for _, e := range clientErrors(h, shownErrors) {
+		words = append(words, fmt.Sprintf("%s (%s)", plain.Clip(e.Text, 120), plural(e.Count, "time")))
 	}
 	s := fmt.Sprintf("%s of %s operations succeeded.", thousands(r.Ops.OK), thousands(r.Ops.Total))
 	if len(words) > 0 {

@@ -40,7 +40,7 @@ func mopsOf(o history.Operation) []history.Mop {
 func mopWords(mops []history.Mop, committed bool) []string {
 	var words []string
 	for i, m := range mops {
-		if i == maxMops {
+		if i == maxMops && len(mops) > maxMops+2 {
 			return append(words, fmt.Sprintf("and %d more", len(mops)-i))
 		}
 		pair, _ := m.Value.([]any)

@@ -41,6 +41,8 @@ type Test struct {
 	// as the minimum number of successful operations.
 	Promise  checker.Promise  `json:"promise"`
 	Coverage coverage.Options `json:"coverage"`
+	// About explains the client, the settings and the faults.
+	About About `json:"about,omitzero"`
 	// Logs is true if the run has stored the logs of all nodes. If they are missing in a later
 	// check, the run cannot be reported as valid.
 	Logs bool `json:"logs,omitempty"`

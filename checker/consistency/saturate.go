@@ -336,7 +336,7 @@ func (t *table) cyclic(name string, c []int32, p history.Process) Outcome {
 		i, before := op(k), op(k+len(c)-1)
 		ops = append(ops, i)
 		switch {
-		case k > 0 && i == before, inOrder(before, i) && inOrder(i, op(k+1)):
+		case k > 0 && (i == before || i == op(0)), inOrder(before, i) && inOrder(i, op(k+1)):
 		case len(list) < 8:
 			list = append(list, t.say(i))
 		default:

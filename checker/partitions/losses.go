@@ -1,8 +1,10 @@
 package partitions
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -19,8 +21,8 @@ func (c *check) duplicates() {
 		c.Step()
 		if high := c.high[v]; low != none && c.at[low] != c.at[high] {
 			c.add(Duplicate, high, func() string {
-				return fmt.Sprintf("%s was sent by one operation, but is in the partition twice, at offsets %s and %s: %s, and %s.",
-					capital(c.name(low)), c.offset(low), c.offset(high), c.shows(low), c.shows(high))
+				return fmt.Sprintf("%s was sent by one operation, but is in the partition twice, at offsets %s and %s: %s.", capital(c.name(low)),
+					c.offset(low), c.offset(high), strings.Join(slices.Compact([]string{c.shows(low), c.shows(high)}), ", and "))
 			}, low)
 		}
 	}
@@ -157,7 +159,7 @@ func (c *check) lost(k int32, l loss) {
 	part := "in the middle of the partition"
 	switch {
 	case l.cut && l.earlier:
-		part = "at the end of the partition"
+		part = "at what was then the end of the partition"
 	case l.cut:
 		part = "its entire contents"
 	}
@@ -181,8 +183,30 @@ func (c *check) lost(k int32, l loss) {
 	} else {
 		text += ". Consumers that read the partition from its start polled later messages, but never this one."
 	}
-	c.Add(checker.Anomaly{Name: LostWrite, Key: c.x.Keys[k], Explain: text, Time: at}, ops...)
+	c.Add(checker.Anomaly{Name: LostWrite, Key: c.x.Keys[k], Explain: text + c.extent(l.values), Time: at}, ops...)
 	c.Count(LostWrite, c.x.Keys[k], len(l.values)-1)
+}
+
+// extent returns a sentence that says when and where several lost messages were acknowledged.
+func (c *check) extent(values []int32) string {
+	var times []time.Duration
+	var messages []int32
+	var nodes []string
+	for _, v := range values {
+		if i := int(c.sender[v]); c.h.Type(i) == history.OK && c.high[v] != none {
+			times, messages, nodes = append(times, c.h.Return(i)), append(messages, c.high[v]), append(nodes, c.h.Server(i))
+		}
+	}
+	if len(times) < 2 {
+		return ""
+	}
+	by := ""
+	if slices.Sort(nodes); nodes[0] != "" {
+		by = " by " + strings.Join(slices.Compact(nodes), ", ")
+	}
+	order := func(a, b int32) int { return cmp.Compare(c.at[a], c.at[b]) }
+	return fmt.Sprintf(" The lost messages were acknowledged%s between %s and %s, with offsets from %s to %s.", by,
+		checker.At(slices.Min(times)), checker.At(slices.Max(times)), c.offset(slices.MinFunc(messages, order)), c.offset(slices.MaxFunc(messages, order)))
 }
 
 // add reports an anomaly with the given messages as evidence. The explain callback runs only for
@@ -212,11 +236,11 @@ func (c *check) add(name string, m int32, explain func() string, others ...int32
 // shows returns a string such as "process 3 polled 17 at 1.203 s".
 func (c *check) shows(m int32) string {
 	i := int(c.by[m])
-	did := "polled"
+	did, at := "polled", c.h.Return(i)
 	if r := c.sent[c.value[m]]; r != none && c.x.List[r] == m {
-		did = "sent"
+		did, at = "sent", c.h.Invoke(i)
 	}
-	return fmt.Sprintf("process %d %s %s at %s", c.h.Process(i), did, c.name(m), checker.At(c.h.Return(i))) + c.via(c.by[m])
+	return fmt.Sprintf("process %d %s %s at %s", c.h.Process(i), did, c.name(m), checker.At(at)) + c.via(c.by[m])
 }
 
 // via returns a string such as " via n2" if the history says which node answered operation i.

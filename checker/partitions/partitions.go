@@ -295,7 +295,7 @@ func (c *check) message(m int32) {
 	case c.value[other] != v && !c.torn[at]:
 		c.torn[at] = true
 		c.add(InconsistentOffsets, m, func() string {
-			return fmt.Sprintf("Offset %s holds %s and %s: %s, and %s.", c.offset(m), c.name(other), c.name(m), c.shows(other), c.shows(m))
+			return fmt.Sprintf("Offset %s was given to both %s and %s: %s, and %s.", c.offset(m), c.name(other), c.name(m), c.shows(other), c.shows(m))
 		}, other)
 	}
 }

@@ -183,7 +183,7 @@ func TestSentences(t *testing.T) {
 	}
 	one, two, four := message{"x", 0, 1}, message{"x", 1, 2}, message{"x", 3, 4}
 	for want, l := range map[string]literal{
-		"x lost 2 messages, at the end of the partition. Process 0 sent 3 at":   read(one, two),
+		"x lost 2 messages, at what was then the end of the partition.":         read(one, two),
 		"x lost 4 messages, its entire contents. Process 0 sent 1 at":           read(),
 		"x lost 1 message, in the middle of the partition. Process 0 sent 3 at": read(one, two, four),
 	} {
@@ -191,6 +191,9 @@ func TestSentences(t *testing.T) {
 		if len(got.Anomalies) == 0 || !strings.HasPrefix(got.Anomalies[0].Explain, want) {
 			t.Errorf("%v, want %s", got, want)
 		}
+	}
+	if got := check(t, slices.Concat(sends, read(one))); !strings.HasSuffix(got.Anomalies[0].Explain, "with offsets from 1 to 3.") {
+		t.Errorf("%v, want the range of the lost offsets", got)
 	}
 }
 

@@ -64,6 +64,8 @@ func (c *check) divergence() {
 		}
 		byNode[g.node][g.partition] = g
 	}
+	var all []int32
+	counted := map[int32]bool{}
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		partitions := slices.Sorted(maps.Keys(byNode[node]))
 		g := byNode[node][partitions[0]]
@@ -74,7 +76,12 @@ func (c *check) divergence() {
 				"A complete read from %s ended at %s without it. A complete read from %s ended at %s and included it.",
 			node, len(partitions), len(c.x.Keys), c.name(c.polled[g.value]), key, checker.At(c.h.Return(sender)),
 			node, checker.At(at), other.node, checker.At(otherAt))}, sender, int(g.lag), int(other.lag))
-		for _, k := range partitions[1:] {
+		counted[partitions[0]] = true
+		all = append(all, partitions...)
+	}
+	for _, k := range all {
+		if !counted[k] {
+			counted[k] = true
 			c.Count(diverged.Diverged, c.x.Keys[k], 1)
 		}
 	}

@@ -50,6 +50,7 @@ func System() clients.System {
 		Failover:  clients.Takes(failover),
 		Init:      initialize,
 		Ready:     ready,
+		Guide:     guide(),
 		Clean:     clean,
 		Version:   version,
 		Status:    status,

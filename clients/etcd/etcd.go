@@ -78,6 +78,7 @@ func System() clients.System {
 		Pod:      pod,
 		Check:    check,
 		Ready:    ready,
+		Guide:    guide(),
 		Clean:    clean,
 		Status:   describe,
 		Failover: func(o options.Values) time.Duration { return 3 * o.Duration("election") },

@@ -60,6 +60,7 @@ func System() clients.System {
 		// the new controller restarts that timeout.
 		Failover: func(o options.Values) time.Duration { return o.Duration("session") * 5 / 2 },
 		Ready:    ready,
+		Guide:    guide(),
 		Clean:    clean,
 		Status:   status,
 		Open:     func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },

@@ -75,6 +75,7 @@ func System() clients.System {
 		Failover: clients.Takes(election),
 		Init:     create,
 		Ready:    ready,
+		Guide:    guide(),
 		Clean:    clean,
 		Version:  version,
 		Status:   status,

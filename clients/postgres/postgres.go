@@ -84,6 +84,7 @@ func System() clients.System {
 		Check:     check,
 		Init:      initialize,
 		Ready:     ready,
+		Guide:     guide(),
 		Clean:     clean,
 		Status:    status,
 		Failover:  failover,

@@ -63,6 +63,7 @@ func System() clients.System {
 		Pod:      pod,
 		Check:    check,
 		Ready:    ready,
+		Guide:    guide(),
 		Clean:    clean,
 		Status:   func(ctx context.Context, t clients.Target) (string, error) { return srvr(ctx, t.Cluster, t.Node) },
 		Failover: func(o options.Values) time.Duration { return failoverTicks * o.Duration("tick") },

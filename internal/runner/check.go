@@ -70,6 +70,7 @@ func Check(ctx context.Context, w workloads.Workload, e Evidence) (rundir.Result
 	for _, c := range checkers {
 		err = errors.Join(err, res.Add(check(ctx, c, e.History, e.Test.Check.Timeout)))
 	}
+	res.Causes = e.Test.About.Causes(res)
 	problems := faults.Problems(e.History)
 	if !e.History.Ended {
 		problems = append(problems, "the run was cut off before its end: the last line of its history is missing")

@@ -25,6 +25,8 @@ func Fault() nemesis.Fault {
 	return nemesis.Fault{
 		Name: "disk",
 		Doc:  "nodes' disks fail until the fault is reverted; nodes that died are started again",
+		Method: "The data folder is on a file system of faultline, which records each write and each sync. A power failure kills the node, " +
+			"and then undoes the changes that were not synced. In the evidence, cut counts the nodes that were writing, and lost counts the undone changes.",
 		Args: []nemesis.Arg{
 			{Name: string(cluster.LoseUnsynced), Doc: "a power failure: nodes die, and data that they had not synced is lost"},
 			{Name: string(cluster.TornWrites), Doc: "a power failure that leaves only a part of the last write"},

@@ -1,0 +1,57 @@
+package faultline
+
+import (
+	"maps"
+	"runtime/debug"
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// about explains the test for the reports.
+func (j *job) about() rundir.About {
+	guide, workload := j.system.Guide, j.workload.Name
+	a := rundir.About{Faults: map[string]string{}}
+	if guide.Driver != "" {
+		a.Client = append(a.Client, "Library: "+withVersion(guide.Driver)+".")
+	}
+	for _, names := range slices.Sorted(maps.Keys(guide.Requests)) {
+		if names == "" || slices.Contains(strings.Fields(names), workload) {
+			a.Client = append(a.Client, guide.Requests[names])
+		}
+	}
+	for _, o := range j.system.Options {
+		if o.Affects(workload) {
+			a.Settings = append(a.Settings, rundir.Setting{Name: o.Name, Value: j.sysOpts[o.Name], Doc: o.Doc})
+		}
+	}
+	differs := func(setting string) bool {
+		name, value, _ := strings.Cut(setting, "=")
+		return j.sysOpts[name] != value
+	}
+	for _, r := range guide.Risks {
+		if !slices.ContainsFunc(strings.Fields(r.Options), differs) {
+			a.Risks = append(a.Risks, rundir.Risk{Fault: r.Fault, Anomalies: strings.Fields(r.Anomalies), Text: r.Text})
+		}
+	}
+	for _, s := range j.plan.Steps {
+		if i := slices.IndexFunc(j.lab.Faults, func(f nemesis.Fault) bool { return f.Name == s.Fault }); i >= 0 {
+			a.Faults[s.Fault] = strings.TrimSpace(j.lab.Faults[i].Doc + ". " + j.lab.Faults[i].Method)
+		}
+	}
+	return a
+}
+
+// withVersion appends the version of a module in this program to its path.
+func withVersion(module string) string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, d := range info.Deps {
+			if d.Path == module {
+				return module + " " + d.Version
+			}
+		}
+	}
+	return module
+}

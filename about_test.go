@@ -1,0 +1,63 @@
+package faultline_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/all"
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/options"
+)
+
+// TestReportsExplainTheSetup checks that a report shows only the risks that fit its run.
+func TestReportsExplainTheSetup(t *testing.T) {
+	lab := all.Lab()
+	lab.Folder = t.TempDir()
+	raft := &lab.Systems[slices.IndexFunc(lab.Systems, func(s clients.System) bool { return s.Name == "raft" })]
+	raft.Guide = clients.Guide{
+		Requests: map[string]string{"": "SHOWN for all", "set register": "SHOWN for registers", "lock": "HIDDEN workload"},
+		Risks: []clients.Risk{
+			{Options: "reads=local", Fault: "partition", Anomalies: "lost stale-read", Text: "SHOWN cause"},
+			{Options: "reads=lease", Anomalies: "stale-read", Text: "HIDDEN setting"},
+			{Fault: "disk", Anomalies: "stale-read", Text: "HIDDEN fault"},
+			{Anomalies: "double-hold", Text: "HIDDEN anomaly"},
+		},
+	}
+	run, err := lab.Run(t.Context(), faultline.Test{
+		System: "raft", Workload: "register", On: "sim", Nemesis: "partition", Seed: 1, Time: 10 * time.Second,
+		Options: map[string]string{"reads": "local", "vary": "false"},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	page, err := os.ReadFile(filepath.Join(run.Folder, "index.html"))
+	if err != nil || strings.Contains(string(page), "HIDDEN") {
+		t.Errorf("the page has a text that does not fit the run, or %v", err)
+	}
+	for _, want := range []string{"SHOWN for all", "SHOWN for registers", "SHOWN cause", "<dt>reads=local</dt>", "<b>partition</b>: ", "Most frequent errors"} {
+		if !strings.Contains(string(page), want) {
+			t.Errorf("the page lacks %q", want)
+		}
+	}
+}
+
+// TestRisksNameRealOptions checks that the conditions of all risks can be met.
+func TestRisksNameRealOptions(t *testing.T) {
+	for _, s := range all.Lab().Systems {
+		for _, r := range s.Guide.Risks {
+			given := map[string]string{}
+			for setting := range strings.FieldsSeq(r.Options) {
+				name, value, _ := strings.Cut(setting, "=")
+				given[name] = value
+			}
+			if _, err := options.Resolve(s.Options, given); err != nil && s.Name != "mariadb" { // it shares its guide with Galera
+				t.Errorf("%s: %v", s.Name, err)
+			}
+		}
+	}
+}

@@ -1,0 +1,35 @@
+package cassandra
+
+import "github.com/faultline-dev/faultline/clients"
+
+func guide() clients.Guide {
+	const (
+		wrong = "stale-read lost-write nonlinearizable"
+		plain = "Without lightweight transactions, the newest timestamp wins. So compare-and-set is not atomic, and a clock that is ahead hides later writes. "
+		safe  = "Cassandra documents this. mode=lwt prevents it."
+	)
+	return clients.Guide{
+		Driver: "github.com/apache/cassandra-gocql-driver/v2",
+		Requests: map[string]string{
+			"": "Each client uses one coordinator. The keyspace has SimpleStrategy and a replication factor of 3, or fewer with fewer nodes. " +
+				"Final reads that do not use Paxos have the consistency level ALL.",
+			"register": "Read: " + readRegister + ". Write: " + writeRegister + ". With mode=lwt or mode=mixed, reads are SERIAL and a compare-and-set adds IF v = ?. " +
+				"With mode=lwt, a write adds a condition that is always true. In the other modes, a compare-and-set is a read and a write.",
+			"set":     "Add: " + addElement + ", on a column of type set. Remove: the same with v - ?. Operations use QUORUM.",
+			"counter": "Add: UPDATE counters SET v = v + ? WHERE k = ?, at QUORUM. Only the option retries repeats it.",
+			"batch":   "A batch adds one element to a set in each of two tables, at QUORUM.",
+			"lock":    "Acquire: UPDATE registers USING TTL ? SET owner = ? WHERE k = ? IF owner = null. Release: DELETE owner FROM registers WHERE k = ? IF owner = ?.",
+		},
+		Risks: []clients.Risk{
+			{Options: "mode=quorum", Anomalies: wrong, Text: plain + safe},
+			{Options: "mode=mixed", Anomalies: wrong, Text: "Plain writes bypass Paxos, so they must not be mixed with lightweight transactions on one row. " + safe},
+			{Options: "mode=one", Anomalies: wrong, Text: "At the consistency level ONE, a read can ask a replica that lacks the last write. " + safe},
+			{Options: "sync=periodic", Anomalies: "lost", Text: "With commitlog_sync: periodic, a node acknowledges writes before it syncs them. " +
+				"Cassandra documents that a crash can lose them. commitlog_sync: batch prevents this."},
+			{Anomalies: "resurrected", Text: "Deleted data returns if a node misses a delete for longer than gc_grace_seconds (option gc-grace). " +
+				"Cassandra documents this. A repair within that time prevents it."},
+			{Anomalies: "out-of-bounds", Text: "Counter updates are not idempotent, so an update that the client repeats (option retries) can count twice."},
+			{Options: "logged=false", Anomalies: "partial-batch", Text: "Cassandra documents that unlogged batches are not atomic. Logged batches prevent this."},
+		},
+	}
+}

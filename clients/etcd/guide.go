@@ -1,0 +1,21 @@
+package etcd
+
+import "github.com/faultline-dev/faultline/clients"
+
+func guide() clients.Guide {
+	const stale = "A serializable read returns the member's own data. etcd documents that this may be stale. Linearizable reads, the default, prevent it."
+	return clients.Guide{
+		Driver: "go.etcd.io/etcd/client/v3",
+		Requests: map[string]string{
+			"":         "Each client is connected to one member, and makes one attempt for each operation.",
+			"register": "Read: Get. Write: Put. Compare-and-set: a Txn that compares the value, and then puts the new one or gets the current one.",
+			"lock":     "A lock is a concurrency.Mutex whose lease is renewed in the background.",
+		},
+		Risks: []clients.Risk{
+			{Options: "reads=serializable", Anomalies: "stale-read", Text: stale},
+			{Options: "reads=local", Anomalies: "stale-read", Text: stale},
+			{Options: "recipe=mutex", Anomalies: "double-hold lost-update-under-lock", Text: "A lease can expire before its holder notices. etcd documents that " +
+				"its lock alone does not protect a resource. Writes that check the lock (recipe=guarded) prevent lost updates."},
+		},
+	}
+}

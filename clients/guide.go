@@ -1,0 +1,20 @@
+package clients
+
+// Guide explains a system's runs to readers of reports, who know the system but not faultline.
+type Guide struct {
+	// Driver is the Go module that the client uses. Reports show its version.
+	Driver string
+	// Requests says what the client sends. Each key lists workloads, separated by spaces. The key ""
+	// stands for all workloads.
+	Requests map[string]string
+	// Risks are the documented ways in which settings weaken the system's guarantees.
+	Risks []Risk
+}
+
+// Risk is a documented cause of anomalies. A report shows it if the run meets all its conditions.
+type Risk struct {
+	Options   string // settings that must all apply, such as "acks=1 producer=raw"
+	Fault     string // the start of the name of a fault that must have taken effect; "" for none
+	Anomalies string // names, separated by spaces; the run must have found one of them
+	Text      string // what the setting does, in the system's own words, and how to avoid the anomaly
+}

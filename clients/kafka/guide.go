@@ -1,0 +1,29 @@
+package kafka
+
+import "github.com/faultline-dev/faultline/clients"
+
+func guide() clients.Guide {
+	const losses = "lost-write inconsistent-offsets"
+	return clients.Guide{
+		Driver: "github.com/twmb/franz-go/pkg/kmsg",
+		Requests: map[string]string{
+			"": "The library only encodes the requests. Each key is a topic with one partition. A send is a Produce request with one message. " +
+				"A poll is a Fetch request with isolation.level=read_committed. A send is repeated only with the option retry.",
+		},
+		Risks: []clients.Risk{
+			{Options: "acks=1", Anomalies: losses, Text: "With acks=1, the leader acknowledges a message that no follower has yet. " +
+				"Kafka documents that such messages are lost if the leader changes. acks=all prevents this."},
+			{Options: "unclean-election=true", Anomalies: losses, Text: "With unclean.leader.election.enable=true, a replica that lacks messages " +
+				"may become the leader. Kafka documents this loss. The default, false, prevents it."},
+			{Options: "flush=false", Fault: "disk", Anomalies: losses, Text: "By default Kafka acknowledges messages before it syncs them, " +
+				"so a power failure of the last in-sync replica loses them (KIP-966). flush.messages=1 prevents this."},
+			{Options: "producer=raw", Anomalies: "duplicate", Text: "Without idempotence, a send that the client repeats after a timeout " +
+				"(option retry) can be appended twice. Kafka documents this. An idempotent producer prevents it."},
+			{Options: "transaction-version=1", Anomalies: "G1a lost-write", Text: lateEnd},
+			{Options: "transaction-version=0", Anomalies: "G1a lost-write", Text: lateEnd},
+		},
+	}
+}
+
+const lateEnd = "Before transaction.version=2, a delayed EndTxn request can end the producer's next transaction (KAFKA-17754). " +
+	"Version 2 prevents this (KIP-890)."

@@ -1,0 +1,26 @@
+package mariadb
+
+import "github.com/faultline-dev/faultline/clients"
+
+func guide() clients.Guide {
+	s := statements()
+	return clients.Guide{
+		Driver: "github.com/go-sql-driver/mysql",
+		Requests: map[string]string{
+			"": "Each operation is START TRANSACTION, its statements and COMMIT, on InnoDB tables with the primary key k. After an error the client sends ROLLBACK. " +
+				"The session sets tx_isolation and innodb_snapshot_isolation, and with reads=sync also wsrep_sync_wait=1.",
+			"register":                      "Read: " + s.Read + ". Write: " + s.Set + ". A compare-and-set reads with FOR UPDATE, and then writes.",
+			"rmw bank write-skew long-fork": "Read: " + s.Read + ", without FOR UPDATE. Write: " + s.Set + ".",
+			"append":                        "Read: " + s.List + ". Append: " + s.Append + ".",
+			"lock":                          "A lock is a row with an owner and a time of expiry. A client acquires it by deleting an expired row, and then INSERT IGNORE.",
+		},
+		Risks: []clients.Risk{
+			{Options: "isolation=repeatable-read snapshot=false", Anomalies: "lost-update G-single G-single-item internal", Text: "With innodb_snapshot_isolation=OFF, " +
+				"a transaction at REPEATABLE READ may write a row that has changed since its snapshot (MDEV-26642). ON refuses such writes."},
+			{Options: "reads=local", Anomalies: "stale-read", Text: "With wsrep_sync_wait=0, the default, a node answers before it has applied " +
+				"the commits of other nodes. Galera documents this. wsrep_sync_wait=1 prevents it."},
+			{Options: "fsync=everysec", Anomalies: "lost-write", Text: "With innodb_flush_log_at_trx_commit=0, commits are lost if all nodes crash " +
+				"within a second. The value 1 syncs each commit."},
+		},
+	}
+}

@@ -1,0 +1,24 @@
+package nats
+
+import "github.com/faultline-dev/faultline/clients"
+
+func guide() clients.Guide {
+	return clients.Guide{
+		Driver: "github.com/nats-io/nats.go",
+		Requests: map[string]string{
+			"": "The client calls the JetStream API itself, and neither reconnects nor repeats requests. Streams use file storage and discard=new.",
+			"log": "A partition is a subject of one stream, and an offset is a sequence number of that stream. A send is a publish that waits for its PubAck. " +
+				"With polls=consumer, a poll reads from a consumer that has one replica in memory and AckNone. With polls=get, it uses STREAM.MSG.GET. " +
+				"A final read of a stream that no longer exists counts as empty.",
+			"register": "Registers are the keys of a bucket with allow_direct and max_msgs_per_subject=1. A read is DIRECT.GET with reads=any, " +
+				"and STREAM.MSG.GET with reads=leader. A compare-and-set is such a read, a comparison in the client, " +
+				"and a publish with Nats-Expected-Last-Subject-Sequence.",
+		},
+		Risks: []clients.Risk{
+			{Options: "reads=any", Anomalies: "stale-read", Text: "Any replica may answer a direct get (allow_direct, the default for buckets). " +
+				"NATS documents that it can return old data. Reads at the leader prevent this."},
+			{Options: "sync=2m", Fault: "disk", Anomalies: "lost-write diverged", Text: "By default JetStream acknowledges messages at once, but syncs its files " +
+				"only every 2 minutes (nats-io/nats-server#7564, #7567). sync_interval: always prevents losses after a power failure."},
+		},
+	}
+}

@@ -1,0 +1,27 @@
+package postgres
+
+import "github.com/faultline-dev/faultline/clients"
+
+func guide() clients.Guide {
+	s := statements(nil)
+	return clients.Guide{
+		Driver: "github.com/jackc/pgx/v5",
+		Requests: map[string]string{
+			"":                              "Each operation, except those on locks, is one transaction at the level of the option isolation. The client does not repeat it after an error.",
+			"register":                      "Read: " + s.Read + ". Write: " + s.Set + ". A compare-and-set reads with FOR UPDATE, and then writes.",
+			"rmw bank write-skew long-fork": "Read: " + s.Read + ", without FOR UPDATE. Write: " + s.Set + ".",
+			"append":                        "With lists=array, an append is UPDATE lists SET v = v || $2, or an upsert for a new list. With lists=rows, it inserts a row with the next number.",
+			"lock":                          "A lock is an advisory lock of the session: pg_try_advisory_lock and pg_advisory_unlock.",
+		},
+		Risks: []clients.Risk{
+			{Options: "isolation=read-committed", Anomalies: "lost-update G-single internal G2-item", Text: "At READ COMMITTED, each statement has its own snapshot. " +
+				"PostgreSQL documents these anomalies for that level. SERIALIZABLE prevents them."},
+			{Options: "isolation=repeatable-read", Anomalies: "G2-item", Text: "REPEATABLE READ is snapshot isolation, which allows write skew. " +
+				"PostgreSQL documents this. SERIALIZABLE prevents it."},
+			{Options: "reads=any", Anomalies: "stale-read G-nonadjacent", Text: "Standbys lag behind the primary, and can show commits in another order " +
+				"(Jepsen, Amazon RDS for PostgreSQL 17.4). Reads at the primary prevent this."},
+			{Options: "mode=patroni synchronous=false", Anomalies: "lost-write", Text: "With asynchronous replication, Patroni may promote a standby that lacks commits. " +
+				"Patroni documents this loss. synchronous_mode prevents it."},
+		},
+	}
+}

@@ -1,0 +1,26 @@
+package redis
+
+import "github.com/faultline-dev/faultline/clients"
+
+func guide() clients.Guide {
+	const (
+		losses   = "lost lost-write stale-read double-hold lost-update-under-lock"
+		failover = "Replication is asynchronous, so a fail-over loses the writes that only the old primary has. Redis documents this. WAIT (option wait) makes it rarer."
+	)
+	return clients.Guide{
+		Driver: "github.com/redis/go-redis/v9",
+		Requests: map[string]string{
+			"":         "A client looks up the primary when its session begins. It makes one attempt for each operation, and follows no redirections.",
+			"register": "Read: GET. Write: SET. Compare-and-set: a Lua script with GET and SET.",
+			"set":      "Add: SADD. Read: SISMEMBER or SMEMBERS.",
+			"lock":     "Acquire: SET NX PX. Release: a Lua script that deletes the key if it still has the client's value.",
+		},
+		Risks: []clients.Risk{
+			{Options: "mode=sentinel", Anomalies: losses, Text: failover},
+			{Options: "mode=cluster", Anomalies: losses, Text: failover},
+			{Options: "reads=replica", Anomalies: "stale-read", Text: "Replicas lag behind the primary. Redis documents this."},
+			{Anomalies: "double-hold lost-update-under-lock", Text: "A lock expires even if its holder is paused, or if a server's clock jumps. " +
+				"The documentation of Redis recommends fencing tokens for this reason."},
+		},
+	}
+}

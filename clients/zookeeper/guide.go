@@ -1,0 +1,21 @@
+package zookeeper
+
+import "github.com/faultline-dev/faultline/clients"
+
+func guide() clients.Guide {
+	return clients.Guide{
+		Driver: "github.com/go-zookeeper/zk",
+		Requests: map[string]string{
+			"": "Each client has one session with one server.",
+			"register": "Read: getData, with reads=sync after a sync of the root. Write: setData, or create for a new key. " +
+				"Compare-and-set: getData, and then setData with the version that it returned.",
+			"lock": "A lock is an ephemeral znode. The data under the lock is read after a sync.",
+		},
+		Risks: []clients.Risk{
+			{Options: "reads=local", Anomalies: "stale-read", Text: "A server answers reads from its own data. ZooKeeper documents that this may be stale. " +
+				"A sync before each read makes it rare."},
+			{Anomalies: "double-hold lost-update-under-lock", Text: "A session can expire before its client notices, and the client's ephemeral znodes are then deleted. " +
+				"So the lock alone does not protect a resource."},
+		},
+	}
+}

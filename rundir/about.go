@@ -1,0 +1,47 @@
+package rundir
+
+import (
+	"slices"
+	"strings"
+)
+
+// About explains a test to readers who know the system but not faultline.
+type About struct {
+	// Client names the client's library, and says what the client sends.
+	Client []string `json:"client,omitempty"`
+	// Settings lists the system's options that affect the workload, including the defaults.
+	Settings []Setting `json:"settings,omitempty"`
+	// Faults describes the planned faults, by name.
+	Faults map[string]string `json:"faults,omitempty"`
+	// Risks are the documented weaknesses of these settings.
+	Risks []Risk `json:"risks,omitempty"`
+}
+
+// Setting is the value of an option, and the option's description.
+type Setting struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+	Doc   string `json:"doc"`
+}
+
+// Risk is a documented cause of anomalies.
+type Risk struct {
+	Fault     string   `json:"fault,omitempty"` // the start of the name of the fault that it needs
+	Anomalies []string `json:"anomalies"`
+	Text      string   `json:"text"`
+}
+
+// maxRisks limits the work for a test.json from elsewhere.
+const maxRisks = 10
+
+// Causes returns the texts of the risks that can explain an anomaly of the run.
+func (a About) Causes(r Results) (texts []string) {
+	for _, risk := range a.Risks[:min(len(a.Risks), maxRisks)] {
+		found := slices.ContainsFunc(risk.Anomalies, func(name string) bool { return r.Totals[name].Count > 0 })
+		injected := slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.Bit && strings.HasPrefix(f.Fault, risk.Fault) })
+		if found && (injected || risk.Fault == "") {
+			texts = append(texts, risk.Text)
+		}
+	}
+	return texts
+}
