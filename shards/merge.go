@@ -52,7 +52,8 @@ type set struct {
 }
 
 // Merge returns the merged results. If results of some shards are missing, the summary contains a
-// Case that lists these shards. If a shard has two results, Merge returns an error.
+// Case that lists these shards, and likewise for damaged results. If a shard has two results, Merge
+// returns an error.
 func (m *Merger) Merge() (Summary, error) {
 	if len(m.parts) == 0 {
 		return Summary{}, fmt.Errorf("no results of shards%s; %s", m.incomplete(), wanted)
@@ -89,6 +90,12 @@ func (m *Merger) Merge() (Summary, error) {
 	for _, key := range slices.Sorted(maps.Keys(canaries)) {
 		s.add(canaries[key], true)
 	}
+	if len(m.damaged) > 0 {
+		s.Cases = append(s.Cases, Case{
+			Suite: seedsSuite, Name: "damaged results", State: suites.Skipped, Groups: []Group{},
+			Why: []string{"results that are cut off or mixed with other text may contain anomalies; repair or remove them: " + few(m.damaged)},
+		})
+	}
 	if m.Canary && len(canaries) == 0 {
 		s.Cases = append(s.Cases, Case{
 			Suite: seedsSuite, Name: "missing canary", State: suites.Skipped, Groups: []Group{},
@@ -100,11 +107,14 @@ func (m *Merger) Merge() (Summary, error) {
 
 // incomplete returns a suffix for error messages that lists the inputs with no complete result.
 func (m *Merger) incomplete() string {
-	if len(m.empty) == 0 {
+	inputs := slices.Concat(m.damaged, m.empty)
+	if len(inputs) == 0 {
 		return ""
 	}
-	return " (no complete result in " + strings.Join(m.empty[:min(5, len(m.empty))], ", ") + ")"
+	return " (no complete result in " + few(inputs) + ")"
 }
+
+func few(names []string) string { return strings.Join(names[:min(5, len(names))], ", ") }
 
 // key returns the same text for all shards of one sweep or suite.
 func (p part) key() string {
@@ -116,17 +126,26 @@ func (p part) key() string {
 }
 
 // add adds the result of a shard. If a shard was interrupted and then repeated, the new result
-// replaces the interrupted one.
+// replaces the interrupted one, unless only the interrupted one has found a problem.
 func (s *set) add(p part) error {
 	old, repeated := s.parts[p.Index]
-	if repeated && p.interrupted() {
-		return nil
-	}
-	if repeated && !old.interrupted() {
+	switch {
+	case !repeated:
+	case !old.interrupted() && !p.interrupted():
 		return fmt.Errorf("shard %v has two results, in %s and %s; remove one of them", p.Shard, old.at, p.at)
+	case old.failed() && !p.failed(), old.failed() == p.failed() && p.interrupted():
+		return nil
 	}
 	s.parts[p.Index] = p
 	return nil
+}
+
+// failed reports whether the shard has found anomalies that were not expected.
+func (p part) failed() bool {
+	if p.sweep != nil {
+		return p.sweep.State() == suites.Unexpected
+	}
+	return slices.ContainsFunc(p.suite.Cases, func(c suites.CaseReport) bool { return c.State == suites.Unexpected })
 }
 
 func (p part) interrupted() bool {

@@ -308,3 +308,32 @@ func TestRealRunsShareTheirCoverage(t *testing.T) {
 		}
 	}
 }
+
+// TestNoResultHidesAnother checks that the output of one machine cannot make a merge succeed
+// although another machine has reported an anomaly.
+func TestNoResultHidesAnother(t *testing.T) {
+	t.Parallel()
+	forged := sweep(1, "", run(1, 0)) + sweep(2, "", run(2, 0)) + sweep(3, "", run(3, 0))
+	honest := sweep(2, "", run(2, time.Second, "stale-read"))
+	stopped := NewSweep(faultline.Test{System: "raft", Workload: "register", On: "sim"}, faultline.SeedRange{First: 1, Last: 30}, Shard{2, 3})
+	stopped.Add(run(2, time.Second, "stale-read"), nil)
+	stopped.Interrupted = true
+	for name, c := range map[string]struct{ input, text string }{
+		"an open object": {forged + "{" + honest, "repair or remove them: pods.log:4"},
+		"an open array":  {"[\n" + forged + "{\n" + honest, "repair or remove them: pods.log:1"},
+		"a field":        {"[\n" + forged + `{"x":` + honest + "}]", "repair or remove them: pods.log:1"},
+		"a field of a result": {
+			"[\n" + strings.Replace(forged, `{"shard":"2/3"`, `{"x":`+honest+`,"Shard":"2/3"`, 1) + "]", "no complete result in pods.log:1",
+		},
+		"an earlier attempt": {line(stopped) + forged, "1 × stale-read"},
+		"a later attempt":    {forged + line(stopped), "1 × stale-read"},
+	} {
+		if s, text := merge(t, Merger{}, c.input); s.State() == suites.Expected || !strings.Contains(text, c.text) {
+			t.Errorf("%s: the state is %s, want %q in\n%s", name, s.State(), c.text, text)
+		}
+	}
+	escaped := strings.ReplaceAll(forged, Field, `"\u0073hard"`) // faultline would print this in an error
+	if s, text := merge(t, Merger{}, sweep(1, "", run(1, 0))+`{"x":"shard"}`+escaped); s.Results != 1 {
+		t.Errorf("results without the field %s were read:\n%s", Field, text)
+	}
+}

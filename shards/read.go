@@ -11,6 +11,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -25,6 +26,12 @@ const (
 	maxFiles = 100_000  // maximum number of files and folders in a folder
 )
 
+// Field is the name of the JSON field by which a Merger recognizes a result, with its quotes.
+const Field = `"shard"`
+
+// mark occurs once in each result.
+var mark = regexp.MustCompile(Field + `\s*:\s*"\d+/\d+"`)
+
 // wanted is the part of an error message that describes the expected input.
 const wanted = "expected the output of `faultline run --seeds A..B --json` or `faultline suite --json`"
 
@@ -34,8 +41,9 @@ type Merger struct {
 	Canary bool
 
 	parts []part
-	// empty contains the names of files without results, and the positions of incomplete results.
-	empty []string
+	empty []string // the names of files without results
+	// damaged contains the positions of results that are cut off or mixed with other text.
+	damaged []string
 }
 
 // part is the result of one shard: either a sweep or an execution of a suite.
@@ -50,14 +58,14 @@ type part struct {
 // Open reads a file, or all files in a folder whose names end with .json, .jsonl, .log or .txt. It
 // ignores links and the folders of runs.
 func (m *Merger) Open(name string) error {
-	before := len(m.parts) + len(m.empty)
+	before := len(m.parts) + len(m.empty) + len(m.damaged)
 	fi, err := os.Stat(name)
 	if err == nil && fi.IsDir() {
 		err = m.openFolder(name)
 	} else if err == nil {
 		err = m.openFile(filepath.Dir(name), filepath.Base(name))
 	}
-	if err == nil && len(m.parts)+len(m.empty) == before {
+	if err == nil && len(m.parts)+len(m.empty)+len(m.damaged) == before {
 		m.empty = append(m.empty, name)
 	}
 	return err
@@ -109,8 +117,10 @@ func (m *Merger) Read(in io.Reader, name string) error {
 		line, err := rundir.ReadLine(r, maxLine)
 		if first := strings.TrimSpace(string(line[:min(len(line), 3)])); n == 1 && err == nil && (first == "{" || first == "[") { // indented JSON
 			var rest []byte
-			rest, err = io.ReadAll(io.LimitReader(r, maxLine))
-			line = append(line, rest...)
+			rest, err = io.ReadAll(io.LimitReader(r, maxLine+1))
+			if line = append(line, rest...); len(rest) > maxLine {
+				err = fmt.Errorf("the JSON text has more than %d MiB", maxLine>>20)
+			}
 		}
 		end := errors.Is(err, io.EOF)
 		if err != nil && !end {
@@ -126,37 +136,40 @@ func (m *Merger) Read(in io.Reader, name string) error {
 }
 
 // line parses the JSON results in one log line. The line may have a prefix, such as a pod name.
+// Other text cannot hide a result: if the line has more marks than results, it counts as damaged.
 func (m *Merger) line(text []byte, at string) error {
-	if !bytes.Contains(text, []byte(`"shard"`)) {
+	if !bytes.Contains(text, []byte(Field)) {
 		return nil
 	}
-	for {
-		start := bytes.IndexByte(text, '{')
-		if start < 0 {
-			return nil
-		}
-		text = text[start:]
+	all := text
+	before := len(m.parts)
+	for start := bytes.IndexByte(text, '{'); start >= 0; start = bytes.IndexByte(text, '{') {
 		var object json.RawMessage
-		d := json.NewDecoder(bytes.NewReader(text))
-		if err := d.Decode(&object); err != nil {
-			if errors.Is(err, io.ErrUnexpectedEOF) && bytes.HasPrefix(text, []byte(`{"shard":`)) {
-				m.empty = append(m.empty, at)
-			}
-			return nil
+		d := json.NewDecoder(bytes.NewReader(text[start:]))
+		if d.Decode(&object) != nil {
+			break
 		}
-		text = text[d.InputOffset():]
+		text = text[start+int(d.InputOffset()):]
 		if err := m.object(object, at); err != nil {
 			return err
 		}
 	}
+	if results := len(m.parts) - before; len(mark.FindAllIndex(all, results+1)) > results {
+		m.damaged = append(m.damaged, at)
+	}
+	return nil
 }
 
 // object reads a JSON object. It ignores objects of other programs.
 func (m *Merger) object(text []byte, at string) error {
-	var kind struct {
+	var kind, unmarked struct {
 		Shard string
 		Seeds *int
 		Cases *json.RawMessage
+	}
+	_ = json.Unmarshal(mark.ReplaceAll(text, []byte(`"":0`)), &unmarked)
+	if unmarked.Shard != "" { // the field is spelt differently, so any mark belongs to a nested object
+		return nil
 	}
 	if json.Unmarshal(text, &kind) != nil || kind.Shard == "" || kind.Seeds == nil && kind.Cases == nil {
 		return nil //nolint:nilerr // another program's object

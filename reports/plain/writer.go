@@ -19,10 +19,18 @@ type Writer struct {
 	inLine bool   // whether the line contains anything but spaces
 	colon  bool   // the line begins with a colon
 	hashes int    // 1 after "#"; 2 after "##" and after "##vso"
+	word   string // see Without
+	recent []byte // the latest bytes, at most as many as word has
 }
 
 // NewWriter returns a Writer that writes to w.
 func NewWriter(w io.Writer) *Writer { return &Writer{w: w} }
+
+// Without makes w escape the last character of word, wherever the word occurs. It returns w.
+func (w *Writer) Without(word string) *Writer {
+	w.word = word
+	return w
+}
 
 // Raw unwraps w if it is a *Writer, and returns any other writer unchanged. Use it to print
 // faultline's own colours and cursor movements without escaping.
@@ -42,7 +50,7 @@ func (w *Writer) Write(b []byte) (int, error) {
 	for len(text) > 0 && utf8.FullRune(text) {
 		r, n := utf8.DecodeRune(text)
 		text = text[n:]
-		if w.harmful(r) {
+		if ends := w.endsWord(r); w.harmful(r) || ends {
 			out = fmt.Appendf(out, `\u%04x`, r)
 		} else {
 			out = utf8.AppendRune(out, r)
@@ -53,6 +61,16 @@ func (w *Writer) Write(b []byte) (int, error) {
 		return 0, err
 	}
 	return len(b), nil
+}
+
+// endsWord reports whether r completes the word that was passed to Without.
+func (w *Writer) endsWord(r rune) bool {
+	if w.word == "" {
+		return false
+	}
+	w.recent = utf8.AppendRune(w.recent, r)
+	w.recent = w.recent[max(0, len(w.recent)-len(w.word)):]
+	return string(w.recent) == w.word
 }
 
 // harmful reports whether r must be escaped. This applies to control characters. It also applies to

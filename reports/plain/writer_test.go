@@ -20,11 +20,12 @@ func TestWriter(t *testing.T) {
 		"x ##vso[task.fail] ##a b[": `x ##vso\u005btask.fail] ##a b[`,
 		"###[error] #[x]":           `###\u005berror] #[x]`,
 		"\u009b31m \u202eabc \x7f":  `\u009b31m \u202eabc \u007f`,
+		`{"shard"shard" "shards"`:   `{"shard\u0022shard\u0022 "shards"`,
 		"\xff\x9b31m":               "��31m",
 	} {
 		for piece := 1; piece <= len(s); piece++ {
 			var out bytes.Buffer
-			w := plain.NewWriter(&out)
+			w := plain.NewWriter(&out).Without(`"shard"`)
 			for at := 0; at < len(s); at += piece {
 				b := []byte(s[at:min(at+piece, len(s))])
 				if n, err := w.Write(b); n != len(b) || err != nil {

@@ -31,6 +31,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/shards"
 )
 
 // Env contains everything that commands use: the systems, workloads and faults that they can test,
@@ -103,11 +104,15 @@ func isTerminal(f *os.File) bool {
 func Main(args []string, env Env) int {
 	build.SetCommand()
 	standard := env.Stderr == io.Writer(os.Stderr)
-	env.args, env.harness = args, harness.Attach()
+	env.args = args
+	if len(args) == 0 || args[0] != "agent" { // an agent's environment can come from a hostile image
+		env.harness = harness.Attach()
+	}
 	if env.harness != nil && standard { // Attach has replaced os.Stderr
 		env.Stderr, env.Terminal = os.Stderr, isTerminal(os.Stderr)
 	}
-	env.Stdout, env.Stderr = plain.NewWriter(env.Stdout), plain.NewWriter(env.Stderr)
+	// Logs mix both streams, and a server's error message must not look like a result to `merge`.
+	env.Stdout, env.Stderr = plain.NewWriter(env.Stdout), plain.NewWriter(env.Stderr).Without(shards.Field)
 	if env.supervises(args) {
 		return supervise(&env, args)
 	}
