@@ -8,6 +8,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/faultline-dev/faultline/pods"
+	"github.com/faultline-dev/faultline/pods/agent"
 )
 
 // outputMost is the number of bytes of a program's output that Exec returns.
@@ -26,6 +27,7 @@ func (c *Cluster) Exec(ctx context.Context, node string, command []string) (stri
 	how := client.ExecCreateOptions{Cmd: command, AttachStdout: true, AttachStderr: true}
 	if c.cfg.Disks && containers[0].Data != "" { // keep the command from inheriting SYS_ADMIN
 		how.Cmd = append([]string{pods.Binary, "agent", "confine", "--"}, command...)
+		how.Env = []string{agent.KeyEnv + "="}
 		how.User = "0" // numeric, or the system could remap the user in /etc/passwd and trace the process
 	}
 	output, err := c.exec(ctx, p.id(containers[0].Name), how)

@@ -225,6 +225,7 @@ const processesMost = 4096
 func limit(h *container.HostConfig) {
 	processes := int64(processesMost)
 	h.Memory, h.PidsLimit = pods.SystemMemory, &processes
+	h.Ulimits = []*container.Ulimit{{Name: "core"}} // a core dump of the supervisor would contain its key
 }
 
 // limitOwn limits the memory of a container that runs faultline's own program, since this program

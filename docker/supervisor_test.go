@@ -38,8 +38,8 @@ func TestIntegrationSupervisorIsProtected(t *testing.T) {
 		}
 	}
 
-	out, err := c.Exec(t.Context(), "n1", []string{"sh", "-c", `echo "key=$FAULTLINE_KEY" /.faultline/*; grep CapBnd /proc/self/status`})
-	if want := "key= /.faultline/*\nCapBnd:\t00000000a80405fb\n"; out != want || err != nil { // Docker's default without NET_RAW
+	out, err := c.Exec(t.Context(), "n1", []string{"sh", "-c", `echo "key=$FAULTLINE_KEY" /.faultline/* $(ulimit -Hc); grep CapBnd /proc/self/status`})
+	if want := "key= /.faultline/* 0\nCapBnd:\t00000000a80405fb\n"; out != want || err != nil { // Docker's default without NET_RAW
 		t.Errorf("a command printed %q, want %q; %v", out, want, err)
 	}
 

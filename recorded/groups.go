@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -110,12 +111,13 @@ func resultsOf(ctx context.Context, lab faultline.Lab, path string, o Options) (
 
 // ResultsIn returns the results of all runs in a folder.
 func ResultsIn(dir string) ([]rundir.Results, error) {
-	files, err := filepath.Glob(filepath.Join(dir, "*", rundir.ResultsFile))
+	files, err := fs.Glob(os.DirFS(dir), "*/"+rundir.ResultsFile)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}
 	var all []rundir.Results
 	for _, file := range files {
+		file = filepath.Join(dir, file)
 		if fi, err := os.Lstat(filepath.Dir(file)); err != nil || !fi.IsDir() {
 			continue // a link, such as "latest", or one that leads out of dir
 		}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -93,13 +94,14 @@ func NewJournal(runsDir string, s Suite, seed uint64, now time.Time) (*Journal, 
 // Resume opens the journal of the latest execution of a suite with the same name. It returns nil if
 // there is none. Outcomes of cases that have changed since then are ignored.
 func Resume(runsDir string, s Suite) (*Journal, error) {
-	files, err := filepath.Glob(filepath.Join(runsDir, "suite-*", JournalFile))
+	files, err := fs.Glob(os.DirFS(runsDir), "suite-*/"+JournalFile)
 	if err != nil {
 		return nil, fmt.Errorf("suites: %w", err)
 	}
 	var newest *Journal
 	var at time.Time
-	for _, path := range files {
+	for _, name := range files {
+		path := filepath.Join(runsDir, name)
 		if dir, e := os.Lstat(filepath.Dir(path)); e != nil || !dir.IsDir() {
 			continue // a link could lead to files that must not be overwritten
 		}

@@ -13,6 +13,7 @@ import (
 	"net"
 	"os"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -31,8 +32,10 @@ const KeyEnv = "FAULTLINE_KEY"
 type Key []byte
 
 // TakeKey reads the key from the environment and removes it there, so that no child process
-// inherits it.
+// inherits it. It also forbids core dumps of this process and its children, which would contain the
+// key.
 func TakeKey() Key {
+	_ = syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{}) // lowering a limit cannot fail
 	k := os.Getenv(KeyEnv)
 	_ = os.Unsetenv(KeyEnv)
 	return Key(k)

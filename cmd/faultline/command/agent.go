@@ -110,7 +110,6 @@ func newConfineCmd() *cobra.Command {
 		Hidden: true,
 		Args:   cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			agent.TakeKey() // the program must not inherit it
 			return exitLike(disk.RunBeside(disk.Config{Command: args}))
 		},
 	}
