@@ -48,7 +48,7 @@ func (t tally) add(text string, at time.Duration) {
 		return r
 	}, text[:min(len(text), shapeBytes)])
 	if t[shape] == nil && len(t) < maxShapes {
-		t[shape] = &repeated{Text: plain.Clean(plain.Clip(strings.ToValidUTF8(text, "�"), maxLogRunes)), first: at}
+		t[shape] = &repeated{Text: logText(text), first: at}
 	}
 	if r := t[shape]; r != nil {
 		r.Count++

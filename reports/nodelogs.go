@@ -110,7 +110,7 @@ func (n *nearest) add(w window, l logLine, text []byte) {
 		}
 		n.lines = slices.Delete(n.lines, slices.Index(n.lines, farthest), slices.Index(n.lines, farthest)+1)
 	}
-	l.Text = plain.Clean(plain.Clip(strings.ToValidUTF8(strings.TrimRight(string(text), "\r\n"), "�"), maxLogRunes))
+	l.Text = logText(strings.TrimRight(string(text), "\r\n"))
 	n.lines = append(n.lines, l)
 }
 
@@ -149,4 +149,9 @@ func logTime(formats []logFormat, line string) (time.Time, bool) {
 		}
 	}
 	return time.Time{}, false
+}
+
+// logText makes a line of a log short and harmless. Tabs, as in stack traces, become spaces.
+func logText(line string) string {
+	return plain.Clean(strings.ReplaceAll(plain.Clip(strings.ToValidUTF8(line, "�"), maxLogRunes), "\t", "    "))
 }

@@ -3,6 +3,10 @@ package postgres
 import "github.com/faultline-dev/faultline/clients"
 
 func guide() clients.Guide {
+	const (
+		losses   = "lost-write lost resurrected"
+		unsynced = "With synchronous_commit=off, a crash of the server loses the latest commits. PostgreSQL documents this. The value on prevents it."
+	)
 	s := statements(nil)
 	return clients.Guide{
 		Driver: "github.com/jackc/pgx/v5",
@@ -20,7 +24,9 @@ func guide() clients.Guide {
 				"PostgreSQL documents this. SERIALIZABLE prevents it."},
 			{Options: "reads=any", Anomalies: "stale-read G-nonadjacent", Text: "Standbys lag behind the primary, and can show commits in another order " +
 				"(Jepsen, Amazon RDS for PostgreSQL 17.4). Reads at the primary prevent this."},
-			{Options: "mode=patroni synchronous=false", Anomalies: "lost-write", Text: "With asynchronous replication, Patroni may promote a standby that lacks commits. " +
+			{Options: "synchronous-commit=off", Anomalies: losses, Text: unsynced},
+			{Options: "synchronous-commit=mixed", Anomalies: losses, Text: unsynced},
+			{Options: "mode=patroni synchronous=false", Anomalies: losses, Text: "With asynchronous replication, Patroni may promote a standby that lacks commits. " +
 				"Patroni documents this loss. synchronous_mode prevents it."},
 		},
 	}

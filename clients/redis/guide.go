@@ -6,6 +6,7 @@ func guide() clients.Guide {
 	const (
 		losses   = "lost lost-write stale-read double-hold lost-update-under-lock"
 		failover = "Replication is asynchronous, so a fail-over loses the writes that only the old primary has. Redis documents this. WAIT (option wait) makes it rarer."
+		unsynced = "Unless appendfsync is always, a power failure loses the latest writes. Redis documents this."
 	)
 	return clients.Guide{
 		Driver: "github.com/redis/go-redis/v9",
@@ -18,6 +19,8 @@ func guide() clients.Guide {
 		Risks: []clients.Risk{
 			{Options: "mode=sentinel", Anomalies: losses, Text: failover},
 			{Options: "mode=cluster", Anomalies: losses, Text: failover},
+			{Options: "fsync=everysec", Fault: "disk", Anomalies: losses, Text: unsynced},
+			{Options: "fsync=no", Fault: "disk", Anomalies: losses, Text: unsynced},
 			{Options: "reads=replica", Anomalies: "stale-read", Text: "Replicas lag behind the primary. Redis documents this."},
 			{Anomalies: "double-hold lost-update-under-lock", Text: "A lock expires even if its holder is paused, or if a server's clock jumps. " +
 				"The documentation of Redis recommends fencing tokens for this reason."},
