@@ -7,6 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/all"
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -43,5 +44,40 @@ func TestCheckRepeatsTheVerdict(t *testing.T) {
 				t.Errorf("got %v with %v, %v; the run was %v", again.Verdict, again.AnomalyCounts(), err, run)
 			}
 		})
+	}
+}
+
+// A history with a violation does not become valid if test.json names another workload, whose
+// checkers do not know its operations.
+func TestOtherWorkloadsHideNoViolation(t *testing.T) {
+	t.Parallel()
+	lab := all.Lab()
+	lab.Folder = t.TempDir()
+	for _, bug := range []string{"follower-read", "lock-early", "lost-delete", "log-twice"} {
+		test := faultline.Test{System: "raft", Bug: bug, On: "sim", Rate: 100, Time: 3 * time.Second}
+		var run faultline.Run
+		for test.Seed = 1; run.Verdict != checker.Invalid; test.Seed++ {
+			var err error
+			if run, err = lab.Run(t.Context(), test); err != nil || test.Seed > 20 {
+				t.Fatalf("%s was not found: %v", bug, err)
+			}
+		}
+		folder, err := rundir.Open(run.Folder)
+		if err != nil {
+			t.Fatal(err)
+		}
+		recorded, err := folder.Test()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, w := range lab.Workloads {
+			recorded.Workload = w.Name
+			if err := folder.WriteTest(recorded); err != nil {
+				t.Fatal(err)
+			}
+			if again, _, err := lab.Check(t.Context(), folder, rundir.CheckBudget{Timeout: time.Minute}); err == nil && again.Verdict == checker.Valid {
+				t.Errorf("a run with the bug %s is valid as a run of %s", bug, w.Name)
+			}
+		}
 	}
 }

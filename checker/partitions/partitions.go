@@ -75,6 +75,10 @@ func New(limit time.Duration) checker.Checker {
 			found.Unknown(err.Error())
 			return found.Done()
 		}
+		if foreign(h, x) {
+			found.Unknown("the history has operations that are not those of a log")
+			return found.Done()
+		}
 		c := load(found, h, x)
 		if err := c.sends(); err != nil {
 			found.Unknown(err.Error())
@@ -447,4 +451,11 @@ func (c *check) lag(p *consumer, i int32) {
 			}
 		}
 	}
+}
+
+// foreign reports whether a history belongs to another kind of workload.
+func foreign(h *history.History, x *history.Txns) bool {
+	known := func(f string) bool { return slices.Contains([]string{Send, Poll, Txn, Assign, Subscribe, Lag}, f) }
+	return h.Len() > 0 && !slices.ContainsFunc(h.Fs(), known) ||
+		slices.ContainsFunc(x.Kind, func(k history.MopKind) bool { return k <= history.KindRead })
 }

@@ -103,6 +103,10 @@ func (c *check) run(h *history.History, o Options) {
 		c.failed = err.Error()
 		return
 	}
+	if len(x.Kind) == 0 && h.Len() > 0 {
+		c.failed = "the history has no transactions with steps"
+		return
+	}
 	c.txns(h, x, o)
 }
 
