@@ -19,18 +19,10 @@ type Writer struct {
 	inLine bool   // whether the line contains anything but spaces
 	colon  bool   // the line begins with a colon
 	hashes int    // 1 after "#"; 2 after "##" and after "##vso"
-	word   string // see Without
-	recent []byte // the latest bytes, at most as many as word has
 }
 
 // NewWriter returns a Writer that writes to w.
 func NewWriter(w io.Writer) *Writer { return &Writer{w: w} }
-
-// Without makes w escape the last character of word, wherever the word occurs. It returns w.
-func (w *Writer) Without(word string) *Writer {
-	w.word = word
-	return w
-}
 
 // Raw unwraps w if it is a *Writer, and returns any other writer unchanged. Use it to print
 // faultline's own colours and cursor movements without escaping.
@@ -50,7 +42,7 @@ func (w *Writer) Write(b []byte) (int, error) {
 	for len(text) > 0 && utf8.FullRune(text) {
 		r, n := utf8.DecodeRune(text)
 		text = text[n:]
-		if ends := w.endsWord(r); w.harmful(r) || ends {
+		if w.harmful(r) {
 			out = fmt.Appendf(out, `\u%04x`, r)
 		} else {
 			out = utf8.AppendRune(out, r)
@@ -61,16 +53,6 @@ func (w *Writer) Write(b []byte) (int, error) {
 		return 0, err
 	}
 	return len(b), nil
-}
-
-// endsWord reports whether r completes the word that was passed to Without.
-func (w *Writer) endsWord(r rune) bool {
-	if w.word == "" {
-		return false
-	}
-	w.recent = utf8.AppendRune(w.recent, r)
-	w.recent = w.recent[max(0, len(w.recent)-len(w.word)):]
-	return string(w.recent) == w.word
 }
 
 // harmful reports whether r must be escaped. This applies to control characters. It also applies to
@@ -96,4 +78,33 @@ func (w *Writer) harmful(r rune) bool {
 	}
 	w.inLine = w.inLine || !unicode.IsSpace(r)
 	return r != '\t' && Clean(string(r)) != string(r)
+}
+
+// Without returns a writer to w that escapes the last character of an ASCII word, wherever the word
+// occurs. It is safe for concurrent use.
+func Without(w io.Writer, word string) io.Writer { return &without{w: w, word: word} }
+
+type without struct {
+	w      io.Writer
+	word   string
+	mu     sync.Mutex
+	recent []byte // the latest bytes, at most as many as word has
+}
+
+func (w *without) Write(b []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	out := make([]byte, 0, len(b))
+	for _, c := range b {
+		w.recent = append(w.recent[max(0, len(w.recent)+1-len(w.word)):], c)
+		if string(w.recent) == w.word {
+			out = fmt.Appendf(out, `\u%04x`, c)
+		} else {
+			out = append(out, c)
+		}
+	}
+	if _, err := w.w.Write(out); err != nil {
+		return 0, err
+	}
+	return len(b), nil
 }

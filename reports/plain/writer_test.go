@@ -25,7 +25,7 @@ func TestWriter(t *testing.T) {
 	} {
 		for piece := 1; piece <= len(s); piece++ {
 			var out bytes.Buffer
-			w := plain.NewWriter(&out).Without(`"shard"`)
+			w := plain.NewWriter(plain.Without(&out, `"shard"`))
 			for at := 0; at < len(s); at += piece {
 				b := []byte(s[at:min(at+piece, len(s))])
 				if n, err := w.Write(b); n != len(b) || err != nil {

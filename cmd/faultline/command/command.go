@@ -112,7 +112,7 @@ func Main(args []string, env Env) int {
 		env.Stderr, env.Terminal = os.Stderr, isTerminal(os.Stderr)
 	}
 	// Logs mix both streams, and a server's error message must not look like a result to `merge`.
-	env.Stdout, env.Stderr = plain.NewWriter(env.Stdout), plain.NewWriter(env.Stderr).Without(shards.Field)
+	env.Stdout, env.Stderr = plain.NewWriter(env.Stdout), plain.NewWriter(plain.Without(env.Stderr, shards.Field))
 	if env.supervises(args) {
 		return supervise(&env, args)
 	}
