@@ -209,7 +209,7 @@ func (s *Server) open(run, name string) (*os.File, error) {
 	return rundir.OpenRegular(folder, name)
 }
 
-// downloadLimit is the time limit for sending an archive.
+// downloadLimit is the time limit for sending a file or an archive.
 const downloadLimit = 10 * time.Minute
 
 // download sends a run's files as a ZIP archive.
@@ -223,7 +223,6 @@ func (s *Server) download(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer func() { <-s.packing }()
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(downloadLimit)) // all real connections support deadlines
 	files, err := s.files(run)
 	if err != nil {
 		s.notFound(w, err)

@@ -122,6 +122,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	h.Set("Cache-Control", "no-cache")
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(downloadLimit)) // all real connections support deadlines
 	if !s.hostAllowed(r.Host) {
 		s.fail(w, http.StatusForbidden, fmt.Errorf("the host name %q is not allowed; to allow it, start the server with --host", r.Host))
 		return
@@ -234,7 +235,6 @@ func (s *Server) send(w http.ResponseWriter, code int, page []byte) {
 	w.WriteHeader(code)
 	_, _ = w.Write(page) // fails only if the browser has disconnected or reads too slowly
 	_ = c.Flush()
-	_ = c.SetWriteDeadline(time.Time{})
 }
 
 // complete is an http.ResponseWriter that buffers the whole response.
@@ -358,14 +358,16 @@ func (s *Server) recheck(w http.ResponseWriter, r *http.Request) {
 		}
 		return err
 	})
+	p := &complete{ResponseWriter: w, code: http.StatusOK}
 	switch {
 	case errors.Is(err, errBusy):
-		s.fail(w, http.StatusTooManyRequests, err)
+		s.fail(p, http.StatusTooManyRequests, err)
 	case err != nil:
-		s.fail(w, http.StatusUnprocessableEntity, err)
+		s.fail(p, http.StatusUnprocessableEntity, err)
 	default:
-		s.show(w, "run", s.runPage(e, &res))
+		s.show(p, "run", s.runPage(e, &res))
 	}
+	s.send(w, p.code, p.body.Bytes())
 }
 
 var errBusy = errors.New("another check or report is running; try again when it is done")

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/net/netutil"
 
 	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/checker/model"
@@ -96,6 +97,9 @@ func inChild(ctx context.Context, args ...string) ([]byte, error) {
 	return out, err
 }
 
+// These limits bound the memory that visitors can hold. A parsed header can take 20 times its size.
+const maxHeader, maxConnections = 16 << 10, 256
+
 func serveRuns(ctx context.Context, env *Env, dir, address string, o serve.Options) (err error) {
 	s, err := serve.New(dir, o)
 	if err != nil {
@@ -109,9 +113,9 @@ func serveRuns(ctx context.Context, env *Env, dir, address string, o serve.Optio
 	}
 	shown := strings.NewReplacer("//[::]:", "//localhost:", "//0.0.0.0:", "//localhost:").Replace("http://" + l.Addr().String())
 	fmt.Fprintf(env.Stdout, "the runs in %s are shown at %s/ (stop with Ctrl-C)\n", dir, shown)
-	srv := &http.Server{Handler: s, ReadTimeout: 10 * time.Second, IdleTimeout: time.Minute}
+	srv := &http.Server{Handler: s, ReadTimeout: 10 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: maxHeader}
 	done := make(chan error, 1)
-	go func() { done <- srv.Serve(l) }()
+	go func() { done <- srv.Serve(netutil.LimitListener(l, maxConnections)) }()
 	select {
 	case err = <-done:
 		return err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/rundir"
@@ -64,32 +66,11 @@ func TestServeChecksAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(t.Context())
-	r, w := io.Pipe()
-	env.Stdout = w
-	c := newServeCmd(&env)
-	c.SetArgs([]string{"--write", "--listen", "127.0.0.1:0", dir})
-	ended := make(chan error, 1)
-	go func() {
-		err := c.ExecuteContext(ctx)
-		_ = w.CloseWithError(io.EOF)
-		ended <- err
-	}()
-	defer func() {
-		cancel()
-		if err := <-ended; err != nil {
-			t.Error(err)
-		}
-	}()
-	line, _ := bufio.NewReader(r).ReadString('\n')
-	address := regexp.MustCompile(`http://[^/]+/`).FindString(line)
-	if address == "" {
-		t.Fatalf("the server printed %q", line)
-	}
+	address := serving(t, dir)
 	for _, form := range []url.Values{
 		{"model": {"auto"}, "engine": {"auto"}}, {"model": {"cas-register"}, "engine": {"fast"}}, {"model": {"auto"}, "engine": {"search"}},
 	} {
-		q, err := http.NewRequestWithContext(ctx, http.MethodPost, address+"runs/"+run+"/check", strings.NewReader(form.Encode()))
+		q, err := http.NewRequestWithContext(t.Context(), http.MethodPost, address+"runs/"+run+"/check", strings.NewReader(form.Encode()))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -104,5 +85,61 @@ func TestServeChecksAgain(t *testing.T) {
 		if err != nil || res.StatusCode != http.StatusOK || !strings.Contains(string(page), "Checked again") {
 			t.Errorf("%v: %s %v\n%s", form, res.Status, err, page)
 		}
+	}
+}
+
+// serving starts a server for the runs in dir until the test ends, and returns its URL.
+func serving(t *testing.T, dir string) string {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	r, w := io.Pipe()
+	env, _ := quiet()
+	env.Stdout = w
+	c := newServeCmd(&env)
+	c.SetArgs([]string{"--write", "--listen", "127.0.0.1:0", dir})
+	ended := make(chan error, 1)
+	go func() {
+		err := c.ExecuteContext(ctx)
+		_ = w.CloseWithError(io.EOF)
+		ended <- err
+	}()
+	t.Cleanup(func() {
+		cancel()
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
+	line, _ := bufio.NewReader(r).ReadString('\n')
+	address := regexp.MustCompile(`http://[^/]+/`).FindString(line)
+	if address == "" {
+		t.Fatalf("the server printed %q", line)
+	}
+	return address
+}
+
+func TestVisitorsHoldLittleMemory(t *testing.T) {
+	address := strings.Trim(strings.TrimPrefix(serving(t, t.TempDir()), "http:"), "/")
+	ask := func(header string, wait time.Duration) (net.Conn, string) {
+		c, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = c.Close() })
+		_ = c.SetDeadline(time.Now().Add(wait))
+		_, _ = io.WriteString(c, "GET / HTTP/1.1\r\nHost: localhost\r\n"+header+"\r\n")
+		status, _ := bufio.NewReader(c).ReadString('\n')
+		return c, status
+	}
+	c, status := ask(strings.Repeat("A:\r\n", maxHeader), time.Minute)
+	if _ = c.Close(); !strings.Contains(status, "431") {
+		t.Errorf("the answer to a long header is %q", status)
+	}
+	for range maxConnections {
+		if _, status := ask("", time.Minute); !strings.Contains(status, "200") {
+			t.Fatalf("got %q", status)
+		}
+	}
+	if _, status := ask("", 200*time.Millisecond); status != "" {
+		t.Errorf("one connection too many got the answer %q", status)
 	}
 }
