@@ -57,6 +57,11 @@ type settler struct {
 	more  map[int32][]int32    // per vertex: additional edges
 	why   map[[2]int32][]int32 // per additional edge: the transactions that made it necessary
 	steps int
+
+	// rank numbers the vertices so that no edge of the view leads to a higher number. back lists the
+	// additional edges that do, as the ranks of their ends.
+	rank []int32
+	back [][2]int32
 }
 
 // pair is two runs of writes to one key whose order must be decided.
@@ -67,6 +72,21 @@ type pair struct {
 
 // unsettled is the reason reported when settle cannot reach a verdict.
 const unsettled = "the verdict depends on the order of some writes, but no read shows this order"
+
+// tryStrict looks for an order of the writes that is strictly serializable, and so satisfies all
+// levels. Real time decides most pairs of writes, so this is much faster than settling a weaker
+// level. If there is no such order, tryStrict reports nothing: a weaker level may be violated too.
+func (c *check) tryStrict() error {
+	cyclic := false
+	err := c.view(strict, proven).components(c.stop, func(members []int32) { cyclic = cyclic || len(members) > 1 })
+	if err != nil || cyclic {
+		return err
+	}
+	c.trial = true
+	err = c.settle(strict)
+	c.trial, c.reason[strict] = false, ""
+	return err
+}
 
 // settle checks isolation level l when the order of some writes was only guessed. If the guessed
 // order leads to a cycle, settle tries other orders. It does nothing if a violation of l was
@@ -118,15 +138,32 @@ func (c *check) settle(l level) error {
 		x := in[v.enter(c.t.order[p.a.first])]
 		open[x] = append(open[x], p)
 	}
+	v = c.view(l, proven)
+	v.only = nil
+	rank, err := v.ranks(c.stop)
+	if err != nil {
+		return err
+	}
 	for n := range id {
-		s := &settler{view: c.view(l, proven), in: in, id: n + 1, more: map[int32][]int32{}, why: map[[2]int32][]int32{}}
-		s.only = nil
+		s := &settler{view: v, in: in, id: n + 1, rank: rank, more: map[int32][]int32{}, why: map[[2]int32][]int32{}}
 		if valid, err := c.order(s, l, open[n+1]); err != nil || !valid {
 			return err
 		}
 	}
 	c.clean[l] = true
 	return nil
+}
+
+// ranks returns the values for settler.rank.
+func (v *view) ranks(stop func() error) ([]int32, error) {
+	rank, n := make([]int32, v.size()), int32(0)
+	err := v.components(stop, func(members []int32) { // each component comes after all that it reaches
+		n++
+		for _, x := range members {
+			rank[x] = n
+		}
+	})
+	return rank, err
 }
 
 // pairs returns all pairs of write runs whose order is unknown. It also returns extra edges that
@@ -170,7 +207,7 @@ func (c *check) order(s *settler, l level, open []pair) (valid bool, err error) 
 			first, second := c.t.choose(p.key, p.a, p.b), c.t.choose(p.key, p.b, p.a)
 			no, never := s.cycle(c.t, first), s.cycle(c.t, second)
 			switch {
-			case s.steps > maxSteps || no != nil && never != nil && free:
+			case s.steps > maxSteps || no != nil && never != nil && (free || c.trial):
 				c.reason[l] = unsettled
 				return false, nil
 			case no != nil && never != nil:
@@ -224,6 +261,9 @@ func (s *settler) add(c choice, why []int32) {
 			}
 			s.more[x] = append(s.more[x], to)
 			s.why[[2]int32{x, to}] = why
+			if s.rank[to] > s.rank[x] {
+				s.back = append(s.back, [2]int32{s.rank[x], s.rank[to]})
+			}
 		}
 	}
 }
@@ -246,11 +286,30 @@ func (s *settler) cycle(t *table, c choice) []int32 {
 	return nil
 }
 
+// floor returns a rank below which no vertex can reach the targets. Without it, each search that
+// finds no path would visit the whole rest of the history.
+func (s *settler) floor(targets []int32) int32 {
+	floor := s.rank[targets[0]]
+	for _, x := range targets {
+		floor = min(floor, s.rank[x])
+	}
+	for lowered := true; lowered; {
+		lowered = false
+		s.steps += len(s.back)
+		for _, e := range s.back {
+			if e[0] < floor && floor <= e[1] {
+				floor, lowered = e[0], true
+			}
+		}
+	}
+	return floor
+}
+
 // path returns the transactions on a path from one vertex to any of the target vertices, or nil. If
 // the path relies on earlier choices, the transactions that forced those are included.
 func (s *settler) path(t *table, from int32, to []int32) []int32 {
 	parent := map[int32]int32{from: none}
-	queue := []int32{from}
+	queue, floor := []int32{from}, s.floor(to)
 	for len(queue) > 0 {
 		x := queue[0]
 		queue = queue[1:]
@@ -270,7 +329,7 @@ func (s *settler) path(t *table, from int32, to []int32) []int32 {
 			return found
 		}
 		visit := func(y int32) {
-			if _, ok := parent[y]; !ok && (s.in[y] == s.id || s.single && s.in[y^1] == s.id) {
+			if _, ok := parent[y]; !ok && s.rank[y] >= floor && (s.in[y] == s.id || s.single && s.in[y^1] == s.id) {
 				parent[y] = x
 				queue = append(queue, y)
 			}

@@ -82,6 +82,7 @@ type check struct {
 	clean  [levels]bool   // per level: no cycle violates it
 	reason [levels]string // per level: why its verdict is unknown
 	failed string         // why the verdicts of all levels are unknown
+	trial  bool           // a contradiction is not reported; see tryStrict
 	terse  bool           // omit explanations, for tests of many histories
 }
 
@@ -168,7 +169,14 @@ func (c *check) cycles() error {
 		readUncommitted, readCommitted, readAtomic, snapshot, parallelSnapshot, serializable,
 		sessionSnapshot, sessionSerializable, strongSnapshot, strict,
 	} {
-		if err := c.level(l); err != nil {
+		if l == snapshot && c.t.guesses && c.clean[readAtomic] {
+			if err := c.tryStrict(); err != nil {
+				return err
+			}
+		}
+		if c.clean[strict] {
+			c.clean[l] = true
+		} else if err := c.level(l); err != nil {
 			return err
 		}
 	}
