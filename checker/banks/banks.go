@@ -11,6 +11,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -134,6 +135,12 @@ func (c *check) read(i int) {
 	for _, a := range slices.Sorted(maps.Keys(balances)) {
 		if _, known := c.accounts[a]; !known {
 			add(UnexpectedKey, fmt.Sprintf(", but there is no account %s.", a))
+			return
+		}
+	}
+	for _, a := range slices.Sorted(maps.Keys(balances)) {
+		if n, ok := balances[a].(int64); balances[a] != nil && (!ok || n > math.MaxInt64/int64(len(balances))) { // the sum must not overflow
+			add(WrongTotal, fmt.Sprintf(": no transfer can lead to this balance of %s.", a))
 			return
 		}
 	}

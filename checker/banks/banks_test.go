@@ -2,6 +2,7 @@ package banks_test
 
 import (
 	"context"
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -59,6 +60,8 @@ func TestReads(t *testing.T) {
 	}{
 		"a transfer":                         {txn.Serializable, []step{open, read("n1", int64(7), int64(3))}, ""},
 		"money appears":                      {txn.Serializable, []step{open, read("n1", int64(10), int64(3))}, banks.WrongTotal},
+		"a sum that overflows":               {txn.ReadCommitted, []step{open, read("n1", int64(math.MaxInt64), int64(11))}, banks.WrongTotal},
+		"a balance that is text":             {txn.ReadCommitted, []step{open, read("n1", int64(10), "5.0")}, banks.WrongTotal},
 		"which weak levels allow":            {txn.ReadCommitted, []step{open, read("n1", int64(10), int64(3))}, ""},
 		"a debt":                             {txn.Serializable, []step{open, read("n1", int64(11), int64(-1))}, banks.NegativeValue},
 		"another account":                    {txn.Serializable, []step{open, {banks.Read, "n1", map[string]any{"a": int64(10), "b": int64(0), "c": int64(0)}, history.OK}}, banks.UnexpectedKey},

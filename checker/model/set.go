@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"hash/maphash"
 
 	"github.com/faultline-dev/faultline/history"
 )
@@ -131,7 +132,8 @@ func (m *set) Step(s State, op Op) (State, bool) {
 	return id, true
 }
 
-// HashValue returns a 64-bit hash of v. Equal values have equal hashes, in any history.
+// HashValue returns a 64-bit hash of v. Equal values have equal hashes, in any history. The hashes
+// differ from process to process, so that no server can choose values whose hashes are equal.
 func HashValue(h *history.History, v history.Value) uint64 {
 	if n, ok := v.IsInt(); ok {
 		return mix(uint64(n)) //nolint:gosec // only the bit pattern matters
@@ -141,7 +143,7 @@ func HashValue(h *history.History, v history.Value) uint64 {
 
 // HashAny returns the same hash as HashValue, for a value that is not in a history.
 func HashAny(v any) uint64 {
-	x := uint64(0x9e3779b97f4a7c15)
+	x := emptyHash
 	switch v := v.(type) {
 	case int64:
 		return mix(uint64(v)) //nolint:gosec // only the bit pattern matters
@@ -149,7 +151,7 @@ func HashAny(v any) uint64 {
 		for _, e := range v {
 			x = mix(x ^ HashAny(e))
 		}
-		return mix(x) // without this final mix, [[]] and 0 would collide
+		return mix(x)
 	case map[string]any:
 		for k, e := range v { // the order does not matter
 			x += mix(HashAny(k) ^ mix(HashAny(e)))
@@ -162,10 +164,9 @@ func HashAny(v any) uint64 {
 	return x
 }
 
-// mix is the splitmix64 finalizer. It spreads small differences over all bits.
-func mix(x uint64) uint64 {
-	x += 0x9e3779b97f4a7c15
-	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
-	x = (x ^ x>>27) * 0x94d049bb133111eb
-	return x ^ x>>31
-}
+var (
+	hashSeed  = maphash.MakeSeed()
+	emptyHash = maphash.String(hashSeed, "empty")
+)
+
+func mix(x uint64) uint64 { return maphash.Comparable(hashSeed, x) }
