@@ -19,8 +19,9 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// maxResults is the maximum size of a results.json in bytes.
-const maxResults = 64 << 20
+// maxResults is the maximum size of a results.json in bytes. Reading it can take 40 times as much
+// memory.
+const maxResults = 4 << 20
 
 // maxListed limits the cached size of each run, in bytes. Without a limit, thousands of links to
 // one large file could exhaust memory.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -104,8 +105,12 @@ func compareWith(env *Env, f *compareFlags, runs []rundir.Results) (reports.Base
 	return base, nil
 }
 
-// writeFile writes a file to a path that the user specified.
+// writeFile writes a file to a path that the user specified. It refuses a link, which may have come
+// with a hostile folder, except links such as /dev/stdout.
 func writeFile(path string, fill func(io.Writer) error) (err error) {
+	if link, err := os.Lstat(path); err == nil && link.Mode()&os.ModeSymlink != 0 && !strings.HasPrefix(path, "/dev/") {
+		return exit.Usagef("cannot write %s: it is a symbolic link; remove it, or name the file itself", path)
+	}
 	f, err := os.Create(path)
 	if err != nil {
 		return exit.Usagef("cannot write %s: %w", path, err)

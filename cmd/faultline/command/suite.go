@@ -18,6 +18,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/kubernetes/remote"
+	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/shards"
 	"github.com/faultline-dev/faultline/suites"
 )
@@ -174,7 +175,7 @@ func listRuns(env *Env, all []suites.Suite) error {
 		for _, c := range s.Cases {
 			args := c.Test.Args()
 			if _, err := fmt.Fprintf(env.Stdout, "%s\t%s\t%d of %d\t%s\t%s\n",
-				s.Name, c.Name, c.Need, c.Of, c.Expect, strings.Join(args[1:len(args)-2], " ")); err != nil {
+				plain.Clean(s.Name), plain.Clean(c.Name), c.Need, c.Of, c.Expect, plain.Clean(strings.Join(args[1:len(args)-2], " "))); err != nil {
 				return err
 			}
 		}
