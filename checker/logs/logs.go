@@ -35,14 +35,17 @@ func (p Pattern) matches(line, lower []byte) bool {
 		(p.Harmless == nil || !p.Harmless.Match(line))
 }
 
+// errno matches the words before the number of a system call's error.
+const errno = `\b(errno|errcode|error|error number|returned)[:= ]+-?`
+
 // explained lists log messages that are expected after certain faults on the same node. Example:
 // the fault disk:eio makes writes fail, and the store reports an input/output error and exits.
 var explained = []struct { //nolint:gochecknoglobals // a table
 	faults []string // names with or without a variant
 	text   *regexp.Regexp
 }{
-	{[]string{"disk:eio"}, regexp.MustCompile(`(?i)input/output error|\bEIO\b`)},
-	{[]string{"disk:enospc"}, regexp.MustCompile(`(?i)no space left on device|\bENOSPC\b`)},
+	{[]string{"disk:eio"}, regexp.MustCompile(`(?i)input/output error|\bEIO\b|` + errno + `5\b`)},
+	{[]string{"disk:enospc"}, regexp.MustCompile(`(?i)no space left on device|\bENOSPC\b|` + errno + `28\b`)},
 	{[]string{"disk:torn"}, regexp.MustCompile(`(?i)corrupt|checksum|crc mismatch|unexpected EOF`)},
 	{[]string{"disk:bitflip"}, regexp.MustCompile(``)}, // a store may stop with any message if it finds invalid data
 	// A starting etcd member writes these messages and exits if the membership changes.

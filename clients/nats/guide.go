@@ -17,7 +17,7 @@ func guide() clients.Guide {
 		Risks: []clients.Risk{
 			{Options: "reads=any", Anomalies: "stale-read", Text: "Any replica may answer a direct get (allow_direct, the default for buckets). " +
 				"NATS documents that it can return old data. Reads at the leader prevent this."},
-			{Options: "sync=2m", Fault: "disk", Anomalies: "lost-write diverged", Text: "By default JetStream acknowledges messages at once, but syncs its files " +
+			{Options: "sync=2m", Fault: "disk", Anomalies: "lost-write diverged version-conflict", Text: "By default JetStream acknowledges messages at once, but syncs its files " +
 				"only every 2 minutes (nats-io/nats-server#7564, #7567). sync_interval: always prevents losses after a power failure."},
 		},
 	}
