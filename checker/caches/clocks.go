@@ -28,12 +28,10 @@ func clocksOf(h *history.History) clocks {
 	c := clocks{unmeasured: history.Forever}
 	var all []phase
 	var bounds []time.Duration
-	for _, s := range faults.Spans(h) {
-		if s.Kind() != "clock" || s.Irrelevant || s.Skipped() {
-			continue
-		}
+	spans := slices.DeleteFunc(faults.Spans(h), func(s faults.Span) bool { return s.Kind() != "clock" || s.Irrelevant || s.Skipped() })
+	for i, s := range spans {
 		behind, ahead, measured := s.Offsets()
-		if !measured {
+		if !measured || s.Spec() == "clock:drift" && overlaps(spans, i) {
 			c.unmeasured = min(c.unmeasured, s.Start)
 			continue
 		}
@@ -57,6 +55,19 @@ func clocksOf(h *history.History) clocks {
 		}
 	}
 	return c
+}
+
+// overlaps reports whether another fault was active on a node of fault i, at the same time. The
+// largest offset of a drift is measured only at its end, and the other fault may have undone it.
+func overlaps(spans []faults.Span, i int) bool {
+	s := spans[i]
+	for j, o := range spans {
+		shared := slices.ContainsFunc(o.Targets, func(n string) bool { return slices.Contains(s.Targets, n) })
+		if j != i && shared && (!s.Ended || o.Start < s.End) && (!o.Ended || s.Start < o.End) {
+			return true
+		}
+	}
+	return false
 }
 
 // highest returns the highest reading of any node's clock up to time t.
