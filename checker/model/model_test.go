@@ -22,10 +22,8 @@ func TestText(t *testing.T) {
 func TestHash(t *testing.T) {
 	t.Parallel()
 	seen := map[uint64]any{}
-	for _, v := range []any{
-		nil, int64(0), "0", "", []any{}, []any{[]any{}}, []any{int64(0)}, []any{nil}, map[string]any{}, []any{map[string]any{}},
-		int64(-0x61c8864680b583eb), // with a constant as the start of each hash, this would be the same as []
-	} {
+	const start = int64(-0x61c8864680b583eb) // if each hash began with this constant, [] would collide with it
+	for _, v := range []any{nil, int64(0), start, "0", "", []any{}, []any{[]any{}}, []any{int64(0)}, []any{nil}, map[string]any{}, []any{map[string]any{}}} {
 		hash := model.HashAny(v)
 		if other, ok := seen[hash]; ok {
 			t.Errorf("%#v and %#v have the same hash", other, v)

@@ -164,6 +164,7 @@ func HashAny(v any) uint64 {
 	return x
 }
 
+//nolint:gochecknoglobals // one secret for the whole process, never changed
 var (
 	hashSeed  = maphash.MakeSeed()
 	emptyHash = maphash.String(hashSeed, "empty")
