@@ -60,7 +60,7 @@ func TestIntegrationContainer(t *testing.T) {
 
 	if _, isDocker := c.(*docker.Cluster); isDocker {
 		if _, err := c.Archive(ctx, "n1"); err == nil {
-			t.Error("the engine was asked to copy from a running container")
+			t.Error("Archive copied files from a running container")
 		}
 		must(t, c.Pause(ctx, "n1"))
 	}
