@@ -186,6 +186,9 @@ func (f Fault) refuses(arg string, nodes int, o options.Values) error {
 	if o["keep"] != "" && o["break"] != "" {
 		return errors.New("the options keep and break are mutually exclusive; use one of them")
 	}
+	if o["keep"] != "" && Minority(nodes) == 0 && arg != "clients" {
+		return fmt.Errorf("option keep=majority: a majority of %d nodes is all nodes, so none may fail; use at least 3 with --nodes, or omit the option", nodes)
+	}
 	if f.Refuse == nil {
 		return nil
 	}

@@ -418,3 +418,13 @@ func TestAvailable(t *testing.T) {
 		}
 	}
 }
+
+// TestSmallClustersKeepNoMajority checks that a fault is refused if it could never take effect.
+func TestSmallClustersKeepNoMajority(t *testing.T) {
+	for n := 1; n <= 3; n++ {
+		_, err := nemesis.Parse(all.All(), "disk", nodes(n), map[string]string{"disk.keep": "majority"})
+		if refused := err != nil && strings.Contains(err.Error(), "none may fail"); refused != (n < 3) {
+			t.Errorf("%d nodes: %v", n, err)
+		}
+	}
+}
