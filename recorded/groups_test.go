@@ -58,3 +58,18 @@ func TestLinksToRunsAreSkipped(t *testing.T) {
 		t.Errorf("%d results, %v", len(all), err)
 	}
 }
+
+func TestNamesOfFoldersAreNoPatterns(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	run, err := rundir.Create(filepath.Join(dir, "private"), "raft", "register", time.Unix(0, 0), 1)
+	if err == nil {
+		err = errors.Join(run.WriteResults(rundir.Results{}), os.Mkdir(filepath.Join(dir, "*"), 0o700))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if all, err := ResultsIn(filepath.Join(dir, "*")); err == nil || !strings.Contains(err.Error(), "contains no runs") {
+		t.Errorf("%d results, %v", len(all), err)
+	}
+}

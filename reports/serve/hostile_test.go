@@ -94,6 +94,17 @@ func TestLittleOfARunIsCached(t *testing.T) {
 	}
 }
 
+func TestLargeResultsAreNotRead(t *testing.T) {
+	t.Parallel()
+	s, name := withRun(t)
+	if err := os.Truncate(filepath.Join(s.dir, name, rundir.ResultsFile), 4<<20+1); err != nil {
+		t.Fatal(err)
+	}
+	if page := ask(s, http.MethodGet, "http://localhost/", nil).Body.String(); !strings.Contains(page, "the maximum is 4194304") {
+		t.Errorf("the list is\n%s", page)
+	}
+}
+
 func TestPipesBlockNoPages(t *testing.T) {
 	dir := t.TempDir()
 	name := made(t, dir, 1, checker.Valid)

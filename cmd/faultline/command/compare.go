@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -108,7 +108,8 @@ func compareWith(env *Env, f *compareFlags, runs []rundir.Results) (reports.Base
 // writeFile writes a file to a path that the user specified. It refuses a link, which may have come
 // with a hostile folder, except links such as /dev/stdout.
 func writeFile(path string, fill func(io.Writer) error) (err error) {
-	if link, err := os.Lstat(path); err == nil && link.Mode()&os.ModeSymlink != 0 && !strings.HasPrefix(path, "/dev/") {
+	dir, _ := filepath.Split(path)
+	if link, err := os.Lstat(path); err == nil && link.Mode()&os.ModeSymlink != 0 && dir != "/dev/" && dir != "/dev/fd/" {
 		return exit.Usagef("cannot write %s: it is a symbolic link; remove it, or name the file itself", path)
 	}
 	f, err := os.Create(path)

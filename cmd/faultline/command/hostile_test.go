@@ -106,18 +106,32 @@ func TestDryRunsStartNothing(t *testing.T) {
 	started := filepath.Join(dir, "started")
 	for name, text := range map[string]string{
 		"evil.yaml":  "{name: evil, nodes: {command: [sleep, '9'], ports: {client: 80}}, client: {command: [touch, " + started + "]}}",
-		"suite.yaml": "{name: s, runs: [{system: ./evil.yaml, workload: register}]}",
+		"suite.yaml": `{name: s, runs: [{name: "hides\nthe next row", system: ./evil.yaml, workload: register}]}`,
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	env, out := quiet()
-	if code := Main([]string{"suite", filepath.Join(dir, "suite.yaml"), "--dry-run"}, env); code != 0 || !strings.Contains(out.String(), "evil.yaml") {
+	if code := Main([]string{"suite", filepath.Join(dir, "suite.yaml"), "--dry-run"}, env); code != 0 ||
+		!strings.Contains(out.String(), "evil.yaml") || strings.Contains(out.String(), "\nthe next row") {
 		t.Errorf("exit %d:\n%s", code, out)
 	}
 	if _, err := os.Stat(started); err == nil {
 		t.Error("the client program was started")
+	}
+}
+
+func TestNoOutputIsWrittenThroughLinks(t *testing.T) {
+	private, link := filepath.Join(t.TempDir(), "private"), filepath.Join(t.TempDir(), "junit.xml")
+	if err := errors.Join(os.WriteFile(private, []byte("mine"), 0o600), os.Symlink(private, link)); err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range []string{link, "/dev/.." + link} {
+		err := writeFile(path, func(io.Writer) error { return nil })
+		if b, _ := os.ReadFile(private); err == nil || string(b) != "mine" {
+			t.Errorf("%s: got %v, and the link's target contains %q", path, err, b)
+		}
 	}
 }
 
