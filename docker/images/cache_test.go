@@ -35,19 +35,3 @@ func TestCacheWithoutHome(t *testing.T) {
 		t.Errorf("%s is somebody's link", dir)
 	}
 }
-
-// TestOwnSourceIsBuilt: the current folder may be somebody else's, with a go.mod that names other code.
-func TestOwnSourceIsBuilt(t *testing.T) {
-	for _, c := range []struct {
-		program, file, want string
-		refused             bool
-	}{
-		{mainPackage, "/src/faultline/docker/images/sources.go", "/src/faultline", false},
-		{mainPackage, "github.com/faultline-dev/faultline/docker/images/sources.go", "", true},
-		{"example.com/own", "/src/faultline/docker/images/sources.go", "", false},
-	} {
-		if dir, err := sourceFolder(c.program, c.file); dir != c.want || (err != nil) != c.refused {
-			t.Errorf("%s, %s: %q, %v", c.program, c.file, dir, err)
-		}
-	}
-}

@@ -11,15 +11,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
-	"runtime/debug"
 	"slices"
-	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/internal/build"
 )
 
 // goEnv returns the environment to build a static binary for the engine's architecture.
@@ -143,98 +139,6 @@ func canDebian(arch string) error {
 		}
 	}
 	return nil
-}
-
-const (
-	mainPackage = "github.com/faultline-dev/faultline/cmd/faultline"
-	// binaryEnv is an environment variable with the path of a static binary to use instead of the
-	// running one.
-	binaryEnv = "FAULTLINE_BIN"
-)
-
-// Program returns the path of a static faultline binary for Linux and an architecture, such as
-// amd64. If necessary, it builds this binary.
-func Program(ctx context.Context, arch string, progress func(text string)) (string, error) {
-	cache, err := cacheDir()
-	if err == nil {
-		err = os.MkdirAll(cache, 0o755)
-	}
-	if err != nil {
-		return "", fmt.Errorf("images: cannot create the cache folder: %w", err)
-	}
-	return ownBinary(ctx, &job{Builder: Builder{Progress: progress}, arch: arch, cache: cache})
-}
-
-// ownBinary returns the path of the binary for faultline's own image. This is the running binary if
-// it is static and built for the engine's architecture. Otherwise ownBinary builds a new one.
-func ownBinary(ctx context.Context, j *job) (string, error) {
-	if path := os.Getenv(binaryEnv); path != "" {
-		if err := static(path, j.arch); err != nil {
-			return "", fmt.Errorf("images: %s=%s: %w", binaryEnv, path, err)
-		}
-		return path, nil
-	}
-	pkg, program := mainPackage, mainPackage
-	if info, ok := debug.ReadBuildInfo(); ok && info.Path != "" {
-		program = info.Path
-	}
-	if build.IsCommand() && !strings.HasSuffix(program, ".test") && program != "command-line-arguments" {
-		pkg = program
-		if exe, err := os.Executable(); err == nil && static(exe, j.arch) == nil {
-			return exe, nil
-		}
-	}
-	if _, err := exec.LookPath("go"); err != nil {
-		return "", errors.New("images: containers need a statically linked faultline, and this one is not: " +
-			"build it with `make build`, or install Go so that faultline can build one")
-	}
-	_, file, _, _ := runtime.Caller(0)
-	dir, err := sourceFolder(program, file)
-	if err != nil {
-		return "", err
-	}
-	unlock, err := lock(ctx, filepath.Join(j.cache, "binary.lock"))
-	if err != nil {
-		return "", err
-	}
-	defer unlock()
-	path := filepath.Join(j.cache, "faultline-linux-"+j.arch)
-	j.say("building a static faultline for the containers")
-	env := []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + j.arch}
-	// Build under a temporary name, then rename by content hash, because several source trees may
-	// share the cache.
-	if err := command(ctx, dir, env, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags", "-s -w", "-o", path+".new", pkg); err != nil {
-		return "", fmt.Errorf("images: cannot build a static faultline: %w", err)
-	}
-	key, err := fileKey(path + ".new")
-	if err != nil {
-		return "", err
-	}
-	return path + "-" + key, errors.Join(os.Rename(path+".new", path+"-"+key), prune(path+"-*", path+"-"+key))
-}
-
-// sourceFolder returns the folder in which to build a program; "" means the current folder.
-// Faultline itself is always built in its source tree, because a foreign go.mod could replace its
-// code. file is the path of this source file at compile time.
-func sourceFolder(program, file string) (string, error) {
-	if program != mainPackage {
-		return "", nil
-	}
-	if !filepath.IsAbs(file) { // the program was compiled with -trimpath
-		return "", fmt.Errorf("images: containers need a statically linked faultline for Linux: "+
-			"build one in faultline's source folder with `CGO_ENABLED=0 GOOS=linux go build ./cmd/faultline`, and set %s to its path", binaryEnv)
-	}
-	dir := filepath.Dir(filepath.Dir(filepath.Dir(file)))
-	if fi, err := os.Stat(dir); err == nil && strings.HasPrefix(dir, "/tmp/") && !ownedByUs(fi) { // anybody can create it again there
-		return "", fmt.Errorf("images: faultline's source folder %s belongs to another user; set %s to the path of a statically linked faultline", dir, binaryEnv)
-	}
-	return dir, nil
-}
-
-// ownedByUs reports whether a file belongs to this user, to root, or to the user who has called sudo.
-func ownedByUs(fi fs.FileInfo) bool {
-	s, ok := fi.Sys().(*syscall.Stat_t)
-	return ok && (s.Uid == 0 || int(s.Uid) == os.Getuid() || strconv.Itoa(int(s.Uid)) == os.Getenv("SUDO_UID"))
 }
 
 // pruneAge is the minimum age of files and images to remove. Another process may be about to use

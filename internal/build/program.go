@@ -5,18 +5,38 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"sync/atomic"
 )
 
-// command is true if this program accepts the arguments of the faultline command.
-var command atomic.Bool //nolint:gochecknoglobals // it describes this process
+// command is set if this program accepts the arguments of the faultline command. It is the result
+// of MainFile.
+var command atomic.Pointer[string] //nolint:gochecknoglobals // it describes this process
 
 // SetCommand records that this program accepts the arguments of the faultline command, so it can be
 // re-executed as a node or an agent.
-func SetCommand() { command.Store(true) }
+func SetCommand() {
+	callers, file := make([]uintptr, 64), ""
+	for frames, more := runtime.CallersFrames(callers[:runtime.Callers(0, callers)]), true; more; {
+		var f runtime.Frame
+		if f, more = frames.Next(); f.Function == "main.main" {
+			file = f.File
+		}
+	}
+	command.Store(&file)
+}
+
+// MainFile returns the path that the source file of the function main had at compile time. It
+// returns "" unless main has called SetCommand, directly or indirectly.
+func MainFile() string {
+	if file := command.Load(); file != nil {
+		return *file
+	}
+	return ""
+}
 
 // IsCommand reports whether SetCommand was called.
-func IsCommand() bool { return command.Load() }
+func IsCommand() bool { return command.Load() != nil }
 
 // Program returns the path of a faultline executable: the running program if SetCommand was called,
 // otherwise $FAULTLINE_BIN or the faultline in PATH. Re-executing an arbitrary program would not

@@ -17,7 +17,7 @@ func TestProgramIsNeverAnotherProgram(t *testing.T) {
 		t.Errorf("got %s, %v", path, err)
 	}
 	SetCommand()
-	defer command.Store(false)
+	defer command.Store(nil)
 	if path, err := Program(); err != nil || path != os.Args[0] {
 		t.Errorf("got %s, %v", path, err)
 	}

@@ -1,0 +1,136 @@
+package images
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"syscall"
+
+	"github.com/faultline-dev/faultline/internal/build"
+)
+
+const (
+	mainPackage = "github.com/faultline-dev/faultline/cmd/faultline"
+	// binaryEnv is an environment variable with the path of a static binary to use instead of the
+	// running one.
+	binaryEnv = "FAULTLINE_BIN"
+)
+
+// Program returns the path of a static faultline binary for Linux and an architecture, such as
+// amd64. If necessary, it builds this binary.
+func Program(ctx context.Context, arch string, progress func(text string)) (string, error) {
+	cache, err := cacheDir()
+	if err == nil {
+		err = os.MkdirAll(cache, 0o755)
+	}
+	if err != nil {
+		return "", fmt.Errorf("images: cannot create the cache folder: %w", err)
+	}
+	return ownBinary(ctx, &job{Builder: Builder{Progress: progress}, arch: arch, cache: cache})
+}
+
+// ownBinary returns the path of the binary for faultline's own image. This is the running binary if
+// it is static and built for the engine's architecture. Otherwise ownBinary builds a new one.
+func ownBinary(ctx context.Context, j *job) (string, error) {
+	if path := os.Getenv(binaryEnv); path != "" {
+		if err := static(path, j.arch); err != nil {
+			return "", fmt.Errorf("images: %s=%s: %w", binaryEnv, path, err)
+		}
+		return path, nil
+	}
+	info, ok := debug.ReadBuildInfo()
+	test := ok && strings.HasSuffix(info.Path, ".test")
+	if exe, err := os.Executable(); build.IsCommand() && !test && err == nil && static(exe, j.arch) == nil {
+		return exe, nil
+	}
+	if _, err := exec.LookPath("go"); err != nil {
+		return "", errors.New("images: containers need a statically linked faultline, and this one is not: " +
+			"build it with `make build`, or install Go so that faultline can build one")
+	}
+	// `go test` starts a test in its own source folder. Other programs can run in a foreign folder,
+	// where a go.mod or a go.work could replace their code.
+	dir, pkg, env := "", mainPackage, []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + j.arch}
+	if !test {
+		dir, pkg, env = sourceFolder(), ".", append(env, "GOWORK=off")
+		if err := trusted(dir); err != nil {
+			return "", fmt.Errorf("images: containers need a statically linked faultline, and its source cannot be used: %w; "+
+				"build one with `CGO_ENABLED=0 GOOS=linux go build`, and run it or set %s to its path", err, binaryEnv)
+		}
+	}
+	unlock, err := lock(ctx, filepath.Join(j.cache, "binary.lock"))
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+	path := filepath.Join(j.cache, "faultline-linux-"+j.arch)
+	j.say("building a static faultline for the containers")
+	// Build under a temporary name, then rename by content hash, because several source trees may
+	// share the cache.
+	if err := command(ctx, dir, env, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags", "-s -w", "-o", path+".new", pkg); err != nil {
+		return "", fmt.Errorf("images: cannot build a static faultline: %w", err)
+	}
+	key, err := fileKey(path + ".new")
+	if err != nil {
+		return "", err
+	}
+	return path + "-" + key, errors.Join(os.Rename(path+".new", path+"-"+key), prune(path+"-*", path+"-"+key))
+}
+
+// sourceFolder returns the folder that contained the command's package at compile time. If the
+// running program is no faultline command, it returns the folder of faultline's own command.
+func sourceFolder() string {
+	if file := build.MainFile(); file != "" {
+		return filepath.Dir(file)
+	}
+	_, file, _, _ := runtime.Caller(0)
+	return filepath.Join(file, "../../../cmd/faultline")
+}
+
+// trusted returns an error if another user could have put code into a package's folder or its
+// module. For example, anybody can create a removed folder in /tmp again.
+func trusted(dir string) error {
+	if !filepath.IsAbs(dir) {
+		return errors.New("the program was compiled with -trimpath")
+	}
+	inModule := true
+	for ; dir != "/"; dir = filepath.Dir(dir) {
+		for _, stat := range []func(string) (fs.FileInfo, error){os.Lstat, os.Stat} {
+			switch fi, err := stat(dir); {
+			case err != nil:
+				return err
+			case !ownedByUs(fi):
+				return fmt.Errorf("%s belongs to another user", dir)
+			case fi.IsDir() && fi.Mode()&0o002 != 0 && (inModule || fi.Mode()&fs.ModeSticky == 0):
+				return fmt.Errorf("everybody may write to %s", dir)
+			}
+		}
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			inModule = false
+		}
+	}
+	return nil
+}
+
+// ownedByUs reports whether a file belongs to root, to this user, or to the owner of the running
+// program.
+func ownedByUs(fi fs.FileInfo) bool {
+	owner := func(fi fs.FileInfo) int {
+		if s, ok := fi.Sys().(*syscall.Stat_t); ok {
+			return int(s.Uid)
+		}
+		return -1
+	}
+	if uid := owner(fi); uid == 0 || uid == os.Getuid() {
+		return true
+	}
+	exe, _ := os.Executable()
+	program, err := os.Stat(exe)
+	return err == nil && owner(program) == owner(fi)
+}
