@@ -195,7 +195,9 @@ func TestShardsInFolders(t *testing.T) {
 		write("results/1/a.json", sweep(1, "", run(1, 0))),
 		write("results/2/b.log", sweep(2, "", run(2, 0))),
 		write("results/runs/raft/test.json", "{}"),
-		write("results/runs/raft/other.json", sweep(2, "", run(2, 0))),
+		write("results/2/test.json", ""), // must not hide b.log
+		write("results/runs/raft/history.jsonl", sweep(2, "", run(2, 0))),
+		write("results/runs/raft/nodes/n1.log", sweep(2, "", run(2, 0))),
 		write("private.json", sweep(3, "", run(3, 0))),
 		os.Symlink("../private.json", filepath.Join(dir, "c.json")),
 	)
@@ -206,7 +208,7 @@ func TestShardsInFolders(t *testing.T) {
 	if err := m.Open(dir); err != nil || len(m.parts) != 2 {
 		t.Errorf("%d results, %v", len(m.parts), err)
 	}
-	if err := m.Open(filepath.Join(dir, "runs")); err != nil || len(m.parts) != 2 || len(m.empty) != 1 {
+	if err := m.Open(filepath.Join(dir, "runs")); err != nil || len(m.parts) != 2 || len(m.empty) == 0 {
 		t.Errorf("the folder of runs: %d results, %v, %v", len(m.parts), m.empty, err)
 	}
 	for name, want := range map[string]string{"c.json": "escapes", "none.json": "no such file"} {

@@ -56,7 +56,7 @@ type part struct {
 }
 
 // Open reads a file, or all files in a folder whose names end with .json, .jsonl, .log or .txt. It
-// ignores links and the folders of runs.
+// ignores links, and the histories, traces and nodes' logs of runs.
 func (m *Merger) Open(name string) error {
 	before := len(m.parts) + len(m.empty) + len(m.damaged)
 	fi, err := os.Stat(name)
@@ -82,9 +82,12 @@ func (m *Merger) openFolder(dir string) error {
 		if n++; err != nil || n > maxFiles {
 			return errors.Join(err, fmt.Errorf("%s: the folder has more than %d files; name only the files with results", dir, maxFiles))
 		}
-		if d.IsDir() {
-			if _, err := root.Lstat(path.Join(name, rundir.TestFile)); err == nil {
-				return fs.SkipDir
+		if slices.Contains([]string{rundir.NodesDir, rundir.HistoryFile, rundir.TraceFile}, d.Name()) {
+			if _, err := root.Lstat(path.Join(path.Dir(name), rundir.TestFile)); err == nil {
+				if d.IsDir() {
+					return fs.SkipDir
+				}
+				return nil
 			}
 		}
 		if !d.Type().IsRegular() || !slices.Contains([]string{".json", ".jsonl", ".log", ".txt"}, path.Ext(name)) {
