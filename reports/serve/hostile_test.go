@@ -132,8 +132,15 @@ func TestLinksRepeatNoRunsAndReachNoOtherFiles(t *testing.T) {
 	if runs, err := s.runs.runs(); len(runs) != 1 {
 		t.Errorf("%d runs, %v", len(runs), err)
 	}
-	if f, err := s.open(name, rundir.PlanFile); err == nil {
+	if f, err := s.runs.open(name, rundir.PlanFile); err == nil {
 		t.Error("the link was followed", f.Close())
+	}
+	results := filepath.Join(s.dir, name, rundir.ResultsFile)
+	if err := errors.Join(os.Rename(results, filepath.Join(s.dir, "private")), os.Symlink("../private", results)); err != nil {
+		t.Fatal(err)
+	}
+	if e, err := s.runs.get(name); err == nil && e.Err == nil {
+		t.Error("the link to other results was followed")
 	}
 }
 

@@ -160,7 +160,7 @@ func (x *index) read(name string, fi fs.FileInfo) (rundir.Results, string, error
 	if fi.Size() > maxResults {
 		return rundir.Results{}, "", fmt.Errorf("%s has %d bytes; the maximum is %d", rundir.ResultsFile, fi.Size(), maxResults)
 	}
-	f, err := rundir.OpenRegular(x.root, path.Join(name, rundir.ResultsFile))
+	f, err := x.open(name, rundir.ResultsFile)
 	if err != nil {
 		return rundir.Results{}, "", err
 	}
@@ -178,6 +178,19 @@ func (x *index) read(name string, fi fs.FileInfo) (rundir.Results, string, error
 		r.Checks[i].Detail = nil // not shown, and may be large
 	}
 	return r, sentence, nil
+}
+
+// open opens a file of a run. It follows no link out of the run's folder.
+func (x *index) open(run, name string) (*os.File, error) {
+	if fi, err := x.root.Stat(run); err != nil || !fi.IsDir() { // OpenRoot would block at a named pipe
+		return nil, fs.ErrNotExist
+	}
+	folder, err := x.root.OpenRoot(run)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = folder.Close() }()
+	return rundir.OpenRegular(folder, name)
 }
 
 // query selects and orders the runs of a list.

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"os"
 	"path"
 	"slices"
 	"strconv"
@@ -172,7 +171,7 @@ func (s *Server) file(w http.ResponseWriter, r *http.Request) {
 		s.notFound(w, fs.ErrNotExist)
 		return
 	}
-	f, err := s.open(run, name)
+	f, err := s.runs.open(run, name)
 	if err != nil {
 		s.notFound(w, err)
 		return
@@ -194,19 +193,6 @@ func (s *Server) file(w http.ResponseWriter, r *http.Request) {
 		h.Set("Content-Type", "text/plain; charset=utf-8")
 	}
 	http.ServeContent(w, r, "", fi.ModTime(), f)
-}
-
-// open opens a file of a run. It follows no link out of the run's folder.
-func (s *Server) open(run, name string) (*os.File, error) {
-	if fi, err := s.root.Stat(run); err != nil || !fi.IsDir() { // OpenRoot would block at a named pipe
-		return nil, fs.ErrNotExist
-	}
-	folder, err := s.root.OpenRoot(run)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = folder.Close() }()
-	return rundir.OpenRegular(folder, name)
 }
 
 // downloadLimit is the time limit for sending a file or an archive.
@@ -244,7 +230,7 @@ func (s *Server) download(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) pack(z *zip.Writer, run, name string) error {
-	f, err := s.open(run, name)
+	f, err := s.runs.open(run, name)
 	if err != nil {
 		return err
 	}

@@ -105,12 +105,12 @@ func compareWith(env *Env, f *compareFlags, runs []rundir.Results) (reports.Base
 	return base, nil
 }
 
-// writeFile writes a file to a path that the user specified. It refuses a link, which may have come
-// with a hostile folder, except links such as /dev/stdout.
+// writeFile writes a file to a path that the user specified. It refuses links and pipes, which may
+// have come with a hostile folder, except those in /dev, such as /dev/stdout.
 func writeFile(path string, fill func(io.Writer) error) (err error) {
 	dir, _ := filepath.Split(path)
-	if link, err := os.Lstat(path); err == nil && link.Mode()&os.ModeSymlink != 0 && dir != "/dev/" && dir != "/dev/fd/" {
-		return exit.Usagef("cannot write %s: it is a symbolic link; remove it, or name the file itself", path)
+	if fi, err := os.Lstat(path); err == nil && !fi.Mode().IsRegular() && dir != "/dev/" && dir != "/dev/fd/" {
+		return exit.Usagef("cannot write %s: it is a link, a pipe or a folder; remove it, or name a regular file", path)
 	}
 	f, err := os.Create(path)
 	if err != nil {

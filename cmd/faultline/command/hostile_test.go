@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -124,10 +125,10 @@ func TestDryRunsStartNothing(t *testing.T) {
 
 func TestNoOutputIsWrittenThroughLinks(t *testing.T) {
 	private, link := filepath.Join(t.TempDir(), "private"), filepath.Join(t.TempDir(), "junit.xml")
-	if err := errors.Join(os.WriteFile(private, []byte("mine"), 0o600), os.Symlink(private, link)); err != nil {
+	if err := errors.Join(os.WriteFile(private, []byte("mine"), 0o600), os.Symlink(private, link), syscall.Mkfifo(link+".pipe", 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range []string{link, "/dev/.." + link} {
+	for _, path := range []string{link, "/dev/.." + link, link + ".pipe"} {
 		err := writeFile(path, func(io.Writer) error { return nil })
 		if b, _ := os.ReadFile(private); err == nil || string(b) != "mine" {
 			t.Errorf("%s: got %v, and the link's target contains %q", path, err, b)
