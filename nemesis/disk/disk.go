@@ -5,7 +5,6 @@ package disk
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -137,13 +136,9 @@ func (f *diskFault) inject(ctx context.Context, lasts time.Duration) error {
 	return nil
 }
 
-func (f *diskFault) each(do func(node string) error) error {
-	var errs []error
-	for _, n := range f.choice.Nodes {
-		errs = append(errs, do(n))
-	}
-	return errors.Join(errs...)
-}
+// each acts on all nodes at the same time. Killed one by one, the later nodes would have time to
+// stop writing and to sync.
+func (f *diskFault) each(do func(node string) error) error { return f.env.Each(f.choice.Nodes, do) }
 
 // damage returns the damage that the disks have taken since the fault started.
 func (f *diskFault) damage(ctx context.Context) (cluster.Damage, error) {

@@ -2,6 +2,7 @@ package disk_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -45,5 +46,29 @@ func TestPowerCutWithoutLoss(t *testing.T) {
 		if r := plan.Steps[0].Done; err != nil || r.Bit != writes || !r.Healed || writes && r.Start > 3*time.Second {
 			t.Errorf("nodes that write: %v: %v, %+v", writes, err, r)
 		}
+	}
+}
+
+// slowKills is a cluster that records when each kill begins, and needs a second for it.
+type slowKills struct {
+	*nemesistest.Cluster
+	rt    cluster.Runtime
+	began *[]time.Duration
+}
+
+func (s slowKills) Kill(ctx context.Context, node string) error {
+	*s.began = append(*s.began, s.rt.Now())
+	return errors.Join(s.rt.Sleep(ctx, time.Second), s.Cluster.Kill(ctx, node))
+}
+
+func TestPowerCutHitsAllNodesAtOnce(t *testing.T) {
+	var began []time.Duration
+	_, err := nemesistest.Virtual(func(rt cluster.Runtime) {
+		step := nemesis.Step{ID: "a", Fault: "disk", Arg: "lose-unsynced", At: time.Second, For: time.Second}
+		env := nemesis.Env{Faults: []nemesis.Fault{disk.Fault()}, Cluster: slowKills{nemesistest.NewCluster(rt, 3, 1), rt, &began}}
+		_, _ = nemesis.Run(context.Background(), rt, nemesis.Plan{Steps: []nemesis.Step{step}}, env)
+	})
+	if err != nil || len(began) < 3 || began[2] != began[0] {
+		t.Errorf("the kills began at %v, %v", began, err)
 	}
 }
