@@ -227,7 +227,7 @@ func (s story) alternating(r int32, once func(history.Value) bool) (checker.Anom
 		}
 		if reads.Identity(s.h, saw) == uint64(history.Nil) || s.before(p, q) && !s.involves(q, saw) {
 			name := reads.Stale
-			if kind == reads.CAS {
+			if kind == reads.CAS && left != history.None { // if q is a read, it may itself be the stale one
 				name = reads.Lost
 			}
 			return s.explainStale(name, r, x), true
