@@ -191,6 +191,7 @@ var failure = regexp.MustCompile(`(?i)exception|error|fatal|panic|broken|corrupt
 // of the log.
 func failureLine(log []string) string {
 	const most = 300
+	log = slices.DeleteFunc(slices.Clone(log), func(line string) bool { return strings.HasPrefix(line, "faultline: ") }) // the supervisor's
 	if len(log) == 0 {
 		return ""
 	}
