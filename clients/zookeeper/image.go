@@ -22,8 +22,8 @@ func image() clients.Image {
 	}
 }
 
-// artifacts returns ZooKeeper's Maven artifact, plus two runtime dependencies that Maven does not
-// pull in automatically.
+// artifacts returns ZooKeeper's Maven artifact, plus the runtime dependencies that Maven does not
+// pull in automatically. Without logback, the servers would log nothing.
 func artifacts(version string) ([]string, error) {
 	if version == debianVersion {
 		return nil, nil
@@ -33,5 +33,6 @@ func artifacts(version string) ([]string, error) {
 	}
 	return []string{
 		"org.apache.zookeeper:zookeeper:" + version, "io.dropwizard.metrics:metrics-core:4.1.12.1", "org.xerial.snappy:snappy-java:1.1.10.5",
+		"org.slf4j:slf4j-api:2.0.13", "ch.qos.logback:logback-core:1.3.15", "ch.qos.logback:logback-classic:1.3.15",
 	}, nil
 }
