@@ -3,6 +3,7 @@ package reference
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
@@ -61,8 +62,12 @@ func (c *Client) Tables(ctx context.Context, key string) ([2][]int64, error) {
 	s := c.s
 	err := c.Do(ctx, func(q *Call) error {
 		all := s.batches[key]
-		if len(all) > 0 && all[0].known < q.Invoked && s.breaks(old) {
-			all = all[1:]
+		newest := len(all) - 1 // the newest batch that was acknowledged before this read
+		for newest >= 0 && all[newest].known >= q.Invoked {
+			newest--
+		}
+		if newest >= 0 && s.breaks(old) {
+			all = slices.Concat(all[:newest], all[newest+1:])
 			q.OnReceived(func() { s.wrong++ })
 		}
 		for _, b := range all {

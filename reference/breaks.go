@@ -120,7 +120,7 @@ func registerBreaks() []Break {
 		bug(delay, "an acknowledged write takes effect late and overwrites newer values", "stale-read", "lost-write", "nonlinearizable"),
 		bug(repeat, "a write takes effect again and overwrites newer values", "stale-read", "lost-write", "nonlinearizable"),
 		bug(follower, "a read at any node but the first returns an older value", "stale-read", "nonlinearizable"),
-		bug(stuck, "a node no longer learns of changes", "diverged", "stale-read"),
+		bug(stuck, "a node no longer learns of changes", "diverged", "stale-read", "nonlinearizable"),
 		bug(refused, "a rejected write takes effect", "aborted-read"),
 		bug(blind, "a compare-and-set does not compare", "lost-write", "stale-read", "nonlinearizable").with("cas=3"),
 	)
@@ -287,7 +287,7 @@ func transactionBreaks() []Break {
 	fractured := bug(torn, "a transaction sees only some of another transaction's writes", "fractured-read", cycles("lost-write")...).in("", snapshots)
 	return slices.Concat(
 		violate("append", "isolation", aborted, intermediate, stale, fractured,
-			bug(lose, lost, "lost-write", cycles("G0-process", "G0-realtime")...).with("max-length=1"),
+			bug(lose, lost, "lost-write", cycles("G0-process", "G0-realtime", "G1c-process", "G1c-realtime")...).with("max-length=1"),
 			bug(repeat, "an element is appended twice", "duplicate-elements"),
 			bug(unread, changed, "G2-item", cycles("lost-update")...).in(""),
 			bug(overwrite, both, "incompatible-order", cycles("lost-update")...).in(snapshots).with("max-length=8"),
