@@ -11,7 +11,7 @@ defaults:
   repeat: at least 4 of 5
 runs:
   - name: Kafka, leader cut off, acks=1
-    plan: &cut '{time: 25s, steps: [{fault: partition:leader, at: 5s, for: 12s}]}'
+    plan: &cut '{time: 32s, steps: [{fault: partition:leader, at: 5s, for: 20s}]}' # a busy machine needs over 12 s for a fail-over
     opts: {producer: raw, acks: 1}
     expect:
       anomalies: lost-write
