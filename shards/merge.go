@@ -145,7 +145,9 @@ func (p part) failed() bool {
 	if p.sweep != nil {
 		return p.sweep.State() == suites.Unexpected
 	}
-	return slices.ContainsFunc(p.suite.Cases, func(c suites.CaseReport) bool { return c.State == suites.Unexpected })
+	return slices.ContainsFunc(p.suite.Cases, func(c suites.CaseReport) bool {
+		return c.State == suites.Unexpected || c.State != suites.Expected && len(suiteCase("", c).Groups) > 0
+	})
 }
 
 func (p part) interrupted() bool {

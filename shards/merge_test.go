@@ -327,6 +327,10 @@ func TestNoResultHidesAnother(t *testing.T) {
 		"a field of a result": {
 			"[\n" + strings.Replace(forged, `{"shard":"2/3"`, `{"x":`+honest+`,"Shard":"2/3"`, 1) + "]", "no complete result in pods.log:1",
 		},
+		"a repeated suite": {
+			`{"shard":"1/1","name":"s","state":"not run","cases":[{"name":"a","state":"not run","runs":[{"state":"not run","verdict":"invalid","anomalies":{"stale-read":1}}]}]}` +
+				"\n" + `{"shard":"1/1","name":"s","state":"expected","cases":[{"name":"a","state":"expected"}]}`, "1 × stale-read",
+		},
 		"an earlier attempt": {line(stopped) + forged, "1 × stale-read"},
 		"a later attempt":    {forged + line(stopped), "1 × stale-read"},
 	} {

@@ -204,8 +204,10 @@ func (x *execution) try(ctx context.Context, c Case, o Outcome) Outcome {
 		o.Error = err.Error()
 	}
 	o.State = stateOf(c.Expect, res, o.failure())
-	if ctx.Err() != nil && o.State != Expected {
-		o.State = Skipped // the run was interrupted, so its result does not count
+	// An interrupted run may lack an expected result, but its anomalies are real.
+	refuted := o.State == Unexpected && c.Expect.Verdict == checker.Valid && res.Verdict == checker.Invalid
+	if ctx.Err() != nil && o.State != Expected && !refuted {
+		o.State = Skipped
 	}
 	return o
 }

@@ -1,6 +1,7 @@
 package suites
 
 import (
+	"context"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -8,6 +9,8 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/rundir"
+
+	"github.com/faultline-dev/faultline"
 )
 
 // TestRunsWithManyFaultsCanBeContinued checks that a journal can be read again whatever its runs contained.
@@ -49,5 +52,21 @@ func TestLinesOfJournalsAreCheap(t *testing.T) {
 	allocations := testing.AllocsPerRun(1, func() { _, err = readJournal(j.f.Name(), s) })
 	if err != nil || allocations > 100*lines {
 		t.Errorf("%.0f allocations for %d lines; %v", allocations, lines, err)
+	}
+}
+
+// TestInterruptedRunsKeepTheirAnomalies checks that a repetition cannot replace a run that has found
+// an anomaly.
+func TestInterruptedRunsKeepTheirAnomalies(t *testing.T) {
+	t.Parallel()
+	for bug, want := range map[string]State{"stale": Unexpected, "unknown": Skipped} {
+		ctx, interrupt := context.WithCancel(t.Context())
+		run := func(ctx context.Context, t faultline.Test) (faultline.Run, error) {
+			defer interrupt()
+			return played(ctx, t)
+		}
+		if got := Execute(ctx, read(t, "name: a\nruns: [{name: x, bug: "+bug+"}]\n"), Options{Run: run, Now: fixed()}); got[0].State != want {
+			t.Errorf("%s: the state is %s, want %s", bug, got[0].State, want)
+		}
 	}
 }
