@@ -31,8 +31,11 @@ func TestRulesAloneProveNothing(t *testing.T) {
 		t.Errorf("%v, want unknown", r)
 	}
 
-	// The elements of a queue differ, all dequeues are known, and none found the queue empty.
-	var queue []checkertest.Row
+	// If the elements of a queue differ, a valid history needs no search.
+	queue := []checkertest.Row{
+		{Invoke: 500, Return: 1000, Type: history.OK, F: "dequeue", Key: "x"},
+		{Invoke: 500, Return: 1000, Type: history.Info, F: "dequeue", Key: "x"},
+	}
 	for i := range int64(200) {
 		queue = append(queue,
 			checkertest.Row{Invoke: i, Return: 1000, Type: history.OK, F: "enqueue", Key: "x", In: i},

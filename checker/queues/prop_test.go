@@ -82,3 +82,54 @@ func TestNoFalseAlarm(t *testing.T) {
 	}
 	t.Logf("%d of %d impossible histories were found", found, wrong)
 }
+
+// TestIncomplete compares Incomplete with brute force. It must never accept an impossible history.
+// If no two times are equal, it must accept all others.
+func TestIncomplete(t *testing.T) {
+	rng := rand.New(rand.NewPCG(3, 4))
+	rounds := 300_000
+	if testing.Short() {
+		rounds = 20_000
+	}
+	for round := range rounds {
+		steps, distinct := random(rng), round%2 == 0
+		if round%4 < 2 {
+			steps = nearlyLegal(rng)
+		}
+		if distinct {
+			for i, n := range rng.Perm(len(steps)) {
+				steps[i].Inv, steps[i].Ret = 100*steps[i].Inv+time.Duration(2*n), 100*steps[i].Ret+time.Duration(2*rng.IntN(4)*len(steps)+2*n+1)
+			}
+		}
+		h := checkertest.HistoryOf(t, steps)
+		if queues.New(queues.Options{}).Check(t.Context(), h).Verdict != checker.Valid {
+			continue
+		}
+		if why, possible := queues.Incomplete(h), checkertest.Ordered(steps, "", fifo); why == "" && !possible || why != "" && possible && distinct {
+			t.Fatalf("got %q, but possible is %v: %+v", why, possible, steps)
+		}
+	}
+}
+
+// nearlyLegal returns operations of a correct queue. Some of them are moved in time, or have an
+// unknown outcome.
+func nearlyLegal(rng *rand.Rand) []checkertest.Step {
+	var all []checkertest.Step
+	var in, out int64
+	for i := range 4 + rng.IntN(6) {
+		inv := time.Duration(2*i + rng.IntN(7))
+		s := checkertest.Step{F: queues.Dequeue, Type: history.OK, Inv: inv, Ret: inv + 1 + time.Duration(rng.IntN(7))}
+		if rng.IntN(2) == 0 {
+			in++
+			s.F, s.In, s.Out = queues.Enqueue, in, in
+		} else if out < in {
+			out++
+			s.Out = out
+		}
+		if rng.IntN(6) == 0 {
+			s.Type = history.Info
+		}
+		all = append(all, s)
+	}
+	return all
+}

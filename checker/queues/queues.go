@@ -11,7 +11,7 @@
 //
 // If the queue was never found empty and every dequeue has a known outcome, these rules find every
 // violation of linearizability (Henzinger, Sezgin and Vafeiadis, "Aspect-oriented linearizability
-// proofs", CONCUR 2013). Otherwise they can miss some; see Incomplete.
+// proofs", CONCUR 2013). Otherwise they can miss some; Incomplete then decides whether they have.
 package queues
 
 import (
@@ -50,21 +50,6 @@ type Options struct {
 // New returns the "queue-total" checker.
 func New(o Options) checker.Checker {
 	return checker.Func("queue-total", func(ctx context.Context, h *history.History) checker.Result { return check(ctx, h, o) })
-}
-
-// Incomplete returns why this package's checker could miss a violation in h. It returns "" if the
-// history is certainly linearizable.
-func Incomplete(h *history.History) string {
-	for i := range h.Len() {
-		switch {
-		case h.F(i) != Dequeue:
-		case h.Type(i) == history.Info:
-			return "a dequeue with an unknown outcome may have taken any element"
-		case h.Type(i) == history.OK && h.Out(i) == history.Nil:
-			return "dequeues found the queue empty"
-		}
-	}
-	return ""
 }
 
 // Loss describes a missing element, for reports. The element is not necessarily lost: a dequeue
@@ -106,12 +91,13 @@ type element struct {
 }
 
 type object struct {
-	name    string
-	elems   []*element
-	of      map[uint64]*element // keyed by model.HashValue, because equal arrays can have different history.Values
-	empty   []call              // dequeues that found nothing
-	unknown []call              // dequeues with an unknown outcome
-	taken   []taking
+	name     string
+	elems    []*element
+	of       map[uint64]*element // keyed by model.HashValue, because equal arrays can have different history.Values
+	empty    []call              // dequeues that found nothing
+	unknown  []call              // dequeues with an unknown outcome
+	taken    []taking
+	enqueued int // number of acknowledged enqueues
 }
 
 type taking struct {
@@ -125,12 +111,14 @@ func check(ctx context.Context, h *history.History, o Options) checker.Result {
 		return found.Done()
 	}
 	j := &job{Findings: found, h: h}
-	keys, err := j.read()
+	keys, err := read(h, j.Step)
 	if err != nil {
 		j.Unknown(err.Error())
 		return j.Done()
 	}
 	for _, k := range keys {
+		j.Figures["enqueued"] += float64(k.enqueued)
+		j.Figures["dequeued"] += float64(len(k.taken))
 		j.checkDequeues(k)
 		if !o.Unordered {
 			j.order(k)
@@ -144,14 +132,14 @@ func check(ctx context.Context, h *history.History, o Options) checker.Result {
 	return j.Done()
 }
 
-func (j *job) read() ([]*object, error) {
-	h := j.h
+// read groups the operations by key and by kind. It calls step for each operation.
+func read(h *history.History, step func()) ([]*object, error) {
 	keys := make([]*object, len(h.Keys()))
 	for i, name := range h.Keys() {
 		keys[i] = &object{name: name, of: map[uint64]*element{}}
 	}
 	for i := range h.Len() {
-		j.Step()
+		step()
 		k := keys[h.KeyID(i)]
 		c := call{op: i, inv: h.Invoke(i), ret: h.Return(i), failed: h.Type(i) == history.Fail}
 		switch f := h.F(i); {
@@ -164,7 +152,7 @@ func (j *job) read() ([]*object, error) {
 			k.of[id] = e
 			k.elems = append(k.elems, e)
 			if h.Type(i) == history.OK {
-				j.Figures["enqueued"]++
+				k.enqueued++
 			}
 		case f != Dequeue:
 			return nil, fmt.Errorf("unknown operation %q: a queue supports enqueue and dequeue", f)
@@ -175,7 +163,6 @@ func (j *job) read() ([]*object, error) {
 			k.empty = append(k.empty, c)
 		default:
 			k.taken = append(k.taken, taking{c, h.Out(i)})
-			j.Figures["dequeued"]++
 		}
 	}
 	return keys, nil
