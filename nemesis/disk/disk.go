@@ -5,6 +5,7 @@ package disk
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -75,6 +76,7 @@ type diskFault struct {
 	disk   cluster.Disk
 	choice nemesis.Choice
 	before cluster.Damage
+	uptime time.Duration // how long the nodes ran before the last power failure in Probe
 }
 
 func start(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Active, error) {
@@ -115,7 +117,7 @@ func (f *diskFault) inject(ctx context.Context, lasts time.Duration) error {
 	rt := f.env.Runtime
 	start := rt.Now()
 	for try := range crashes {
-		if err := f.each(func(n string) error { return f.env.Kill(ctx, f.id, n) }); err != nil {
+		if err := f.kill(ctx); err != nil {
 			return err
 		}
 		d, err := f.damage(ctx)
@@ -126,14 +128,23 @@ func (f *diskFault) inject(ctx context.Context, lasts time.Duration) error {
 		if err != nil || d.Lost+d.Torn > 0 || try == crashes-1 || rt.Now()-start > limit {
 			return err
 		}
-		if err := f.each(func(n string) error { return f.env.Revive(ctx, f.id, n) }); err != nil {
-			return err
-		}
-		if err := rt.Sleep(ctx, time.Duration(300+70*(try%5))*time.Millisecond); err != nil {
+		if err := f.runFor(ctx, time.Duration(300+70*(try%5))*time.Millisecond); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (f *diskFault) kill(ctx context.Context) error {
+	return f.each(func(n string) error { return f.env.Kill(ctx, f.id, n) })
+}
+
+// runFor starts the nodes, and then waits.
+func (f *diskFault) runFor(ctx context.Context, d time.Duration) error {
+	if err := f.each(func(n string) error { return f.env.Revive(ctx, f.id, n) }); err != nil {
+		return err
+	}
+	return f.env.Runtime.Sleep(ctx, d)
 }
 
 // each acts on all nodes at the same time. Killed one by one, the later nodes would have time to
@@ -150,9 +161,16 @@ func (f *diskFault) damage(ctx context.Context) (cluster.Damage, error) {
 func (f *diskFault) Targets() []string { return f.choice.Nodes }
 
 // Probe reports whether the fault has affected any disk. A power failure counts if a node was
-// writing, even if no data was lost.
+// writing, even if no data was lost. Dead nodes never write, so if none was writing, Probe lets them
+// run for longer and cuts the power again.
 func (f *diskFault) Probe(ctx context.Context) (bool, any, error) {
 	d, err := f.damage(ctx)
+	if err == nil && f.power() && d == (cluster.Damage{}) {
+		f.uptime = min(f.uptime+time.Second, crashMax)
+		if err = errors.Join(f.runFor(ctx, f.uptime), f.kill(ctx)); err == nil {
+			d, err = f.damage(ctx)
+		}
+	}
 	if err != nil {
 		return false, nil, err
 	}

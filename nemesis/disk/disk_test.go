@@ -72,3 +72,37 @@ func TestPowerCutHitsAllNodesAtOnce(t *testing.T) {
 		t.Errorf("the kills began at %v, %v", began, err)
 	}
 }
+
+// slowStart is a cluster whose nodes write only if they have run for 2 s.
+type slowStart struct {
+	*nemesistest.Cluster
+	rt      cluster.Runtime
+	started time.Duration
+	damage  cluster.Damage
+}
+
+func (s *slowStart) Start(ctx context.Context, node string) error {
+	s.started = s.rt.Now()
+	return s.Cluster.Start(ctx, node)
+}
+
+func (s *slowStart) Kill(ctx context.Context, node string) error {
+	if s.rt.Now()-s.started >= 2*time.Second {
+		s.damage.Cut++
+	}
+	return s.Cluster.Kill(ctx, node)
+}
+
+func (s *slowStart) Damage(context.Context, string) (cluster.Damage, error) { return s.damage, nil }
+
+func TestPowerCutWaitsForSlowNodes(t *testing.T) {
+	var plan nemesis.Plan
+	_, err := nemesistest.Virtual(func(rt cluster.Runtime) {
+		step := nemesis.Step{ID: "a", Fault: "disk", Arg: "lose-unsynced", At: time.Second, For: 20 * time.Second}
+		env := nemesis.Env{Faults: []nemesis.Fault{disk.Fault()}, Cluster: &slowStart{Cluster: nemesistest.NewCluster(rt, 1, 1), rt: rt}}
+		plan, _ = nemesis.Run(context.Background(), rt, nemesis.Plan{Steps: []nemesis.Step{step}}, env)
+	})
+	if r := plan.Steps[0].Done; err != nil || !r.Bit || !r.Healed {
+		t.Errorf("%v, %+v", err, r)
+	}
+}
