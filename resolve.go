@@ -263,6 +263,9 @@ func (j *job) resolveOptions() error {
 			return exit.Usagef("%w", err)
 		}
 	}
+	if j.system.Leaderless != nil && j.system.Leaderless(j.sysOpts) {
+		j.system.Leader = nil
+	}
 	if j.system.Nodes != nil {
 		least, most := j.system.Nodes(j.sysOpts)
 		if n := j.test.Nodes; n < least || n > most {

@@ -126,6 +126,8 @@ type System struct {
 	// Leader returns the name of the current leader, according to the nodes. It asks all nodes
 	// concurrently (AtOnce) and with a timeout, since some may not answer.
 	Leader func(context.Context, cluster.Cluster, cluster.Runtime, options.Values) (string, error)
+	// Leaderless reports whether the system has no leader with these options. It may be nil.
+	Leaderless func(options.Values) bool
 	// Guide explains the client and the settings in reports.
 	Guide Guide
 	// Conformance returns overrides for the settings of the conformance suite, or nil. The keys are

@@ -99,20 +99,21 @@ func System() clients.System {
 			{Name: busPort, Number: 16379, Peer: true},
 		},
 		Versions: image().Versions, Images: []clients.Image{image()},
-		Pod:       pod,
-		Nodes:     nodes,
-		Check:     check,
-		Init:      initialize,
-		Ready:     ready,
-		Guide:     guide(),
-		Clean:     clean,
-		Status:    status,
-		Failover:  failover,
-		Version:   version,
-		Open:      func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
-		Methods:   func() any { return &Client{} },
-		Leader:    leader,
-		Decisions: decisions,
+		Pod:        pod,
+		Nodes:      nodes,
+		Check:      check,
+		Init:       initialize,
+		Ready:      ready,
+		Guide:      guide(),
+		Clean:      clean,
+		Status:     status,
+		Failover:   failover,
+		Version:    version,
+		Open:       func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
+		Methods:    func() any { return &Client{} },
+		Leader:     leader,
+		Leaderless: func(o options.Values) bool { return o.String("mode") == independent },
+		Decisions:  decisions,
 	}
 }
 
@@ -348,9 +349,6 @@ const askTimeout = 500 * time.Millisecond
 
 // leader returns the primary with the most replicas.
 func leader(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, o options.Values) (string, error) {
-	if o.String("mode") == independent {
-		return "", errors.New("redis: independent nodes have no leader")
-	}
 	nodes := c.Nodes()
 	replicas, errs := make([]int, len(nodes)), make([]error, len(nodes))
 	clients.AtOnce(rt, c, func(i int, n cluster.Node) { replicas[i], errs[i] = replicasOf(ctx, c, n) })
