@@ -20,6 +20,14 @@ const maxFile = 64 << 20
 // maxLogs is the maximum number of node logs that are read.
 const maxLogs = 50
 
+// OpenRoot is like os.OpenRoot, but does not block if dir is a named pipe.
+func OpenRoot(dir string) (*os.Root, error) {
+	if fi, err := os.Stat(dir); err == nil && !fi.IsDir() {
+		return nil, &fs.PathError{Op: "open", Path: dir, Err: syscall.ENOTDIR}
+	}
+	return os.OpenRoot(dir)
+}
+
 // OpenRegular opens a regular file below root. It follows symlinks only within root, and does not
 // block if the file is a named pipe.
 func OpenRegular(root *os.Root, name string) (*os.File, error) {
@@ -80,7 +88,7 @@ func (f *Folder) Open(name string) (*os.File, error) {
 	if f.Path == "" {
 		return nil, fmt.Errorf("runs: %s is a single file, not a run's folder; it has no %s", f.history, name)
 	}
-	root, err := os.OpenRoot(f.Path)
+	root, err := OpenRoot(f.Path)
 	if err != nil {
 		return nil, fmt.Errorf("runs: %s: %w", f.Path, cause(err))
 	}
@@ -165,7 +173,7 @@ func (f *Folder) nodeFiles(suffix string) []string {
 	if f.Path == "" {
 		return nil
 	}
-	root, err := os.OpenRoot(f.Path)
+	root, err := OpenRoot(f.Path)
 	if err != nil {
 		return nil
 	}

@@ -338,6 +338,10 @@ func TestNoResultHidesAnother(t *testing.T) {
 			t.Errorf("%s: the state is %s, want %q in\n%s", name, s.State(), c.text, text)
 		}
 	}
+	var m Merger
+	if err := m.Read(strings.NewReader(`{"shard":"1/1","cases":[{"state":"waiting"}]}`), "a"); err == nil || !strings.Contains(err.Error(), `state "waiting"`) {
+		t.Errorf("a case that has neither passed nor failed: %v", err)
+	}
 	escaped := strings.ReplaceAll(forged, Field, `"\u0073hard"`) // faultline would print this in an error
 	if s, text := merge(t, Merger{}, sweep(1, "", run(1, 0))+`{"x":"shard"}`+escaped); s.Results != 1 {
 		t.Errorf("results without the field %s were read:\n%s", Field, text)

@@ -72,7 +72,7 @@ func (m *Merger) Open(name string) error {
 }
 
 func (m *Merger) openFolder(dir string) error {
-	root, err := os.OpenRoot(dir)
+	root, err := rundir.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (m *Merger) openFolder(dir string) error {
 
 // openFile reads a file in a folder. It follows links only within the folder.
 func (m *Merger) openFile(dir, name string) error {
-	root, err := os.OpenRoot(dir)
+	root, err := rundir.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
@@ -189,6 +189,10 @@ func (m *Merger) object(text []byte, at string) error {
 		p.suite = &suites.Report{}
 		err = json.Unmarshal(text, p.suite)
 		p.suite.Name = checker.Short(p.suite.Name) // a report prints the name once for each case
+		final := []suites.State{suites.Expected, suites.Unexpected, suites.Undecided, suites.Untested, suites.Skipped}
+		if i := slices.IndexFunc(p.suite.Cases, func(c suites.CaseReport) bool { return !slices.Contains(final, c.State) }); i >= 0 && err == nil {
+			err = fmt.Errorf("the state %q of a case is not one of %q", checker.Short(string(p.suite.Cases[i].State)), final)
+		}
 	} else {
 		p.sweep = &Sweep{}
 		if err = json.Unmarshal(text, p.sweep); err == nil {

@@ -287,7 +287,7 @@ func codeOf(states ...suites.State) int {
 		return exit.Anomalies
 	case slices.Contains(states, suites.Untested), slices.Contains(states, suites.Skipped):
 		return exit.Broken
-	case slices.Contains(states, suites.Undecided):
+	case slices.ContainsFunc(states, func(s suites.State) bool { return s != suites.Expected }):
 		return exit.Unknown
 	}
 	return exit.Valid
