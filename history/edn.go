@@ -86,7 +86,7 @@ func (p *ednReader) skip() (byte, error) {
 			return 0, err
 		case ednSpace(c):
 		case c == ';':
-			for err == nil && c != '\n' {
+			for err == nil && c != '\n' && c != '\r' {
 				c, err = p.next()
 			}
 		default:

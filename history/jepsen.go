@@ -166,6 +166,9 @@ func (e *loose) log(line string) (bool, error) {
 	if !ok {
 		return false, nil
 	}
+	if _, next, _ := strings.Cut(rest, "\r"); strings.Contains(next, " - ") {
+		return false, errors.New("a carriage return separates two messages; end each line with a line feed")
+	}
 	words := strings.Fields(rest)
 	if len(words) < 3 || !strings.HasPrefix(words[1], ":") || !strings.HasPrefix(words[2], ":") {
 		return false, nil

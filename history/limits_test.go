@@ -36,3 +36,14 @@ func TestNoOperationsHideAfterTheArray(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestCarriageReturnsHideNothing(t *testing.T) {
+	const edn = "{:process 0 :type :invoke :f :read} ; a comment\r{:process 1 :type :invoke :f :read}\n"
+	if h, _, err := Decode(strings.NewReader(edn), "h.edn", ""); err != nil || h.Len() != 2 {
+		t.Errorf("EDN: got %v, %v; want 2 operations", h, err)
+	}
+	const line = "INFO  jepsen.util - 0\t:invoke\t:read\tnil"
+	if _, _, err := Decode(strings.NewReader(line+"\r"+line+"\n"), "h.log", ""); err == nil || !strings.Contains(err.Error(), "carriage return") {
+		t.Errorf("log: got %v", err)
+	}
+}
