@@ -130,7 +130,7 @@ func Resume(runsDir string, s Suite) (*Journal, error) {
 // readJournal reads a journal, or returns nil if it belongs to another suite. If the last line is
 // incomplete, it removes this line from the file, so that further lines can be appended.
 func readJournal(path string, s Suite) (*Journal, error) {
-	root, err := os.OpenRoot(filepath.Dir(path))
+	root, err := rundir.OpenRoot(filepath.Dir(path))
 	if err != nil {
 		return nil, fmt.Errorf("suites: %w", err)
 	}

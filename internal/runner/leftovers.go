@@ -33,7 +33,7 @@ func lock(f *os.File) error { return unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.L
 // RemoveLeftovers removes the data of local nodes whose run was killed. It only touches run
 // folders, and does not follow symlinks.
 func RemoveLeftovers(dir string) {
-	root, err := os.OpenRoot(dir)
+	root, err := rundir.OpenRoot(dir)
 	if err != nil {
 		return // there are no runs yet
 	}

@@ -76,7 +76,7 @@ const filePattern = "GET /runs/{run}/{file...}"
 
 // New returns a server for the runs in dir. The caller closes it.
 func New(dir string, o Options) (*Server, error) {
-	root, err := os.OpenRoot(dir)
+	root, err := rundir.OpenRoot(dir)
 	if err != nil {
 		return nil, fmt.Errorf("serve: cannot open the runs folder %s: %w", dir, err)
 	}

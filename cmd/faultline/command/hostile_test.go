@@ -136,6 +136,18 @@ func TestNoOutputIsWrittenThroughLinks(t *testing.T) {
 	}
 }
 
+func TestPipesInPlaceOfFolders(t *testing.T) {
+	runs := filepath.Join(t.TempDir(), "runs")
+	if err := syscall.Mkfifo(runs, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, args := range [][]string{{"run", "--on", "sim", "--time", "1s", "--runs", runs}, {"serve", runs}} {
+		if env, out := quiet(); Main(args, env) == 0 || !strings.Contains(out.String(), "not a ") {
+			t.Errorf("%s: %s", args[0], out)
+		}
+	}
+}
+
 // TestSignalsEndReading checks that a signal ends a command that still reads its input.
 func TestSignalsEndReading(t *testing.T) {
 	ctx, signal := context.WithCancel(t.Context())
