@@ -56,6 +56,9 @@ func decodeFormat(r io.Reader, name, format string, size int) (*History, string,
 		in.Reset(nil)
 		readers.Put(in)
 	}()
+	if mark, _ := in.Peek(len(byteOrderMark)); string(mark) == byteOrderMark {
+		_, _ = in.Discard(len(mark))
+	}
 	if format == "" || format == "auto" {
 		head, _ := in.Peek(bufferSize) // the format's reader will report the error
 		format = sniff(head)
@@ -77,6 +80,9 @@ func decodeFormat(r io.Reader, name, format string, size int) (*History, string,
 	return nil, format, fmt.Errorf("history: unknown format %q; expected auto or one of %s", format, strings.Join(Formats(), ", "))
 }
 
+// byteOrderMark is what editors on Windows put at the beginning of a file.
+const byteOrderMark = "\ufeff"
+
 // bufferSize is the number of bytes from which the format is detected.
 const bufferSize = 1 << 16
 
@@ -85,7 +91,7 @@ var readers sync.Pool //nolint:gochecknoglobals // holds no state
 
 // sniff guesses the format from the beginning of the file.
 func sniff(head []byte) string {
-	text := bytes.TrimLeft(head, " \t\r\n,")
+	text := bytes.TrimLeft(head, byteOrderMark+" \t\r\n,")
 	first, _, _ := bytes.Cut(text, []byte("\n"))
 	switch {
 	case bytes.HasPrefix(text, []byte(`{"`)) && bytes.Contains(first, []byte(`"time"`)) && bytes.Contains(first, []byte(`"index"`)),

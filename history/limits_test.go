@@ -47,3 +47,10 @@ func TestCarriageReturnsHideNothing(t *testing.T) {
 		t.Errorf("log: got %v", err)
 	}
 }
+
+func TestByteOrderMarkIsIgnored(t *testing.T) {
+	const edn = byteOrderMark + `{:process 0 :type :invoke :f :read :error "jepsen.util - 0 :invoke :write 1"}` + "\n"
+	if h, format, err := Decode(strings.NewReader(edn), "h", ""); err != nil || format != "edn" || h.F(0) != "read" {
+		t.Errorf("got %v in the format %s, %v", h, format, err)
+	}
+}
