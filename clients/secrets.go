@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -17,6 +18,9 @@ func (a Access) Secrets() (all []string) {
 	if a.Password != "" {
 		pair := a.User + ":" + a.Password
 		all = []string{base64.StdEncoding.EncodeToString([]byte(pair)), pair, a.Password}
+		if quoted := strconv.Quote(a.Password); quoted != `"`+a.Password+`"` { // errors often quote a reply
+			all = append(all, quoted[1:len(quoted)-1])
+		}
 	}
 	for _, variable := range []string{"PGPASSWORD", "MYSQL_PWD"} {
 		if password := os.Getenv(variable); password != "" {

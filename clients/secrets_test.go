@@ -9,3 +9,9 @@ func TestPasswordsOfTheEnvironmentAreSecret(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestQuotedPasswordsAreSecret(t *testing.T) {
+	if got := Without(Access{Password: `a"b`}.Secrets(), `reply "a\"b"`); got != `reply "[removed]"` {
+		t.Errorf("got %s", got)
+	}
+}
