@@ -122,7 +122,7 @@ func (b Builder) Ensure(ctx context.Context, ref string) (string, error) {
 		return "", err
 	}
 	defer j.close()
-	if ok, err := b.has(ctx, j.tag); ok || err != nil {
+	if ok, err := j.built(ctx); ok || err != nil {
 		return j.tag, err
 	}
 	unlock, err := lock(ctx, filepath.Join(j.cache, "build.lock"))
@@ -130,14 +130,16 @@ func (b Builder) Ensure(ctx context.Context, ref string) (string, error) {
 		return "", err
 	}
 	defer unlock()
-	if ok, err := b.has(ctx, j.tag); ok || err != nil { // another process built it in the meantime
+	if ok, err := j.built(ctx); ok || err != nil { // another process built it in the meantime
 		return j.tag, err
 	}
 	start := time.Now()
+	build := j.buildOwn
 	if r.Name != "faultline" {
 		b.say("building image %s", j.tag)
+		build = j.build
 	}
-	if err := j.build(ctx); err != nil {
+	if err := build(ctx); err != nil {
 		return "", fmt.Errorf("images: cannot build %s: %w", strings.TrimPrefix(ref, prefix), err)
 	}
 	if r.Name == "faultline" {
@@ -146,6 +148,37 @@ func (b Builder) Ensure(ctx context.Context, ref string) (string, error) {
 		b.say("built image %s in %s", j.tag, time.Since(start).Round(100*time.Millisecond))
 	}
 	return j.tag, nil
+}
+
+// built reports whether the job's image exists. Faultline's own image gets the engine's socket, and
+// any archive for `docker load` can take its name. So it counts only if this user has built it.
+func (j *job) built(ctx context.Context) (bool, error) {
+	if j.recipe.Name != "faultline" {
+		return j.has(ctx, j.tag)
+	}
+	image, err := j.Engine.ImageInspect(ctx, j.tag)
+	recorded, _ := os.ReadFile(j.idFile())
+	return err == nil && image.ID == string(recorded), nil
+}
+
+// idFile returns the path of the file with the ID of faultline's own image.
+func (j *job) idFile() string { return filepath.Join(j.cache, "image-id-"+j.key) }
+
+// buildOwn builds faultline's own image and records its ID. It removes the image that had this name
+// before, unless that has other names.
+func (j *job) buildOwn(ctx context.Context) error {
+	old, _ := j.Engine.ImageInspect(ctx, j.tag)
+	if err := j.build(ctx); err != nil {
+		return err
+	}
+	image, err := j.Engine.ImageInspect(ctx, j.tag)
+	if err != nil {
+		return err
+	}
+	if len(old.RepoTags) == 1 && old.ID != image.ID {
+		_, _ = j.Engine.ImageRemove(ctx, old.ID, client.ImageRemoveOptions{}) // fails if a container uses it
+	}
+	return errors.Join(os.WriteFile(j.idFile(), []byte(image.ID), 0o600), prune(filepath.Join(j.cache, "image-id-*"), j.idFile()))
 }
 
 // prune removes unused images of other builds of faultline.
