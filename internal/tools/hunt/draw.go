@@ -83,8 +83,10 @@ func (c *catalogue) draw(rng *rand.Rand) faultline.Test {
 	cuts := slices.ContainsFunc(specs, func(s string) bool { return strings.HasPrefix(s, "disk") })
 	for _, o := range choices {
 		v := vary(rng, o)
-		if d := durable[o.Name]; cuts && d != "" {
-			v = d
+		for _, d := range durable[o.Name] {
+			if cuts && (o.Kind == options.Bool || slices.Contains(o.Values, d)) {
+				v = d
+			}
 		}
 		if v != "" && !c.mode(o.Name) {
 			t.Options[o.Name] = v
@@ -157,7 +159,9 @@ const careless = "watch=false"
 
 // durable contains the option values with which acknowledged writes survive a power failure. hunt
 // needs them for disk faults, which simulate power failures.
-var durable = map[string]string{"fsync": "always", "synchronous-commit": "on"} //nolint:gochecknoglobals // a table
+var durable = map[string][]string{ //nolint:gochecknoglobals // a table
+	"fsync": {"always"}, "synchronous-commit": {"on"}, "sync": {"always", "batch"}, "flush": {"true"},
+}
 
 // vary returns a random value of an option, or "" for the default. Numeric options always keep
 // their defaults.
