@@ -4,8 +4,10 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/checkertest"
 	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/checker/synth"
+	"github.com/faultline-dev/faultline/history"
 )
 
 // TestClaimed checks the engine that sorts operations by the system's version numbers. It must
@@ -45,5 +47,33 @@ func TestClaimedQueue(t *testing.T) {
 		if r := check(t.Context(), h, Options{Model: model.Queue(), Engine: Fast}); r.Verdict != checker.Valid {
 			t.Errorf("seed %d: %v by %s: %s", seed, r.Verdict, r.Engine, r.Reason)
 		}
+	}
+}
+
+// TestClaimedCounter checks that versions decide most histories of counters in which outcomes are
+// unknown, and that no add counts twice.
+func TestClaimedCounter(t *testing.T) {
+	t.Parallel()
+	decided := 0
+	for seed := range uint64(20) {
+		h, err := synth.History(synth.Options{Model: "counter", Ops: 200, Processes: 60, Keys: 1, Versions: true, Info: 0.1, Seed: seed})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if check(t.Context(), h, Options{Model: model.Counter(), Engine: Fast}).Verdict == checker.Valid {
+			decided++
+		}
+	}
+	if decided < 18 {
+		t.Errorf("versions decided only %d of 20 histories", decided)
+	}
+	h := checkertest.History([]checkertest.Row{
+		{Invoke: 1, Type: history.Info, F: "add", In: int64(1)},
+		{Invoke: 2, Type: history.Info, F: "add", In: int64(5)},
+		{Invoke: 3, Return: 4, Type: history.OK, F: "read", Out: int64(1), Version: 1},
+		{Invoke: 5, Return: 6, Type: history.OK, F: "read", Out: int64(2), Version: 2},
+	})
+	if r := check(t.Context(), h, Options{Model: model.Counter()}); r.Verdict != checker.Invalid {
+		t.Errorf("an add that counts twice: %v by %s", r.Verdict, r.Engine)
 	}
 }
