@@ -113,6 +113,12 @@ func Main(args []string, env Env) int {
 	}
 	// Logs mix both streams, and a server's error message must not look like a result to `merge`.
 	env.Stdout, env.Stderr = plain.NewWriter(env.Stdout), plain.NewWriter(plain.Without(env.Stderr, shards.Field))
+	for _, flag := range flagsOf(args) {
+		if _, err := os.Lstat(flag); err == nil { // a pattern such as *.json can match a hostile file's name
+			fmt.Fprintf(env.Stderr, "faultline: %q is both a flag and the name of a file; remove the file, or put -- before the files\n", flag)
+			return exit.Usage
+		}
+	}
 	if env.supervises(args) {
 		return supervise(&env, args)
 	}

@@ -148,6 +148,19 @@ func TestPipesInPlaceOfFolders(t *testing.T) {
 	}
 }
 
+func TestNamesOfFilesAreNoFlags(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("-h", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if env, out := quiet(); Main([]string{"merge", "-h"}, env) != 254 || !strings.Contains(out.String(), "both a flag and") {
+		t.Errorf("got %s", out)
+	}
+	if flags := flagsOf([]string{"check", "--json", "-", "--", "-h"}); !slices.Equal(flags, []string{"--json"}) {
+		t.Errorf("the flags are %q", flags)
+	}
+}
+
 // TestSignalsEndReading checks that a signal ends a command that still reads its input.
 func TestSignalsEndReading(t *testing.T) {
 	ctx, signal := context.WithCancel(t.Context())

@@ -17,7 +17,15 @@ import (
 func (env *Env) supervises(args []string) bool {
 	readers := []string{"check", "report", "compare", "merge"}
 	return env.harness == nil && len(args) > 0 && (runsTests(args) || slices.Contains(readers, args[0])) &&
-		slices.Equal(args, os.Args[1:]) && !slices.Contains(args, "--help") && !slices.Contains(args, "-h")
+		slices.Equal(args, os.Args[1:]) && !slices.Contains(flagsOf(args), "--help") && !slices.Contains(flagsOf(args), "-h")
+}
+
+// flagsOf returns the arguments that are flags.
+func flagsOf(args []string) []string {
+	if end := slices.Index(args, "--"); end >= 0 {
+		args = args[:end]
+	}
+	return slices.DeleteFunc(slices.Clone(args), func(a string) bool { return len(a) < 2 || a[0] != '-' })
 }
 
 // runsTests reports whether the command runs tests.
