@@ -3,6 +3,7 @@ package mariadb
 import "github.com/faultline-dev/faultline/clients"
 
 func guide() clients.Guide {
+	const bootstrap = "If no node belongs to a primary component any more, an operator must create a new one (pc.bootstrap). Galera documents this."
 	s := statements()
 	return clients.Guide{
 		Driver: "github.com/go-sql-driver/mysql",
@@ -19,6 +20,8 @@ func guide() clients.Guide {
 				"a transaction at REPEATABLE READ may write a row that has changed since its snapshot (MDEV-26642). ON refuses such writes."},
 			{Options: "reads=local", Anomalies: "stale-read", Text: "With wsrep_sync_wait=0, the default, a node answers before it has applied " +
 				"the commits of other nodes. Galera documents this. wsrep_sync_wait=1 prevents it."},
+			{Options: "reads=local", Anomalies: "no-recovery", Text: bootstrap}, // only Galera has the option reads
+			{Options: "reads=sync", Anomalies: "no-recovery", Text: bootstrap},
 			{Options: "fsync=everysec", Anomalies: "lost-write", Text: "With innodb_flush_log_at_trx_commit=0, commits are lost if all nodes crash " +
 				"within a second. The value 1 syncs each commit."},
 		},

@@ -4,7 +4,7 @@ import "github.com/faultline-dev/faultline/clients"
 
 func guide() clients.Guide {
 	const (
-		losses   = "lost lost-write stale-read double-hold lost-update-under-lock"
+		losses   = "lost lost-write lost-update stale-read double-hold lost-update-under-lock"
 		failover = "Replication is asynchronous, so a fail-over loses the writes that only the old primary has. Redis documents this. WAIT (option wait) makes it rarer."
 		unsynced = "Unless appendfsync is always, a power failure loses the latest writes. Redis documents this."
 	)
@@ -21,6 +21,7 @@ func guide() clients.Guide {
 			{Options: "mode=cluster", Anomalies: losses, Text: failover},
 			{Options: "fsync=everysec", Fault: "disk", Anomalies: losses, Text: unsynced},
 			{Options: "fsync=no", Fault: "disk", Anomalies: losses, Text: unsynced},
+			{Options: "mode=cluster", Fault: "disk", Anomalies: "no-recovery", Text: "Before 7.2, Redis overwrites nodes.conf in place, so a power failure can damage it (redis/redis#10924)."},
 			{Options: "reads=replica", Anomalies: "stale-read", Text: "Replicas lag behind the primary. Redis documents this."},
 			{Anomalies: "double-hold lost-update-under-lock", Text: "A lock expires even if its holder is paused, or if a server's clock jumps. " +
 				"The documentation of Redis recommends fencing tokens for this reason."},
