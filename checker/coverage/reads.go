@@ -1,6 +1,7 @@
 package coverage
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -105,7 +106,7 @@ func (m *measure) finals() {
 		all += len(m.o.Nodes)
 		for n := 0; n < len(m.o.Nodes) && example == ""; n++ {
 			if !answered[[2]int{k, n}] {
-				example = fmt.Sprintf("%s has no final read of %s", m.o.Nodes[n], m.uses.Keys[k])
+				example = fmt.Sprintf("%s has no final read of %s", m.o.Nodes[n], cmp.Or(m.uses.Keys[k], "the data"))
 			}
 		}
 	}
