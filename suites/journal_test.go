@@ -7,10 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/rundir"
-
-	"github.com/faultline-dev/faultline"
 )
 
 // TestRunsWithManyFaultsCanBeContinued checks that a journal can be read again whatever its runs contained.
