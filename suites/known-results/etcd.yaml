@@ -68,12 +68,10 @@ runs:
     rate: 1000
     repeat: 5 of 5
     expect: any
-  # About one restart in ten corrupts a member. Other load on the machine makes it rarer.
   - name: etcd 3.5.2, members killed under load (etcd#13766)
     workload: register
     nemesis: restart:all
     interval: 3s
-    time: 90s
     rate: 0
     concurrency: 60
     keys: 60
@@ -85,7 +83,6 @@ runs:
     workload: register
     nemesis: restart:all
     interval: 3s
-    time: 90s
     rate: 0
     concurrency: 60
     keys: 60
