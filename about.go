@@ -32,7 +32,8 @@ func (j *job) about() rundir.About {
 		return j.sysOpts[name] != value
 	}
 	for _, r := range guide.Risks {
-		if !slices.ContainsFunc(strings.Fields(r.Options), differs) {
+		affected := r.Versions == "" || slices.Contains(strings.Fields(r.Versions), j.test.Version)
+		if affected && !slices.ContainsFunc(strings.Fields(r.Options), differs) {
 			a.Risks = append(a.Risks, rundir.Risk{Fault: r.Fault, Anomalies: strings.Fields(r.Anomalies), Text: r.Text})
 		}
 	}

@@ -24,6 +24,7 @@ func TestReportsExplainTheSetup(t *testing.T) {
 		Risks: []clients.Risk{
 			{Options: "reads=local", Fault: "partition", Anomalies: "lost stale-read", Text: "SHOWN cause"},
 			{Options: "reads=lease", Anomalies: "stale-read", Text: "HIDDEN setting"},
+			{Versions: "1.0 1.1", Anomalies: "stale-read", Text: "HIDDEN version"},
 			{Fault: "disk", Anomalies: "stale-read", Text: "HIDDEN fault"},
 			{Anomalies: "double-hold", Text: "HIDDEN anomaly"},
 		},

@@ -14,6 +14,7 @@ type Guide struct {
 // Risk is a documented cause of anomalies. A report shows it if the run meets all its conditions.
 type Risk struct {
 	Options   string // settings that must all apply, such as "acks=1 producer=raw"
+	Versions  string // the affected versions of the system, separated by spaces; "" for all
 	Fault     string // the start of the name of a fault that must have taken effect; "" for none
 	Anomalies string // names, separated by spaces; the run must have found one of them
 	Text      string // what the setting does, in the system's own words, and how to avoid the anomaly

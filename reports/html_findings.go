@@ -127,6 +127,9 @@ func (p *page) anomaly(a rundir.Anomaly, no int) pageAnomaly {
 			Index: s.Index, Process: who, Node: s.At(), Asked: inputWords(s.Operation), Came: outcomeWords(s.Operation),
 			Error: plain.Clip(s.Error, 120), From: clock(s.Invoke), To: clock(s.Return), Culprit: s.culprit,
 		}
+		if s.Key != "" && slices.ContainsFunc(w.spans, func(o span) bool { return o.Key != s.Key }) {
+			row.Asked += " on " + plain.Clip(s.Key, 120)
+		}
 		if s.Version != 0 {
 			row.Version, x.Versions = strconv.FormatInt(s.Version, 10), true
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/coverage"
+	"github.com/faultline-dev/faultline/checker/versions"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -132,5 +133,24 @@ func TestHostileValuesStayText(t *testing.T) {
 		if name != rundir.IndexFile && strings.ContainsAny(string(b), "\x00\x1b") {
 			t.Errorf("%s: a control character passed", name)
 		}
+	}
+}
+
+// TestOperationsOnSeveralKeysNameThem checks the table of an anomaly whose title names only one key.
+func TestOperationsOnSeveralKeysNameThem(t *testing.T) {
+	t.Parallel()
+	f := synthFolder(t, 60, func(s *synth, _ *rundir.Results) {
+		s.do(s.other+1, "n1", 2500, 2509, "write", "a", int64(7001), int64(7001))
+		s.events[len(s.events)-1].Version = 9
+		s.do(s.other+2, "n2", 2505, 2518, "write", "b", int64(7002), int64(7002))
+		s.events[len(s.events)-1].Version = 9
+		s.judges = append(s.judges, versions.New(history.PerStore))
+	})
+	if err := Render(f); err != nil {
+		t.Fatal(err)
+	}
+	page, err := os.ReadFile(filepath.Join(f.Path, rundir.IndexFile))
+	if want := "<td>write 7001 on a</td>"; err != nil || !strings.Contains(string(page), want) {
+		t.Errorf("the page does not say %q, or %v", want, err)
 	}
 }

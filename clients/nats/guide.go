@@ -12,11 +12,13 @@ func guide() clients.Guide {
 				"A final read of a stream that no longer exists counts as empty.",
 			"register": "Registers are the keys of a bucket with allow_direct and max_msgs_per_subject=1. A read is DIRECT.GET with reads=any, " +
 				"and STREAM.MSG.GET with reads=leader. A compare-and-set is such a read, a comparison in the client, " +
-				"and a publish with Nats-Expected-Last-Subject-Sequence.",
+				"and a publish with Nats-Expected-Last-Subject-Sequence. A version in this report is a sequence number of the bucket's stream.",
 		},
 		Risks: []clients.Risk{
 			{Options: "reads=any", Anomalies: "stale-read", Text: "Any replica may answer a direct get (allow_direct, the default for buckets). " +
 				"NATS documents that it can return old data. Reads at the leader prevent this."},
+			{Versions: "2.10.20 2.10.21 2.10.22", Anomalies: "lost-write", Text: "NATS 2.10.20 to 2.10.22 can lose a whole stream when its servers are killed " +
+				"(nats-io/nats-server#6888). 2.10.23 fixes this."},
 			{Options: "sync=2m", Fault: "disk", Anomalies: "lost-write diverged version-conflict", Text: "By default JetStream acknowledges messages at once, but syncs its files " +
 				"only every 2 minutes (nats-io/nats-server#7564, #7567). sync_interval: always prevents losses after a power failure."},
 		},

@@ -6,7 +6,7 @@ func guide() clients.Guide {
 	return clients.Guide{
 		Driver: "github.com/go-zookeeper/zk",
 		Requests: map[string]string{
-			"": "Each client has one session with one server.",
+			"": "Each client has one session with one server. A version in this report is a znode's mzxid.",
 			"register": "Read: getData, with reads=sync after a sync of the root. Write: setData, or create for a new key. " +
 				"Compare-and-set: getData, and then setData with the version that it returned.",
 			"lock": "A lock is an ephemeral znode. The data under the lock is read after a sync.",
