@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"strconv"
 	"time"
 
@@ -12,7 +13,9 @@ import (
 )
 
 const (
-	// stopTimeout is the time limit for stopping all threads of a process.
+	// stopRounds limits how often stopAll looks for new threads.
+	stopRounds = 100
+	// stopTimeout is the time limit for stopping one thread.
 	stopTimeout = 300 * time.Millisecond
 	stopPause   = 100 * time.Microsecond
 	// stopEvent is the event by which the kernel reports that a thread has stopped.
@@ -64,42 +67,47 @@ func onThread(f func()) {
 	}
 }
 
-// stopAll stops all threads, including those created meanwhile.
+// stopAll stops all threads, including those created meanwhile. It interrupts all of them before it
+// waits for any, since a thread stops only when it gets a CPU, which takes long on a busy machine.
 func (t *traced) stopAll() error {
-	end := time.Now().Add(stopTimeout)
-	for more := true; more; {
-		more = false
+	seen := map[int]bool{}
+	for range stopRounds {
 		threads, err := numericNames(fmt.Sprintf("/proc/%d/task", t.pid))
 		if err != nil {
 			return err
 		}
+		threads = slices.DeleteFunc(threads, func(tid int) bool { return seen[tid] })
+		if len(threads) == 0 && len(t.signals) == 0 {
+			return unix.ESRCH
+		}
+		if len(threads) == 0 {
+			return nil
+		}
+		var interrupted []int
 		for _, tid := range threads {
-			if _, ok := t.signals[tid]; ok {
-				continue
+			seen[tid] = true
+			if err = unix.PtraceSeize(tid); err == nil {
+				err = unix.PtraceInterrupt(tid)
 			}
-			more = true
-			if err := t.stop(tid, end); err != nil {
+			switch {
+			case err == nil:
+				interrupted = append(interrupted, tid)
+			case !errors.Is(err, unix.ESRCH): // ESRCH: the thread has ended
+				return fmt.Errorf("cannot stop thread %d: %w", tid, err)
+			}
+		}
+		for _, tid := range interrupted {
+			if err := t.await(tid); err != nil {
 				return fmt.Errorf("cannot stop thread %d: %w", tid, err)
 			}
 		}
 	}
-	if len(t.signals) == 0 {
-		return unix.ESRCH
-	}
-	return nil
+	return errors.New("the process keeps creating threads")
 }
 
-func (t *traced) stop(tid int, end time.Time) error {
-	err := unix.PtraceSeize(tid)
-	if err == nil {
-		err = unix.PtraceInterrupt(tid)
-	}
-	if err != nil {
-		if errors.Is(err, unix.ESRCH) && time.Now().Before(end) {
-			return nil // the thread has ended
-		}
-		return err
-	}
+// await waits until an interrupted thread has stopped or ended.
+func (t *traced) await(tid int) error {
+	end := time.Now().Add(stopTimeout)
 	var s unix.WaitStatus
 	for {
 		got, err := unix.Wait4(tid, &s, unix.WNOHANG|unix.WALL, nil)
