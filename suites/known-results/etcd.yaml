@@ -68,14 +68,17 @@ runs:
     rate: 1000
     repeat: 5 of 5
     expect: any
+  # A member skips a write if it is killed just after it has stored the write's index, but not the
+  # write. This needs a high rate of writes, and so an idle machine.
   - name: etcd 3.5.2, members killed under load (etcd#13766)
     workload: register
     nemesis: restart:all
     interval: 3s
     rate: 0
-    concurrency: 60
-    keys: 60
+    concurrency: 200
+    keys: 100
     online: false
+    opts: {read: 1, write: 20, cas: 0}
     version: 3.5.2
     expect:
       anomalies: diverged|version-conflict
@@ -84,9 +87,10 @@ runs:
     nemesis: restart:all
     interval: 3s
     rate: 0
-    concurrency: 60
-    keys: 60
+    concurrency: 200
+    keys: 100
     online: false
+    opts: {read: 1, write: 20, cas: 0}
     version: 3.5.9
     repeat: 5 of 5
     expect: valid
