@@ -2,6 +2,7 @@ package reports
 
 import (
 	"bufio"
+	"cmp"
 	_ "embed" // the page's template, style and script
 	"fmt"
 	"html/template"
@@ -191,7 +192,7 @@ func newPage(s Source) *page {
 	if r.Error != "" {
 		p.Class, p.Word = "unknown", "not tested"
 	}
-	p.Title = fmt.Sprintf("%s: %s %s, %s", p.Word, subject(r), r.Workload, strings.Join(r.RequestedFaults(), " + "))
+	p.Title = fmt.Sprintf("%s: %s %s, %s", p.Word, subject(r), r.Workload, cmp.Or(strings.Join(r.RequestedFaults(), " + "), "no faults"))
 	p.HasOps = s.History != nil && s.History.Len() > 0
 	if r.Bug != "" {
 		p.Reading = append(p.Reading, fact{"Planted bug", bugWords(r)})

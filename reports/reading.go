@@ -84,7 +84,7 @@ func reading(r rundir.Results, h *history.History) []fact {
 		add("Expected", promises()[strings.TrimSuffix(strings.TrimSuffix(a.Name, "-realtime"), "-process")])
 		add("Required level", requiredLevel(r))
 		add("Possible cause", causes(r))
-		add("Not caused by the client", blame(r, newWitness(h, a, 1)))
+		add("Why it is real", blame(r, newWitness(h, a, 1)))
 		add("Errors returned to clients", errorWords(r, h))
 		add("Consistency", modelWords(r))
 	case r.Verdict == checker.Valid:
@@ -98,7 +98,7 @@ func causes(r rundir.Results) string {
 	return plain.Clip(strings.Join(r.Causes, " "), 2*aboutRunes)
 }
 
-// blame explains why the anomaly comes from the system and not from the test.
+// blame explains why the anomaly is not an error of measurement.
 func blame(r rundir.Results, w witness) string {
 	if slices.Contains([]string{"panic", "fatal", "data-race", "corruption"}, w.anomaly.Name) {
 		return "The node's log shows it."
