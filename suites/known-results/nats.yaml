@@ -53,13 +53,13 @@ runs:
     expect: valid
 
   # nats-io/nats-server#7567. After the first sync, only n1 and n2 get new messages. n1 loses them,
-  # and forms a majority with n3.
+  # and forms a majority with n3. If n2 keeps them, the replicas have different messages at one offset.
   - name: NATS 2.12.1, power cut on one node
     version: 2.12.1
     rate: 100
     plan: &one '{time: 165s, steps: [{fault: partition:n3, at: 125s, for: 16s}, {fault: pause:n2, at: 139s, for: 20s}, {fault: disk:lose-unsynced, targets: [n1], at: 139s, for: 1s}]}'
     expect:
-      anomalies: diverged|lost-write
+      anomalies: diverged|lost-write|inconsistent-offsets
   - name: NATS 2.12.1, power cut on one node with sync=always
     version: 2.12.1
     rate: 100
