@@ -23,7 +23,8 @@ func guide() clients.Guide {
 		Risks: []clients.Risk{
 			{Options: "mode=quorum", Anomalies: wrong, Text: plain + safe},
 			{Options: "mode=mixed", Anomalies: wrong, Text: "Plain writes bypass Paxos, so they must not be mixed with lightweight transactions on one row. " + safe},
-			{Options: "mode=one", Anomalies: wrong, Text: "At the consistency level ONE, a read can ask a replica that lacks the last write. " + safe},
+			{Options: "mode=one", Anomalies: wrong, Text: "At the consistency level ONE, a read can ask a replica that lacks the last write. " +
+				"Cassandra documents this. QUORUM prevents such stale reads, but only mode=lwt is linearizable."},
 			{Options: "sync=periodic", Anomalies: "lost", Text: "With commitlog_sync: periodic, a node acknowledges writes before it syncs them. " +
 				"Cassandra documents that a crash can lose them. commitlog_sync: batch prevents this."},
 			{Anomalies: "resurrected", Text: "Deleted data returns if a node misses a delete for longer than gc_grace_seconds (option gc-grace). " +
