@@ -33,16 +33,19 @@ runs:
     repeat: 5 of 5
     expect: valid
 
+  # With three partitions, some operations succeed while a leader is paused.
   - name: Kafka, retries of a raw producer
-    nemesis: pause:leader
-    time: 15s
-    opts: {producer: raw, retry: 300ms, pause.interval: 4s, pause.for: 1s}
+    plan: &paused '{time: 25s, steps: [{fault: pause:leader, at: 10s, for: 1s}, {fault: pause:leader, at: 15s, for: 1s}, {fault: pause:leader, at: 20s, for: 1s}]}'
+    keys: 3
+    concurrency: 4n
+    opts: {producer: raw, retry: 300ms}
     expect:
       anomalies: duplicate
   - name: Kafka, retries of an idempotent producer
-    nemesis: pause:leader
-    time: 15s
-    opts: {producer: idempotent, retry: 300ms, pause.interval: 4s, pause.for: 1s}
+    plan: *paused
+    keys: 3
+    concurrency: 4n
+    opts: {producer: idempotent, retry: 300ms}
     repeat: 5 of 5
     expect: valid
 
