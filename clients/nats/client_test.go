@@ -20,8 +20,10 @@ func TestOpen(t *testing.T) { clienttest.Open(t, kit()) }
 
 func TestIntegrationConformance(t *testing.T) { clienttest.Run(t, kit()) }
 
+const delay = 1100 * time.Millisecond
+
 // answering returns a client whose server answers its requests with the given texts, in turn. TO
-// stands for the subject and subscription of the answer.
+// stands for the subject and subscription of the answer, and the prefix SLOW delays it.
 func answering(t *testing.T, answers ...string) *Client {
 	t.Helper()
 	c, err := Open(t.Context(), clienttest.Fake(t, kit(), func(conn net.Conn) {
@@ -38,7 +40,11 @@ func answering(t *testing.T, answers ...string) *Client {
 				if len(answers) == 0 {
 					return
 				}
-				fmt.Fprint(conn, strings.ReplaceAll(answers[0], "TO", "faultline.k "+subscriptions[strings.Split(f[2], ".")[1]]))
+				answer, slow := strings.CutPrefix(answers[0], "SLOW")
+				if slow {
+					time.Sleep(delay)
+				}
+				fmt.Fprint(conn, strings.ReplaceAll(answer, "TO", "faultline.k "+subscriptions[strings.Split(f[2], ".")[1]]))
 				answers = answers[1:]
 			}
 		}
@@ -105,6 +111,14 @@ func TestAFailedPollKeepsThePosition(t *testing.T) {
 }
 
 // TestLag has a leader with 3 messages, and a replica that has lost the first two.
+func TestASlowPollReturnsWhatItHas(t *testing.T) {
+	c := answering(t, "SLOW"+message(`{"message":{"seq":4,"data":"Nw=="}}`))
+	c.target.Options["polls"], c.target.Timeout = pollGet, 2*delay-time.Millisecond
+	if r, err := c.Poll(t.Context()); fmt.Sprint(r.Value) != "map[k:[[4 7]]]" {
+		t.Errorf("got %v and %v", r.Value, err)
+	}
+}
+
 func TestLag(t *testing.T) {
 	ack, end := message(`{"seq":3}`), onlyStatus(endOfBatch)
 	info := message(`{"state":{"last_seq":3,"subjects":{"faultline.k":3}}}`)

@@ -126,11 +126,13 @@ func (p progress) add(key string, seq uint64, value any) {
 	p.positions[key] = position{last: seq, count: p.positions[key].count + 1}
 }
 
-// getNext polls without a consumer.
+// getNext polls without a consumer. Each message needs a request, so it stops after half of the
+// timeout: with slow servers, a poll that timed out would never make progress.
 func (c *Client) getNext(ctx context.Context) (history.Reply, error) {
-	p, left := c.progress(), maxGet
+	p, left, began := c.progress(), maxGet, time.Now()
+	late := func() bool { return c.target.Timeout > 0 && time.Since(began) > c.target.Timeout/2 }
 	for key := range c.assigned {
-		for ; left > 0; left-- {
+		for ; left > 0 && !late(); left-- {
 			r, err := c.get(ctx, c.name, map[string]any{"next_by_subj": c.subject(key), "seq": p.positions[key].last + 1})
 			if err := c.unlessLost(ctx, err); err != nil {
 				return history.Reply{}, history.Definite(err)
