@@ -16,6 +16,10 @@ type Risk struct {
 	Options   string // settings that must all apply, such as "acks=1 producer=raw"
 	Versions  string // the affected versions of the system, separated by spaces; "" for all
 	Fault     string // the start of the name of a fault that must have taken effect; "" for none
+	Variants  string // variants of Fault, separated by spaces; one of them must be scheduled; "" for any
 	Anomalies string // names, separated by spaces; the run must have found one of them
 	Text      string // what the setting does, in the system's own words, and how to avoid the anomaly
 }
+
+// PowerCuts lists the variants of the fault "disk" that lose unsynced data, for Risk.Variants.
+const PowerCuts = "lose-unsynced torn"

@@ -15,7 +15,7 @@ func guide() clients.Guide {
 				"Kafka documents that such messages are lost if the leader changes. acks=all prevents this."},
 			{Options: "unclean-election=true", Anomalies: losses, Text: "With unclean.leader.election.enable=true, a replica that lacks messages " +
 				"may become the leader. Kafka documents this loss. The default, false, prevents it."},
-			{Options: "flush=false", Fault: "disk", Anomalies: losses, Text: "By default Kafka acknowledges messages before it syncs them, " +
+			{Options: "flush=false", Fault: "disk", Variants: clients.PowerCuts, Anomalies: losses, Text: "By default Kafka acknowledges messages before it syncs them, " +
 				"so a power failure of the last in-sync replica loses them (KIP-966). flush.messages=1 prevents this."},
 			{Options: "producer=raw", Anomalies: "duplicate", Text: "Without idempotence, a send that the client repeats after a timeout " +
 				"(option retry) can be appended twice. Kafka documents this. An idempotent producer prevents it."},

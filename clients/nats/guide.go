@@ -23,8 +23,11 @@ func guide() clients.Guide {
 				"The old one may answer \"wrong last sequence\" while the new one stores the message."},
 			{Versions: "2.10.20 2.10.21 2.10.22", Anomalies: "lost-write", Text: "NATS 2.10.20 to 2.10.22 can lose a whole stream when its servers are killed " +
 				"(nats-io/nats-server#6888). 2.10.23 fixes this."},
-			{Options: "sync=2m", Fault: "disk", Anomalies: "lost-write diverged version-conflict", Text: "By default JetStream acknowledges messages at once, but syncs its files " +
-				"only every 2 minutes (nats-io/nats-server#7564, #7567). sync_interval: always prevents losses after a power failure."},
+			{Fault: "disk", Variants: "bitflip", Anomalies: "lost-write diverged poll-skip int-poll-skip", Text: "A replica can drop messages from a damaged file " +
+				"without copying them again from the others (nats-io/nats-server#7549)."},
+			{Options: "sync=2m", Fault: "disk", Variants: clients.PowerCuts, Anomalies: "lost-write diverged version-conflict inconsistent-offsets", Text: "By default " +
+				"JetStream acknowledges messages at once, but syncs its files only every 2 minutes (nats-io/nats-server#7564, #7567). " +
+				"sync_interval: always prevents losses after a power failure."},
 		},
 	}
 }

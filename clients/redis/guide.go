@@ -19,9 +19,10 @@ func guide() clients.Guide {
 		Risks: []clients.Risk{
 			{Options: "mode=sentinel", Anomalies: losses, Text: failover},
 			{Options: "mode=cluster", Anomalies: losses, Text: failover},
-			{Options: "fsync=everysec", Fault: "disk", Anomalies: losses, Text: unsynced},
-			{Options: "fsync=no", Fault: "disk", Anomalies: losses, Text: unsynced},
-			{Options: "mode=cluster", Fault: "disk", Anomalies: "no-recovery", Text: "Before 7.2, Redis overwrites nodes.conf in place, so a power failure can damage it (redis/redis#10924)."},
+			{Options: "fsync=everysec", Fault: "disk", Variants: clients.PowerCuts, Anomalies: losses, Text: unsynced},
+			{Options: "fsync=no", Fault: "disk", Variants: clients.PowerCuts, Anomalies: losses, Text: unsynced},
+			{Options: "mode=cluster", Fault: "disk", Variants: clients.PowerCuts, Anomalies: "no-recovery", Text: "Before 7.2, " +
+				"Redis overwrites nodes.conf in place, so a power failure can damage it (redis/redis#10924)."},
 			{Options: "reads=replica", Anomalies: "stale-read", Text: "Replicas lag behind the primary. Redis documents this."},
 			{Anomalies: "double-hold lost-update-under-lock", Text: "A lock expires even if its holder is paused, or if a server's clock jumps. " +
 				"The documentation of Redis recommends fencing tokens for this reason."},
