@@ -1,7 +1,7 @@
 # Correct configurations under faults that they must tolerate. Any anomaly would be a bug in
 # faultline. Run this suite with `make controls`.
 name: controls
-description: Correct configurations under partition, kill, pause and pause:clients, 5 runs of 30 s each; any anomaly would be a false alarm.
+description: Correct configurations under faults, 5 runs each; any anomaly would be a false alarm.
 defaults:
   on: docker
   time: 30s
@@ -35,3 +35,21 @@ runs:
     matrix:
       system: [raft, paxos]
     nemesis: [partition, kill, pause] # pause:clients does not apply to the cache workload
+  - name: Cassandra, logged batches # they time out until the other nodes have marked the silent one as down
+    system: cassandra
+    workload: batch
+    nemesis: partition:one
+    time: 45s
+    interval: 42s
+    rate: 100
+    opts: {partition.for: 35s, startup: 10m, timeout: 3s}
+  - name: Cassandra, locks
+    system: cassandra
+    workload: lock
+    nemesis: partition
+    time: 60s
+    interval: 9s
+    concurrency: 6
+    keys: 3
+    rate: 20
+    opts: {ttl: 3s, hold: 500ms, min-ok: 5, startup: 10m, timeout: 3s}

@@ -26,9 +26,9 @@ import (
 // cqlPort is the name of the port to which clients connect.
 const cqlPort = "cql"
 
-// failover is how long a partition must last for a node to miss writes. Cassandra has no real
-// fail-over, but it still accepts delayed messages for up to 2 s.
-const failover = 3 * time.Second
+// failover is how long the nodes need to mark a silent node as down. Cassandra has no leader to
+// replace, but until then logged batches wait for that node and time out.
+const failover = 20 * time.Second
 
 // Values of the option "mode".
 const (

@@ -8,23 +8,6 @@ defaults:
   opts: {startup: 10m, timeout: 3s}
   repeat: at least 4 of 5
 runs:
-  - name: Cassandra, no partial batches during partitions
-    workload: batch
-    nemesis: partition
-    time: 30s
-    repeat: 5 of 5
-    expect: valid
-  - name: Cassandra, no lock with two holders during partitions
-    workload: lock
-    nemesis: partition
-    time: 60s
-    concurrency: 6
-    keys: 3
-    rate: 20
-    opts: {ttl: 3s, hold: 500ms}
-    repeat: 5 of 5
-    expect: valid
-
   # The newest timestamp wins, so two clients can replace the same value (Jepsen, Cassandra, 2013).
   - name: Cassandra, no lost updates with lightweight transactions
     workload: register
@@ -98,6 +81,7 @@ runs:
   - name: Cassandra, no resurrected elements within gc_grace_seconds
     workload: set
     time: 60s
+    rate: 30 # leaves CPU time for nodetool
     plan: &compacted >-
       {steps: [{fault: pause, targets: [n3], at: 10s, for: 40s},
       {fault: admin:flush, targets: [n1, n2], at: 20s, for: 2s},
@@ -108,6 +92,7 @@ runs:
   - name: Cassandra, resurrected elements after gc_grace_seconds
     workload: set
     time: 60s
+    rate: 30
     plan: *compacted
     opts: {gc-grace: 5s, remove: 4, elements: 100}
     expect:
