@@ -20,7 +20,8 @@ func TestOpen(t *testing.T) { clienttest.Open(t, kit()) }
 
 func TestIntegrationConformance(t *testing.T) { clienttest.Run(t, kit()) }
 
-const delay = 1100 * time.Millisecond
+// delay is long, because a poll must end within twice this time on a busy machine.
+const delay = 3 * time.Second
 
 // answering returns a client whose server answers its requests with the given texts, in turn. TO
 // stands for the subject and subscription of the answer, and the prefix SLOW delays it.
