@@ -97,6 +97,12 @@ sim-explore:
 sim-bugs:
 	$(GO) test -timeout 30m -run 'TestBugs|TestSameSeed|TestShrink' .
 
+.PHONY: sim-speed
+BASE ?= 5c06ade
+sim-speed: build ## compare the simulator's seeds per second with those of the commit BASE (7 minutes); ARGS are flags of `faultline run`
+	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && git archive $(BASE) | tar -x -C "$$dir" && $(MAKE) -C "$$dir" build && \
+	$(GO) run ./internal/tools/simspeed "$$dir/bin/faultline" bin/faultline $(ARGS)
+
 sim-outside: ## simulate each store with faults outside its failure model (300 seeds); fails on anomalies that these faults do not explain
 	for s in raft paxos; do for w in register lock cache; do \
 		$(GO) run ./cmd/faultline run --on sim --system $$s --workload $$w --opt model=outside --seeds 1..100 --quiet || exit 1; done; done

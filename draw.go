@@ -28,13 +28,13 @@ func (j *job) varies() bool {
 // value makes it more likely.
 func shape() map[string][]string {
 	return map[string][]string{
-		"nodes":         strings.Fields("3 3 3 3 3 3 3 3 3 3 5 5 5 5 5 5 4 4 1 2 7 9"),
+		"nodes":         strings.Fields(strings.Repeat("3 3 3 3 3 3 3 3 3 3 3 3 5 5 5 5 5 4 4 1 2 ", 2) + "7 9"),
 		"concurrency":   strings.Fields("10 10 10 5 5 15 1 2 30"),
 		"keys":          strings.Fields("5 5 3 3 1 1 10 50"),
 		"interval":      strings.Fields("2s 2s 1s 3s 4s 300ms"),
 		"rate":          strings.Fields("60 60 60 60 60 60 60 60 40 40 40 20 200"),
 		"check-timeout": {"5s"},
-		"time":          strings.Fields("10s 10s 10s 10s 10s 10s 6s 6s 6s 6s 6s 6s 6s 6s 3s 20s"),
+		"time":          strings.Fields("10s 10s 10s 10s 10s 10s 10s 6s 6s 6s 6s 6s 6s 6s 6s 6s 6s 6s 3s 20s"),
 	}
 }
 
@@ -44,8 +44,9 @@ func (j *job) drawShape() error {
 	if !j.varies() {
 		return nil
 	}
+	choices := shape()
 	for _, f := range t.Fields() {
-		if values := shape()[f.Name]; values != nil && f.String() == "" {
+		if values := choices[f.Name]; values != nil && f.String() == "" {
 			if err := f.Set(pick(t.Seed, f.Name, values...)); err != nil {
 				return err
 			}
@@ -61,13 +62,13 @@ func (j *job) drawShape() error {
 	return nil
 }
 
-// drawWorkload returns a random workload that the system supports. For a third of the seeds it
+// drawWorkload returns a random workload that the system supports. For 60 % of the seeds it
 // returns the zero value, which selects the default workload, since that finds most bugs. It skips
 // workloads whose default options cause anomalies even in a correct store.
 func (j *job) drawWorkload() workloads.Workload {
 	i := slices.IndexFunc(j.lab.Systems, func(s clients.System) bool { return s.Name == cmp.Or(j.test.System, defaultSystem) })
 	rng := options.Source(j.test.Seed, "workload")
-	if i < 0 || rng.IntN(3) == 0 {
+	if i < 0 || rng.IntN(5) < 3 {
 		return workloads.Workload{}
 	}
 	all := j.lab.simulatedWorkloads()
@@ -121,7 +122,7 @@ func (j *job) drawOptions() error {
 	chosen[varyOption] = "false"
 	if j.given.Nemesis == "" && t.Plan == "" && t.Options["model"] != modelOutside {
 		reads := cmp.Or(t.Options["reads"], chosen["reads"])
-		t.Nemesis = j.drawFaults(reads)
+		t.Nemesis = j.drawFaults(reads, cmp.Or(t.Options["recipe"], chosen["recipe"]))
 		if _, given := t.Options["clock.rate"]; !given && strings.Contains(t.Nemesis, "clock:") && j.needsClocks(reads) {
 			chosen["clock.rate"] = "1.03" // a higher rate is outside the failure model
 		}
@@ -145,7 +146,7 @@ func (j *job) drawOptions() error {
 // drawFaults picks random faults that a correct store must tolerate. About half are faults that
 // stop nodes or messages, because those find the most bugs. The rest favor disk and membership
 // faults, since the simulated network is already unreliable.
-func (j *job) drawFaults(reads string) string {
+func (j *job) drawFaults(reads, recipe string) string {
 	var all, silencing, lasting []nemesis.Fault
 	for _, f := range j.lab.Faults {
 		if f.Pods || f.Commands || f.Members && j.system.Members == nil || slices.Contains(j.declared, f.Name) {
@@ -184,7 +185,7 @@ func (j *job) drawFaults(reads string) string {
 		if len(args) > 0 {
 			name += ":" + args[rng.IntN(len(args))]
 		}
-		if !slices.Contains(chosen, name) && j.insideModel(name, reads) {
+		if !slices.Contains(chosen, name) && j.insideModel(name, reads, recipe) {
 			chosen = append(chosen, name)
 		}
 	}
@@ -201,12 +202,14 @@ func flipsBits(faults string) bool {
 
 // insideModel reports whether a correct store must tolerate the fault. docs/failure-model.md
 // explains the model.
-func (j *job) insideModel(fault, reads string) bool {
+func (j *job) insideModel(fault, reads, recipe string) bool {
 	switch fault {
 	case flipFault:
 		return j.test.Nodes >= 3
 	case "clock:jump", "clock:strobe":
 		return !j.needsClocks(reads)
+	case "clock:drift": // over time, clocks differ by more than a lock without fencing tolerates
+		return recipe != "lease"
 	case "pause:clients":
 		return j.workload.PauseClients
 	}

@@ -41,19 +41,34 @@ func TestExtremes(t *testing.T) {
 	}
 }
 
-// TestRareSeeds is like TestExtremes, for problems that only a few seeds showed.
+// TestRareSeeds is like TestExtremes, for problems that only a few seeds showed. A change of the
+// simulator can give a seed another run. Then revert each fix, and search for a seed that fails.
 func TestRareSeeds(t *testing.T) {
 	lab := all.Lab()
 	lab.Folder = t.TempDir()
 	for name, test := range map[string]faultline.Test{
-		"after each rejection, a leader sent all entries again": {Seed: 78, Options: map[string]string{
+		"after each rejection, a leader sent all entries again": {Seed: 175, Options: map[string]string{
 			"net-late": "0.1", "net-loss": "0.1", "net-reorder": "0.3", "net-duplicate": "0.3", "net-splits": "4", "bursts": "1", "transfers": "3",
 		}},
-		"a damaged node waited for entries that only a removed node had": {Seed: 36417},
-		"faster proposers kept overtaking a distant one, for a lock":     {System: "paxos", Seed: 60895},
-		"faster proposers kept overtaking a distant one, for a register": {System: "paxos", Seed: 65933},
+		"a damaged node waited for entries that only a removed node had": {
+			Seed: 414, Workload: "register", Nodes: 3, Nemesis: "member:remove,disk:bitflip,restart:all,kill:leader", Time: 10 * time.Second, Interval: time.Second, Rate: 20,
+			Options: map[string]string{
+				"vary": "false", "plan": "random", "net-splits": "4", "net-loss": "0.1", "election-ticks": "60", "batch-events": "0.7", "net-jitter": "10ms", "sync-jitter": "10ms",
+			},
+		},
+		"a drifting clock was reset during a lease, which is outside the failure model": {System: "paxos", Seed: 35689},
+		"requests never ended while a clock stood still": {
+			Seed: 40, Workload: "register", Nodes: 3, Nemesis: "clock:jump,clock:strobe,partition", Time: 10 * time.Second, Interval: time.Second, Rate: 60,
+			Options: map[string]string{"vary": "false", "plan": "varied", "max-requests": "8", "net-loss": "0.1", "net-splits": "4", "sessions": "1"},
+		},
+		"faster proposers kept overtaking a distant one": {
+			System: "paxos", Seed: 38, Workload: "register", Nodes: 5, Concurrency: "5", Keys: 1, Nemesis: "kill:minority", Time: 10 * time.Second, Interval: 8 * time.Second, Rate: 200,
+			Options: map[string]string{
+				"vary": "false", "far-node": "20ms", "timeout": "200ms", "read": "1", "write": "20", "cas": "0", "sync": "5ms", "tick": "5ms", "answer-ticks": "15",
+			},
+		},
 		"a candidate with an old log kept the other node from starting an election": {
-			Seed: 130, Workload: "register", Nodes: 2, Nemesis: "kill,partition", Time: 3 * time.Second, Interval: time.Second, Rate: 20,
+			Seed: 242, Workload: "register", Nodes: 2, Nemesis: "kill,partition", Time: 3 * time.Second, Interval: time.Second, Rate: 20,
 			Options: map[string]string{"vary": "false", "pre-vote": "0", "check-quorum": "0", "election-ticks": "60", "clock-error": "0.01"},
 		},
 	} {

@@ -63,8 +63,9 @@ func (j *job) possibleFaults(faults string) string {
 		return cmp.Or(strings.Join(possible, ","), "none")
 	}
 	left := slices.DeleteFunc(strings.Split(faults, ","), func(name string) bool {
-		f, err := nemesis.Find(j.lab.Faults, name)
-		return err == nil && f.Deck != nil && len(f.Deck(len(j.record.Nodes), false)) == 0
+		return slices.ContainsFunc(j.lab.Faults, func(f nemesis.Fault) bool {
+			return f.Name == name && f.Deck != nil && len(f.Deck(len(j.record.Nodes), false)) == 0
+		})
 	})
 	return cmp.Or(strings.Join(left, ","), "none")
 }

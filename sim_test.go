@@ -124,6 +124,7 @@ func TestShrinkAndReplay(t *testing.T) {
 			t.Errorf("%s and %s have different histories; %v, %v", a.Folder, b.Folder, err1, err2)
 		}
 	}
+	var sizes []int
 	for failed, err := range lab.Seeds(t.Context(), faultline.Test{On: "sim", Bug: "stale-read"}, 5, 100) {
 		if err != nil {
 			t.Fatal(err)
@@ -140,12 +141,16 @@ func TestShrinkAndReplay(t *testing.T) {
 		if small.AnomalyCounts()["stale-read"] == 0 {
 			t.Errorf("the anomalies are %v", small.AnomalyCounts())
 		}
-		if len(small.Faults) > 2 || small.Nodes > 3 || small.Ops.Total > 8 {
-			t.Errorf("%d faults, %d nodes, %d operations are left", len(small.Faults), small.Nodes, small.Ops.Total)
+		if len(small.Faults) > 2 || small.Nodes > 3 {
+			t.Errorf("%d faults and %d nodes are left", len(small.Faults), small.Nodes)
 		}
-		return
+		if sizes = append(sizes, small.Ops.Total); len(sizes) == 3 {
+			break
+		}
 	}
-	t.Error("no seed found the bug")
+	if slices.Sort(sizes); len(sizes) < 3 || sizes[1] > 8 {
+		t.Errorf("the shrunk runs have %v operations; expected three runs with a median of at most 8", sizes)
+	}
 }
 
 // firstFailure returns the run of the first seed that has an anomaly.

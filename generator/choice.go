@@ -194,7 +194,7 @@ func (f flipFlop) Update(c Context, e history.Event) Generator {
 // generator ends, the next unused key takes its place. Operations with an empty Key get the key's
 // name.
 func Keys(active int, perKey func(key int) Generator) Generator {
-	k := keys{make: perKey, next: active}
+	k := &keys{make: perKey, next: active}
 	for i := range active {
 		k.names, k.gs = append(k.names, KeyName(i)), append(k.gs, perKey(i))
 	}
@@ -208,39 +208,44 @@ type keys struct {
 	next  int
 }
 
-func (k keys) Next(c Context) (Step, Generator) {
+func (k *keys) Next(c Context) (Step, Generator) {
 	if len(k.gs) == 0 {
 		return over(Step{})
 	}
-	first := c.Rand.IntN(len(k.gs))
+	first, next := c.Rand.IntN(len(k.gs)), k.next
 	best := Step{}
 	for n := range k.gs {
 		i := (first + n) % len(k.gs)
 		name := k.names[i]
 		s, g := k.gs[i].Next(c)
 		if s.Kind == Done {
-			name = KeyName(k.next)
-			s, g = k.make(k.next).Next(c)
-			k.next++
+			name = KeyName(next)
+			s, g = k.make(next).Next(c)
+			next++
+		}
+		if discarded(c, &s) {
+			return s, k
 		}
 		if s.Kind == Do {
 			if s.Op.Key == "" {
 				s.Op.Key = name
 			}
-			if name != k.names[i] {
-				k.names = replaced(k.names, i, name)
+			names := k.names
+			if name != names[i] {
+				names = replaced(names, i, name)
 			}
-			k.gs = replaced(k.gs, i, g)
-			return s, k
+			return s, &keys{k.make, names, replaced(k.gs, i, g), next}
 		}
 		best = soonest(best, s)
 	}
-	return best, k
+	return best, &keys{k.make, k.names, k.gs, next}
 }
 
-func (k keys) Update(c Context, e history.Event) Generator {
+func (k *keys) Update(c Context, e history.Event) Generator {
 	if i := slices.Index(k.names, e.Key); i >= 0 {
-		k.gs = replaced(k.gs, i, updated(k.gs[i], c, e))
+		if g := updated(k.gs[i], c, e); !same(g, k.gs[i]) {
+			return &keys{k.make, k.names, replaced(k.gs, i, g), k.next}
+		}
 	}
 	return k
 }

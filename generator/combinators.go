@@ -1,6 +1,7 @@
 package generator
 
 import (
+	"reflect"
 	"slices"
 	"time"
 
@@ -24,6 +25,13 @@ func updated(g Generator, c Context, e history.Event) Generator {
 	}
 	return g.Update(c, e)
 }
+
+// same reports whether two generators are the same pointer. If a generator returns itself in this
+// way, the generators around it need no copies either.
+func same(a, b Generator) bool { return reflect.ValueOf(a).Kind() == reflect.Pointer && a == b }
+
+// discarded reports whether the caller of Next will discard its result; see Context.Probing.
+func discarded(c Context, s *Step) bool { return c.Probing && s.Kind == Do && !s.Urgent }
 
 // None returns a generator without operations.
 func None() Generator { return none{} }
@@ -54,27 +62,31 @@ func (f Func) Next(c Context) (Step, Generator) { return do(f(c), c.Now), f }
 func (f Func) Update(Context, history.Event) Generator { return f }
 
 // Limit ends g after n operations.
-func Limit(n int, g Generator) Generator { return limit{n, g} }
+func Limit(n int, g Generator) Generator { return &limit{n, g} }
 
 type limit struct {
 	left int
 	g    Generator
 }
 
-func (l limit) Next(c Context) (Step, Generator) {
+func (l *limit) Next(c Context) (Step, Generator) {
 	if l.left <= 0 {
 		return over(Step{})
 	}
 	s, g := l.g.Next(c)
-	if s.Kind == Do {
-		l.left--
+	switch {
+	case discarded(c, &s):
+		return s, l
+	case s.Kind == Do:
+		return s, &limit{l.left - 1, g}
 	}
-	l.g = g
-	return s, l
+	return s, &limit{l.left, g}
 }
 
-func (l limit) Update(c Context, e history.Event) Generator {
-	l.g = updated(l.g, c, e)
+func (l *limit) Update(c Context, e history.Event) Generator {
+	if g := updated(l.g, c, e); !same(g, l.g) {
+		return &limit{l.left, g}
+	}
 	return l
 }
 

@@ -25,6 +25,10 @@ type Context struct {
 	Process     history.Process
 	// Rand is the run's source of random numbers. Next and Update must not retain it.
 	Rand *rand.Rand
+	// Probing means that the caller will discard the result of Next if it is an operation that is not
+	// urgent. To save time, a generator may then return an empty Step.Op and any generator. A
+	// generator that reads or changes the steps of another one must clear Probing.
+	Probing bool
 }
 
 // Step tells a worker what to do next.
@@ -63,6 +67,7 @@ type Generator interface {
 	// again.
 	Next(c Context) (Step, Generator)
 	// Update tells the generator that an operation was invoked or completed. It returns the
-	// generator for all following steps.
+	// generator for all following steps. A pointer that returns itself if nothing has changed saves
+	// the generators around it a copy.
 	Update(c Context, event history.Event) Generator
 }

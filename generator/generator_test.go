@@ -130,6 +130,25 @@ func TestMixTakesItsShares(t *testing.T) {
 	}
 }
 
+// A generator that saves work when it is only probed must give the same operations as one that does not.
+func TestProbingChangesNothing(t *testing.T) {
+	probes := 0
+	lazy := gen.Func(func(c gen.Context) history.Event {
+		if c.Probing {
+			probes++
+			return history.Event{}
+		}
+		return op("x")
+	})
+	simulate := func(leaf gen.Generator) []history.Event {
+		perKey := func(int) gen.Generator { return gen.Stagger(90, gen.Limit(3, leaf)) }
+		return gen.Simulate(gen.Stagger(40, gen.Keys(2, perKey)), 3, 1, 200, gen.Perfect)
+	}
+	if got, want := simulate(lazy), simulate(always("x")); probes == 0 || !reflect.DeepEqual(got, want) {
+		t.Errorf("after %d probes, got %s\nexpected %s", probes, invocations(got, true), invocations(want, true))
+	}
+}
+
 func TestStaggerKeepsItsMean(t *testing.T) {
 	ops := gen.Simulate(gen.Stagger(1000, always("x")), 50, 3, 4000, gen.Perfect)
 	last := ops[len(ops)-1]

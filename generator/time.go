@@ -7,7 +7,7 @@ import (
 )
 
 // TimeLimit ends g when the duration d has passed since the first call of Next.
-func TimeLimit(d time.Duration, g Generator) Generator { return timeLimit{d: d, g: g} }
+func TimeLimit(d time.Duration, g Generator) Generator { return &timeLimit{d: d, g: g} }
 
 type timeLimit struct {
 	d       time.Duration
@@ -16,9 +16,17 @@ type timeLimit struct {
 	g       Generator
 }
 
-func (t timeLimit) Next(c Context) (Step, Generator) {
+// with returns t with another inner generator.
+func (t *timeLimit) with(g Generator) Generator {
+	if same(g, t.g) {
+		return t
+	}
+	return &timeLimit{t.d, t.until, t.started, g}
+}
+
+func (t *timeLimit) Next(c Context) (Step, Generator) {
 	if !t.started {
-		t.started, t.until = true, c.Now+t.d
+		t = &timeLimit{t.d, c.Now + t.d, true, t.g}
 	}
 	if c.Now >= t.until {
 		return Step{}, t
@@ -30,31 +38,26 @@ func (t timeLimit) Next(c Context) (Step, Generator) {
 	case s.Kind == Wait && (s.At == 0 || s.At > t.until):
 		s.At, s.Early = t.until, s.Early || s.At == 0
 	}
-	t.g = g
-	return s, t
+	return s, t.with(g)
 }
 
-func (t timeLimit) Update(c Context, e history.Event) Generator {
-	t.g = updated(t.g, c, e)
-	return t
-}
+func (t *timeLimit) Update(c Context, e history.Event) Generator { return t.with(updated(t.g, c, e)) }
 
 // Extend moves the deadline of a TimeLimit generator to the given time, even if this generator has
 // already ended. Extend returns all other generators unchanged.
 func Extend(g Generator, until time.Duration) Generator {
-	if t, ok := g.(timeLimit); ok {
-		t.until = until
-		return t
+	if t, ok := g.(*timeLimit); ok {
+		return &timeLimit{t.d, until, t.started, t.g}
 	}
 	return g
 }
 
 // Stagger starts operations at random intervals with the given mean. The intervals apply across all
 // workers, not per worker.
-func Stagger(mean time.Duration, g Generator) Generator { return pace{mean: mean, random: true, g: g} }
+func Stagger(mean time.Duration, g Generator) Generator { return &pace{mean: mean, random: true, g: g} }
 
 // Delay starts one operation every d, across all workers.
-func Delay(d time.Duration, g Generator) Generator { return pace{mean: d, g: g} }
+func Delay(d time.Duration, g Generator) Generator { return &pace{mean: d, g: g} }
 
 // Rate starts perSecond operations per second on average, at random intervals. 0 means no limit.
 func Rate(perSecond float64, g Generator) Generator {
@@ -76,35 +79,61 @@ type pace struct {
 // Next returns an operation only when the worker's time slot has begun. Until then, it does not
 // advance the wrapped generator, because an operation chosen early could be outdated by the time it
 // starts. Urgent operations do not wait.
-func (p pace) Next(c Context) (Step, Generator) {
+func (p *pace) Next(c Context) (Step, Generator) {
+	at, reserved := p.slot(c)
+	c.Probing = c.Probing || at > c.Now
 	s, g := p.g.Next(c)
 	if s.Kind != Do {
-		p.g = g
-		return s, p
+		return s, p.with(g)
 	}
-	if !p.started {
-		p.started, p.next = true, c.Now
+	early := at > c.Now && !s.Urgent
+	if early && reserved {
+		return Step{Kind: Wait, At: at, Early: s.Early}, p
 	}
-	slots := make([]time.Duration, max(len(p.slots), c.Worker+1))
-	copy(slots, p.slots)
-	p.slots = slots
-	if p.slots[c.Worker] == 0 {
-		p.slots[c.Worker] = p.next
+	q := *p
+	if !reserved {
 		gap := p.mean
 		if p.random && gap > 0 {
 			gap = time.Duration(c.Rand.Int64N(int64(2*gap) + 1))
 		}
-		p.next = max(p.next+gap, c.Now-time.Second) // after a pause, catch up with at most one second's worth of operations
+		q.started, q.next = true, max(at+gap, c.Now-time.Second) // after a pause, catch up with at most one second's worth of operations
 	}
-	if at := p.slots[c.Worker]; at > c.Now && !s.Urgent {
-		return Step{Kind: Wait, At: at, Early: s.Early}, p
+	if early {
+		q.reserve(c, at)
+		return Step{Kind: Wait, At: at, Early: s.Early}, &q
 	}
-	p.slots[c.Worker] = 0
-	p.g = g
-	return s, p
+	if q.g = g; reserved {
+		q.reserve(c, 0)
+	}
+	return s, &q
 }
 
-func (p pace) Update(c Context, e history.Event) Generator {
-	p.g = updated(p.g, c, e)
-	return p
+// slot returns the time slot that the worker has reserved, or else the next free one.
+func (p *pace) slot(c Context) (at time.Duration, reserved bool) {
+	switch {
+	case !p.started:
+		return c.Now, false
+	case c.Worker < len(p.slots) && p.slots[c.Worker] != 0:
+		return p.slots[c.Worker], true
+	}
+	return p.next, false
 }
+
+// reserve sets the time slot of a worker, in a copy of the slots.
+func (p *pace) reserve(c Context, at time.Duration) {
+	slots := make([]time.Duration, max(len(p.slots), c.Worker+1))
+	copy(slots, p.slots)
+	slots[c.Worker], p.slots = at, slots
+}
+
+// with returns p with another inner generator.
+func (p *pace) with(g Generator) Generator {
+	if same(g, p.g) {
+		return p
+	}
+	q := *p
+	q.g = g
+	return &q
+}
+
+func (p *pace) Update(c Context, e history.Event) Generator { return p.with(updated(p.g, c, e)) }

@@ -16,6 +16,7 @@ type Builder struct {
 	last  time.Duration    // time of the last event
 	now   time.Duration    // time of the last event, as adjusted by Builder.order
 	tie   tie              // events with the same time as the last event
+	text  []byte           // memory for the JSON of a value
 	steps steps            // micro-operations of the current event
 }
 
@@ -154,6 +155,9 @@ func (b *Builder) invoke(op *Event) error {
 	if f > math.MaxUint8 || node > math.MaxUint16 {
 		return fmt.Errorf("the history has more than %d kinds of operation or %d nodes", math.MaxUint8+1, math.MaxUint16+1)
 	}
+	if n := len(h.invoke); n == cap(h.invoke) && n < smallHistory {
+		h.reserve(max(4*n, 256))
+	}
 	in, err := b.invoked(op)
 	if err != nil {
 		return err
@@ -187,6 +191,9 @@ func (b *Builder) invoke(op *Event) error {
 	}
 	return nil
 }
+
+// smallHistory is the number of operations up to which the columns grow faster than with append.
+const smallHistory = 4096
 
 // reserve allocates memory for n operations, but never for more than maxReserved.
 func (h *History) reserve(n int) {
@@ -300,10 +307,11 @@ func (b *Builder) pair(x, y any) (Value, error) {
 }
 
 func (b *Builder) other(v any) (Value, error) {
-	text, err := appendValue(nil, v, 0)
+	text, err := appendValue(b.text[:0], v, 0)
 	if err != nil {
 		return 0, err
 	}
+	b.text = text
 	if i, ok := b.index[string(text)]; ok {
 		return i, nil
 	}

@@ -125,18 +125,24 @@ const (
 	PerStore Sequence = "store"
 )
 
-var (
-	errDefinite = errors.New("definite")
-	errSession  = errors.New("session lost")
+// mark is an error that says more about another error.
+type mark string
+
+func (m mark) Error() string { return string(m) }
+
+const (
+	errDefinite mark = "definite"
+	errSession  mark = "session lost"
 )
 
 type marked struct {
 	err  error
-	mark error
+	mark mark
 }
 
-func (m marked) Error() string   { return m.err.Error() }
-func (m marked) Unwrap() []error { return []error{m.err, m.mark} }
+func (m marked) Error() string        { return m.err.Error() }
+func (m marked) Unwrap() error        { return m.err }
+func (m marked) Is(target error) bool { return target == m.mark }
 
 // Definite marks err as proof that the operation did not take effect and never will. Use it only if
 // that is certain: otherwise, checkers report false anomalies.

@@ -108,7 +108,7 @@ func (s *steps) set(value any) bool {
 	if !ok {
 		return false
 	}
-	mops, err := MopsOf(list)
+	mops, err := MopsIn(make([]Mop, 0, 20), value)
 	if err != nil {
 		return false
 	}

@@ -36,15 +36,18 @@ type Recorder struct {
 	mu      sync.Mutex // held while writing
 	w       *Writer    // nil if the events are not written
 	n       int        // number of events so far
-	pending []laneOp   // collected from the lanes, but not written yet
+	pending []Event    // collected from the lanes, but not written yet
+	order   []place    // of the pending events, sorted
+	spare   []Event    // memory for pending
 	sink    func(Event)
 	err     error
 	events  []Event // collected for History
 }
 
-type laneOp struct {
-	Event
-	lane int
+// place is the position of a pending event. Sorting places is faster than sorting events.
+type place struct {
+	time        time.Duration
+	lane, index int32
 }
 
 // RecordTo returns a Recorder that writes to w. It never closes w. If w is io.Discard, the events
@@ -142,7 +145,7 @@ func (r *Recorder) Flush() error {
 	// because newer ones may not all have been collected.
 	until := r.clock()
 	r.take()
-	n, _ := slices.BinarySearchFunc(r.pending, until, func(o laneOp, t time.Duration) int { return cmp.Compare(o.Time, t) })
+	n, _ := slices.BinarySearchFunc(r.order, until, func(p place, t time.Duration) int { return cmp.Compare(p.time, t) })
 	return r.write(n)
 }
 
@@ -156,32 +159,43 @@ func (r *Recorder) take() {
 		ops := l.ops
 		l.ops = l.spare[:0]
 		l.mu.Unlock()
-		for _, op := range ops {
-			r.pending = append(r.pending, laneOp{op, l.number})
+		for i := range ops {
+			r.order = append(r.order, place{ops[i].Time, int32(l.number), int32(len(r.pending) + i)}) //nolint:gosec // bounded by memory
 		}
+		r.pending = append(r.pending, ops...)
 		clear(ops)
 		l.spare = ops
 	}
-	slices.SortFunc(r.pending, func(a, b laneOp) int {
-		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.lane, b.lane))
+	slices.SortFunc(r.order, func(a, b place) int {
+		if a.time != b.time {
+			return cmp.Compare(a.time, b.time)
+		}
+		return cmp.Compare(a.lane, b.lane)
 	})
 }
 
 func (r *Recorder) write(n int) error {
-	for _, op := range r.pending[:n] {
+	for _, p := range r.order[:n] {
 		if r.err != nil {
 			break
 		}
+		op := &r.pending[p.index]
 		op.Index = r.n
 		r.n++
 		if r.w != nil {
-			r.err = r.w.Write(op.Event)
+			r.err = r.w.Write(*op)
 		}
 		if r.err == nil && r.sink != nil {
-			r.sink(op.Event)
+			r.sink(*op)
 		}
 	}
-	r.pending = slices.Delete(r.pending, 0, n)
+	r.order = slices.Delete(r.order, 0, n)
+	rest := r.spare
+	for i, p := range r.order {
+		rest, r.order[i].index = append(rest, r.pending[p.index]), int32(i) //nolint:gosec // bounded by memory
+	}
+	clear(r.pending)
+	r.pending, r.spare = rest, r.pending[:0]
 	if r.err == nil && n > 0 && r.w != nil {
 		r.err = r.w.Flush()
 	}

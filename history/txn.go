@@ -1,6 +1,9 @@
 package history
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Names of micro-operations in histories.
 const (
@@ -30,7 +33,10 @@ type Mop struct {
 }
 
 // MopsOf returns the micro-operations in the value of an event.
-func MopsOf(value any) ([]Mop, error) {
+func MopsOf(value any) ([]Mop, error) { return MopsIn(nil, value) }
+
+// MopsIn is like MopsOf, but uses the memory of buffer if it is large enough.
+func MopsIn(buffer []Mop, value any) ([]Mop, error) {
 	if mops, ok := value.([]Mop); ok {
 		return mops, nil
 	}
@@ -38,8 +44,12 @@ func MopsOf(value any) ([]Mop, error) {
 	if !ok {
 		return nil, fmt.Errorf("expected the micro-operations of a transaction, such as [[\"r\",\"x\",null]], found %v", value)
 	}
-	mops := make([]Mop, len(list))
+	if buffer == nil || cap(buffer) < len(list) {
+		buffer = make([]Mop, len(list))
+	}
+	mops := buffer[:len(list)]
 	for i, x := range list {
+		mops[i] = Mop{}
 		m, ok := x.([]any)
 		if ok && len(m) > 0 && len(m) <= 2 && (m[0] == MopPoll || m[0] == ":"+MopPoll) {
 			if mops[i].F = MopPoll; len(m) == 2 {
@@ -76,11 +86,12 @@ func MopsOf(value any) ([]Mop, error) {
 
 // MopsValue returns micro-operations in the format of Event.Value.
 func MopsValue(mops []Mop) any {
-	list := make([]any, len(mops))
+	list, parts := make([]any, len(mops)), make([]any, 0, 3*len(mops))
 	for i, m := range mops {
 		switch {
 		case m.F != MopPoll && m.F != ":"+MopPoll:
-			list[i] = []any{m.F, m.Key, m.Value}
+			parts = append(parts, mopName(m.F), m.Key, m.Value)
+			list[i] = slices.Clip(parts[len(parts)-3:])
 		case m.Value == nil:
 			list[i] = []any{m.F}
 		default:
@@ -88,6 +99,19 @@ func MopsValue(mops []Mop) any {
 		}
 	}
 	return list
+}
+
+// mopName converts f to an interface value. For the common kinds, that needs no allocation.
+func mopName(f string) any {
+	switch f {
+	case MopRead:
+		return MopRead
+	case MopWrite:
+		return MopWrite
+	case MopAppend:
+		return MopAppend
+	}
+	return f
 }
 
 // MopKind is the kind of a micro-operation in Txns.

@@ -2,29 +2,35 @@ package nemesis
 
 import (
 	"encoding/json"
+	"math"
 	"strings"
 )
 
 // jsonTypes converts measured values to the types of decoded JSON, with int64 for integers.
 func jsonTypes(v any) any {
-	switch v := v.(type) {
+	switch x := v.(type) {
 	case nil, bool, int64, string:
 		return v
 	case int:
-		return int64(v)
+		return int64(x)
+	case float64:
+		if x != math.Trunc(x) && !math.IsNaN(x) {
+			return v
+		} else if math.Abs(x) < 1<<53 {
+			return int64(x)
+		}
 	case []any:
-		return jsonList(v)
+		return jsonList(x)
 	case []string:
-		return jsonList(v)
+		return jsonList(x)
 	case map[string]any:
-		if v == nil {
-			return nil
-		}
-		out := make(map[string]any, len(v))
-		for k, x := range v {
-			out[k] = jsonTypes(x)
-		}
-		return out
+		return jsonMap(x)
+	case map[string]string:
+		return jsonMap(x)
+	case map[string]int:
+		return jsonMap(x)
+	case map[string]float64:
+		return jsonMap(x)
 	}
 	b, err := json.Marshal(v)
 	if err != nil {
@@ -37,6 +43,17 @@ func jsonTypes(v any) any {
 		return err.Error()
 	}
 	return numbers(out)
+}
+
+func jsonMap[T any](m map[string]T) any {
+	if m == nil {
+		return nil
+	}
+	out := make(map[string]any, len(m))
+	for k, x := range m {
+		out[k] = jsonTypes(x)
+	}
+	return out
 }
 
 func jsonList[T any](list []T) any {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -57,15 +58,22 @@ func Run(ctx context.Context, rt cluster.Runtime, plan Plan, env Env) (Plan, err
 		}
 	}
 	var waits []func()
-	for i := range done.Steps {
+	order := make([]int, len(done.Steps))
+	for i := range order {
+		order[i], done.Steps[i].Done = i, nil
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(plan.Steps[a].At, plan.Steps[b].At) })
+	for _, i := range order {
 		s := &done.Steps[i]
-		s.Done = nil
+		if rt.Sleep(ctx, x.base+s.At-rt.Now()) != nil {
+			break // the run has ended before the step could start
+		}
 		waits = append(waits, rt.Go(func() { x.step(ctx, s, done.Steps[:i]) }))
 	}
 	for _, wait := range waits {
 		wait()
 	}
-	if len(waits) > 0 {
+	if len(order) > 0 {
 		x.fail(x.retry(context.WithoutCancel(ctx), e.restore))
 	}
 	return done, errors.Join(x.errs...)
@@ -89,27 +97,31 @@ type executor struct {
 // left for s.
 func (x *executor) awaitTurn(ctx context.Context, s *Step, earlier []Step) bool {
 	rt := x.env.Runtime
-	late := func() bool {
-		x.mu.Lock()
-		defer x.mu.Unlock()
-		for i := range earlier {
-			if e := &earlier[i]; e.Fault == s.Fault && e.At+e.For <= s.At && !x.ended[e.ID] {
-				return true
-			}
+	var ahead []string
+	for i := range earlier {
+		if e := &earlier[i]; e.Fault == s.Fault && e.At+e.For <= s.At {
+			ahead = append(ahead, e.ID)
 		}
-		return false
 	}
-	if !late() {
+	if ahead = x.running(ahead); len(ahead) == 0 {
 		return true
 	}
 	x.countWaiting(s, +1)
 	defer x.countWaiting(s, -1)
-	for late() {
-		if rt.Now()+probePause > x.stepDeadline(s) || rt.Sleep(ctx, probePause) != nil {
+	for ; len(ahead) > 0; ahead = x.running(ahead) {
+		pause := min(time.Duration(len(ahead))*probePause, pauseMax) // a long queue takes longer
+		if rt.Now()+pause > x.stepDeadline(s) || rt.Sleep(ctx, pause) != nil {
 			return false
 		}
 	}
 	return true
+}
+
+// running removes the steps that have ended from a list of IDs.
+func (x *executor) running(ids []string) []string {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return slices.DeleteFunc(ids, func(id string) bool { return x.ended[id] })
 }
 
 func (x *executor) countWaiting(s *Step, more int) {
@@ -170,7 +182,8 @@ func (x *executor) fail(err error) {
 	x.errs = append(x.errs, err)
 }
 
-// event adds an event about a step to the history.
+// event adds an event about a step to the history. The values in `more` must have the types of
+// decoded JSON; see jsonTypes.
 func (x *executor) event(s *Step, typ history.Type, phase string, more map[string]any, err error) {
 	v := map[string]any{"id": s.ID, "phase": phase}
 	if s.Arg != "" {
@@ -179,9 +192,7 @@ func (x *executor) event(s *Step, typ history.Type, phase string, more map[strin
 	if s.Done != nil && s.Done.Targets != nil {
 		v["targets"] = jsonTypes(s.Done.Targets)
 	}
-	for k, m := range more {
-		v[k] = jsonTypes(m)
-	}
+	maps.Copy(v, more)
 	op := history.Event{Process: history.Nemesis, Type: typ, F: s.Fault, Value: v}
 	if err != nil {
 		op.Error = err.Error()
@@ -196,9 +207,6 @@ func (x *executor) event(s *Step, typ history.Type, phase string, more map[strin
 func (x *executor) step(ctx context.Context, s *Step, earlier []Step) {
 	rt := x.env.Runtime
 	defer x.end(s)
-	if rt.Sleep(ctx, x.base+s.At-rt.Now()) != nil {
-		return // the run has ended before the step could start
-	}
 	s.Done = &Report{ID: s.ID, Fault: s.Fault, Arg: s.Arg}
 	if !x.awaitTurn(ctx, s, earlier) {
 		s.Done.Start, s.Done.End, s.Done.Healed = rt.Now(), rt.Now(), true
@@ -306,13 +314,14 @@ func (x *executor) probe(ctx context.Context, s *Step, active Active, end time.D
 		bit, evidence, err = active.Probe(c)
 		cancel()
 		if evidence != nil {
-			s.Done.Evidence = jsonTypes(evidence)
+			s.Done.Evidence = evidence
 		}
 		s.Done.Bit = bit && err == nil
 		if s.Done.Bit || ctx.Err() != nil || rt.Now()+pause > max(end, x.stepDeadline(s)) || rt.Sleep(ctx, pause) != nil {
 			break
 		}
 	}
+	s.Done.Evidence = jsonTypes(s.Done.Evidence)
 	found := map[string]any{"bit": s.Done.Bit, "evidence": s.Done.Evidence}
 	if a, ok := active.(Aimed); ok && s.Done.Bit && !a.Relevant() {
 		s.Done.Relevant = new(bool)
@@ -401,7 +410,6 @@ func (x *executor) awaitGone(ctx context.Context, s *Step, active Active) {
 		var healed bool
 		healed, s.Done.Gone, err = active.Gone(c)
 		cancel()
-		s.Done.Gone = jsonTypes(s.Done.Gone)
 		s.Done.Healed = healed && err == nil
 		if x.acts(0) > 0 {
 			end = rt.Now() + goneTimeout
@@ -410,6 +418,7 @@ func (x *executor) awaitGone(ctx context.Context, s *Step, active Active) {
 			break
 		}
 	}
+	s.Done.Gone = jsonTypes(s.Done.Gone)
 	if !s.Done.Healed {
 		x.fail(fmt.Errorf("%s still has an effect %v after it was reverted: %s", s.ID, goneTimeout, words(s.Done.Gone, err)))
 	}

@@ -18,19 +18,29 @@ var (
 	errRefused = fmt.Errorf("connection refused: %w", cluster.ErrNotSent)
 )
 
-// call is a client's request and its reply.
+// call is a client's request and its reply. It is first a request event, and then an answer event.
 type call struct {
 	to     int
 	path   string // "" for the simulator's own requests, which use q and reply instead of JSON
-	body   []byte
+	body   []byte // of the request, and later of the reply
 	q      replica.Request
 	reply  replica.Reply
 	status int
-	answer []byte
 	err    error
 	done   bool
 	began  time.Duration // when the node began to work on it
-	wait   *waiter
+	wait   *waiter       // nil if nobody waits for the reply
+}
+
+// reuse returns one of the free objects, or a new one.
+func reuse[T any](free *[]*T) *T {
+	n := len(*free) - 1
+	if n < 0 {
+		return new(T)
+	}
+	x := (*free)[n]
+	*free = (*free)[:n]
+	return x
 }
 
 // Call implements cluster.Caller. If the request or the reply is lost, Call returns when ctx ends.
@@ -44,20 +54,34 @@ func (w *World) Call(ctx context.Context, name, path string, body []byte) (int, 
 	if err := ctx.Err(); err != nil {
 		return 0, nil, errors.Join(err, cluster.ErrNotSent)
 	}
-	c := &call{to: n.i, path: path, body: body}
-	if w.perform(ctx, c); !c.done {
+	c := reuse(&w.unused)
+	*c = call{to: n.i, path: path, body: body}
+	if !w.perform(ctx, c) {
 		return 0, nil, ctx.Err()
 	}
-	return c.status, c.answer, c.err
+	return c.status, c.body, c.err
 }
 
-// perform sends a request, and waits until its reply arrives or ctx ends.
-func (w *World) perform(ctx context.Context, c *call) {
-	c.wait = w.newWaiter(ctx)
+// perform sends a request, and waits until its reply arrives or ctx ends. It reports whether the
+// reply has arrived. In that case, c is valid until the next request.
+func (w *World) perform(ctx context.Context, c *call) bool {
 	if p := w.pass(w.clients(), c.to, len(c.body), w.now, false); !p.lost {
 		w.at(p.at, (*request)(c))
 	}
-	c.wait.wait(w)
+	c.wait = w.waiter()
+	w.wait(ctx, never)
+	if c.wait = nil; c.done {
+		w.unused = append(w.unused, c)
+	}
+	return c.done
+}
+
+// tell lets a request from the simulator's built-in client arrive after the given time. Nobody waits
+// for the reply.
+func (w *World) tell(after time.Duration, node int, q replica.Request) {
+	c := reuse(&w.unused)
+	*c = call{to: node, q: q}
+	w.after(after, (*request)(c))
 }
 
 // askTimeout is the timeout of the simulator's own requests.
@@ -67,8 +91,12 @@ const askTimeout = 400 * time.Millisecond
 func (w *World) ask(node int, q replica.Request) replica.Reply {
 	ctx, cancel := w.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
-	c := &call{to: node, q: q}
-	if w.perform(ctx, c); !c.done || c.err != nil {
+	c := reuse(&w.unused)
+	*c = call{to: node, q: q}
+	if !w.perform(ctx, c) {
+		return replica.Reply{Err: "no reply"}
+	}
+	if c.err != nil {
 		return replica.Reply{Err: "no reply", Definite: errors.Is(c.err, errRefused)}
 	}
 	return c.reply
@@ -88,7 +116,7 @@ func (r *request) fire(w *World) {
 	w.trace.bytes(c.body)
 	if n.state == cluster.Dead {
 		n.live.asked(w.now)
-		w.answer(c.to, c, 0, nil, errRefused)
+		w.answer(c, 0, nil, errRefused)
 		return
 	}
 	n.take(r)
@@ -104,13 +132,13 @@ func (n *node) serve(c *call) {
 	}
 	if c.path == protocol.Status {
 		status, body := protocol.EncodeStatus(n.r.Status())
-		n.w.answer(n.i, c, status, body, nil)
+		n.w.answer(c, status, body, nil)
 		return
 	}
 	q, timeout, err := protocol.Decode(c.path, c.body, n.w.cfg.Reads)
 	if err != nil {
 		status, body := protocol.Refuse(http.StatusBadRequest, err.Error(), true)
-		n.w.answer(n.i, c, status, body, nil)
+		n.w.answer(c, status, body, nil)
 		return
 	}
 	c.q = q
@@ -121,57 +149,56 @@ func (n *node) serve(c *call) {
 }
 
 func (n *node) begin(c *call, timeout time.Duration) {
-	n.nextID++
-	c.q.ID, c.q.Deadline = n.nextID, n.time()+timeout
-	n.calls[c.q.ID], c.began = c, n.w.now
+	n.calls = append(n.calls, c)
+	c.q.ID, c.q.Deadline, c.began = uint64(len(n.calls)), n.time()+timeout, n.w.now
 	n.w.resized = n.w.resized || c.q.Admin != nil && c.q.Admin.Transfer == ""
 	n.r.Request(c.q)
 }
 
 // reply sends the replica's reply to the client that sent the request.
 func (n *node) reply(x *replica.Reply) {
-	c := n.calls[x.ID]
-	if c == nil {
+	if x.ID-1 >= uint64(len(n.calls)) || n.calls[x.ID-1] == nil {
 		return
 	}
-	delete(n.calls, x.ID)
+	c := n.calls[x.ID-1]
+	n.calls[x.ID-1] = nil
 	if x.Err == "" {
 		n.w.answered[c.q.Command.Op] = true
 	}
 	if c.path == "" {
 		c.reply = *x
 		n.checkConfirmed(c)
-		n.w.answer(n.i, c, 0, nil, nil)
+		n.w.answer(c, 0, nil, nil)
 		return
 	}
 	status, body := protocol.Encode(&c.q, x)
 	if status == http.StatusOK && c.q.Reads != replica.Local {
 		n.live.served = true
 	}
-	n.w.answer(n.i, c, status, body, nil)
+	n.w.answer(c, status, body, nil)
 }
 
 // answer sends the client a reply. If err is not nil, the client gets err instead.
-func (w *World) answer(from int, c *call, status int, body []byte, err error) {
-	if p := w.pass(from, w.clients(), len(body), w.now, false); !p.lost {
-		w.at(p.at, &answer{c, from, status, body, err})
-	}
-}
-
-type answer struct {
-	c      *call
-	from   int
-	status int
-	body   []byte
-	err    error
-}
-
-func (a *answer) fire(w *World) {
-	if w.links[a.from][w.clients()].cut > 0 || a.c.done {
+func (w *World) answer(c *call, status int, body []byte, err error) {
+	if c.wait == nil {
+		w.unused = append(w.unused, c)
 		return
 	}
-	w.trace.mix(traceReply, uint64(w.now), uint64(a.from), uint64(a.status))
+	c.status, c.body, c.err = status, body, err
+	if p := w.pass(c.to, w.clients(), len(body), w.now, false); !p.lost {
+		w.at(p.at, (*answer)(c))
+	}
+}
+
+// answer is an event: a reply arrives at a client.
+type answer call
+
+func (a *answer) fire(w *World) {
+	if w.links[a.to][w.clients()].cut > 0 || a.wait == nil {
+		return
+	}
+	w.trace.mix(traceReply, uint64(w.now), uint64(a.to), uint64(a.status))
 	w.trace.bytes(a.body)
-	a.c.status, a.c.answer, a.c.err, a.c.done = a.status, a.body, a.err, true
-	a.c.wait.wake(w)
+	a.done = true
+	a.wait.resume(w)
 }

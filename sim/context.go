@@ -10,14 +10,12 @@ import (
 // context.WithCancel does not start a goroutine for it. Most deadlines are never reached, so a
 // deadline becomes an event only when Done is called.
 type deadline struct {
-	w       *World
-	parent  context.Context //nolint:containedctx // it is a context
-	at      time.Duration
-	done    chan struct{} // nil until somebody calls Done
-	err     error
-	waiters []*waiter
-	first   [1]*waiter // memory for waiters
-	calls   []*afterCall
+	w      *World
+	parent context.Context //nolint:containedctx // it is a context
+	at     time.Duration
+	done   chan struct{} // nil until somebody calls Done
+	err    error
+	calls  []*afterCall
 }
 
 type afterCall struct{ f func() }
@@ -26,7 +24,10 @@ type afterCall struct{ f func() }
 type ownKey struct{}
 
 func own(ctx context.Context) *deadline {
-	d, _ := ctx.Value(ownKey{}).(*deadline)
+	d, ok := ctx.(*deadline)
+	if !ok {
+		d, _ = ctx.Value(ownKey{}).(*deadline)
+	}
 	return d
 }
 
@@ -36,7 +37,6 @@ func (w *World) WithTimeout(ctx context.Context, d time.Duration) (context.Conte
 	if p := own(ctx); p != nil && ctx.Done() != nil {
 		c.at = min(c.at, p.at)
 	}
-	c.waiters = c.first[:0]
 	return c, func() { c.end(context.Canceled) }
 }
 
@@ -56,19 +56,10 @@ func (c *deadline) end(err error) {
 	if c.done != nil {
 		close(c.done)
 	}
-	for _, x := range c.waiters {
-		x.wake(c.w)
-	}
 	for _, call := range c.calls {
 		call.f()
 	}
-	c.waiters, c.calls = nil, nil
-}
-
-func (c *deadline) forget(x *waiter) {
-	if i := slices.Index(c.waiters, x); i >= 0 {
-		c.waiters = slices.Delete(c.waiters, i, i+1)
-	}
+	c.calls = nil
 }
 
 // Err implements context.Context. It also ends the context if its parent has ended or its time is

@@ -204,10 +204,12 @@ func (n *node) sync() {
 	if !w.healed && w.chance(w.cfg.SyncStall) {
 		took += w.spread(10*time.Millisecond, time.Second)
 	}
-	if n.i == w.slow() {
+	if n.i == w.slow {
 		took += w.cfg.SlowDisk
 	}
-	w.after(took, &synced{n, n.epoch, saves[len(saves)-1].Seq, n.step.saved})
+	s := reuse(&w.syncs)
+	*s = synced{n, n.epoch, saves[len(saves)-1].Seq, n.step.saved}
+	w.after(took, s)
 }
 
 func (s *synced) fire(w *World) {
@@ -227,4 +229,5 @@ func (s *synced) do(n *node) {
 	}
 	n.step.Synced, n.step.durable = s.seq, s.records
 	n.r.Persisted(s.seq)
+	n.w.syncs = append(n.w.syncs, s)
 }

@@ -6,8 +6,6 @@ import "github.com/faultline-dev/faultline/options"
 // caller must set System and Names.
 func Draw(seed uint64) Config {
 	c := Config{Seed: seed}
-	for name, value := range options.Vary(seed, Options()[:len(basics())]) {
-		_ = c.set(name, value) // chosen values are valid
-	}
+	_ = c.set(options.Vary(seed, Options()[:len(basics())])) // chosen values are valid
 	return c
 }

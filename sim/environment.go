@@ -24,10 +24,8 @@ func Environment() clients.Environment {
 				return nil, err
 			}
 			c := Config{System: system, Names: s.Nodes, Seed: s.Seed, Keep: s.Keep}
-			for name, value := range s.Params {
-				if err := c.set(name, value); err != nil {
-					return nil, err
-				}
+			if err := c.set(s.Params); err != nil {
+				return nil, err
 			}
 			if s.Drift > 0 {
 				c.Drift = min(c.Drift, s.Drift)

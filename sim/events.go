@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -25,10 +26,50 @@ func (e *event) before(o *event) bool {
 	return e.seq < o.seq
 }
 
-// queue is a binary heap of events, with the earliest event first.
-type queue []event
+// queue contains the events that have not happened yet. Most events happen a few milliseconds after
+// they were scheduled. For these, a short sorted list is faster than a heap.
+type queue struct {
+	soon  []event // the earliest event is the last
+	later heap
+}
+
+// soonMost is the maximum number of events that may precede a new event in queue.soon.
+const soonMost = 16
 
 func (q *queue) push(e event) {
+	i := len(q.soon)
+	if i >= soonMost && q.soon[i-soonMost].before(&e) {
+		q.later.push(e)
+		return
+	}
+	soon := append(q.soon, e)
+	for ; i > 0 && soon[i-1].before(&e); i-- {
+		soon[i] = soon[i-1]
+	}
+	soon[i], q.soon = e, soon
+}
+
+func (q *queue) pop() event {
+	last := len(q.soon) - 1
+	if last < 0 || len(q.later) > 0 && q.later[0].before(&q.soon[last]) {
+		return q.later.pop()
+	}
+	e := q.soon[last]
+	q.soon = q.soon[:last]
+	return e
+}
+
+// drain removes all events and returns them in any order.
+func (q *queue) drain() []event {
+	all := slices.Concat(q.soon, q.later)
+	q.soon, q.later = q.soon[:0], q.later[:0]
+	return all
+}
+
+// heap is a binary heap of events, with the earliest event first.
+type heap []event
+
+func (q *heap) push(e event) {
 	h := append(*q, e)
 	i := len(h) - 1
 	for i > 0 {
@@ -43,7 +84,7 @@ func (q *queue) push(e event) {
 	*q = h
 }
 
-func (q *queue) pop() event {
+func (q *heap) pop() event {
 	h := *q
 	least, last := h[0], h[len(h)-1]
 	h[len(h)-1] = event{}
@@ -106,14 +147,10 @@ func (w *World) countFrame() {
 	}
 }
 
-// step processes the next event. It returns false if there is none.
-func (w *World) step() bool {
-	if len(w.events) == 0 {
-		return false
-	}
+// step processes the next event. There always is one, since poll repeats for ever.
+func (w *World) step() {
 	e := w.events.pop()
 	w.now = max(w.now, e.at)
 	w.count++
 	e.do.fire(w)
-	return true
 }

@@ -47,7 +47,7 @@ const (
 
 // due reports whether an expensive check should run after a step that changed much.
 func (s *Step) due() bool {
-	price := (auditCost + s.size/auditBytes) / auditDiscount
+	price := (auditCost + 4*s.size/auditBytes) / auditDiscount
 	if s.credit < price {
 		return false
 	}
@@ -61,7 +61,11 @@ func (s *Step) next(out *replica.Output) {
 		if save.Rewrite {
 			s.saved, s.size = nil, 0
 		}
-		s.save(save.Records)
+		if len(s.saved)+len(save.Records) > cap(s.saved) {
+			s.saved = slices.Grow(s.saved, len(s.saved)+len(save.Records)) // append grows large slices more slowly
+		}
+		s.saved = append(s.saved, save.Records...)
+		s.count(save.Records)
 	}
 	s.Output, s.Skewed = out, s.node.w.skewed
 	s.credit++
@@ -70,8 +74,8 @@ func (s *Step) next(out *replica.Output) {
 	}
 }
 
-func (s *Step) save(records [][]byte) {
-	s.saved = append(s.saved, records...)
+// count adds the size of records that the node has saved.
+func (s *Step) count(records [][]byte) {
 	for _, r := range records {
 		s.size += len(r)
 	}

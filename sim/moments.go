@@ -20,13 +20,12 @@ func (w *World) Await(ctx context.Context, m cluster.Moment, limit time.Duration
 	if ctx.Err() != nil || limit <= 0 {
 		return ""
 	}
-	x := &watch{moment: m, wait: w.newWaiter(ctx)}
-	x.wait.until, x.wait.timed = w.now+limit, true
+	x := &watch{moment: m, wait: w.waiter()}
 	for _, n := range w.nodes {
 		n.look()
 	}
 	w.watches = append(w.watches, x)
-	x.wait.wait(w)
+	w.wait(ctx, w.now+limit)
 	w.watches = slices.DeleteFunc(w.watches, func(o *watch) bool { return o == x })
 	return x.node
 }

@@ -77,7 +77,7 @@ func (w *World) pass(from, to int, size int, at time.Duration, noise bool) passa
 	if from == w.clients() || to == w.clients() {
 		least, mean, noise = net.ClientLeast, net.ClientMean, false
 	}
-	if from == w.slow() {
+	if from == w.slow {
 		least += w.cfg.Far
 	}
 	p := passage{at: at + w.exponential(least, mean), lost: l.cut > 0}
@@ -117,7 +117,9 @@ func (w *World) pass(from, to int, size int, at time.Duration, noise bool) passa
 	return p
 }
 
-func (w *World) chance(p float64) bool { return p > 0 && w.rng.Float64() < p }
+func (w *World) chance(p float64) bool { return p > 0 && w.draw(p) }
+
+func (w *World) draw(p float64) bool { return float64(int64(w.pcg.Uint64()>>11)) < p*(1<<53) } //nolint:gosec // 53 bits
 
 // frame is a message between two nodes that has not arrived yet.
 type frame struct {
@@ -143,7 +145,7 @@ func (w *World) send(from, to int, payload []byte) {
 			p.again = late
 		}
 	}
-	f := w.newFrame()
+	f := reuse(&w.spare)
 	*f = frame{from, to, payload, w.note(from, to, payload), p.held, w.now}
 	if p.lost {
 		w.spare = append(w.spare, f)
@@ -151,7 +153,10 @@ func (w *World) send(from, to int, payload []byte) {
 	}
 	w.at(p.at, f)
 	if p.again > 0 {
-		w.at(p.again, &frame{from, to, payload, w.note(from, to, payload), p.held, w.now})
+		twin := reuse(&w.spare)
+		*twin = *f
+		twin.sent = w.note(from, to, payload)
+		w.at(p.again, twin)
 	}
 }
 
@@ -182,16 +187,6 @@ func (f *frame) fire(w *World) {
 	if n.receive(f); n.state != cluster.Paused { // a paused node keeps the frame
 		w.spare = append(w.spare, f)
 	}
-}
-
-// newFrame returns a frame that is not in use.
-func (w *World) newFrame() *frame {
-	if len(w.spare) == 0 {
-		return &frame{}
-	}
-	f := w.spare[len(w.spare)-1]
-	w.spare = w.spare[:len(w.spare)-1]
-	return f
 }
 
 // Cut implements cluster.Network.
@@ -248,9 +243,10 @@ func (w *World) release(id string) {
 // preserves message order.
 func (w *World) letGo() {
 	var frames []*event
-	for i := range w.events {
-		if _, ok := w.events[i].do.(*frame); ok {
-			frames = append(frames, &w.events[i])
+	events := w.events.drain()
+	for i := range events {
+		if _, ok := events[i].do.(*frame); ok {
+			frames = append(frames, &events[i])
 		}
 	}
 	slices.SortFunc(frames, func(a, b *event) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.seq, b.seq)) })
@@ -272,8 +268,6 @@ func (w *World) letGo() {
 			l.last = min(l.last, max(w.now, last[l])) // lost messages delay no others
 		}
 	}
-	events := w.events
-	w.events = events[:0]
 	for _, e := range events {
 		w.events.push(e)
 	}
@@ -347,7 +341,7 @@ func (w *World) measure(from, to int, p cluster.Probes) (q cluster.Quality, last
 	l := w.links[from][to]
 	kept, busy := l.last, l.busy
 	l.busy = 0 // test messages do not wait for other messages
-	delays, arrivals := make([]time.Duration, 0, p.Count), make([]time.Duration, 0, p.Count)
+	delays, arrivals := w.delays[:0], w.arrivals[:0]
 	for i := range p.Count {
 		at := w.now + time.Duration(i)*p.Every
 		x := w.pass(from, to, p.Size, at, false)
@@ -365,6 +359,7 @@ func (w *World) measure(from, to int, p cluster.Probes) (q cluster.Quality, last
 		delays, arrivals = append(delays, x.at-at), append(arrivals, x.at)
 		last = max(last, x.at)
 	}
+	w.delays, w.arrivals = delays, arrivals
 	l.last, l.busy = kept, busy // other messages do not wait for the test messages
 	if q.Received == 0 {
 		return q, w.now + time.Duration(p.Count)*p.Every

@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"runtime/debug"
-	"slices"
 	"strconv"
 	"time"
 
@@ -33,9 +31,8 @@ type node struct {
 
 	saves   []replica.Save // data that must still be written to disk
 	syncing bool
-	inbox   []work // what arrived while the process was paused
-	calls   map[uint64]*call
-	nextID  uint64
+	inbox   []work        // what arrived while the process was paused
+	calls   []*call       // by Request.ID, which begins with 1; nil if answered
 	spoke   time.Duration // when the node sent its latest message that has arrived
 	live    liveness
 	step    Step
@@ -55,7 +52,7 @@ type work interface{ do(n *node) }
 const inboxMax = 1024
 
 func newNode(w *World, i int, name string) *node {
-	n := &node{w: w, i: i, name: name, state: cluster.Dead, fs: &drive{Mem: disk.NewMem(), w: w}, calls: map[uint64]*call{}}
+	n := &node{w: w, i: i, name: name, state: cluster.Dead, fs: &drive{Mem: disk.NewMem(), w: w}}
 	n.clock = clock{own: 1 + w.cfg.Drift*(2*w.rng.Float64()-1), rate: 1}
 	return n
 }
@@ -84,8 +81,8 @@ func (n *node) boot() error {
 		n.logf("%v", err)
 	}
 	if w.inv != nil {
-		n.step = Step{Name: n.name, Index: n.i, Replica: n.r, node: n, durable: records}
-		n.step.save(records)
+		n.step = Step{Name: n.name, Index: n.i, Replica: n.r, node: n, durable: records, saved: records}
+		n.step.count(records)
 		w.inv.Started(&n.step)
 	}
 	n.startTicker()
@@ -111,10 +108,12 @@ func (n *node) stop(why string) {
 	n.logf("%s", why)
 	n.state, n.r, n.log, n.inbox = cluster.Dead, nil, nil, nil
 	n.fs.die()
-	for _, id := range slices.Sorted(maps.Keys(n.calls)) {
-		n.w.answer(n.i, n.calls[id], 0, nil, errReset)
+	for _, c := range n.calls {
+		if c != nil {
+			n.w.answer(c, 0, nil, errReset)
+		}
 	}
-	clear(n.calls)
+	n.calls = n.calls[:0]
 }
 
 func (n *node) logf(format string, args ...any) {
@@ -200,9 +199,11 @@ func (n *node) guard() {
 // flush carries out the replica's output: it writes to disk, sends messages and replies to clients.
 func (n *node) flush() {
 	out := n.r.Output()
-	n.saves = append(n.saves, out.Saves...)
+	if len(out.Saves) > 0 {
+		n.saves = append(n.saves, out.Saves...)
+	}
 	for i := range out.Frames {
-		if to := slices.Index(n.w.cfg.Names, out.Frames[i].To); to >= 0 {
+		if to := n.w.indexOf(out.Frames[i].To); to >= 0 {
 			n.w.send(n.i, to, out.Frames[i].Payload)
 		}
 	}

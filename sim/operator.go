@@ -83,7 +83,7 @@ func (w *World) reconfigure() {
 	}
 	one := []string{oneOf(w, w.cfg.Names...)}
 	change := oneOf(w, &replica.Admin{Remove: one}, &replica.Admin{Add: one}, &replica.Admin{Add: w.cfg.Names})
-	w.after(0, &request{to: w.leader(), q: replica.Request{Admin: change}, done: true})
+	w.tell(0, w.leader(), replica.Request{Admin: change})
 }
 
 // restoreEvery is the pause between two requests of restoreMembers.
@@ -103,15 +103,15 @@ func (w *World) disturb() {
 	w.burst()
 }
 
-// burst simulates a peak of load. With probability Config.Bursts, it sends up to 128 writes to
-// a leader without waiting for replies. This produces long queues and widely diverging logs, which
+// burst simulates a peak of load. With probability Config.Bursts, it sends 4 to 128 writes to
+// a leader without waiting for replies. Small bursts are more frequent. This produces long queues and widely diverging logs, which
 // clients that wait for each reply never do.
 func (w *World) burst() {
 	if !w.chance(w.cfg.Bursts) {
 		return
 	}
 	to, q := w.leader(), replica.Request{Command: kv.Command{Op: kv.OpWrite, Key: "~burst", Value: []byte("1")}}
-	for range 4 << w.rng.IntN(6) {
-		w.after(w.exponential(0, time.Millisecond), &request{to: to, q: q, done: true})
+	for range 4 << min(w.rng.IntN(6), w.rng.IntN(6)) {
+		w.tell(w.exponential(0, time.Millisecond), to, q)
 	}
 }

@@ -48,9 +48,7 @@ func TestTakenBack(t *testing.T) {
 	for n := range 50 {
 		w.send(0, 1, fmt.Append(nil, 50+n))
 	}
-	for range 100 {
-		w.step()
-	}
+	_ = w.Sleep(ctx, time.Second)
 	var last time.Duration
 	for n, m := range w.Messages(0, time.Hour) {
 		if m.Label != fmt.Sprint(n) || m.Received < last || m.Received < 100*time.Millisecond || m.Received > 200*time.Millisecond {

@@ -52,11 +52,13 @@ func basics() []param {
 	}
 }
 
-// set sets a parameter of the simulator. It ignores the parameters of stores.
-func (c *Config) set(name, value string) error {
+// set sets parameters of the simulator. It ignores the parameters of stores.
+func (c *Config) set(values map[string]string) error {
 	for _, p := range params() {
-		if p.name == name {
-			return p.set(c, value)
+		if value, ok := values[p.name]; ok {
+			if err := p.set(c, value); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

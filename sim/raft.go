@@ -3,6 +3,7 @@ package sim
 import (
 	"cmp"
 	"fmt"
+	"hash/maphash"
 	"slices"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -70,7 +71,8 @@ type raftInvariants struct {
 	nodes     []*shadow         // by Step.Index
 	newest    uint64            // highest term that has had a leader
 	unsettled bool              // a node may have become willing to vote since the last check of a lease
-	known     map[place]identity
+	known     entries
+	hash      maphash.Seed
 	committed []commit // by log index, which begins with 1; the zero value means that the entry is unknown
 }
 
@@ -85,8 +87,42 @@ type commit struct {
 
 // identity contains the properties of a log entry that must be the same at all nodes.
 type identity struct {
-	data uint64 // hash of the data
-	prev uint64 // term of the previous entry; 0 if that entry was removed
+	term  uint64
+	data  uint64    // hash of the data
+	prev  uint64    // term of the previous entry; 0 if that entry was removed
+	other *identity // an entry of another term with the same index, or nil
+}
+
+// entries contains all entries that any log has had, by index.
+type entries []identity
+
+// find returns the entry at p, or nil.
+func (all entries) find(p place) *identity {
+	if p.index >= uint64(len(all)) {
+		return nil
+	}
+	id := &all[p.index]
+	for id != nil && id.term != p.term {
+		id = id.other
+	}
+	return id
+}
+
+func (all *entries) add(index uint64, id identity) {
+	*all = extended(*all, index)
+	if old := (*all)[index]; old.term != 0 {
+		id.other = new(old)
+	}
+	(*all)[index] = id
+}
+
+// extended appends zero values to s until it has an element with the given index.
+func extended[S ~[]E, E any](s S, index uint64) S {
+	n := int(index) + 1 //nolint:gosec // bounded by memory
+	if n > cap(s) {
+		s = append(make(S, 0, 2*n+64), s...)
+	}
+	return s[:max(n, len(s))]
 }
 
 // shadow is the state of a node at its last check.
@@ -107,8 +143,7 @@ type shadow struct {
 
 func newRaftInvariants() *raftInvariants {
 	return &raftInvariants{
-		leaders: map[uint64]string{}, known: map[place]identity{},
-		committed: []commit{{}},
+		leaders: map[uint64]string{}, committed: []commit{{}}, hash: maphash.MakeSeed(),
 	}
 }
 
@@ -119,7 +154,9 @@ func (v *raftInvariants) Started(step *Step) {
 	}
 	rep, _ := step.Replica.(*raft.Replica)
 	state := rep.Core().Persistent()
-	*v.nodes[step.Index] = shadow{name: step.Name, replica: rep, state: state, disk: state, promised: v.nodes[step.Index].promised, terms: []uint64{0}}
+	terms := extended(v.nodes[step.Index].terms, 0)
+	clear(terms)
+	*v.nodes[step.Index] = shadow{name: step.Name, replica: rep, state: state, disk: state, promised: v.nodes[step.Index].promised, terms: terms[:1]}
 	v.unsettled = true
 }
 
@@ -158,9 +195,7 @@ func (v *raftInvariants) checkEntries(name string, c *raft.Core, s *shadow) *clu
 			return nil
 		}
 	}
-	for uint64(len(s.terms)) <= last {
-		s.terms = append(s.terms, 0)
-	}
+	s.terms = extended(s.terms, last)
 	clear(s.terms[min(last+1, uint64(len(s.terms))):])
 	s.last = last
 	for i := last; i > 0; i-- {
@@ -177,12 +212,15 @@ func (v *raftInvariants) checkEntries(name string, c *raft.Core, s *shadow) *clu
 }
 
 func (v *raftInvariants) entry(name string, c *raft.Core, e raft.Entry) *cluster.Violation {
-	id := identity{data: hash(e.Data)}
+	id := identity{term: e.Term, data: maphash.Bytes(v.hash, e.Data)}
 	id.prev, _ = c.TermOf(e.Index - 1)
-	p := place{e.Index, e.Term}
-	old, ok := v.known[p]
-	if !ok || old.prev == 0 && old.data == id.data {
-		v.known[p] = id
+	old := v.known.find(place{e.Index, e.Term})
+	if old == nil {
+		v.known.add(e.Index, id)
+		return nil
+	}
+	if old.prev == 0 && old.data == id.data {
+		old.prev = id.prev
 		return nil
 	}
 	if old.data != id.data || id.prev != 0 && old.prev != id.prev {
@@ -201,9 +239,7 @@ func (v *raftInvariants) checkCommits(name string, c *raft.Core, s *shadow) *clu
 	}
 	from := s.commit + 1
 	s.commit = to
-	for uint64(len(v.committed)) <= to {
-		v.committed = append(v.committed, commit{})
-	}
+	v.committed = extended(v.committed, to)
 	for i := from; i <= to; i++ {
 		term, ok := c.TermOf(i)
 		if !ok {
@@ -256,13 +292,4 @@ func (v *raftInvariants) checkLeader(name string, c *raft.Core, s *shadow) *clus
 		return nil // the entry was removed from the log, so it was applied
 	}
 	return nil
-}
-
-func hash(b []byte) uint64 {
-	h := uint64(14695981039346656037)
-	for _, c := range b {
-		h ^= uint64(c)
-		h *= 1099511628211
-	}
-	return h
 }

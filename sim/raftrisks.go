@@ -71,9 +71,11 @@ func (v *raftInvariants) majority(voters []string, f func(*shadow) bool) bool {
 func (v *raftInvariants) lacks(log raft.Persistent, entry place) bool {
 	at := place{log.Last, log.LastTerm}
 	for at.index > entry.index && at.term > entry.term {
-		if at = (place{at.index - 1, v.known[at].prev}); at.term == 0 {
+		id := v.known.find(at)
+		if id == nil || id.prev == 0 {
 			return false
 		}
+		at = place{at.index - 1, id.prev}
 	}
 	return at.index < entry.index || at.term != entry.term
 }

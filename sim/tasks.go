@@ -5,6 +5,7 @@ import (
 	"errors"
 	"iter"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -19,9 +20,10 @@ type task struct {
 
 // coroutine runs one task after another. Reusing it saves the time that a new stack needs to grow.
 type coroutine struct {
-	next  func() (struct{}, bool)
-	stop  func()
-	yield func(struct{}) bool
+	next   func() (struct{}, bool)
+	stop   func()
+	yield  func(struct{}) bool
+	waiter waiter
 }
 
 // errStopped is the panic value used to unwind blocked tasks when the World is closed.
@@ -58,6 +60,7 @@ func (w *World) idleCoroutine() *coroutine {
 	c := &coroutine{}
 	c.next, c.stop = iter.Pull(func(yield func(struct{}) bool) {
 		c.yield = yield
+		growStack(0)
 		defer func() {
 			if p := recover(); p != nil && p != errStopped { //nolint:errorlint // panic must get exactly this value
 				panic(p)
@@ -71,6 +74,16 @@ func (w *World) idleCoroutine() *coroutine {
 	})
 	w.coroutines = append(w.coroutines, c)
 	return c
+}
+
+// growStack enlarges the stack of a new coroutine at once. That is cheaper than copying it several
+// times while it is full of calls.
+//
+//go:noinline
+func growStack(i int) byte {
+	var room [8 << 10]byte
+	room[i] = 1
+	return room[len(room)-1-i]
 }
 
 // Now implements cluster.Runtime. Each call advances the time by 1 ns, so all events in a history
@@ -89,89 +102,111 @@ func (w *World) Go(f func()) (wait func()) {
 		if t.done {
 			return
 		}
-		x := w.newWaiter(context.Background())
-		t.waiting = append(t.waiting, x)
-		x.wait(w)
+		t.waiting = append(t.waiting, w.waiter())
+		w.wait(context.Background(), never)
 	}
 }
 
-// waiter blocks a task until it is woken, a timeout expires, or its context ends. If the caller is
-// the main goroutine rather than a task, it runs the event loop while it waits.
+// waiter blocks a task until it is woken, its time is over, or its context ends. Each coroutine
+// has one waiter for all its waits, and so has the main goroutine, which runs the event loop while
+// it waits.
 type waiter struct {
-	t     *task           // nil if the main goroutine is waiting
+	t     *task           // nil for the main goroutine
 	ctx   context.Context //nolint:containedctx // the wait ends when this context ends
 	until time.Duration
-	timed bool
-	ends  bool      // ctx can end
-	limit *deadline // the innermost deadline in ctx; nil if there is none
-	over  bool
+	limit time.Duration // the innermost deadline in ctx
+	place int           // index in World.waiters
+	waits bool
 }
 
-func (w *World) newWaiter(ctx context.Context) *waiter { return &waiter{t: w.current, ctx: ctx} }
-
-// pollEvery is how often a waiting task checks whether its context has ended. This is necessary
-// because contexts from the standard library do not tell the World when they end.
-const pollEvery = 100 * time.Millisecond
+// waiter returns the waiter of the caller.
+func (w *World) waiter() *waiter {
+	if w.current == nil {
+		return &w.main
+	}
+	return &w.current.in.waiter
+}
 
 const never = time.Duration(math.MaxInt64)
 
-// fire ends the wait if the time limit is reached or the context has ended. Otherwise, it schedules
-// the next check.
-func (x *waiter) fire(w *World) {
-	if x.over {
-		return
+// wait blocks the caller until its waiter is woken, the time `until` is reached, or ctx ends.
+func (w *World) wait(ctx context.Context, until time.Duration) {
+	x := w.waiter()
+	*x = waiter{t: w.current, ctx: ctx, until: until, limit: never, place: len(w.waiters), waits: true}
+	w.waiters = append(w.waiters, x)
+	if c := own(ctx); c != nil {
+		x.limit = c.at
 	}
-	if x.ctx.Err() != nil || x.timed && w.now >= x.until {
-		x.wake(w)
-		return
-	}
-	x.arm(w)
-}
-
-// arm schedules the next check.
-func (x *waiter) arm(w *World) {
-	at := never
-	if x.ends {
-		at = w.now + pollEvery
-	}
-	if x.timed {
-		at = min(at, x.until)
-	}
-	if x.limit != nil && x.limit.at > w.now {
-		at = min(at, x.limit.at)
-	}
-	if at != never {
-		w.at(at, x)
-	}
-}
-
-// wake ends the wait. The task continues at the current time.
-func (x *waiter) wake(w *World) {
-	if x.over {
-		return
-	}
-	x.over = true
-	if x.t != nil {
-		w.after(0, x.t)
-	}
-}
-
-// wait blocks until wake is called.
-func (x *waiter) wait(w *World) {
-	if x.limit = own(x.ctx); x.limit != nil {
-		x.limit.waiters = append(x.limit.waiters, x)
-		defer x.limit.forget(x)
-	}
-	x.ends = x.limit != nil || x.ctx.Done() != nil
-	x.arm(w)
-	if x.t == nil {
-		for !x.over && w.step() {
-		}
-		return
-	}
-	for !x.over {
-		if !x.t.in.yield(struct{}{}) {
+	x.arm(w, w.now)
+	for x.waits {
+		if x.t == nil {
+			w.step()
+		} else if !x.t.in.yield(struct{}{}) {
 			panic(errStopped)
+		}
+	}
+}
+
+// arm schedules the checks of the waiter that are due between the given time and the next poll. Most
+// waits end long before their timeouts, so these never become events.
+func (x *waiter) arm(w *World, from time.Duration) {
+	for _, t := range [...]time.Duration{x.until, x.limit} {
+		if from <= t && t < w.polls {
+			w.at(t, x)
+		}
+	}
+}
+
+// expired reports whether the waiter's time is over or its context has ended.
+func (x *waiter) expired(w *World) bool { return w.now >= x.until || x.ctx.Err() != nil }
+
+// fire checks the waiter. The event may belong to an earlier wait, which does no harm.
+func (x *waiter) fire(w *World) {
+	if x.waits && x.expired(w) {
+		x.resume(w)
+	}
+}
+
+// end ends the wait. It returns the task that must continue, or nil.
+func (x *waiter) end(w *World) *task {
+	if !x.waits {
+		return nil
+	}
+	last := w.waiters[len(w.waiters)-1]
+	last.place, w.waiters[x.place] = x.place, last
+	x.waits, w.waiters = false, w.waiters[:len(w.waiters)-1]
+	return x.t
+}
+
+// wake ends the wait. The task continues after the current event.
+func (x *waiter) wake(w *World) {
+	if t := x.end(w); t != nil {
+		w.after(0, t)
+	}
+}
+
+// resume ends the wait and runs the task at once. It must be the last action of an event.
+func (x *waiter) resume(w *World) {
+	if t := x.end(w); t != nil {
+		t.fire(w)
+	}
+}
+
+// poll is an event that checks all waiters. It is necessary because contexts from the standard
+// library do not tell the World when they end.
+type poll struct{}
+
+const pollEvery = 100 * time.Millisecond
+
+func (p poll) fire(w *World) {
+	last := w.polls
+	w.polls = w.now + pollEvery
+	w.at(w.polls, p)
+	for _, x := range slices.Backward(w.waiters) { // backwards, because wake moves the last waiter
+		if x.expired(w) {
+			x.wake(w)
+		} else {
+			x.arm(w, last)
 		}
 	}
 }
@@ -181,9 +216,7 @@ func (w *World) Sleep(ctx context.Context, d time.Duration) error {
 	if err := ctx.Err(); err != nil || d <= 0 {
 		return err
 	}
-	x := w.newWaiter(ctx)
-	x.until, x.timed = w.now+d, true
-	x.wait(w)
+	w.wait(ctx, w.now+d)
 	return ctx.Err()
 }
 
@@ -192,5 +225,5 @@ func (w *World) Close() {
 	for _, c := range w.coroutines {
 		c.stop()
 	}
-	w.coroutines, w.idle, w.events = nil, nil, nil
+	w.coroutines, w.idle, w.waiters, w.events = nil, nil, nil, queue{}
 }

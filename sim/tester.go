@@ -61,7 +61,7 @@ func (t *tester) next() {
 	}
 	if w.chance(0.01) { // other clients open sessions, so the store may have to remove the tester's
 		for range 10 {
-			w.after(0, &request{to: w.leader(), q: replica.Request{Command: kv.Command{Op: kv.OpOpenSession}}, done: true})
+			w.tell(0, w.leader(), replica.Request{Command: kv.Command{Op: kv.OpOpenSession}})
 		}
 	}
 	if len(t.log) > 0 && w.chance(0.2) && t.repeat(oneOf(w, t.log...)) {

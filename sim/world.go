@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"math/bits"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -101,6 +103,7 @@ type Config struct {
 type World struct {
 	cfg    Config
 	rng    *rand.Rand
+	pcg    rand.PCG // the source of rng
 	now    time.Duration
 	seq    uint64
 	count  uint64      // number of events processed so far
@@ -110,12 +113,22 @@ type World struct {
 	// requests is the number of client requests that have arrived.
 	requests uint64
 	events   queue
-	spare    []*frame // frames that have arrived and can be used again
-	current  *task
+	// These events have ended, and their memory can be used again.
+	spare  []*frame
+	unused []*call
+	syncs  []*synced
+	// memory for measure
+	delays, arrivals []time.Duration
+
+	current *task
+	main    waiter
+	waiters []*waiter     // all that wait now
+	polls   time.Duration // time of the next poll
 	// coroutines are all coroutines so far. Those without a task are also in idle.
 	coroutines, idle []*coroutine
 
 	nodes     []*node
+	slow      int // index of the node that is slower than the others, or -1
 	infos     []cluster.Node
 	index     map[string]int
 	links     [][]*link // links[from][to]; the last index stands for the clients
@@ -126,7 +139,7 @@ type World struct {
 	resized   bool          // a node was asked to change the members
 	healed    bool          // all faults were reverted
 	skewed    bool          // a fault has changed a clock
-	answered  map[kv.Op]bool
+	answered  [256]bool     // by kv.Op
 	watches   []*watch
 	trace     trace
 	message   []cluster.Message
@@ -136,7 +149,12 @@ type World struct {
 // Sleep.
 func New(cfg Config) *World {
 	cfg.defaults()
-	w := &World{cfg: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, 0x73696d)), index: map[string]int{}, answered: map[kv.Op]bool{}}
+	w := &World{cfg: cfg, pcg: *rand.NewPCG(cfg.Seed, 0x73696d), index: map[string]int{}}
+	w.rng = rand.New(&w.pcg)
+	if w.slow = -1; len(cfg.Names) >= 3 {
+		w.slow = int(cfg.Seed % uint64(len(cfg.Names))) //nolint:gosec // small
+	}
+	w.at(0, poll{})
 	if cfg.System.Invariants != nil {
 		w.inv = cfg.System.Invariants()
 	}
@@ -153,14 +171,6 @@ func New(cfg Config) *World {
 		w.infos = append(w.infos, cluster.Node{Name: name, Host: name, Ports: map[string]string{"client": name}})
 	}
 	return w
-}
-
-// slow returns the index of the node that is slower than the others, or -1.
-func (w *World) slow() int {
-	if len(w.nodes) < 3 {
-		return -1
-	}
-	return int(w.cfg.Seed % uint64(len(w.nodes))) //nolint:gosec // small
 }
 
 // round returns the value of Boot.Round.
@@ -216,8 +226,18 @@ func (w *World) Answered(op kv.Op) bool { return w.answered[op] }
 // were identical.
 func (w *World) Hash() uint64 { return w.trace.sum }
 
+// indexOf returns the index of a node, or -1.
+func (w *World) indexOf(name string) int {
+	if len(name) == 2 { // n1 is usually the first node, and so on
+		if i := int(name[1] - '1'); i < len(w.nodes) && w.cfg.Names[i] == name {
+			return i
+		}
+	}
+	return slices.Index(w.cfg.Names, name)
+}
+
 func (w *World) node(name string) (*node, error) {
-	if i, ok := w.index[name]; ok && i < len(w.nodes) {
+	if i := w.indexOf(name); i >= 0 {
 		return w.nodes[i], nil
 	}
 	return nil, fmt.Errorf("sim: unknown node %q", name)
@@ -232,10 +252,14 @@ func (w *World) Logs(_ context.Context, name string) (map[string]io.ReadCloser, 
 	return map[string]io.ReadCloser{"node.log": io.NopCloser(bytes.NewReader(n.text.Bytes()))}, nil
 }
 
-// exponential returns a minimum duration plus an exponentially distributed one, which is capped at
-// 20 times its mean.
+// exponential returns a minimum duration plus a random one with the given mean, which is at most 14
+// times as long. Its distribution is exponential in steps: each step is half as likely as the one
+// before. That is much faster to draw than the smooth form.
 func (w *World) exponential(least, mean time.Duration) time.Duration {
-	return least + min(time.Duration(w.rng.ExpFloat64()*float64(mean)), 20*mean)
+	const maxSteps, fraction = 20, 16 // bits
+	x := w.pcg.Uint64()
+	steps := uint64(bits.TrailingZeros64(x|1<<maxSteps))<<fraction | x>>(64-fraction) // 1.5 on average
+	return least + time.Duration(steps*uint64(mean)>>fraction*2/3)                    //nolint:gosec // less than a day
 }
 
 // spread returns a log-uniformly distributed duration in [least, most].

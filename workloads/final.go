@@ -48,23 +48,29 @@ type task struct {
 	since     time.Duration
 }
 
-// Next implements generator.Generator. First, all operations are started once. After that, free
-// workers retry those that failed or that s.enough rejected.
+// Next implements generator.Generator.
 func (s shared) Next(c generator.Context) (generator.Step, generator.Generator) {
+	step := s.take(c)
+	return step, s
+}
+
+// take returns the next step and changes s. First, all operations are started once. After that, free
+// workers retry those that failed or that s.enough rejected.
+func (s *shared) take(c generator.Context) generator.Step {
 	if !s.started {
 		s.started, s.heard = true, c.Now
 	}
 	var t task
 	switch {
 	case c.Now-s.heard >= silentFor:
-		return generator.Step{}, s
+		return generator.Step{}
 	case s.next < len(s.ops):
 		t.n = 1 + (s.first+s.next)%len(s.ops)
 		s.next++
 	case len(s.redo) > 0:
 		t, s.redo = s.redo[0], s.redo[1:]
 	default:
-		return generator.Step{}, s
+		return generator.Step{}
 	}
 	s.open++
 	s.busy = slices.Clone(s.busy)
@@ -72,7 +78,7 @@ func (s shared) Next(c generator.Context) (generator.Step, generator.Generator) 
 		s.busy = append(s.busy, task{})
 	}
 	s.busy[c.Worker] = t
-	return generator.Step{Kind: generator.Do, Op: s.ops[t.n-1], At: c.Now}, s
+	return generator.Step{Kind: generator.Do, Op: s.ops[t.n-1], At: c.Now}
 }
 
 // Update implements generator.Generator.
@@ -125,7 +131,7 @@ func Everywhere(ops []history.Event, enough func(history.Event) bool) generator.
 type everywhere struct {
 	ops    []history.Event
 	enough func(history.Event) bool
-	nodes  []shared
+	nodes  []*shared
 }
 
 // place returns the index of the worker's node and the node count. If c.Nodes is 0, each worker
@@ -140,9 +146,9 @@ func place(c generator.Context) (node, nodes int) {
 // own returns a mutable copy of e, and the index of the worker's node.
 func (e everywhere) own(c generator.Context) (everywhere, int) {
 	node, n := place(c)
-	nodes := make([]shared, max(n, len(e.nodes)))
+	nodes := make([]*shared, max(n, len(e.nodes)))
 	for i := copy(nodes, e.nodes); i < len(nodes); i++ { // each node starts with a different operation, to avoid conflicts
-		nodes[i] = shared{ops: e.ops, enough: e.enough, first: i * len(e.ops) / len(nodes)}
+		nodes[i] = &shared{ops: e.ops, enough: e.enough, first: i * len(e.ops) / len(nodes)}
 	}
 	e.nodes = nodes
 	return e, node
@@ -151,9 +157,9 @@ func (e everywhere) own(c generator.Context) (everywhere, int) {
 // Next implements generator.Generator.
 func (e everywhere) Next(c generator.Context) (generator.Step, generator.Generator) {
 	e, node := e.own(c)
-	step, next := e.nodes[node].Next(c)
-	e.nodes[node], _ = next.(shared)
-	return step, e
+	s := *e.nodes[node]
+	e.nodes[node] = &s
+	return s.take(c), e
 }
 
 // Update implements generator.Generator.
@@ -163,14 +169,17 @@ func (e everywhere) Update(c generator.Context, ev history.Event) generator.Gene
 }
 
 func (e everywhere) completed(c generator.Context, ev history.Event) (everywhere, int) {
+	if ev.Type == history.Invoke {
+		return e, -1
+	}
 	e, node := e.own(c)
-	var op int
-	e.nodes[node], op = e.nodes[node].completed(c, ev)
+	s, op := e.nodes[node].completed(c, ev)
+	e.nodes[node] = &s
 	return e, op
 }
 
 func (e everywhere) finished(now time.Duration) bool {
-	return len(e.ops) == 0 || len(e.nodes) > 0 && !slices.ContainsFunc(e.nodes, func(s shared) bool { return !s.finished(now) })
+	return len(e.ops) == 0 || len(e.nodes) > 0 && !slices.ContainsFunc(e.nodes, func(s *shared) bool { return !s.finished(now) })
 }
 
 // Agreeing returns a generator that performs reads at every node after the last write. If nodes
@@ -246,7 +255,7 @@ func (a agreeing) disagreed() []history.Event {
 		if first[x.read] == nil {
 			first[x.read] = x
 		}
-		differ[x.read] = differ[x.read] || !a.settled(x.value) || !reflect.DeepEqual(x.value, first[x.read].value)
+		differ[x.read] = differ[x.read] || !a.settled(x.value) || x != first[x.read] && !same(x.value, first[x.read].value)
 	}
 	var open []history.Event
 	for i, d := range differ {
@@ -255,6 +264,18 @@ func (a agreeing) disagreed() []history.Event {
 		}
 	}
 	return open
+}
+
+// same is like reflect.DeepEqual, but faster for common values.
+func same(a, b any) bool {
+	switch x := a.(type) {
+	case nil, int64, string:
+		return a == b
+	case []any:
+		y, ok := b.([]any)
+		return ok && slices.EqualFunc(x, y, same)
+	}
+	return reflect.DeepEqual(a, b)
 }
 
 // Update implements generator.Generator.

@@ -81,6 +81,9 @@ func check(ctx context.Context, h *history.History) checker.Result {
 		if len(answers[q]) > 1 {
 			keys[q.key] = true
 		}
+		if agree(answers[q]) {
+			continue
+		}
 		behind = cmp.Or(behind, stillChanging(h, table.Keys[q.key], answers[q]))
 		for node, d := range compare(found, h, answers[q]) {
 			if odd[node] == nil {
@@ -103,15 +106,13 @@ func check(ctx context.Context, h *history.History) checker.Result {
 // finals returns each node's last read result for each key or set element. It uses only reads that
 // were invoked after the last fault and after the last write to the key.
 func finals(found *checker.Findings, h *history.History, table uses.Table, spans []faults.Span) map[question]map[int]state {
-	quiet := make([]time.Duration, len(table.Keys))
-	for k := range quiet {
-		for _, s := range spans {
-			found.Step()
-			if quiet[k] = max(quiet[k], s.End); !s.Ended {
-				return nil
-			}
+	var reverted time.Duration
+	for _, s := range spans {
+		if reverted = max(reverted, s.End); !s.Ended {
+			return nil
 		}
 	}
+	quiet := slices.Repeat([]time.Duration{reverted}, len(table.Keys))
 	for u := range table.All() {
 		found.Step()
 		if u.Write && h.Type(u.Op) != history.Fail {
@@ -140,15 +141,25 @@ func finals(found *checker.Findings, h *history.History, table uses.Table, spans
 	return answers
 }
 
+// agree reports whether all nodes have returned the same answer.
+func agree(nodes map[int]state) bool {
+	var last uint64
+	known := false
+	for _, s := range nodes {
+		if known && s.answer != last {
+			return false
+		}
+		last, known = s.answer, true
+	}
+	return true
+}
+
 // compare returns the nodes that have persistently disagreed with the majority. In a tie, the first
 // node's answer is taken as correct.
 func compare(found *checker.Findings, h *history.History, nodes map[int]state) map[int]difference {
 	by := map[uint64][]int{}
 	for _, n := range slices.Sorted(maps.Keys(nodes)) {
 		by[nodes[n].answer] = append(by[nodes[n].answer], n)
-	}
-	if len(by) < 2 {
-		return nil
 	}
 	most := slices.MinFunc(slices.Collect(maps.Values(by)), func(a, b []int) int {
 		return cmp.Or(-cmp.Compare(len(a), len(b)), cmp.Compare(a[0], b[0]))

@@ -18,7 +18,10 @@ type Clock struct {
 func (s *Span) clocks(at time.Duration, evidence any) {
 	e, _ := evidence.(map[string]any)
 	add := func(at time.Duration, offsets any) {
-		ms, _ := offsets.(map[string]any)
+		ms, ok := offsets.(map[string]any)
+		if !ok {
+			return
+		}
 		for _, node := range slices.Sorted(maps.Keys(ms)) {
 			switch v := ms[node].(type) {
 			case float64:

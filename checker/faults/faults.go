@@ -173,8 +173,8 @@ func Observed() checker.Checker {
 // if they have none, by name and targets. A "probe" event with "bit": true proves that the fault
 // took effect. A "gone" event with "healed": true proves that it was reverted.
 func Spans(h *history.History) []Span {
-	var spans []Span
-	open := map[[2]string]int{}
+	spans := slices.Grow([]Span(nil), len(h.Faults)/5) // a fault usually has six events
+	open := make(map[[2]string]int, cap(spans))
 	for _, op := range h.Faults {
 		v, ok := op.Value.(map[string]any)
 		if !ok || !isFault(op) {
@@ -218,21 +218,22 @@ func (s *Span) take(op history.Event, v map[string]any) {
 	if effect, ok := v["effect"].(string); ok {
 		s.Effect = effect
 	}
-	if e, ok := v["evidence"].(map[string]any); ok && yes(e, "outage") || yes(v, "outage") {
+	phase, evidence := v["phase"], v["evidence"]
+	if e, ok := evidence.(map[string]any); ok && yes(e, "outage") || yes(v, "outage") {
 		s.Outage = true
 	}
-	if e := v["evidence"]; e != nil {
-		if v["phase"] == "heal" || v["phase"] == "gone" {
-			s.Gone = e
-		} else {
-			s.Evidence = e
-		}
+	switch {
+	case evidence == nil:
+	case phase == "heal" || phase == "gone":
+		s.Gone = evidence
+	default:
+		s.Evidence = evidence
 	}
-	if v["phase"] == "heal" && op.Type == history.Invoke {
+	if phase == "heal" && op.Type == history.Invoke {
 		s.reverting = op.Time
 	}
-	s.clocks(op.Time, v["evidence"])
-	switch v["phase"] {
+	s.clocks(op.Time, evidence)
+	switch phase {
 	case "probe":
 		s.TookEffect, s.Unmeasured = s.TookEffect || yes(v, "bit"), op.Error
 		s.Irrelevant = v["relevant"] == false
@@ -250,7 +251,11 @@ func texts(v any) []string {
 	list, _ := v.([]any)
 	var s []string
 	for _, e := range list {
-		s = append(s, fmt.Sprint(e))
+		text, ok := e.(string)
+		if !ok {
+			text = fmt.Sprint(e)
+		}
+		s = append(s, text)
 	}
 	return s
 }

@@ -21,7 +21,7 @@ func Kind(op history.Event) string {
 	if op.F != Txn {
 		return op.F
 	}
-	mops, err := history.MopsOf(op.Value)
+	mops, err := history.MopsIn(make([]history.Mop, 0, 20), op.Value)
 	switch {
 	case err != nil || slices.ContainsFunc(mops, func(m history.Mop) bool { return m.F != history.MopRead && m.F != history.MopPoll }):
 		return op.F

@@ -66,7 +66,8 @@ func (c *check) sequence(i int) int {
 
 // isRead reports whether operation i only reads. Then its version is that of an earlier change.
 func (c *check) isRead(i int) bool {
-	return slices.Contains([]string{"read", "get", "contains", "load"}, c.h.F(i))
+	f := c.h.F(i)
+	return f == "read" || f == "get" || f == "contains" || f == "load"
 }
 
 // conflicts finds versions that belong to two different changes. Each such version is reported
@@ -81,8 +82,10 @@ func (c *check) conflicts() {
 	order := slices.Clone(c.ops)
 	slices.SortFunc(order, func(a, b int) int {
 		c.Step()
-		return cmp.Or(cmp.Compare(c.sequence(a), c.sequence(b)), cmp.Compare(c.h.Version(a), c.h.Version(b)),
-			cmp.Compare(rank(a), rank(b)), cmp.Compare(a, b))
+		if o := cmp.Or(cmp.Compare(c.sequence(a), c.sequence(b)), cmp.Compare(c.h.Version(a), c.h.Version(b))); o != 0 {
+			return o
+		}
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a, b))
 	})
 	for first := 0; first < len(order); {
 		a, next := order[first], first+1

@@ -132,16 +132,16 @@ func (c *Client) do(ctx context.Context, op string, q request) (answer, error) {
 	return decode(op, c.node, status, text)
 }
 
-func decode(op, node string, status int, text []byte) (answer, error) {
-	if a, ok := usual(text); ok && status == http.StatusOK {
-		return a, nil
-	}
-	var a answer
-	if err := json.Unmarshal(text, &a); err != nil {
-		return answer{}, fmt.Errorf("%s %s: HTTP status %d: %w", op, node, status, err)
+func decode(op, node string, status int, text []byte) (a answer, err error) {
+	if !a.usual(text) {
+		var slow answer // a separate variable, so that a does not escape to the heap
+		if err := json.Unmarshal(text, &slow); err != nil {
+			return answer{}, fmt.Errorf("%s %s: HTTP status %d: %w", op, node, status, err)
+		}
+		a = slow
 	}
 	if status != http.StatusOK {
-		err := fmt.Errorf("%s %s: %s", op, node, a.Error)
+		err := errors.New(op + " " + node + ": " + a.Error)
 		if a.Definite {
 			err = history.Definite(err)
 		}

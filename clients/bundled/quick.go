@@ -2,11 +2,10 @@ package bundled
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"strconv"
-	"strings"
-
-	"github.com/faultline-dev/faultline/clients"
+	"time"
 )
 
 // This file encodes and decodes the most common requests and responses by hand. That is several
@@ -32,25 +31,41 @@ func (o *object) number(name string, n int64) {
 	}
 }
 
+// simple reports whether a character is the same in JSON.
+func simple(c byte) bool {
+	return c >= ' ' && c <= '~' && c != '"' && c != '\\' && c != '<' && c != '>' && c != '&'
+}
+
 func (o *object) text(name, s string) {
-	switch {
-	case strings.ContainsFunc(s, func(c rune) bool { return (c < '-' || c > '9') && (c < 'a' || c > 'z') }):
-		o.value(name, s) // it may need escapes
-	case s != "":
-		o.name(name)
-		o.b = append(append(append(o.b, '"'), s...), '"')
+	if s == "" {
+		return
 	}
+	for i := range len(s) {
+		if !simple(s[i]) {
+			o.other(name, s)
+			return
+		}
+	}
+	o.name(name)
+	o.b = append(append(append(o.b, '"'), s...), '"')
 }
 
 func (o *object) value(name string, v any) {
-	if n, _ := v.(int64); n != 0 {
-		o.number(name, n)
-	} else if v != nil && o.err == nil {
-		var text []byte
-		text, o.err = json.Marshal(v)
+	if n, ok := v.(int64); ok {
 		o.name(name)
-		o.b = append(o.b, text...)
+		o.b = strconv.AppendInt(o.b, n, 10)
+	} else if s, _ := v.(string); s != "" {
+		o.text(name, s)
+	} else if v != nil {
+		o.other(name, v)
 	}
+}
+
+// other writes a field with encoding/json.
+func (o *object) other(name string, v any) {
+	text, err := json.Marshal(v)
+	o.name(name)
+	o.b, o.err = append(o.b, text...), cmp.Or(o.err, err)
 }
 
 // encode returns the request as JSON.
@@ -86,43 +101,118 @@ func (q *request) encode() ([]byte, error) {
 	return append(o.b, '}'), o.err
 }
 
-// usual is the fast path for decoding common responses, such as {"ok":true,"value":5,"version":3}.
-// It returns false if the caller must fall back to encoding/json.
-func usual(text []byte) (a answer, ok bool) {
-	text, began := bytes.CutPrefix(text, []byte(`{"ok":`))
-	text, ended := bytes.CutSuffix(text, []byte("}\n"))
-	done, text, _ := bytes.Cut(text, []byte(","))
-	text, steps, txn := bytes.Cut(text, []byte(`,"steps":[{`))
-	steps, closed := bytes.CutSuffix(steps, []byte("}]"))
-	x, ok := usualValue(text)
-	if !ok || !began || !ended || txn != closed || string(done) != "true" && string(done) != "false" {
-		return a, false
-	}
-	a = answer{OK: string(done) == "true", Value: x.Value, Version: x.Version}
-	for more := txn; more && ok; {
-		text, steps, more = bytes.Cut(steps, []byte("},{"))
-		x, ok = usualValue(text)
-		a.Steps = append(a.Steps, x)
-	}
-	return a, ok
+// parser reads JSON whose fields come in the order in which the stores write them.
+type parser struct {
+	rest []byte
+	bad  bool
 }
 
-// usualValue decodes `"value":5,"version":3`. The value is null, an integer or a list of integers.
-func usualValue(text []byte) (x seen, ok bool) {
-	text, ok = bytes.CutPrefix(text, []byte(`"value":`))
-	v, version, versioned := bytes.Cut(text, []byte(`,"version":`))
-	var err1, err2 error
+// skip reads s if it comes next.
+func (p *parser) skip(s string) bool {
+	if len(p.rest) < len(s) || string(p.rest[:len(s)]) != s {
+		return false
+	}
+	p.rest = p.rest[len(s):]
+	return true
+}
+
+// need reads s, which must come next.
+func (p *parser) need(s string) { p.bad = !p.skip(s) || p.bad }
+
+func (p *parser) bool() bool {
+	if p.skip("true") {
+		return true
+	}
+	p.need("false")
+	return false
+}
+
+// number reads a number that is not negative.
+func (p *parser) number() (n int64) {
+	i := 0
+	for ; i < len(p.rest) && p.rest[i]-'0' < 10; i++ {
+		n = n*10 + int64(p.rest[i]-'0')
+	}
+	const digits = 18 // more may overflow
+	p.bad = p.bad || i == 0 || i > digits || i > 1 && p.rest[0] == '0'
+	p.rest = p.rest[i:]
+	return n
+}
+
+// optional reads a field with a number. It returns 0 if the field is missing.
+func (p *parser) optional(name string) int64 {
+	if !p.skip(name) {
+		return 0
+	}
+	return p.number()
+}
+
+// text reads a string without escapes.
+func (p *parser) text() (s string) {
+	p.need(`"`)
+	i := 0
+	for i < len(p.rest) && simple(p.rest[i]) {
+		i++
+	}
+	s, p.rest = string(p.rest[:i]), p.rest[i:]
+	p.need(`"`)
+	return s
+}
+
+// value reads null, a number, a string or a list of numbers.
+func (p *parser) value() value {
 	switch {
-	case string(v) == "null":
-	case bytes.HasPrefix(v, []byte("[")):
-		x.Value.any = clients.Decode(string(v))
-		_, list := x.Value.any.([]any)
-		ok = ok && list
-	default:
-		x.Value.any, err1 = strconv.ParseInt(string(v), 10, 64)
+	case p.skip("null"):
+		return value{}
+	case bytes.HasPrefix(p.rest, []byte(`"`)):
+		return value{p.text()}
+	case p.skip("[]"):
+		return value{[]any{}}
+	case !p.skip("["):
+		return value{p.number()}
 	}
-	if versioned {
-		x.Version, err2 = strconv.ParseInt(string(version), 10, 64)
+	elements, _, _ := bytes.Cut(p.rest, []byte("]"))
+	n := 1 + bytes.Count(elements, []byte(","))
+	if p.bad = p.bad || n > longestList; p.bad {
+		return value{}
 	}
-	return x, ok && err1 == nil && err2 == nil
+	list := make([]any, 0, n)
+	for more := true; more; more = p.skip(",") {
+		list = append(list, p.number())
+	}
+	p.need("]")
+	return value{list}
+}
+
+// longestList is the length from which clients.Decode must decide about a list.
+const longestList = 1000
+
+// usual is the fast path for decoding common responses, such as {"ok":true,"value":5,"version":3}.
+// It returns false if the caller must fall back to encoding/json.
+func (a *answer) usual(text []byte) bool {
+	p := parser{rest: text}
+	if p.skip(`{"error":`) {
+		a.Error = p.text()
+		p.need(`,"definite":`)
+		a.Definite = p.bool()
+		return !p.bad && string(p.rest) == "}\n"
+	}
+	p.need(`{"ok":`)
+	a.OK = p.bool()
+	p.need(`,"value":`)
+	a.Value, a.Version = p.value(), p.optional(`,"version":`)
+	if p.skip(`,"owner":`) {
+		a.Owner = p.text()
+	}
+	a.Token, a.Lease = p.optional(`,"token":`), time.Duration(p.optional(`,"lease_ns":`))
+	if p.skip(`,"steps":[`) {
+		a.Steps = make([]seen, 0, min(bytes.Count(p.rest, []byte("{")), longestList))
+		for more := true; more && !p.bad; more = p.skip(",") {
+			p.need(`{"value":`)
+			a.Steps = append(a.Steps, seen{p.value(), p.optional(`,"version":`)})
+			p.need("}")
+		}
+		p.need("]")
+	}
+	return !p.bad && string(p.rest) == "}\n"
 }

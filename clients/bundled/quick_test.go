@@ -20,19 +20,39 @@ func TestQuickRequests(t *testing.T) {
 	}
 }
 
+func quickAnswers() map[string]bool {
+	return map[string]bool{
+		`{"ok":false,"value":5,"version":3}`: true,
+		`{"ok":true,"value":null,"version":3,"steps":[{"value":[1,2],"version":2},{"value":null},{"value":[]}]}`: true,
+		`{"ok":true,"value":"5 6","owner":"p1.2","token":1,"lease_ns":9}`:                                        true,
+		`{"error":"not the leader","definite":true}`:                                                             true,
+		`{"error":"a \"b\"","definite":true}`:                                                                    false,
+		`{"ok":false,"value":-5}`:                                                                                false,
+		`{"ok":true,"value":null,"steps":[{"value":[{"value":1},{"value":2}]}]}`:                                 false,
+		`{"ok":true,"value":null,"steps":[{"value":1}],"token":1}`:                                               false,
+	}
+}
+
 func TestQuickAnswers(t *testing.T) {
-	for text, quick := range map[string]bool{
-		`{"ok":false,"value":-5,"version":3}`:                                                       true,
-		`{"ok":true,"value":null,"version":3,"steps":[{"value":[1,2],"version":2},{"value":null}]}`: true,
-		`{"ok":true,"value":null,"steps":[{"value":[{"value":1},{"value":2}]}]}`:                    false,
-		`{"ok":true,"value":null,"steps":[{"value":1}],"token":1}`:                                  false,
-		`{"ok":true,"value":null,"token":1}`:                                                        false,
-		`{"ok":true,"value":"5"}`:                                                                   false,
-	} {
-		var want answer
-		err := json.Unmarshal([]byte(text), &want)
-		if got, ok := usual([]byte(text + "\n")); err != nil || ok != quick || ok && !reflect.DeepEqual(got, want) {
-			t.Errorf("%s becomes %+v, %v; expected %+v, %v", text, got, ok, want, err)
+	for text, quick := range quickAnswers() {
+		if new(answer).usual([]byte(text+"\n")) != quick {
+			t.Errorf("%s: expected %v from the fast path", text, quick)
 		}
 	}
+}
+
+// FuzzQuickAnswers compares the fast path with encoding/json.
+func FuzzQuickAnswers(f *testing.F) {
+	for text := range quickAnswers() {
+		f.Add([]byte(text + "\n"))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		var got, want answer
+		if !got.usual(text) {
+			return
+		}
+		if err := json.Unmarshal(text, &want); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s becomes %+v; expected %+v, %v", text, got, want, err)
+		}
+	})
 }

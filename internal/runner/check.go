@@ -141,7 +141,7 @@ func CheckFolder(ctx context.Context, w workloads.Workload, f *rundir.Folder, li
 // report checks the run's folder, and writes the results and reports. If the run ended with an
 // error, runErr is that error.
 func (r *run) report(ctx context.Context, runErr error) (rundir.Results, error) {
-	r.Progress(live.Snapshot{Stage: "check"})
+	r.show(live.Snapshot{Stage: "check"})
 	res, h, err := CheckFolder(ctx, r.Workload.Workload, r.Folder, r.Record.Check)
 	// An error that occurred after the history was complete, for example during teardown, does not
 	// affect the verdict. The caller reports it.
@@ -199,7 +199,7 @@ func Finish(ctx context.Context, w workloads.Workload, f *rundir.Folder, runErr 
 	r := run{Test: Test{
 		Record:   t,
 		Workload: &workloads.Instance{Workload: w}, Folder: f, Reproduce: "faultline replay " + f.Path,
-		Progress: func(live.Snapshot) {}, Warn: func(string) {},
+		Warn: func(string) {},
 	}}
 	return r.report(ctx, runErr)
 }

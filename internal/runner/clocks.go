@@ -37,15 +37,18 @@ func (c *clocks) harmlessFrom() (at time.Duration) {
 		return 0
 	}
 	spans := slices.DeleteFunc(faults.Spans(h), func(s faults.Span) bool { return s.Irrelevant || s.Skipped() })
+	ahead := make([]time.Duration, len(spans))
+	for i, s := range spans {
+		var measured bool
+		if _, ahead[i], measured = s.Offsets(); !measured || s.Lasts() {
+			return 0
+		}
+	}
 	for _, s := range spans {
 		lead := time.Duration(0)
-		for _, o := range spans { // the offsets of several faults on one clock add up
-			_, ahead, measured := o.Offsets()
-			if !measured || o.Lasts() {
-				return 0
-			}
+		for i, o := range spans { // the offsets of several faults on one clock add up
 			if o.Start < s.End && s.Start < o.End || o.ID == s.ID {
-				lead += ahead
+				lead += ahead[i]
 			}
 		}
 		at = max(at, s.End+lead)

@@ -23,7 +23,7 @@ import (
 // virtual time.
 const (
 	flushEvery     = 10 * time.Millisecond
-	flushSimulated = 100 * time.Millisecond
+	flushSimulated = 200 * time.Millisecond
 )
 
 // run is the state of a running Test.
@@ -54,6 +54,13 @@ func (r *run) enter(stage string) {
 	r.progress()
 }
 
+// show updates the progress display, if there is one.
+func (r *run) show(s live.Snapshot) {
+	if r.Progress != nil {
+		r.Progress(s)
+	}
+}
+
 func (r *run) progress() {
 	s := live.Snapshot{Elapsed: r.Runtime.Now(), Faults: r.active.names()}
 	if r.Folder != nil {
@@ -66,7 +73,7 @@ func (r *run) progress() {
 	if s.Stage == "run" {
 		s.Total = r.Time
 	}
-	r.Progress(s)
+	r.show(s)
 }
 
 // perform runs all stages, from starting to stopping the cluster.
@@ -156,7 +163,7 @@ func (r *run) record(ctx context.Context) (err error) {
 	defer endMain()
 	r.tee(endMain)
 	r.source = newSource(generator.TimeLimit(r.Time, generator.Rate(r.Rate, r.Workload.Main)), r.rng)
-	r.source.observe = r.Workload.Observe
+	r.source.observe, r.source.tally.unseen = r.Workload.Observe, r.Progress == nil
 	stopFlushing := r.flush(ctx, cancel)
 	whole := false
 	defer func() {

@@ -128,9 +128,6 @@ func (t *Test) defaults() error {
 	if t.Warn == nil {
 		t.Warn = func(string) {}
 	}
-	if t.Progress == nil {
-		t.Progress = func(live.Snapshot) {}
-	}
 	return nil
 }
 
@@ -164,7 +161,7 @@ func Run(ctx context.Context, t Test) (rundir.Results, error) {
 	}
 	err := r.performWithDeadline(ctx)
 	res, checkErr := r.report(context.WithoutCancel(ctx), err)
-	r.Progress(live.Snapshot{Stage: "done", Folder: t.Folder.Path})
+	r.show(live.Snapshot{Stage: "done", Folder: t.Folder.Path})
 	return res, errors.Join(err, checkErr)
 }
 
@@ -227,8 +224,9 @@ func (r *run) performWithDeadline(ctx context.Context) error {
 		err = r.perform(ctx)
 	})
 	deadline := rt.Now() + r.Limits.total(r.Time)
+	always := context.WithoutCancel(ctx)
 	for poll := 5 * time.Millisecond; !over.Load(); poll = min(2*poll, 50*time.Millisecond) {
-		_ = rt.Sleep(context.WithoutCancel(ctx), poll)
+		_ = rt.Sleep(always, poll)
 		switch now := rt.Now(); {
 		case over.Load() || now < deadline+3*(r.settle()-r.Limits.Settle):
 		case ctx.Err() == nil:

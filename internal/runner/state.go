@@ -136,12 +136,17 @@ func (s *stall) holding() bool {
 // stallPoll is the interval at which a paused worker checks whether it can continue.
 const stallPoll = 20 * time.Millisecond
 
-// context returns the context for one operation, with the given timeout. The workload can pause the
-// operation by calling workloads.Stall; the timeout restarts after the pause.
-func (s *stall) context(run context.Context, rt cluster.Runtime, limit time.Duration) (context.Context, context.CancelFunc) {
-	ctx, cancel := rt.WithTimeout(run, limit)
-	cancels := []context.CancelFunc{cancel}
-	ctx = workloads.WithStall(ctx, func(ctx context.Context) context.Context {
+// staller lets faults pause the operations of one worker.
+type staller struct {
+	ctx     context.Context //nolint:containedctx // the parent of each operation's context
+	cancels []context.CancelFunc
+}
+
+// staller returns the staller of a worker. The workload can pause an operation by calling
+// workloads.Stall; the operation's timeout restarts after the pause.
+func (s *stall) staller(run context.Context, rt cluster.Runtime, limit time.Duration) *staller {
+	x := &staller{}
+	x.ctx = workloads.WithStall(run, func(ctx context.Context) context.Context {
 		leave := s.enter()
 		if leave == nil {
 			return ctx
@@ -149,13 +154,21 @@ func (s *stall) context(run context.Context, rt cluster.Runtime, limit time.Dura
 		defer leave()
 		for s.holding() && rt.Sleep(run, stallPoll) == nil {
 		}
-		fresh, cancel := rt.WithTimeout(run, limit)
-		cancels = append(cancels, cancel)
-		return fresh
+		return x.track(rt.WithTimeout(run, limit))
 	})
-	return ctx, func() {
-		for _, c := range cancels {
-			c()
-		}
+	return x
+}
+
+// track returns ctx, and cancels it at the end of the operation.
+func (x *staller) track(ctx context.Context, cancel context.CancelFunc) context.Context {
+	x.cancels = append(x.cancels, cancel)
+	return ctx
+}
+
+// end cancels the contexts of the current operation.
+func (x *staller) end() {
+	for _, cancel := range x.cancels {
+		cancel()
 	}
+	x.cancels = x.cancels[:0]
 }

@@ -21,10 +21,11 @@ type tally struct {
 	errors         map[string]int
 	recent         [tallyRecent]time.Duration // latencies of the latest successes
 	n              int
+	unseen         bool // there is no progress display, so errors are not grouped
 }
 
 // add counts an operation that took the given time.
-func (t *tally) add(done history.Event, took time.Duration) {
+func (t *tally) add(done *history.Event, took time.Duration) {
 	switch done.Type {
 	case history.OK:
 		t.ok++
@@ -36,7 +37,7 @@ func (t *tally) add(done history.Event, took time.Duration) {
 	case history.Info, history.Invoke:
 		t.info++
 	}
-	if done.Error == "" || done.Observed != nil { // not a real error, such as a compare-and-set mismatch
+	if t.unseen || done.Error == "" || done.Observed != nil { // not a real error, such as a compare-and-set mismatch
 		return
 	}
 	kind := kindOf(done.Error)

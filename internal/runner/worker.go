@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -71,8 +72,8 @@ func (s *source) next(c generator.Context) generator.Step {
 // parts.
 func (s *source) noteKeys(op *history.Event) {
 	mops := []history.Mop{{Key: op.Key}}
-	if op.Key == "" {
-		if parts, err := history.MopsOf(op.Value); err == nil {
+	if _, list := op.Value.([]any); op.Key == "" && (list || op.F == uses.Txn) {
+		if parts, err := history.MopsIn(make([]history.Mop, 0, 20), op.Value); err == nil {
 			mops = parts
 		}
 	}
@@ -93,7 +94,7 @@ func (s *source) complete(c generator.Context, done history.Event, took time.Dur
 	if s.observe != nil {
 		s.observe(done, done.Time-took)
 	}
-	s.tally.add(done, took)
+	s.tally.add(&done, took)
 	kind := uses.Kind(done)
 	if done.Type == history.OK {
 		s.good[kind]++
@@ -159,6 +160,7 @@ type worker struct {
 	lane    *history.Lane
 	process history.Process
 	client  clients.Client
+	staller *staller
 }
 
 // addWorkers adds workers until there are at least n. They are spread over the nodes.
@@ -217,6 +219,7 @@ func (r *run) work(ctx context.Context, clock func() time.Duration) {
 // the workload has panicked.
 func (r *run) loop(ctx context.Context, w *worker, clock func() time.Duration) error {
 	idle := idleLeast
+	w.staller = r.stall.staller(ctx, r.Runtime, r.OpTimeout)
 	for ctx.Err() == nil {
 		c := generator.Context{Now: clock(), Worker: w.number, Workers: len(r.workers), Node: w.number % r.sites, Nodes: r.sites, Process: w.process}
 		step := r.source.next(c)
@@ -258,7 +261,7 @@ func (r *run) operate(ctx context.Context, w *worker, c generator.Context, op hi
 	op = w.lane.Record(op)
 	var reply history.Reply
 	if opened {
-		reply, err, broken = r.attempt(ctx, w, op)
+		reply, err, broken = r.attempt(w, op)
 	}
 	done := w.lane.Record(r.completion(op, reply, err))
 	r.source.complete(c, done, done.Time-op.Time)
@@ -280,9 +283,9 @@ func (r *run) operate(ctx context.Context, w *worker, c generator.Context, op hi
 
 // attempt performs one operation with the worker's client. If the client panics, the outcome is
 // unknown.
-func (r *run) attempt(ctx context.Context, w *worker, op history.Event) (reply history.Reply, err, broken error) {
-	ctx, cancel := r.stall.context(ctx, r.Runtime, r.OpTimeout)
-	defer cancel()
+func (r *run) attempt(w *worker, op history.Event) (reply history.Reply, err, broken error) {
+	ctx := w.staller.track(r.Runtime.WithTimeout(w.staller.ctx, r.OpTimeout))
+	defer w.staller.end()
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("panic: %v", p)
@@ -347,11 +350,9 @@ func oneLine(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return "timed out"
 	}
-	text := []byte(err.Error())
-	for i, b := range text {
-		if b == '\n' || b == '\t' {
-			text[i] = ' '
-		}
+	text := err.Error()
+	if len(text) > maxError {
+		text = strings.Clone(text[:maxError])
 	}
-	return string(text[:min(len(text), maxError)])
+	return strings.ReplaceAll(strings.ReplaceAll(text, "\n", " "), "\t", " ")
 }

@@ -18,7 +18,7 @@ type FS interface {
 	// Append opens an existing file for appending.
 	Append(name string) (File, error)
 	// ReadFile returns the content of a file. If there is no such file, the error wraps
-	// fs.ErrNotExist.
+	// fs.ErrNotExist. The caller must not change the result.
 	ReadFile(name string) ([]byte, error)
 	// Truncate cuts a file to size bytes, and syncs it.
 	Truncate(name string, size int64) error

@@ -23,7 +23,8 @@ type Mem struct {
 	crashed bool
 }
 
-// memFile is the content of a file. Only data[:synced] is guaranteed to survive a crash.
+// memFile is the content of a file. Only data[:synced] is guaranteed to survive a crash. Its bytes
+// never change in place, because ReadFile does not copy them.
 type memFile struct {
 	data   []byte
 	synced int
@@ -71,11 +72,19 @@ func (f *memFile) tear(rng *rand.Rand) {
 	if n := len(f.data) - f.synced; n > 0 {
 		keep += rng.IntN(n + 1)
 	}
-	f.data = slices.Clone(f.data[:keep])
+	f.cut(keep)
 	if keep > f.synced && rng.IntN(3) == 0 {
+		f.data = slices.Clone(f.data)
 		f.data[f.synced+rng.IntN(keep-f.synced)] ^= byte(1 + rng.IntN(255))
 	}
 	f.synced = len(f.data)
+}
+
+// cut removes all bytes after the given size.
+func (f *memFile) cut(size int) {
+	if size < len(f.data) {
+		f.data = f.data[:size:size]
+	}
 }
 
 // Restart lets calls succeed again after a crash.
@@ -87,6 +96,7 @@ func (m *Mem) Flip(name string, bit int64) error {
 	if f == nil || bit/8 >= int64(len(f.data)) {
 		return fmt.Errorf("disk: flip %s: %w", name, fs.ErrNotExist)
 	}
+	f.data = slices.Clone(f.data)
 	f.data[bit/8] ^= 1 << (bit % 8)
 	return nil
 }
@@ -134,7 +144,7 @@ func (m *Mem) ReadFile(name string) ([]byte, error) {
 	if f == nil {
 		return nil, fmt.Errorf("disk: read %s: %w", name, fs.ErrNotExist)
 	}
-	return slices.Clone(f.data), nil
+	return slices.Clip(f.data), nil
 }
 
 // Truncate implements FS.
@@ -146,7 +156,7 @@ func (m *Mem) Truncate(name string, size int64) error {
 	if f == nil || size > int64(len(f.data)) {
 		return fmt.Errorf("disk: truncate %s: %w", name, fs.ErrNotExist)
 	}
-	f.data = f.data[:size:size]
+	f.cut(int(size))
 	f.synced = int(size)
 	return nil
 }
@@ -190,7 +200,8 @@ func (m *Mem) SyncDir() error {
 	if err := m.step(); err != nil {
 		return err
 	}
-	m.durable = maps.Clone(m.files)
+	clear(m.durable)
+	maps.Copy(m.durable, m.files)
 	return nil
 }
 
@@ -240,7 +251,7 @@ func (m *Mem) PowerCut(rng *rand.Rand, torn bool) (lost, kept int) {
 		lost = before
 		m.files = maps.Clone(m.durable)
 		for _, f := range m.files {
-			f.data = slices.Clone(f.data[:f.synced]) // the order does not matter
+			f.cut(f.synced) // the order does not matter
 		}
 	}
 	m.Restart()

@@ -102,23 +102,17 @@ func (c *Command) Append(b []byte) []byte {
 	return bin.AppendInt(b, c.Now)
 }
 
-// ReadCommand reads a command that Append has written.
-func ReadCommand(r *bin.Reader) Command {
-	return Command{
-		Op: Op(r.Byte()), Key: r.String(), Value: r.Bytes(), Expect: r.Bytes(),
-		Delta: r.Int(), TTL: r.Int(), Owner: r.String(), Token: r.Int(),
-		Session: r.Uint(), Seq: r.Uint(), Now: r.Int(),
-	}
-}
-
-// DecodeCommand decodes a command. b must contain nothing else.
-func DecodeCommand(b []byte) (Command, error) {
+// Decode replaces c with a command that Append has written. b must contain nothing else. After an
+// error, the caller must ignore c.
+func (c *Command) Decode(b []byte) error {
 	r := bin.NewReader(b)
-	c := ReadCommand(r)
+	c.Op, c.Key, c.Value, c.Expect = Op(r.Byte()), r.String(), r.Bytes(), r.Bytes()
+	c.Delta, c.TTL, c.Owner, c.Token = r.Int(), r.Int(), r.String(), r.Int()
+	c.Session, c.Seq, c.Now = r.Uint(), r.Uint(), r.Int()
 	if r.Err() != nil || r.Len() != 0 || c.Op >= opEnd {
-		return Command{}, fmt.Errorf("kv: decode command: %w", bin.ErrCorrupt)
+		return fmt.Errorf("kv: decode command: %w", bin.ErrCorrupt)
 	}
-	return c, nil
+	return nil
 }
 
 // Equal reports whether two results are the same.

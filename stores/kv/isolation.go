@@ -52,7 +52,7 @@ func (m *Machine) faulty(version int64, c *Command, steps []Step) Result {
 	case BugTxnInterleaved, BugTxnParts, BugTxnTorn:
 		if first := slices.IndexFunc(steps, Step.writes); first >= 0 && !overtakes {
 			_, cells = m.perform(version, steps[:first+1], m.copyOf)
-			m.held = steps[first+1:]
+			m.held = slices.Clone(steps[first+1:])
 		}
 	default: // the other bugs are implemented in m.observe
 	}

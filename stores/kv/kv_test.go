@@ -173,11 +173,11 @@ func FuzzDecode(f *testing.F) {
 	c := Command{Op: OpCAS, Key: "k", Value: v("1"), Session: 3, Now: 9}
 	f.Add(c.Append(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		c, err := DecodeCommand(b)
-		if err != nil {
+		var c, again Command
+		if c.Decode(b) != nil {
 			return
 		}
-		if again, err := DecodeCommand(c.Append(nil)); err != nil || !reflect.DeepEqual(c, again) {
+		if err := again.Decode(c.Append(nil)); err != nil || !reflect.DeepEqual(c, again) {
 			t.Errorf("%+v comes back as %+v, %v", c, again, err)
 		}
 		_ = NewMachine(BugNone).Restore(b)

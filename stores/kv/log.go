@@ -2,6 +2,7 @@ package kv
 
 import (
 	"slices"
+	"sort"
 	"strconv"
 
 	"github.com/faultline-dev/faultline/stores/internal/bin"
@@ -92,8 +93,8 @@ func (m *Machine) send(key string, value []byte) int64 {
 // poll returns up to maxPolled messages with their offsets, beginning at the offset `from`. It also
 // returns how many more messages follow.
 func (m *Machine) poll(all []message, from int64) Seen {
-	i := slices.IndexFunc(all, func(x message) bool { return x.offset >= from })
-	if i < 0 {
+	i := sort.Search(len(all), func(i int) bool { return all[i].offset >= from })
+	if i == len(all) {
 		return Seen{Value: []byte("[]")}
 	}
 	if all = all[i:]; m.bug == BugLogSkip && from%rare == rare-1 && len(all) > 1 {

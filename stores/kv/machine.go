@@ -35,6 +35,7 @@ type Machine struct {
 	sessions map[uint64]*session
 
 	maxSessions int // 0 means MaxSessions
+	size        int // of the last snapshot
 
 	// The other fields are for planted bugs.
 	held     []Step     // steps of the last transaction that were delayed
@@ -175,7 +176,7 @@ func (m *Machine) Snapshot() []byte {
 	if m.bug != BugTxnTorn {
 		m.finish()
 	}
-	b := bin.AppendInt(nil, m.clock)
+	b := bin.AppendInt(make([]byte, 0, m.size+m.size/8+32), m.clock)
 	b = bin.AppendUint(b, m.applied)
 	keys := make([]string, 0, len(m.cells))
 	for k := range m.cells {
@@ -208,6 +209,7 @@ func (m *Machine) Snapshot() []byte {
 		b = bin.AppendUint(b, s.used)
 		b = s.result.Append(b)
 	}
+	m.size = len(b)
 	return b
 }
 
@@ -218,10 +220,11 @@ func (m *Machine) Restore(snapshot []byte) error {
 	r := bin.NewReader(slices.Clone(snapshot))
 	n := NewMachine(m.bug)
 	n.clock, n.applied = r.Int(), r.Uint()
-	for range r.Count() {
+	cells := make([]Cell, r.Count())
+	n.cells = make(map[string]*Cell, len(cells))
+	for i := range cells {
 		k := r.String()
-		cell := ReadCell(r)
-		n.cells[k] = &cell
+		cells[i], n.cells[k] = ReadCell(r), &cells[i]
 	}
 	for range r.Count() {
 		k := r.String()

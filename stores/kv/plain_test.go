@@ -15,7 +15,7 @@ func FuzzPlain(f *testing.F) {
 		f.Add([]byte(s), int64(3))
 	}
 	f.Fuzz(func(t *testing.T, value []byte, n int64) {
-		if got, ok := plainSteps(value); ok {
+		if got, ok := plainSteps(nil, value); ok {
 			var want []Step
 			if err := json.Unmarshal(value, &want); err != nil || !reflect.DeepEqual(got, want) {
 				t.Errorf("%s becomes %+v, expected %+v, %v", value, got, want, err)

@@ -38,16 +38,21 @@ type Seen struct {
 
 // ParseSteps parses the Value of a transaction.
 func ParseSteps(value []byte) ([]Step, error) {
-	steps, ok := plainSteps(value)
+	return parseSteps(make([]Step, 0, 8), value) // often on the caller's stack
+}
+
+func parseSteps(buffer []Step, value []byte) ([]Step, error) {
+	steps, ok := plainSteps(buffer, value)
 	if !ok {
-		steps = nil
-		if err := json.Unmarshal(value, &steps); err != nil {
+		var slow []Step // a separate variable, so that the buffer does not escape to the heap
+		if err := json.Unmarshal(value, &slow); err != nil {
 			return nil, fmt.Errorf("txn: %w", err)
 		}
+		steps = slow
 	}
 	for i := range steps {
 		s := &steps[i]
-		if !slices.Contains([]string{StepRead, StepWrite, StepAppend, StepCheck, StepSend, StepPoll}, s.F) {
+		if !slices.Contains(stepKinds[:], s.F) {
 			return nil, fmt.Errorf("txn: unknown step %q; expected r, w, append, check, send or poll", s.F)
 		}
 		if s.onLog() != steps[0].onLog() {
@@ -63,42 +68,51 @@ func ParseSteps(value []byte) ([]Step, error) {
 	return steps, nil
 }
 
-// plainSteps is the fast path of ParseSteps. It returns false if the input needs encoding/json.
-func plainSteps(list []byte) (steps []Step, ok bool) {
-	steps = make([]Step, 0, min(bytes.Count(list, []byte("{")), 64))
+// plainSteps is the fast path of ParseSteps, for fields in the order of Step. It returns false if the
+// input needs encoding/json.
+func plainSteps(buffer []Step, list []byte) (steps []Step, ok bool) {
+	steps = slices.Grow(buffer, min(len(list)/len(`{"f":"r","key":"k1"},`), 64))
 	for sep := byte('['); len(list) > 0 && list[0] == sep; sep = ',' {
-		var s Step
-		list, ok = plain.Object(list[1:], func(name, v []byte) bool {
-			switch string(name) {
-			case `"f"`:
-				return plain.Text(v, &s.F)
-			case `"key"`:
-				return plain.Text(v, &s.Key)
-			case `"value"`:
-				s.Value = v
-				return true
-			case `"version"`:
-				return plain.Number(v, &s.Version)
-			}
-			return false
-		})
-		if !ok {
+		var f, key, value, version []byte
+		f, list = plain.Field(list[1:], `{"f":`)
+		key, list = plain.Field(list, `,"key":`)
+		value, list = plain.Field(list, `,"value":`)
+		version, list = plain.Field(list, `,"version":`)
+		s := Step{F: stepKind(f), Value: value}
+		if s.F == "" || key == nil || !plain.Text(key, &s.Key) || version != nil && !plain.Number(version, &s.Version) || len(list) == 0 || list[0] != '}' {
 			return nil, false
 		}
-		steps = append(steps, s)
+		steps, list = append(steps, s), list[1:]
 	}
 	return steps, string(list) == "]" && len(steps) > 0
 }
 
+// stepKinds contains all kinds of steps.
+var stepKinds = [...]string{StepRead, StepWrite, StepAppend, StepCheck, StepSend, StepPoll} //nolint:gochecknoglobals // read-only table
+
+// stepKind returns the kind of step that a JSON value names, or "".
+func stepKind(v []byte) string {
+	for _, f := range &stepKinds {
+		if len(v) == len(f)+2 && v[0] == '"' && string(v[1:len(v)-1]) == f {
+			return f
+		}
+	}
+	return ""
+}
+
 // encodeSeen returns the results of steps as JSON.
 func encodeSeen(seen []Seen) ([]byte, error) {
-	b := append(make([]byte, 0, 32*len(seen)), '[')
+	size := 2
+	for _, x := range seen {
+		size += 32 + len(x.Value)
+	}
+	b := append(make([]byte, 0, size), '[')
 	for i, x := range seen {
 		if x.Value == nil {
 			x.Value = json.RawMessage("null")
 		}
 		if !plain.Is(x.Value) {
-			return json.Marshal(seen)
+			return json.Marshal(slices.Clone(seen)) // a copy, so that seen does not escape to the heap
 		}
 		if i > 0 {
 			b = append(b, ',')
@@ -151,14 +165,24 @@ func (m *Machine) readTxn(c *Command) Result {
 	return x
 }
 
+// change is the new state of a key.
+type change struct {
+	key  string
+	cell *Cell
+}
+
 // perform performs the steps of a transaction on copies of the cells, and returns the copies that
 // have changed. If a step fails, it returns no cells. So the transaction takes effect completely or
 // not at all.
-func (m *Machine) perform(version int64, steps []Step, copyOf func(key string) *Cell) (Result, map[string]*Cell) {
-	seen, cells := make([]Seen, len(steps)), map[string]*Cell{}
+func (m *Machine) perform(version int64, steps []Step, copyOf func(key string) *Cell) (Result, []change) {
+	seen := slices.Grow(make([]Seen, 0, 20), len(steps))[:len(steps)]
+	var cells []change
 	for i, s := range steps {
-		cell := cells[s.Key]
-		if cell == nil {
+		at := slices.IndexFunc(cells, func(c change) bool { return c.key == s.Key })
+		var cell *Cell
+		if at >= 0 {
+			cell = cells[at].cell
+		} else {
 			cell = copyOf(s.Key)
 		}
 		switch x := cell.observed(true); s.F {
@@ -179,7 +203,9 @@ func (m *Machine) perform(version int64, steps []Step, copyOf func(key string) *
 			}
 			cell.set(m.clock, version, list, 0)
 		}
-		cells[s.Key] = cell
+		if at < 0 {
+			cells = append(cells, change{s.Key, cell})
+		}
 	}
 	value, err := encodeSeen(seen)
 	if err != nil {
@@ -212,8 +238,9 @@ func appended(list, element []byte) ([]byte, bool) {
 }
 
 // commit stores the cells that a transaction has changed.
-func (m *Machine) commit(version int64, cells map[string]*Cell) {
-	for key, c := range cells {
+func (m *Machine) commit(version int64, cells []change) {
+	for _, x := range cells {
+		key, c := x.key, x.cell
 		if m.bug.isolation() {
 			m.keepReplaced(version, key)
 		}

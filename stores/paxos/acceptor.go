@@ -24,9 +24,10 @@ type acceptor struct {
 	name    string // name that the node uses in its ballots
 	bug     Bug
 
-	pending [][]byte // records not yet handed out for writing
-	written int      // number of records in the log
-	rewrite bool     // the next records must replace the whole log
+	pending [][]byte       // records not yet handed out for writing
+	slab    bin.Slab[byte] // memory for records
+	written int            // number of records in the log
+	rewrite bool           // the next records must replace the whole log
 }
 
 // Kinds of records in a node's log. The numbers are stored on disk, so they must never change.
@@ -43,10 +44,10 @@ func newAcceptor(records [][]byte, bug Bug) (*acceptor, error) {
 		r := bin.NewReader(b)
 		switch r.Byte() {
 		case recordPromise:
-			g := a.get(r.String())
+			g := a.read(r)
 			g.promised = readBallot(r)
 		case recordAccept:
-			g := a.get(r.String())
+			g := a.read(r)
 			g.promised, g.accepted, g.value = readBallot(r), readBallot(r), r.Bytes()
 		case recordCeiling:
 			a.ceiling = r.Uint()
@@ -60,6 +61,15 @@ func newAcceptor(records [][]byte, bug Bug) (*acceptor, error) {
 		}
 	}
 	return a, nil
+}
+
+// read reads a key and returns its register. It copies the key only if it is new.
+func (a *acceptor) read(r *bin.Reader) *register {
+	key := r.Text()
+	if g := a.regs[string(key)]; g != nil {
+		return g
+	}
+	return a.get(string(key))
 }
 
 func (a *acceptor) get(key string) *register {
@@ -89,8 +99,8 @@ func (a *acceptor) prepare(m *Message) Message {
 	}
 	if g.promised.Less(m.Ballot) && a.bug != BugForgetPromise {
 		g.promised = m.Ballot
-		b := bin.AppendString([]byte{recordPromise}, m.Key)
-		a.pending = append(a.pending, g.promised.append(b))
+		b := bin.AppendString(append(a.slab.Begin(64), recordPromise), m.Key)
+		a.pending = append(a.pending, a.slab.End(g.promised.append(b)))
 	}
 	return Message{Type: MsgPromise, Accepted: g.accepted, Value: g.value}
 }
@@ -117,12 +127,12 @@ func (a *acceptor) accept(m *Message) Message {
 }
 
 func (a *acceptor) record(key string, g *register) []byte {
-	b := bin.AppendString(append(make([]byte, 0, 32+len(g.value)), recordAccept), key)
+	b := bin.AppendString(append(a.slab.Begin(64+len(g.value)), recordAccept), key)
 	b = g.promised.append(b)
 	if a.bug == BugForgetAccepted {
-		return bin.AppendBytes(Ballot{}.append(b), nil)
+		return a.slab.End(bin.AppendBytes(Ballot{}.append(b), nil))
 	}
-	return bin.AppendBytes(g.accepted.append(b), g.value)
+	return a.slab.End(bin.AppendBytes(g.accepted.append(b), g.value))
 }
 
 // reserve allows the node to use all ballot numbers up to the given number.
@@ -134,8 +144,10 @@ func (a *acceptor) reserve(upto uint64) {
 // take returns the records to write to disk. If most records in the log are outdated, rewrite is
 // true, and the returned records replace the whole log.
 func (a *acceptor) take(compactAfter int) (records [][]byte, rewrite bool) {
-	records = a.pending
-	a.pending = nil
+	records = slices.Clip(a.pending)
+	if a.pending = a.pending[len(records):]; cap(a.pending) == 0 {
+		a.pending = make([][]byte, 0, 64)
+	}
 	a.written += len(records)
 	if !a.rewrite && (a.written < compactAfter || a.written < 4*len(a.regs)) {
 		return records, false

@@ -223,6 +223,9 @@ func add(list []string, s string) []string {
 	if slices.Contains(list, s) {
 		return list
 	}
+	if list == nil {
+		list = make([]string, 0, 4)
+	}
 	return append(list, s)
 }
 

@@ -66,7 +66,7 @@ type Replica struct {
 	ops   map[uint64]*op // requests by the number of their current attempt
 	order []*op          // all requests in progress, in the order of their arrival
 	next  uint64         // number of the last attempt; the first one is random
-	heard map[string]int // by node: the tick at which its last message arrived
+	alive []int          // for each of the other nodes: the tick until which it counts as alive
 
 	seq   uint64 // number of the last Save that Output has returned
 	saved uint64
@@ -75,7 +75,7 @@ type Replica struct {
 	err   error
 	out   replica.Output
 	taken replica.Output // what Output has returned last
-	slab  bin.Slab       // memory for messages
+	slab  bin.Slab[byte] // memory for messages
 
 	lost     *repair.Asking // non-nil while the node is recovering lost data
 	repaired bool           // the next Save must have Repaired set
@@ -104,7 +104,7 @@ func NewReplica(cfg Config, records [][]byte, damage error) (*Replica, error) {
 	r := &Replica{
 		cfg: cfg, acc: acc, rng: rand.New(rand.NewPCG(cfg.Seed, 0x7061786f73)),
 		counter: acc.ceiling, durable: acc.ceiling, ceiling: map[uint64]uint64{},
-		keys: map[string]*keyQueue{}, ops: map[uint64]*op{}, heard: map[string]int{},
+		keys: map[string]*keyQueue{}, ops: map[uint64]*op{},
 	}
 	r.next = r.rng.Uint64() >> 1
 	r.cfg.Nodes = slices.Compact(slices.Sorted(slices.Values(cfg.Nodes)))
@@ -113,6 +113,7 @@ func NewReplica(cfg Config, records [][]byte, damage error) (*Replica, error) {
 			r.nodes = append(r.nodes, n)
 		}
 	}
+	r.alive = make([]int, len(r.nodes))
 	return r, r.beginRepair(damage)
 }
 
@@ -121,8 +122,8 @@ func (r *Replica) quorum() int { return (len(r.nodes)+1)/2 + 1 }
 // Status returns the state of the node.
 func (r *Replica) Status() replica.Status {
 	alive := 1
-	for _, n := range r.nodes {
-		if t, ok := r.heard[n]; ok && r.ticks-t < aliveTicks {
+	for _, until := range r.alive {
+		if r.ticks < until {
 			alive++
 		}
 	}
@@ -132,7 +133,7 @@ func (r *Replica) Status() replica.Status {
 	}
 	return replica.Status{
 		Node: r.cfg.ID, Role: role, Term: r.counter, Ready: alive >= r.quorum() && r.lost == nil,
-		Now: time.Duration(r.now), Voters: slices.Clone(r.cfg.Nodes),
+		Now: time.Duration(r.now), Voters: r.cfg.Nodes,
 	}
 }
 
@@ -153,10 +154,14 @@ func (r *Replica) Tick(now time.Duration) {
 // Receive handles a message from another node. Damaged messages are ignored.
 func (r *Replica) Receive(payload []byte) {
 	var m Message
-	if m.Decode(payload) != nil || m.To != r.cfg.ID || !slices.Contains(r.nodes, m.From) {
+	if m.Decode(payload) != nil || m.To != r.cfg.ID {
 		return
 	}
-	r.heard[m.From] = r.ticks
+	from := slices.Index(r.nodes, m.From)
+	if from < 0 {
+		return
+	}
+	r.alive[from] = r.ticks + aliveTicks
 	switch m.Type {
 	case MsgRepair:
 		r.answerRepair(&m)
@@ -208,7 +213,7 @@ func (r *Replica) send(m Message) {
 		r.own = append(r.own, m)
 		return
 	}
-	r.out.Frames = append(r.out.Frames, replica.Frame{To: m.To, Payload: r.slab.End(m.Append(r.slab.Begin()))})
+	r.out.Frames = append(r.out.Frames, replica.Frame{To: m.To, Payload: r.slab.End(m.Append(r.slab.Begin(128 + len(m.Value))))})
 }
 
 // broadcast sends a message to all other nodes, and optionally to this node too.
@@ -242,11 +247,10 @@ func (r *Replica) Persisted(seq uint64) {
 
 // Output returns the pending disk writes, messages and replies for the caller to carry out.
 func (r *Replica) Output() *replica.Output {
-	for len(r.own) > 0 {
-		m := r.own[0]
-		r.own = slices.Delete(r.own, 0, 1)
-		r.handle(&m)
+	for i := 0; i < len(r.own); i++ { // r.handle can add messages
+		r.handle(&r.own[i])
 	}
+	r.own = r.own[:0]
 	if len(r.acc.pending) > 0 {
 		r.seq++
 		records, rewrite := r.acc.take(r.cfg.CompactAfter)

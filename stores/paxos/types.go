@@ -1,6 +1,7 @@
 package paxos
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 
@@ -77,7 +78,7 @@ func (m *Message) Append(b []byte) []byte {
 	b = bin.AppendString(b, m.From)
 	b = bin.AppendString(b, m.To)
 	b = bin.AppendString(b, m.Key)
-	b = bin.AppendUint(b, m.Attempt)
+	b = bin.AppendFixed(b, m.Attempt)
 	b = m.Ballot.append(b)
 	b = m.Next.append(b)
 	b = m.Accepted.append(b)
@@ -93,7 +94,7 @@ func (m *Message) Decode(payload []byte) error {
 		return errMessage
 	}
 	r := bin.NewReader(body)
-	m.Type, m.From, m.To, m.Key, m.Attempt = Type(r.Byte()), r.String(), r.String(), r.String(), r.Uint()
+	m.Type, m.From, m.To, m.Key, m.Attempt = Type(r.Byte()), r.String(), r.String(), r.String(), r.Fixed()
 	m.Ballot, m.Next, m.Accepted, m.Value, m.Reject = readBallot(r), readBallot(r), readBallot(r), r.Bytes(), r.Bool()
 	if r.Err() != nil || r.Len() != 0 || m.Type == MsgNone || m.Type >= msgEnd {
 		return errMessage
@@ -120,30 +121,36 @@ const recentMost = 16
 // opID identifies a command: by its session and number, or by an id that its proposer has chosen.
 type opID struct{ a, b uint64 }
 
-type doneOp struct {
-	id     opID
-	result kv.Result
-}
+func (id opID) append(b []byte) []byte { return bin.AppendUint(bin.AppendUint(b, id.a), id.b) }
+
+// readDone reads a command's id and its result.
+func readDone(r *bin.Reader) (opID, kv.Result) { return opID{r.Uint(), r.Uint()}, kv.ReadResult(r) }
 
 // State is the state of one key: its content, its clock, its revision, and the most recent
 // commands.
 type State struct {
-	Cell   kv.Cell
-	Clock  int64
-	Rev    int64
-	recent []doneOp
+	Cell  kv.Cell
+	Clock int64
+	Rev   int64
+	// The recent commands stay encoded, because few changes need them. `added` follows `recent`.
+	count         int
+	recent, added []byte
 }
 
+// find returns the result of a recent command of a state that was just decoded.
 func (s *State) find(id opID) (kv.Result, bool) {
-	for i := range s.recent {
-		if s.recent[i].id == id {
-			return s.recent[i].result, true
+	if !bytes.Contains(s.recent, id.append(make([]byte, 0, 20))) {
+		return kv.Result{}, false
+	}
+	for r := bin.NewReader(s.recent); r.Len() > 0; {
+		if other, x := readDone(r); other == id {
+			return x, true
 		}
 	}
 	return kv.Result{}, false
 }
 
-// apply applies a command to the state. A read changes only the clock.
+// apply applies one command to a state that was just decoded. A read changes only the clock.
 func (s *State) apply(id opID, c *kv.Command, bug kv.Bug) kv.Result {
 	s.Clock = max(s.Clock, c.Now)
 	x := s.Cell.Apply(s.Clock, s.Rev+1, c, bug)
@@ -151,25 +158,21 @@ func (s *State) apply(id opID, c *kv.Command, bug kv.Bug) kv.Result {
 		return x
 	}
 	s.Rev++
-	if len(s.recent) >= recentMost {
-		s.recent = s.recent[1:]
+	if s.count >= recentMost {
+		r := bin.NewReader(s.recent)
+		readDone(r)
+		s.count, s.recent = s.count-1, r.Rest()
 	}
-	s.recent = append(s.recent, doneOp{id, x})
+	s.count, s.added = s.count+1, x.Append(id.append(make([]byte, 0, 32+len(x.Value))))
 	return x
 }
 
 func (s *State) encode() []byte {
-	b := s.Cell.Append(make([]byte, 0, 48+len(s.Cell.Value)+24*len(s.recent)))
+	b := s.Cell.Append(make([]byte, 0, 48+len(s.Cell.Value)+len(s.recent)+len(s.added)))
 	b = bin.AppendInt(b, s.Clock)
 	b = bin.AppendInt(b, s.Rev)
-	b = bin.AppendUint(b, uint64(len(s.recent)))
-	for i := range s.recent {
-		d := &s.recent[i]
-		b = bin.AppendUint(b, d.id.a)
-		b = bin.AppendUint(b, d.id.b)
-		b = d.result.Append(b)
-	}
-	return b
+	b = bin.AppendUint(b, uint64(s.count))
+	return append(append(b, s.recent...), s.added...)
 }
 
 // decodeState decodes a state. nil means that the key was never written.
@@ -178,12 +181,8 @@ func decodeState(b []byte) (State, error) {
 		return State{}, nil
 	}
 	r := bin.NewReader(b)
-	s := State{Cell: kv.ReadCell(r), Clock: r.Int(), Rev: r.Int()}
-	s.recent = make([]doneOp, 0, recentMost+1)
-	for range r.Count() {
-		s.recent = append(s.recent, doneOp{opID{r.Uint(), r.Uint()}, kv.ReadResult(r)})
-	}
-	if r.Err() != nil || r.Len() != 0 {
+	s := State{Cell: kv.ReadCell(r), Clock: r.Int(), Rev: r.Int(), count: r.Count(), recent: r.Rest()}
+	if r.Err() != nil {
 		return State{}, fmt.Errorf("paxos: state: %w", bin.ErrCorrupt)
 	}
 	return s, nil

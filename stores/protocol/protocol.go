@@ -12,7 +12,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/faultline-dev/faultline/stores/internal/plain"
 	"github.com/faultline-dev/faultline/stores/kv"
 	"github.com/faultline-dev/faultline/stores/replica"
 )
@@ -158,7 +157,7 @@ func ParseReads(s string, otherwise replica.Reads) (replica.Reads, error) {
 // canonical returns a JSON value without white space, so that equal values consist of equal bytes.
 // It returns nil for null and for an empty value.
 func canonical(v json.RawMessage) []byte {
-	if len(v) > 0 && !plain.Is(v) {
+	if bytes.ContainsAny(v, " \t\r\n") {
 		var b bytes.Buffer
 		if json.Compact(&b, v) != nil {
 			return nil
@@ -191,11 +190,11 @@ func Encode(q *replica.Request, x *replica.Reply) (status int, body []byte) {
 
 // Refuse returns an error as a status and a body.
 func Refuse(status int, msg string, definite bool) (int, []byte) {
-	return status, encode(failure{msg, definite})
+	return status, failure{msg, definite}.encode()
 }
 
 // EncodeStatus returns the status of a node as an HTTP status and a body.
-func EncodeStatus(s replica.Status) (status int, body []byte) { return http.StatusOK, encode(s) }
+func EncodeStatus(s replica.Status) (status int, body []byte) { return http.StatusOK, encodeStatus(&s) }
 
 func encode(body any) []byte {
 	b, err := json.Marshal(body)

@@ -6,17 +6,21 @@ import (
 	"github.com/faultline-dev/faultline/stores/internal/bin"
 )
 
+// Flags of an encoded message. The fields that most messages lack follow only if flagMore is set.
+const (
+	flagReject = 1 << iota
+	flagForce
+	flagMore
+	flagEnd
+)
+
 // Append appends the encoded message to an empty slice, with a checksum at the end.
 func (m *Message) Append(b []byte) []byte {
-	b = append(b, byte(m.Type))
-	b = bin.AppendString(b, m.From)
-	b = bin.AppendString(b, m.To)
-	for _, v := range [...]uint64{m.Term, m.Index, m.LogTerm, m.Commit, m.Hint, m.Round, m.Offset, m.Size, m.Nonce, m.ID} {
-		b = bin.AppendUint(b, v)
-	}
-	b = bin.AppendInt(b, m.Sent)
-	b = bin.AppendBool(b, m.Reject)
-	b = bin.AppendBool(b, m.Force)
+	more := m.Hint|m.Offset|m.Size|m.Nonce|m.ID != 0 || m.Voters != nil || m.Data != nil
+	b = append(b, byte(m.Type), flag(m.Reject, flagReject)|flag(m.Force, flagForce)|flag(more, flagMore))
+	b = bin.AppendString(bin.AppendString(b, m.From), m.To)
+	b = bin.AppendFixed(bin.AppendFixed(bin.AppendFixed(b, m.Term), m.Index), m.LogTerm)
+	b = bin.AppendFixed(bin.AppendFixed(bin.AppendFixed(b, m.Commit), m.Round), uint64(m.Sent))
 	b = bin.AppendUint(b, uint64(len(m.Entries)))
 	for i := range m.Entries {
 		e := &m.Entries[i]
@@ -24,36 +28,54 @@ func (m *Message) Append(b []byte) []byte {
 		b = append(b, byte(e.Kind))
 		b = bin.AppendBytes(b, e.Data)
 	}
-	b = bin.AppendUint(b, uint64(len(m.Voters)))
-	for _, v := range m.Voters {
-		b = bin.AppendString(b, v)
+	if more {
+		b = bin.AppendUint(bin.AppendUint(bin.AppendUint(b, m.Hint), m.Offset), m.Size)
+		b = bin.AppendUint(bin.AppendFixed(b, m.Nonce), m.ID)
+		b = bin.AppendBytes(appendVoters(b, m.Voters), m.Data)
 	}
-	b = bin.AppendBytes(b, m.Data)
 	return bin.Seal(b)
 }
 
+func flag(set bool, bit byte) byte {
+	if set {
+		return bit
+	}
+	return 0
+}
+
+// size returns the approximate size of the encoded message.
+func (m *Message) size() int {
+	n := 128 + len(m.Data)
+	for i := range m.Entries {
+		n += 8 + len(m.Entries[i].Data)
+	}
+	return n
+}
+
 // Decode replaces m with the decoded message. If the message is damaged, Decode returns an error,
-// and the caller must ignore m. Byte slices in m alias payload.
+// and the caller must ignore m. Byte slices in m alias payload. Decode reuses the memory of
+// m.Entries.
 func (m *Message) Decode(payload []byte) error {
 	body, ok := bin.Open(payload)
 	if !ok {
 		return errMessage
 	}
 	r := bin.NewReader(body)
-	m.Type, m.From, m.To = Type(r.Byte()), r.String(), r.String()
-	m.Term, m.Index, m.LogTerm, m.Commit, m.Hint = r.Uint(), r.Uint(), r.Uint(), r.Uint(), r.Uint()
-	m.Round, m.Offset, m.Size, m.Nonce, m.ID = r.Uint(), r.Uint(), r.Uint(), r.Uint(), r.Uint()
-	m.Sent, m.Reject, m.Force = r.Int(), r.Bool(), r.Bool()
-	m.Entries = nil
-	if n := r.Count(); n > 0 {
-		m.Entries = make([]Entry, n)
-		for i := range m.Entries {
-			m.Entries[i] = Entry{Index: m.Index + 1 + uint64(i), Term: r.Uint(), Kind: Kind(r.Byte()), Data: r.Bytes()}
-		}
+	m.Type = Type(r.Byte())
+	flags := r.Byte()
+	m.From, m.To, m.Reject, m.Force = r.String(), r.String(), flags&flagReject != 0, flags&flagForce != 0
+	m.Term, m.Index, m.LogTerm = r.Fixed(), r.Fixed(), r.Fixed()
+	m.Commit, m.Round, m.Sent = r.Fixed(), r.Fixed(), int64(r.Fixed())
+	m.Entries = m.Entries[:0]
+	for i := range uint64(r.Count()) {
+		m.Entries = append(m.Entries, Entry{Index: m.Index + 1 + i, Term: r.Uint(), Kind: Kind(r.Byte()), Data: r.Bytes()})
 	}
-	m.Voters = readVoters(r)
-	m.Data = r.Bytes()
-	if r.Err() != nil || r.Len() != 0 || m.Type == MsgNone || m.Type >= msgEnd {
+	m.Hint, m.Offset, m.Size, m.Nonce, m.ID, m.Voters, m.Data = 0, 0, 0, 0, 0, nil, nil
+	if flags&flagMore != 0 {
+		m.Hint, m.Offset, m.Size, m.Nonce, m.ID = r.Uint(), r.Uint(), r.Uint(), r.Fixed(), r.Uint()
+		m.Voters, m.Data = readVoters(r), r.Bytes()
+	}
+	if r.Err() != nil || r.Len() != 0 || m.Type == MsgNone || m.Type >= msgEnd || flags >= flagEnd {
 		return errMessage
 	}
 	return nil
@@ -90,30 +112,29 @@ const (
 	recordSnapshot = 3
 )
 
-// encodeSave returns a Save as records for the log. If rewrite is true, the records replace all
-// earlier ones.
-func encodeSave(s *Save, slab *bin.Slab) (records [][]byte, rewrite bool) {
+// appendSave appends the records of a Save to the log's records.
+func appendSave(records [][]byte, s *Save, slab *bin.Slab[byte]) [][]byte {
 	if s.Snapshot != nil {
-		b := []byte{recordSnapshot}
+		b := append(slab.Begin(64+len(s.Snapshot.Data)), recordSnapshot)
 		b = bin.AppendUint(b, s.Snapshot.Index)
 		b = bin.AppendUint(b, s.Snapshot.Term)
-		b = append(b, encodeVoters(s.Snapshot.Voters)...)
-		records = append(records, bin.AppendBytes(b, s.Snapshot.Data))
+		b = appendVoters(b, s.Snapshot.Voters)
+		records = append(records, slab.End(bin.AppendBytes(b, s.Snapshot.Data)))
 	}
 	if s.Hard != nil {
-		b := []byte{recordHard}
+		b := append(slab.Begin(32), recordHard)
 		b = bin.AppendUint(b, s.Hard.Term)
-		records = append(records, bin.AppendString(b, s.Hard.Vote))
+		records = append(records, slab.End(bin.AppendString(b, s.Hard.Vote)))
 	}
 	for i := range s.Entries {
 		e := &s.Entries[i]
-		b := append(slab.Begin(), recordEntry)
+		b := append(slab.Begin(32+len(e.Data)), recordEntry)
 		b = bin.AppendUint(b, e.Index)
 		b = bin.AppendUint(b, e.Term)
 		b = append(b, byte(e.Kind))
 		records = append(records, slab.End(bin.AppendBytes(b, e.Data)))
 	}
-	return records, s.Snapshot != nil
+	return records
 }
 
 // DecodeRecords returns the state of a node from the records on its disk. It returns an error if

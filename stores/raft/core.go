@@ -101,7 +101,8 @@ type Core struct {
 	repaired bool     // the next Save must have Repaired set
 }
 
-// New creates a node from the state on its disk. The node starts as a follower.
+// New creates a node from the state on its disk, which the caller must not change afterwards. The
+// node starts as a follower.
 func New(cfg Config, r Restored) (*Core, error) {
 	if err := cfg.check(); err != nil {
 		return nil, err
@@ -109,7 +110,7 @@ func New(cfg Config, r Restored) (*Core, error) {
 	c := &Core{cfg: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, 0x7261667421))}
 	c.nonce = rand.New(rand.NewPCG(cfg.Seed, 0x6e6f6e6365)).Uint64()
 	c.term, c.vote = r.Hard.Term, r.Hard.Vote
-	c.log = entryLog{snap: r.Snapshot, entries: slices.Clone(r.Entries)}
+	c.log = entryLog{snap: r.Snapshot, entries: slices.Clip(r.Entries)}
 	for i, e := range c.log.entries {
 		if e.Index != r.Snapshot.Index+1+uint64(i) {
 			return nil, fmt.Errorf("raft: restored log has entry %d at position %d", e.Index, r.Snapshot.Index+1+uint64(i))
@@ -207,7 +208,7 @@ func (c *Core) peer(id string) *peer {
 // voters that remain.
 func (c *Core) setPeers() {
 	old := c.peers
-	c.peers = nil
+	c.peers = make([]*peer, 0, len(c.voters()))
 	for _, id := range c.voters() {
 		if id == c.cfg.ID {
 			continue
@@ -283,25 +284,27 @@ func (c *Core) quorum() int { return len(c.voters())/2 + 1 }
 
 // Step handles a message from another node. It ignores messages that are no longer needed, such as
 // replies from earlier terms.
-func (c *Core) Step(m Message) {
+func (c *Core) Step(m Message) { c.step(&m) }
+
+func (c *Core) step(m *Message) {
 	if m.To != c.cfg.ID || m.From == c.cfg.ID {
 		return
 	}
 	switch {
 	case m.Type == MsgRepair || m.Type == MsgRepairResp:
-		c.stepRepair(&m)
+		c.stepRepair(m)
 		return
 	case c.lost != nil && c.lost.asking:
 		return // the node has forgotten what it promised
 	case m.Term > c.term:
-		if !c.newTerm(&m) {
+		if !c.newTerm(m) {
 			return
 		}
 	case m.Term < c.term:
-		c.refuseOld(&m)
+		c.refuseOld(m)
 		return
 	}
-	c.handle(&m)
+	c.handle(m)
 }
 
 // newTerm handles the term of a message. If the term is higher, the node adopts it (Raft §5.1).

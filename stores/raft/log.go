@@ -49,7 +49,12 @@ func (l *entryLog) cut(i uint64) {
 	}
 }
 
-func (l *entryLog) append(e ...Entry) { l.entries = append(l.entries, e...) }
+func (l *entryLog) append(e ...Entry) {
+	if len(l.entries)+len(e) > cap(l.entries) {
+		l.entries = slices.Grow(l.entries, len(l.entries)+len(e)) // append grows large slices more slowly
+	}
+	l.entries = append(l.entries, e...)
+}
 
 // install replaces the entries up to s.Index by the snapshot s. Later entries stay if the log
 // contains the last entry of the snapshot (Raft figure 13, step 6).
@@ -72,8 +77,10 @@ func (l *entryLog) newer(i, t uint64) bool {
 }
 
 // encodeVoters returns the data of an entry that changes the voters.
-func encodeVoters(voters []string) []byte {
-	b := bin.AppendUint(nil, uint64(len(voters)))
+func encodeVoters(voters []string) []byte { return appendVoters(nil, voters) }
+
+func appendVoters(b []byte, voters []string) []byte {
+	b = bin.AppendUint(b, uint64(len(voters)))
 	for _, v := range voters {
 		b = bin.AppendString(b, v)
 	}
@@ -81,8 +88,9 @@ func encodeVoters(voters []string) []byte {
 }
 
 func readVoters(r *bin.Reader) []string {
-	var voters []string
-	for range r.Count() {
+	n := r.Count()
+	voters := slices.Grow([]string(nil), n)
+	for range n {
 		voters = append(voters, r.String())
 	}
 	return voters

@@ -46,18 +46,14 @@ func (c *Core) Persisted(seq uint64) {
 	for n < len(c.held) && c.held[n].seq <= seq {
 		n++
 	}
-	ready := c.held[:n]
-	c.held = c.held[n:]
-	for _, h := range ready {
-		if h.m.To != c.cfg.ID {
-			c.out.Messages = append(c.out.Messages, h.m)
-		} else if h.m.Term == c.term {
-			c.handleVoteResp(&h.m, Candidate)
+	for i := range n { // handleVoteResp can append to c.held
+		if m := &c.held[i].m; m.To != c.cfg.ID {
+			c.out.Messages = append(c.out.Messages, *m)
+		} else if m.Term == c.term {
+			c.handleVoteResp(m, Candidate)
 		}
 	}
-	if len(c.held) == 0 {
-		c.held = ready[:0] // reuse the memory
-	}
+	c.held = slices.Delete(c.held, 0, n)
 	if c.role == Leader {
 		c.maybeCommit()
 	}
@@ -66,11 +62,18 @@ func (c *Core) Persisted(seq uint64) {
 // Output returns the pending work: state to persist, messages to send, entries to apply and reads
 // to answer. The caller may keep the slices, but must not modify them.
 func (c *Core) Output() Output {
+	out := Output{Save: &Save{}}
+	c.output(&out)
+	return out
+}
+
+// output is like Output. It reuses the memory of out.Save.
+func (c *Core) output(out *Output) {
 	if c.role == Leader {
 		c.replicate()
 	}
 	c.endRepair()
-	c.out.Save = c.takeSave()
+	c.out.Save = c.takeSave(out.Save)
 	if c.restore {
 		s := c.log.snap
 		c.out.Snapshot, c.restore = &s, false
@@ -84,22 +87,28 @@ func (c *Core) Output() Output {
 		c.out.Committed = c.log.slice(c.given+1, upto)
 		c.given = upto
 	}
-	out := c.out
-	c.out = Output{}
-	return out
+	*out, c.out = c.out, Output{}
 }
 
 // idle reports whether Output would certainly return nothing.
 func (c *Core) idle() bool {
-	return c.role != Leader && c.lost == nil && !c.dirty() && c.given == c.commit && len(c.out.Messages)+len(c.out.Reads) == 0 && !c.restore
+	if c.role == Leader {
+		for _, p := range c.peers {
+			if p.next <= c.log.last() {
+				return false
+			}
+		}
+	}
+	return (c.role != Leader || !c.needRound) && c.lost == nil && !c.dirty() && c.given == c.commit &&
+		len(c.out.Messages)+len(c.out.Reads) == 0 && !c.restore
 }
 
-func (c *Core) takeSave() *Save {
+func (c *Core) takeSave(s *Save) *Save {
 	if !c.dirty() {
 		return nil
 	}
 	c.seq++
-	s := &Save{Seq: c.seq, Repaired: c.repaired}
+	*s = Save{Seq: c.seq, Repaired: c.repaired}
 	if c.dirtyHard || c.dirtySnap {
 		s.Hard = &HardState{Term: c.term, Vote: c.vote}
 		if c.cfg.Bug == BugForgetTerm {

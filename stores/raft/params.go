@@ -17,7 +17,7 @@ func Params() []replica.Param[ReplicaConfig] {
 		replica.NewParam("max-batch-bytes", "maximum size of the entries in a message", 1, 256<<10, func(c *config, n int) { c.Core.MaxBatchBytes = n }),
 		replica.NewParam("max-reads", "maximum number of reads that wait for a majority", 1, 4096, func(c *config, n int) { c.Core.MaxReads = n }),
 		replica.NewParam("snapshot-chunk", "size of the parts in which a snapshot is sent", 64, 64<<10, func(c *config, n int) { c.Core.SnapshotChunk = n }),
-		replica.NewParam("snapshot-every", "number of entries after which a snapshot replaces the log", 1, 10000, func(c *config, n int) { c.SnapshotEvery = uint64(n) }), //nolint:gosec // positive
+		replica.NewParam("snapshot-every", "number of entries after which a snapshot replaces the log; more if the last snapshot was large", 1, 10000, func(c *config, n int) { c.SnapshotEvery = uint64(n) }), //nolint:gosec // positive
 		replica.NewParam("sessions", "whether nodes retry unanswered commands, using sessions", 0, 1, func(c *config, n int) { c.Once = n == 1 }),
 		replica.NewParam("max-sessions", "number of sessions after which the least recently used one is removed", 8, 1024, func(c *config, n int) { c.MaxSessions = n }),
 		replica.NewParam("max-requests", "maximum number of requests that a node handles at the same time", 8, 4096, func(c *config, n int) { c.MaxOpen = n }),

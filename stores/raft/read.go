@@ -102,5 +102,5 @@ func (c *Core) confirmReads() {
 		c.out.Reads = append(c.out.Reads, Read{ID: c.reads[n].id, Index: c.reads[n].index})
 		n++
 	}
-	c.reads = c.reads[n:]
+	c.reads = slices.Delete(c.reads, 0, n)
 }

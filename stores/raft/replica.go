@@ -22,7 +22,7 @@ const retryAfter = 200 * time.Millisecond
 type ReplicaConfig struct {
 	Core Config
 	// SnapshotEvery is the number of entries after which a snapshot replaces the log. The default
-	// is 10,000.
+	// is 10,000. Large snapshots are less frequent; see bytesPerEntry.
 	SnapshotEvery uint64
 	// Once enables exactly-once retries. The node attaches a session to each command, so it can
 	// safely retry when the leader changes or does not reply.
@@ -92,9 +92,13 @@ type Replica struct {
 	again    bool  // collect must be called again
 	err      error // the error that has stopped the node
 
-	out   replica.Output
-	taken replica.Output // what Output has returned last
-	slab  bin.Slab       // memory for messages and records
+	out     replica.Output
+	taken   replica.Output   // what Output has returned last
+	slab    bin.Slab[byte]   // memory for messages and records
+	records bin.Slab[[]byte] // memory for Save.Records
+	save    Save             // memory for the last Save
+	in      Message          // memory for the message that has arrived last
+	data    []byte           // memory for the Data of the next message
 }
 
 // NewReplica creates a node from the records on its disk. If damage is not nil, the disk has lost
@@ -149,7 +153,7 @@ func (r *Replica) Status() replica.Status {
 	return replica.Status{
 		Node: c.cfg.ID, Role: role, Term: c.term, Leader: c.leader,
 		Commit: c.commit, Applied: r.sm.Applied(), Now: time.Duration(r.now),
-		Ready: c.leader != "" && r.sm.Applied() > 0, Voters: c.Status().Voters,
+		Ready: c.leader != "" && r.sm.Applied() > 0, Voters: c.CommittedVoters(),
 	}
 }
 
@@ -177,24 +181,24 @@ func (r *Replica) Persisted(seq uint64) { r.core.Persisted(seq) }
 
 // Receive handles a message from another node. Damaged messages are ignored.
 func (r *Replica) Receive(payload []byte) {
-	var m Message
+	m := &r.in
 	if m.Decode(payload) != nil || m.To != r.core.cfg.ID {
 		return
 	}
 	switch m.Type {
 	case MsgForward:
-		r.handleForward(&m)
+		r.handleForward(m)
 	case MsgForwardResp:
-		r.handleForwardResp(&m)
+		r.handleForwardResp(m)
 	default:
-		r.core.Step(m)
+		r.core.step(m)
 	}
 }
 
 // Output advances all requests as far as possible. It returns the pending disk writes, messages and
 // replies for the caller to carry out.
 func (r *Replica) Output() *replica.Output {
-	r.again = true
+	r.again = r.waiting > 0 || !r.core.idle()
 	for r.again && r.err == nil {
 		r.again = false
 		r.err = r.collect()
@@ -210,10 +214,11 @@ func (r *Replica) collect() error {
 	if r.core.idle() {
 		return nil
 	}
-	out := r.core.Output()
-	if out.Save != nil {
-		records, rewrite := encodeSave(out.Save, &r.slab)
-		r.out.Saves = append(r.out.Saves, replica.Save{Seq: out.Save.Seq, Records: records, Rewrite: rewrite, Repaired: out.Save.Repaired})
+	out := Output{Save: &r.save}
+	r.core.output(&out)
+	if s := out.Save; s != nil {
+		records := r.records.End(appendSave(r.records.Begin(2+len(s.Entries)), s, &r.slab))
+		r.out.Saves = append(r.out.Saves, replica.Save{Seq: s.Seq, Records: records, Rewrite: s.Snapshot != nil, Repaired: s.Repaired})
 	}
 	for i := range out.Messages {
 		r.sendFrame(&out.Messages[i])
@@ -250,15 +255,13 @@ func (r *Replica) restore(s *Snapshot) error {
 
 // apply applies a committed entry, and answers the request that it came from.
 func (r *Replica) apply(e Entry) error {
-	var x kv.Result
 	var c kv.Command
 	if e.Kind == KindCommand && len(e.Data) > 0 {
-		var err error
-		if c, err = kv.DecodeCommand(e.Data); err != nil {
+		if err := c.Decode(e.Data); err != nil {
 			return fmt.Errorf("raft: entry %d: %w", e.Index, err)
 		}
 	}
-	x = r.sm.Apply(e.Index, &c)
+	x := r.sm.Apply(e.Index, &c)
 	p, ok := r.props[e.Index]
 	if !ok {
 		return nil
@@ -279,9 +282,14 @@ func (r *Replica) apply(e Entry) error {
 	return nil
 }
 
+// bytesPerEntry limits the cost of snapshots: after a snapshot of n bytes, the next one waits for at
+// least n/bytesPerEntry entries (see Raft thesis §5.1.2).
+const bytesPerEntry = 64
+
 // compact replaces the log by a snapshot if the log has become long enough.
 func (r *Replica) compact() {
-	if r.sm.Applied() >= r.core.log.snap.Index+r.cfg.SnapshotEvery {
+	last := &r.core.log.snap
+	if r.sm.Applied() >= last.Index+max(r.cfg.SnapshotEvery, uint64(len(last.Data)/bytesPerEntry)) {
 		r.core.Compact(r.sm.Applied(), r.sm.Snapshot())
 		r.again = true
 	}

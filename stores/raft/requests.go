@@ -140,7 +140,7 @@ func (r *Replica) propose(o *open) {
 			return
 		}
 	}
-	index, term, err := r.core.Propose(c.Append(make([]byte, 0, 64+len(c.Value)+len(c.Expect))))
+	index, term, err := r.core.Propose(r.slab.End(c.Append(r.slab.Begin(64 + len(c.Value) + len(c.Expect)))))
 	if err != nil {
 		r.fail(o, err.Error(), true)
 		return
@@ -159,16 +159,13 @@ func (r *Replica) forward(o *open) {
 	r.nextID++
 	o.state, o.to, o.term, o.at, o.id = forwarded, r.core.leader, r.core.term, r.now, r.nextID
 	r.forwards[o.id] = o
-	b := append(make([]byte, 0, 64), byte(o.q.Reads))
-	r.sendFrame(&Message{
-		Type: MsgForward, To: o.to, Term: o.term, Nonce: r.nonce, ID: o.id,
-		Data: o.q.Command.Append(b),
-	})
+	r.data = o.q.Command.Append(append(r.data[:0], byte(o.q.Reads)))
+	r.sendFrame(&Message{Type: MsgForward, To: o.to, Term: o.term, Nonce: r.nonce, ID: o.id, Data: r.data})
 }
 
 func (r *Replica) sendFrame(m *Message) {
 	m.From = r.core.cfg.ID
-	r.out.Frames = append(r.out.Frames, replica.Frame{To: m.To, Payload: r.slab.End(m.Append(r.slab.Begin()))})
+	r.out.Frames = append(r.out.Frames, replica.Frame{To: m.To, Payload: r.slab.End(m.Append(r.slab.Begin(m.size())))})
 }
 
 // handleForward handles a request from another node. It accepts each request at most once.
@@ -192,14 +189,10 @@ func (r *Replica) handleForward(m *Message) {
 		r.fail(o, ErrNotLeader.Error(), true)
 		return
 	}
-	if len(m.Data) == 0 {
+	if len(m.Data) == 0 || o.q.Command.Decode(m.Data[1:]) != nil {
 		return
 	}
-	c, err := kv.DecodeCommand(m.Data[1:])
-	if err != nil {
-		return
-	}
-	o.q = replica.Request{Command: c, Reads: replica.Reads(m.Data[0])}
+	o.q.Reads = replica.Reads(m.Data[0])
 	r.serve(o)
 }
 
@@ -254,12 +247,8 @@ func (r *Replica) reply(o *open, x replica.Reply) {
 	}
 	if o.node != "" {
 		o.state = done
-		b := bin.AppendString(make([]byte, 0, 64), x.Err)
-		b = bin.AppendBool(b, x.Definite)
-		r.sendFrame(&Message{
-			Type: MsgForwardResp, To: o.node, Term: r.core.term, Nonce: o.nonce, ID: o.id,
-			Data: x.Result.Append(b),
-		})
+		r.data = x.Result.Append(bin.AppendBool(bin.AppendString(r.data[:0], x.Err), x.Definite))
+		r.sendFrame(&Message{Type: MsgForwardResp, To: o.node, Term: r.core.term, Nonce: o.nonce, ID: o.id, Data: r.data})
 		return
 	}
 	switch o.state {
@@ -283,6 +272,9 @@ func (r *Replica) reply(o *open, x replica.Reply) {
 
 // sweep fails requests whose deadline has passed, and retries unanswered ones where that is safe.
 func (r *Replica) sweep() {
+	if len(r.requests) == 0 {
+		return
+	}
 	var late []*open
 	rest := r.requests[:0]
 	for _, o := range r.requests {

@@ -97,7 +97,7 @@ type Status struct {
 	Applied uint64        `json:"applied"`
 	Ready   bool          `json:"ready"`  // the node can probably answer requests
 	Now     time.Duration `json:"now"`    // the node's clock, in ns
-	Voters  []string      `json:"voters"` // the members of the cluster, as far as the node knows
+	Voters  []string      `json:"voters"` // the members of the cluster, as far as the node knows; callers must not change them
 }
 
 // Replica is the logic of one node. It is not safe for concurrent use.

@@ -96,14 +96,14 @@ func Open(fsys disk.FS) (*Log, [][]byte, error) {
 // Otherwise it returns nil.
 func (l *Log) Damage() error { return l.damage }
 
-func logName(gen uint64) string   { return "log-" + padded(gen) }
-func markName(gen uint64) string  { return "mark-" + padded(gen) }
-func asideName(gen uint64) string { return "damaged-" + padded(gen) }
+func logName(gen uint64) string   { return numbered("log-", gen) }
+func markName(gen uint64) string  { return numbered("mark-", gen) }
+func asideName(gen uint64) string { return numbered("damaged-", gen) }
 
-// padded returns the number with at least 16 digits, so that the names of files are sorted by it.
-func padded(n uint64) string {
-	digits := strconv.FormatUint(n, 10)
-	return "0000000000000000"[min(len(digits), 16):] + digits
+// numbered appends a number with at least 16 digits, so that the names of files are sorted by it.
+func numbered(prefix string, n uint64) string {
+	digits := strconv.AppendUint(make([]byte, 0, 20), n, 10)
+	return prefix + "0000000000000000"[min(len(digits), 16):] + string(digits)
 }
 
 // setAside saves a copy of the damaged log as damaged-N. The original is kept until a new log
@@ -213,9 +213,9 @@ func (l *Log) readMark() (marked, size int64, torn bool, err error) {
 	if err != nil {
 		return 0, 0, false, err
 	}
-	for i := 0; i+markSize <= len(data); i += markSize {
-		if body, ok := bin.Open(data[i : i+markSize]); ok {
-			marked, size = max(marked, int64(binary.BigEndian.Uint64(body))), int64(i+markSize)
+	for end := len(data) - len(data)%markSize; end > 0 && size == 0; end -= markSize {
+		if body, ok := bin.Open(data[end-markSize : end]); ok {
+			marked, size = int64(binary.BigEndian.Uint64(body)), int64(end)
 		}
 	}
 	return marked, size, size < int64(len(data)), nil
@@ -223,6 +223,11 @@ func (l *Log) readMark() (marked, size int64, torn bool, err error) {
 
 // split returns the intact records at the start of data, and their size in bytes.
 func split(data []byte) (records [][]byte, good int64) {
+	count := 0
+	for at := uint64(0); at+headerSize <= uint64(len(data)); count++ {
+		at += headerSize + uint64(binary.BigEndian.Uint32(data[at:]))
+	}
+	records = make([][]byte, 0, count)
 	rest := data
 	for len(rest) >= headerSize {
 		n := binary.BigEndian.Uint32(rest)
@@ -329,7 +334,7 @@ func (l *Log) Rewrite(records [][]byte) error {
 }
 
 func (l *Log) writeNew(gen uint64, records [][]byte) error {
-	tmp := "tmp-" + logName(gen)
+	tmp := numbered("tmp-log-", gen)
 	f, err := l.fs.Create(tmp)
 	if err != nil {
 		return err
@@ -338,6 +343,7 @@ func (l *Log) writeNew(gen uint64, records [][]byte) error {
 	for _, r := range records {
 		b = appendRecord(b, r)
 	}
+	l.buffer = b
 	if _, err = f.Write(b); err != nil {
 		return err
 	}
@@ -356,7 +362,7 @@ func (l *Log) writeNew(gen uint64, records [][]byte) error {
 	if err = l.fs.SyncDir(); err != nil {
 		return err
 	}
-	if err = l.fs.Rename(tmp, logName(gen)); err != nil {
+	if err = l.fs.Rename(tmp, strings.TrimPrefix(tmp, "tmp-")); err != nil {
 		return err
 	}
 	if err = l.fs.SyncDir(); err != nil {

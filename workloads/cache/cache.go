@@ -68,7 +68,7 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		Main: generator.Keys(p.Keys, func(int) generator.Generator {
 			// Use each key for much longer than its time to live, so that values expire while
 			// clients read them.
-			return generator.Stagger(usedFor*ttl/time.Duration(n), generator.Limit(n, key{ttl: ttl, next: 1}))
+			return generator.Stagger(usedFor*ttl/time.Duration(n), generator.Limit(n, &key{ttl: ttl, next: 1}))
 		}),
 		Final:     finalGets,
 		Perform:   perform,
@@ -97,21 +97,21 @@ type key struct {
 }
 
 // Next implements generator.Generator.
-func (k key) Next(c generator.Context) (generator.Step, generator.Generator) {
+func (k *key) Next(c generator.Context) (generator.Step, generator.Generator) {
 	op := history.Event{F: caches.Get}
 	switch n := c.Rand.IntN(8); {
 	case n == 0 && k.next > 1:
 		op.F = caches.Delete
-	case n <= 2:
+	case n <= 2 && !c.Probing:
 		ttl := []time.Duration{k.ttl / 4, k.ttl / 2, k.ttl, 0}[c.Rand.IntN(4)]
 		op.F, op.Value = caches.Set, map[string]any{"v": k.next, "ttl_ns": int64(ttl)}
-		k.next++
+		k = &key{k.ttl, k.next + 1}
 	}
 	return generator.Step{Kind: generator.Do, Op: op, At: c.Now}, k
 }
 
 // Update implements generator.Generator.
-func (k key) Update(generator.Context, history.Event) generator.Generator { return k }
+func (k *key) Update(generator.Context, history.Event) generator.Generator { return k }
 
 func perform(ctx context.Context, client any, op history.Event) (history.Reply, error) {
 	c, ok := client.(Cache)

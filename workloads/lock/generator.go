@@ -18,8 +18,8 @@ type operations struct {
 	ttl     time.Duration
 	hold    time.Duration // maximum time that a worker holds a lock
 	updates int
-	next    int64 // the next value to write
-	workers []holder
+	next    int64     // the next value to write
+	workers []*holder // nil for a worker that has done nothing
 }
 
 // stage describes what a worker is doing.
@@ -48,8 +48,8 @@ type holder struct {
 }
 
 func (l operations) of(worker int) holder {
-	if worker < len(l.workers) {
-		return l.workers[worker]
+	if worker < len(l.workers) && l.workers[worker] != nil {
+		return *l.workers[worker]
 	}
 	return holder{}
 }
@@ -57,9 +57,9 @@ func (l operations) of(worker int) holder {
 func (l operations) with(worker int, h holder) operations {
 	l.workers = slices.Clone(l.workers)
 	for len(l.workers) <= worker {
-		l.workers = append(l.workers, holder{})
+		l.workers = append(l.workers, nil)
 	}
-	l.workers[worker] = h
+	l.workers[worker] = &h
 	return l
 }
 

@@ -84,7 +84,7 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	}
 	return &workloads.Instance{
 		Main: generator.Keys(p.Keys, func(int) generator.Generator {
-			g := generator.Generator(key{weights: weights, readers: readers, next: 1})
+			g := generator.Generator(&key{weights: weights, readers: readers, next: 1})
 			if limit > 0 {
 				g = generator.Limit(limit, g)
 			}
@@ -127,36 +127,41 @@ type key struct {
 	last    any    // the newest value that was certainly written, or nil
 }
 
-func (k key) Next(c generator.Context) (generator.Step, generator.Generator) {
-	op := history.Event{}
+func (k *key) Next(c generator.Context) (generator.Step, generator.Generator) {
+	step := generator.Step{Kind: generator.Do, At: c.Now}
+	op := &step.Op
 	switch n := c.Rand.IntN(k.weights[0] + k.weights[1] + k.weights[2]); {
-	case n < k.weights[0] || c.Worker < k.readers:
+	case n < k.weights[0] || c.Worker < k.readers || c.Probing:
 		op.F = Read
+		return step, k
 	case n < k.weights[0]+k.weights[1] || k.last == nil:
 		op.F, op.Value = Write, k.next
-		k.next++
 	default:
 		op.F, op.Value = CAS, []any{k.last, k.next}
-		k.next++
 	}
-	return generator.Step{Kind: generator.Do, Op: op, At: c.Now}, k
+	return step, &key{k.weights, k.readers, k.next + 1, k.last}
 }
 
 // Update implements generator.Generator. It remembers a value that the register probably has, so
 // that a compare-and-set can succeed.
-func (k key) Update(_ generator.Context, e history.Event) generator.Generator {
+func (k *key) Update(_ generator.Context, e history.Event) generator.Generator {
+	last := e.Value
 	switch {
 	case e.Type == history.Fail && e.Observed != nil:
-		k.last = e.Observed.Value
+		last = e.Observed.Value
 	case e.Type != history.OK || e.Value == nil:
+		return k
 	case e.F == CAS:
-		if pair, ok := e.Value.([]any); ok && len(pair) == 2 {
-			k.last = pair[1]
+		pair, ok := e.Value.([]any)
+		if !ok || len(pair) != 2 {
+			return k
 		}
-	default:
-		k.last = e.Value
+		last = pair[1]
 	}
-	return k
+	if n, ok := last.(int64); ok && k.last == n {
+		return k
+	}
+	return &key{k.weights, k.readers, k.next, last}
 }
 
 func perform(ctx context.Context, client any, op history.Event) (history.Reply, error) {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/internal/harness"
+	"github.com/faultline-dev/faultline/internal/heap"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/shards"
 )
@@ -78,8 +78,6 @@ type sweep struct {
 	keeper  *faultline.Keeper
 }
 
-// gcPercent makes garbage collections rare, to save time. Simulations need little memory.
-const gcPercent = 2000
 
 // runSeeds runs the test with each seed of a range. It stops after the first failure, unless
 // keepGoing is true.
@@ -100,7 +98,7 @@ func runSeeds(ctx context.Context, env *Env, v view, t faultline.Test, f seedFla
 		return err
 	}
 	if s.simulated = full.On == onSim; s.simulated {
-		defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
+		defer heap.ForSimulation()()
 	} else if full.Options["reuse"] == "true" {
 		l.Keep = s.keeper
 	}

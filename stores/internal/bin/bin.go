@@ -1,5 +1,5 @@
 // Package bin encodes data for the bundled stores: messages, records in logs, and snapshots.
-// Numbers are written as varints. The length of a string is written before the string. Equal values
+// Most numbers are written as varints. The length of a string is written before the string. Equal values
 // are always encoded as equal bytes.
 package bin
 
@@ -18,6 +18,9 @@ func AppendUint(b []byte, v uint64) []byte { return binary.AppendUvarint(b, v) }
 
 // AppendInt appends v as a signed varint.
 func AppendInt(b []byte, v int64) []byte { return binary.AppendVarint(b, v) }
+
+// AppendFixed appends v as 8 bytes, which is faster than a varint for large numbers.
+func AppendFixed(b []byte, v uint64) []byte { return binary.LittleEndian.AppendUint64(b, v) }
 
 // AppendBool appends one byte, 0 or 1.
 func AppendBool(b []byte, v bool) []byte {
@@ -38,31 +41,41 @@ func AppendBytes(b, v []byte) []byte {
 
 // AppendString appends s with its length.
 func AppendString(b []byte, s string) []byte {
+	if len(s) == 2 { // most strings are names of nodes
+		return append(b, 2, s[0], s[1])
+	}
 	b = binary.AppendUvarint(b, uint64(len(s)))
 	return append(b, s...)
 }
 
-// Slab provides the memory for many short messages with one allocation. The zero value is ready to
-// use.
-type Slab struct{ free []byte }
+// Slab provides the memory for many short slices, such as messages, with one allocation. The zero
+// value is ready to use.
+type Slab[T any] struct {
+	free []T
+	size int // of the last allocation
+}
 
-const (
-	slabSize = 8 << 10
-	slabRoom = 256 // minimum space for a message; longer ones may get their own memory
-)
+// slabMost is the maximum number of elements of an allocation. Allocations start small, because many
+// replicas in the simulator are short-lived.
+const slabMost = 4096
 
-// Begin returns an empty slice to which the caller can append a message. Call End before the next
-// Begin.
-func (s *Slab) Begin() []byte {
-	if len(s.free) < slabRoom {
-		s.free = make([]byte, slabSize)
+// Begin returns an empty slice to which the caller can append about the given number of elements.
+// Call End before the next Begin.
+func (s *Slab[T]) Begin(size int) []T {
+	switch {
+	case size <= len(s.free):
+	case size > slabMost/4:
+		return make([]T, 0, size)
+	default:
+		s.size = min(s.size+s.size/2+size, slabMost)
+		s.free = make([]T, s.size)
 	}
 	return s.free[:0]
 }
 
-// End keeps the memory of a complete message from being used again, and returns the message.
-func (s *Slab) End(b []byte) []byte {
-	if len(b) <= len(s.free) {
+// End keeps the memory of a complete slice from being used again, and returns the slice.
+func (s *Slab[T]) End(b []T) []T {
+	if len(s.free) > 0 && len(b) > 0 && &b[0] == &s.free[0] {
 		s.free = s.free[len(b):]
 	}
 	return slices.Clip(b)
@@ -71,31 +84,33 @@ func (s *Slab) End(b []byte) []byte {
 // Reader reads data that the Append functions have written. After the first error, all methods
 // return zero values, and Err returns the error.
 type Reader struct {
-	b   []byte
-	err error
+	b      []byte
+	at     int
+	failed bool
 }
 
 // NewReader returns a Reader for b. Byte slices returned by the Reader alias b.
 func NewReader(b []byte) *Reader { return &Reader{b: b} }
 
-// Err returns the first error, or nil.
-func (r *Reader) Err() error { return r.err }
-
-// Len returns the number of bytes left to read.
-func (r *Reader) Len() int { return len(r.b) }
-
-func (r *Reader) fail() {
-	r.err = ErrCorrupt
-	r.b = nil
+// Err returns ErrCorrupt after an error, and otherwise nil.
+func (r *Reader) Err() error {
+	if r.failed {
+		return ErrCorrupt
+	}
+	return nil
 }
 
+// Len returns the number of bytes left to read.
+func (r *Reader) Len() int { return len(r.b) - r.at }
+
+func (r *Reader) fail() { r.at, r.failed = len(r.b), true }
+
 // Uint reads an unsigned varint.
-func (r *Reader) Uint() uint64 {
-	var v uint64
-	for i, c := range r.b {
-		v |= uint64(c&0x7f) << (7 * i & 63)
-		if c < 0x80 && (i < 9 || i == 9 && c <= 1) {
-			r.b = r.b[i+1:]
+func (r *Reader) Uint() (v uint64) {
+	for shift := 0; r.at < len(r.b) && shift < 64; shift += 7 {
+		c := r.b[r.at]
+		r.at++
+		if v |= uint64(c&0x7f) << shift; c < 0x80 {
 			return v
 		}
 	}
@@ -109,58 +124,73 @@ func (r *Reader) Int() int64 {
 	return int64(v>>1) ^ -int64(v&1) //nolint:gosec // zigzag encoding
 }
 
+// Fixed reads a number that AppendFixed has written.
+func (r *Reader) Fixed() uint64 {
+	if r.Len() < 8 {
+		r.fail()
+		return 0
+	}
+	r.at += 8
+	return binary.LittleEndian.Uint64(r.b[r.at-8 : r.at])
+}
+
 // Bool reads one byte. Values other than 0 and 1 are an error.
 func (r *Reader) Bool() bool {
-	if len(r.b) == 0 || r.b[0] > 1 {
+	v := r.Byte()
+	if v > 1 {
 		r.fail()
-		return false
 	}
-	v := r.b[0] == 1
-	r.b = r.b[1:]
-	return v
+	return v == 1
 }
 
 // Byte reads one byte.
 func (r *Reader) Byte() byte {
-	if len(r.b) == 0 {
-		r.fail()
+	if r.at >= len(r.b) {
+		r.failed = true
 		return 0
 	}
-	v := r.b[0]
-	r.b = r.b[1:]
-	return v
+	r.at++
+	return r.b[r.at-1]
 }
+
+// next reads n bytes.
+func (r *Reader) next(n uint64) []byte {
+	if n > uint64(r.Len()) {
+		r.fail()
+		return nil
+	}
+	from := r.at
+	r.at += int(n)
+	return r.b[from:r.at:r.at]
+}
+
+// Rest reads all remaining bytes. The result is a part of the input, not a copy.
+func (r *Reader) Rest() []byte { return r.next(uint64(r.Len())) }
 
 // Bytes reads bytes that AppendBytes has written. The result is a part of the input, not a copy.
 func (r *Reader) Bytes() []byte {
 	n := r.Uint()
-	if n == 0 || r.err != nil {
+	if n == 0 {
 		return nil
 	}
-	n--
-	if n > uint64(len(r.b)) {
-		r.fail()
-		return nil
-	}
-	v := r.b[:n:n]
-	r.b = r.b[n:]
-	return v
+	return r.next(n - 1)
 }
+
+// Text is like String, but returns a part of the input instead of a copy.
+func (r *Reader) Text() []byte { return r.next(r.Uint()) }
 
 // String reads a string that AppendString has written.
 func (r *Reader) String() string {
-	n := r.Uint()
-	if r.err != nil || n > uint64(len(r.b)) {
-		r.fail()
+	switch b := r.b[r.at:]; {
+	case len(b) > 0 && b[0] == 0:
+		r.at++
 		return ""
-	}
-	v := r.b[:n]
-	r.b = r.b[n:]
-	if n == 2 && v[0] == 'n' && v[1] >= '0' && v[1] <= '9' {
-		i := 2 * (v[1] - '0')
+	case len(b) > 2 && b[0] == 2 && b[1] == 'n' && b[2]-'0' < 10:
+		r.at += 3
+		i := 2 * (b[2] - '0')
 		return nodeNames[i : i+2]
 	}
-	return string(v)
+	return string(r.Text())
 }
 
 // nodeNames lets Reader.String return common node names, such as "n1", without allocating.
@@ -170,7 +200,7 @@ const nodeNames = "n0n1n2n3n4n5n6n7n8n9"
 // because each element takes at least one byte.
 func (r *Reader) Count() int {
 	n := r.Uint()
-	if n > uint64(len(r.b)) {
+	if n > uint64(r.Len()) {
 		r.fail()
 		return 0
 	}

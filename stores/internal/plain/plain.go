@@ -5,7 +5,6 @@ package plain
 
 import (
 	"bytes"
-	"strconv"
 )
 
 // Value returns the length of the JSON value at the start of b, or 0 if the value is outside the
@@ -27,7 +26,7 @@ func value(b []byte, depth int) int {
 		return elements(b, ']', depth)
 	case b[0] == '{':
 		return elements(b, '}', depth)
-	case bytes.HasPrefix(b, []byte("null")):
+	case b[0] == 'n' && bytes.HasPrefix(b, []byte("null")):
 		return len("null")
 	}
 	return number(b)
@@ -52,11 +51,26 @@ func text(b []byte) int {
 		switch {
 		case c == '"':
 			return i + 2
-		case c < ' ' || c > '~' || c == '\\' || c == '<' || c == '>' || c == '&':
+		case escaped(c):
 			return 0
 		}
 	}
 	return 0
+}
+
+// escaped reports whether encoding/json may write a character differently.
+func escaped(c byte) bool {
+	return c < ' ' || c > '~' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&'
+}
+
+// IsText reports whether s needs no escapes in JSON.
+func IsText(s string) bool {
+	for i := range len(s) {
+		if escaped(s[i]) {
+			return false
+		}
+	}
+	return true
 }
 
 // elements returns the length of a list or an object, which ends with the given character.
@@ -101,6 +115,20 @@ func Object(b []byte, set func(name, value []byte) bool) (rest []byte, ok bool) 
 	}
 }
 
+// Field parses a value that follows the given text at the start of b, and returns the remaining input.
+// If there is no such value, it returns nil and b.
+func Field(b []byte, before string) (value, rest []byte) {
+	at := len(before)
+	if len(b) < at || string(b[:at]) != before {
+		return nil, b
+	}
+	end := at + Value(b[at:])
+	if end == at {
+		return nil, b
+	}
+	return b[at:end], b[end:]
+}
+
 // Text stores the JSON string v in *s, or returns false if v is not a string. v must have been
 // validated by Value.
 func Text(v []byte, s *string) bool {
@@ -111,9 +139,16 @@ func Text(v []byte, s *string) bool {
 	return true
 }
 
-// Number stores the JSON number v in *n, or returns false if v is not an int64.
+// Number stores the JSON number v in *n, or returns false if v is not a number with at most 18
+// digits. v must have been validated by Value.
 func Number(v []byte, n *int64) bool {
-	var err error
-	*n, err = strconv.ParseInt(string(v), 10, 64)
-	return err == nil
+	const digits = 18 // more may overflow
+	if number(v) != len(v) || len(v) > digits {
+		return false
+	}
+	*n = 0
+	for _, c := range v {
+		*n = *n*10 + int64(c-'0')
+	}
+	return true
 }

@@ -39,7 +39,7 @@ func (n newest) observe(done history.Event, invoked time.Duration) {
 	if done.Type == history.Fail {
 		return
 	}
-	mops, _ := history.MopsOf(done.Value) // the workload has generated them
+	mops, _ := history.MopsIn(make([]history.Mop, 0, FinalGroup), done.Value) // the workload has generated them
 	for _, m := range mops {
 		if !writes(m) {
 			continue
@@ -55,7 +55,7 @@ func (n newest) observe(done history.Event, invoked time.Duration) {
 
 // shownBy reports whether the results of a transaction's reads can be the final values.
 func (n newest) shownBy(result any) bool {
-	mops, _ := history.MopsOf(result) // as above
+	mops, _ := history.MopsIn(make([]history.Mop, 0, FinalGroup), result) // as above
 	for _, m := range mops {
 		all := n[m.Key]
 		if list, ok := m.Value.([]any); ok {

@@ -25,6 +25,10 @@ type Groups struct {
 // Next implements generator.Generator.
 func (g Groups) Next(c generator.Context) (generator.Step, generator.Generator) {
 	group, n := g.started/(g.Keys+g.Reads), g.started%(g.Keys+g.Reads)
+	step := generator.Step{Kind: generator.Do, At: c.Now, Urgent: 0 < n && n < g.Keys, Early: true}
+	if c.Probing && !step.Urgent {
+		return step, generator.None()
+	}
 	keys := make([]string, g.Keys)
 	for i := range keys {
 		keys[i] = generator.KeyName(g.Keys*group + i)
@@ -34,7 +38,8 @@ func (g Groups) Next(c generator.Context) (generator.Step, generator.Generator) 
 		mops = g.Write(keys, n)
 	}
 	g.started++
-	return generator.Step{Kind: generator.Do, Op: Op(mops), At: c.Now, Urgent: 0 < n && n < len(keys), Early: true}, g
+	step.Op = Op(mops)
+	return step, g
 }
 
 // Update implements generator.Generator.

@@ -63,6 +63,9 @@ type key struct {
 
 // Next implements generator.Generator.
 func (g random) Next(c generator.Context) (generator.Step, generator.Generator) {
+	if c.Probing {
+		return generator.Step{Kind: generator.Do, At: c.Now}, generator.None()
+	}
 	g.keys = slices.Clone(g.keys)
 	reads := c.Rand.IntN(100) < g.readOnly
 	among := len(g.keys)

@@ -10,11 +10,11 @@ import (
 	"log"
 	"maps"
 	"os"
-	"runtime/debug"
 	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/internal/heap"
 	"github.com/faultline-dev/faultline/internal/tools/explore"
 )
 
@@ -24,7 +24,7 @@ func main() {
 	flag.StringVar(&test.System, "system", "raft", "store to test")
 	first, last := flag.Uint64("first", 1, "first seed"), flag.Uint64("last", 1, "last seed")
 	flag.Parse()
-	debug.SetGCPercent(1000)
+	defer heap.ForSimulation()()
 	for run, err := range lab.Seeds(context.Background(), test, *first, *last) {
 		if len(run.Anomalies) > 0 {
 			fmt.Fprintln(os.Stdout, run.Test.Seed, strings.Join(slices.Sorted(maps.Keys(run.AnomalyCounts())), " "))
