@@ -97,11 +97,11 @@ type identity struct {
 type entries []identity
 
 // find returns the entry at p, or nil.
-func (all entries) find(p place) *identity {
-	if p.index >= uint64(len(all)) {
+func (all *entries) find(p place) *identity {
+	if p.index >= uint64(len(*all)) {
 		return nil
 	}
-	id := &all[p.index]
+	id := &(*all)[p.index]
 	for id != nil && id.term != p.term {
 		id = id.other
 	}

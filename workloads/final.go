@@ -50,13 +50,13 @@ type task struct {
 
 // Next implements generator.Generator.
 func (s shared) Next(c generator.Context) (generator.Step, generator.Generator) {
-	step := s.take(c)
+	step := take(&s, c)
 	return step, s
 }
 
 // take returns the next step and changes s. First, all operations are started once. After that, free
 // workers retry those that failed or that s.enough rejected.
-func (s *shared) take(c generator.Context) generator.Step {
+func take(s *shared, c generator.Context) generator.Step {
 	if !s.started {
 		s.started, s.heard = true, c.Now
 	}
@@ -159,7 +159,7 @@ func (e everywhere) Next(c generator.Context) (generator.Step, generator.Generat
 	e, node := e.own(c)
 	s := *e.nodes[node]
 	e.nodes[node] = &s
-	return s.take(c), e
+	return take(&s, c), e
 }
 
 // Update implements generator.Generator.

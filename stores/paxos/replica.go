@@ -247,7 +247,7 @@ func (r *Replica) Persisted(seq uint64) {
 
 // Output returns the pending disk writes, messages and replies for the caller to carry out.
 func (r *Replica) Output() *replica.Output {
-	for i := 0; i < len(r.own); i++ { // r.handle can add messages
+	for i := 0; i < len(r.own); i++ { //nolint:intrange // r.handle can add messages
 		r.handle(&r.own[i])
 	}
 	r.own = r.own[:0]

@@ -144,26 +144,6 @@ func New(cfg Config, r Restored) (*Core, error) {
 	return c, c.beginRepair(r.Damage)
 }
 
-// Status describes the state of a node.
-type Status struct {
-	ID, Leader             string
-	Role                   Role
-	Term                   uint64
-	Commit, Given, Last    uint64
-	FirstIndex, StableLast uint64
-	Voters                 []string // the committed voters
-}
-
-// Status returns the state of the node.
-func (c *Core) Status() Status {
-	return Status{
-		ID: c.cfg.ID, Leader: c.leader, Role: c.role, Term: c.term,
-		Commit: c.commit, Given: c.given, Last: c.log.last(),
-		FirstIndex: c.log.snap.Index + 1, StableLast: c.stable,
-		Voters: slices.Clone(c.votersAtIndex(c.commit)),
-	}
-}
-
 // Term returns the current term of the node.
 func (c *Core) Term() uint64 { return c.term }
 

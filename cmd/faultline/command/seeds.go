@@ -78,7 +78,6 @@ type sweep struct {
 	keeper  *faultline.Keeper
 }
 
-
 // runSeeds runs the test with each seed of a range. It stops after the first failure, unless
 // keepGoing is true.
 func runSeeds(ctx context.Context, env *Env, v view, t faultline.Test, f seedFlags) error {
