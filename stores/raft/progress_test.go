@@ -31,3 +31,11 @@ func TestProgress(t *testing.T) {
 		t.Error("one entry may be sent without a reply, but not more")
 	}
 }
+
+// The simulator has found this bug: each old reply let another part of the snapshot leave, without end.
+func TestOldReplySendsNoSnapshot(t *testing.T) {
+	p := progress{state: probing, next: 5, snap: 8, offset: 128, paused: true}
+	if p.received(8, 64); !p.paused {
+		t.Error("the next part may leave, although the follower has made no progress")
+	}
+}
