@@ -201,8 +201,7 @@ func catalogue() ([]bug, error) {
 func simulated(b bug, o options, runs string) (score, error) {
 	var all []score
 	for i := range o.ranges {
-		s, err := sweep(b, uint64(1+i*100_000), o.most, runs) //nolint:gosec // small
-		s.found = s.found && fits(b, s.anomalies)
+		s, err := search(b, uint64(1+i*100_000), o.most, runs) //nolint:gosec // small
 		if err != nil || !s.found {
 			return s, err
 		}
@@ -213,6 +212,19 @@ func simulated(b bug, o options, runs string) (score, error) {
 	s := slices.SortedFunc(slices.Values(all), func(a, b score) int { return a.seeds - b.seeds })[len(all)/2]
 	s.wall = middle
 	return s, nil
+}
+
+// search runs simulations with consecutive seeds until a run has an anomaly that fits the bug. Earlier
+// runs may show the bug only through other anomalies.
+func search(b bug, first uint64, limit int, runs string) (sum score, err error) {
+	for sum.seeds < limit && !sum.found {
+		s, err := sweep(b, first+uint64(sum.seeds), limit-sum.seeds, runs) //nolint:gosec // positive
+		if err != nil || !s.found {
+			return sum, err
+		}
+		sum = score{fits(b, s.anomalies), sum.seeds + s.seeds, sum.simulated + s.simulated, sum.wall + s.wall, s.anomalies}
+	}
+	return sum, nil
 }
 
 // sweep runs simulations with consecutive seeds until a run is invalid. It disables the simulator's
