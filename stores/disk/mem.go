@@ -220,7 +220,7 @@ func (h *memHandle) Write(b []byte) (int, error) {
 		return len(b) / 2, err
 	}
 	if len(h.f.data)+len(b) > cap(h.f.data) {
-		h.f.data = slices.Grow(h.f.data, len(h.f.data)+len(b)) // double the capacity; append grows large slices more slowly
+		h.f.data = slices.Grow(h.f.data, len(h.f.data)+len(b)+256) // double the capacity; append grows large slices more slowly
 	}
 	h.f.data = append(h.f.data, b...)
 	return len(b), nil

@@ -23,7 +23,7 @@ func (m *Machine) keepReplaced(version int64, key string) {
 	if len(m.replaced) == maxReplaced {
 		m.replaced = slices.Delete(m.replaced, 0, maxReplaced/2)
 	}
-	m.replaced = append(m.replaced, replaced{version, key, *m.copyOf(key)})
+	m.replaced = append(m.replaced, replaced{version, key, m.copyOf(key)})
 }
 
 // faulty performs a transaction with a planted bug. c.Token is the index of the last command that
@@ -86,36 +86,33 @@ func (m *Machine) finish() {
 
 // observe performs the reads of a transaction, with a planted bug.
 func (m *Machine) observe(c *Command, steps []Step) Result {
-	before := func(key string) *Cell { return m.cellAt(c.Token, key) }
+	before := func(key string) Cell { return m.cellAt(c.Token, key) }
 	state := m.copyOf
 	switch {
 	case m.bug == BugTxnOwnWrites:
 		seen := make([]Seen, len(steps))
 		for i, s := range steps {
-			if x := m.copyOf(s.Key).observed(true); s.F == StepRead {
+			if cell := m.copyOf(s.Key); s.F == StepRead {
+				x := cell.observed(true)
 				seen[i] = Seen{x.Value, x.Version}
 			}
 		}
-		value, err := encodeSeen(seen)
-		if err != nil {
-			return Result{Err: err.Error()}
-		}
-		return Result{OK: true, Value: value}
+		return m.result(seen, 0)
 	case m.bug == BugTxnLostUpdate && c.Op == OpTxn, m.bug == BugTxnWriteSkew && c.Op == OpTxn:
 		state = before
 	case m.bug == BugTxnLagging && c.Op == OpReadTxn:
 		last := m.caughtUp
 		m.caughtUp = int64(m.applied) //nolint:gosec // an index of the log
-		state = func(key string) *Cell { return m.cellAt(last, key) }
+		state = func(key string) Cell { return m.cellAt(last, key) }
 	case m.bug == BugTxnSnapshots:
-		state = func(key string) *Cell {
+		state = func(key string) Cell {
 			if key == steps[0].Key {
 				return before(key)
 			}
 			return m.copyOf(key)
 		}
 	case m.bug == BugTxnShards:
-		state = func(key string) *Cell {
+		state = func(key string) Cell {
 			if (int64(key[len(key)-1])+c.Token)%2 == 0 {
 				return before(key)
 			}
@@ -127,10 +124,10 @@ func (m *Machine) observe(c *Command, steps []Step) Result {
 }
 
 // cellAt returns the state that a key had after the command with the given index.
-func (m *Machine) cellAt(index int64, key string) *Cell {
+func (m *Machine) cellAt(index int64, key string) Cell {
 	for _, r := range m.replaced {
 		if r.key == key && r.version > index {
-			return &r.cell
+			return r.cell
 		}
 	}
 	return m.copyOf(key)

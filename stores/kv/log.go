@@ -40,6 +40,9 @@ func (m *Machine) exchange(steps []Step) Result {
 			sent++
 			continue
 		}
+		if m.silent {
+			continue
+		}
 		end, known := ends[s.Key]
 		if !known {
 			end = len(p.messages)
@@ -49,11 +52,7 @@ func (m *Machine) exchange(steps []Step) Result {
 	if m.bug == BugLogAborted && sent > 1 {
 		return Result{Err: "refused: the transaction sends several messages"}
 	}
-	value, err := encodeSeen(seen)
-	if err != nil {
-		return Result{Err: err.Error()}
-	}
-	return Result{OK: true, Value: value, Version: int64(m.applied)} //nolint:gosec // an index of the log
+	return m.result(seen, int64(m.applied)) //nolint:gosec // an index of the log
 }
 
 func (m *Machine) log(key string) *partition {

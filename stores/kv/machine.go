@@ -34,8 +34,9 @@ type Machine struct {
 	logs     map[string]*partition
 	sessions map[uint64]*session
 
-	maxSessions int // 0 means MaxSessions
-	size        int // of the last snapshot
+	maxSessions int  // 0 means MaxSessions
+	size        int  // of the last snapshot
+	silent      bool // nobody needs the result of the current command
 
 	// The other fields are for planted bugs.
 	held     []Step     // steps of the last transaction that were delayed
@@ -87,6 +88,13 @@ func (m *Machine) Apply(index uint64, c *Command) Result {
 	s.seq, s.used = c.Seq, index
 	s.result = m.change(index, c)
 	return s.result
+}
+
+// Follow is like Apply, for a command whose result the caller does not need. It is faster.
+func (m *Machine) Follow(index uint64, c *Command) {
+	m.silent = c.Session == 0 // a session keeps the result for retries
+	m.Apply(index, c)
+	m.silent = false
 }
 
 func (m *Machine) change(index uint64, c *Command) Result {

@@ -22,9 +22,9 @@ func FuzzPlain(f *testing.F) {
 			}
 		}
 		for _, seen := range [][]Seen{{}, {{}, {json.RawMessage("[1,20]"), n}}, {{value, n}, {nil, n}}} {
-			got, err1 := encodeSeen(seen)
-			want, err2 := json.Marshal(seen)
-			if string(got) != string(want) || (err1 == nil) != (err2 == nil) {
+			want, err := json.Marshal(seen)
+			got, _ := json.Marshal(json.RawMessage(encodeSeen(seen))) // without white space
+			if err == nil && string(got) != string(want) {
 				t.Errorf("%+v becomes %s, expected %s", seen, got, want)
 			}
 		}

@@ -101,29 +101,25 @@ func stepKind(v []byte) string {
 }
 
 // encodeSeen returns the results of steps as JSON.
-func encodeSeen(seen []Seen) ([]byte, error) {
+func encodeSeen(seen []Seen) []byte {
 	size := 2
 	for _, x := range seen {
 		size += 32 + len(x.Value)
 	}
 	b := append(make([]byte, 0, size), '[')
 	for i, x := range seen {
-		if x.Value == nil {
-			x.Value = json.RawMessage("null")
-		}
-		if !plain.Is(x.Value) {
-			return json.Marshal(slices.Clone(seen)) // a copy, so that seen does not escape to the heap
-		}
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = append(append(b, `{"value":`...), x.Value...)
+		if b = append(append(b, `{"value":`...), x.Value...); x.Value == nil {
+			b = append(b, "null"...)
+		}
 		if x.Version != 0 {
 			b = strconv.AppendInt(append(b, `,"version":`...), x.Version, 10)
 		}
 		b = append(b, '}')
 	}
-	return append(b, ']'), nil
+	return append(b, ']')
 }
 
 // ReadOnly reports whether a transaction changes nothing.
@@ -168,18 +164,18 @@ func (m *Machine) readTxn(c *Command) Result {
 // change is the new state of a key.
 type change struct {
 	key  string
-	cell *Cell
+	cell Cell
 }
 
 // perform performs the steps of a transaction on copies of the cells, and returns the copies that
 // have changed. If a step fails, it returns no cells. So the transaction takes effect completely or
 // not at all.
-func (m *Machine) perform(version int64, steps []Step, copyOf func(key string) *Cell) (Result, []change) {
+func (m *Machine) perform(version int64, steps []Step, copyOf func(key string) Cell) (Result, []change) {
 	seen := slices.Grow(make([]Seen, 0, 20), len(steps))[:len(steps)]
 	var cells []change
 	for i, s := range steps {
 		at := slices.IndexFunc(cells, func(c change) bool { return c.key == s.Key })
-		var cell *Cell
+		var cell Cell
 		if at >= 0 {
 			cell = cells[at].cell
 		} else {
@@ -191,7 +187,7 @@ func (m *Machine) perform(version int64, steps []Step, copyOf func(key string) *
 			continue
 		case StepCheck:
 			if x.Version != s.Version {
-				return Result{Err: fmt.Sprintf("conflict: %s has changed", s.Key)}, nil
+				return Result{Err: "conflict: " + s.Key + " has changed"}, nil
 			}
 			continue
 		case StepWrite:
@@ -205,24 +201,30 @@ func (m *Machine) perform(version int64, steps []Step, copyOf func(key string) *
 		}
 		if at < 0 {
 			cells = append(cells, change{s.Key, cell})
+		} else {
+			cells[at].cell = cell
 		}
 	}
-	value, err := encodeSeen(seen)
-	if err != nil {
-		return Result{Err: err.Error()}, nil
+	return m.result(seen, version), cells
+}
+
+// result returns the result of a transaction that has succeeded.
+func (m *Machine) result(seen []Seen, version int64) Result {
+	if m.silent {
+		return Result{}
 	}
-	return Result{OK: true, Value: value, Version: version}, cells
+	return Result{OK: true, Value: encodeSeen(seen), Version: version}
 }
 
 // copyOf returns a copy of a key's cell. If the value has expired according to the replicated
 // clock, the copy has no value.
-func (m *Machine) copyOf(key string) *Cell {
+func (m *Machine) copyOf(key string) Cell {
 	var cell Cell
 	if c := m.cells[key]; c != nil {
 		cell = *c
 	}
 	cell.expire(m.clock)
-	return &cell
+	return cell
 }
 
 // appended returns a copy of a JSON list with one more element. It returns false if the first
@@ -240,13 +242,16 @@ func appended(list, element []byte) ([]byte, bool) {
 // commit stores the cells that a transaction has changed.
 func (m *Machine) commit(version int64, cells []change) {
 	for _, x := range cells {
-		key, c := x.key, x.cell
 		if m.bug.isolation() {
-			m.keepReplaced(version, key)
+			m.keepReplaced(version, x.key)
 		}
-		m.cells[key] = c
-		if c.Idle() {
-			delete(m.cells, key)
+		switch c := m.cells[x.key]; {
+		case x.cell.Idle():
+			delete(m.cells, x.key)
+		case c == nil:
+			m.cells[x.key] = new(x.cell)
+		default:
+			*c = x.cell
 		}
 	}
 }

@@ -32,6 +32,21 @@ func TestTxn(t *testing.T) {
 	}
 }
 
+func TestFollowChangesDataLikeApply(t *testing.T) {
+	applies, follows := NewMachine(BugNone), NewMachine(BugNone)
+	for i, c := range []Command{
+		{Op: OpOpenSession},
+		{Op: OpTxn, Value: v(`[{"f":"append","key":"x","value":1},{"f":"append","key":"x","value":2}]`)},
+		{Op: OpTxn, Value: v(`[{"f":"poll","key":"p"},{"f":"send","key":"p","value":1}]`)},
+		{Op: OpTxn, Value: v(`[{"f":"w","key":"y","value":1},{"f":"r","key":"x"}]`), Session: 1, Seq: 1},
+	} {
+		applies.Apply(uint64(i+1), &c)
+		if follows.Follow(uint64(i+1), &c); !follows.Equal(applies) {
+			t.Fatalf("the data differs after command %d", i+1)
+		}
+	}
+}
+
 // A read-only transaction is served without the log, unless a key expires.
 func TestReadTxn(t *testing.T) {
 	m := NewMachine(BugNone)

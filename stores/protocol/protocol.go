@@ -157,7 +157,7 @@ func ParseReads(s string, otherwise replica.Reads) (replica.Reads, error) {
 // canonical returns a JSON value without white space, so that equal values consist of equal bytes.
 // It returns nil for null and for an empty value.
 func canonical(v json.RawMessage) []byte {
-	if bytes.ContainsAny(v, " \t\r\n") {
+	if slices.ContainsFunc(v, func(c byte) bool { return c <= ' ' }) {
 		var b bytes.Buffer
 		if json.Compact(&b, v) != nil {
 			return nil

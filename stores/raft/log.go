@@ -51,7 +51,7 @@ func (l *entryLog) cut(i uint64) {
 
 func (l *entryLog) append(e ...Entry) {
 	if len(l.entries)+len(e) > cap(l.entries) {
-		l.entries = slices.Grow(l.entries, len(l.entries)+len(e)) // append grows large slices more slowly
+		l.entries = slices.Grow(l.entries, len(l.entries)+len(e)+8) // append grows large slices more slowly
 	}
 	l.entries = append(l.entries, e...)
 }

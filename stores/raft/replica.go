@@ -235,6 +235,9 @@ func (r *Replica) collect() error {
 		}
 	}
 	r.serveReads(out.Reads)
+	if r.core.out.Reads == nil {
+		r.core.out.Reads = out.Reads[:0] // reuse the memory
+	}
 	r.compact()
 	return nil
 }
@@ -261,11 +264,12 @@ func (r *Replica) apply(e Entry) error {
 			return fmt.Errorf("raft: entry %d: %w", e.Index, err)
 		}
 	}
-	x := r.sm.Apply(e.Index, &c)
 	p, ok := r.props[e.Index]
 	if !ok {
+		r.sm.Follow(e.Index, &c)
 		return nil
 	}
+	x := r.sm.Apply(e.Index, &c)
 	delete(r.props, e.Index)
 	if p.term != e.Term {
 		// The command was in the log only at this index, and another entry was committed there. So

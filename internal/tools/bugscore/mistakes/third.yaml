@@ -625,9 +625,9 @@
   file: stores/kv/txn.go
   old: |2
     	cell.expire(m.clock)
-    	return &cell
+    	return cell
   new: |2
-    	return &cell
+    	return cell
   wrong: "A transaction copies a cell without checking its expiry time. Values expire only when a single-key command touches them, so the transaction sees expired values."
   events: |
     1. A client writes x=1 with a TTL of one second in the Raft store.
