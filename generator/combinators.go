@@ -140,11 +140,7 @@ type concat []Generator
 
 func (q concat) Next(c Context) (Step, Generator) {
 	for i, g := range q {
-		s, next := g.Next(c)
-		if s.Kind != Done {
-			if i == 0 {
-				return s, concat(replaced(q, 0, next))
-			}
+		if s, next := g.Next(c); s.Kind != Done {
 			return s, concat(replaced(q, i, next))
 		}
 	}

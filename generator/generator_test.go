@@ -114,6 +114,39 @@ func TestPacedOperationsAreChosenInTime(t *testing.T) {
 	}
 }
 
+func TestMainIsLikeTimeLimitAndRate(t *testing.T) {
+	for name, g := range map[string]gen.Generator{
+		"keys":   gen.Keys(2, func(int) gen.Generator { return gen.Limit(5, always("a")) }),
+		"urgent": gen.FlipFlop(always("a"), urgent{always("b")}),
+		"later":  later(0),
+	} {
+		for _, rate := range []float64{0, 1e7} {
+			got := gen.Simulate(gen.Main(3000, rate, g), 4, 3, 500, gen.Imperfect)
+			want := gen.Simulate(gen.TimeLimit(3000, gen.Rate(rate, g)), 4, 3, 500, gen.Imperfect)
+			if len(got) < 20 || !reflect.DeepEqual(got, want) {
+				t.Errorf("%s, rate %v:\ngot  %s\nwant %s", name, rate, invocations(got, true), invocations(want, true))
+			}
+		}
+	}
+}
+
+// later numbers its operations, and starts each one after 200 ns.
+type later int
+
+func (n later) Next(c gen.Context) (gen.Step, gen.Generator) {
+	return gen.Step{Kind: gen.Do, Op: op(fmt.Sprint(n)), At: c.Now + 200}, n + 1
+}
+
+func (n later) Update(gen.Context, history.Event) gen.Generator { return n }
+
+func TestMainKeepsOperationAfterItsEnd(t *testing.T) {
+	c := gen.Context{Workers: 1, Rand: rand.New(rand.NewPCG(1, 2))}
+	_, g := gen.Main(100, 1e7, later(0)).Next(c)
+	if s, _ := gen.Extend(g, 1000).Next(c); s.Op.F != "0" {
+		t.Errorf("got %+v, want the operation that was too late before", s)
+	}
+}
+
 // Urgent operations do not wait for a slot, but use one, so that the rate is kept.
 func TestUrgentOperationsDoNotWait(t *testing.T) {
 	g := gen.Delay(100, gen.EachWorker(gen.Concat(gen.Ops(op("a")), urgent{gen.Ops(op("b"))}, gen.Ops(op("c")))))

@@ -67,9 +67,19 @@ func Rate(perSecond float64, g Generator) Generator {
 	return Stagger(time.Duration(float64(time.Second)/perSecond), g)
 }
 
+// Main is like TimeLimit(d, Rate(perSecond, g)), but faster, because it changes in place. So it must
+// be the outermost generator, and the caller must never return to an earlier state.
+func Main(d time.Duration, perSecond float64, g Generator) Generator {
+	if perSecond > 0 {
+		g = &pace{mean: time.Duration(float64(time.Second) / perSecond), random: true, inPlace: true, g: g}
+	}
+	return TimeLimit(d, g)
+}
+
 type pace struct {
 	mean    time.Duration
 	random  bool
+	inPlace bool // see Main
 	started bool
 	next    time.Duration   // time of the next free slot
 	slots   []time.Duration // per worker: when its next operation may start; 0 if it has no slot
@@ -90,7 +100,11 @@ func (p *pace) Next(c Context) (Step, Generator) {
 	if early && reserved {
 		return Step{Kind: Wait, At: at, Early: s.Early}, p
 	}
-	q := *p
+	q := p
+	if !p.inPlace || s.At > c.Now { // TimeLimit may discard an operation that starts later
+		q = new(*p)
+		q.slots = append(make([]time.Duration, 0, max(len(p.slots), c.Worker+1)), p.slots...)
+	}
 	if !reserved {
 		gap := p.mean
 		if p.random && gap > 0 {
@@ -99,13 +113,13 @@ func (p *pace) Next(c Context) (Step, Generator) {
 		q.started, q.next = true, max(at+gap, c.Now-time.Second) // after a pause, catch up with at most one second's worth of operations
 	}
 	if early {
-		q.reserve(c, at)
-		return Step{Kind: Wait, At: at, Early: s.Early}, &q
+		q.reserve(c.Worker, at)
+		return Step{Kind: Wait, At: at, Early: s.Early}, q
 	}
 	if q.g = g; reserved {
-		q.reserve(c, 0)
+		q.reserve(c.Worker, 0)
 	}
-	return s, &q
+	return s, q
 }
 
 // slot returns the time slot that the worker has reserved, or else the next free one.
@@ -119,11 +133,12 @@ func (p *pace) slot(c Context) (at time.Duration, reserved bool) {
 	return p.next, false
 }
 
-// reserve sets the time slot of a worker, in a copy of the slots.
-func (p *pace) reserve(c Context, at time.Duration) {
-	slots := make([]time.Duration, max(len(p.slots), c.Worker+1))
-	copy(slots, p.slots)
-	slots[c.Worker], p.slots = at, slots
+// reserve sets the time slot of a worker.
+func (p *pace) reserve(worker int, at time.Duration) {
+	for len(p.slots) <= worker {
+		p.slots = append(p.slots, 0)
+	}
+	p.slots[worker] = at
 }
 
 // with returns p with another inner generator.
@@ -131,9 +146,11 @@ func (p *pace) with(g Generator) Generator {
 	if same(g, p.g) {
 		return p
 	}
-	q := *p
-	q.g = g
-	return &q
+	if !p.inPlace {
+		p = new(*p)
+	}
+	p.g = g
+	return p
 }
 
 func (p *pace) Update(c Context, e history.Event) Generator { return p.with(updated(p.g, c, e)) }
