@@ -34,18 +34,41 @@ type shared struct {
 	enough  func(history.Event) bool // if set, an operation is repeated until this returns true
 	first   int                      // index of the operation with which to start
 	next    int                      // number of operations that were started
-	busy    []task                   // by worker: the operation in progress
-	redo    []task                   // operations to repeat
-	open    int                      // number of operations in progress
+	busy    []task                   // operations in progress
+	redo    queue                    // operations to repeat
 	started bool
 	heard   time.Duration // time of the last success; before the first success, the start time
 }
 
-// task tracks the retries of one operation. n is the operation's 1-based index, or 0 for none.
+// task tracks the retries of one operation. n is the operation's index.
 // `failed` counts consecutive failures, and `since` is the time of the first one.
 type task struct {
-	n, failed int
-	since     time.Duration
+	n, worker, failed int
+	since             time.Duration
+}
+
+// queue is a list of tasks that never changes in place.
+type queue struct {
+	front []task
+	back  *queued // the last task
+}
+
+type queued struct {
+	task
+	before *queued
+}
+
+func (q queue) empty() bool { return len(q.front) == 0 && q.back == nil }
+
+// pop returns the first task and the others.
+func (q queue) pop() (task, queue) {
+	if len(q.front) == 0 {
+		for q.front = nil; q.back != nil; q.back = q.back.before {
+			q.front = append(q.front, q.back.task)
+		}
+		slices.Reverse(q.front)
+	}
+	return q.front[0], queue{q.front[1:], q.back}
 }
 
 // Next implements generator.Generator.
@@ -65,20 +88,16 @@ func take(s *shared, c generator.Context) generator.Step {
 	case c.Now-s.heard >= silentFor:
 		return generator.Step{}
 	case s.next < len(s.ops):
-		t.n = 1 + (s.first+s.next)%len(s.ops)
+		t.n = (s.first + s.next) % len(s.ops)
 		s.next++
-	case len(s.redo) > 0:
-		t, s.redo = s.redo[0], s.redo[1:]
+	case !s.redo.empty():
+		t, s.redo = s.redo.pop()
 	default:
 		return generator.Step{}
 	}
-	s.open++
-	s.busy = slices.Clone(s.busy)
-	for len(s.busy) <= c.Worker {
-		s.busy = append(s.busy, task{})
-	}
-	s.busy[c.Worker] = t
-	return generator.Step{Kind: generator.Do, Op: s.ops[t.n-1], At: c.Now}
+	t.worker = c.Worker
+	s.busy = append(slices.Clip(s.busy), t)
+	return generator.Step{Kind: generator.Do, Op: s.ops[t.n], At: c.Now}
 }
 
 // Update implements generator.Generator.
@@ -89,13 +108,12 @@ func (s shared) Update(c generator.Context, ev history.Event) generator.Generato
 
 // completed is like Update, but also returns the index of the operation that ev completes, or -1.
 func (s shared) completed(c generator.Context, ev history.Event) (shared, int) {
-	if ev.Type == history.Invoke || c.Worker >= len(s.busy) || s.busy[c.Worker].n == 0 {
+	i := slices.IndexFunc(s.busy, func(t task) bool { return t.worker == c.Worker })
+	if ev.Type == history.Invoke || i < 0 {
 		return s, -1
 	}
-	t := s.busy[c.Worker]
-	s.busy = slices.Clone(s.busy)
-	s.busy[c.Worker] = task{}
-	s.open--
+	t := s.busy[i]
+	s.busy = slices.Concat(s.busy[:i], s.busy[i+1:])
 	var again bool
 	if ev.Type == history.OK {
 		s.heard, t.failed = c.Now, 0
@@ -107,17 +125,17 @@ func (s shared) completed(c generator.Context, ev history.Event) (shared, int) {
 		again = t.failed < finalTries || c.Now-t.since < failingFor
 	}
 	if again {
-		s.redo = append(slices.Clip(s.redo), t)
+		s.redo.back = &queued{t, s.redo.back}
 	}
-	return s, t.n - 1
+	return s, t.n
 }
 
 // distributed reports whether every operation has been handed to a worker.
-func (s shared) distributed() bool { return s.next == len(s.ops) && len(s.redo) == 0 }
+func (s shared) distributed() bool { return s.next == len(s.ops) && s.redo.empty() }
 
 // finished reports whether all operations are complete or skipped.
 func (s shared) finished(now time.Duration) bool {
-	return s.open == 0 && (s.distributed() || s.started && now-s.heard >= silentFor)
+	return len(s.busy) == 0 && (s.distributed() || s.started && now-s.heard >= silentFor)
 }
 
 // Everywhere returns a generator that performs all given operations at every node. It repeats an
@@ -155,7 +173,9 @@ func (e everywhere) own(c generator.Context) (everywhere, int) {
 }
 
 // Next implements generator.Generator.
-func (e everywhere) Next(c generator.Context) (generator.Step, generator.Generator) {
+func (e everywhere) Next(c generator.Context) (generator.Step, generator.Generator) { return e.next(c) }
+
+func (e everywhere) next(c generator.Context) (generator.Step, everywhere) {
 	e, node := e.own(c)
 	s := *e.nodes[node]
 	e.nodes[node] = &s
@@ -192,7 +212,7 @@ func Agreeing(reads []history.Event) generator.Generator {
 // Settling is like Agreeing, but also rereads a key until the callback `settled` accepts every
 // node's value. It gives up after the duration `within`.
 func Settling(reads []history.Event, within time.Duration, settled func(value any) bool) generator.Generator {
-	return agreeing{within: within, settled: settled, round: everywhere{ops: reads}, pause: agreePause}
+	return &agreeing{within: within, settled: settled, round: everywhere{ops: reads}, pause: agreePause}
 }
 
 type agreeing struct {
@@ -216,26 +236,26 @@ type answer struct {
 }
 
 // Next implements generator.Generator.
-func (a agreeing) Next(c generator.Context) (generator.Step, generator.Generator) {
+func (a *agreeing) Next(c generator.Context) (generator.Step, generator.Generator) {
 	if a.over {
 		return generator.Step{}, a
 	}
 	if node, _ := place(c); node < len(a.round.nodes) && a.round.nodes[node].distributed() && !a.round.finished(c.Now) {
 		return generator.Step{Kind: generator.Wait}, a // fast path: avoids copying the round
 	}
-	step, next := a.round.Next(c)
+	step, round := a.round.next(c)
 	if step.Kind == generator.Do {
 		step.At = max(step.At, a.from)
-		a.round, _ = next.(everywhere)
-		return step, a
+		b := *a
+		b.round = round
+		return step, &b
 	}
 	if !a.round.finished(c.Now) {
 		return generator.Step{Kind: generator.Wait}, a
 	}
 	open := a.disagreed()
 	if len(open) == 0 || a.giveUp > 0 && a.ended >= a.giveUp {
-		a.over = true
-		return generator.Step{}, a
+		return generator.Step{}, &agreeing{over: true}
 	}
 	again := agreeing{
 		within: a.within, settled: a.settled,
@@ -249,7 +269,7 @@ func (a agreeing) Next(c generator.Context) (generator.Step, generator.Generator
 
 // disagreed returns the reads to retry: either the nodes returned different values, or a.settled
 // rejected a value.
-func (a agreeing) disagreed() []history.Event {
+func (a *agreeing) disagreed() []history.Event {
 	first, differ := make([]*answer, len(a.round.ops)), make([]bool, len(a.round.ops))
 	for x := a.shown; x != nil; x = x.before {
 		if first[x.read] == nil {
@@ -269,7 +289,7 @@ func (a agreeing) disagreed() []history.Event {
 // same is like reflect.DeepEqual, but faster for common values.
 func same(a, b any) bool {
 	switch x := a.(type) {
-	case nil, int64, string:
+	case nil, bool, int64, string:
 		return a == b
 	case []any:
 		y, ok := b.([]any)
@@ -279,14 +299,18 @@ func same(a, b any) bool {
 }
 
 // Update implements generator.Generator.
-func (a agreeing) Update(c generator.Context, ev history.Event) generator.Generator {
-	round, read := a.round.completed(c, ev)
-	if a.round = round; read < 0 {
+func (a *agreeing) Update(c generator.Context, ev history.Event) generator.Generator {
+	if a.over {
 		return a
 	}
-	a.ended = c.Now
-	if ev.Type == history.OK {
-		a.shown = &answer{read, ev.Value, a.shown}
+	round, read := a.round.completed(c, ev)
+	if read < 0 {
+		return a
 	}
-	return a
+	b := *a
+	b.round, b.ended = round, c.Now
+	if ev.Type == history.OK {
+		b.shown = &answer{read, ev.Value, a.shown}
+	}
+	return &b
 }
