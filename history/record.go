@@ -38,7 +38,7 @@ type Recorder struct {
 	n       int        // number of events so far
 	pending []Event    // collected from the lanes, but not written yet
 	order   []place    // of the pending events, sorted
-	spare   []Event    // memory for pending
+	spare   []Event    // memory for the events that stay pending
 	sink    func(Event)
 	err     error
 	events  []Event // collected for History
@@ -133,6 +133,9 @@ func (l *Lane) record(op *Event) {
 		}
 	}
 	l.last = op.Time
+	if len(l.ops) == cap(l.ops) {
+		l.ops = slices.Grow(l.ops, max(len(l.ops), 64)) // faster than append
+	}
 	l.ops = append(l.ops, *op)
 }
 
@@ -162,6 +165,10 @@ func (r *Recorder) take() {
 		for i := range ops {
 			r.order = append(r.order, place{ops[i].Time, int32(l.number), int32(len(r.pending) + i)}) //nolint:gosec // bounded by memory
 		}
+		if len(r.pending) == 0 { // no copy is needed
+			r.pending, l.spare = ops, r.pending
+			continue
+		}
 		r.pending = append(r.pending, ops...)
 		clear(ops)
 		l.spare = ops
@@ -190,12 +197,12 @@ func (r *Recorder) write(n int) error {
 		}
 	}
 	r.order = slices.Delete(r.order, 0, n)
-	rest := r.spare
+	rest := r.spare[:0]
 	for i, p := range r.order {
 		rest, r.order[i].index = append(rest, r.pending[p.index]), int32(i) //nolint:gosec // bounded by memory
 	}
 	clear(r.pending)
-	r.pending, r.spare = rest, r.pending[:0]
+	r.pending, r.spare = append(r.pending[:0], rest...), rest
 	if r.err == nil && n > 0 && r.w != nil {
 		r.err = r.w.Flush()
 	}

@@ -38,7 +38,7 @@ func (r *run) restartLate(ctx context.Context, late []cluster.Node, since time.D
 	if ctx.Err() != nil {
 		return // the run was interrupted, so nothing is known about these nodes
 	}
-	lane := r.recorder.Lane()
+	lane := r.lane()
 	for _, f := range found {
 		f.Waited = r.Runtime.Now() - since
 		if !f.Back {

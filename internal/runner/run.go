@@ -23,7 +23,7 @@ import (
 // virtual time.
 const (
 	flushEvery     = 10 * time.Millisecond
-	flushSimulated = 200 * time.Millisecond
+	flushSimulated = time.Second
 )
 
 // run is the state of a running Test.
@@ -33,6 +33,7 @@ type run struct {
 	rng       *rand.Rand
 	stage     atomic.Value // string
 	recorder  *history.Recorder
+	shared    *history.Lane // of all tasks in a simulation
 	workers   []*worker
 	processes []atomic.Int64 // how many process IDs of each series are used; see renew
 	sites     int            // number of nodes to which the workers are connected at the same time
@@ -62,7 +63,11 @@ func (r *run) show(s live.Snapshot) {
 }
 
 func (r *run) progress() {
-	s := live.Snapshot{Elapsed: r.Runtime.Now(), Faults: r.active.names()}
+	now := r.Runtime.Now() // advances a simulation, which must be the same with and without a display
+	if r.Progress == nil {
+		return
+	}
+	s := live.Snapshot{Elapsed: now, Faults: r.active.names()}
 	if r.Folder != nil {
 		s.Folder = r.Folder.Path
 	}
@@ -73,7 +78,7 @@ func (r *run) progress() {
 	if s.Stage == "run" {
 		s.Total = r.Time
 	}
-	r.show(s)
+	r.Progress(s)
 }
 
 // perform runs all stages, from starting to stopping the cluster.
@@ -157,12 +162,15 @@ func (r *run) record(ctx context.Context) (err error) {
 		}
 	}
 	r.recorder = history.RecordTo(file, clock)
+	if r.simulated() {
+		r.shared = r.recorder.Lane()
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	mainCtx, endMain := context.WithCancel(ctx)
 	defer endMain()
 	r.tee(endMain)
-	r.source = newSource(generator.TimeLimit(r.Time, generator.Rate(r.Rate, r.Workload.Main)), r.rng)
+	r.source = newSource(generator.Main(r.Time, r.Rate, r.Workload.Main), r.rng)
 	r.source.observe, r.source.tally.unseen = r.Workload.Observe, r.Progress == nil
 	stopFlushing := r.flush(ctx, cancel)
 	whole := false
@@ -185,9 +193,22 @@ func (r *run) record(ctx context.Context) (err error) {
 	return err
 }
 
+func (r *run) simulated() bool {
+	_, ok := r.Cluster.(cluster.Runtime)
+	return ok
+}
+
+// lane returns a lane for the events of a task. Simulated tasks take turns, so they can share one.
+func (r *run) lane() *history.Lane {
+	if r.shared != nil {
+		return r.shared
+	}
+	return r.recorder.Lane()
+}
+
 // observe appends the run's problems and any invariant violations to the history.
 func (r *run) observe() {
-	lane := r.recorder.Lane()
+	lane := r.lane()
 	for _, reason := range r.problems.all() {
 		lane.Record(faults.Problem(reason))
 	}
@@ -231,7 +252,7 @@ func (r *run) tee(stop func()) {
 func (r *run) flush(ctx context.Context, cancel func()) (stop func()) {
 	flushCtx, end := context.WithCancel(context.WithoutCancel(ctx))
 	every := flushEvery
-	if _, simulated := r.Cluster.(cluster.Runtime); simulated {
+	if r.simulated() {
 		every = flushSimulated
 	}
 	wait := r.Runtime.Go(func() {
@@ -341,7 +362,7 @@ func (r *run) startNemesis(ctx context.Context, zero time.Duration) (wait func()
 	if len(r.Plan.Steps) == 0 {
 		return func() {}, failed
 	}
-	lane := r.recorder.Lane()
+	lane := r.lane()
 	env := nemesis.Env{
 		Faults:  r.Faults,
 		Cluster: r.Cluster,

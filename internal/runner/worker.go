@@ -167,7 +167,7 @@ type worker struct {
 func (r *run) addWorkers(n int) {
 	nodes := r.Cluster.Nodes()
 	for i := len(r.workers); i < n; i++ {
-		w := &worker{number: i, node: nodes[i%len(nodes)], lane: r.recorder.Lane()}
+		w := &worker{number: i, node: nodes[i%len(nodes)], lane: r.lane()}
 		r.renew(w)
 		r.workers = append(r.workers, w)
 	}
@@ -220,6 +220,7 @@ func (r *run) work(ctx context.Context, clock func() time.Duration) {
 func (r *run) loop(ctx context.Context, w *worker, clock func() time.Duration) error {
 	idle := idleLeast
 	w.staller = r.stall.staller(ctx, r.Runtime, r.OpTimeout)
+	ctx = w.staller.ctx // one context for all waits is faster in the simulator
 	for ctx.Err() == nil {
 		c := generator.Context{Now: clock(), Worker: w.number, Workers: len(r.workers), Node: w.number % r.sites, Nodes: r.sites, Process: w.process}
 		step := r.source.next(c)
