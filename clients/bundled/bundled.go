@@ -205,13 +205,24 @@ type Status struct {
 
 // Status gets the node's status.
 func (c *Client) Status(ctx context.Context) (Status, error) {
-	var s Status
 	text, err := c.statusText(ctx)
 	if err != nil {
-		return s, err
+		return Status{}, err
 	}
-	if err := json.Unmarshal(text, &s); err != nil {
+	s, err := decodeStatus(text)
+	if err != nil {
 		return s, fmt.Errorf("status of %s: %w", c.node, err)
+	}
+	return s, nil
+}
+
+func decodeStatus(text []byte) (Status, error) {
+	if s := (Status{}); s.usual(text) {
+		return s, nil
+	}
+	var s Status
+	if err := json.Unmarshal(text, &s); err != nil {
+		return Status{}, err
 	}
 	return s, nil
 }

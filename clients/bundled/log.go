@@ -103,12 +103,15 @@ func (c TxnClient) received(keys []string, results []seen) (map[string]any, erro
 		if !ok || len(list)%2 != 0 {
 			return nil, errMessages
 		}
-		messages := []any{}
-		for pair := range slices.Chunk(list, 2) { // each pair is an offset and a value
-			messages = append(messages, slices.Clone(pair))
-			offset, _ := pair[0].(int64)
-			all[k], at[k] = messages, offset+1
+		if len(list) == 0 {
+			continue
 		}
+		messages := make([]any, 0, len(list)/2)
+		for pair := range slices.Chunk(list, 2) { // each pair is an offset and a value
+			messages = append(messages, pair)
+		}
+		offset, _ := list[len(list)-2].(int64)
+		all[k], at[k] = messages, offset+1
 	}
 	c.at = at
 	return all, nil

@@ -3,7 +3,6 @@ package bundled
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"time"
 
@@ -91,8 +90,8 @@ func (m members) ask(ctx context.Context, n cluster.Node) (s Status) {
 	c := New(clients.Target{Node: n, Cluster: m.cluster})
 	defer func() { _ = c.Close() }()
 	text, _ := c.statusText(ctx) // nil after an error
-	if !bytes.Contains(text, []byte(`"role":"leader"`)) || json.Unmarshal(text, &s) != nil {
-		return Status{}
+	if bytes.Contains(text, []byte(`"role":"leader"`)) {
+		s, _ = decodeStatus(text)
 	}
 	return s
 }

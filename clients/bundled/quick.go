@@ -216,3 +216,18 @@ func (a *answer) usual(text []byte) bool {
 	}
 	return !p.bad && string(p.rest) == "}\n"
 }
+
+// usual is like answer.usual, for a status.
+func (s *Status) usual(text []byte) bool {
+	p := parser{rest: text}
+	field := func(name string) *parser { p.need(name); return &p }
+	s.Node, s.Role = field(`{"node":`).text(), field(`,"role":`).text()
+	s.Term, s.Leader = uint64(field(`,"term":`).number()), field(`,"leader":`).text() //nolint:gosec // not negative
+	_, _ = field(`,"commit":`).number(), field(`,"applied":`).number()
+	s.Ready, s.Now = field(`,"ready":`).bool(), field(`,"now":`).number()
+	s.Voters = append(make([]string, 0, 5), field(`,"voters":[`).text())
+	for !p.bad && p.skip(",") {
+		s.Voters = append(s.Voters, p.text())
+	}
+	return !p.bad && string(p.rest) == "]}\n"
+}

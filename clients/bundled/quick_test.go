@@ -56,3 +56,20 @@ func FuzzQuickAnswers(f *testing.F) {
 		}
 	})
 }
+
+const someStatus = `{"node":"n2","role":"leader","term":3,"leader":"n2","commit":9,"applied":8,"ready":true,"now":12,"voters":["n1","n2"]}` + "\n"
+
+// FuzzQuickStatus compares the fast path with encoding/json.
+func FuzzQuickStatus(f *testing.F) {
+	f.Add([]byte(someStatus))
+	f.Add([]byte(`{"node":"n2","role":"leader","voters":null}`))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		var got, want Status
+		if !got.usual(text) && string(text) != someStatus {
+			return
+		}
+		if err := json.Unmarshal(text, &want); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s becomes %+v; expected %+v, %v", text, got, want, err)
+		}
+	})
+}
