@@ -28,13 +28,13 @@ func (j *job) varies() bool {
 // value makes it more likely.
 func shape() map[string][]string {
 	return map[string][]string{
-		"nodes":         strings.Fields(strings.Repeat("3 3 3 3 3 3 3 3 3 3 3 3 5 5 5 5 5 4 4 1 2 ", 2) + "7 9"),
+		"nodes":         strings.Fields(strings.Repeat(strings.Repeat("3 ", 30)+"5 5 5 5 5 5 4 4 1 1 2 2 ", 2) + "3 7 3 9"),
 		"concurrency":   strings.Fields("10 10 10 5 5 15 1 2 30"),
 		"keys":          strings.Fields("5 5 3 3 1 1 10 50"),
 		"interval":      strings.Fields("2s 2s 1s 3s 4s 300ms"),
-		"rate":          strings.Fields("60 60 60 60 60 60 60 60 40 40 40 20 200"),
+		"rate":          strings.Fields("60 60 60 60 60 60 60 60 60 40 40 20 200"),
 		"check-timeout": {"5s"},
-		"time":          strings.Fields("10s 10s 10s 10s 10s 10s 10s 6s 6s 6s 6s 6s 6s 6s 6s 6s 6s 6s 3s 20s"),
+		"time":          strings.Fields("10s 10s 10s 10s 10s 10s 6s 6s 6s 6s 6s 6s 6s 6s 6s 6s 6s 6s 3s 20s"),
 	}
 }
 
@@ -62,13 +62,13 @@ func (j *job) drawShape() error {
 	return nil
 }
 
-// drawWorkload returns a random workload that the system supports. For 60 % of the seeds it
+// drawWorkload returns a random workload that the system supports. For 70 % of the seeds it
 // returns the zero value, which selects the default workload, since that finds most bugs. It skips
 // workloads whose default options cause anomalies even in a correct store.
 func (j *job) drawWorkload() workloads.Workload {
 	i := slices.IndexFunc(j.lab.Systems, func(s clients.System) bool { return s.Name == cmp.Or(j.test.System, defaultSystem) })
 	rng := options.Source(j.test.Seed, "workload")
-	if i < 0 || rng.IntN(5) < 3 {
+	if i < 0 || rng.IntN(10) < 7 {
 		return workloads.Workload{}
 	}
 	all := j.lab.simulatedWorkloads()
@@ -112,7 +112,11 @@ func (j *job) drawOptions() error {
 	for _, o := range all {
 		events := o.Kind == options.Float && o.Default == "0"
 		feature := o.Mode || o.System != "" || o.Kind == options.Int || events
-		if rng := options.Source(t.Seed, "feature "+o.Name); feature && len(o.Vary) > 0 && rng.Float64() < share {
+		likely := share
+		if o.Name == "commands" || o.Name == "heartbeat-ticks" {
+			likely /= 4 // they cost much time, and few bugs need them
+		}
+		if rng := options.Source(t.Seed, "feature "+o.Name); feature && len(o.Vary) > 0 && rng.Float64() < likely {
 			chosen[o.Name] = o.Random(rng)
 			if events && share == 1 && rng.IntN(2) == 0 && o.Name != "commands" { // many commands soon overwrite rare states
 				chosen[o.Name] = o.Vary[len(o.Vary)-1]

@@ -243,13 +243,13 @@ func (j *job) checkNumbers() error {
 func (j *job) resolveOptions() error {
 	given := j.test.Options
 	_, others := nemesis.Split(given) // the options of faults are resolved together with the faults
-	common := slices.Concat(j.workload.Options, runOptions(), j.on.Options, j.on.Params)
+	specs := slices.Concat(j.system.Options, j.workload.Options, runOptions(), j.on.Options, j.on.Params)
+	common := specs[len(j.system.Options):]
 	for _, o := range j.system.Options {
 		if j.system.File != "" && slices.ContainsFunc(common, func(x options.Option) bool { return x.Name == o.Name }) {
 			return exit.Usagef("%s: rename the option %s, because the workload %s or the run has an option with the same name", j.system.File, o.Name, j.workload.Name)
 		}
 	}
-	specs := slices.Concat(j.system.Options, common)
 	if _, err := options.Resolve(specs, others); err != nil {
 		return exit.Usagef("--opt: %w%s", err, j.elsewhere(others))
 	}

@@ -21,6 +21,9 @@ type clock struct {
 
 // skew returns the clock offset caused by faults. It is negative if the clock is behind.
 func (c *clock) skew(now time.Duration) time.Duration {
+	if c.rate == 1 {
+		return c.offset
+	}
 	return c.offset + time.Duration(float64(now-c.since)*c.own*(c.rate-1))
 }
 

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"reflect"
 	"slices"
 	"time"
 )
@@ -23,10 +24,18 @@ type afterCall struct{ f func() }
 // ownKey is the context key for finding the innermost *deadline in a context chain.
 type ownKey struct{}
 
-func own(ctx context.Context) *deadline {
-	d, ok := ctx.(*deadline)
-	if !ok {
-		d, _ = ctx.Value(ownKey{}).(*deadline)
+// innermost returns the innermost deadline in ctx, or nil. It remembers the last search, because
+// tasks use the same context again and again.
+func (x *waiter) innermost(ctx context.Context) *deadline {
+	if d, ok := ctx.(*deadline); ok {
+		return d
+	}
+	if ctx == x.searched {
+		return x.found
+	}
+	d, _ := ctx.Value(ownKey{}).(*deadline)
+	if reflect.ValueOf(ctx).Comparable() {
+		x.searched, x.found = ctx, d
 	}
 	return d
 }
@@ -34,7 +43,7 @@ func own(ctx context.Context) *deadline {
 // WithTimeout implements cluster.Runtime.
 func (w *World) WithTimeout(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	c := &deadline{w: w, parent: ctx, at: w.now + max(d, 0)}
-	if p := own(ctx); p != nil && ctx.Done() != nil {
+	if p := w.waiter().innermost(ctx); p != nil && ctx.Done() != nil {
 		c.at = min(c.at, p.at)
 	}
 	return c, func() { c.end(context.Canceled) }

@@ -39,7 +39,7 @@ type Step struct {
 // Expensive checks (audits) are rate-limited. Each step earns one unit, and an audit costs auditCost
 // units plus one for every auditBytes bytes of saved records.
 const (
-	auditCost  = 600
+	auditCost  = 1500
 	auditBytes = 8
 	// A step that changes much, such as a new term, is audited at a part of this price.
 	auditDiscount = 16
@@ -57,12 +57,13 @@ func (s *Step) due() bool {
 
 // next prepares s for the checks of another step.
 func (s *Step) next(out *replica.Output) {
-	for _, save := range out.Saves {
+	for i := range out.Saves {
+		save := &out.Saves[i]
 		if save.Rewrite {
 			s.saved, s.size = nil, 0
 		}
 		if len(s.saved)+len(save.Records) > cap(s.saved) {
-			s.saved = slices.Grow(s.saved, len(s.saved)+len(save.Records)) // append grows large slices more slowly
+			s.saved = slices.Grow(s.saved, len(s.saved)+len(save.Records)+8) // append grows large slices more slowly
 		}
 		s.saved = append(s.saved, save.Records...)
 		s.count(save.Records)

@@ -60,13 +60,16 @@ func combine(a, b cluster.Shape) cluster.Shape {
 // dropped.
 const backlog = 500 * time.Millisecond
 
-// passage is what happens to one message on its way over a link.
+// passage is what happens to one message on its way over a link. With at most four fields, it fits
+// into registers.
 type passage struct {
-	lost, corrupt bool
-	at            time.Duration // arrival time
-	again         time.Duration // arrival time of a duplicate; 0 if there is none
-	held          time.Duration // delay caused by faults, including the wait for earlier messages on the same link
+	harm
+	at    time.Duration // arrival time
+	again time.Duration // arrival time of a duplicate; 0 if there is none
+	held  time.Duration // delay caused by faults, including the wait for earlier messages on the same link
 }
+
+type harm struct{ lost, corrupt bool }
 
 // pass decides what happens to a message on a link. If noise is true, the message can be lost,
 // duplicated or reordered even without a fault, with the probabilities in Config.Net.
@@ -80,7 +83,7 @@ func (w *World) pass(from, to int, size int, at time.Duration, noise bool) passa
 	if from == w.slow {
 		least += w.cfg.Far
 	}
-	p := passage{at: at + w.exponential(least, mean), lost: l.cut > 0}
+	p := passage{at: at + w.exponential(least, mean), harm: harm{lost: l.cut > 0}}
 	free := p.at
 	switch {
 	case s.Rate == 0:
@@ -146,7 +149,7 @@ func (w *World) send(from, to int, payload []byte) {
 		}
 	}
 	f := reuse(&w.spare)
-	*f = frame{from, to, payload, w.note(from, to, payload), p.held, w.now}
+	f.from, f.to, f.payload, f.sent, f.held, f.left = from, to, payload, w.note(from, to, payload), p.held, w.now
 	if p.lost {
 		w.spare = append(w.spare, f)
 		return

@@ -133,12 +133,15 @@ func (n *node) time() time.Duration {
 }
 
 // ticker calls the process at regular intervals.
-type ticker struct{ n *node }
+type ticker struct {
+	n     *node
+	every time.Duration
+}
 
 // startTicker replaces the node's ticker.
 func (n *node) startTicker() {
-	n.ticker = &ticker{n}
-	n.w.after(time.Duration(n.w.rng.Int64N(int64(n.clock.span(n.w.cfg.Tick)))), n.ticker)
+	n.ticker = &ticker{n, n.clock.span(n.w.cfg.Tick)}
+	n.w.after(time.Duration(n.w.rng.Int64N(int64(n.ticker.every))), n.ticker)
 }
 
 func (t *ticker) fire(w *World) {
@@ -146,7 +149,7 @@ func (t *ticker) fire(w *World) {
 	if n.ticker != t || n.state == cluster.Dead {
 		return
 	}
-	w.after(n.clock.span(w.cfg.Tick), t)
+	w.after(t.every, t)
 	if n.state == cluster.Paused {
 		return
 	}

@@ -81,6 +81,9 @@ func (w *World) idleCoroutine() *coroutine {
 //
 //go:noinline
 func growStack(i int) byte {
+	if i == 0 {
+		return 0 // the stack has grown, and need not be written
+	}
 	var room [8 << 10]byte
 	room[i] = 1
 	return room[len(room)-1-i]
@@ -117,6 +120,9 @@ type waiter struct {
 	limit time.Duration // the innermost deadline in ctx
 	place int           // index in World.waiters
 	waits bool
+
+	searched context.Context //nolint:containedctx // see innermost
+	found    *deadline
 }
 
 // waiter returns the waiter of the caller.
@@ -132,9 +138,9 @@ const never = time.Duration(math.MaxInt64)
 // wait blocks the caller until its waiter is woken, the time `until` is reached, or ctx ends.
 func (w *World) wait(ctx context.Context, until time.Duration) {
 	x := w.waiter()
-	*x = waiter{t: w.current, ctx: ctx, until: until, limit: never, place: len(w.waiters), waits: true}
+	x.t, x.ctx, x.until, x.limit, x.place, x.waits = w.current, ctx, until, never, len(w.waiters), true
 	w.waiters = append(w.waiters, x)
-	if c := own(ctx); c != nil {
+	if c := x.innermost(ctx); c != nil {
 		x.limit = c.at
 	}
 	x.arm(w, w.now)

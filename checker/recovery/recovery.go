@@ -21,7 +21,10 @@ const Anomaly = "no-recovery"
 // New returns the "recovery" checker. Its verdict is valid if all nodes recovered in time.
 func New() checker.Checker {
 	return checker.Func("recovery", func(ctx context.Context, h *history.History) checker.Result {
-		e := evidence{h: h, spans: faults.Spans(h), all: faults.Recoveries(h), ended: map[string]bool{}}
+		e := evidence{h: h, all: faults.Recoveries(h), ended: map[string]bool{}}
+		if len(e.all) > 0 {
+			e.spans = faults.Spans(h)
+		}
 		for _, n := range e.all {
 			e.ended[n.Node] = e.ended[n.Node] || n.Ended > 0
 		}
