@@ -24,14 +24,9 @@ func TestExtremes(t *testing.T) {
 				"restart.every": "50ms", "restart.for": "10s",
 			},
 		},
-		"a follower that learned of a new term could vote during the lease of its leader": { // seeds 2 and 9
-			Nodes: 3, Nemesis: "partition", Time: 5 * time.Second, Interval: 300 * time.Millisecond, Rate: 5, Options: map[string]string{
-				"election-ticks": "5", "pre-vote": "0", "net-late": "0.1", "net-loss": "0.1",
-			},
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			test.System, test.Workload, test.On, test.Rate, test.Options["vary"] = "raft", "register", "sim", cmp.Or(test.Rate, 60), "false"
+			test.System, test.Workload, test.On, test.Rate, test.Options["vary"] = "raft", "register", "sim", 60, "false"
 			for run, err := range lab.Seeds(t.Context(), test, 1, 10) {
 				if err != nil || len(run.Anomalies) > 0 {
 					t.Errorf("seed %d: %v %v", run.Test.Seed, run, err)
@@ -55,6 +50,20 @@ func TestRareSeeds(t *testing.T) {
 			Options: map[string]string{
 				"vary": "false", "plan": "random", "net-splits": "4", "net-loss": "0.1", "election-ticks": "60", "batch-events": "0.7", "net-jitter": "10ms", "sync-jitter": "10ms",
 			},
+		},
+		"a leader answered each old reply with a snapshot": {
+			Seed: 21396, Workload: "long-fork", Nodes: 3, Time: 10 * time.Second, Rate: 60, Options: map[string]string{"commands": "0", "heartbeat-ticks": "9"},
+		},
+		"a follower sent a refused request again at once": {
+			Seed: 15, Workload: "register", Nodes: 5, Concurrency: "30", Nemesis: "member:remove", Time: 10 * time.Second, Interval: 300 * time.Millisecond, Rate: 200,
+			Options: map[string]string{"vary": "false", "net-delay": "50us", "net-jitter": "50us", "election-ticks": "60"},
+		},
+		"after a repair, a late message could replace a state by an older one": {
+			System: "paxos", Seed: 19153, Options: map[string]string{"commands": "47.1"},
+		},
+		"a follower that learned of a new term could vote during the lease of its leader": {
+			Seed: 11, Workload: "register", Nodes: 3, Nemesis: "partition", Time: 5 * time.Second, Interval: 300 * time.Millisecond, Rate: 5,
+			Options: map[string]string{"vary": "false", "election-ticks": "5", "pre-vote": "0", "net-late": "0.1", "net-loss": "0.1"},
 		},
 		"a drifting clock was reset during a lease, which is outside the failure model": {System: "paxos", Seed: 35689},
 		"requests never ended while a clock stood still": {
