@@ -36,7 +36,7 @@ func (w *work) String() string {
 }
 
 func main() {
-	rounds, seeds := flag.Int("rounds", 20, "number of turns of each build"), flag.Int("seeds", 150, "seeds per turn")
+	rounds, seeds := flag.Int("rounds", 11, "number of turns of each build"), flag.Int("seeds", 400, "seeds per turn")
 	flag.Parse()
 	if flag.NArg() < 2 || *rounds < 1 || *seeds < 1 {
 		log.Fatal("usage: simspeed [-rounds N] [-seeds N] OLD NEW [flags of faultline run]")
