@@ -73,6 +73,11 @@ func (c *Core) handleVote(m *Message) {
 	if c.cfg.Bug == BugDoubleVote {
 		free = true
 	}
+	if c.role == Candidate && c.peer(m.From) == nil && c.upToDate(m) {
+		// The sender has joined in entries that this node lacks, so it gets no requests from this node
+		// and may always be a term behind. Wait, so that it can start the next election.
+		c.elapsed, c.timeout = 0, 2*c.cfg.ElectionTicks
+	}
 	if !free || !c.upToDate(m) {
 		c.send(Message{Type: MsgVoteResp, To: m.From, Reject: true, Nonce: m.Nonce})
 		return

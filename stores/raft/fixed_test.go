@@ -40,6 +40,20 @@ func TestOldCandidateDelaysNoElection(t *testing.T) {
 	}
 }
 
+func TestCandidateWaitsForUnknownMember(t *testing.T) {
+	c := newNode(t, 1, 1)
+	c.campaign(false, false)
+	c.elapsed = c.timeout - 1
+	term := c.term
+	c.Step(Message{Type: MsgVote, From: "n4", To: "n1", Term: term, Index: 3, LogTerm: 1})
+	for range 2*c.cfg.ElectionTicks - 1 {
+		c.Tick(0)
+	}
+	if c.term != term {
+		t.Error("the node has started an election before the longest timeout of n4")
+	}
+}
+
 func TestNewSnapshotDoesNotRestartTransfer(t *testing.T) {
 	c := newNode(t)
 	c.cfg.SnapshotChunk = 4
