@@ -99,7 +99,7 @@ sim-bugs:
 
 .PHONY: sim-speed
 BASE ?= 5c06ade
-sim-speed: build ## compare the simulator's seeds per second with those of the commit BASE (6 minutes); ARGS are flags of `faultline run`
+sim-speed: build ## compare the simulator's seeds per second with those of the commit BASE (8 minutes); ARGS are flags of `faultline run`
 	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && git archive $(BASE) | tar -x -C "$$dir" && $(MAKE) -C "$$dir" build && \
 	$(GO) run ./internal/tools/simspeed "$$dir/bin/faultline" bin/faultline $(ARGS)
 
