@@ -65,7 +65,7 @@ func TestRareSeeds(t *testing.T) {
 			Seed: 11, Workload: "register", Nodes: 3, Nemesis: "partition", Time: 5 * time.Second, Interval: 300 * time.Millisecond, Rate: 5,
 			Options: map[string]string{"vary": "false", "election-ticks": "5", "pre-vote": "0", "net-late": "0.1", "net-loss": "0.1"},
 		},
-		"a candidate with old members kept a term ahead of a new member": {Seed: 44598},
+		"a candidate with old members kept a term ahead of a new member":                {Seed: 44598},
 		"a drifting clock was reset during a lease, which is outside the failure model": {System: "paxos", Seed: 35689},
 		"requests never ended while a clock stood still": {
 			Seed: 40, Workload: "register", Nodes: 3, Nemesis: "clock:jump,clock:strobe,partition", Time: 10 * time.Second, Interval: time.Second, Rate: 60,
