@@ -82,7 +82,7 @@ func (w *World) idleCoroutine() *coroutine {
 //go:noinline
 func growStack(i int) byte {
 	if i == 0 {
-		return 0 // the stack has grown, and need not be written
+		return 0 // the call has already enlarged the stack, and clearing room would waste time
 	}
 	var room [8 << 10]byte
 	room[i] = 1

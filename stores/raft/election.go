@@ -74,8 +74,8 @@ func (c *Core) handleVote(m *Message) {
 		free = true
 	}
 	if c.role == Candidate && c.peer(m.From) == nil && c.upToDate(m) {
-		// The sender has joined in entries that this node lacks, so it gets no requests from this node
-		// and may always be a term behind. Wait, so that it can start the next election.
+		// This node does not know the sender as a member, and sends it no requests. So the sender may
+		// stay a term behind, although its log is newer. Let it start the next election.
 		c.elapsed, c.timeout = 0, 2*c.cfg.ElectionTicks
 	}
 	if !free || !c.upToDate(m) {

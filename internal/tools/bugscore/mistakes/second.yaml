@@ -285,7 +285,7 @@
     	definite = definite && (o.q.Command.Session == 0 || o.at == 0) || o.q.Command.Op.ReadOnly()
   new: |2
     	definite = definite || o.q.Command.Op.ReadOnly()
-  wrong: "fail judges only the last attempt of a command. It ignores that an earlier copy of a command with a session may have taken effect."
+  wrong: "The function fail considers only the last attempt of a command. It ignores that an earlier copy of a command with a session may have taken effect."
   events: |
     1. Once is on, and a leads. c forwards the write x=1 with a session.
     2. a commits the write with b. c is cut off and gets no reply.
