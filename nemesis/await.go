@@ -38,7 +38,7 @@ func (x *executor) triggered(ctx context.Context, s *Step) (_ Step, release func
 	case s.When.Leader:
 		e, err = x.awaitLeader(waiting, step)
 	default:
-		e, err = x.awaitStep(waiting, step)
+		e, err = x.awaitStep(waiting, step, s.When)
 	}
 	if delay, _ := s.When.delay(); err == nil && delay > 0 {
 		release()
@@ -189,16 +189,20 @@ func (x *executor) awaitLeader(ctx context.Context, s Step) (event, error) {
 	}
 }
 
-// awaitStep waits until another step has started or ended. Its event happens at that step's targets.
-func (x *executor) awaitStep(ctx context.Context, s Step) (event, error) {
-	for id := s.When.step(); ; {
+// awaitStep waits until another step has reached the event t. The event happens at that step's targets.
+func (x *executor) awaitStep(ctx context.Context, s Step, t *Trigger) (event, error) {
+	for id := t.step(); ; {
 		x.mu.Lock()
 		targets, started := x.started[id]
 		ended := x.ended[id]
 		x.mu.Unlock()
 		switch {
-		case started && (ended || s.When.Started != ""):
-			return event{nodes: slices.DeleteFunc(slices.Clone(targets), func(n string) bool { return n == cluster.Clients })}, nil
+		case started && (ended || t.Started != ""):
+			e := event{nodes: slices.DeleteFunc(slices.Clone(targets), func(n string) bool { return n == cluster.Clients })}
+			if t.Recovered != "" {
+				return e, x.awaitResponse(ctx, e.nodes)
+			}
+			return e, nil
 		case ended:
 			return event{}, Skip(s, "its trigger never fired, because "+id+" has not started")
 		}
@@ -206,6 +210,34 @@ func (x *executor) awaitStep(ctx context.Context, s Step) (event, error) {
 			return event{}, err
 		}
 	}
+}
+
+// awaitResponse waits until each of the nodes has responded.
+func (x *executor) awaitResponse(ctx context.Context, nodes []string) error {
+	for _, n := range nodes {
+		for x.env.Responds != nil && !x.env.Responds(ctx, n) {
+			if err := x.env.Runtime.Sleep(ctx, probePause); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// until returns a context that ends at the event s.Until. The caller must call stop.
+func (x *executor) until(ctx context.Context, s Step) (_ context.Context, stop func()) {
+	if s.Until == nil {
+		return ctx, func() {}
+	}
+	rt := x.env.Runtime
+	ctx, cancel := rt.WithTimeout(ctx, s.For)
+	wait := rt.Go(func() {
+		delay, _ := s.Until.delay() // the schedule was checked
+		if _, err := x.awaitStep(ctx, s, s.Until); err == nil && rt.Sleep(ctx, delay) == nil {
+			cancel()
+		}
+	})
+	return ctx, func() { cancel(); wait() }
 }
 
 // begin notes the targets of a step that has started.

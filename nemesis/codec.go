@@ -25,6 +25,7 @@ type stepJSON struct {
 	For     duration          `json:"for"`
 	After   cluster.Moment    `json:"after,omitempty"`
 	When    *Trigger          `json:"when,omitempty"`
+	Until   *Trigger          `json:"until,omitempty"`
 	Targets []string          `json:"targets,omitempty"`
 	Opts    map[string]string `json:"opts,omitempty"`
 	Seed    uint64            `json:"seed"`
@@ -69,7 +70,7 @@ func (p *Plan) UnmarshalJSON(b []byte) error {
 
 // MarshalJSON implements json.Marshaler.
 func (s Step) MarshalJSON() ([]byte, error) {
-	return json.Marshal(stepJSON{s.ID, s.Fault, s.Arg, duration(s.At), duration(s.For), s.After, s.When, s.Targets, s.Opts, s.Seed, s.Done})
+	return json.Marshal(stepJSON{s.ID, s.Fault, s.Arg, duration(s.At), duration(s.For), s.After, s.When, s.Until, s.Targets, s.Opts, s.Seed, s.Done})
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -78,7 +79,7 @@ func (s *Step) UnmarshalJSON(b []byte) error {
 	if err := strict(b, &j); err != nil {
 		return err
 	}
-	*s = Step{j.ID, j.Fault, j.Arg, time.Duration(j.At), time.Duration(j.For), j.After, j.When, j.Targets, j.Opts, j.Seed, j.Done}
+	*s = Step{j.ID, j.Fault, j.Arg, time.Duration(j.At), time.Duration(j.For), j.After, j.When, j.Until, j.Targets, j.Opts, j.Seed, j.Done}
 	return nil
 }
 

@@ -103,9 +103,15 @@ func (p Plan) each(f func(*Step) bool) Plan {
 			steps = append(steps, s)
 		}
 	}
-	for i, s := range steps { // a step that has waited for a removed one starts at its time
-		if id := s.When.step(); id != "" && !slices.ContainsFunc(steps, func(o Step) bool { return o.ID == id }) {
+	removed := func(id string) bool {
+		return id != "" && !slices.ContainsFunc(steps, func(o Step) bool { return o.ID == id })
+	}
+	for i, s := range steps { // a step that has waited for a removed one starts or ends at its time
+		if removed(s.When.step()) {
 			steps[i].When = nil
+		}
+		if removed(s.Until.step()) {
+			steps[i].Until = nil
 		}
 	}
 	p.Steps = steps

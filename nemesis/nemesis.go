@@ -163,6 +163,8 @@ type Env struct {
 	Traffic cluster.Traffic
 	// Served returns the number of successful operations so far. It may be nil.
 	Served func() int
+	// Responds reports whether a node is ready for clients. If it is nil, every node is.
+	Responds func(ctx context.Context, node string) bool
 	// Timeout limits each call that starts, measures or reverts a fault; 30 s by default.
 	Timeout time.Duration
 

@@ -37,6 +37,8 @@ type Step struct {
 	// When, if set, makes the step wait for an event. Unless the step or its argument chooses other
 	// nodes, the fault then affects those at which the event happened.
 	When *Trigger
+	// Until, if set, reverts the fault at an event of another step. The fault still lasts at most For.
+	Until *Trigger
 	// Targets lists the nodes to affect. If it is empty, the fault chooses nodes at random when it
 	// starts. Seed determines these random choices.
 	Targets []string

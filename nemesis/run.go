@@ -344,9 +344,11 @@ func (x *executor) probe(ctx context.Context, s *Step, active Active, end time.D
 	x.event(s, outcome(s.Done.Bit, err), evidence.Probe, err)
 }
 
-// sustain keeps the fault active until `end`.
+// sustain keeps the fault active until `end`, or until the event s.Until.
 func (x *executor) sustain(ctx context.Context, s *Step, active Active, end time.Duration) {
 	rt := x.env.Runtime
+	ctx, stop := x.until(ctx, *s)
+	defer stop()
 	d, ok := active.(Driver)
 	if !ok {
 		_ = rt.Sleep(ctx, end-rt.Now())

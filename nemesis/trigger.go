@@ -14,7 +14,7 @@ import (
 )
 
 // A Trigger makes a step start at an event. The step waits for it from Step.At on. Exactly one of Before,
-// After, Log, Leader, Started and Ended is set.
+// After, Log, Leader, Started, Ended and Recovered is set.
 type Trigger struct {
 	// Before and After name a file operation, such as cluster.CallRename, on files that match Path (see
 	// cluster.FileCall). The node's thread waits there until the fault has started.
@@ -25,9 +25,11 @@ type Trigger struct {
 	Log string `json:"log,omitempty"`
 	// Leader is set for a change of the leader.
 	Leader bool `json:"leader,omitempty"`
-	// Started and Ended name another step. Ended means that its fault has been reverted.
-	Started string `json:"started,omitempty"`
-	Ended   string `json:"ended,omitempty"`
+	// Started, Ended and Recovered name another step. Ended means that its fault has been reverted, and
+	// Recovered that its nodes also respond again.
+	Started   string `json:"started,omitempty"`
+	Ended     string `json:"ended,omitempty"`
+	Recovered string `json:"recovered,omitempty"`
 	// Node limits file operations and log lines to one node, to the "leader" or to the "followers", as
 	// they are when the step begins to wait.
 	Node string `json:"node,omitempty"`
@@ -60,6 +62,8 @@ func (t *Trigger) String() string {
 		text = "after a change of the leader"
 	case t.Started != "":
 		text = "after the start of " + t.Started
+	case t.Recovered != "":
+		text = "after the recovery from " + t.Recovered
 	default:
 		text = "after the end of " + t.Ended
 	}
@@ -77,7 +81,7 @@ func (t *Trigger) step() string {
 	if t == nil {
 		return ""
 	}
-	return cmp.Or(t.Started, t.Ended)
+	return cmp.Or(t.Started, t.Ended, t.Recovered)
 }
 
 func (t *Trigger) delay() (time.Duration, error) { return time.ParseDuration(cmp.Or(t.Delay, "0")) }
@@ -85,7 +89,7 @@ func (t *Trigger) delay() (time.Duration, error) { return time.ParseDuration(cmp
 // check returns an error if the trigger cannot fire in a cluster with these nodes.
 func (t *Trigger) check(nodes []string) error {
 	events := 0
-	for _, set := range []bool{t.Before != "", t.After != "", t.Log != "", t.Leader, t.Started != "", t.Ended != ""} {
+	for _, set := range []bool{t.Before != "", t.After != "", t.Log != "", t.Leader, t.Started != "", t.Ended != "", t.Recovered != ""} {
 		if set {
 			events++
 		}
@@ -96,7 +100,7 @@ func (t *Trigger) check(nodes []string) error {
 	_, badLog := regexp.Compile(t.Log)
 	switch delay, badDelay := t.delay(); {
 	case events != 1:
-		return errors.New("expected exactly one of before, after, log, leader, started and ended")
+		return errors.New("expected exactly one of before, after, log, leader, started, ended and recovered")
 	case file && !slices.Contains(ops, trap.Op):
 		return fmt.Errorf("unknown file operation %q; expected one of %s", trap.Op, strings.Join(ops, ", "))
 	case badPath != nil || strings.HasPrefix(t.Path, "/") || t.Path != "" && !file:
@@ -118,6 +122,9 @@ func (s Step) checkTrigger(f Fault, nodes []string) error {
 	if _, file := s.When.Trap(); f.Calls && (!file || s.When.Delay != "" || len(s.Targets) > 0) {
 		return fmt.Errorf(`%s acts on one file operation: use it in a schedule, without targets and delay, like {fault: "%s", when: {before: sync}, for: 1s}`, f.Name, s.Spec())
 	}
+	if err := s.checkUntil(nodes); err != nil {
+		return fmt.Errorf("until: %w", err)
+	}
 	if s.When == nil {
 		return nil
 	}
@@ -130,6 +137,16 @@ func (s Step) checkTrigger(f Fault, nodes []string) error {
 	return nil
 }
 
+func (s Step) checkUntil(nodes []string) error {
+	switch id := s.Until.step(); {
+	case s.Until == nil:
+		return nil
+	case id == "" || id == s.ID:
+		return errors.New("expected started, ended or recovered, with the id of another step")
+	}
+	return s.Until.check(nodes)
+}
+
 // CheckTriggers returns an error if a step waits for a step that is missing, or for itself.
 func (p Plan) CheckTriggers() error {
 	waits := map[string]string{}
@@ -138,8 +155,10 @@ func (p Plan) CheckTriggers() error {
 	}
 	for _, s := range p.Steps {
 		id := waits[s.ID]
-		if _, exists := waits[id]; id != "" && !exists {
-			return fmt.Errorf("step %s waits for %s, but no step has this id", s.ID, id)
+		for _, other := range []string{id, s.Until.step()} {
+			if _, exists := waits[other]; other != "" && !exists {
+				return fmt.Errorf("step %s waits for %s, but no step has this id", s.ID, other)
+			}
 		}
 		for i := 0; id != "" && i < len(waits); i, id = i+1, waits[id] {
 			if id == s.ID {

@@ -78,10 +78,47 @@ func TestStepsStartAtTheirEvents(t *testing.T) {
 	}
 }
 
+func TestStepsWaitForARecovery(t *testing.T) {
+	t.Parallel()
+	plan, err := schedule(`
+- {id: away, fault: pause, targets: [n1], at: 1s, for: 25s, until: {recovered: second, delay: 1s}}
+- {id: loop, fault: restart, targets: [n3], at: 1s, for: 25s, opts: {every: 300ms}, until: {started: first}}
+- {id: first, fault: kill, targets: [n2], at: 2s, for: 1s}
+- {id: second, fault: kill, targets: [n3], for: 1s, when: {recovered: first}}
+- {id: limited, fault: "delay:n2", at: 4s, for: 2s, until: {ended: away}}
+`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if rest := plan.Without("first", "second", "away"); slices.ContainsFunc(rest.Steps, func(s nemesis.Step) bool { return s.Until != nil }) {
+		t.Errorf("a step waits for a removed one: %+v", rest.Steps)
+	}
+	_, stuck := nemesistest.Virtual(func(rt cluster.Runtime) {
+		responds := func(_ context.Context, node string) bool {
+			return rt.Now() >= map[string]time.Duration{"n2": 7 * time.Second, "n3": 12 * time.Second}[node]
+		}
+		plan, err = nemesis.Run(t.Context(), rt, plan, nemesis.Env{Faults: all.All(), Cluster: nemesistest.NewCluster(rt, 3, 1), Responds: responds})
+	})
+	if stuck != nil || err != nil {
+		t.Fatal(stuck, err)
+	}
+	got := map[string][2]int{}
+	for _, r := range plan.Reports() {
+		if r.Bit && r.Healed {
+			got[r.ID] = [2]int{int(r.Start.Seconds()), int(r.End.Seconds())}
+		}
+	}
+	if want := map[string][2]int{"away": {1, 13}, "loop": {1, 2}, "first": {2, 3}, "second": {7, 8}, "limited": {4, 6}}; !reflect.DeepEqual(got, want) {
+		t.Errorf("the steps lasted %v seconds, want %v", got, want)
+	}
+}
+
 func TestWrongTriggersAreRefused(t *testing.T) {
 	t.Parallel()
 	for step, want := range map[string]string{
 		`fault: kill, when: {}`:                                 "plan.yaml:3:32: when: expected exactly one",
+		`fault: kill, until: {log: x}`:                          "plan.yaml:3:33: until: expected started, ended or recovered",
+		`fault: kill, until: {ended: nobody}`:                   "no step has this id",
 		`fault: kill, when: {before: sync, log: x}`:             "exactly one",
 		`fault: kill, when: {after: open}`:                      `unknown file operation "open"`,
 		`fault: kill, when: {after: sync, path: "a["}`:          "expected a pattern",

@@ -51,7 +51,12 @@ type run struct {
 	kept      history.Builder // the history, if the run has no folder
 }
 
-const stageUp, stageRun = "up", "run"
+// The first stages of a run, as its progress names them.
+const (
+	StageUp    = "up"    // the nodes are created
+	StageReady = "ready" // they have started, but do not respond yet
+	StageRun   = "run"   // the clients work
+)
 
 func (r *run) enter(stage string) {
 	r.stage.Store(stage)
@@ -79,9 +84,9 @@ func (r *run) progress() {
 		r.source.watch(&s)
 	}
 	switch s.Stage {
-	case stageUp:
+	case StageUp:
 		s.Milestone = live.Began
-	case stageRun:
+	case StageRun:
 		s.Total = r.Record.Time
 	}
 	r.Progress(s)
@@ -289,7 +294,7 @@ func (r *run) flush(ctx context.Context, cancel func()) (stop func()) {
 // Then it runs the final phase.
 func (r *run) phases(ctx, mainCtx context.Context, clock func() time.Duration) error {
 	r.takeCalls(ctx) // those of the first start
-	r.enter(stageRun)
+	r.enter(StageRun)
 	waitNemesis, nemesisErr := r.startNemesis(mainCtx, r.Runtime.Now()-clock())
 	r.work(mainCtx, clock)
 	waitNemesis()
@@ -402,6 +407,7 @@ func (r *run) startNemesis(ctx context.Context, zero time.Duration) (wait func()
 			ok, _, _ := r.source.counts()
 			return ok
 		},
+		Responds: r.responds,
 		Began:    zero,
 		Commands: r.System.Commands,
 	}

@@ -23,7 +23,7 @@ func (r *run) settle() time.Duration {
 
 // up starts the cluster, and waits until every node responds and all form one cluster.
 func (r *run) up(ctx context.Context) error {
-	r.enter(stageUp)
+	r.enter(StageUp)
 	r.listChanges()
 	reused := r.Kept != nil && r.Kept.up
 	if r.reached = reused; !reused {
@@ -31,7 +31,7 @@ func (r *run) up(ctx context.Context) error {
 			return err
 		}
 	}
-	r.enter("ready")
+	r.enter(StageReady)
 	began := r.Runtime.Now()
 	if _, err := r.ready(ctx, r.Limits.Ready, true); err != nil {
 		if ctx.Err() == nil && !errors.Is(err, errEnded) {
@@ -202,6 +202,13 @@ func (r *run) tryReady(ctx context.Context, n cluster.Node, failed int) error {
 	ctx, cancel := r.Runtime.WithTimeout(ctx, tryLimit(failed))
 	defer cancel()
 	return r.System.Ready(ctx, r.target(n))
+}
+
+// responds reports whether the node with this name is ready for clients.
+func (r *run) responds(ctx context.Context, name string) bool {
+	return r.System.Ready == nil || slices.ContainsFunc(r.Cluster.Nodes(), func(n cluster.Node) bool {
+		return n.Name == name && r.tryReady(ctx, n, 1) == nil
+	})
 }
 
 func (r *run) readyNode(ctx context.Context, n cluster.Node) error {

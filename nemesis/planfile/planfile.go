@@ -177,6 +177,7 @@ func (d *reader) step(n *yaml.Node, seed uint64) (nemesis.Step, error) {
 		"for":     func(n *yaml.Node) error { at["for"] = n; return d.duration(n, &s.For) },
 		"after":   func(n *yaml.Node) error { return d.text(n, (*string)(&s.After)) },
 		"when":    func(n *yaml.Node) (err error) { at["when"] = n; s.When, err = d.trigger(n); return err },
+		"until":   func(n *yaml.Node) (err error) { at["until"] = n; s.Until, err = d.trigger(n); return err },
 		"targets": func(n *yaml.Node) error { return d.targets(n, &s.Targets) },
 		"opts":    func(n *yaml.Node) error { at["opts"] = n; return d.opts(n, &s.Opts) },
 		"seed":    func(n *yaml.Node) error { seeded = true; return d.number(n, &s.Seed) },
@@ -221,13 +222,16 @@ func (d *reader) complete(n *yaml.Node, s *nemesis.Step, at map[string]*yaml.Nod
 	opts, err := s.Check(d.faults, d.nodes)
 	if err != nil {
 		where, bare := at["fault"], *s
-		bare.Opts = nil
-		if _, err := bare.Check(d.faults, d.nodes); err == nil && at["opts"] != nil { // only the options are wrong
+		blames := func(field string) bool { // the step is right without this field
+			_, err := bare.Check(d.faults, d.nodes)
+			return err == nil && at[field] != nil
+		}
+		if bare.Opts = nil; blames("opts") {
 			where = at["opts"]
-		} else if bare.When = nil; at["when"] != nil {
-			if _, err := bare.Check(d.faults, d.nodes); err == nil { // only the trigger is wrong
-				where = at["when"]
-			}
+		} else if bare.Until = nil; blames("until") {
+			where = at["until"]
+		} else if bare.When = nil; blames("when") {
+			where = at["when"]
 		}
 		return d.Errorf(where, "%w", err)
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/faultline-dev/faultline/nemesis"
 )
 
-// trigger reads the field "when" of a step. The step checks the values.
+// trigger reads the field "when" or "until" of a step. The step checks the values.
 func (d *reader) trigger(n *yaml.Node) (*nemesis.Trigger, error) {
 	t := &nemesis.Trigger{}
 	set := map[string]func(*yaml.Node) error{
@@ -23,7 +23,8 @@ func (d *reader) trigger(n *yaml.Node) (*nemesis.Trigger, error) {
 		},
 	}
 	for name, to := range map[string]*string{
-		"before": &t.Before, "after": &t.After, "path": &t.Path, "log": &t.Log, "started": &t.Started, "ended": &t.Ended, "node": &t.Node, "delay": &t.Delay,
+		"before": &t.Before, "after": &t.After, "path": &t.Path, "log": &t.Log, "started": &t.Started, "ended": &t.Ended,
+		"recovered": &t.Recovered, "node": &t.Node, "delay": &t.Delay,
 	} {
 		set[name] = func(n *yaml.Node) error { return d.text(n, to) }
 	}
