@@ -146,14 +146,14 @@ func sorted(set map[string]bool) []string {
 	return s
 }
 
-// explain says which nodes did not recover, describes the state of the first one, and quotes a line
-// from its log.
+// explain says which nodes did not recover, describes the state of one, and quotes a line from its
+// log. It prefers a node that has exited, since the others may only be waiting for it.
 func (e evidence) explain(stuck []faults.Recovery) string {
 	var names []string
 	for _, n := range stuck {
 		names = append(names, n.Node)
 	}
-	first := stuck[0]
+	first := stuck[max(0, slices.IndexFunc(stuck, func(n faults.Recovery) bool { return n.State == "dead" }))]
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s did not recover after the last fault", together(names))
 	if last := e.lastReverted(); last.Fault != "" {
@@ -187,11 +187,15 @@ func together(names []string) string {
 	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
 }
 
-var failure = regexp.MustCompile(`(?i)exception|error|fatal|panic|broken|corrupt|cannot|can't|unable|fail|refuse`)
+var (
+	failure = regexp.MustCompile(`(?i)exception|error|fatal|panic|broken|corrupt|cannot|can't|unable|fail|refuse`)
+	// harmless matches the levels at which servers log failures that they survive.
+	harmless = regexp.MustCompile(`"level":"(debug|info|warn)"|\b(DEBUG|INFO|WARN|WARNING)\b`)
+)
 
 // failureLine returns the log line that most likely explains why a node exited. It picks the first
-// line that mentions a failure, plus the next line if that does too. It falls back to the last line
-// of the log.
+// line that mentions a failure at a serious level, plus the next line if that does too. It falls back
+// to the last line of the log.
 func failureLine(log []string) string {
 	const most = 300
 	log = slices.DeleteFunc(slices.Clone(log), func(line string) bool { return strings.HasPrefix(line, "faultline: ") }) // the supervisor's
@@ -199,9 +203,10 @@ func failureLine(log []string) string {
 		return ""
 	}
 	line := log[len(log)-1]
-	if i := slices.IndexFunc(log, failure.MatchString); i >= 0 {
+	serious := func(line string) bool { return failure.MatchString(line) && !harmless.MatchString(line) }
+	if i := slices.IndexFunc(log, serious); i >= 0 {
 		line = log[i]
-		if i+1 < len(log) && failure.MatchString(log[i+1]) {
+		if i+1 < len(log) && serious(log[i+1]) {
 			line += " " + log[i+1]
 		}
 	}
