@@ -3,4 +3,6 @@ ARG BASE
 FROM $BASE
 COPY start /usr/local/bin/faultline-zookeeper
 COPY logback.xml /conf/
+COPY archive /opt/
+RUN sh /opt/archive
 ENTRYPOINT ["/bin/sh", "/usr/local/bin/faultline-zookeeper"]
