@@ -7,6 +7,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/hunt"
 	"github.com/faultline-dev/faultline/internal/job"
 	"github.com/faultline-dev/faultline/internal/runner"
+	"github.com/faultline-dev/faultline/reports/live"
 )
 
 // Hunting contains the limits of a hunt: For, Findings, Parallel, Shard, Resume, Replays, Shrink and
@@ -29,8 +30,14 @@ func (l Lab) Hunt(ctx context.Context, t Test, limits Hunting) (Hunt, error) {
 	}
 	return hunt.Run(ctx, hunt.Lab{
 		Parts: l.parts(), Session: l.session(),
-		Perform: func(ctx context.Context, runs string, j job.Job) (runner.Outcome, error) {
-			run, err := in(runs).Perform(ctx, Job{j})
+		Perform: func(ctx context.Context, runs string, j job.Job, stage func(string)) (runner.Outcome, error) {
+			own := in(runs)
+			own.Progress = func(s live.Snapshot) {
+				if stage(s.Stage); l.Progress != nil {
+					l.Progress(s)
+				}
+			}
+			run, err := own.Perform(ctx, Job{j})
 			return runner.Outcome{Results: run.Results, Folder: run.Folder}, err
 		},
 		Shrink: func(ctx context.Context, runs string, from runner.Outcome, j job.Job, limit time.Duration) (string, error) {

@@ -62,7 +62,7 @@ type Workload struct {
 	Brief []string
 
 	// The remaining fields are optional. They guide tests whose settings faultline chooses itself:
-	// simulated runs and the conformance suite.
+	// simulated runs, hunts and the conformance suite.
 
 	// Ignores lists system options that have no effect on this workload, such as "reads".
 	Ignores []string
@@ -70,6 +70,8 @@ type Workload struct {
 	ClockAnomalies []string
 	// PauseClients is true if simulated runs should also use the fault pause:clients.
 	PauseClients bool
+	// Accumulates is true if later writes rarely hide earlier ones, so that the final reads show a loss.
+	Accumulates bool
 	// SweepTimeout replaces the default timeout of checkers when a seed selects this workload. Set it
 	// if one slow check could take longer than hundreds of other seeds.
 	SweepTimeout time.Duration

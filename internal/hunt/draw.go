@@ -8,66 +8,80 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/job"
+	"github.com/faultline-dev/faultline/internal/release"
 	"github.com/faultline-dev/faultline/internal/spec"
 	"github.com/faultline-dev/faultline/options"
 )
 
 const (
-	// shortest and longest limit how long a run performs operations. Shorter runs would spend too much of
-	// the processor's time on starting and stopping the nodes.
-	shortest, longest = 12 * time.Second, time.Minute
+	// longest limits how long a run performs operations.
+	longest = time.Minute
 	// drawsMax limits the attempts to draw one test.
 	drawsMax = 200
 )
 
-// draw returns a random job. To reach a crash point that few runs pass, it sometimes repeats one of them. It
-// mostly avoids the causes of what was found already, and choices with which runs were unknown.
-func (s *space) draw(rng *rand.Rand, k *knowledge) (j job.Job, err error) {
-	const repeatShare, avoidShare = 0.3, 0.9
-	// Rejections must not change the shares of repeats and workloads, so they are drawn less often.
+// drawn is the next run of a hunt.
+type drawn struct {
+	job    job.Job
+	shape  string
+	number int
+}
+
+// draw returns a random job. It mostly avoids the causes of what was found already, and choices with which
+// runs were unknown.
+func (s *space) draw(rng *rand.Rand, k *knowledge) (drawn, error) {
+	const avoidShare = 0.9
+	// Rejections must not change the shares of shapes and workloads, so they are drawn less often.
 	const triesPerChoice = 10
-	var rare *point
-	var u use
+	var (
+		x   shape
+		u   use
+		err error
+	)
 	for try := range drawsMax {
 		if try%triesPerChoice == 0 {
-			if rare, u = k.rarePoint(), weighted(rng, s.uses, k.promise); rng.Float64() >= repeatShare {
-				rare = nil
+			if x = s.shape(rng, k); try >= drawsMax/2 { // the user's settings may rule that shape out
+				x.plan, x.nodes, x.rates = shapes()[0].plan, shapes()[0].nodes, shapes()[0].rates
 			}
+			u = weighted(rng, s.uses, func(u use) float64 { return x.worth(u, k) })
 		}
-		var t spec.Test
-		if rare != nil {
-			t, err = s.striking(rng, rare, u, k)
-		} else {
-			t, err = s.fresh(rng, u, k)
-		}
-		if err != nil {
+		var j job.Job
+		if j, err = s.candidate(rng, x, u, k); err != nil {
 			continue
 		}
-		t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
-		if j, err = job.Resolve(s.parts, t); err != nil {
-			continue
-		}
-		avoid := min(avoidShare, 2*k.doubt(t))
-		if k.suspect(features(j)) {
-			avoid = avoidShare
-		}
-		if try >= drawsMax/2 || rng.Float64() >= avoid {
-			return j, nil
+		if avoid := max(2*k.doubt(j.Given()), k.suspicion(features(j))); try >= drawsMax/2 || rng.Float64() >= min(avoidShare, avoid) {
+			return drawn{job: j, shape: x.name}, nil
 		}
 	}
-	return j, fmt.Errorf("found no test that can run: %w", err)
+	return drawn{}, fmt.Errorf("found no test that can run: %w", err)
+}
+
+// candidate returns a random job of a shape.
+func (s *space) candidate(rng *rand.Rand, x shape, u use, k *knowledge) (job.Job, error) {
+	create := s.fresh
+	if x.plan == nil {
+		create = s.revisiting
+	}
+	t, err := create(rng, x, u, k)
+	if err != nil {
+		return job.Job{}, err
+	}
+	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
+	return job.Resolve(s.parts, t)
 }
 
 // fresh returns a test of a workload with a random size, settings and schedule.
-func (s *space) fresh(rng *rand.Rand, u use, k *knowledge) (spec.Test, error) {
+func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Test, error) {
 	mode := weighted(rng, u.modes, func(m map[string]string) float64 { return k.promiseOfMode(u.workload.Name, m) })
 	t := s.test(u, mode)
 	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
 	if _, given := t.Options[spec.VaryOption]; !given {
 		t.Options[spec.VaryOption] = "true"
 		subsets(rng, u.workload.Options, t.Options)
+		if rng.IntN(3) == 0 {
+			s.tighten(rng, u, t.Options)
+		}
 	}
-	shape := s.shape(rng, u)
 	if t.Nodes == 0 {
 		t.Nodes = spec.FitNodes(s.system, t.Options, oneOf(rng, shape.nodes...))
 	}
@@ -85,13 +99,37 @@ func (s *space) fresh(rng *rand.Rand, u use, k *knowledge) (spec.Test, error) {
 	if err != nil {
 		return t, err
 	}
-	p, err := s.planner(rng, j, u.workload, shape.stretch)
+	p, err := s.planner(rng, j, u.workload, shape, k)
 	if err != nil {
 		return t, err
 	}
-	p.background()
+	if len(p.own) > 0 && (p.t.Nodes < shape.nodes[0] || !shape.stored) { // only crashes test this workload
+		shape.plan = (*planner).crashes
+	} else if p.t.Nodes < shape.nodes[0] {
+		return t, fmt.Errorf("the shape %s needs %d nodes", shape.name, shape.nodes[0])
+	}
+	switch {
+	case shape.away:
+		p.background(p.names[len(p.names)-1])
+	case shape.stored:
+		p.background(p.victim)
+	default:
+		p.background("")
+	}
 	shape.plan(p, k)
 	return p.test()
+}
+
+// tighten sets most of the system's limits to their lowest values. Then rare code runs all the time, and one
+// rare activity meets another.
+func (s *space) tighten(rng *rand.Rand, u use, values map[string]string) {
+	for _, o := range s.system.Options {
+		_, given := values[o.Name]
+		accepted := o.Since == "" || s.version != "" && !release.Before(s.version, o.Since)
+		if !given && accepted && o.Kind == options.Int && len(o.Vary) > 1 && u.workload.AffectedBy(o) && rng.IntN(3) > 0 {
+			values[o.Name] = o.Vary[0]
+		}
+	}
 }
 
 // subsets sets each option that is a list, such as one of operations to leave out, to a random subset. So a
@@ -108,11 +146,14 @@ func subsets(rng *rand.Rand, all []options.Option, values map[string]string) {
 	}
 }
 
-// striking returns a test that has passed the crash point, with strikes there and at others that it has passed.
+// revisiting returns a test that has passed a rare crash point, with strikes there and at others that it has passed.
 // Mostly the servers' settings and the faults lead to a point, so two of three such tests get the workload of u.
-func (s *space) striking(rng *rand.Rand, at *point, u use, k *knowledge) (spec.Test, error) {
+func (s *space) revisiting(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Test, error) {
+	const othersMax = 3
+	crash := s.crash(rng, u.workload)
+	at := k.due(1, crash, k.rare)[0]
 	from := weighted(rng, at.runs, func(seen sighting) float64 {
-		if k.runs[seen.run].outcome() == unknown {
+		if k.runs[seen.run].outcome() == unknown || k.runs[seen.run].outcome() == invalid {
 			return 0.1 * k.runs[seen.run].sight()
 		}
 		return k.runs[seen.run].sight()
@@ -128,14 +169,15 @@ func (s *space) striking(rng *rand.Rand, at *point, u use, k *knowledge) (spec.T
 	if err != nil {
 		return spec.Test{}, err
 	}
-	p, err := s.planner(rng, j, w, 1)
+	p, err := s.planner(rng, j, w, shape, k)
 	if err != nil {
 		return spec.Test{}, err
 	}
 	p.repeat(j)
-	p.strike(at, from)
-	for _, other := range k.due(strikesMax-1, func(o *point) bool { return o != at && !k.common(o) && o.seenIn(from.run) != nil }) {
-		p.strike(other, *other.seenIn(from.run))
+	p.crash = crash
+	p.strike(at, "", p.window()/25)
+	for i, other := range k.due(othersMax, crash, func(o *point) bool { return o != at && k.rare(o) && o.seenIn(from.run) }) {
+		p.strike(other, "", p.window()*time.Duration(1+i)/(2*othersMax))
 	}
 	return p.test()
 }

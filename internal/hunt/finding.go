@@ -79,8 +79,19 @@ func (f Finding) Best() string {
 	return filepath.Join(f.Folder, firstRun)
 }
 
+// ofServers reports whether an anomaly concerns the servers, and no operation.
+func ofServers(a rundir.Anomaly) bool { return a.Key == "" && len(a.Ops) == 0 }
+
+// shownBy reports whether a run belongs to the finding. Servers that fail with different messages have
+// different bugs.
 func (f Finding) shownBy(t trial) bool {
-	return slices.Contains(t.Anomalies, f.Anomaly) && (f.Anywhere || f.Workload == t.Test.Workload)
+	if !slices.Contains(t.Anomalies, f.Anomaly) {
+		return false
+	}
+	if own, quoted := t.Messages[f.Anomaly]; f.Anywhere {
+		return !quoted || own == message(f.Explain)
+	}
+	return f.Workload == t.Test.Workload
 }
 
 // newFinding moves the folder of a run that shows a new anomaly to the findings.
@@ -90,7 +101,7 @@ func (h *hunt) newFinding(name string, t trial, j job.Job, o runner.Outcome) (*F
 		Folder: filepath.Join("findings", fmt.Sprintf("%d-%s", len(h.known.findings)+1, name)),
 	}
 	if i := slices.IndexFunc(o.Anomalies, func(a rundir.Anomaly) bool { return a.Name == name }); i >= 0 {
-		f.Explain, f.Anywhere = o.Anomalies[i].Explain, o.Anomalies[i].Key == "" && len(o.Anomalies[i].Ops) == 0
+		f.Explain, f.Anywhere = o.Anomalies[i].Explain, ofServers(o.Anomalies[i])
 	}
 	for _, r := range risks(j, o.Results) {
 		if r.IsBug() && slices.Contains(strings.Fields(r.Anomalies), name) {
@@ -231,7 +242,7 @@ func (h *hunt) recurrence(ctx context.Context, f *Finding, v Variant, version st
 		return r, err
 	}
 	for range max(1, h.Replays) {
-		o, failed := h.Perform(ctx, h.runs(), s.job)
+		o, failed := h.Perform(ctx, h.runs(), s.job, func(string) {})
 		if err := errors.Join(ctx.Err(), os.RemoveAll(o.Folder)); err != nil {
 			return Recurrence{}, err
 		}

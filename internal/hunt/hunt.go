@@ -47,13 +47,11 @@ type Options struct {
 type Lab struct {
 	Parts   spec.Parts
 	Session runner.Session
-	// Perform performs a job and stores it in the folder `runs`. Shrink searches for a smaller run.
-	Perform func(ctx context.Context, runs string, j job.Job) (runner.Outcome, error)
+	// Perform performs a job and stores it in the folder `runs`. It reports the stages of the run.
+	// Shrink searches for a smaller run.
+	Perform func(ctx context.Context, runs string, j job.Job, stage func(string)) (runner.Outcome, error)
 	Shrink  func(ctx context.Context, runs string, from runner.Outcome, j job.Job, limit time.Duration) (folder string, err error)
 }
-
-// Overlapping is the most runs that are in progress unless Options.Parallel is set.
-const Overlapping = 2
 
 const (
 	// failuresMax is the number of runs in a row that cannot be performed before a hunt gives up.
@@ -114,50 +112,6 @@ func (h *hunt) say(format string, args ...any) {
 	}
 }
 
-// search performs runs until the time is over.
-func (h *hunt) search(ctx context.Context) error {
-	began := time.Now().Add(-h.known.searched)
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	running := make(chan struct{}, cmp.Or(max(0, h.Parallel), Overlapping))
-	var wg sync.WaitGroup
-	var failed error
-	var once sync.Once
-	fail := func(err error) {
-		if err != nil {
-			once.Do(func() { failed = err })
-			stop(err)
-		}
-	}
-	for {
-		running <- struct{}{} // runs end when ctx does
-		if ctx.Err() != nil || time.Since(began) >= h.For || h.satisfied() {
-			break
-		}
-		j, number, err := h.draw()
-		if fail(err); err != nil {
-			break
-		}
-		ended := make(chan struct{})
-		wg.Go(func() {
-			fail(h.try(ctx, j, number, began))
-			<-running
-			close(ended)
-		})
-		// The first run may have to build an image, and later runs need what it shows.
-		if number == 1 {
-			<-ended
-		} else if h.Parallel <= 0 {
-			select {
-			case <-ended:
-			case <-time.After(j.Test().Time):
-			}
-		}
-	}
-	wg.Wait()
-	return failed
-}
-
 func (h *hunt) satisfied() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -165,29 +119,29 @@ func (h *hunt) satisfied() bool {
 }
 
 // draw returns the next job. It depends on the seed and on what earlier runs have shown.
-func (h *hunt) draw() (j job.Job, number int, err error) {
+func (h *hunt) draw() (drawn, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.next++
 	name := fnv.New64a()
 	_, _ = fmt.Fprint(name, h.known.start.Shard, " ", h.next)
-	j, err = h.space.draw(rand.New(rand.NewPCG(h.known.start.Test.Seed, name.Sum64())), h.known)
-	if err == nil {
-		h.known.aim(j.Given(), 1)
+	d, err := h.space.draw(rand.New(rand.NewPCG(h.known.start.Test.Seed, name.Sum64())), h.known)
+	if d.number = h.next; err == nil {
+		h.known.aim(d.job.Given(), d.shape, 1)
 	}
-	return j, h.next, err
+	return d, err
 }
 
 // try performs one run, and learns from it.
-func (h *hunt) try(ctx context.Context, j job.Job, number int, began time.Time) error {
-	start := time.Now()
-	o, err := h.Perform(ctx, h.runs(), j)
+func (h *hunt) try(ctx context.Context, d drawn, s *stages, began time.Time) error {
+	j := d.job
+	o, err := h.Perform(ctx, h.runs(), j, s.enter)
 	if ctx.Err() != nil && o.Verdict != checker.Invalid {
 		return os.RemoveAll(o.Folder) // an interrupted run shows nothing
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.known.aim(j.Given(), -1)
+	h.known.aim(j.Given(), d.shape, -1)
 	if errors.Is(err, badinput.Err) && o.Folder == "" { // the environment lacks a fault
 		if h.refusals++; h.refusals < refusalsMax {
 			return nil
@@ -195,7 +149,8 @@ func (h *hunt) try(ctx context.Context, j job.Job, number int, began time.Time) 
 		return err
 	}
 	t := observe(j, o, err)
-	t.Number, t.Took, t.Ended = number, time.Since(start), time.Since(began)
+	t.Number, t.Shape, t.Took, t.Ended = d.number, d.shape, time.Since(s.launched), time.Since(began)
+	t.Startup, t.Boot = s.before(runner.StageUp), s.before(runner.StageReady)
 	if t.Working > 0 {
 		t.Began = max(0, o.Started.Sub(began))
 	}

@@ -35,7 +35,7 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	lab, first := all.Lab(), true
-	perform := func(_ context.Context, dir string, j job.Job) (runner.Outcome, error) {
+	perform := func(_ context.Context, dir string, j job.Job, _ func(string)) (runner.Outcome, error) {
 		if runs--; runs < 0 {
 			stop()
 			return runner.Outcome{}, nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/spec"
+	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -17,7 +18,10 @@ type knowledge struct {
 	next     int // the highest number of a run
 	searched time.Duration
 	findings []*Finding
-	causes   map[string][]string // by a finding's folder: the features of all runs that show it
+	causes   map[string]*condition // by a finding's folder
+	census   census                // of all runs
+	counting census                // of those that have counted their file operations
+	turns    map[string]int        // the runs of each shape, and of each pair of a shape and a workload; see aim
 	points   []*point
 	paths    []rundir.PathCount
 	novelty  map[string]int // by workload: the paths and crash points that it has reached first
@@ -28,7 +32,7 @@ type knowledge struct {
 type tally struct{ runs, unknown int }
 
 func newKnowledge(start header) *knowledge {
-	return &knowledge{start: start, causes: map[string][]string{}, novelty: map[string]int{}, traits: map[string]tally{}}
+	return &knowledge{start: start, causes: map[string]*condition{}, turns: map[string]int{}, novelty: map[string]int{}, traits: map[string]tally{}}
 }
 
 func (k *knowledge) subject() string {
@@ -50,6 +54,8 @@ func (k *knowledge) learn(e entry) {
 	k.runs, k.next, k.searched = append(k.runs, t), max(k.next, t.Number), max(k.searched, t.Ended)
 	k.learnPaths(t)
 	k.learnPoints(t)
+	k.census.add(t.Features)
+	k.aim(t.Test, t.Shape, 1)
 	for _, name := range traits(t.Test) {
 		n := k.traits[name]
 		if n.runs++; t.outcome() == unknown {
@@ -62,9 +68,30 @@ func (k *knowledge) learn(e entry) {
 			continue
 		}
 		if k.causes[f.Folder] == nil {
-			k.causes[f.Folder] = slices.Clone(t.Features)
+			k.causes[f.Folder] = &condition{}
 		}
-		k.causes[f.Folder] = slices.DeleteFunc(k.causes[f.Folder], func(x string) bool { return !slices.Contains(t.Features, x) })
+		k.causes[f.Folder].hit(t)
+	}
+}
+
+// aim counts the turns that a test takes: those of its shape, and of its crash points. A run in progress
+// counts too, so that other runs choose differently.
+func (k *knowledge) aim(t spec.Test, shape string, change int) {
+	k.turns[shape] += change
+	k.turns[shape+" "+t.Workload] += change
+	steps := schedule(t).Steps
+	for _, p := range k.points {
+		i := slices.IndexFunc(steps, func(s nemesis.Step) bool {
+			trap, _ := s.When.Trap()
+			return p.Op == trap.Op && p.Path == trap.Path
+		})
+		switch {
+		case i < 0:
+		case steps[i].ID == relayed:
+			p.tries[relayed] += change
+		default:
+			p.tries[steps[i].Spec().String()] += change
+		}
 	}
 }
 
@@ -134,17 +161,22 @@ func (k *knowledge) promiseOfMode(workload string, mode map[string]string) float
 			wasted++
 		}
 	}
-	return 1 / (1 + 2*wasted)
+	return 1 / (1 + wasted/2)
 }
 
-// suspect reports whether a run has everything that all runs of some finding have in common.
-func (k *knowledge) suspect(features []string) bool {
-	for _, cause := range k.causes {
-		if !slices.ContainsFunc(cause, func(x string) bool { return !slices.Contains(features, x) }) {
-			return true
+// suspicion estimates how much of a run would be wasted on what was found already, from 0 to 1. A server that
+// fails spoils the whole run. After another anomaly, the run can still show more.
+func (k *knowledge) suspicion(features []string) (worst float64) {
+	for _, f := range k.findings {
+		cause, waste := k.causes[f.Folder], 0.6
+		if f.Anywhere {
+			waste = 1
+		}
+		if cause != nil && (f.Anywhere || slices.Contains(features, "workload "+f.Workload)) {
+			worst = max(worst, waste*cause.met(features, k.census))
 		}
 	}
-	return false
+	return worst
 }
 
 // novel returns the most serious anomaly of a run that no finding accounts for, or "". A finding accounts

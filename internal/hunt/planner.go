@@ -28,12 +28,23 @@ type planner struct {
 	disks  bool     // the nodes' file operations can be seen
 	leader bool
 	plan   nemesis.Plan
+
+	settings []string // the features of the test without its schedule
+	tasks    []cluster.Task
+	names    []string // of the nodes, in a random order
+	victim   string   // the first of them
+	// crash is the fault with which the run crashes nodes. With one kind in a run, a bug that any power cut
+	// shows does not hide those of kills.
+	crash string
+	boot  time.Duration // from the start of a node until it responds
 }
 
 const (
-	kill     = "kill"
-	powerCut = "disk:" + string(cluster.LoseUnsynced)
-	torn     = "disk:torn"
+	kill      = "kill"
+	powerCut  = "disk:" + string(cluster.LoseUnsynced)
+	torn      = "disk:torn"
+	slowDisk  = "disk:slow"
+	partition = "partition"
 	// brief is the longest time for which a node stays down if only its crash matters.
 	brief = time.Second
 	// calm is the time at the end of a run in which no fault is scheduled.
@@ -45,7 +56,7 @@ const (
 func tolerated(containers bool, w workloads.Workload) []string {
 	menu := strings.Fields("kill kill kill kill kill partition partition partition partition pause restart rolling delay")
 	if containers {
-		menu = append(menu, powerCut, powerCut, powerCut, torn, "disk:slow", "loss")
+		menu = append(menu, powerCut, powerCut, powerCut, torn, slowDisk, "loss")
 	}
 	if w.PauseClients {
 		menu = append(menu, "pause:clients", "pause:clients", "pause:clients")
@@ -53,8 +64,8 @@ func tolerated(containers bool, w workloads.Workload) []string {
 	return menu
 }
 
-// planner begins a schedule, which lasts `stretch` times as long as usual.
-func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, stretch float64) (*planner, error) {
+// planner begins a schedule that is long enough for a shape.
+func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape shape, k *knowledge) (*planner, error) {
 	instance, err := j.Workload()
 	if err != nil {
 		return nil, err
@@ -62,6 +73,11 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, stretch
 	system, values := j.System()
 	p := &planner{rng: rng, t: j.Test(), menu: s.faults, named: s.faults != nil, disks: s.on.Images, leader: system.Leader != nil}
 	_, p.faults = j.Plan()
+	p.settings, p.tasks, p.boot = settingFeatures(j), system.Maintenance, k.usual(func(t trial) time.Duration { return t.Boot })
+	for _, i := range rng.Perm(p.t.Nodes) {
+		p.names = append(p.names, fmt.Sprint("n", i+1))
+	}
+	p.victim, p.crash = p.names[0], s.crash(rng, w)
 	if !p.named {
 		p.menu = tolerated(s.on.Images, w)
 		if s.base.Client != "" {
@@ -72,29 +88,68 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, stretch
 			p.menu = append(p.menu, oneOf(rng, p.own...))
 		}
 	}
-	lasts := max(time.Duration(stretch*float64(shortest)), 5*instance.Lease)
+	lasts := max(shape.lasts, calm+time.Duration(shape.cycles)*p.cycle(), 5*instance.Lease)
 	if system.Failover != nil && p.t.Nodes > 1 {
-		lasts = max(lasts, 4*system.Failover(values))
+		lasts = max(lasts, 3*system.Failover(values))
 	}
 	if p.t.Time = s.base.Time; p.t.Time == 0 {
-		p.t.Time = min(longest, lasts+time.Duration(rng.Int64N(int64(lasts/3)))).Round(time.Second)
+		p.t.Time = min(longest, lasts+time.Duration(rng.Int64N(int64(lasts/5)))).Round(time.Second)
 	}
 	p.plan = nemesis.Plan{Format: 1, Time: p.t.Time}
 	return p, nil
+}
+
+// crash returns a random kind of crash for a run of a workload.
+func (s *space) crash(rng *rand.Rand, w workloads.Workload) string {
+	switch {
+	case w.Nemesis == powerCut:
+		return powerCut
+	case s.on.Images:
+		return oneOf(rng, kill, kill, kill, powerCut, torn)
+	}
+	return kill
+}
+
+// cycle returns the time from one crash of a node to the next, in which it starts and serves its clients.
+func (p *planner) cycle() time.Duration {
+	return (brief + brief/4 + p.boot*3/4).Round(time.Millisecond)
 }
 
 // test returns the test with the schedule.
 func (p *planner) test() (spec.Test, error) {
 	for _, s := range p.plan.Steps {
 		// A trigger may never fire. A step at a fixed time lets the run test the same fault anyway.
-		if s.When != nil && s.Fault != hold && !slices.ContainsFunc(p.plan.Steps, func(o nemesis.Step) bool { return o.When == nil && o.Spec().String() == s.Spec().String() }) {
-			p.add(p.timed(s.Spec().String(), brief))
+		certain := func(o nemesis.Step) bool { return !uncertain(o) && o.Spec().String() == s.Spec().String() }
+		if s.Fault != hold && !slices.ContainsFunc(p.plan.Steps, certain) {
+			same := p.timed(s.Spec().String(), brief/3)
+			if same.At = p.window() - same.For; s.Arg != "leader" {
+				same.Targets = []string{p.victim}
+			}
+			p.add(same)
 		}
 	}
 	text, err := json.Marshal(p.plan)
 	p.t.Plan, p.t.Nemesis = string(text), ""
 	_, p.t.Options = nemesis.Split(p.t.Options)
 	return p.t, err
+}
+
+// uncertain reports whether a step waits for a file operation, or follows one that does.
+func uncertain(s nemesis.Step) bool {
+	_, file := s.When.Trap()
+	return file || strings.HasPrefix(s.ID, sequel)
+}
+
+// until lets a step of the schedule end at an event.
+func (p *planner) until(s nemesis.Step, event nemesis.Trigger) {
+	p.plan.Steps[slices.IndexFunc(p.plan.Steps, func(o nemesis.Step) bool { return o.ID == s.ID })].Until = &event
+}
+
+// during returns a step that lasts from one time until another.
+func (p *planner) during(fault string, from, until time.Duration, targets ...string) nemesis.Step {
+	s := p.timed(fault, brief)
+	s.At, s.For, s.Targets = from, until-from, targets
+	return s
 }
 
 // add gives a step an ID and the user's options, and appends it.
@@ -157,17 +212,21 @@ func (p *planner) varied(s nemesis.Step) nemesis.Step {
 	return s
 }
 
-// background lets some of the system's maintenance run all the time. It begins before any node is down.
-func (p *planner) background() {
+// background lets some of the system's maintenance run all the time. It begins before any node is down. A
+// task of single nodes runs at `node`, or with "" at random ones.
+func (p *planner) background(node string) {
 	for _, f := range p.faults {
 		if !f.Background || f.Deck == nil || p.named && !slices.Contains(p.menu, f.Name) {
 			continue
 		}
-		share := oneOf(p.rng, 0.3, 0.6, 0.9)
+		share := oneOf(p.rng, 0.4, 0.7, 0.9)
 		for _, task := range f.Deck(p.t.Nodes, p.leader) {
 			if p.rng.Float64() < share {
 				s := p.varied(nemesis.Step{Fault: f.Name, Arg: task, Opts: map[string]string{}})
 				s.At, s.For = p.window()/50, p.window()-p.window()/50
+				if node != "" && slices.ContainsFunc(p.tasks, func(t cluster.Task) bool { return t.Name == task && t.Scope == cluster.OwnNode }) {
+					s.Targets = []string{node}
+				}
 				p.add(s)
 			}
 		}
@@ -179,7 +238,7 @@ func (p *planner) repeat(j job.Job) {
 	plan, _ := j.Plan()
 	p.t.Time, p.plan.Time = plan.Time, plan.Time
 	for _, s := range plan.Steps {
-		if _, file := s.When.Trap(); file || strings.HasPrefix(s.ID, sequel) {
+		if uncertain(s) {
 			plan = plan.Without(s.ID)
 		}
 	}

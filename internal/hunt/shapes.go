@@ -1,44 +1,80 @@
 package hunt
 
 import (
-	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/nemesis"
 )
 
 // A shape is a family of schedules, with the sizes at which it tests most. Faults at independent random times
 // would rarely form these patterns.
 type shape struct {
-	weight  float64
-	nodes   []int
-	rates   []string
-	stretch float64 // how much longer than usual a run lasts
-	plan    func(*planner, *knowledge)
+	name   string
+	weight float64
+	plan   func(*planner, *knowledge)    // nil for revisit
+	aims   func(*knowledge, *point) bool // if not nil, the shape needs such a crash point
+	nodes  []int                         // a repeated number is more likely; the first is the least that the shape needs
+	rates  []string
+	// A run lasts at least for the time `lasts`, and for `cycles` crashes and recoveries of a node.
+	lasts  time.Duration
+	cycles int
+	disks  bool // it needs faultline's file system
+	away   bool // its victim is away for most of the run
+	stored bool // it looks for damage to stored data, rather than for wrong answers
 }
 
-// shape returns a random shape. If the user has named the faults, they are only scattered.
-func (s *space) shape(rng *rand.Rand, u use) shape {
-	rates := []string{"100", "300", "300", "1000", "3000"}
-	scattered := shape{3, []int{1, 3, 3, 3, 5}, rates, 1, (*planner).scattered}
-	if s.faults != nil {
-		return scattered
+// revisit is the shape that repeats the schedule of an earlier run, to strike at its rare crash points.
+const revisit = "revisit"
+
+// shapes returns all shapes, beginning with the one that suits every test.
+func shapes() []shape {
+	const usual, long = 12 * time.Second, 16 * time.Second // shorter runs would mostly start and stop nodes
+	some := []string{"100", "100", "300", "300", "1000"}
+	// A node that misses few writes gets them from a log; one that misses many gets a snapshot.
+	few, many := []string{"20", "40"}, []string{"300", "1000"}
+	return []shape{
+		{name: "scattered", weight: 3, plan: (*planner).scattered, nodes: []int{1, 3, 3, 3, 3, 5}, rates: some, lasts: usual, cycles: 3},
+		{name: "barrage", weight: 4, plan: (*planner).barrage, nodes: []int{1, 3, 3, 3, 3}, rates: some[:4], lasts: long, cycles: 5, disks: true, stored: true},
+		{name: revisit, weight: 2, aims: (*knowledge).rare, nodes: []int{1}, lasts: usual, disks: true, stored: true},
+		{name: "crashes", weight: 2.5, plan: (*planner).crashes, nodes: []int{1, 3, 3, 3, 3}, rates: many, lasts: long, cycles: 4, stored: true},
+		{name: "maintained", weight: 2.5, plan: (*planner).maintained, nodes: []int{1, 3, 3}, rates: many, lasts: usual * 2 / 3},
+		{name: "blackout", weight: 1, plan: (*planner).blackout, nodes: []int{1, 1, 1, 3}, rates: some, lasts: usual, cycles: 3, disks: true, stored: true},
+		{name: "laggard", weight: 2, plan: (*planner).laggard, nodes: []int{3}, rates: many, lasts: long, away: true},
+		{name: "rotation", weight: 1.2, plan: (*planner).rotation, nodes: []int{5}, rates: few, lasts: usual, cycles: 6, away: true, stored: true},
+		{name: "relay", weight: 1.8, plan: (*planner).relay, aims: (*knowledge).catchingUp, nodes: []int{3}, rates: few, lasts: usual, cycles: 5, disks: true, away: true, stored: true},
 	}
-	crashes := shape{2, []int{1, 3, 3}, rates, 1, (*planner).crashes}
-	if u.workload.Nemesis != "" {
-		crashes.weight, crashes.stretch = 20, 1.5
+}
+
+// shape returns the shape that is furthest behind its share of the runs. Chance alone would leave some out of
+// a short hunt. If the user has named the faults, they are only scattered.
+func (s *space) shape(rng *rand.Rand, k *knowledge) shape {
+	best, least := shapes()[0], math.Inf(1)
+	for _, x := range shapes() {
+		possible := s.faults == nil && (s.on.Images || !x.disks) && (s.base.Nodes == 0 || s.base.Nodes >= x.nodes[0]) &&
+			(x.aims == nil || slices.ContainsFunc(k.points, func(at *point) bool { return x.aims(k, at) }))
+		if had := (float64(k.turns[x.name]) + rng.Float64()) / x.weight; possible && had < least {
+			best, least = x, had
+		}
 	}
-	return weighted(rng, []shape{
-		scattered, crashes,
-		{1, []int{1, 3, 3}, rates, 0.7, (*planner).maintained},
-		// A node that misses few writes gets them from a log; one that misses many gets a snapshot.
-		{2, []int{3, 5, 5}, []string{"30", "30", "1000", "3000"}, 1.7, (*planner).laggard},
-		{1, []int{3}, []string{"30", "100"}, 1.4, (*planner).relay},
-	}, func(s shape) float64 { return s.weight })
+	return best
+}
+
+// worth returns how much a run of a workload in this shape is worth.
+func (x shape) worth(u use, k *knowledge) float64 {
+	w := k.promise(u)
+	if x.stored { // more kinds of operations hardly help, but writes that stay visible do
+		switch w = math.Sqrt(w); {
+		case u.workload.Accumulates:
+			w *= 8
+		case u.workload.PauseClients: // its clients mostly wait
+			w /= 4
+		}
+	}
+	return w / (1 + float64(k.turns[x.name+" "+u.workload.Name])/4)
 }
 
 // maintained leaves the nodes running, so that the maintenance meets all operations.
@@ -48,10 +84,9 @@ func (p *planner) maintained(k *knowledge) {
 	}
 }
 
-// scattered adds steps with a few kinds of faults, and strikes. They overlap by chance, and some hit a node
+// scattered adds steps with a few kinds of faults. They overlap by chance, and some hit a node
 // while it recovers from the step before.
-func (p *planner) scattered(k *knowledge) {
-	defer p.strikes(k, strikesMax)
+func (p *planner) scattered(*knowledge) {
 	menu := slices.DeleteFunc(slices.Clone(p.menu), func(name string) bool {
 		fault, arg, _ := strings.Cut(name, ":")
 		f, err := nemesis.Find(p.faults, fault)
@@ -65,7 +100,7 @@ func (p *planner) scattered(k *knowledge) {
 		kinds[i] = oneOf(p.rng, menu...)
 	}
 	var last nemesis.Step
-	for range oneOf(p.rng, 0, 1, 2, 2, 3, 3, 4) {
+	for range oneOf(p.rng, 1, 2, 2, 3, 3, 4) {
 		s := p.timed(oneOf(p.rng, kinds...), p.window()/time.Duration(max(2, 5-p.t.Nodes)))
 		if last.ID != "" && last.At+last.For < p.window()*2/3 && s.Fault == kill && p.rng.IntN(3) == 0 {
 			s.At, s.For, s.When = last.At, min(s.For, brief), &nemesis.Trigger{Ended: last.ID, Delay: p.between(20*time.Millisecond, 2*time.Second).String()}
@@ -84,92 +119,4 @@ func (p *planner) scattered(k *knowledge) {
 			p.plan.Steps[i].Arg = "one"
 		}
 	}
-}
-
-// crashes stops nodes again and again for a moment. Some windows for a crash are short, and have no file
-// operation of their own.
-func (p *planner) crashes(k *knowledge) {
-	faults := []string{kill}
-	switch {
-	case len(p.own) > 0:
-		faults = p.own
-	case p.disks:
-		faults = append(faults, kill, powerCut)
-	}
-	fault, every := oneOf(p.rng, faults...), p.between(brief, 3*brief)
-	if p.t.Nodes == 1 && len(p.own) == 0 { // clients need time between the crashes
-		every += 2 * brief
-	}
-	// The others keep a majority if only one node crashes.
-	var targets []string
-	if p.t.Nodes > 1 && p.rng.IntN(4) > 0 {
-		targets = p.names()[:1]
-	}
-	for at := p.share(0.05, 0.15); at+brief < p.window(); at += p.between(every*2/3, every*3/2) {
-		s := p.timed(fault, brief/3)
-		s.At, s.Targets = at, targets
-		p.add(s)
-	}
-	if p.t.Nodes == 1 {
-		p.strikes(k, 1)
-	}
-}
-
-// laggard keeps one node away for most of the run. Meanwhile others restart, and the leader changes. So the
-// node catches up from one that has had to catch up itself.
-func (p *planner) laggard(k *knowledge) {
-	if p.t.Nodes < 3 {
-		p.scattered(k)
-		return
-	}
-	nodes := p.names()
-	p.add(p.during(oneOf(p.rng, kill, "partition"), p.share(0.05, 0.08), p.share(0.7, 0.8), nodes[0]))
-	if nemesis.Minority(p.t.Nodes) < 2 {
-		return
-	}
-	p.add(p.during(kill, p.share(0.1, 0.12), p.share(0.16, 0.2), nodes[1]))
-	p.add(p.during(kill, p.share(0.3, 0.32), p.share(0.36, 0.4), nodes[2]))
-	if p.leader {
-		p.add(p.during(kill+":leader", p.share(0.55, 0.6), p.share(0.85, 0.95)))
-	}
-}
-
-// relay strikes a node while it catches up from the only other node that runs. That one stops at the same
-// moment, and the third returns. So the half-recovered node is part of the next majority.
-func (p *planner) relay(k *knowledge) {
-	points := k.due(2*strikesMax, (*point).recovery)
-	if p.t.Nodes != 3 || len(points) == 0 {
-		p.scattered(k)
-		return
-	}
-	at := weighted(p.rng, points, func(at *point) float64 {
-		if at.Op == cluster.CallRename { // it makes a step of the recovery final
-			return 5
-		}
-		return 1
-	})
-	nodes := p.names()
-	p.add(p.during(kill, p.share(0.04, 0.05), p.share(0.22, 0.24), nodes[0]))
-	p.add(p.during(kill, p.share(0.17, 0.2), p.share(0.55, 0.6), nodes[1]))
-	strike := p.timed(kill, brief)
-	strike.At, strike.When = p.share(0.06, 0.1), &nemesis.Trigger{After: at.Op, Path: at.Path, Node: nodes[0]}
-	strike = p.add(strike)
-	next := p.during(kill, 0, p.share(0.45, 0.5), nodes[2])
-	next.ID, next.When = sequel+strike.ID, &nemesis.Trigger{Started: strike.ID}
-	p.add(next)
-}
-
-// during returns a step that lasts from one time until another.
-func (p *planner) during(fault string, from, until time.Duration, targets ...string) nemesis.Step {
-	s := p.timed(fault, brief)
-	s.At, s.For, s.Targets = from, until-from, targets
-	return s
-}
-
-// names returns the names of the nodes in a random order.
-func (p *planner) names() (all []string) {
-	for _, i := range p.rng.Perm(p.t.Nodes) {
-		all = append(all, fmt.Sprint("n", i+1))
-	}
-	return all
 }

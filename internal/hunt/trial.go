@@ -1,7 +1,6 @@
 package hunt
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"github.com/faultline-dev/faultline/internal/runner"
 	"github.com/faultline-dev/faultline/internal/spec"
 	"github.com/faultline-dev/faultline/nemesis"
-	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -23,11 +21,14 @@ import (
 type trial struct {
 	Number   int             `json:"number"`
 	Test     spec.Test       `json:"test"`
+	Shape    string          `json:"shape,omitempty"`
 	Features []string        `json:"features"`
 	Verdict  checker.Verdict `json:"verdict"`
 	Why      string          `json:"why,omitempty"`
 	// Anomalies are the names of the anomalies that the system does not document, the most serious first.
 	Anomalies []string `json:"anomalies,omitempty"`
+	// Messages has, by anomaly, the form of the log line with which a server has failed.
+	Messages map[string]string `json:"messages,omitempty"`
 	// Folder is relative to the hunt's folder; "" if it was removed.
 	Folder string `json:"folder,omitempty"`
 	// Took is the whole time of the run, and Working that of its operations. These began at Began. Began and
@@ -36,6 +37,9 @@ type trial struct {
 	Working time.Duration `json:"working_ns"`
 	Began   time.Duration `json:"began_ns"`
 	Ended   time.Duration `json:"ended_ns"`
+	// Startup is the time from the creation of the nodes until the operations, and Boot that from their start.
+	Startup time.Duration `json:"startup_ns,omitempty"`
+	Boot    time.Duration `json:"boot_ns,omitempty"`
 	// Succeeded counts the operations that were ok.
 	Succeeded int `json:"succeeded"`
 	// Operations lists the kinds of operations.
@@ -89,6 +93,12 @@ func observe(j job.Job, o runner.Outcome, failed error) trial {
 		t.Why = o.Why()
 	}
 	t.Why = fmt.Sprintf("%.300s", strings.Join(strings.Fields(t.Why), " "))
+	t.Messages = map[string]string{}
+	for _, a := range slices.Backward(o.Anomalies) {
+		if m := message(a.Explain); m != "" {
+			t.Messages[a.Name] = m
+		}
+	}
 	for _, s := range executed(o.Folder).Steps {
 		if trap, file := s.When.Trap(); file && s.Done != nil {
 			t.Strikes = append(t.Strikes, strike{trap.Op, trap.Path, s.Done.Event})
@@ -147,46 +157,4 @@ func risks(j job.Job, r rundir.Results) []clients.Risk {
 func schedule(t spec.Test) (p nemesis.Plan) {
 	_ = p.UnmarshalJSON([]byte(t.Plan)) // an unreadable one has no steps
 	return p
-}
-
-// traits returns the choices of a test that often decide whether it can be valid.
-func traits(t spec.Test) []string {
-	size := fmt.Sprint(t.Nodes, " nodes")
-	all := []string{size, fmt.Sprint("rate ", t.Rate), fmt.Sprint(t.Workload, " at rate ", t.Rate), t.Workload + " on " + size}
-	for _, fault := range schedule(t).Faults() {
-		all = append(all, fault, fault+" on "+size)
-	}
-	return all
-}
-
-// features returns what a job has in common with others: its workload, its kinds of faults and strikes, and
-// the values of its options, with numbers reduced to whether they were set.
-func features(j job.Job) []string {
-	t := j.Test()
-	all := []string{"workload " + t.Workload}
-	plan, faults := j.Plan()
-	for _, s := range plan.Steps {
-		f, _ := nemesis.Find(faults, s.Fault)
-		all = append(all, "fault "+s.Fault)
-		if f.Background || f.Disks {
-			all = append(all, "fault "+s.Spec().String())
-		}
-		if trap, file := s.When.Trap(); file && trap.Path != "" {
-			all = append(all, "strike "+trap.Op+" "+trap.Path)
-		}
-	}
-	for _, o := range j.Options() {
-		switch value, given := t.Options[o.Name]; {
-		case o.Kind != options.String && o.Kind != options.Bool:
-			all = append(all, fmt.Sprintf("option %s set=%t", o.Name, given))
-		case o.Kind == options.String && o.Values == nil:
-			for _, v := range o.Vary {
-				all = append(all, fmt.Sprintf("option %s=%s %t", o.Name, v, slices.Contains(strings.Split(value, ","), v)))
-			}
-		default:
-			all = append(all, "option "+o.Name+"="+cmp.Or(value, o.Default))
-		}
-	}
-	slices.Sort(all)
-	return slices.Compact(all)
 }

@@ -32,10 +32,30 @@ func (v Variant) Evidence() string {
 // particulars matches what differs between two witnesses of one form: asides, and words with digits, with their units.
 var particulars = regexp.MustCompile(`\([^)]*\)|\S*\d\S*( (ns|µs|ms|s|min)\b)?|[[:punct:]]`)
 
-// form returns an explanation without its keys, values, nodes and times.
-func form(explain string) string {
-	return strings.Join(strings.Fields(particulars.ReplaceAllString(explain, " ")), " ")
+// quotation matches an explanation up to the line that it quotes from the log of a failed server.
+var quotation = regexp.MustCompile(`^.*?(exited by itself.*? Its log says|wrote in line \d+ of \S+): `)
+
+// message returns the form of the log line that an explanation quotes, or "".
+func message(explain string) string {
+	if !quotation.MatchString(explain) {
+		return ""
+	}
+	return form(explain)
 }
+
+// form returns an explanation without its keys, values, nodes and times. Of one that quotes a log, only the
+// first words of the quotation count, since long lines are cut.
+func form(explain string) string {
+	const quotedMax = 12
+	quoted := quotation.ReplaceAllString(explain, "")
+	if quoted == explain {
+		return strings.Join(words(explain), " ")
+	}
+	all := words(strings.ReplaceAll(quoted, `","`, " ")) // JSON has no spaces between its fields
+	return strings.Join(all[:min(quotedMax, len(all))], " ")
+}
+
+func words(text string) []string { return strings.Fields(particulars.ReplaceAllString(text, " ")) }
 
 // hasForm reports whether an anomaly with this name is explained in the same form as `explain`.
 func hasForm(anomalies []rundir.Anomaly, name, explain string) bool {

@@ -15,5 +15,7 @@ func Workload() workloads.Workload {
 		Options: txns.RandomOptions(),
 		New:     func(p workloads.Params) (*workloads.Instance, error) { return txns.New("append", p, true) },
 		Check:   txns.Check,
+
+		Accumulates: true,
 	}
 }

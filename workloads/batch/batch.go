@@ -40,6 +40,8 @@ func Workload() workloads.Workload {
 		Check: func(checker.Promise, checker.Budget) []checker.Checker {
 			return []checker.Checker{batches.New(), diverged.New()}
 		},
+
+		Accumulates: true,
 	}
 }
 

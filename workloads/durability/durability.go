@@ -53,6 +53,8 @@ func Workload() workloads.Workload {
 		Brief:       []string{powerCut, "disk:torn", "kill"},
 		Ignores:     []string{"reads"},
 		Conformance: map[string]string{"nemesis": powerCut, "time": "8s"},
+
+		Accumulates: true,
 	}
 }
 

@@ -69,6 +69,8 @@ func Workload() workloads.Workload {
 		Check: func(_ checker.Promise, b checker.Budget) []checker.Checker {
 			return []checker.Checker{partitions.New(b.Time)}
 		},
+
+		Accumulates: true,
 	}
 }
 

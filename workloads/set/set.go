@@ -53,6 +53,8 @@ func Workload() workloads.Workload {
 			}
 			return []checker.Checker{linear.New(linear.Options{Name: "set-full", Model: model.Set(), Engine: b.Engine, Timeout: b.Time, Memory: b.Memory}), diverged.New()}
 		},
+
+		Accumulates: true,
 	}
 }
 
