@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -35,13 +34,13 @@ const (
 type traps struct {
 	file       string
 	recovering time.Time // end of the recovery
-	numbers    *regexp.Regexp
 	killed     chan struct{}
 	kill       func()
 
 	mu    sync.Mutex
 	set   map[string]*trap
 	calls map[cluster.FileCall]*cluster.CallCount
+	kinds map[string]string // the patterns of recent files, since most calls concern the same few
 }
 
 // trap is the state of a cluster.Trap.
@@ -70,7 +69,7 @@ func (t *trap) ready() *trap {
 func loadTraps(file string) *traps {
 	t := &traps{
 		file: file, killed: make(chan struct{}), set: map[string]*trap{}, calls: map[cluster.FileCall]*cluster.CallCount{},
-		numbers: regexp.MustCompile(`\b[0-9a-fA-F]*[0-9][0-9a-fA-F]*\b|[0-9]+`),
+		kinds: map[string]string{},
 	}
 	t.kill = sync.OnceFunc(func() { close(t.killed) })
 	var old trapState
@@ -164,10 +163,15 @@ func (t *traps) around(op string, do func() syscall.Errno, paths ...string) sysc
 }
 
 func (t *traps) count(op, file string) {
-	file = strings.NewReplacer("*", "?", "[", "?", `\`, "?").Replace(file)
-	call := cluster.FileCall{Op: op, Path: t.numbers.ReplaceAllString(file, "*")}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.kinds[file] == "" {
+		if len(t.kinds) == callsMax {
+			clear(t.kinds)
+		}
+		t.kinds[file] = pattern(file)
+	}
+	call := cluster.FileCall{Op: op, Path: t.kinds[file]}
 	c := t.calls[call]
 	if c == nil {
 		if len(t.calls) == callsMax || strings.HasPrefix(file, ".go-fuse.") { // the library's name for a deleted file
