@@ -170,10 +170,10 @@ func (e evidence) explain(stuck []faults.Recovery) string {
 	return b.String()
 }
 
-// lastReverted returns the fault that was reverted last.
+// lastReverted returns the fault that was reverted last, apart from maintenance.
 func (e evidence) lastReverted() (last faults.Span) {
 	for _, s := range e.spans {
-		if s.End >= last.End {
+		if s.End >= last.End && !s.Background {
 			last = s
 		}
 	}
@@ -191,6 +191,8 @@ var (
 	failure = regexp.MustCompile(`(?i)exception|error|fatal|panic|broken|corrupt|cannot|can't|unable|fail|refuse`)
 	// harmless matches the levels at which servers log failures that they survive.
 	harmless = regexp.MustCompile(`"level":"(debug|info|warn)"|\b(DEBUG|INFO|WARN|WARNING)\b`)
+	// exception matches a Java exception, which belongs to the line before it.
+	exception = regexp.MustCompile(`^[\w.$]+Exception\b`)
 )
 
 // failureLine returns the log line that most likely explains why a node exited. It picks the first
@@ -203,11 +205,16 @@ func failureLine(log []string) string {
 		return ""
 	}
 	line := log[len(log)-1]
-	serious := func(line string) bool { return failure.MatchString(line) && !harmless.MatchString(line) }
-	if i := slices.IndexFunc(log, serious); i >= 0 {
-		line = log[i]
-		if i+1 < len(log) && serious(log[i+1]) {
-			line += " " + log[i+1]
+	serious := func(i int) bool {
+		warned := i > 0 && harmless.MatchString(log[i-1]) && exception.MatchString(log[i])
+		return failure.MatchString(log[i]) && !harmless.MatchString(log[i]) && !warned
+	}
+	for i := range log {
+		if serious(i) && (i > 0 || !exception.MatchString(log[i]) || len(log) == 1) { // the level of a first exception is unknown
+			if line = log[i]; i+1 < len(log) && serious(i+1) {
+				line += " " + log[i+1]
+			}
+			break
 		}
 	}
 	if r := []rune(line); len(r) > most {

@@ -51,9 +51,11 @@ func TestRecovery(t *testing.T) {
 		want   checker.Verdict
 		words  string
 	}{
-		"ends at every start":  {cut, ends, checker.Invalid, "n1 did not recover after the last fault (disk, reverted at 2.0 s): n1 exited by itself after each of 3 starts. Its log says: ERROR no snapshot"},
-		"names no error":       {cut, with(ends, func(r *faults.Recovery) { r.Log = []string{"bye", "faultline: the program exited with code 1"} }), checker.Invalid, "Its log says: bye"},
-		"warns before it ends": {cut, with(ends, func(r *faults.Recovery) { r.Log = []string{"WARN cannot tune", "bad log: error", "bye"} }), checker.Invalid, "Its log says: bad log"},
+		"ends at every start": {cut, ends, checker.Invalid, "n1 did not recover after the last fault (disk, reverted at 2.0 s): n1 exited by itself after each of 3 starts. Its log says: ERROR no snapshot"},
+		"names no error":      {cut, with(ends, func(r *faults.Recovery) { r.Log = []string{"bye", "faultline: the program exited with code 1"} }), checker.Invalid, "Its log says: bye"},
+		"warns before it ends": {cut, with(ends, func(r *faults.Recovery) {
+			r.Log = []string{"WARN cannot tune", "java.io.IOException: no", "bad log: error", "bye"}
+		}), checker.Invalid, "Its log says: bad log"},
 		"does not respond":     {cut, silent, checker.Invalid, "n1 runs, but has not responded for 1m30s, even after a restart: refused"},
 		"without any fault":    {nil, ends, checker.Invalid, "n1 did not recover"},
 		"a restart helps":      {cut, with(silent, func(r *faults.Recovery) { r.Back = true }), checker.Unknown, "responded only after"},
