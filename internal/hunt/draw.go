@@ -50,6 +50,9 @@ func (s *space) draw(rng *rand.Rand, k *knowledge) (drawn, error) {
 			continue
 		}
 		if avoid := max(2*k.doubt(j.Given()), k.suspicion(features(j))); try >= drawsMax/2 || rng.Float64() >= min(avoidShare, avoid) {
+			if k.counting.runs > 0 && (x.away || rng.IntN(2) == 0) { // it costs some time, but may show new crash points
+				j = j.Counting()
+			}
 			return drawn{job: j, shape: x.name}, nil
 		}
 	}

@@ -31,7 +31,7 @@ func settingFeatures(j job.Job) []string {
 	for _, o := range j.Options() {
 		switch value, given := t.Options[o.Name]; {
 		case o.Mode:
-			all = append(all, "mode "+o.Name+"="+cmp.Or(value, o.For[t.Workload], o.Default))
+			all = append(all, modeFeature(o.Name, cmp.Or(value, o.For[t.Workload], o.Default)))
 		case o.Kind != options.String && o.Kind != options.Bool:
 			all = append(all, fmt.Sprintf("option %s set=%t", o.Name, given || o.For[t.Workload] != ""))
 		case o.Kind == options.String && o.Values == nil:
@@ -65,6 +65,8 @@ func faultFeatures(plan nemesis.Plan, faults []nemesis.Fault) (all []string) {
 	}
 	return all
 }
+
+func modeFeature(name, value string) string { return "mode " + name + "=" + value }
 
 func strikeFeature(op, path string) string { return "strike " + op + " " + path }
 

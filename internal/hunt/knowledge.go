@@ -70,7 +70,9 @@ func (k *knowledge) learn(e entry) {
 		if k.causes[f.Folder] == nil {
 			k.causes[f.Folder] = &condition{}
 		}
-		k.causes[f.Folder].hit(t)
+		if k.causes[f.Folder].hit(t); f.Anywhere && k.causes[f.Folder].hits > 1 { // the shape may not be able to avoid it
+			k.turns[t.Shape]++
+		}
 	}
 }
 
@@ -149,7 +151,8 @@ func (k *knowledge) doubt(t spec.Test) (worst float64) {
 	return worst
 }
 
-// promiseOfMode is like promise, for the modes of a workload.
+// promiseOfMode is like promise, for the modes of a workload. The values of a mode take turns. A weak
+// mode gets fewer runs, since it allows more.
 func (k *knowledge) promiseOfMode(workload string, mode map[string]string) float64 {
 	wasted := 0.0
 	for _, t := range k.runs {
@@ -161,7 +164,14 @@ func (k *knowledge) promiseOfMode(workload string, mode map[string]string) float
 			wasted++
 		}
 	}
-	return 1 / (1 + wasted/2)
+	worth := 1 / (1 + wasted/2)
+	for name, value := range mode {
+		worth /= 1 + float64(k.census.features[modeFeature(name, value)])
+	}
+	if mode[levelOption] == promised {
+		worth /= 10
+	}
+	return worth
 }
 
 // suspicion estimates how much of a run would be wasted on what was found already, from 0 to 1. A server that

@@ -37,6 +37,7 @@ type planner struct {
 	// shows does not hide those of kills.
 	crash string
 	boot  time.Duration // from the start of a node until it responds
+	lease time.Duration
 }
 
 const (
@@ -77,7 +78,7 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 	for _, i := range rng.Perm(p.t.Nodes) {
 		p.names = append(p.names, fmt.Sprint("n", i+1))
 	}
-	p.victim, p.crash = p.names[0], s.crash(rng, w)
+	p.victim, p.crash, p.lease = p.names[0], s.crash(rng, w), instance.Lease
 	if !p.named {
 		p.menu = tolerated(s.on.Images, w)
 		if s.base.Client != "" {
@@ -88,7 +89,7 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 			p.menu = append(p.menu, oneOf(rng, p.own...))
 		}
 	}
-	lasts := max(shape.lasts, calm+time.Duration(shape.cycles)*p.cycle(), 5*instance.Lease)
+	lasts := max(shape.lasts, calm+time.Duration(shape.cycles)*p.cycle(), 4*instance.Lease)
 	if system.Failover != nil && p.t.Nodes > 1 {
 		lasts = max(lasts, 3*system.Failover(values))
 	}
@@ -185,6 +186,9 @@ func (p *planner) timed(fault string, most time.Duration) nemesis.Step {
 	s := nemesis.Step{Opts: map[string]string{}}
 	s.Fault, s.Arg, _ = strings.Cut(fault, ":")
 	f, _ := nemesis.Find(p.faults, s.Fault)
+	if s.Arg == cluster.Clients || s.Fault == "client" { // only a client whose lease has ended can do harm
+		f.Least = max(f.Least, 2*p.lease)
+	}
 	first := p.window() / 20
 	s.For = min(max(f.Least, p.between(most/12, most)), p.window()-first)
 	s.At = (first + time.Duration(p.rng.Int64N(int64(p.window()-first-s.For)+1))).Round(time.Millisecond)

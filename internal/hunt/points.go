@@ -86,7 +86,7 @@ func (k *knowledge) learnPoints(t trial) {
 func (k *knowledge) due(n int, crash string, fits func(*point) bool) []*point {
 	const waits = 3 // the turns that a point sits out for each finding that it has caused
 	turn := map[*point]int{}
-	points := slices.DeleteFunc(slices.Clone(k.points), func(p *point) bool { return !fits(p) })
+	points := slices.DeleteFunc(slices.Clone(k.points), func(p *point) bool { return k.unique(p.Path) || !fits(p) })
 	for _, p := range points {
 		if turn[p] = p.tries[crash]; p.Struck == 0 { // it keeps its turn after the first miss
 			turn[p] -= min(1, p.missed, turn[p])
@@ -102,11 +102,20 @@ func (k *knowledge) due(n int, crash string, fits func(*point) bool) []*point {
 }
 
 // rare reports whether most runs that count their file operations do not pass a point.
-func (k *knowledge) rare(p *point) bool { return 2*len(p.runs) < k.counting.runs && !k.empty(p.Path) }
+func (k *knowledge) rare(p *point) bool {
+	return 2*len(p.runs) < k.counting.runs && !k.empty(p.Path) && !k.unique(p.Path)
+}
 
 // likely reports whether a run with these features will probably pass a point.
 func (k *knowledge) likely(p *point, features []string) bool {
 	return p.passing.met(features, k.counting) > 0.2
+}
+
+// unique reports whether a file was created only once. Its name may be random, so that no strike would hit it.
+func (k *knowledge) unique(file string) bool {
+	return slices.ContainsFunc(k.points, func(p *point) bool {
+		return p.Path == file && p.Op == cluster.CallCreate && p.Calls == 1
+	}) && !slices.ContainsFunc(k.points, func(p *point) bool { return p.Path == file && len(p.runs) > 1 })
 }
 
 // empty reports whether nodes only create and delete a file, as they do to test that a folder is writable.

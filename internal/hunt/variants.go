@@ -32,8 +32,9 @@ func (v Variant) Evidence() string {
 // particulars matches what differs between two witnesses of one form: asides, and words with digits, with their units.
 var particulars = regexp.MustCompile(`\([^)]*\)|\S*\d\S*( (ns|µs|ms|s|min)\b)?|[[:punct:]]`)
 
-// quotation matches an explanation up to the line that it quotes from the log of a failed server.
-var quotation = regexp.MustCompile(`^.*?(exited by itself.*? Its log says|wrote in line \d+ of \S+): `)
+// quotation matches an explanation up to the line that it quotes from the log of a failed server. If the
+// line names an exception, which several callers may log, the quotation begins there.
+var quotation = regexp.MustCompile(`^.*?(exited by itself.*? Its log says|wrote in line \d+ of \S+): (.*? ([\w.$]+Exception\b))?`)
 
 // message returns the form of the log line that an explanation quotes, or "".
 func message(explain string) string {
@@ -47,7 +48,7 @@ func message(explain string) string {
 // first words of the quotation count, since long lines are cut.
 func form(explain string) string {
 	const quotedMax = 12
-	quoted := quotation.ReplaceAllString(explain, "")
+	quoted := quotation.ReplaceAllString(explain, "$3")
 	if quoted == explain {
 		return strings.Join(words(explain), " ")
 	}

@@ -37,6 +37,8 @@ type Job struct {
 	script []Op
 	// performed receives the operations that the workload generates; may be nil.
 	performed *[]Op
+	// counting is true if the nodes count their file operations even without disk faults.
+	counting bool
 	// repeated is true if the schedule comes from an earlier run, so that only `faultline replay` can
 	// repeat this one.
 	repeated bool
@@ -112,6 +114,12 @@ func (j Job) Recording(ops *[]Op) Job {
 	return j
 }
 
+// Counting returns a job whose nodes count their file operations, whatever its faults are.
+func (j Job) Counting() Job {
+	j.counting = true
+	return j
+}
+
 // Workload creates the generators and checkers for one run. It fails if the system's clients lack an
 // operation that the workload needs.
 func (j Job) Workload() (*workloads.Instance, error) {
@@ -163,7 +171,7 @@ func (j Job) Setup(w *workloads.Instance) clients.Setup {
 		}
 	}
 	for _, f := range j.faults {
-		s.Disks = s.Disks || j.plan.NeedsTraps() || f.Disks && slices.ContainsFunc(j.specs, func(s nemesis.Spec) bool { return s.Fault == f.Name })
+		s.Disks = s.Disks || j.counting || j.plan.NeedsTraps() || f.Disks && slices.ContainsFunc(j.specs, func(s nemesis.Spec) bool { return s.Fault == f.Name })
 	}
 	return s
 }
