@@ -211,6 +211,9 @@ func failureLine(log []string) string {
 	}
 	for i := range log {
 		if serious(i) && (i > 0 || !exception.MatchString(log[i]) || len(log) == 1) { // the level of a first exception is unknown
+			if i+2 < len(log) && serious(i+1) && exception.MatchString(log[i+2]) {
+				i++ // the next error names its cause
+			}
 			if line = log[i]; i+1 < len(log) && serious(i+1) {
 				line += " " + log[i+1]
 			}

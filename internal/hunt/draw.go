@@ -30,7 +30,7 @@ type drawn struct {
 // draw returns a random job. It mostly avoids the causes of what was found already, and choices with which
 // runs were unknown.
 func (s *space) draw(rng *rand.Rand, k *knowledge) (drawn, error) {
-	const avoidShare = 0.9
+	const avoidShare = 0.95
 	// Rejections must not change the shares of shapes and workloads, so they are drawn less often.
 	const triesPerChoice = 10
 	var (
@@ -78,10 +78,10 @@ func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Te
 	mode := weighted(rng, u.modes, func(m map[string]string) float64 { return k.promiseOfMode(u.workload.Name, m) })
 	t := s.test(u, mode)
 	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
-	if _, given := t.Options[spec.VaryOption]; !given {
+	if _, given := t.Options[spec.VaryOption]; !given && (!shape.logged || rng.IntN(4) == 0) {
 		t.Options[spec.VaryOption] = "true"
 		subsets(rng, u.workload.Options, t.Options)
-		if rng.IntN(3) == 0 {
+		if rng.IntN(4) == 0 {
 			s.tighten(rng, u, t.Options)
 		}
 	}
@@ -89,6 +89,9 @@ func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Te
 		t.Nodes = spec.FitNodes(s.system, t.Options, oneOf(rng, shape.nodes...))
 	}
 	sizes := map[string][]string{"rate": shape.rates, "concurrency": {"5", "10", "10", "20"}, "keys": {"2", "10", "10", "50"}}
+	if shape.away { // few operations must still meet on a key
+		sizes["keys"] = sizes["keys"][:2]
+	}
 	for _, f := range t.Fields() {
 		if f.String() == "" && sizes[f.Name] != nil && t.Client == "" {
 			_ = f.Set(oneOf(rng, sizes[f.Name]...)) // all are valid
@@ -153,8 +156,10 @@ func subsets(rng *rand.Rand, all []options.Option, values map[string]string) {
 // Mostly the servers' settings and the faults lead to a point, so two of three such tests get the workload of u.
 func (s *space) revisiting(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Test, error) {
 	const othersMax = 3
-	crash := s.crash(rng, u.workload)
-	at := k.due(1, crash, k.rare)[0]
+	crash := s.crash(rng, u.workload, shape, k)
+	rare := k.due(crash, k.rare)
+	slices.SortStableFunc(rare, func(a, b *point) int { return a.tries[revisit] + a.Struck - b.tries[revisit] - b.Struck })
+	at := rare[0]
 	from := weighted(rng, at.runs, func(seen sighting) float64 {
 		if k.runs[seen.run].outcome() == unknown || k.runs[seen.run].outcome() == invalid {
 			return 0.1 * k.runs[seen.run].sight()
@@ -176,10 +181,11 @@ func (s *space) revisiting(rng *rand.Rand, shape shape, u use, k *knowledge) (sp
 	if err != nil {
 		return spec.Test{}, err
 	}
-	p.repeat(j)
+	p.repeat(j, k.runs[from.run])
 	p.crash = crash
 	p.strike(at, "", p.window()/25)
-	for i, other := range k.due(othersMax, crash, func(o *point) bool { return o != at && k.rare(o) && o.seenIn(from.run) }) {
+	others := slices.DeleteFunc(rare[1:], func(o *point) bool { return !o.seenIn(from.run) })
+	for i, other := range others[:min(othersMax, len(others))] {
 		p.strike(other, "", p.window()*time.Duration(1+i)/(2*othersMax))
 	}
 	return p.test()

@@ -80,7 +80,7 @@ func TestStrikesEveryPointAndKeepsToThePromise(t *testing.T) {
 			t.Errorf("ZooKeeper promises nothing for %v", j.Given().Args())
 		}
 		has(j, func(s nemesis.Step) bool {
-			if trap, _ := s.When.Trap(); trap.Path != "" {
+			if trap, _ := s.When.Trap(); trap.Path != "" && !slices.Contains(struck, trap.Path) {
 				struck = append(struck, trap.Path)
 			}
 			return false
@@ -93,7 +93,7 @@ func TestStrikesEveryPointAndKeepsToThePromise(t *testing.T) {
 	if err != nil || s.Verdict != checker.Valid || len(s.Runs) != 30 || !slices.Contains(s.Reach(), "Struck 3 of 3 crash points.") {
 		t.Errorf("%v: %v, %v", s.Verdict, s.Reach(), err)
 	}
-	if want := []string{"snap.*", markup, "log", "snap.*"}; len(struck) < len(want) || !slices.Equal(struck[:len(want)], want) {
+	if want := []string{"snap.*", markup, "log"}; !slices.Equal(struck, want) {
 		t.Errorf("struck %q, want the rarest first", struck)
 	}
 }

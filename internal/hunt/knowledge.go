@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/spec"
-	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -21,7 +20,7 @@ type knowledge struct {
 	causes   map[string]*condition // by a finding's folder
 	census   census                // of all runs
 	counting census                // of those that have counted their file operations
-	turns    map[string]int        // the runs of each shape, and of each pair of a shape and a workload; see aim
+	turns    map[string]int        // the runs of each shape, and of each pair of a shape and a workload or fault; see aim
 	points   []*point
 	paths    []rundir.PathCount
 	novelty  map[string]int // by workload: the paths and crash points that it has reached first
@@ -81,18 +80,14 @@ func (k *knowledge) learn(e entry) {
 func (k *knowledge) aim(t spec.Test, shape string, change int) {
 	k.turns[shape] += change
 	k.turns[shape+" "+t.Workload] += change
-	steps := schedule(t).Steps
-	for _, p := range k.points {
-		i := slices.IndexFunc(steps, func(s nemesis.Step) bool {
-			trap, _ := s.When.Trap()
-			return p.Op == trap.Op && p.Path == trap.Path
-		})
-		switch {
-		case i < 0:
-		case steps[i].ID == relayed:
-			p.tries[relayed] += change
-		default:
-			p.tries[steps[i].Spec().String()] += change
+	plan := schedule(t)
+	for _, fault := range plan.Faults() {
+		k.turns[shape+" "+fault] += change
+	}
+	for _, s := range plan.Steps {
+		trap, _ := s.When.Trap()
+		if i := slices.IndexFunc(k.points, func(p *point) bool { return p.Op == trap.Op && p.Path == trap.Path }); i >= 0 {
+			k.points[i].tries[shape] += change
 		}
 	}
 }
@@ -174,13 +169,13 @@ func (k *knowledge) promiseOfMode(workload string, mode map[string]string) float
 	return worth
 }
 
-// suspicion estimates how much of a run would be wasted on what was found already, from 0 to 1. A server that
+// suspicion estimates how much of a run would be wasted on what was found already; 1 or more means all. A server that
 // fails spoils the whole run. After another anomaly, the run can still show more.
 func (k *knowledge) suspicion(features []string) (worst float64) {
 	for _, f := range k.findings {
 		cause, waste := k.causes[f.Folder], 0.6
 		if f.Anywhere {
-			waste = 1
+			waste = 2
 		}
 		if cause != nil && (f.Anywhere || slices.Contains(features, "workload "+f.Workload)) {
 			worst = max(worst, waste*cause.met(features, k.census))

@@ -18,7 +18,7 @@ func (p *planner) crashes(k *knowledge) {
 		slow.Opts["by"] = p.between(3*time.Millisecond, 30*time.Millisecond).String()
 		p.add(slow)
 	}
-	syncs := p.reachable(k, 1, func(at *point) bool { return at.Op == cluster.CallSync && at.frequent() })
+	syncs := p.reachable(k, func(at *point) bool { return at.Op == cluster.CallSync && at.frequent() })
 	aimed := len(syncs) > 0 && len(p.own) == 0 && p.rng.IntN(2) == 0
 	for at += p.cycle(); at+brief < p.window(); at += p.between(p.cycle()*3/4, p.cycle()*5/4) {
 		if aimed {
@@ -67,7 +67,7 @@ func (p *planner) rotation(*knowledge) {
 // relay strikes a node while it catches up from the only other node that runs. That one stops at the same
 // moment, and the third returns. So the half-recovered node is part of the next majority.
 func (p *planner) relay(k *knowledge) {
-	points := p.reachable(k, len(k.points), k.catchingUp)
+	points := p.reachable(k, k.catchingUp)
 	if len(points) == 0 {
 		p.barrage(k)
 		return
@@ -77,7 +77,7 @@ func (p *planner) relay(k *knowledge) {
 	alone := from + 3*brief
 	behind := p.add(p.during(kill, from, alone+brief/2, p.victim))
 	third := p.add(p.during(kill, alone, max(alone+brief, p.window()*2/3), p.names[1]))
-	strike := p.timed(p.crash, brief/3)
+	strike := p.timed(kill, brief/3)
 	strike.ID, strike.At, strike.When = relayed, behind.At+behind.For/2, &nemesis.Trigger{After: at.Op, Path: at.Path, Node: p.victim}
 	p.add(strike)
 	p.until(third, nemesis.Trigger{Started: relayed})
@@ -88,10 +88,10 @@ func (p *planner) relay(k *knowledge) {
 
 // catchingUp reports whether a point may be a step by which a restarted node catches up.
 func (k *knowledge) catchingUp(at *point) bool {
-	return at.restarted() && !at.frequent() && !k.empty(at.Path)
+	return (at.restarted() || at.Op == cluster.CallRename) && !at.frequent() && !k.empty(at.Path)
 }
 
-// relayed is the ID of the strike in a relay.
+// relayed is the name of the shape relay, and the ID of its strike.
 const relayed = "relay"
 
 // relayTurn orders the points for relays. A rename makes a step of the recovery final, so it comes first and

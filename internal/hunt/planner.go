@@ -74,11 +74,12 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 	system, values := j.System()
 	p := &planner{rng: rng, t: j.Test(), menu: s.faults, named: s.faults != nil, disks: s.on.Images, leader: system.Leader != nil}
 	_, p.faults = j.Plan()
-	p.settings, p.tasks, p.boot = settingFeatures(j), system.Maintenance, k.usual(func(t trial) time.Duration { return t.Boot })
+	// The nodes of a large cluster slow each other down when they all start.
+	p.settings, p.tasks, p.boot = settingFeatures(j), system.Maintenance, k.usual(func(t trial) time.Duration { return t.Boot * 3 / time.Duration(max(3, t.Test.Nodes)) })
 	for _, i := range rng.Perm(p.t.Nodes) {
 		p.names = append(p.names, fmt.Sprint("n", i+1))
 	}
-	p.victim, p.crash, p.lease = p.names[0], s.crash(rng, w), instance.Lease
+	p.victim, p.crash, p.lease = p.names[0], s.crash(rng, w, shape, k), instance.Lease
 	if !p.named {
 		p.menu = tolerated(s.on.Images, w)
 		if s.base.Client != "" {
@@ -100,15 +101,18 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 	return p, nil
 }
 
-// crash returns a random kind of crash for a run of a workload.
-func (s *space) crash(rng *rand.Rand, w workloads.Workload) string {
+// crash returns a kind of crash for a run of a workload. It is mostly the one that is furthest behind its share.
+func (s *space) crash(rng *rand.Rand, w workloads.Workload, x shape, k *knowledge) string {
 	switch {
 	case w.Nemesis == powerCut:
 		return powerCut
-	case s.on.Images:
-		return oneOf(rng, kill, kill, kill, powerCut, torn)
+	case !s.on.Images || k.counting.runs < 2: // a node that fails to start reports no crash points
+		return kill
 	}
-	return kill
+	shares := map[string]float64{kill: 2.5, powerCut: 1, torn: 1}
+	return weighted(rng, []string{kill, powerCut, torn}, func(crash string) float64 {
+		return shares[crash] / math.Pow(1+float64(k.turns[x.name+" "+crash])/shares[crash], 2)
+	})
 }
 
 // cycle returns the time from one crash of a node to the next, in which it starts and serves its clients.
@@ -225,10 +229,14 @@ func (p *planner) background(node string) {
 		}
 		share := oneOf(p.rng, 0.4, 0.7, 0.9)
 		for _, task := range f.Deck(p.t.Nodes, p.leader) {
-			if p.rng.Float64() < share {
+			is := func(fits func(cluster.Task) bool) bool {
+				return slices.ContainsFunc(p.tasks, func(t cluster.Task) bool { return t.Name == task && fits(t) })
+			}
+			// A task that starts a program takes much of the nodes' processor time.
+			if p.rng.Float64() < share && (p.named || !is(func(t cluster.Task) bool { return t.Executes }) || p.rng.IntN(3) == 0) {
 				s := p.varied(nemesis.Step{Fault: f.Name, Arg: task, Opts: map[string]string{}})
 				s.At, s.For = p.window()/50, p.window()-p.window()/50
-				if node != "" && slices.ContainsFunc(p.tasks, func(t cluster.Task) bool { return t.Name == task && t.Scope == cluster.OwnNode }) {
+				if node != "" && is(func(t cluster.Task) bool { return t.Scope == cluster.OwnNode }) {
 					s.Targets = []string{node}
 				}
 				p.add(s)
@@ -237,13 +245,14 @@ func (p *planner) background(node string) {
 	}
 }
 
-// repeat takes over the schedule of an earlier run, without its strikes.
-func (p *planner) repeat(j job.Job) {
+// repeat takes over the schedule of an earlier run, without the strikes that have missed. Nodes pass some
+// points only when they recover from a strike at another.
+func (p *planner) repeat(j job.Job, earlier trial) {
 	plan, _ := j.Plan()
 	p.t.Time, p.plan.Time = plan.Time, plan.Time
 	for _, s := range plan.Steps {
-		if uncertain(s) {
-			plan = plan.Without(s.ID)
+		if trap, file := s.When.Trap(); file && !earlier.hit(strikeFeature(trap.Op, trap.Path)) {
+			plan = plan.Without(s.ID, sequel+s.ID)
 		}
 	}
 	p.plan.Steps = plan.Steps

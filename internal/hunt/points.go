@@ -12,8 +12,8 @@ import (
 type point struct {
 	Point
 
-	tries   map[string]int // by kind of crash: the runs that have aimed at it, whether they hit or not
-	missed  int            // strikes whose trigger has not fired
+	hits    map[string]int // by kind of crash
+	tries   map[string]int // by shape: the runs that have aimed at it, whether they hit or not
 	runs    []sighting
 	passing condition
 }
@@ -23,16 +23,8 @@ type sighting struct{ run, count, recovering int }
 
 // seenIn reports whether a run has passed the point.
 func (p *point) seenIn(run int) bool {
-	return slices.ContainsFunc(p.runs, func(s sighting) bool { return s.run == run })
-}
-
-// recovery reports whether nodes pass the point mostly after a restart.
-func (p *point) recovery() bool {
-	surplus := 0
-	for _, s := range p.runs {
-		surplus += 2*s.recovering - s.count
-	}
-	return surplus > 0
+	_, seen := slices.BinarySearchFunc(p.runs, run, func(s sighting, run int) int { return s.run - run })
+	return seen
 }
 
 // restarted reports whether some node has passed the point soon after a restart.
@@ -60,7 +52,7 @@ func (k *knowledge) learnPoints(t trial) {
 	for _, c := range t.Calls {
 		i := slices.IndexFunc(k.points, func(p *point) bool { return p.Op == c.Op && p.Path == c.Path })
 		if i < 0 {
-			i, k.points = len(k.points), append(k.points, &point{Point: Point{Op: c.Op, Path: c.Path}, tries: map[string]int{}})
+			i, k.points = len(k.points), append(k.points, &point{Point: Point{Op: c.Op, Path: c.Path}, hits: map[string]int{}, tries: map[string]int{}})
 			if !first {
 				k.novelty[t.Test.Workload]++
 			}
@@ -72,33 +64,39 @@ func (k *knowledge) learnPoints(t trial) {
 	}
 	for _, s := range t.Strikes {
 		for _, p := range k.points {
-			if p.Op == s.Op && p.Path == s.Path && s.File == "" {
-				p.missed++
-			}
 			if hit, _ := path.Match(p.Path, s.File); hit && s.File != "" && p.Op == s.Op && (s.Path == "" || s.Path == p.Path) {
 				p.Struck++
+				p.hits[s.Fault]++
 			}
 		}
 	}
 }
 
-// due returns at most n of the points that fit. They take turns for each kind of crash, the rarest first.
-func (k *knowledge) due(n int, crash string, fits func(*point) bool) []*point {
-	const waits = 3 // the turns that a point sits out for each finding that it has caused
-	turn := map[*point]int{}
+// due returns the points that fit, in the order of their turns for a kind of crash: first those that it has
+// hit least, and among them the rarest. Points of one file leave similar states, so the files alternate.
+func (k *knowledge) due(crash string, fits func(*point) bool) []*point {
+	const waits = 3 // the turns that a point sits out for each run in which it has caused a finding
+	turn := map[*point]float64{}
 	points := slices.DeleteFunc(slices.Clone(k.points), func(p *point) bool { return k.unique(p.Path) || !fits(p) })
 	for _, p := range points {
-		if turn[p] = p.tries[crash]; p.Struck == 0 { // it keeps its turn after the first miss
-			turn[p] -= min(1, p.missed, turn[p])
+		if turn[p] = float64(p.hits[crash]); k.empty(p.Path) { // it holds no data, but marks a moment of the start
+			turn[p] = waits * float64(1+p.Struck)
 		}
 		for _, cause := range k.causes {
 			if cause.hits > 1 && slices.Contains(cause.shared, strikeFeature(p.Op, p.Path)) {
-				turn[p] += waits * cause.hits
+				turn[p] += waits * float64(cause.hits)
 			}
 		}
 	}
-	slices.SortStableFunc(points, func(a, b *point) int { return cmp.Or(cmp.Compare(turn[a], turn[b]), cmp.Compare(a.Calls, b.Calls)) })
-	return points[:min(n, len(points))]
+	inTurn := func(a, b *point) int { return cmp.Or(cmp.Compare(turn[a], turn[b]), cmp.Compare(a.Calls, b.Calls)) }
+	slices.SortStableFunc(points, inTurn)
+	ahead := map[string]float64{}
+	for _, p := range points {
+		turn[p] += ahead[p.Path]
+		ahead[p.Path] += 0.6
+	}
+	slices.SortStableFunc(points, inTurn)
+	return points
 }
 
 // rare reports whether most runs that count their file operations do not pass a point.
@@ -106,9 +104,20 @@ func (k *knowledge) rare(p *point) bool {
 	return 2*len(p.runs) < k.counting.runs && !k.empty(p.Path) && !k.unique(p.Path)
 }
 
-// likely reports whether a run with these features will probably pass a point.
-func (k *knowledge) likely(p *point, features []string) bool {
-	return p.passing.met(features, k.counting) > 0.2
+// chance returns the probability that a run with these features passes a point: that it has what the point
+// needs, times the share of the latest such runs that have passed it.
+func (k *knowledge) chance(p *point, features []string) float64 {
+	const latest = 100
+	passed, able := 0.5, 0.5
+	for i := max(0, len(k.runs)-latest); i < len(k.runs); i++ {
+		if p.seenIn(i) {
+			passed++
+		}
+		if k.runs[i].Calls != nil {
+			able += p.passing.met(k.runs[i].Features, k.counting)
+		}
+	}
+	return p.passing.met(features, k.counting) * passed / able
 }
 
 // unique reports whether a file was created only once. Its name may be random, so that no strike would hit it.

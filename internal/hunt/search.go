@@ -46,7 +46,8 @@ func (h *hunt) search(ctx context.Context) error {
 		})
 		switch {
 		case h.Parallel <= 0:
-			s.await(d.job.Test().Time - h.lead())
+			lasts := d.job.Test().Time
+			s.await(lasts - min(lasts/2, h.lead())) // more overlap would only slow a busy machine down further
 		case d.number == 1: // it may have to build an image, and later runs need what it shows
 			<-s.ended
 		}

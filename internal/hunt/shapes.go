@@ -24,6 +24,7 @@ type shape struct {
 	cycles int
 	disks  bool // it needs faultline's file system
 	away   bool // its victim is away for most of the run
+	logged bool // its victim should catch up from a log, which small limits would cut short
 	stored bool // it looks for damage to stored data, rather than for wrong answers
 }
 
@@ -39,13 +40,13 @@ func shapes() []shape {
 	return []shape{
 		{name: "scattered", weight: 3, plan: (*planner).scattered, nodes: []int{1, 3, 3, 3, 3, 5}, rates: some, lasts: usual, cycles: 3},
 		{name: "barrage", weight: 4, plan: (*planner).barrage, nodes: []int{1, 3, 3, 3, 3}, rates: some[:4], lasts: long, cycles: 5, disks: true, stored: true},
-		{name: revisit, weight: 2, aims: (*knowledge).rare, nodes: []int{1}, lasts: usual, disks: true, stored: true},
+		{name: revisit, weight: 1.3, aims: (*knowledge).rare, nodes: []int{1}, lasts: usual, disks: true, stored: true},
 		{name: "crashes", weight: 2.5, plan: (*planner).crashes, nodes: []int{1, 3, 3, 3, 3}, rates: many, lasts: long, cycles: 4, stored: true},
 		{name: "maintained", weight: 2.5, plan: (*planner).maintained, nodes: []int{1, 3, 3}, rates: many, lasts: usual * 2 / 3},
 		{name: "blackout", weight: 1, plan: (*planner).blackout, nodes: []int{1, 1, 1, 3}, rates: some, lasts: usual, cycles: 3, disks: true, stored: true},
 		{name: "laggard", weight: 2, plan: (*planner).laggard, nodes: []int{3}, rates: many, lasts: long, away: true},
-		{name: "rotation", weight: 1.2, plan: (*planner).rotation, nodes: []int{5}, rates: few, lasts: usual, cycles: 6, away: true, stored: true},
-		{name: "relay", weight: 1.8, plan: (*planner).relay, aims: (*knowledge).catchingUp, nodes: []int{3}, rates: few, lasts: usual, cycles: 5, disks: true, away: true, stored: true},
+		{name: "rotation", weight: 1.2, plan: (*planner).rotation, nodes: []int{5}, rates: few, lasts: usual, cycles: 6, logged: true, away: true, stored: true},
+		{name: relayed, weight: 1.8, plan: (*planner).relay, aims: (*knowledge).catchingUp, nodes: []int{3}, rates: few, lasts: usual, cycles: 5, disks: true, logged: true, away: true, stored: true},
 	}
 }
 
@@ -54,7 +55,8 @@ func shapes() []shape {
 func (s *space) shape(rng *rand.Rand, k *knowledge) shape {
 	best, least := shapes()[0], math.Inf(1)
 	for _, x := range shapes() {
-		possible := s.faults == nil && (s.on.Images || !x.disks) && (s.base.Nodes == 0 || s.base.Nodes >= x.nodes[0]) &&
+		// The first runs show the crash points, and how long a node takes to start.
+		possible := s.faults == nil && (len(k.runs) > 0 || !x.away) && (s.on.Images || !x.disks) && (s.base.Nodes == 0 || s.base.Nodes >= x.nodes[0]) &&
 			(x.aims == nil || slices.ContainsFunc(k.points, func(at *point) bool { return x.aims(k, at) }))
 		if had := (float64(k.turns[x.name]) + rng.Float64()) / x.weight; possible && had < least {
 			best, least = x, had

@@ -11,6 +11,8 @@ import (
 const (
 	// sequel begins the ID of a step that follows a strike.
 	sequel = "sequel-"
+	// strikesMax is the number of crash points at which one run aims.
+	strikesMax = 14
 	// hold is the fault that keeps a file operation waiting.
 	hold = "call"
 )
@@ -18,7 +20,7 @@ const (
 // trigger returns the side of the point whose turn it is for a kind of crash. Writes are at risk until their
 // sync has ended, and changes of a folder until long after they were made. A kill loses neither.
 func (p *point) trigger(crash string) *nemesis.Trigger {
-	before := p.tries[crash]%3 == 2
+	before := p.hits[crash]%3 == 2
 	if crash != kill {
 		before = p.Op == cluster.CallSync && !before
 	}
@@ -28,13 +30,15 @@ func (p *point) trigger(crash string) *nemesis.Trigger {
 	return &nemesis.Trigger{After: p.Op, Path: p.Path}
 }
 
-// reachable returns at most n of the points that the run will probably pass, in the order of their turns.
-func (p *planner) reachable(k *knowledge, n int, fits func(*point) bool) []*point {
-	if !p.disks || p.named {
-		return nil
-	}
-	own := slices.Concat(p.settings, faultFeatures(p.plan, p.faults), []string{restarts})
-	return k.due(n, p.crash, func(at *point) bool { return fits(at) && k.likely(at, own) })
+// features returns the features that the run has so far, and that of the restarts which strikes will cause.
+func (p *planner) features() []string {
+	return slices.Concat(p.settings, faultFeatures(p.plan, p.faults), []string{restarts, "fault " + p.crash})
+}
+
+// reachable returns the points that fit, and that the run will probably pass, in the order of their turns.
+func (p *planner) reachable(k *knowledge, fits func(*point) bool) []*point {
+	own := p.features()
+	return k.due(p.crash, func(at *point) bool { return fits(at) && k.chance(at, own) > 0.4 })
 }
 
 // opening crashes the victim early. So the run tests this fault even if no trigger fires, and the victim
@@ -45,26 +49,30 @@ func (p *planner) opening() time.Duration {
 	return p.add(s).At
 }
 
-// barrage strikes one crash point after the other, as fast as a node recovers. Mostly all strikes hit one
-// node, so that the others keep a majority and the true data.
+// barrage strikes one crash point after the other, as fast as a node recovers. A trigger that never fires
+// costs nothing, so each point takes time only by its chance. Mostly all strikes hit one node, so that the
+// others keep a majority and the true data.
 func (p *planner) barrage(k *knowledge) {
+	const unlikely = 0.03
 	at, node := p.opening(), oneOf(p.rng, p.victim, p.victim, p.victim, "")
-	room := max(2, int((p.window()-at)/p.cycle())-1)
-	points := p.reachable(k, room, func(point *point) bool { return !k.empty(point.Path) })
-	if len(points) < room || p.rng.IntN(2) == 0 { // such a file holds no data, but marks a moment of the start
-		points = append(points, p.reachable(k, 1, func(point *point) bool { return k.empty(point.Path) && point.Struck == 0 })...)
-	}
-	if len(points) == 0 { // this shows what points there are
-		p.strikeAt(&nemesis.Trigger{After: cluster.CallWrite, Node: node}, at+p.cycle())
-	}
-	slices.SortStableFunc(points, func(a, b *point) int { return a.Calls - b.Calls }) // the rare ones wait longest
-	for _, point := range points {
-		if point.recovery() {
-			p.strike(point, node, at)
-		} else {
-			p.strike(point, node, at+p.cycle())
+	own, aimed := p.features(), 0
+	for _, point := range k.due(p.crash, func(*point) bool { return true }) {
+		chance := k.chance(point, own)
+		if chance < unlikely || chance < 0.5 && aimed >= strikesMax*2/3 {
+			continue
 		}
-		at += p.cycle()
+		if point.frequent() {
+			p.strike(point, node, at+p.cycle())
+		} else { // it may come only while the node starts
+			p.strike(point, node, at)
+		}
+		at += time.Duration(chance * float64(p.cycle())).Round(time.Millisecond)
+		if aimed++; aimed == strikesMax || at+2*p.cycle() > p.window() {
+			break
+		}
+	}
+	if aimed == 0 { // this shows what points there are
+		p.strikeAt(&nemesis.Trigger{After: cluster.CallWrite, Node: node}, at+p.cycle())
 	}
 }
 
@@ -74,13 +82,13 @@ func (p *planner) strike(at *point, node string, from time.Duration) {
 	if when.Node = node; at.frequent() {
 		when.Count = 1 + p.rng.IntN(8) // not always the first call of a series
 	}
-	if at.frequent() && from < p.window()/2 && p.rng.IntN(4) == 0 {
+	if at.frequent() && from < p.window()/2 && p.rng.IntN(6) == 0 {
 		p.holdAt(when, from)
 		return
 	}
 	s := p.strikeAt(when, from)
 	// Many bugs show only if the leader is lost right after a strike.
-	if p.leader && p.t.Nodes > 1 && !at.recovery() && at.frequent() && p.rng.IntN(6) == 0 {
+	if p.leader && p.t.Nodes > 1 && p.rng.IntN(2*strikesMax) == 0 {
 		next := p.timed(kill+":leader", brief)
 		next.ID, next.At, next.When = sequel+s.ID, 0, &nemesis.Trigger{Started: s.ID}
 		p.add(next)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -108,8 +109,11 @@ func (t trial) tried(dir string) Tried {
 	var faults []string
 	for _, s := range schedule(t.Test).Steps {
 		name := s.Spec().String()
-		if _, file := s.When.Trap(); file {
-			name += " " + s.When.String()
+		if trap, file := s.When.Trap(); file {
+			if !t.hit(strikeFeature(trap.Op, trap.Path)) {
+				continue
+			}
+			name += " at " + trap.Op + " " + path.Base(cmp.Or(trap.Path, "*"))
 		}
 		if !slices.Contains(faults, name) {
 			faults = append(faults, name)

@@ -51,8 +51,9 @@ type trial struct {
 
 // A strike is a fault that was aimed at a crash point.
 type strike struct {
-	Op   string `json:"op"`
-	Path string `json:"path"`
+	Op    string `json:"op"`
+	Path  string `json:"path"`
+	Fault string `json:"fault,omitempty"`
 	// File is the file at which the trigger has fired, or "".
 	File string `json:"file,omitempty"`
 }
@@ -101,10 +102,18 @@ func observe(j job.Job, o runner.Outcome, failed error) trial {
 	}
 	for _, s := range executed(o.Folder).Steps {
 		if trap, file := s.When.Trap(); file && s.Done != nil {
-			t.Strikes = append(t.Strikes, strike{trap.Op, trap.Path, s.Done.Event})
+			t.Strikes = append(t.Strikes, strike{trap.Op, trap.Path, s.Spec().String(), s.Done.Event})
 		}
 	}
+	t.Features = slices.DeleteFunc(t.Features, func(f string) bool { // a strike that has missed has caused nothing
+		return strings.HasPrefix(f, "strike ") && !t.hit(f)
+	})
 	return t
+}
+
+// hit reports whether the strike with this feature has fired.
+func (t trial) hit(feature string) bool {
+	return slices.ContainsFunc(t.Strikes, func(s strike) bool { return s.File != "" && strikeFeature(s.Op, s.Path) == feature })
 }
 
 // executed returns the schedule that a run has stored, with the results of its steps.
