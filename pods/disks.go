@@ -81,7 +81,8 @@ func (n *Node) askDisks(ctx context.Context, q disk.Request) (sum cluster.Damage
 }
 
 // askDisk sends q to a container's disk helper and returns the damage counters. If the container is
-// dead or paused, it reads the saved counters instead. It does nothing if disk faults are disabled.
+// dead or paused, disk.OpDamage reads the saved counters instead, which is slow, and other requests do
+// nothing. So do all if disk faults are disabled.
 func (n *Node) askDisk(ctx context.Context, c container, q disk.Request) (d cluster.Damage, err error) {
 	if !c.disk {
 		return d, nil
@@ -92,7 +93,9 @@ func (n *Node) askDisk(ctx context.Context, c container, q disk.Request) (d clus
 			return true, err
 		}
 		if s != cluster.Running {
-			d, err = c.Damage(ctx)
+			if q.Op == disk.OpDamage {
+				d, err = c.Damage(ctx)
+			}
 			return true, err
 		}
 		err = n.Forward(ctx, diskSide(c.spec), q, &d)
