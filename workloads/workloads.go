@@ -72,6 +72,9 @@ type Workload struct {
 	PauseClients bool
 	// Accumulates is true if later writes rarely hide earlier ones, so that the final reads show a loss.
 	Accumulates bool
+	// Fragile is true if faults cause anomalies even in a correct store, because the clients' own algorithm
+	// does not tolerate them.
+	Fragile bool
 	// SweepTimeout replaces the default timeout of checkers when a seed selects this workload. Set it
 	// if one slow check could take longer than hundreds of other seeds.
 	SweepTimeout time.Duration

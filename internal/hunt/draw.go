@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -30,7 +31,6 @@ type drawn struct {
 // draw returns a random job. It mostly avoids the causes of what was found already, and choices with which
 // runs were unknown.
 func (s *space) draw(rng *rand.Rand, k *knowledge) (drawn, error) {
-	const avoidShare = 0.95
 	// Rejections must not change the shares of shapes and workloads, so they are drawn less often.
 	const triesPerChoice = 10
 	var (
@@ -49,7 +49,8 @@ func (s *space) draw(rng *rand.Rand, k *knowledge) (drawn, error) {
 		if j, err = s.candidate(rng, x, u, k); err != nil {
 			continue
 		}
-		if avoid := max(2*k.doubt(j.Given()), k.suspicion(features(j))); try >= drawsMax/2 || rng.Float64() >= min(avoidShare, avoid) {
+		if try >= drawsMax/2 || rng.Float64() < k.acceptance(j) {
+			j = s.best(rng, j, x, u, k)
 			if k.counting.runs > 0 && (x.away || rng.IntN(2) == 0) { // it costs some time, but may show new crash points
 				j = j.Counting()
 			}
@@ -57,6 +58,23 @@ func (s *space) draw(rng *rand.Rand, k *knowledge) (drawn, error) {
 		}
 	}
 	return drawn{}, fmt.Errorf("found no test that can run: %w", err)
+}
+
+// acceptance returns the probability with which a job is performed if it is drawn.
+func (k *knowledge) acceptance(j job.Job) float64 {
+	const least = 0.05
+	return max(least, 1-max(2*k.doubt(j.Given()), k.suspicion(features(j))))
+}
+
+// best returns j, or a rival whose settings and maintenance lead to more crash points that are due.
+func (s *space) best(rng *rand.Rand, j job.Job, x shape, u use, k *knowledge) job.Job {
+	worth := func(j job.Job) float64 { return k.gain(j) * k.acceptance(j) }
+	for range x.rivals {
+		if rival, err := s.candidate(rng, x, u, k); err == nil && worth(rival) > worth(j) {
+			j = rival
+		}
+	}
+	return j
 }
 
 // candidate returns a random job of a shape.
@@ -75,7 +93,7 @@ func (s *space) candidate(rng *rand.Rand, x shape, u use, k *knowledge) (job.Job
 
 // fresh returns a test of a workload with a random size, settings and schedule.
 func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Test, error) {
-	mode := weighted(rng, u.modes, func(m map[string]string) float64 { return k.promiseOfMode(u.workload.Name, m) })
+	mode := weighted(rng, u.modes, func(m map[string]string) float64 { return k.promiseOfMode(u.workload.Name, m) * shape.suits(m) })
 	t := s.test(u, mode)
 	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
 	if _, given := t.Options[spec.VaryOption]; !given && (!shape.logged || rng.IntN(4) == 0) {
@@ -158,7 +176,9 @@ func (s *space) revisiting(rng *rand.Rand, shape shape, u use, k *knowledge) (sp
 	const othersMax = 3
 	crash := s.crash(rng, u.workload, shape, k)
 	rare := k.due(crash, k.rare)
-	slices.SortStableFunc(rare, func(a, b *point) int { return a.tries[revisit] + a.Struck - b.tries[revisit] - b.Struck })
+	slices.SortStableFunc(rare, func(a, b *point) int {
+		return cmp.Compare(k.turn(a, crash)+float64(a.tries[revisit]), k.turn(b, crash)+float64(b.tries[revisit]))
+	})
 	at := rare[0]
 	from := weighted(rng, at.runs, func(seen sighting) float64 {
 		if k.runs[seen.run].outcome() == unknown || k.runs[seen.run].outcome() == invalid {

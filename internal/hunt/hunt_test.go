@@ -76,7 +76,7 @@ func TestStrikesEveryPointAndKeepsToThePromise(t *testing.T) {
 	var struck []string
 	s, err := pretend(t, t.TempDir(), spec.Test{System: "zookeeper", Seed: 1}, hunt.Options{}, 30, func(j job.Job) string {
 		_, values := j.System()
-		if w := j.Test().Workload; w == "register" && values["reads"] != "sync" && j.Test().Options["level"] != "promised" || has(j, func(s nemesis.Step) bool { return s.Fault == "clock" || s.Arg == "bitflip" }) {
+		if w := j.Test().Workload; w == "cache-aside" || w == "register" && values["reads"] != "sync" && j.Test().Options["level"] != "promised" || has(j, func(s nemesis.Step) bool { return s.Fault == "clock" || s.Arg == "bitflip" }) {
 			t.Errorf("ZooKeeper promises nothing for %v", j.Given().Args())
 		}
 		has(j, func(s nemesis.Step) bool {

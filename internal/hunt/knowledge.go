@@ -86,8 +86,8 @@ func (k *knowledge) aim(t spec.Test, shape string, change int) {
 	}
 	for _, s := range plan.Steps {
 		trap, _ := s.When.Trap()
-		if i := slices.IndexFunc(k.points, func(p *point) bool { return p.Op == trap.Op && p.Path == trap.Path }); i >= 0 {
-			k.points[i].tries[shape] += change
+		if p := k.point(trap.Op, trap.Path); p != nil {
+			p.tries[shape] += change
 		}
 	}
 }
@@ -146,8 +146,7 @@ func (k *knowledge) doubt(t spec.Test) (worst float64) {
 	return worst
 }
 
-// promiseOfMode is like promise, for the modes of a workload. The values of a mode take turns. A weak
-// mode gets fewer runs, since it allows more.
+// promiseOfMode is like promise, for the modes of a workload. The values of a mode take turns.
 func (k *knowledge) promiseOfMode(workload string, mode map[string]string) float64 {
 	wasted := 0.0
 	for _, t := range k.runs {
@@ -162,9 +161,6 @@ func (k *knowledge) promiseOfMode(workload string, mode map[string]string) float
 	worth := 1 / (1 + wasted/2)
 	for name, value := range mode {
 		worth /= 1 + float64(k.census.features[modeFeature(name, value)])
-	}
-	if mode[levelOption] == promised {
-		worth /= 10
 	}
 	return worth
 }

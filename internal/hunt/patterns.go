@@ -88,7 +88,7 @@ func (p *planner) relay(k *knowledge) {
 
 // catchingUp reports whether a point may be a step by which a restarted node catches up.
 func (k *knowledge) catchingUp(at *point) bool {
-	return (at.restarted() || at.Op == cluster.CallRename) && !at.frequent() && !k.empty(at.Path)
+	return (at.restarted() || at.Op == cluster.CallRename) && !at.frequent() && !k.empty(at.Path) && !k.unique(at.Path)
 }
 
 // relayed is the name of the shape relay, and the ID of its strike.

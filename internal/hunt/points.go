@@ -2,10 +2,12 @@ package hunt
 
 import (
 	"cmp"
+	"math"
 	"path"
 	"slices"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/job"
 )
 
 // A point is a crash point: one kind of file operation.
@@ -50,14 +52,14 @@ func (k *knowledge) learnPoints(t trial) {
 	}
 	first := len(k.points) == 0
 	for _, c := range t.Calls {
-		i := slices.IndexFunc(k.points, func(p *point) bool { return p.Op == c.Op && p.Path == c.Path })
-		if i < 0 {
-			i, k.points = len(k.points), append(k.points, &point{Point: Point{Op: c.Op, Path: c.Path}, hits: map[string]int{}, tries: map[string]int{}})
+		p := k.point(c.Op, c.Path)
+		if p == nil {
+			p = &point{Point: Point{Op: c.Op, Path: c.Path}, hits: map[string]int{}, tries: map[string]int{}}
+			k.points = append(k.points, p)
 			if !first {
 				k.novelty[t.Test.Workload]++
 			}
 		}
-		p := k.points[i]
 		p.Calls += c.Count
 		p.runs = append(p.runs, sighting{len(k.runs) - 1, c.Count, c.Recovering})
 		p.passing.hit(t)
@@ -72,21 +74,56 @@ func (k *knowledge) learnPoints(t trial) {
 	}
 }
 
+// point returns nil if no run has passed the point.
+func (k *knowledge) point(op, file string) *point {
+	if i := slices.IndexFunc(k.points, func(p *point) bool { return p.Op == op && p.Path == file }); i >= 0 {
+		return k.points[i]
+	}
+	return nil
+}
+
+// turn returns how many hits a point has had from a kind of crash, corrected for how much another can show.
+func (k *knowledge) turn(p *point, crash string) float64 {
+	const waits = 3 // the turns that a point sits out if a strike is of little use
+	turn, data := float64(p.hits[crash]), p.Op == cluster.CallWrite || p.Op == cluster.CallSync
+	switch {
+	case k.empty(p.Path): // it holds no data, but marks a moment of the start
+		turn = waits * float64(1+p.Struck)
+	case data && (k.point(cluster.CallRename, p.Path) != nil || k.point(cluster.CallWrite, p.Path) == nil): // a temporary file or a folder
+		turn++
+	case data && crash == torn: // each hit tears the file at another place
+		turn /= waits
+	case crash == torn && p.Op != cluster.CallRename: // much like a kill
+		turn += waits
+	}
+	for _, cause := range k.causes {
+		if cause.hits > 1 && slices.Contains(cause.shared, strikeFeature(p.Op, p.Path)) {
+			turn += waits * float64(cause.hits)
+		}
+	}
+	return turn
+}
+
+// gain estimates how much the strikes of a job can show that earlier ones have not.
+func (k *knowledge) gain(j job.Job) (sum float64) {
+	plan, _ := j.Plan()
+	own := features(j)
+	for _, s := range plan.Steps {
+		trap, _ := s.When.Trap()
+		if p := k.point(trap.Op, trap.Path); p != nil && s.Fault != hold {
+			sum += k.chance(p, own) / math.Pow(1+k.turn(p, s.Spec().String()), 2)
+		}
+	}
+	return sum
+}
+
 // due returns the points that fit, in the order of their turns for a kind of crash: first those that it has
 // hit least, and among them the rarest. Points of one file leave similar states, so the files alternate.
 func (k *knowledge) due(crash string, fits func(*point) bool) []*point {
-	const waits = 3 // the turns that a point sits out for each run in which it has caused a finding
 	turn := map[*point]float64{}
 	points := slices.DeleteFunc(slices.Clone(k.points), func(p *point) bool { return k.unique(p.Path) || !fits(p) })
 	for _, p := range points {
-		if turn[p] = float64(p.hits[crash]); k.empty(p.Path) { // it holds no data, but marks a moment of the start
-			turn[p] = waits * float64(1+p.Struck)
-		}
-		for _, cause := range k.causes {
-			if cause.hits > 1 && slices.Contains(cause.shared, strikeFeature(p.Op, p.Path)) {
-				turn[p] += waits * float64(cause.hits)
-			}
-		}
+		turn[p] = k.turn(p, crash)
 	}
 	inTurn := func(a, b *point) int { return cmp.Or(cmp.Compare(turn[a], turn[b]), cmp.Compare(a.Calls, b.Calls)) }
 	slices.SortStableFunc(points, inTurn)
@@ -122,9 +159,8 @@ func (k *knowledge) chance(p *point, features []string) float64 {
 
 // unique reports whether a file was created only once. Its name may be random, so that no strike would hit it.
 func (k *knowledge) unique(file string) bool {
-	return slices.ContainsFunc(k.points, func(p *point) bool {
-		return p.Path == file && p.Op == cluster.CallCreate && p.Calls == 1
-	}) && !slices.ContainsFunc(k.points, func(p *point) bool { return p.Path == file && len(p.runs) > 1 })
+	created := k.point(cluster.CallCreate, file)
+	return created != nil && created.Calls == 1 && !slices.ContainsFunc(k.points, func(p *point) bool { return p.Path == file && len(p.runs) > 1 })
 }
 
 // empty reports whether nodes only create and delete a file, as they do to test that a folder is writable.

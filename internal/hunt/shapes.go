@@ -22,6 +22,7 @@ type shape struct {
 	// A run lasts at least for the time `lasts`, and for `cycles` crashes and recoveries of a node.
 	lasts  time.Duration
 	cycles int
+	rivals int  // how many other tests are drawn, of which one with more promising strikes is preferred
 	disks  bool // it needs faultline's file system
 	away   bool // its victim is away for most of the run
 	logged bool // its victim should catch up from a log, which small limits would cut short
@@ -34,19 +35,19 @@ const revisit = "revisit"
 // shapes returns all shapes, beginning with the one that suits every test.
 func shapes() []shape {
 	const usual, long = 12 * time.Second, 16 * time.Second // shorter runs would mostly start and stop nodes
-	some := []string{"100", "100", "300", "300", "1000"}
+	some := []string{"100", "100", "200", "200", "500"}
 	// A node that misses few writes gets them from a log; one that misses many gets a snapshot.
-	few, many := []string{"20", "40"}, []string{"300", "1000"}
+	few, many := []string{"20", "40"}, []string{"200", "400", "1000"}
 	return []shape{
 		{name: "scattered", weight: 3, plan: (*planner).scattered, nodes: []int{1, 3, 3, 3, 3, 5}, rates: some, lasts: usual, cycles: 3},
-		{name: "barrage", weight: 4, plan: (*planner).barrage, nodes: []int{1, 3, 3, 3, 3}, rates: some[:4], lasts: long, cycles: 5, disks: true, stored: true},
+		{name: "barrage", weight: 4.5, rivals: 3, plan: (*planner).barrage, nodes: []int{1, 3, 3, 3, 3}, rates: some[:4], lasts: long, cycles: 5, disks: true, stored: true},
 		{name: revisit, weight: 1.3, aims: (*knowledge).rare, nodes: []int{1}, lasts: usual, disks: true, stored: true},
 		{name: "crashes", weight: 2.5, plan: (*planner).crashes, nodes: []int{1, 3, 3, 3, 3}, rates: many, lasts: long, cycles: 4, stored: true},
 		{name: "maintained", weight: 2.5, plan: (*planner).maintained, nodes: []int{1, 3, 3}, rates: many, lasts: usual * 2 / 3},
 		{name: "blackout", weight: 1, plan: (*planner).blackout, nodes: []int{1, 1, 1, 3}, rates: some, lasts: usual, cycles: 3, disks: true, stored: true},
 		{name: "laggard", weight: 2, plan: (*planner).laggard, nodes: []int{3}, rates: many, lasts: long, away: true},
-		{name: "rotation", weight: 1.2, plan: (*planner).rotation, nodes: []int{5}, rates: few, lasts: usual, cycles: 6, logged: true, away: true, stored: true},
-		{name: relayed, weight: 1.8, plan: (*planner).relay, aims: (*knowledge).catchingUp, nodes: []int{3}, rates: few, lasts: usual, cycles: 5, disks: true, logged: true, away: true, stored: true},
+		{name: "rotation", weight: 1.3, plan: (*planner).rotation, nodes: []int{5}, rates: few, lasts: usual, cycles: 6, logged: true, away: true, stored: true},
+		{name: relayed, weight: 2, plan: (*planner).relay, aims: (*knowledge).catchingUp, nodes: []int{3}, rates: few, lasts: usual, cycles: 5, disks: true, logged: true, away: true, stored: true},
 	}
 }
 
@@ -77,6 +78,17 @@ func (x shape) worth(u use, k *knowledge) float64 {
 		}
 	}
 	return w / (1 + float64(k.turns[x.name+" "+u.workload.Name])/4)
+}
+
+// suits returns a factor for the worth of a mode. A weak one allows more, and stores its data like the others.
+func (x shape) suits(mode map[string]string) float64 {
+	switch {
+	case mode[levelOption] != promised:
+		return 1
+	case x.stored:
+		return 0.001
+	}
+	return 0.1
 }
 
 // maintained leaves the nodes running, so that the maintenance meets all operations.

@@ -62,6 +62,9 @@ func newSpace(parts spec.Parts, base spec.Test) (s space, err error) {
 			refused = err
 		}
 	}
+	if sound := slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool { return u.workload.Fragile }); len(sound) > 0 {
+		s.uses = sound
+	}
 	if s.uses == nil {
 		_, missing := parts.Workload(spec.WithDefaults(base).Workload)
 		return s, badinput.Mark(errors.Join(missing, refused))

@@ -76,6 +76,7 @@ func Workload() workloads.Workload {
 			return []checker.Checker{cachedstores.New(cachedstores.Options{})}
 		},
 		Ignores: []string{"reads"},
+		Fragile: true, // a write that cannot reach the cache leaves it stale
 	}
 }
 
