@@ -3,6 +3,7 @@
 package disk
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -11,6 +12,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/faultline-dev/faultline/cluster"
 )
@@ -186,12 +189,30 @@ func (j *journal) truncate(in *inode, size int64) syscall.Errno {
 	var st syscall.Stat_t
 	err := syscall.Fstat(in.fd, &st)
 	if err == nil {
-		err = in.note(size, max(0, st.Size-size))
+		err = in.note(size, in.dataEnd(size, st.Size)-size)
 	}
 	if err == nil {
 		err = syscall.Ftruncate(in.fd, size)
 	}
 	return errnoOf(err)
+}
+
+// dataEnd returns the offset between from and size after which the file is only a hole. Stores reserve
+// many megabytes for their logs, and undoing a truncation restores these zeros without a copy.
+func (in *inode) dataEnd(from, size int64) int64 {
+	for from < size {
+		data, err := unix.Seek(in.fd, from, unix.SEEK_DATA)
+		if errors.Is(err, unix.ENXIO) {
+			break
+		}
+		if err == nil {
+			from, err = unix.Seek(in.fd, data, unix.SEEK_HOLE)
+		}
+		if err != nil {
+			return size
+		}
+	}
+	return from
 }
 
 // keepSize is the only flag of fallocate that does not destroy data.
