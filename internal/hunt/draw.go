@@ -3,6 +3,7 @@ package hunt
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -18,7 +19,9 @@ const (
 	// longest limits how long a run performs operations.
 	longest = time.Minute
 	// drawsMax limits the attempts to draw one test.
-	drawsMax = 200
+	drawsMax = 20
+	// candidates is the number of tests among which one attempt chooses.
+	candidates = 8
 )
 
 // drawn is the next run of a hunt.
@@ -28,53 +31,42 @@ type drawn struct {
 	number int
 }
 
-// draw returns a random job. It mostly avoids the causes of what was found already, and choices with which
-// runs were unknown.
-func (s *space) draw(rng *rand.Rand, k *knowledge) (drawn, error) {
-	// Rejections must not change the shares of shapes and workloads, so they are drawn less often.
-	const triesPerChoice = 10
-	var (
-		x   shape
-		u   use
-		err error
-	)
+// draw returns a random job. It first chooses a shape and a workload, and then among several tests with them.
+func (s *space) draw(rng *rand.Rand, k *knowledge) (_ drawn, err error) {
 	for try := range drawsMax {
-		if try%triesPerChoice == 0 {
-			if x = s.shape(rng, k); try >= drawsMax/2 { // the user's settings may rule that shape out
-				x.plan, x.nodes, x.rates = shapes()[0].plan, shapes()[0].nodes, shapes()[0].rates
-			}
-			u = weighted(rng, s.uses, func(u use) float64 { return x.worth(u, k) })
+		x := s.shape(rng, k)
+		if plain := shapes()[0]; try >= drawsMax/2 { // the user's settings may rule that shape out
+			plain.name = x.name
+			x = plain
 		}
-		var j job.Job
-		if j, err = s.candidate(rng, x, u, k); err != nil {
+		u := weighted(rng, s.uses, func(u use) float64 { return x.worth(u, k) })
+		var jobs []job.Job
+		for range candidates {
+			var j job.Job
+			if j, err = s.candidate(rng, x, u, k); err == nil {
+				jobs = append(jobs, j)
+			}
+		}
+		if jobs == nil {
 			continue
 		}
-		if try >= drawsMax/2 || rng.Float64() < k.acceptance(j) {
-			j = s.best(rng, j, x, u, k)
-			if k.counting.runs > 0 && (x.away || rng.IntN(2) == 0) { // it costs some time, but may show new crash points
-				j = j.Counting()
-			}
-			return drawn{job: j, shape: x.name}, nil
+		j := weighted(rng, jobs, func(j job.Job) float64 { return k.appeal(j, x) })
+		if k.counting.runs > 0 && (x.away || rng.IntN(2) == 0) { // it costs some time, but may show new crash points
+			j = j.Counting()
 		}
+		return drawn{job: j, shape: x.name}, nil
 	}
 	return drawn{}, fmt.Errorf("found no test that can run: %w", err)
 }
 
-// acceptance returns the probability with which a job is performed if it is drawn.
-func (k *knowledge) acceptance(j job.Job) float64 {
-	const least = 0.05
-	return max(least, 1-max(2*k.doubt(j.Given()), k.suspicion(features(j))))
-}
-
-// best returns j, or a rival whose settings and maintenance lead to more crash points that are due.
-func (s *space) best(rng *rand.Rand, j job.Job, x shape, u use, k *knowledge) job.Job {
-	worth := func(j job.Job) float64 { return k.gain(j) * k.acceptance(j) }
-	for range x.rivals {
-		if rival, err := s.candidate(rng, x, u, k); err == nil && worth(rival) > worth(j) {
-			j = rival
-		}
+// appeal returns the weight of a candidate. It is low for the causes of what was found already, and for choices
+// with which runs were unknown. It is high for settings and maintenance that lead to crash points that are due.
+func (k *knowledge) appeal(j job.Job, x shape) float64 {
+	w := math.Exp(-6*k.doubt(j.Given()) - k.suspicion(features(j)))
+	if x.greedy {
+		w *= math.Pow(0.2+k.gain(j), 2)
 	}
-	return j
+	return w
 }
 
 // candidate returns a random job of a shape.

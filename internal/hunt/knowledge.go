@@ -165,19 +165,19 @@ func (k *knowledge) promiseOfMode(workload string, mode map[string]string) float
 	return worth
 }
 
-// suspicion estimates how much of a run would be wasted on what was found already; 1 or more means all. A server that
-// fails spoils the whole run. After another anomaly, the run can still show more.
-func (k *knowledge) suspicion(features []string) (worst float64) {
+// suspicion returns a penalty for a run that is likely to show what was found already. A server that fails
+// spoils the whole run. After another anomaly, the run can still show more.
+func (k *knowledge) suspicion(features []string) (sum float64) {
 	for _, f := range k.findings {
 		cause, waste := k.causes[f.Folder], 0.6
 		if f.Anywhere {
-			waste = 2
+			waste = 8
 		}
 		if cause != nil && (f.Anywhere || slices.Contains(features, "workload "+f.Workload)) {
-			worst = max(worst, waste*cause.met(features, k.census))
+			sum += waste * cause.met(features, k.census)
 		}
 	}
-	return worst
+	return min(sum, 100) // weights must stay above 0
 }
 
 // novel returns the most serious anomaly of a run that no finding accounts for, or "". A finding accounts

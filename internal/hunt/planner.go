@@ -110,8 +110,10 @@ func (s *space) crash(rng *rand.Rand, w workloads.Workload, x shape, k *knowledg
 		return kill
 	}
 	shares := map[string]float64{kill: 2.5, powerCut: 1, torn: 1}
+	had := func(crash string) float64 { return float64(k.turns[x.name+" "+crash]) / shares[crash] }
+	least := min(had(kill), had(powerCut), had(torn))
 	return weighted(rng, []string{kill, powerCut, torn}, func(crash string) float64 {
-		return shares[crash] / math.Pow(1+float64(k.turns[x.name+" "+crash])/shares[crash], 2)
+		return shares[crash] / math.Pow(1+min(0.7, had(crash)-least), 2) // the hunt may be avoiding the one that is behind
 	})
 }
 

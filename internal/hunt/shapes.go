@@ -22,7 +22,7 @@ type shape struct {
 	// A run lasts at least for the time `lasts`, and for `cycles` crashes and recoveries of a node.
 	lasts  time.Duration
 	cycles int
-	rivals int  // how many other tests are drawn, of which one with more promising strikes is preferred
+	greedy bool // it prefers the tests whose strikes promise most
 	disks  bool // it needs faultline's file system
 	away   bool // its victim is away for most of the run
 	logged bool // its victim should catch up from a log, which small limits would cut short
@@ -40,7 +40,7 @@ func shapes() []shape {
 	few, many := []string{"20", "40"}, []string{"200", "400", "1000"}
 	return []shape{
 		{name: "scattered", weight: 3, plan: (*planner).scattered, nodes: []int{1, 3, 3, 3, 3, 5}, rates: some, lasts: usual, cycles: 3},
-		{name: "barrage", weight: 4.5, rivals: 3, plan: (*planner).barrage, nodes: []int{1, 3, 3, 3, 3}, rates: some[:4], lasts: long, cycles: 5, disks: true, stored: true},
+		{name: "barrage", weight: 4.5, greedy: true, plan: (*planner).barrage, nodes: []int{1, 3, 3, 3, 3}, rates: some[:4], lasts: long, cycles: 5, disks: true, stored: true},
 		{name: revisit, weight: 1.3, aims: (*knowledge).rare, nodes: []int{1}, lasts: usual, disks: true, stored: true},
 		{name: "crashes", weight: 2.5, plan: (*planner).crashes, nodes: []int{1, 3, 3, 3, 3}, rates: many, lasts: long, cycles: 4, stored: true},
 		{name: "maintained", weight: 2.5, plan: (*planner).maintained, nodes: []int{1, 3, 3}, rates: many, lasts: usual * 2 / 3},
