@@ -29,6 +29,12 @@ func guide() clients.Guide {
 			{Versions: upTo("3.5.", 12), Fault: "admin", Anomalies: "lost-event", Text: "Before 3.5.13, a compacted watcher on a full stream skips events instead of being canceled (etcd-io/etcd#17529)."},
 			{Versions: upTo("3.5.", 7), Anomalies: "early-progress stale-progress", Text: "Before 3.5.8, etcd answers a request for progress without waiting for its watchers (etcd-io/etcd#15220)."},
 			{Versions: upTo("3.5.", 7), Anomalies: "duplicate-event", Text: "Before 3.5.8, a member that gets a snapshot sends its watchers old events again (etcd-io/etcd#15271)."},
+			{Versions: upTo("3.5.", 4), Fault: "disk", Variants: clients.PowerCuts, Anomalies: "lost lost-write version-conflict version-regression", Text: "Before 3.5.5, " +
+				"a cluster of one member acknowledges a write before it is synced (etcd-io/etcd#14370)."},
+			{Versions: upTo("3.5.", 5), Fault: "admin", Variants: "defragment", Anomalies: "version-conflict version-regression diverged", Text: "Before 3.5.6, " +
+				"a member that is killed in a defragmentation applies entries twice (etcd-io/etcd#14685)."},
+			{Versions: "3.5.5 3.5.6", Fault: "disk", Variants: "torn", Anomalies: "no-recovery", Text: "In 3.5.5 and 3.5.6, " +
+				"a member whose log ends within a record exits with \"max entry size limit exceeded\" (etcd-io/etcd#15069)."},
 			{Options: "recipe=mutex", Anomalies: "double-hold lost-update-under-lock", Text: "A lease can expire before its holder notices. etcd documents that " +
 				"its lock alone does not protect a resource. Writes that check the lock (recipe=guarded) prevent lost updates."},
 		},
