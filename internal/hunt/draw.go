@@ -88,7 +88,7 @@ func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Te
 	mode := weighted(rng, u.modes, func(m map[string]string) float64 { return k.promiseOfMode(u.workload.Name, m) * shape.suits(m) })
 	t := s.test(u, mode)
 	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
-	if _, given := t.Options[spec.VaryOption]; !given && (!shape.logged || rng.IntN(4) == 0) {
+	if _, given := t.Options[spec.VaryOption]; !given && rng.Float64() < shape.variety() {
 		t.Options[spec.VaryOption] = "true"
 		subsets(rng, u.workload.Options, t.Options)
 		if rng.IntN(4) == 0 {
@@ -120,7 +120,7 @@ func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Te
 		return t, err
 	}
 	if len(p.own) > 0 && (p.t.Nodes < shape.nodes[0] || !shape.stored) { // only crashes test this workload
-		shape.plan = (*planner).crashes
+		shape.plan, shape.aims = (*planner).crashes, nil
 	} else if p.t.Nodes < shape.nodes[0] {
 		return t, fmt.Errorf("the shape %s needs %d nodes", shape.name, shape.nodes[0])
 	}
@@ -131,6 +131,9 @@ func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Te
 		p.background(p.victim)
 	default:
 		p.background("")
+	}
+	if shape.aims != nil && len(p.reachable(k, func(at *point) bool { return shape.aims(k, at) })) == 0 {
+		return s.fresh(rng, shapes()[1], u, k)
 	}
 	shape.plan(p, k)
 	return p.test()

@@ -241,14 +241,23 @@ func (h *hunt) recurrence(ctx context.Context, f *Finding, v Variant, version st
 	if err != nil {
 		return r, err
 	}
+	plan, _ := s.job.Plan()
+	t, err := withPlan(s.job.Test(), plan)
+	if err != nil {
+		return r, err
+	}
+	j, err := job.Resolve(h.Parts, t)
+	if err != nil {
+		return r, err
+	}
 	for range max(1, h.Replays) {
-		o, failed := h.Perform(ctx, h.runs(), s.job, func(string) {})
+		o, failed := h.Perform(ctx, h.runs(), j, func(string) {})
 		if err := errors.Join(ctx.Err(), os.RemoveAll(o.Folder)); err != nil {
 			return Recurrence{}, err
 		}
 		switch r.Tries++; {
 		case o.AnomalyCounts()[f.Anomaly] > 0:
-			if r.Shown++; version != "" && !hasForm(o.Anomalies, f.Anomaly, v.Explain) {
+			if r.Shown++; (version != "" || f.Anywhere) && !hasForm(o.Anomalies, f.Anomaly, v.Explain) {
 				r.Unlike++
 			}
 		case failed != nil || o.Verdict == checker.Unknown:

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -46,6 +47,9 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 		}
 		record, results := j.Record(), runner.Unchecked(j.Record(), errors.New("pretended"))
 		record.Calls = []rundir.Calls{{Op: "write", Path: "log", Count: 900}, {Op: "rename", Path: "snap.*", Count: 3}, {Op: "delete", Path: markup, Count: 30}}
+		if !j.Environment().Images {
+			record.Calls = nil
+		}
 		if j.Test().System == "etcd" && first {
 			record.Calls, first = append(record.Calls, rundir.Calls{Op: "rename", Path: once, Count: 1}), false
 		}
@@ -134,23 +138,28 @@ func TestAWeakModeIsHeldToItsPromise(t *testing.T) {
 	}
 }
 
-func TestDrawsPatternsOfFaults(t *testing.T) {
+func TestAShortHuntHasEveryPattern(t *testing.T) {
 	t.Parallel()
-	seen := map[string]bool{}
-	_, err := pretend(t, t.TempDir(), spec.Test{System: "etcd", Workload: "set", Seed: 1}, hunt.Options{}, 30, func(j job.Job) string {
-		plan, _ := j.Plan()
-		for _, s := range plan.Steps {
-			inside := func(o nemesis.Step) bool { return o.Fault == "kill" && s.At < o.At && o.At+o.For < s.At+s.For }
-			seen["a restart while another node is away"] = seen["a restart while another node is away"] || s.Targets != nil && s.When == nil && has(j, inside)
-			if s.At+s.For > plan.Time {
-				t.Errorf("%s ends after the run: %v", s.ID, j.Given().Args())
-			}
+	for seed := range uint64(3) {
+		missing := map[string]func(nemesis.Step) bool{
+			"a restart after the recovery of another node": func(s nemesis.Step) bool { return s.When != nil && s.When.Recovered != "" },
+			"a power cut while syncs hang":                 func(s nemesis.Step) bool { return s.Arg == "slow" && s.Until != nil },
+			"the loss of the source after a strike":        func(s nemesis.Step) bool { return s.When != nil && s.Until != nil },
+			"a long absence": func(s nemesis.Step) bool {
+				return s.Fault != "admin" && s.Fault != "disk" && s.Until == nil && s.For > 9*time.Second
+			},
+			"many crashes": func(s nemesis.Step) bool { return s.When == nil && strings.HasSuffix(s.ID, "-5") },
 		}
-		seen["many crashes"] = seen["many crashes"] || len(plan.Steps) > 6
-		return ""
-	})
-	if err != nil || !seen["a restart while another node is away"] || !seen["many crashes"] {
-		t.Errorf("%v, %v", seen, err)
+		_, err := pretend(t, t.TempDir(), spec.Test{System: "etcd", Workload: "set", Seed: seed}, hunt.Options{}, 25, func(j job.Job) string {
+			maps.DeleteFunc(missing, func(_ string, fits func(nemesis.Step) bool) bool { return has(j, fits) })
+			if has(j, func(s nemesis.Step) bool { return s.At+s.For > j.Test().Time }) {
+				t.Errorf("a step ends after the run: %v", j.Given().Args())
+			}
+			return ""
+		})
+		if err != nil || len(missing) > 0 {
+			t.Errorf("seed %d lacks %q: %v", seed, slices.Sorted(maps.Keys(missing)), err)
+		}
 	}
 }
 
@@ -204,6 +213,53 @@ func TestExaminesResumesAndMerges(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(s.Folder, "index.html"))
 	if errors.Join(err, s.WriteJUnit(&xml)) != nil || bytes.Contains(append(page, xml.Bytes()...), []byte(markup)) || !strings.Contains(xml.String(), `failures="1"`) {
 		t.Errorf("%v\n%s", err, &xml)
+	}
+}
+
+// A harness on Kubernetes gets only the flags of a job.
+func TestTheFlagsOfAReplayHaveItsFaultsAndVersion(t *testing.T) {
+	t.Parallel()
+	test := spec.Test{System: "etcd", Version: "3.5.2", Workload: "set", Nemesis: "kill", Seed: 1}
+	s, err := pretend(t, t.TempDir(), test, hunt.Options{Findings: 1, Against: "3.6.16"}, 99, func(j job.Job) string {
+		flags := strings.Join(j.Given().Args(), " ")
+		return map[bool]string{true: "lost"}[strings.Contains(flags, `"kill"`) && !strings.Contains(flags, "3.6.16")]
+	})
+	if want := "again in 3 of 3 replays; on 3.6.16 in 0 of 3 replays"; err != nil || len(s.Findings) != 1 || !strings.HasSuffix(s.Findings[0].Evidence(), want) {
+		t.Errorf("%+v, %v", s.Findings, err)
+	}
+}
+
+func TestFailedServersAreGroupedByTheirMessages(t *testing.T) {
+	t.Parallel()
+	runs, lines := 0, []string{
+		"12:00:01 ERROR Peer - cannot load java.io.IOException: no snapshot 7",
+		"12:00:09 ERROR Main - exiting java.io.IOException: no snapshot 12",
+		"12:00:30 ERROR Peer - cannot load java.io.EOFException: null",
+	}
+	s, err := pretend(t, t.TempDir(), spec.Test{System: "zookeeper", Seed: 1}, hunt.Options{}, 6, func(job.Job) string {
+		runs++
+		return fmt.Sprintf("no-recovery:n%d exited by itself after each of 3 starts. Its log says: %s ", runs, lines[(runs-1)%len(lines)])
+	})
+	if err != nil || len(s.Findings) != 2 || s.Findings[0].Runs != 4 || s.Findings[1].Runs != 2 {
+		t.Errorf("%+v, %v", s.Findings, err)
+	}
+}
+
+func TestEveryFixedChoiceLeavesTestsThatCanRun(t *testing.T) {
+	t.Parallel()
+	for _, test := range []spec.Test{
+		{System: "etcd", Nodes: 1, Time: time.Second}, {System: "etcd", Nodes: 7, Time: 2 * time.Second}, {System: "zookeeper", Nodes: 2},
+		{System: "redis", Options: map[string]string{"mode": "single"}}, {System: "raft", On: "local"}, {System: "redis", Workload: "cache-aside"},
+	} {
+		s, err := pretend(t, t.TempDir(), test, hunt.Options{}, 20, func(j job.Job) string {
+			if test.On == "local" && has(j, func(s nemesis.Step) bool { _, file := s.When.Trap(); return file || s.Fault == "disk" }) {
+				t.Errorf("local nodes have no such faults: %s", j.Test().Plan)
+			}
+			return ""
+		})
+		if err != nil || len(s.Runs) != 20 {
+			t.Errorf("%v: %d runs, %v", test.Args(), len(s.Runs), err)
+		}
 	}
 }
 

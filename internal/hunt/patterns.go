@@ -68,10 +68,6 @@ func (p *planner) rotation(*knowledge) {
 // moment, and the third returns. So the half-recovered node is part of the next majority.
 func (p *planner) relay(k *knowledge) {
 	points := p.reachable(k, k.catchingUp)
-	if len(points) == 0 {
-		p.barrage(k)
-		return
-	}
 	at := slices.MinFunc(points, func(a, b *point) int { return a.relayTurn() - b.relayTurn() })
 	from := p.share(0.04, 0.06)
 	alone := from + 3*brief

@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -75,7 +76,7 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 	p := &planner{rng: rng, t: j.Test(), menu: s.faults, named: s.faults != nil, disks: s.on.Images, leader: system.Leader != nil}
 	_, p.faults = j.Plan()
 	// The nodes of a large cluster slow each other down when they all start.
-	p.settings, p.tasks, p.boot = settingFeatures(j), system.Maintenance, k.usual(func(t trial) time.Duration { return t.Boot * 3 / time.Duration(max(3, t.Test.Nodes)) })
+	p.settings, p.tasks, p.boot = settingFeatures(j), system.Maintenance, cmp.Or(k.usual(func(t trial) time.Duration { return t.Boot * 3 / time.Duration(max(3, t.Test.Nodes)) }), time.Second)
 	for _, i := range rng.Perm(p.t.Nodes) {
 		p.names = append(p.names, fmt.Sprint("n", i+1))
 	}
@@ -135,10 +136,15 @@ func (p *planner) test() (spec.Test, error) {
 			p.add(same)
 		}
 	}
-	text, err := json.Marshal(p.plan)
-	p.t.Plan, p.t.Nemesis = string(text), ""
-	_, p.t.Options = nemesis.Split(p.t.Options)
-	return p.t, err
+	return withPlan(p.t, p.plan)
+}
+
+// withPlan returns a test whose flags contain the whole schedule. Only the flags reach a harness on Kubernetes.
+func withPlan(t spec.Test, plan nemesis.Plan) (spec.Test, error) {
+	text, err := json.Marshal(plan)
+	t.Plan, t.Nemesis = string(text), ""
+	_, t.Options = nemesis.Split(t.Options)
+	return t, err
 }
 
 // uncertain reports whether a step waits for a file operation, or follows one that does.

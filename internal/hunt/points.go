@@ -95,6 +95,8 @@ func (k *knowledge) turn(p *point, crash string) float64 {
 		turn /= waits
 	case crash == torn && p.Op != cluster.CallRename: // much like a kill
 		turn += waits
+	case p.frequent(): // crashes at random times land here too
+		turn = waits*turn + 1
 	}
 	for _, cause := range k.causes {
 		if cause.hits > 1 && slices.Contains(cause.shared, strikeFeature(p.Op, p.Path)) {

@@ -32,12 +32,12 @@ type shape struct {
 // revisit is the shape that repeats the schedule of an earlier run, to strike at its rare crash points.
 const revisit = "revisit"
 
-// shapes returns all shapes, beginning with the one that suits every test.
+// shapes returns all shapes, beginning with the one that suits every test, and the one that suits every crash point.
 func shapes() []shape {
 	const usual, long = 12 * time.Second, 16 * time.Second // shorter runs would mostly start and stop nodes
 	some := []string{"100", "100", "200", "200", "500"}
 	// A node that misses few writes gets them from a log; one that misses many gets a snapshot.
-	few, many := []string{"20", "40"}, []string{"200", "400", "1000"}
+	few, many := []string{"30", "40"}, []string{"200", "400", "1000"}
 	return []shape{
 		{name: "scattered", weight: 3, plan: (*planner).scattered, nodes: []int{1, 3, 3, 3, 3, 5}, rates: some, lasts: usual, cycles: 3},
 		{name: "barrage", weight: 4.5, greedy: true, plan: (*planner).barrage, nodes: []int{1, 3, 3, 3, 3}, rates: some[:4], lasts: long, cycles: 5, disks: true, stored: true},
@@ -76,8 +76,23 @@ func (x shape) worth(u use, k *knowledge) float64 {
 		case u.workload.PauseClients: // its clients mostly wait
 			w /= 4
 		}
+		if u.workload.Data != "" { // its operations are single requests, so that many succeed
+			w *= 2
+		}
 	}
 	return w / (1 + float64(k.turns[x.name+" "+u.workload.Name])/4)
+}
+
+// variety returns the share of runs with random settings. Small limits make rare code run, but they also
+// leave less unsaved data for a crash to hit than the defaults do.
+func (x shape) variety() float64 {
+	switch {
+	case x.logged:
+		return 0.25
+	case x.stored:
+		return 0.7
+	}
+	return 1
 }
 
 // suits returns a factor for the worth of a mode. A weak one allows more, and stores its data like the others.
