@@ -58,7 +58,7 @@ func (c *condition) needs(feature string, all census) float64 {
 	prior := 0.1
 	if strings.HasPrefix(feature, "option ") || strings.HasPrefix(feature, "strike ") { // a run has many of these
 		prior = 0.02
-	} else if strings.HasPrefix(feature, "mode ") || feature == losesPower {
+	} else if strings.HasPrefix(feature, "mode ") || strings.HasPrefix(feature, losesPower) {
 		prior = 0.3
 	}
 	share := float64(all.features[feature]+1) / float64(all.runs+2)

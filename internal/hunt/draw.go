@@ -35,7 +35,7 @@ type drawn struct {
 func (s *space) draw(rng *rand.Rand, k *knowledge) (_ drawn, err error) {
 	for try := range drawsMax {
 		x := s.shape(rng, k)
-		if plain := shapes()[0]; try >= drawsMax/2 { // the user's settings may rule that shape out
+		if plain := shapeNamed(scattered); try >= drawsMax/2 { // the user's settings may rule that shape out
 			plain.name = x.name
 			x = plain
 		}
@@ -120,8 +120,9 @@ func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Te
 		return t, err
 	}
 	if len(p.own) > 0 && (p.t.Nodes < shape.nodes[0] || !shape.stored) { // only crashes test this workload
-		shape.plan, shape.aims = (*planner).crashes, nil
-	} else if p.t.Nodes < shape.nodes[0] {
+		return s.fresh(rng, shapeNamed(crashes), u, k)
+	}
+	if p.t.Nodes < shape.nodes[0] {
 		return t, fmt.Errorf("the shape %s needs %d nodes", shape.name, shape.nodes[0])
 	}
 	switch {
@@ -133,7 +134,7 @@ func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Te
 		p.background("")
 	}
 	if shape.aims != nil && len(p.reachable(k, func(at *point) bool { return shape.aims(k, at) })) == 0 {
-		return s.fresh(rng, shapes()[1], u, k)
+		return s.fresh(rng, shapeNamed(barrage), u, k)
 	}
 	shape.plan(p, k)
 	return p.test()
@@ -198,10 +199,10 @@ func (s *space) revisiting(rng *rand.Rand, shape shape, u use, k *knowledge) (sp
 	}
 	p.repeat(j, k.runs[from.run])
 	p.crash = crash
-	p.strike(at, "", p.window()/25)
+	p.strike(k, at, "", p.window()/25)
 	others := slices.DeleteFunc(rare[1:], func(o *point) bool { return !o.seenIn(from.run) })
 	for i, other := range others[:min(othersMax, len(others))] {
-		p.strike(other, "", p.window()*time.Duration(1+i)/(2*othersMax))
+		p.strike(k, other, "", p.window()*time.Duration(1+i)/(2*othersMax))
 	}
 	return p.test()
 }

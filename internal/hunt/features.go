@@ -14,7 +14,7 @@ import (
 )
 
 // The features that several faults have in common.
-const restarts, losesPower = "restarts", "loses power"
+const restarts, losesPower, losesSetup = "restarts", "loses power", "loses power after the setup"
 
 // features returns what a job has in common with others.
 func features(j job.Job) []string {
@@ -56,6 +56,9 @@ func faultFeatures(plan nemesis.Plan, faults []nemesis.Fault) (all []string) {
 		all = append(all, "fault "+name)
 		if name == powerCut || name == torn {
 			all = append(all, restarts, losesPower)
+			if !settled(plan, s) {
+				all = append(all, losesSetup)
+			}
 		} else if f.Effect == history.Restarts {
 			all = append(all, restarts)
 		}
@@ -64,6 +67,19 @@ func faultFeatures(plan nemesis.Plan, faults []nemesis.Fault) (all []string) {
 		}
 	}
 	return all
+}
+
+// settled reports whether the only node that a step can hit has been killed before.
+func settled(plan nemesis.Plan, s nemesis.Step) bool {
+	if i := slices.IndexFunc(plan.Steps, func(o nemesis.Step) bool { return sequel+o.ID == s.ID }); i >= 0 {
+		s = plan.Steps[i]
+	}
+	if s.When != nil {
+		s.Targets = []string{s.When.Node}
+	}
+	return len(s.Targets) == 1 && slices.ContainsFunc(plan.Steps, func(o nemesis.Step) bool {
+		return o.Fault == kill && o.When == nil && o.At <= s.At && slices.Equal(o.Targets, s.Targets)
+	})
 }
 
 func modeFeature(name, value string) string { return "mode " + name + "=" + value }

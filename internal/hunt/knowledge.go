@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -20,7 +21,7 @@ type knowledge struct {
 	causes   map[string]*condition // by a finding's folder
 	census   census                // of all runs
 	counting census                // of those that have counted their file operations
-	turns    map[string]int        // the runs of each shape, and of each pair of a shape and a workload or fault; see aim
+	turns    map[string]int        // the runs of each shape, and of each pair of a shape and a workload or crash; see aim
 	points   []*point
 	paths    []rundir.PathCount
 	novelty  map[string]int // by workload: the paths and crash points that it has reached first
@@ -81,9 +82,13 @@ func (k *knowledge) aim(t spec.Test, shape string, change int) {
 	k.turns[shape] += change
 	k.turns[shape+" "+t.Workload] += change
 	plan := schedule(t)
+	crash := kill
 	for _, fault := range plan.Faults() {
-		k.turns[shape+" "+fault] += change
+		if fault == powerCut || fault == torn {
+			crash = fault
+		}
 	}
+	k.turns[shape+" "+crash] += change
 	for _, s := range plan.Steps {
 		trap, _ := s.When.Trap()
 		if p := k.point(trap.Op, trap.Path); p != nil {
@@ -105,8 +110,8 @@ func (k *knowledge) learnPaths(t trial) {
 	}
 }
 
-// promise returns how much another run of a workload is worth. One with more kinds of operations reaches more
-// code; before its first run, its number of options stands for that. Its worth falls with each run of a
+// promise returns how much another run of a workload is worth. One with more kinds of operations and more
+// options of its own reaches more code. Its worth falls with each run of a
 // workload with the same operations, and more so with a run that has shown nothing usable, or in which few
 // operations succeeded.
 func (k *knowledge) promise(u use) float64 {
@@ -127,10 +132,7 @@ func (k *knowledge) promise(u use) float64 {
 			spent++
 		}
 	}
-	n := float64(len(kinds))
-	if kinds == nil {
-		n = 3 + float64(u.distinct)
-	}
+	n := float64(cmp.Or(len(kinds), 3) + u.distinct)
 	if u.workload.Nemesis != "" { // it was made for a promise that no other workload checks
 		n *= 2
 	}

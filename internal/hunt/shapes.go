@@ -29,20 +29,25 @@ type shape struct {
 	stored bool // it looks for damage to stored data, rather than for wrong answers
 }
 
-// revisit is the shape that repeats the schedule of an earlier run, to strike at its rare crash points.
-const revisit = "revisit"
+// The names of the shapes that stand in for others, or need special treatment.
+const (
+	scattered = "scattered"
+	barrage   = "barrage"
+	crashes   = "crashes"
+	revisit   = "revisit" // it repeats the schedule of an earlier run, to strike at its rare crash points
+)
 
-// shapes returns all shapes, beginning with the one that suits every test, and the one that suits every crash point.
+// shapes returns all shapes.
 func shapes() []shape {
 	const usual, long = 12 * time.Second, 16 * time.Second // shorter runs would mostly start and stop nodes
 	some := []string{"100", "100", "200", "200", "500"}
 	// A node that misses few writes gets them from a log; one that misses many gets a snapshot.
-	few, many := []string{"30", "40"}, []string{"200", "400", "1000"}
+	few, many := []string{"30", "40", "40", "100"}, []string{"200", "400", "1000"}
 	return []shape{
-		{name: "scattered", weight: 3, plan: (*planner).scattered, nodes: []int{1, 3, 3, 3, 3, 5}, rates: some, lasts: usual, cycles: 3},
-		{name: "barrage", weight: 4.5, greedy: true, plan: (*planner).barrage, nodes: []int{1, 3, 3, 3, 3}, rates: some[:4], lasts: long, cycles: 5, disks: true, stored: true},
+		{name: scattered, weight: 3, plan: (*planner).scattered, nodes: []int{1, 3, 3, 3, 3, 5}, rates: some, lasts: usual, cycles: 3},
+		{name: barrage, weight: 4.5, greedy: true, plan: (*planner).barrage, nodes: []int{1, 3, 3, 3, 3}, rates: some[:4], lasts: long, cycles: 5, disks: true, stored: true},
 		{name: revisit, weight: 1.3, aims: (*knowledge).rare, nodes: []int{1}, lasts: usual, disks: true, stored: true},
-		{name: "crashes", weight: 2.5, plan: (*planner).crashes, nodes: []int{1, 3, 3, 3, 3}, rates: many, lasts: long, cycles: 4, stored: true},
+		{name: crashes, weight: 2.5, plan: (*planner).crashes, nodes: []int{1, 3, 3, 3, 3}, rates: many, lasts: long, cycles: 4, stored: true},
 		{name: "maintained", weight: 2.5, plan: (*planner).maintained, nodes: []int{1, 3, 3}, rates: many, lasts: usual * 2 / 3},
 		{name: "blackout", weight: 1, plan: (*planner).blackout, nodes: []int{1, 1, 1, 3}, rates: some, lasts: usual, cycles: 3, disks: true, stored: true},
 		{name: "laggard", weight: 2, plan: (*planner).laggard, nodes: []int{3}, rates: many, lasts: long, away: true},
@@ -51,10 +56,15 @@ func shapes() []shape {
 	}
 }
 
+func shapeNamed(name string) shape {
+	all := shapes()
+	return all[slices.IndexFunc(all, func(x shape) bool { return x.name == name })]
+}
+
 // shape returns the shape that is furthest behind its share of the runs. Chance alone would leave some out of
 // a short hunt. If the user has named the faults, they are only scattered.
 func (s *space) shape(rng *rand.Rand, k *knowledge) shape {
-	best, least := shapes()[0], math.Inf(1)
+	best, least := shapeNamed(scattered), math.Inf(1)
 	for _, x := range shapes() {
 		// The first runs show the crash points, and how long a node takes to start.
 		possible := s.faults == nil && (len(k.runs) > 0 || !x.away) && (s.on.Images || !x.disks) && (s.base.Nodes == 0 || s.base.Nodes >= x.nodes[0]) &&
@@ -79,6 +89,9 @@ func (x shape) worth(u use, k *knowledge) float64 {
 		if u.workload.Data != "" { // its operations are single requests, so that many succeed
 			w *= 2
 		}
+	}
+	if x.away && !x.logged && u.outruns {
+		w *= 4
 	}
 	return w / (1 + float64(k.turns[x.name+" "+u.workload.Name])/4)
 }

@@ -31,7 +31,8 @@ type space struct {
 type use struct {
 	workload workloads.Workload
 	modes    []map[string]string
-	distinct int // the workload's options that no other has
+	distinct int  // the workload's options that no other has
+	outruns  bool // it can leave a node so far behind that it needs a snapshot
 }
 
 // newSpace returns an error if no test is possible.
@@ -102,6 +103,9 @@ func (s *space) useOf(w workloads.Workload) (u use, refused error) {
 		s.system, _ = j.System()
 		s.on, s.version = j.Environment(), j.Test().Version
 		u.modes = append(u.modes, mode)
+		if instance, err := j.Workload(); err == nil && instance.Behind > 0 {
+			u.outruns = true
+		}
 	}
 	return u, refused
 }

@@ -41,10 +41,11 @@ func (p *planner) reachable(k *knowledge, fits func(*point) bool) []*point {
 	return k.due(p.crash, func(at *point) bool { return fits(at) && k.chance(at, own) > 0.4 })
 }
 
-// opening crashes the victim early. So the run tests this fault even if no trigger fires, and the victim
-// passes the points of a start. opening returns the time of the crash.
+// opening crashes the victim early, so that it passes the points of a start. It often uses a kill, after which
+// the files of the node's setup are durable. Otherwise one such file without a sync would end every run with
+// power cuts. opening returns the time of the crash.
 func (p *planner) opening() time.Duration {
-	s := p.timed(p.crash, brief/3)
+	s := p.timed(oneOf(p.rng, kill, p.crash), brief/3)
 	s.At, s.Targets = p.share(0.06, 0.12), []string{p.victim}
 	return p.add(s).At
 }
@@ -62,27 +63,28 @@ func (p *planner) barrage(k *knowledge) {
 			continue
 		}
 		if point.frequent() {
-			p.strike(point, node, at+p.cycle())
+			p.strike(k, point, node, at+p.cycle())
 		} else { // it may come only while the node starts
-			p.strike(point, node, at)
+			p.strike(k, point, node, at)
 		}
 		at += time.Duration(chance * float64(p.cycle())).Round(time.Millisecond)
 		if aimed++; aimed == strikesMax || at+2*p.cycle() > p.window() {
 			break
 		}
 	}
-	if aimed == 0 { // this shows what points there are
+	for ; aimed == 0 && at < p.window()*2/3; at += 2 * p.cycle() { // this shows what points there are
 		p.strikeAt(&nemesis.Trigger{After: cluster.CallWrite, Node: node}, at+p.cycle())
 	}
 }
 
 // strike adds a strike at a crash point of one node, or with "" of any. It waits from the time `from` on.
-func (p *planner) strike(at *point, node string, from time.Duration) {
+func (p *planner) strike(k *knowledge, at *point, node string, from time.Duration) {
 	when := at.trigger(p.crash)
 	if when.Node = node; at.frequent() {
 		when.Count = 1 + p.rng.IntN(8) // not always the first call of a series
 	}
-	if at.frequent() && from < p.window()/2 && p.rng.IntN(6) == 0 {
+	// No step at a fixed time can stand in for a held call, so the run must be sure to pass the point.
+	if at.frequent() && len(at.runs) == k.counting.runs && from < p.window()/2 && p.rng.IntN(3) == 0 {
 		p.holdAt(when, from)
 		return
 	}
