@@ -99,8 +99,8 @@ func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Te
 		t.Nodes = spec.FitNodes(s.system, t.Options, oneOf(rng, shape.nodes...))
 	}
 	sizes := map[string][]string{"rate": shape.rates, "concurrency": {"5", "10", "10", "20"}, "keys": {"2", "10", "10", "50"}}
-	if shape.away { // few operations must still meet on a key
-		sizes["keys"] = sizes["keys"][:2]
+	if shape.away { // few operations must still meet on a key, and the victim needs clients of each kind
+		sizes["keys"], sizes["concurrency"] = sizes["keys"][:2], sizes["concurrency"][1:]
 	}
 	for _, f := range t.Fields() {
 		if f.String() == "" && sizes[f.Name] != nil && t.Client == "" {

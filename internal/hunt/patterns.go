@@ -48,7 +48,7 @@ func (p *planner) blackout(*knowledge) {
 // laggard keeps one node away for most of the run, so that it needs a snapshot. Mostly it is only cut off,
 // and keeps its clients and what it has in memory.
 func (p *planner) laggard(*knowledge) {
-	p.add(p.during(oneOf(p.rng, kill, partition, partition, partition), p.share(0.05, 0.1), p.share(0.8, 0.9), p.victim))
+	p.add(p.during(oneOf(p.rng, kill, partition, partition, partition), p.share(0.05, 0.1), p.share(0.7, 0.85), p.victim))
 }
 
 // rotation keeps one node away while the others restart in turn. So it catches up from a node that has had

@@ -12,7 +12,7 @@ import (
 
 // The stages of the final phase. A stage begins when all workers have finished the one before.
 const (
-	// marking: one worker puts a key.
+	// marking: one worker puts a key. If its node refuses, a worker at the next node takes over.
 	marking = iota
 	// awaiting: the watchers of this key get the put.
 	awaiting
@@ -32,18 +32,19 @@ const stageFor = 10 * time.Second
 type ending struct {
 	*traffic
 
-	stage int
-	began time.Duration // when the stage's first operation was invoked, or 0
-	steps map[int]int   // by worker: its operations in this stage that got an answer
-	done  map[int]bool  // the workers that have finished this stage
-	mark  int64         // the revision of the put
+	stage  int
+	began  time.Duration // when the stage's first operation was invoked, or 0
+	steps  map[int]int   // by worker: its operations in this stage that got an answer
+	done   map[int]bool  // the workers that have finished this stage
+	mark   int64         // the revision of the put
+	marker int           // the worker whose turn it is to put the key
 }
 
 // takesPart reports whether a worker has something to do in this stage. Worker i is at node i.
 func (e *ending) takesPart(c generator.Context, worker int) bool {
 	switch e.stage {
 	case marking:
-		return worker == 0
+		return worker == e.marker
 	case awaiting:
 		if worker < len(e.workers) && len(e.workers[worker].watchers) > 0 {
 			return true
@@ -112,6 +113,9 @@ func (e *ending) Update(c generator.Context, ev history.Event) generator.Generat
 		e.mark = a.Revision
 	}
 	e.done[c.Worker] = e.hasFinished(c) || c.Now-e.began > stageFor
+	if e.stage == marking && !e.done[c.Worker] {
+		e.marker = (e.marker + 1) % max(1, min(c.Nodes, c.Workers))
+	}
 	for worker := range c.Workers {
 		if e.takesPart(c, worker) && !e.done[worker] {
 			return e
