@@ -125,13 +125,13 @@ func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Te
 	if p.t.Nodes < shape.nodes[0] {
 		return t, fmt.Errorf("the shape %s needs %d nodes", shape.name, shape.nodes[0])
 	}
-	switch {
-	case shape.away:
-		p.background(p.names[len(p.names)-1])
+	switch share := oneOf(rng, 0.4, 0.7, 0.9); {
+	case shape.away: // maintenance discards the old data with which the victim would catch up
+		p.background(p.names[len(p.names)-1], share/3)
 	case shape.stored:
-		p.background(p.victim)
+		p.background(p.victim, share)
 	default:
-		p.background("")
+		p.background("", share)
 	}
 	if shape.aims != nil && len(p.reachable(k, func(at *point) bool { return shape.aims(k, at) })) == 0 {
 		return s.fresh(rng, shapeNamed(barrage), u, k)

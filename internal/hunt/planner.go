@@ -228,14 +228,13 @@ func (p *planner) varied(s nemesis.Step) nemesis.Step {
 	return s
 }
 
-// background lets some of the system's maintenance run all the time. It begins before any node is down. A
+// background lets a share of the system's maintenance run all the time. It begins before any node is down. A
 // task of single nodes runs at `node`, or with "" at random ones.
-func (p *planner) background(node string) {
+func (p *planner) background(node string, share float64) {
 	for _, f := range p.faults {
 		if !f.Background || f.Deck == nil || p.named && !slices.Contains(p.menu, f.Name) {
 			continue
 		}
-		share := oneOf(p.rng, 0.4, 0.7, 0.9)
 		for _, task := range f.Deck(p.t.Nodes, p.leader) {
 			is := func(fits func(cluster.Task) bool) bool {
 				return slices.ContainsFunc(p.tasks, func(t cluster.Task) bool { return t.Name == task && fits(t) })

@@ -102,6 +102,8 @@ func (x shape) variety() float64 {
 	switch {
 	case x.logged:
 		return 0.25
+	case x.away:
+		return 0.5
 	case x.stored:
 		return 0.7
 	}
