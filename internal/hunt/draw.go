@@ -1,7 +1,6 @@
 package hunt
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -119,7 +118,7 @@ func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Te
 	if err != nil {
 		return t, err
 	}
-	if len(p.own) > 0 && (p.t.Nodes < shape.nodes[0] || !shape.stored) { // only crashes test this workload
+	if slices.Contains(p.own, powerCut) && (p.t.Nodes < shape.nodes[0] || !shape.stored) { // only crashes test this workload
 		return s.fresh(rng, shapeNamed(crashes), u, k)
 	}
 	if p.t.Nodes < shape.nodes[0] {
@@ -164,70 +163,6 @@ func subsets(rng *rand.Rand, all []options.Option, values map[string]string) {
 			values[o.Name] = strings.Join(some, ",")
 		}
 	}
-}
-
-// revisiting returns a test that has passed a rare crash point, with strikes there and at others that it has passed.
-// Mostly the servers' settings and the faults lead to a point, so two of three such tests get the workload of u.
-func (s *space) revisiting(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Test, error) {
-	const othersMax = 3
-	crash := s.crash(rng, u.workload, shape, k)
-	rare := k.due(crash, k.rare)
-	slices.SortStableFunc(rare, func(a, b *point) int {
-		return cmp.Compare(k.turn(a, crash)+float64(a.tries[revisit]), k.turn(b, crash)+float64(b.tries[revisit]))
-	})
-	at := rare[0]
-	from := weighted(rng, at.runs, func(seen sighting) float64 {
-		if k.runs[seen.run].outcome() == unknown || k.runs[seen.run].outcome() == invalid {
-			return 0.1 * k.runs[seen.run].sight()
-		}
-		return k.runs[seen.run].sight()
-	})
-	j, err := job.Resolve(s.parts, k.runs[from.run].Test)
-	if err != nil {
-		return spec.Test{}, err
-	}
-	if other, ok := s.withWorkload(rng, j, u); ok && rng.IntN(3) > 0 {
-		j = other
-	}
-	w, err := s.parts.Workload(j.Test().Workload)
-	if err != nil {
-		return spec.Test{}, err
-	}
-	p, err := s.planner(rng, j, w, shape, k)
-	if err != nil {
-		return spec.Test{}, err
-	}
-	p.repeat(j, k.runs[from.run])
-	p.crash = crash
-	p.strike(k, at, "", p.window()/25)
-	others := slices.DeleteFunc(rare[1:], func(o *point) bool { return !o.seenIn(from.run) })
-	for i, other := range others[:min(othersMax, len(others))] {
-		p.strike(k, other, "", p.window()*time.Duration(1+i)/(2*othersMax))
-	}
-	return p.test()
-}
-
-// withWorkload returns a job with the same servers and schedule as j, if these suit the other workload.
-func (s *space) withWorkload(rng *rand.Rand, j job.Job, u use) (_ job.Job, ok bool) {
-	old := j.Test()
-	_, values := j.System()
-	modes := slices.DeleteFunc(slices.Clone(u.modes), func(mode map[string]string) bool {
-		return slices.ContainsFunc(s.system.Options, func(o options.Option) bool { return mode[o.Name] != "" && mode[o.Name] != values[o.Name] })
-	})
-	if len(modes) == 0 || u.workload.Name == old.Workload {
-		return j, false
-	}
-	t := s.test(u, oneOf(rng, modes...))
-	for _, o := range s.system.Options {
-		if value, given := old.Options[o.Name]; given && !o.Mode {
-			t.Options[o.Name] = value
-		}
-	}
-	subsets(rng, u.workload.Options, t.Options)
-	t.Nodes, t.Rate, t.Concurrency, t.Seed = old.Nodes, old.Rate, old.Concurrency, old.Seed
-	t.Plan, t.Nemesis, t.Time = j.Given().Plan, "", old.Time
-	other, err := job.Resolve(s.parts, t)
-	return other, err == nil
 }
 
 func oneOf[T any](rng *rand.Rand, all ...T) T { return all[rng.IntN(len(all))] }

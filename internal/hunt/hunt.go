@@ -143,6 +143,7 @@ func (h *hunt) try(ctx context.Context, d drawn, s *stages, began time.Time) err
 	defer h.mu.Unlock()
 	h.known.aim(j.Given(), d.shape, -1)
 	if errors.Is(err, badinput.Err) && o.Folder == "" { // the environment lacks a fault
+		h.known.turns[d.shape]++ // or else this shape would stay next for ever
 		if h.refusals++; h.refusals < refusalsMax {
 			return nil
 		}

@@ -29,6 +29,14 @@ const markup = "<script>alert(1)</script>"
 // once is a file that only the first run of etcd renames.
 const once = "once"
 
+// unprivileged is an image with which runs with disk faults are refused.
+const unprivileged = "unprivileged"
+
+func onDisk(s nemesis.Step) bool {
+	_, file := s.When.Trap()
+	return file || s.Fault == "disk"
+}
+
 // pretend hunts for a number of runs without nodes. anomaly says what the run of a job shows: "", a name, or a
 // name and an explanation, separated by a colon.
 func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs int, anomaly func(job.Job) string) (hunt.Summary, error) {
@@ -41,13 +49,16 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 			stop()
 			return runner.Outcome{}, nil
 		}
+		if j.Test().Image == unprivileged && has(j, onDisk) {
+			return runner.Outcome{}, badinput.Errorf("no disk faults")
+		}
 		f, err := rundir.Create(dir, "x", "y", time.Now(), j.Test().Seed)
 		if err != nil {
 			return runner.Outcome{}, err
 		}
 		record, results := j.Record(), runner.Unchecked(j.Record(), errors.New("pretended"))
 		record.Calls = []rundir.Calls{{Op: "write", Path: "log", Count: 900}, {Op: "rename", Path: "snap.*", Count: 3}, {Op: "delete", Path: markup, Count: 30}}
-		if !j.Environment().Images {
+		if !j.Environment().Images || j.Test().Image == unprivileged {
 			record.Calls = nil
 		}
 		if j.Test().System == "etcd" && first {
@@ -252,7 +263,7 @@ func TestEveryFixedChoiceLeavesTestsThatCanRun(t *testing.T) {
 		{System: "redis", Options: map[string]string{"mode": "single"}}, {System: "raft", On: "local"}, {System: "redis", Workload: "cache-aside"},
 	} {
 		s, err := pretend(t, t.TempDir(), test, hunt.Options{}, 20, func(j job.Job) string {
-			if test.On == "local" && has(j, func(s nemesis.Step) bool { _, file := s.When.Trap(); return file || s.Fault == "disk" }) {
+			if test.On == "local" && has(j, onDisk) {
 				t.Errorf("local nodes have no such faults: %s", j.Test().Plan)
 			}
 			return ""
@@ -260,6 +271,14 @@ func TestEveryFixedChoiceLeavesTestsThatCanRun(t *testing.T) {
 		if err != nil || len(s.Runs) != 20 {
 			t.Errorf("%v: %d runs, %v", test.Args(), len(s.Runs), err)
 		}
+	}
+}
+
+func TestRefusedShapesLeaveTheOthersTheirTurns(t *testing.T) {
+	t.Parallel()
+	s, err := pretend(t, t.TempDir(), spec.Test{System: "etcd", Image: unprivileged, Seed: 1}, hunt.Options{}, 30, func(job.Job) string { return "" })
+	if err != nil || len(s.Runs) < 10 {
+		t.Errorf("%d runs, %v", len(s.Runs), err)
 	}
 }
 

@@ -75,8 +75,7 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 	system, values := j.System()
 	p := &planner{rng: rng, t: j.Test(), menu: s.faults, named: s.faults != nil, disks: s.on.Images, leader: system.Leader != nil}
 	_, p.faults = j.Plan()
-	// The nodes of a large cluster slow each other down when they all start.
-	p.settings, p.tasks, p.boot = settingFeatures(j), system.Maintenance, cmp.Or(k.usual(func(t trial) time.Duration { return t.Boot * 3 / time.Duration(max(3, t.Test.Nodes)) }), time.Second)
+	p.settings, p.tasks, p.boot = settingFeatures(j), system.Maintenance, cmp.Or(k.usual(trial.bootOfThree), time.Second)
 	for _, i := range rng.Perm(p.t.Nodes) {
 		p.names = append(p.names, fmt.Sprint("n", i+1))
 	}

@@ -80,6 +80,9 @@ func (t trial) sight() float64 {
 	return min(1, max(least, float64(t.Succeeded)/plenty))
 }
 
+// bootOfThree scales Boot down to three nodes, since those of a large cluster slow each other down.
+func (t trial) bootOfThree() time.Duration { return t.Boot * 3 / time.Duration(max(3, t.Test.Nodes)) }
+
 // observe returns what the run of j has shown. failed is the error of the run.
 func observe(j job.Job, o runner.Outcome, failed error) trial {
 	t := trial{
