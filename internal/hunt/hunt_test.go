@@ -259,8 +259,12 @@ func TestFailedServersAreGroupedByTheirMessages(t *testing.T) {
 func TestEveryFixedChoiceLeavesTestsThatCanRun(t *testing.T) {
 	t.Parallel()
 	for _, test := range []spec.Test{
-		{System: "etcd", Nodes: 1, Time: time.Second}, {System: "etcd", Nodes: 7, Time: 2 * time.Second}, {System: "zookeeper", Nodes: 2},
-		{System: "redis", Options: map[string]string{"mode": "single"}}, {System: "raft", On: "local"}, {System: "redis", Workload: "cache-aside"},
+		{System: "etcd", Nodes: 1, Time: time.Second},
+		{System: "etcd", Nodes: 7, Time: 2 * time.Second},
+		{System: "zookeeper", Nodes: 2},
+		{System: "redis", Options: map[string]string{"mode": "single"}},
+		{System: "raft", On: "local"},
+		{System: "redis", Workload: "cache-aside"},
 	} {
 		s, err := pretend(t, t.TempDir(), test, hunt.Options{}, 20, func(j job.Job) string {
 			if test.On == "local" && has(j, onDisk) {
