@@ -296,20 +296,22 @@ runs:
     plan: *empty-log
     repeat: 5 of 5
     expect: valid
-  # Each node notes in its file that two replicas have failed. That comes after 30 s, when the file from the
-  # start is on disk: the fixed release does not always sync it (docs/findings.md).
+  # A node rewrites its file at each start, with the lines in another order. The power fails in several starts.
+  # The triggers wait from before the kill, since the fixed release does not sync all later saves (docs/findings.md).
   - name: "redis#10924: a node with a torn nodes.conf never starts again"
     system: redis
     version: 7.0.15
     workload: set
     rate: 100
-    opts: {mode: cluster, fsync: always, down-after: 5s}
+    opts: {mode: cluster, fsync: always}
     plan: &torn >-
-      {time: 46s, steps: [{fault: kill, targets: [n5, n6], at: 33s, for: 11s},
-      {fault: "disk:torn", at: 33s, for: 200ms, when: {after: write, path: "nodes.conf*", node: n1}},
-      {fault: "disk:torn", at: 33s, for: 200ms, when: {after: write, path: "nodes.conf*", node: n2}},
-      {fault: "disk:torn", at: 33s, for: 200ms, when: {after: write, path: "nodes.conf*", node: n3}},
-      {fault: "disk:torn", at: 33s, for: 200ms, when: {after: write, path: "nodes.conf*", node: n4}}]}
+      {time: 16s, steps: [{fault: kill, targets: [n6], at: 5s, for: 200ms},
+      {fault: "disk:torn", at: 4s, for: 100ms, when: {before: sync, path: "nodes.conf*", node: n6}},
+      {fault: "disk:torn", at: 4s, for: 100ms, when: {before: sync, path: "nodes.conf*", node: n6}},
+      {fault: "disk:torn", at: 4s, for: 100ms, when: {before: sync, path: "nodes.conf*", node: n6}},
+      {fault: "disk:torn", at: 4s, for: 100ms, when: {before: sync, path: "nodes.conf*", node: n6}},
+      {fault: "disk:torn", at: 4s, for: 100ms, when: {before: sync, path: "nodes.conf*", node: n6}},
+      {fault: "disk:torn", at: 4s, for: 100ms, when: {before: sync, path: "nodes.conf*", node: n6}}]}
     expect:
       anomalies: no-recovery
   - name: "redis#10924, fixed"
@@ -317,7 +319,7 @@ runs:
     version: 7.4.7
     workload: set
     rate: 100
-    opts: {mode: cluster, fsync: always, down-after: 5s}
+    opts: {mode: cluster, fsync: always}
     plan: *torn
     repeat: 5 of 5
     expect: valid

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strconv"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -17,7 +18,35 @@ type hunt struct {
 	Seed            uint64
 	Budget          time.Duration
 	Commit          string
+	Runs, Unknown   int
+	Working         float64
+	Shared          bool
 	Findings        []finding
+}
+
+// effort returns the cells for the hunt's runs, its unknown runs and its share of working time.
+func (h hunt) effort() []string {
+	if h.Runs == 0 {
+		return []string{"–", "–", "–"}
+	}
+	return []string{strconv.Itoa(h.Runs), strconv.Itoa(h.Unknown), fmt.Sprintf("%.0f %%", 100*h.Working)}
+}
+
+// efficiency sums up the hunts that had the machine to themselves. It returns "" if there are none.
+func (r *record) efficiency() string {
+	var runs, unknown int
+	var minutes, worked float64
+	for _, h := range r.hunts {
+		if h.Runs > 0 && !h.Shared {
+			runs, unknown = runs+h.Runs, unknown+h.Unknown
+			minutes, worked = minutes+h.Budget.Minutes(), worked+h.Working*h.Budget.Minutes()
+		}
+	}
+	if runs == 0 {
+		return ""
+	}
+	return fmt.Sprintf("- **Efficiency:** in %.0f minutes of searches that had two cores to themselves, clients worked for %.0f %% of the time, and %d of %d runs were unknown.\n",
+		minutes, 100*worked/minutes, unknown, runs)
 }
 
 type finding struct {

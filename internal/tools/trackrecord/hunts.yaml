@@ -6,6 +6,10 @@
 #   seed: 1
 #   budget: 20m          # how long it searched
 #   commit: 0123abcd     # of faultline
+#   runs: 70             # these three come from hunt.json
+#   unknown: 3
+#   working: 0.85
+#   shared: true         # if other work may have used the machine
 #   findings:
 #     - minutes: 1.5     # from the start until the first run that showed it
 #       anomaly: lost-event
@@ -17,11 +21,13 @@
   seed: 8469655914492021
   budget: 10m
   commit: 5ee7e459
+  shared: true
 - system: etcd # on an overloaded machine: five runs
   version: 3.5.5
   seed: 1
   budget: 6m
   commit: e0b9de74
+  shared: true
   findings:
     - {minutes: 4.3, anomaly: lost-event, bug: "etcd#18089"}
     - {minutes: 6.9, anomaly: early-progress, bug: "etcd#15220"}
@@ -30,6 +36,7 @@
   seed: 1
   budget: 10.8m
   commit: fb753abe
+  shared: true
   findings:
     - {minutes: 2.2, anomaly: aborted-read, bug: "etcd#18667"}
     - {minutes: 2.4, anomaly: panic, bug: "a canceled read-only transaction"}
@@ -42,6 +49,7 @@
   seed: 1
   budget: 1.2m
   commit: 4d48df14
+  shared: true
   findings:
     - {minutes: 1.2, anomaly: aborted-read, bug: "etcd#18667", control: 3.7.3, showed: false}
 - system: etcd
@@ -49,6 +57,7 @@
   seed: 2
   budget: 2.4m
   commit: 4d48df14
+  shared: true
   findings:
     - {minutes: 0.5, anomaly: aborted-read, bug: "etcd#18667"}
     - {minutes: 2.4, anomaly: lost-event, bug: "etcd#18089", control: 3.5.16, showed: false}
@@ -57,6 +66,7 @@
   seed: 3
   budget: 14.2m
   commit: 4d48df14
+  shared: true
   findings:
     - {minutes: 3.1, anomaly: aborted-read, bug: "etcd#18667"}
     - {minutes: 13.2, anomaly: lost-event, bug: "etcd#18089"}
@@ -66,6 +76,7 @@
   seed: 6
   budget: 7.5m
   commit: 4d48df14
+  shared: true
   findings:
     - {minutes: 3.2, anomaly: no-recovery, bug: "the unsynced nodes.conf"}
     - {minutes: 4, anomaly: G-single-realtime, bug: "a documented loss, wrongly reported"}
@@ -74,6 +85,7 @@
   seed: 4
   budget: 13.4m
   commit: 4d48df14
+  shared: true
   findings:
     - {minutes: 2.1, anomaly: aborted-read, bug: "etcd#18667"}
     - {minutes: 5.6, anomaly: early-progress, bug: "etcd#15220"}
@@ -84,6 +96,7 @@
   seed: 9
   budget: 0.5m
   commit: 139ecafd
+  shared: true
   findings:
     - {minutes: 0.5, anomaly: lost-synced-write, bug: "redis#13793", control: 7.4.7, showed: false}
 - system: redis
@@ -91,6 +104,7 @@
   seed: 7
   budget: 1m
   commit: 139ecafd
+  shared: true
   findings:
     - {minutes: 1, anomaly: lost-earlier-write, bug: "redis#11004", control: 7.0.10, showed: false}
 - system: zookeeper
@@ -98,6 +112,7 @@
   seed: 8
   budget: 2.6m
   commit: 139ecafd
+  shared: true
   findings:
     - {minutes: 2.6, anomaly: no-recovery, bug: "the unsynced first snapshot", control: 3.9.3, showed: true}
 - system: etcd
@@ -105,6 +120,7 @@
   seed: 10
   budget: 7.9m
   commit: 5011bbfc
+  shared: true
   findings:
     - {minutes: 1.6, anomaly: early-progress, bug: "etcd#15220"}
     - {minutes: 1.8, anomaly: lost-event, bug: "etcd#18089"}
@@ -115,6 +131,7 @@
   seed: 11
   budget: 1m
   commit: 5011bbfc
+  shared: true
   findings:
     - {minutes: 1, anomaly: early-progress, bug: "etcd#15220", control: 3.5.8, showed: false}
     - {minutes: 1, anomaly: lost-event}
@@ -123,6 +140,7 @@
   seed: 5
   budget: 4.5m
   commit: 5011bbfc
+  shared: true
   findings:
     - {minutes: 1.7, anomaly: revision-conflict, bug: "etcd#18667"}
     - {minutes: 2.7, anomaly: early-progress, bug: "etcd#15220"}
@@ -131,5 +149,185 @@
   seed: 12
   budget: 3.9m
   commit: 5011bbfc
+  shared: true
   findings:
     - {minutes: 0.7, anomaly: no-recovery, bug: "the unsynced first snapshot"}
+- system: etcd
+  version: 3.5.5
+  seed: 101
+  budget: 4.5m
+  commit: "before 4c68119d"
+  runs: 12
+  unknown: 0
+  working: 0.65
+  shared: true
+  findings:
+    - {minutes: 4.5, anomaly: no-recovery, bug: "etcd#15069"}
+- system: redis
+  version: 7.0.15
+  seed: 102
+  budget: 4.6m
+  commit: "4c68119d"
+  runs: 16
+  unknown: 0
+  working: 0.82
+  shared: true
+- system: zookeeper
+  version: 3.9.2
+  seed: 103
+  budget: 8.4m
+  commit: "4c68119d"
+  runs: 20
+  unknown: 5
+  working: 0.68
+  shared: true
+  findings:
+    - {minutes: 2.0, anomaly: no-recovery, bug: "the unsynced first snapshot"}
+    - {minutes: 2.2, anomaly: no-recovery, bug: "the unsynced first snapshot"}
+- system: etcd
+  version: 3.5.5
+  seed: 104
+  budget: 7.9m
+  commit: "e0873faf"
+  runs: 25
+  unknown: 2
+  working: 0.74
+  shared: true
+  findings:
+    - {minutes: 2.5, anomaly: aborted-read, bug: "etcd#18667"}
+    - {minutes: 4.8, anomaly: panic, bug: "a canceled read-only transaction"}
+    - {minutes: 5.8, anomaly: lost-event, bug: "etcd#18089"}
+    - {minutes: 6.1, anomaly: early-progress, bug: "etcd#15220"}
+    - {minutes: 7.7, anomaly: revision-conflict, bug: "etcd#18667"}
+- system: zookeeper
+  version: 3.9.1
+  seed: 105
+  budget: 11.2m
+  commit: "fe4a4120"
+  runs: 21
+  unknown: 3
+  working: 0.71
+  shared: true
+  findings:
+    - {minutes: 2.4, anomaly: no-recovery, bug: "ZOOKEEPER-2332"}
+    - {minutes: 3.0, anomaly: no-recovery, bug: "the unsynced first snapshot"}
+    - {minutes: 11.2, anomaly: incompatible-order, bug: "ZOOKEEPER-4643", control: 3.9.4, showed: false}
+- system: redis
+  version: 7.0.15
+  seed: 106
+  budget: 6.4m
+  commit: "fe4a4120"
+  runs: 17
+  unknown: 1
+  working: 0.66
+  shared: true
+  findings:
+    - {minutes: 1.8, anomaly: diverged, bug: "a stale cache-aside, wrongly reported"}
+- system: etcd
+  version: 3.5.5
+  seed: 107
+  budget: 8.6m
+  commit: "38064b1d"
+  runs: 28
+  unknown: 2
+  working: 0.81
+  shared: true
+  findings:
+    - {minutes: 1.0, anomaly: early-progress, bug: "etcd#15220"}
+    - {minutes: 2.9, anomaly: aborted-read, bug: "etcd#18667"}
+    - {minutes: 5.5, anomaly: lost-event, bug: "etcd#18089"}
+    - {minutes: 8.6, anomaly: no-recovery, bug: "etcd#15069"}
+- system: zookeeper
+  version: 3.9.3
+  seed: 108
+  budget: 1.3m
+  commit: "d1659151"
+  runs: 3
+  unknown: 0
+  working: 0.59
+  findings:
+    - {minutes: 1.3, anomaly: early-expiry, bug: "ZOOKEEPER-4925", control: 3.9.4, showed: false}
+- system: etcd
+  version: 3.5.5
+  seed: 113
+  budget: 3.9m
+  commit: "d1659151"
+  runs: 15
+  unknown: 1
+  working: 0.87
+  findings:
+    - {minutes: 0.6, anomaly: aborted-read, bug: "etcd#18667"}
+    - {minutes: 3.2, anomaly: early-progress, bug: "etcd#15220"}
+    - {minutes: 3.9, anomaly: version-conflict, bug: "etcd#14685", control: 3.5.7, showed: false}
+- system: redis
+  version: 7.0.15
+  seed: 109
+  budget: 5.2m
+  commit: "d1659151"
+  runs: 18
+  unknown: 2
+  working: 0.84
+  findings:
+    - {minutes: 5.2, anomaly: no-recovery, bug: "redis#10924", control: 7.4.7, showed: true}
+- system: etcd
+  version: 3.5.7
+  seed: 110
+  budget: 10.5m
+  commit: "d1659151"
+  runs: 38
+  unknown: 5
+  working: 0.90
+  findings:
+    - {minutes: 3.0, anomaly: aborted-read, bug: "etcd#18667"}
+    - {minutes: 7.8, anomaly: early-progress, bug: "etcd#15220", control: 3.5.8, showed: false}
+- system: etcd
+  version: 3.5.7
+  seed: 120
+  budget: 9.6m
+  commit: "943d34c4"
+  runs: 34
+  unknown: 0
+  working: 0.87
+  shared: true
+  findings:
+    - {minutes: 2.2, anomaly: early-progress, bug: "etcd#15220", control: 3.5.8, showed: false}
+    - {minutes: 2.6, anomaly: lost-event, bug: "etcd#18089"}
+    - {minutes: 4.7, anomaly: aborted-read, bug: "etcd#18667"}
+    - {minutes: 6.6, anomaly: revision-conflict, bug: "etcd#18667"}
+    - {minutes: 9.6, anomaly: unexpected-event, bug: "etcd#20221"}
+- system: etcd
+  version: 3.5.7
+  seed: 121
+  budget: 7.9m
+  commit: "dc5194b4"
+  runs: 28
+  unknown: 0
+  working: 0.86
+  findings:
+    - {minutes: 2.1, anomaly: revision-conflict, bug: "etcd#18667"}
+    - {minutes: 2.9, anomaly: early-progress, bug: "etcd#15220"}
+    - {minutes: 3.4, anomaly: lost-event}
+    - {minutes: 4.9, anomaly: aborted-read, bug: "etcd#18667"}
+- system: zookeeper
+  version: 3.9.2
+  seed: 111
+  budget: 5.2m
+  commit: "cbf3fd77"
+  runs: 11
+  unknown: 1
+  working: 0.65
+  findings:
+    - {minutes: 2.6, anomaly: no-recovery, bug: "the unsynced first snapshot"}
+    - {minutes: 5.2, anomaly: no-recovery, bug: "ZOOKEEPER-2332", control: 3.9.3, showed: false}
+- system: etcd
+  version: 3.5.7
+  seed: 122
+  budget: 1.6m
+  commit: "cbf3fd77"
+  runs: 5
+  unknown: 0
+  working: 0.75
+  findings:
+    - {minutes: 0.3, anomaly: lost-event, bug: "etcd#18089"}
+    - {minutes: 0.9, anomaly: early-progress, bug: "etcd#15220"}
+    - {minutes: 1.6, anomaly: duplicate-event, bug: "etcd#15271", control: 3.5.8, showed: false}

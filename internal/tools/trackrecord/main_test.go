@@ -107,3 +107,11 @@ func TestOnlyFindingsWithACleanControlCount(t *testing.T) {
 		}
 	}
 }
+
+func TestEfficiencyLeavesOutSharedMachines(t *testing.T) {
+	const hunts = `- {system: etcd, version: 3.5.1, budget: 10m, commit: a, runs: 30, unknown: 1, working: 0.9}
+- {system: etcd, version: 3.5.1, budget: 5m, commit: b, runs: 10, unknown: 2, working: 0.6}
+- {system: etcd, version: 3.5.1, budget: 20m, commit: c, runs: 9, unknown: 9, working: 0.1, shared: true}
+`
+	wantPage(t, small(t, hunts), nil, "in 15 minutes", "80 % of the time, and 3 of 40 runs", "| etcd 3.5.1 * | 0 | 20 | c | 9 | 9 | 10 % | none |")
+}
