@@ -297,7 +297,7 @@ runs:
     repeat: 5 of 5
     expect: valid
   # A node rewrites its file at each start, with the lines in another order. The power fails in several starts.
-  # The triggers wait from before the kill, since the fixed release does not sync all later saves (docs/findings.md).
+  # The triggers wait from before the kill, to hit the first save. The fixed release does not sync it (docs/findings.md).
   - name: "redis#10924: a node with a torn nodes.conf never starts again"
     system: redis
     version: 7.0.15
@@ -306,12 +306,12 @@ runs:
     opts: {mode: cluster, fsync: always}
     plan: &torn >-
       {time: 16s, steps: [{fault: kill, targets: [n6], at: 5s, for: 200ms},
-      {fault: "disk:torn", at: 4s, for: 100ms, when: {before: sync, path: "nodes.conf*", node: n6}},
-      {fault: "disk:torn", at: 4s, for: 100ms, when: {before: sync, path: "nodes.conf*", node: n6}},
-      {fault: "disk:torn", at: 4s, for: 100ms, when: {before: sync, path: "nodes.conf*", node: n6}},
-      {fault: "disk:torn", at: 4s, for: 100ms, when: {before: sync, path: "nodes.conf*", node: n6}},
-      {fault: "disk:torn", at: 4s, for: 100ms, when: {before: sync, path: "nodes.conf*", node: n6}},
-      {fault: "disk:torn", at: 4s, for: 100ms, when: {before: sync, path: "nodes.conf*", node: n6}}]}
+      {fault: "disk:torn", at: 4.5s, for: 100ms, when: {after: write, path: "nodes.conf*", node: n6}},
+      {fault: "disk:torn", at: 4.5s, for: 100ms, when: {after: write, path: "nodes.conf*", node: n6}},
+      {fault: "disk:torn", at: 4.5s, for: 100ms, when: {after: write, path: "nodes.conf*", node: n6}},
+      {fault: "disk:torn", at: 4.5s, for: 100ms, when: {after: write, path: "nodes.conf*", node: n6}},
+      {fault: "disk:torn", at: 4.5s, for: 100ms, when: {after: write, path: "nodes.conf*", node: n6}},
+      {fault: "disk:torn", at: 4.5s, for: 100ms, when: {after: write, path: "nodes.conf*", node: n6}}]}
     expect:
       anomalies: no-recovery
   - name: "redis#10924, fixed"
