@@ -48,6 +48,7 @@ func logstore(t *testing.T) (faultline.Lab, faultline.Test) {
 func TestIntegrationHuntFindsTheCrashPoint(t *testing.T) {
 	t.Parallel()
 	lab, test := logstore(t)
+	test.Time = 0 // the hunt chooses
 	found, err := lab.Hunt(t.Context(), test, faultline.Hunting{For: 10 * time.Minute, Findings: 1, Replays: 2, Shrink: -1})
 	if err != nil || len(found.Findings) == 0 {
 		t.Fatalf("%s: %v", found.Headline(), err)

@@ -108,6 +108,8 @@ func (s *space) crash(rng *rand.Rand, w workloads.Workload, x shape, k *knowledg
 		return powerCut
 	case !s.on.Images || k.counting.runs < 2: // a node that fails to start reports no crash points
 		return kill
+	case x.name == barrage && k.turns[barrage+" "+kill] < 2: // the mildest crash comes first
+		return kill
 	}
 	shares := map[string]float64{kill: 2.5, powerCut: 1, torn: 1}
 	had := func(crash string) float64 { return float64(k.turns[x.name+" "+crash]) / shares[crash] }

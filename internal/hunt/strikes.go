@@ -11,8 +11,8 @@ import (
 const (
 	// sequel begins the ID of a step that follows a strike.
 	sequel = "sequel-"
-	// strikesMax is the number of crash points at which one run aims.
-	strikesMax = 14
+	// strikesMin and strikesMax limit the crash points at which a barrage aims, however long it lasts.
+	strikesMin, strikesMax = 3, 14
 	// hold is the fault that keeps a file operation waiting.
 	hold = "call"
 )
@@ -68,7 +68,7 @@ func (p *planner) barrage(k *knowledge) {
 			p.strike(k, point, node, at)
 		}
 		at += time.Duration(chance * float64(p.cycle())).Round(time.Millisecond)
-		if aimed++; aimed == strikesMax || at+2*p.cycle() > p.window() {
+		if aimed++; aimed == strikesMax || aimed >= strikesMin && at+2*p.cycle() > p.window() {
 			break
 		}
 	}
