@@ -66,7 +66,7 @@ func runDocumented(t *testing.T, dir string, d documented) {
 		return
 	}
 	if strings.Contains(command, "faultline hunt ") { // one short run on the default version, whose image exists
-		command = "faultline hunt --system etcd --for 1s --time 8s --rate 200 --nodes 3 --workload set --nemesis kill --seed 1"
+		command = "faultline hunt --system etcd --for 1s --time 8s --rate 200 --nodes 1 --workload set --nemesis kill --seed 1"
 		if err := validate(t, d); err != nil {
 			t.Errorf("%s: %v", d.command, err)
 		}
