@@ -331,3 +331,37 @@
     - {minutes: 0.3, anomaly: lost-event, bug: "etcd#18089"}
     - {minutes: 0.9, anomaly: early-progress, bug: "etcd#15220"}
     - {minutes: 1.6, anomaly: duplicate-event, bug: "etcd#15271", control: 3.5.8, showed: false}
+- system: etcd
+  version: 3.5.4
+  seed: 114
+  budget: 4.9m
+  commit: "0387d8f1"
+  runs: 12
+  unknown: 2
+  working: 0.67
+  shared: true
+  findings:
+    - {minutes: 3.5, anomaly: revision-conflict, bug: "etcd#14370", control: 3.5.5, showed: false}
+- system: redis
+  version: 7.4.0
+  seed: 115
+  budget: 0.5m
+  commit: "0387d8f1"
+  runs: 1
+  unknown: 0
+  working: 0.62
+  shared: true
+  findings:
+    - {minutes: 0.5, anomaly: lost-synced-write, bug: "redis#13793", control: 7.4.7, showed: false}
+- system: redis
+  version: 7.0.4
+  seed: 116
+  budget: 5.1m
+  commit: "0387d8f1"
+  runs: 13
+  unknown: 0
+  working: 0.62
+  shared: true
+  findings:
+    - {minutes: 2.8, anomaly: embedded-invalidation, bug: "redis#11038"}
+    - {minutes: 5.1, anomaly: lost-earlier-write, bug: "redis#11004", control: 7.0.10, showed: false}
