@@ -365,3 +365,24 @@
   findings:
     - {minutes: 2.8, anomaly: embedded-invalidation, bug: "redis#11038"}
     - {minutes: 5.1, anomaly: lost-earlier-write, bug: "redis#11004", control: 7.0.10, showed: false}
+- system: etcd
+  version: 3.5.15
+  seed: 118
+  budget: 5.1m
+  commit: "0387d8f1"
+  runs: 14
+  unknown: 0
+  working: 0.69
+  shared: true
+  findings:
+    - {minutes: 1.2, anomaly: aborted-read, bug: "etcd#18667"}
+    - {minutes: 1.5, anomaly: revision-conflict, bug: "etcd#18667"}
+- system: etcd
+  version: 3.6.16
+  seed: 119
+  budget: 4.8m
+  commit: "0387d8f1"
+  runs: 13
+  unknown: 2
+  working: 0.67
+  shared: true
