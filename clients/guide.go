@@ -32,6 +32,7 @@ type Risk struct {
 	Unknown   string // instead of an anomaly, a check may be unknown for a reason that contains this text
 	Text      string // what the setting does, in the system's own words, and how to avoid the anomaly
 	Bug       bool   // it is a bug of some versions that Versions cannot list
+	Quote     string // the anomaly's explanation must contain this text, such as a message of the server
 }
 
 // IsBug reports whether the risk is a known bug, rather than behavior that the system documents.

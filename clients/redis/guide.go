@@ -1,7 +1,10 @@
 package redis
 
 import (
+	"fmt"
+
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/internal/release"
 	"github.com/faultline-dev/faultline/clients/internal/symptoms"
 )
 
@@ -23,9 +26,7 @@ func guide() clients.Guide {
 			"watch": "Each client has its own RESP 3 connections with CLIENT TRACKING. Cache: GET or MGET. Write: SET, MSET or RENAME. Delete: DEL or UNLINK. " +
 				"Flush: FLUSHDB or FLUSHALL ASYNC. The forms multi and script send the command in a transaction or in Lua.",
 		},
-		Risks: []clients.Risk{
-			{Versions: "7.0.0 7.0.1 7.0.2 7.0.3 7.0.4", Anomalies: "embedded-invalidation", Text: "Before 7.0.5, the invalidation of a flush in a transaction " +
-				"stands inside the reply to EXEC (redis/redis#11038)."},
+		Risks: append(bugs(), []clients.Risk{
 			{Options: "mode=sentinel", Fault: "admin", Variants: "failover", Anomalies: losses, Text: "SENTINEL FAILOVER promotes a replica " +
 				"while the old primary still accepts writes. These writes are lost."},
 			{Options: "mode=sentinel", Anomalies: losses + " duplicated", Text: failover},
@@ -34,11 +35,33 @@ func guide() clients.Guide {
 			{Options: "fsync=everysec", Fault: "kill", Anomalies: losses, Text: "With appendfsync everysec, Redis postpones its writes to the file " +
 				"for up to 2 s while an fsync is slow, and acknowledges them anyway. A killed server loses them. The value always prevents this."},
 			{Options: "fsync=no", Fault: "disk", Variants: clients.PowerCuts, Anomalies: losses, Text: unsynced},
-			{Options: "mode=cluster", Fault: "disk", Variants: clients.PowerCuts, Anomalies: "no-recovery", Bug: true, Text: "Before 7.2, " +
-				"Redis overwrites nodes.conf in place, so a power failure can damage it (redis/redis#10924). Later versions rename a new file, but do not always sync it."},
 			{Options: "reads=replica", Anomalies: "stale-read", Text: "Replicas lag behind the primary. Redis documents this."},
 			{Anomalies: "double-hold lost-update-under-lock", Text: "A lock expires even if its holder is paused, or if a server's clock jumps. " +
 				"The documentation of Redis recommends fencing tokens for this reason."},
-		},
+		}...),
 	}
+}
+
+// bugs returns the known bugs. docs/findings.md describes those that no release has fixed.
+func bugs() []clients.Risk {
+	early7 := release.UpTo("7.0.", 4)
+	all := []clients.Risk{
+		{Versions: early7, Anomalies: "embedded-invalidation", Text: "Before 7.0.5, the invalidation of a flush in a transaction " +
+			"stands inside the reply to EXEC (redis/redis#11038)."},
+		{Versions: early7, Fault: "disk", Anomalies: "lost-earlier-write", Text: "Before 7.0.5, " +
+			"a rewrite opens a new append-only file without syncing the old one (redis/redis#11004)."},
+		{Versions: release.UpTo("7.4.", 2), Options: "fsync=everysec", Fault: "disk", Anomalies: "lost-synced-write", Text: "Before 7.4.3, " +
+			"WAITAOF can return before the sync (redis/redis#13793)."},
+		{Versions: release.UpTo("7.0.", 15), Options: "mode=cluster", Fault: "disk", Variants: clients.PowerCuts, Anomalies: "no-recovery", Quote: "cluster", Text: "Before 7.2, " +
+			"Redis overwrites nodes.conf in place, so a power failure can damage it (redis/redis#10924)."},
+		{Bug: true, Options: "mode=cluster", Fault: "disk", Variants: clients.PowerCuts, Anomalies: "no-recovery", Quote: "cluster", Text: "Redis does not always sync nodes.conf. " +
+			"After a power failure, a node can refuse the damaged file, or start without its identity."},
+	}
+	for threads := 2; threads <= threadsMax; threads++ {
+		all = append(all, clients.Risk{
+			Versions: release.UpTo("8.6.", 2) + "8.8.0", Options: fmt.Sprint("fsync=always io-threads=", threads), Anomalies: symptoms.Rollback + " duplicated lost-synced-write",
+			Text: "With io-threads, Redis 8.6 and 8.8 acknowledge some writes before they are in the append-only file, even with appendfsync always. io-threads=1 avoids this.",
+		})
+	}
+	return all
 }

@@ -1,11 +1,15 @@
 package redis
 
 import (
+	"strconv"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients/internal/tuning"
 	"github.com/faultline-dev/faultline/options"
 )
+
+// threadsMax is the highest value of the option io-threads.
+const threadsMax = 16
 
 // tunings returns the settings that decide how often rare code runs.
 func tunings() tuning.Table {
@@ -62,7 +66,7 @@ func tunings() tuning.Table {
 		{
 			Key: "io-threads", Usual: "1",
 			Option: options.Option{
-				Name: "io-threads", Min: "1", Max: "16", Vary: []string{"2", "4"},
+				Name: "io-threads", Min: "1", Max: strconv.Itoa(threadsMax), Vary: []string{"2", "4"},
 				Doc: "threads that serve the connections",
 			},
 		},

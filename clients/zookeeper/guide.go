@@ -18,9 +18,9 @@ func guide() clients.Guide {
 		Risks: []clients.Risk{
 			{Options: "reads=local", Anomalies: "stale-read", Text: "A server answers reads from its own data. ZooKeeper documents that this may be stale. " +
 				"A sync before each read makes it rare."},
-			{Fault: "disk", Variants: clients.PowerCuts, Anomalies: "no-recovery", Bug: true, Text: "ZooKeeper does not sync its snapshots. " +
+			{Fault: "disk", Variants: clients.PowerCuts, Anomalies: "no-recovery", Bug: true, Quote: "No snapshot found", Text: "ZooKeeper does not sync its snapshots. " +
 				"If a power failure removes the first one, the server exits with \"No snapshot found\"."},
-			{Versions: "3.9.0 3.9.1 3.9.2", Anomalies: "no-recovery", Text: "Before 3.9.3, a server that has died between the creation of a log " +
+			{Versions: "3.9.0 3.9.1 3.9.2", Anomalies: "no-recovery", Quote: "EOFException", Text: "Before 3.9.3, a server that has died between the creation of a log " +
 				"and its header exits with an EOFException (ZOOKEEPER-2332)."},
 			{Versions: "3.9.0 3.9.1", Fault: "kill", Anomalies: losses, Text: "Before 3.9.2, a follower stores a new epoch before the writes that it has missed. " +
 				"If it dies in between, it can win the next election and truncate them (ZOOKEEPER-4643)."},

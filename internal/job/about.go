@@ -40,7 +40,7 @@ func (j Job) About() rundir.About {
 			return s.Fault == r.Fault && (s.Arg == "" || slices.Contains(strings.Fields(r.Variants), s.Arg))
 		})
 		if affected && scheduled && !slices.ContainsFunc(strings.Fields(r.Options), differs) {
-			a.Risks = append(a.Risks, rundir.Risk{Fault: r.Fault, Anomalies: strings.Fields(r.Anomalies), Unknown: r.Unknown, Text: r.Text})
+			a.Risks = append(a.Risks, rundir.Risk{Fault: r.Fault, Anomalies: strings.Fields(r.Anomalies), Unknown: r.Unknown, Text: r.Text, Quote: r.Quote})
 		}
 	}
 	for _, s := range j.plan.Steps {

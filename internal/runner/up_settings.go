@@ -91,7 +91,7 @@ func (r *run) adopt(found options.Values) {
 		conditions := strings.Fields(risk.Options)
 		// The job has already listed the risks whose conditions do not depend on the nodes.
 		if meets(all, conditions) && !meets(r.Options, conditions) && risk.Versions == "" && risk.Variants == "" {
-			about.Risks = append(about.Risks, rundir.Risk{Fault: risk.Fault, Anomalies: strings.Fields(risk.Anomalies), Unknown: risk.Unknown, Text: risk.Text})
+			about.Risks = append(about.Risks, rundir.Risk{Fault: risk.Fault, Anomalies: strings.Fields(risk.Anomalies), Unknown: risk.Unknown, Text: risk.Text, Quote: risk.Quote})
 		}
 	}
 }
