@@ -49,7 +49,7 @@ func (s *space) draw(rng *rand.Rand, k *knowledge) (_ drawn, err error) {
 		if jobs == nil {
 			continue
 		}
-		j := weighted(rng, jobs, func(j job.Job) float64 { return k.appeal(j, x) })
+		j := weighted(rng, jobs, func(j job.Job) float64 { return k.appeal(j, x, u) })
 		if k.counting.runs > 0 && (x.away || rng.IntN(2) == 0) { // it costs some time, but may show new crash points
 			j = j.Counting()
 		}
@@ -60,8 +60,11 @@ func (s *space) draw(rng *rand.Rand, k *knowledge) (_ drawn, err error) {
 
 // appeal returns the weight of a candidate. It is low for the causes of what was found already, and for choices
 // with which runs were unknown. It is high for settings and maintenance that lead to crash points that are due.
-func (k *knowledge) appeal(j job.Job, x shape) float64 {
+func (k *knowledge) appeal(j job.Job, x shape, u use) float64 {
 	w := math.Exp(-6*k.doubt(j.Given()) - k.suspicion(features(j)))
+	if u.workload.Nemesis == "" && excused(j) { // a workload with its own faults checks what still holds under them
+		w /= 8
+	}
 	if x.greedy {
 		w *= math.Pow(0.2+k.gain(j), 2)
 	}

@@ -161,18 +161,18 @@ func (h *hunt) try(ctx context.Context, d drawn, s *stages, began time.Time) err
 	if h.failures >= failuresMax || err != nil && o.Folder == "" {
 		return fmt.Errorf("cannot test %s: %s", h.known.subject(), t.Why)
 	}
-	return h.keep(t, j, o)
+	return h.keep(t, o)
 }
 
 func (h *hunt) runs() string { return filepath.Join(h.journal.dir, "runs") }
 
 // keep records a run. It keeps the folder only if somebody may want to read it.
-func (h *hunt) keep(t trial, j job.Job, o runner.Outcome) (err error) {
+func (h *hunt) keep(t trial, o runner.Outcome) (err error) {
 	var found *Finding
 	varied := h.known.withVariant(t, o.Anomalies)
 	switch name := h.known.novel(t); {
 	case name != "":
-		if found, err = h.newFinding(name, t, j, o); err != nil {
+		if found, err = h.newFinding(name, t, o); err != nil {
 			return err
 		}
 		t.Folder, varied = found.Folder, nil

@@ -37,8 +37,8 @@ func onDisk(s nemesis.Step) bool {
 	return file || s.Fault == "disk"
 }
 
-// pretend hunts for a number of runs without nodes. anomaly says what the run of a job shows: "", a name, or a
-// name and an explanation, separated by a colon.
+// pretend hunts for a number of runs without nodes. anomaly says what the run of a job shows: "", names, or
+// names and an explanation, separated by a colon.
 func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs int, anomaly func(job.Job) string) (hunt.Summary, error) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
@@ -65,8 +65,9 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 			record.Calls, first = append(record.Calls, rundir.Calls{Op: "rename", Path: once, Count: 1}), false
 		}
 		results.Verdict, results.Error, results.Ops.OK = checker.Valid, "", 100
-		if name, explain, _ := strings.Cut(anomaly(j), ":"); name != "" {
-			results.Verdict, results.Anomalies = checker.Invalid, []rundir.Anomaly{{Anomaly: checker.Anomaly{Name: name, Explain: explain + markup}}}
+		names, explain, _ := strings.Cut(anomaly(j), ":")
+		for name := range strings.FieldsSeq(names) {
+			results.Verdict, results.Anomalies = checker.Invalid, append(results.Anomalies, rundir.Anomaly{Anomaly: checker.Anomaly{Name: name, Explain: explain + markup}})
 		}
 		plan, _ := j.Plan()
 		for i, s := range plan.Steps {

@@ -91,6 +91,7 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 		}
 	}
 	lasts := max(shape.lasts, calm+time.Duration(shape.cycles)*p.cycle(), 4*instance.Lease)
+	lasts = max(lasts, 2*k.usual(trial.startup)) // the next run starts its nodes in the second half of this one
 	if system.Failover != nil && p.t.Nodes > 1 {
 		lasts = max(lasts, 3*system.Failover(values))
 	}

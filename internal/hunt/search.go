@@ -60,7 +60,7 @@ func (h *hunt) search(ctx context.Context) error {
 func (h *hunt) lead() time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.known.usual(func(t trial) time.Duration { return t.Startup })
+	return h.known.usual(trial.startup)
 }
 
 // usual returns the median of a duration in the latest runs that have one, or 0.

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/internal/anomaly"
 	"github.com/faultline-dev/faultline/internal/job"
 	"github.com/faultline-dev/faultline/internal/runner"
 	"github.com/faultline-dev/faultline/internal/spec"
@@ -80,6 +78,8 @@ func (t trial) sight() float64 {
 	return min(1, max(least, float64(t.Succeeded)/plenty))
 }
 
+func (t trial) startup() time.Duration { return t.Startup }
+
 // bootOfThree scales Boot down to three nodes, since those of a large cluster slow each other down.
 func (t trial) bootOfThree() time.Duration { return t.Boot * 3 / time.Duration(max(3, t.Test.Nodes)) }
 
@@ -127,42 +127,6 @@ func executed(folder string) (p nemesis.Plan) {
 		}
 	}
 	return p
-}
-
-// undocumented returns the names of the anomalies that no documented weakness of the system explains.
-func undocumented(j job.Job, r rundir.Results) []string {
-	names := slices.SortedFunc(maps.Keys(r.AnomalyCounts()), anomaly.Compare)
-	for _, risk := range risks(j, r) {
-		// The promised level has already allowed for what a setting does without faults.
-		allowed := j.Test().Options[levelOption] == promised && risk.Fault == ""
-		if !risk.IsBug() && !allowed {
-			names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(strings.Fields(risk.Anomalies), name) })
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	return names
-}
-
-// risks returns the documented causes of anomalies whose conditions a run meets.
-func risks(j job.Job, r rundir.Results) []clients.Risk {
-	system, values := j.System()
-	plan, _ := j.Plan()
-	return slices.DeleteFunc(slices.Clone(system.Guide.Risks), func(risk clients.Risk) bool {
-		differs := func(setting string) bool {
-			name, value, _ := strings.Cut(setting, "=")
-			return values[name] != value
-		}
-		causes := func(s nemesis.Step) bool {
-			return strings.HasPrefix(s.Fault, risk.Fault) && (risk.Variants == "" || slices.Contains(strings.Fields(risk.Variants), s.Arg))
-		}
-		// The nodes may have reported a setting that the test has left to them.
-		reported := slices.Contains(r.Causes, risk.Text)
-		return !reported && (slices.ContainsFunc(strings.Fields(risk.Options), differs) ||
-			risk.Fault != "" && !slices.ContainsFunc(plan.Steps, causes) ||
-			risk.Versions != "" && !slices.Contains(strings.Fields(risk.Versions), j.Test().Version))
-	})
 }
 
 // schedule returns the schedule of a test that the hunt has drawn.

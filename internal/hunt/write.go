@@ -53,6 +53,9 @@ func (s Summary) WriteText(w io.Writer) error {
 	lines := []string{strings.ToUpper(s.Verdict.String()) + "  " + s.Headline() + "."}
 	for i, f := range s.Findings {
 		lines = append(lines, "", fmt.Sprintf("%d. %s (%s): %s", i+1, f.Anomaly, f.Workload, f.Evidence()), "   "+f.Explain)
+		if len(f.With) > 0 {
+			lines = append(lines, "   The first run also shows "+strings.Join(f.With, ", ")+".")
+		}
 		for _, known := range f.Known {
 			lines = append(lines, "   Known bug: "+known)
 		}
