@@ -16,6 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/crashlog"
 )
 
 // Pattern describes log lines that show an anomaly. Name is the name of the anomaly.
@@ -125,13 +126,17 @@ func New(logs []Log, patterns ...Pattern) checker.Checker {
 func scan(ctx context.Context, l Log, patterns []Pattern, spans []faults.Span, r *checker.Result) error {
 	in := bufio.NewReaderSize(l.Reader, maxLine)
 	found := make([]int, len(patterns))
-	trace := 0 // last line that may belong to the stack trace of an explained message
+	trace := 0   // last line that may belong to the stack trace of an explained message
+	report := -1 // the anomaly of a crash report whose cause has not come yet
 	for n := 1; ; n++ {
 		line, err := in.ReadSlice('\n')
 		rest := err
 		for errors.Is(rest, bufio.ErrBufferFull) && ctx.Err() == nil { // skip the rest of a long line
 			line = append([]byte(nil), line...)
 			_, rest = in.ReadSlice('\n')
+		}
+		if report >= 0 && crashlog.Cause(string(line)) {
+			r.Anomalies[report].Explain, report = l.quote(n, line), -1
 		}
 		lower := bytes.ToLower(line)
 		for i, p := range patterns {
@@ -144,10 +149,10 @@ func scan(ctx context.Context, l Log, patterns []Pattern, spans []faults.Span, r
 			}
 			if found[i]++; found[i] <= perPattern {
 				r.Verdict = checker.Invalid
-				r.Anomalies = append(r.Anomalies, checker.Anomaly{
-					Name: p.Name, Ops: []int{},
-					Explain: fmt.Sprintf("node %s wrote in line %d of %s: %s", l.Node, n, l.Name, cut(line)),
-				})
+				if crashlog.Begins(string(line)) {
+					report = len(r.Anomalies)
+				}
+				r.Anomalies = append(r.Anomalies, checker.Anomaly{Name: p.Name, Ops: []int{}, Explain: l.quote(n, line)})
 			}
 		}
 		if errors.Is(rest, io.EOF) {
@@ -160,6 +165,10 @@ func scan(ctx context.Context, l Log, patterns []Pattern, spans []faults.Span, r
 			return rest
 		}
 	}
+}
+
+func (l Log) quote(number int, line []byte) string {
+	return fmt.Sprintf("node %s wrote in line %d of %s: %s", l.Node, number, l.Name, cut(line))
 }
 
 func cut(line []byte) string {

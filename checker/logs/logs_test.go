@@ -109,3 +109,13 @@ func TestEndlessLine(t *testing.T) {
 		t.Errorf("%v", r)
 	}
 }
+
+func TestACrashReportIsQuotedByItsCause(t *testing.T) {
+	for _, cause := range []string{"Guru Meditation: no slots", "==> db.c:7 'n > 0' is not true", "Redis 8.8.0 crashed by signal: 11"} {
+		text := "=== REDIS BUG REPORT START ===\n1:M # === ASSERTION FAILED ===\n1:M # " + cause + "\n1:M # Redis 8.8.0 crashed by signal: 6\n"
+		r := New([]Log{{"n1", "db.log", strings.NewReader(text)}}).Check(t.Context(), &history.History{})
+		if len(r.Anomalies) != 1 || r.Anomalies[0].Explain != "node n1 wrote in line 3 of db.log: 1:M # "+cause {
+			t.Errorf("%s: got %v", cause, r.Anomalies)
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/crashlog"
 )
 
 // collectLogs copies the nodes' logs into the run's folder and records their sizes.
@@ -86,10 +87,10 @@ func (r *run) lastLines(ctx context.Context, node string) []string {
 	return lines
 }
 
-// tail returns the last n lines of r. It omits stack frames, and the timestamps that the container
-// engine adds.
+// tail returns the last n lines of r. It omits stack frames, the timestamps that the container
+// engine adds, and everything up to the end of a crash report, except for its cause.
 func tail(r io.Reader, n int) []string {
-	var lines []string
+	var lines, cause []string
 	in := bufio.NewScanner(r)
 	in.Buffer(nil, 1<<20)
 	for in.Scan() {
@@ -104,6 +105,14 @@ func tail(r io.Reader, n int) []string {
 		}
 		if lines = append(lines, strings.ToValidUTF8(line[:min(len(line), lineMost)], "")); len(lines) > n {
 			lines = lines[1:]
+		}
+		switch {
+		case crashlog.Begins(line):
+			cause = nil
+		case cause == nil && crashlog.Cause(line):
+			cause = slices.Clone(lines[len(lines)-1:])
+		case cause != nil && crashlog.Ends(line):
+			lines = cause
 		}
 	}
 	return lines
