@@ -4,6 +4,8 @@ import "github.com/faultline-dev/faultline/clients"
 
 func guide() clients.Guide {
 	const losses = "lost lost-write diverged incompatible-order out-of-bounds"
+	const staleEpoch = "A server that dies after it has stored the writes of a new epoch, but before it has stored the epoch, " +
+		"exits at every start (ZOOKEEPER-2354). ZOOKEEPER-4269 has fixed only a part of this."
 	return clients.Guide{
 		Driver:  "github.com/go-zookeeper/zk",
 		Changed: changes,
@@ -20,6 +22,8 @@ func guide() clients.Guide {
 				"A sync before each read makes it rare."},
 			{Fault: "disk", Variants: clients.PowerCuts, Anomalies: "no-recovery", Bug: true, Quote: "No snapshot found", Text: "ZooKeeper does not sync its snapshots. " +
 				"If a power failure removes the first one, the server exits with \"No snapshot found\"."},
+			{Bug: true, Anomalies: "no-recovery", Quote: "currentEpoch.tmp", Text: staleEpoch},
+			{Bug: true, Anomalies: "no-recovery", Quote: "is older than the last zxid", Text: staleEpoch},
 			{Versions: "3.9.0 3.9.1 3.9.2", Anomalies: "no-recovery", Quote: "EOFException", Text: "Before 3.9.3, a server that has died between the creation of a log " +
 				"and its header exits with an EOFException (ZOOKEEPER-2332)."},
 			{Versions: "3.9.0 3.9.1", Fault: "kill", Anomalies: losses, Text: "Before 3.9.2, a follower stores a new epoch before the writes that it has missed. " +
