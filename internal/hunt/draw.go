@@ -61,7 +61,8 @@ func (s *space) draw(rng *rand.Rand, k *knowledge) (_ drawn, err error) {
 // appeal returns the weight of a candidate. It is low for the causes of what was found already, and for choices
 // with which runs were unknown. It is high for settings and maintenance that lead to crash points that are due.
 func (k *knowledge) appeal(j job.Job, x shape, u use) float64 {
-	w := math.Exp(-6*k.doubt(j.Given()) - k.suspicion(features(j)))
+	own := features(j)
+	w := math.Exp(-6*k.doubt(j.Given(), own) - k.suspicion(own))
 	if u.workload.Nemesis == "" && excused(j) { // a workload with its own faults checks what still holds under them
 		w /= 8
 	}

@@ -87,11 +87,16 @@ func modeFeature(name, value string) string { return "mode " + name + "=" + valu
 func strikeFeature(op, path string) string { return "strike " + op + " " + path }
 
 // traits returns the choices of a test that often decide whether it can be valid.
-func traits(t spec.Test) []string {
+func traits(t spec.Test, features []string) []string {
 	size := fmt.Sprint(t.Nodes, " nodes")
 	all := []string{size, fmt.Sprint("rate ", t.Rate), fmt.Sprint(t.Workload, " at rate ", t.Rate), t.Workload + " on " + size}
 	for _, fault := range schedule(t).Faults() {
 		all = append(all, fault, fault+" on "+size, fault+" in "+t.Workload)
+		for _, f := range features {
+			if strings.HasPrefix(f, "mode ") {
+				all = append(all, fault+" with "+f)
+			}
+		}
 	}
 	return all
 }

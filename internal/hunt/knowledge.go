@@ -56,7 +56,7 @@ func (k *knowledge) learn(e entry) {
 	k.learnPoints(t)
 	k.census.add(t.Features)
 	k.aim(t.Test, t.Shape, 1)
-	for _, name := range traits(t.Test) {
+	for _, name := range traits(t.Test, t.Features) {
 		n := k.traits[name]
 		if n.runs++; t.outcome() == unknown {
 			n.unknown++
@@ -140,8 +140,8 @@ func (k *knowledge) promise(u use) float64 {
 }
 
 // doubt estimates how likely a test is to end unknown, from the worst of its traits.
-func (k *knowledge) doubt(t spec.Test) (worst float64) {
-	for _, name := range traits(t) {
+func (k *knowledge) doubt(t spec.Test, features []string) (worst float64) {
+	for _, name := range traits(t, features) {
 		n := k.traits[name]
 		worst = max(worst, float64(n.unknown)/float64(n.runs+1))
 	}

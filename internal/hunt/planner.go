@@ -79,6 +79,9 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 	for _, i := range rng.Perm(p.t.Nodes) {
 		p.names = append(p.names, fmt.Sprint("n", i+1))
 	}
+	if system.Failover != nil && system.Failover(values) == 0 { // no operation would succeed without the first node
+		p.names = append(slices.DeleteFunc(p.names, func(name string) bool { return name == "n1" }), "n1")
+	}
 	p.victim, p.crash, p.lease = p.names[0], s.crash(rng, w, shape, k), instance.Lease
 	if !p.named {
 		p.menu = tolerated(s.on.Images, w)
@@ -215,6 +218,9 @@ func (p *planner) varied(s nemesis.Step) nemesis.Step {
 	variants := slices.DeleteFunc(f.Possible(p.t.Nodes, p.leader), func(v string) bool { return v == cluster.Clients })
 	if f.Deck != nil && p.rng.IntN(5) > 0 {
 		variants = f.Deck(p.t.Nodes, p.leader)
+	}
+	if p.t.Nodes == 1 && slices.Contains(f.Possible(1, p.leader), "all") { // its variants mean the same, but each would have to meet operations of its own
+		variants = []string{"all"}
 	}
 	if p.leader { // a bridge may cut only the link between two followers, which they do not use
 		variants = slices.DeleteFunc(variants, func(v string) bool { return v == "bridge" })

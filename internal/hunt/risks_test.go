@@ -45,3 +45,21 @@ func TestAnotherVersionMayFixOneOfTwoAnomalies(t *testing.T) {
 		t.Errorf("%+v, %v", s.Findings, err)
 	}
 }
+
+func TestAPrimaryWithoutSuccessorIsNeverAwayForLong(t *testing.T) {
+	t.Parallel()
+	away := map[string]int{}
+	test := spec.Test{System: "redis", Workload: "set", Nodes: 3, Options: map[string]string{"mode": "replicated"}, Seed: 1}
+	_, err := pretend(t, t.TempDir(), test, hunt.Options{}, 80, func(j job.Job) string {
+		plan, _ := j.Plan()
+		for _, s := range plan.Steps {
+			if (s.Fault == "kill" || s.Fault == "partition") && len(s.Targets) == 1 && s.For > plan.Time/2 {
+				away[s.Targets[0]]++
+			}
+		}
+		return ""
+	})
+	if err != nil || away["n1"] > 0 || len(away) != 2 {
+		t.Errorf("%v, %v", away, err)
+	}
+}
