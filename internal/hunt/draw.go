@@ -129,6 +129,7 @@ func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Te
 		return t, fmt.Errorf("the shape %s needs %d nodes", shape.name, shape.nodes[0])
 	}
 	switch share := oneOf(rng, 0.4, 0.7, 0.9); {
+	case slices.Contains(p.own, powerCut): // its servers are busy with their own maintenance from one crash to the next
 	case shape.away: // maintenance discards the old data with which the victim would catch up
 		p.background(p.names[len(p.names)-1], share/3)
 	case shape.stored:

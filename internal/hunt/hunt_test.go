@@ -69,6 +69,11 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 		for name := range strings.FieldsSeq(names) {
 			results.Verdict, results.Anomalies = checker.Invalid, append(results.Anomalies, rundir.Anomaly{Anomaly: checker.Anomaly{Name: name, Explain: explain + markup}})
 		}
+		totals := map[string]checker.Total{}
+		for _, a := range results.Anomalies {
+			totals[a.Name] = checker.Total{Count: 1}
+		}
+		results.Causes = j.About().Causes(rundir.Results{Totals: totals, Anomalies: results.Anomalies})
 		plan, _ := j.Plan()
 		for i, s := range plan.Steps {
 			if trap, file := s.When.Trap(); file {

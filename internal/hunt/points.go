@@ -5,6 +5,7 @@ import (
 	"math"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/job"
@@ -175,4 +176,10 @@ func (k *knowledge) empty(file string) bool {
 	}
 	slices.Sort(ops)
 	return slices.Equal(ops, []string{cluster.CallCreate, cluster.CallDelete})
+}
+
+// stray reports whether a point is one file of another point, with a random suffix that did not look random.
+func (k *knowledge) stray(p *point) bool {
+	general := p.Path[:1+strings.LastIndexAny(p.Path, "./-_")] + "*"
+	return general != p.Path && k.unique(p.Path) && k.point(p.Op, general) != nil
 }

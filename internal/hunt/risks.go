@@ -31,7 +31,7 @@ func undocumented(j job.Job, r rundir.Results) []string {
 // knownBugs returns what the system's guide says about the bugs that can cause some anomalies of a run.
 func knownBugs(j job.Job, r rundir.Results, names []string) (texts []string) {
 	for _, risk := range risks(j, r) {
-		if risk.IsBug() && slices.ContainsFunc(names, func(name string) bool { return explains(risk, r, name) }) {
+		if risk.IsBug() && !slices.Contains(texts, risk.Text) && slices.ContainsFunc(names, func(name string) bool { return explains(risk, r, name) }) {
 			texts = append(texts, risk.Text)
 		}
 	}

@@ -77,7 +77,9 @@ func (k *knowledge) summary(dir string) Summary {
 		s.Findings = append(s.Findings, f)
 	}
 	for _, p := range k.points {
-		s.Points = append(s.Points, p.Point)
+		if !k.stray(p) {
+			s.Points = append(s.Points, p.Point)
+		}
 	}
 	slices.SortStableFunc(s.Points, func(a, b Point) int { return cmp.Compare(a.Calls, b.Calls) })
 	switch {
