@@ -42,7 +42,7 @@ func guide() clients.Guide {
 	}
 }
 
-// bugs returns the known bugs. docs/findings.md describes those that no release has fixed.
+// bugs returns the known bugs. docs/findings.md describes those of current releases.
 func bugs() []clients.Risk {
 	early7 := release.UpTo("7.0.", 4)
 	all := []clients.Risk{
@@ -54,8 +54,10 @@ func bugs() []clients.Risk {
 			"WAITAOF can return before the sync (redis/redis#13793)."},
 		{Versions: release.UpTo("7.0.", 15), Options: "mode=cluster", Fault: "disk", Variants: clients.PowerCuts, Anomalies: "no-recovery", Quote: "cluster", Text: "Before 7.2, " +
 			"Redis overwrites nodes.conf in place, so a power failure can damage it (redis/redis#10924)."},
-		{Bug: true, Options: "mode=cluster", Fault: "disk", Variants: clients.PowerCuts, Anomalies: "no-recovery", Quote: "cluster", Text: "Redis does not always sync nodes.conf. " +
+		{Bug: true, Options: "mode=cluster", Fault: "disk", Variants: clients.PowerCuts, Anomalies: "no-recovery fatal", Quote: "cluster", Text: "Redis does not always sync nodes.conf. " +
 			"After a power failure, a node can refuse the damaged file, or start without its identity."},
+		{Bug: true, Fault: "disk", Variants: "torn", Anomalies: "G1b lost-write lost-synced-write", Text: "If the append-only file ends within a command of a transaction, " +
+			"Redis leaves its MULTI there. The next start loses later writes, or applies half of the transaction (valkey-io/valkey#4342)."},
 	}
 	for threads := 2; threads <= threadsMax; threads++ {
 		all = append(all, clients.Risk{
