@@ -10,9 +10,12 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 COMMIT  ?= $(shell git rev-parse --short=12 HEAD 2>/dev/null || echo unknown)
 PKG     := github.com/faultline-dev/faultline/internal/build
 LDFLAGS := -s -w -X $(PKG).version=$(VERSION) -X $(PKG).commit=$(COMMIT)
+# With the settings of `make build`, tests and linters reuse the packages that it has compiled.
+STATIC  := CGO_ENABLED=0 GOFLAGS='$(strip -trimpath $(GOFLAGS))'
 # `make lint` runs vet. In go test it would analyze all dependencies a second time.
-TEST    := $(GO) test -vet=off
-LINT    := $(GO) tool -modfile=tools/go.mod golangci-lint
+TEST    := $(STATIC) $(GO) test -vet=off
+TEST_RACE := $(GO) test -vet=off -race
+LINT    := linter=$$($(GO) tool -n -modfile=tools/go.mod golangci-lint) && $(STATIC) "$$linter"
 
 .PHONY: help build test test-long race mutants integration suites lint fmt verify bugs conformance known-results controls sim soak-sim soak pages bench budget exhaustive agree fuzz cover ci clean
 
@@ -41,7 +44,7 @@ test: ## run the fast tests, which do not need Docker
 	@docker version >/dev/null 2>&1 || echo "skipping the container tests: Docker is not available"
 
 test-long: ## run all tests without -short, with the race detector
-	$(TEST) -race -timeout 60m ./...
+	$(TEST_RACE) -timeout 60m ./...
 
 # The packages whose goroutines share memory. Those that import Docker's or Kubernetes' clients are
 # left to test-long, since compiling them again takes minutes.
@@ -49,8 +52,8 @@ RACE := ./history ./cluster/local ./nemesis/all ./nemesis/custom ./clients ./cli
 	./internal/runner ./internal/watchdog ./stores/peer ./stores/raft/server ./suites ./reports/serve ./reports/live \
 	./pods/agent ./pods/links ./pods/disk ./pods/supervisor ./faultlinetest
 race: ## run the fast tests of the concurrent packages with the race detector
-	$(TEST) -race -short -timeout 30m $(RACE)
-	$(TEST) -race -short -run 'TestBeside|TestHistories|TestEveryKeyExplained|TestStops' ./checker/linear
+	$(TEST_RACE) -short -timeout 30m $(RACE)
+	$(TEST_RACE) -short -run 'TestBeside|TestHistories|TestEveryKeyExplained|TestStops' ./checker/linear
 
 mutants: ## change the checkers' conditions one at a time; fails if no test notices a change
 	$(TEST) -count=1 -timeout 60m -run '^TestMutants$$' ./checker/linear
@@ -95,9 +98,9 @@ fmt: ## format the code
 	$(LINT) fmt ./...
 
 .PHONY: platforms
-platforms: ## build the release for both systems, compile the agents for arm64, and test the non-Linux code for local nodes
-	$(MAKE) dist PLATFORMS=linux/amd64,darwin/amd64
-	GOOS=linux GOARCH=arm64 $(GO) build ./pods/... ./internal/harness ./internal/watchdog ./internal/heap ./kubernetes/target/nodeagent # their system calls differ on arm64
+platforms: ## build the release for linux/amd64, type-check it for the other platforms, and test the non-Linux code for local nodes
+	$(MAKE) dist PLATFORMS=linux/amd64
+	$(STATIC) $(GO) -C tools test -vet=off -count=1 -run TestOtherPlatforms .
 	$(TEST) -short -tags portable ./cluster/local
 
 verify: api ## check formatting, go.mod and the Go API
@@ -107,12 +110,12 @@ verify: api ## check formatting, go.mod and the Go API
 
 .PHONY: api record-api
 api: ## fail if the Go API changed incompatibly since the release
-	$(GO) -C tools test -vet=off -count=1 .
+	$(STATIC) $(GO) -C tools test -vet=off -count=1 -run TestAPI .
 
 RELEASE ?= ac59a769
 record-api: ## store the Go API of the commit RELEASE as the one that `make api` guards
 	dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && git archive $(RELEASE) | tar -x -C "$$dir" && \
-	$(GO) -C tools test -vet=off -count=1 . -record "$$dir"
+	$(GO) -C tools test -vet=off -count=1 -run TestAPI . -record "$$dir"
 
 .PHONY: docs
 docs: ## regenerate the pages that list systems, workloads, faults, options and anomalies
@@ -122,7 +125,7 @@ docs: ## regenerate the pages that list systems, workloads, faults, options and 
 
 .PHONY: dist notice
 dist: ## build reproducible release files in dist/: archives, SBOMs, an image and checksums; PLATFORMS=linux/amd64,… selects some
-	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct 2>/dev/null) $(GO) run ./internal/tools/dist -version '$(VERSION)' -ldflags '$(LDFLAGS)' $(if $(PLATFORMS),-platforms $(PLATFORMS))
+	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct 2>/dev/null) $(STATIC) $(GO) run ./internal/tools/dist -version '$(VERSION)' -ldflags '$(LDFLAGS)' $(if $(PLATFORMS),-platforms $(PLATFORMS))
 
 notice: ## regenerate NOTICE, the list of dependencies and their licences
 	$(GO) run ./internal/tools/notice > NOTICE.new && mv NOTICE.new NOTICE
@@ -238,11 +241,11 @@ known-results: build ## reproduce the known anomalies of SYSTEMS, 5 runs each, a
 
 .PHONY: track-record track-record-runs
 track-record: ## write docs/scores/track-record.md from the recorded runs and hunts
-	$(GO) run ./internal/tools/trackrecord
+	$(STATIC) $(GO) run ./internal/tools/trackrecord
 
 track-record-runs: build ## run the scenarios of real bugs and their controls, 5 runs each, and record them; resumable
 	-timeout -s INT $(PIECE) bin/faultline suite track-record --resume --runs bin/track-record
-	$(GO) run ./internal/tools/trackrecord bin/track-record/suite-*/suite.json
+	$(STATIC) $(GO) run ./internal/tools/trackrecord bin/track-record/suite-*/suite.json
 
 controls: build ## check for false alarms: run correct configurations under faults, 5 runs each; resumable
 	timeout $(PIECE) bin/faultline suite controls --resume --runs bin/controls

@@ -1,4 +1,4 @@
-// Package tools_test compares the Go API with that of the last release. `make api` runs it. It is in
+// Package tools_test compares the Go API with that of the last release, and checks other platforms. It is in
 // this module so that programs which import faultline do not depend on apidiff.
 package tools_test
 

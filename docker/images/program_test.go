@@ -25,7 +25,9 @@ func TestIntegrationOwnSourceIsBuilt(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, pkg).CombinedOutput(); err != nil {
+	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath=false", "-o", program, pkg)
+	build.Env = append(os.Environ(), "CGO_ENABLED=") // make turns it off
+	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	cmd := exec.CommandContext(t.Context(), program)
