@@ -157,7 +157,7 @@ func (s Summary) Reach() []string {
 	if struck := slices.DeleteFunc(slices.Clone(s.Points), func(p Point) bool { return p.Struck == 0 }); len(s.Points) > 0 {
 		lines = append(lines, fmt.Sprintf("Struck %d of %s.", len(struck), phrase.Plural(len(s.Points), "crash point")))
 	} else {
-		lines = append(lines, "Saw no crash points; they need nodes in containers that write to their data folder.")
+		lines = append(lines, "Saw no crash points; they need nodes in containers that write to their data folder, and a hunt without --nemesis.")
 	}
 	for _, p := range s.Paths {
 		if p.Count == 0 {
