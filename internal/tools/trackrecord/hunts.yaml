@@ -386,3 +386,55 @@
   unknown: 2
   working: 0.67
   shared: true
+- system: etcd
+  version: 3.7.3
+  seed: 201
+  budget: 60.3m
+  commit: "b9920c05, 683cf96d"
+  runs: 155
+  unknown: 7
+  working: 0.84
+  shared: true
+  findings:
+    - {minutes: 37.3, anomaly: wrong-event, bug: "the missing prev_kv"}
+- system: redis
+  version: 8.8.0
+  seed: 202
+  budget: 60.5m
+  commit: "b9920c05, 683cf96d"
+  runs: 144
+  unknown: 11
+  working: 0.81
+  shared: true
+  findings:
+    - {minutes: 5.3, anomaly: no-recovery, bug: "the unsynced nodes.conf"}
+    - {minutes: 6.1, anomaly: no-recovery, bug: "the unsynced nodes.conf"}
+    - {minutes: 10.6, anomaly: lost-synced-write, bug: "the early replies of I/O threads"}
+    - {minutes: 12.3, anomaly: lost, bug: "the early replies of I/O threads"}
+    - {minutes: 36.4, anomaly: lost, bug: "the early replies of I/O threads"}
+    - {minutes: 54.1, anomaly: G1b, bug: "the torn transaction"}
+- system: zookeeper
+  version: 3.9.6
+  seed: 203
+  budget: 60.9m
+  commit: "8aeb2f43, 7d2d3323"
+  runs: 81
+  unknown: 4
+  working: 0.88
+  shared: true
+  findings:
+    - {minutes: 5.5, anomaly: no-recovery, bug: "the empty currentEpoch.tmp"}
+    - {minutes: 6.4, anomaly: no-recovery, bug: "the unsynced first snapshot"}
+- system: valkey
+  version: 9.1.0
+  seed: 204
+  budget: 62.3m
+  commit: "8aeb2f43, 7d2d3323"
+  runs: 146
+  unknown: 12
+  working: 0.84
+  shared: true
+  findings:
+    - {minutes: 0.8, anomaly: lost-synced-write, bug: "the early WAITAOF"}
+    - {minutes: 8.1, anomaly: no-recovery, bug: "the unsynced nodes.conf"}
+    - {minutes: 46.1, anomaly: fatal, bug: "the unsynced nodes.conf"}

@@ -100,6 +100,7 @@ const attemptsHead = `
 
 Each is ` + "`faultline hunt --system S --version V --for 20m --seed SEED`" + ` on two cores. Those marked * shared them with another
 search, a suite or a compiler. A search was stopped when it had shown the release's bug; one without it that lasted less than 20 minutes was cut short.
+The searches of an hour are those of current releases; [the defects](../findings.md) explain their findings. They were resumed with later commits.
 A control is two replays. A language model assigned the findings to bugs, from their witnesses and logs. The search was changed between
 the commits with these bugs in view, so it may do worse on others.
 
