@@ -438,3 +438,25 @@
     - {minutes: 0.8, anomaly: lost-synced-write, bug: "the early WAITAOF"}
     - {minutes: 8.1, anomaly: no-recovery, bug: "the unsynced nodes.conf"}
     - {minutes: 46.1, anomaly: fatal, bug: "the unsynced nodes.conf"}
+- system: etcd
+  version: 3.6.16
+  seed: 205
+  budget: 4.1m
+  commit: "0bb7e405"
+  runs: 13
+  unknown: 0
+  working: 0.83
+  shared: true
+  findings:
+    - {minutes: 3.8, anomaly: aborted-read, bug: "etcd#18667", control: 3.7.3, showed: false}
+- system: etcd
+  version: 3.5.15
+  seed: 206
+  budget: 1.2m
+  commit: "0bb7e405"
+  runs: 3
+  unknown: 0
+  working: 0.64
+  shared: true
+  findings:
+    - {minutes: 0.9, anomaly: revision-conflict, bug: "etcd#18667"}
