@@ -460,3 +460,4 @@
   shared: true
   findings:
     - {minutes: 0.9, anomaly: revision-conflict, bug: "etcd#18667"}
+    - {minutes: 0.9, anomaly: lost-event, bug: "etcd#18089", control: 3.5.16, showed: false} # in the same run
