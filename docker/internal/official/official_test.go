@@ -74,6 +74,9 @@ func TestIntegrationStandIns(t *testing.T) {
 					Options: opts{"min-ok": "5", "startup": "4m"}, Nemesis: fault, Time: 3*time.Second + c.restart/4,
 				}
 				maps.Copy(test.Options, c.opts)
+				if c.restart == 0 { // these servers answer so fast that few operations overlap at a lower rate
+					test.Rate = 400
+				}
 				if fault != none {
 					test.Time = 6*time.Second + c.restart
 					test.Interval = test.Time / 2

@@ -107,6 +107,6 @@ func run(t *testing.T, test faultline.Test) faultline.Run {
 		t.Skipf("this machine does not support disk faults: %v", err)
 	}
 	lab := all.Lab()
-	lab.Folder, test.On, test.Rate, test.Keys, test.Seed = t.TempDir(), "docker", 100, 2, 1
+	lab.Folder, test.On, test.Rate, test.Keys, test.Seed = t.TempDir(), "docker", cmp.Or(test.Rate, 100), 2, 1
 	return must(lab.Run(t.Context(), test))(t)
 }
