@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/job"
+	"github.com/faultline-dev/faultline/internal/phrase"
 	"github.com/faultline-dev/faultline/internal/runner"
 	"github.com/faultline-dev/faultline/internal/spec"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -91,11 +92,15 @@ func (c candidate) String() string {
 	for _, s := range c.plan.Steps {
 		faults = append(faults, fmt.Sprintf("%s for %v", s.ID, s.For.Round(time.Millisecond)))
 	}
-	text := fmt.Sprintf("%d faults (%s), %v, ", len(faults), strings.Join(faults, ", "), c.time.Round(time.Millisecond))
-	if c.ops != nil {
-		return text + fmt.Sprintf("%d nodes, %d operations", c.nodes, len(c.ops))
+	text := phrase.Plural(len(faults), "fault")
+	if faults != nil {
+		text += " (" + strings.Join(faults, ", ") + ")"
 	}
-	return text + fmt.Sprintf("%d processes, %d keys", c.workers, c.keys)
+	text += fmt.Sprintf(", %v, ", c.time.Round(time.Millisecond))
+	if c.ops != nil {
+		return text + phrase.Plural(c.nodes, "node") + ", " + phrase.Plural(len(c.ops), "operation")
+	}
+	return text + phrase.Plural(c.workers, "process") + ", " + phrase.Plural(c.keys, "key")
 }
 
 // trial is the result of trying one candidate.
@@ -159,8 +164,8 @@ func (s *shrinker) need() int { return max(1, int(math.Ceil(s.share*float64(s.ru
 // shrink makes the run smaller until nothing can be removed or the time is up. Then it repeats the
 // smallest candidate, and stores that run in a folder.
 func (s *shrinker) shrink(ctx context.Context) (Result, error) {
-	s.say("searching for a smaller run with %s: each candidate runs up to %d times, and %d runs must show the anomaly; the search takes at most %v",
-		s.target, s.runs, s.need(), s.limit)
+	s.say("searching for a smaller run with %s: each candidate gets up to %s, and %d must show the anomaly; the search takes at most %v",
+		s.target, phrase.Plural(s.runs, "run"), s.need(), s.limit)
 	if s.simulated && s.test.Bug != "" {
 		if s.control = s.needsBug(ctx, s.best); !s.control {
 			s.say("this run also has an anomaly without the bug %s, so the smaller run may not need the bug", s.test.Bug)
@@ -227,7 +232,8 @@ func (s *shrinker) estimate() string {
 	n += 2 * min(2, len(s.best.plan.Steps)) // candidates with shorter faults
 	each := s.best.time + over/time.Duration(max(1, runs))
 	took := time.Duration(n*s.need()) * each
-	return fmt.Sprintf("about %d more candidates, with at least %d runs of %v each; this takes about %v", n, s.need(), each.Round(100*time.Millisecond), took.Round(time.Second))
+	return fmt.Sprintf("about %s, with at least %s of %v each; this takes about %v",
+		phrase.Plural(n, "more candidate"), phrase.Plural(s.need(), "run"), each.Round(100*time.Millisecond), took.Round(time.Second))
 }
 
 // reduceAll repeats all reductions until none succeeds or the time is up.
