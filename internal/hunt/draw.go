@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/release"
 	"github.com/faultline-dev/faultline/internal/spec"
 	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/workloads"
 )
 
 const (
@@ -93,13 +94,13 @@ func (s *space) fresh(rng *rand.Rand, shape shape, u use, k *knowledge) (spec.Te
 	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
 	if _, given := t.Options[spec.VaryOption]; !given && rng.Float64() < shape.variety() {
 		t.Options[spec.VaryOption] = "true"
-		subsets(rng, u.workload.Options, t.Options)
+		k.subsets(rng, u.workload, t.Options)
 		if rng.IntN(4) == 0 {
 			s.tighten(rng, u, t.Options)
 		}
 	}
 	if t.Nodes == 0 {
-		t.Nodes = spec.FitNodes(s.system, t.Options, oneOf(rng, shape.nodes...))
+		t.Nodes = spec.FitNodes(s.system, t.Options, shape.size(rng, k))
 	}
 	sizes := map[string][]string{"rate": shape.rates, "concurrency": {"5", "10", "10", "20"}, "keys": {"2", "10", "10", "50"}}
 	if shape.away { // few operations must still meet on a key, and the victim needs clients of each kind
@@ -157,13 +158,17 @@ func (s *space) tighten(rng *rand.Rand, u use, values map[string]string) {
 }
 
 // subsets sets each option that is a list, such as one of operations to leave out, to a random subset. So a
-// bug in one operation does not hide those in others.
-func subsets(rng *rand.Rand, all []options.Option, values map[string]string) {
-	for _, o := range all {
+// bug in one operation does not hide those in others. Until the workload has shown a bug, there is little to hide.
+func (k *knowledge) subsets(rng *rand.Rand, w workloads.Workload, values map[string]string) {
+	shares := []float64{0, 0, 0.15}
+	if slices.ContainsFunc(k.findings, func(f *Finding) bool { return f.Workload == w.Name }) {
+		shares = []float64{0, 0.15, 0.3}
+	}
+	for _, o := range w.Options {
 		if _, given := values[o.Name]; given || o.Kind != options.String || o.Values != nil || len(o.Vary) < 3 {
 			continue
 		}
-		share := oneOf(rng, 0, 0.15, 0.3)
+		share := oneOf(rng, shares...)
 		if some := slices.DeleteFunc(slices.Clone(o.Vary), func(string) bool { return rng.Float64() >= share }); len(some) > 0 {
 			values[o.Name] = strings.Join(some, ",")
 		}

@@ -168,24 +168,22 @@ func (h *hunt) runs() string { return filepath.Join(h.journal.dir, "runs") }
 
 // keep records a run. It keeps the folder only if somebody may want to read it.
 func (h *hunt) keep(t trial, o runner.Outcome) (err error) {
+	if err := h.keepVariants(t, o); err != nil {
+		return err
+	}
 	var found *Finding
-	varied := h.known.withVariant(t, o.Anomalies)
 	switch name := h.known.novel(t); {
 	case name != "":
 		if found, err = h.newFinding(name, t, o); err != nil {
 			return err
 		}
-		t.Folder, varied = found.Folder, nil
-	case varied != nil:
-		if err := errors.Join(h.move(o.Folder, varied.Of(varied.Variants[len(varied.Variants)-1])), h.describe(varied)); err != nil {
-			return err
-		}
+		t.Folder = found.Folder
 	case t.Verdict == checker.Unknown && o.Folder != "" && h.known.count(unknown) < unknownsKept:
 		t.Folder = filepath.Join("runs", filepath.Base(o.Folder))
 	default:
 		err = os.RemoveAll(o.Folder)
 	}
-	e := entry{Run: &t, Finding: cmp.Or(found, varied)}
+	e := entry{Run: &t, Finding: found}
 	h.known.learn(e)
 	h.say("%s", h.known.progress(t, found, h.For))
 	return errors.Join(err, h.journal.append(e), h.known.summary(h.journal.dir).store())

@@ -119,6 +119,21 @@ func TestStrikesEveryPointAndKeepsToThePromise(t *testing.T) {
 	}
 }
 
+func TestTheFirstRunShowsTheCrashPoints(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(6) {
+		s, err := pretend(t, t.TempDir(), spec.Test{System: "zookeeper", Seed: 1 + seed}, hunt.Options{}, 1, func(j job.Job) string {
+			if j.Test().Nodes != 3 || !has(j, onDisk) || has(j, func(s nemesis.Step) bool { return s.Fault == "disk" }) {
+				t.Errorf("expected a cluster and only kills, some at file operations: %v", j.Given().Args())
+			}
+			return ""
+		})
+		if err != nil || len(s.Runs) != 1 {
+			t.Errorf("%d runs, %v", len(s.Runs), err)
+		}
+	}
+}
+
 func TestARarePointIsStruckUnderSeveralWorkloads(t *testing.T) {
 	t.Parallel()
 	const early = 5 // until then, the point counts as common
@@ -317,6 +332,30 @@ func TestAVariantTellsTwoBugsApart(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(s.Folder, "index.html"))
 	if _, errOpen := rundir.Open(f.Of(v)); errors.Join(err, errOpen) != nil || !bytes.Contains(page, []byte("variant-1/index.html")) {
 		t.Errorf("%v, %v\n%s", err, errOpen, page)
+	}
+}
+
+func TestANewFindingDoesNotHideAVariant(t *testing.T) {
+	t.Parallel()
+	shows, runs := []string{"lost-event:never the delete. ", "revision-conflict lost-event:never the put. "}, 0
+	test := spec.Test{System: "etcd", Workload: "watch", Seed: 1}
+	s, err := pretend(t, t.TempDir(), test, hunt.Options{Parallel: 1}, len(shows), func(job.Job) string {
+		runs++
+		return shows[runs-1]
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored, err := hunt.Merge(s.Folder)
+	for _, all := range [][]hunt.Finding{s.Findings, stored.Findings} {
+		if err != nil || len(all) != 2 || len(all[0].Variants) != 1 {
+			t.Fatalf("%+v, %v", all, err)
+		}
+		for _, folder := range []string{all[0].Of(all[0].Variants[0]), all[1].Best()} {
+			if _, err := rundir.Open(folder); err != nil {
+				t.Error(err)
+			}
+		}
 	}
 }
 

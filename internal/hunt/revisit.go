@@ -31,7 +31,7 @@ func (s *space) revisiting(rng *rand.Rand, shape shape, u use, k *knowledge) (sp
 	if err != nil {
 		return spec.Test{}, err
 	}
-	if other, ok := s.withWorkload(rng, j, u); ok && rng.IntN(3) > 0 {
+	if other, ok := s.withWorkload(rng, j, u, k); ok && rng.IntN(3) > 0 {
 		j = other
 	}
 	w, err := s.parts.Workload(j.Test().Workload)
@@ -53,7 +53,7 @@ func (s *space) revisiting(rng *rand.Rand, shape shape, u use, k *knowledge) (sp
 }
 
 // withWorkload returns a job with the same servers and schedule as j, if these suit the other workload.
-func (s *space) withWorkload(rng *rand.Rand, j job.Job, u use) (_ job.Job, ok bool) {
+func (s *space) withWorkload(rng *rand.Rand, j job.Job, u use, k *knowledge) (_ job.Job, ok bool) {
 	old := j.Test()
 	_, values := j.System()
 	modes := slices.DeleteFunc(slices.Clone(u.modes), func(mode map[string]string) bool {
@@ -68,7 +68,7 @@ func (s *space) withWorkload(rng *rand.Rand, j job.Job, u use) (_ job.Job, ok bo
 			t.Options[o.Name] = value
 		}
 	}
-	subsets(rng, u.workload.Options, t.Options)
+	k.subsets(rng, u.workload, t.Options)
 	t.Nodes, t.Rate, t.Concurrency, t.Seed = old.Nodes, old.Rate, old.Concurrency, old.Seed
 	t.Plan, t.Nemesis, t.Time = j.Given().Plan, "", old.Time
 	other, err := job.Resolve(s.parts, t)

@@ -18,6 +18,7 @@ type shape struct {
 	plan   func(*planner, *knowledge)    // nil for revisit
 	aims   func(*knowledge, *point) bool // if not nil, the shape needs such a crash point
 	nodes  []int                         // a repeated number is more likely; the first is the least that the shape needs
+	first  int                           // if not 0, the nodes of its first run, which may be its only one in a short hunt
 	rates  []string
 	// A run lasts at least for the time `lasts`, and for `cycles` crashes and recoveries of a node.
 	lasts  time.Duration
@@ -45,11 +46,11 @@ func shapes() []shape {
 	few, many := []string{"30", "40", "40", "100"}, []string{"200", "400", "1000"}
 	return []shape{
 		{name: scattered, weight: 3, plan: (*planner).scattered, nodes: []int{1, 3, 3, 3, 3, 5}, rates: some, lasts: usual, cycles: 3},
-		{name: barrage, weight: 4.5, greedy: true, plan: (*planner).barrage, nodes: []int{1, 3, 3, 3, 3}, rates: some[:4], lasts: long, cycles: 5, disks: true, stored: true},
+		{name: barrage, weight: 4.5, greedy: true, plan: (*planner).barrage, nodes: []int{1, 3, 3, 3, 3}, first: 3, rates: some[:4], lasts: long, cycles: 5, disks: true, stored: true},
 		{name: revisit, weight: 1.3, aims: (*knowledge).rare, nodes: []int{1}, lasts: usual, disks: true, stored: true},
 		{name: crashes, weight: 2.5, plan: (*planner).crashes, nodes: []int{1, 3, 3, 3, 3}, rates: many, lasts: long, cycles: 4, stored: true},
 		{name: "maintained", weight: 2.5, plan: (*planner).maintained, nodes: []int{1, 3, 3}, rates: many, lasts: usual * 2 / 3},
-		{name: "blackout", weight: 1, plan: (*planner).blackout, nodes: []int{1, 1, 1, 3}, rates: some, lasts: usual, cycles: 3, disks: true, stored: true},
+		{name: "blackout", weight: 1, plan: (*planner).blackout, nodes: []int{1, 1, 1, 3}, first: 1, rates: some, lasts: usual, cycles: 3, disks: true, stored: true},
 		{name: "laggard", weight: 2, plan: (*planner).laggard, nodes: []int{3}, rates: many, lasts: long, away: true},
 		{name: "rotation", weight: 1.3, plan: (*planner).rotation, nodes: []int{5}, rates: few, lasts: usual, cycles: 6, logged: true, away: true, stored: true},
 		{name: relayed, weight: 2, plan: (*planner).relay, aims: (*knowledge).catchingUp, nodes: []int{3}, rates: few, lasts: usual, cycles: 5, disks: true, logged: true, away: true, stored: true},
@@ -66,14 +67,25 @@ func shapeNamed(name string) shape {
 func (s *space) shape(rng *rand.Rand, k *knowledge) shape {
 	best, least := shapeNamed(scattered), math.Inf(1)
 	for _, x := range shapes() {
-		// The first runs show the crash points, and how long a node takes to start.
+		// The first run shows how long a node takes to start.
 		possible := s.faults == nil && (len(k.runs) > 0 || !x.away) && (s.on.Images || !x.disks) && (s.base.Nodes == 0 || s.base.Nodes >= x.nodes[0]) &&
 			(x.aims == nil || slices.ContainsFunc(k.points, func(at *point) bool { return x.aims(k, at) }))
+		if possible && x.name == barrage && k.turns[barrage] == 0 { // other shapes need the crash points that it shows
+			return x
+		}
 		if had := (float64(k.turns[x.name]) + rng.Float64()) / x.weight; possible && had < least {
 			best, least = x, had
 		}
 	}
 	return best
+}
+
+// size returns the number of nodes for the shape's next run.
+func (x shape) size(rng *rand.Rand, k *knowledge) int {
+	if x.first > 0 && k.turns[x.name] == 0 {
+		return x.first
+	}
+	return oneOf(rng, x.nodes...)
 }
 
 // worth returns how much a run of a workload in this shape is worth.

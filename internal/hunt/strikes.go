@@ -56,25 +56,34 @@ func (p *planner) opening() time.Duration {
 func (p *planner) barrage(k *knowledge) {
 	const unlikely = 0.03
 	at, node := p.opening(), oneOf(p.rng, p.victim, p.victim, p.victim, "")
-	own, aimed := p.features(), 0
+	own, aimed, pace := p.features(), 0, p.pace(node)
 	for _, point := range k.due(p.crash, func(*point) bool { return true }) {
 		chance := k.chance(point, own)
 		if chance < unlikely || chance < 0.5 && aimed >= strikesMax*2/3 {
 			continue
 		}
 		if point.frequent() {
-			p.strike(k, point, node, at+p.cycle())
+			p.strike(k, point, node, at+pace)
 		} else { // it may come only while the node starts
 			p.strike(k, point, node, at)
 		}
-		at += time.Duration(chance * float64(p.cycle())).Round(time.Millisecond)
-		if aimed++; aimed == strikesMax || aimed >= strikesMin && at+2*p.cycle() > p.window() {
+		at += time.Duration(chance * float64(pace)).Round(time.Millisecond)
+		if aimed++; aimed == strikesMax || aimed >= strikesMin && at+pace+p.cycle() > p.window() {
 			break
 		}
 	}
 	for ; aimed == 0 && at < p.window()*2/3; at += 2 * p.cycle() { // this shows what points there are
 		p.strikeAt(&nemesis.Trigger{After: cluster.CallWrite, Node: node}, at+p.cycle())
 	}
+}
+
+// pace returns the time between two strikes at one node, or with "" at any. A slow server rejoins a cluster much
+// sooner than a whole cluster starts. A trigger that comes too early just waits, while the others serve.
+func (p *planner) pace(node string) time.Duration {
+	if node == "" || p.t.Nodes < 3 {
+		return p.cycle()
+	}
+	return min(p.cycle(), max(3*brief, p.cycle()/3)).Round(time.Millisecond)
 }
 
 // strike adds a strike at a crash point of one node, or with "" of any. It waits from the time `from` on.

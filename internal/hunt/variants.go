@@ -1,13 +1,16 @@
 package hunt
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/runner"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -63,21 +66,30 @@ func hasForm(anomalies []rundir.Anomaly, name, explain string) bool {
 	return slices.ContainsFunc(anomalies, func(a rundir.Anomaly) bool { return a.Name == name && form(a.Explain) == form(explain) })
 }
 
-// withVariant returns a copy of a finding with the run as one more variant, or nil if the run adds none.
-func (k *knowledge) withVariant(t trial, anomalies []rundir.Anomaly) *Finding {
-	for _, known := range k.findings {
-		if !known.shownBy(t) || len(known.Variants) >= variantsMax {
+// hasVariant reports whether the first run or a variant is explained in the same form.
+func (f Finding) hasVariant(explain string) bool {
+	same := func(v Variant) bool { return form(v.Explain) == form(explain) }
+	return same(f.first()) || slices.ContainsFunc(f.Variants, same)
+}
+
+// keepVariants copies a run to each finding that it shows in a new form. One run can show several bugs.
+func (h *hunt) keepVariants(t trial, o runner.Outcome) error {
+	for _, known := range h.known.findings {
+		f := *known
+		i := slices.IndexFunc(o.Anomalies, func(a rundir.Anomaly) bool { return a.Name == f.Anomaly && !f.hasVariant(a.Explain) })
+		if i < 0 || !f.shownBy(t) || len(f.Variants) >= variantsMax {
 			continue
 		}
-		for _, a := range anomalies {
-			same := func(v Variant) bool { return form(v.Explain) == form(a.Explain) }
-			if a.Name != known.Anomaly || same(Variant{Explain: known.Explain}) || slices.ContainsFunc(known.Variants, same) {
-				continue
-			}
-			f := *known
-			f.Variants = append(slices.Clone(f.Variants), Variant{Explain: a.Explain, Folder: fmt.Sprint("variant-", len(f.Variants)+1), After: t.Ended})
-			return &f
+		v := Variant{Explain: o.Anomalies[i].Explain, Folder: fmt.Sprint("variant-", len(f.Variants)+1), After: t.Ended}
+		f.Variants = append(slices.Clone(f.Variants), v)
+		to := filepath.Join(h.journal.dir, f.Of(v))
+		if err := errors.Join(os.RemoveAll(to), os.CopyFS(to, os.DirFS(o.Folder)), h.describe(&f)); err != nil {
+			return err
 		}
+		if err := h.journal.append(entry{Finding: &f}); err != nil {
+			return err
+		}
+		h.known.learn(entry{Finding: &f})
 	}
 	return nil
 }
