@@ -20,8 +20,13 @@ type hunt struct {
 	Commit          string
 	Runs, Unknown   int
 	Working         float64
-	Shared          bool
+	Shared, Series  bool
 	Findings        []finding
+}
+
+// clashes reports whether two hunts are both in the series, although only one of them can be.
+func (h hunt) clashes(o hunt) bool {
+	return h.Series && o.Series && (h.Commit != o.Commit || h.System == o.System && h.Version == o.Version)
 }
 
 // effort returns the cells for the hunt's runs, its unknown runs and its share of working time.
@@ -78,15 +83,18 @@ func readHunts(path string) (all []hunt, _ error) {
 			return nil, fmt.Errorf("%s: attempt %d: expected system, version, budget and commit", path, i+1)
 		case slices.ContainsFunc(h.Findings, incomplete):
 			return nil, fmt.Errorf("%s: attempt %d: each finding needs minutes and anomaly, and both or none of control and showed", path, i+1)
+		case slices.ContainsFunc(all[:i], h.clashes):
+			return nil, fmt.Errorf("%s: attempt %d: the series must have one commit, and one attempt for each release", path, i+1)
 		}
 	}
 	return all, nil
 }
 
-// blind returns the outcome of each hunt of the scenario's release, and whether one of them counts.
-func (r *record) blind(b bug) (outcomes []string, found bool) {
+// blind returns the outcome of each hunt of the scenario's release, either in the series or outside it, and
+// whether one of them counts.
+func (r *record) blind(b bug, series bool) (outcomes []string, found bool) {
 	for _, h := range r.hunts {
-		if h.System != b.scenario.Test.System || h.Version != b.scenario.Test.Version {
+		if h.Series != series || h.System != b.scenario.Test.System || h.Version != b.scenario.Test.Version {
 			continue
 		}
 		switch i := slices.IndexFunc(h.Findings, func(f finding) bool { return f.Bug == b.id }); {

@@ -99,8 +99,8 @@ func TestOnlyFindingsWithACleanControlCount(t *testing.T) {
 	)
 	with := func(findings string) string { return strings.Replace(attempt, "%", findings, 1) }
 	unconfirmed := with("") + with(lost+"}") + with(lost+", control: 3.5.2, showed: true}")
-	wantPage(t, small(t, unconfirmed), nil, "found 0 of the 1", "| not in 20; 2.0 (unconfirmed); 2.0 (unconfirmed) |", "also on 3.5.2")
-	wantPage(t, small(t, with(lost+", control: 3.5.2, showed: false}")), nil, "found 1 of the 1", "| 2.0 |", "(x#1, not on 3.5.2)")
+	wantPage(t, small(t, unconfirmed), nil, "has found 0.", "| not in 20; 2.0 (unconfirmed); 2.0 (unconfirmed) |", "also on 3.5.2")
+	wantPage(t, small(t, with(lost+", control: 3.5.2, showed: false}")), nil, "has found 1.", "| 2.0 |", "(x#1, not on 3.5.2)")
 	for _, bad := range []string{with(lost + ", showed: false}"), with(lost + ", shown: false}"), "- {system: etcd}"} {
 		if err := update(small(t, bad), nil); err == nil || !strings.Contains(err.Error(), "hunts.yaml") {
 			t.Errorf("%s: got the error %v", bad, err)
@@ -114,4 +114,19 @@ func TestEfficiencyLeavesOutSharedMachines(t *testing.T) {
 - {system: etcd, version: 3.5.1, budget: 20m, commit: c, runs: 9, unknown: 9, working: 0.1, shared: true}
 `
 	wantPage(t, small(t, hunts), nil, "in 15 minutes", "80 % of the time, and 3 of 40 runs", "| etcd 3.5.1 * | 0 | 20 | c | 9 | 9 | 10 % | none |")
+}
+
+func TestOtherAttemptsDoNotImproveTheSeries(t *testing.T) {
+	const (
+		missed = "- {system: etcd, version: 3.5.1, budget: 20m, commit: a, series: true}\n"
+		other  = "- {system: etcd, version: 3.5.1, budget: 2m, commit: a, findings: [{minutes: 2, anomaly: lost, bug: x#1, control: 3.5.2, showed: false}]}\n"
+	)
+	hit := strings.Replace(other, "findings", "series: true, findings", 1)
+	wantPage(t, small(t, missed+other), nil, "found 0 of the 1", "has found 1.", "| not in 20 | 2.0 |")
+	wantPage(t, small(t, hit), nil, "found 1 of the 1", "has found 1.", "| 2.0 | – |")
+	for _, second := range []string{hit, "- {system: etcd, version: 3.5.2, budget: 20m, commit: b, series: true}"} {
+		if err := update(small(t, missed+second), nil); err == nil || !strings.Contains(err.Error(), "attempt 2: the series") {
+			t.Errorf("%s: got the error %v", second, err)
+		}
+	}
 }
