@@ -514,7 +514,7 @@
   series: true
   findings:
     - {minutes: 1.3, anomaly: no-recovery, bug: "the unsynced first snapshot"}
-    - {minutes: 15.6, anomaly: lost, bug: "ZOOKEEPER-4925"}
+    - {minutes: 15.6, anomaly: lost, bug: "ZOOKEEPER-4925", control: 3.9.4, showed: false}
 - system: etcd
   version: 3.5.7
   seed: 305
@@ -654,10 +654,32 @@
     - {minutes: 1.2, anomaly: lost-event, bug: "etcd#18089"}
     - {minutes: 2.3, anomaly: early-progress, bug: "etcd#15220"}
     - {minutes: 5.5, anomaly: version-conflict, bug: "etcd#14685"}
-    - {minutes: 6.5, anomaly: diverged, bug: "etcd#13766"}
+    - {minutes: 6.5, anomaly: diverged, bug: "etcd#13766", control: 3.5.4, showed: false}
     - {minutes: 8.0, anomaly: duplicate-event, bug: "etcd#15271"}
     - {minutes: 9.3, anomaly: revision-conflict, bug: "etcd#14685"}
     - {minutes: 10.6, anomaly: aborted-read, bug: "etcd#18667"}
     - {minutes: 14.1, anomaly: lost, bug: "etcd#14370"}
     - {minutes: 16.1, anomaly: wrong-event, bug: "the missing prev_kv"}
     - {minutes: 17.0, anomaly: dead-leader}
+- system: zookeeper
+  version: 3.9.2
+  seed: 321
+  budget: 9.5m
+  commit: "fab487c0"
+  runs: 19
+  unknown: 0
+  working: 0.77
+  findings:
+    - {minutes: 1.9, anomaly: no-recovery, bug: "the unsynced first snapshot"}
+    - {minutes: 5.0, anomaly: no-recovery, bug: "an epoch older than the log"}
+    - {minutes: 9.5, anomaly: no-recovery, bug: "ZOOKEEPER-2332", control: 3.9.3, showed: false}
+- system: etcd
+  version: 3.5.7
+  seed: 322
+  budget: 1.2m
+  commit: "fab487c0"
+  runs: 3
+  unknown: 0
+  working: 0.65
+  findings:
+    - {minutes: 1.2, anomaly: duplicate-event, bug: "etcd#15271"}
