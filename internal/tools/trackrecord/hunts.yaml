@@ -683,3 +683,4 @@
   working: 0.65
   findings:
     - {minutes: 1.2, anomaly: duplicate-event, bug: "etcd#15271"}
+    - {minutes: 1.2, anomaly: early-progress, bug: "etcd#15220"} # in the same run
