@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/crashfs"
 )
 
 const (
@@ -169,7 +170,7 @@ func (t *traps) count(op, file string) {
 		if len(t.kinds) == callsMax {
 			clear(t.kinds)
 		}
-		t.kinds[file] = pattern(file)
+		t.kinds[file] = crashfs.Pattern(file)
 	}
 	call := cluster.FileCall{Op: op, Path: t.kinds[file]}
 	c := t.calls[call]

@@ -78,6 +78,7 @@ var rules = map[string]rule{
 	"internal/facts":      {"history", ""},
 	"internal/checkers":   {checkers, porcupine},
 	"internal/exit":       {"history checker", ""},
+	"internal/crashfs":    {"", ""},
 	"internal/network":    {"cluster pods/agent", "... -github.com/spf13/... -github.com/moby/... -k8s.io/..."},
 	"internal/containers": {systems + "pods/...", engines},
 	"internal/compose":    {systems, light + "github.com/compose-spec/..."},

@@ -1,6 +1,4 @@
-//go:build linux
-
-package disk
+package crashfs
 
 import (
 	"regexp"
@@ -15,9 +13,9 @@ var (
 	spelled = regexp.MustCompile(`^([0-9a-z]+|[0-9A-Z]+|([a-z]{2,})?([A-Z][a-z]{2,})+[0-9]*)$`)
 )
 
-// pattern returns a pattern for path.Match that matches a file, and the files that a program uses for the same
+// Pattern returns a pattern for path.Match that matches a file, and the files that a program uses for the same
 // purpose at other times. It has a star for each number and each random word.
-func pattern(file string) string {
+func Pattern(file string) string {
 	file = strings.NewReplacer("*", "?", "[", "?", `\`, "?").Replace(file)
 	file = longWord.ReplaceAllStringFunc(file, func(word string) string {
 		if spelled.MatchString(word) {

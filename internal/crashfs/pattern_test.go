@@ -1,6 +1,4 @@
-//go:build linux
-
-package disk
+package crashfs
 
 import (
 	"path"
@@ -18,7 +16,7 @@ func TestPatternHidesWhatChanges(t *testing.T) {
 		"MANIFEST-000012":                           "MANIFEST-*",
 		"a[b]*":                                     "a?b]?",
 	} {
-		got := pattern(file)
+		got := Pattern(file)
 		if ok, err := path.Match(got, file); got != want || !ok || err != nil {
 			t.Errorf("%s: got %s (matches: %v, %v), want %s", file, got, ok, err, want)
 		}

@@ -1,0 +1,192 @@
+package crashfs
+
+import (
+	"archive/tar"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+)
+
+// The limits of a tree that is read from an archive or a folder.
+const (
+	MaxEntries = 200_000
+	MaxBytes   = 2 << 30 // the sizes of all files, with their zeros
+)
+
+// WriteTar writes the tree as a tar archive. It writes all zeros, so compress the result.
+func (t *Tree) WriteTar(w io.Writer) error {
+	archive := tar.NewWriter(w)
+	for _, e := range t.Entries() {
+		h := header(e)
+		if err := archive.WriteHeader(h); err != nil {
+			return err
+		}
+		if h.Size > 0 {
+			if err := e.Content.writeTo(archive); err != nil {
+				return err
+			}
+		}
+	}
+	return archive.Close()
+}
+
+func header(e Entry) *tar.Header {
+	h := &tar.Header{Name: e.Path, Mode: int64(UnixMode(e.Mode)), Uid: e.UID, Gid: e.GID}
+	switch {
+	case e.Link != "":
+		h.Typeflag, h.Linkname = tar.TypeLink, e.Link
+	case e.Mode.IsDir():
+		h.Typeflag, h.Name = tar.TypeDir, e.Path+"/"
+	case e.Mode&fs.ModeSymlink != 0:
+		h.Typeflag, h.Linkname = tar.TypeSymlink, e.Target
+	default:
+		h.Typeflag, h.Size = tar.TypeReg, e.Content.Size()
+	}
+	return h
+}
+
+// UnixMode returns the permissions of a mode as chmod(2) takes them.
+func UnixMode(m fs.FileMode) uint32 {
+	bits := uint32(m.Perm())
+	for i, special := range []fs.FileMode{fs.ModeSticky, fs.ModeSetgid, fs.ModeSetuid} {
+		if m&special != 0 {
+			bits |= 0o1000 << i
+		}
+	}
+	return bits
+}
+
+func (c *Content) writeTo(w io.Writer) error {
+	var (
+		zeros   [8 * PageSize]byte
+		written int64
+		err     error
+	)
+	writeAt := func(off int64, data []byte) {
+		for written < off && err == nil {
+			n := min(off-written, int64(len(zeros)))
+			_, err = w.Write(zeros[:n])
+			written += n
+		}
+		if err == nil {
+			_, err = w.Write(data)
+			written += int64(len(data))
+		}
+	}
+	for off, data := range c.Parts() {
+		writeAt(off, data)
+	}
+	writeAt(c.size, nil)
+	return err
+}
+
+// ReadTar reads a tree from a tar archive. It refuses paths that leave the folder, also through links.
+func ReadTar(r io.Reader) (*Tree, error) {
+	var (
+		archive = tar.NewReader(r)
+		entries []Entry
+		room    = int64(MaxBytes)
+	)
+	for {
+		h, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			return NewTree(entries...)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if h.Size > room || len(entries) == MaxEntries {
+			return nil, fmt.Errorf("the archive has more than %d files or %d MiB", MaxEntries, MaxBytes>>20)
+		}
+		e, err := readEntry(h, archive)
+		if err != nil {
+			return nil, fmt.Errorf("%.200q: %w", h.Name, err)
+		}
+		room -= e.Content.Size()
+		entries = append(entries, e)
+	}
+}
+
+func readEntry(h *tar.Header, data io.Reader) (e Entry, err error) {
+	e = Entry{Path: path.Clean(h.Name), Mode: h.FileInfo().Mode() &^ fs.ModeType, UID: h.Uid, GID: h.Gid}
+	switch h.Typeflag {
+	case tar.TypeLink:
+		e.Link = path.Clean(h.Linkname)
+	case tar.TypeDir:
+		e.Mode |= fs.ModeDir
+	case tar.TypeSymlink:
+		e.Mode, e.Target = e.Mode|fs.ModeSymlink, h.Linkname
+	case tar.TypeReg, tar.TypeGNUSparse:
+		e.Content, err = ReadContent(data, h.Size)
+	default:
+		err = errors.New("it is neither a file, a folder nor a link")
+	}
+	return e, err
+}
+
+// WriteDir writes the tree into a folder, which must be empty or missing. Zeros become holes. Only root
+// sets the owners. No file gets the setuid or setgid bit, since the program under test chose the modes.
+func (t *Tree) WriteDir(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = root.Close() }() // nothing is written through it
+	for _, e := range t.Entries()[1:] {
+		if err := e.Create(root); err != nil {
+			return err
+		}
+	}
+	for _, e := range slices.Backward(t.Entries()) { // a folder may forbid access to its entries
+		if !e.Mode.IsDir() {
+			e.Mode &^= fs.ModeSetuid | fs.ModeSetgid
+		}
+		if err := e.SetAccess(root); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Create creates the entry in a folder. Only the caller has access to it, until SetAccess is called.
+func (e Entry) Create(root *os.Root) error {
+	switch {
+	case e.Link != "":
+		return root.Link(e.Link, e.Path)
+	case e.Mode.IsDir():
+		return root.Mkdir(e.Path, 0o700)
+	case e.Mode&fs.ModeSymlink != 0:
+		return root.Symlink(e.Target, e.Path)
+	}
+	f, err := root.OpenFile(e.Path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	err = f.Truncate(e.Content.Size())
+	for off, data := range e.Content.Parts() {
+		if err == nil {
+			_, err = f.WriteAt(data, off)
+		}
+	}
+	return errors.Join(err, f.Close())
+}
+
+// SetAccess gives an existing entry its mode, and its owner if the caller is root.
+func (e Entry) SetAccess(root *os.Root) error {
+	if os.Geteuid() == 0 {
+		if err := root.Lchown(e.Path, e.UID, e.GID); err != nil {
+			return err
+		}
+	}
+	if e.Mode&fs.ModeSymlink != 0 {
+		return nil
+	}
+	return root.Chmod(e.Path, e.Mode)
+}

@@ -1,0 +1,271 @@
+package crashfs
+
+import (
+	"cmp"
+	"slices"
+)
+
+const (
+	// StatesPerPoint is the most states at one crash point. The limits below and in tears.go imply it.
+	StatesPerPoint = 48
+	// recentFiles and recentEntries are how many of the last unsynced files, and changes of folders, are
+	// lost one by one. Each is among the last for some time.
+	recentFiles   = 3
+	recentEntries = 3
+	// densePoints is about how many crash points get all kinds of states. In a longer recording, the others
+	// get only the kill and the loss of all that is unsynced.
+	densePoints = 5000
+	// firstOfAShape is how many points between the same two shapes of operations get all kinds in any case.
+	firstOfAShape = 8
+)
+
+// States returns states for all crash points, in the order of State.At, and at each point mildest first.
+// The result depends only on the recording. The states of one point have different keys.
+func (r *Recording) States() []State {
+	s := &sweep{
+		index: r.index(), patterns: map[string]string{}, groups: map[group]string{},
+		lostData: map[plan]Key{},
+	}
+	stride, seen := len(r.Ops)/densePoints+1, map[[2]string]int{}
+	for s.at = 0; s.at <= len(r.Ops); s.at++ {
+		s.advance()
+		pair := [2]string{s.last, s.next}
+		seen[pair]++
+		s.list(seen[pair] <= firstOfAShape || seen[pair]%stride == 0)
+	}
+	return s.states
+}
+
+// sweep visits the crash points in order.
+type sweep struct {
+	*index
+	at         int
+	last, next string  // the shapes of the operations around the point
+	dirty      []*file // the files with writes that are not durable; the last was used last
+	pending    []int   // the changes of folders that POSIX allows to be lost
+	floor      [2]Key  // the keys after the loss of all that is unsynced, on ext4 and on XFS
+
+	states   []State
+	first    int          // the index of the point's first state
+	lostData map[plan]Key // for this point
+	patterns map[string]string
+	groups   map[group]string
+}
+
+// group has the parts of State.Group.
+type group struct{ loss, subject, last, next string }
+
+func (s *sweep) pattern(name string) string {
+	if s.patterns[name] == "" {
+		s.patterns[name] = Pattern(name)
+	}
+	return s.patterns[name]
+}
+
+// advance takes account of the operation before the point.
+func (s *sweep) advance() {
+	s.first = len(s.states)
+	clear(s.lostData)
+	s.last, s.next = cmp.Or(s.next, "the start"), "the end"
+	if s.at < len(s.ops) {
+		s.next = s.ops[s.at].shape(s.pattern)
+	}
+	if s.at == 0 {
+		return
+	}
+	op := &s.ops[s.at-1]
+	f := s.files[op.File]
+	if op.Kind == Write || op.Kind == Rename {
+		if i := slices.Index(s.dirty, f); i >= 0 {
+			s.dirty = slices.Delete(s.dirty, i, i+1)
+		}
+		if s.isDirty(f) {
+			s.dirty = append(s.dirty, f)
+		}
+	}
+	if op.Kind.changesFolder() {
+		s.pending = append(s.pending, s.at-1)
+	}
+	if op.Kind == Sync || op.Kind == SyncFolder || s.points[s.at].aged != s.points[s.at-1].aged {
+		s.dirty = slices.DeleteFunc(s.dirty, func(f *file) bool { return !s.isDirty(f) })
+		s.pending = slices.DeleteFunc(s.pending, func(i int) bool { return !s.pendingEntry(i, s.at) })
+		s.floor = [2]Key{s.key(s.allLost(s.at, Ext4)), s.key(s.allLost(s.at, XFS))}
+	}
+}
+
+func (s *sweep) isDirty(f *file) bool {
+	return lastBefore(f.writes.at, s.at) >= s.durable(f, s.at, XFS, 0)
+}
+
+// allLost is the plan that loses all that a file system may lose.
+func (x *index) allLost(at int, fs Need) plan {
+	return plan{rules: fs, journal: x.points[at].committed(fs)}
+}
+
+// list appends the states of the point. Of two with the same key it keeps the first, so it must begin
+// with the mildest.
+func (s *sweep) list(dense bool) {
+	s.add(Kill, "kill", "", plan{rules: Kill, journal: s.at, data: s.at})
+	for i, fs := range []Need{Ext4, XFS} {
+		s.addKeyed(fs, "all unsynced lost", "", s.allLost(s.at, fs), s.floor[i])
+		if dense {
+			s.listData(fs)
+			s.listJournal(fs)
+			s.listTears(fs)
+		}
+	}
+	if dense {
+		s.listEntries()
+	}
+	slices.SortStableFunc(s.states[s.first:], func(a, b State) int { return cmp.Compare(a.Need, b.Need) })
+}
+
+// listData lists the states in which whole files lose their unsynced writes.
+func (s *sweep) listData(fs Need) {
+	s.add(fs, "all data lost", "", plan{rules: fs, journal: s.at})
+	listed := 0
+	for _, f := range slices.Backward(s.dirty) {
+		if f.removed < s.at {
+			continue
+		}
+		if listed++; listed > recentFiles {
+			return
+		}
+		name := s.pattern(s.nameOf(f, s.at))
+		lost, kept := Loss{File: f.id, Kept: s.durable(f, s.at, fs, s.at)}, Loss{File: f.id, Kept: s.at}
+		s.add(fs, "data lost", name, plan{rules: fs, journal: s.at, data: s.at, except: lost})
+		s.add(fs, "only data kept", name, plan{rules: fs, journal: s.at, except: kept})
+		// Overwrites need no journal, so they can overtake it.
+		if p := s.allLost(s.at, fs); listed == 1 && lastBefore(f.vital, s.at) < p.journal {
+			p.except = kept
+			s.add(fs, "only data kept", name, p)
+		}
+	}
+}
+
+// listJournal lists the states in which the journal ends early, and all before its end survives.
+func (s *sweep) listJournal(fs Need) {
+	for _, i := range firstAndRecent(between(s.journal.at, s.points[s.at].committed(fs), s.at)) {
+		s.add(fs, "journal ends before", s.ops[i].shape(s.pattern), plan{rules: fs, journal: i, data: i})
+	}
+}
+
+func firstAndRecent(positions []int) []int {
+	if len(positions) <= recentEntries {
+		return positions
+	}
+	return append(positions[:1:1], positions[len(positions)-recentEntries:]...)
+}
+
+// listEntries lists the states in which folders lose changes that no sync of theirs has covered, although
+// later operations survive.
+func (s *sweep) listEntries() {
+	if len(s.pending) == 0 {
+		return
+	}
+	for _, i := range firstAndRecent(s.pending) {
+		p := plan{rules: XFS, journal: s.at, data: s.at, drops: dropsOne, dropped: i}
+		if s.ops[i].Kind == Create { // its writes go with it
+			p.except = Loss{File: s.ops[i].File, Kept: i}
+		}
+		s.add(s.needToDrop(i), "lost", s.ops[i].shape(s.pattern), p)
+	}
+	p := s.allLost(s.at, XFS)
+	p.drops = dropsAll
+	s.add(POSIX, "all unsynced lost", "", p)
+}
+
+// needToDrop returns what the loss of one change of a folder needs. A journal can lose it if nothing else
+// that needs the journal follows.
+func (s *sweep) needToDrop(i int) Need {
+	point := s.points[s.at]
+	if i < point.xfs || point.allocated > i || len(s.dependents(i, s.at)) < len(between(s.journal.at, i, s.at)) {
+		return POSIX
+	}
+	if i < point.ext4 {
+		return XFS
+	}
+	return Ext4
+}
+
+func (s *sweep) add(need Need, loss, subject string, p plan) {
+	s.addKeyed(need, loss, subject, p, s.key(p))
+}
+
+func (s *sweep) addKeyed(need Need, loss, subject string, p plan, key Key) {
+	here := s.states[s.first:]
+	if len(here) == StatesPerPoint || slices.ContainsFunc(here, func(o State) bool { return o.Key == key }) {
+		return
+	}
+	s.states = append(s.states, State{At: s.at, Need: need, Group: s.group(need, loss, subject), Key: key, plan: p})
+}
+
+// group names the states with the same loss between similar operations. If the loss has a subject, the kinds
+// of these operations suffice; their paths would multiply the groups.
+func (s *sweep) group(need Need, loss, subject string) string {
+	g := group{loss: loss, subject: subject, last: s.last, next: s.next}
+	if need != Kill {
+		g.loss = need.String() + ", " + loss
+		if s.at < len(s.ops) {
+			g.next = s.ops[s.at].Kind.String()
+		}
+	}
+	if subject != "" {
+		g.subject, g.last = " "+subject, s.ops[s.at-1].Kind.String()
+	}
+	if s.groups[g] == "" {
+		s.groups[g] = g.loss + g.subject + ": after " + g.last + ", before " + g.next
+	}
+	return s.groups[g]
+}
+
+// key returns the key of all operations so far, without those that the plan loses.
+func (s *sweep) key(p plan) Key {
+	k := s.points[s.at].all
+	if p.rules == Kill {
+		return k
+	}
+	k = k.minus(s.journal.key(p.journal, s.at))
+	for i := range s.dropped(s.at, p) {
+		k = k.minus(keyOf(i))
+	}
+	common := plan{rules: p.rules, journal: p.journal, data: p.data}
+	k = k.minus(s.lostWrites(common))
+	if l := p.except; l.File != 0 {
+		f := s.files[l.File]
+		k = k.plus(f.writes.key(s.loss(f, s.at, common).Kept, s.at)).minus(f.writes.key(l.Kept, s.at))
+		if l.partial() {
+			k = k.plus(keyOf(lastBefore(f.changes, s.at), l.From, l.To, l.Size))
+		}
+	}
+	for _, f := range s.failed {
+		for _, page := range s.stale(f, s.at) {
+			k = k.plus(keyOf(page.Since, int64(f.id), page.Off))
+		}
+	}
+	return k
+}
+
+// lostWrites returns the sum of the keys of the writes that a plan loses.
+func (s *sweep) lostWrites(p plan) Key {
+	k, known := s.lostData[p]
+	if known || p.data >= s.at {
+		return k
+	}
+	for _, f := range s.dirty {
+		if f.writes.at[len(f.writes.at)-1] >= p.data {
+			k = k.plus(f.writes.key(s.loss(f, s.at, p).Kept, s.at))
+		}
+	}
+	s.lostData[p] = k
+	return k
+}
+
+// nameOf returns the path of a file at a crash point, as far as the operations on it tell.
+func (x *index) nameOf(f *file, at int) string {
+	i := max(lastBefore(f.names, at), lastBefore(f.changes, at), 0)
+	if x.ops[i].Kind == Rename {
+		return x.ops[i].To
+	}
+	return x.ops[i].Path
+}

@@ -1,0 +1,124 @@
+package crashfs
+
+import "slices"
+
+// tear is a way in which a part of a file's unsynced writes survives.
+type tear struct {
+	Loss
+	name string
+	// anywhere is true if only POSIX allows it.
+	anywhere bool
+}
+
+// listTears lists the states in which a file keeps a part of its unsynced writes, and all else survives.
+// The file is the one that was just written or renamed, or is about to be synced.
+func (s *sweep) listTears(fs Need) {
+	var f *file
+	switch {
+	case s.at > 0 && (s.ops[s.at-1].Kind == Write || s.ops[s.at-1].Kind == Rename):
+		f = s.files[s.ops[s.at-1].File]
+	case s.at < len(s.ops) && s.ops[s.at].Kind == Sync:
+		f = s.files[s.ops[s.at].File]
+	default:
+		return
+	}
+	if f.removed < s.at {
+		return
+	}
+	for _, t := range s.tears(f, s.at, fs) {
+		need := fs
+		if t.anywhere {
+			need = POSIX
+		}
+		p := plan{rules: fs, journal: s.at, data: s.at, except: t.Loss}
+		s.add(need, t.name, s.pattern(s.nameOf(f, s.at)), p)
+	}
+}
+
+// tears returns ways to keep a part of a file's last write, and a part of all its unsynced writes.
+func (x *index) tears(f *file, at int, fs Need) []tear {
+	writes := between(f.writes.at, x.durable(f, at, fs, at), at)
+	if len(writes) == 0 {
+		return nil
+	}
+	last, size := writes[len(writes)-1], x.sizeAt(f, at)
+	all := x.pageTears(x.span(writes[len(writes)-1:], size), Loss{File: f.id, Kept: last}, size)
+	if len(writes) > 1 {
+		all = append(all, x.pageTears(x.span(writes, size), Loss{File: f.id, Kept: writes[0]}, size)...)
+	}
+	for _, cut := range x.span([]int{last}, size).cuts(SectorSize) {
+		if cut%PageSize != 0 {
+			all = append(all, x.sectorTear(last, cut))
+		}
+	}
+	return all
+}
+
+// span is the range of bytes from the first to the last that some writes have changed.
+type span struct{ from, to int64 }
+
+// span returns the span of the writes within a file of the given size.
+func (x *index) span(writes []int, size int64) span {
+	s := span{from: size}
+	for _, i := range writes {
+		s.from, s.to = min(s.from, x.ops[i].Off), max(s.to, x.ops[i].Off+x.ops[i].Size)
+	}
+	s.to = min(s.to, size)
+	return s
+}
+
+// cuts returns the first, the middle and the last multiple of unit that lies inside the span.
+func (s span) cuts(unit int64) []int64 {
+	first, last := s.from/unit+1, (s.to-1)/unit
+	if first > last {
+		return nil
+	}
+	return slices.Compact([]int64{first * unit, (first + last) / 2 * unit, last * unit})
+}
+
+// pageTears returns the tears between the pages that the writes from l.Kept on have changed. size is the
+// file's size after them.
+func (x *index) pageTears(s span, l Loss, size int64) (all []tear) {
+	with := func(name string, from, to, size int64) {
+		all = append(all, tear{Loss: Loss{File: l.File, Kept: l.Kept, From: from, To: to, Size: size}, name: name})
+	}
+	// ext4 journals the new size when it allocates the blocks, which read as zeros until they are written.
+	grows := size > x.ops[l.Kept].Was && s.to == size
+	if grows {
+		with("zeros at the end of", 0, 0, size)
+	}
+	cuts := s.cuts(PageSize)
+	for i, cut := range cuts {
+		with("first pages kept of", s.from, cut, cut)
+		if i == 0 || i == len(cuts)-1 {
+			with("last pages kept of", cut, s.to, s.to)
+		}
+		if i == 0 && grows {
+			with("zeros at the end of", s.from, cut, size)
+		}
+	}
+	return all
+}
+
+// sectorTear returns the tear of the write at position i between two sectors of a page. A drive with sectors
+// of 512 bytes does that to an overwrite on any file system. But ext4 and XFS show a new page, and the size
+// that includes it, only as a whole.
+func (x *index) sectorTear(i int, cut int64) tear {
+	op := &x.ops[i]
+	l := Loss{File: op.File, Kept: i, From: op.Off, To: cut, Size: cut}
+	return tear{Loss: l, name: "first sectors kept of", anywhere: !op.Overwrite}
+}
+
+// sizeAt returns the size that the program sees at a crash point. It must have changed the file before.
+func (x *index) sizeAt(f *file, at int) int64 {
+	switch op := &x.ops[lastBefore(f.changes, at)]; op.Kind {
+	case Write:
+		return max(op.Was, op.Off+op.Size)
+	case Truncate:
+		return op.Size
+	case Allocate:
+		return max(op.Was, op.Size)
+	default:
+		return op.Was
+	}
+}
