@@ -45,6 +45,14 @@ type Option struct {
 	// and few bugs need them.
 	Rare bool `json:"-"`
 
+	// Hunt is like Vary, but only hunts choose from it. So adding it changes the meaning of no seed.
+	Hunt []string `json:"-"`
+	// Promises lists the values of a system's option that decides what the system promises, the
+	// strongest first. Hunts begin with the strongest, and report which values they have tested.
+	Promises []string `json:"-"`
+	// Fixed says why hunts never change an option that has none of Vary, Hunt, Promises and Mode.
+	Fixed string `json:"-"`
+
 	// Mode is set if each value is a different way to use the system, which must be tested
 	// separately.
 	Mode bool `json:"-"`

@@ -21,6 +21,7 @@ func LevelOption() options.Option {
 		Name: "level", Kind: options.String,
 		Doc: "consistency model that decides the verdict: promised (what the system documents for these settings), " + strings.Join(consistency.Names(), ", ") +
 			" or bounded-staleness:TIME; it must hold for each client across reconnects, unless you append :connection (default: linearizable)",
+		Fixed: "it follows from what the system promises",
 	}
 }
 

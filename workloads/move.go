@@ -14,5 +14,6 @@ func MoveOption() options.Option {
 		Name: "move", Kind: options.String, Default: "never", Values: []string{"never", MoveOnError, MoveOnRequest},
 		Doc: "when one client of each node connects to the next node: on-error like a driver that fails over, " +
 			"on-request like one that balances its load (needs --concurrency 2n or more)",
+		Hunt: []string{MoveOnError, MoveOnRequest},
 	}
 }

@@ -86,11 +86,20 @@ func clientOptions() []options.Option {
 				"quorum and one use plain reads and writes at that consistency level, so compare-and-set is not atomic",
 			Mode: true, Only: []string{"register"}, Finds: map[string]string{modeMixed: "any", modeQuorum: "any", modeOne: "any"},
 		},
-		{Name: "timestamps", Kind: options.String, Default: "client", Values: []string{"client", "server"}, Doc: "whose clock orders plain writes"},
-		{Name: "logged", Kind: options.Bool, Default: "true", Only: []string{"batch"}, Doc: "whether batches are logged; unlogged batches are not atomic"},
+		{
+			Name: "timestamps", Kind: options.String, Default: "client", Values: []string{"client", "server"},
+			Doc:   "whose clock orders plain writes",
+			Fixed: "the clocks of two coordinators may order writes wrongly that follow each other closely",
+		},
+		{
+			Name: "logged", Kind: options.Bool, Default: "true", Only: []string{"batch"},
+			Doc:   "whether batches are logged; unlogged batches are not atomic",
+			Fixed: "unlogged batches promise nothing",
+		},
 		{
 			Name: "retries", Kind: options.Int, Default: "0", Min: "0", Max: "10", Only: []string{"counter"},
-			Doc: "number of retries after a WriteTimeout (5 s); a retried increment may count twice",
+			Doc:   "number of retries after a WriteTimeout (5 s); a retried increment may count twice",
+			Fixed: "a counter with retries promises nothing",
 		},
 	}
 }
@@ -99,15 +108,33 @@ func serverOptions() []options.Option {
 	return []options.Option{
 		{
 			Name: "sync", Kind: options.String, Default: "periodic", Values: []string{"periodic", "batch"},
-			Doc: "commitlog_sync: periodic acknowledges a write before it is synced, batch after",
+			Doc:      "commitlog_sync: periodic acknowledges a write before it is synced, batch after",
+			Promises: []string{"batch", "periodic"},
 		},
-		{Name: "sync-period", Kind: options.Duration, Default: "10s", Min: "1ms", Max: "1h", Doc: "commitlog_sync_period, for sync=periodic"},
-		{Name: "compression", Kind: options.Bool, Default: "false", Doc: "whether the commit log is compressed with LZ4; a node then keeps writes in its own memory until it syncs"},
-		{Name: "gc-grace", Kind: options.Duration, Default: "240h", Min: "1s", Max: "8760h", Doc: "gc_grace_seconds: how long tables keep tombstones"},
-		{Name: "hints", Kind: options.Bool, Default: "false", Doc: "hinted_handoff_enabled: whether a node later delivers the writes that another node has missed"},
+		{
+			Name: "sync-period", Kind: options.Duration, Default: "10s", Min: "1ms", Max: "1h",
+			Doc:  "commitlog_sync_period, for sync=periodic",
+			Hunt: []string{"100ms", "10s"},
+		},
+		{
+			Name: "compression", Kind: options.Bool, Default: "false",
+			Doc:  "whether the commit log is compressed with LZ4; a node then keeps writes in its own memory until it syncs",
+			Hunt: []string{"true"},
+		},
+		{
+			Name: "gc-grace", Kind: options.Duration, Default: "240h", Min: "1s", Max: "8760h",
+			Doc:   "gc_grace_seconds: how long tables keep tombstones",
+			Fixed: "deleted data may return if a fault outlasts the grace period",
+		},
+		{
+			Name: "hints", Kind: options.Bool, Default: "false",
+			Doc:  "hinted_handoff_enabled: whether a node later delivers the writes that another node has missed",
+			Hunt: []string{"true"},
+		},
 		{
 			Name: "paxos", Kind: options.String, Default: "v1", Values: []string{"v1", "v2", "v1_without_linearizable_reads_or_rejected_writes"},
-			Doc: "paxos_variant, the protocol of lightweight transactions",
+			Doc:  "paxos_variant, the protocol of lightweight transactions",
+			Hunt: []string{"v2"},
 		},
 	}
 }

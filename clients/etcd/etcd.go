@@ -68,10 +68,19 @@ func System() clients.System {
 			campaignOption(),
 			{
 				Name: "strict-reconfig", Kind: options.Bool, Default: "false",
-				Doc: "etcd's --strict-reconfig-check: change the membership only if all members were connected for the last 5 s",
+				Doc:   "etcd's --strict-reconfig-check: change the membership only if all members were connected for the last 5 s",
+				Fixed: "with true, etcd would refuse most changes of members in a short run",
 			},
-			{Name: "heartbeat", Kind: options.Duration, Default: "50ms", Min: "10ms", Max: "1s", Doc: "etcd's --heartbeat-interval"},
-			{Name: "election", Kind: options.Duration, Default: "500ms", Min: "50ms", Max: "50s", Doc: "etcd's --election-timeout"},
+			{
+				Name: "heartbeat", Kind: options.Duration, Default: "50ms", Min: "10ms", Max: "1s",
+				Doc:  "etcd's --heartbeat-interval",
+				Hunt: []string{"20ms", "100ms"},
+			},
+			{
+				Name: "election", Kind: options.Duration, Default: "500ms", Min: "50ms", Max: "50s",
+				Doc:  "etcd's --election-timeout",
+				Hunt: []string{"500ms", "1s"},
+			},
 		}, tunings().Options()...),
 		Ports: []cluster.Port{
 			{Name: clientPort, Number: 2379},

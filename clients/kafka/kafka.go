@@ -82,23 +82,58 @@ func settings() []options.Option {
 		o.Mode, o.Only, o.Vary = true, []string{"log"}, o.Values
 		return o
 	}
+	promise := func(o options.Option) options.Option {
+		o.Promises = o.Values
+		return o
+	}
+	sasl := choice("sasl", "how clients log in to existing nodes with --opt user", "plain", "scram-sha-256", "scram-sha-512")
+	sasl.Fixed = "it applies only to existing nodes"
 	return []options.Option{
 		mode(choice("producer", "idempotent producers number their messages, raw ones do not; transactional ones send only in transactions", idempotent, raw, transactional)),
 		mode(choice("consumer", "how consumers get partitions: assign picks them directly; subscribe uses a consumer group half of the time", "assign", "subscribe")),
-		choice("acks", "who must have a message before it is acknowledged: all in-sync replicas, or only the leader (needs producer=raw)", "all", "1"),
-		choice("transaction-version", "the feature transaction.version; with 2, each transaction has its own epoch (KIP-890)", "2", "1", "0"),
-		choice("sasl", "how clients log in to existing nodes with --opt user", "plain", "scram-sha-256", "scram-sha-512"),
-		{Name: "retry", Kind: options.Duration, Default: "0s", Min: "0s", Doc: "timeout after which a request is retried on a new connection, as Kafka's own clients do; 0 disables retries"},
-		{Name: "think", Kind: options.Duration, Default: "0s", Min: "0s", Doc: "how long a transaction waits after each send"},
-		{Name: "abort-every", Kind: options.Int, Default: "10", Min: "0", Doc: "abort every Nth transaction on purpose; 0 for none"},
-		{Name: "replicas", Kind: options.Int, Default: "3", Min: "1", Max: "9", Doc: "replication factor of the topics; at most one replica on each node"},
-		{Name: "min-isr", Kind: options.Int, Min: "1", Max: "9", Doc: "min.insync.replicas of the topics; capped at the replication factor (default: 2, or the setting of existing brokers)"},
+		promise(choice("acks", "who must have a message before it is acknowledged: all in-sync replicas, or only the leader (needs producer=raw)", "all", "1")),
+		promise(choice("transaction-version", "the feature transaction.version; with 2, each transaction has its own epoch (KIP-890)", "2", "1", "0")),
+		sasl,
+		{
+			Name: "retry", Kind: options.Duration, Default: "0s", Min: "0s",
+			Doc:  "timeout after which a request is retried on a new connection, as Kafka's own clients do; 0 disables retries",
+			Hunt: []string{"200ms", "500ms"},
+		},
+		{
+			Name: "think", Kind: options.Duration, Default: "0s", Min: "0s",
+			Doc:  "how long a transaction waits after each send",
+			Hunt: []string{"1ms", "20ms"},
+		},
+		{
+			Name: "abort-every", Kind: options.Int, Default: "10", Min: "0",
+			Doc:  "abort every Nth transaction on purpose; 0 for none",
+			Hunt: []string{"2", "20"},
+		},
+		{
+			Name: "replicas", Kind: options.Int, Default: "3", Min: "1", Max: "9",
+			Doc:   "replication factor of the topics; at most one replica on each node",
+			Fixed: "with fewer, one fault stops a partition; more need more nodes",
+		},
+		{
+			Name: "min-isr", Kind: options.Int, Min: "1", Max: "9",
+			Doc:   "min.insync.replicas of the topics; capped at the replication factor (default: 2, or the setting of existing brokers)",
+			Fixed: "with 1, Kafka may lose messages; with 3, any fault stops all writes",
+		},
 		{
 			Name: "unclean-election", Kind: options.Bool,
-			Doc: "unclean.leader.election.enable of the topics: a replica that lacks messages may become the leader (default: the brokers' setting, normally false)",
+			Doc:   "unclean.leader.election.enable of the topics: a replica that lacks messages may become the leader (default: the brokers' setting, normally false)",
+			Fixed: "with true, Kafka may lose messages",
 		},
-		{Name: "flush", Kind: options.Bool, Default: "false", Doc: "flush.messages=1 for the topics: sync each message to disk"},
-		{Name: "session", Kind: options.Duration, Default: "2s", Min: "2s", Max: "60s", Doc: "broker.session.timeout.ms; the other timeouts of a fail-over are proportional to it"},
+		{
+			Name: "flush", Kind: options.Bool, Default: "false",
+			Doc:      "flush.messages=1 for the topics: sync each message to disk",
+			Promises: []string{"true", "false"},
+		},
+		{
+			Name: "session", Kind: options.Duration, Default: "2s", Min: "2s", Max: "60s",
+			Doc:   "broker.session.timeout.ms; the other timeouts of a fail-over are proportional to it",
+			Fixed: "a longer one only slows fail-overs",
+		},
 	}
 }
 

@@ -29,7 +29,8 @@ func Galera() clients.System {
 		"local reads return the server's own data, which may be stale; sync reads first wait for earlier commits of other nodes (wsrep_sync_wait)",
 		[]string{readLocal}, readLocal, readSync), options.Option{
 		Name: "fsync", Kind: options.String, Default: "always", Values: []string{"always", "everysec"},
-		Doc: "when InnoDB writes its log to disk: at each commit, or once a second (innodb_flush_log_at_trx_commit=1 or 0)",
+		Doc:      "when InnoDB writes its log to disk: at each commit, or once a second (innodb_flush_log_at_trx_commit=1 or 0)",
+		Promises: []string{"always", "everysec"},
 	})
 	s.Options = append(s.Options, tunings().Options()...)
 	s.Ports = append(s.Ports,

@@ -15,6 +15,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -63,15 +64,19 @@ func System() clients.System {
 }
 
 func isolationOptions(levels ...string) []options.Option {
+	strongestFirst := slices.Clone(levels)
+	slices.Reverse(strongestFirst)
 	return []options.Option{
 		{
 			Name: "isolation", Kind: options.String, Values: levels,
-			Doc: "isolation level of every transaction (default: the server's, normally repeatable-read)",
+			Doc:      "isolation level of every transaction (default: the server's, normally repeatable-read)",
+			Promises: strongestFirst,
 		},
 		{
 			Name: "snapshot", Kind: options.Bool,
 			Doc: "whether a transaction fails if it writes a row that has changed since its snapshot (innodb_snapshot_isolation; needs isolation=repeatable-read; " +
 				"default: the server's, normally true since MariaDB 11.6.2)",
+			Promises: []string{"true", "false"},
 		},
 	}
 }

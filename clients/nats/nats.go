@@ -62,8 +62,16 @@ func System() clients.System {
 				Mode: true, Only: []string{"log"}, Vary: []string{pollConsumer, pollGet},
 				Doc: "how clients read a log: with a consumer on any replica, or by getting single messages from the leader",
 			},
-			{Name: "sync", Kind: options.String, Default: "2m", Values: []string{"2m", "always"}, Doc: "JetStream's sync_interval: when a server syncs its files"},
-			{Name: "replicas", Kind: options.Int, Default: "0", Min: "0", Max: strconv.Itoa(maxReplicas), Doc: "number of replicas of each stream; 0 for one on each node, at most 5"},
+			{
+				Name: "sync", Kind: options.String, Default: "2m", Values: []string{"2m", "always"},
+				Doc:      "JetStream's sync_interval: when a server syncs its files",
+				Promises: []string{"always", "2m"},
+			},
+			{
+				Name: "replicas", Kind: options.Int, Default: "0", Min: "0", Max: strconv.Itoa(maxReplicas),
+				Doc:   "number of replicas of each stream; 0 for one on each node, at most 5",
+				Fixed: "the hunt varies the nodes, and its schedules assume a replica on each",
+			},
 		}, tunings().Options()...),
 		Ports: []cluster.Port{
 			{Name: clientPort, Number: 4222},

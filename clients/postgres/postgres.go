@@ -67,15 +67,20 @@ func System() clients.System {
 			offer().Form(),
 			{
 				Name: "synchronous", Kind: options.Bool, Default: "false",
-				Doc: "whether a commit waits for a standby; if so, only that standby may replace the primary (Patroni's synchronous_mode; needs mode=patroni)",
+				Doc:      "whether a commit waits for a standby; if so, only that standby may replace the primary (Patroni's synchronous_mode; needs mode=patroni)",
+				Promises: []string{"true", "false"},
 			},
 			{
 				Name: "isolation", Kind: options.String, Values: []string{readCommitted, repeatableRead, serializable},
-				Doc: "isolation level of every transaction (default: the server's, normally read-committed)",
+				Doc:      "isolation level of every transaction (default: the server's, normally read-committed)",
+				Promises: []string{serializable, repeatableRead, readCommitted},
+				Except:   []string{"lock"},
 			},
 			{
 				Name: "synchronous-commit", Kind: options.String, Values: []string{"on", "off", "local", "remote_write", "remote_apply", mixed},
 				Doc: "what a commit waits for (synchronous_commit; default: the server's, normally on); with mixed, only commits of clients connected to the primary's node wait (needs several nodes)",
+				// With reads at the primary, remote_apply promises no more than on.
+				Promises: []string{"on", "remote_apply", "remote_write", "local", mixed, "off"},
 			},
 		}, append(listOptions(), tunings().Options()...)...),
 		Ports: []cluster.Port{

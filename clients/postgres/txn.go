@@ -24,11 +24,13 @@ func listOptions() []options.Option {
 	return []options.Option{
 		{
 			Name: "lists", Kind: options.String, Default: arrays, Values: []string{arrays, rows},
-			Doc: "how the append workload stores a list: one row with an array, or one row per element",
+			Doc:  "how the append workload stores a list: one row with an array, or one row per element",
+			Hunt: []string{rows},
 		},
 		{
 			Name: "index", Kind: options.String, Default: primary, Values: []string{primary, secondary},
-			Doc: "which index the append workload uses to look up lists",
+			Doc:  "which index the append workload uses to look up lists",
+			Hunt: []string{secondary},
 		},
 	}
 }

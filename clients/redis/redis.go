@@ -89,16 +89,30 @@ func System() clients.System {
 			clients.Reads("where clients read: at the primary, or at the node they are connected to (replica; needs mode=replicated or mode=sentinel)",
 				[]string{replicaReads}, "primary", replicaReads),
 			recipeOption(), offer().Form(), offer().Size(), followOption(),
-			{Name: "wait", Kind: options.Int, Default: "0", Min: "0", Max: "8", Doc: "how many replicas must acknowledge a write (WAIT)"},
+			{
+				Name: "wait", Kind: options.Int, Default: "0", Min: "0", Max: "8",
+				Doc:   "how many replicas must acknowledge a write (WAIT)",
+				Fixed: "WAIT makes losses rarer, but adds no promise",
+			},
 			{
 				Name: "fsync", Kind: options.String, Default: "everysec", Values: []string{"always", "everysec", "no"}, Vary: []string{"always"},
-				Doc: "when Redis syncs its append-only file to disk (appendfsync)",
+				Doc:      "when Redis syncs its append-only file to disk (appendfsync)",
+				Promises: []string{"always", "everysec", "no"},
 			},
-			{Name: "primary", Kind: options.String, Default: "faultline", Doc: "the primary's name in the configuration of the sentinels"},
-			{Name: "down-after", Kind: options.Duration, Default: "1s", Min: "100ms", Max: "60s", Doc: "a sentinel considers the primary down if it does not respond for this long"},
+			{
+				Name: "primary", Kind: options.String, Default: "faultline",
+				Doc:   "the primary's name in the configuration of the sentinels",
+				Fixed: "it is only a name",
+			},
+			{
+				Name: "down-after", Kind: options.Duration, Default: "1s", Min: "100ms", Max: "60s",
+				Doc:  "a sentinel considers the primary down if it does not respond for this long",
+				Hunt: []string{"500ms", "2s"},
+			},
 			{
 				Name: "sentinel-timers", Kind: options.String, Default: "short", Values: []string{"short", "default"},
-				Doc: "short makes sentinels exchange their views more often, and enter TILT mode after a pause of 5 s instead of 2 s (SENTINEL DEBUG)",
+				Doc:   "short makes sentinels exchange their views more often, and enter TILT mode after a pause of 5 s instead of 2 s (SENTINEL DEBUG)",
+				Fixed: "with default, a short pause keeps a sentinel in TILT mode for longer than a run",
 			},
 		}, tunings().Options()...),
 		Ports: []cluster.Port{

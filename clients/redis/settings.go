@@ -39,7 +39,8 @@ func tunings() tuning.Table {
 			Key: "rdb-key-save-delay", Usual: "0", Unit: time.Microsecond,
 			Option: options.Option{
 				Name: "save-delay", Kind: options.Duration, Min: "0s", Max: "10s", For: forDurability("40ms"),
-				Doc: "pause after each key of a rewrite or snapshot, which then takes as long as with much more data",
+				Doc:   "pause after each key of a rewrite or snapshot, which then takes as long as with much more data",
+				Fixed: "with many keys, the sync of a replica would outlast the run",
 			},
 		},
 		{

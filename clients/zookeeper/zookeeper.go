@@ -51,8 +51,16 @@ func System() clients.System {
 			clients.Reads("local reads return the server's own data, which may be stale; sync reads first make the server catch up with the leader",
 				[]string{readLocal}, readLocal, readSync),
 			recipeOption(), offer().Form(), offer().Size(),
-			{Name: "session", Kind: options.Duration, Default: "4s", Min: "1s", Max: "60s", Doc: "session timeout, 2 to 20 ticks"},
-			{Name: "tick", Kind: options.Duration, Default: "500ms", Min: "100ms", Max: "10s", Doc: "ZooKeeper's tickTime"},
+			{
+				Name: "session", Kind: options.Duration, Default: "4s", Min: "1s", Max: "60s",
+				Doc:  "session timeout, 2 to 20 ticks",
+				Hunt: []string{"2s", "4s"},
+			},
+			{
+				Name: "tick", Kind: options.Duration, Default: "500ms", Min: "100ms", Max: "10s",
+				Doc:   "ZooKeeper's tickTime",
+				Fixed: "a shorter tick fails on a busy machine, and a longer one only slows fail-overs",
+			},
 		}, tunings().Options()...),
 		Ports: []cluster.Port{
 			{Name: clientPort, Number: 2181},

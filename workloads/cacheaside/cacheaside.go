@@ -69,11 +69,16 @@ func Workload() workloads.Workload {
 				Mode: true, Finds: map[string]string{writeThrough: "any", invalidate: "any"},
 				Doc: "what a write does to the cache: write-through sets the new value; invalidate deletes the entry; lease deletes the entry, and only one client may fill it again",
 			},
-			{Name: "ops-per-key", Kind: options.Int, Default: "200", Min: "10", Max: "100000", Doc: "number of operations on a key before a new key replaces it"},
+			{
+				Name: "ops-per-key", Kind: options.Int, Default: "200", Min: "10", Max: "100000",
+				Doc:  "number of operations on a key before a new key replaces it",
+				Hunt: []string{"10", "500"},
+			},
 			{
 				Name: "level", Kind: options.String,
 				Doc: "bounded-staleness:TIME lets reads return a value for this time after it was replaced " +
 					"(default: the staleness that a client program declares, or linearizable)",
+				Fixed: "it follows from what the system promises",
 			},
 		},
 		New: build,

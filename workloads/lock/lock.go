@@ -107,7 +107,11 @@ func Workload() workloads.Workload {
 		Options: []options.Option{
 			{Name: "ttl", Kind: options.Duration, Default: "500ms", Min: "10ms", Max: "10m", Vary: []string{"50ms", "3s"}, Doc: "lease or session timeout of a lock, adjusted to what the system supports"},
 			{Name: "hold", Kind: options.Duration, Default: "0s", Min: "0s", Max: "10m", Vary: []string{"1ms", "3s"}, Doc: "maximum time that a client holds a lock (the actual time is random); 0 means 1.2 times the lease"},
-			{Name: "watch", Kind: options.Bool, Default: "true", Doc: "whether a client stops using a lock when its lease ends"},
+			{
+				Name: "watch", Kind: options.Bool, Default: "true",
+				Doc:   "whether a client stops using a lock when its lease ends",
+				Fixed: "a client that ignores the end of its lease is wrong by itself",
+			},
 			{
 				Name: "acquire", Kind: options.String, Default: "try", Values: []string{"try", "wait"}, Vary: []string{"wait"},
 				Doc: "what a client does if another client holds the lock: with try, the operation fails; with wait, it waits until its time limit (--opt timeout)",

@@ -56,6 +56,7 @@ func Workload() workloads.Workload {
 				Name: "own-keys", Kind: options.Bool, Default: "false",
 				Doc: "each client that writes also uses a key of its own, where no other write hides a loss; " +
 					"the levels from sequential to monotonic-reads always do so",
+				Hunt: []string{"true"},
 			},
 			workloads.LevelOption(), workloads.MoveOption(),
 		},

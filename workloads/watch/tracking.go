@@ -33,7 +33,8 @@ func trackingKind() kind {
 		name: "tracking", needs: "Redis's CLIENT TRACKING", fits: implements[trackingClient],
 		options: []options.Option{{
 			Name: "tracking", Kind: options.String, Default: bothModes, Values: modes,
-			Doc: "only for Redis and Valkey: the mode of CLIENT TRACKING; with both, half of the connections use BCAST",
+			Doc:   "only for Redis and Valkey: the mode of CLIENT TRACKING; with both, half of the connections use BCAST",
+			Fixed: "the default uses both modes",
 		}},
 		build: buildTracking,
 		check: func(checker.Promise, checker.Budget) []checker.Checker { return []checker.Checker{tracking.New()} },

@@ -44,7 +44,11 @@ func (t Table) Options() []options.Option {
 		o.Kind, o.Server, o.Doc = cmp.Or(o.Kind, options.Int), true, fmt.Sprintf("%s (%s)", o.Doc, s.Key)
 		all = append(all, o)
 	}
-	return append(all, options.Option{Name: options.Config, Kind: options.String, Server: true, Doc: t.Lines + `; separate several with ";", and write "\;" for a semicolon`})
+	return append(all, options.Option{
+		Name: options.Config, Kind: options.String, Server: true,
+		Doc:   t.Lines + `; separate several with ";", and write "\;" for a semicolon`,
+		Fixed: "only the user knows which lines make sense",
+	})
 }
 
 // Apply returns the lines of base, followed by those that the options ask for. A line that the user has

@@ -26,7 +26,11 @@ const (
 // Level returns the option for the isolation level to check. Values is left empty on purpose:
 // randomized tests could otherwise pick a stronger level than the system promises.
 func Level() options.Option {
-	return options.Option{Name: "level", Kind: options.String, Doc: "isolation level to check, such as serializable (default: promised, the level that the system promises)"}
+	return options.Option{
+		Name: "level", Kind: options.String,
+		Doc:   "isolation level to check, such as serializable (default: promised, the level that the system promises)",
+		Fixed: "it follows from what the system promises",
+	}
 }
 
 // Promise returns the isolation level to check. It returns an error if the client does not support
