@@ -70,8 +70,15 @@ func Rate(perSecond float64, g Generator) Generator {
 // Main is like TimeLimit(d, Rate(perSecond, g)), but faster, because it changes in place. So it must
 // be the outermost generator, and the caller must never return to an earlier state.
 func Main(d time.Duration, perSecond float64, g Generator) Generator {
+	return MainInGroups(d, perSecond, 1, g)
+}
+
+// MainInGroups is like Main, but starts `together` operations at a time, at the same average rate.
+// So operations overlap even if each is much shorter than the intervals.
+func MainInGroups(d time.Duration, perSecond float64, together int, g Generator) Generator {
 	if perSecond > 0 {
-		g = &pace{mean: time.Duration(float64(time.Second) / perSecond), random: true, inPlace: true, g: g}
+		mean := time.Duration(float64(max(1, together)) * float64(time.Second) / perSecond)
+		g = &pace{mean: mean, random: true, inPlace: true, together: together, g: g}
 	}
 	return TimeLimit(d, g)
 }
@@ -84,6 +91,9 @@ type pace struct {
 	next    time.Duration   // time of the next free slot
 	slots   []time.Duration // per worker: when its next operation may start; 0 if it has no slot
 	g       Generator
+
+	together int // the operations that share a slot; 0 means 1
+	shared   int // those that have taken the next free slot so far
 }
 
 // Next returns an operation only when the worker's time slot has begun. Until then, it does not
@@ -106,10 +116,7 @@ func (p *pace) Next(c Context) (Step, Generator) {
 		q.slots = append(make([]time.Duration, 0, max(len(p.slots), c.Worker+1)), p.slots...)
 	}
 	if !reserved {
-		gap := p.mean
-		if p.random && gap > 0 {
-			gap = time.Duration(c.Rand.Int64N(int64(2*gap) + 1))
-		}
+		gap := q.gap(c)
 		q.started, q.next = true, max(at+gap, c.Now-time.Second) // after a pause, catch up with at most one second's worth of operations
 	}
 	if early {
@@ -120,6 +127,18 @@ func (p *pace) Next(c Context) (Step, Generator) {
 		q.reserve(c.Worker, 0)
 	}
 	return s, q
+}
+
+// gap counts an operation that takes the next free slot, and returns the time until the one after it.
+func (p *pace) gap(c Context) time.Duration {
+	if p.shared++; p.shared < p.together {
+		return 0
+	}
+	p.shared = 0
+	if p.random && p.mean > 0 {
+		return time.Duration(c.Rand.Int64N(int64(2*p.mean) + 1))
+	}
+	return p.mean
 }
 
 // slot returns the time slot that the worker has reserved, or else the next free one.

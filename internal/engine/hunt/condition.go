@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A condition learns which features a run needs for some event: to pass a crash point, or to show a finding.
+// A condition learns which features a run needs for an event, such as a finding.
 type condition struct {
 	hits   int      // runs with the event
 	shared []string // the features that all of them have
@@ -27,14 +27,12 @@ func (c *census) add(features []string) {
 	}
 }
 
-// hit adds a run with the event. One that repeats an earlier run has its features by design, so they prove nothing.
+// hit adds a run with the event.
 func (c *condition) hit(t trial) {
 	if c.hits == 0 {
 		c.shared = slices.Clone(t.Features)
 	}
-	if c.hits == 0 || t.Shape != revisit {
-		c.hits++
-	}
+	c.hits++
 	c.shared = slices.DeleteFunc(c.shared, func(f string) bool { return !slices.Contains(t.Features, f) })
 }
 

@@ -114,7 +114,7 @@ func Run(ctx context.Context, lab Lab, base spec.Test, o Options) (_ Summary, er
 		return Summary{}, badinput.Mark(err)
 	}
 	defer func() { err = errors.Join(err, h.journal.close()) }()
-	if err := h.accept(accepted); err != nil {
+	if err := errors.Join(h.accept(accepted), h.offer()); err != nil {
 		return Summary{}, err
 	}
 	h.next = h.known.next
@@ -188,7 +188,7 @@ func (h *hunt) try(ctx context.Context, d drawn, s *stages, began time.Time) err
 		return os.RemoveAll(o.Folder)
 	}
 	if errors.Is(err, badinput.Err) && o.Folder == "" { // the environment lacks a fault
-		h.known.turns[d.shape]++ // or else this shape would stay next for ever
+		h.known.aim(j.Given(), d.shape, 1) // or else such a test would stay next for ever
 		if h.refusals++; h.refusals < refusalsMax {
 			return nil
 		}

@@ -29,9 +29,6 @@ import (
 
 const markup = "<script>alert(1)</script>"
 
-// once is a file that only the first run of etcd renames.
-const once = "once"
-
 // unprivileged is an image with which runs with disk faults are refused.
 const unprivileged = "unprivileged"
 
@@ -46,7 +43,7 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	lab, first := all.Lab(), true
+	lab := all.Lab()
 	perform := func(_ context.Context, dir string, j job.Job, _ func(string)) (runner.Outcome, error) {
 		if runs--; runs < 0 {
 			stop()
@@ -63,9 +60,6 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 		record.Calls = []rundir.Calls{{Op: "write", Path: "log", Count: 900}, {Op: "rename", Path: "snap.*", Count: 3}, {Op: "delete", Path: markup, Count: 30}}
 		if !j.Environment().Images || j.Test().Image == unprivileged {
 			record.Calls = nil
-		}
-		if j.Test().System == "etcd" && first {
-			record.Calls, first = append(record.Calls, rundir.Calls{Op: "rename", Path: once, Count: 1}), false
 		}
 		results.Verdict, results.Error, results.Ops.OK = checker.Valid, "", 100
 		names, explain, _ := strings.Cut(anomaly(j), ":")
@@ -122,57 +116,20 @@ func has(j job.Job, fits func(nemesis.Step) bool) bool {
 	return slices.ContainsFunc(plan.Steps, fits)
 }
 
-func TestStrikesEveryPointAndKeepsToThePromise(t *testing.T) {
+func TestKeepsToThePromise(t *testing.T) {
 	t.Parallel()
-	var struck []string
 	s, err := pretend(t, t.TempDir(), spec.Test{System: "zookeeper", Seed: 1}, hunt.Options{}, 30, func(j job.Job) string {
 		_, values := j.System()
-		if w := j.Test().Workload; w == "cache-aside" || w == "register" && values["reads"] != "sync" && j.Test().Options["level"] != "promised" || has(j, func(s nemesis.Step) bool { return s.Fault == "clock" || s.Arg == "bitflip" }) {
+		w := j.Test().Workload
+		stale := w == "register" && values["reads"] != "sync" && j.Test().Options["level"] != "promised"
+		outside := has(j, func(s nemesis.Step) bool { return s.Fault == "clock" || s.Arg == "bitflip" })
+		if w == "cache-aside" || stale || outside {
 			t.Errorf("ZooKeeper promises nothing for %v", j.Given().Args())
 		}
-		has(j, func(s nemesis.Step) bool {
-			if trap, _ := s.When.Trap(); trap.Path != "" && !slices.Contains(struck, trap.Path) {
-				struck = append(struck, trap.Path)
-			}
-			return false
-		})
 		return ""
 	})
-	if err != nil || s.Verdict != checker.Valid || len(s.Runs) != 30 || !slices.Contains(s.Reach(), "Struck 3 of 3 crash points.") {
+	if err != nil || s.Verdict != checker.Valid || len(s.Runs) != 30 {
 		t.Errorf("%v: %v, %v", s.Verdict, s.Reach(), err)
-	}
-	if want := []string{"snap.*", markup, "log"}; !slices.Equal(struck, want) {
-		t.Errorf("struck %q, want the rarest first", struck)
-	}
-}
-
-func TestTheFirstRunShowsTheCrashPoints(t *testing.T) {
-	t.Parallel()
-	for seed := range uint64(6) {
-		s, err := pretend(t, t.TempDir(), spec.Test{System: "zookeeper", Seed: 1 + seed}, hunt.Options{}, 1, func(j job.Job) string {
-			if j.Test().Nodes != 3 || !has(j, onDisk) || has(j, func(s nemesis.Step) bool { return s.Fault == "disk" }) {
-				t.Errorf("expected a cluster and only kills, some at file operations: %v", j.Given().Args())
-			}
-			return ""
-		})
-		if err != nil || len(s.Runs) != 1 {
-			t.Errorf("%d runs, %v", len(s.Runs), err)
-		}
-	}
-}
-
-func TestARarePointIsStruckUnderSeveralWorkloads(t *testing.T) {
-	t.Parallel()
-	const early = 5 // until then, the point counts as common
-	workloads, runs := map[string]bool{}, 0
-	_, err := pretend(t, t.TempDir(), spec.Test{System: "etcd", Seed: 1}, hunt.Options{}, 60, func(j job.Job) string {
-		if runs++; runs > early && has(j, func(s nemesis.Step) bool { return s.When != nil && s.When.Path == once }) {
-			workloads[j.Test().Workload] = true
-		}
-		return ""
-	})
-	if err != nil || len(workloads) < 2 {
-		t.Errorf("%v, %v", workloads, err)
 	}
 }
 
@@ -189,7 +146,7 @@ func TestAFailOverExplainsLostTransactions(t *testing.T) {
 
 func TestAWeakModeIsHeldToItsPromise(t *testing.T) {
 	t.Parallel()
-	s, err := pretend(t, t.TempDir(), spec.Test{System: "zookeeper", Workload: "register", Seed: 1}, hunt.Options{}, 8, func(j job.Job) string {
+	s, err := pretend(t, t.TempDir(), spec.Test{System: "zookeeper", Workload: "register", Seed: 1}, hunt.Options{}, 30, func(j job.Job) string {
 		return map[string]string{"promised": "stale-read"}[j.Test().Options["level"]]
 	})
 	if err != nil || len(s.Findings) != 1 || s.Outcomes["documented"] > 0 {
@@ -207,7 +164,8 @@ func TestAShortHuntHasEveryPattern(t *testing.T) {
 			"a long absence": func(s nemesis.Step) bool {
 				return s.Fault != "admin" && s.Fault != "disk" && s.Until == nil && s.For > 9*time.Second
 			},
-			"many crashes": func(s nemesis.Step) bool { return s.When == nil && strings.HasSuffix(s.ID, "-5") },
+			"a change of members": func(s nemesis.Step) bool { return s.Fault == "member" },
+			"many crashes":        func(s nemesis.Step) bool { return s.When == nil && strings.HasSuffix(s.ID, "-5") },
 		}
 		_, err := pretend(t, t.TempDir(), spec.Test{System: "etcd", Workload: "set", Seed: seed}, hunt.Options{}, 25, func(j job.Job) string {
 			maps.DeleteFunc(missing, func(_ string, fits func(nemesis.Step) bool) bool { return has(j, fits) })

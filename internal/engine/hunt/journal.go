@@ -51,6 +51,7 @@ type entry struct {
 	Program  *guarantees.Report `json:"program,omitempty"`
 	Logs     *validLogs         `json:"logs,omitempty"`
 	Accepted []Accepted         `json:"accepted,omitzero"`
+	Promises []Promise          `json:"promises,omitempty"` // further ones that the hunt could test
 }
 
 // journal is the file from which a hunt can be continued.
@@ -202,6 +203,7 @@ func Merge(dirs ...string) (Summary, error) {
 // adopt learns all that another hunt, in the folder dir, has learned. It counts as beginning at `start`.
 func (k *knowledge) adopt(other *knowledge, dir string, start time.Duration) {
 	k.adoptProgram(other, dir)
+	k.offer(other.offered)
 	k.baseline.add(other.baseline.runs, slices.Collect(maps.Keys(other.baseline.patterns)))
 	for _, a := range other.accepted {
 		if !slices.ContainsFunc(k.accepted, func(b Accepted) bool { return reflect.DeepEqual(a, b) }) {

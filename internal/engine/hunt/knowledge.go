@@ -1,8 +1,6 @@
 package hunt
 
 import (
-	"cmp"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -24,12 +22,12 @@ type knowledge struct {
 	program  *guarantees.Report // nil unless the requests of a client program were tried
 	untried  string             // why they were not
 	avoided  []*avoidance
-	census   census         // of all runs
-	counting census         // of those that have counted their file operations
-	turns    map[string]int // the runs of each shape, and of each pair of a shape and a workload or crash; see aim
+	census   census
+	counted  int // the runs that have counted their file operations
+	turns    turns
+	offered  []Promise // all that the hunt could test
 	points   []*point
 	paths    []rundir.PathCount
-	novelty  map[string]int // by workload: the paths and crash points that it has reached first
 	traits   map[string]tally
 }
 
@@ -37,7 +35,7 @@ type knowledge struct {
 type tally struct{ runs, unknown int }
 
 func newKnowledge(start header) *knowledge {
-	return &knowledge{start: start, turns: map[string]int{}, novelty: map[string]int{}, traits: map[string]tally{}}
+	return &knowledge{start: start, turns: turns{}, traits: map[string]tally{}}
 }
 
 func (k *knowledge) subject() string {
@@ -54,6 +52,7 @@ func (k *knowledge) learn(e entry) {
 	if e.Accepted != nil {
 		k.accepted = e.Accepted
 	}
+	k.offer(e.Promises)
 	if f := e.Finding; f != nil {
 		if f.Signature.Symptom == "" {
 			k.inferSignature(f, e.Run)
@@ -76,6 +75,9 @@ func (k *knowledge) learn(e entry) {
 	k.learnPoints(t)
 	k.census.add(t.Features)
 	k.aim(t.Test, t.Shape, 1)
+	if t.outcome() == unknown {
+		k.turns.charge(t.Test, t.Shape, wastedTurns)
+	}
 	for _, name := range traits(t.Test, t.Features) {
 		n := k.traits[name]
 		if n.runs++; t.outcome() == unknown {
@@ -139,67 +141,14 @@ func (k *knowledge) learnAvoided(t trial) {
 	}
 }
 
-// aim counts the turns that a test takes: those of its shape, and of its crash points. A run in progress
-// counts too, so that other runs choose differently.
-func (k *knowledge) aim(t spec.Test, shape string, change int) {
-	k.turns[shape] += change
-	k.turns[shape+" "+t.Workload] += change
-	plan := schedule(t)
-	crash := kill
-	for _, fault := range plan.Faults() {
-		if fault == powerCut || fault == torn {
-			crash = fault
-		}
-	}
-	k.turns[shape+" "+crash] += change
-	for _, s := range plan.Steps {
-		trap, _ := s.When.Trap()
-		if p := k.point(trap.Op, trap.Path); p != nil {
-			p.tries[shape] += change
-		}
-	}
-}
-
 func (k *knowledge) learnPaths(t trial) {
 	for _, p := range t.Paths {
 		i := slices.IndexFunc(k.paths, func(o rundir.PathCount) bool { return o.Name == p.Name })
 		if i < 0 {
 			i, k.paths = len(k.paths), append(k.paths, rundir.PathCount{Name: p.Name, Never: p.Never})
 		}
-		if k.paths[i].Count == 0 && p.Count > 0 && len(k.runs) > 1 {
-			k.novelty[t.Test.Workload]++
-		}
 		k.paths[i].Count += p.Count
 	}
-}
-
-// promise returns how much another run of a workload is worth. One with more kinds of operations and more
-// options of its own reaches more code. Its worth falls with each run of a
-// workload with the same operations, and more so with a run that has shown nothing usable, or in which few
-// operations succeeded.
-func (k *knowledge) promise(u use) float64 {
-	var kinds []string
-	for _, t := range k.runs {
-		if t.Test.Workload == u.workload.Name && len(t.Operations) > len(kinds) {
-			kinds = t.Operations
-		}
-	}
-	spent := 0.0
-	for _, t := range k.runs {
-		switch {
-		case t.Test.Workload == u.workload.Name && (t.outcome() == unknown || t.outcome() == documented):
-			spent += 3
-		case t.Test.Workload == u.workload.Name:
-			spent += 1 / math.Sqrt(t.sight())
-		case kinds != nil && slices.Equal(t.Operations, kinds):
-			spent++
-		}
-	}
-	n := float64(cmp.Or(len(kinds), 3) + u.distinct)
-	if u.workload.Nemesis != "" { // it was made for a promise that no other workload checks
-		n *= 2
-	}
-	return n * n * math.Sqrt(float64(1+k.novelty[u.workload.Name])) / (1 + spent/4)
 }
 
 // doubt estimates how likely a test is to end unknown, from the worst of its traits.
@@ -211,33 +160,14 @@ func (k *knowledge) doubt(t spec.Test, features []string) (worst float64) {
 	return worst
 }
 
-// promiseOfMode is like promise, for the modes of a workload. The values of a mode take turns.
-func (k *knowledge) promiseOfMode(workload string, mode map[string]string) float64 {
-	wasted := 0.0
-	for _, t := range k.runs {
-		same := t.Test.Workload == workload
-		for name, value := range mode {
-			same = same && t.Test.Options[name] == value
-		}
-		if same && (t.outcome() == unknown || t.outcome() == documented) {
-			wasted++
-		}
-	}
-	worth := 1 / (1 + wasted/2)
-	for name, value := range mode {
-		worth /= 1 + float64(k.census.features[modeFeature(name, value)])
-	}
-	return worth
-}
-
 // suspicion returns a penalty for a run that is likely to show what was found already. A server that fails
 // spoils the whole run. After another anomaly, the run can still show more.
 func (k *knowledge) suspicion(features []string) (sum float64) {
 	for _, x := range k.avoided {
 		if x.workload == "" {
-			sum += 8 * x.met(features, k.census)
+			sum += spoiledPenalty * x.met(features, k.census)
 		} else if slices.Contains(features, "workload "+x.workload) {
-			sum += 0.6 * x.met(features, k.census)
+			sum += repeatedPenalty * x.met(features, k.census)
 		}
 	}
 	return min(sum, 100) // weights must stay above 0

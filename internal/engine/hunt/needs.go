@@ -94,6 +94,9 @@ func (h *hunt) chosenSettings(j job.Job) (all []string) {
 			all = append(all, o.Name+"="+value)
 		}
 	}
+	if idle := t.Options[spec.IdleOption]; idle != h.space.base.Options[spec.IdleOption] && idle != "" {
+		all = append(all, spec.IdleOption+"="+idle)
+	}
 	return all
 }
 

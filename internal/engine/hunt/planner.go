@@ -31,11 +31,10 @@ type planner struct {
 	leader bool
 	plan   nemesis.Plan
 
-	settings []string // the features of the test without its schedule
-	tasks    []cluster.Task
-	names    []string // of the nodes, in a random order
-	victim   string   // the first of them
-	roles    []clients.Service
+	tasks  []cluster.Task
+	names  []string // of the nodes, in a random order
+	victim string   // the first of them
+	roles  []clients.Service
 	// crash is the fault with which the run crashes nodes. With one kind in a run, a bug that any power cut
 	// shows does not hide those of kills.
 	crash string
@@ -45,28 +44,20 @@ type planner struct {
 
 const (
 	kill      = "kill"
+	stop      = "restart"
 	powerCut  = "disk:" + string(cluster.LoseUnsynced)
 	torn      = "disk:torn"
 	slowDisk  = "disk:slow"
 	partition = "partition"
+	// hold keeps a file operation waiting. Only the schedules of older hunts have it.
+	hold = "call"
+	// sequel begins the ID of a step that follows a strike.
+	sequel = "sequel-"
 	// brief is the longest time for which a node stays down if only its crash matters.
 	brief = time.Second
 	// calm is the time at the end of a run in which no fault is scheduled.
 	calm = 2 * time.Second
 )
-
-// tolerated returns the faults that every system must survive: nodes stop or lose power, and links fail.
-// Wrong clocks and damaged data are not among them.
-func tolerated(containers bool, w workloads.Workload) []string {
-	menu := strings.Fields("kill kill kill kill kill partition partition partition partition pause restart rolling delay")
-	if containers {
-		menu = append(menu, powerCut, powerCut, powerCut, torn, slowDisk, "loss")
-	}
-	if w.PauseClients {
-		menu = append(menu, "pause:clients", "pause:clients", "pause:clients")
-	}
-	return menu
-}
 
 // planner begins a schedule that is long enough for a shape.
 func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape shape, k *knowledge) (*planner, error) {
@@ -77,7 +68,7 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 	system, values := j.System()
 	p := &planner{rng: rng, t: j.Test(), menu: s.faults, named: s.faults != nil, disks: s.on.Images, leader: system.Leader != nil}
 	_, p.faults = j.Plan()
-	p.settings, p.tasks, p.boot = settingFeatures(j), system.Maintenance, cmp.Or(k.usual(trial.bootOfThree), time.Second)
+	p.tasks, p.boot = system.Maintenance, cmp.Or(k.usual(trial.bootOfThree), time.Second)
 	nodes := j.Record().Nodes
 	for _, i := range rng.Perm(p.t.Nodes) {
 		p.names = append(p.names, nodes[i])
@@ -87,7 +78,7 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 	} else if system.Failover != nil && system.Failover(values) == 0 { // no operation would succeed without the first node
 		p.names = append(slices.DeleteFunc(p.names, func(name string) bool { return name == "n1" }), "n1")
 	}
-	p.victim, p.crash, p.lease = p.names[0], s.crash(rng, w, shape, k), instance.Lease
+	p.victim, p.crash, p.lease = p.names[0], s.crash(rng, w), instance.Lease
 	if p.roles != nil && !p.roleOf(p.victim).Data {
 		p.crash = kill
 	}
@@ -102,8 +93,13 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 		}
 	}
 	lasts := max(shape.lasts, calm+time.Duration(shape.cycles)*p.cycle(), 4*instance.Lease)
-	lasts = max(lasts, 2*k.usual(trial.startup)) // the next run starts its nodes in the second half of this one
-	if system.Failover != nil && p.t.Nodes > 1 {
+	if shape.sprint && (instance.Lease > 0 || broad(w)) { // each kind of operation must succeed often enough
+		lasts = max(lasts, usualRun)
+	}
+	if !shape.sprint { // the next run starts its nodes in the second half of this one
+		lasts = max(lasts, 2*k.usual(trial.startup))
+	}
+	if system.Failover != nil && p.t.Nodes > 1 && !shape.sprint {
 		lasts = max(lasts, 3*system.Failover(values))
 	}
 	if p.t.Time = s.base.Time; p.t.Time == 0 {
@@ -113,22 +109,15 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 	return p, nil
 }
 
-// crash returns a kind of crash for a run of a workload. It is mostly the one that is furthest behind its share.
-func (s *space) crash(rng *rand.Rand, w workloads.Workload, x shape, k *knowledge) string {
+// crash returns a kind of crash for a run of a workload.
+func (s *space) crash(rng *rand.Rand, w workloads.Workload) string {
 	switch {
 	case w.Nemesis == powerCut:
 		return powerCut
-	case !s.on.Images || k.counting.runs < 2: // a node that fails to start reports no crash points
-		return kill
-	case x.name == barrage && k.turns[barrage+" "+kill] < 2: // the mildest crash comes first
+	case !s.on.Images:
 		return kill
 	}
-	shares := map[string]float64{kill: 2.5, powerCut: 1, torn: 1}
-	had := func(crash string) float64 { return float64(k.turns[x.name+" "+crash]) / shares[crash] }
-	least := min(had(kill), had(powerCut), had(torn))
-	return weighted(rng, []string{kill, powerCut, torn}, func(crash string) float64 {
-		return shares[crash] / math.Pow(1+min(0.7, had(crash)-least), 2) // the hunt may be avoiding the one that is behind
-	})
+	return oneOf(rng, crashKinds()...)
 }
 
 // cycle returns the time from one crash of a node to the next, in which it starts and serves its clients.
@@ -141,7 +130,7 @@ func (p *planner) test() (spec.Test, error) {
 	for _, s := range p.plan.Steps {
 		// A trigger may never fire. A step at a fixed time lets the run test the same fault anyway.
 		certain := func(o nemesis.Step) bool { return !uncertain(o) && o.Spec().String() == s.Spec().String() }
-		if s.Fault != hold && !slices.ContainsFunc(p.plan.Steps, certain) {
+		if !slices.ContainsFunc(p.plan.Steps, certain) {
 			same := p.timed(s.Spec().String(), brief/3)
 			if same.At = p.window() - same.For; s.Arg != "leader" {
 				same.Targets = []string{p.victim}
@@ -267,17 +256,4 @@ func (p *planner) background(node string, share float64) {
 			}
 		}
 	}
-}
-
-// repeat takes over the schedule of an earlier run, without the strikes that have missed. Nodes pass some
-// points only when they recover from a strike at another.
-func (p *planner) repeat(j job.Job, earlier trial) {
-	plan, _ := j.Plan()
-	p.t.Time, p.plan.Time = plan.Time, plan.Time
-	for _, s := range plan.Steps {
-		if trap, file := s.When.Trap(); file && !earlier.hit(strikeFeature(trap.Op, trap.Path)) {
-			plan = plan.Without(s.ID, sequel+s.ID)
-		}
-	}
-	p.plan.Steps = plan.Steps
 }

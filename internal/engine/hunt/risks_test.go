@@ -89,7 +89,7 @@ func TestABugOfSeveralSettingsIsNamedOnce(t *testing.T) {
 	t.Parallel()
 	for threads, want := range map[string]int{"1": 0, "3": 1} {
 		options := map[string]string{"mode": "single", "fsync": "always", "io-threads": threads}
-		test := spec.Test{System: "redis", Version: "8.8.0", Workload: "set", Options: options, Seed: 1}
+		test := spec.Test{System: "redis", Version: "8.8.0", Workload: "set", Nemesis: "kill", Options: options, Seed: 1}
 		s, err := pretend(t, t.TempDir(), test, hunt.Options{}, 1, func(job.Job) string { return "lost" })
 		if err != nil || len(s.Findings) != 1 || len(s.Findings[0].Known) != want {
 			t.Errorf("%s threads: %+v, %v", threads, s.Findings, err)

@@ -1,7 +1,6 @@
 package hunt
 
 import (
-	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -13,17 +12,14 @@ import (
 // A shape is a family of schedules, with the sizes at which it tests most. Faults at independent random times
 // would rarely form these patterns.
 type shape struct {
-	name   string
-	weight float64
-	plan   func(*planner, *knowledge)    // nil for revisit
-	aims   func(*knowledge, *point) bool // if not nil, the shape needs such a crash point
-	nodes  []int                         // a repeated number is more likely; the first is the least that the shape needs
-	first  int                           // if not 0, the nodes of its first run, which may be its only one in a short hunt
-	rates  []string
+	name  string
+	plan  func(*planner, *knowledge) // nil for a sprint
+	nodes []int                      // a repeated number is more likely; the first is the least that the shape needs
+	rates []string
 	// A run lasts at least for the time `lasts`, and for `cycles` crashes and recoveries of a node.
 	lasts  time.Duration
 	cycles int
-	greedy bool // it prefers the tests whose strikes promise most
+	sprint bool // it has no faults, and its clients work at full speed
 	disks  bool // it needs faultline's file system
 	away   bool // its victim is away for most of the run
 	logged bool // its victim should catch up from a log, which small limits would cut short
@@ -32,105 +28,118 @@ type shape struct {
 
 // The names of the shapes that stand in for others, or need special treatment.
 const (
+	fresh     = "fresh"
+	hot       = "hot"
 	scattered = "scattered"
-	barrage   = "barrage"
 	crashes   = "crashes"
-	revisit   = "revisit" // it repeats the schedule of an earlier run, to strike at its rare crash points
+	idle      = "idle"
+	members   = "members"
 )
 
 // shapes returns all shapes.
 func shapes() []shape {
-	const usual, long = 12 * time.Second, 16 * time.Second // shorter runs would mostly start and stop nodes
-	some := []string{"100", "100", "200", "200", "500"}
+	full, some := []string{"0"}, []string{"100", "100", "200", "200", "500"}
 	// A node that misses few writes gets them from a log; one that misses many gets a snapshot.
 	few, many := []string{"30", "40", "40", "100"}, []string{"200", "400", "1000"}
+	small, mostly3 := []int{1, 3, 3}, []int{1, 3, 3, 3, 3}
 	return []shape{
-		{name: scattered, weight: 3, plan: (*planner).scattered, nodes: []int{1, 3, 3, 3, 3, 5}, rates: some, lasts: usual, cycles: 3},
-		{name: barrage, weight: 4.5, greedy: true, plan: (*planner).barrage, nodes: []int{1, 3, 3, 3, 3}, first: 3, rates: some[:4], lasts: long, cycles: 5, disks: true, stored: true},
-		{name: revisit, weight: 1.3, aims: (*knowledge).rare, nodes: []int{1}, lasts: usual, disks: true, stored: true},
-		{name: crashes, weight: 2.5, plan: (*planner).crashes, nodes: []int{1, 3, 3, 3, 3}, rates: many, lasts: long, cycles: 4, stored: true},
-		{name: "maintained", weight: 2.5, plan: (*planner).maintained, nodes: []int{1, 3, 3}, rates: many, lasts: usual * 2 / 3},
-		{name: "blackout", weight: 1, plan: (*planner).blackout, nodes: []int{1, 1, 1, 3}, first: 1, rates: some, lasts: usual, cycles: 3, disks: true, stored: true},
-		{name: "laggard", weight: 2, plan: (*planner).laggard, nodes: []int{3}, rates: many, lasts: long, away: true},
-		{name: "rotation", weight: 1.3, plan: (*planner).rotation, nodes: []int{5}, rates: few, lasts: usual, cycles: 6, logged: true, away: true, stored: true},
-		{name: relayed, weight: 2, plan: (*planner).relay, aims: (*knowledge).catchingUp, nodes: []int{3}, rates: few, lasts: usual, cycles: 5, disks: true, logged: true, away: true, stored: true},
+		{name: fresh, nodes: small, rates: full, lasts: sprintRun, sprint: true},
+		{name: hot, nodes: small, rates: full, lasts: sprintRun, sprint: true},
+		{name: "maintained", plan: (*planner).maintained, nodes: small, rates: many, lasts: usualRun},
+		{name: scattered, plan: (*planner).scattered, nodes: append(mostly3, 5), rates: some, lasts: usualRun, cycles: 3},
+		{name: idle, plan: (*planner).idle, nodes: small, rates: many, lasts: longRun, cycles: 5},
+		{name: members, plan: (*planner).members, nodes: []int{3, 3, 5}, rates: some, lasts: longRun, cycles: 5},
+		{name: "laggard", plan: (*planner).laggard, nodes: []int{3}, rates: many, lasts: longRun, away: true},
+		{name: crashes, plan: (*planner).crashes, nodes: mostly3, rates: many, lasts: longRun, cycles: 4, stored: true},
+		{
+			name: "blackout", plan: (*planner).blackout, nodes: []int{1, 1, 1, 3}, rates: some,
+			lasts: usualRun, cycles: 3, disks: true, stored: true,
+		},
+		{
+			name: "rotation", plan: (*planner).rotation, nodes: []int{5}, rates: few,
+			lasts: usualRun, cycles: 6, logged: true, away: true, stored: true,
+		},
+		{
+			name: relayed, plan: (*planner).relay, nodes: []int{3}, rates: few,
+			lasts: usualRun, cycles: 5, disks: true, logged: true, away: true, stored: true,
+		},
 	}
 }
 
+// shapeNamed returns the zero value for a shape that only older releases have.
 func shapeNamed(name string) shape {
-	all := shapes()
-	return all[slices.IndexFunc(all, func(x shape) bool { return x.name == name })]
-}
-
-// shape returns the shape that is furthest behind its share of the runs. Chance alone would leave some out of
-// a short hunt. If the user has named the faults, they are only scattered.
-func (s *space) shape(rng *rand.Rand, k *knowledge) shape {
-	best, least := shapeNamed(scattered), math.Inf(1)
 	for _, x := range shapes() {
-		// The first run shows how long a node takes to start.
-		possible := s.faults == nil && (len(k.runs) > 0 || !x.away) && (s.on.Images || !x.disks) && (s.base.Nodes == 0 || s.base.Nodes >= x.nodes[0]) &&
-			(x.aims == nil || slices.ContainsFunc(k.points, func(at *point) bool { return x.aims(k, at) }))
-		if possible && x.name == barrage && k.turns[barrage] == 0 { // other shapes need the crash points that it shows
+		if x.name == name {
 			return x
 		}
-		if had := (float64(k.turns[x.name]) + rng.Float64()) / x.weight; possible && had < least {
-			best, least = x, had
-		}
 	}
-	return best
+	return shape{}
 }
 
-// size returns the number of nodes for the shape's next run.
-func (x shape) size(rng *rand.Rand, k *knowledge) int {
-	if x.first > 0 && k.turns[x.name] == 0 {
-		return x.first
+// choose returns the shape and the workload whose turn it is. Every other run introduces a workload, until
+// each has had a run with its strongest promise. If the user has named the faults, they are only scattered.
+func (s *space) choose(rng *rand.Rand, k *knowledge) choice {
+	if s.faults != nil {
+		x := shapeNamed(scattered)
+		return choice{shape: x, use: k.turns.workload(rng, x, s.uses)}
 	}
-	return oneOf(rng, x.nodes...)
+	if c, ok := s.introduction(rng, k); ok && k.turns[anyShape]%2 == 0 {
+		return c
+	}
+	possible := slices.DeleteFunc(shapes(), func(x shape) bool { return !s.allows(x, k) })
+	x := inTurn(rng, possible, func(x shape) (int, float64) { return k.turns[x.name], 1 })
+	return choice{shape: x, use: k.turns.workload(rng, x, s.usesOf(x))}
 }
 
-// worth returns how much a run of a workload in this shape is worth.
-func (x shape) worth(u use, k *knowledge) float64 {
-	w := k.promise(u)
-	if x.stored { // more kinds of operations hardly help, but writes that stay visible do
-		switch w = math.Sqrt(w); {
-		case u.workload.Accumulates:
-			w *= 8
-		case u.workload.PauseClients: // its clients mostly wait
-			w /= 4
+// introduction returns the first sprint of a workload, if one has had none yet. A workload that needs
+// faults gets crashes instead.
+func (s *space) introduction(rng *rand.Rand, k *knowledge) (_ choice, ok bool) {
+	shapeOf := func(u use) shape {
+		if u.workload.Nemesis != "" {
+			return shapeNamed(crashes)
 		}
-		if u.workload.Data != "" { // its operations are single requests, so that many succeed
-			w *= 2
-		}
+		return shapeNamed(fresh)
 	}
-	if x.away && !x.logged && u.outruns {
-		w *= 4
+	waiting := slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool {
+		return k.turns[shapeOf(u).name+" "+u.workload.Name] > 0
+	})
+	if len(waiting) == 0 || s.base.Client != "" {
+		return choice{}, false
 	}
-	return w / (1 + float64(k.turns[x.name+" "+u.workload.Name])/4)
+	u := k.turns.workload(rng, shapeNamed(fresh), waiting)
+	if i := slices.IndexFunc(waiting, func(u use) bool { return u.workload.Name == apiWorkload }); i >= 0 {
+		u = waiting[i]
+	}
+	return choice{shape: shapeOf(u), use: u, first: true}, true
 }
 
-// variety returns the share of runs with random settings. Small limits make rare code run, but they also
-// leave less unsaved data for a crash to hit than the defaults do.
-func (x shape) variety() float64 {
+// allows reports whether a run of the shape is possible now.
+func (s *space) allows(x shape, k *knowledge) bool {
 	switch {
-	case x.logged:
-		return 0.25
-	case x.away:
-		return 0.5
-	case x.stored:
-		return 0.7
+	case x.away && len(k.runs) == 0, // the first run shows how long a node takes to start
+		x.disks && !s.on.Images,
+		s.base.Nodes != 0 && s.base.Nodes < x.nodes[0],
+		s.base.Client != "" && (x.sprint || x.name == idle), // a program keeps its own pace
+		x.name == members && s.system.Members == nil,
+		x.name == relayed && len(k.usualPoints(k.catchingUp)) == 0:
+		return false
 	}
-	return 1
+	return len(s.usesOf(x)) > 0
 }
 
-// suits returns a factor for the worth of a mode. A weak one allows more, and stores its data like the others.
-func (x shape) suits(mode map[string]string) float64 {
-	switch {
-	case mode[levelOption] != promised:
-		return 1
-	case x.stored:
-		return 0.001
-	}
-	return 0.1
+// usesOf returns the workloads whose runs in a shape can get a verdict.
+func (s *space) usesOf(x shape) []use {
+	several := len(s.uses) > 1 // otherwise the user wants this one
+	return slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool {
+		switch w := u.workload; {
+		case x.sprint && w.Nemesis != "", // it tests nothing without its faults
+			x.name == idle && u.leases,                            // a holder would pause with its lease
+			several && x.stored && u.leases,                       // its clients would mostly wait
+			several && x.logged && w.Data == "" && !w.Accumulates: // some kinds of operations would be too rare
+			return true
+		}
+		return len(u.modesFor(x.nodes[0])) == 0
+	})
 }
 
 // maintained leaves the nodes running, so that the maintenance meets all operations.

@@ -23,16 +23,27 @@ type space struct {
 	version string
 	on      clients.Environment
 	uses    []use
+	offered []Promise // those of all uses
 	// faults are those that the user has named, or nil.
 	faults []string
 }
 
-// A use is a workload with all combinations of modes in which the system promises that it is correct.
+// A use is a workload with all modes in which the system promises that it is correct.
 type use struct {
 	workload workloads.Workload
-	modes    []map[string]string
-	distinct int  // the workload's options that no other has
-	outruns  bool // it can leave a node so far behind that it needs a snapshot
+	modes    []mode
+	leases   bool // its clients hold locks or sessions that expire
+}
+
+// A mode has a value for each option that decides what the system promises.
+type mode struct {
+	values map[string]string
+	most   int // the nodes that it allows
+}
+
+// modesFor returns the modes that allow a number of nodes, or more.
+func (u use) modesFor(nodes int) []mode {
+	return slices.DeleteFunc(slices.Clone(u.modes), func(m mode) bool { return m.most < nodes })
 }
 
 // newSpace returns an error if no test is possible.
@@ -75,7 +86,7 @@ func newSpace(parts spec.Parts, base spec.Test) (s space, err error) {
 	}
 	if base.Nemesis != "" {
 		s.faults = strings.Split(base.Nemesis, ",")
-		t := s.test(s.uses[0], s.uses[0].modes[0])
+		t := s.test(s.uses[0], s.uses[0].modes[0].values)
 		t.Nemesis = base.Nemesis
 		_, err = job.Resolve(parts, t)
 	}
@@ -86,32 +97,25 @@ func newSpace(parts spec.Parts, base spec.Test) (s space, err error) {
 // environment.
 func (s *space) useOf(w workloads.Workload) (u use, refused error) {
 	u.workload = w
-	for _, o := range w.Options {
-		shared := func(other workloads.Workload) bool {
-			return other.Name != w.Name && slices.ContainsFunc(other.Options, func(x options.Option) bool { return x.Name == o.Name })
-		}
-		if !slices.ContainsFunc(s.parts.Workloads, shared) {
-			u.distinct++
-		}
-	}
-	for _, mode := range s.modes(w) {
-		j, err := job.Resolve(s.parts, s.test(u, mode))
+	for _, values := range s.modes(w) {
+		j, err := job.Resolve(s.parts, s.test(u, values))
 		if err != nil {
 			refused = err
 			continue
 		}
-		s.system, _ = j.System()
-		s.on, s.version = j.Environment(), j.Test().Version
-		u.modes = append(u.modes, mode)
-		if instance, err := j.Workload(); err == nil && instance.Behind > 0 {
-			u.outruns = true
+		system, settings := j.System()
+		s.system, s.on, s.version = system, j.Environment(), j.Test().Version
+		u.modes = append(u.modes, mode{values, spec.FitNodes(system, settings, nodesMax)})
+		s.offered = union(s.offered, promisesOf(j))
+		if instance, err := j.Workload(); err == nil && instance.Lease > 0 {
+			u.leases = true
 		}
 	}
 	return u, refused
 }
 
-// modes returns the combinations of the mode options that the user has left open. One with a value that is
-// known to cause anomalies is checked at the level that the system promises for it, or else omitted.
+// modes returns the combinations of the modes and promises that the user has left open. One with a value that
+// is known to cause anomalies is checked at the level that the system promises for it, or else omitted.
 func (s *space) modes(w workloads.Workload) []map[string]string {
 	system, _ := s.parts.System(spec.WithDefaults(s.base).System) // a system file has no modes
 	all := []map[string]string{{}}
@@ -119,12 +123,15 @@ func (s *space) modes(w workloads.Workload) []map[string]string {
 		return all
 	}
 	for _, o := range slices.Concat(system.Options, w.Options) {
-		if _, given := s.base.Options[o.Name]; given || !o.Mode || !w.AffectedBy(o) || o.For[w.Name] != "" {
+		_, given := s.base.Options[o.Name]
+		// A workload with its own faults checks what the default settings still promise under them.
+		decides := o.Mode || o.Promises != nil && w.Nemesis == ""
+		if given || !decides || !w.AffectedBy(o) || o.For[w.Name] != "" {
 			continue
 		}
 		var more []map[string]string
 		for _, m := range all {
-			for _, v := range o.Values {
+			for _, v := range ranked(o) {
 				more = append(more, maps.Clone(m))
 				more[len(more)-1][o.Name] = v
 			}

@@ -37,6 +37,8 @@ type Summary struct {
 	Excused []Excuse `json:"excused,omitempty"`
 	// Spared lists the services of a Compose file on which no fault took effect.
 	Spared []string `json:"spared,omitempty"`
+	// Promises lists what the system promises, whether it was tested or not.
+	Promises []Promise `json:"promises,omitempty"`
 	// Searched is how long the search took. Working is the share of this time in which clients worked.
 	Searched time.Duration `json:"searched_ns"`
 	Working  float64       `json:"working"`
@@ -77,6 +79,7 @@ func (k *knowledge) summary(dir string) Summary {
 		s.Outcomes[t.outcome()]++
 		s.Runs = append(s.Runs, t.tried(dir))
 	}
+	s.Promises = k.promises()
 	s.Working = k.worked().Seconds() / max(1, k.searched.Seconds())
 	s.Findings, s.Unseen = k.grouped(dir), k.unseen()
 	for _, p := range k.points {
@@ -224,6 +227,7 @@ func (s Summary) reachOfRuns() []string {
 		return []string{"Random runs: " + strings.Join(counts, ", ") + "."}
 	}
 	lines := []string{fmt.Sprintf("Runs: %s. Clients worked for %.0f %% of the time.", cmp.Or(strings.Join(counts, ", "), "none"), 100*s.Working)}
+	lines = append(lines, s.reachOfPromises()...)
 	if struck := slices.DeleteFunc(slices.Clone(s.Points), func(p Point) bool { return p.Struck == 0 }); len(s.Points) > 0 {
 		lines = append(lines, fmt.Sprintf("Struck %d of %s.", len(struck), phrase.Plural(len(s.Points), "crash point")))
 	} else {

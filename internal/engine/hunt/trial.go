@@ -45,6 +45,8 @@ type trial struct {
 	Succeeded int `json:"succeeded"`
 	// Spared lists the services on which no fault took effect.
 	Spared []string `json:"spared,omitempty"`
+	// Promises are those that the run was meant to test.
+	Promises []Promise `json:"promises,omitempty"`
 	// Operations lists the kinds of operations.
 	Operations []string           `json:"operations,omitempty"`
 	Paths      []rundir.PathCount `json:"paths,omitempty"`
@@ -76,13 +78,6 @@ func (t trial) outcome() string {
 	return t.Verdict.String()
 }
 
-// sight estimates how much of a damage to the data the run's clients would have noticed, from 0 to 1. Those of
-// a lock, for example, mostly wait.
-func (t trial) sight() float64 {
-	const least, plenty = 0.1, 1000
-	return min(1, max(least, float64(t.Succeeded)/plenty))
-}
-
 func (t trial) startup() time.Duration { return t.Startup }
 
 // bootOfThree scales Boot down to three nodes, since those of a large cluster slow each other down.
@@ -103,6 +98,7 @@ func observe(j job.Job, o runner.Outcome, failed error) trial {
 		t.Why = o.Why()
 	}
 	t.Why = fmt.Sprintf("%.300s", strings.Join(strings.Fields(t.Why), " "))
+	t.Promises = promisesOf(j)
 	t.Spared = sparedIn(j, o.Results)
 	for _, s := range executed(o.Folder).Steps {
 		if trap, file := s.When.Trap(); file && s.Done != nil {

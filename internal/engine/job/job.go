@@ -146,7 +146,10 @@ func (j Job) Workload() (*workloads.Instance, error) {
 		return nil, badinput.Errorf("--engine %s checks only the linearizability of the workloads register, set, counter and queue; omit it", j.test.Engine)
 	case j.script != nil:
 		w.Main, w.Final = script{ops: j.script, workload: w}, nil
-	case j.performed != nil:
+		return w, nil
+	}
+	w.Main = withIdlePhase(w.Main, j.own.Duration(spec.IdleOption), j.time)
+	if j.performed != nil {
 		record(w, j.performed)
 	}
 	return w, nil

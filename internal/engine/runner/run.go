@@ -194,7 +194,7 @@ func (r *run) record(ctx context.Context) (err error) {
 	if r.programs != nil {
 		r.programs.stop = endMain
 	}
-	r.source = newSource(generator.Main(r.Record.Time, r.Record.Rate, r.Workload.Main), r.rng)
+	r.source = newSource(r.paced(), r.rng)
 	if r.Plan.Scenario != "" {
 		r.source.restart(generator.Concat())
 	}

@@ -17,6 +17,12 @@ const (
 // VaryOption names the option that turns randomized settings on or off in simulated runs.
 const VaryOption = "vary"
 
+// The options that say when clients start their operations.
+const (
+	TogetherOption = "ops-together"
+	IdleOption     = "ops-idle"
+)
+
 // RunOptions returns the options that belong to the run, and not to the system, the workload or a
 // fault.
 func RunOptions() []options.Option {
@@ -25,6 +31,14 @@ func RunOptions() []options.Option {
 		{Name: "startup", Kind: options.Duration, Default: "2m", Min: "1s", Max: "1h", Doc: "timeout for starting the nodes, and separately for waiting until they all respond"},
 		{Name: "plan", Kind: options.String, Default: TurnsPlan, Values: []string{TurnsPlan, RandomPlan, VariedPlan}, Doc: "schedule of the faults: 'turns' starts them one by one at regular intervals; 'random' starts them at random times, so they overlap; 'varied' also randomizes their options and, in the simulator, triggers some on events such as a leader change"},
 		{Name: "reuse", Kind: options.Bool, Default: "false", Doc: "keep the containers for the next seed instead of creating new containers, unless the run failed; only with --seeds and --on docker"},
+		{
+			Name: TogetherOption, Kind: options.Int, Default: "1", Min: "1", Max: "100",
+			Doc: "with --rate, how many operations start at the same moment, so that they overlap even at a low rate",
+		},
+		{
+			Name: IdleOption, Kind: options.Duration, Default: "0s", Min: "0s",
+			Doc: "how long the clients start no operations in the middle of the run; at most half of --time",
+		},
 		{Name: "min-ok", Kind: options.Int, Default: "20", Min: "0", Doc: "minimum number of successful operations of each kind; with fewer, the verdict is unknown"},
 		{Name: "min-share", Kind: options.Float, Default: "0.05", Min: "0", Max: "1", Doc: "minimum share of successful operations of each kind, 0 to 1; below it, the verdict is unknown"},
 		{Name: "min-overlap", Kind: options.Int, Default: "10", Min: "0", Doc: "minimum number of operations that run at the same time as an operation of another client; with fewer, the verdict is unknown (does not apply to locks)"},

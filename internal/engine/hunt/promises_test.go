@@ -1,0 +1,114 @@
+package hunt_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/faultline-dev/faultline/internal/engine/hunt"
+	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/nemesis"
+)
+
+// planned returns the jobs of a hunt that finds nothing.
+func planned(t *testing.T, test spec.Test, runs int) (jobs []job.Job, s hunt.Summary) {
+	t.Helper()
+	s, err := pretend(t, t.TempDir(), test, hunt.Options{}, runs, func(j job.Job) string {
+		jobs = append(jobs, j)
+		return ""
+	})
+	if err != nil || len(jobs) != runs {
+		t.Fatalf("%d of %d runs: %v", len(jobs), runs, err)
+	}
+	return jobs, s
+}
+
+func faultless(j job.Job) bool { return !has(j, func(nemesis.Step) bool { return true }) }
+
+func TestEachWorkloadBeginsWithTheStrongestPromise(t *testing.T) {
+	t.Parallel()
+	for system, strongest := range map[string]map[string]string{
+		"postgres":  {"synchronous-commit": "on", "reads": "primary"},
+		"mariadb":   {"isolation": "serializable"},
+		"cassandra": {"sync": "batch"},
+		"nats":      {"sync": "always"},
+	} {
+		jobs, s := planned(t, spec.Test{System: system, Seed: 1}, 28)
+		introduced := map[string]bool{}
+		for i := 0; i < len(jobs) && !introduced[jobs[i].Test().Workload]; i += 2 {
+			test := jobs[i].Test()
+			_, values := jobs[i].System()
+			introduced[test.Workload] = true
+			for name, want := range strongest {
+				if values[name] != want {
+					t.Errorf("%s: expected %s=%s in %v", system, name, want, test.Args())
+				}
+			}
+			if !faultless(jobs[i]) || test.Rate != spec.NoLimit || values["mode"] == "patroni" && !values.Bool("synchronous") {
+				t.Errorf("%s: expected full speed, durability and no faults in %v", system, test.Args())
+			}
+			if !slices.ContainsFunc(s.Promises, func(p hunt.Promise) bool { return p.Workload != "" && !introduced[p.Workload] }) {
+				introduced = nil
+				break
+			}
+		}
+		if introduced != nil {
+			t.Errorf("%s: every other run should introduce a workload, but only %v were", system, introduced)
+		}
+	}
+}
+
+func TestEveryPromiseGetsItsTurn(t *testing.T) {
+	t.Parallel()
+	jobs, s := planned(t, spec.Test{System: "postgres", Workload: "append", Seed: 1}, 90)
+	for _, p := range s.Promises {
+		if p.Runs == 0 {
+			t.Errorf("not tested: %+v", p)
+		}
+	}
+	if o := jobs[0].Test().Options; o["isolation"] != "serializable" || o["writes-per-key"] != "4" {
+		t.Errorf("the first run is not serializable on fresh keys: %v", o)
+	}
+	for what, fits := range map[string]func(job.Job) bool{
+		"hot keys":        func(j job.Job) bool { return faultless(j) && j.Test().Keys == 2 && j.Test().Rate == spec.NoLimit },
+		"an idle phase":   func(j job.Job) bool { return j.Test().Options[spec.IdleOption] != "" },
+		"lists in rows":   func(j job.Job) bool { return j.Test().Options["lists"] == "rows" },
+		"a graceful stop": func(j job.Job) bool { return has(j, func(s nemesis.Step) bool { return s.Fault == "restart" }) },
+	} {
+		if !slices.ContainsFunc(jobs, fits) {
+			t.Errorf("no run has %s", what)
+		}
+	}
+	for _, j := range jobs {
+		if j.Test().Rate > 0 && j.Test().Options[spec.TogetherOption] == "" {
+			t.Errorf("the operations of %v may not overlap", j.Given().Args())
+		}
+	}
+}
+
+func TestTheSummaryListsWhatWasNotTested(t *testing.T) {
+	t.Parallel()
+	test := spec.Test{System: "postgres", Workload: "append", Seed: 1, Options: map[string]string{"mode": "single"}}
+	_, s := planned(t, test, 1)
+	merged, err := hunt.Merge(s.Folder)
+	if err != nil || !slices.Equal(merged.Promises, s.Promises) {
+		t.Errorf("merged: %v, %v; want %v", merged.Promises, err, s.Promises)
+	}
+	for file, wanted := range map[string][]string{
+		"hunt.json": {`"setting": "mode=patroni"`},
+		"index.html": {
+			"Promises tested, but without a crash: serializable (append); mode=single, ",
+			"Promises not tested: snapshot-isolation (append); read-committed (append); mode=standby, mode=patroni, ",
+		},
+	} {
+		text, err := os.ReadFile(filepath.Join(s.Folder, file))
+		for _, want := range wanted {
+			if err != nil || !strings.Contains(string(text), want) {
+				t.Errorf("%s lacks %q: %v\n%q", file, want, err, s.Reach())
+			}
+		}
+	}
+}
