@@ -30,6 +30,10 @@ type Client struct {
 	db     *sql.DB
 	conn   *sql.Conn
 	closed sync.Once
+	// chained is true while the empty transaction of COMMIT AND CHAIN is open.
+	chained bool
+	// xid is the quoted name of the session's XA transactions, or "" if it has none.
+	xid string
 }
 
 // Open opens a session with the target's node. The database is named test, except in an existing
@@ -61,13 +65,14 @@ func open(ctx context.Context, t clients.Target, database string) (*Client, erro
 		wire.Conn = encrypted
 	}
 	c := &Client{Session: relational.NewSession(name, t.Node.Name, wire), limit: t.Timeout, reads: t.Options.String("reads")}
-	c.Client = relational.Client{SQL: statements(), Do: c.do}
+	c.prepareForms(t)
 	cfg := mysql.NewConfig()
 	cfg.Net, cfg.Addr, cfg.User, cfg.Passwd, cfg.DBName = "tcp", addr, cmp.Or(access.User, "root"), cmp.Or(access.Password, os.Getenv("MYSQL_PWD")), database
 	if access.TLS != nil {
 		cfg.Net = "unix" // makes the driver treat the connection as secure
 	}
 	cfg.InterpolateParams = true // the driver inserts the parameters itself, so that each statement is one request
+	cfg.ClientFoundRows = true   // an UPDATE also counts a row that has the value already
 	cfg.Logger = &mysql.NopLogger{}
 	cfg.Params = settings(t.Options)
 	var dialed atomic.Bool
@@ -89,6 +94,10 @@ func open(ctx context.Context, t clients.Target, database string) (*Client, erro
 		return fail(cmp.Or(encrypted.err, err))
 	}
 	opened.Store(true)
+	if err := c.rollBackOrphans(ctx); err != nil {
+		_ = c.Close()
+		return fail(err)
+	}
 	return c, nil
 }
 
@@ -104,70 +113,6 @@ func (c *Client) Close() error {
 		_ = c.Wire.Close()
 	})
 	return nil
-}
-
-// transaction is the open transaction of a connection.
-type transaction struct{ *sql.Conn }
-
-// Get implements relational.Tx.
-func (t transaction) Get(ctx context.Context, query string, args ...any) (any, error) {
-	var v any
-	err := t.QueryRowContext(ctx, query, args...).Scan(&v)
-	if errors.Is(err, sql.ErrNoRows) {
-		return nil, nil //nolint:nilnil // an absent key
-	}
-	if text, ok := v.([]byte); ok {
-		v = clients.Decode(string(text))
-	}
-	return v, err
-}
-
-// Exec implements relational.Tx.
-func (t transaction) Exec(ctx context.Context, statement string, args ...any) (changed int64, err error) {
-	done, err := t.ExecContext(ctx, statement, args...)
-	if err != nil {
-		return 0, err
-	}
-	return done.RowsAffected()
-}
-
-// do calls f in a transaction. The package comment lists which errors prove that an operation had
-// no effect.
-func (c *Client) do(ctx context.Context, _ bool, f func(context.Context, relational.Tx) (any, error)) (history.Reply, error) {
-	ctx, cancel := clients.Limited(ctx, c.limit)
-	defer cancel()
-	var v any
-	err := c.Alone(ctx, func() error {
-		tx := transaction{c.conn}
-		_, err := tx.Exec(ctx, "START TRANSACTION")
-		if err == nil {
-			v, err = f(ctx, tx)
-		}
-		if err != nil {
-			// Some errors roll back only the statement, so the whole transaction needs a ROLLBACK.
-			// If that fails, closing the connection makes the server roll back.
-			if _, open := tx.Exec(ctx, "ROLLBACK"); open != nil {
-				_ = c.Wire.Close()
-			}
-			return history.Definite(err)
-		}
-		before := c.Wire.Writes()
-		_, err = tx.Exec(ctx, "COMMIT")
-		if isDeadlock(err) && c.reads != "" {
-			if left := c.inPrimary(ctx); left != nil {
-				err = fmt.Errorf("%v, and the node may have left the cluster: %v", err, left) //nolint:errorlint // neither error is definite
-			}
-		}
-		if err != nil && !isDeadlock(err) {
-			// The transaction may still be open, and the next START TRANSACTION would commit it.
-			_ = c.Wire.Close()
-		}
-		return classify(err, c.Wire.Writes() > before)
-	})
-	if err != nil {
-		v = nil
-	}
-	return history.Reply{Node: c.Node, Value: v}, err
 }
 
 // deadlock is the server's error number for a deadlock, and for a conflict between two nodes of a

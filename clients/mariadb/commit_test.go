@@ -74,7 +74,7 @@ func TestFailedTransactionIsNeverCommitted(t *testing.T) {
 	c := opened(t, to)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	_, err := c.do(ctx, true, func(ctx context.Context, tx relational.Tx) (any, error) {
+	_, err := c.Do(ctx, true, func(ctx context.Context, tx relational.Tx) (any, error) {
 		defer cancel() // the deadline passes just before COMMIT
 		return tx.Exec(ctx, "INSERT")
 	})

@@ -3,6 +3,7 @@ package mariadb
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -32,7 +33,7 @@ func Galera() clients.System {
 		Doc:      "when InnoDB writes its log to disk: at each commit, or once a second (innodb_flush_log_at_trx_commit=1 or 0)",
 		Promises: []string{"always", "everysec"},
 	})
-	s.Options = append(s.Options, tunings().Options()...)
+	s.Options = slices.Concat(s.Options, formOptions(false), tunings().Options())
 	s.Ports = append(s.Ports,
 		cluster.Port{Name: "group", Number: 4567, Peer: true},
 		cluster.Port{Name: "increments", Number: 4568, Peer: true},

@@ -8,7 +8,7 @@ import (
 
 func guide() clients.Guide {
 	const bootstrap = "If no node belongs to a primary component any more, an operator must create a new one (pc.bootstrap). Galera documents this."
-	s := statements()
+	s := dialect(nil).SQL
 	return clients.Guide{
 		Driver:  "github.com/go-sql-driver/mysql",
 		Changed: changes,

@@ -9,6 +9,9 @@
 //	COMMIT failed with a deadlock (1213)  yes       the server rolled back
 //	the same, but the node left Galera    no        the other nodes may have the transaction
 //	any other error of COMMIT             no        the transaction may be committed
+//
+// With commit=autocommit, the statement takes the place of COMMIT. With commit=two-phase, XA COMMIT does,
+// and none of its errors is definite.
 package mariadb
 
 import (
@@ -23,6 +26,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/internal/relational"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -41,7 +45,7 @@ func System() clients.System {
 	return clients.System{
 		Name:     "mariadb",
 		Doc:      "MariaDB as a single node; from Debian's package or your own image",
-		Options:  append(isolationOptions(readCommitted, repeatableRead, serializable), tunings().Options()...),
+		Options:  slices.Concat(isolationOptions(readCommitted, repeatableRead, serializable), formOptions(true), tunings().Options()),
 		Ports:    []cluster.Port{{Name: sqlPort, Number: 3306}},
 		Versions: image().Versions, Images: []clients.Image{image()},
 		Pod:        pod,
@@ -152,19 +156,6 @@ func decisions(workload string, _ options.Values) []cluster.Decision {
 	return nil
 }
 
-// statements returns the SQL statements of the workloads. A list such as [1,2] is stored as the
-// text "1,2".
-func statements() relational.Statements {
-	return relational.Statements{
-		Read:   "SELECT v FROM registers WHERE k = ?",
-		Lock:   "SELECT v FROM registers WHERE k = ? FOR UPDATE",
-		Set:    "INSERT INTO registers VALUES (?, ?) ON DUPLICATE KEY UPDATE v = VALUES(v)",
-		Create: "INSERT IGNORE INTO registers VALUES (?, ?)",
-		List:   "SELECT concat('[', v, ']') FROM lists WHERE k = ?",
-		Append: "INSERT INTO lists VALUES (?, ?) ON DUPLICATE KEY UPDATE v = concat(v, ',', VALUES(v))",
-	}
-}
-
 // schema returns the statements that create the tables of all workloads. Keys have a binary type,
 // since comparisons of text ignore case.
 func schema() []string {
@@ -177,7 +168,11 @@ func schema() []string {
 
 // initialize creates the tables. It retries until a node accepts writes.
 func initialize(ctx context.Context, c cluster.Cluster, o options.Values) error {
-	database, statements := "test", schema()
+	if o.String("commit") == relational.TwoPhase && clients.AccessTo(c).Space != "" {
+		return badinput.Errorf("mariadb: commit=two-phase can leave prepared transactions behind, " +
+			"so it needs a server that faultline starts; choose another value, or mixed")
+	}
+	database, statements := "test", append(schema(), indexes(o)...)
 	if space := clients.AccessTo(c).Space; space != "" {
 		database, statements = "", append([]string{"CREATE DATABASE IF NOT EXISTS " + space, "USE " + space}, statements...)
 	}

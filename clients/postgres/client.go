@@ -31,7 +31,9 @@ import (
 type conn struct {
 	*relational.Session
 	db    *pgx.Conn
-	level pgx.TxIsoLevel // "" for the server's default
+	level string // "" for the server's default
+	// name is the name of the session, and of the transactions that it prepares.
+	name string
 	// warned is true if the server answered the last COMMIT with a warning.
 	warned atomic.Bool
 }
@@ -61,7 +63,14 @@ func dial(ctx context.Context, n cluster.Node, t clients.Target) (*conn, error) 
 	}
 	c := &conn{
 		Session: relational.NewSession("postgres", n.Name, &clients.Wire{Conn: tcp, Inspect: limitRetained()}),
-		level:   pgx.TxIsoLevel(strings.ReplaceAll(t.Options.String("isolation"), "-", " ")),
+		level:   strings.ReplaceAll(t.Options.String("isolation"), "-", " "),
+	}
+	if relational.Uses(t.Options, relational.Autocommit) && c.level != "" {
+		cfg.RuntimeParams["default_transaction_isolation"] = c.level
+	}
+	if relational.Uses(t.Options, relational.TwoPhase) {
+		c.name = relational.NewPreparedName()
+		cfg.RuntimeParams["application_name"] = c.name
 	}
 	if how := synchronousCommit(n, t); how != "" {
 		cfg.RuntimeParams["synchronous_commit"] = how
@@ -156,57 +165,6 @@ func readOnly(err error) bool {
 	return errors.As(err, &refused) && refused.Code == "25006"
 }
 
-// errWarned means that the transaction was committed, but perhaps only on the primary.
-var errWarned = errors.New("the server committed with a warning")
-
-// tx calls f in a transaction. The package comment lists which errors prove that an operation had
-// no effect.
-func (c *conn) tx(ctx context.Context, f func(relational.Tx) error) error {
-	return c.alone(ctx, func() error {
-		tx, err := c.db.BeginTx(ctx, pgx.TxOptions{IsoLevel: c.level})
-		if err != nil {
-			return history.Definite(err)
-		}
-		if err := f(transaction{Tx: tx}); err != nil {
-			_ = tx.Rollback(ctx)
-			return history.Definite(err)
-		}
-		c.warned.Store(false)
-		before := c.Wire.Writes()
-		err = tx.Commit(ctx)
-		if err == nil && c.warned.Load() {
-			err = errWarned
-		}
-		return classify(err, c.Wire.Writes() > before)
-	})
-}
-
-// classify marks an error of COMMIT with history.Definite if the transaction was certainly rolled
-// back. sent is false if COMMIT was never sent.
-func classify(err error, sent bool) error {
-	var refused *pgconn.PgError
-	if !sent || errors.Is(err, pgx.ErrTxCommitRollback) ||
-		errors.As(err, &refused) && (refused.Code == "40001" || refused.Code == "40P01") {
-		return history.Definite(err)
-	}
-	return err
-}
-
-// transaction is an open transaction.
-type transaction struct {
-	pgx.Tx
-	form string
-}
-
-// Get implements relational.Tx.
-func (t transaction) Get(ctx context.Context, query string, args ...any) (value any, err error) {
-	err = t.statement(ctx, args, func(tx pgx.Tx, args ...any) (err error) {
-		value, err = first(tx.QueryRow(ctx, query, args...))
-		return err
-	})
-	return value, err
-}
-
 // first returns the value in the first column of a row, or nil if there is no row.
 func first(r pgx.Row) (any, error) {
 	var c cell
@@ -231,16 +189,6 @@ func (c *cell) ScanRow(r pgx.Rows) error {
 	return r.Scan(&c.value)
 }
 
-// Exec implements relational.Tx.
-func (t transaction) Exec(ctx context.Context, statement string, args ...any) (changed int64, err error) {
-	err = t.statement(ctx, args, func(tx pgx.Tx, args ...any) error {
-		done, err := tx.Exec(ctx, statement, args...)
-		changed = done.RowsAffected()
-		return err
-	})
-	return changed, err
-}
-
 // Client is one session. It has a second connection if reads and writes go to different servers.
 type Client struct {
 	relational.Client
@@ -248,6 +196,7 @@ type Client struct {
 	writes, reads *conn
 	closed        sync.Once
 	style         *forms.Style
+	counter       relational.Upsert
 }
 
 // Open connects to the servers that the clients of t.Node use.
@@ -257,13 +206,13 @@ func open(ctx context.Context, t clients.Target, primary func(context.Context, c
 	ctx, cancel := clients.Limited(ctx, t.Timeout)
 	defer cancel()
 	c := &Client{limit: t.Timeout, style: offer().Style(t.Options)}
-	c.Client = relational.Client{SQL: statements(t.Options), Do: c.do}
-	if level := t.Options.String("isolation"); level == repeatableRead || level == serializable {
-		c.ReadAll = c.readAll
-	}
 	var err error
 	if c.writes, err = primary(ctx, t); err != nil {
 		return nil, err
+	}
+	if err := c.prepareForms(ctx, t); err != nil {
+		c.writes.close()
+		return nil, history.Definite(fmt.Errorf("postgres: %s: %w", c.writes.Node, err))
 	}
 	c.reads = c.writes
 	if t.Options.String("reads") == anyNode && c.writes.Node != t.Node.Name {
@@ -286,25 +235,21 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// do calls f in a transaction. With reads=any, read-only transactions run at the client's own node.
+// perform performs a request. With reads=any, read-only transactions run at the client's own node.
 // All other transactions run at the primary.
-func (c *Client) do(ctx context.Context, writes bool, f func(context.Context, relational.Tx) (any, error)) (history.Reply, error) {
+func (c *Client) perform(ctx context.Context, r relational.Request) (history.Reply, error) {
 	ctx, cancel := clients.Limited(ctx, c.limit)
 	defer cancel()
 	own := c.reads
-	if writes {
+	if r.Writes {
 		own = c.writes
 	}
-	var v any
 	form := c.style.Next()
-	err := own.tx(ctx, func(tx relational.Tx) (err error) {
-		v, err = f(ctx, transaction{tx.(transaction).Tx, form})
-		return err
-	})
-	if err != nil {
-		v = nil
+	if r.Commit == relational.Pipelined || r.Commit == relational.Autocommit && form != asText {
+		form = "" // these have no place for it
 	}
-	return history.Reply{Node: own.Node, Value: v, Form: form}, err
+	err := own.alone(ctx, func() error { return own.perform(ctx, r, form) })
+	return history.Reply{Node: own.Node, Form: form}, err
 }
 
 const (

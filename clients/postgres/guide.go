@@ -11,12 +11,12 @@ func guide() clients.Guide {
 		losses   = symptoms.Rollback
 		unsynced = "With synchronous_commit=off, a crash of the server loses the latest commits. PostgreSQL documents this. The value on prevents it."
 	)
-	s := statements(nil)
+	s := dialect(nil).SQL
 	return clients.Guide{
 		Driver:  "github.com/jackc/pgx/v5",
 		Changed: changes,
 		Requests: map[string]string{
-			"":                              "Each operation, except those on locks, is one transaction, and the client does not repeat it after an error. Sessions keep the server's isolation level and synchronous_commit, unless an option sets them.",
+			"":                              "Each operation, except those on locks, is one transaction, and the client does not repeat it after an error. Sessions keep the server's isolation level and synchronous_commit, unless an option sets them. The options upsert, index, row-lock and commit change the statements.",
 			"register":                      "Read: " + s.Read + ". Write: " + s.Set + ". A compare-and-set reads with FOR UPDATE, and then writes.",
 			"rmw bank write-skew long-fork": "Read: " + s.Read + ", without FOR UPDATE. Write: " + s.Set + ".",
 			"append":                        "With lists=array, an append is UPDATE lists SET v = v || $2, or an upsert for a new list. With lists=rows, it inserts a row with the next number.",

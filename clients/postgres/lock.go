@@ -38,6 +38,9 @@ func (c *Client) lock(ctx context.Context, statement, key string) (done bool, er
 	ctx, cancel := clients.Limited(ctx, c.limit)
 	defer cancel()
 	err = c.writes.alone(ctx, func() error {
+		if err := c.writes.endChain(ctx); err != nil {
+			return history.Definite(err)
+		}
 		before := c.writes.Wire.Writes()
 		err := c.writes.db.QueryRow(ctx, statement, key).Scan(&done)
 		if c.writes.Wire.Writes() == before {

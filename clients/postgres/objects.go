@@ -29,7 +29,7 @@ func (c *Client) Elements(ctx context.Context, key string) (history.Reply, error
 
 // Increment adds n to a counter.
 func (c *Client) Increment(ctx context.Context, key string, n int64) (history.Reply, error) {
-	return c.Exec(ctx, "INSERT INTO registers VALUES ($1, $2) ON CONFLICT (k) DO UPDATE SET v = registers.v + excluded.v", key, n)
+	return relational.Put(ctx, &c.Client, c.counter, key, n)
 }
 
 // Count reads a counter.

@@ -12,6 +12,14 @@
 //	COMMIT was answered with a warning  no        committed, but perhaps not on the standbys
 //	any other error of COMMIT           no        the transaction may be committed
 //
+// The option "commit" changes which request commits:
+//
+//   - autocommit: the statement itself. A conflict, a duplicate key or a standby's refusal is definite.
+//   - pipelined: all statements and COMMIT are sent together. An error reply to a statement is definite,
+//     since the server then skips COMMIT.
+//   - two-phase: COMMIT PREPARED. Every error before it is definite, since nobody else commits the
+//     prepared transaction. No error of it is.
+//
 // Operations on locks use no transaction. If such an operation fails after it was sent, its outcome
 // is unknown.
 package postgres
@@ -82,7 +90,7 @@ func System() clients.System {
 				// With reads at the primary, remote_apply promises no more than on.
 				Promises: []string{"on", "remote_apply", "remote_write", "local", mixed, "off"},
 			},
-		}, append(listOptions(), tunings().Options()...)...),
+		}, slices.Concat(listOptions(), sqlForms().Options(), tunings().Options())...),
 		Ports: []cluster.Port{
 			{Name: sqlPort, Number: 5432},
 			{Name: patroniPort, Number: 8008},
@@ -144,12 +152,16 @@ exec postgres -D db $FLAGS`
 // settings returns the server's settings. With these settings, the server soon ends the sessions of
 // clients that have disconnected, which releases their locks.
 func settings(o options.Values) []string {
-	return tunings().Apply(o,
+	lines := []string{
 		"listen_addresses=*", "unix_socket_directories=", "max_connections=300", "shared_buffers=16MB", "jit=off",
 		"deadlock_timeout=100ms", "client_connection_check_interval=1s",
 		"tcp_keepalives_idle=2", "tcp_keepalives_interval=1", "tcp_keepalives_count=3", "tcp_user_timeout=5s",
 		"wal_keep_size=64MB", "wal_retrieve_retry_interval=500ms",
-	)
+	}
+	if relational.Uses(o, relational.TwoPhase) {
+		lines = append(lines, "max_prepared_transactions=300") // one for each connection
+	}
+	return tunings().Apply(o, lines...)
 }
 
 func changes(o options.Values, _ int) []clients.Setting {
@@ -165,7 +177,7 @@ func changes(o options.Values, _ int) []clients.Setting {
 	return tunings().Defaults(changed.Defaults{
 		"listen_addresses": changed.Address, "unix_socket_directories": changed.Address,
 		"max_connections": "100", "shared_buffers": "128MB", "deadlock_timeout": "1s", "wal_keep_size": keepSize, "wal_retrieve_retry_interval": "5s",
-		"jit": "on", "client_connection_check_interval": "0", "patroni.use_pg_rewind": "false",
+		"jit": "on", "max_prepared_transactions": "0", "client_connection_check_interval": "0", "patroni.use_pg_rewind": "false",
 		"tcp_keepalives_idle": system, "tcp_keepalives_interval": system, "tcp_keepalives_count": system, "tcp_user_timeout": system,
 		"initdb": "the locale of the environment", "pg_hba.conf": "only local connections",
 		"patroni.ttl": "30", "patroni.loop_wait": "10", "patroni.retry_timeout": "10", "patroni.primary_start_timeout": "300", "patroni.synchronous_mode": "false",
@@ -174,6 +186,9 @@ func changes(o options.Values, _ int) []clients.Setting {
 
 func pod(l cluster.Launch) (cluster.Pod, error) {
 	ref := image().Ref(l.Version)
+	if _, err := formsOf(l.Version, false, l.Options); err != nil {
+		return cluster.Pod{}, fmt.Errorf("postgres: %w", err)
+	}
 	if options.Values(l.Options).String("mode") == patroni {
 		if l.Version != "" && l.Version != debianVersion {
 			return cluster.Pod{}, badinput.Errorf("postgres: mode=patroni needs --version %s, the only one that comes with Patroni; "+
@@ -202,8 +217,19 @@ CREATE INDEX IF NOT EXISTS lists_s ON lists (s);
 CREATE TABLE IF NOT EXISTS items (k text, s text NOT NULL, n int, e bigint NOT NULL, PRIMARY KEY (k, n));
 CREATE INDEX IF NOT EXISTS items_s ON items (s);`
 
+// schemaFor returns the schema, with what only the options need.
+func schemaFor(o options.Values) string {
+	if o.String("index") == relational.Secondary {
+		return schema + "\nCREATE INDEX IF NOT EXISTS registers_md5 ON registers (md5(k));"
+	}
+	return schema
+}
+
 // initialize creates the tables. It retries until a node accepts writes.
 func initialize(ctx context.Context, c cluster.Cluster, o options.Values) error {
+	if _, err := formsOf("", formed.Existing(clients.Target{Cluster: c}), o); err != nil {
+		return fmt.Errorf("postgres: %w", err)
+	}
 	return relational.CreateTables(ctx, "postgres", c, func(ctx context.Context, n cluster.Node) error {
 		return create(ctx, n, clients.Target{Node: n, Cluster: c, Options: o, Timeout: 10 * time.Second})
 	})
@@ -215,9 +241,9 @@ func create(ctx context.Context, n cluster.Node, t clients.Target) error {
 		return err
 	}
 	defer c.close()
-	tables := schema
+	tables := schemaFor(t.Options)
 	if space := clients.AccessTo(t.Cluster).Space; space != "" {
-		tables = "CREATE SCHEMA IF NOT EXISTS " + space + ";" + schema
+		tables = "CREATE SCHEMA IF NOT EXISTS " + space + ";" + tables
 	}
 	_, err = c.db.PgConn().Exec(ctx, tables).ReadAll()
 	return err

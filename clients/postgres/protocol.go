@@ -97,7 +97,7 @@ func initializeAny(ctx context.Context, c cluster.Cluster, o options.Values) err
 				return err
 			}
 		}
-		for i, statement := range strings.Split(strings.TrimSpace(schema), "\n") {
+		for i, statement := range strings.Split(strings.TrimSpace(schemaFor(o)), "\n") {
 			if _, err := s.db.Exec(ctx, statement); err != nil && (i == 0 || !lacks(err)) {
 				return err
 			}
