@@ -72,7 +72,8 @@ func open(ctx context.Context, t clients.Target, database string) (*Client, erro
 		cfg.Net = "unix" // makes the driver treat the connection as secure
 	}
 	cfg.InterpolateParams = true // the driver inserts the parameters itself, so that each statement is one request
-	cfg.ClientFoundRows = true   // an UPDATE also counts a row that has the value already
+	// An upsert must know whether its UPDATE has found a row, even one that had the value already.
+	cfg.ClientFoundRows = cmp.Or(t.Options.String("upsert"), relational.Usual) != relational.Usual
 	cfg.Logger = &mysql.NopLogger{}
 	cfg.Params = settings(t.Options)
 	var dialed atomic.Bool

@@ -1,6 +1,8 @@
 package mariadb_test
 
 import (
+	"database/sql"
+	"errors"
 	"maps"
 	"testing"
 	"time"
@@ -47,11 +49,32 @@ func (s server) open(given ...string) *mariadb.Client {
 }
 
 func TestIntegrationOperations(t *testing.T) {
-	c, opts := dockertest.Up(t, mariadb.System(), 1, nil, "")
+	c, opts := dockertest.Up(t, mariadb.System(), 1, map[string]string{"index": "secondary"}, "")
+	opts["index"] = "primary"
 	s := server{t, c, opts}
+	clienttest.SQLForms(t, mariadb.System(), func(given ...string) clients.Client { return s.open(given...) })
+	t.Run("orphan", s.orphan)
 	t.Run("register", func(t *testing.T) { clienttest.Register(t, s.open()) })
 	t.Run("lock", s.lock)
 	t.Run("isolation", s.isolation)
+}
+
+// orphan expects that new sessions roll back a prepared transaction whose session has ended.
+func (s server) orphan(t *testing.T) {
+	db, err := sql.Open("mysql", "root@tcp("+s.c.Nodes()[0].Ports["sql"]+")/test?multiStatements=true")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = db.Exec("XA START 'faultline-A'; INSERT INTO registers VALUES ('orphan', 1); XA END 'faultline-A'; XA PREPARE 'faultline-A'")
+	if err = errors.Join(err, db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	for range 20 { // the server ends the session a little later; each attempt waits 1 s for the lock
+		if _, err = s.open("commit", "two-phase").CAS(t.Context(), "orphan", nil, int64(2)); err == nil {
+			return
+		}
+	}
+	t.Error(err)
 }
 
 func (s server) isolation(t *testing.T) {

@@ -2,6 +2,7 @@ package postgres_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -9,6 +10,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/clienttest"
@@ -57,13 +60,31 @@ func (s server) open(node int, given ...string) *postgres.Client {
 }
 
 func TestIntegrationOperations(t *testing.T) {
-	c, opts := dockertest.Up(t, postgres.System(), 1, nil, "")
+	c, opts := dockertest.Up(t, postgres.System(), 1, map[string]string{"index": "secondary", "commit": "mixed"}, "")
+	opts["index"], opts["commit"] = "primary", "usual"
 	s := server{t, c, opts}
+	clienttest.SQLForms(t, postgres.System(), func(given ...string) clients.Client { return s.open(0, given...) })
+	t.Run("orphan", s.orphan)
 	t.Run("register", func(t *testing.T) { clienttest.Register(t, s.open(0)) })
 	t.Run("objects", s.objects)
 	t.Run("lock", s.lock)
 	t.Run("lists", s.lists)
 	t.Run("isolation", s.isolation)
+}
+
+// orphan expects that a new session rolls back a prepared transaction whose session has ended.
+func (s server) orphan(t *testing.T) {
+	db, err := pgconn.Connect(t.Context(), "postgres://postgres@"+s.c.Nodes()[0].Ports["sql"]+"?sslmode=disable")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = db.Exec(t.Context(), "BEGIN; INSERT INTO registers VALUES ('orphan', 1); PREPARE TRANSACTION 'faultline-A'").ReadAll()
+	if err = errors.Join(err, db.Close(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.open(0, "commit", "two-phase").CAS(t.Context(), "orphan", nil, int64(2)); err != nil {
+		t.Error(err)
+	}
 }
 
 func (s server) objects(t *testing.T) {
