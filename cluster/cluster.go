@@ -434,6 +434,9 @@ type Container struct {
 	// Configs are read-only files that the container gets before its first start: absolute path →
 	// content.
 	Configs map[string]string
+	// StopSignal is the signal that shuts the program down, such as "SIGINT". "" means the image's stop
+	// signal, or else SIGTERM.
+	StopSignal string `json:",omitempty"`
 }
 
 // Pod describes a node that runs in containers. The containers share one network namespace. The

@@ -44,6 +44,8 @@ type Fault struct {
 	Members, Disks bool
 	// Pods is set if the fault needs a cluster.Orchestrator. Such faults are never chosen at random.
 	Pods bool
+	// Signals is set if the fault needs a cluster.Stopper. Seeds never choose such faults.
+	Signals bool
 	// Calls is set if the fault acts on the file operation that its trigger holds, and clears that trap.
 	Calls bool
 	// Programs is set if the fault acts on client programs. Such faults are never chosen at random.

@@ -28,7 +28,7 @@ func InRun(g checker.Guarantee, h *history.History, failover bool) checker.Guara
 		// An error of the disk can lose unsynced data too, and servers stop because of it.
 		disk := s.Is("disk") && !s.Is("disk:slow")
 		// A power cut kills the node even if it finds nothing to lose, and so has not taken effect.
-		crash := acted && s.Effect == history.Restarts || s.Is("disk:lose-unsynced") || s.Is("disk:torn")
+		crash := acted && s.Crashes() || s.Is("disk:lose-unsynced") || s.Is("disk:torn")
 		return acted && disk || crash && until != untilPowerCut
 	}
 	if until == untilFailover && failover || slices.ContainsFunc(faults.Spans(h), ends) {

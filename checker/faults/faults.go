@@ -88,6 +88,11 @@ func (s Span) DamagesSynced() bool {
 	return s.Kind() == "disk" && (disk == "bitflip" || disk == "")
 }
 
+// Crashes reports whether the fault ends processes, unless they were measured to shut down cleanly.
+func (s Span) Crashes() bool {
+	return s.Effect == history.Restarts && !evidence.FactsOf(s.Evidence).Clean
+}
+
 // StatesAfter returns the state of each target's processes after the fault, if it was measured.
 func (s Span) StatesAfter() (states map[string]any, measured bool) {
 	states = evidence.FactsOf(s.Gone).States

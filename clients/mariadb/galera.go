@@ -59,9 +59,11 @@ func Galera() clients.System {
 //
 // This recovery sometimes gets stuck. The script detects that in the log and restarts the server. A
 // node that crashed during a state transfer starts over with an empty data directory. The directory itself
-// stays, since without it the first node would bootstrap a second cluster.
+// stays, since without it the first node would bootstrap a second cluster. The script passes
+// SIGTERM on to the server. It cannot learn the server's exit code, so it never exits with 0.
 const serveGalera = `cd "$ROOT"; printf '%s\n' "$CONF" > /tmp/my.cnf; ` + install + `
 [ -e /usr/lib/galera ] || sed -i 's|=/usr/lib/galera/|=/usr/lib/|' /tmp/my.cnf # the official images that are based on UBI
+trap 'kill $(cat /tmp/mariadb.pid) && wait; exit 143' TERM
 while :; do
   position=
   if [ -f db/sst_in_progress ]; then
@@ -74,7 +76,8 @@ while :; do
   mariadbd --defaults-file=/tmp/my.cnf $position 2>&1 | while IFS= read -r line; do
     echo "$line"
     case $line in *"No bootstrapped primary component found"*) killall -9 mariadbd || pkill -9 -x mariadbd ;; esac
-  done
+  done &
+  wait
   echo "the server ended"
   sleep 1
 done`

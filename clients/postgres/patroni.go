@@ -16,11 +16,12 @@ import (
 )
 
 // runPatroni is the shell script that starts Patroni as a child process. As PID 1, Patroni would
-// start a second copy of itself.
+// start a second copy of itself. The script passes SIGTERM on.
 const runPatroni = `rm -f "$PGROOT/db/postmaster.pid"
 printf '%s\n' "$CONF" > /tmp/patroni.json
-python3 /usr/bin/patroni /tmp/patroni.json
-exit $?`
+python3 /usr/bin/patroni /tmp/patroni.json &
+trap 'kill $!; wait $!; exit' TERM
+wait $!`
 
 // patroniSettings returns the settings of fail-overs. Patroni replaces a crashed leader after ttl
 // seconds (20 is the minimum). If the crashed leader restarts earlier, it gives up its role at once,
@@ -65,7 +66,7 @@ func patroniPod(l cluster.Launch, ref string) (cluster.Pod, error) {
 	}
 	return cluster.Pod{Containers: []cluster.Container{
 		{
-			Name: "db", Image: ref, Entrypoint: nonroot.Entrypoint("postgres", "PGROOT"), Data: l.Dir,
+			Name: "db", Image: ref, Entrypoint: nonroot.Entrypoint("postgres", "PGROOT"), Data: l.Dir, StopSignal: "SIGTERM",
 			Env: map[string]string{
 				"PGROOT": l.Dir, "CONF": string(conf), "RUN": runPatroni,
 				// Compiled Python makes restarts faster. Disk faults must not damage it.

@@ -202,7 +202,8 @@ func pod(l cluster.Launch) (cluster.Pod, error) {
 	}
 	return cluster.Pod{Containers: []cluster.Container{{
 		Name: "db", Image: ref, Entrypoint: nonroot.Entrypoint("postgres", "PGROOT"), Data: l.Dir,
-		Env: map[string]string{"PGROOT": l.Dir, "PRIMARY": primary, "RUN": serve, "FLAGS": "--" + strings.Join(settings(l.Options), "\n--")},
+		StopSignal: "SIGINT", // after SIGTERM, the server would wait for its clients to leave
+		Env:        map[string]string{"PGROOT": l.Dir, "PRIMARY": primary, "RUN": serve, "FLAGS": "--" + strings.Join(settings(l.Options), "\n--")},
 	}}}, nil
 }
 

@@ -83,6 +83,7 @@ func (c Config) check() error {
 type capabilities interface {
 	cluster.Cluster
 	cluster.Killer
+	cluster.Stopper
 	cluster.Pauser
 	cluster.Observer
 	cluster.Network

@@ -1,6 +1,7 @@
 package containers
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
@@ -66,6 +67,26 @@ func (p *Processes) State(ctx context.Context) (cluster.State, error) {
 func (p *Processes) Kill(ctx context.Context) error {
 	_, err := p.Engine.ContainerKill(ctx, p.ID(), client.ContainerKillOptions{Signal: "KILL"})
 	return p.unlessDead(ctx, err)
+}
+
+// Signal implements pods.Stoppable.
+func (p *Processes) Signal(ctx context.Context, name string) error {
+	in, err := p.Engine.ContainerInspect(ctx, p.ID(), client.ContainerInspectOptions{})
+	if err != nil {
+		return err
+	}
+	name = cmp.Or(name, in.Container.Config.StopSignal, "SIGTERM")
+	_, err = p.Engine.ContainerKill(ctx, p.ID(), client.ContainerKillOptions{Signal: name})
+	return p.unlessDead(ctx, err)
+}
+
+// ExitCode implements pods.Stoppable.
+func (p *Processes) ExitCode(ctx context.Context) (int, error) {
+	state, err := p.inspect(ctx)
+	if err != nil {
+		return 0, err
+	}
+	return state.ExitCode, nil
 }
 
 // unlessDead returns err, unless the container has ended in the meantime.

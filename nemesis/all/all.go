@@ -19,6 +19,7 @@ import (
 	"github.com/faultline-dev/faultline/nemesis/pod"
 	"github.com/faultline-dev/faultline/nemesis/request"
 	"github.com/faultline-dev/faultline/nemesis/restart"
+	"github.com/faultline-dev/faultline/nemesis/stop"
 	"github.com/faultline-dev/faultline/nemesis/upgrade"
 )
 
@@ -27,6 +28,7 @@ func All() []nemesis.Fault {
 	return slices.Concat(
 		[]nemesis.Fault{partition.Fault(), kill.Fault(), pause.Fault()},
 		restart.Faults(),
+		[]nemesis.Fault{stop.Fault()},
 		packet.Faults(),
 		[]nemesis.Fault{clock.Fault(), disk.Fault(), call.Fault(), member.Fault(), admin.Fault(), upgrade.Fault()},
 		[]nemesis.Fault{client.Fault(), request.Fault()},

@@ -119,6 +119,7 @@ func TestLocal(t *testing.T) {
 		{"partition:n1", nil, func(l lab) bool { return both(l, false) && l.passes("n2", "n3") }},
 		{"partition:n1|n2", nil, func(l lab) bool { return both(l, false) && l.passes("n1", "n3") }},
 		{"kill:n1", nil, func(l lab) bool { return l.proc("n1") == "" && strings.HasPrefix(l.ask("n1", "ping"), "error") }},
+		{"stop:n1", nil, func(l lab) bool { return l.proc("n1") == "" && strings.HasPrefix(l.ask("n1", "ping"), "error") }},
 		{"pause:n1+n2", nil, func(l lab) bool {
 			return l.proc("n1") == "T" && l.proc("n2") == "T" && strings.Contains(l.ask("n1", "ping"), "timeout")
 		}},

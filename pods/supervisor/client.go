@@ -3,6 +3,7 @@ package supervisor
 import (
 	"archive/tar"
 	"bufio"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -70,6 +71,17 @@ func (c *Client) Start(ctx context.Context) error { return c.do(ctx, c.start) }
 
 // Kill implements pods.Container.
 func (c *Client) Kill(ctx context.Context) error { return c.do(ctx, request{Op: opKill}) }
+
+// Signal implements pods.Stoppable. The image's stop signal is unknown here, so "" means SIGTERM.
+func (c *Client) Signal(ctx context.Context, name string) error {
+	return c.do(ctx, request{Op: opSignal, Signal: cmp.Or(name, "SIGTERM")})
+}
+
+// ExitCode implements pods.Stoppable.
+func (c *Client) ExitCode(ctx context.Context) (int, error) {
+	a, err := c.ask(ctx, request{Op: opState})
+	return a.Code, err
+}
 
 // Pause implements pods.Container with SIGSTOP.
 func (c *Client) Pause(ctx context.Context) error { return c.do(ctx, request{Op: opPause}) }

@@ -32,9 +32,10 @@ const Silence = 45 * time.Second
 
 // The operations of a request.
 const (
-	opState   = "state"
+	opState   = "state" // return the state and, if the system is dead, its Code
 	opStart   = "start" // start Command with Env, unless the system is already running
 	opKill    = "kill"
+	opSignal  = "signal" // send Signal to the system's first process
 	opPause   = "pause"
 	opResume  = "resume"
 	opClock   = "clock"   // start the clock helper, unless it is already running
@@ -58,6 +59,7 @@ type request struct {
 	// Disk is true if Command starts the disk helper (see pods.DiskArgs).
 	Disk   bool        `json:"disk,omitempty"`
 	PID    int         `json:"pid,omitempty"`
+	Signal string      `json:"signal,omitempty"`
 	Path   string      `json:"path,omitempty"`
 	Mode   fs.FileMode `json:"mode,omitempty"`
 	Offset int64       `json:"offset,omitempty"`

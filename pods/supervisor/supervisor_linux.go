@@ -40,6 +40,7 @@ type supervisor struct {
 
 	mu       sync.Mutex
 	system   int // ID of the system's first process, or 0
+	code     int // exit code of the system's last first process
 	changer  int // ID of the process that changes clocks, or 0
 	paused   bool
 	programs map[int]*program
@@ -104,7 +105,9 @@ func (s *supervisor) answer(body []byte) (a answer, err error) {
 	s.reap()
 	switch q.Op {
 	case opState:
-		a.State = s.state()
+		a.State, a.Code = s.state(), s.code
+	case opSignal:
+		err = s.signal(q.Signal)
 	case opStart:
 		err = s.start(q)
 	case opKill:
@@ -143,7 +146,10 @@ func (s *supervisor) reap() {
 		case pid == s.changer:
 			s.changer = 0
 		case pid == s.system:
-			s.system, s.paused = 0, false
+			s.system, s.paused, s.code = 0, false, status.ExitStatus()
+			if status.Signaled() {
+				s.code = 128 + int(status.Signal())
+			}
 			_ = syscall.Kill(everybody, syscall.SIGKILL)
 		case s.programs[pid] != nil:
 			s.programs[pid].status = &status
@@ -159,6 +165,18 @@ func (s *supervisor) state() cluster.State {
 		return cluster.Paused
 	}
 	return cluster.Running
+}
+
+// signal sends a signal to the system's first process, if there is one.
+func (s *supervisor) signal(name string) error {
+	number := unix.SignalNum(name)
+	if number == 0 {
+		return fmt.Errorf("unknown signal %q", name)
+	}
+	if s.system == 0 {
+		return nil
+	}
+	return syscall.Kill(s.system, number)
 }
 
 // until calls signal repeatedly until it returns true or signalTimeout expires.

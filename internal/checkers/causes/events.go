@@ -52,7 +52,7 @@ func (c Case) event(name string) string {
 }
 
 func crashes(s faults.Span) bool {
-	return s.Effect == history.Restarts || s.Is("disk:lose-unsynced") || s.Is("disk:torn")
+	return s.Crashes() || s.Is("disk:lose-unsynced") || s.Is("disk:torn")
 }
 
 func disrupts(s faults.Span) bool {

@@ -61,7 +61,7 @@ func (j *job) powerCut(spans []faults.Span, old, next *boot) bool {
 		if s.Kind() == "disk" && slices.Contains([]string{"", "lose-unsynced", "torn"}, s.Arg) {
 			return true
 		}
-		ended = ended || slices.Contains([]string{"kill", "restart", "rolling", "upgrade", "pod", "disk"}, s.Kind())
+		ended = ended || slices.Contains([]string{"kill", "restart", "rolling", "stop", "upgrade", "pod", "disk"}, s.Kind())
 	}
 	return !ended && slices.ContainsFunc(old.writes, func(w *write) bool { return w.missed != none && j.of[w.last] == old })
 }

@@ -152,7 +152,7 @@ func (s Subject) Settings(t spec.Test, withFaults bool) (_ spec.Test, drawn []st
 func (s Subject) drawFaults(t spec.Test, reads, recipe string) string {
 	var all, silencing, lasting []nemesis.Fault
 	for _, f := range s.Faults {
-		if f.Pods || f.Commands || f.Calls || f.Members && s.System.Members == nil {
+		if f.Pods || f.Signals || f.Commands || f.Calls || f.Members && s.System.Members == nil {
 			continue
 		}
 		all = append(all, f)

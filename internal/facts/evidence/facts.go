@@ -16,6 +16,10 @@ type Facts struct {
 	Disk   string // the variant of a disk fault
 	Form   string // the variant of a clock fault
 	Lasts  bool   // the system's clock stays wrong after the fault
+	// Killed lists the targets of a graceful stop that did not end by themselves. Clean is set if all
+	// targets have ended with exit code 0.
+	Killed []string
+	Clean  bool
 	// Offsets says how far each node's clock is ahead. LastOffsets is the same just before the
 	// fault was reverted.
 	Offsets, LastOffsets map[string]time.Duration
@@ -39,6 +43,10 @@ func (f Facts) Into(m map[string]any) map[string]any {
 	put(m, "disk", f.Disk)
 	put(m, "form", f.Form)
 	put(m, "lasts", f.Lasts)
+	put(m, "clean", f.Clean)
+	if f.Killed != nil {
+		m["killed"] = strings.Join(f.Killed, "+")
+	}
 	if f.Skipped != nil {
 		m["skipped"] = f.Skipped.Error()
 	}
@@ -62,6 +70,10 @@ func FactsOf(evidence any) Facts {
 		Offsets: durations(m["offset_ms"]), LastOffsets: durations(m["offset_ms_before_heal"]),
 	}
 	f.States, _ = m["states"].(map[string]any)
+	f.Clean = m["clean"] == true
+	if killed := text(m["killed"]); killed != "" {
+		f.Killed = strings.Split(killed, "+")
+	}
 	if m["skipped"] != nil {
 		step, why, _ := strings.Cut(text(m["skipped"]), skipped)
 		f.Skipped = &Skip{step, why}

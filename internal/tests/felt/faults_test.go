@@ -36,6 +36,7 @@ func trials() []trial {
 		{"pause:clients", "", alarm.Deserted, alarm.Deserted},
 		{"pause:n2", "", alarm.Stopped, alarm.Stopped},
 		{"kill:n2", "", alarm.Restarted, alarm.Restarted},
+		{"stop:n2", "", alarm.Restarted, alarm.Restarted},
 		{"restart:n2", "", alarm.Restarted, alarm.Restarted},
 		{"rolling", "", alarm.Restarted, alarm.Restarted},
 		{"delay", "delay.by=400ms", alarm.Late, alarm.Late},

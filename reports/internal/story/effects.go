@@ -35,6 +35,11 @@ func (t *teller) effectOf(f fault) effect {
 		e.sentence = "The fault " + e.label + " begins"
 	case f.Kind() == "kill":
 		e.state, e.label, e.sentence, e.until = Down, "killed", is+" killed", restart
+	case f.Kind() == "stop":
+		e.state, e.label, e.sentence, e.until = Down, "stopped", is+" shut down", restart
+		if evidence.FactsOf(f.Evidence).Killed != nil {
+			e.sentence += " and killed"
+		}
 	case f.Kind() == "pause":
 		e.state, e.label, e.sentence = Paused, "paused", is+" paused"
 	case f.Kind() == "partition":
