@@ -22,6 +22,9 @@ type Task struct {
 	// work, and returns the measurements. A history.Definite error means that nothing happened.
 	// Attempts at different nodes may run concurrently.
 	Run func(context.Context, Attempt) (measured map[string]any, err error)
+	// Finish completes the work that failed attempts have left half done. It is called when the fault ends,
+	// and again until it returns nil. It gets no Rand and no Announce. It may be nil.
+	Finish func(context.Context, Attempt) error
 }
 
 // Scope says to which nodes a task is sent.

@@ -38,6 +38,7 @@ func maintenance() []cluster.Task {
 				return nil
 			},
 		},
+		reshardTask(),
 	}
 }
 

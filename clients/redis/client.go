@@ -116,7 +116,7 @@ func (c *conn) do(ctx context.Context, f func(context.Context, *driver.Client) e
 		return history.SessionLost(fmt.Errorf("redis: %w", err))
 	}
 	err = classify(err, c.raw.Writes() > before)
-	if history.TypeOf(err) == history.Fail && !errors.Is(err, errUnequal) && (!c.foreign || !redirected(err)) {
+	if history.TypeOf(err) == history.Fail && !errors.Is(err, errUnequal) && !redirected(err) {
 		wait.BackOff(ctx)
 	}
 	return err
@@ -148,7 +148,6 @@ type Client struct {
 	wait   int
 	write  *conn // nil in a cluster
 	read   *conn
-	shards *shards
 	closed sync.Once
 	style  *forms.Style
 	boot   atomic.Pointer[boot] // set by Boot
@@ -156,7 +155,7 @@ type Client struct {
 	masters  *masters
 	tracker  *tracker
 	follower *follower
-	router   *router // nil unless a system file uses the client
+	router   *router // nil unless the servers can redirect: in a cluster, and for a system file
 }
 
 // Open connects to the servers that the clients of t.Node use.
@@ -166,7 +165,7 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	c := &Client{limit: t.Timeout, wait: t.Options.Int("wait"), style: offer().Style(t.Options), tracker: newTracker(t)}
 	var err error
 	if t.Options.String("mode") == clustered {
-		c.shards, err = openShards(ctx, t)
+		c.router, err = routerOfCluster(ctx, t)
 		return c, err
 	}
 	if t.Options.String("recipe") == redlock {
@@ -253,8 +252,7 @@ func (c *Client) Close() error {
 			c.masters.close()
 			return
 		}
-		if c.shards != nil {
-			c.shards.close()
+		if c.write == nil {
 			return
 		}
 		c.write.close()
@@ -278,11 +276,6 @@ func (c *Client) perform(ctx context.Context, own *conn, key string, f command) 
 	}
 	if c.router != nil {
 		return c.router.perform(ctx, own, key, f)
-	}
-	if c.shards != nil {
-		if own, err = c.shards.primaryOf(ctx, key); err != nil {
-			return r, err
-		}
 	}
 	r.Node = own.node
 	err = own.do(ctx, func(ctx context.Context, rdb *driver.Client) error { return f(ctx, rdb, &r) })
@@ -362,67 +355,4 @@ func (c *Client) CAS(ctx context.Context, key string, prev, next any) (history.R
 		}
 		return errUnequal
 	})
-}
-
-// shards are a client's connections to the primaries of a cluster. Each connection is opened when
-// it is first needed.
-type shards struct {
-	t      clients.Target
-	ranges []driver.ClusterSlot
-
-	mu    sync.Mutex
-	conns map[string]*conn
-}
-
-// openShards asks t.Node which primary owns which slots.
-func openShards(ctx context.Context, t clients.Target) (*shards, error) {
-	c, err := dial(ctx, t, t.Node, redisPort)
-	if err != nil {
-		return nil, err
-	}
-	defer c.close()
-	ranges, err := c.rdb.ClusterSlots(ctx).Result() //nolint:staticcheck // versions before 7 lack the newer command
-	if err != nil {
-		return nil, history.Definite(fmt.Errorf("redis: slots: %w", err))
-	}
-	return &shards{t: t, ranges: ranges, conns: map[string]*conn{}}, nil
-}
-
-func (s *shards) close() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, c := range s.conns {
-		c.close()
-	}
-}
-
-// primaryOf returns the connection to the primary that owns a key.
-func (s *shards) primaryOf(ctx context.Context, key string) (*conn, error) {
-	slot := slotOf(key)
-	for _, r := range s.ranges {
-		if slot < r.Start || slot > r.End || len(r.Nodes) == 0 {
-			continue
-		}
-		host, port, err := net.SplitHostPort(r.Nodes[0].Addr)
-		if err != nil {
-			return nil, history.Definite(fmt.Errorf("redis: slots: %w", err))
-		}
-		n, err := nodeAt(s.t, host, port)
-		if err != nil {
-			return nil, err
-		}
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if c := s.conns[n.Name]; c != nil {
-			return c, nil
-		}
-		c, err := dial(ctx, s.t, n, redisPort)
-		if err != nil {
-			return nil, history.SessionLost(err)
-		}
-		s.conns[n.Name] = c
-		return c, nil
-	}
-	wait.BackOff(ctx)
-	return nil, history.SessionLost(history.Definite(fmt.Errorf("redis: no node serves slot %d", slot)))
 }

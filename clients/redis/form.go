@@ -111,7 +111,7 @@ func eval(ctx context.Context, rdb *driver.Client, commands [][]any) ([]any, err
 // errors at the latest for the script's first write.
 func refusedBeforeWrites(err error) bool {
 	code, _, _ := strings.Cut(err.Error(), " ")
-	return slices.Contains([]string{"READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN", "MOVED", "NOREPLICAS", "MISCONF", "BUSY"}, code)
+	return slices.Contains([]string{"READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN", "MOVED", "ASK", "TRYAGAIN", "NOREPLICAS", "MISCONF", "BUSY"}, code)
 }
 
 // swapWatched is a compare-and-set with WATCH and MULTI. Its results are those of the script
@@ -138,7 +138,7 @@ func swapWatched(ctx context.Context, rdb *driver.Client, key, old, next string)
 // it is a script unless the form is a transaction.
 func (c *Client) swap(ctx context.Context, rdb *driver.Client, r *history.Reply, key, old, next string) ([]any, error) {
 	command := []any{"EVAL", compareAndSet, 1, key, old, next}
-	if r.Form = c.style.Next(); c.router != nil && c.router.server.noEval.Load() {
+	if r.Form = c.style.Next(); c.isForeign() && c.router.server.noEval.Load() {
 		r.Form = forms.Transaction
 	}
 	switch r.Form {
@@ -150,7 +150,7 @@ func (c *Client) swap(ctx context.Context, rdb *driver.Client, r *history.Reply,
 		r.Form = inScript
 	}
 	results, err := rdb.Do(ctx, command...).Slice()
-	if c.router != nil && unknownCommand(err) {
+	if c.isForeign() && unknownCommand(err) {
 		c.router.server.noEval.Store(true)
 		r.Form = forms.Transaction
 		return swapWatched(ctx, rdb, key, old, next)

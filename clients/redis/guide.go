@@ -11,15 +11,17 @@ import (
 
 func guide() clients.Guide {
 	const (
-		losses   = symptoms.Rollback + " duplicated"
-		failover = "Replication is asynchronous, so a fail-over loses the writes that only the old primary has. Redis documents this. WAIT (option wait) makes it rarer."
-		unsynced = "Unless appendfsync is always, a power failure loses the latest writes. Redis documents this."
+		losses    = symptoms.Rollback + " duplicated"
+		failover  = "Replication is asynchronous, so a fail-over loses the writes that only the old primary has. Redis documents this. WAIT (option wait) makes it rarer."
+		unsynced  = "Unless appendfsync is always, a power failure loses the latest writes. Redis documents this."
+		halfMoved = "A slot moves key by key, and replicas follow asynchronously. After a fail-over during the move, the two primaries can disagree on who has a key."
+		twoCopies = "A MIGRATE that times out can leave a key at both servers. Redis documents this. If a client then removes the key, the other copy appears."
 	)
 	return clients.Guide{
 		Driver:  "github.com/redis/go-redis/v9",
 		Changed: changes,
 		Requests: map[string]string{
-			"":           "A client looks up the primary when its session begins. It makes one attempt for each operation, and follows no redirections.",
+			"":           "A client looks up the primary when its session begins. It follows MOVED and ASK, and makes no other second attempt.",
 			"register":   "Read: GET. Write: SET. Compare-and-set: a Lua script with GET and SET.",
 			"set":        "Add: SADD. Read: SISMEMBER or SMEMBERS.",
 			"durability": "Append: RPUSH. Sync: WAITAOF 1 0. Read: LRANGE. The boot is the beginning of run_id in INFO.",
@@ -34,6 +36,8 @@ func guide() clients.Guide {
 			},
 			{Options: "mode=sentinel", Needs: cause.Failover, Anomalies: losses, Text: failover},
 			{Options: "mode=cluster", Needs: cause.UnplannedFailover, Anomalies: losses, Text: failover},
+			{Options: "mode=cluster", Fault: "admin", Variants: "reshard", Needs: cause.Failover, Anomalies: losses, Text: halfMoved},
+			{Options: "mode=cluster", Fault: "admin", Variants: "reshard", Needs: cause.Disruption, Anomalies: "resurrected duplicated", Text: twoCopies},
 			{Options: "fsync=everysec", Fault: "disk", Variants: clients.PowerCuts, Anomalies: losses, Text: unsynced},
 			{Options: "fsync=everysec", Needs: cause.Crash, Anomalies: losses, Text: "With appendfsync everysec, Redis postpones its writes to the file " +
 				"for up to 2 s while an fsync is slow, and acknowledges them anyway. A killed server loses them. The value always prevents this."},

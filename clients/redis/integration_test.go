@@ -1,12 +1,17 @@
 package redis_test
 
 import (
+	"context"
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/clienttest"
 	"github.com/faultline-dev/faultline/clients/redis"
+	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/history"
 )
@@ -54,7 +59,51 @@ func TestIntegrationModes(t *testing.T) {
 			for i := range int64(5) {
 				register(t, s, fmt.Sprint("k", i), i)
 			}
+			if mode == "cluster" {
+				reshard(t, cluster.Attempt{Node: c.Nodes()[0], Cluster: c, Options: opts}, s)
+			}
 		})
+	}
+}
+
+// reshard interrupts a move, and expects that the session finds all keys during and after it.
+func reshard(t *testing.T, a cluster.Attempt, s *redis.Client) {
+	t.Helper()
+	tasks := redis.System().Maintenance
+	task := tasks[slices.IndexFunc(tasks, func(t cluster.Task) bool { return t.Name == "reshard" })]
+	servers := func() (nodes []string) {
+		for i := range int64(5) {
+			r, err := s.Read(t.Context(), fmt.Sprint("k", i))
+			if err != nil || r.Value != i+100 {
+				t.Fatalf("a read of k%d returned %+v, %v", i, r, err)
+			}
+			nodes = append(nodes, r.Node)
+		}
+		return nodes
+	}
+	before, began := servers(), false
+	a.Rand = rand.New(rand.NewPCG(1, 1))
+	for end := time.Now().Add(time.Minute); slices.Equal(before, servers()); time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatalf("no key has moved; a move has begun: %v", began)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		a.Announce = func(map[string]any) {
+			began = true
+			time.AfterFunc(45*time.Millisecond, cancel) // usually after the first key
+		}
+		_, _ = task.Run(ctx, a)
+		cancel()
+	}
+	during := servers()
+	var err error
+	for range 20 { // a busy node can miss the survey
+		if err = task.Finish(t.Context(), a); err == nil {
+			break
+		}
+	}
+	if after := servers(); err != nil || !slices.Equal(after, during) {
+		t.Errorf("the keys were at %v during the move, and are at %v now: %v", during, after, err)
 	}
 }
 

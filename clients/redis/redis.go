@@ -6,8 +6,8 @@
 //   - mode=sentinel: the primary that the sentinel on the client's node reports
 //   - mode=cluster: the primary that owns the key's slot, according to the client's node
 //
-// A client makes one attempt per operation and follows no redirections. If the primary has changed,
-// the session ends, and the next session finds the new primary.
+// A client repeats an operation only after MOVED or ASK, which prove that it had no effect. After any
+// other error reply the session ends, and the next session finds the new primary.
 //
 // An error is definite if the operation certainly had no effect:
 //

@@ -1,8 +1,10 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -18,8 +20,9 @@ import (
 
 // router follows the redirections of one session. It connects only to nodes of the cluster.
 type router struct {
-	server *foreign
+	server *foreign // nil in mode=cluster
 	t      clients.Target
+	ranges []driver.ClusterSlot // in mode=cluster: the owners when the session began
 
 	mu     sync.Mutex
 	conns  map[string]*conn // by node
@@ -29,6 +32,51 @@ type router struct {
 
 func newRouter(server *foreign, t clients.Target) *router {
 	return &router{server: server, t: t, conns: map[string]*conn{}, owners: map[int]*conn{}}
+}
+
+// routerOfCluster asks t.Node which primary owns which slots.
+func routerOfCluster(ctx context.Context, t clients.Target) (*router, error) {
+	c, err := dial(ctx, t, t.Node, redisPort)
+	if err != nil {
+		return nil, err
+	}
+	defer c.close()
+	r := newRouter(nil, t)
+	if r.ranges, err = c.rdb.ClusterSlots(ctx).Result(); err != nil { //nolint:staticcheck // versions before 7 lack the newer command
+		return nil, history.Definite(fmt.Errorf("redis: slots: %w", err))
+	}
+	return r, nil
+}
+
+// isForeign reports whether a system file uses the client, so that the server may not be Redis.
+func (c *Client) isForeign() bool { return c.router != nil && c.router.server != nil }
+
+// first returns the connection at which an operation on a slot begins: to the node that last had the
+// slot, or else own. In mode=cluster, own is nil.
+func (r *router) first(ctx context.Context, own *conn, slot int) (*conn, error) {
+	r.mu.Lock()
+	own = cmp.Or(r.owners[slot], own)
+	r.mu.Unlock()
+	if own != nil {
+		return own, nil
+	}
+	i := slices.IndexFunc(r.ranges, func(x driver.ClusterSlot) bool { return x.Start <= slot && slot <= x.End && len(x.Nodes) > 0 })
+	if i < 0 {
+		wait.BackOff(ctx)
+		return nil, history.SessionLost(history.Definite(fmt.Errorf("redis: no node serves slot %d", slot)))
+	}
+	host, port, err := net.SplitHostPort(r.ranges[i].Nodes[0].Addr)
+	if err != nil {
+		return nil, history.Definite(fmt.Errorf("redis: slots: %w", err))
+	}
+	n, err := nodeAt(r.t, host, port)
+	if err != nil {
+		return nil, err
+	}
+	if own, err = r.connection(ctx, n, slot, true); err != nil {
+		return nil, history.SessionLost(err)
+	}
+	return own, nil
 }
 
 func (r *router) close() {
@@ -47,11 +95,9 @@ func (r *router) close() {
 // operation only after a redirection, which proves that it had no effect, and at most once per node.
 func (r *router) perform(ctx context.Context, own *conn, key string, f command) (reply history.Reply, err error) {
 	slot := slotOf(key)
-	r.mu.Lock()
-	if c := r.owners[slot]; c != nil {
-		own = c
+	if own, err = r.first(ctx, own, slot); err != nil {
+		return reply, err
 	}
-	r.mu.Unlock()
 	var tried []string
 	for asking := false; ; {
 		reply, tried = history.Reply{Node: own.node}, append(tried, own.node)
@@ -63,7 +109,7 @@ func (r *router) perform(ctx context.Context, own *conn, key string, f command) 
 			}
 			return f(ctx, rdb, &reply)
 		})
-		if codeOf(err) == "READONLY" {
+		if codeOf(err) == "READONLY" && r.server != nil {
 			r.server.readOnly.Store(true)
 		}
 		if !redirected(err) {
@@ -113,10 +159,11 @@ func (r *router) connection(ctx context.Context, n cluster.Node, slot int, owns 
 		return nil, history.Definite(errRedial)
 	}
 	if r.conns[n.Name] == nil {
-		c, err := r.server.dial(ctx, r.t, n)
+		c, err := dial(ctx, r.t, n, redisPort)
 		if err != nil {
 			return nil, err
 		}
+		c.foreign = r.server != nil
 		r.conns[n.Name] = c
 	}
 	if owns {

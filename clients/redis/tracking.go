@@ -62,8 +62,8 @@ func (c *Client) Tracked(ctx context.Context, q notify.TrackedRequest) (r notify
 	if q.Op == notify.Get || q.Op == notify.Ping {
 		own = c.read
 	}
-	if c.shards != nil {
-		if own, err = c.shards.primaryOf(ctx, q.Key); err != nil {
+	if own == nil { // in a cluster
+		if own, err = c.router.first(ctx, nil, slotOf(q.Key)); err != nil {
 			return r, err
 		}
 	}

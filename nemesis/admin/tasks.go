@@ -219,5 +219,11 @@ func (r *repeated) evidence() map[string]any {
 // Heal does nothing, since a task leaves nothing to revert.
 func (*repeated) Heal(context.Context) error { return nil }
 
-// Gone returns the totals of all attempts.
-func (r *repeated) Gone(context.Context) (bool, any, error) { return true, r.evidence(), nil }
+// Gone lets the task finish its work, and returns the totals of all attempts.
+func (r *repeated) Gone(ctx context.Context) (bool, any, error) {
+	var err error
+	if r.task.Finish != nil {
+		err = r.task.Finish(ctx, cluster.Attempt{Node: r.env.Cluster.Nodes()[0], Cluster: r.env.Cluster, Options: r.options})
+	}
+	return err == nil, r.evidence(), err
+}
