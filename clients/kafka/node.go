@@ -47,6 +47,7 @@ java="java -Xms64m -Xmx256m -Xss512k -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -X
   -Dlog4j2.configurationFile=/log4j2.properties -cp $lib/*"
 [ -f ` + dataDir + `/log/meta.properties ] || $java kafka.tools.StorageTool format --config /server.properties \
   --cluster-id faultline-cluster-0001 --feature transaction.version=$TRANSACTION_VERSION
+sync ` + dataDir + `/log ` + dataDir + ` # the names that the format has created
 exec $java kafka.Kafka /server.properties
 `
 

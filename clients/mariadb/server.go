@@ -12,7 +12,8 @@ import (
 
 // install is a shell script that creates the database if there is none. In a cluster, only the
 // first node ($FIRST) initializes it. The script uses the temporary directory "new" and renames it
-// to "db" at the end, so that an interrupted installation starts again. The scripts keep their own files in
+// to "db" at the end, so that an interrupted installation starts again. It syncs all files before
+// the rename, and the rename at each start, since a kill may have come between the two. The scripts keep their own files in
 // /tmp, where disk faults cannot damage them.
 const install = `
 if [ ! -d db ]; then
@@ -21,11 +22,12 @@ if [ ! -d db ]; then
     printf "FLUSH PRIVILEGES;\nCREATE USER root@'%%';\nGRANT ALL ON *.* TO root@'%%';\n" > /tmp/users.sql
     mariadb-install-db --defaults-file=/tmp/my.cnf --datadir="$ROOT/new" --auth-root-authentication-method=normal \
       --extra-file=/tmp/users.sql || exit 1
+    sync new/*/* new/* new || exit 1
     installed=yes
   fi
   mv new db
-  sync .
-fi`
+fi
+sync . || exit 1`
 
 // serve is the shell script that starts the server.
 const serve = `cd "$ROOT"; printf '%s\n' "$CONF" > /tmp/my.cnf; ` + install + `

@@ -125,8 +125,9 @@ func System() clients.System {
 }
 
 // serve is the shell script that starts the server. It creates the data in the temporary directory
-// "new" and renames it to "db" at the end, so that an interrupted installation starts again. It
-// syncs its own changes, or a power cut would undo them. It removes the file postmaster.pid, which a
+// "new" and renames it to "db" at the end, so that an interrupted installation starts again. initdb
+// and pg_basebackup sync their files, and the script syncs its own changes. It syncs the rename at
+// each start, since a kill may have come between the two. It removes the file postmaster.pid, which a
 // crashed server leaves behind, and the settings that servers before version 14 do not know.
 const serve = `set -e; cd "$PGROOT"
 if [ ! -d db ]; then
@@ -139,8 +140,8 @@ if [ ! -d db ]; then
     until pg_basebackup -h "$PRIMARY" -U postgres -D new -R -X stream --checkpoint=fast; do rm -rf new; sleep 0.2; done
   fi
   mv new db
-  sync .
 fi
+sync .
 rm -f db/postmaster.pid
 for s in jit tcp_user_timeout wal_keep_size client_connection_check_interval; do
   postgres -D db -C $s >/dev/null 2>&1 || FLAGS=$(printf '%s\n' "$FLAGS" | grep -v "^--$s=")

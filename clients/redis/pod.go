@@ -13,9 +13,9 @@ import (
 )
 
 // keepConf is the shell script that starts a server. Redis and Sentinel change their configuration
-// file when roles change, so the script creates this file only at the first start. Valkey
-// sets SERVER.
-const keepConf = `f=/data/$NAME.conf; test -s $f || { printf '%s\n' "$CONF" | dd of=$f.new conv=fsync 2>/dev/null && mv $f.new $f; }; exec ${SERVER:-redis-server} $f $FLAGS`
+// file when roles change, so the script creates this file only at the first start. The file
+// gets its name only when it is complete and synced. Valkey sets SERVER.
+const keepConf = `f=/data/$NAME.conf; test -s $f || { printf '%s\n' "$CONF" | dd of=$f.new conv=fsync 2>/dev/null && mv $f.new $f && sync /data; }; exec ${SERVER:-redis-server} $f $FLAGS`
 
 func pod(l cluster.Launch) (cluster.Pod, error) {
 	ref := image().Ref(l.Version)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 )
@@ -38,12 +39,28 @@ type File interface {
 
 type dir string
 
-// Dir opens a folder on a real disk. It creates the folder if it does not exist.
+// Dir opens a folder on a real disk. It creates the folder if it does not exist. It syncs the
+// folder, since a killed process can leave a rename that a power cut would still undo.
 func Dir(path string) (FS, error) {
-	if err := os.MkdirAll(path, 0o755); err != nil {
+	if err := errors.Join(create(filepath.Clean(path)), dir(path).SyncDir()); err != nil {
 		return nil, fmt.Errorf("disk: %w", err)
 	}
 	return dir(path), nil
+}
+
+// create creates a folder and its missing parents, durably.
+func create(path string) error {
+	parent := filepath.Dir(path)
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) || parent == path {
+		return err
+	}
+	if err := create(parent); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(path, 0o755); err != nil {
+		return err
+	}
+	return dir(parent).SyncDir()
 }
 
 func (d dir) path(name string) string { return filepath.Join(string(d), name) }
