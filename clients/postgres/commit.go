@@ -84,11 +84,11 @@ func (c *conn) converse(ctx context.Context, r relational.Request, tx transactio
 	// A chained transaction has no snapshot yet, so it is as good as a new one.
 	if c.db.PgConn().TxStatus() == idle {
 		if err := c.exec(ctx, c.begin()); err != nil {
-			_ = c.Wire.Close()
 			return history.Definite(err)
 		}
 	}
 	if err := r.Body(ctx, tx); err != nil {
+		_ = c.exec(ctx, "rollback") // perform ends the session if the transaction stays open
 		return history.Definite(err)
 	}
 	statement := "commit"

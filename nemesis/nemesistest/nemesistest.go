@@ -243,7 +243,11 @@ func overlaps(t *testing.T, s scene) {
 		second.Seed++
 		p := s.run(t, []nemesis.Step{s.step("a", time.Second, 2*time.Second), second}, 0, nil)
 		p.restored(t, s.String()+" twice")
-		if p.err != nil || slices.ContainsFunc(p.plan.Reports(), func(r nemesis.Report) bool { return !r.Bit || !r.Healed }) {
+		failed := func(r nemesis.Report) bool {
+			skipped := s.fault.Signals && strings.Contains(r.Error, "skipped") // a dead node gets no signal
+			return !r.Bit && !skipped || !r.Healed
+		}
+		if p.err != nil || slices.ContainsFunc(p.plan.Reports(), failed) {
 			t.Errorf("%s, started twice: %v %+v", s, p.err, p.plan.Reports())
 		}
 	}
