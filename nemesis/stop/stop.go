@@ -4,7 +4,6 @@ package stop
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -68,7 +67,7 @@ func start(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Ac
 		return nil, err
 	}
 	if !slices.ContainsFunc(s.exits, func(e cluster.Exit) bool { return e.Signaled }) {
-		return nil, errors.New("none of the chosen nodes was running")
+		return nil, nemesis.Skip(step, "none of the chosen nodes was running")
 	}
 	return s, nil
 }
