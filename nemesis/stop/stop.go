@@ -52,7 +52,11 @@ func start(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Ac
 	if err != nil {
 		return nil, err
 	}
-	if !slices.ContainsFunc(choice.Nodes, func(n string) bool { return env.Wanted(n) == cluster.Running }) {
+	runs := func(node string) bool {
+		state, err := env.State(ctx, node) // another fault may not have started it yet
+		return err == nil && state == cluster.Running && env.Wanted(node) == cluster.Running
+	}
+	if !slices.ContainsFunc(choice.Nodes, runs) {
 		return nil, nemesis.Skip(step, "all chosen nodes are dead or paused")
 	}
 	s := &stopped{exits: make([]cluster.Exit, len(choice.Nodes)), took: make([]time.Duration, len(choice.Nodes))}
