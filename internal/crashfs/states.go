@@ -226,8 +226,14 @@ func (s *sweep) key(p plan) Key {
 		return k
 	}
 	k = k.minus(s.journal.key(p.journal, s.at))
-	for i := range s.dropped(s.at, p) {
-		k = k.minus(keyOf(i))
+	if p.drops == dropsAll { // as below, but faster
+		for _, i := range between(s.pending, 0, p.journal) {
+			k = k.minus(keyOf(i))
+		}
+	} else {
+		for i := range s.dropped(s.at, p) {
+			k = k.minus(keyOf(i))
+		}
 	}
 	common := plan{rules: p.rules, journal: p.journal, data: p.data}
 	k = k.minus(s.lostWrites(common))
