@@ -87,6 +87,9 @@ type Setup struct {
 	Dir string
 	// Disks is true if the run has disk faults.
 	Disks bool
+	// Record is true if the nodes must record their file operations, for the search of crash states.
+	// Only Docker supports it.
+	Record bool
 	// Drift is the maximum deviation of a clock's rate in the simulator, for example 0.05 for 5 %;
 	// 0 means no limit.
 	Drift float64

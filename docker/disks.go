@@ -75,6 +75,9 @@ func (c *Cluster) underDisk(ctx context.Context, p *pod, s *cluster.Container) e
 		s.Env = map[string]string{}
 	}
 	s.Env[agent.KeyEnv] = string(p.Key)
+	if c.cfg.Record {
+		s.Env[disk.RecordEnv] = "yes"
+	}
 	s.Env[disk.UserEnv], err = containers.ImageUser(ctx, c.engine, s.Image)
 	return err
 }

@@ -66,6 +66,8 @@ type Config struct {
 	// Disks enables disk faults. This requires /dev/fuse, and gives containers with data the
 	// capability SYS_ADMIN.
 	Disks bool
+	// Record makes the nodes record their file operations from their first start on. It implies Disks.
+	Record bool
 	// Cache is the folder in which images are built; "" means the user's cache folder.
 	Cache string
 
@@ -118,6 +120,7 @@ var _ pods.Cluster = (*Cluster)(nil)
 // New returns a cluster that is not running yet, or an error if cfg is invalid. It does not connect
 // to the container engine.
 func New(cfg Config) (*Cluster, error) {
+	cfg.Disks = cfg.Disks || cfg.Record
 	if n := len(cfg.Nodes); n < 1 || n > maxNodes {
 		return nil, fmt.Errorf("docker: the cluster has %d nodes; expected 1 to %d", n, maxNodes)
 	}
@@ -298,7 +301,8 @@ func (c *Cluster) make(ctx context.Context) error {
 // can be used instead of the other.
 func (c *Cluster) Same(as cluster.Cluster) bool {
 	other, ok := as.(*Cluster)
-	return ok && c.cfg.Disks == other.cfg.Disks && slices.Equal(c.cfg.Nodes, other.cfg.Nodes) &&
+	return ok && c.cfg.Disks == other.cfg.Disks && c.cfg.Record == other.cfg.Record &&
+		slices.Equal(c.cfg.Nodes, other.cfg.Nodes) &&
 		slices.Equal(c.cfg.Ports, other.cfg.Ports) && reflect.DeepEqual(c.specs, other.specs) &&
 		reflect.DeepEqual(c.cfg.project, other.cfg.project)
 }

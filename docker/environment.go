@@ -23,7 +23,7 @@ func Environment(owner int) clients.Environment {
 			c, err := New(Config{
 				Owner: owner, Nodes: s.Nodes, Ports: s.System.Ports, Pod: s.System.Pod, Images: s.System.Images, Options: s.Options,
 				Version: s.Version, Bug: s.Bug, Seed: s.Seed, Image: s.Image, Disks: s.Disks, Progress: s.Log,
-				project: project,
+				Record: s.Record, project: project,
 			})
 			if err != nil {
 				return nil, err

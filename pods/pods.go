@@ -19,6 +19,7 @@ import (
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/wait"
+	"github.com/faultline-dev/faultline/internal/crashfs"
 	"github.com/faultline-dev/faultline/pods/agent"
 	"github.com/faultline-dev/faultline/pods/clock"
 	"github.com/faultline-dev/faultline/pods/links"
@@ -68,13 +69,15 @@ type Node struct {
 	faults []diskFault             // in order of arrival
 	traps  map[string]cluster.Trap // nil before the first one
 	past   cluster.Damage          // damage to the disks of containers that were replaced
+	// sent has the last tree that each container's supervisor got, by the container's name.
+	sent map[string]*crashfs.Tree
 }
 
 // NewNode returns a node without containers. The caller must set its Ports and its End.
 func NewNode(name string) *Node {
 	return &Node{
 		Node: cluster.Node{Name: name, Host: name, Ports: map[string]string{}},
-		Key:  agent.Key(rand.Text()), want: cluster.Running,
+		Key:  agent.Key(rand.Text()), want: cluster.Running, sent: map[string]*crashfs.Tree{},
 	}
 }
 

@@ -3,6 +3,7 @@ package crashfs
 import (
 	"archive/tar"
 	"bytes"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -80,5 +81,28 @@ func TestWriteDir(t *testing.T) {
 	}
 	if target, err := os.Readlink(filepath.Join(dir, "current")); err != nil || target != "wal/0.wal" {
 		t.Errorf("got %q, %v", target, err)
+	}
+}
+
+func TestTreesTravelAsDifferences(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(5) {
+		r, old := randomRecording(t, seed), sample(t)
+		for i, s := range r.States() {
+			if i%5 != 0 {
+				continue
+			}
+			want := r.Build(s)
+			data, err := want.Encode(old)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := DecodeTree(data, folder(t, "other", "")); !errors.Is(err, ErrOtherTree) {
+				t.Fatalf("with another tree: %v", err)
+			}
+			if old, err = DecodeTree(data, old); err != nil || old.Hash() != want.Hash() {
+				t.Fatalf("seed %d: got %s, %v; want %s", seed, show(old), err, show(want))
+			}
+		}
 	}
 }

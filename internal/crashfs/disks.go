@@ -29,6 +29,6 @@ type Disks interface {
 	// Launch starts the program again, after halting it if necessary.
 	Launch(ctx context.Context, d Disk, s Start) error
 	// Ended reports whether the program has ended, and with which code. output is the end of what it
-	// has printed since it was started, even if it still runs.
+	// has printed since the last Launch, even if it still runs. The container's log lacks that output.
 	Ended(ctx context.Context, d Disk) (ended bool, code int, output string, err error)
 }

@@ -13,6 +13,9 @@ const sentencesMost = 4
 
 // Explain says what a state has lost, and why a crash may lose it. Each sentence lacks its full stop.
 func (r *Recording) Explain(s State) []string {
+	if s.rules == Kill && r.Mapped {
+		return []string{"only what was written to a shared mapping and not synced is lost"}
+	}
 	if s.rules == Kill {
 		return []string{"nothing is lost: the kernel keeps all that a killed program has written"}
 	}

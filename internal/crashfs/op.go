@@ -139,6 +139,9 @@ type Recording struct {
 	FullAt time.Duration
 	// End is the time until which Ops is complete, or 0 if it is unknown.
 	End time.Duration
+	// Mapped is true if the program wrote to files through shared mappings. Ops has these writes only from
+	// when the kernel wrote them back. A kill would keep them all, so no state then has the need Kill.
+	Mapped bool
 
 	data int
 	lazy lazyIndex

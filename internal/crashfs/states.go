@@ -22,10 +22,7 @@ const (
 // States returns states for all crash points, in the order of State.At, and at each point mildest first.
 // The result depends only on the recording. The states of one point have different keys.
 func (r *Recording) States() []State {
-	s := &sweep{
-		index: r.index(), patterns: map[string]string{}, groups: map[group]string{},
-		lostData: map[plan]Key{},
-	}
+	s := r.sweep()
 	stride, seen := len(r.Ops)/densePoints+1, map[[2]string]int{}
 	for s.at = 0; s.at <= len(r.Ops); s.at++ {
 		s.advance()
@@ -39,6 +36,7 @@ func (r *Recording) States() []State {
 // sweep visits the crash points in order.
 type sweep struct {
 	*index
+	mildest    Need // of the states that lose no recorded operation
 	at         int
 	last, next string  // the shapes of the operations around the point
 	dirty      []*file // the files with writes that are not durable; the last was used last
@@ -50,6 +48,14 @@ type sweep struct {
 	lostData map[plan]Key // for this point
 	patterns map[string]string
 	groups   map[group]string
+}
+
+func (r *Recording) sweep() *sweep {
+	s := &sweep{index: r.index(), patterns: map[string]string{}, groups: map[group]string{}, lostData: map[plan]Key{}}
+	if r.Mapped {
+		s.mildest = Ext4
+	}
+	return s
 }
 
 // group has the parts of State.Group.
@@ -105,7 +111,7 @@ func (x *index) allLost(at int, fs Need) plan {
 // list appends the states of the point. Of two with the same key it keeps the first, so it must begin
 // with the mildest.
 func (s *sweep) list(dense bool) {
-	s.add(Kill, "kill", "", plan{rules: Kill, journal: s.at, data: s.at})
+	s.add(s.mildest, "kill", "", plan{rules: Kill, journal: s.at, data: s.at})
 	for i, fs := range []Need{Ext4, XFS} {
 		s.addKeyed(fs, "all unsynced lost", "", s.allLost(s.at, fs), s.floor[i])
 		if dense {

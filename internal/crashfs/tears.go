@@ -67,13 +67,19 @@ func (x *index) span(writes []int, size int64) span {
 	return s
 }
 
-// cuts returns the first, the middle and the last multiple of unit that lies inside the span.
+// boundaries returns the n multiples of unit that lie inside the span. The first is first*unit.
+func (s span) boundaries(unit int64) (first, n int64) {
+	first = s.from/unit + 1
+	return first, (s.to-1)/unit - first + 1
+}
+
+// cuts returns the first, the middle and the last of the boundaries.
 func (s span) cuts(unit int64) []int64 {
-	first, last := s.from/unit+1, (s.to-1)/unit
-	if first > last {
+	first, n := s.boundaries(unit)
+	if n <= 0 {
 		return nil
 	}
-	return slices.Compact([]int64{first * unit, (first + last) / 2 * unit, last * unit})
+	return slices.Compact([]int64{first * unit, (first + (n-1)/2) * unit, (first + n - 1) * unit})
 }
 
 // pageTears returns the tears between the pages that the writes from l.Kept on have changed. size is the

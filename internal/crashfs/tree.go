@@ -138,7 +138,9 @@ func (n namespace) apply(op *Op) {
 		} else if op.Kind == Symlink {
 			e.Mode, e.Target = e.Mode|fs.ModeSymlink, op.To
 		}
-		n.add(op.File, e)
+		if op.Kind != Create || op.Mode.IsRegular() { // trees have no sockets or pipes
+			n.add(op.File, e)
+		}
 		n.set(op.Folder, op.Path, op.File)
 	case Link:
 		n.set(op.ToFolder, op.To, op.File)

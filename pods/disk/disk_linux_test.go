@@ -205,27 +205,6 @@ func TestFoldersAreDurableBySync(t *testing.T) {
 	l.must(d.Close())
 	l.must(os.Rename(l.path("b"), l.path("c")))
 	same(t, l.power(false), map[string]string{"b": "a"})
-	if left, err := os.ReadDir(filepath.Join(l.Folder, trashDir)); err != nil || len(left) != 0 {
-		t.Errorf("in the trash: %v, %v", left, err)
-	}
-}
-
-func TestTornWritesEndAtSectors(t *testing.T) {
-	l := newLab(t)
-	l.put("f", strings.Repeat("a", 1000), true)
-	f, err := os.OpenFile(l.path("f"), os.O_RDWR, 0)
-	l.must(err)
-	_, err = f.WriteAt(bytes.Repeat([]byte("b"), 3000), 100)
-	l.must(err)
-	l.must(f.Close())
-	got := l.power(true)["f"]
-	bs := strings.Count(got, "b")
-	if d := l.damage(); d.Torn != 1 || bs == 0 || bs == 3000 || (100+bs)%sector != 0 {
-		t.Errorf("%d bytes of the write are left; %+v", bs, d)
-	}
-	if bs+100 < 1000 && len(got) != 1000 {
-		t.Errorf("the file has %d bytes", len(got))
-	}
 }
 
 func TestOnlyWhatASyncBeganAfterIsDurable(t *testing.T) {
@@ -261,7 +240,7 @@ func TestFailures(t *testing.T) {
 	for fault, want := range map[cluster.DiskFault]error{cluster.FailIO: syscall.EIO, cluster.Full: syscall.ENOSPC} {
 		l := newLab(t)
 		l.put("f", "one", true)
-		f, err := os.OpenFile(l.path("f"), os.O_RDWR, 0)
+		f, err := os.OpenFile(l.path("f"), os.O_RDWR|os.O_APPEND, 0)
 		l.must(err)
 		l.j.mu.Lock()
 		l.j.faults = []cluster.Disk{{Fault: fault}}

@@ -4,14 +4,16 @@ package disk
 
 import (
 	"context"
-	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
+	"golang.org/x/sys/unix"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/crashfs"
 )
 
 // node is a file or folder. It implements the operations whose effects a power failure can undo.
@@ -74,13 +76,28 @@ func (n *node) inside(name string) string { return filepath.Join(".", n.Path(n.R
 // opened returns a handle for an open file descriptor. When the handle is released, it closes the
 // descriptor.
 func (n *node) opened(fd int) (*handle, syscall.Errno) {
-	in, err := n.j.enter(fd)
-	if err != nil {
+	h := &handle{j: n.j, fd: fd, file: n.EmbeddedInode()}
+	if err := n.j.enter(h); err != nil {
 		_ = syscall.Close(fd)
 		return nil, errnoOf(err)
 	}
-	return &handle{j: n.j, in: in, fd: fd, file: n.EmbeddedInode()}, 0
+	return h, 0
 }
+
+// name returns the path of the open file, relative to the data folder.
+func (h *handle) name() string {
+	name := h.file.Path(h.file.Root())
+	if strings.HasPrefix(name, deletedPrefix) {
+		return deletedName
+	}
+	return name
+}
+
+// The library gives a deleted file a random path that begins with deletedPrefix. We call it deletedName.
+const (
+	deletedPrefix = ".go-fuse."
+	deletedName   = "(deleted)"
+)
 
 // caching returns the flags for an opened file. The kernel must keep its cache, as it does for a disk. If it
 // dropped the cache during a write, it could read the old data again and keep them. Only after bits were
@@ -106,7 +123,7 @@ func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, s
 		return nil, 0, errno
 	}
 	if flags&syscall.O_TRUNC != 0 {
-		if errno := n.j.truncate(h.in, 0); errno != 0 {
+		if errno := n.j.truncate(h.in, h.name(), 0); errno != 0 {
 			_ = h.Release(ctx)
 			return nil, 0, errno
 		}
@@ -121,11 +138,11 @@ func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out 
 		plain fs.FileHandle
 		path  = n.path(name)
 	)
-	errno := n.change(cluster.CallCreate, "", func() (errno syscall.Errno) {
+	errno := n.change(crashfs.Op{Kind: crashfs.Create, Path: n.inside(name)}, func() (errno syscall.Errno) {
 		how := flags &^ (syscall.O_APPEND | syscall.O_DIRECT | syscall.O_TRUNC)
 		child, plain, _, errno = n.LoopbackNode.Create(ctx, name, how, mode, out)
 		return errno
-	}, func(string) { _ = os.Remove(path) }, n.inside(name))
+	})
 	if r, ok := plain.(fs.FileReleaser); ok {
 		defer func() { _ = r.Release(ctx) }()
 	}
@@ -145,7 +162,7 @@ func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out 
 	return child, h, n.caching(), 0
 }
 
-// Setattr changes the size through the journal, and other attributes directly.
+// Setattr changes the size, the mode and the owner through the journal, and the times directly.
 func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
 	h, open := f.(*handle)
 	if size, ok := in.GetSize(); ok {
@@ -158,12 +175,16 @@ func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn,
 	if open && in.Valid&attributes == 0 {
 		return h.Getattr(ctx, out) // Getattr works even if the file was unlinked
 	}
-	return n.LoopbackNode.Setattr(ctx, nil, in, out)
+	apply := func() syscall.Errno { return n.LoopbackNode.Setattr(ctx, nil, in, out) }
+	if in.Valid&(fuse.FATTR_MODE|fuse.FATTR_UID|fuse.FATTR_GID) == 0 {
+		return apply()
+	}
+	return n.j.changeAccess(n.RootData.Path, n.inside(""), apply)
 }
 
 func (n *node) resize(ctx context.Context, h *handle, size int64) syscall.Errno {
 	if h != nil {
-		return n.j.truncate(h.in, size)
+		return n.j.truncate(h.in, h.name(), size)
 	}
 	fd, err := syscall.Open(n.path(""), syscall.O_RDWR|syscall.O_CLOEXEC, 0)
 	if err != nil {
@@ -174,16 +195,18 @@ func (n *node) resize(ctx context.Context, h *handle, size int64) syscall.Errno 
 		return errno
 	}
 	defer func() { _ = h.Release(ctx) }()
-	return n.j.truncate(h.in, size)
+	return n.j.truncate(h.in, h.name(), size)
 }
 
 // Fsync syncs a file or a folder.
-func (n *node) Fsync(_ context.Context, f fs.FileHandle, _ uint32) syscall.Errno {
+func (n *node) Fsync(_ context.Context, f fs.FileHandle, flags uint32) syscall.Errno {
+	const dataOnly = 1 // FUSE_FSYNC_FDATASYNC
+	op := crashfs.Op{Path: n.inside(""), DataOnly: flags&dataOnly != 0}
 	var in *inode
 	if h, ok := f.(*handle); ok {
-		in = h.in
+		in, op.Path = h.in, h.name()
 	}
-	return n.j.traps.around(cluster.CallSync, func() syscall.Errno { return n.j.sync(in) }, n.inside(""))
+	return n.j.traps.around(cluster.CallSync, func() syscall.Errno { return n.j.sync(op, in, n.path("")) }, op.Path)
 }
 
 // folder is an open directory whose fsync goes through the journal.
@@ -218,79 +241,82 @@ func (f *folder) Fsyncdir(ctx context.Context, flags uint32) syscall.Errno {
 	return f.n.Fsync(ctx, nil, flags)
 }
 
-// change changes a folder through the journal, where traps can stop it. replaced is the file that the change
-// removes, if any.
-func (n *node) change(op, replaced string, apply func() syscall.Errno, revert func(kept string), paths ...string) syscall.Errno {
-	return n.j.traps.around(op, func() syscall.Errno { return n.j.change(replaced, op == cluster.CallCreate, apply, revert) }, paths...)
+// change changes a folder through the journal, where traps can stop it.
+func (n *node) change(op crashfs.Op, apply func() syscall.Errno) syscall.Errno {
+	call, paths := cluster.CallCreate, []string{op.Path}
+	switch op.Kind {
+	case crashfs.Unlink, crashfs.Rmdir:
+		call = cluster.CallDelete
+	case crashfs.Rename, crashfs.Exchange:
+		call, paths = cluster.CallRename, []string{op.Path, op.To}
+	case crashfs.Link:
+		paths = []string{op.To}
+	default:
+	}
+	return n.j.traps.around(call, func() syscall.Errno {
+		return n.j.changeFolder(n.RootData.Path, op, call == cluster.CallCreate, apply)
+	}, paths...)
 }
 
-// Unlink removes a file. A power failure restores the file if its removal is not durable yet.
+// Unlink removes a file.
 func (n *node) Unlink(ctx context.Context, name string) syscall.Errno {
-	path := n.path(name)
-	return n.change(cluster.CallDelete, path, func() syscall.Errno { return n.LoopbackNode.Unlink(ctx, name) },
-		func(kept string) { _ = os.Rename(kept, path) }, n.inside(name))
+	op := crashfs.Op{Kind: crashfs.Unlink, Path: n.inside(name)}
+	return n.change(op, func() syscall.Errno { return n.LoopbackNode.Unlink(ctx, name) })
 }
 
-// Rename renames a file or folder, and may replace another.
+// Rename renames a file or folder, and may replace another or change places with it.
 func (n *node) Rename(ctx context.Context, name string, to fs.InodeEmbedder, newName string, flags uint32) syscall.Errno {
 	parent, ok := to.(*node)
 	if !ok {
 		return syscall.EXDEV
 	}
-	const noReplace = 1
-	if flags&^noReplace != 0 {
+	if flags&^(unix.RENAME_NOREPLACE|unix.RENAME_EXCHANGE) != 0 {
 		return syscall.EINVAL
 	}
-	from, path := n.path(name), parent.path(newName)
-	return n.change(cluster.CallRename, path, func() syscall.Errno { return n.LoopbackNode.Rename(ctx, name, to, newName, flags) },
-		func(kept string) {
-			_ = os.Rename(path, from)
-			if kept != "" {
-				_ = os.Rename(kept, path)
-			}
-		}, n.inside(name), parent.inside(newName))
+	op := crashfs.Op{Kind: crashfs.Rename, Path: n.inside(name), To: parent.inside(newName)}
+	if flags&unix.RENAME_EXCHANGE != 0 {
+		op.Kind = crashfs.Exchange
+	}
+	return n.change(op, func() syscall.Errno { return n.LoopbackNode.Rename(ctx, name, to, newName, flags) })
 }
 
 // Rmdir removes a folder.
 func (n *node) Rmdir(ctx context.Context, name string) syscall.Errno {
-	path := n.path(name)
-	info, err := os.Lstat(path)
-	if err != nil {
-		return fs.ToErrno(err)
-	}
-	return n.change(cluster.CallDelete, "", func() syscall.Errno { return n.LoopbackNode.Rmdir(ctx, name) },
-		func(string) { _ = os.Mkdir(path, info.Mode()) }, n.inside(name))
+	op := crashfs.Op{Kind: crashfs.Rmdir, Path: n.inside(name)}
+	return n.change(op, func() syscall.Errno { return n.LoopbackNode.Rmdir(ctx, name) })
 }
 
-// createEntry creates a directory entry. A power failure removes the entry if it is not durable
-// yet.
-func (n *node) createEntry(name string, do func() (*fs.Inode, syscall.Errno)) (child *fs.Inode, errno syscall.Errno) {
-	path := n.path(name)
-	errno = n.change(cluster.CallCreate, "", func() (errno syscall.Errno) {
+// createEntry creates a directory entry.
+func (n *node) createEntry(op crashfs.Op, do func() (*fs.Inode, syscall.Errno)) (child *fs.Inode, errno syscall.Errno) {
+	errno = n.change(op, func() (errno syscall.Errno) {
 		child, errno = do()
 		return errno
-	}, func(string) { _ = os.Remove(path) }, n.inside(name))
+	})
 	return child, errno
 }
 
 // Mkdir creates a folder.
 func (n *node) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	return n.createEntry(name, func() (*fs.Inode, syscall.Errno) { return n.LoopbackNode.Mkdir(ctx, name, mode, out) })
+	op := crashfs.Op{Kind: crashfs.Mkdir, Path: n.inside(name)}
+	return n.createEntry(op, func() (*fs.Inode, syscall.Errno) { return n.LoopbackNode.Mkdir(ctx, name, mode, out) })
 }
 
 // Mknod creates a file, a socket or a pipe.
 func (n *node) Mknod(ctx context.Context, name string, mode, dev uint32, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	return n.createEntry(name, func() (*fs.Inode, syscall.Errno) { return n.LoopbackNode.Mknod(ctx, name, mode, dev, out) })
+	op := crashfs.Op{Kind: crashfs.Create, Path: n.inside(name)}
+	return n.createEntry(op, func() (*fs.Inode, syscall.Errno) { return n.LoopbackNode.Mknod(ctx, name, mode, dev, out) })
 }
 
 // Link creates a hard link.
 func (n *node) Link(ctx context.Context, target fs.InodeEmbedder, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	return n.createEntry(name, func() (*fs.Inode, syscall.Errno) { return n.LoopbackNode.Link(ctx, target, name, out) })
+	op := crashfs.Op{Kind: crashfs.Link, Path: target.EmbeddedInode().Path(n.Root()), To: n.inside(name)}
+	return n.createEntry(op, func() (*fs.Inode, syscall.Errno) { return n.LoopbackNode.Link(ctx, target, name, out) })
 }
 
 // Symlink creates a symbolic link.
 func (n *node) Symlink(ctx context.Context, target, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	return n.createEntry(name, func() (*fs.Inode, syscall.Errno) { return n.LoopbackNode.Symlink(ctx, target, name, out) })
+	op := crashfs.Op{Kind: crashfs.Symlink, Path: n.inside(name), To: target}
+	return n.createEntry(op, func() (*fs.Inode, syscall.Errno) { return n.LoopbackNode.Symlink(ctx, target, name, out) })
 }
 
 // Tmpfile is not supported, since the journal cannot track a file without a name. Programs then use
@@ -306,13 +332,16 @@ func (h *handle) Read(_ context.Context, dest []byte, off int64) (fuse.ReadResul
 
 // Write writes through the journal.
 func (h *handle) Write(ctx context.Context, data []byte, off int64) (uint32, syscall.Errno) {
-	n := 0
+	n, name := 0, h.name()
+	if isWriteBack(ctx) {
+		h.j.mapped.Store(true)
+	}
 	write := func() (errno syscall.Errno) {
-		n, errno = h.j.write(h.in, data, off)
+		n, errno = h.j.write(h.in, name, data, off)
 		return errno
 	}
 	if !h.j.survivesKill(ctx) {
-		errno := h.j.traps.around(cluster.CallWrite, write, h.file.Path(h.file.Root()))
+		errno := h.j.traps.around(cluster.CallWrite, write, name)
 		if errno == 0 || !h.j.survivesKill(ctx) { // a trap may have held the request until the kill
 			return uint32(max(0, n)), errno
 		}
@@ -321,20 +350,19 @@ func (h *handle) Write(ctx context.Context, data []byte, off int64) (uint32, sys
 	return uint32(max(0, n)), errnoOf(err)
 }
 
-// Allocate reserves space.
+// Allocate reserves or clears space.
 func (h *handle) Allocate(_ context.Context, off, size uint64, mode uint32) syscall.Errno {
-	return h.j.allocate(h.in, int64(off), int64(size), mode)
+	return h.j.allocate(h.in, h.name(), int64(off), int64(size), mode)
 }
 
-// Flush is called when a program closes a file. It does nothing, since closing a file makes no data
-// durable.
-func (h *handle) Flush(context.Context) syscall.Errno { return 0 }
+// Flush is called when a program closes a file. That makes no data durable.
+func (h *handle) Flush(context.Context) syscall.Errno {
+	h.j.closed(h.in, h.name)
+	return 0
+}
 
 // Release closes the handle.
-func (h *handle) Release(context.Context) syscall.Errno {
-	h.j.leave(h.in)
-	return errnoOf(syscall.Close(h.fd))
-}
+func (h *handle) Release(context.Context) syscall.Errno { return errnoOf(h.j.leave(h)) }
 
 // Getattr returns the file's attributes, even if it was unlinked.
 func (h *handle) Getattr(_ context.Context, out *fuse.AttrOut) syscall.Errno {

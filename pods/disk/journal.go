@@ -3,12 +3,9 @@
 package disk
 
 import (
-	"errors"
-	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -17,27 +14,33 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/crashfs"
 )
 
+// Beyond these limits the oldest changes become durable, as when a kernel is short of memory.
 const (
-	// writtenBack is the age at which a change becomes durable without a sync. Kernels have written
-	// it to disk by then.
-	writtenBack = 30 * time.Second
-	sector      = 512
+	recentMost = 100_000   // operations
+	heldMost   = 256 << 20 // bytes that were overwritten or deleted
 )
 
-// journal records all changes that are not durable yet, and how to undo them. It also decides which
-// operations fail.
+// journal performs the operations on one mount, and remembers how to undo those that a power cut can still
+// lose. It also decides which operations fail.
 type journal struct {
-	traps  *traps
-	mu     sync.Mutex
-	files  map[uint64]*inode
-	dirs   []dirChange // in order of the changes
-	first  int         // sequence number of dirs[0]
-	faults []cluster.Disk
-	damage cluster.Damage
-	last   time.Time // time of the last change
-	rng    *rand.Rand
+	traps   *traps
+	mu      sync.Mutex
+	files   map[uint64]*inode
+	handles map[*handle]bool
+	ids     map[uint64]crashfs.ID // by inode number
+	lastID  crashfs.ID
+	recent  []change // in the order of the operations
+	first   int      // sequence number of recent[0]
+	held    int64    // the sum of change.held
+	// recording is nil unless the operations are being recorded. It begins with sequence number 0.
+	recording *crashfs.Recording
+	faults    []cluster.Disk
+	damage    cluster.Damage
+	last      time.Time // time of the last change
+	rng       *rand.Rand
 	// frozen is closed when the supervisor has killed the program; all later operations fail.
 	frozen chan struct{}
 	off    bool
@@ -45,39 +48,86 @@ type journal struct {
 	kept   int // number of the next file in trash
 	// keepCache is set when the program is killed without a power cut; see supervisor.end.
 	keepCache atomic.Bool
+	// mapped is set when the kernel has written back a page of a shared mapping.
+	mapped atomic.Bool
 }
 
-// inode is a file with its changes that are not durable yet.
-type inode struct {
-	number uint64
-	fd     int // descriptor to read and write the file, even if it was renamed or removed
-	open   int // number of open handles
-	undo   []undo
-	first  int // sequence number of undo[0]
-}
-
-// undo describes how to undo a write or a change of the file's size.
-type undo struct {
-	at   time.Time
-	off  int64
-	n    int    // number of bytes written
-	old  []byte // previous content
-	size int64  // previous size of the file
-}
-
-// dirChange describes how to undo a directory change.
-type dirChange struct {
-	at     time.Time
-	back   func()
+// change is an operation without its data, and what is needed to undo it.
+type change struct {
+	crashfs.Op
+	in     *inode // the file whose content has changed, until that is durable
+	old    []byte // its previous content, from Op.Off on
+	back   func() // undoes a change of names, modes or owners
 	forget string // file in trash to delete when the change is durable
+	held   int64  // bytes in old and forget
 }
 
 func newJournal(trash string, damage cluster.Damage) *journal {
 	return &journal{
 		traps: loadTraps(filepath.Join(filepath.Dir(trash), trapsName)),
-		files: map[uint64]*inode{}, trash: trash, damage: damage, frozen: make(chan struct{}),
+		files: map[uint64]*inode{}, handles: map[*handle]bool{}, ids: map[uint64]crashfs.ID{},
+		trash: trash, damage: damage, frozen: make(chan struct{}),
 		rng: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), //nolint:gosec // not a secret
 	}
+}
+
+// monotonic returns the clock of crashfs.Op.Time. It makes a system call, which no clock fault affects.
+func monotonic() time.Duration {
+	var now unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // every Linux has this clock
+	return time.Duration(now.Nano())
+}
+
+// next returns the sequence number of the next operation. The caller holds the lock.
+func (j *journal) next() int { return j.first + len(j.recent) }
+
+// add appends an operation that has been performed. The caller holds the lock.
+func (j *journal) add(c change) {
+	c.Time = monotonic()
+	if j.recording != nil {
+		j.recording.Add(c.Op)
+	}
+	if c.in != nil {
+		c.in.pending = append(c.in.pending, j.next())
+	}
+	c.Data = nil
+	j.recent = append(j.recent, c)
+	j.held += c.held
+	for len(j.recent) > 0 && (len(j.recent) > recentMost || j.held > heldMost || j.recent[0].Time < c.Time-crashfs.WrittenBack) {
+		j.settle(&j.recent[0])
+		j.recent, j.first = j.recent[1:], j.first+1
+	}
+}
+
+// settle frees what undoing a change would need. Of one file's changes, it must be the oldest.
+func (j *journal) settle(c *change) {
+	if c.forget != "" {
+		_ = os.Remove(c.forget)
+	}
+	if c.in != nil {
+		c.in.pending = c.in.pending[1:]
+		j.drop(c.in)
+	}
+	j.held -= c.held
+	*c = change{Op: c.Op}
+}
+
+// id returns the ID of the file with an inode number. The caller holds the lock.
+func (j *journal) id(number uint64) crashfs.ID {
+	if j.ids[number] == 0 {
+		j.lastID++
+		j.ids[number] = j.lastID
+	}
+	return j.ids[number]
+}
+
+// idAt returns the ID of the file at a path, or 0. The caller holds the lock.
+func (j *journal) idAt(path string) crashfs.ID {
+	var st syscall.Stat_t
+	if syscall.Lstat(path, &st) != nil {
+		return 0
+	}
+	return j.id(st.Ino)
 }
 
 // hit returns the active fault of kind f if it affects the current operation. The caller holds the
@@ -108,151 +158,29 @@ func (j *journal) check(needsSpace bool) syscall.Errno {
 	return 0
 }
 
-// enter returns the inode of the file that is open as fd, and increments its handle count.
-func (j *journal) enter(fd int) (*inode, error) {
-	var st syscall.Stat_t
-	if err := syscall.Fstat(fd, &st); err != nil {
-		return nil, err
-	}
+// recordedSync is the least duration of a sync during a recording. It is about that of a real disk, and
+// lets a reply that does not wait for its sync arrive first.
+const recordedSync = 2 * time.Millisecond
+
+// sync performs a sync of a file, or of the folder at `path` if in is nil. It covers no change that is made
+// while it runs.
+func (j *journal) sync(op crashfs.Op, in *inode, path string) syscall.Errno {
 	j.mu.Lock()
-	defer j.mu.Unlock()
-	in := j.files[st.Ino]
-	if in == nil {
-		rw, err := syscall.Open(fmt.Sprintf("/proc/self/fd/%d", fd), syscall.O_RDWR|syscall.O_CLOEXEC, 0)
-		if err != nil {
-			return nil, err
-		}
-		in = &inode{number: st.Ino, fd: rw}
-		j.files[st.Ino] = in
-	}
-	in.open++
-	return in, nil
-}
-
-// leave is called when a handle is closed.
-func (j *journal) leave(in *inode) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	in.open--
-	j.drop(in)
-}
-
-// drop stops tracking a file if it has no open handles and all its changes are durable.
-func (j *journal) drop(in *inode) {
-	if in.open == 0 && len(in.undo) == 0 && j.files[in.number] == in {
-		_ = syscall.Close(in.fd)
-		delete(j.files, in.number)
-	}
-}
-
-// note records how to undo a change of n bytes at the offset off. It is called before the change.
-// The caller holds the lock.
-func (in *inode) note(off int64, n int64) error {
-	var st syscall.Stat_t
-	if err := syscall.Fstat(in.fd, &st); err != nil {
-		return err
-	}
-	u := undo{at: time.Now(), off: off, n: int(n), size: st.Size}
-	if have := min(off+n, st.Size) - off; have > 0 {
-		u.old = make([]byte, have)
-		got, err := syscall.Pread(in.fd, u.old, off)
-		if err != nil {
-			return err
-		}
-		u.old = u.old[:got]
-	}
-	in.undo = append(in.undo, u)
-	return nil
-}
-
-func (j *journal) write(in *inode, data []byte, off int64) (int, syscall.Errno) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if errno := j.check(true); errno != 0 {
-		return 0, errno
-	}
-	if err := in.note(off, int64(len(data))); err != nil {
-		return 0, errnoOf(err)
-	}
-	if _, ok := j.hit(cluster.FlipBits); ok && len(data) > 0 {
-		data = slices.Clone(data)
-		data[j.rng.IntN(len(data))] ^= 1 << j.rng.IntN(8)
-		j.damage.Flipped++
-	}
-	n, err := syscall.Pwrite(in.fd, data, off)
-	return n, errnoOf(err)
-}
-
-func (j *journal) truncate(in *inode, size int64) syscall.Errno {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if errno := j.check(false); errno != 0 {
-		return errno
-	}
-	var st syscall.Stat_t
-	err := syscall.Fstat(in.fd, &st)
-	if err == nil {
-		err = in.note(size, in.dataEnd(size, st.Size)-size)
-	}
-	if err == nil {
-		err = syscall.Ftruncate(in.fd, size)
-	}
-	return errnoOf(err)
-}
-
-// dataEnd returns the offset between from and size after which the file is only a hole. Stores reserve
-// many megabytes for their logs, and undoing a truncation restores these zeros without a copy.
-func (in *inode) dataEnd(from, size int64) int64 {
-	for from < size {
-		data, err := unix.Seek(in.fd, from, unix.SEEK_DATA)
-		if errors.Is(err, unix.ENXIO) {
-			break
-		}
-		if err == nil {
-			from, err = unix.Seek(in.fd, data, unix.SEEK_HOLE)
-		}
-		if err != nil {
-			return size
-		}
-	}
-	return from
-}
-
-// keepSize is the only flag of fallocate that does not destroy data.
-const keepSize = 1
-
-func (j *journal) allocate(in *inode, off, size int64, mode uint32) syscall.Errno {
-	if mode&^keepSize != 0 {
-		return syscall.EOPNOTSUPP
-	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if errno := j.check(true); errno != 0 {
-		return errno
-	}
-	if mode&keepSize == 0 {
-		if err := in.note(off, 0); err != nil {
-			return errnoOf(err)
-		}
-	}
-	return errnoOf(syscall.Fallocate(in.fd, mode, off, size))
-}
-
-// sync makes all earlier directory changes durable. If a file is given, its earlier writes become
-// durable too. Changes made while sync is running are not included.
-func (j *journal) sync(in *inode) syscall.Errno {
-	j.mu.Lock()
-	var upTo int
+	op.Covers = j.next()
 	if in != nil {
-		upTo = in.first + len(in.undo)
+		op.Kind, op.File = crashfs.Sync, in.id
+	} else {
+		op.Kind, op.File = crashfs.SyncFolder, j.idAt(path)
 	}
-	dirs := j.first + len(j.dirs)
 	slow, slowed := j.hit(cluster.SlowSync)
 	if slowed {
 		j.damage.Slowed++
 	}
+	if j.recording != nil && !j.recording.Full {
+		slow.Delay = max(slow.Delay, recordedSync)
+	}
 	j.mu.Unlock()
-	if slowed {
+	if slow.Delay > 0 {
 		select {
 		case <-time.After(slow.Delay):
 		case <-j.frozen:
@@ -260,57 +188,20 @@ func (j *journal) sync(in *inode) syscall.Errno {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if errno := j.check(false); errno != 0 {
+	errno := j.check(false)
+	if j.off {
 		return errno
 	}
-	if in != nil && upTo > in.first {
-		in.undo = slices.Delete(in.undo, 0, upTo-in.first)
-		in.first = upTo
-		j.drop(in)
+	op.Failed = errno != 0
+	if in != nil && op.Failed {
+		in.failed = max(in.failed, j.next())
 	}
-	j.settle(dirs)
-	return 0
-}
-
-// settle marks the directory changes with sequence numbers below upTo as durable.
-func (j *journal) settle(upTo int) {
-	if upTo <= j.first {
-		return
+	// A power cut needs the old pages of a failed sync, whatever is synced later.
+	for in != nil && len(in.pending) > 0 && in.pending[0] < op.Covers && in.pending[0] >= in.failed {
+		j.settle(&j.recent[in.pending[0]-j.first])
 	}
-	for _, d := range j.dirs[:upTo-j.first] {
-		if d.forget != "" {
-			_ = os.Remove(d.forget)
-		}
-	}
-	j.dirs = slices.Delete(j.dirs, 0, upTo-j.first)
-	j.first = upTo
-}
-
-// change calls apply to modify a directory, and records revert as its undo action. If apply removes
-// or overwrites a file, path must name that file. The journal then keeps a hard link to it and
-// passes the link to revert.
-func (j *journal) change(path string, needsSpace bool, apply func() syscall.Errno, revert func(kept string)) syscall.Errno {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if errno := j.check(needsSpace); errno != 0 {
-		return errno
-	}
-	kept := ""
-	if path != "" {
-		kept = fmt.Sprintf("%s/%d", j.trash, j.kept)
-		j.kept++
-		if err := syscall.Link(path, kept); err != nil {
-			kept = "" // the file does not exist, or it is a folder
-		}
-	}
-	if errno := apply(); errno != 0 {
-		if kept != "" {
-			_ = os.Remove(kept)
-		}
-		return errno
-	}
-	j.dirs = append(j.dirs, dirChange{at: time.Now(), back: func() { revert(kept) }, forget: kept})
-	return 0
+	j.add(change{Op: op})
+	return errno
 }
 
 // freeze makes all further operations fail.
@@ -328,75 +219,6 @@ func (j *journal) writing() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return time.Since(j.last) < cluster.InUse
-}
-
-// lose undoes all changes that are not durable. If torn is true, it undoes only the end of each
-// file's last write. writing is true if the system was writing data when the power failed. All
-// programs that use the files must have ended.
-func (j *journal) lose(torn, writing bool) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if writing {
-		j.damage.Cut++
-	}
-	old := time.Now().Add(-writtenBack)
-	for _, in := range j.files {
-		from := slices.IndexFunc(in.undo, func(u undo) bool { return u.at.After(old) })
-		if from < 0 {
-			continue
-		}
-		if torn {
-			from = len(in.undo) - 1
-			j.tear(in, in.undo[from])
-		}
-		for _, u := range slices.Backward(in.undo[from:]) {
-			if !torn {
-				in.revert(u)
-				j.damage.Lost++
-			}
-		}
-		in.undo = nil
-	}
-	if torn {
-		return
-	}
-	from := slices.IndexFunc(j.dirs, func(d dirChange) bool { return d.at.After(old) })
-	if from < 0 {
-		return
-	}
-	for _, d := range slices.Backward(j.dirs[from:]) {
-		d.back()
-		j.damage.Lost++
-	}
-	j.dirs = nil
-}
-
-func (in *inode) revert(u undo) {
-	if len(u.old) > 0 {
-		_, _ = syscall.Pwrite(in.fd, u.old, u.off)
-	}
-	_ = syscall.Ftruncate(in.fd, u.size)
-}
-
-// tear undoes the end of the file's last write, beginning at a random sector boundary. If the write
-// contains no such boundary, tear undoes the whole write.
-func (j *journal) tear(in *inode, u undo) {
-	end := u.off + int64(u.n)
-	lowest := u.off/sector + 1
-	highest := (end - 1) / sector
-	if u.n == 0 || highest < lowest {
-		in.revert(u)
-		j.damage.Lost++
-		return
-	}
-	cut := sector * (lowest + j.rng.Int64N(highest-lowest+1))
-	kept := make([]byte, cut-u.off)
-	n, err := syscall.Pread(in.fd, kept, u.off)
-	in.revert(u)
-	if err == nil {
-		_, _ = syscall.Pwrite(in.fd, kept[:n], u.off)
-	}
-	j.damage.Torn++
 }
 
 func errnoOf(err error) syscall.Errno {

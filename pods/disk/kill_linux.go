@@ -9,6 +9,9 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
+// endPause is the time between two looks at killed processes. The search of crash states waits for it often.
+const endPause = 250 * time.Microsecond
+
 // end kills the program and waits until all its processes have ended. File operations fail only after
 // the kill, so the program cannot see these errors. The caller holds s.mu.
 //
@@ -25,7 +28,7 @@ func (s *supervisor) end() error {
 		if time.Now().After(deadline) {
 			return errors.New("disk: the program did not exit after it was killed")
 		}
-		time.Sleep(time.Millisecond)
+		time.Sleep(endPause)
 	}
 	return nil
 }
@@ -47,10 +50,15 @@ func (s *supervisor) allEnded() bool {
 }
 
 // survivesKill reports whether a write request saves the kernel's cache after a plain kill. Neither
-// faults nor traps apply to it. Such a request has no process; see writeBacks.
+// faults nor traps apply to it.
 func (j *journal) survivesKill(request context.Context) bool {
+	return isWriteBack(request) && j.keepCache.Load()
+}
+
+// isWriteBack reports whether a write request has no process; see writeBacks.
+func isWriteBack(request context.Context) bool {
 	caller, ok := fuse.FromContext(request)
-	return ok && caller.Pid == 0 && j.keepCache.Load()
+	return ok && caller.Pid == 0
 }
 
 // writeBacks removes the process from the requests with which the kernel writes its cache back.

@@ -15,6 +15,7 @@ type Config struct {
 	Key                    agent.Key
 	User                   string
 	Command, Folders       []string
+	Record                 bool
 }
 
 // Run returns an error, since disk faults work only on Linux.

@@ -3,14 +3,11 @@
 // syncs fail, delay them or corrupt their data. It can also simulate a power failure, which loses
 // unsynced data.
 //
-// These changes are durable:
-//   - a write, as soon as a later sync of the same file has ended;
-//   - a change of a folder (a file created, removed or renamed), as soon as a later sync of any
-//     file has ended, as with the journals of ext4 and XFS, which keep such changes in order;
-//   - everything older than 30 s, since kernels write it back by then.
+// Package internal/crashfs says what a power failure can lose. For the search of crash states, the
+// supervisor also records the file operations, and starts the program again on a given folder.
 //
 // The system calls sync and syncfs make nothing durable, since the kernel does not pass them to
-// this file system. Torn writes always end at the boundary of a 512-byte sector.
+// this file system.
 package disk
 
 import (
@@ -39,6 +36,9 @@ const (
 // Config.User).
 const UserEnv = "FAULTLINE_USER"
 
+// RecordEnv is the environment variable that sets Config.Record, unless it is empty.
+const RecordEnv = "FAULTLINE_RECORD"
+
 // Several is the mount point for a program that has no data folder, or more than one. FoldersEnv is
 // the environment variable that lists these folders, one in each line (see Config.Folders).
 const (
@@ -64,14 +64,44 @@ const (
 	OpCalls  = "calls"  // answer with the []cluster.CallCount since the last such request
 )
 
+// The operations behind crashfs.Disks. After OpHalt or OpLaunch, the supervisor outlives the program.
+const (
+	OpClock    = "clock"    // answer with the time of the recording's clock
+	OpRecorded = "recorded" // end the recording, and answer with the Chunk of it that begins at Offset
+	OpHalt     = "halt"     // kill the program
+	OpUpload   = "upload"   // receive the Data that begin at Offset of an encoded tree
+	OpLaunch   = "launch"   // as OpHalt and OpUpload; then start the program, on that tree if there are Data
+	OpEnded    = "ended"    // answer with an Outcome
+)
+
+// ChunkSize is the most data in one message. Encoded twice in base64, they fit into an agent's line of 1 MiB.
+const ChunkSize = 384 << 10
+
+// Chunk is a part of an encoded recording.
+type Chunk struct {
+	Data []byte `json:"data"`
+	Last bool   `json:"last"`
+}
+
+// Outcome describes the program since its last start.
+type Outcome struct {
+	Ended  bool   `json:"ended"`
+	Code   int    `json:"code"`
+	Output string `json:"output"`
+}
+
 // Request is a request to the supervisor. The answer is a cluster.Damage, unless the operation names another.
 type Request struct {
 	Op     string         `json:"op"`
 	Faults []cluster.Disk `json:"faults,omitempty"`
-	// Torn makes OpPower lose only the end of each file's last unsynced write, and no other data.
-	Torn  bool                    `json:"torn,omitempty"`
-	Traps map[string]cluster.Trap `json:"traps,omitempty"`
-	ID    string                  `json:"id,omitempty"`
+	// Torn makes OpPower keep a part of the unsynced changes.
+	Torn   bool                    `json:"torn,omitempty"`
+	Traps  map[string]cluster.Trap `json:"traps,omitempty"`
+	ID     string                  `json:"id,omitempty"`
+	Data   []byte                  `json:"data,omitempty"`
+	Offset int                     `json:"offset,omitempty"`
+	// Record makes OpLaunch begin a new recording.
+	Record bool `json:"record,omitempty"`
 }
 
 // powerLost is the exit code after a power failure, as for any process that was killed with

@@ -43,6 +43,8 @@ type Config struct {
 	Command []string
 	// User is the USER[:GROUP] as whom the program runs; "" means the supervisor's.
 	User string
+	// Record makes the supervisor record the file operations of the program's first start.
+	Record bool
 }
 
 const (
@@ -66,6 +68,7 @@ type supervisor struct {
 
 	mu  sync.Mutex // allows only one request at a time
 	cut bool       // whether a power failure was simulated
+	launches
 }
 
 // Run mounts the file system, runs the program and returns its exit code.
@@ -78,6 +81,9 @@ func Run(ctx context.Context, cfg Config) (code int, err error) {
 	if err := s.prepare(); err != nil {
 		return 0, fmt.Errorf("disk: %w", err)
 	}
+	if s.Record {
+		s.record(nil)
+	}
 	if err := s.mount(); err != nil {
 		return 0, err
 	}
@@ -86,8 +92,8 @@ func Run(ctx context.Context, cfg Config) (code int, err error) {
 		return 0, err
 	}
 	ctx, stop := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	defer wg.Wait()
+	s.released = make(chan struct{}, 1)
+	defer s.tasks.Wait()
 	defer stop()
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT)
@@ -95,10 +101,10 @@ func Run(ctx context.Context, cfg Config) (code int, err error) {
 	if err := s.start(); err != nil {
 		return 0, err
 	}
-	wg.Go(func() { s.reap() })
-	served := make(chan error, 1)
-	wg.Go(func() { served <- agent.ServeSide(ctx, cfg.Address, cfg.Key, s.answer) })
-	return s.wait(signals, served)
+	s.tasks.Go(s.reap)
+	ended, served := s.ended, make(chan error, 1)
+	s.tasks.Go(func() { served <- agent.ServeSide(ctx, cfg.Address, cfg.Key, s.answer) })
+	return s.wait(ended, signals, served)
 }
 
 // RunBeside runs an extra program in a supervisor's container, with the same restrictions as the
@@ -117,21 +123,30 @@ func RunBeside(cfg Config) (code int, err error) {
 	return s.code, nil
 }
 
-// wait waits until the program ends and returns its exit code.
-func (s *supervisor) wait(signals chan os.Signal, served chan error) (int, error) {
+// wait waits until the program ends and returns its exit code. It keeps waiting while s.stays is set.
+func (s *supervisor) wait(ended chan struct{}, signals chan os.Signal, served chan error) (int, error) {
 	for {
 		select {
 		case sig := <-signals:
-			if n, ok := sig.(syscall.Signal); ok {
-				_ = syscall.Kill(s.child, n)
-			}
+			s.forward(sig)
 		case err := <-served:
+			s.mu.Lock()
+			defer s.mu.Unlock()
 			s.killAll()
 			s.j.traps.kill()
 			<-s.ended
 			return 0, err
-		case <-s.ended:
+		case <-s.released:
+			s.mu.Lock()
+			ended = s.ended
+			s.mu.Unlock()
+		case <-ended:
 			s.mu.Lock() // waits for an OpPower request in flight
+			if s.stays || ended != s.ended {
+				s.mu.Unlock()
+				ended = nil
+				continue
+			}
 			defer s.mu.Unlock()
 			if s.cut {
 				time.Sleep(answerTime)
@@ -140,6 +155,16 @@ func (s *supervisor) wait(signals chan os.Signal, served chan error) (int, error
 			return s.code, errors.Join(s.end(), s.save())
 		}
 	}
+}
+
+// forward passes a signal on to the program. The supervisor then ends when the program does.
+func (s *supervisor) forward(sig os.Signal) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if n, ok := sig.(syscall.Signal); ok {
+		_ = syscall.Kill(s.child, n)
+	}
+	s.release()
 }
 
 // answerTime is how long the supervisor delays its exit, so that the reply to OpPower is sent.
@@ -239,11 +264,15 @@ func (s *supervisor) bindFolders() error {
 
 // unmount removes the FUSE mount and the bind mounts.
 func (s *supervisor) unmount() {
+	s.unmountData()
+	_ = unix.Unmount(s.Folder, unix.MNT_DETACH)
+}
+
+func (s *supervisor) unmountData() {
 	for _, folder := range s.Folders {
 		_ = unix.Unmount(folder, unix.MNT_DETACH)
 	}
 	_ = unix.Unmount(s.Mount, unix.MNT_DETACH)
-	_ = unix.Unmount(s.Folder, unix.MNT_DETACH)
 }
 
 func (s *supervisor) mount() error {
@@ -289,7 +318,10 @@ func (s *supervisor) serve() error {
 	files := fs.NewNodeFS(tree(filepath.Join(s.Folder, filesDir), s.j), options)
 	server, err := fuse.NewServer(writeBacks{files}, fmt.Sprint("/dev/fd/", fd), &options.MountOptions)
 	if err == nil {
-		go server.Serve()
+		go func(j *journal) {
+			server.Serve()
+			j.closeFiles()
+		}(s.j)
 		err = server.WaitMount()
 	}
 	if err != nil {
@@ -319,6 +351,9 @@ func (s *supervisor) start() error {
 		dir = "/"
 	}
 	attr := &os.ProcAttr{Dir: dir, Files: []*os.File{null, os.Stdout, os.Stderr}, Sys: &syscall.SysProcAttr{Setpgid: true}}
+	if s.output != nil {
+		attr.Files[1], attr.Files[2] = s.output.w, s.output.w
+	}
 	s.user.apply(attr)
 	p, err := startConfined(path, s.Command, s.Folder, attr)
 	if err != nil {
@@ -371,12 +406,27 @@ func (s *supervisor) answer(ctx context.Context, body json.RawMessage) (any, err
 	if err := json.Unmarshal(body, &q); err != nil {
 		return nil, fmt.Errorf("disk: cannot parse the request: %w", err)
 	}
-	if q.Op == OpSprung { // waits, so it must not hold the lock
-		return s.j.traps.sprung(ctx, q.ID), nil
+	if q.Op == OpClock { // a wait for the lock would make the time less exact
+		return monotonic(), nil
 	}
 	s.mu.Lock()
+	if q.Op == OpSprung { // waits, so it must not hold the lock
+		t := s.j.traps
+		s.mu.Unlock()
+		return t.sprung(ctx, q.ID), nil
+	}
 	defer s.mu.Unlock()
 	switch q.Op {
+	case OpRecorded:
+		return s.recorded(q.Offset)
+	case OpHalt:
+		return nil, s.halt()
+	case OpUpload:
+		return nil, s.upload(q)
+	case OpLaunch:
+		return nil, s.launch(q)
+	case OpEnded:
+		return s.outcome(), nil
 	case OpTraps:
 		s.j.traps.update(q.Traps, q.ID)
 	case OpCalls:
@@ -391,10 +441,12 @@ func (s *supervisor) answer(ctx context.Context, body json.RawMessage) (any, err
 		threads.Continue()
 	case OpDamage:
 	case OpKill:
+		s.release()
 		if err := s.end(); err != nil {
 			return nil, err
 		}
 	case OpPower:
+		s.release()
 		s.cut = true
 		writing := s.j.writing()
 		if err := s.end(); err != nil {

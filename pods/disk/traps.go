@@ -175,7 +175,7 @@ func (t *traps) count(op, file string) {
 	call := cluster.FileCall{Op: op, Path: t.kinds[file]}
 	c := t.calls[call]
 	if c == nil {
-		if len(t.calls) == callsMax || strings.HasPrefix(file, ".go-fuse.") { // the library's name for a deleted file
+		if len(t.calls) == callsMax || file == deletedName || strings.HasPrefix(file, deletedPrefix) {
 			return
 		}
 		c = &cluster.CallCount{FileCall: call}

@@ -128,6 +128,7 @@ agent. Internal; started by 'faultline run'.`,
 		Args:   cobra.MinimumNArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg := disk.Config{Key: agent.TakeKey(), Address: args[0], Mount: args[1], Command: args[2:], User: os.Getenv(disk.UserEnv)}
+			cfg.Record = os.Getenv(disk.RecordEnv) != ""
 			if cfg.Mount == disk.Several {
 				cfg.Folders = strings.FieldsFunc(os.Getenv(disk.FoldersEnv), func(r rune) bool { return r == '\n' })
 			}

@@ -1,0 +1,151 @@
+//go:build linux
+
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/crashfs"
+)
+
+// walk calls visit for a folder and all below it, with paths that are relative to it.
+func walk(dir string, visit func(name string, info fs.FileInfo) error) error {
+	return filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+		if err != nil {
+			return err
+		}
+		name, err := filepath.Rel(dir, path)
+		if err != nil {
+			return err
+		}
+		return visit(name, info)
+	})
+}
+
+// readTree reads a folder that no program uses.
+func readTree(dir string) (*crashfs.Tree, error) {
+	var (
+		entries []crashfs.Entry
+		names   = map[uint64]string{} // by inode number
+		bytes   int64
+	)
+	err := walk(dir, func(name string, info fs.FileInfo) (err error) {
+		if bytes += info.Size(); bytes > crashfs.MaxBytes || len(entries) == crashfs.MaxEntries {
+			return fmt.Errorf("the data folder has more than %d files or %d MiB", crashfs.MaxEntries, crashfs.MaxBytes>>20)
+		}
+		a, number := accessOf(info), status(info).Ino
+		e := crashfs.Entry{Path: name, Mode: a.mode, UID: a.uid, GID: a.gid, Link: names[number]}
+		switch {
+		case e.Link != "" || info.IsDir():
+		case a.mode&fs.ModeSymlink != 0:
+			e.Target, err = os.Readlink(filepath.Join(dir, name))
+		case a.mode.IsRegular():
+			e.Content, err = readContent(filepath.Join(dir, name), info.Size())
+		default:
+			return nil // a socket or a pipe
+		}
+		entries, names[number] = append(entries, e), name
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return crashfs.NewTree(entries...)
+}
+
+func readContent(path string, size int64) (*crashfs.Content, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return crashfs.ReadContent(f, size)
+}
+
+// placed is a file as place has left it.
+type placed struct {
+	content *crashfs.Content
+	stamp
+}
+
+// stamp changes when a program changes a file, since place dates its files back.
+type stamp struct {
+	number            uint64
+	modified, changed syscall.Timespec
+}
+
+func stampOf(info fs.FileInfo) stamp {
+	st := status(info)
+	return stamp{st.Ino, st.Mtim, st.Ctim}
+}
+
+// datedBack is more than the coarsest unit in which file systems store times.
+const datedBack = 2 * time.Second
+
+// place makes a tree the content of a folder. It does not write the files again that its last call has
+// placed, unless they differ in the tree or were changed since.
+func place(dir string, tree *crashfs.Tree, last map[string]placed) (map[string]placed, error) {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = root.Close() }() // nothing is written through it
+	now, err := weed(dir, tree, last)
+	if err != nil {
+		return nil, err
+	}
+	past := time.Now().Add(-datedBack)
+	for _, e := range tree.Entries() {
+		if _, stays := now[e.Path]; stays {
+			continue
+		}
+		if err := e.Create(root); err != nil {
+			return nil, err
+		}
+		if err := e.SetAccess(root); err != nil {
+			return nil, err
+		}
+		if e.Mode.IsRegular() {
+			failed := root.Chtimes(e.Path, past, past)
+			info, err := root.Lstat(e.Path)
+			if err := errors.Join(failed, err); err != nil {
+				return nil, err
+			}
+			now[e.Path] = placed{e.Content, stampOf(info)}
+		}
+	}
+	return now, nil
+}
+
+// weed removes from a folder what differs from a tree, and returns the rest.
+func weed(dir string, tree *crashfs.Tree, last map[string]placed) (map[string]placed, error) {
+	wanted, rest := map[string]crashfs.Entry{}, map[string]placed{}
+	for _, e := range tree.Entries() {
+		wanted[e.Path] = e
+	}
+	return rest, walk(dir, func(name string, info fs.FileInfo) error {
+		e, ok := wanted[name]
+		was, want, path := last[name], access{e.Mode, e.UID, e.GID}, filepath.Join(dir, name)
+		unchanged := was.stamp == stampOf(info) && status(info).Nlink == 1 && accessOf(info) == want
+		switch {
+		case info.IsDir() && e.Mode.IsDir():
+			if accessOf(info) != want {
+				want.giveTo(path)
+			}
+		case ok && unchanged && e.Link == "" && was.content.Equal(e.Content):
+		default:
+			if err := os.RemoveAll(path); err != nil || !info.IsDir() {
+				return err
+			}
+			return filepath.SkipDir
+		}
+		rest[name] = was
+		return nil
+	})
+}
