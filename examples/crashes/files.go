@@ -46,16 +46,18 @@ type state struct {
 }
 
 type change struct {
-	Number     int
-	Key, Value string
-	Add        bool // to a set; otherwise it writes a register
+	Number           int
+	Kind, Key, Value string
 }
 
 func (s *state) apply(c change) {
 	s.Last = c.Number
-	if !c.Add {
+	if c.Kind == "write" {
 		s.Registers[c.Key] = c.Value
-	} else if !s.contains(c.Key, c.Value) {
+		return
+	}
+	s.Sets[c.Key] = slices.DeleteFunc(s.Sets[c.Key], func(v string) bool { return v == c.Value })
+	if c.Kind == "add" {
 		s.Sets[c.Key] = append(s.Sets[c.Key], c.Value)
 	}
 }
@@ -71,9 +73,11 @@ func (s *state) elements(key string) string { return "[" + strings.Join(s.Sets[k
 
 func (s *state) contains(key, value string) bool { return slices.Contains(s.Sets[key], value) }
 
-func (f *files) write(key, value string) { f.commit(change{f.Last + 1, key, value, false}) }
+func (f *files) write(key, value string) { f.commit(change{f.Last + 1, "write", key, value}) }
 
-func (f *files) add(key, value string) { f.commit(change{f.Last + 1, key, value, true}) }
+func (f *files) add(key, value string) { f.commit(change{f.Last + 1, "add", key, value}) }
+
+func (f *files) remove(key, value string) { f.commit(change{f.Last + 1, "remove", key, value}) }
 
 // commit makes a change durable, and applies it.
 func (f *files) commit(c change) {

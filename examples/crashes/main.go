@@ -21,6 +21,7 @@ type store interface {
 	elements(key string) string // a list in JSON
 	contains(key, value string) bool
 	add(key, value string)
+	remove(key, value string)
 }
 
 const absent = "null"
@@ -73,6 +74,10 @@ func routes(s store) http.Handler {
 	handle("GET /sets/{key}/{value}", func(key, value, _ string) any { return s.contains(key, value) })
 	handle("PUT /sets/{key}/{value}", func(key, value, _ string) any {
 		s.add(key, value)
+		return true
+	})
+	handle("DELETE /sets/{key}/{value}", func(key, value, _ string) any {
+		s.remove(key, value)
 		return true
 	})
 	return mux

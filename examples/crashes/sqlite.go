@@ -69,3 +69,7 @@ func (s *sqlite) contains(key, value string) bool {
 func (s *sqlite) add(key, value string) {
 	s.change("INSERT OR IGNORE INTO sets VALUES (x'%x', %s)", key, value)
 }
+
+func (s *sqlite) remove(key, value string) {
+	s.change("DELETE FROM sets WHERE k = x'%x' AND v = %s", key, value)
+}

@@ -14,5 +14,6 @@ client:
     elements: {request: "GET /sets/{{.Key}}"}
     contains: {request: "GET /sets/{{.Key}}/{{.Value}}"}
     add: {request: "PUT /sets/{{.Key}}/{{.Value}}"}
+    remove: {request: "DELETE /sets/{{.Key}}/{{.Value}}"}
 ready: {http: /registers/ready}
 promise: linearizable
