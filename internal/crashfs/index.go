@@ -13,6 +13,9 @@ import (
 // vm.dirty_expire_centisecs, and XFS's for its log.
 const WrittenBack = 30 * time.Second
 
+// tick is the step of the times of files, in a kernel with CONFIG_HZ=250.
+const tick = 4 * time.Millisecond
+
 // never is the position of something that does not happen.
 const never = math.MaxInt
 
@@ -60,6 +63,7 @@ type file struct {
 	syncs   []syncMark
 	// flushes are the operations at which ext4 writes the file's data, ahead of its journal (auto_da_alloc).
 	flushes  []int
+	delayed  delayed
 	failures []failure
 	// logged has the operations that put the inode into the journal, and vital those of them that even
 	// fdatasync must wait for.
@@ -70,6 +74,13 @@ type file struct {
 	removed       int   // the position at which it lost its only name
 
 	versions []version
+}
+
+// delayed describes the writes for which ext4 has not chosen blocks yet.
+type delayed struct {
+	end      int   // the position after the last of them, or 0
+	from     int64 // the offset of their first page
+	reserved bool  // whether fallocate has given the file blocks, which its writes then use
 }
 
 // syncMark says that from the position `at` on, the writes before `covers` are durable.
@@ -141,10 +152,37 @@ func (x *index) addWrite(i int, p *point) {
 	p.all = p.all.plus(keyOf(i))
 	f.writes.add(i, keyOf(i))
 	f.changes = append(f.changes, i)
-	f.logged = append(f.logged, i) // its time of modification
+	// An overwrite changes only the inode's times, and not even those within one tick of the kernel's clock.
+	last := lastBefore(f.logged, i)
+	if !x.ops[i].Overwrite || last < 0 || x.ops[i].Time-x.ops[last].Time >= tick {
+		f.logged = append(f.logged, i)
+	}
 	if !x.ops[i].Overwrite {
 		f.vital = append(f.vital, i)
 		p.allocated = i + 1
+		f.delay(i, &x.ops[i])
+	}
+}
+
+// delay takes account of a write that extends the file or fills a hole.
+func (f *file) delay(i int, op *Op) {
+	end, from := op.Off+op.Size, op.Off/PageSize*PageSize
+	if end > op.Was {
+		from = max(from, (op.Was+PageSize-1)/PageSize*PageSize)
+	}
+	if from >= end || end <= op.Was && f.delayed.reserved {
+		return
+	}
+	if f.delayed.end <= f.synced(i) || from < f.delayed.from {
+		f.delayed.from = from
+	}
+	f.delayed.end = i + 1
+}
+
+// flush takes account of an operation at which ext4 writes a file, if that has delayed blocks.
+func (f *file) flush(i int) {
+	if f.delayed.end > f.synced(i) {
+		f.flushes, f.delayed.end = append(f.flushes, i), 0
 	}
 }
 
@@ -153,7 +191,7 @@ func (x *index) addJournaled(i int, p *point) {
 	f := x.file(op.File)
 	if op.Kind == Close { // it changes nothing, but orders the data before the rest of ext4's journal
 		x.journal.add(i, Key{})
-		f.flushes = append(f.flushes, i)
+		f.flush(i)
 		return
 	}
 	p.all = p.all.plus(keyOf(i))
@@ -164,6 +202,9 @@ func (x *index) addJournaled(i int, p *point) {
 		f.vital, f.names = append(f.vital, i), append(f.names, i)
 	case Truncate, Allocate, Zero:
 		f.vital, f.changes = append(f.vital, i), append(f.changes, i)
+		if op.Kind == Allocate || op.Kind == Truncate && op.Size <= f.delayed.from {
+			f.delayed = delayed{reserved: op.Kind == Allocate}
+		}
 	case Link:
 		f.linked = true
 	case Unlink:
@@ -171,7 +212,7 @@ func (x *index) addJournaled(i int, p *point) {
 	case Rename:
 		f.names = append(f.names, i)
 		if op.Other != 0 {
-			f.flushes = append(f.flushes, i)
+			f.flush(i)
 			x.file(op.Other).remove(i)
 		}
 	default:

@@ -29,8 +29,8 @@ const (
 	Rmdir                      // Folder
 	Write                      // Off, Size, Data, Was, Overwrite
 	Truncate                   // Size, Was
-	Allocate                   // Size, Was; makes the file at least Size bytes long
-	Zero                       // Off, Size, Was; clears bytes and keeps the file's size
+	Allocate                   // Size, Was; extends the file to Size bytes
+	Zero                       // Off, Size, Was; clears whole pages and keeps the file's size
 	Chmod                      // Mode, UID, GID
 	Close                      // of a file that was truncated to nothing and then written
 	Sync                       // Covers, DataOnly, Failed

@@ -141,6 +141,9 @@ func (s *sweep) listData(fs Need) {
 		lost, kept := Loss{File: f.id, Kept: s.durable(f, s.at, fs, s.at)}, Loss{File: f.id, Kept: s.at}
 		s.add(fs, "data lost", name, plan{rules: fs, journal: s.at, data: s.at, except: lost})
 		s.add(fs, "only data kept", name, plan{rules: fs, journal: s.at, except: kept})
+		if zeros, ok := s.zeroTail(f, s.at, lost.Kept); ok {
+			s.add(fs, zeros.name, name, plan{rules: fs, journal: s.at, data: s.at, except: zeros.Loss})
+		}
 		// Overwrites need no journal, so they can overtake it.
 		if p := s.allLost(s.at, fs); listed == 1 && lastBefore(f.vital, s.at) < p.journal {
 			p.except = kept

@@ -82,11 +82,11 @@ func TestWhatACrashLeaves(t *testing.T) {
 		},
 		"no sync before a rename over a file": {
 			old().Create("t").Append("t", "new").Rename("t", "a").Sync("."),
-			map[string]Need{"a=new": Kill, "a=": XFS},
+			map[string]Need{"a=new": Kill, "a=": XFS, "a=000": XFS},
 		},
 		"no sync before a rename to a new name": {
 			NewScript(nil).Create("t").Append("t", "new").Rename("t", "a").Sync("."),
-			map[string]Need{"a=new": Kill, "a=": Ext4},
+			map[string]Need{"a=new": Kill, "a=": Ext4, "a=000": Ext4},
 		},
 		"an overwrite with fdatasync does not save a rename": {
 			withLog().Rename("a", "b").Write("log", 0, "y").SyncData("log"),
@@ -110,7 +110,7 @@ func TestWhatACrashLeaves(t *testing.T) {
 		},
 		"ext4 writes a rewritten file when it is closed": {
 			old().Truncate("a", 0).Append("a", "new").Do(Op{Kind: Close, Path: "a"}).Create("b").Sync("."),
-			map[string]Need{"a=new b=": Kill, "a= b=": XFS},
+			map[string]Need{"a=new b=": Kill, "a= b=": XFS, "a=000 b=": XFS},
 		},
 		"a commit record without its data": {
 			NewScript(folder(t, "a", pageOf("o")+"o")).Write("a", 0, "d").Write("a", PageSize, "c"),

@@ -5,9 +5,8 @@ import "slices"
 // tear is a way in which a part of a file's unsynced writes survives.
 type tear struct {
 	Loss
-	name string
-	// anywhere is true if only POSIX allows it.
-	anywhere bool
+	name      string
+	onlyPOSIX bool
 }
 
 // listTears lists the states in which a file keeps a part of its unsynced writes, and all else survives.
@@ -27,7 +26,7 @@ func (s *sweep) listTears(fs Need) {
 	}
 	for _, t := range s.tears(f, s.at, fs) {
 		need := fs
-		if t.anywhere {
+		if t.onlyPOSIX {
 			need = POSIX
 		}
 		p := plan{rules: fs, journal: s.at, data: s.at, except: t.Loss}
@@ -42,9 +41,9 @@ func (x *index) tears(f *file, at int, fs Need) []tear {
 		return nil
 	}
 	last, size := writes[len(writes)-1], x.sizeAt(f, at)
-	all := x.pageTears(x.span(writes[len(writes)-1:], size), Loss{File: f.id, Kept: last}, size)
+	all := x.pageTears(x.span(writes[len(writes)-1:], size), Loss{File: f.id, Kept: last}, at)
 	if len(writes) > 1 {
-		all = append(all, x.pageTears(x.span(writes, size), Loss{File: f.id, Kept: writes[0]}, size)...)
+		all = append(all, x.pageTears(x.span(writes, size), Loss{File: f.id, Kept: writes[0]}, at)...)
 	}
 	for _, cut := range x.span([]int{last}, size).cuts(SectorSize) {
 		if cut%PageSize != 0 {
@@ -82,16 +81,14 @@ func (s span) cuts(unit int64) []int64 {
 	return slices.Compact([]int64{first * unit, (first + (n-1)/2) * unit, (first + n - 1) * unit})
 }
 
-// pageTears returns the tears between the pages that the writes from l.Kept on have changed. size is the
-// file's size after them.
-func (x *index) pageTears(s span, l Loss, size int64) (all []tear) {
+// pageTears returns the tears between the pages that the writes from l.Kept on have changed.
+func (x *index) pageTears(s span, l Loss, at int) (all []tear) {
 	with := func(name string, from, to, size int64) {
 		all = append(all, tear{Loss: Loss{File: l.File, Kept: l.Kept, From: from, To: to, Size: size}, name: name})
 	}
-	// ext4 journals the new size when it allocates the blocks, which read as zeros until they are written.
-	grows := size > x.ops[l.Kept].Was && s.to == size
+	zeros, grows := x.zeroTail(x.files[l.File], at, l.Kept)
 	if grows {
-		with("zeros at the end of", 0, 0, size)
+		all = append(all, zeros)
 	}
 	cuts := s.cuts(PageSize)
 	for i, cut := range cuts {
@@ -100,10 +97,24 @@ func (x *index) pageTears(s span, l Loss, size int64) (all []tear) {
 			with("last pages kept of", cut, s.to, s.to)
 		}
 		if i == 0 && grows {
-			with("zeros at the end of", s.from, cut, size)
+			with(zeros.name, s.from, cut, zeros.Size)
 		}
 	}
 	return all
+}
+
+// zeroTail returns the tear that loses the writes from the position `kept` on, but keeps the size that they
+// have given the file. ext4 journals that size before the data are written: at once within the last page,
+// and otherwise when it allocates the blocks.
+func (x *index) zeroTail(f *file, at, kept int) (t tear, ok bool) {
+	writes := between(f.writes.at, kept, at)
+	if len(writes) == 0 {
+		return t, false
+	}
+	size := x.sizeAt(f, at)
+	t = tear{Loss: Loss{File: f.id, Kept: writes[0], Size: size}, name: "zeros at the end of"}
+	resized := len(between(f.changes, writes[0], at)) > len(writes) // the journal then has a size of its own
+	return t, size > x.ops[writes[0]].Was && !resized
 }
 
 // sectorTear returns the tear of the write at position i between two sectors of a page. A drive with sectors
@@ -112,7 +123,7 @@ func (x *index) pageTears(s span, l Loss, size int64) (all []tear) {
 func (x *index) sectorTear(i int, cut int64) tear {
 	op := &x.ops[i]
 	l := Loss{File: op.File, Kept: i, From: op.Off, To: cut, Size: cut}
-	return tear{Loss: l, name: "first sectors kept of", anywhere: !op.Overwrite}
+	return tear{Loss: l, name: "first sectors kept of", onlyPOSIX: !op.Overwrite}
 }
 
 // sizeAt returns the size that the program sees at a crash point. It must have changed the file before.

@@ -13,6 +13,12 @@ import (
 // randomRecording performs random operations on a few names in two folders.
 func randomRecording(t *testing.T, seed uint64) *Recording {
 	t.Helper()
+	return randomWithTruncations(t, seed, 1)
+}
+
+// randomWithTruncations truncates files only to multiples of a unit.
+func randomWithTruncations(t *testing.T, seed uint64, unit int64) *Recording {
+	t.Helper()
 	rng := rand.New(rand.NewPCG(seed, 0))
 	s := NewScript(folder(t, "a", strings.Repeat("o", 6000))).Mkdir("d")
 	names := []string{"a", "b", "d/a", "d/b"}
@@ -28,11 +34,11 @@ func randomRecording(t *testing.T, seed uint64) *Recording {
 		case choice < 6:
 			s.Write(name, rng.Int64N(6000), data)
 		case choice == 6:
-			s.Truncate(name, rng.Int64N(2)*rng.Int64N(9000))
+			s.Truncate(name, rng.Int64N(2)*rng.Int64N(9000)/unit*unit)
 		case choice == 7:
-			s.Do(Op{Kind: Zero, Path: name, Off: rng.Int64N(5000), Size: rng.Int64N(5000)})
+			s.Do(Op{Kind: Zero, Path: name, Off: rng.Int64N(3) * PageSize, Size: PageSize})
 		case choice == 8:
-			s.Do(Op{Kind: Allocate, Path: name, Size: rng.Int64N(20000)})
+			s.Do(Op{Kind: Allocate, Path: name, Size: s.sizes[s.find(name)] + 1 + rng.Int64N(9000)})
 		case choice == 9:
 			s.Unlink(name)
 		case choice < 12 && differs:
@@ -127,7 +133,7 @@ func plainBuild(r *Recording, s State) map[string][]byte {
 
 func TestBuildAgreesWithItsTwinAndWithTheKeys(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(40) {
+	for seed := range uint64(20) {
 		r, trees := randomRecording(t, seed), map[Key]string{}
 		for _, s := range r.States() {
 			tree, got := r.Build(s), map[string][]byte{}

@@ -119,16 +119,21 @@ func (j *journal) write(in *inode, name string, data []byte, off int64) (int, sy
 	if errno := j.check(!op.Overwrite && !reserved); errno != 0 {
 		return 0, errno
 	}
-	c, err := in.prepare(op, end, &st)
-	if err != nil {
-		return 0, errnoOf(err)
-	}
 	if _, ok := j.hit(cluster.FlipBits); ok && len(data) > 0 {
 		data = slices.Clone(data)
 		data[j.rng.IntN(len(data))] ^= 1 << j.rng.IntN(8)
 		j.damage.Flipped++
 	}
-	n, err := syscall.Pwrite(in.fd, data, off)
+	return j.put(in, op, data, &st)
+}
+
+// put performs a write. The caller holds the lock.
+func (j *journal) put(in *inode, op crashfs.Op, data []byte, st *syscall.Stat_t) (int, syscall.Errno) {
+	c, err := in.prepare(op, op.Off+int64(len(data)), st)
+	if err != nil {
+		return 0, errnoOf(err)
+	}
+	n, err := syscall.Pwrite(in.fd, data, op.Off)
 	if n > 0 {
 		c.Data, c.Size, in.refilled = data[:n], int64(n), in.emptied
 		j.add(c)
@@ -167,7 +172,7 @@ func (j *journal) allocate(in *inode, name string, off, size int64, mode uint32)
 	reserves := mode&unix.FALLOC_FL_PUNCH_HOLE == 0
 	errno := j.check(reserves)
 	if errno == 0 && mode&zeroing != 0 {
-		errno = j.reshape(in, crashfs.Op{Kind: crashfs.Zero, Path: name, Off: off, Size: size})
+		errno = j.zero(in, name, off, off+size)
 	}
 	if errno == 0 && reserves {
 		errno = errnoOf(syscall.Fallocate(in.fd, unix.FALLOC_FL_KEEP_SIZE, off, size))
@@ -176,6 +181,29 @@ func (j *journal) allocate(in *inode, name string, off, size int64, mode uint32)
 		errno = j.reshape(in, crashfs.Op{Kind: crashfs.Allocate, Path: name, Off: off, Size: off + size})
 	}
 	return errno
+}
+
+// zero clears a range. As in ext4 and XFS, the journal removes its whole pages, and the rest is overwritten.
+func (j *journal) zero(in *inode, name string, from, to int64) syscall.Errno {
+	const page = crashfs.PageSize
+	first := min((from+page-1)/page*page, to)
+	last := max(to/page*page, first)
+	for _, edge := range [][2]int64{{from, first}, {last, to}} {
+		var st syscall.Stat_t
+		if err := syscall.Fstat(in.fd, &st); err != nil {
+			return errnoOf(err)
+		}
+		if end := min(edge[1], st.Size); edge[0] < end && in.overwrites(edge[0], end, &st) {
+			op := crashfs.Op{Kind: crashfs.Write, Path: name, Off: edge[0], Overwrite: true}
+			if _, errno := j.put(in, op, make([]byte, end-edge[0]), &st); errno != 0 {
+				return errno
+			}
+		}
+	}
+	if first == last {
+		return 0
+	}
+	return j.reshape(in, crashfs.Op{Kind: crashfs.Zero, Path: name, Off: first, Size: last - first})
 }
 
 // reshape performs an operation of the kind Truncate, Allocate or Zero. The caller holds the lock.
@@ -187,6 +215,8 @@ func (j *journal) reshape(in *inode, op crashfs.Op) syscall.Errno {
 	var end int64
 	if op.Kind != crashfs.Allocate {
 		end = in.dataEnd(op.Off, st.Size)
+	} else if op.Size <= st.Size {
+		return 0
 	}
 	if op.Kind == crashfs.Zero {
 		end = min(end, op.Off+op.Size)
