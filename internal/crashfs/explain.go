@@ -28,7 +28,7 @@ func latest(sentences []string, noun string) []string {
 	if more <= 1 {
 		return sentences
 	}
-	return append(sentences[more:], fmt.Sprintf("the same holds for %s", count(int64(more), "earlier "+noun)))
+	return append(sentences[more:], "the same holds for "+count(int64(more), "earlier "+noun))
 }
 
 func (x *index) explainJournal(s State) (sentences []string) {

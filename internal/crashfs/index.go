@@ -114,10 +114,10 @@ func newIndex(ops []Op, end time.Duration) *index {
 	lastUse := map[entryName]int{}
 	for i := range ops {
 		p, op := x.points[i], &ops[i]
-		switch {
-		case op.Kind == Sync || op.Kind == SyncFolder:
+		switch op.Kind {
+		case Sync, SyncFolder:
 			x.addSync(i, &p)
-		case op.Kind == Write:
+		case Write:
 			x.addWrite(i, &p)
 		default:
 			x.addJournaled(i, &p)

@@ -25,15 +25,21 @@ func (r *Recording) LoseUnsynced() Cut {
 // otherTears is the share of torn cuts that tear more than the last writes.
 const otherTears = 1.0 / 3
 
-// Torn returns a cut that keeps a part of what is unsynced. Usually it tears the last write of each file
-// between two sectors. Otherwise it is one of the states of ext4 and XFS at the last crash point.
+// Torn returns a cut that keeps a part of what is unsynced. Usually it is TearLastWrites, and otherwise
+// one of the states of ext4 and XFS at the last crash point.
 func (r *Recording) Torn(rng *rand.Rand) Cut {
-	x, at := r.index(), len(r.Ops)
 	if rng.Float64() < otherTears {
 		if plans := r.partialPlans(); len(plans) > 0 {
-			return x.cut(plans[rng.IntN(len(plans))])
+			return r.index().cut(plans[rng.IntN(len(plans))])
 		}
 	}
+	return r.TearLastWrites(rng)
+}
+
+// TearLastWrites returns a cut that ends each file's last unsynced write between two sectors, or loses it
+// if it lies within one.
+func (r *Recording) TearLastWrites(rng *rand.Rand) Cut {
+	x, at := r.index(), len(r.Ops)
 	c := x.cut(plan{rules: XFS, journal: at, data: at})
 	for _, id := range slices.Sorted(maps.Keys(x.files)) {
 		f := x.files[id]

@@ -265,6 +265,8 @@ func realCases(t *testing.T) map[string]realCase {
 }
 
 // realSeeds is the number of random recordings for each file system. A crash takes about 50 ms.
+// Seed 87 shows a state that the model lacks: if a truncation has discarded all that a file had not synced,
+// ext4 answers fdatasync without its journal.
 const realSeeds = 30
 
 func TestIntegrationRealFileSystems(t *testing.T) {

@@ -1,5 +1,7 @@
 package crashfs
 
+import "slices"
+
 // State is a data folder as a crash can leave it. Only the recording that listed it can build or explain it.
 type State struct {
 	// At is the number of operations that were performed before the crash.
@@ -86,17 +88,16 @@ type Stale struct {
 
 // stale returns the stale pages of a file after a power cut. They must be applied in this order.
 func (x *index) stale(f *file, at int) (pages []Stale) {
-	for n := len(f.failures) - 1; n >= 0; n-- {
-		failed := f.failures[n]
+	for _, failed := range slices.Backward(f.failures) {
 		changes := between(f.changes, failed.from, at)
 		if failed.at >= at || len(changes) != len(between(f.writes.at, failed.from, at)) {
 			continue // the model does not follow the pages through a change of the size
 		}
 		seen := map[int64]bool{}
-		for k := len(changes) - 1; k >= 0; k-- {
-			op := &x.ops[changes[k]]
+		for _, i := range slices.Backward(changes) {
+			op := &x.ops[i]
 			for off := op.Off / PageSize * PageSize; off < op.Off+op.Size; off += PageSize {
-				if !seen[off] && changes[k] < failed.to {
+				if !seen[off] && i < failed.to {
 					pages = append(pages, Stale{Off: off, Since: failed.from})
 				}
 				seen[off] = true

@@ -30,6 +30,8 @@ func (r *Recording) States() []State {
 		seen[pair]++
 		s.list(seen[pair] <= firstOfAShape || seen[pair]%stride == 0)
 	}
+	s.nameGroups()
+	slices.SortStableFunc(s.states, func(a, b State) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Need, b.Need)) })
 	return s.states
 }
 
@@ -47,19 +49,16 @@ type sweep struct {
 	first    int          // the index of the point's first state
 	lostData map[plan]Key // for this point
 	patterns map[string]string
-	groups   map[group]string
+	groups   map[group][]int // the indexes of each group's states
 }
 
 func (r *Recording) sweep() *sweep {
-	s := &sweep{index: r.index(), patterns: map[string]string{}, groups: map[group]string{}, lostData: map[plan]Key{}}
+	s := &sweep{index: r.index(), patterns: map[string]string{}, groups: map[group][]int{}, lostData: map[plan]Key{}}
 	if r.Mapped {
 		s.mildest = Ext4
 	}
 	return s
 }
-
-// group has the parts of State.Group.
-type group struct{ loss, subject, last, next string }
 
 func (s *sweep) pattern(name string) string {
 	if s.patterns[name] == "" {
@@ -123,7 +122,6 @@ func (s *sweep) list(dense bool) {
 	if dense {
 		s.listEntries()
 	}
-	slices.SortStableFunc(s.states[s.first:], func(a, b State) int { return cmp.Compare(a.Need, b.Need) })
 }
 
 // listData lists the states in which whole files lose their unsynced writes.
@@ -206,26 +204,9 @@ func (s *sweep) addKeyed(need Need, loss, subject string, p plan, key Key) {
 	if len(here) == StatesPerPoint || slices.ContainsFunc(here, func(o State) bool { return o.Key == key }) {
 		return
 	}
-	s.states = append(s.states, State{At: s.at, Need: need, Group: s.group(need, loss, subject), Key: key, plan: p})
-}
-
-// group names the states with the same loss between similar operations. If the loss has a subject, the kinds
-// of these operations suffice; their paths would multiply the groups.
-func (s *sweep) group(need Need, loss, subject string) string {
-	g := group{loss: loss, subject: subject, last: s.last, next: s.next}
-	if need != Kill {
-		g.loss = need.String() + ", " + loss
-		if s.at < len(s.ops) {
-			g.next = s.ops[s.at].Kind.String()
-		}
-	}
-	if subject != "" {
-		g.subject, g.last = " "+subject, s.ops[s.at-1].Kind.String()
-	}
-	if s.groups[g] == "" {
-		s.groups[g] = g.loss + g.subject + ": after " + g.last + ", before " + g.next
-	}
-	return s.groups[g]
+	g := s.group(need, loss, subject)
+	s.groups[g] = append(s.groups[g], len(s.states))
+	s.states = append(s.states, State{At: s.at, Need: need, Key: key, plan: p})
 }
 
 // key returns the key of all operations so far, without those that the plan loses.

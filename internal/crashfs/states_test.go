@@ -9,7 +9,7 @@ import (
 )
 
 // folder returns a tree with files, given as pairs of name and content.
-func folder(t testing.TB, pairs ...string) *Tree {
+func folder(t *testing.T, pairs ...string) *Tree {
 	t.Helper()
 	var entries []Entry
 	for i := 0; i < len(pairs); i += 2 {
@@ -217,5 +217,26 @@ func BenchmarkBuild(b *testing.B) {
 	states := r.States()
 	for i := 0; b.Loop(); i++ {
 		r.Build(states[i*7919%len(states)])
+	}
+}
+
+func TestGroupsGetCoarserWhenTheyAreMany(t *testing.T) {
+	t.Parallel()
+	for files, want := range map[int]string{
+		1:   "kill: after create aa, before write aa",
+		33:  "ext4, zeros at the end of aa",
+		200: "ext4, zeros at the end of: after write",
+	} {
+		s, groups := NewScript(nil), map[string]bool{}
+		for i := range files {
+			name := string([]byte{'a' + byte(i/26), 'a' + byte(i%26)})
+			s.Create(name).Append(name, "x").Sync(name)
+		}
+		for _, state := range s.Recording().States() {
+			groups[state.Group] = true
+		}
+		if !groups[want] || files < 100 && len(groups) > groupsMost {
+			t.Errorf("%d files: %d groups; is %q one? %v", files, len(groups), want, groups[want])
+		}
 	}
 }

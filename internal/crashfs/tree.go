@@ -132,15 +132,18 @@ func (n namespace) set(folder ID, name string, id ID) {
 func (n namespace) apply(op *Op) {
 	e := Entry{Mode: op.Mode &^ fs.ModeType, UID: op.UID, GID: op.GID}
 	switch op.Kind {
-	case Create, Mkdir, Symlink:
-		if op.Kind == Mkdir {
-			e.Mode |= fs.ModeDir
-		} else if op.Kind == Symlink {
-			e.Mode, e.Target = e.Mode|fs.ModeSymlink, op.To
-		}
-		if op.Kind != Create || op.Mode.IsRegular() { // trees have no sockets or pipes
+	case Create:
+		if op.Mode.IsRegular() { // trees have no sockets or pipes
 			n.add(op.File, e)
 		}
+		n.set(op.Folder, op.Path, op.File)
+	case Mkdir:
+		e.Mode |= fs.ModeDir
+		n.add(op.File, e)
+		n.set(op.Folder, op.Path, op.File)
+	case Symlink:
+		e.Mode, e.Target = e.Mode|fs.ModeSymlink, op.To
+		n.add(op.File, e)
 		n.set(op.Folder, op.Path, op.File)
 	case Link:
 		n.set(op.ToFolder, op.To, op.File)

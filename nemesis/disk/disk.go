@@ -30,7 +30,7 @@ func Fault() nemesis.Fault {
 			"and then undoes the changes that were not synced. In the evidence, cut counts the nodes that were writing, and lost counts the undone changes.",
 		Args: []nemesis.Arg{
 			{Name: string(cluster.LoseUnsynced), Doc: "a power failure: nodes die, and data that they had not synced is lost"},
-			{Name: string(cluster.TornWrites), Doc: "a power failure that leaves only a part of the last write"},
+			{Name: string(cluster.TornWrites), Doc: "a power failure that leaves only a part of the unsynced writes"},
 			{Name: string(cluster.FailIO), Doc: "writes and syncs fail"},
 			{Name: string(cluster.Full), Doc: "writes fail because the disk is full"},
 			{Name: string(cluster.FlipBits), Doc: "random bits of written data are flipped"},

@@ -67,10 +67,12 @@ func (j *journal) changeFolder(dir string, op crashfs.Op, needsSpace bool, apply
 		op.Other, op.ToFolder = j.idAt(to), j.idAt(filepath.Dir(to))
 	}
 	var gone removed
-	if op.Kind == crashfs.Unlink || op.Kind == crashfs.Rmdir {
+	switch op.Kind {
+	case crashfs.Unlink, crashfs.Rmdir:
 		gone = j.keep(path)
-	} else if op.Kind == crashfs.Rename {
+	case crashfs.Rename:
 		gone = j.keep(to)
+	default:
 	}
 	if errno := apply(); errno != 0 {
 		if gone.kept != "" {

@@ -1,9 +1,11 @@
 package disk
 
 import (
+	"errors"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strconv"
 	"testing"
 	"time"
 
@@ -16,9 +18,12 @@ func TestPlaceRestoresEachState(t *testing.T) {
 	l := recordingLab(t)
 	l.scribble(rand.New(rand.NewPCG(7, 0)))
 	r, dir := l.j.endRecording(), t.TempDir()
-	var last map[string]placed
+	var (
+		last map[string]placed
+		err  error
+	)
 	for i, s := range r.States() {
-		want, err := r.Build(s), error(nil)
+		want := r.Build(s)
 		last, err = place(dir, want, last)
 		l.must(err)
 		if got, err := readTree(dir); err != nil || got.Hash() != want.Hash() {
@@ -72,4 +77,29 @@ func TestARecordedSyncTakesTime(t *testing.T) {
 	if len(ops) != 3 || ops[2].Covers != 2 || ops[2].Time-ops[1].Time < 2*time.Millisecond {
 		t.Errorf("got %#v", ops)
 	}
+}
+
+// BenchmarkLaunch measures what the supervisor adds to the start of a program on a small folder.
+func BenchmarkLaunch(b *testing.B) {
+	s := &supervisor{
+		Config: Config{Folder: b.TempDir(), Mount: b.TempDir(), Command: []string{"true"}},
+		ended:  make(chan struct{}),
+	}
+	if err := errors.Join(s.prepare(), s.mount()); err != nil {
+		b.Skip(err)
+	}
+	defer s.unmount()
+	if err := s.restart(); err != nil {
+		b.Fatal(err)
+	}
+	for i := 0; b.Loop(); i++ {
+		tree, _ := crashfs.NewTree(crashfs.Entry{Path: "log", Content: crashfs.NewContent([]byte(strconv.Itoa(i)))})
+		data, err := tree.Encode(s.tree)
+		if err := errors.Join(err, s.launch(Request{Data: data})); err != nil {
+			b.Fatal(err)
+		}
+	}
+	<-s.ended
+	open, _ := os.ReadDir("/proc/self/fd")
+	b.ReportMetric(float64(len(open)), "descriptors")
 }

@@ -23,10 +23,13 @@ func (j *journal) lose(torn, writing bool) {
 		recent.Ops[i] = c.Op
 		recent.Ops[i].Covers = max(0, c.Covers-j.first)
 	}
-	if torn {
-		j.undo(recent.Torn(j.rng))
-	} else {
+	switch {
+	case !torn:
 		j.undo(recent.LoseUnsynced())
+	case j.traps.holdsWrite(): // the schedule aims at this write
+		j.undo(recent.TearLastWrites(j.rng))
+	default:
+		j.undo(recent.Torn(j.rng))
 	}
 }
 

@@ -156,6 +156,22 @@ func TestTornWritesUsuallyEndAtSectors(t *testing.T) {
 	}
 }
 
+func TestACutAtATrappedWriteTearsThatWrite(t *testing.T) {
+	l := newLab(t)
+	l.put("f", "", true)
+	trap := cluster.Trap{FileCall: cluster.FileCall{Op: cluster.CallWrite}, After: true}
+	l.j.traps.update(map[string]cluster.Trap{"x": trap}, "")
+	written := make(chan error)
+	go func() { written <- os.WriteFile(l.path("f"), bytes.Repeat([]byte("b"), 600), 0o600) }()
+	for l.j.traps.sprung(t.Context(), "x") == "" {
+		t.Log("the write has not arrived yet")
+	}
+	l.j.rng = rand.New(&rareDraws{Source: rand.NewPCG(1, 2)})
+	same(t, l.power(true), map[string]string{"f": strings.Repeat("b", crashfs.SectorSize)})
+	l.j.traps.kill()
+	<-written
+}
+
 func TestASyncOfAnotherFileHidesNoMissingSyncOfAFolder(t *testing.T) {
 	l := newLab(t)
 	l.put("a", "a", true)

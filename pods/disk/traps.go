@@ -149,6 +149,18 @@ func (t *traps) sprung(ctx context.Context, id string) string {
 	return x.Held
 }
 
+// holdsWrite reports whether a trap has sprung after a write.
+func (t *traps) holdsWrite() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, x := range t.set {
+		if x.Held != "" && x.Op == cluster.CallWrite && x.After {
+			return true
+		}
+	}
+	return false
+}
+
 // around performs a file operation on the given paths, and lets the traps stop its thread before and
 // after it.
 func (t *traps) around(op string, do func() syscall.Errno, paths ...string) syscall.Errno {
