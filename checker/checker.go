@@ -88,6 +88,9 @@ type Anomaly struct {
 	// Form tells apart anomalies of one name that often have different causes, such as a lost
 	// "put" and a lost "delete". It may be "".
 	Form string `json:"form,omitempty"`
+	// Commands show the anomaly without faultline, as lines for the system's own shell. If there are
+	// some, each Form has a cause of its own.
+	Commands []string `json:"commands,omitempty"`
 	// LogLine is the line of its log with which a server has failed, or "".
 	LogLine string `json:"log_line,omitempty"`
 }

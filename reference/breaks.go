@@ -114,6 +114,7 @@ func Breaks() []Break {
 		versionBreaks("register", ""), versionBreaks("cache", exact), versionBreaks("counter", ""),
 		durabilityBreaks(),
 		revisionBreaks(),
+		apiBreaks(),
 	)
 }
 

@@ -146,6 +146,7 @@ func Cases() []Case {
 		durabilityCase(confirming),
 		durabilityCase(unconfirmed),
 		revisionCase(),
+		apiCase(),
 		{Workload: queue.Workload(), Faults: common(stalled), Options: options{"ops-per-key": {"0", "100"}}},
 		{Workload: log.Workload(), Faults: common(stalled), Seeds: 8, Options: options{"max-length": {"1", "4"}, "writes-per-key": {"50", "1024"}}},
 		{Workload: log.Workload(), Mode: group, Faults: common(stalled), Seeds: 4, Options: options{"writes-per-key": {"50", "1024"}}},

@@ -56,6 +56,7 @@ type Store struct {
 	wrong     int  // number of wrong answers that clients received
 	appendLog appendLog
 	revised   *mvcc
+	spaces    map[string]*apiSpace
 
 	znodes   *ensemble
 	tracking map[string]*trackingServer // by node
@@ -211,6 +212,8 @@ func (s *Store) System(mode string) clients.System {
 			return merger{lister{c}}
 		case confirming, unconfirmed:
 			return &durable{Client: c}
+		case apiMode:
+			return apiClient{c}
 		case znodeMode:
 			return &znodeClient{Client: c}
 		case trackingMode:

@@ -126,6 +126,7 @@ type pageAnomaly struct {
 	Renamed                  string // explanation of the process numbers
 	Logs                     []logLine
 	Raw                      []string
+	Commands                 []string // see checker.Anomaly
 
 	window window
 }

@@ -111,7 +111,7 @@ func (p *page) incident(x *incident) pageIncident {
 		if slices.Contains(drawn, m.Name) || len(p.Anomalies) == pageAnomalies {
 			card.More = append(card.More, pageAnomaly{
 				No: m.no, Name: heading(m.Anomaly), Key: m.Key, Nodes: nodes,
-				Explain: p.sentence(m.Explain), Named: named(m.Ops),
+				Explain: p.sentence(m.Explain), Named: named(m.Ops), Commands: m.Commands,
 			})
 			continue
 		}
@@ -136,6 +136,7 @@ func named(ops []int) []int { return ops[:min(len(ops), 12)] }
 func (p *page) anomaly(w witness) pageAnomaly {
 	a := w.anomaly
 	x := pageAnomaly{No: w.number, Name: heading(a), Key: a.Key, Explain: p.sentence(a.Explain), Cycle: w.drawCycle()}
+	x.Commands = a.Commands
 	if x.Cycle == nil {
 		x.Drawing = w.draw(p.R.Faults, p.colors, p.R.Concurrency)
 	}

@@ -46,6 +46,12 @@ func writeSummary(w io.Writer, r rundir.Results) error {
 			fmt.Fprintf(&b, " on %s", plain.Markdown(a.Key))
 		}
 		fmt.Fprintf(&b, "  \n%s\n", plain.Markdown(upper(a.Explain)))
+		for i, command := range a.Commands {
+			if i == 0 {
+				b.WriteString("\n")
+			}
+			fmt.Fprintf(&b, "    %s\n", plain.Clean(command))
+		}
 	}
 	for _, w := range r.Warnings {
 		fmt.Fprintf(&b, "\nWarning: %s\n", plain.Markdown(w))

@@ -90,6 +90,12 @@ func blame(r rundir.Results, h *history.History, w witness) string {
 	if slices.Contains([]string{"panic", "fatal", "data-race", "corruption"}, w.anomaly.Name) {
 		return "The node's log shows it."
 	}
+	if slices.Contains([]string{"replica-mismatch", "changed-state"}, w.anomaly.Name) {
+		return "No other client used these keys. The nodes had caught up, and showed the same difference twice."
+	}
+	if w.anomaly.Name == "wrong-reply-count" {
+		return "The client counted the replies on its connection, without a driver."
+	}
 	if w.anomaly.Name == "no-recovery" {
 		return "All faults were reverted (verified), the node's machine and network were healthy, and the node was restarted."
 	}

@@ -42,6 +42,9 @@ func eventHead(s *story.Story, e story.Event) string {
 
 // tell returns the story of a witness, or nil.
 func tell(s Source, w witness) *story.Story {
+	if len(w.anomaly.Commands) > 0 { // they are the whole story
+		return nil
+	}
 	formats := logFormats()
 	in := story.Input{
 		History: s.History, Anomaly: w.anomaly.Anomaly, Raw: raw,

@@ -175,6 +175,9 @@ func (t *texter) anomalies(r rundir.Results, h *history.History) {
 		t.printf("\n%d. %s\n", i+1, t.paint(red, plain.Clean(headingOn(a))))
 		start := t.Len()
 		t.paragraph("   ", "", upper(a.Explain))
+		for _, command := range a.Commands { // not wrapped, so that they can be pasted
+			t.printf("       %s\n", plain.Clean(command))
+		}
 		for _, e := range a.Edges[:min(len(a.Edges), maxEdges)] {
 			t.paragraph("   ", "", "- "+e.Explain)
 		}

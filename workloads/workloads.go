@@ -41,6 +41,10 @@ type Params struct {
 	Simulated bool
 	// Scripted is set if a scenario chooses the operations.
 	Scripted bool
+	// Existing is set if faultline has not started the nodes.
+	Existing bool
+	// Version is the version of the system, or "" if it is unknown.
+	Version string
 }
 
 // Workload defines a workload.
@@ -177,6 +181,9 @@ type Instance struct {
 	// Move says when the last client of each node connects to the next node: MoveOnError or MoveOnRequest.
 	// With any other value, and during Final, each client stays at its own node.
 	Move string
+	// OpTimeout replaces a shorter timeout of operations. Set it if an operation consists of many calls,
+	// which the client limits one by one.
+	OpTimeout time.Duration
 	// FinalFor is how long the operations of Final may take, if they can need more than a minute.
 	FinalFor time.Duration
 	// FinalSessions is true if Final needs new sessions, since the old ones may still hold locks.

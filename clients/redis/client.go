@@ -154,6 +154,7 @@ type Client struct {
 	// masters are the independent masters of Redlock, or nil.
 	masters  *masters
 	tracker  *tracker
+	links    *links
 	follower *follower
 	router   *router // nil unless the servers can redirect: in a cluster, and for a system file
 }
@@ -163,6 +164,7 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	ctx, cancel := clients.Limited(ctx, t.Timeout)
 	defer cancel()
 	c := &Client{limit: t.Timeout, wait: t.Options.Int("wait"), style: offer().Style(t.Options), tracker: newTracker(t)}
+	c.links = newLinks(t)
 	var err error
 	if t.Options.String("mode") == clustered {
 		c.router, err = routerOfCluster(ctx, t)
@@ -247,6 +249,7 @@ func (c *Client) Close() error {
 	c.closed.Do(func() {
 		c.follower.close()
 		c.tracker.close()
+		c.links.close()
 		c.router.close()
 		if c.masters != nil {
 			c.masters.close()

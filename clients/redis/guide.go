@@ -25,6 +25,7 @@ func guide() clients.Guide {
 			"register":   "Read: GET. Write: SET. Compare-and-set: a Lua script with GET and SET.",
 			"set":        "Add: SADD. Read: SISMEMBER or SMEMBERS.",
 			"durability": "Append: RPUSH. Sync: WAITAOF 1 0. Read: LRANGE. The boot is the beginning of run_id in INFO.",
+			"api":        "The commands of COMMAND DOCS in one pipeline, some in MULTI or in scripts. A script reads the whole state at each node.",
 			"lock":       "Acquire: SET NX PX. Release: a Lua script that deletes the key if it still has the client's value.",
 			"watch": "Each client has its own RESP 3 connections with CLIENT TRACKING. Cache: GET or MGET. Write: SET, MSET or RENAME. Delete: DEL or UNLINK. " +
 				"Flush: FLUSHDB or FLUSHALL ASYNC. The forms multi and script send the command in a transaction or in Lua.",

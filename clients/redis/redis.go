@@ -88,7 +88,7 @@ func System() clients.System {
 			},
 			clients.Reads("where clients read: at the primary, or at the node they are connected to (replica; needs mode=replicated or mode=sentinel)",
 				[]string{replicaReads}, "primary", replicaReads),
-			recipeOption(), offer().Form(), offer().Size(), followOption(),
+			recipeOption(), offer().Form(), offer().Size(), followOption(), besideOption(),
 			{
 				Name: "wait", Kind: options.Int, Default: "0", Min: "0", Max: "8",
 				Doc:   "how many replicas must acknowledge a write (WAIT)",
@@ -145,7 +145,17 @@ func System() clients.System {
 		Roles:       roles,
 		Upgrade:     upgradable,
 		Protocol:    protocol(),
+		Conformance: conformance,
 	}
+}
+
+// conformance keeps the conformance suite clear of the defects that the workload api finds, which
+// docs/findings.md lists.
+func conformance(workload string) map[string]string {
+	if workload != "api" {
+		return nil
+	}
+	return map[string]string{"opts.requests": "L.*|RPUSH|RPOP|DEL"}
 }
 
 // CacheOptions returns the options for a Redis that caches the data of another store.

@@ -72,6 +72,14 @@ func tunings() tuning.Table {
 			},
 		},
 		{
+			Key: "enable-debug-command", Usual: "no",
+			Option: options.Option{
+				Name: "debug-command", Kind: options.String, Values: []string{"yes", "no"}, Since: "7.0",
+				Fixed: "the workload api needs it", Only: []string{"api"}, For: map[string]string{"api": "yes"},
+				Doc: "whether clients may send DEBUG, with which the workload api reloads snapshots and logs",
+			},
+		},
+		{
 			Key: "tracking-table-max-keys", Usual: "1000000",
 			Option: options.Option{
 				Name: "tracked-keys", Min: "1", Max: "10000000", Vary: []string{"1", "100"},

@@ -58,7 +58,7 @@ func System() clients.System {
 // everysec, WAITAOF confirms writes too early.
 func conformance(workload string) map[string]string {
 	if workload != "durability" {
-		return nil
+		return redis.System().Conformance(workload)
 	}
 	return map[string]string{"opts.fsync": "always"}
 }

@@ -3,6 +3,7 @@ package all
 
 import (
 	"github.com/faultline-dev/faultline/workloads"
+	"github.com/faultline-dev/faultline/workloads/api"
 	"github.com/faultline-dev/faultline/workloads/appends"
 	"github.com/faultline-dev/faultline/workloads/bank"
 	"github.com/faultline-dev/faultline/workloads/batch"
@@ -44,5 +45,6 @@ func All() []workloads.Workload {
 		writeskew.Workload(),
 		durability.Workload(),
 		watch.Workload(),
+		api.Workload(),
 	}
 }

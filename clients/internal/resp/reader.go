@@ -20,6 +20,8 @@ type Reader struct {
 	In *bufio.Reader
 	// MaxBytes limits the size of a reply together with the push messages before it.
 	MaxBytes int
+	// MaxDepth, if set, allows more nested arrays than usual.
+	MaxDepth int
 	// Push is called with each push message. `inside` is true if the message stands inside a reply, which
 	// the protocol forbids.
 	Push func(message []any, inside bool)
@@ -85,8 +87,8 @@ func (r *Reader) rest(line string, depth int) (any, error) {
 		return nil, errTooLong
 	case kind == '$' || kind == '=' || kind == '!':
 		return r.blob(int(n), kind == '!')
-	case depth >= maxDepth:
-		return nil, fmt.Errorf("the server sent more than %d nested arrays", maxDepth)
+	case depth >= max(maxDepth, r.MaxDepth):
+		return nil, fmt.Errorf("the server sent more than %d nested arrays", depth)
 	case kind == '%':
 		n *= 2
 	}
@@ -118,9 +120,15 @@ func (r *Reader) blob(n int, isError bool) (any, error) {
 
 // AppendCommand appends a command to b, as a server expects it.
 func AppendCommand(b []byte, words ...string) []byte {
-	b = fmt.Appendf(b, "*%d\r\n", len(words))
+	b = appendLength(b, '*', len(words))
 	for _, w := range words {
-		b = fmt.Appendf(b, "$%d\r\n%s\r\n", len(w), w)
+		b = append(appendLength(b, '$', len(w)), w...)
+		b = append(b, "\r\n"...)
 	}
 	return b
+}
+
+func appendLength(b []byte, kind byte, n int) []byte {
+	b = strconv.AppendInt(append(b, kind), int64(n), 10)
+	return append(b, "\r\n"...)
 }

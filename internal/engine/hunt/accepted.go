@@ -50,6 +50,8 @@ func (a Accepted) accepts(f Finding) bool {
 	switch {
 	case a.Symptom != f.Signature.Symptom, a.Guarantee != f.Guarantee:
 		return false
+	case a.Trigger != "" || f.Signature.Trigger != "": // it has one cause, whatever the faults were
+		return a.Trigger == f.Signature.Trigger || refines(a.Trigger, f.Signature.Trigger)
 	case len(a.Anomalies) > 0 && !slices.Contains(a.Anomalies, f.Anomaly):
 		return false
 	case a.Message == "" && f.Signature.Message != "": // or else one entry would accept every crash
@@ -125,7 +127,8 @@ func readAccepted(path string, faults []nemesis.Fault) (all []Accepted, _ error)
 
 func parseAccepted(file strictyaml.File, item *yaml.Node, faults []nemesis.Fault) (a Accepted, _ error) {
 	texts := map[string]*string{"symptom": &a.Symptom, "message": &a.Message, "guarantee": &a.Guarantee, "note": &a.Note}
-	fields := []string{"symptom", "faults", "message", "anomalies", "guarantee", "note"}
+	texts["trigger"] = &a.Trigger
+	fields := []string{"symptom", "faults", "message", "trigger", "anomalies", "guarantee", "note"}
 	err := file.Fields(item, "a finding", fields, func(name string, value *yaml.Node) (err error) {
 		switch name {
 		case "faults":
@@ -225,6 +228,7 @@ func (s Summary) knownEntries() []byte {
 		lines = append(lines, "- symptom: "+strconv.Quote(f.Signature.Symptom))
 		lines = append(lines, "  faults: ["+strings.Join(faults, ", ")+"]")
 		field("message", f.Signature.Message)
+		field("trigger", f.Signature.Trigger)
 		field("guarantee", f.Guarantee)
 		field("note", cmp.Or(f.Note, f.Anomaly+" in "+s.Subject))
 	}

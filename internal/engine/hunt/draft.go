@@ -39,11 +39,12 @@ func draft(subject string, f Finding, s stored, command string) []byte {
 	explain := f.Explain
 	var shown *rundir.Anomaly
 	for _, a := range slices.Backward(s.Anomalies) {
-		if a.Name == f.Anomaly && !a.Documented {
+		if a.Name == f.Anomaly && !a.Documented && (f.Signature.Trigger == "" || a.Form == f.Form) {
 			explain, shown = a.Explain, &a
 		}
 	}
 	block("What happened", append(storyLines(s.Folder, shown), explain)...)
+	block("Commands that show it without faultline", f.Commands...)
 	block("Requests", sequence.Lines(s.Exchanges)...)
 	block("Known bugs that may be the cause", f.Known...)
 	var variants []string

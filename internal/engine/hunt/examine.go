@@ -80,7 +80,7 @@ func (h *hunt) examineOne(ctx context.Context, f *Finding) error {
 	if err := h.measureFirst(ctx, f); err != nil {
 		return err
 	}
-	if h.Options.Shrink > 0 {
+	if h.Options.Shrink > 0 && !f.shrunkInRun() {
 		for _, stage := range []func(context.Context, *Finding) error{h.shrink, h.raise, h.findNeeds} {
 			if err := stage(ctx, f); err != nil {
 				return err

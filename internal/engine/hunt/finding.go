@@ -29,6 +29,8 @@ type Finding struct { //nolint:recvcheck // examining it changes it
 	With     []string `json:"with,omitempty"`
 	Explain  string   `json:"explain"`
 	Workload string   `json:"workload"`
+	// Commands show the anomaly in the system's own shell.
+	Commands []string `json:"commands,omitempty"`
 	// Anywhere is set if the anomaly concerns the servers, so that runs of every workload can show it.
 	Anywhere bool `json:"anywhere,omitempty"`
 	// Guarantee is set if a scenario has shown the anomaly. It names the row of Summary.Program with the proof.
@@ -102,6 +104,7 @@ func (h *hunt) keepFindings(t trial, folder string) (all []Finding, _ error) {
 		f := o.observed()
 		f.With, f.Workload, f.After = lacking([]string{o.Anomaly}, t.Anomalies), t.Test.Workload, t.Ended
 		f.Explain, f.Anywhere = o.example.Explain, o.example.Name != "" && ofServers(o.example)
+		f.Commands = o.example.Commands
 		f.Folder = filepath.Join(findingsDir, fmt.Sprintf("%d-%s", len(h.known.findings)+1, o.Anomaly))
 		store := h.copyRun
 		if i == len(novel)-1 {

@@ -42,6 +42,7 @@ func (k *knowledge) groups() (all []group) {
 	sorted := slices.Clone(k.findings)
 	slices.SortStableFunc(sorted, func(a, b *Finding) int {
 		return cmp.Or(
+			trueFirst(a.shrunkInRun(), b.shrunkInRun()),
 			cmp.Compare(len(harsh(a.Present)), len(harsh(b.Present))),
 			trueFirst(a.rate().hits() > 0, b.rate().hits() > 0),
 			trueFirst(a.Examined, b.Examined),
@@ -73,6 +74,9 @@ func (k *knowledge) explaining(groups []group, f Finding) int {
 
 // has reports whether a group needs no run with this occurrence.
 func (g group) has(o occurrence) bool {
+	if g.lead.shrunkInRun() { // only fewer faults would tell more
+		return o.Trigger != g.lead.Signature.Trigger || len(harsh(o.Faults)) >= len(harsh(g.lead.Present))
+	}
 	full := len(g.variants) >= variantsMax || g.lead.Guarantee != ""
 	alike := func(f *Finding) bool {
 		return f.is(o) && (full || slices.Equal(harsh(f.Present), harsh(o.Faults)))
@@ -89,12 +93,16 @@ func (k *knowledge) accompanies(name string, t trial) bool {
 }
 
 // novel returns the occurrences for which a run is worth keeping: the most serious one that no
-// group explains, and one new variant for each group.
+// group explains, each with a new trigger, and one new variant for each group.
 func (k *knowledge) novel(t trial) (all []occurrence) {
 	groups := k.groups()
 	taken := map[int]bool{} // by group
 	for _, o := range t.Shown {
 		i := k.explaining(groups, o.observed())
+		if i < 0 && o.Trigger != "" {
+			all = append(all, o)
+			continue
+		}
 		if taken[i] || i >= 0 && groups[i].has(o) || k.accompanies(o.Anomaly, t) {
 			continue
 		}

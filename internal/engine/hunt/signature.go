@@ -20,6 +20,8 @@ type Signature struct {
 	Symptom string `json:"symptom"`
 	// Message has the words with which a server has failed, without numbers.
 	Message string `json:"message,omitempty"`
+	// Trigger has the request and the damage if a few commands show the anomaly, as in "HSET: expiry".
+	Trigger string `json:"trigger,omitempty"`
 	// Faults are the kinds of faults that no run has shown to be unnecessary. Maintenance and
 	// faults that only slow a system down are listed only if they have proved necessary.
 	Faults []string `json:"faults"`
@@ -27,6 +29,9 @@ type Signature struct {
 
 func (s Signature) String() string {
 	text := s.Symptom
+	if s.Trigger != "" {
+		text += " (" + s.Trigger + ")"
+	}
 	if len(s.Faults) > 0 {
 		text += " after " + phrase.List(s.Faults)
 	}
@@ -119,6 +124,7 @@ type occurrence struct {
 	Anomaly string `json:"anomaly"`
 	Form    string `json:"form,omitempty"`
 	Message string `json:"message,omitempty"`
+	Trigger string `json:"trigger,omitempty"`
 	// Faults are the kinds of the faults that came before it.
 	Faults []string `json:"faults,omitempty"`
 
@@ -131,7 +137,11 @@ func occurrences(r rundir.Results, folder string) (all []occurrence) {
 	for _, name := range undocumented(r) {
 		for _, a := range examples(r, name) {
 			faults := kindsOf(stepsBefore(plan, r, a.Time))
-			all = append(all, occurrence{name, a.Form, message(a.LogLine), faults, a})
+			o := occurrence{Anomaly: name, Form: a.Form, Message: message(a.LogLine), Faults: faults, example: a}
+			if len(a.Commands) > 0 {
+				o.Trigger = a.Form
+			}
+			all = append(all, o)
 		}
 	}
 	return all
@@ -211,7 +221,7 @@ func message(line string) string {
 // observed returns a finding that consists of one occurrence.
 func (o occurrence) observed() Finding {
 	f := Finding{Anomaly: o.Anomaly, Form: o.Form}
-	f.Signature = Signature{Symptom: anomaly.Symptom(o.Anomaly), Message: o.Message}
+	f.Signature = Signature{Symptom: anomaly.Symptom(o.Anomaly), Message: o.Message, Trigger: o.Trigger}
 	f.narrow(o.Faults)
 	return f
 }
@@ -257,8 +267,20 @@ func (f Finding) explains(other Finding) bool {
 	if own.Symptom != others.Symptom || own.Message != others.Message {
 		return false
 	}
+	if own.Trigger != "" || others.Trigger != "" { // the commands are the cause, whatever the faults were
+		return own.Trigger == others.Trigger || refines(own.Trigger, others.Trigger)
+	}
 	if f.Guarantee != "" || other.Guarantee != "" { // each guarantee has its own proof
 		return other.Guarantee == "" && f.Anomaly == other.Anomaly
 	}
 	return other.couldFollow(own.Faults, f.Present)
 }
+
+// refines reports whether a trigger names a request for a damage whose commands could not be shrunk.
+func refines(trigger, unshrunk string) bool {
+	_, damage, found := strings.Cut(trigger, ": ")
+	return found && strings.HasPrefix(damage, unshrunk) && unshrunk != ""
+}
+
+// shrunkInRun reports whether the workload has already shrunk the finding to a few commands.
+func (f Finding) shrunkInRun() bool { return strings.Contains(f.Signature.Trigger, ": ") }

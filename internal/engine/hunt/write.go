@@ -94,7 +94,11 @@ func (f Finding) lines(number int) []string {
 	if f.Status == statusAccepted {
 		return slices.Concat(lines, paragraph(f.Facts()[0]), paragraph(f.Note), []string{"   run: " + f.Best()})
 	}
-	texts := []string{f.Explain}
+	lines = append(lines, paragraph(f.Explain)...)
+	for _, command := range f.Commands {
+		lines = append(lines, "       "+plain.Clean(command))
+	}
+	var texts []string
 	if len(f.With) > 0 {
 		texts = append(texts, "The first run also shows "+strings.Join(f.With, ", ")+".")
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/internal/base/release"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/dataapi"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/nemesis/custom"
 	"github.com/faultline-dev/faultline/options"
@@ -163,6 +164,8 @@ func (s subject) has(t spec.Test, o options.Option) error {
 	switch {
 	case o.Server && (s.on.Addressed || t.Target != ""):
 		return errors.New("the nodes are already running; omit the option, and change their configuration yourself")
+	case o.Name == dataapi.BesideOption && !o.Affects(s.workload.Name):
+		return fmt.Errorf("its requests could disturb the workload %s; omit the option", s.workload.Name)
 	case o.Name == options.ValueSize && !o.Affects(s.workload.Name):
 		return fmt.Errorf("%s does not pad the values of the workload %s; omit the option, or use one of %s", s.system.Name, s.workload.Name, strings.Join(o.Only, ", "))
 	case release.Before(t.Version, o.Since):

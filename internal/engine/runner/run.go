@@ -306,7 +306,9 @@ func (r *run) phases(ctx, mainCtx context.Context, clock func() time.Duration) e
 	r.takeCalls(ctx) // those of the first start
 	r.enter(StageRun)
 	waitNemesis, nemesisErr := r.startNemesis(mainCtx, r.Runtime.Now()-clock())
+	stopBeside := r.startBeside(mainCtx)
 	r.work(mainCtx, clock)
+	stopBeside()
 	waitNemesis()
 	if err := *nemesisErr; err != nil {
 		r.problems.add("a fault could not be injected or reverted: " + err.Error())

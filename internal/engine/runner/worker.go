@@ -320,7 +320,7 @@ func (r *run) limit() time.Duration {
 	if r.Plan.Scenario != "" && r.programs != nil {
 		return r.Plan.Time
 	}
-	return r.OpTimeout
+	return max(r.OpTimeout, r.Workload.OpTimeout)
 }
 
 // open opens a client if the worker has none. Its errors are marked by history.Definite, since no

@@ -22,6 +22,8 @@ type Kind struct {
 // A row without texts has those of the name without its suffix -process or -realtime.
 var kinds = []Kind{ //nolint:gochecknoglobals // a table
 	{"diverged", "diverged key", "diverged keys", "After the last fault is reverted, all nodes return the same data."},
+	{"replica-mismatch", "mismatch between replicas", "mismatches between replicas", "A replica that has caught up has the same whole state as its leader."},
+	{"changed-state", "change without a request", "changes without a request", "A restart, a snapshot, a rewrite of the log and a resync change no data."},
 	{"revision-conflict", "revision conflict", "revision conflicts", "All nodes agree on which changes each revision has made."},
 	{"version-conflict", "version conflict", "version conflicts", "Two changes never have the same version."},
 	{"version-regression", "version regression", "version regressions", "A later change has a greater version."},
@@ -128,6 +130,7 @@ var kinds = []Kind{ //nolint:gochecknoglobals // a table
 	{"session-regression", "session regression", "session regressions", "A session never sees an older state than it has seen or written, even after it moves to another node."},
 	{"expired-read", "expired read", "expired reads", "A cache never returns an entry after its time to live."},
 	{"early-eviction", "early eviction", "early evictions", "A cache keeps an entry until its time to live ends, unless it is replaced or deleted."},
+	{"wrong-reply-count", "wrong number of replies", "wrong numbers of replies", "Each request gets exactly one reply."},
 	{"panic", "panic", "panics", "A node does not crash by itself."},
 	{"fatal", "fatal error", "fatal errors", "A node does not crash by itself."},
 	{"data-race", "data race", "data races", "A node's threads never access the same data without synchronization."},

@@ -67,6 +67,8 @@ type API struct {
 	// system's API reference, each with the reason why it is not sent.
 	Sent    []string
 	Omitted map[string]string
+	// Around has those that are sent only around others, such as the commands of a transaction.
+	Around []string
 	// Masks lists what may differ by the system's own documents.
 	Masks []Mask
 	// Steps lists what must change nothing. The first is the one most like a restart. Restarts
@@ -81,6 +83,8 @@ type API struct {
 	Simpler func(Request) []Request
 	// Text returns the lines that send a request from the shell, on keys of no particular space.
 	Text func(Request) []string
+	// Script replaces Text if the lines of a request depend on its neighbours, as in a transaction.
+	Script func([]Request) []string
 	// Look returns the line that shows a fact in the shell, on the keys of Text. It may be nil.
 	Look func(Fact) string
 }
