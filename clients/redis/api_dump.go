@@ -47,7 +47,7 @@ end
 return all`
 
 func dumpCommand(space, mark string) []string {
-	return scripted("EVALSHA_RO", digest(dumpScript), keysOf(space), []string{mark})
+	return evalCommand("EVALSHA_RO", digest(dumpScript), keysOf(space), []string{mark})
 }
 
 // masks lists what may differ between a primary and its replicas, or after a restart.

@@ -80,7 +80,7 @@ func newPipeline(prefix string, requests []dataapi.Request) *pipeline {
 		keys = keys[:0]
 		render(c.arguments, prefix, &command, &keys)
 		if c.syntax.name == "RESTORE" {
-			command, c.envelope = scripted("EVAL", restoreScript, keys, command), bare
+			command, c.envelope = evalCommand("EVAL", restoreScript, keys, command), bare
 		}
 		if c.envelope == inMulti {
 			if queued++; queued == 1 {
@@ -126,20 +126,20 @@ func (p *pipeline) wrap(e envelope, command, keys []string) (at int) {
 		at = p.add(command...)
 		p.add("HELLO", "2")
 	case "EVAL", "EVAL_RO":
-		at = p.add(scripted(e, callScript, keys, command)...)
+		at = p.add(evalCommand(e, callScript, keys, command)...)
 	case "EVALSHA", "EVALSHA_RO":
 		p.add("SCRIPT", "LOAD", callScript)
-		at = p.add(scripted(e, digest(callScript), keys, command)...)
+		at = p.add(evalCommand(e, digest(callScript), keys, command)...)
 	case "FCALL", "FCALL_RO":
 		p.add("FUNCTION", "LOAD", "REPLACE", callLibrary)
-		at = p.add(scripted(e, string(e), keys, command)...)
+		at = p.add(evalCommand(e, string(e), keys, command)...)
 	default:
 		at = p.add(command...)
 	}
 	return at
 }
 
-func scripted(e envelope, script string, keys, command []string) []string {
+func evalCommand(e envelope, script string, keys, command []string) []string {
 	return slices.Concat([]string{string(e), script, strconv.Itoa(len(keys))}, keys, command)
 }
 
