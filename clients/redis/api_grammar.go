@@ -104,7 +104,8 @@ func argumentsOf(reply any) (all []argument) {
 		fields := maps.Collect(pairs(entry))
 		flags := textsOf(fields["flags"])
 		a := argument{
-			name: textOf(fields["name"]), kind: textOf(fields["type"]), token: textOf(fields["token"]),
+			name: strings.ToLower(strings.ReplaceAll(textOf(fields["name"]), "_", "-")), // as since 7.2
+			kind: textOf(fields["type"]), token: textOf(fields["token"]),
 			optional: slices.Contains(flags, "optional"), multiple: slices.Contains(flags, "multiple"),
 			eachWord: slices.Contains(flags, "multiple_token"), parts: argumentsOf(fields["arguments"]),
 		}

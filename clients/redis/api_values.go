@@ -61,9 +61,9 @@ func (d *drawer) special(a argument) string {
 	switch a.name {
 	case "field", "member", "member1", "member2":
 		return d.oneOf("f", "f", "f", "f", "g", "g", "1", "2", longWord)
-	case "group":
+	case "group", "groupname":
 		return d.oneOf("g", "g", "g", "g", "g", "h")
-	case "consumer", "pid", "iid":
+	case "consumer", "consumername", "pid", "iid":
 		return d.oneOf("c", "c", "d")
 	case "id", "last-id", "lastid", "stream-id", "max-deleted-id":
 		return d.streamID()
@@ -75,6 +75,8 @@ func (d *drawer) special(a argument) string {
 		}
 	case "threshold", "lowerbound", "upperbound":
 		return d.oneOf("0", "1", "2", "3")
+	case "operation":
+		return d.oneOf("AND", "OR", "XOR", "NOT")
 	case "cursor":
 		return "0"
 	case "encoding":
