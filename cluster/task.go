@@ -23,7 +23,8 @@ type Task struct {
 	// Attempts at different nodes may run concurrently.
 	Run func(context.Context, Attempt) (measured map[string]any, err error)
 	// Finish completes the work that failed attempts have left half done. It is called when the fault ends,
-	// and again until it returns nil. It gets no Rand and no Announce. It may be nil.
+	// and again until it returns nil. It gets no Rand and no Announce. It may be nil. If it is set,
+	// no two calls of Run and Finish overlap.
 	Finish func(context.Context, Attempt) error
 }
 

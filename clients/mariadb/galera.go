@@ -10,6 +10,8 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/internal/formed"
+	"github.com/faultline-dev/faultline/clients/internal/forms"
+	"github.com/faultline-dev/faultline/clients/internal/relational"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/options"
 )
@@ -41,6 +43,12 @@ func Galera() clients.System {
 	s.Pod = galeraPod
 	s.Guide.Changed = func(o options.Values, _ int) []clients.Setting {
 		return changesIn(galeraConfiguration(cluster.Launch{Options: o}))
+	}
+	for _, commit := range []string{relational.Chain, forms.Mixed} {
+		s.Guide.Risks = append(s.Guide.Risks, clients.Risk{
+			Bug: true, Options: "commit=" + commit, Anomalies: "G1a G1b G1c dirty-update fractured-read",
+			Text: "In Galera, COMMIT AND CHAIN sometimes starts no new transaction, so that each later statement commits by itself.",
+		})
 	}
 	s.Nodes = func(options.Values) (least, most int) { return 3, 9 }
 	s.Ready = synced

@@ -20,7 +20,7 @@ import (
 const runPatroni = `rm -f "$PGROOT/db/postmaster.pid"
 printf '%s\n' "$CONF" > /tmp/patroni.json
 python3 /usr/bin/patroni /tmp/patroni.json &
-trap 'kill $!; wait $!; exit' TERM
+trap 'kill $!; wait $!; exit $?' TERM
 wait $!`
 
 // patroniSettings returns the settings of fail-overs. Patroni replaces a crashed leader after ttl

@@ -41,6 +41,7 @@ func reshardTask() cluster.Task {
 type move struct {
 	slot     int
 	from, to *member
+	resumed  bool
 }
 
 // reshard completes a move that a fault has interrupted, or else moves a slot. Like redis-cli, it begins
@@ -86,7 +87,7 @@ func finishMoves(ctx context.Context, a cluster.Attempt) error {
 func (all members) interrupted(ctx context.Context) (*move, error) {
 	for _, own := range all.primaries() {
 		for _, open := range own.open {
-			m := &move{open.slot, own, all.primaryFor(open.other)}
+			m := &move{slot: open.slot, from: own, to: all.primaryFor(open.other), resumed: true}
 			if open.importing {
 				m.from, m.to = m.to, m.from
 			}
@@ -118,7 +119,7 @@ func (all members) choose(ctx context.Context, a cluster.Attempt) (*move, error)
 		}
 		to := primaries[(i+1)%len(primaries)]
 		if key != "" && to != from && from.owns(slotOf(key)) {
-			return &move{slotOf(key), from, to}, nil
+			return &move{slot: slotOf(key), from: from, to: to}, nil
 		}
 	}
 	return nil, errors.New("no primary has a key")
@@ -147,10 +148,7 @@ func (m *member) recentKey(ctx context.Context) (recent string, err error) {
 // that have moved. It can continue an interrupted move. The other nodes learn the new owner by gossip.
 func (m move) perform(ctx context.Context) (keys int, err error) {
 	if !m.to.owns(m.slot) {
-		if err := m.to.setSlot(ctx, m.slot, "IMPORTING", m.from.id); err != nil {
-			return 0, err
-		}
-		if err := m.from.setSlot(ctx, m.slot, "MIGRATING", m.to.id); err != nil {
+		if err := m.begin(ctx); err != nil {
 			return 0, err
 		}
 		if keys, err = m.drain(ctx); err != nil {
@@ -169,6 +167,21 @@ func (m move) perform(ctx context.Context) (keys int, err error) {
 		return keys, fmt.Errorf("%s and %s do not both report that slot %d has moved", m.from.Name, m.to.Name, m.slot)
 	}
 	return keys, nil
+}
+
+// begin marks the slot at both servers.
+func (m move) begin(ctx context.Context) error {
+	// While a server imports a slot, it ignores the gossip about it. So after a fail-over of the source it
+	// knows no owner, and refuses all commands.
+	if m.resumed {
+		if err := m.to.setSlot(ctx, m.slot, "NODE", m.from.id); err != nil {
+			return err
+		}
+	}
+	if err := m.to.setSlot(ctx, m.slot, "IMPORTING", m.from.id); err != nil {
+		return err
+	}
+	return m.from.setSlot(ctx, m.slot, "MIGRATING", m.to.id)
 }
 
 // drain moves the slot's keys. The first one goes alone, so that both servers have keys for a while.

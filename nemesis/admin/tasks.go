@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -48,6 +49,7 @@ func forSystem(s nemesis.Subject) nemesis.Fault {
 		return cluster.Task{}, false
 	}
 	var deck []string
+	var busy sync.Mutex
 	f.Args, f.Commands, f.Background = nil, false, true
 	for _, t := range s.Tasks {
 		f.Args = append(f.Args, nemesis.Arg{Name: t.Name, Doc: t.Doc})
@@ -87,11 +89,38 @@ func forSystem(s nemesis.Subject) nemesis.Fault {
 			step.Arg = deck[0]
 		}
 		if t, ok := task(step.Arg); ok {
-			return startTask(ctx, env, step, t, s.Options)
+			return startTask(ctx, env, step, exclusive(t, &busy), s.Options)
 		}
 		return start(ctx, env, step)
 	}
 	return f
+}
+
+// errBusy is the error of an attempt while another one is under way.
+var errBusy = errors.New("another step is performing the task")
+
+// exclusive keeps steps that overlap from working on a task with Finish at the same time. One would take
+// the other's work for interrupted.
+func exclusive(t cluster.Task, busy *sync.Mutex) cluster.Task {
+	run, finish := t.Run, t.Finish
+	if finish == nil {
+		return t
+	}
+	t.Run = func(ctx context.Context, a cluster.Attempt) (map[string]any, error) {
+		if !busy.TryLock() {
+			return nil, errBusy
+		}
+		defer busy.Unlock()
+		return run(ctx, a)
+	}
+	t.Finish = func(ctx context.Context, a cluster.Attempt) error {
+		if !busy.TryLock() {
+			return errBusy
+		}
+		defer busy.Unlock()
+		return finish(ctx, a)
+	}
+	return t
 }
 
 // repeated is the state of an active fault that repeats a task.
