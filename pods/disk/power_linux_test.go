@@ -169,7 +169,9 @@ func TestACutAtATrappedWriteTearsThatWrite(t *testing.T) {
 	l.j.rng = rand.New(&rareDraws{Source: rand.NewPCG(1, 2)})
 	same(t, l.power(true), map[string]string{"f": strings.Repeat("b", crashfs.SectorSize)})
 	l.j.traps.kill()
-	<-written
+	if err := <-written; err == nil {
+		t.Error("the write succeeded after the power was cut")
+	}
 }
 
 func TestASyncOfAnotherFileHidesNoMissingSyncOfAFolder(t *testing.T) {
