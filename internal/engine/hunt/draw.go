@@ -57,10 +57,13 @@ func (s *space) draw(rng *rand.Rand, k *knowledge) (_ drawn, err error) {
 }
 
 // appeal returns the weight of a candidate. It is low for the causes of what was found already, for choices
-// with which runs were unknown, and for settings that do not withstand its faults.
+// with which runs were or would be unknown, and for settings that do not withstand its faults.
 func (k *knowledge) appeal(j job.Job, u use) float64 {
 	own := features(j)
 	penalty := unknownPenalty*k.doubt(j.Given(), own) + k.suspicion(own)
+	if sparse(j) {
+		penalty += unknownPenalty
+	}
 	if u.workload.Nemesis == "" && fragile(j) { // a workload with its own faults checks what still holds under them
 		penalty += fragilePenalty
 	}

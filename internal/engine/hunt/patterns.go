@@ -58,7 +58,7 @@ func (p *planner) blackout(*knowledge) {
 // laggard keeps one node away for most of the run, so that it needs a snapshot. Mostly it is only cut off,
 // and keeps its clients and what it has in memory.
 func (p *planner) laggard(*knowledge) {
-	p.add(p.during(oneOf(p.rng, kill, stop, partition, partition, partition), p.share(0.05, 0.1), p.share(0.7, 0.85), p.victim))
+	p.add(p.during(oneOf(p.rng, kill, p.stop, partition, partition, partition), p.share(0.05, 0.1), p.share(0.7, 0.85), p.victim))
 }
 
 // rotation keeps one node away while the others restart in turn. So it catches up from a node that has had
@@ -66,7 +66,7 @@ func (p *planner) laggard(*knowledge) {
 func (p *planner) rotation(*knowledge) {
 	away := p.add(p.during(oneOf(p.rng, kill, partition), p.share(0.03, 0.05), p.window(), p.victim))
 	next := nemesis.Trigger{Started: away.ID, Delay: brief.String()}
-	restart := oneOf(p.rng, kill, kill, stop)
+	restart := oneOf(p.rng, kill, kill, p.stop)
 	for _, node := range p.names[1:] {
 		s := p.during(restart, 0, p.between(brief/4, brief), node)
 		s.When = new(next)
@@ -82,7 +82,7 @@ func (p *planner) idle(*knowledge) {
 	if _, given := p.t.Options[spec.IdleOption]; !given {
 		p.t.Options[spec.IdleOption] = third.String()
 	}
-	fault := oneOf(p.rng, kill, stop)
+	fault := oneOf(p.rng, kill, p.stop)
 	busy := p.share(0.05, 0.1) // a fault counts only if it also meets operations
 	p.add(p.during(fault, busy, busy+third/5, p.victim))
 	targets := oneOf(p.rng, []string{p.victim}, p.names)
@@ -99,7 +99,7 @@ func (p *planner) members(*knowledge) {
 	}
 	change = p.add(change)
 	if p.rng.IntN(2) == 0 {
-		s := p.during(oneOf(p.rng, kill, stop), 0, brief, p.victim)
+		s := p.during(oneOf(p.rng, kill, p.stop), 0, brief, p.victim)
 		s.When = &nemesis.Trigger{Ended: change.ID, Delay: brief.String()}
 		p.add(s)
 	}

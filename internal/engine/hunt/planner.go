@@ -38,13 +38,14 @@ type planner struct {
 	// crash is the fault with which the run crashes nodes. With one kind in a run, a bug that any power cut
 	// shows does not hide those of kills.
 	crash string
+	stop  string        // the graceful stop, or a kill if the user has declared another fault of that name
 	boot  time.Duration // from the start of a node until it responds
 	lease time.Duration
 }
 
 const (
 	kill      = "kill"
-	stop      = "restart"
+	stop      = "stop"
 	powerCut  = "disk:" + string(cluster.LoseUnsynced)
 	torn      = "disk:torn"
 	slowDisk  = "disk:slow"
@@ -82,8 +83,12 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 	if p.roles != nil && !p.roleOf(p.victim).Data {
 		p.crash = kill
 	}
+	p.stop = kill
+	if f, _ := nemesis.Find(p.faults, stop); f.Signals {
+		p.stop = stop
+	}
 	if !p.named {
-		p.menu = p.withData(tolerated(s.on.Images, w))
+		p.menu = p.withData(tolerated(s.on.Images, w, p.stop))
 		if s.base.Client != "" {
 			p.menu = append(p.menu, "client:cut", "client:cut", "client:kill", "partition:clients")
 		}

@@ -26,7 +26,7 @@ const (
 	candidates      = 8
 	spoiledPenalty  = 8   // a server would fail as in an earlier finding, which spoils the whole run
 	repeatedPenalty = 0.6 // the run would show another earlier finding, but may show more
-	unknownPenalty  = 6   // all earlier runs with one of its traits were unknown
+	unknownPenalty  = 6   // it has too few operations, or all earlier runs with one of its traits were unknown
 	fragilePenalty  = 2   // the system documents that its settings do not withstand its faults
 
 	// sprintRun is enough for thousands of operations at full speed. A run with faults that is shorter than
@@ -89,7 +89,7 @@ func (x shape) sizes() map[string][]string {
 
 // tolerated returns the faults that every system must survive: nodes stop or lose power, and links fail.
 // Wrong clocks and damaged data are not among them. A repeated fault is more likely.
-func tolerated(containers bool, w workloads.Workload) []string {
+func tolerated(containers bool, w workloads.Workload, stop string) []string {
 	menu := strings.Fields("kill kill kill kill partition partition partition partition pause restart rolling delay")
 	menu = append(menu, stop, stop)
 	if containers {

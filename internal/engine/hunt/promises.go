@@ -102,7 +102,7 @@ func (k *knowledge) promises() []Promise {
 		if t.outcome() != valid && t.outcome() != invalid {
 			continue
 		}
-		crashed := slices.Contains(t.Features, "fault "+kill) || slices.Contains(t.Features, losesPower)
+		crashed := slices.Contains(withImplied(kindsOf(schedule(t.Test).Steps)...), crashKind)
 		for i, p := range k.offered {
 			if !slices.Contains(t.Promises, p) {
 				continue

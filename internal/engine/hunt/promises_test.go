@@ -76,7 +76,7 @@ func TestEveryPromiseGetsItsTurn(t *testing.T) {
 		"hot keys":        func(j job.Job) bool { return faultless(j) && j.Test().Keys == 2 && j.Test().Rate == spec.NoLimit },
 		"an idle phase":   func(j job.Job) bool { return j.Test().Options[spec.IdleOption] != "" },
 		"lists in rows":   func(j job.Job) bool { return j.Test().Options["lists"] == "rows" },
-		"a graceful stop": func(j job.Job) bool { return has(j, func(s nemesis.Step) bool { return s.Fault == "restart" }) },
+		"a graceful stop": func(j job.Job) bool { return has(j, func(s nemesis.Step) bool { return s.Fault == "stop" }) },
 	} {
 		if !slices.ContainsFunc(jobs, fits) {
 			t.Errorf("no run has %s", what)
@@ -110,5 +110,37 @@ func TestTheSummaryListsWhatWasNotTested(t *testing.T) {
 				t.Errorf("%s lacks %q: %v\n%q", file, want, err, s.Reach())
 			}
 		}
+	}
+}
+
+func TestPlansNoRunWithoutAChanceOfAVerdict(t *testing.T) {
+	t.Parallel()
+	jobs, s := planned(t, spec.Test{System: "postgres", Version: "12.3", Workload: "append", Seed: 1}, 6)
+	for _, j := range jobs {
+		if j.Test().Options["mode"] == "patroni" {
+			t.Errorf("this version comes without Patroni: %v", j.Given().Args())
+		}
+	}
+	if !slices.Contains(s.Promises, hunt.Promise{Setting: "mode=patroni"}) {
+		t.Errorf("Patroni should be listed as not tested: %v", s.Promises)
+	}
+	jobs, _ = planned(t, spec.Test{System: "redis", Workload: "cache", Seed: 1}, 15)
+	for _, j := range jobs {
+		const usedFor, deletes = 6, 1.0 / 8 // as in the workload
+		test := j.Test()
+		o := spec.Subset(j.Options(), test.Options)
+		rounds := test.Time.Seconds() / (usedFor * o.Duration("ttl").Seconds())
+		if n := deletes * rounds * float64(test.Keys*o.Int("ops-per-key")); n < 20 {
+			t.Errorf("only %.0f deletes in %v", n, test.Args())
+		}
+	}
+}
+
+func TestSlotsMoveInRedisCluster(t *testing.T) {
+	t.Parallel()
+	jobs, _ := planned(t, spec.Test{System: "redis", Workload: "set", Seed: 1}, 30)
+	moves := func(j job.Job) bool { return has(j, func(s nemesis.Step) bool { return s.Arg == "reshard" }) }
+	if !slices.ContainsFunc(jobs, moves) {
+		t.Error("no run moves slots")
 	}
 }

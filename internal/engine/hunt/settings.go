@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/internal/base/release"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/options"
@@ -92,7 +93,7 @@ func sprinting(c choice, open []options.Option, values map[string]string) {
 		case c.first && slices.Contains(varied, allForms):
 			setDefault(values, o.Name, allForms)
 		case !limitsKeys(o) || len(varied) == 0:
-		case c.shape.name == fresh:
+		case c.shape.name == fresh && c.use.workload.Data != consistency.Cache: // a cache's keys last for a fixed time
 			least, _ := strconv.Atoi(varied[0]) // it is a number
 			setDefault(values, o.Name, strconv.Itoa(max(least, freshWrites)))
 		default:

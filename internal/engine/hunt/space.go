@@ -99,6 +99,9 @@ func (s *space) useOf(w workloads.Workload) (u use, refused error) {
 	u.workload = w
 	for _, values := range s.modes(w) {
 		j, err := job.Resolve(s.parts, s.test(u, values))
+		if err == nil {
+			err = startable(j)
+		}
 		if err != nil {
 			refused = err
 			continue

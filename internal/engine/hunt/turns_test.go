@@ -17,8 +17,11 @@ func TestAnUnknownRunTestsNoPromiseAndCostsTurns(t *testing.T) {
 	if got := k.promises(); !slices.Equal(got, promise) || k.turns["sync=always"] != 1+wastedTurns {
 		t.Errorf("%+v, %v", got, k.turns)
 	}
-	k.learn(entry{Run: &trial{Test: test, Verdict: checker.Valid, Promises: promise, Features: []string{losesPower}}})
-	if got := k.promises()[0]; got.Runs != 1 || got.Crashed != 1 {
+	for _, fault := range []string{kill, stop} {
+		test.Plan = `{"format": 1, "steps": [{"fault": "` + fault + `"}]}`
+		k.learn(entry{Run: &trial{Test: test, Verdict: checker.Valid, Promises: promise}})
+	}
+	if got := k.promises()[0]; got.Runs != 2 || got.Crashed != 1 {
 		t.Errorf("%+v", got)
 	}
 }
