@@ -24,7 +24,6 @@ type drawn struct {
 type choice struct {
 	shape shape
 	use   use
-	first bool // it introduces the workload
 	weak  bool // it also gives weaker promises their turns
 }
 
@@ -36,7 +35,7 @@ func (s *space) draw(rng *rand.Rand, k *knowledge) (_ drawn, err error) {
 		if try >= drawsMax/2 { // the user's settings may rule that shape out
 			c.shape = shapeNamed(scattered)
 		}
-		c.weak = !c.first && !c.shape.stored && rng.IntN(weakOneIn) == 0
+		c.weak = name != introduction && !c.shape.stored && rng.IntN(weakOneIn) == 0
 		var jobs []job.Job
 		for range candidates {
 			var j job.Job
@@ -47,7 +46,7 @@ func (s *space) draw(rng *rand.Rand, k *knowledge) (_ drawn, err error) {
 		if jobs == nil {
 			continue
 		}
-		j := weighted(rng, jobs, func(j job.Job) float64 { return k.appeal(j, c.use) })
+		j := k.pick(rng, jobs, c.use)
 		if k.counted > 0 && (c.shape.away || c.shape.stored) { // it costs some time, but relays need the crash points
 			j = j.Counting()
 		}
@@ -56,14 +55,22 @@ func (s *space) draw(rng *rand.Rand, k *knowledge) (_ drawn, err error) {
 	return drawn{}, fmt.Errorf("found no test that can run: %w", err)
 }
 
+// pick returns one of the candidates. It has enough operations for a verdict, if any of them has.
+func (k *knowledge) pick(rng *rand.Rand, jobs []job.Job, u use) job.Job {
+	for {
+		j := weighted(rng, jobs, func(j job.Job) float64 { return k.appeal(j, u) })
+		jobs = slices.DeleteFunc(jobs, func(o job.Job) bool { return o.Test().Seed == j.Test().Seed })
+		if len(jobs) == 0 || !sparse(j) {
+			return j
+		}
+	}
+}
+
 // appeal returns the weight of a candidate. It is low for the causes of what was found already, for choices
-// with which runs were or would be unknown, and for settings that do not withstand its faults.
+// with which runs were unknown, and for settings that do not withstand its faults.
 func (k *knowledge) appeal(j job.Job, u use) float64 {
 	own := features(j)
 	penalty := unknownPenalty*k.doubt(j.Given(), own) + k.suspicion(own)
-	if sparse(j) {
-		penalty += unknownPenalty
-	}
 	if u.workload.Nemesis == "" && fragile(j) { // a workload with its own faults checks what still holds under them
 		penalty += fragilePenalty
 	}

@@ -31,20 +31,25 @@ func startable(j job.Job) error {
 func sparse(j job.Job) bool {
 	const (
 		margin = 3    // faults and a busy machine let many operations fail
-		plenty = 4000 // events; with so many, even a rare kind occurs often enough
+		sample = 1000 // events, from which the rest of the run is estimated
 	)
 	w, err := j.Workload()
 	if err != nil || w.Data == "" || j.Test().Client != "" {
 		return false
 	}
 	r := j.Record()
-	events := generator.Simulate(generator.Main(r.Time, r.Rate, w.Main), r.Concurrency, r.Seed, plenty, generator.Perfect)
+	events := generator.Simulate(generator.Main(r.Time, r.Rate, w.Main), r.Concurrency, r.Seed, sample, generator.Perfect)
 	invoked := map[string]int{}
 	for _, e := range events {
 		if e.Type == history.Invoke {
 			invoked[e.F]++
 		}
 	}
-	rare := func(kind string) bool { return invoked[kind] < margin*r.Coverage.Enough() }
-	return len(events) < plenty && slices.ContainsFunc(w.Sometimes, rare)
+	samples := 1.0
+	if len(events) >= sample {
+		samples = float64(r.Time) / float64(max(1, events[len(events)-1].Time))
+	}
+	return slices.ContainsFunc(w.Sometimes, func(kind string) bool {
+		return samples*float64(invoked[kind]) < float64(margin*r.Coverage.Enough())
+	})
 }

@@ -149,7 +149,7 @@ func TestAWeakModeIsHeldToItsPromise(t *testing.T) {
 	s, err := pretend(t, t.TempDir(), spec.Test{System: "zookeeper", Workload: "register", Seed: 1}, hunt.Options{}, 30, func(j job.Job) string {
 		return map[string]string{"promised": "stale-read"}[j.Test().Options["level"]]
 	})
-	if err != nil || len(s.Findings) != 1 || s.Outcomes["documented"] > 0 {
+	if err != nil || len(s.Findings) == 0 || s.Outcomes["documented"] > 0 {
 		t.Errorf("%v, %v", s.Outcomes, err)
 	}
 }

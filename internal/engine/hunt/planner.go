@@ -98,20 +98,26 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 		}
 	}
 	lasts := max(shape.lasts, calm+time.Duration(shape.cycles)*p.cycle(), 4*instance.Lease)
-	if shape.sprint && (instance.Lease > 0 || broad(w)) { // each kind of operation must succeed often enough
-		lasts = max(lasts, usualRun)
-	}
-	if !shape.sprint { // the next run starts its nodes in the second half of this one
-		lasts = max(lasts, 2*k.usual(trial.startup))
-	}
-	if system.Failover != nil && p.t.Nodes > 1 && !shape.sprint {
+	lasts = max(lasts, 2*k.usual(trial.startup)) // the next run starts its nodes in the second half of this one
+	if system.Failover != nil && p.t.Nodes > 1 {
 		lasts = max(lasts, 3*system.Failover(values))
+	}
+	if shape.sprint {
+		lasts = k.sprintTime(instance)
 	}
 	if p.t.Time = s.base.Time; p.t.Time == 0 {
 		p.t.Time = min(longest, lasts+time.Duration(rng.Int64N(int64(lasts/5)))).Round(time.Second)
 	}
 	p.plan = nemesis.Plan{Format: 1, Time: p.t.Time}
 	return p, nil
+}
+
+// sprintTime returns how long a sprint lasts. A slow system or machine gets more time.
+func (k *knowledge) sprintTime(w *workloads.Instance) time.Duration {
+	if w.Lease > 0 || broad(w.Workload) { // each kind of operation must succeed often enough
+		return max(usualRun, 4*w.Lease)
+	}
+	return min(slowSprint, max(sprintRun, k.usual(trial.sprintTime)))
 }
 
 // crash returns a kind of crash for a run of a workload.

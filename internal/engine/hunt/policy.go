@@ -12,6 +12,8 @@ import (
 const (
 	// favored is how many turns a workload gets for each turn of the others; see shape.share.
 	favored = 4
+	// sprintTurns is the same for a shape without faults, whose runs are short.
+	sprintTurns = 2
 	// wastedTurns are charged to the workload and mode of an unknown run, which may be unable to get a verdict.
 	wastedTurns = 2
 	// weakOneIn says how rarely a run tests weaker promises. The strongest ones forbid most.
@@ -26,19 +28,21 @@ const (
 	candidates      = 8
 	spoiledPenalty  = 8   // a server would fail as in an earlier finding, which spoils the whole run
 	repeatedPenalty = 0.6 // the run would show another earlier finding, but may show more
-	unknownPenalty  = 6   // it has too few operations, or all earlier runs with one of its traits were unknown
+	unknownPenalty  = 6   // all earlier runs with one of its traits were unknown
 	fragilePenalty  = 2   // the system documents that its settings do not withstand its faults
 
-	// sprintRun is enough for thousands of operations at full speed. A run with faults that is shorter than
-	// usualRun would mostly start and stop nodes. No run performs operations for more than `longest`.
-	sprintRun = 5 * time.Second
-	usualRun  = 12 * time.Second
-	longRun   = 16 * time.Second
-	longest   = time.Minute
+	// A sprint should have sprintOps successful operations. It lasts from sprintRun until slowSprint for that.
+	sprintOps             = 10_000
+	sprintRun, slowSprint = 5 * time.Second, 20 * time.Second
+	// A run with faults that is shorter than usualRun would mostly start and stop nodes. No run performs
+	// operations for more than `longest`.
+	usualRun = 12 * time.Second
+	longRun  = 16 * time.Second
+	longest  = time.Minute
 
 	// together is the number of operations that start at once if the rate is limited.
 	together = "2"
-	// freshWrites is the number of writes after which the shape `fresh` replaces a key.
+	// freshWrites is the number of writes after which a run on fresh objects replaces a key.
 	freshWrites = 4
 	// replicated is the size of a cluster for comparing replicas, and nodesMax that of the largest shape.
 	replicated, nodesMax = 3, 5
@@ -54,7 +58,8 @@ func broad(w workloads.Workload) bool { return w.Name == apiWorkload || w.Name =
 func (x shape) share(w workloads.Workload) float64 {
 	switch {
 	case w.Nemesis != "", // no other workload checks its promise
-		x.stored && w.Accumulates, // a lost write stays visible
+		x.stored && w.Accumulates,      // a lost write stays visible
+		x.sprint && w.Name == "append", // it can show each anomaly of transactions
 		!x.stored && broad(w):
 		return favored
 	}
@@ -77,9 +82,9 @@ func (x shape) variety() float64 {
 func (x shape) sizes() map[string][]string {
 	concurrency, keys := "5 10 10 20", "2 10 10 50"
 	switch {
-	case x.name == fresh:
+	case x.young:
 		concurrency, keys = "10 20", "5"
-	case x.name == hot:
+	case x.sprint:
 		concurrency, keys = "10", "2"
 	case x.away: // few operations must still meet on a key, and the victim needs clients of each kind
 		concurrency, keys = "10 10 20", "2 10"

@@ -63,7 +63,7 @@ func (s *space) settings(rng *rand.Rand, c choice, k *knowledge, values map[stri
 	if c.shape.sprint {
 		sprinting(c, open, values)
 	}
-	if _, given := values[spec.VaryOption]; given || c.first || rng.Float64() >= c.shape.variety() {
+	if _, given := values[spec.VaryOption]; given || c.shape.name == introduction || rng.Float64() >= c.shape.variety() {
 		return
 	}
 	values[spec.VaryOption] = "true"
@@ -82,18 +82,19 @@ func (s *space) open(w workloads.Workload) []options.Option {
 	})
 }
 
-// sprinting sets the options of a run at full speed. A first run has all forms of requests at once.
+// sprinting sets the options of a run at full speed. An introduction has all forms of requests at once,
+// but no explicit locks. These would prevent the anomalies that the isolation level must prevent by itself.
 func sprinting(c choice, open []options.Option, values map[string]string) {
-	const allForms = "mixed"
+	const allForms, locks = "mixed", "row-lock"
 	for _, o := range open {
 		varied := slices.Concat(o.Vary, o.Hunt)
 		switch {
 		case o.Name == options.ValueSize: // large values would fill the disk
 			setDefault(values, o.Name, o.Default)
-		case c.first && slices.Contains(varied, allForms):
+		case c.shape.name == introduction && o.Name != locks && slices.Contains(varied, allForms):
 			setDefault(values, o.Name, allForms)
 		case !limitsKeys(o) || len(varied) == 0:
-		case c.shape.name == fresh && c.use.workload.Data != consistency.Cache: // a cache's keys last for a fixed time
+		case c.shape.young && c.use.workload.Data != consistency.Cache: // a cache's keys last for a fixed time
 			least, _ := strconv.Atoi(varied[0]) // it is a number
 			setDefault(values, o.Name, strconv.Itoa(max(least, freshWrites)))
 		default:

@@ -20,6 +20,7 @@ type shape struct {
 	lasts  time.Duration
 	cycles int
 	sprint bool // it has no faults, and its clients work at full speed
+	young  bool // it replaces its keys after a few writes
 	disks  bool // it needs faultline's file system
 	away   bool // its victim is away for most of the run
 	logged bool // its victim should catch up from a log, which small limits would cut short
@@ -28,12 +29,11 @@ type shape struct {
 
 // The names of the shapes that stand in for others, or need special treatment.
 const (
-	fresh     = "fresh"
-	hot       = "hot"
-	scattered = "scattered"
-	crashes   = "crashes"
-	idle      = "idle"
-	members   = "members"
+	introduction = "introduction" // the first run of a workload
+	scattered    = "scattered"
+	crashes      = "crashes"
+	idle         = "idle"
+	members      = "members"
 )
 
 // shapes returns all shapes.
@@ -43,8 +43,9 @@ func shapes() []shape {
 	few, many := []string{"30", "40", "40", "100"}, []string{"200", "400", "1000"}
 	small, mostly3 := []int{1, 3, 3}, []int{1, 3, 3, 3, 3}
 	return []shape{
-		{name: fresh, nodes: small, rates: full, lasts: sprintRun, sprint: true},
-		{name: hot, nodes: small, rates: full, lasts: sprintRun, sprint: true},
+		{name: introduction, nodes: small, rates: full, sprint: true, young: true},
+		{name: "fresh", nodes: small, rates: full, sprint: true, young: true},
+		{name: "hot", nodes: small, rates: full, sprint: true},
 		{name: "maintained", plan: (*planner).maintained, nodes: small, rates: many, lasts: usualRun},
 		{name: scattered, plan: (*planner).scattered, nodes: append(mostly3, 5), rates: some, lasts: usualRun, cycles: 3},
 		{name: idle, plan: (*planner).idle, nodes: small, rates: many, lasts: longRun, cycles: 5},
@@ -83,40 +84,39 @@ func (s *space) choose(rng *rand.Rand, k *knowledge) choice {
 		x := shapeNamed(scattered)
 		return choice{shape: x, use: k.turns.workload(rng, x, s.uses)}
 	}
-	if c, ok := s.introduction(rng, k); ok && k.turns[anyShape]%2 == 0 {
-		return c
+	if waiting := s.unintroduced(k); len(waiting) > 0 && k.turns[anyShape]%2 == 0 {
+		x := shapeNamed(introduction)
+		return choice{shape: x, use: k.turns.workload(rng, x, waiting)}
 	}
 	possible := slices.DeleteFunc(shapes(), func(x shape) bool { return !s.allows(x, k) })
-	x := inTurn(rng, possible, func(x shape) (int, float64) { return k.turns[x.name], 1 })
+	x := inTurn(rng, possible, func(x shape) (int, float64) {
+		if x.sprint {
+			return k.turns[x.name], sprintTurns
+		}
+		return k.turns[x.name], 1
+	})
 	return choice{shape: x, use: k.turns.workload(rng, x, s.usesOf(x))}
 }
 
-// introduction returns the first sprint of a workload, if one has had none yet. A workload that needs
-// faults gets crashes instead.
-func (s *space) introduction(rng *rand.Rand, k *knowledge) (_ choice, ok bool) {
-	shapeOf := func(u use) shape {
-		if u.workload.Nemesis != "" {
-			return shapeNamed(crashes)
+// unintroduced returns the workloads that may have their introduction next.
+func (s *space) unintroduced(k *knowledge) (waiting []use) {
+	for _, u := range s.uses {
+		switch {
+		case s.base.Client != "" || k.turns[introduction+" "+u.workload.Name] > 0:
+		case u.workload.Name == apiWorkload:
+			return []use{u}
+		default:
+			waiting = append(waiting, u)
 		}
-		return shapeNamed(fresh)
 	}
-	waiting := slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool {
-		return k.turns[shapeOf(u).name+" "+u.workload.Name] > 0
-	})
-	if len(waiting) == 0 || s.base.Client != "" {
-		return choice{}, false
-	}
-	u := k.turns.workload(rng, shapeNamed(fresh), waiting)
-	if i := slices.IndexFunc(waiting, func(u use) bool { return u.workload.Name == apiWorkload }); i >= 0 {
-		u = waiting[i]
-	}
-	return choice{shape: shapeOf(u), use: u, first: true}, true
+	return waiting
 }
 
 // allows reports whether a run of the shape is possible now.
 func (s *space) allows(x shape, k *knowledge) bool {
 	switch {
-	case x.away && len(k.runs) == 0, // the first run shows how long a node takes to start
+	case x.name == introduction,
+		x.away && len(k.runs) == 0, // the first run shows how long a node takes to start
 		x.disks && !s.on.Images,
 		s.base.Nodes != 0 && s.base.Nodes < x.nodes[0],
 		s.base.Client != "" && (x.sprint || x.name == idle), // a program keeps its own pace

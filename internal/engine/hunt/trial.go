@@ -80,6 +80,14 @@ func (t trial) outcome() string {
 
 func (t trial) startup() time.Duration { return t.Startup }
 
+// sprintTime returns how long a sprint would have needed for sprintOps operations; 0 for other runs.
+func (t trial) sprintTime() time.Duration {
+	if t.Test.Rate != spec.NoLimit || t.Succeeded == 0 {
+		return 0
+	}
+	return t.Working * sprintOps / time.Duration(t.Succeeded)
+}
+
 // bootOfThree scales Boot down to three nodes, since those of a large cluster slow each other down.
 func (t trial) bootOfThree() time.Duration { return t.Boot * 3 / time.Duration(max(3, t.Test.Nodes)) }
 

@@ -3,9 +3,11 @@ package hunt
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/workloads"
 )
 
 func TestAnUnknownRunTestsNoPromiseAndCostsTurns(t *testing.T) {
@@ -23,5 +25,16 @@ func TestAnUnknownRunTestsNoPromiseAndCostsTurns(t *testing.T) {
 	}
 	if got := k.promises()[0]; got.Runs != 2 || got.Crashed != 1 {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestASlowSystemGetsLongerSprints(t *testing.T) {
+	t.Parallel()
+	for perSecond, want := range map[int]time.Duration{50_000: sprintRun, 1000: 10 * time.Second, 10: slowSprint} {
+		k := newKnowledge(header{})
+		k.learn(entry{Run: &trial{Test: spec.Test{Rate: spec.NoLimit}, Working: time.Second, Succeeded: perSecond}})
+		if got := k.sprintTime(&workloads.Instance{}); got != want {
+			t.Errorf("%d operations a second: got %v, want %v", perSecond, got, want)
+		}
 	}
 }
