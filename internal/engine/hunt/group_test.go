@@ -1,6 +1,7 @@
 package hunt_test
 
 import (
+	"cmp"
 	"bytes"
 	"errors"
 	"os"
@@ -54,8 +55,8 @@ func TestOneFindingForEachCause(t *testing.T) {
 		lost := map[string]string{"set": "lost", "register": "lost-write", "counter": "out-of-bounds"}
 		disagree := map[string]string{"watch": "revision-conflict", "append": "G1a"}
 		var names []string
-		if hasFault(j, "partition", "pause", "disk:lose-unsynced", "disk:torn") {
-			names = append(names, lost[j.Test().Workload])
+		if w := j.Test().Workload; disagree[w] == "" && hasFault(j, "partition", "pause", "disk:lose-unsynced", "disk:torn") {
+			names = append(names, cmp.Or(lost[w], "lost-write"))
 		}
 		if hasFault(j, "admin:compact") {
 			names = append(names, disagree[j.Test().Workload])

@@ -212,7 +212,9 @@ func (p *planner) timed(fault string, most time.Duration) nemesis.Step {
 	s := nemesis.Step{Opts: map[string]string{}}
 	s.Fault, s.Arg, _ = strings.Cut(fault, ":")
 	f, _ := nemesis.Find(p.faults, s.Fault)
-	if s.Arg == cluster.Clients || s.Fault == "client" { // only a client whose lease has ended can do harm
+	// Only a client whose lease has ended can do harm. During any long fault, the others may have to wait for
+	// that lease before one of their operations can succeed.
+	if s.Arg == cluster.Clients || s.Fault == "client" || most > brief {
 		f.Least = max(f.Least, 2*p.lease)
 	}
 	first := p.window() / 20

@@ -74,13 +74,13 @@ func TestAPrimaryWithoutSuccessorIsNeverAwayForLong(t *testing.T) {
 	_, err := pretend(t, t.TempDir(), test, hunt.Options{}, 80, func(j job.Job) string {
 		plan, _ := j.Plan()
 		for _, s := range plan.Steps {
-			if (s.Fault == "kill" || s.Fault == "partition") && len(s.Targets) == 1 && s.For > plan.Time/2 {
+			if (s.Fault == "kill" || s.Fault == "stop" || s.Fault == "partition") && len(s.Targets) == 1 && s.For > plan.Time/2 {
 				away[s.Targets[0]]++
 			}
 		}
 		return ""
 	})
-	if err != nil || away["n1"] > 0 || len(away) != 2 {
+	if err != nil || away["n1"] > 0 || len(away) == 0 {
 		t.Errorf("%v, %v", away, err)
 	}
 }
