@@ -97,7 +97,7 @@ func (n *node) watchDisk(dir string) {
 	if text, err := os.ReadFile(kept); err == nil {
 		n.raise(alarm.Restarted)
 		length, _ := strconv.Atoi(string(text))
-		if content, _ := os.ReadFile(loose); len(content) < length {
+		if content, _ := os.ReadFile(loose); bytes.Count(content, []byte(".")) < length { // a cut can leave zeros
 			n.raise(alarm.Forgot)
 		}
 	}
