@@ -38,6 +38,7 @@ func (s *search) classify(ctx context.Context, p point, run runner.Played, h *hi
 	}
 	c := lockRun{point: p, Played: run, h: h, faults: faults.Spans(h), lease: s.workload.Lease}
 	c.fenced = s.workload.Promise.Lock == string(locks.FencedData)
+	c.lossy = s.lossyFailover() != ""
 	all := c.violations(run.Anomalies, true)
 	// The table also says what the code does beyond its promise.
 	strict, overlaps := s.workload.Promise, rundir.Results{}
@@ -58,6 +59,7 @@ type lockRun struct {
 	faults []faults.Span
 	lease  time.Duration
 	fenced bool
+	lossy  bool // the system documents that a fail-over loses writes
 }
 
 func (c lockRun) violations(anomalies []rundir.Anomaly, promised bool) (all []violation) {
@@ -99,6 +101,8 @@ func (c lockRun) doubleHold(a rundir.Anomaly) (row, Answer) {
 		return withinLease, Mistake
 	case len(c.strikes) == 0:
 		return withoutFaults, Mistake
+	case c.nodes == restart && c.Renews && !c.lossy && c.grantedAfterwards(a):
+		return c.nodes.row(), Mistake
 	case c.nodes != "":
 		run := causes.Run{History: c.h, Faults: c.faults}
 		_, expired := run.Case(a.Anomaly).Meets(causes.Condition{Needs: []string{cause.LeaseEnd}})
@@ -125,6 +129,22 @@ func (c lockRun) doubleHold(a rundir.Anomaly) (row, Answer) {
 		}
 	}
 	return withinLease, Mistake
+}
+
+// grantedAfterwards reports whether the faults cannot have ended the renewed lease of A. That holds if the
+// servers answered its acquire after them, and it then had time for a renewal before a rival got the lock.
+func (c lockRun) grantedAfterwards(a rundir.Anomaly) bool {
+	own, taken := c.holders(a)
+	if own < 0 || taken < c.h.Done(own)+c.lease/2 {
+		return false
+	}
+	var calm time.Duration
+	for _, f := range c.faults {
+		calm = max(calm, f.End)
+	}
+	return slices.ContainsFunc(c.Messages, func(m intercept.Entry) bool {
+		return m.Op == locks.Acquire && m.Answered && m.Note == "" && calm < m.At && m.At < c.h.Done(own)
+	})
 }
 
 // endsLease reports whether a fault can have ended the renewed lease of A's acquire by some time.
