@@ -23,6 +23,8 @@ import (
 const (
 	briefDeeper = 10 * time.Second
 	briefHunt   = time.Minute
+	// oneRun is enough to begin one random run. Only that has programs that work for long on a fresh cluster.
+	oneRun = time.Second
 )
 
 // workloadOf starts a test's client program, and returns the workload that its operations are made for.
@@ -104,7 +106,7 @@ func (h *hunt) searchProgram(ctx context.Context, brief bool) error {
 	if brief && h.known.unaccepted() > 0 {
 		h.For = 0
 	} else if brief {
-		h.For = briefHunt
+		h.For = max(briefHunt, h.known.searched+oneRun)
 	}
 	return nil
 }
