@@ -91,6 +91,7 @@ type page struct {
 	Described                          []pageNode
 	Files                              []string
 	SpaceTime, Requests                template.HTML
+	Crash                              *rundir.CrashState
 	SpaceTimeLeft                      string
 	Footer                             string
 
@@ -224,6 +225,7 @@ func newPage(s Source) *page {
 		p.Reading = append(p.Reading, fact{"Not exercised", upper(never)})
 	}
 	p.Paths = pathFacts(r)
+	p.Crash = r.CrashState
 	p.Requests = sequence.HTML(shownExchanges(r))
 	p.facts()
 	p.describeNodes()

@@ -72,6 +72,7 @@ func (t *texter) full(r rundir.Results, h *history.History) {
 	t.verdict(r, h)
 	t.story(r, h)
 	t.requests(r)
+	t.crashState(r.CrashState)
 	t.anomalies(r, h)
 	t.faults(r)
 	t.paths(r)

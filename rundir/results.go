@@ -98,6 +98,8 @@ type Results struct {
 	Paths []PathCount `json:"paths,omitempty"`
 	// Exchanges is the transcript of a scenario.
 	Exchanges []Exchange `json:"exchanges,omitempty"`
+	// CrashState is that of the test.
+	CrashState *CrashState `json:"crash_state,omitempty"`
 	// Reproduce is the command that repeats the run.
 	Reproduce string `json:"reproduce"`
 	// LeftOut is the number of list entries that were omitted to limit the size of results.json.

@@ -82,6 +82,9 @@ type Workload struct {
 	PauseClients bool
 	// Accumulates is true if later writes rarely hide earlier ones, so that the final reads show a loss.
 	Accumulates bool
+	// Replayable is true if its writes depend neither on sessions nor on time, and Final reads all data. The
+	// search of crash states can then continue its history on restarted nodes.
+	Replayable bool
 	// Fragile is true if faults cause anomalies even in a correct store, because the clients' own algorithm
 	// does not tolerate them.
 	Fragile bool

@@ -17,5 +17,6 @@ func Workload() workloads.Workload {
 		Check:   txns.Check,
 
 		Accumulates: true,
+		Replayable:  true,
 	}
 }

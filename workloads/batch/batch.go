@@ -42,6 +42,7 @@ func Workload() workloads.Workload {
 		},
 
 		Accumulates: true,
+		Replayable:  true,
 	}
 }
 

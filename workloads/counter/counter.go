@@ -45,6 +45,8 @@ func Workload() workloads.Workload {
 			return []checker.Checker{linear.New(linear.Options{Name: "counter-bounds", Model: model.Counter(), Engine: b.Engine, Timeout: b.Time, Memory: b.Memory}), diverged.New()}
 		},
 		SweepTimeout: 250 * time.Millisecond, // many additions with unknown outcome make the check slow
+
+		Replayable: true,
 	}
 }
 

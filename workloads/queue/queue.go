@@ -36,6 +36,8 @@ func Workload() workloads.Workload {
 			return []checker.Checker{linear.New(linear.Options{Name: "queue-total", Model: model.Queue(), Engine: b.Engine, Timeout: b.Time, Memory: b.Memory})}
 		},
 		Ignores: []string{"reads"},
+
+		Replayable: true,
 	}
 }
 

@@ -68,6 +68,8 @@ func Workload() workloads.Workload {
 		Measure: func(b checker.Budget) []checker.Checker {
 			return []checker.Checker{consistency.New(consistency.Options{Timeout: b.Time, Memory: b.Memory})}
 		},
+
+		Replayable: true,
 	}
 }
 

@@ -55,6 +55,7 @@ func Workload() workloads.Workload {
 		},
 
 		Accumulates: true,
+		Replayable:  true,
 	}
 }
 

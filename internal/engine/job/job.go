@@ -43,6 +43,8 @@ type Job struct {
 	// repeat this one.
 	repeated bool
 	replays  *rundir.Build // see rundir.Test.Replays
+	recorded bool          // the nodes record their file operations
+	crash    *Crash        // nil if the nodes start empty
 }
 
 // Test returns the test with all random choices and defaults.
@@ -68,7 +70,7 @@ func (j Job) Record() rundir.Test {
 		Nodes: slices.Clone(j.nodes), Addresses: t.Addresses, Target: t.Target, Concurrency: j.workers, Keys: t.Keys, Rate: max(0, t.Rate),
 		Options: maps.Clone(t.Options), Plan: t.Plan, FaultFile: t.FaultFile, Client: t.Client, Engine: t.Engine, Replays: j.replays,
 		Check: rundir.CheckBudget{Timeout: j.budget.Time, Memory: j.budget.Memory}, Coverage: spec.Coverage(j.own),
-		Scenario: j.plan.Scenario, Services: j.recordedRoles(),
+		Scenario: j.plan.Scenario, Services: j.recordedRoles(), CrashState: j.crash.describe(),
 	}
 	if slices.Contains(j.drawn, rundir.DrawnFaults) {
 		r.Coverage.Faults = []string{"none"} // the user has not requested any fault
@@ -177,6 +179,9 @@ func (j Job) Setup(w *workloads.Instance) clients.Setup {
 	}
 	for _, f := range j.faults {
 		s.Disks = s.Disks || j.counting || j.plan.NeedsTraps() || f.Disks && slices.ContainsFunc(j.specs, func(s nemesis.Spec) bool { return s.Fault == f.Name })
+	}
+	if j.recorded {
+		s.Disks, s.Record = true, true
 	}
 	return s
 }

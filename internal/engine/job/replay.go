@@ -85,7 +85,16 @@ func Replay(parts spec.Parts, t spec.Test, folder string, warn func(string)) (_ 
 	if j.on.Simulated {
 		j.replays = mustRecur(f, recorded, t)
 	}
-	return j, nil
+	crash, err := readCrash(f)
+	switch {
+	case err != nil:
+		return Job{}, err
+	case crash == nil && recorded.CrashState != nil:
+		return Job{}, fmt.Errorf("%s began with a crash state, but its %s is missing", f.Name(), crashFile)
+	case crash != nil && (!j.on.Images || j.on.Addressed || j.on.Creates != ""):
+		return Job{}, fmt.Errorf("%s began with a crash state, which only nodes in Docker can start on; use --on docker", f.Name())
+	}
+	return j.After(crash), nil
 }
 
 // mustRecur returns the build that recorded a simulated run, if a replay of t without an anomaly would

@@ -165,6 +165,9 @@ func (j Job) WriteFiles(f *rundir.Folder) (err error) {
 	if j.system.Source != "" {
 		err = f.WriteFile(systemFile, func(w io.Writer) error { _, err := io.WriteString(w, j.system.Source); return err })
 	}
+	if err == nil && j.crash != nil {
+		err = j.crash.write(f)
+	}
 	if err != nil || j.script == nil {
 		return err
 	}

@@ -35,6 +35,9 @@ func (e Evidence) promise() checker.Promise {
 
 // coverageOf returns the checker of a run's coverage. A weak level adds requirements of its own.
 func coverageOf(w workloads.Workload, t rundir.Test) checker.Checker {
+	if t.CrashState != nil {
+		return crashCoverage()
+	}
 	if t.Scenario != "" {
 		return scenarioCoverage(t.Coverage.Faults)
 	}

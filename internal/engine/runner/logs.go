@@ -23,6 +23,9 @@ func (r *run) collectLogs(ctx context.Context) {
 	if !ok || r.Folder == nil {
 		return
 	}
+	if r.Crash != nil {
+		logs = &r.starts
+	}
 	r.Record.Pauses = r.stall.noted()
 	r.Record.LogBytes = map[string]int64{}
 	for _, n := range r.Cluster.Nodes() {

@@ -52,6 +52,11 @@ type run struct {
 	boot      atomic.Int64    // how long the nodes took to respond after the cluster was started
 	reverted  time.Duration   // when the last fault was reverted
 	kept      history.Builder // the history, if the run has no folder
+
+	// instead, if set, replaces the main phase and the final phase.
+	instead     func(ctx context.Context, clock func() time.Duration) error
+	starts      starts       // zero unless the run checks a crash state
+	unscheduled atomic.Int64 // number of the faults without a schedule
 }
 
 // The first stages of a run, as its progress names them.
@@ -165,8 +170,11 @@ func (r *run) record(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeFile()) }()
+	if r.Crash != nil { // the logs of its starts have no times
+		r.Record.Paths, r.Record.Roles = nil, nil
+	}
 	r.markLogs(ctx)
-	start := r.Runtime.Now()
+	start := r.Runtime.Now() - r.crashedAt()
 	r.start = start
 	if r.Began != nil {
 		r.Began(start)
@@ -182,7 +190,13 @@ func (r *run) record(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	r.recorder = history.RecordTo(file, clock)
+	recalled := time.Duration(-1)
+	r.recorder = history.RecordTo(file, func() time.Duration {
+		if recalled >= 0 {
+			return recalled
+		}
+		return clock()
+	})
 	if r.simulated() {
 		r.shared = r.recorder.Lane()
 	}
@@ -199,6 +213,10 @@ func (r *run) record(ctx context.Context) (err error) {
 		r.source.restart(generator.Concat())
 	}
 	r.source.observe, r.source.tally.unseen = r.Workload.Observe, r.Progress == nil
+	r.processes = make([]atomic.Int64, r.Record.Concurrency)
+	if r.Crash != nil {
+		r.recall(&recalled)
+	}
 	stopFlushing := r.flush(ctx, cancel)
 	whole := false
 	defer func() {
@@ -210,8 +228,9 @@ func (r *run) record(ctx context.Context) (err error) {
 		r.observe()
 		err = errors.Join(err, r.recorder.Close())
 	}()
-	r.processes = make([]atomic.Int64, r.Record.Concurrency)
-	r.addWorkers(r.Record.Concurrency)
+	if r.Crash == nil { // a crash state needs only one worker for each node
+		r.addWorkers(r.Record.Concurrency)
+	}
 	err = r.phases(ctx, mainCtx, clock)
 	if ctx.Err() != nil {
 		r.problems.add(faults.Interrupted)
@@ -300,7 +319,12 @@ func (r *run) flush(ctx context.Context, cancel func()) (stop func()) {
 // phases runs the main phase, with operations and faults at the same time, until mainCtx is done.
 // Then it runs the final phase.
 func (r *run) phases(ctx, mainCtx context.Context, clock func() time.Duration) error {
-	if r.Plan.Scenario != "" {
+	switch {
+	case r.instead != nil:
+		return r.instead(mainCtx, clock)
+	case r.Crash != nil:
+		return r.afterCrash(mainCtx, clock)
+	case r.Plan.Scenario != "":
 		return r.playScenario(mainCtx)
 	}
 	r.takeCalls(ctx) // those of the first start

@@ -18,6 +18,7 @@ import (
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -75,6 +76,8 @@ type Test struct {
 	Driver *systemfile.Driver
 	// Remake creates the workload again, after System.Probe has found that operations are missing.
 	Remake func() (*workloads.Instance, error)
+	// Crash, if set, is the state on which the nodes are checked, instead of by Plan and random operations.
+	Crash *job.Crash
 }
 
 // NodesDir is the subfolder of a run's folder in which local nodes keep their data. RemoveLeftovers

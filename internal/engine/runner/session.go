@@ -130,7 +130,7 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 	t = Test{Record: j.Record(), Warn: s.Warn, KeepData: test.KeepData}
 	t.System, t.Options = j.System()
 	t.Plan, t.Faults = j.Plan()
-	t.Driver, t.Remake = j.Driver(), j.Workload
+	t.Driver, t.Remake, t.Crash = j.Driver(), j.Workload, j.Crash()
 	contained := t.Driver != nil && t.Driver.InContainer()
 	if t.System.Learn != nil && !contained { // finds out which operations the clients support
 		if err := t.System.Learn(ctx, t.Options); err != nil {

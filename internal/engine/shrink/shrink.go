@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
@@ -51,6 +52,9 @@ type Result struct {
 // Search returns the smallest variant of j that it finds with the main anomaly of from, which is a run
 // of j with at least one anomaly. faultline.Lab.Shrink describes the search.
 func Search(ctx context.Context, session runner.Session, j job.Job, from runner.Outcome, limits Shrinking) (Result, error) {
+	if j.Crash() != nil {
+		return Result{}, badinput.Errorf("the run began with a crash state, so it has no schedule to shrink; `faultline replay` repeats it")
+	}
 	t, on, limits := j.Test(), j.Environment(), WithDefaults(limits)
 	s := &shrinker{
 		session: session, job: j, test: t, from: from, target: targetOf(from.Results), start: time.Now(),

@@ -1,0 +1,20 @@
+package rundir
+
+// CrashState describes the data folders on which the nodes of a run were started. A crash could have left
+// them, and the run's history begins with the operations before that crash.
+type CrashState struct {
+	// Needs is the mildest crash that can leave them: kill, or a power cut with ext4, xfs or posix.
+	Needs string `json:"needs"`
+	// Story says when the crash came, and what it has lost. Operations are the file operations around it.
+	Story      []string `json:"story,omitempty"`
+	Operations []string `json:"operations,omitempty"`
+	// Folders says which file of the run has which data folder.
+	Folders []CrashedFolder `json:"folders"`
+}
+
+// A CrashedFolder is the data folder of one of a node's programs.
+type CrashedFolder struct {
+	Node    string `json:"node"`
+	Path    string `json:"path"`    // in the container
+	Archive string `json:"archive"` // a .tar.gz file in the run's folder
+}
