@@ -225,6 +225,11 @@ start-speed: build ## compare the time to start three containers with that of th
 	$(released) && $(MAKE) -C "$$dir" build && FAULTLINE_BASE="$$dir/bin/faultline" FAULTLINE_BIN=$(CURDIR)/bin/faultline \
 	$(TEST) -run '^$$' -bench Startup -benchtime 1x -timeout 30m ./internal/tests/bench
 
+.PHONY: crash-speed
+crash-speed: build ## compare crash states a minute with bare starts, and with the live crashes of the commit RELEASE
+	$(released) && $(MAKE) -C "$$dir" build && FAULTLINE_BASE="$$dir/bin/faultline" FAULTLINE_BIN=$(CURDIR)/bin/faultline \
+	$(TEST) -run '^$$' -bench CrashStates -benchtime 1x -timeout 30m ./internal/tests/bench
+
 .PHONY: hunt
 HUNT ?= 10m
 hunt: build ## search for bugs for HUNT=10m; ARGS are flags of `faultline hunt`, such as --system etcd

@@ -11,7 +11,7 @@ import (
 )
 
 // Hunting contains the limits of a hunt: For, Findings, Parallel, Shard, Resume, Replays, Shrink,
-// Against and Known. Zero values mean the defaults.
+// Against, Known and Stage. Zero values mean the defaults.
 type Hunting = hunt.Options
 
 // Hunt is the outcome of Lab.Hunt: its Verdict, Findings, Runs, Paths and Points.

@@ -50,6 +50,9 @@ type Option struct {
 	// Promises lists the values of a system's option that decides what the system promises, the
 	// strongest first. Hunts begin with the strongest, and report which values they have tested.
 	Promises []string `json:"-"`
+	// Alone is a value with which a single node starts sooner, such as a short election timeout. The
+	// search of crash states uses it.
+	Alone string `json:"-"`
 	// Fixed says why hunts never change an option that has none of Vary, Hunt, Promises and Mode.
 	Fixed string `json:"-"`
 

@@ -74,12 +74,12 @@ func System() clients.System {
 			{
 				Name: "heartbeat", Kind: options.Duration, Default: "50ms", Min: "10ms", Max: "1s",
 				Doc:  "etcd's --heartbeat-interval",
-				Hunt: []string{"20ms", "100ms"},
+				Hunt: []string{"20ms", "100ms"}, Alone: "10ms",
 			},
 			{
 				Name: "election", Kind: options.Duration, Default: "500ms", Min: "50ms", Max: "50s",
 				Doc:  "etcd's --election-timeout",
-				Hunt: []string{"500ms", "1s"},
+				Hunt: []string{"500ms", "1s"}, Alone: "50ms",
 			},
 		}, tunings().Options()...),
 		Ports: []cluster.Port{

@@ -39,7 +39,8 @@ func newHuntCmd(env *Env) *cobra.Command {
 		Short: "Search a system or your own lock or cache for bugs, with tests that faultline chooses",
 		Long: `Hunt performs random tests under which the system promises to be correct. Each run
 chooses a workload, settings, maintenance and faults; flags fix some of these choices.
-In containers, hunt learns the system's file operations, and crashes nodes at each in turn.
+In Docker, it begins with crash states: it records the file operations of short runs, builds
+the data folders that a kill or a power cut could leave, and starts the servers on each.
 
 It groups runs with one cause into one finding, and goes on. At the end it replays and
 shrinks each finding, tests which faults and settings it needs, and drafts a bug report.
@@ -55,6 +56,7 @@ Exit codes: 0 no findings beyond --known, 1 findings or a program's broken promi
   faultline hunt --system etcd --version 3.5.12 --for 20m --resume --against 3.7.3
   faultline hunt --system etcd --for 1h --known accepted.yaml       fail only for other findings
   faultline hunt --system ./mystore.yaml --for 8h --shard 3/20      see 'faultline merge'
+  faultline hunt --system ./mystore.yaml --stage crashes --for 2m   only crash states
   faultline hunt --system redis --workload durability --findings 1`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !cmd.Flags().Changed("seed") {
@@ -90,6 +92,7 @@ Exit codes: 0 no findings beyond --known, 1 findings or a program's broken promi
 		"time limit for each of: shrinking a finding, raising its rate, testing what it needs; 0 for none of these")
 	flags.StringVar(&f.limits.Against, "against", "", "repeat each finding on this version too, as often as its rate requires")
 	flags.StringVar(&f.limits.Known, "known", "", "file of accepted findings, which do not fail the hunt; each hunt writes a known.yaml")
+	flags.StringVar(&f.limits.Stage, "stage", "", "search only crash states (crashes), or only with live runs (runs); default: both")
 	flags.BoolVar(&f.limits.Resume, "resume", false, "continue the last hunt with the same system and flags")
 	flags.StringVar(&f.shard, "shard", "1/1", "this machine's part, such as 3/20 or auto; each part performs other runs")
 	flags.StringVar(&f.junit, "junit", "", "write JUnit XML to this file")

@@ -198,7 +198,7 @@ func parseNames(file strictyaml.File, list *yaml.Node, what string, parse func(s
 
 // parseKind returns the kind for the name of a kind or of a fault.
 func parseKind(name string, faults []nemesis.Fault) (string, error) {
-	known := []string{crashKind, powerCutKind, tornKind, silenceKind}
+	known := []string{crashKind, powerCutKind, tornKind, xfsKind, posixKind, silenceKind}
 	for _, f := range faults {
 		known = append(known, f.Name)
 	}

@@ -46,6 +46,12 @@ func draft(subject string, f Finding, s stored, command string) []byte {
 	block("What happened", append(storyLines(s.Folder, shown), explain)...)
 	block("Commands that show it without faultline", f.Commands...)
 	block("Requests", sequence.Lines(s.Exchanges)...)
+	if c := f.Crash; c != nil {
+		block("The crash", c.Story...)
+		block("The file operations around it", c.Operations...)
+		block("How to repeat it without faultline", append(f.crashLines(run),
+			"Unpack with `tar -xpzf`, and start the server on the result. The report has its command and its requests.")...)
+	}
 	block("Known bugs that may be the cause", f.Known...)
 	var variants []string
 	for _, v := range f.Variants {

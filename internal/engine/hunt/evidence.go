@@ -13,13 +13,18 @@ import (
 
 // Evidence says when and how often the search has seen a finding.
 func (f Finding) Evidence() string {
+	if f.Crash != nil {
+		return fmt.Sprintf("first after %v, in a crash state", f.After.Round(time.Second))
+	}
 	return fmt.Sprintf("first after %v, in %s", f.After.Round(time.Second), phrase.Plural(f.Runs, "run"))
 }
 
 // Facts returns sentences on the finding's signature, rate and needs, and on other versions.
 func (f Finding) Facts() []string {
 	lines := []string{"Signature: " + f.Signature.String() + ".", "Rate: " + f.rates() + "."}
-	lines = append(lines, f.Necessities()...)
+	if f.Crash == nil { // its story says what it needs
+		lines = append(lines, f.Necessities()...)
+	}
 	if len(f.Against) > 0 {
 		lines = append(lines, "Other versions: "+strings.Join(onOthers(f.Against), "; ")+".")
 	}

@@ -80,7 +80,7 @@ func (h *hunt) examineOne(ctx context.Context, f *Finding) error {
 	if err := h.measureFirst(ctx, f); err != nil {
 		return err
 	}
-	if h.Options.Shrink > 0 && !f.shrunkInRun() {
+	if h.Options.Shrink > 0 && !f.shrunkInRun() && f.Crash == nil { // a crash state has no schedule
 		for _, stage := range []func(context.Context, *Finding) error{h.shrink, h.raise, h.findNeeds} {
 			if err := stage(ctx, f); err != nil {
 				return err
@@ -107,7 +107,7 @@ func (h *hunt) hasOwnCause(ctx context.Context, f *Finding) (bool, error) {
 	} else {
 		return true, nil
 	}
-	if len(extra) == 0 || f.need(extra) != nil {
+	if len(extra) == 0 || f.need(extra) != nil || f.Crash != nil {
 		return false, nil
 	}
 	if err := h.measureFirst(ctx, f); err != nil || f.rate().hits() == 0 {
@@ -209,6 +209,11 @@ func (f *Finding) prefer(run string, rate Recurrence) {
 // tryAgainst replays a finding on the version Options.Against, until its rate allows an answer.
 func (h *hunt) tryAgainst(ctx context.Context, f *Finding) (err error) {
 	if h.Against == "" {
+		return nil
+	}
+	if f.Crash != nil { // a fix may keep the server from ever leaving this folder
+		h.say("not replaying %s on %s, since its data are those of this version; hunt that one with --stage %s",
+			filepath.Base(f.Folder), h.Against, StageCrashes)
 		return nil
 	}
 	if err := h.measureFirst(ctx, f); err != nil {

@@ -35,6 +35,8 @@ type Finding struct { //nolint:recvcheck // examining it changes it
 	Anywhere bool `json:"anywhere,omitempty"`
 	// Guarantee is set if a scenario has shown the anomaly. It names the row of Summary.Program with the proof.
 	Guarantee string `json:"guarantee,omitempty"`
+	// Crash is set if the nodes showed the anomaly when they were started on a crash state.
+	Crash *rundir.CrashState `json:"crash,omitempty"`
 	// Known contains what the system's guide says about known bugs with these anomalies.
 	// KnownWith is set if they fit only those of With.
 	Known     []string `json:"known,omitempty"`
@@ -186,6 +188,7 @@ func (h *hunt) describe(f *Finding) error {
 	if known := knownBugs(s.Results, append([]string{f.Anomaly}, f.With...)); known != nil { // older runs list none
 		f.Known, f.KnownWith = known, knownBugs(s.Results, []string{f.Anomaly}) == nil
 	}
+	f.Crash = s.CrashState
 	program := cmp.Or(h.Session.Program, "faultline")
 	f.Command = s.job.Reproduce(program, s.Folder)
 	local := program + " replay " + shell.Join(append(s.job.Confirmed(), filepath.Base(s.Folder))...)

@@ -47,6 +47,8 @@ type Options struct {
 	// Known is a file of accepted findings, which do not make the verdict invalid. Each hunt writes
 	// its findings in this format, as known.yaml.
 	Known string
+	// Stage limits the hunt to "crashes", the search of crash states, or to "runs", which is all the rest.
+	Stage string
 }
 
 // Lab is what a hunt needs to perform runs.
@@ -96,6 +98,9 @@ func Run(ctx context.Context, lab Lab, base spec.Test, o Options) (_ Summary, er
 	if h.space, err = newSpace(lab.Parts, base); err != nil {
 		return Summary{}, err
 	}
+	if err := h.checkStage(); err != nil {
+		return Summary{}, err
+	}
 	if o.Against != "" {
 		other := base
 		other.Version, other.Image = o.Against, ""
@@ -119,15 +124,23 @@ func Run(ctx context.Context, lab Lab, base spec.Test, o Options) (_ Summary, er
 	}
 	h.next = h.known.next
 	h.say("hunting in %s for up to %v; the results are in %s", h.known.subject(), max(0, o.For-h.known.searched).Round(time.Second), h.journal.dir)
-	if err = h.searchProgram(ctx, brief); err == nil {
-		err = h.search(ctx)
-	}
-	if err == nil {
+	if err = h.stages(ctx, brief); err == nil {
 		err = h.examine(ctx)
 	}
 	s := h.known.summary(h.journal.dir)
 	s.Interrupted = ctx.Err() != nil
 	return s, errors.Join(err, s.store())
+}
+
+// stages searches until the time is over. brief is set if the user has not said how long.
+func (h *hunt) stages(ctx context.Context, brief bool) error {
+	if err := h.searchCrashes(ctx); err != nil || h.Stage == StageCrashes {
+		return err
+	}
+	if err := h.searchProgram(ctx, brief); err != nil {
+		return err
+	}
+	return h.search(ctx)
 }
 
 // accept replaces the accepted findings. The journal has them for Merge.

@@ -52,6 +52,8 @@ type entry struct {
 	Logs     *validLogs         `json:"logs,omitempty"`
 	Accepted []Accepted         `json:"accepted,omitzero"`
 	Promises []Promise          `json:"promises,omitempty"` // further ones that the hunt could test
+	// Recording is a run whose crash states were searched.
+	Recording *Recording `json:"recording,omitempty"`
 }
 
 // journal is the file from which a hunt can be continued.
@@ -132,6 +134,9 @@ func readJournal(dir string) (entries []entry, size int64, err error) {
 			return nil, 0, fmt.Errorf("%s:%d: the folder %q is outside of the hunt", name, len(entries)+1, e.Finding.Folder)
 		}
 		e.Finding.confine()
+		if e.Recording != nil {
+			e.Recording.Examples = slices.DeleteFunc(e.Recording.Examples, func(x Example) bool { return !filepath.IsLocal(x.Folder) })
+		}
 		entries = append(entries, e)
 	}
 	switch {
@@ -215,6 +220,9 @@ func (k *knowledge) adopt(other *knowledge, dir string, start time.Duration) {
 			moved.Folder = filepath.Join(dir, f.Folder)
 			k.learn(entry{Finding: &moved})
 		}
+	}
+	for _, r := range other.recordings {
+		k.recordings = append(k.recordings, r.within(dir))
 	}
 	for _, t := range other.runs {
 		t.Began += start

@@ -21,6 +21,10 @@ type knowledge struct {
 	baseline baseline
 	program  *guarantees.Report // nil unless the requests of a client program were tried
 	untried  string             // why they were not
+
+	recordings []Recording
+	noCrashes  string // why no more crash states were tried
+
 	avoided  []*avoidance
 	census   census
 	counted  int // the runs that have counted their file operations
@@ -62,6 +66,9 @@ func (k *knowledge) learn(e entry) {
 		} else {
 			k.findings = append(k.findings, new(*f))
 		}
+	}
+	if r := e.Recording; r != nil {
+		k.recordings, k.searched = append(k.recordings, *r), max(k.searched, r.Ended)
 	}
 	if e.Program != nil {
 		k.program, k.searched = e.Program, k.searched+e.Program.Took

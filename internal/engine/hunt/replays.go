@@ -149,11 +149,13 @@ type recipe struct {
 	test spec.Test
 	plan nemesis.Plan
 	from rundir.Results // of the run that it repeats
+	// crash is nil if the nodes start empty.
+	crash *job.Crash
 }
 
 func (s stored) recipe() recipe {
 	plan, _ := s.job.Plan()
-	return recipe{s.job.Test(), plan, s.Results}
+	return recipe{s.job.Test(), plan, s.Results, s.job.Crash()}
 }
 
 // controlTime is long enough for a valid verdict, and short beside the start of a cluster.
@@ -176,6 +178,7 @@ func (h *hunt) prepare(s *series, r recipe) error {
 	}
 	s.from = r.from
 	s.job, err = job.Resolve(h.Parts, t)
+	s.job = s.job.After(r.crash)
 	return err
 }
 

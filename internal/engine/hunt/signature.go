@@ -46,6 +46,8 @@ const (
 	crashKind    = "crash"
 	powerCutKind = "power-cut"
 	tornKind     = "torn-write"
+	xfsKind      = "power-cut-on-xfs"   // a crash state that default ext4 cannot leave
+	posixKind    = "power-cut-on-posix" // one that XFS cannot leave either
 	silenceKind  = "partition-or-pause"
 	clientKind   = "client"
 )
@@ -82,7 +84,7 @@ func harsh(kinds []string) []string { return slices.DeleteFunc(slices.Clone(kind
 
 // implied returns the kind that a fault of this kind also is, or "".
 func implied(kind string) string {
-	return map[string]string{tornKind: powerCutKind, powerCutKind: crashKind}[kind]
+	return map[string]string{posixKind: xfsKind, xfsKind: powerCutKind, tornKind: powerCutKind, powerCutKind: crashKind}[kind]
 }
 
 // withImplied returns the kinds and all that they imply, sorted.
@@ -128,7 +130,9 @@ type occurrence struct {
 	// Faults are the kinds of the faults that came before it.
 	Faults []string `json:"faults,omitempty"`
 
-	example rundir.Anomaly // not in the journal
+	// These are not in the journal.
+	example rundir.Anomaly
+	needs   []Need // what is known without replays
 }
 
 // occurrences returns what a run shows beyond documented weaknesses, the most serious first.
@@ -200,8 +204,8 @@ func (t trial) inferred() (all []occurrence) {
 
 var (
 	// particulars matches what differs between two failures of a server with one cause: asides,
-	// and words with digits, with their units.
-	particulars = regexp.MustCompile(`\([^)]*\)|\S*\d\S*( (ns|µs|ms|s|min)\b)?|[[:punct:]]`)
+	// the month of a date, and words with digits, with their units.
+	particulars = regexp.MustCompile(`\([^)]*\)|\b(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b|\S*\d\S*( (ns|µs|ms|s|min)\b)?|[[:punct:]]`)
 	// beforeException matches a log line up to an exception, which several callers may log.
 	beforeException = regexp.MustCompile(`^.*? ([\w.$]+Exception\b)`)
 )
@@ -220,7 +224,7 @@ func message(line string) string {
 
 // observed returns a finding that consists of one occurrence.
 func (o occurrence) observed() Finding {
-	f := Finding{Anomaly: o.Anomaly, Form: o.Form}
+	f := Finding{Anomaly: o.Anomaly, Form: o.Form, Needs: o.needs}
 	f.Signature = Signature{Symptom: anomaly.Symptom(o.Anomaly), Message: o.Message, Trigger: o.Trigger}
 	f.narrow(o.Faults)
 	return f

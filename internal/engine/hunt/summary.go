@@ -33,6 +33,9 @@ type Summary struct {
 	// Program says what a client program guarantees. If it is nil, Untried may say why.
 	Program *guarantees.Report `json:"program,omitempty"`
 	Untried string             `json:"untried,omitempty"`
+	// Crashes counts the crash states. NoCrashes says why none, or no more, were tried.
+	Crashes   *CrashStates `json:"crashes,omitempty"`
+	NoCrashes string       `json:"no_crashes,omitempty"`
 	// Excused lists the documented weaknesses that have occurred.
 	Excused []Excuse `json:"excused,omitempty"`
 	// Spared lists the services of a Compose file on which no fault took effect.
@@ -89,12 +92,13 @@ func (k *knowledge) summary(dir string) Summary {
 	}
 	slices.SortStableFunc(s.Points, func(a, b Point) int { return cmp.Compare(a.Calls, b.Calls) })
 	s.Excused, s.Program, s.Untried = k.excuses(dir), within(dir, k.program), k.untried
+	s.Crashes, s.NoCrashes = k.summarizeCrashes(dir), k.noCrashes
 	switch {
 	case s.count(statusAccepted) < len(s.Findings), k.start.Test.Client != "" && s.Outcomes[documented] > 0:
 		s.Verdict = checker.Invalid
 	case s.Program != nil:
 		s.Verdict = s.programVerdict()
-	case s.Outcomes[valid] > 0:
+	case s.Outcomes[valid] > 0, s.Crashes != nil && s.Crashes.Outcomes[valid] > 0:
 		s.Verdict = checker.Valid
 	}
 	return s
@@ -159,7 +163,15 @@ func (s Summary) Headline() string {
 	if p := s.Program; p != nil {
 		runs += p.Runs
 	}
-	return fmt.Sprintf("%s: %s in %s and %v", tested(s.Client, s.Subject), found, phrase.Plural(runs, "run"), s.Searched.Round(time.Second))
+	var effort []string
+	if runs > 0 || s.Crashes == nil {
+		effort = append(effort, phrase.Plural(runs, "run"))
+	}
+	if s.Crashes != nil {
+		effort = append(effort, phrase.Plural(s.Crashes.Tried, "crash state"))
+	}
+	effort = append(effort, s.Searched.Round(time.Second).String())
+	return fmt.Sprintf("%s: %s in %s", tested(s.Client, s.Subject), found, phrase.List(effort))
 }
 
 // count returns the number of findings with a status.
@@ -206,7 +218,8 @@ func (s Summary) Reach() (lines []string) {
 	} else if s.Untried != "" {
 		lines = []string{"Not tried: the program's requests one by one; " + s.Untried + "."}
 	}
-	if s.Program == nil || len(s.Runs) > 0 {
+	lines = append(lines, s.reachOfCrashes()...)
+	if s.Program == nil && s.Crashes == nil || len(s.Runs) > 0 {
 		lines = append(lines, s.reachOfRuns()...)
 	}
 	for _, a := range s.Unseen {

@@ -1,7 +1,6 @@
 package hunt
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -105,8 +104,8 @@ func observe(j job.Job, o runner.Outcome, failed error) trial {
 	case o.Verdict != checker.Valid:
 		t.Why = o.Why()
 	}
-	t.Why = fmt.Sprintf("%.300s", strings.Join(strings.Fields(t.Why), " "))
 	t.Promises = promisesOf(j)
+	t.Why = oneLine(t.Why)
 	t.Spared = sparedIn(j, o.Results)
 	for _, s := range executed(o.Folder).Steps {
 		if trap, file := s.When.Trap(); file && s.Done != nil {

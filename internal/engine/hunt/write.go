@@ -71,6 +71,7 @@ func (s Summary) WriteText(w io.Writer) error {
 		}
 		lines = append(lines, "   run: "+e.Folder)
 	}
+	lines = append(lines, s.Crashes.exampleLines()...)
 	if p := s.Program; p != nil {
 		lines = append(lines, "", "The program promises "+p.Promise+". It guarantees:")
 		for _, line := range p.Table() {
@@ -102,6 +103,9 @@ func (f Finding) lines(number int) []string {
 	if len(f.With) > 0 {
 		texts = append(texts, "The first run also shows "+strings.Join(f.With, ", ")+".")
 	}
+	if f.Crash != nil {
+		texts = append(texts, strings.Join(f.Crash.Story, " "))
+	}
 	texts = append(texts, f.Facts()...)
 	for _, known := range f.Known {
 		texts = append(texts, "Known bug: "+known)
@@ -117,6 +121,9 @@ func (f Finding) lines(number int) []string {
 	}
 	for _, text := range f.logTexts() {
 		lines = append(lines, "     "+text)
+	}
+	for _, line := range f.crashLines(f.Best()) {
+		lines = append(lines, "   data:   "+line)
 	}
 	return append(lines, "   draft:  "+filepath.Join(f.Folder, draftFile), "   repeat: "+f.Command)
 }

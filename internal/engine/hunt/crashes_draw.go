@@ -1,0 +1,116 @@
+package hunt
+
+import (
+	"fmt"
+	"hash/fnv"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
+)
+
+const (
+	// clusterTurn lets every third recording have a cluster. Its states take much longer than a single node's.
+	clusterTurn = 3
+	// recordedKeys keeps the data small, and lets writes replace each other.
+	recordedKeys = 2
+	// recordedClients is enough for writes to share a sync.
+	recordedClients = 3
+	// recordedTime is stored as the duration of a recording, which really ends after its last round.
+	recordedTime = 10 * time.Second
+)
+
+// recordingTurns lets the workloads and the modes take turns in recordings.
+type recordingTurns struct {
+	number         int // of the latest recording
+	alone, cluster turns
+}
+
+func newRecordingTurns() recordingTurns { return recordingTurns{alone: turns{}, cluster: turns{}} }
+
+func (r *recordingTurns) of(nodes int) turns {
+	if nodes > 1 {
+		return r.cluster
+	}
+	return r.alone
+}
+
+func (r *recordingTurns) charge(workload string, nodes int, values map[string]string) {
+	n := r.of(nodes)
+	n[workload]++
+	for name, value := range values {
+		n[name+"="+value]++
+	}
+}
+
+// next returns the job of the next recording. It has the settings that promise most.
+func (r *recordingTurns) next(s *space, start header) (j job.Job, err error) {
+	r.number++
+	name := fnv.New64a()
+	_, _ = fmt.Fprint(name, start.Shard, " recording ", r.number)
+	rng := rand.New(rand.NewPCG(start.Test.Seed, name.Sum64()))
+	nodes := 1
+	if r.number%clusterTurn == 0 {
+		nodes = replicated
+	}
+	uses := slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool { return !u.workload.Replayable })
+	for range drawsMax {
+		u := inTurn(rng, uses, func(u use) (int, float64) {
+			share := 1.0
+			if u.workload.Accumulates { // a lost write stays visible
+				share = favored
+			}
+			return r.of(nodes)[u.workload.Name], share
+		})
+		if j, err = job.Resolve(s.parts, s.recording(rng, u, nodes, r.of(nodes))); err == nil {
+			t := j.Test()
+			r.charge(t.Workload, t.Nodes, t.Options)
+			return j, nil
+		}
+	}
+	return j, fmt.Errorf("found no test that can be recorded: %w", err)
+}
+
+// recording returns a test with few keys and random settings, and with the given number of nodes if a mode
+// allows that. Most of the system's limits have their lowest values, so that rare code runs at once.
+func (s *space) recording(rng *rand.Rand, u use, nodes int, n turns) spec.Test {
+	needsMore := func(m mode) bool { return spec.FitNodes(s.system, s.test(u, m.values).Options, 1) > 1 }
+	if alone := slices.DeleteFunc(slices.Clone(u.modes), needsMore); nodes == 1 && len(alone) > 0 {
+		u.modes = alone
+	}
+	t := s.test(u, s.mode(rng, choice{use: u}, nodes, n))
+	t.Seed, t.Nemesis, t.Time = 1+rng.Uint64N(spec.SeedLimit-1), "none", recordedTime
+	if t.Nodes == 0 {
+		t.Nodes = spec.FitNodes(s.system, t.Options, nodes)
+	}
+	if t.Keys == 0 {
+		t.Keys = recordedKeys
+	}
+	if t.Concurrency == "" {
+		t.Concurrency = strconv.Itoa(max(recordedClients, t.Nodes))
+	}
+	open := s.open(u.workload)
+	for _, o := range open {
+		if o.Alone != "" && t.Nodes == 1 {
+			setDefault(t.Options, o.Name, o.Alone)
+		}
+	}
+	if _, given := t.Options[spec.VaryOption]; !given && t.Client == "" {
+		t.Options[spec.VaryOption] = "true"
+		s.tighten(rng, open, t.Options)
+	}
+	return t
+}
+
+// replayable returns the names of the workloads that can check crash states.
+func (s *space) replayable() (names []string) {
+	for _, w := range s.parts.Workloads {
+		if w.Replayable {
+			names = append(names, w.Name)
+		}
+	}
+	return names
+}

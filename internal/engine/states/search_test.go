@@ -1,0 +1,205 @@
+package states
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// idle is the timeline of clients that have only noted the time of the crash.
+type idle struct{}
+
+func (idle) InSetup(time.Duration) bool    { return false }
+func (idle) End() time.Duration            { return time.Second }
+func (idle) Activity(time.Duration) string { return "" }
+func (idle) Until(at time.Duration) (before, next []history.Event) {
+	return []history.Event{{Time: at}}, nil
+}
+
+// replacing records how a program replaces its file `conf` by a new one, several times. Its operations come
+// each 10 ns from `begin` on.
+func replacing(begin time.Duration, syncs bool) *crashfs.Recording {
+	r := &crashfs.Recording{}
+	add := func(op crashfs.Op) {
+		op.Time, op.Covers = begin+time.Duration(10*len(r.Ops)), len(r.Ops)
+		r.Add(op)
+	}
+	var old crashfs.ID
+	for file := crashfs.Root + 1; file < crashfs.Root+5; file++ {
+		add(crashfs.Op{Kind: crashfs.Create, Path: "conf.tmp", File: file, Folder: crashfs.Root, Mode: 0o644})
+		add(crashfs.Op{Kind: crashfs.Write, Path: "conf.tmp", File: file, Size: 2, Data: []byte{'v', byte(file)}})
+		if syncs || old == 0 {
+			add(crashfs.Op{Kind: crashfs.Sync, Path: "conf.tmp", File: file})
+		}
+		add(crashfs.Op{
+			Kind: crashfs.Rename, Path: "conf.tmp", To: "conf", File: file, Other: old, Folder: crashfs.Root, ToFolder: crashfs.Root,
+		})
+		add(crashfs.Op{Kind: crashfs.SyncFolder, Path: ".", File: crashfs.Root})
+		old = file
+	}
+	return r
+}
+
+func sceneOf(files ...*crashfs.Recording) *scene {
+	s := &scene{clients: idle{}}
+	for i := range files {
+		s.folders = append(s.folders, crashfs.Disk{Node: "n" + string(rune('1'+i)), Container: "db"})
+	}
+	return s.with(files)
+}
+
+// server cannot start with an empty file `conf`.
+type server struct{ flaky bool }
+
+func (server) Try(_ context.Context, c *job.Crash, _ bool) (a runner.Attempt, _ error) {
+	a.Verdict = checker.Valid
+	if e, ok := c.Folders[0].Tree.Find("conf"); ok && e.Content.Size() == 0 {
+		a.Verdict = checker.Invalid
+		a.Anomalies = []rundir.Anomaly{{Anomaly: checker.Anomaly{Name: "no-recovery"}}}
+	}
+	return a, nil
+}
+
+func (s server) Store(ctx context.Context, c *job.Crash, _ string) (runner.Outcome, error) {
+	a, err := s.Try(ctx, c, false)
+	if s.flaky {
+		a.Results = rundir.Results{Verdict: checker.Valid}
+	}
+	return runner.Outcome{Results: a.Results}, err
+}
+
+func searchAll(t *testing.T, h host, scene *scene) (tally Tally, kept []*job.Crash) {
+	t.Helper()
+	tally = Tally{Nodes: 1, Outcomes: map[string]int{}, Groups: map[string]Group{}}
+	s := &search{host: h, tally: &tally, queue: newQueue(new(Turns), &tally, rand.New(rand.NewPCG(1, 1)))}
+	s.Over = func() bool { return false }
+	s.explained = map[string]bool{}
+	s.Wanted = func(*job.Crash, rundir.Results) Want {
+		if kept != nil {
+			return Unwanted
+		}
+		return AsFinding
+	}
+	s.Keep = func(c *job.Crash, _ runner.Outcome) error { kept = append(kept, c); return nil }
+	s.add(scene)
+	if err := s.run(t.Context(), time.Hour); err != nil {
+		t.Fatal(err)
+	}
+	return tally, kept
+}
+
+func TestAMissingSyncIsFoundAndExplained(t *testing.T) {
+	tally, kept := searchAll(t, server{}, sceneOf(replacing(10, false)))
+	if tally.Tried != tally.States || tally.Outcomes[Invalid] == 0 || len(kept) != 1 {
+		t.Fatalf("%s; %s; kept %d", Reach(tally), Counts(tally), len(kept))
+	}
+	story := strings.Join(kept[0].Story, " ")
+	for _, want := range []string{"on XFS", "Good until operation", "`rename conf.tmp conf`", "conf.tmp was not synced"} {
+		if !strings.Contains(story, want) {
+			t.Errorf("%q is missing in %q", want, story)
+		}
+	}
+	if !slices.ContainsFunc(kept[0].Operations, func(line string) bool { return strings.Contains(line, "the crash") }) {
+		t.Errorf("the crash is missing in %q", kept[0].Operations)
+	}
+}
+
+func TestACorrectProgramHasNoBadState(t *testing.T) {
+	tally, kept := searchAll(t, server{}, sceneOf(replacing(10, true)))
+	if tally.Tried == 0 || tally.Outcomes[Valid] != tally.States || kept != nil {
+		t.Fatalf("%s; %s; kept %d", Reach(tally), Counts(tally), len(kept))
+	}
+}
+
+func TestAStateThatIsBadOnlyOnceIsUnknown(t *testing.T) {
+	tally, kept := searchAll(t, server{flaky: true}, sceneOf(replacing(10, false)))
+	if tally.Outcomes[Invalid] > 0 || tally.Outcomes[Unknown] == 0 || kept != nil {
+		t.Fatalf("%s; kept %d", Counts(tally), len(kept))
+	}
+}
+
+// The simple twin builds every state. No folder may be missing, and none may be tried too early.
+func TestEqualStatesAreTriedOnceAtTheirLatest(t *testing.T) {
+	s := sceneOf(replacing(10, false))
+	latest := map[string]time.Duration{}
+	for i, state := range s.states[0] {
+		if c := (candidate{s, 0, &s.states[0][i]}); c.possible(s.end()) {
+			hash := s.files[0].Build(state).Hash()
+			latest[hash] = max(latest[hash], c.time())
+		}
+	}
+	all := s.candidates()
+	if len(all) >= len(s.states[0]) {
+		t.Errorf("%d of %d states remain", len(all), len(s.states[0]))
+	}
+	for _, c := range all {
+		if hash := c.crash().Folders[0].Tree.Hash(); c.time() == latest[hash] {
+			delete(latest, hash)
+		}
+	}
+	if len(latest) > 0 {
+		t.Errorf("%d folders are not tried at their latest time", len(latest))
+	}
+}
+
+func TestAllNodesCrashAtOneInstant(t *testing.T) {
+	s := sceneOf(replacing(10, true), replacing(45, true))
+	for _, c := range s.candidates() {
+		for folder, r := range s.files {
+			state := c.stateOf(folder)
+			early := state.At < len(r.Ops) && r.Ops[state.At].Time < c.time()
+			late := state.At > 0 && r.Ops[state.At-1].Time > c.time()
+			if early || late || state.Need > c.need() {
+				t.Fatalf("a crash at %d that needs %v has %d operations of folder %d, and needs %v",
+					c.time(), c.need(), state.At, folder, state.Need)
+			}
+		}
+	}
+}
+
+func TestEachGroupComesBeforeAnyRepeats(t *testing.T) {
+	tally := Tally{Nodes: 1, Outcomes: map[string]int{}, Groups: map[string]Group{}}
+	q := newQueue(new(Turns), &tally, rand.New(rand.NewPCG(1, 1)))
+	q.add(sceneOf(replacing(10, false)).candidates())
+	seen, need := map[string]bool{}, crashfs.Kill
+	for c, _ := q.next(true); c != nil; c, _ = q.next(true) {
+		if seen[c.group(1)] || c.need() < need {
+			t.Fatalf("%q comes again, or after a crash that needs more", c.group(1))
+		}
+		seen[c.group(1)], need = true, c.need()
+	}
+	if c, _ := q.next(false); len(seen) != len(tally.Groups) || c == nil {
+		t.Errorf("tried %d of %d groups, and then %v", len(seen), len(tally.Groups), c)
+	}
+}
+
+func TestEdgesAreThoseOfALinearSearch(t *testing.T) {
+	const last = 20
+	for first := range last + 1 {
+		for end := first; end <= last; end++ {
+			try := func(at int, _ time.Time) (answer, error) {
+				if at < first || at > end {
+					return good, nil
+				}
+				return bad, nil
+			}
+			from := (first + end) / 2
+			if at, sharp, _ := edge(from, 0, try); at != first || sharp != (first > 0) {
+				t.Errorf("%d to %d: begins at %d, %t", first, end, at, sharp)
+			}
+			if at, sharp, _ := edge(from, last, try); at != end || sharp != (end < last) {
+				t.Errorf("%d to %d: ends at %d, %t", first, end, at, sharp)
+			}
+		}
+	}
+}
