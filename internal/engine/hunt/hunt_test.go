@@ -91,6 +91,7 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 		return "", errors.New("pretended runs are never smaller")
 	}
 	o.Shrink = cmp.Or(o.Shrink, -1)
+	o.Stage = hunt.StageRuns // crash states would start real nodes
 	return hunt.Run(ctx, hunt.Lab{Parts: parts, Session: runner.Session{Folder: folder}, Perform: perform, Shrink: shrink}, test, o)
 }
 
