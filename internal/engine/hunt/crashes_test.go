@@ -118,9 +118,9 @@ func TestAStageThatCannotRunIsRefused(t *testing.T) {
 		stage string
 		test  faultline.Test
 	}{
-		"crashes":           {"crash", faultline.Test{System: "raft"}},
-		"nodes in Docker":   {hunt.StageCrashes, faultline.Test{System: "raft", On: "local"}},
-		"workloads append,": {hunt.StageCrashes, faultline.Test{System: "redis", Workload: "lock"}},
+		"crashes":          {"crash", faultline.Test{System: "raft"}},
+		"nodes in Docker":  {hunt.StageCrashes, faultline.Test{System: "raft", On: "local"}},
+		"of the workloads": {hunt.StageCrashes, faultline.Test{System: "redis", Workload: "lock"}},
 	} {
 		lab := all.Lab()
 		lab.Folder = t.TempDir()

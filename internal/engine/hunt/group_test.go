@@ -1,8 +1,8 @@
 package hunt_test
 
 import (
-	"cmp"
 	"bytes"
+	"cmp"
 	"errors"
 	"os"
 	"path/filepath"

@@ -25,14 +25,14 @@ type knowledge struct {
 	recordings []Recording
 	noCrashes  string // why no more crash states were tried
 
-	avoided  []*avoidance
-	census   census
-	counted  int // the runs that have counted their file operations
-	turns    turns
-	offered  []Promise // all that the hunt could test
-	points   []*point
-	paths    []rundir.PathCount
-	traits   map[string]tally
+	avoided []*avoidance
+	census  census
+	counted int // the runs that have counted their file operations
+	turns   turns
+	offered []Promise // all that the hunt could test
+	points  []*point
+	paths   []rundir.PathCount
+	traits  map[string]tally
 }
 
 // A tally counts the runs with a trait, and how many of them were unknown.
