@@ -144,3 +144,13 @@ func TestSlotsMoveInRedisCluster(t *testing.T) {
 		t.Error("no run moves slots")
 	}
 }
+
+func TestTheWorkloadAPIComesFirstWithReplicas(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(3) {
+		jobs, _ := planned(t, spec.Test{System: "redis", Seed: seed}, 1)
+		if test := jobs[0].Test(); test.Workload != "api" || test.Nodes < 3 || !faultless(jobs[0]) {
+			t.Errorf("the first run is %v", test.Args())
+		}
+	}
+}

@@ -106,9 +106,9 @@ func (s *space) useOf(w workloads.Workload) (u use, refused error) {
 			refused = err
 			continue
 		}
-		system, settings := j.System()
-		s.system, s.on, s.version = system, j.Environment(), j.Test().Version
-		u.modes = append(u.modes, mode{values, spec.FitNodes(system, settings, nodesMax)})
+		s.system, _ = j.System()
+		s.on, s.version = j.Environment(), j.Test().Version
+		u.modes = append(u.modes, mode{values, spec.FitNodes(s.system, j.Test().Options, nodesMax)})
 		s.offered = union(s.offered, promisesOf(j))
 		if instance, err := j.Workload(); err == nil && instance.Lease > 0 {
 			u.leases = true
