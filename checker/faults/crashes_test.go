@@ -1,0 +1,22 @@
+package faults_test
+
+import (
+	"testing"
+
+	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/evidence"
+)
+
+func TestOnlyACleanStopIsNoCrash(t *testing.T) {
+	stop := faults.Span{Fault: "stop", Effect: history.Restarts}
+	if !stop.Crashes() {
+		t.Error("a stop without a measurement must count as a crash")
+	}
+	if stop.Evidence = (evidence.Facts{Killed: []string{"n1"}}).Into(nil); !stop.Crashes() {
+		t.Error("a stop that has killed a node must count as a crash")
+	}
+	if stop.Evidence = (evidence.Facts{Clean: true}).Into(nil); stop.Crashes() {
+		t.Error("a clean stop counts as a crash")
+	}
+}
