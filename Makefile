@@ -19,7 +19,7 @@ TEST    := $(STATIC) $(GO) test -vet=off
 TEST_RACE := $(GO) test -vet=off -race
 LINT    := linter=$$($(GO) tool -n -modfile=tools/go.mod golangci-lint) && $(STATIC) "$$linter"
 
-.PHONY: help build test test-long race mutants integration suites lint fmt verify bugs conformance known-results controls sim soak-sim soak pages bench budget exhaustive agree fuzz cover ci clean
+.PHONY: help build test test-long race mutants integration suites lint fmt verify bugs conformance known-results controls sim soak-sim soak pages bench bench-api budget exhaustive agree fuzz cover ci clean
 
 # The ten targets that a contributor needs first.
 FIRST := build test integration lint fmt verify docs sim bench ci
@@ -308,6 +308,9 @@ pictures: ## compare screenshots of the HTML pages with reference images; depend
 BENCH ?= .
 bench: build ## run the benchmarks, which fail if they miss a target in docs/speed.md; BENCH=NAME selects some
 	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^$$' -bench '$(BENCH)' -timeout 3h ./internal/tests/bench ./history ./generator ./reports ./checker/... ./internal/checkers/...
+
+bench-api: build ## compare the requests a second of the workload api with redis-benchmark; needs Docker
+	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^$$' -bench 'API$$' -benchtime 1x ./internal/tests/bench
 
 budget: build ## run 50 checks of pathologically hard histories, and report their time, memory and progress
 	FAULTLINE_LONG=1 FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run 'TestIntegrationBudget$$' -v -count=1 -timeout 30m ./cmd/faultline

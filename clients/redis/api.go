@@ -2,11 +2,10 @@ package redis
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -92,7 +91,8 @@ func (c *Client) owner(ctx context.Context, space string) (string, error) {
 	return primary.node, nil
 }
 
-// SendRequests implements dataapi.Store. It sends all requests in one pipeline.
+// SendRequests implements dataapi.Store. It sends all requests in one pipeline. To save round
+// trips, this also clears an earlier space, and reads the state for AwaitReplicas.
 func (c *Client) SendRequests(ctx context.Context, space string, requests []dataapi.Request) (dataapi.Answer, error) {
 	ctx, cancel := clients.Limited(ctx, c.limit)
 	defer cancel()
@@ -100,29 +100,65 @@ func (c *Client) SendRequests(ctx context.Context, space string, requests []data
 	if err != nil {
 		return dataapi.Answer{}, err
 	}
-	p := newPipeline(inSpace(space, ""), requests)
-	tail := [][]string{{"UNWATCH"}, {"SET", inSpace(space, markKey), "sent", "PXAT", markExpiry}}
+	p, mark := newPipeline(inSpace(space, ""), requests), newMark()
+	tail := [][]string{
+		c.links.takeClearing(primary), {"UNWATCH"},
+		{"SET", inSpace(space, markKey), mark, "PXAT", markExpiry}, dumpCommand(space, mark),
+	}
+	c.links.read = reading{}
 	replies, whole, err := c.links.count(ctx, primary, append(p.commands, tail...))
 	if err != nil {
 		return dataapi.Answer{}, err
 	}
 	a := dataapi.Answer{Surplus: len(replies) - len(p.commands) - len(tail)}
-	if whole {
-		if len(replies) < len(tail) || replies[len(replies)-1] != "OK" { // the server is no primary now
-			return a, history.SessionLost(fmt.Errorf("redis: %s refuses writes: %v", primary, replies[max(0, len(replies)-1):]))
-		}
-		replies = replies[:len(replies)-len(tail)]
-	} else { // a reply has announced more elements than it has
+	switch n := len(replies); {
+	case !whole || n < len(tail): // a reply has announced more elements than it has
 		a.Surplus = min(a.Surplus, -1)
-	}
-	if a.Surplus == 0 {
+	case a.Surplus == 0 && replies[n-2] != "OK": // it may be a replica now
+		return a, history.SessionLost(fmt.Errorf("redis: %s refuses writes: %v", primary, replies[n-2]))
+	case a.Surplus == 0:
 		a.Refused = p.refused(replies)
+		c.links.read = reading{space, mark, listOf(replies[n-1])}
 		return a, nil
+	default:
+		replies = replies[:n-len(tail)]
 	}
 	for _, r := range replies {
-		a.Replies = append(a.Replies, fmt.Sprintf("%.*q", replyMax, fmt.Sprint(r)))
+		a.Replies = append(a.Replies, fmt.Sprintf("%.*q", replyMax, textOf(r)))
 	}
 	return a, nil
+}
+
+// newMark returns a unique word. No result depends on it, so it need not come from the seed.
+func newMark() string { return rand.Text() }
+
+// A reading is the state that a primary had when it wrote a mark.
+type reading struct {
+	space, mark string
+	state       []any
+}
+
+// readPrimary returns what SendRequests has just read, or else writes a new mark and reads again.
+func (c *Client) readPrimary(ctx context.Context, primary, space string) (reading, error) {
+	r := c.links.read
+	c.links.read = reading{}
+	if r.space == space && r.state != nil {
+		return r, nil
+	}
+	key, mark := inSpace(space, markKey), newMark()
+	renew := []string{"SET", key, mark, "XX", "KEEPTTL"}
+	replies, err := c.links.ask(ctx, primary, renew, dumpCommand(space, mark), []string{"PEXPIRETIME", key})
+	switch {
+	case err != nil:
+		return r, err
+	case replies[0] == nil:
+		return r, history.SessionLost(dataapi.ErrLost)
+	case replies[1] == nil:
+		return r, history.SessionLost(fmt.Errorf("redis: %s has replaced its data", primary))
+	case c.router != nil && textOf(replies[2]) != markExpiry:
+		return r, dataapi.ErrUnsettled
+	}
+	return reading{space, mark, listOf(replies[1])}, nil
 }
 
 // AwaitReplicas implements dataapi.Store. One script reads the mark and the state together, so
@@ -134,23 +170,12 @@ func (c *Client) AwaitReplicas(ctx context.Context, space string) ([]string, err
 	if err != nil {
 		return nil, err
 	}
-	mark := strconv.FormatUint(rand.Uint64(), 36) // no result depends on its value
-	dump := dumpCommand(space, mark)
-	key := inSpace(space, markKey)
-	renew := []string{"SET", key, mark, "XX", "KEEPTTL"}
-	replies, err := c.links.ask(ctx, primary, renew, dump, []string{"PEXPIRETIME", key})
-	switch {
-	case err != nil:
+	r, err := c.readPrimary(ctx, primary, space)
+	if err != nil {
 		return nil, err
-	case replies[0] == nil:
-		return nil, history.SessionLost(dataapi.ErrLost)
-	case replies[1] == nil:
-		return nil, history.SessionLost(fmt.Errorf("redis: %s has replaced its data", primary))
-	case c.router != nil && textOf(replies[2]) != markExpiry:
-		return nil, dataapi.ErrUnsettled
 	}
-	c.links.dumps = map[string]any{primary: replies[1]}
-	nodes := []string{primary}
+	c.links.dumps = map[string]any{primary: r.state}
+	nodes, dump := []string{primary}, dumpCommand(space, r.mark)
 	for _, n := range c.links.t.Cluster.Nodes() {
 		if n.Name == primary || time.Now().Before(c.links.skipped[n.Name]) {
 			continue
@@ -192,15 +217,30 @@ func (c *Client) DumpSpace(_ context.Context, node, _ string) (dataapi.State, er
 	return stateOf(reply, time.Now())
 }
 
-// ClearSpace implements dataapi.Store.
+// ClearSpace implements dataapi.Store. It leaves one space to the next SendRequests.
 func (c *Client) ClearSpace(ctx context.Context, space string) error {
 	ctx, cancel := clients.Limited(ctx, c.limit)
 	defer cancel()
 	primary, err := c.owner(ctx, space)
-	if err == nil {
-		_, err = c.links.ask(ctx, primary, slices.Concat([]string{"DEL"}, keysOf(space)))
+	if err != nil {
+		return err
 	}
+	command := slices.Concat([]string{"DEL"}, keysOf(space))
+	if c.links.clearing[primary] == nil {
+		c.links.clearing[primary] = command
+		return nil
+	}
+	_, err = c.links.ask(ctx, primary, command)
 	return err
+}
+
+// takeClearing returns the command that ClearSpace has left for a primary, or a harmless one.
+func (l *links) takeClearing(primary string) []string {
+	command := l.clearing[primary]
+	if delete(l.clearing, primary); command == nil {
+		return []string{"UNWATCH"}
+	}
+	return command
 }
 
 // keyNames has a letter for each key that requests use.

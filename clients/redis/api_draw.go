@@ -51,6 +51,18 @@ type drawer struct {
 	// "STREAMS key key id id".
 	repeats int
 	syntax  *syntax
+	spare []term
+}
+
+// reserve returns room for n terms. Allocating them one by one would take most of a draw's time.
+func (d *drawer) reserve(n int) []term {
+	const chunk = 64
+	if len(d.spare) < n || d.spare == nil {
+		d.spare = make([]term, max(n, chunk))
+	}
+	room := d.spare[:n:n]
+	d.spare = d.spare[n:]
+	return room
 }
 
 func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))] }
@@ -97,8 +109,9 @@ func (d *drawer) call(s *syntax) call {
 }
 
 func (d *drawer) terms(arguments []argument) []term {
-	all := make([]term, 0, len(arguments))
-	for _, a := range arguments {
+	all := d.reserve(len(arguments))[:0]
+	for i := range arguments {
+		a := &arguments[i]
 		if a.optional && !d.percent(d.options) {
 			continue
 		}
@@ -110,14 +123,14 @@ func (d *drawer) terms(arguments []argument) []term {
 }
 
 // term draws an argument with its token and its repetitions.
-func (d *drawer) term(a argument) term {
+func (d *drawer) term(a *argument) term {
 	if !a.multiple {
 		return withToken(a, d.single(a))
 	}
 	if d.repeats == 0 {
 		d.repeats = pick(d.rng, 1, 1, 1, 2, 2, 3)
 	}
-	list := term{use: listTerm, parts: make([]term, d.repeats)}
+	list := term{use: listTerm, parts: d.reserve(d.repeats)}
 	for i := range list.parts {
 		if list.parts[i] = d.single(a); a.eachWord {
 			list.parts[i] = withToken(a, list.parts[i])
@@ -129,7 +142,7 @@ func (d *drawer) term(a argument) term {
 	return withToken(a, list)
 }
 
-func withToken(a argument, t term) term {
+func withToken(a *argument, t term) term {
 	if a.token == "" || a.kind == "pure-token" {
 		return t
 	}
@@ -137,15 +150,15 @@ func withToken(a argument, t term) term {
 }
 
 // single draws one repetition of an argument, without its token.
-func (d *drawer) single(a argument) term {
+func (d *drawer) single(a *argument) term {
 	switch {
 	case a.kind == "pure-token":
 		return term{text: a.token}
 	case a.kind == "oneof":
-		return d.term(pick(d.rng, a.parts...))
+		return d.term(&a.parts[d.rng.IntN(len(a.parts))])
 	case a.kind == "block":
 		return term{parts: d.terms(a.parts)}
-	case slices.Contains([]string{"numkeys", "numfields", "numids", "num-vertices"}, a.name):
+	case a.name == "numkeys", a.name == "numfields", a.name == "numids", a.name == "num-vertices":
 		return term{use: countTerm}
 	case a.kind == "key" || a.name == "serialized-value":
 		return term{use: keyTerm, text: d.key()}

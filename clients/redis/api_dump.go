@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients/internal/resp"
@@ -46,8 +47,10 @@ for i = 2, #KEYS do
 end
 return all`
 
+var dumpDigest = sync.OnceValue(func() string { return digest(dumpScript) }) //nolint:gochecknoglobals // a constant
+
 func dumpCommand(space, mark string) []string {
-	return evalCommand("EVALSHA_RO", digest(dumpScript), keysOf(space), []string{mark})
+	return evalCommand("EVALSHA_RO", dumpDigest(), keysOf(space), []string{mark})
 }
 
 // masks lists what may differ between a primary and its replicas, or after a restart.

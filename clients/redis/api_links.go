@@ -21,10 +21,13 @@ import (
 // links are a client's connections for the workload api. They bypass the driver, which would hide
 // a wrong number of replies. Only close may be called concurrently.
 type links struct {
-	t       clients.Target
-	dumps   map[string]any       // by node: the replies that AwaitReplicas has fetched
-	skipped map[string]time.Time // by node: until when AwaitReplicas leaves it out
-	buffer  []byte
+	t        clients.Target
+	dumps    map[string]any       // by node: the replies that AwaitReplicas has fetched
+	skipped  map[string]time.Time // by node: until when AwaitReplicas leaves it out
+	read     reading              // by the last SendRequests
+	clearing map[string][]string  // by primary: a command that waits for the next pipeline
+	buffer   []byte
+	parser   resp.Reader // reads the buffer
 
 	mu     sync.Mutex
 	open   map[string]*link
@@ -38,7 +41,10 @@ type link struct {
 }
 
 func newLinks(t clients.Target) *links {
-	return &links{t: t, skipped: map[string]time.Time{}, open: map[string]*link{}}
+	return &links{
+		t: t, skipped: map[string]time.Time{}, clearing: map[string][]string{}, open: map[string]*link{},
+		parser: newReader(nil),
+	}
 }
 
 func newReader(from io.Reader) resp.Reader {
@@ -158,7 +164,9 @@ func (l *links) count(ctx context.Context, node string, commands [][]string) (re
 	if err != nil {
 		return nil, false, err
 	}
-	for in := newReader(bytes.NewReader(received)); ; {
+	in := l.parser
+	in.In.Reset(bytes.NewReader(received))
+	for replies = make([]any, 0, len(commands)); ; {
 		if _, err := in.In.Peek(1); err != nil {
 			return replies, true, nil //nolint:nilerr // nothing is left
 		}

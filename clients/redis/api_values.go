@@ -13,7 +13,7 @@ func (d *drawer) oneOf(words ...string) string { return words[d.rng.IntN(len(wor
 // value draws a word for an argument. COMMAND DOCS gives only its name and its type, so the name
 // says which words make sense. They come from small sets, so that commands meet. No number that
 // may be a size or an offset is large.
-func (d *drawer) value(a argument) string {
+func (d *drawer) value(a *argument) string {
 	if word := d.time(a); word != "" {
 		return word
 	}
@@ -31,7 +31,7 @@ func (d *drawer) value(a argument) string {
 
 // time draws a duration or a time, or returns "". An expiry lies in the past, at most a millisecond
 // ahead, or years ahead, so that a state soon stops changing.
-func (d *drawer) time(a argument) string {
+func (d *drawer) time(a *argument) string {
 	const years, year2100 = "100000000", "4102444800" // in seconds
 	unit := ""
 	if strings.Contains(a.name, "milliseconds") || a.name == "ttl" {
@@ -57,7 +57,7 @@ func (d *drawer) time(a argument) string {
 }
 
 // special draws a word for an argument with a syntax or a range of its own, or returns "".
-func (d *drawer) special(a argument) string {
+func (d *drawer) special(a *argument) string {
 	switch a.name {
 	case "field", "member", "member1", "member2":
 		return d.oneOf("f", "f", "f", "f", "g", "g", "1", "2", longWord)
@@ -102,7 +102,7 @@ func (d *drawer) streamID() string {
 }
 
 // bound draws an end of a range, if that is no plain integer.
-func (d *drawer) bound(a argument) string {
+func (d *drawer) bound(a *argument) string {
 	lower := a.name == "start" || a.name == "min"
 	writes := slices.Contains(d.syntax.flags, "write")
 	switch {

@@ -28,7 +28,7 @@ const (
 	recheckPause = time.Second
 	// recheckRest is how many times longer than a recheck the pause after it lasts, since a step
 	// stops all other clients.
-	recheckRest = 4
+	recheckRest = 8
 	// seedBits keeps a seed exact in JSON.
 	seedBits = 53
 )

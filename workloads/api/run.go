@@ -18,7 +18,7 @@ const (
 	keptMax = 256
 	// repeatShare is the share of the clients' time, as its inverse, up to which they shrink findings
 	// that a known cause fits. Some of these have another cause.
-	repeatShare = 10
+	repeatShare = 20
 )
 
 // run is what the operations of a run share.

@@ -3,11 +3,11 @@ package api
 import (
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	check "github.com/faultline-dev/faultline/internal/checkers/api"
 	"github.com/faultline-dev/faultline/internal/facts/dataapi"
@@ -67,13 +67,18 @@ func (o *operation) sequence(ctx context.Context, seed int64) error {
 	return o.clear(ctx, t)
 }
 
-// notInSpaces matches what the prefix of a run's keys may contain, but the name of a space not.
-var notInSpaces = regexp.MustCompile(`[^A-Za-z0-9-]`)
+// inSpaces replaces what the prefix of a run's keys may contain, but the name of a space not.
+func inSpaces(r rune) rune {
+	if r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) {
+		return '-'
+	}
+	return r
+}
 
 // try sends requests to a new space, and compares its copies. It returns a trial even with an error.
 func (o *operation) try(ctx context.Context, requests []dataapi.Request) (*trial, error) {
 	number := strconv.FormatInt(o.spaces.Add(1), 10)
-	t := &trial{space: notInSpaces.ReplaceAllString(o.key, "-") + "-" + number + "-", requests: requests}
+	t := &trial{space: strings.Map(inSpaces, o.key) + "-" + number + "-", requests: requests}
 	return t, o.gate.pass(ctx, func() (err error) {
 		if t.answer, err = o.store.SendRequests(ctx, t.space, requests); err != nil {
 			return err
