@@ -51,7 +51,7 @@ type drawer struct {
 	// "STREAMS key key id id".
 	repeats int
 	syntax  *syntax
-	spare []term
+	spare   []term
 }
 
 // reserve returns room for n terms. Allocating them one by one would take most of a draw's time.

@@ -11,12 +11,8 @@ import (
 	"github.com/faultline-dev/faultline/workloads"
 )
 
-const (
-	// shrinkFor is how long one operation may shrink its findings.
-	shrinkFor = 10 * time.Second
-	// perStep is the number of candidates that share one step, since steps are slow.
-	perStep = 64
-)
+// shrinkFor is how long one operation may shrink its findings.
+const shrinkFor = 10 * time.Second
 
 var errNoTime = errors.New("api: no time is left for shrinking")
 
@@ -126,12 +122,9 @@ func (s *shrinker) descend(ctx context.Context, next candidates) error {
 
 // adoptFirst replaces the requests by the first candidate that shows the finding, if there is one.
 func (s *shrinker) adoptFirst(ctx context.Context, all [][]dataapi.Request) (bool, error) {
-	size := 1
-	if s.step != "" {
-		size = perStep
-	}
-	for some := range slices.Chunk(all, size) {
-		batch, err := s.tryAll(ctx, some)
+	for len(all) > 0 {
+		batch, tried, err := s.trySome(ctx, all)
+		all = all[tried:]
 		if err != nil {
 			return false, err
 		}
@@ -145,31 +138,36 @@ func (s *shrinker) adoptFirst(ctx context.Context, all [][]dataapi.Request) (boo
 	return false, nil
 }
 
-// tryAll tries sequences, each in a space that it then clears.
-func (s *shrinker) tryAll(ctx context.Context, all [][]dataapi.Request) (batch []*trial, _ error) {
+// trySome tries the first sequences, each in a space that it then clears, and says how many. It
+// tries several only if they can share a step.
+func (s *shrinker) trySome(ctx context.Context, all [][]dataapi.Request) (batch []*trial, tried int, _ error) {
+	began := workloads.Now(ctx)
+	if began > s.shrinkUntil {
+		return nil, 0, errNoTime
+	}
 	var spaces []*trial
 	for _, requests := range all {
-		if workloads.Now(ctx) > s.shrinkUntil {
-			return nil, errors.Join(errNoTime, s.clearAll(ctx, spaces))
-		}
 		t, err := s.try(ctx, requests)
 		spaces = append(spaces, t)
 		switch {
 		case errors.Is(err, dataapi.ErrUnsettled):
-			continue
 		case err != nil:
-			return nil, err
+			return nil, 0, err
 		case t.findings == nil && !s.complete(t.nodes): // the missing node may be the one that differs
-			return nil, errors.Join(errIncomplete, s.clearAll(ctx, spaces))
+			return nil, 0, errors.Join(errIncomplete, s.clearAll(ctx, spaces))
+		default:
+			batch = append(batch, t)
 		}
-		batch = append(batch, t)
+		if s.step == "" || workloads.Now(ctx) > began+gatherFor {
+			break
+		}
 	}
 	if s.step != "" {
 		if err := s.operation.step(ctx, s.step, batch); err != nil {
-			return nil, err
+			return nil, 0, err
 		}
 	}
-	return batch, s.clearAll(ctx, spaces)
+	return batch, len(spaces), s.clearAll(ctx, spaces)
 }
 
 // shorter returns the requests without each half, then without each quarter, and so on.

@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/checkers/api"
+	"github.com/faultline-dev/faultline/internal/facts/evidence"
 )
 
 type result = map[string]any
@@ -23,7 +24,8 @@ func found(findings ...api.Finding) []history.Event {
 }
 
 func fault(name string) []history.Event {
-	return []history.Event{{Process: history.Nemesis, Type: history.Info, F: "start-" + name, Value: result{"id": "a", "fault": name}}}
+	start := evidence.Event{ID: name, Phase: evidence.Start}
+	return []history.Event{{Process: history.Nemesis, Type: history.Info, F: name, Value: start.Value()}}
 }
 
 var (
