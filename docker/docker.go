@@ -72,6 +72,8 @@ type Config struct {
 	Cache string
 
 	project *compose.Project // if set, it takes the place of Pod
+	// foreign is true if the user supplies the servers. Only those can have the Antithesis SDK.
+	foreign bool
 }
 
 const (
@@ -325,6 +327,9 @@ func (c *Cluster) askForPods() ([]cluster.Pod, error) {
 				*image = c.cfg.Image
 			}
 		}
+	}
+	if c.cfg.foreign {
+		withAssertions(out)
 	}
 	return out, err
 }

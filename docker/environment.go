@@ -24,6 +24,7 @@ func Environment(owner int) clients.Environment {
 				Owner: owner, Nodes: s.Nodes, Ports: s.System.Ports, Pod: s.System.Pod, Images: s.System.Images, Options: s.Options,
 				Version: s.Version, Bug: s.Bug, Seed: s.Seed, Image: s.Image, Disks: s.Disks, Progress: s.Log,
 				Record: s.Record, project: project,
+				foreign: s.System.File != "" || s.Image != "",
 			})
 			if err != nil {
 				return nil, err

@@ -15,6 +15,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/assertions"
 	"github.com/faultline-dev/faultline/internal/containers"
 	"github.com/faultline-dev/faultline/pods"
 	"github.com/faultline-dev/faultline/pods/disk"
@@ -29,6 +30,8 @@ type pod struct {
 	mu      sync.Mutex
 	systems []*system // the system's containers, the main one first
 	past    []past    // replaced containers, which are kept for their logs
+
+	asserted assertions.Collector
 
 	ids    sync.Mutex // guards system
 	system map[string]string
@@ -154,6 +157,9 @@ func (c *Cluster) startContainer(ctx context.Context, p *pod, s cluster.Containe
 	}
 	id, err := containers.Run(ctx, c.engine, c.systemOptions(p, s, mounts, failed), func(id string) error {
 		if err := errors.Join(c.copyConfigs(ctx, id, s.Configs), c.copyFiles(ctx, id, s.Files), c.shareData(ctx, id, s)); err != nil {
+			return err
+		}
+		if err := c.makeAssertionsFolder(ctx, id, s); err != nil {
 			return err
 		}
 		return c.checkMounts(ctx, id)

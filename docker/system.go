@@ -9,6 +9,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/assertions"
 	"github.com/faultline-dev/faultline/internal/containers"
 )
 
@@ -22,11 +23,14 @@ type system struct {
 	replaced int    // how often Replace was called
 	// unconfined is true if AppArmor does not apply to the container (see containers.LetMount).
 	unconfined bool
+	// assertions is the file to which the Antithesis SDK writes, or "".
+	assertions string
 }
 
 func (c *Cluster) newSystem(p *pod, s cluster.Container) *system {
 	created := &system{c: c, p: p, name: s.Name, unconfined: s.Data != "" && c.cfg.Disks}
 	created.Engine, created.ID = c.engine, created.id
+	created.assertions = s.Env[assertions.Variable]
 	if created.unconfined {
 		created.Supervised(p.Node, s.Name)
 	}
@@ -38,6 +42,9 @@ func (s *system) id() string { return s.p.id(s.name) }
 // Start implements pods.Container.
 func (s *system) Start(ctx context.Context) error {
 	if err := s.c.checkMounts(ctx, s.id()); err != nil {
+		return err
+	}
+	if err := s.collectAssertions(ctx); err != nil {
 		return err
 	}
 	return s.Processes.Start(ctx)
@@ -67,6 +74,9 @@ func (s *system) retire(ctx context.Context, number string) error {
 		if _, err := s.c.engine.ContainerRemove(ctx, changer, client.ContainerRemoveOptions{Force: true}); err != nil {
 			return fmt.Errorf("cannot remove the container that changes the clock: %w", err)
 		}
+	}
+	if err := s.collectAssertions(ctx); err != nil {
+		return err
 	}
 	id := s.id()
 	s.p.mu.Lock()

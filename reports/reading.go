@@ -87,7 +87,7 @@ func causeWords(r rundir.Results) string {
 
 // blame explains why the anomaly is not an error of measurement.
 func blame(r rundir.Results, h *history.History, w witness) string {
-	if slices.Contains([]string{"panic", "fatal", "data-race", "corruption"}, w.anomaly.Name) {
+	if slices.Contains([]string{"panic", "fatal", "data-race", "corruption", "failed-assertion"}, w.anomaly.Name) {
 		return "The node's log shows it."
 	}
 	if slices.Contains([]string{"replica-mismatch", "changed-state"}, w.anomaly.Name) {

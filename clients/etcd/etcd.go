@@ -105,6 +105,8 @@ func System() clients.System {
 		Ordered:    clients.PerStore, // the revision; each operation is one transaction
 		Members:    newMembers,
 
+		CompareDigests: compareDigests,
+
 		Maintenance: maintenance(),
 		Paths:       paths,
 		Roles:       roles,

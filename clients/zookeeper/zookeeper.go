@@ -87,6 +87,8 @@ func System() clients.System {
 		// ZooKeeper measures time with the JVM's monotonic clock, which no fault changes.
 		Decisions: func(string, options.Values) []cluster.Decision { return nil },
 
+		LogDigestMismatch: digestMismatch,
+
 		Maintenance: maintenance(),
 		Paths:       paths,
 		Roles:       roles,

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/assertions"
 )
 
 // process starts, pauses and kills a node's process. Its methods are safe for concurrent use.
@@ -26,6 +27,8 @@ type process struct {
 	command cluster.Command
 	ports   []int // ports on which the process listens
 	spawn   *spawner
+
+	asserted assertions.Collector
 
 	turn sync.Mutex // held while the process is started, killed or paused
 	down bool       // the process must not be started again; protected by turn
@@ -75,6 +78,9 @@ func (p *process) start(ctx context.Context) error {
 		}
 		<-r.gone // the process has ended, so cmd.Wait returns soon
 	}
+	if err := p.collectAssertions(); err != nil {
+		return err
+	}
 	cmd, log, err := p.prepare()
 	if err != nil {
 		return err
@@ -112,6 +118,7 @@ func (p *process) prepare() (*exec.Cmd, *os.File, error) {
 	}
 	cmd := exec.Command(path, p.command.Args...) //nolint:noctx // runs until the cluster stops it
 	cmd.Env = append(os.Environ(), p.command.Env...)
+	cmd.Env = append(cmd.Env, assertions.Variable+"="+p.assertionsFile())
 	cmd.Dir = cmp.Or(p.command.Dir, p.dir)
 	cmd.Stdout, cmd.Stderr = log, log
 	return cmd, log, nil

@@ -161,7 +161,7 @@ func CheckFolderAt(ctx context.Context, w workloads.Workload, f *rundir.Folder, 
 	counts, times := countPaths(ctx, e, files)
 	e.Failovers = times[cause.Failover]
 	res, err := Check(ctx, w, e)
-	res.Paths = append(counts, programPaths(t, h)...)
+	res.Paths = slices.Concat(counts, programPaths(t, h), t.Assertions)
 	if err == nil {
 		res.Exchanges, err = f.Exchanges()
 	}

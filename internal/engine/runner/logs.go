@@ -38,6 +38,7 @@ func (r *run) collectLogs(ctx context.Context) {
 		for name, from := range files {
 			r.Record.LogBytes[n.Name+"/"+name] = r.copyLog(n.Name, name, from)
 		}
+		r.collectAssertions(ctx, n.Name)
 	}
 	if err := r.Folder.WriteTest(r.Record); err != nil {
 		r.Warn(fmt.Sprintf("cannot record the sizes of the logs: %v", err))

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"regexp"
+	"slices"
 
 	"github.com/faultline-dev/faultline/checker/logs"
 	"github.com/faultline-dev/faultline/rundir"
@@ -13,6 +14,12 @@ func logPatterns(t rundir.Test) []logs.Pattern {
 	all := logs.Patterns()
 	if own, err := regexp.Compile(t.LogFailure); err == nil && t.LogFailure != "" {
 		all = append(all, logs.Pattern{Name: "fatal", Regexp: own})
+	}
+	if own, err := regexp.Compile(t.LogDigestMismatch); err == nil && t.LogDigestMismatch != "" {
+		all = append(all, logs.Pattern{Name: digestMismatch, Regexp: own})
+	}
+	if slices.ContainsFunc(t.Nodes, func(n string) bool { return t.LogBytes[n+"/"+assertionsLog] != 0 }) {
+		all = append(all, logs.Pattern{Name: failedAssertion, Regexp: regexp.MustCompile("^" + failedPrefix + `"`)})
 	}
 	if t.LogHarmless == "" {
 		return all

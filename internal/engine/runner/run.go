@@ -351,8 +351,12 @@ func (r *run) phases(ctx, mainCtx context.Context, clock func() time.Duration) e
 	}
 	r.Record.Calls = r.takeCalls(ctx)
 	r.recover(mainCtx, clock)
-	if err := r.final(ctx, clock); err != nil || len(late) == 0 {
+	if err := r.final(ctx, clock); err != nil {
 		return err
+	}
+	r.compareDigests(ctx)
+	if len(late) == 0 {
+		return nil
 	}
 	r.enter("settle")
 	r.restartLate(ctx, late, r.reverted)

@@ -131,6 +131,8 @@ var kinds = []Kind{ //nolint:gochecknoglobals // a table
 	{"expired-read", "expired read", "expired reads", "A cache never returns an entry after its time to live."},
 	{"early-eviction", "early eviction", "early evictions", "A cache keeps an entry until its time to live ends, unless it is replaced or deleted."},
 	{"wrong-reply-count", "wrong number of replies", "wrong numbers of replies", "Each request gets exactly one reply."},
+	{"digest-mismatch", "digest mismatch", "digest mismatches", "After the same changes, all nodes compute the same digest of their data."},
+	{"failed-assertion", "failed assertion", "failed assertions", "A node's own assertions hold."},
 	{"panic", "panic", "panics", "A node does not crash by itself."},
 	{"fatal", "fatal error", "fatal errors", "A node does not crash by itself."},
 	{"data-race", "data race", "data races", "A node's threads never access the same data without synchronization."},

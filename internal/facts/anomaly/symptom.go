@@ -11,7 +11,7 @@ var symptoms = []struct{ name, anomalies string }{ //nolint:gochecknoglobals // 
 		"incompatible-order"},
 	// The nodes disagree about which writes have taken effect.
 	{"disagreement", "diverged revision-conflict version-conflict version-regression " +
-		"inconsistent-offsets aborted-read G1a"},
+		"inconsistent-offsets aborted-read G1a digest-mismatch"},
 	{"stale-data", "stale-read session-regression nonlinearizable non-monotonic-read " +
 		"causality-violation not-read-your-writes not-monotonic-reads not-monotonic-writes " +
 		"not-writes-follow-reads not-pram not-causal not-sequential not-bounded-staleness " +
@@ -22,7 +22,7 @@ var symptoms = []struct{ name, anomalies string }{ //nolint:gochecknoglobals // 
 	{"duplicated-data", "duplicated duplicate duplicate-elements"},
 	{"two-holders", "double-hold lost-update-under-lock"},
 	{"wrong-progress", "early-progress stale-progress"},
-	{"failed-server", "no-recovery panic fatal stopped"},
+	{"failed-server", "no-recovery panic fatal stopped failed-assertion"},
 }
 
 // Symptom returns the damage that an anomaly shows, such as "lost-data" for both "lost" and
