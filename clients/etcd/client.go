@@ -39,6 +39,7 @@ type Client struct {
 	stream  stream
 
 	electing electing
+	peers    peers
 }
 
 // errRedial is the error that the driver gets if it tries to reconnect.
@@ -52,6 +53,7 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	reads := t.Options.String("reads")
 	c := &Client{weak: reads == serializable || reads == "local", limit: t.Timeout, guarded: t.Options.String("recipe") == recipeGuarded}
 	c.electing.checked = t.Options.String("campaign") == campaignChecked
+	c.peers.target, c.peers.open = t, map[string]peer{}
 	c.style = offer().Style(t.Options)
 	access := clients.AccessTo(t.Cluster)
 	var dialed atomic.Bool
@@ -116,6 +118,7 @@ func handshake(ctx context.Context, conn *grpc.ClientConn) error {
 // Close implements clients.Client.
 func (c *Client) Close() (err error) {
 	c.closed.Do(func() {
+		c.peers.close()
 		err = c.driver.Close() // also ends the lease session of the client's locks
 	})
 	return err

@@ -12,7 +12,7 @@ import (
 func tunings() tuning.Table {
 	// Watches and leases must survive the installation of a snapshot, so their workloads need many.
 	streams := func(value string) map[string]string {
-		return map[string]string{"watch": value, "session": value, "election": value}
+		return map[string]string{"watch": value, "session": value, "election": value, "api": value}
 	}
 	return tuning.Table{Separator: "=", Lines: "more flags of etcd, such as --max-txn-ops=16", Settings: []tuning.Setting{
 		{

@@ -42,6 +42,8 @@ type further struct {
 	target clients.Target
 	mu     sync.Mutex
 	others []*roaming
+
+	replicas replicas
 }
 
 // own makes the client freeze and close a further connection. It closes those that have ended.
@@ -170,6 +172,7 @@ func (c *Client) Close() error {
 	c.closed.Do(func() {
 		c.each((*roaming).close)
 		c.watcher.close()
+		c.replicas.close()
 		timeout := time.AfterFunc(closeTimeout, func() { _ = c.conn.Close() })
 		c.driver.Close()
 		timeout.Stop()

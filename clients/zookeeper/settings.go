@@ -9,9 +9,9 @@ import (
 
 // tunings returns the settings that decide how often rare code runs.
 func tunings() tuning.Table {
-	// Watches and sessions must survive a restart from a snapshot, so their workloads need many.
+	// Watches, sessions and metadata must survive a restart from a snapshot, so their workloads need many.
 	streams := func(value string) map[string]string {
-		return map[string]string{"watch": value, "session": value, "election": value}
+		return map[string]string{"watch": value, "session": value, "election": value, "api": value}
 	}
 	return tuning.Table{Separator: "=", Lines: "more lines of zoo.cfg, such as forceSync=no", Settings: []tuning.Setting{
 		{
@@ -61,6 +61,14 @@ func tunings() tuning.Table {
 			Option: options.Option{
 				Name: "sync-delay", Kind: options.Duration, Min: "0s", Max: "1s", Vary: []string{"1ms", "20ms"}, Since: "3.6",
 				Doc: "time for which a server collects transactions before it syncs",
+			},
+		},
+		{
+			Key: "extendedTypesEnabled", Usual: "false",
+			Option: options.Option{
+				Name: "ttl-nodes", Kind: options.String, Values: []string{"true", "false"},
+				For: map[string]string{"api": "true"}, Doc: "whether znodes may have a TTL",
+				Fixed: "only the workload api creates such znodes, and it turns them on",
 			},
 		},
 		{

@@ -1,0 +1,100 @@
+package zookeeper
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/dataapi"
+)
+
+// apiError ends the client's session, and leaves the outcome unknown.
+func apiError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return history.SessionLost(fmt.Errorf("zookeeper: %w", err))
+}
+
+// SendRequests implements dataapi.Store. The sequence has sessions of its own, and closes the last
+// one too, since its ephemeral znodes would otherwise disappear at an unknown time.
+func (c *Client) SendRequests(ctx context.Context, space string, requests []dataapi.Request) (dataapi.Answer, error) {
+	calls := []call{{op: opCreate, acl: openACL()}} // the root
+	for _, r := range requests {
+		body, _ := r.Body.(call)
+		calls = append(calls, body)
+	}
+	calls = append(calls, call{op: opCloseSession})
+	var answer dataapi.Answer
+	for rest := calls; len(rest) > 0; {
+		n := 1 + slices.IndexFunc(rest, func(c call) bool { return c.op == opCloseSession })
+		if err := c.sendSession(ctx, "/"+space, rest[:n], &answer); err != nil {
+			return dataapi.Answer{}, apiError(err)
+		}
+		rest = rest[n:]
+	}
+	if answer.Refused[0] {
+		return dataapi.Answer{}, apiError(fmt.Errorf("cannot create /%s", space))
+	}
+	answer.Refused = answer.Refused[1 : len(calls)-1]
+	return answer, apiError(c.keepContainer(ctx, "/"+space))
+}
+
+// sendSession sends calls in a new session. The last one closes it.
+func (c *Client) sendSession(ctx context.Context, root string, calls []call, answer *dataapi.Answer) error {
+	p, err := openPipeline(ctx, c.target)
+	if err != nil {
+		return err
+	}
+	defer p.Close()
+	for len(calls) > 0 {
+		// A login would overtake the requests before it, and so is sent alone.
+		n := slices.IndexFunc(calls, func(c call) bool { return c.op == opAuth })
+		if n < 0 {
+			n = len(calls)
+		}
+		n = max(n, 1)
+		results, surplus, err := p.exchange(ctx, root, calls[:n])
+		if err != nil {
+			return err
+		}
+		miscount(answer, surplus, "the server sent replies that no request was waiting for")
+		for i, r := range results {
+			answer.Refused = append(answer.Refused, refused(calls[i], r, answer))
+		}
+		calls = calls[n:]
+	}
+	return nil
+}
+
+// refused reports whether a request has failed. It notes missing and surplus replies in the answer.
+func refused(c call, r result, answer *dataapi.Answer) bool {
+	switch {
+	case r.fields == nil:
+		miscount(answer, -1, "no reply to "+c.text())
+		return true
+	case r.code != 0 || c.op != opMulti && c.op != opMultiRead:
+		return r.code != 0
+	}
+	n, failed := r.results()
+	miscount(answer, n-len(c.parts), fmt.Sprintf("%d results for %d operations", n, len(c.parts)))
+	return failed
+}
+
+// miscount notes the first wrong number of replies.
+func miscount(answer *dataapi.Answer, surplus int, what string) {
+	if surplus != 0 && answer.Surplus == 0 {
+		answer.Surplus, answer.Replies = surplus, []string{what}
+	}
+}
+
+// keepContainer gives the space's container a child, if the container exists. The leader would
+// otherwise delete it within a minute.
+func (c *Client) keepContainer(ctx context.Context, root string) error {
+	p, err := c.replicas.session(ctx, c.target)
+	if err == nil {
+		_, _, err = p.exchange(ctx, root, []call{{op: opCreate, path: containerPath + "/keep", acl: openACL()}})
+	}
+	return err
+}
