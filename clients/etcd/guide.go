@@ -21,9 +21,9 @@ func guide() clients.Guide {
 		Risks: []clients.Risk{
 			{Options: "reads=serializable", Needs: cause.OtherServer, Anomalies: "stale-read", Text: stale},
 			{Options: "reads=local", Needs: cause.OtherServer, Anomalies: "stale-read", Text: stale},
-			{Versions: "3.5.0 3.5.1 3.5.2", Needs: cause.Crash, Anomalies: "version-conflict diverged digest-mismatch", Text: "etcd 3.5.0 to 3.5.2 can store the consistent index before they apply its entry. " +
+			{Versions: "3.5.0 3.5.1 3.5.2", Needs: cause.Crash, Anomalies: "version-conflict diverged digest-mismatch replica-mismatch", Text: "etcd 3.5.0 to 3.5.2 can store the consistent index before they apply its entry. " +
 				"A member that is killed then never applies this entry (etcd-io/etcd#13766). 3.5.3 fixes this."},
-			{Versions: release.UpTo("3.5.", 99) + release.UpTo("3.6.", 16), Anomalies: "aborted-read revision-conflict digest-mismatch", Text: "A transaction that writes, and reads at a compacted revision, " +
+			{Versions: release.UpTo("3.5.", 99) + release.UpTo("3.6.", 16), Anomalies: "aborted-read revision-conflict digest-mismatch replica-mismatch", Text: "A transaction that writes, and reads at a compacted revision, " +
 				"fails at its client's member, but the other members apply its writes (etcd-io/etcd#18667). 3.7 fixes this; --opt without=mixed-transactions avoids it."},
 			{Versions: release.UpTo("3.5.", 15), Anomalies: "lost-event", Text: "Before 3.5.16, a compaction at the revision of a delete drops its event (etcd-io/etcd#18089)."},
 			{Versions: release.UpTo("3.5.", 12), Anomalies: "lost-event", Text: "Before 3.5.13, a compacted watcher on a full stream skips events instead of being canceled (etcd-io/etcd#17529)."},
@@ -31,11 +31,11 @@ func guide() clients.Guide {
 			{Versions: release.UpTo("3.5.", 7), Anomalies: "duplicate-event", Text: "Before 3.5.8, a member that gets a snapshot sends its watchers old events again (etcd-io/etcd#15271)."},
 			{Versions: release.UpTo("3.5.", 4), Fault: "disk", Variants: clients.PowerCuts, Anomalies: "lost lost-write version-conflict version-regression", Text: "Before 3.5.5, " +
 				"a cluster of one member acknowledges a write before it is synced (etcd-io/etcd#14370)."},
-			{Versions: release.UpTo("3.5.", 5), Fault: "admin", Variants: "defragment", Needs: cause.Crash, Anomalies: "version-conflict version-regression diverged digest-mismatch", Text: "Before 3.5.6, " +
+			{Versions: release.UpTo("3.5.", 5), Fault: "admin", Variants: "defragment", Needs: cause.Crash, Anomalies: "version-conflict version-regression diverged digest-mismatch replica-mismatch", Text: "Before 3.5.6, " +
 				"a member that is killed in a defragmentation applies entries twice (etcd-io/etcd#14685)."},
 			{Versions: "3.5.5 3.5.6", Fault: "disk", Variants: "torn", Anomalies: "no-recovery", Quote: "max entry size", Text: "In 3.5.5 and 3.5.6, " +
 				"a member whose log ends within a record exits with \"max entry size limit exceeded\" (etcd-io/etcd#15069)."},
-			{Versions: release.UpTo("3.5.", 13), Fault: "admin", Variants: "compact", Needs: cause.Crash, Anomalies: "version-regression revision-conflict stale-read digest-mismatch", Text: "Before 3.5.14, " +
+			{Versions: release.UpTo("3.5.", 13), Fault: "admin", Variants: "compact", Needs: cause.Crash, Anomalies: "version-regression revision-conflict stale-read digest-mismatch replica-mismatch", Text: "Before 3.5.14, " +
 				"a member that is killed in a compaction after a delete can start with a lower revision (etcd-io/etcd#17780)."},
 			{Bug: true, Anomalies: "wrong-event", Quote: "without the previous value", Text: "etcd can send a new watcher's first events " +
 				"before it has noted the request for prev_kv. --opt without=previous avoids this."},

@@ -78,6 +78,9 @@ func requestKinds() map[int32]requestKind {
 	}
 }
 
+// firstCreates is the number of creates with which a sequence begins.
+const firstCreates = 2
+
 // CheckAPI implements dataapi.Store.
 func (*Client) CheckAPI(map[string]string, string) error { return nil }
 
@@ -127,10 +130,14 @@ func describeAPI(minor int) *dataapi.API {
 		weighted = append(weighted, slices.Repeat([]int32{op}, k.weight)...)
 	}
 	api.Draw = func(rng *rand.Rand, n int) []dataapi.Request {
-		d, requests := dice{rng}, make([]dataapi.Request, n)
+		d, requests := dice{rng, map[string]bool{}}, make([]dataapi.Request, n)
 		for i := range requests {
-			op := pick(d, weighted...)
-			requests[i] = dataapi.Request{Name: kinds[op].name, Body: d.call(op)}
+			c := d.call(pick(d, weighted...))
+			if i < firstCreates {
+				c = d.call(opCreate)
+			}
+			d.note(c)
+			requests[i] = dataapi.Request{Name: kinds[c.op].name, Body: c}
 		}
 		return requests
 	}

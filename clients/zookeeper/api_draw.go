@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -22,7 +23,6 @@ type call struct {
 	parts   []call
 }
 
-
 // Modes of CreateMode.
 const (
 	modeEphemeral     = 1
@@ -42,21 +42,48 @@ const (
 )
 
 // dice draws the parts of requests.
-type dice struct{ *rand.Rand }
+type dice struct {
+	*rand.Rand
+	// made has the paths that probably exist. Without this guess, most requests would be refused.
+	made map[string]bool
+}
 
 func pick[T any](d dice, from ...T) T { return from[d.IntN(len(from))] }
 
-func (d dice) path() string {
-	return pick(d, "/a", "/a", "/a", "/b", "/b", "/a/x", "/a/x", "/a/y", "/a/x/z", "/b/x",
-		containerPath+"/x", "/a0000000000", "/a/x0000000001") // sequential znodes get such names
+// path returns a path that usually fits, but not always.
+func (d dice) path(fits func(path string) bool) (path string) {
+	for range pick(d, 1, 20, 20, 20, 20) {
+		path = pick(d, "/a", "/a", "/b", "/b", "/c", "/a/x", "/a/x", "/a/y", "/a/x/z", "/b/x",
+			containerPath, containerPath+"/x", "/a0000000002", "/a/x0000000001") // as sequential znodes
+		if fits(path) {
+			break
+		}
+	}
+	return path
 }
 
-// oldPath returns the path of a znode that may exist.
-func (d dice) oldPath() string {
-	if d.IntN(12) == 0 {
-		return containerPath
+func (d dice) oldPath() string { return d.path(func(path string) bool { return d.made[path] }) }
+
+func (d dice) newPath() string {
+	path := d.path(func(path string) bool {
+		parent := path[:strings.LastIndexByte(path, '/')]
+		return !d.made[path] && (parent == "" || d.made[parent])
+	})
+	if path == containerPath {
+		return "/d"
 	}
-	return d.path()
+	return path
+}
+
+// note updates the guess after a request.
+func (d dice) note(c call) {
+	parent := c.path[:strings.LastIndexByte(c.path, '/')]
+	switch {
+	case c.op == opDelete && c.version <= 0:
+		delete(d.made, c.path)
+	case c.op != opSetACL && c.acl != nil && (parent == "" || d.made[parent]):
+		d.made[c.path] = d.made[c.path] || c.mode&modeSequential == 0
+	}
 }
 
 func (d dice) data() *string {
@@ -70,7 +97,9 @@ func (d dice) data() *string {
 	return new(pick(d, "", "1", "2", "33"))
 }
 
-func (d dice) version() int32 { return pick[int32](d, anyVersion, anyVersion, anyVersion, 0, 0, 1, 2) }
+func (d dice) version() int32 {
+	return pick[int32](d, anyVersion, anyVersion, anyVersion, anyVersion, anyVersion, 0, 0, 1)
+}
 
 func openACL() []zk.ACL { return zk.WorldACL(zk.PermAll) }
 
@@ -96,12 +125,12 @@ func (d dice) call(op int32) call {
 	c := call{op: op, path: d.oldPath(), version: anyVersion}
 	switch op {
 	case opCreate, opCreate2:
-		c.path, c.data, c.acl = d.path(), d.data(), d.acl(4)
+		c.path, c.data, c.acl = d.newPath(), d.data(), d.acl(4)
 		c.mode = pick[int32](d, 0, 0, 0, 0, 0, modeEphemeral, modeSequential, modeEphemeral|modeSequential)
 	case opCreateContainer:
 		c.path, c.data, c.acl, c.mode = containerPath, d.data(), d.acl(4), modeContainer
 	case opCreateTTL:
-		c.path, c.data, c.acl = d.path(), d.data(), d.acl(4)
+		c.path, c.data, c.acl = d.newPath(), d.data(), d.acl(4)
 		c.mode = pick[int32](d, modeTTL, modeSequentialTTL)
 	case opSetData:
 		c.data, c.version = d.data(), d.version()
@@ -116,6 +145,7 @@ func (d dice) call(op int32) call {
 	case opAddWatch:
 		c.mode = d.Int32N(2) // 1 is recursive
 	case opMulti:
+		d.made = maps.Clone(d.made) // many fail, and leave nothing
 		c.parts = d.parts(opCreate, opCreate, opCreate2, opCreate2, opCreateContainer, opCreateTTL,
 			opDelete, opDelete, opSetData, opSetData, opCheck)
 	case opMultiRead:
@@ -124,15 +154,12 @@ func (d dice) call(op int32) call {
 	return c
 }
 
-// parts returns the parts of a multi. Most random parts fail, so some work on the znode that the
-// part before them has created or deleted.
+// parts returns the parts of a multi. Later ones often work on what earlier ones have changed.
 func (d dice) parts(ops ...int32) (parts []call) {
-	for i := range pick(d, 0, 1, 1, 2, 2, 2, 2, 3, 3, 3, 4, 6) {
+	for range pick(d, 0, 1, 1, 2, 2, 2, 2, 3, 3, 3, 4, 6) {
 		part := d.call(pick(d, ops...))
 		part.watch = false
-		if i > 0 && part.op != opCreateContainer && parts[i-1].path != containerPath && d.IntN(2) == 0 {
-			part.path = parts[i-1].path
-		}
+		d.note(part)
 		parts = append(parts, part)
 	}
 	return parts

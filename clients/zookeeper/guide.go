@@ -6,7 +6,7 @@ import (
 )
 
 func guide() clients.Guide {
-	const losses = "lost lost-write diverged incompatible-order out-of-bounds digest-mismatch"
+	const losses = "lost lost-write diverged incompatible-order out-of-bounds digest-mismatch replica-mismatch changed-state"
 	const staleEpoch = "A server that dies after it has stored the writes of a new epoch, but before it has stored the epoch, " +
 		"exits at every start (ZOOKEEPER-2354). ZOOKEEPER-4269 has fixed only a part of this."
 	return clients.Guide{
