@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	driver "github.com/nats-io/nats.go"
@@ -24,6 +25,8 @@ type Client struct {
 	conn   *driver.Conn
 	wire   *clients.Wire
 	name   string // name of both the log stream and the key-value bucket
+
+	awaited atomic.Pointer[awaited]
 
 	mu       sync.Mutex          // guards the fields below
 	assigned map[string]position // by partition

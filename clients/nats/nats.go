@@ -95,6 +95,7 @@ func System() clients.System {
 		Methods:    func() any { return &Client{} },
 		Promise:    promise,
 		Leader:     leader,
+		LogFailure: streamStopped,
 		Ordered:    clients.PerStore, // the sequence of the bucket's stream
 	}
 }

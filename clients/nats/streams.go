@@ -3,11 +3,8 @@ package nats
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -176,25 +173,14 @@ func leader(ctx context.Context, nodes cluster.Cluster, rt cluster.Runtime, _ op
 func status(ctx context.Context, t clients.Target) (string, error) {
 	ctx, cancel := clients.Limited(ctx, t.Timeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+t.Node.Ports[monitorPort]+"/jsz?streams=true", nil)
-	if err != nil {
-		return "", err
-	}
-	// Use the transport directly, so that redirects are not followed.
-	transport := &http.Transport{DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10}
-	resp, err := transport.RoundTrip(req)
-	if err != nil {
-		return "", fmt.Errorf("nats: monitoring port: %w", err)
-	}
-	defer resp.Body.Close()
 	var jsz struct {
 		Meta     struct{ Leader string } `json:"meta_cluster"`
 		Accounts []struct {
 			Streams []streamInfo `json:"stream_detail"`
 		} `json:"account_details"`
 	}
-	if err := json.NewDecoder(io.LimitReader(resp.Body, maxMessage)).Decode(&jsz); err != nil {
-		return "", fmt.Errorf("nats: invalid answer to /jsz: %w", err)
+	if err := monitor(ctx, t.Node, "/jsz?streams=true", &jsz); err != nil {
+		return "", err
 	}
 	name := streamName(t.Cluster)
 	states := map[string]string{}
