@@ -11,8 +11,10 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/faultline-dev/faultline/clients/internal/beside"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/facts/dataapi"
+	"github.com/faultline-dev/faultline/options"
 )
 
 // The files api*.go implement dataapi.Store. The body of a request is etcd's own message, with
@@ -30,6 +32,22 @@ const (
 
 // stepTimeout limits the work of one member in a step.
 const stepTimeout = 10 * time.Second
+
+// besideOption excludes the workloads that watch, since compactions would cancel their watchers.
+func besideOption() options.Option {
+	o := beside.Option("watch", "lock", "election", "session", "durability")
+	o.Hunt = nil
+	o.Fixed = "before 3.7, its transactions make the members differ (etcd-io/etcd#18667), which hides other defects"
+	return o
+}
+
+// conformance keeps the sequences short, and leaves out the transactions that 3.6 gets wrong.
+func conformance(workload string) map[string]string {
+	if workload != "api" {
+		return nil
+	}
+	return map[string]string{"opts.requests": "Put|Range|DeleteRange|Watch", "opts.sequence": "10"}
+}
 
 // CheckAPI implements dataapi.Store.
 func (*Client) CheckAPI(map[string]string, string) error { return nil }

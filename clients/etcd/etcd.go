@@ -65,7 +65,7 @@ func System() clients.System {
 			clients.Reads("linearizable reads are confirmed by a quorum; serializable (or local) reads return the member's own data, which may be stale",
 				[]string{serializable, "local"}, linearizable, serializable, "local"),
 			recipeOption(), offer().Form(), offer().Size(),
-			campaignOption(),
+			campaignOption(), besideOption(),
 			{
 				Name: "strict-reconfig", Kind: options.Bool, Default: "false",
 				Doc:   "etcd's --strict-reconfig-check: change the membership only if all members were connected for the last 5 s",
@@ -106,6 +106,7 @@ func System() clients.System {
 		Members:    newMembers,
 
 		CompareDigests: compareDigests,
+		Conformance:    conformance,
 
 		Maintenance: maintenance(),
 		Paths:       paths,

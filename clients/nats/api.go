@@ -32,6 +32,16 @@ func (*Client) CheckAPI(_ map[string]string, version string) error {
 	return nil
 }
 
+// conformance keeps the sequences short, and leaves out the requests with known defects.
+func conformance(workload string) map[string]string {
+	if workload != "api" {
+		return nil
+	}
+	return map[string]string{
+		"opts.requests": "publish|STREAM.MSG.GET", "opts.sequence": "10", "opts.timeout": "10s", "concurrency": "3",
+	}
+}
+
 // replicas returns the number of replicas of a stream.
 func (c *Client) replicas() int {
 	return cmp.Or(c.target.Options.Int("replicas"), min(len(c.target.Cluster.Nodes()), maxReplicas))
@@ -62,6 +72,12 @@ func describeAPI(replicas, minor int) *dataapi.API {
 			return dice{Rand: rng, replicas: replicas}.sequence(weights, n)
 		},
 		Simpler: simpler, Text: requestText, Look: lookText,
+		Script: func(requests []dataapi.Request) (lines []string) {
+			for _, r := range withStream(requests, replicas) {
+				lines = append(lines, requestText(r)...)
+			}
+			return lines
+		},
 	}
 	if replicas > 1 {
 		api.Steps = []dataapi.Step{{Name: stepDown, Text: []string{"nats stream cluster step-down " + placeholder}}}

@@ -1,8 +1,6 @@
 package nats
 
 import (
-	"encoding/json"
-	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -10,19 +8,22 @@ import (
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/facts/dataapi"
 )
 
 // placeholder stands for the stream of a space, and for the first token of its subjects.
 const placeholder = "TEST"
 
-// Requests that have no subject below apiPrefix, or that need more than one message.
+// Names of requests that need special treatment.
 const (
-	publish = "publish"
-	pull    = "CONSUMER.MSG.NEXT"
-	reset   = "CONSUMER.RESET"
+	createStream = "STREAM.CREATE"
+	publish      = "publish"
+	publishIf    = "conditional-publish" // it has a header Nats-Expected-…
+	pull         = "CONSUMER.MSG.NEXT"
+	reset        = "CONSUMER.RESET"
 )
+
+func isPublish(r dataapi.Request) bool { return r.Name == publish || r.Name == publishIf }
 
 // long lasts longer than any run, so that nothing changes by itself.
 const long = 1000 * time.Hour
@@ -40,8 +41,8 @@ type call struct {
 // requestWeights returns the shares of the requests, by their subjects after apiPrefix.
 func requestWeights() map[string]int {
 	return map[string]int{
-		publish: 120, pull: 40, "INFO": 1,
-		"STREAM.CREATE": 2, "STREAM.UPDATE": 12, "STREAM.DELETE": 1, "STREAM.PURGE": 12,
+		publish: 110, publishIf: 12, pull: 40, "INFO": 1,
+		createStream: 2, "STREAM.UPDATE": 12, "STREAM.DELETE": 1, "STREAM.PURGE": 12,
 		"STREAM.INFO": 2, "STREAM.NAMES": 1, "STREAM.LIST": 1,
 		"STREAM.MSG.DELETE": 16, "STREAM.MSG.GET": 4, "DIRECT.GET": 4,
 		"CONSUMER.CREATE": 12, "CONSUMER.DURABLE.CREATE": 4, "CONSUMER.DELETE": 2, "CONSUMER.PAUSE": 2,
@@ -52,10 +53,9 @@ func requestWeights() map[string]int {
 // dice draws the requests of a sequence.
 type dice struct {
 	*rand.Rand
-	replicas  int
-	immutable object // the settings of the stream that no update may change
-	// expectations are the conditions that the publishes of the sequence may have.
-	expectations object
+	replicas   int
+	immutable  object   // the settings of the stream that no update may change
+	conditions []object // the headers of conditional publishes; few, so that they meet each other
 }
 
 func pick[T any](d dice, from ...T) T { return from[d.IntN(len(from))] }
@@ -96,12 +96,8 @@ func (d dice) sequence(weights map[string]int, n int) []dataapi.Request {
 		delete(d.immutable, "allow_msg_ttl")
 		delete(d.immutable, "retention")
 	}
-	d.expectations = d.some(12, object{
-		"Nats-Expected-Stream": placeholder, "Nats-Expected-Last-Msg-Id": pick(d, "1", "2"),
-		"Nats-Expected-Last-Sequence":                 strconv.Itoa(d.seq() - 1),
-		"Nats-Expected-Last-Subject-Sequence-Subject": d.filter(),
-	})
-	requests := []dataapi.Request{{Name: "STREAM.CREATE", Body: d.call("STREAM.CREATE")}}
+	d.conditions = []object{d.condition(), d.condition()}
+	requests := []dataapi.Request{{Name: createStream, Body: d.call(createStream)}}
 	for len(requests) < n {
 		name := pick(d, names...)
 		if name == publish && d.IntN(15) == 0 {
@@ -119,12 +115,16 @@ func (d dice) call(name string) call {
 	switch name {
 	case publish:
 		return d.message()
+	case publishIf:
+		c = d.message()
+		maps.Copy(c.fields, pick(d, d.conditions...))
+		return c
 	case "INFO", "STREAM.NAMES", "STREAM.LIST":
 		c.subject = apiPrefix + name
 		if name != "INFO" {
 			c.fields = object{"subject": d.subject()}
 		}
-	case "STREAM.CREATE", "STREAM.UPDATE":
+	case createStream, "STREAM.UPDATE":
 		c.fields = d.streamConfig()
 	case "STREAM.INFO":
 		c.fields = d.some(2, object{"deleted_details": true, "subjects_filter": d.filter()})
@@ -154,8 +154,7 @@ func (d dice) call(name string) call {
 
 func (d dice) streamConfig() object {
 	return merged(
-		object{"name": placeholder, "subjects": []string{placeholder + ".>"}, "num_replicas": d.replicas},
-		d.immutable,
+		plainConfig(d.replicas), d.immutable,
 		d.some(3, object{"max_msgs": 1 + d.IntN(8), "max_msgs_per_subject": 1 + d.IntN(3), "allow_direct": true}),
 		d.some(6, object{
 			"max_bytes": pick(d, 400, 8000), "max_msg_size": 100, "max_age": long, "discard": "new",
@@ -189,13 +188,37 @@ func (d dice) message() call {
 		d.some(4, object{"Nats-Msg-Id": pick(d, "1", "2", "3")}),
 		d.some(16, object{
 			"Nats-Rollup": pick(d, "sub", "sub", "all"), "Nats-TTL": pick(d, "never", long.String()),
-			"Nats-Expected-Last-Subject-Sequence": strconv.Itoa(d.seq() - 1),
-		}),
-		d.some(8, maps.Clone(d.expectations)))
+		}))
 	if d.immutable["allow_msg_counter"] != nil {
 		c.data, c.fields["Nats-Incr"] = "", pick(d, "+1", "-3", "+99999999999999999999")
 	}
 	return c
+}
+
+func (d dice) condition() object {
+	const subjectSequence = "Nats-Expected-Last-Subject-Sequence"
+	seq := strconv.Itoa(d.seq() - 1)
+	return pick(d,
+		object{subjectSequence: "0"}, object{subjectSequence: seq}, object{subjectSequence: seq},
+		object{subjectSequence: "0", subjectSequence + "-Subject": d.filter()},
+		object{subjectSequence: seq, subjectSequence + "-Subject": d.filter()},
+		object{"Nats-Expected-Last-Sequence": "0"}, object{"Nats-Expected-Last-Sequence": seq},
+		object{"Nats-Expected-Stream": placeholder}, object{"Nats-Expected-Stream": "other"},
+		object{"Nats-Expected-Last-Msg-Id": pick(d, "1", "2")})
+}
+
+// withStream makes the requests begin with the creation of their stream, even if the options or
+// shrinking have removed it.
+func withStream(requests []dataapi.Request, replicas int) []dataapi.Request {
+	if len(requests) > 0 && requests[0].Name == createStream {
+		return requests
+	}
+	plain := call{subject: apiPrefix + createStream + "." + placeholder, fields: plainConfig(replicas)}
+	return append([]dataapi.Request{{Name: createStream, Body: plain}}, requests...)
+}
+
+func plainConfig(replicas int) object {
+	return object{"name": placeholder, "subjects": []string{placeholder + ".>"}, "num_replicas": replicas}
 }
 
 // batch returns the messages of an atomic batch.
@@ -210,67 +233,4 @@ func (d dice) batch(id int) (requests []dataapi.Request) {
 		requests = append(requests, dataapi.Request{Name: publish, Body: c})
 	}
 	return requests
-}
-
-// simpler implements dataapi.API.Simpler. Each variant has a field less.
-func simpler(r dataapi.Request) (all []dataapi.Request) {
-	c := r.Body.(call) //nolint:errcheck // Draw has made it
-	for _, fields := range smaller(c.fields) {
-		all = append(all, dataapi.Request{Name: r.Name, Body: call{c.subject, fields, c.data}})
-	}
-	if r.Name == publish && len(c.data) > 1 {
-		all = append(all, dataapi.Request{Name: r.Name, Body: call{c.subject, c.fields, "1"}})
-	}
-	return all
-}
-
-func smaller(o object) (all []object) {
-	required := strings.Fields("name subjects num_replicas stream_name durable_name ack_policy ack_wait")
-	for _, name := range slices.Sorted(maps.Keys(o)) {
-		if config, ok := o[name].(object); ok && name == "config" {
-			for _, variant := range smaller(config) {
-				all = append(all, merged(o, object{name: variant}))
-			}
-		} else if !slices.Contains(required, name) {
-			variant := maps.Clone(o)
-			delete(variant, name)
-			all = append(all, variant)
-		}
-	}
-	return all
-}
-
-// body returns the JSON of a request to the API.
-func (c call) body() string {
-	if len(c.fields) == 0 {
-		return ""
-	}
-	text, _ := json.Marshal(c.fields) // all drawn values have an encoding
-	return strings.ReplaceAll(string(text), `\u003e`, ">")
-}
-
-// requestText implements dataapi.API.Text.
-func requestText(r dataapi.Request) []string {
-	c := r.Body.(call) //nolint:errcheck // Draw has made it
-	switch r.Name {
-	case pull:
-		flag := map[string]string{"": "--no-ack", "+ACK": "--ack", "-NAK": "--nak", "+TERM": "--term"}[c.data]
-		consumer := c.subject[strings.LastIndexByte(c.subject, '.')+1:]
-		return []string{shell.Join("nats", "consumer", "next", placeholder, consumer, flag)}
-	case publish:
-		words := []string{"nats", "request", c.subject, c.data}
-		for _, name := range slices.Sorted(maps.Keys(c.fields)) {
-			words = append(words, "-H", fmt.Sprint(name, ":", c.fields[name]))
-		}
-		return []string{shell.Join(words...)}
-	}
-	return []string{shell.Join("nats", "request", c.subject, c.body())}
-}
-
-// lookText implements dataapi.API.Look.
-func lookText(f dataapi.Fact) string {
-	if f.Aspect == "message" {
-		return "nats stream get " + placeholder + " " + f.Part
-	}
-	return "curl 'localhost:8222/jsz?consumers=true&config=true'"
 }

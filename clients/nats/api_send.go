@@ -52,7 +52,8 @@ func (c *Client) SendRequests(ctx context.Context, space string, requests []data
 		return dataapi.Answer{}, apiError(err)
 	}
 	defer func() { _ = s.in.Unsubscribe() }()
-	for _, r := range requests {
+	all := withStream(requests, c.replicas())
+	for _, r := range all {
 		refused, err := s.send(ctx, r)
 		if err != nil {
 			// Nobody will read the stream again. This may fail too, so it awaits no reply.
@@ -61,6 +62,7 @@ func (c *Client) SendRequests(ctx context.Context, space string, requests []data
 		}
 		s.answer.Refused = append(s.answer.Refused, refused)
 	}
+	s.answer.Refused = s.answer.Refused[len(all)-len(requests):]
 	return s.answer, nil
 }
 
@@ -69,13 +71,13 @@ func (s *sender) bind(text string) string { return strings.ReplaceAll(text, plac
 func (s *sender) send(ctx context.Context, r dataapi.Request) (refused bool, err error) {
 	c, _ := r.Body.(call)
 	m := driver.NewMsg(s.bind(c.subject))
-	switch r.Name {
-	case publish:
+	switch {
+	case isPublish(r):
 		m.Data = []byte(c.data)
 		for name, value := range c.fields {
 			m.Header.Set(name, s.bind(fmt.Sprint(value)))
 		}
-	case pull:
+	case r.Name == pull:
 		m.Data = []byte(pullRequest)
 	default:
 		m.Data = []byte(s.bind(c.body()))
@@ -88,7 +90,7 @@ func (s *sender) send(ctx context.Context, r dataapi.Request) (refused bool, err
 		}
 	}
 	reply, err := s.exchange(ctx, m)
-	s.published[m.Reply] = r.Name == publish
+	s.published[m.Reply] = isPublish(r)
 	switch {
 	case errors.Is(err, driver.ErrNoResponders):
 		return true, nil

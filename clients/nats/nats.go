@@ -96,7 +96,9 @@ func System() clients.System {
 		Promise:    promise,
 		Leader:     leader,
 		LogFailure: streamStopped,
-		Ordered:    clients.PerStore, // the sequence of the bucket's stream
+
+		Conformance: conformance,
+		Ordered:     clients.PerStore, // the sequence of the bucket's stream
 	}
 }
 

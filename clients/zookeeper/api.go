@@ -101,10 +101,9 @@ func (c *Client) DescribeAPI(ctx context.Context) (*dataapi.API, error) {
 // option snap-count causes snapshots, and the faults cause restarts.
 func describeAPI(minor int) *dataapi.API {
 	api := &dataapi.API{
-		Shell: "zkCli.sh",
+		Shell:  "zkCli.sh",
+		Around: []string{"createSession", "check"}, // check is valid only within multi
 		Omitted: map[string]string{
-			"createSession":   "is no request of its own; each sequence and each closeSession opens a session",
-			"check":           "is valid only as a part of multi, where it is sent",
 			"reconfig":        "changes the members; the fault member does that",
 			"sasl":            "needs a login configuration on the server",
 			"deleteContainer": "is sent only by the leader",

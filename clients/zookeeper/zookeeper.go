@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/internal/beside"
 	"github.com/faultline-dev/faultline/clients/internal/formed"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/options"
@@ -50,7 +51,7 @@ func System() clients.System {
 		Options: append([]options.Option{
 			clients.Reads("local reads return the server's own data, which may be stale; sync reads first make the server catch up with the leader",
 				[]string{readLocal}, readLocal, readSync),
-			recipeOption(), offer().Form(), offer().Size(),
+			recipeOption(), offer().Form(), offer().Size(), beside.Option("watch", "durability"),
 			{
 				Name: "session", Kind: options.Duration, Default: "4s", Min: "1s", Max: "60s",
 				Doc:  "session timeout, 2 to 20 ticks",

@@ -23,6 +23,9 @@ func Reference(t *testing.T, api *dataapi.API, reference []string) {
 	t.Helper()
 	const sequences, shrunk, maxSteps = 300, 3, 1000
 	drawn := map[string]bool{}
+	for _, name := range api.Around {
+		drawn[name] = true
+	}
 	for seed := range sequences {
 		for _, r := range draw(api, seed) {
 			if drawn[r.Name] && seed >= shrunk {
