@@ -87,7 +87,11 @@ func describeAPI(replicas, minor int) *dataapi.API {
 
 func masks() []dataapi.Mask {
 	const info = "consumer.infoWithSnapAndReply in server/consumer.go"
+	const skips = "only a consumer's leader moves it past messages that are purged or filtered out"
+	const purge = "consumer.purge in server/consumer.go"
 	return []dataapi.Mask{
+		{Aspect: "delivered.stream_seq", Why: skips, Source: purge},
+		{Aspect: "ack_floor", Why: skips, Source: purge},
 		{Aspect: "num_pending", Why: "only a consumer's leader counts the messages that it has yet to deliver", Source: info},
 		{Aspect: "num_waiting", Why: "pull requests wait only at a consumer's leader", Source: info},
 		{Aspect: "last_active", Why: "a consumer's leader keeps these times in its memory", Source: info},

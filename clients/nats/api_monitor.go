@@ -49,17 +49,13 @@ type streamDetail struct {
 }
 
 type consumerDetail struct {
-	Name        string
-	Config      object
-	Delivered   sequencePair
-	AckFloor    sequencePair `json:"ack_floor"`
-	AckPending  int          `json:"num_ack_pending"`
-	Redelivered int          `json:"num_redelivered"`
-}
-
-type sequencePair struct {
-	Consumer uint64 `json:"consumer_seq"`
-	Stream   uint64 `json:"stream_seq"`
+	Name      string
+	Config    object
+	Delivered struct {
+		Count uint64 `json:"consumer_seq"`
+	}
+	AckPending  int `json:"num_ack_pending"`
+	Redelivered int `json:"num_redelivered"`
 }
 
 // raftGroup is a server's part of a Raft group, as /raftz shows it.
@@ -139,12 +135,8 @@ func (s streamDetail) facts() (state dataapi.State) {
 	for _, c := range s.Consumers {
 		key := "consumer " + c.Name
 		add(key, "consumer configuration", configText(c.Config))
-		if c.Delivered.Consumer == 0 { // before the first delivery, the leader shows where it will begin
-			continue
-		}
-		add(key, "delivered", fmt.Sprintf("%+v", c.Delivered))
+		add(key, "number of deliveries", c.Delivered.Count)
 		add(key, "num_ack_pending", c.AckPending)
-		add(key, "ack_floor", fmt.Sprintf("%+v", c.AckFloor))
 		add(key, "num_redelivered", c.Redelivered)
 	}
 	return state

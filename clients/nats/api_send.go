@@ -100,6 +100,9 @@ func (s *sender) send(ctx context.Context, r dataapi.Request) (refused bool, err
 		return true, nil
 	case r.Name == pull && c.data != "":
 		_, err = s.exchange(ctx, &driver.Msg{Subject: reply.Reply, Data: []byte(c.data)})
+		if errors.Is(err, driver.ErrNoResponders) { // the consumer expects no acknowledgements
+			return false, nil
+		}
 		return false, err
 	}
 	if err = decode(reply.Data, new(any)); code(err) == codeUnavailable {
