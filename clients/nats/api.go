@@ -48,13 +48,17 @@ func (c *Client) replicas() int {
 }
 
 // DescribeAPI implements dataapi.Store.
-func (c *Client) DescribeAPI(context.Context) (*dataapi.API, error) {
+func (c *Client) DescribeAPI(ctx context.Context) (*dataapi.API, error) {
 	if c.target.Node.Ports[monitorPort] == "" {
 		return nil, errors.New("nats: the workload api needs the monitoring ports of the system nats")
 	}
 	var minor int
 	if _, err := fmt.Sscanf(c.conn.ConnectedServerVersion(), "2.%d", &minor); err != nil {
 		return nil, fmt.Errorf("nats: unknown version: %w", err)
+	}
+	// The spaces have many leaders. Faults aim at that of the bucket, once it has a message.
+	if _, err := c.publish(ctx, c.entry("api"), int64(1), nil); err != nil {
+		return nil, err
 	}
 	return describeAPI(c.replicas(), minor), nil
 }

@@ -17,10 +17,13 @@ import (
 
 // This file uses the checks that servers have built in: digests of their data, and assertions.
 
+// Names of anomalies.
 const (
 	digestMismatch  = "digest-mismatch"
 	failedAssertion = "failed-assertion"
+)
 
+const (
 	// digestTimeout limits the comparison of all digests.
 	digestTimeout = 15 * time.Second
 
