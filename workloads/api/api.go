@@ -24,6 +24,8 @@ type Store = dataapi.Store
 const (
 	// opTimeout limits an operation, which consists of many calls and may shrink a finding.
 	opTimeout = 3 * shrinkFor
+	// firstRecheck leaves time to compare replicas and to shrink, before a step may crash a server.
+	firstRecheck = 4 * time.Second
 	// recheckPause is the shortest pause between two rechecks.
 	recheckPause = time.Second
 	// recheckRest is how many times longer than a recheck the pause after it lasts, since a step
@@ -66,7 +68,7 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	}
 	r := newRun(c, p.Concurrency)
 	return &workloads.Instance{
-		Main:      sequences{recheckAt: recheckPause},
+		Main:      sequences{recheckAt: firstRecheck},
 		Final:     final,
 		Perform:   r.perform,
 		OpTimeout: opTimeout,

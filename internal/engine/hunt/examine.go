@@ -29,7 +29,9 @@ func (h *hunt) examine(ctx context.Context) (err error) {
 	}
 	for _, known := range h.known.findings { // a draft has the replays of all variants
 		f := *known
-		f.LogLines = h.unusualLines(context.WithoutCancel(ctx), f)
+		if !f.shrunkInRun() { // its commands say more
+			f.LogLines = h.unusualLines(context.WithoutCancel(ctx), f)
+		}
 		if err := errors.Join(h.describe(&f), h.update(&f)); err != nil {
 			return err
 		}
