@@ -102,8 +102,10 @@ func (c *Client) SendRequests(ctx context.Context, space string, requests []data
 	}
 	p, mark := newPipeline(inSpace(space, ""), requests), newMark()
 	tail := [][]string{
-		c.links.takeClearing(primary), {"UNWATCH"},
-		{"SET", inSpace(space, markKey), mark, "PXAT", markExpiry}, dumpCommand(space, mark),
+		c.links.takeClearing(primary),
+		{"UNWATCH"},
+		{"SET", inSpace(space, markKey), mark, "PXAT", markExpiry},
+		dumpCommand(space, mark),
 	}
 	c.links.read = reading{}
 	replies, whole, err := c.links.count(ctx, primary, append(p.commands, tail...))
