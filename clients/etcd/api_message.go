@@ -121,7 +121,7 @@ func appendFields(all []field, m protoreflect.Message) []field {
 
 // simpler implements dataapi.API.Simpler. Each variant has a part or an option less.
 func simpler(r dataapi.Request) (all []dataapi.Request) {
-	c := r.Body.(call) //nolint:errcheck // Draw has made it
+	c := r.Body.(call)
 	if txn, ok := c.message.(*pb.TxnRequest); ok {
 		all = partsOf(txn)
 	}

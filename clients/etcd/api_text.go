@@ -26,7 +26,7 @@ var nearNewest = regexp.MustCompile(`\b777777[67]\d{3}\b`)
 // requestText implements dataapi.API.Text with lines for a Unix shell. What etcdctl cannot express
 // goes to etcd's JSON gateway.
 func requestText(r dataapi.Request) (lines []string) {
-	c := r.Body.(call) //nolint:errcheck // Draw has made it
+	c := r.Body.(call)
 	if slices.ContainsFunc(fieldsOf(c.message), readsFirstRevision) && r.Name != "Compact" {
 		lines = []string{"etcdctl put old 1", readRevision, "etcdctl compaction $R  # revision 1 is gone"}
 	}

@@ -99,7 +99,8 @@ func readReplica(ctx context.Context, n cluster.Node, stream string, replicated 
 	return replica{node: n.Name}, nil
 }
 
-func (s streamDetail) position(ctx context.Context, n cluster.Node) (position string, _ error) {
+func (s streamDetail) position(ctx context.Context, n cluster.Node) (string, error) {
+	var position strings.Builder
 	names := []string{s.Group}
 	for _, c := range s.ConsumerGroups {
 		names = append(names, c.Group)
@@ -114,9 +115,9 @@ func (s streamDetail) position(ctx context.Context, n cluster.Node) (position st
 		if g.Leader == "" || g.Proposals > 0 || g.Applied != g.PIndex {
 			return "", nil
 		}
-		position += fmt.Sprintln(name, g.Term, g.Applied)
+		fmt.Fprintln(&position, name, g.Term, g.Applied)
 	}
-	return position, nil
+	return position.String(), nil
 }
 
 func (s streamDetail) facts() (state dataapi.State) {
@@ -125,7 +126,7 @@ func (s streamDetail) facts() (state dataapi.State) {
 		state = append(state, dataapi.Fact{Key: key, Aspect: aspect, Value: text})
 	}
 	add(placeholder, "stream configuration", configText(s.Config))
-	for _, field := range strings.Fields("last_seq messages first_seq deleted bytes num_subjects") {
+	for field := range strings.FieldsSeq("last_seq messages first_seq deleted bytes num_subjects") {
 		add(placeholder, field, string(slices.Concat(bytes.Fields(s.State[field])...)))
 	}
 	if string(s.State["messages"]) != "0" {

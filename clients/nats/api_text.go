@@ -13,7 +13,7 @@ import (
 
 // simpler implements dataapi.API.Simpler. Each variant has a field less.
 func simpler(r dataapi.Request) (all []dataapi.Request) {
-	c := r.Body.(call) //nolint:errcheck // Draw has made it
+	c := r.Body.(call)
 	for _, fields := range smaller(c.fields) {
 		all = append(all, dataapi.Request{Name: r.Name, Body: call{c.subject, fields, c.data}})
 	}
@@ -50,7 +50,7 @@ func (c call) body() string {
 
 // requestText implements dataapi.API.Text.
 func requestText(r dataapi.Request) []string {
-	c := r.Body.(call) //nolint:errcheck // Draw has made it
+	c := r.Body.(call)
 	switch {
 	case r.Name == pull:
 		flag := map[string]string{"": "--no-ack", "+ACK": "--ack", "-NAK": "--nak", "+TERM": "--term"}[c.data]

@@ -167,7 +167,7 @@ func (d dice) parts(ops ...int32) (parts []call) {
 
 // simpler implements dataapi.API.Simpler.
 func simpler(r dataapi.Request) (all []dataapi.Request) {
-	c := r.Body.(call) //nolint:errcheck // Draw has made it
+	c := r.Body.(call)
 	kinds := requestKinds()
 	for _, variant := range slices.Concat(c.parts, c.variants()) {
 		if k, ok := kinds[variant.op]; ok {

@@ -204,15 +204,18 @@ func factsOf(path string, children, data, acl result) (state dataapi.State) {
 		entries = append(entries, zk.ACL{Perms: acl.int32(), Scheme: acl.text(), ID: acl.text()})
 	}
 	add("ACL", acl, aclText(entries))
-	for _, f := range []struct {
-		name string
-		size int
-	}{
-		{"cZxid", 8}, {"mZxid", 8}, {"ctime", 8}, {"mtime", 8}, {"dataVersion", 4}, {"cversion", 4},
-		{"aclVersion", 4}, {"ephemeralOwner", 8}, {"dataLength", 4}, {"numChildren", 4}, {"pZxid", 8},
-	} {
-		add(f.name, data, fmt.Sprintf("%#x", data.number(f.size)))
+	// The fields of Stat, in their order.
+	const wide, narrow = 8, 4
+	stat := func(size int, names ...string) {
+		for _, name := range names {
+			add(name, data, fmt.Sprintf("%#x", data.number(size)))
+		}
 	}
+	stat(wide, "cZxid", "mZxid", "ctime", "mtime")
+	stat(narrow, "dataVersion", "cversion", "aclVersion")
+	stat(wide, "ephemeralOwner")
+	stat(narrow, "dataLength", "numChildren")
+	stat(wide, "pZxid")
 	return state
 }
 

@@ -12,7 +12,7 @@ import (
 
 // requestText implements dataapi.API.Text.
 func requestText(r dataapi.Request) []string {
-	c := r.Body.(call) //nolint:errcheck // Draw has made it
+	c := r.Body.(call)
 	return strings.Split(c.text(), "\n")
 }
 
@@ -85,13 +85,13 @@ func (c call) dataText() string {
 func aclText(acl []zk.ACL) string {
 	var entries []string
 	for _, entry := range acl {
-		text := entry.Scheme + ":" + entry.ID + ":"
+		text := []rune(entry.Scheme + ":" + entry.ID + ":")
 		for bit, letter := range "rwcda" {
 			if entry.Perms&(1<<bit) != 0 {
-				text += string(letter)
+				text = append(text, letter)
 			}
 		}
-		entries = append(entries, text)
+		entries = append(entries, string(text))
 	}
 	return strings.Join(entries, ",")
 }
