@@ -128,7 +128,8 @@ func System() clients.System {
 // "new" and renames it to "db" at the end, so that an interrupted installation starts again. initdb
 // and pg_basebackup sync their files, and the script syncs its own changes. It syncs the rename at
 // each start, since a kill may have come between the two. It removes the file postmaster.pid, which a
-// crashed server leaves behind, and the settings that servers before version 14 do not know.
+// crashed server leaves behind, and the settings that servers before version 14 do not know. Before
+// version 13, wal_keep_segments keeps the log for the standbys.
 const serve = `set -e; cd "$PGROOT"
 if [ ! -d db ]; then
   rm -rf new
@@ -143,6 +144,7 @@ if [ ! -d db ]; then
 fi
 sync .
 rm -f db/postmaster.pid
+postgres -D db -C wal_keep_size >/dev/null 2>&1 || FLAGS=$(printf '%s\n' --wal_keep_segments=4 "$FLAGS")
 for s in jit tcp_user_timeout wal_keep_size client_connection_check_interval; do
   postgres -D db -C $s >/dev/null 2>&1 || FLAGS=$(printf '%s\n' "$FLAGS" | grep -v "^--$s=")
 done
@@ -321,6 +323,8 @@ func status(ctx context.Context, t clients.Target) (string, error) {
 func ask(ctx context.Context, t clients.Target, query string) (text string, err error) {
 	ctx, cancel := clients.Limited(ctx, t.Timeout)
 	defer cancel()
+	t.Options = maps.Clone(t.Options)
+	delete(t.Options, "commit") // autocommit would make the query serializable, which standbys refuse
 	c, err := dial(ctx, t.Node, t)
 	if err != nil {
 		return "", err
