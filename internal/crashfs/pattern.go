@@ -7,6 +7,8 @@ import (
 
 var (
 	numbers = regexp.MustCompile(`\b[0-9a-fA-F]*[0-9][0-9a-fA-F]*\b|[0-9]+`)
+	// hexSuffix matches the numbers 10 to 15 in hexadecimal, as in ZooKeeper's log.b.
+	hexSuffix = regexp.MustCompile(`\.[a-f]$`)
 	// longWord matches words that are as long as the random part of a name from mkstemp(3), or longer.
 	longWord = regexp.MustCompile(`[0-9A-Za-z]{6,}`)
 	// spelled matches words as programmers write them: in one case, or with capitals that begin words.
@@ -23,5 +25,5 @@ func Pattern(file string) string {
 		}
 		return "*"
 	})
-	return numbers.ReplaceAllString(file, "*")
+	return numbers.ReplaceAllString(hexSuffix.ReplaceAllString(file, ".*"), "*")
 }

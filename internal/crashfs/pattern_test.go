@@ -14,6 +14,7 @@ func TestPatternHidesWhatChanges(t *testing.T) {
 		"lastTerm.tmp":                              "lastTerm.tmp",
 		"CommitLog-7.log":                           "CommitLog-*.log",
 		"MANIFEST-000012":                           "MANIFEST-*",
+		"version-2/log.b":                           "version-*/log.*",
 		"a[b]*":                                     "a?b]?",
 	} {
 		got := Pattern(file)

@@ -220,8 +220,10 @@ func stateTrial(c *job.Crash, r rundir.Results) trial {
 	kinds := withImplied(kindOf(c.Fault), kind)
 	for i, o := range t.Shown {
 		t.Shown[i].Faults = kinds
-		if o.Message == "" && c.Need != crashfs.Kill {
-			t.Shown[i].needs = []Need{{Faults: []string{cmp.Or(kind, kindOf(c.Fault))}, Answer: Necessary}}
+		for _, needed := range withoutImplied(kinds) {
+			if o.Message == "" && needed != crashKind {
+				t.Shown[i].needs = append(t.Shown[i].needs, Need{Faults: []string{needed}, Answer: Necessary})
+			}
 		}
 	}
 	return t

@@ -10,6 +10,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/options"
 )
 
 const (
@@ -96,6 +97,9 @@ func (s *space) recording(rng *rand.Rand, u use, nodes int, n turns) spec.Test {
 	for _, o := range open {
 		if o.Alone != "" && t.Nodes == 1 {
 			setDefault(t.Options, o.Name, o.Alone)
+		}
+		if o.Name == options.ValueSize { // some writes span pages, but none fills the recording
+			setDefault(t.Options, o.Name, oneOf(rng, o.Default, "0..4KiB"))
 		}
 	}
 	if _, given := t.Options[spec.VaryOption]; !given && t.Client == "" {

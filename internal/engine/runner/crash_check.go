@@ -92,6 +92,8 @@ type starts struct {
 	disks      crashfs.Disks
 	record     bool // the first start
 	recoveries []*crashfs.Recording
+	// quiet is how long the nodes start undisturbed by probes. took is how long their latest start has taken.
+	quiet, took time.Duration
 
 	mu      sync.Mutex
 	running bool                    // the run has started the nodes, and has not kept their output yet

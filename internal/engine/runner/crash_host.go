@@ -1,11 +1,13 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/crashfs"
 	"github.com/faultline-dev/faultline/internal/engine/job"
@@ -23,6 +25,8 @@ type CrashHost struct {
 	disks    crashfs.Disks
 	programs *programs
 	end      func() // ends the programs
+	// quickest is the shortest start so far, or 0. Probes long before that time would only slow the nodes down.
+	quickest time.Duration
 }
 
 // CrashHost starts the cluster of a job. The caller must close it.
@@ -72,6 +76,7 @@ func (c *CrashHost) newRun(j job.Job, folder *rundir.Folder) (_ *run, err error)
 	t.Record.Promise = owner.Record.Promise // the nodes may have been asked for it
 	r := &run{Test: t, secrets: owner.secrets, rng: owner.rng, programs: c.programs}
 	r.boot.Store(owner.boot.Load())
+	r.starts.quiet = c.quickest * 3 / 4
 	return r, nil
 }
 
@@ -98,6 +103,9 @@ func (c *CrashHost) Try(ctx context.Context, crash *job.Crash, recoveries bool) 
 	e := Evidence{Test: r.Record, History: r.kept.History(true), Logs: r.starts.logs()}
 	a.Results, err = Check(ctx, r.Workload.Workload, e)
 	a.Recoveries = r.starts.recoveries
+	if a.Verdict == checker.Valid {
+		c.quickest = min(r.starts.took, cmp.Or(c.quickest, r.starts.took))
+	}
 	return a, errors.Join(err, ctx.Err())
 }
 

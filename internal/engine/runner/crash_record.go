@@ -28,6 +28,9 @@ const (
 	burstRate = 300
 	// lull is the time for the background work of a task after it has returned, while no client writes.
 	lull = 200 * time.Millisecond
+	// omittedOneIn says how rarely a task is left out. One task can hide the bugs of others, for example by
+	// keeping a log short.
+	omittedOneIn = 3
 	// taskLimit is the time limit of a task.
 	taskLimit = 10 * time.Second
 	// tailOps is the number of operations after the last round. They supply the writes that follow its crashes.
@@ -162,14 +165,17 @@ func (b *burst) Update(c generator.Context, e history.Event) generator.Generator
 	return b
 }
 
-// recordedTasks returns the system's maintenance, without that for which it documents a loss.
+// recordedTasks returns a random part of the system's maintenance, without that for which it documents a loss.
 func (r *run) recordedTasks() (tasks []cluster.Task) {
 	for _, t := range r.System.Maintenance {
 		loses := func(risk rundir.Risk) bool {
 			return !risk.Bug && risk.Fault == adminFault && slices.Contains(risk.Variants, t.Name)
 		}
 		possible := t.Check == nil || t.Check(r.Options, len(r.Cluster.Nodes())) == nil
-		if possible && t.Scope != cluster.ThroughLeader && !slices.ContainsFunc(r.Record.About.Risks, loses) {
+		if !possible || t.Scope == cluster.ThroughLeader || slices.ContainsFunc(r.Record.About.Risks, loses) {
+			continue
+		}
+		if r.rng.IntN(omittedOneIn) > 0 {
 			tasks = append(tasks, t)
 		}
 	}

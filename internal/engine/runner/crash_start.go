@@ -64,7 +64,9 @@ func (r *run) comeBack(ctx context.Context, fault string, facts map[string]any, 
 		if len(failures) == 0 {
 			end(true)
 		}
+		launched := r.Runtime.Now()
 		failed := r.awaitNodes(ctx, setUp)
+		r.starts.took = r.Runtime.Now() - launched
 		if ctx.Err() != nil {
 			return false, nil //nolint:nilerr // the history says that the run was interrupted
 		}
@@ -190,6 +192,7 @@ func (r *run) awaitExit(ctx context.Context) *exitedError {
 // probeSoon waits until a node responds. It returns the error of the last attempt that had its full time.
 func (r *run) probeSoon(ctx context.Context, n cluster.Node) (last error) {
 	began := r.Runtime.Now()
+	_ = r.Runtime.Sleep(ctx, r.starts.quiet) // the first attempt notices if ctx has ended
 	for {
 		waited := r.Runtime.Now() - began
 		err := r.tryReady(ctx, n, int(waited/readyTry))

@@ -78,8 +78,8 @@ type candidate struct {
 	state  *crashfs.State
 }
 
-// candidates returns the states that differ. Of equal ones it returns the latest, since more was
-// acknowledged by then.
+// candidates returns the states that differ. Of equal ones with the same need it returns the latest,
+// since more was acknowledged by then.
 func (s *scene) candidates() (all []candidate) {
 	seed, seen, end := maphash.MakeSeed(), map[uint64]int{}, s.end()
 	for folder, states := range s.states {
@@ -90,6 +90,7 @@ func (s *scene) candidates() (all []candidate) {
 			}
 			var key maphash.Hash
 			key.SetSeed(seed)
+			maphash.WriteComparable(&key, c.state.Need)
 			for other := range s.states {
 				maphash.WriteComparable(&key, c.stateOf(other).Key)
 			}
