@@ -64,6 +64,10 @@ func bugs() []clients.Risk {
 			"Redis overwrites nodes.conf in place, so a power failure can damage it (redis/redis#10924)."},
 		{Bug: true, Options: "mode=cluster", Fault: "disk", Variants: clients.PowerCuts, Anomalies: "no-recovery fatal", Quote: "cluster", Text: "Redis does not always sync nodes.conf. " +
 			"After a power failure, a node can refuse the damaged file, or start without its identity."},
+		{
+			Bug: true, Fault: "disk", Variants: "torn", Anomalies: "no-recovery", Quote: "Bad file format",
+			Text: "Redis drops an incomplete end of its append-only file, but refuses one that ends in zeros. redis-check-aof --fix cuts them off.",
+		},
 		{Bug: true, Fault: "disk", Variants: "torn", Anomalies: "G1b lost-write lost-synced-write", Text: "If the append-only file ends within a command of a transaction, " +
 			"Redis leaves its MULTI there. The next start loses later writes, or applies half of the transaction (valkey-io/valkey#4342)."},
 	}

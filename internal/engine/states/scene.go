@@ -56,6 +56,9 @@ func (s *scene) size() (operations int, full bool) {
 	return operations, full
 }
 
+// cluster reports whether the folders belong to several nodes.
+func (s *scene) cluster() bool { return s.folders[0].Node != s.folders[len(s.folders)-1].Node }
+
 // end returns the latest time at which a crash can be checked.
 func (s *scene) end() time.Duration {
 	end := history.Forever
@@ -85,7 +88,7 @@ func (s *scene) candidates() (all []candidate) {
 	for folder, states := range s.states {
 		for i := range states {
 			c := candidate{s, folder, &states[i]}
-			if !c.possible(end) {
+			if !c.possible(end) || s.cluster() && c.inSetup() { // only an operator can finish a half-formed cluster
 				continue
 			}
 			var key maphash.Hash
