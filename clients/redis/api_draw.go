@@ -42,6 +42,10 @@ const (
 	openingShare = 15
 )
 
+// waitingShare is the percentage of the commands with a timeout that may really block. Each such
+// wait takes as long as hundreds of other commands.
+const waitingShare = 10
+
 // drawer draws the requests of one sequence.
 type drawer struct {
 	rng *rand.Rand
@@ -50,6 +54,7 @@ type drawer struct {
 	// repeats is the length of the command's last list. Later lists get the same, as in
 	// "STREAMS key key id id".
 	repeats int
+	waits   bool // the current command has a timeout
 	syntax  *syntax
 	spare   []term
 }
@@ -88,6 +93,8 @@ func (g *grammar) draw(rng *rand.Rand, n int) []dataapi.Request {
 		c := d.call(pick(rng, from...))
 		if d.percent(wrapped) {
 			c.envelope = d.envelope()
+		} else if d.waits && !d.percent(waitingShare) {
+			c.envelope = inMulti // there it cannot block
 		}
 		requests[i] = dataapi.Request{Name: c.syntax.name, Body: c}
 	}
@@ -104,7 +111,7 @@ func (g *grammar) theme(rng *rand.Rand) theme {
 }
 
 func (d *drawer) call(s *syntax) call {
-	d.syntax, d.options, d.repeats = s, pick(d.rng, 10, 30, 60), 0
+	d.syntax, d.options, d.repeats, d.waits = s, pick(d.rng, 10, 30, 60), 0, false
 	return call{syntax: s, arguments: d.terms(s.arguments)}
 }
 

@@ -39,8 +39,10 @@ func (d *drawer) time(a *argument) string {
 	}
 	switch {
 	case a.token == "BLOCK":
+		d.waits = true
 		return "1"
 	case a.name == "timeout":
+		d.waits = true
 		return "0.001"
 	case a.kind == "unix-time":
 		return d.oneOf(year2100, year2100, "4202444800", "4302444800", "1") + unit

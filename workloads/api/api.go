@@ -103,10 +103,10 @@ func (g sequences) Next(c generator.Context) (generator.Step, generator.Generato
 func salted(seed int64, salt byte) int64 { return seed&^0xff | int64(salt) }
 
 // Update implements generator.Generator.
-func (g sequences) Update(c generator.Context, e history.Event) generator.Generator {
+func (g sequences) Update(_ generator.Context, e history.Event) generator.Generator {
 	if e.F == check.Recheck && e.Type != history.Invoke {
-		took := c.Now - g.recheckAt
-		g.busy, g.recheckAt = false, c.Now+max(recheckPause, recheckRest*took)
+		took := e.Time - g.recheckAt
+		g.busy, g.recheckAt = false, e.Time+max(recheckPause, recheckRest*took)
 	}
 	return g
 }
