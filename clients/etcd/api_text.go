@@ -37,6 +37,8 @@ func requestText(r dataapi.Request) (lines []string) {
 	case *pb.RangeRequest:
 		if r.Name == "RangeStream" {
 			text += " --stream"
+		} else if refusedByTool(m) {
+			text = gatewayText("kv/range", m)
 		}
 	case *pb.WatchCreateRequest:
 		text = gatewayText("watch", &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: m}})
@@ -126,6 +128,11 @@ func commandText(m message) string {
 	return authText(m)
 }
 
+// refusedByTool reports whether etcdctl may reject options that the server accepts together.
+func refusedByTool(r *pb.RangeRequest) bool {
+	return r.GetKeysOnly() && r.GetCountOnly() || r.GetMinModRevision() != 0 || r.GetMinCreateRevision() != 0
+}
+
 func rangeText(r *pb.RangeRequest) string {
 	target := []string{"", "VERSION", "CREATE", "MODIFY", "VALUE"}[r.SortTarget]
 	consistency := ""
@@ -194,7 +201,7 @@ func txnText(r *pb.TxnRequest) string {
 		lines = append(lines, "")
 		for _, op := range branch {
 			name, m := partOf(op)
-			if name == "Txn" || op.GetRequestRange().GetCountOnly() {
+			if name == "Txn" || op.GetRequestRange().GetCountOnly() || refusedByTool(op.GetRequestRange()) {
 				return gatewayText("kv/txn", r)
 			}
 			lines = append(lines, commandText(m))
