@@ -171,7 +171,7 @@ func (s *crashStage) searchOne(ctx context.Context, trying func()) error {
 		Progress: func(t states.Tally) { s.say("%s", s.progress(Recording{Tally: t}, "so far")) },
 	})
 	if ctx.Err() != nil && r.Tried == 0 {
-		return nil //nolint:nilerr // the summary says that the hunt was interrupted
+		return nil // the summary says that the hunt was interrupted
 	}
 	return s.keepRecording(r, failed)
 }

@@ -87,7 +87,7 @@ type NamedGroup struct {
 }
 
 // Listed returns the groups: first those with bad states, then the tried ones.
-func (c CrashStates) Listed() (all []NamedGroup) {
+func (c *CrashStates) Listed() (all []NamedGroup) {
 	for _, name := range slices.Sorted(maps.Keys(c.Groups)) {
 		all = append(all, NamedGroup{name, c.Groups[name]})
 	}

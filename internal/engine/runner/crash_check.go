@@ -51,6 +51,7 @@ func (r *run) afterCrash(ctx context.Context, clock func() time.Duration) (err e
 	if err := r.final(ctx, clock); err != nil {
 		return err
 	}
+	r.compareDigests(ctx)
 	return r.starts.keepOutput(ctx)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -195,12 +196,8 @@ func (r *run) startTask(ctx context.Context, t cluster.Task, away int, previous 
 	measured := map[string]any{}
 	attempt := cluster.Attempt{
 		Node: nodes[at], Cluster: r.Cluster, Options: r.Options, Previous: previous[t.Name],
-		Rand: rand.New(rand.NewPCG(r.rng.Uint64(), 0)),
-		Announce: func(arguments map[string]any) {
-			for name, value := range arguments {
-				measured[name] = value
-			}
-		},
+		Rand:     rand.New(rand.NewPCG(r.rng.Uint64(), 0)),
+		Announce: func(arguments map[string]any) { maps.Copy(measured, arguments) },
 	}
 	end := r.beginFault(adminFault+":"+t.Name, []string{nodes[at].Name}, nil)
 	return r.Runtime.Go(func() {

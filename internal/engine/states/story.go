@@ -59,7 +59,7 @@ func (c candidate) loss() string {
 	return strings.Join(lost, "; ")
 }
 
-// describe returns a sentence such as "Good until operation 411; bad from 412, `rename a b`, until 430."
+// describe returns a sentence such as "Good until operation 411; bad from 412, `rename a b`, until 430".
 func (c candidate) describe(w window) string {
 	from := fmt.Sprintf("from operation %d or earlier", w.first)
 	if w.begins {

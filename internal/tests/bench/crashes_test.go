@@ -32,7 +32,8 @@ func BenchmarkCrashStates(b *testing.B) {
 		overLive float64
 	}{
 		{
-			redis.System(), []string{"--opt", "mode=single", "--opt", "fsync=always"},
+			redis.System(),
+			[]string{"--opt", "mode=single", "--opt", "fsync=always"},
 			[]string{"127.0.0.1:6379", "PING\r\n", "PONG", "redis-server", "--dir", "/data", "--appendonly", "yes", "--appendfsync", "always"},
 			30,
 		},

@@ -41,7 +41,7 @@ func main() {
 		_ = server.Process.Kill()
 		_ = server.Wait() // it was killed
 	}
-	fmt.Println(starts)
+	fmt.Fprintln(os.Stdout, starts)
 }
 
 func responds(ctx context.Context, address, request, want string) bool {
