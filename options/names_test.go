@@ -46,13 +46,15 @@ func TestMisspeltOptionIsFound(t *testing.T) {
 type use struct{ name, kind, dir, at string }
 
 // undeclared describes the places that read an option which is not declared, or as another kind. A
-// system that declares options reads only its own and those of package clients. Other code may read
+// system that declares options reads only its own and those that all clients share. Other code may read
 // those of any package.
 func undeclared(t *testing.T, source fs.FS) (mistakes []string, count int) {
 	t.Helper()
 	declared, reads := uses(t, source)
 	for _, r := range reads {
-		visible := slices.DeleteFunc(slices.Clone(declared), func(d use) bool { return d.dir != r.dir && d.dir != "clients" })
+		visible := slices.DeleteFunc(slices.Clone(declared), func(d use) bool {
+			return d.dir != r.dir && d.dir != "clients" && !strings.HasPrefix(d.dir, "clients/internal/")
+		})
 		if !strings.HasPrefix(r.dir, "clients/") || !slices.ContainsFunc(visible, func(d use) bool { return d.dir == r.dir }) {
 			visible = declared
 		}

@@ -21,6 +21,10 @@ const apiMode = "copies"
 // The bugs that can be planted. Each needs a certain request in a certain state.
 const (
 	unreplicated = "unreplicated"
+	rerolled     = "rerolled"
+	undeleted    = "undeleted"
+	truncated    = "truncated"
+	swallowing   = "swallowing"
 	unsaved      = "unsaved"
 	decaying     = "decaying"
 	talkative    = "talkative"
@@ -113,15 +117,21 @@ func (s *Store) applyRequest(x *apiSpace, r dataapi.Request) (surplus int) {
 				v.label = ""
 			}
 		case "randomize":
-			v.number = random
+			if v.number = random; i > 0 && s.bug == rerolled {
+				v.number = s.rng.IntN(100)
+			}
 		case "label":
 			v.label = "x"
 		case "expire":
 			v.expires = s.now() + apiTTL
 		}
-		if x.copies[node][key] = v; r.Name == "delete" || r.Name == "read" && !exists {
+		kept := i > 0 && s.bug == undeleted && exists
+		if x.copies[node][key] = v; r.Name == "delete" && !kept || r.Name == "read" && !exists {
 			delete(x.copies[node], key)
 		}
+	}
+	if r.Name == "delete" && labelled && s.bug == swallowing {
+		return -1
 	}
 	if r.Name == "read" && labelled {
 		return map[string]int{talkative: 1, mute: -1}[s.bug]
@@ -171,7 +181,8 @@ func (s *Store) dump(x *apiSpace, node string) (state dataapi.State, _ error) {
 			v.label = ""
 			s.wrong++
 		}
-		if v.label != x.copies[s.nodes[0]][key].label && s.bug == unreplicated || v.label == lostLabel {
+		leaders, exists := x.copies[s.nodes[0]][key]
+		if !exists || v != leaders && s.bug != decaying || v.label == lostLabel || v.number == lostNumber {
 			s.wrong++
 		}
 		state = append(state,
@@ -190,8 +201,14 @@ func (c apiClient) ClearSpace(ctx context.Context, space string) error {
 	})
 }
 
-// lostLabel is what the bug unsaved makes of a label.
-const lostLabel = "?"
+// lostLabel is what the bug unsaved makes of a label, and lostNumber what truncated makes of a number.
+const (
+	lostLabel  = "?"
+	lostNumber = -1
+)
+
+// numberMax is the largest number that the bug truncated saves.
+const numberMax = 63
 
 // PerformStep implements api.Store.
 func (c apiClient) PerformStep(ctx context.Context, _ string) error {
@@ -201,8 +218,11 @@ func (c apiClient) PerformStep(ctx context.Context, _ string) error {
 				for key, v := range values {
 					if c.s.bug == unsaved && v.label != "" {
 						v.label = lostLabel
-						values[key] = v
 					}
+					if c.s.bug == truncated && v.number > numberMax {
+						v.number = lostNumber
+					}
+					values[key] = v
 				}
 			}
 		}
@@ -221,13 +241,17 @@ func apiBreaks() []Break {
 	return slices.Concat(
 		violate("api", "equal replicas",
 			bug(unreplicated, "an addition removes the key's label at the replicas", "replica-mismatch"),
+			bug(rerolled, "each replica chooses its own random number", "replica-mismatch"),
+			bug(undeleted, "the replicas keep deleted keys", "replica-mismatch"),
 		),
 		violate("api", "unchanged state",
 			bug(unsaved, "a snapshot damages labels", "changed-state"),
+			bug(truncated, "a snapshot has too few bits for large numbers", "changed-state"),
 			bug(decaying, "labels vanish after a while, as in a restart", "changed-state"),
 		),
 		violate("api", "one reply",
 			bug(talkative, "a read of a key with a label gets two replies", "wrong-reply-count"),
+			bug(swallowing, "the deletion of a key with a label gets no reply", "wrong-reply-count"),
 			bug(mute, "a read of a key with a label gets no reply", "wrong-reply-count"),
 		),
 	)

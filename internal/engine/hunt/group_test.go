@@ -36,7 +36,7 @@ func examined(t *testing.T, test spec.Test, o hunt.Options, runs int, shows func
 
 func hasFault(j job.Job, names ...string) bool {
 	return has(j, func(s nemesis.Step) bool {
-		return slices.Contains(names, s.Fault) || slices.Contains(names, s.Spec().String())
+		return slices.Contains(names, s.Fault) && s.Arg != "clients" || slices.Contains(names, s.Spec().String())
 	})
 }
 

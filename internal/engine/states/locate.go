@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -30,6 +31,12 @@ func like(a, b rundir.Results) bool {
 	})
 }
 
+// probe tries a state outside its turn.
+func (s *search) probe(ctx context.Context, c candidate) (runner.Attempt, error) {
+	s.tally.Explaining++
+	return s.host.Try(ctx, c.crash(), false)
+}
+
 // mildest returns the mildest state at the point of c that is as bad, with its results. That may be c. Of
 // two with the same need, one that is not torn is milder.
 func (s *search) mildest(ctx context.Context, c candidate, bad rundir.Results) (candidate, rundir.Results, error) {
@@ -43,7 +50,7 @@ func (s *search) mildest(ctx context.Context, c candidate, bad rundir.Results) (
 	slices.SortStableFunc(here, func(a, b crashfs.State) int { return harshness(a) - harshness(b) })
 	for i := 0; harshness(here[i]) < harshness(*c.state); i++ {
 		other := candidate{c.scene, c.folder, &here[i]}
-		a, err := s.host.Try(ctx, other.crash(), false)
+		a, err := s.probe(ctx, other)
 		if err != nil || like(a.Results, bad) {
 			return other, a.Results, err
 		}
@@ -118,7 +125,7 @@ func (s *search) tryPoint(ctx context.Context, c candidate, at int, results rund
 		if time.Now().After(deadline) {
 			return undecided, nil
 		}
-		a, err := s.host.Try(ctx, candidate{c.scene, c.folder, &here[i]}.crash(), false)
+		a, err := s.probe(ctx, candidate{c.scene, c.folder, &here[i]})
 		switch {
 		case err != nil:
 			return undecided, err

@@ -25,6 +25,8 @@ const (
 	overtime    = 4
 	// confirmations is how often a bad state is tried again in order to store a run that shows its anomaly.
 	confirmations = 3
+	// skippedMax is the most recoveries in a row that are not recorded.
+	skippedMax = 7
 	// progressEvery is the time between two calls of Options.Progress.
 	progressEvery = 10 * time.Second
 )
@@ -70,6 +72,8 @@ type search struct {
 	tally *Tally
 	// explained has the groups with a bad state that a milder one has explained.
 	explained map[string]bool
+	// familiar counts the latest recoveries without a new group, and skipped those left out since the last.
+	familiar, skipped int
 }
 
 // Search starts the nodes of a job, records them, and tries the crash states. If ctx is canceled, it returns
@@ -123,15 +127,30 @@ func (s *search) run(ctx context.Context, slice time.Duration) error {
 	return nil
 }
 
-// try checks a state. The recovery from the first of each group is recorded, and its states join the search.
+// recordsRecovery reports whether to record the start on the first state of a group. That slows the start down.
+// So after each recovery that has brought no new group, one more is left out, up to skippedMax.
+func (s *search) recordsRecovery() bool {
+	if s.skipped < min(s.familiar, skippedMax) {
+		s.skipped++
+		return false
+	}
+	s.skipped = 0
+	return true
+}
+
+// try checks a state. If its recovery is recorded, the states of that join the search.
 func (s *search) try(ctx context.Context, c candidate, first bool) error {
 	crash := c.crash()
-	a, err := s.host.Try(ctx, crash, first && c.scene.crash == nil)
+	a, err := s.host.Try(ctx, crash, first && c.scene.crash == nil && s.recordsRecovery())
 	if err != nil {
 		return err
 	}
 	if a.Verdict == checker.Valid && a.Recoveries != nil {
+		groups := len(s.tally.Groups)
 		s.add(c.recovery(a.Recoveries))
+		if s.familiar++; len(s.tally.Groups) > groups {
+			s.familiar = 0
+		}
 	}
 	if a.Verdict != checker.Valid && !s.explained[c.group(1)] && s.Wanted(crash, a.Results) != Unwanted {
 		if a.Results, err = s.keep(ctx, c, a.Results); err != nil {

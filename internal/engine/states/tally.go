@@ -51,6 +51,8 @@ type Tally struct {
 	Tried    int              `json:"tried"`
 	Outcomes map[string]int   `json:"outcomes"`
 	Groups   map[string]Group `json:"groups,omitempty"`
+	// Explaining counts the further states that were tried to explain findings.
+	Explaining int `json:"explaining,omitempty"`
 }
 
 // A Group counts similar states.
@@ -94,6 +96,7 @@ func Sum(all ...Tally) Tally {
 		sum.Operations += t.Operations
 		sum.States += t.States
 		sum.Tried += t.Tried
+		sum.Explaining += t.Explaining
 		sum.Full = sum.Full || t.Full
 		for outcome, n := range t.Outcomes {
 			sum.Outcomes[outcome] += n

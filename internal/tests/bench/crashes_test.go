@@ -52,7 +52,7 @@ func BenchmarkCrashStates(b *testing.B) {
 				"--for", "1m", "--parallel", "1", "--replays", "0", "--json",
 			}, server.flags)
 			found := hunt(b, program, append(slices.Clip(flags), "--stage", "crashes"))
-			states := float64(found.Crashes.Tried) / found.minutes()
+			states := float64(found.Crashes.Tried+found.Crashes.Explaining) / found.minutes()
 			bare := bareStarts(b, server.system.Images[0].Ref(server.system.Versions[0]), server.bare) / 2
 			found = hunt(b, base, flags)
 			live := liveCrashes(b, found.Folder) / found.minutes()
@@ -68,7 +68,7 @@ func BenchmarkCrashStates(b *testing.B) {
 type hunted struct {
 	Folder   string
 	Searched float64 `json:"searched_ns"`
-	Crashes  struct{ Tried int }
+	Crashes  struct{ Tried, Explaining int }
 }
 
 func (h hunted) minutes() float64 { return h.Searched / 60e9 }
