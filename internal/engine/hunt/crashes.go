@@ -163,6 +163,7 @@ func (s *crashStage) searchOne(ctx context.Context, trying func()) error {
 	session := s.Session
 	session.Keep, session.Progress, session.NoSecondOpinion = nil, nil, true
 	var failed error
+	began := time.Now()
 	r.Tally, failed = states.Search(ctx, session, j, states.Options{
 		Folder: s.runs(), Turns: &s.turns,
 		Over:     func() bool { trying(); return s.over() },
@@ -173,12 +174,13 @@ func (s *crashStage) searchOne(ctx context.Context, trying func()) error {
 	if ctx.Err() != nil && r.Tried == 0 {
 		return nil // the summary says that the hunt was interrupted
 	}
-	return s.keepRecording(r, failed)
+	return s.keepRecording(r, time.Since(began), failed)
 }
 
-func (s *crashStage) keepRecording(r Recording, failed error) error {
+func (s *crashStage) keepRecording(r Recording, took time.Duration, failed error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.choices.ended(r.Nodes, took)
 	if lack, ok := errors.AsType[*clients.LackError](failed); ok {
 		if !s.leaveOut(lack) || s.skipsCrashes() != "" {
 			s.ended = failed

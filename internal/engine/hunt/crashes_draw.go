@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	// clusterTurn lets every third recording have a cluster. Its states take much longer than a single node's.
-	clusterTurn = 3
+	// Clusters get one in clusterShare parts of the time, after the first recordings of single nodes. Their states
+	// take much longer.
+	clusterShare = 3
 	// recordedKeys keeps the data small, and lets writes replace each other.
 	recordedKeys = 2
 	// recordedClients is enough for writes to share a sync.
@@ -28,6 +29,9 @@ const (
 type recordingTurns struct {
 	number         int // of the latest recording
 	alone, cluster turns
+	// The time of all ended recordings, and that of clusters. clusters counts those in progress.
+	spent, inClusters time.Duration
+	clusters          int
 }
 
 func newRecordingTurns() recordingTurns { return recordingTurns{alone: turns{}, cluster: turns{}} }
@@ -47,6 +51,14 @@ func (r *recordingTurns) charge(workload string, nodes int, values map[string]st
 	}
 }
 
+// ended notes how long a recording of next and its states have taken.
+func (r *recordingTurns) ended(nodes int, took time.Duration) {
+	if r.spent += took; nodes > 1 {
+		r.clusters--
+		r.inClusters += took
+	}
+}
+
 // next returns the job of the next recording. It has the settings that promise most.
 func (r *recordingTurns) next(s *space, start header) (j job.Job, err error) {
 	r.number++
@@ -54,7 +66,7 @@ func (r *recordingTurns) next(s *space, start header) (j job.Job, err error) {
 	_, _ = fmt.Fprint(name, start.Shard, " recording ", r.number)
 	rng := rand.New(rand.NewPCG(start.Test.Seed, name.Sum64()))
 	nodes := 1
-	if r.number%clusterTurn == 0 {
+	if r.number >= clusterShare && r.clusters == 0 && r.inClusters*clusterShare <= r.spent {
 		nodes = replicated
 	}
 	uses := slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool { return !u.workload.Replayable })
@@ -62,13 +74,14 @@ func (r *recordingTurns) next(s *space, start header) (j job.Job, err error) {
 		u := inTurn(rng, uses, func(u use) (int, float64) {
 			share := 1.0
 			if u.workload.Accumulates { // a lost write stays visible
-				share = favored
+				share = 2
 			}
 			return r.of(nodes)[u.workload.Name], share
 		})
 		if j, err = job.Resolve(s.parts, s.recording(rng, u, nodes, r.of(nodes))); err == nil {
 			t := j.Test()
 			r.charge(t.Workload, t.Nodes, t.Options)
+			r.clusters += min(1, t.Nodes-1)
 			return j, nil
 		}
 	}

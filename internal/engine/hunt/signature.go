@@ -268,6 +268,9 @@ func (f Finding) couldFollow(needed, suffice []string) bool {
 // explains reports whether the cause of f could also be that of another finding.
 func (f Finding) explains(other Finding) bool {
 	own, others := f.Signature, other.Signature
+	if slices.Contains(f.Present, posixKind) { // a lost file shows as another symptom in each workload
+		others.Symptom = own.Symptom
+	}
 	if own.Symptom != others.Symptom || own.Message != others.Message {
 		return false
 	}

@@ -57,7 +57,10 @@ func (rec *Recording) index(events []history.Event, pure func(history.Event) boo
 		default:
 			continue
 		}
-		rec.activities = append(rec.activities, activity{e.Time, strings.TrimSpace(write + " " + task)})
+		name := strings.TrimSpace(write + " " + task)
+		if n := len(rec.activities); n == 0 || rec.activities[n-1].name != name {
+			rec.activities = append(rec.activities, activity{e.Time, name})
+		}
 	}
 }
 
@@ -69,14 +72,15 @@ func (rec *Recording) End() time.Duration {
 	return rec.writes[len(rec.writes)-nextWrites].Time + rec.ahead.least - 1
 }
 
-// Activity names the kind of the latest write at a time, and the maintenance since then.
-func (rec *Recording) Activity(at time.Duration) string {
+// Activity names the kind of the latest write at a time, and the maintenance since then. since tells
+// periods with the same name apart.
+func (rec *Recording) Activity(at time.Duration) (name string, since time.Duration) {
 	at -= rec.ahead.least
 	i := sort.Search(len(rec.activities), func(i int) bool { return rec.activities[i].from > at })
 	if i == 0 {
-		return ""
+		return "", 0
 	}
-	return rec.activities[i-1].name
+	return rec.activities[i-1].name, rec.activities[i-1].from
 }
 
 // Until returns the history that clients would have if all nodes had crashed at a time, which is at most

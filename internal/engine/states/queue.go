@@ -6,11 +6,12 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/faultline-dev/faultline/internal/crashfs"
 )
 
-// Turns counts how often each group and each situation was tried. The zero value is ready, and it is safe for
+// Turns counts how often each group was tried. The zero value is ready, and it is safe for
 // concurrent use.
 type Turns struct {
 	mu    sync.Mutex
@@ -36,20 +37,22 @@ func (t *Turns) add(name string, n int) {
 // A situation has the states of one group in which the clients have done the same last, such as a delete and
 // then a compaction.
 type situation struct {
-	group, name string
+	group       string
 	setup       bool
 	need        crashfs.Need
-	size        int
+	size, tried int
 	waiting     []candidate
 }
 
-// queue decides which state comes next. Each group gets a turn first, and then the situations take turns.
+// queue decides which state comes next. Each group gets a turn first, and then the situations take turns. Kills
+// matter most and have the fewest states, so they get half of all turns.
 type queue struct {
 	turns      *Turns
 	tally      *Tally
 	rng        *rand.Rand
 	situations []*situation
 	byName     map[string]*situation
+	taken      int
 }
 
 func newQueue(turns *Turns, tally *Tally, rng *rand.Rand) *queue {
@@ -71,62 +74,90 @@ func (c candidate) group(nodes int) string {
 	return name
 }
 
+// add takes the states of one scene. The last state of a group in an activity has a situation of its own, since
+// work that is nearly done has changed most.
 func (q *queue) add(all []candidate) {
-	for _, c := range all {
-		group := c.group(q.tally.Nodes)
-		name := fmt.Sprint(group, "; ", q.tally.Workload, "; ", c.need())
+	type episode struct {
+		group  string
+		folder int
+		since  time.Duration
+	}
+	episodes, activities := make([]episode, len(all)), make([]string, len(all))
+	last := map[episode]int{}
+	for i, c := range all {
+		episodes[i] = episode{group: c.group(q.tally.Nodes), folder: c.folder}
 		if c.scene.crash == nil {
-			name += "; " + c.scene.clients.Activity(c.time())
+			activities[i], episodes[i].since = c.scene.clients.Activity(c.time())
 		}
+		last[episodes[i]] = max(last[episodes[i]], c.state.At)
+	}
+	for i, c := range all {
+		e := episodes[i]
+		name := fmt.Sprint(e.group, "; ", c.need(), "; ", activities[i], "; ", last[e] == c.state.At)
 		s := q.byName[name]
 		if s == nil {
-			s = &situation{group: group, name: name, setup: c.inSetup(), need: c.need()}
+			s = &situation{group: e.group, setup: c.inSetup(), need: c.need()}
 			q.byName[name] = s
 			q.situations = append(q.situations, s)
 		}
 		s.size++
 		s.waiting = append(s.waiting, c)
-		q.tally.offer(group)
+		q.tally.offer(e.group)
 	}
 }
 
 // next removes and returns a state, or nil if none is left. first is set if this recording has not tried its
-// group yet. If late is set, it returns only a state of a group that no recording has tried.
-func (q *queue) next(late bool) (_ *candidate, first bool) {
+// group yet.
+func (q *queue) next() (_ *candidate, first bool) {
 	q.turns.mu.Lock()
 	defer q.turns.mu.Unlock()
+	q.taken++
 	var best *situation
 	for _, s := range q.situations {
 		if len(s.waiting) > 0 && (best == nil || q.compare(s, best) < 0) {
 			best = s
 		}
 	}
-	if best == nil || late && q.turns.tried[best.group] > 0 {
+	if best == nil {
 		return nil, false
 	}
 	q.turns.add(best.group, 1)
-	q.turns.add(best.name, 1)
+	best.tried++
 	i := q.rng.IntN(len(best.waiting))
 	c := best.waiting[i]
 	best.waiting = slices.Delete(best.waiting, i, i+1)
 	return &c, q.tally.Groups[best.group].Tried == 0
 }
 
-// compare orders situations by their turns. Then mild crashes come first, since they matter most, and then
-// rare ones, since other tests hardly reach them. A crash in the setup loses no data, so it comes last.
+// compare orders situations. Kills and the others alternate. Within each, new groups and then those with the
+// fewest turns come first, then mild crashes, and then rare ones, since other tests hardly reach them.
 func (q *queue) compare(a, b *situation) int {
 	tried := q.turns.tried
+	if kill := a.rank() == 0; kill != (b.rank() == 0) {
+		if killsTurn := q.taken%2 == 1; kill == killsTurn {
+			return -1
+		}
+		return 1
+	}
 	return cmp.Or(
 		cmp.Compare(min(1, tried[a.group]), min(1, tried[b.group])),
-		cmp.Compare(tried[a.name], tried[b.name]),
+		cmp.Compare(a.tried, b.tried),
+		cmp.Compare(q.wear(a), q.wear(b)),
 		cmp.Compare(a.rank(), b.rank()),
 		cmp.Compare(a.size, b.size),
 	)
 }
 
+// rank is 0 for a kill. A crash in the setup loses no data, so it comes last.
 func (s *situation) rank() int {
 	if s.setup {
 		return int(crashfs.POSIX) + 1 + int(s.need)
 	}
 	return int(s.need)
+}
+
+// wear counts the turns of a power cut's group in all recordings, since one recording has no time for all its
+// situations. It is 0 for a kill.
+func (q *queue) wear(s *situation) int {
+	return q.turns.tried[s.group] * min(1, s.rank())
 }

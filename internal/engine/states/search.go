@@ -17,12 +17,10 @@ import (
 )
 
 // A recording is left for one with other settings when its states have had their time: at least sliceTime, and
-// sliceFactor times as long as it took to start the nodes and to record. While it has groups of which no
-// state was tried, it gets overtime times as much.
+// sliceFactor times as long as it took to start the nodes and to record.
 const (
 	sliceTime   = 10 * time.Second
-	sliceFactor = 3
-	overtime    = 4
+	sliceFactor = 4
 	// confirmations is how often a bad state is tried again in order to store a run that shows its anomaly.
 	confirmations = 3
 	// skippedMax is the most recoveries in a row that are not recorded.
@@ -111,8 +109,8 @@ func (s *search) add(scene *scene) {
 
 func (s *search) run(ctx context.Context, slice time.Duration) error {
 	began, shown := time.Now(), time.Now()
-	for !s.Over() && time.Since(began) < overtime*slice {
-		c, first := s.queue.next(time.Since(began) > slice)
+	for !s.Over() && time.Since(began) < slice {
+		c, first := s.queue.next()
 		if c == nil {
 			return nil
 		}

@@ -19,9 +19,11 @@ import (
 // idle is the timeline of clients that have only noted the time of the crash.
 type idle struct{}
 
-func (idle) InSetup(time.Duration) bool    { return false }
-func (idle) End() time.Duration            { return time.Second }
-func (idle) Activity(time.Duration) string { return "" }
+func (idle) InSetup(time.Duration) bool { return false }
+func (idle) End() time.Duration         { return time.Second }
+
+func (idle) Activity(time.Duration) (string, time.Duration) { return "", 0 }
+
 func (idle) Until(at time.Duration) (before, next []history.Event) {
 	return []history.Event{{Time: at}}, nil
 }
@@ -171,15 +173,17 @@ func TestEachGroupComesBeforeAnyRepeats(t *testing.T) {
 	tally := Tally{Nodes: 1, Outcomes: map[string]int{}, Groups: map[string]Group{}}
 	q := newQueue(new(Turns), &tally, rand.New(rand.NewPCG(1, 1)))
 	q.add(sceneOf(replacing(10, false)).candidates())
-	seen, need := map[string]bool{}, crashfs.Kill
-	for c, _ := q.next(true); c != nil; c, _ = q.next(true) {
-		if seen[c.group(1)] || c.need() < need {
-			t.Fatalf("%q comes again, or after a crash that needs more", c.group(1))
+	seen, repeated := map[string]bool{}, map[bool]bool{} // the latter for kills and for power cuts
+	for c, _ := q.next(); c != nil; c, _ = q.next() {
+		kill := c.need() == crashfs.Kill
+		if len(seen) == 0 && !kill || !seen[c.group(1)] && repeated[kill] {
+			t.Fatalf("%q comes too early or too late", c.group(1))
 		}
-		seen[c.group(1)], need = true, c.need()
+		repeated[kill] = repeated[kill] || seen[c.group(1)]
+		seen[c.group(1)] = true
 	}
-	if c, _ := q.next(false); len(seen) != len(tally.Groups) || c == nil {
-		t.Errorf("tried %d of %d groups, and then %v", len(seen), len(tally.Groups), c)
+	if len(seen) != len(tally.Groups) || !repeated[true] || !repeated[false] {
+		t.Errorf("tried %d of %d groups; repeated: %v", len(seen), len(tally.Groups), repeated)
 	}
 }
 
