@@ -72,11 +72,7 @@ func (r *recordingTurns) next(s *space, start header) (j job.Job, err error) {
 	uses := slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool { return !u.workload.Replayable })
 	for range drawsMax {
 		u := inTurn(rng, uses, func(u use) (int, float64) {
-			share := 1.0
-			if u.workload.Accumulates { // a lost write stays visible
-				share = 2
-			}
-			return r.of(nodes)[u.workload.Name], share
+			return r.of(nodes)[u.workload.Name], recordedShare(u.workload.Name)
 		})
 		if j, err = job.Resolve(s.parts, s.recording(rng, u, nodes, r.of(nodes))); err == nil {
 			t := j.Test()
@@ -86,6 +82,15 @@ func (r *recordingTurns) next(s *space, start header) (j job.Job, err error) {
 		}
 	}
 	return j, fmt.Errorf("found no test that can be recorded: %w", err)
+}
+
+// recordedShare returns a workload's share of the recordings. Three of them have all basic kinds of writes
+// between them: inserts and deletes, overwrites, and transactions.
+func recordedShare(workload string) float64 {
+	if slices.Contains([]string{"set", "register", "append"}, workload) {
+		return favored
+	}
+	return 1
 }
 
 // recording returns a test with few keys and random settings, and with the given number of nodes if a mode

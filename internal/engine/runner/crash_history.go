@@ -26,40 +26,41 @@ type Recording struct {
 	ahead      span // how far the clock of the files is ahead of the history's
 	events     []history.Event
 	writes     []history.Event // invocations
-	activities []activity
+	activities []Activity
 }
 
 // A span contains a duration that is not known exactly.
 type span struct{ least, most time.Duration }
 
-// An activity says what the system was last asked to do, from a time of the history on.
-type activity struct {
-	from time.Duration
-	name string
+// An Activity says what the system was last asked to do.
+type Activity struct {
+	// Write is the kind of the latest write, or "writes" if that has met the task. Task is the maintenance that
+	// runs, or has run since then. Both may be "".
+	Write, Task string
+	// Since is a time of the history.
+	Since time.Duration
 }
 
 func (rec *Recording) index(events []history.Event, pure func(history.Event) bool) {
 	rec.events = events
-	var write, task string
+	var now Activity
 	running := false // the task
 	for _, e := range events {
+		next := now
 		fault, _ := evidence.Read(e)
 		switch {
 		case e.Process == history.Nemesis && e.F == adminFault:
-			task, running = fault.Arg, fault.Phase != evidence.Gone
-		case e.Process != history.Nemesis && e.Type == history.Invoke && (pure == nil || !pure(e)):
-			rec.writes = append(rec.writes, e)
-			if write = e.F; !running {
-				task = ""
-			} else {
-				write = "writes"
-			}
+			next.Task, running = fault.Arg, fault.Phase != evidence.Gone
+		case e.Process == history.Nemesis || e.Type != history.Invoke || pure != nil && pure(e):
+		case running:
+			rec.writes, next.Write = append(rec.writes, e), "writes"
 		default:
-			continue
+			rec.writes, next.Write, next.Task = append(rec.writes, e), e.F, ""
 		}
-		name := strings.TrimSpace(write + " " + task)
-		if n := len(rec.activities); n == 0 || rec.activities[n-1].name != name {
-			rec.activities = append(rec.activities, activity{e.Time, name})
+		if next != now {
+			next.Since = e.Time
+			now = next
+			rec.activities = append(rec.activities, now)
 		}
 	}
 }
@@ -72,15 +73,14 @@ func (rec *Recording) End() time.Duration {
 	return rec.writes[len(rec.writes)-nextWrites].Time + rec.ahead.least - 1
 }
 
-// Activity names the kind of the latest write at a time, and the maintenance since then. since tells
-// periods with the same name apart.
-func (rec *Recording) Activity(at time.Duration) (name string, since time.Duration) {
+// Activity returns the activity at a time.
+func (rec *Recording) Activity(at time.Duration) Activity {
 	at -= rec.ahead.least
-	i := sort.Search(len(rec.activities), func(i int) bool { return rec.activities[i].from > at })
+	i := sort.Search(len(rec.activities), func(i int) bool { return rec.activities[i].Since > at })
 	if i == 0 {
-		return "", 0
+		return Activity{}
 	}
-	return rec.activities[i-1].name, rec.activities[i-1].from
+	return rec.activities[i-1]
 }
 
 // Until returns the history that clients would have if all nodes had crashed at a time, which is at most

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -110,7 +111,8 @@ func TestActivityNamesTheLastWriteAndTheTask(t *testing.T) {
 		{Time: 50, Type: history.Invoke, F: "add"},
 	}, func(e history.Event) bool { return e.F == "read" })
 	for at, want := range map[time.Duration]string{5: "", 17: "remove", 25: "remove compact", 45: "writes compact", 55: "add"} {
-		if got, _ := rec.Activity(at); got != want {
+		a := rec.Activity(at)
+		if got := strings.TrimSpace(a.Write + " " + a.Task); got != want {
 			t.Errorf("at %d: %q, want %q", at, got, want)
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
 )
 
 // Turns counts how often each group was tried. The zero value is ready, and it is safe for
@@ -40,6 +40,7 @@ type situation struct {
 	group       string
 	setup       bool
 	need        crashfs.Need
+	ordinary    int // 0 if maintenance has run, and otherwise 1
 	size, tried int
 	waiting     []candidate
 }
@@ -78,25 +79,28 @@ func (c candidate) group(nodes int) string {
 // work that is nearly done has changed most.
 func (q *queue) add(all []candidate) {
 	type episode struct {
+		runner.Activity
+
 		group  string
 		folder int
-		since  time.Duration
 	}
-	episodes, activities := make([]episode, len(all)), make([]string, len(all))
-	last := map[episode]int{}
+	episodes, last := make([]episode, len(all)), map[episode]int{}
 	for i, c := range all {
-		episodes[i] = episode{group: c.group(q.tally.Nodes), folder: c.folder}
+		e := episode{group: c.group(q.tally.Nodes), folder: c.folder}
 		if c.scene.crash == nil {
-			activities[i], episodes[i].since = c.scene.clients.Activity(c.time())
+			e.Activity = c.scene.clients.Activity(c.time())
 		}
-		last[episodes[i]] = max(last[episodes[i]], c.state.At)
+		episodes[i], last[e] = e, max(last[e], c.state.At)
 	}
 	for i, c := range all {
 		e := episodes[i]
-		name := fmt.Sprint(e.group, "; ", c.need(), "; ", activities[i], "; ", last[e] == c.state.At)
+		name := fmt.Sprintln(e.group, c.need(), e.Write, e.Task, last[e] == c.state.At)
 		s := q.byName[name]
 		if s == nil {
-			s = &situation{group: e.group, setup: c.inSetup(), need: c.need()}
+			s = &situation{group: e.group, setup: c.inSetup(), need: c.need(), ordinary: 1}
+			if e.Task != "" {
+				s.ordinary = 0
+			}
 			q.byName[name] = s
 			q.situations = append(q.situations, s)
 		}
@@ -130,7 +134,7 @@ func (q *queue) next() (_ *candidate, first bool) {
 }
 
 // compare orders situations. Kills and the others alternate. Within each, new groups and then those with the
-// fewest turns come first, then mild crashes, and then rare ones, since other tests hardly reach them.
+// fewest turns come first, then mild crashes, and then maintenance and rare ones, since other tests hardly reach them.
 func (q *queue) compare(a, b *situation) int {
 	tried := q.turns.tried
 	if kill := a.rank() == 0; kill != (b.rank() == 0) {
@@ -144,6 +148,7 @@ func (q *queue) compare(a, b *situation) int {
 		cmp.Compare(a.tried, b.tried),
 		cmp.Compare(q.wear(a), q.wear(b)),
 		cmp.Compare(a.rank(), b.rank()),
+		cmp.Compare(a.ordinary, b.ordinary),
 		cmp.Compare(a.size, b.size),
 	)
 }

@@ -15,7 +15,7 @@ import (
 type timeline interface {
 	InSetup(at time.Duration) bool
 	End() time.Duration
-	Activity(at time.Duration) (name string, since time.Duration)
+	Activity(at time.Duration) runner.Activity
 	Until(at time.Duration) (before, next []history.Event)
 }
 

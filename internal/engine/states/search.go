@@ -20,7 +20,7 @@ import (
 // sliceFactor times as long as it took to start the nodes and to record.
 const (
 	sliceTime   = 10 * time.Second
-	sliceFactor = 4
+	sliceFactor = 3
 	// confirmations is how often a bad state is tried again in order to store a run that shows its anomaly.
 	confirmations = 3
 	// skippedMax is the most recoveries in a row that are not recorded.

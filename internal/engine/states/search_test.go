@@ -22,7 +22,7 @@ type idle struct{}
 func (idle) InSetup(time.Duration) bool { return false }
 func (idle) End() time.Duration         { return time.Second }
 
-func (idle) Activity(time.Duration) (string, time.Duration) { return "", 0 }
+func (idle) Activity(time.Duration) runner.Activity { return runner.Activity{} }
 
 func (idle) Until(at time.Duration) (before, next []history.Event) {
 	return []history.Event{{Time: at}}, nil
