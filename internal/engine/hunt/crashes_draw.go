@@ -74,7 +74,7 @@ func (r *recordingTurns) next(s *space, start header) (j job.Job, err error) {
 		u := inTurn(rng, uses, func(u use) (int, float64) {
 			return r.of(nodes)[u.workload.Name], recordedShare(u.workload.Name)
 		})
-		if j, err = job.Resolve(s.parts, s.recording(rng, u, nodes, r.of(nodes))); err == nil {
+		if j, err = r.draw(rng, s, u, nodes); err == nil {
 			t := j.Test()
 			r.charge(t.Workload, t.Nodes, t.Options)
 			r.clusters += min(1, t.Nodes-1)
@@ -82,6 +82,31 @@ func (r *recordingTurns) next(s *space, start header) (j job.Job, err error) {
 		}
 	}
 	return j, fmt.Errorf("found no test that can be recorded: %w", err)
+}
+
+// draw returns a job for a workload. A known bug of a setting can hide all others, so every other recording takes
+// the one with the fewest known bugs among several.
+func (r *recordingTurns) draw(rng *rand.Rand, s *space, u use, nodes int) (job.Job, error) {
+	best, err := job.Resolve(s.parts, s.recording(rng, u, nodes, r.of(nodes)))
+	if err != nil || r.number%2 == 0 {
+		return best, err
+	}
+	for range candidates {
+		j, err := job.Resolve(s.parts, s.recording(rng, u, nodes, r.of(nodes)))
+		if err == nil && j.Test().Nodes == best.Test().Nodes && knownRisks(j) < knownRisks(best) {
+			best = j
+		}
+	}
+	return best, nil
+}
+
+func knownRisks(j job.Job) (bugs int) {
+	for _, risk := range j.About().Risks {
+		if risk.Bug {
+			bugs++
+		}
+	}
+	return bugs
 }
 
 // recordedShare returns a workload's share of the recordings. Three of them have all basic kinds of writes
