@@ -32,7 +32,7 @@ type Recording struct {
 // A span contains a duration that is not known exactly.
 type span struct{ least, most time.Duration }
 
-// An Activity says what the system was last asked to do.
+// An Activity says what the clients and the maintenance did last.
 type Activity struct {
 	// Write is the kind of the latest write, or "writes" if that has met the task. Task is the maintenance that
 	// runs, or has run since then. Both may be "".
@@ -131,8 +131,8 @@ func (rec *Recording) Until(at time.Duration) (before, next []history.Event) {
 }
 
 // beginFault records a fault, such as "disk:torn", that the run has caused without a schedule. facts may be
-// nil. The caller must call end.
-func (r *run) beginFault(spec string, targets []string, facts map[string]any) (end func(reverted bool)) {
+// nil. The caller calls felt once it has seen the fault take effect, and must call end.
+func (r *run) beginFault(spec string, targets []string, facts map[string]any) (felt func(), end func(reverted bool)) {
 	name, arg, _ := strings.Cut(spec, ":")
 	fault := evidence.Event{Phase: evidence.Start, Arg: arg, Targets: targets, Background: name == adminFault}
 	fault.ID = name + "-" + strconv.FormatInt(r.unscheduled.Add(1), 10)
@@ -145,8 +145,10 @@ func (r *run) beginFault(spec string, targets []string, facts map[string]any) (e
 	lane := r.lane()
 	start := lane.Record(history.Event{Process: history.Nemesis, Type: history.Invoke, F: name, Value: fault.Value()})
 	fault.Phase, fault.TookEffect, fault.Evidence = evidence.Probe, true, evidence.JSON(facts)
-	lane.Record(history.Event{Process: history.Nemesis, Type: history.OK, F: name, Value: fault.Value()})
-	return func(reverted bool) {
+	felt = func() {
+		lane.Record(history.Event{Process: history.Nemesis, Type: history.OK, F: name, Value: fault.Value()})
+	}
+	return felt, func(reverted bool) {
 		for _, e := range endOfFault(start, reverted) {
 			lane.Record(e)
 		}

@@ -73,7 +73,7 @@ func (c *CrashHost) newRun(j job.Job, folder *rundir.Folder) (_ *run, err error)
 	if folder != nil {
 		c.host.session.describe(&t, j, folder)
 	}
-	t.Record.Promise = owner.Record.Promise // the nodes may have been asked for it
+	t.Record.Promise = owner.Record.Promise // it may depend on the nodes' settings
 	r := &run{Test: t, secrets: owner.secrets, rng: owner.rng, programs: c.programs}
 	r.boot.Store(owner.boot.Load())
 	r.starts.quiet = c.quickest * 3 / 4
@@ -85,7 +85,7 @@ type Attempt struct {
 	rundir.Results
 
 	// Recoveries has the file operations of the first start, for each folder. It is nil unless they
-	// were asked for, and the nodes have responded.
+	// were requested, and the nodes have responded.
 	Recoveries []*crashfs.Recording
 }
 

@@ -199,12 +199,13 @@ func (r *run) startTask(ctx context.Context, t cluster.Task, away int, previous 
 		Rand:     rand.New(rand.NewPCG(r.rng.Uint64(), 0)),
 		Announce: func(arguments map[string]any) { maps.Copy(measured, arguments) },
 	}
-	end := r.beginFault(adminFault+":"+t.Name, []string{nodes[at].Name}, nil)
+	felt, end := r.beginFault(adminFault+":"+t.Name, []string{nodes[at].Name}, nil)
 	return r.Runtime.Go(func() {
 		ctx, cancel := r.Runtime.WithTimeout(ctx, taskLimit)
 		defer cancel()
 		if _, err := t.Run(ctx, attempt); err == nil {
 			previous[t.Name] = measured
+			felt()
 		}
 		end(true)
 	})
@@ -230,12 +231,16 @@ func (r *run) cutOffFollower(ctx context.Context) (away int, mend func()) {
 			links = append(links, cluster.Link{From: name, To: n.Name}, cluster.Link{From: n.Name, To: name})
 		}
 	}
-	end := r.beginFault("partition:one", []string{name}, nil)
+	felt, end := r.beginFault("partition:one", []string{name}, nil)
 	err := network.Cut(ctx, id, links)
+	open, unmeasured := network.Reach(ctx, links)
+	if err == nil && unmeasured == nil && !slices.ContainsFunc(links, func(l cluster.Link) bool { return open[l] }) {
+		felt()
+	}
 	return away, func() {
 		if err = errors.Join(err, network.Mend(ctx, id)); err != nil {
 			r.problems.add("a fault could not be injected or reverted: " + strings.TrimSpace(err.Error()))
 		}
-		end(err == nil)
+		end(err == nil && r.closed(ctx, name) == nil)
 	}
 }

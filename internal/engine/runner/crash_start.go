@@ -52,7 +52,7 @@ func (r *run) comeBack(ctx context.Context, fault string, facts map[string]any, 
 	if err := r.starts.keepOutput(ctx); err != nil {
 		return false, err
 	}
-	end := r.beginFault(fault, nodesOf(r.Cluster), facts)
+	felt, end := r.beginFault(fault, nodesOf(r.Cluster), facts)
 	began := r.Runtime.Now()
 	setUp := trees != nil && r.Crash.InSetup && r.System.Init != nil
 	record := trees != nil && r.starts.record
@@ -62,6 +62,7 @@ func (r *run) comeBack(ctx context.Context, fault string, facts map[string]any, 
 			return false, err
 		}
 		if len(failures) == 0 {
+			felt()
 			end(true)
 		}
 		launched := r.Runtime.Now()
