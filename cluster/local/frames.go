@@ -6,7 +6,6 @@ import (
 	"container/heap"
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -14,6 +13,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/faultline-dev/faultline/internal/base/relay"
 )
 
 const (
@@ -94,32 +95,11 @@ func (l *line) run(ctx context.Context) {
 		_ = l.ln.Close()
 		l.conns.close()
 	})
-	for {
-		c, err := l.ln.Accept()
-		if err != nil {
-			if !temporary(ctx, err) {
-				return
-			}
-			continue
-		}
+	relay.Accept(l.ln, func(c net.Conn) {
 		if l.conns.add(c) {
 			wg.Go(func() { l.readConn(c) })
 		}
-	}
-}
-
-// temporary reports whether the relay can continue to accept connections after err. It waits
-// briefly before it returns true, to avoid a busy loop.
-func temporary(ctx context.Context, err error) bool {
-	if errors.Is(err, net.ErrClosed) {
-		return false
-	}
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(10 * time.Millisecond):
-		return true
-	}
+	})
 }
 
 // readConn relays the frames of one of the sender's connections until the connection ends.

@@ -2,11 +2,11 @@ package local
 
 import (
 	"context"
-	"errors"
-	"io"
 	"net"
 	"sync"
 	"time"
+
+	"github.com/faultline-dev/faultline/internal/base/relay"
 )
 
 // dialMax is the timeout for connecting to a node.
@@ -34,18 +34,11 @@ func (s *stream) run(ctx context.Context) {
 		_ = s.ln.Close()
 		s.conns.close()
 	})
-	for {
-		c, err := s.ln.Accept()
-		if err != nil {
-			if !temporary(ctx, err) {
-				return
-			}
-			continue
-		}
+	relay.Accept(s.ln, func(c net.Conn) {
 		if s.conns.add(c) {
 			wg.Go(func() { s.serve(ctx, c) })
 		}
-	}
+	})
 }
 
 // serve relays one connection, which the relay has already accepted. If the node refuses
@@ -58,39 +51,17 @@ func (s *stream) serve(ctx context.Context, near net.Conn) {
 	d := net.Dialer{Timeout: dialMax}
 	far, err := d.DialContext(ctx, "tcp", s.target)
 	if err != nil {
-		reset(near)
+		relay.Reset(near)
 		return
 	}
 	if !s.conns.add(far) {
 		return
 	}
 	defer s.conns.drop(far)
-	var wg sync.WaitGroup
-	wg.Go(func() { pump(ctx, s.there, near, far) })
-	pump(ctx, s.back, far, near)
-	wg.Wait()
-}
-
-// pump copies data from src to dst. When src ends with EOF or a reset, pump propagates that to dst.
-func pump(ctx context.Context, w *wire, src, dst net.Conn) {
-	buf := make([]byte, 64<<10)
-	for {
-		n, err := src.Read(buf)
-		if pass(ctx, w, n) != nil {
-			return
-		}
-		if n > 0 {
-			if _, werr := dst.Write(buf[:n]); werr != nil {
-				reset(src)
-				reset(dst)
-				return
-			}
-		}
-		if err != nil {
-			end(err, dst)
-			return
-		}
-	}
+	relay.Join(
+		relay.Side{Conn: near, Pass: func(size int) error { return pass(ctx, s.there, size) }},
+		relay.Side{Conn: far, Pass: func(size int) error { return pass(ctx, s.back, size) }},
+	)
 }
 
 // pass waits until the wire lets this many bytes through. size is 0 for the start or end of a
@@ -124,21 +95,4 @@ func awaitDelay(ctx context.Context, w *wire, size int) {
 		}
 		t.Stop()
 	}
-}
-
-// end ends the stream to dst: with EOF if err is io.EOF, otherwise with a reset.
-func end(err error, dst net.Conn) {
-	if t, ok := dst.(*net.TCPConn); ok && errors.Is(err, io.EOF) {
-		_ = t.CloseWrite()
-		return
-	}
-	reset(dst)
-}
-
-// reset closes c so that its peer sees a reset instead of EOF.
-func reset(c net.Conn) {
-	if t, ok := c.(*net.TCPConn); ok {
-		_ = t.SetLinger(0)
-	}
-	_ = c.Close()
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"time"
+
+	"github.com/faultline-dev/faultline/internal/base/relay"
 )
 
 // forward starts a local TCP proxy to a port of the node's current pod and returns its address. The
@@ -21,15 +23,9 @@ func (w *workload) forward(ctx context.Context, node string, port int) (string, 
 	}
 	context.AfterFunc(ctx, func() { l.Close() })
 	w.tasks.Go(func() {
-		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
-			w.tasks.Go(func() {
-				defer client.Close()
-				if server, err := w.dial(ctx, node, port); err == nil {
-					defer server.Close()
-					w.relay(ctx, client, server)
-				}
-			})
-		}
+		relay.Accept(l, func(client net.Conn) {
+			w.tasks.Go(func() { w.carry(ctx, client, node, port) })
+		})
 	})
 	return l.Addr().String(), nil
 }
@@ -43,13 +39,17 @@ func (w *workload) dial(ctx context.Context, node string, port int) (net.Conn, e
 	return (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
 }
 
-// relay copies data between a client and a server until one of them closes its connection.
-func (w *workload) relay(ctx context.Context, client, server net.Conn) {
+// carry joins a client with a port of the node's current pod, until they have ended or ctx is done.
+func (w *workload) carry(ctx context.Context, client net.Conn, node string, port int) {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
-	w.tasks.Go(func() { _, _ = io.Copy(server, client); end() })
-	w.tasks.Go(func() { _, _ = io.Copy(client, server); end() })
-	<-ctx.Done()
+	context.AfterFunc(ctx, func() { _ = client.Close() })
+	server, err := w.dial(ctx, node, port)
+	if err != nil {
+		return
+	}
+	context.AfterFunc(ctx, func() { _ = server.Close() })
+	relay.Join(relay.Side{Conn: client}, relay.Side{Conn: server})
 }
 
 // record appends the log of a container to a file while the container runs, because the log is

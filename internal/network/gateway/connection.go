@@ -3,12 +3,14 @@ package gateway
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/relay"
 	"github.com/faultline-dev/faultline/internal/network/wire"
 )
 
@@ -66,9 +68,7 @@ func (g *Gateway) forward(client net.Conn, to string) {
 	var sending sync.WaitGroup
 	sending.Go(func() {
 		c.copy(ctx, wire.Client, client)
-		if tcp, ok := node.(*net.TCPConn); ok {
-			_ = tcp.CloseWrite() // the node may still answer
-		}
+		relay.End(node, io.EOF) // the node may still answer
 		c.sent.Store(true)
 		if c.deaf.Load() {
 			cancel()
@@ -222,9 +222,7 @@ func (c *connection) write(ctx context.Context, from wire.Side, b []byte) bool {
 
 // reset ends the connection, and sends the client a TCP reset.
 func (c *connection) reset() {
-	if tcp, ok := c.client.(*net.TCPConn); ok {
-		_ = tcp.SetLinger(0) // fails if it is closed already
-	}
+	relay.Reset(c.client)
 	c.end()
 }
 

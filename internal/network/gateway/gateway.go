@@ -9,6 +9,7 @@ import (
 	"net"
 	"sync"
 
+	"github.com/faultline-dev/faultline/internal/base/relay"
 	"github.com/faultline-dev/faultline/internal/network/wire"
 )
 
@@ -60,13 +61,9 @@ func (g *Gateway) Readdress(routes wire.Routes) {
 func (g *Gateway) serve(l net.Listener, to string) {
 	context.AfterFunc(g.ctx, func() { _ = l.Close() })
 	g.tasks.Go(func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
+		relay.Accept(l, func(c net.Conn) {
 			g.tasks.Go(func() { g.forward(c, to) })
-		}
+		})
 	})
 }
 

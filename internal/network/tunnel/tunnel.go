@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/yamux"
+
+	"github.com/faultline-dev/faultline/internal/base/relay"
 )
 
 const (
@@ -70,15 +72,7 @@ func (t *Tunnel) Follow(server func() (address string, ok bool)) (string, error)
 		return "", err
 	}
 	t.sockets.use(l, func() {
-		for {
-			c, err := l.AcceptTCP()
-			if errors.Is(err, net.ErrClosed) {
-				return
-			}
-			if err != nil { // for example, too many open files
-				time.Sleep(10 * time.Millisecond)
-				continue
-			}
+		relay.Accept(l, func(c net.Conn) {
 			t.sockets.use(c, func() {
 				to, ok := server()
 				if !ok {
@@ -88,7 +82,7 @@ func (t *Tunnel) Follow(server func() (address string, ok bool)) (string, error)
 					join(c, s, s)
 				}
 			})
-		}
+		})
 	})
 	return l.Addr().String(), nil
 }
@@ -127,19 +121,14 @@ func (t *Tunnel) stream(network, to string) (*yamux.Stream, error) {
 	return s, nil
 }
 
-// join copies in both directions until both have ended. from reads the stream s.
-func join(c *net.TCPConn, s *yamux.Stream, from io.Reader) {
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		_, _ = io.Copy(s, c)
-		_ = s.Close() // closes only this direction
-	})
-	if _, err := io.Copy(c, from); err != nil {
-		_ = c.Close()
-	} else {
-		_ = c.CloseWrite()
-	}
-	wg.Wait()
+// join copies in both directions until both have ended. from reads the stream s, whose Close ends only
+// the sending direction.
+func join(c net.Conn, s *yamux.Stream, from io.Reader) {
+	stream := struct {
+		io.Reader
+		io.WriteCloser
+	}{from, s}
+	relay.Join(relay.Side{Conn: c}, relay.Side{Conn: stream})
 }
 
 // sockets are the open sockets of one end, each with the goroutine that uses it.
