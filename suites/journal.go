@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/journal"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -36,7 +37,7 @@ type Journal struct {
 	Seed uint64
 	Done []Outcome
 	s    Suite
-	f    *os.File
+	f    *journal.File
 }
 
 type header struct {
@@ -103,12 +104,12 @@ func NewJournal(runsDir string, s Suite, seed uint64, now time.Time) (*Journal, 
 		}
 		dir = filepath.Join(runsDir, fmt.Sprintf("%s-%d-%d", name, seed, n))
 	}
-	f, err := os.OpenFile(filepath.Join(dir, JournalFile), os.O_CREATE|os.O_EXCL|os.O_WRONLY|os.O_APPEND, 0o644) //nolint:gosec // as above
+	f, err := journal.Open(filepath.Join(dir, JournalFile))
 	if err != nil {
 		return nil, err
 	}
 	j := &Journal{Dir: dir, Seed: seed, s: s, f: f}
-	return j, j.line(header{journalFormat, s.Name, seed})
+	return j, j.f.Add(header{journalFormat, s.Name, seed})
 }
 
 // Resume opens the journal of the latest execution of a suite with the same name. It returns nil if
@@ -140,15 +141,14 @@ func Resume(runsDir string, s Suite) (*Journal, error) {
 	if newest == nil {
 		return nil, nil //nolint:nilnil // there is none
 	}
-	newest.f, err = os.OpenFile(filepath.Join(newest.Dir, JournalFile), os.O_WRONLY|os.O_APPEND, 0)
+	newest.f, err = journal.Open(filepath.Join(newest.Dir, JournalFile))
 	if err != nil {
 		return nil, err
 	}
 	return newest, nil
 }
 
-// readJournal reads a journal, or returns nil if it belongs to another suite. If the last line is
-// incomplete, it removes this line from the file, so that further lines can be appended.
+// readJournal reads a journal, or returns nil if it belongs to another suite. It ignores an incomplete last line.
 func readJournal(path string, s Suite) (*Journal, error) {
 	root, err := rundir.OpenRoot(filepath.Dir(path))
 	if err != nil {
@@ -162,20 +162,15 @@ func readJournal(path string, s Suite) (*Journal, error) {
 	defer f.Close()
 	in := bufio.NewReader(f)
 	var j *Journal
-	whole := int64(0)
 	cases := map[string]int{} // indexes by fingerprint
 	for n := 1; ; n++ {
 		line, err := rundir.ReadLine(in, maxOutcome)
 		if errors.Is(err, io.EOF) {
-			if len(line) > 0 && j != nil {
-				return j, os.Truncate(path, whole)
-			}
 			return j, nil
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s:%d: %w; remove the folder to start again", path, n, err)
 		}
-		whole += int64(len(line))
 		if n == 1 {
 			var h header
 			if err := json.Unmarshal(line, &h); err != nil || h.Format < journalFormat || h.Suite != s.Name {
@@ -201,17 +196,6 @@ func readJournal(path string, s Suite) (*Journal, error) {
 	}
 }
 
-func (j *Journal) line(v any) error {
-	b, err := json.Marshal(v)
-	if err != nil {
-		return err
-	}
-	if _, err := j.f.Write(append(b, '\n')); err != nil {
-		return fmt.Errorf("cannot write %s: %w", j.f.Name(), err)
-	}
-	return nil
-}
-
 // Add records the outcome of a run that has ended. It ignores runs in any other state.
 func (j *Journal) Add(o Outcome) error {
 	if slices.Contains([]State{Waiting, Running, Skipped}, o.State) {
@@ -222,7 +206,7 @@ func (j *Journal) Add(o Outcome) error {
 			return err
 		}
 	}
-	return j.line(entryLine{j.s.Cases[o.Case].fingerprint(), o})
+	return j.f.Add(entryLine{j.s.Cases[o.Case].fingerprint(), o})
 }
 
 // Execute performs the runs that the journal does not contain yet, records their outcomes, and writes

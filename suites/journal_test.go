@@ -45,10 +45,12 @@ func TestLinesOfJournalsAreCheap(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = j.Close() }()
-	if _, err := j.f.WriteString(strings.Repeat("{}\n", lines)); err != nil {
-		t.Fatal(err)
+	for range lines {
+		if err := j.f.Add(struct{}{}); err != nil {
+			t.Fatal(err)
+		}
 	}
-	allocations := testing.AllocsPerRun(1, func() { _, err = readJournal(j.f.Name(), s) })
+	allocations := testing.AllocsPerRun(1, func() { _, err = readJournal(filepath.Join(j.Dir, JournalFile), s) })
 	if err != nil || allocations > 100*lines {
 		t.Errorf("%.0f allocations for %d lines; %v", allocations, lines, err)
 	}

@@ -3,7 +3,6 @@ package hunt
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -11,9 +10,9 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
-	"syscall"
 	"time"
 
+	lines "github.com/faultline-dev/faultline/internal/base/journal"
 	"github.com/faultline-dev/faultline/internal/engine/guarantees"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/rundir"
@@ -59,7 +58,7 @@ type entry struct {
 // journal is the file from which a hunt can be continued.
 type journal struct {
 	dir  string
-	file *os.File
+	file *lines.File
 }
 
 // openJournal begins a hunt in a new folder in runs. With resume, it continues the latest one like it, if
@@ -70,8 +69,8 @@ func openJournal(runs string, start header, resume bool) (*journal, *knowledge, 
 		if !resume {
 			break
 		}
-		if entries, size, err := readJournal(dir); err == nil && start.continues(*entries[0].Start) {
-			j, err := appendTo(dir, size)
+		if entries, err := readJournal(dir); err == nil && start.continues(*entries[0].Start) {
+			j, err := appendTo(dir)
 			return j, replay(entries), err
 		}
 	}
@@ -79,59 +78,42 @@ func openJournal(runs string, start header, resume bool) (*journal, *knowledge, 
 	if err != nil {
 		return nil, nil, err
 	}
-	j, err := appendTo(folder.Path, 0)
+	j, err := appendTo(folder.Path)
 	if err != nil {
 		return nil, nil, err
 	}
 	return j, newKnowledge(start), j.append(entry{Start: &start})
 }
 
-// appendTo locks the journal in dir, and cuts off what follows its last whole line.
-func appendTo(dir string, size int64) (*journal, error) {
-	file, err := os.OpenFile(filepath.Join(dir, journalFile), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	if errors.Is(syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB), syscall.EWOULDBLOCK) { //nolint:gosec // a descriptor is small
-		return nil, errors.Join(fmt.Errorf("the hunt in %s is still running; wait for it, or omit --resume", dir), file.Close())
-	}
-	if err := file.Truncate(size); err != nil {
-		return nil, errors.Join(err, file.Close())
-	}
-	return &journal{dir, file}, nil
+func appendTo(dir string) (*journal, error) {
+	file, err := lines.Open(filepath.Join(dir, journalFile))
+	return &journal{dir, file}, err
 }
 
-func (j *journal) append(e entry) error {
-	b, err := json.Marshal(e)
-	if err == nil {
-		_, err = j.file.Write(append(b, '\n'))
-	}
-	return err
-}
+func (j *journal) append(e entry) error { return j.file.Add(e) }
 
 func (j *journal) close() error { return j.file.Close() }
 
-// readJournal returns the entries of the hunt in dir, and their size. It ignores a last line that a crash
-// has left incomplete.
-func readJournal(dir string) (entries []entry, size int64, err error) {
+// readJournal returns the entries of the hunt in dir. It ignores an incomplete last line.
+func readJournal(dir string) (entries []entry, err error) {
 	name := filepath.Join(dir, journalFile)
 	file, err := rundir.OpenFile(name)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	defer file.Close()
 	b, err := io.ReadAll(io.LimitReader(file, journalMax))
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	b = b[:bytes.LastIndexByte(b, '\n')+1]
 	for line := range bytes.Lines(b) {
 		var e entry
 		if err := json.Unmarshal(line, &e); err != nil {
-			return nil, 0, fmt.Errorf("%s:%d: %w", name, len(entries)+1, err)
+			return nil, fmt.Errorf("%s:%d: %w", name, len(entries)+1, err)
 		}
 		if e.Finding != nil && !filepath.IsLocal(e.Finding.Folder) {
-			return nil, 0, fmt.Errorf("%s:%d: the folder %q is outside of the hunt", name, len(entries)+1, e.Finding.Folder)
+			return nil, fmt.Errorf("%s:%d: the folder %q is outside of the hunt", name, len(entries)+1, e.Finding.Folder)
 		}
 		e.Finding.confine()
 		if e.Recording != nil {
@@ -141,11 +123,11 @@ func readJournal(dir string) (entries []entry, size int64, err error) {
 	}
 	switch {
 	case len(entries) == 0 || entries[0].Start == nil:
-		return nil, 0, fmt.Errorf("%s:1: expected the start of a hunt", name)
+		return nil, fmt.Errorf("%s:1: expected the start of a hunt", name)
 	case entries[0].Start.Format != format:
-		return nil, 0, fmt.Errorf("%s has format %d; this version of faultline reads only format %d", name, entries[0].Start.Format, format)
+		return nil, fmt.Errorf("%s has format %d; this version of faultline reads only format %d", name, entries[0].Start.Format, format)
 	}
-	return entries, int64(len(b)), nil
+	return entries, nil
 }
 
 // confine keeps the runs of a finding from a journal within its folder. f may be nil.
@@ -181,7 +163,7 @@ func Merge(dirs ...string) (Summary, error) {
 	var searched time.Duration
 	seen := map[[2]uint64]string{}
 	for _, dir := range dirs {
-		entries, _, err := readJournal(dir)
+		entries, err := readJournal(dir)
 		if err != nil {
 			return Summary{}, err
 		}
