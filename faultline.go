@@ -13,10 +13,44 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 )
 
-// Test describes a run. Its fields are the flags of `faultline run`: System, Workload, On, Bug, Nemesis,
-// Time, Nodes, Addresses, Target, Concurrency, Keys, Rate, Interval, Version, Image, Plan, FaultFile, Client,
-// CheckTimeout, CheckMemory, Online, KeepData, Options and Seed. A field with a zero value gets its
+// Test describes a run. Its fields are the flags of `faultline run`. A field with a zero value gets its
 // default or, in the simulator, a value that the seed determines.
+//
+//	System       string            // a built-in system, or the path of a system file
+//	Client       string            // a command that starts a client program, which replaces the system's client
+//	Workload     string
+//	On           string            // the environment: local, docker, kubernetes, sim or existing
+//	Bug          string            // a bug to plant in a bundled store
+//	Nemesis      string            // faults with commas between them, or "none"
+//	Time         time.Duration
+//	Nodes        int
+//	Addresses    string            // of nodes that run already: n1=10.0.0.1:6379,n2=10.0.0.2:6379
+//	Target       string            // nodes that run already in Kubernetes: statefulset/redis
+//	Concurrency  string            // the number of clients; 2n means two for each node
+//	Keys         int               // how many are used at the same time
+//	Rate         float64           // operations a second of all clients together, or NoLimit
+//	Interval     time.Duration     // the mean time between two faults of one kind
+//	Version      string            // of the system
+//	Image        string            // to run instead of one that faultline builds
+//	Plan         string            // a file with a schedule, or a schedule in braces; it replaces Nemesis
+//	FaultFile    string            // defines custom faults as commands
+//	CheckTimeout time.Duration     // for each checker
+//	CheckMemory  string            // for each checker
+//	Engine       string            // decides linearizability, such as porcupine
+//	Online       bool              // check during the run, and stop at the first violation
+//	KeepData     bool              // store the data folders of the nodes with the run
+//	Options      map[string]string // of the system, the workload, the faults and the run
+//	Seed         uint64            // determines all random choices
+//
+// It has these methods:
+//
+//	Args() []string                // the arguments of faultline that run the test
+//	Command(program string) string // the same as a line for a shell
+//	String() string                // a description in one line
+//	Clone() Test                   // a copy that shares nothing, with Options that are not nil
+//	Fields() []Field               // all fields but Options, to read or set them by name
+//	MarshalJSON() ([]byte, error)  // the fields that are set, with the names of suite files
+//	UnmarshalJSON([]byte) error
 type Test = spec.Test
 
 // Field is a field of a Test, with the name that flags and suite files use. It implements flag.Value
