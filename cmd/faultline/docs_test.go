@@ -82,7 +82,8 @@ func runDocumented(t *testing.T, dir string, d documented) {
 		if code == want {
 			return
 		}
-		if try == 2 { // chance and a busy machine may spoil one run
+		// Chance and a busy machine may hide a bug, or make a run unknown. Nothing excuses a false alarm.
+		if try == 2 || code == 1 {
 			t.Errorf("%s\nexit code %d, want %d\n%s", command, code, want, out)
 			return
 		}
