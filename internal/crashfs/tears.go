@@ -123,7 +123,19 @@ func (x *index) zeroTail(f *file, at, kept int) (t tear, ok bool) {
 func (x *index) sectorTear(i int, cut int64) tear {
 	op := &x.ops[i]
 	l := Loss{File: op.File, Kept: i, From: op.Off, To: cut, Size: cut}
-	return tear{Loss: l, name: "first sectors kept of", onlyPOSIX: !op.Overwrite}
+	rewrites := cut < op.Was && op.Off+op.Size > op.Was // it begins as an overwrite, and then extends the file
+	return tear{Loss: l, name: "first sectors kept of", onlyPOSIX: !op.Overwrite && !rewrites}
+}
+
+// WithinWrite reports whether a crash point lies between two parts of one call of write. The kernel passes on
+// a first page by itself if the call fills only its end.
+func (r *Recording) WithinWrite(at int) bool {
+	if at == 0 || at >= len(r.Ops) {
+		return false
+	}
+	first, rest := &r.Ops[at-1], &r.Ops[at]
+	follows := first.Kind == Write && rest.Kind == Write && first.File == rest.File && first.Off+first.Size == rest.Off
+	return follows && first.Size < PageSize && rest.Off%PageSize == 0
 }
 
 // sizeAt returns the size that the program sees at a crash point. It must have changed the file before.
