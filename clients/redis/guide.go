@@ -52,6 +52,7 @@ func guide() clients.Guide {
 
 // bugs returns the known bugs. docs/findings.md describes those of current releases.
 func bugs() []clients.Risk {
+	const tornTransaction = "G1b G-single-process fractured-read incompatible-order lost-write lost-synced-write"
 	early7 := release.UpTo("7.0.", 4)
 	all := []clients.Risk{
 		{Versions: early7, Anomalies: "embedded-invalidation", Text: "Before 7.0.5, the invalidation of a flush in a transaction " +
@@ -68,7 +69,7 @@ func bugs() []clients.Risk {
 			Bug: true, Fault: "disk", Variants: "torn", Anomalies: "no-recovery", Quote: "Bad file format",
 			Text: "Redis drops an incomplete end of its append-only file, but refuses one that ends in zeros. redis-check-aof --fix cuts them off.",
 		},
-		{Bug: true, Fault: "disk", Variants: "torn", Anomalies: "G1b lost-write lost-synced-write", Text: "If the append-only file ends within a command of a transaction, " +
+		{Bug: true, Fault: "disk", Variants: "torn", Anomalies: tornTransaction, Text: "If the append-only file ends within a command of a transaction, " +
 			"Redis leaves its MULTI there. The next start loses later writes, or applies half of the transaction (valkey-io/valkey#4342)."},
 	}
 	for threads := 2; threads <= threadsMax; threads++ {

@@ -21,6 +21,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/states"
 	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -165,7 +166,7 @@ func (s *crashStage) searchOne(ctx context.Context, trying func()) error {
 	var failed error
 	began := time.Now()
 	r.Tally, failed = states.Search(ctx, session, j, states.Options{
-		Folder: s.runs(), Turns: &s.turns,
+		Folder: s.runs(), Turns: &s.turns, Ends: s.ends,
 		Over:     func() bool { trying(); return s.over() },
 		Wanted:   s.wanted,
 		Keep:     func(c *job.Crash, o runner.Outcome) error { return s.keepState(&r, j, c, o) },
@@ -180,7 +181,7 @@ func (s *crashStage) searchOne(ctx context.Context, trying func()) error {
 func (s *crashStage) keepRecording(r Recording, took time.Duration, failed error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.choices.ended(r.Nodes, took)
+	s.choices.ended(r.Tally, took)
 	if lack, ok := errors.AsType[*clients.LackError](failed); ok {
 		if !s.leaveOut(lack) || s.skipsCrashes() != "" {
 			s.ended = failed
@@ -282,6 +283,25 @@ func (s *crashStage) keepState(r *Recording, j job.Job, c *job.Crash, o runner.O
 	found, err := s.keepFindings(t, o.Folder)
 	for _, f := range found {
 		s.say("%6v of %v  %s", t.Ended.Round(time.Second), s.For, s.known.announce(f))
+		err = errors.Join(err, s.noteCommand(f))
 	}
 	return errors.Join(err, os.RemoveAll(o.Folder))
+}
+
+// noteCommand writes the command of a finding into the reports of its run. The first one named the folder in
+// which the run was stored.
+func (s *crashStage) noteCommand(f Finding) error {
+	folder, err := rundir.Open(filepath.Join(s.journal.dir, f.Best()))
+	if err != nil {
+		return err
+	}
+	results, err := folder.Results()
+	if err != nil {
+		return err
+	}
+	results.Reproduce = f.Command
+	if err := folder.WriteResults(results); err != nil {
+		return err
+	}
+	return reports.Render(folder)
 }

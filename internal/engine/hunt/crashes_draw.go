@@ -10,17 +10,25 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/engine/states"
 	"github.com/faultline-dev/faultline/options"
 )
 
 const (
-	// Clusters get one in clusterShare parts of the time, after the first recordings of single nodes. Their states
+	// Clusters get one in clusterShare parts of the time, after aloneFirst recordings of single nodes. Their states
 	// take much longer.
-	clusterShare = 3
+	clusterShare = 4
+	aloneFirst   = 2
+	// Once a recording of a single node has tried coveredShare of its groups, further ones repeat much of it.
+	// Then clusters get one in coveredClusterShare parts.
+	coveredShare        = 0.5
+	coveredClusterShare = 2
 	// recordedKeys keeps the data small, and lets writes replace each other.
 	recordedKeys = 2
 	// recordedClients is enough for writes to share a sync.
 	recordedClients = 3
+	// paddedValues lets some writes span pages, but none fills the recording.
+	paddedValues = "0..4KiB"
 	// recordedTime is stored as the duration of a recording, which really ends after its last round.
 	recordedTime = 10 * time.Second
 )
@@ -32,6 +40,7 @@ type recordingTurns struct {
 	// The time of all ended recordings, and that of clusters. clusters counts those in progress.
 	spent, inClusters time.Duration
 	clusters          int
+	covered           bool // see coveredShare
 }
 
 func newRecordingTurns() recordingTurns { return recordingTurns{alone: turns{}, cluster: turns{}} }
@@ -48,14 +57,17 @@ func (r *recordingTurns) charge(workload string, nodes int, values map[string]st
 	n[workload]++
 	for name, value := range values {
 		n[name+"="+value]++
+		n[workload+" "+name+"="+value]++
 	}
 }
 
 // ended notes how long a recording of next and its states have taken.
-func (r *recordingTurns) ended(nodes int, took time.Duration) {
-	if r.spent += took; nodes > 1 {
+func (r *recordingTurns) ended(t states.Tally, took time.Duration) {
+	if r.spent += took; t.Nodes > 1 {
 		r.clusters--
 		r.inClusters += took
+	} else if float64(states.GroupsTried(t)) > coveredShare*float64(len(t.Groups)) {
+		r.covered = true
 	}
 }
 
@@ -66,7 +78,11 @@ func (r *recordingTurns) next(s *space, start header) (j job.Job, err error) {
 	_, _ = fmt.Fprint(name, start.Shard, " recording ", r.number)
 	rng := rand.New(rand.NewPCG(start.Test.Seed, name.Sum64()))
 	nodes := 1
-	if r.number >= clusterShare && r.clusters == 0 && r.inClusters*clusterShare <= r.spent {
+	share := time.Duration(clusterShare)
+	if r.covered {
+		share = coveredClusterShare
+	}
+	if r.number > aloneFirst && r.clusters == 0 && r.inClusters*share <= r.spent {
 		nodes = replicated
 	}
 	uses := slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool { return !u.workload.Replayable })
@@ -74,7 +90,7 @@ func (r *recordingTurns) next(s *space, start header) (j job.Job, err error) {
 		u := inTurn(rng, uses, func(u use) (int, float64) {
 			return r.of(nodes)[u.workload.Name], recordedShare(u.workload.Name)
 		})
-		if j, err = r.draw(rng, s, u, nodes); err == nil {
+		if j, err = s.recording(rng, u, nodes, r.of(nodes)); err == nil {
 			t := j.Test()
 			r.charge(t.Workload, t.Nodes, t.Options)
 			r.clusters += min(1, t.Nodes-1)
@@ -82,31 +98,6 @@ func (r *recordingTurns) next(s *space, start header) (j job.Job, err error) {
 		}
 	}
 	return j, fmt.Errorf("found no test that can be recorded: %w", err)
-}
-
-// draw returns a job for a workload. A known bug of a setting can hide all others, so every other recording takes
-// the one with the fewest known bugs among several.
-func (r *recordingTurns) draw(rng *rand.Rand, s *space, u use, nodes int) (job.Job, error) {
-	best, err := job.Resolve(s.parts, s.recording(rng, u, nodes, r.of(nodes)))
-	if err != nil || r.number%2 == 0 {
-		return best, err
-	}
-	for range candidates {
-		j, err := job.Resolve(s.parts, s.recording(rng, u, nodes, r.of(nodes)))
-		if err == nil && j.Test().Nodes == best.Test().Nodes && knownRisks(j) < knownRisks(best) {
-			best = j
-		}
-	}
-	return best, nil
-}
-
-func knownRisks(j job.Job) (bugs int) {
-	for _, risk := range j.About().Risks {
-		if risk.Bug {
-			bugs++
-		}
-	}
-	return bugs
 }
 
 // recordedShare returns a workload's share of the recordings. Three of them have all basic kinds of writes
@@ -118,9 +109,9 @@ func recordedShare(workload string) float64 {
 	return 1
 }
 
-// recording returns a test with few keys and random settings, and with the given number of nodes if a mode
-// allows that. Most of the system's limits have their lowest values, so that rare code runs at once.
-func (s *space) recording(rng *rand.Rand, u use, nodes int, n turns) spec.Test {
+// recording returns a job with few keys and random settings, and with the given number of nodes if a mode
+// allows that.
+func (s *space) recording(rng *rand.Rand, u use, nodes int, n turns) (job.Job, error) {
 	needsMore := func(m mode) bool { return spec.FitNodes(s.system, s.test(u, m.values).Options, 1) > 1 }
 	if alone := slices.DeleteFunc(slices.Clone(u.modes), needsMore); nodes == 1 && len(alone) > 0 {
 		u.modes = alone
@@ -141,15 +132,44 @@ func (s *space) recording(rng *rand.Rand, u use, nodes int, n turns) spec.Test {
 		if o.Alone != "" && t.Nodes == 1 {
 			setDefault(t.Options, o.Name, o.Alone)
 		}
-		if o.Name == options.ValueSize { // some writes span pages, but none fills the recording
-			setDefault(t.Options, o.Name, oneOf(rng, o.Default, "0..4KiB"))
+		if o.Name == options.ValueSize && n.isDue(rng, t.Workload, o.Name, paddedValues) {
+			setDefault(t.Options, o.Name, paddedValues)
+		} else if o.Name == options.ValueSize {
+			setDefault(t.Options, o.Name, o.Default)
 		}
 	}
-	if _, given := t.Options[spec.VaryOption]; !given && t.Client == "" {
-		t.Options[spec.VaryOption] = "true"
-		s.tighten(rng, open, t.Options)
+	if _, given := t.Options[spec.VaryOption]; given || t.Client != "" {
+		return job.Resolve(s.parts, t)
 	}
-	return t
+	return s.varied(rng, t, s.limits(open), n)
+}
+
+// varied returns the job of a test with random settings. Each limit alternates between its lowest value and its
+// default. With the former rare code runs at once, but other code may not run at all, such as that for a batch.
+func (s *space) varied(rng *rand.Rand, t spec.Test, limits []options.Option, n turns) (job.Job, error) {
+	t.Options[spec.VaryOption] = "true"
+	j, err := job.Resolve(s.parts, t)
+	if err != nil {
+		return j, err
+	}
+	drawn := j.Test()
+	for _, o := range limits {
+		switch _, given := t.Options[o.Name]; {
+		case given:
+		case n.isDue(rng, t.Workload, o.Name, o.Vary[0]):
+			drawn.Options[o.Name] = o.Vary[0]
+		default:
+			delete(drawn.Options, o.Name)
+		}
+	}
+	return job.Resolve(s.parts, drawn)
+}
+
+// isDue reports whether an option gets a value that it has in every other recording of a workload.
+func (n turns) isDue(rng *rand.Rand, workload, name, value string) bool {
+	with := n[workload+" "+name+"="+value]
+	without := n[workload] - with
+	return with < without || with == without && rng.IntN(2) == 0
 }
 
 // replayable returns the names of the workloads that can check crash states.

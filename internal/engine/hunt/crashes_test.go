@@ -72,6 +72,9 @@ func TestIntegrationCrashStatesShowEachMistake(t *testing.T) {
 			if f.Replays.Shown != 1 {
 				t.Errorf("it showed in %v", f.Replays)
 			}
+			if page, err := os.ReadFile(filepath.Join(f.Best(), "summary.md")); !strings.Contains(string(page), f.Best()) {
+				t.Errorf("the report does not name its folder %s: %v\n%s", f.Best(), err, page)
+			}
 			if err := firstEntry(filepath.Join(f.Best(), f.Crash.Folders[0].Archive)); err != nil {
 				t.Errorf("the data folder is no archive: %v", err)
 			}

@@ -129,12 +129,19 @@ func (s *space) addHunted(rng *rand.Rand, open []options.Option, values map[stri
 // tighten sets most of the system's limits to their lowest values. Then rare code runs all the time, and one
 // rare activity meets another.
 func (s *space) tighten(rng *rand.Rand, open []options.Option, values map[string]string) {
-	for _, o := range open {
-		own := slices.ContainsFunc(s.system.Options, func(x options.Option) bool { return x.Name == o.Name })
-		if own && o.Kind == options.Int && len(o.Vary) > 1 && rng.IntN(3) > 0 {
+	for _, o := range s.limits(open) {
+		if rng.IntN(3) > 0 {
 			setDefault(values, o.Name, o.Vary[0])
 		}
 	}
+}
+
+// limits returns those options that are numbers of the system. The first value of Vary is the lowest.
+func (s *space) limits(open []options.Option) []options.Option {
+	return slices.DeleteFunc(slices.Clone(open), func(o options.Option) bool {
+		own := slices.ContainsFunc(s.system.Options, func(x options.Option) bool { return x.Name == o.Name })
+		return !own || o.Kind != options.Int || len(o.Vary) < 2
+	})
 }
 
 // subsets sets each option that is a list, such as one of operations to leave out, to a random subset. So a

@@ -92,6 +92,7 @@ func (w *writes) Update(generator.Context, history.Event) generator.Generator { 
 type starts struct {
 	disks      crashfs.Disks
 	record     bool // the first start
+	hasty      bool // see hurry
 	recoveries []*crashfs.Recording
 	// quiet is how long the nodes start undisturbed by probes. took is how long their latest start has taken.
 	quiet, took time.Duration

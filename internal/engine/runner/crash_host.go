@@ -9,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/crashfs"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/rundir"
@@ -27,6 +28,8 @@ type CrashHost struct {
 	end      func() // ends the programs
 	// quickest is the shortest start so far, or 0. Probes long before that time would only slow the nodes down.
 	quickest time.Duration
+	// patient is set once haste has made a good state look bad.
+	patient bool
 }
 
 // CrashHost starts the cluster of a job. The caller must close it.
@@ -67,6 +70,7 @@ func (c *CrashHost) newRun(j job.Job, folder *rundir.Folder) (_ *run, err error)
 	t.Runtime, t.Crash = cluster.Real(), j.Crash()
 	record := j.Record()
 	t.Record.Nemesis, t.Record.CrashState = record.Nemesis, record.CrashState
+	t.Record.About.Risks = j.About().Risks
 	if t.Workload, err = j.Workload(); err != nil {
 		return nil, err
 	}
@@ -87,6 +91,8 @@ type Attempt struct {
 	// Recoveries has the file operations of the first start, for each folder. It is nil unless they
 	// were requested, and the nodes have responded.
 	Recoveries []*crashfs.Recording
+	// Start is how long the nodes took to respond the last time.
+	Start time.Duration
 }
 
 // Try starts the nodes on a crash state, and checks them without storing the run. With recoveries, it
@@ -96,20 +102,38 @@ func (c *CrashHost) Try(ctx context.Context, crash *job.Crash, recoveries bool) 
 	if err != nil {
 		return a, err
 	}
-	r.starts.record = recoveries
+	if r.starts.record = recoveries; !c.patient && r.Workload.Final != nil {
+		r.hurry()
+	}
 	if err := errors.Join(r.record(ctx), ctx.Err()); err != nil {
 		return a, err
 	}
 	e := Evidence{Test: r.Record, History: r.kept.History(true), Logs: r.starts.logs()}
 	a.Results, err = Check(ctx, r.Workload.Workload, e)
-	a.Recoveries = r.starts.recoveries
+	a.Recoveries, a.Start = r.starts.recoveries, r.starts.took
 	if a.Verdict == checker.Valid {
 		c.quickest = min(r.starts.took, cmp.Or(c.quickest, r.starts.took))
 	}
 	return a, errors.Join(err, ctx.Err())
 }
 
-// Store is like Try, but stores the run in a new folder in runs.
+// Exits starts one program alone on a folder, and reports whether it has exited by itself after some time.
+func (c *CrashHost) Exits(ctx context.Context, d crashfs.Disk, tree *crashfs.Tree, within time.Duration) (bool, error) {
+	if err := haltAll(ctx, c.disks); err != nil {
+		return false, err
+	}
+	if err := c.disks.Launch(ctx, d, crashfs.Start{Tree: tree}); err != nil {
+		return false, err
+	}
+	if err := wait.Sleep(ctx, within); err != nil {
+		return false, err
+	}
+	exited, _, _, err := c.disks.Ended(ctx, d)
+	return exited, err
+}
+
+// Store checks a state that Try has not found valid. It waits as long as a live run does, and stores the run
+// in a new folder in runs.
 func (c *CrashHost) Store(ctx context.Context, crash *job.Crash, runs string) (o Outcome, _ error) {
 	j := c.job.After(crash)
 	folder, err := rundir.CreateNamed(runs, fmt.Sprintf("crash-%d", time.Now().UnixMilli()))
@@ -127,5 +151,6 @@ func (c *CrashHost) Store(ctx context.Context, crash *job.Crash, runs string) (o
 	r.describeNodes(ctx)
 	r.collectLogs(ctx)
 	o.Results, err = r.report(ctx, nil)
+	c.patient = c.patient || o.Results.Verdict == checker.Valid
 	return o, err
 }

@@ -24,7 +24,7 @@ const (
 	// exitPause is the pause between two looks at whether a program has exited.
 	exitPause = 25 * time.Millisecond
 	// A setup that a crash has interrupted may hang when it is repeated. It gets setupTime, and
-	// setupFactor times as long as the first one took.
+	// setupFactor times as long as the first one took. So does a start in haste.
 	setupTime   = 3 * time.Second
 	setupFactor = 2
 	// lastLinesKept is the number of log lines that explain why a node has not recovered.
@@ -118,7 +118,7 @@ func (r *run) launch(ctx context.Context, trees []*crashfs.Tree, record bool) er
 		return err
 	}
 	if len(folders) > 1 {
-		if err := eachFolder(folders, func(_ int, d crashfs.Disk) error { return disks.Halt(ctx, d) }); err != nil {
+		if err := haltAll(ctx, disks); err != nil {
 			return err
 		}
 	}
@@ -132,6 +132,10 @@ func (r *run) launch(ctx context.Context, trees []*crashfs.Tree, record bool) er
 	})
 }
 
+func haltAll(ctx context.Context, disks crashfs.Disks) error {
+	return eachFolder(disks.DataFolders(), func(_ int, d crashfs.Disk) error { return disks.Halt(ctx, d) })
+}
+
 func eachFolder(folders []crashfs.Disk, f func(i int, d crashfs.Disk) error) error {
 	return wait.All(len(folders), func(i int) error { return f(i, folders[i]) })
 }
@@ -140,7 +144,7 @@ func eachFolder(folders []crashfs.Disk, f func(i int, d crashfs.Disk) error) err
 // the error of the system's setup.
 func (r *run) awaitNodes(ctx context.Context, setUp bool) error {
 	limit := r.settle()
-	if setUp {
+	if setUp || r.starts.hasty {
 		limit = setupTime + setupFactor*time.Duration(r.boot.Load())
 	}
 	ctx, cancel := r.Runtime.WithTimeout(ctx, limit)

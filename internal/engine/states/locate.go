@@ -12,7 +12,7 @@ import (
 )
 
 // locateTime limits the search for each end of a window, since a JVM needs seconds for one state.
-const locateTime = 6 * time.Second
+const locateTime = 4 * time.Second
 
 // A window has the crash points around a bad state. Each is the number of operations before the crash.
 type window struct {
@@ -50,6 +50,9 @@ func (s *search) mildest(ctx context.Context, c candidate, bad rundir.Results) (
 	slices.SortStableFunc(here, func(a, b crashfs.State) int { return harshness(a) - harshness(b) })
 	for i := 0; harshness(here[i]) < harshness(*c.state); i++ {
 		other := candidate{c.scene, c.folder, &here[i]}
+		if other.withinWrite() {
+			continue
+		}
 		a, err := s.probe(ctx, other)
 		if err != nil || like(a.Results, bad) {
 			return other, a.Results, err

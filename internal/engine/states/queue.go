@@ -2,65 +2,79 @@ package states
 
 import (
 	"cmp"
-	"fmt"
 	"math/rand/v2"
 	"slices"
-	"sync"
+	"time"
 
 	"github.com/faultline-dev/faultline/internal/crashfs"
-	"github.com/faultline-dev/faultline/internal/engine/runner"
 )
 
-// Turns counts how often each group was tried. The zero value is ready, and it is safe for
-// concurrent use.
-type Turns struct {
-	mu    sync.Mutex
-	tried map[string]int
+// A class of states gets a fixed share of the turns, however many groups the others have.
+type class int
+
+const (
+	kills     class = iota // while clients work
+	powerCuts              // on ext4 or XFS, while clients work
+	others                 // what needs POSIX, and any crash in the setup or in a recovery
+)
+
+// classAt returns the class whose turn it is. Mild crashes of a working server matter most.
+func classAt(turn int) class {
+	rotation := [...]class{kills, powerCuts, kills, powerCuts, others}
+	return rotation[turn%len(rotation)]
 }
 
-// Recall notes the groups that an earlier search has tried.
-func (t *Turns) Recall(earlier Tally) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for name, g := range earlier.Groups {
-		t.add(name, g.Tried)
+func (c candidate) class() class {
+	switch {
+	case c.scene.crash != nil || c.inSetup() || c.need() == crashfs.POSIX:
+		return others
+	case c.need() == crashfs.Kill:
+		return kills
 	}
+	return powerCuts
 }
 
-func (t *Turns) add(name string, n int) {
-	if t.tried == nil {
-		t.tried = map[string]int{}
-	}
-	t.tried[name] += n
-}
+// An activity is a task, and the kind of write before it, such as a compaction after a delete. All that happens
+// without a task is one activity.
+type activity struct{ task, write string }
 
-// A situation has the states of one group in which the clients have done the same last, such as a delete and
-// then a compaction.
+// A situation says what some states have in common.
 type situation struct {
-	group       string
-	setup       bool
-	need        crashfs.Need
-	ordinary    int // 0 if maintenance has run, and otherwise 1
-	size, tried int
-	waiting     []candidate
+	class    class
+	group    string
+	need     crashfs.Need
+	setup    bool
+	torn     bool
+	activity activity
+	// closing is set for a kill before the last step of a task. The task has then changed most, and may not have
+	// noted that yet.
+	closing bool
 }
 
-// queue decides which state comes next. Each group gets a turn first, and then the situations take turns. Kills
-// matter most and have the fewest states, so they get half of all turns.
+// A pile has the states of one situation.
+type pile struct {
+	situation
+
+	tried   int
+	waiting []candidate
+}
+
+// queue decides which state comes next.
 type queue struct {
-	turns      *Turns
-	tally      *Tally
-	rng        *rand.Rand
-	situations []*situation
-	byName     map[string]*situation
-	taken      int
+	turns       *Turns
+	tally       *Tally
+	rng         *rand.Rand
+	piles       []*pile
+	bySituation map[situation]*pile
+	killed      map[activity]int // the turns of the class kills
+	taken       int
 }
 
 func newQueue(turns *Turns, tally *Tally, rng *rand.Rand) *queue {
-	return &queue{turns: turns, tally: tally, rng: rng, byName: map[string]*situation{}}
+	return &queue{turns: turns, tally: tally, rng: rng, bySituation: map[situation]*pile{}, killed: map[activity]int{}}
 }
 
-// group returns the name of a state's group. Single nodes run other code than members of a cluster.
+// group returns the name of a state's group.
 func (c candidate) group(nodes int) string {
 	name := c.state.Group
 	switch {
@@ -70,43 +84,42 @@ func (c candidate) group(nodes int) string {
 		name = "in the setup, " + name
 	}
 	if nodes > 1 {
-		name = "in a cluster, " + name
+		name = inCluster + name
 	}
 	return name
 }
 
-// add takes the states of one scene. The last state of a group in an activity has a situation of its own, since
-// work that is nearly done has changed most.
+// add takes the states of one scene.
 func (q *queue) add(all []candidate) {
-	type episode struct {
-		runner.Activity
-
-		group  string
+	type episode struct { // one run of a task
+		since  time.Duration
 		folder int
 	}
-	episodes, last := make([]episode, len(all)), map[episode]int{}
+	situations, last := make([]situation, len(all)), map[episode]int{}
 	for i, c := range all {
-		e := episode{group: c.group(q.tally.Nodes), folder: c.folder}
-		if c.scene.crash == nil {
-			e.Activity = c.scene.clients.Activity(c.time())
-		}
-		episodes[i], last[e] = e, max(last[e], c.state.At)
-	}
-	for i, c := range all {
-		e := episodes[i]
-		name := fmt.Sprintln(e.group, c.need(), e.Write, e.Task, last[e] == c.state.At)
-		s := q.byName[name]
-		if s == nil {
-			s = &situation{group: e.group, setup: c.inSetup(), need: c.need(), ordinary: 1}
-			if e.Task != "" {
-				s.ordinary = 0
+		s := situation{class: c.class(), group: c.group(q.tally.Nodes), need: c.need(), setup: c.inSetup()}
+		s.torn = c.state.Torn()
+		if a := c.scene.clients.Activity(c.time()); s.class != others && a.Task != "" {
+			s.activity = activity{a.Task, a.Write}
+			e := episode{a.Since, c.folder}
+			if before, ok := last[e]; s.class == kills && (!ok || all[before].state.At < c.state.At) {
+				last[e] = i
 			}
-			q.byName[name] = s
-			q.situations = append(q.situations, s)
 		}
-		s.size++
-		s.waiting = append(s.waiting, c)
-		q.tally.offer(e.group)
+		situations[i] = s
+	}
+	for _, i := range last {
+		situations[i].closing = true
+	}
+	for i, s := range situations {
+		p := q.bySituation[s]
+		if p == nil {
+			p = &pile{situation: s}
+			q.bySituation[s] = p
+			q.piles = append(q.piles, p)
+		}
+		p.waiting = append(p.waiting, all[i])
+		q.tally.offer(s.group)
 	}
 }
 
@@ -115,54 +128,75 @@ func (q *queue) add(all []candidate) {
 func (q *queue) next() (_ *candidate, first bool) {
 	q.turns.mu.Lock()
 	defer q.turns.mu.Unlock()
-	q.taken++
-	var best *situation
-	for _, s := range q.situations {
-		if len(s.waiting) > 0 && (best == nil || q.compare(s, best) < 0) {
-			best = s
-		}
-	}
-	if best == nil {
+	if len(q.piles) == 0 {
 		return nil, false
 	}
+	var best *pile
+	for ; best == nil; q.taken++ {
+		for _, p := range q.piles {
+			if p.class == classAt(q.taken) && (best == nil || q.compare(p, best) < 0) {
+				best = p
+			}
+		}
+	}
 	q.turns.add(best.group, 1)
-	best.tried++
-	i := q.rng.IntN(len(best.waiting))
-	c := best.waiting[i]
-	best.waiting = slices.Delete(best.waiting, i, i+1)
+	if best.tried++; best.class == kills {
+		q.killed[best.activity]++
+	}
+	c := q.take(best, q.rng.IntN(len(best.waiting)))
 	return &c, q.tally.Groups[best.group].Tried == 0
 }
 
-// compare orders situations. Kills and the others alternate. Within each, new groups and then those with the
-// fewest turns come first, then mild crashes, and then maintenance and rare ones, since other tests hardly reach them.
-func (q *queue) compare(a, b *situation) int {
-	tried := q.turns.tried
-	if kill := a.rank() == 0; kill != (b.rank() == 0) {
-		if killsTurn := q.taken%2 == 1; kill == killsTurn {
-			return -1
-		}
-		return 1
+func (q *queue) take(p *pile, i int) candidate {
+	c := p.waiting[i]
+	if p.waiting = slices.Delete(p.waiting, i, i+1); len(p.waiting) == 0 {
+		q.piles = slices.DeleteFunc(q.piles, func(other *pile) bool { return other == p })
+		delete(q.bySituation, p.situation)
 	}
+	return c
+}
+
+// remove takes a state out of its turn. It reports whether the state was waiting.
+func (q *queue) remove(c candidate) bool {
+	for _, p := range q.piles {
+		if i := slices.Index(p.waiting, c); i >= 0 {
+			q.take(p, i)
+			return true
+		}
+	}
+	return false
+}
+
+// compare orders the piles of a class. New groups come first, and then those with the fewest turns. Ties go to
+// mild crashes, and then to rare ones, since other tests hardly reach them.
+func (q *queue) compare(a, b *pile) int {
 	return cmp.Or(
-		cmp.Compare(min(1, tried[a.group]), min(1, tried[b.group])),
-		cmp.Compare(a.tried, b.tried),
+		cmp.Compare(min(1, q.turns.had(a.group)), min(1, q.turns.had(b.group))),
 		cmp.Compare(q.wear(a), q.wear(b)),
 		cmp.Compare(a.rank(), b.rank()),
-		cmp.Compare(a.ordinary, b.ordinary),
-		cmp.Compare(a.size, b.size),
+		cmp.Compare(a.tried, b.tried),
+		cmp.Compare(len(a.waiting), len(b.waiting)),
 	)
 }
 
-// rank is 0 for a kill. A crash in the setup loses no data, so it comes last.
-func (s *situation) rank() int {
-	if s.setup {
-		return int(crashfs.POSIX) + 1 + int(s.need)
+// wear counts the turns that a pile shares with others. Kills have few groups, so their activities take turns.
+// The other classes have more groups than one recording has time for, so these take turns across recordings.
+func (q *queue) wear(p *pile) int {
+	if p.class == kills {
+		return q.killed[p.activity]
 	}
-	return int(s.need)
+	return q.turns.had(p.group)
 }
 
-// wear counts the turns of a power cut's group in all recordings, since one recording has no time for all its
-// situations. It is 0 for a kill.
-func (q *queue) wear(s *situation) int {
-	return q.turns.tried[s.group] * min(1, s.rank())
+// rank is lower for milder crashes, and a crash in the setup comes last, since it loses no data. Among equally
+// mild ones, closing kills and torn writes come first.
+func (s situation) rank() int {
+	rank := int(s.need)
+	if s.setup {
+		rank += int(crashfs.POSIX) + 1
+	}
+	if s.closing || s.torn {
+		return 2 * rank
+	}
+	return 2*rank + 1
 }

@@ -88,6 +88,9 @@ func (s *scene) candidates() (all []candidate) {
 	for folder, states := range s.states {
 		for i := range states {
 			c := candidate{s, folder, &states[i]}
+			if c.withinWrite() {
+				continue
+			}
 			if !c.possible(end) || s.cluster() && c.inSetup() { // only an operator can finish a half-formed cluster
 				continue
 			}
@@ -108,6 +111,12 @@ func (s *scene) candidates() (all []candidate) {
 		}
 	}
 	return all
+}
+
+// withinWrite reports whether a kill would have to interrupt a call of write. That is so rare that the folder
+// counts only as the torn write of a power cut.
+func (c candidate) withinWrite() bool {
+	return c.state.Need == crashfs.Kill && c.scene.files[c.folder].WithinWrite(c.state.At)
 }
 
 // possible reports whether the crash comes before a time. The start of a recovery is not a new state.
@@ -182,12 +191,16 @@ func (c candidate) fault() string {
 	return fault
 }
 
+func (c candidate) tree(folder int) *crashfs.Tree {
+	return c.scene.files[folder].Build(c.stateOf(folder))
+}
+
 // crash builds the folders.
 func (c candidate) crash() *job.Crash {
 	crash := &job.Crash{Need: c.need(), Fault: c.fault(), InSetup: c.inSetup()}
 	crash.Before, crash.Next = c.scene.clients.Until(c.time())
 	for i, d := range c.scene.folders {
-		tree := c.scene.files[i].Build(c.stateOf(i))
+		tree := c.tree(i)
 		crash.Folders = append(crash.Folders, job.Folder{Node: d.Node, Container: d.Container, Path: d.Folder, Tree: tree})
 	}
 	return crash

@@ -21,6 +21,8 @@ import (
 const (
 	sliceTime   = 10 * time.Second
 	sliceFactor = 3
+	// overtime is how long a state may take after the end of the search. Explaining a finding needs that long.
+	overtime = 20 * time.Second
 	// confirmations is how often a bad state is tried again in order to store a run that shows its anomaly.
 	confirmations = 3
 	// skippedMax is the most recoveries in a row that are not recorded.
@@ -35,8 +37,9 @@ type Options struct {
 	Folder string
 	// Turns is shared by all recordings of a hunt.
 	Turns *Turns
-	// Over reports whether the search must end.
+	// Over reports whether the search must end. It does so from the time Ends on.
 	Over func() bool
+	Ends time.Time
 	// Wanted says whether the caller wants a run with such results, if no milder state at the same point shows
 	// them. Keep then gets the run, and owns its folder.
 	Wanted func(*job.Crash, rundir.Results) Want
@@ -59,15 +62,17 @@ const (
 type host interface {
 	Try(ctx context.Context, crash *job.Crash, recoveries bool) (runner.Attempt, error)
 	Store(ctx context.Context, crash *job.Crash, runs string) (runner.Outcome, error)
+	Exits(ctx context.Context, d crashfs.Disk, tree *crashfs.Tree, within time.Duration) (bool, error)
 }
 
 // search is the state of Search.
 type search struct {
 	Options
 
-	host  host
-	queue *queue
-	tally *Tally
+	host    host
+	queue   *queue
+	glances *glances // may be nil
+	tally   *Tally
 	// explained has the groups with a bad state that a milder one has explained.
 	explained map[string]bool
 	// familiar counts the latest recoveries without a new group, and skipped those left out since the last.
@@ -95,16 +100,25 @@ func Search(ctx context.Context, session runner.Session, j job.Job, o Options) (
 	}
 	rng := rand.New(rand.NewPCG(j.Test().Seed, 0))
 	s := &search{Options: o, host: h, tally: &t, queue: newQueue(o.Turns, &t, rng), explained: map[string]bool{}}
+	s.glances = newGlances(o.Turns, t.Nodes, rng)
 	s.add(newScene(recording))
 	slice := max(sliceTime, sliceFactor*time.Since(began))
-	return t, s.run(ctx, slice)
+	limited, cancel := context.WithTimeout(ctx, max(0, time.Until(o.Ends))+overtime)
+	defer cancel()
+	if err := s.run(limited, slice); limited.Err() == nil {
+		return t, err
+	}
+	return t, nil
 }
 
 func (s *search) add(scene *scene) {
 	if scene.crash == nil {
 		s.tally.Operations, s.tally.Full = scene.size()
 	}
-	s.queue.add(scene.candidates())
+	all := scene.candidates()
+	if s.queue.add(all); s.glances != nil {
+		s.glances.queue.add(all)
+	}
 }
 
 func (s *search) run(ctx context.Context, slice time.Duration) error {
@@ -114,7 +128,11 @@ func (s *search) run(ctx context.Context, slice time.Duration) error {
 		if c == nil {
 			return nil
 		}
+		tried := time.Now()
 		if err := s.try(ctx, *c, first); err != nil {
+			return err
+		}
+		if err := s.glance(ctx, time.Now().Add(time.Since(tried)/glanceShare)); err != nil {
 			return err
 		}
 		if s.Progress != nil && time.Since(shown) >= progressEvery {
@@ -143,6 +161,9 @@ func (s *search) try(ctx context.Context, c candidate, first bool) error {
 	if err != nil {
 		return err
 	}
+	if a.Verdict == checker.Valid && s.tally.Nodes == 1 {
+		s.queue.turns.noteStart(a.Start)
+	}
 	if a.Verdict == checker.Valid && a.Recoveries != nil {
 		groups := len(s.tally.Groups)
 		s.add(c.recovery(a.Recoveries))
@@ -150,13 +171,18 @@ func (s *search) try(ctx context.Context, c candidate, first bool) error {
 			s.familiar = 0
 		}
 	}
-	if a.Verdict != checker.Valid && !s.explained[c.group(1)] && s.Wanted(crash, a.Results) != Unwanted {
+	if a.Verdict != checker.Valid && s.keeps(c, s.Wanted(crash, a.Results)) {
 		if a.Results, err = s.keep(ctx, c, a.Results); err != nil {
 			return err
 		}
 	}
 	s.tally.count(c, a.Results)
 	return nil
+}
+
+// keeps reports whether a run of a state is worth its time. One that needs POSIX is not as a mere example.
+func (s *search) keeps(c candidate, want Want) bool {
+	return !s.explained[c.group(1)] && (want == AsFinding || want == AsExample && c.need() != crashfs.POSIX)
 }
 
 // keep stores a run of a state that is not valid, or of a milder one, and returns its results. Those of a bad
@@ -188,6 +214,9 @@ func (s *search) keep(ctx context.Context, c candidate, first rundir.Results) (_
 		}
 		if err := errors.Join(err, os.RemoveAll(o.Folder)); err != nil {
 			return first, err
+		}
+		if Outcome(first) == Unknown && Outcome(o.Results) == Valid { // it has only needed more time
+			return o.Results, nil
 		}
 	}
 	if Outcome(first) == Invalid {

@@ -80,6 +80,11 @@ func (s server) Store(ctx context.Context, c *job.Crash, _ string) (runner.Outco
 	return runner.Outcome{Results: a.Results}, err
 }
 
+func (server) Exits(_ context.Context, _ crashfs.Disk, tree *crashfs.Tree, _ time.Duration) (bool, error) {
+	e, ok := tree.Find("conf")
+	return ok && e.Content.Size() == 0, nil
+}
+
 func searchAll(t *testing.T, h host, scene *scene) (tally Tally, kept []*job.Crash) {
 	t.Helper()
 	tally = Tally{Nodes: 1, Outcomes: map[string]int{}, Groups: map[string]Group{}}
@@ -166,6 +171,53 @@ func TestAllNodesCrashAtOneInstant(t *testing.T) {
 					c.time(), c.need(), state.At, folder, state.Need)
 			}
 		}
+	}
+}
+
+func TestGlancesFindANodeThatExits(t *testing.T) {
+	for syncs, want := range map[bool]int{false: 1, true: 0} {
+		turns, rng := &Turns{start: time.Millisecond}, rand.New(rand.NewPCG(1, 1))
+		tally := Tally{Nodes: 2, Outcomes: map[string]int{}, Groups: map[string]Group{}}
+		s := &search{host: server{}, tally: &tally, queue: newQueue(turns, &tally, rng), glances: newGlances(turns, 2, rng)}
+		s.Over = func() bool { return false }
+		s.Wanted = func(*job.Crash, rundir.Results) Want { return Unwanted }
+		s.add(sceneOf(replacing(10, syncs), replacing(45, true)))
+		if err := s.glance(t.Context(), time.Now().Add(time.Hour)); err != nil {
+			t.Fatal(err)
+		}
+		if tally.Tried != want || tally.Outcomes[Invalid] != want {
+			t.Errorf("with syncs=%t: %s; %s", syncs, Reach(tally), Counts(tally))
+		}
+	}
+}
+
+// compacting is the timeline of a task that runs from 100 ns until 160 ns, after a delete.
+type compacting struct{ idle }
+
+func (compacting) Activity(at time.Duration) runner.Activity {
+	if at < 100 || at > 160 {
+		return runner.Activity{}
+	}
+	return runner.Activity{Write: "delete", Task: "compact", Since: 100}
+}
+
+func TestTheKillBeforeTheLastStepOfATaskComesFirst(t *testing.T) {
+	s := sceneOf(replacing(10, true))
+	s.clients = compacting{}
+	tally := Tally{Nodes: 1, Outcomes: map[string]int{}, Groups: map[string]Group{}}
+	q := newQueue(new(Turns), &tally, rand.New(rand.NewPCG(1, 1)))
+	q.add(s.candidates())
+	for name := range tally.Groups { // none is new
+		q.turns.add(name, 1)
+	}
+	var times []time.Duration
+	for c, _ := q.next(); c != nil; c, _ = q.next() {
+		if c.class() == kills && s.clients.Activity(c.time()).Task != "" {
+			times = append(times, c.time())
+		}
+	}
+	if len(times) < 2 || times[0] != slices.Max(times) {
+		t.Errorf("the kills in the task came at %v", times)
 	}
 }
 

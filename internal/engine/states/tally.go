@@ -109,12 +109,17 @@ func Sum(all ...Tally) Tally {
 	return sum
 }
 
-// Reach returns a text such as "tried 4,210 of 5,003 states, in 61 of 61 groups".
-func Reach(t Tally) string {
-	groups := 0
+// GroupsTried counts the groups of which a state was tried.
+func GroupsTried(t Tally) (groups int) {
 	for _, g := range t.Groups {
 		groups += min(1, g.Tried)
 	}
+	return groups
+}
+
+// Reach returns a text such as "tried 4,210 of 5,003 states, in 61 of 61 groups".
+func Reach(t Tally) string {
+	groups := GroupsTried(t)
 	return fmt.Sprintf("tried %s of %s, in %s of %s",
 		phrase.Thousands(t.Tried), phrase.Plural(t.States, "state"), phrase.Thousands(groups), phrase.Plural(len(t.Groups), "group"))
 }
