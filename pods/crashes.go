@@ -64,6 +64,12 @@ func (g *Group) Clock(ctx context.Context, d crashfs.Disk) (now time.Duration, e
 	return now, err
 }
 
+// Operations implements crashfs.Disks.
+func (g *Group) Operations(ctx context.Context, d crashfs.Disk) (n int, err error) {
+	err = g.askSupervisor(ctx, d, disk.Request{Op: disk.OpCount}, &n)
+	return n, err
+}
+
 // Recorded implements crashfs.Disks.
 func (g *Group) Recorded(ctx context.Context, d crashfs.Disk) (r *crashfs.Recording, err error) {
 	err = g.locked(d.Node, func(n *Node) (err error) {

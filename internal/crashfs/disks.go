@@ -22,6 +22,8 @@ type Disks interface {
 	DataFolders() []Disk
 	// Clock returns the present time on the clock of Op.Time.
 	Clock(ctx context.Context, d Disk) (time.Duration, error)
+	// Operations returns the number of file operations in the recording so far.
+	Operations(ctx context.Context, d Disk) (int, error)
 	// Recorded ends the recording and returns it. The program keeps running.
 	Recorded(ctx context.Context, d Disk) (*Recording, error)
 	// Halt kills all programs in the container with SIGKILL.

@@ -67,6 +67,7 @@ const (
 // The operations behind crashfs.Disks. After OpHalt or OpLaunch, the supervisor outlives the program.
 const (
 	OpClock    = "clock"    // answer with the time of the recording's clock
+	OpCount    = "count"    // answer with the number of recorded operations
 	OpRecorded = "recorded" // end the recording, and answer with the Chunk of it that begins at Offset
 	OpHalt     = "halt"     // kill the program
 	OpUpload   = "upload"   // receive the Data that begin at Offset of an encoded tree

@@ -55,6 +55,16 @@ func (s *supervisor) recorded(offset int) (c Chunk, err error) {
 	return Chunk{Data: rest[:min(len(rest), ChunkSize)], Last: len(rest) <= ChunkSize}, nil
 }
 
+// operations returns the length of the recording, or 0 if there is none.
+func (j *journal) operations() int {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.recording == nil {
+		return 0
+	}
+	return len(j.recording.Ops)
+}
+
 // endRecording returns the recording, or nil if there is none.
 func (j *journal) endRecording() *crashfs.Recording {
 	j.mu.Lock()

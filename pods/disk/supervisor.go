@@ -417,6 +417,8 @@ func (s *supervisor) answer(ctx context.Context, body json.RawMessage) (any, err
 	}
 	defer s.mu.Unlock()
 	switch q.Op {
+	case OpCount:
+		return s.j.operations(), nil
 	case OpRecorded:
 		return s.recorded(q.Offset)
 	case OpHalt:

@@ -29,7 +29,7 @@ func (c *CrashHost) Record(ctx context.Context) (*Recording, error) {
 		if err != nil {
 			return err
 		}
-		r.playRounds(ctx, clock)
+		r.playRounds(ctx, clock, &silence{disks: c.disks})
 		after, err := compareClocks(ctx, c.disks, clock)
 		rec.ahead = span{min(before.least, after.least), max(before.most, after.most)}
 		return err

@@ -27,8 +27,8 @@ const (
 	burstMax = 6
 	// burstRate lets the operations of a burst last about as long as a quick task.
 	burstRate = 300
-	// lull is the time for the background work of a task after it has returned, while no client writes.
-	lull = 150 * time.Millisecond
+	// quickTask is the longest task that runs twice in a round.
+	quickTask = time.Second
 	// awaitedMax is the most operations that a round adds until one is the write that it wants.
 	awaitedMax = 30
 	// headOps is the number of operations before the first round. A task can hide bugs, for example by
@@ -59,7 +59,7 @@ func nextRound(rng *rand.Rand, tasks int, writes []string, played map[round]int)
 	return next
 }
 
-func (r *run) playRounds(ctx context.Context, clock func() time.Duration) {
+func (r *run) playRounds(ctx context.Context, clock func() time.Duration, quiet *silence) {
 	ops := &burst{g: generator.Rate(burstRate, r.Workload.Main), pure: r.Workload.Pure, away: -1}
 	r.source.restart(ops)
 	play := func(n int) {
@@ -81,7 +81,7 @@ func (r *run) playRounds(ctx context.Context, clock func() time.Duration) {
 		}
 		play(1 + r.rng.IntN(burstMax))
 		if len(tasks) == 0 {
-			_ = r.Runtime.Sleep(ctx, lull)
+			quiet.await(ctx)
 			continue
 		}
 		next := nextRound(r.rng, len(tasks), ops.writes, played)
@@ -96,10 +96,10 @@ func (r *run) playRounds(ctx context.Context, clock func() time.Duration) {
 			await()
 			continue
 		}
-		if await(); clock()-began < lull { // a second run finds little or nothing to do, which is an edge case
+		if await(); clock()-began < quickTask { // a second run finds little or nothing to do, which is an edge case
 			r.startTask(ctx, tasks[next.task], ops.away, previous)()
 		}
-		_ = r.Runtime.Sleep(ctx, lull)
+		quiet.await(ctx)
 	}
 	mend()
 	play(tailOps)
