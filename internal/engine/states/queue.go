@@ -46,8 +46,8 @@ type situation struct {
 	setup    bool
 	torn     bool
 	activity activity
-	// closing is set for a kill before the last step of a task. The task has then changed most, and may not have
-	// noted that yet.
+	// closing is set for a kill before or after the last step of a task. The task has then changed most, and may
+	// not have noted that yet.
 	closing bool
 }
 
@@ -95,21 +95,24 @@ func (q *queue) add(all []candidate) {
 		since  time.Duration
 		folder int
 	}
-	situations, last := make([]situation, len(all)), map[episode]int{}
+	situations, killsIn := make([]situation, len(all)), map[episode][]int{}
 	for i, c := range all {
 		s := situation{class: c.class(), group: c.group(q.tally.Nodes), need: c.need(), setup: c.inSetup()}
 		s.torn = c.state.Torn()
-		if a := c.scene.clients.Activity(c.time()); s.class != others && a.Task != "" {
+		if a := c.activity(); a.Task != "" && s.class != others {
 			s.activity = activity{a.Task, a.Write}
-			e := episode{a.Since, c.folder}
-			if before, ok := last[e]; s.class == kills && (!ok || all[before].state.At < c.state.At) {
-				last[e] = i
+			if e := (episode{a.Since, c.folder}); s.class == kills {
+				killsIn[e] = append(killsIn[e], i)
 			}
 		}
 		situations[i] = s
 	}
-	for _, i := range last {
-		situations[i].closing = true
+	const closingKills = 2 // before and after the last step
+	for _, indexes := range killsIn {
+		slices.SortFunc(indexes, func(a, b int) int { return all[b].state.At - all[a].state.At })
+		for _, i := range indexes[:min(closingKills, len(indexes))] {
+			situations[i].closing = true
+		}
 	}
 	for i, s := range situations {
 		p := q.bySituation[s]

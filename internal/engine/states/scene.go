@@ -173,6 +173,14 @@ func (c candidate) time() time.Duration {
 
 func (c candidate) inSetup() bool { return c.scene.clients.InSetup(c.time()) }
 
+// activity returns what the clients and the maintenance did at the last file operation before the crash.
+func (c candidate) activity() runner.Activity {
+	if c.state.At == 0 {
+		return runner.Activity{}
+	}
+	return c.scene.clients.Activity(c.scene.files[c.folder].Ops[c.state.At-1].Time)
+}
+
 // need returns the mildest setting that allows both crashes.
 func (c candidate) need() crashfs.Need { return max(c.state.Need, c.first().state.Need) }
 

@@ -201,7 +201,7 @@ func (compacting) Activity(at time.Duration) runner.Activity {
 	return runner.Activity{Write: "delete", Task: "compact", Since: 100}
 }
 
-func TestTheKillBeforeTheLastStepOfATaskComesFirst(t *testing.T) {
+func TestKillsAtTheLastStepOfATaskComeFirst(t *testing.T) {
 	s := sceneOf(replacing(10, true))
 	s.clients = compacting{}
 	tally := Tally{Nodes: 1, Outcomes: map[string]int{}, Groups: map[string]Group{}}
@@ -212,11 +212,11 @@ func TestTheKillBeforeTheLastStepOfATaskComesFirst(t *testing.T) {
 	}
 	var times []time.Duration
 	for c, _ := q.next(); c != nil; c, _ = q.next() {
-		if c.class() == kills && s.clients.Activity(c.time()).Task != "" {
+		if c.class() == kills && c.activity().Task != "" {
 			times = append(times, c.time())
 		}
 	}
-	if len(times) < 2 || times[0] != slices.Max(times) {
+	if len(times) < 3 || min(times[0], times[1]) < slices.Max(times[2:]) {
 		t.Errorf("the kills in the task came at %v", times)
 	}
 }
