@@ -53,7 +53,7 @@ func BenchmarkCrashStates(b *testing.B) {
 			}, server.flags)
 			found := hunt(b, program, append(slices.Clip(flags), "--stage", "crashes"))
 			states := float64(found.Crashes.Tried+found.Crashes.Explaining) / found.minutes()
-			bare := bareStarts(b, server.system.Images[0].Ref(server.system.Versions[0]), server.bare) / 2
+			bare := bareStarts(b, builtImage(b, server.system), server.bare) / 2
 			found = hunt(b, base, flags)
 			live := liveCrashes(b, found.Folder) / found.minutes()
 			b.ReportMetric(states, "states/min")
@@ -106,6 +106,18 @@ func liveCrashes(b *testing.B, folder string) (crashes float64) {
 	return max(1, crashes)
 }
 
+// builtImage returns the newest image that faultline has built for a system's default version.
+func builtImage(b *testing.B, s clients.System) string {
+	b.Helper()
+	tags := s.Images[0].Ref(s.Versions[0]) + "-*" // a hash of the recipe follows
+	out, err := exec.CommandContext(b.Context(), "docker", "images", "--quiet", tags).Output()
+	if ids := strings.Fields(string(out)); len(ids) > 0 {
+		return ids[0]
+	}
+	b.Fatalf("there is no image %s: %v", tags, err)
+	return ""
+}
+
 // bareStarts returns how often a server starts in a minute, with its data in memory.
 func bareStarts(b *testing.B, image string, arguments []string) float64 {
 	b.Helper()
@@ -116,7 +128,7 @@ func bareStarts(b *testing.B, image string, arguments []string) float64 {
 		b.Fatalf("%v: %s", err, out)
 	}
 	out, err := exec.CommandContext(b.Context(), "docker", slices.Concat([]string{
-		"run", "--rm", "--network", "none", "--tmpfs", "/data", "--volume", dir + ":/bare:ro",
+		"run", "--rm", "--pull", "never", "--network", "none", "--tmpfs", "/data", "--volume", dir + ":/bare:ro",
 		"--entrypoint", "/bare/barestarts", image, "1m",
 	}, arguments)...).CombinedOutput()
 	starts, _ := strconv.ParseFloat(strings.TrimSpace(string(out)), 64)
