@@ -11,7 +11,7 @@ import (
 
 const introduction = `# What lock and cache libraries guarantee
 
-Each row is one hunt on two cores that other work shared. "Yes" means that no point violated the guarantee. A hunt ends soon after
+Each row is one hunt on two cores, which other work mostly shared. "Yes" means that no point violated the guarantee. A hunt ends soon after
 its first mistake; "so far" marks what it had not finished by then. A *limit* is shared by all locks or caches of that design.
 A *mistake* belongs to the library together with its adapter. "Unclear" was seen in one run, but in none of its replays.
 [libraries.md](../libraries.md) describes the adapters. ` + "`make libraries`" + ` writes this page.
