@@ -89,6 +89,9 @@ func (s *space) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 	}
 	if !p.named {
 		p.menu = p.withData(tolerated(s.on.Images, w, p.stop))
+		if s.trustsServers() {
+			p.menu = slices.DeleteFunc(p.menu, func(fault string) bool { return strings.HasPrefix(fault, "disk:") })
+		}
 		if s.base.Client != "" {
 			p.menu = append(p.menu, "client:cut", "client:cut", "client:kill", "partition:clients")
 		}

@@ -120,12 +120,17 @@ func (s *space) allows(x shape, k *knowledge) bool {
 		x.disks && !s.on.Images,
 		s.base.Nodes != 0 && s.base.Nodes < x.nodes[0],
 		s.base.Client != "" && (x.sprint || x.name == idle), // a program keeps its own pace
+		x.stored && s.trustsServers(),
 		x.name == members && s.system.Members == nil,
 		x.name == relayed && len(k.usualPoints(k.catchingUp)) == 0:
 		return false
 	}
 	return len(s.usesOf(x)) > 0
 }
+
+// trustsServers reports whether the subject is a client program of a built-in system. A bug in how its servers
+// store their data would then be a finding that the program's author cannot mend.
+func (s *space) trustsServers() bool { return s.base.Client != "" && s.system.File == "" }
 
 // usesOf returns the workloads whose runs in a shape can get a verdict.
 func (s *space) usesOf(x shape) []use {

@@ -38,3 +38,15 @@ func TestASlowSystemGetsLongerSprints(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAProgramOfOnesOwnSystemMeetsTestsOfTheStorage(t *testing.T) {
+	t.Parallel()
+	for file, want := range map[string]bool{"": false, "store.yaml": true} {
+		s := space{base: spec.Test{Client: "python3 lock.py"}, uses: []use{{modes: []mode{{most: nodesMax}}}}}
+		s.system.File = file
+		k := newKnowledge(header{})
+		if got := s.allows(shapeNamed(crashes), k); got != want || !s.allows(shapeNamed(scattered), k) {
+			t.Errorf("with the system file %q, crashes are allowed: %t", file, got)
+		}
+	}
+}
