@@ -37,7 +37,7 @@ func TestAJournalHasOneWriter(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer first.Close()
+	defer func() { _ = first.Close() }()
 	if _, err := journal.Open(path); !errors.Is(err, journal.ErrInUse) {
 		t.Errorf("got %v", err)
 	}

@@ -78,11 +78,11 @@ func (r *recordingTurns) next(s *space, start header) (j job.Job, err error) {
 	_, _ = fmt.Fprint(name, start.Shard, " recording ", r.number)
 	rng := rand.New(rand.NewPCG(start.Test.Seed, name.Sum64()))
 	nodes := 1
-	share := time.Duration(clusterShare)
+	due := r.spent / clusterShare
 	if r.covered {
-		share = coveredClusterShare
+		due = r.spent / coveredClusterShare
 	}
-	if r.number > aloneFirst && r.clusters == 0 && r.inClusters*share <= r.spent {
+	if r.number > aloneFirst && r.clusters == 0 && r.inClusters <= due {
 		nodes = replicated
 	}
 	uses := slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool { return !u.workload.Replayable })

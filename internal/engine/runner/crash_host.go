@@ -151,6 +151,6 @@ func (c *CrashHost) Store(ctx context.Context, crash *job.Crash, runs string) (o
 	r.describeNodes(ctx)
 	r.collectLogs(ctx)
 	o.Results, err = r.report(ctx, nil)
-	c.patient = c.patient || o.Results.Verdict == checker.Valid
+	c.patient = c.patient || o.Verdict == checker.Valid
 	return o, err
 }
