@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -94,13 +95,14 @@ func mutants() []mutant {
 	}
 }
 
-// TestMutants runs the short tests of this package against each mutant, through an
+// TestMutants runs short tests against each mutant, through an
 // overlay. It takes minutes; with -short it only checks that the code to change still
 // exists. FAULTLINE_THIRD=1, 2 or 3 runs only every third mutant.
 func TestMutants(t *testing.T) {
 	t.Parallel()
 	third, _ := strconv.Atoi(os.Getenv("FAULTLINE_THIRD"))
-	for n, m := range mutants() {
+	others := otherMutants()
+	for n, m := range slices.Concat(mutants(), others) {
 		src, err := os.ReadFile(m.file)
 		if err != nil {
 			t.Fatal(err)
@@ -115,13 +117,18 @@ func TestMutants(t *testing.T) {
 		if !testing.Short() && (third == 0 || third == n%3+1) {
 			t.Run(m.what, func(t *testing.T) {
 				t.Parallel()
-				m.run(t, bent)
+				if slices.Contains(others, m) {
+					m.run(t, bent, filepath.Dir(m.file), ".*")
+				} else { // the fastest first
+					m.run(t, bent, ".", "TestHistories", "TestAgreeWithBrute", "TestCounterAgreesWithSearch", "TestExhaustive")
+				}
 			})
 		}
 	}
 }
 
-func (m mutant) run(t *testing.T, src string) {
+// run runs tests of the package in a folder, until one fails.
+func (m mutant) run(t *testing.T, src, folder string, tests ...string) {
 	t.Helper()
 	dir := t.TempDir()
 	here, err := filepath.Abs(m.file)
@@ -139,12 +146,13 @@ func (m mutant) run(t *testing.T, src string) {
 		}
 	}
 	binary := filepath.Join(dir, "mutant.test")
-	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-o", binary, "-vet=off", "-ldflags=-s -w", "-overlay", overlay, ".").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-o", binary, "-vet=off", "-ldflags=-s -w", "-overlay", overlay, folder).CombinedOutput(); err != nil {
 		t.Fatalf("it does not build:\n%s", out)
 	}
-	for _, test := range []string{"TestHistories", "TestAgreeWithBrute", "TestCounterAgreesWithSearch", "TestExhaustive"} { // the fastest first
-		out, err := exec.CommandContext(t.Context(), binary, "-test.short", "-test.failfast", "-test.timeout=10m", "-test.run=^"+test+"$").CombinedOutput()
-		if err != nil {
+	for _, test := range tests {
+		cmd := exec.CommandContext(t.Context(), binary, "-test.short", "-test.failfast", "-test.timeout=10m", "-test.run=^"+test+"$")
+		cmd.Dir = folder
+		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Logf("%s: %.200s", test, out)
 			return
 		}
