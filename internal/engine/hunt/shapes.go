@@ -129,7 +129,7 @@ func (s *space) allows(x shape, k *knowledge) bool {
 }
 
 // trustsServers reports whether the subject is a client program of a built-in system. A bug in how its servers
-// store their data would then be a finding that the program's author cannot mend.
+// store their data would then be a finding that the program's author cannot fix.
 func (s *space) trustsServers() bool { return s.base.Client != "" && s.system.File == "" }
 
 // usesOf returns the workloads whose runs in a shape can get a verdict.

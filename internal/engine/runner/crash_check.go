@@ -93,6 +93,7 @@ type starts struct {
 	disks      crashfs.Disks
 	record     bool // the first start
 	hasty      bool // see hurry
+	gaveUp     bool // haste has ended some reads early
 	recoveries []*crashfs.Recording
 	// quiet is how long the nodes start undisturbed by probes. took is how long their latest start has taken.
 	quiet, took time.Duration

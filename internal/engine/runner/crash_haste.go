@@ -20,7 +20,7 @@ func (r *run) hurry() {
 	r.starts.hasty = true
 	final := r.Workload.Final
 	r.Workload.Final = func(keys []string) generator.Generator {
-		return &impatient{g: final(keys), patience: rereadTime + rereadFactor*r.starts.took}
+		return &impatient{g: final(keys), patience: rereadTime + rereadFactor*r.starts.took, gaveUp: &r.starts.gaveUp}
 	}
 }
 
@@ -29,6 +29,7 @@ type impatient struct {
 	g             generator.Generator
 	patience, end time.Duration
 	over          bool
+	gaveUp        *bool // set together with over, and never cleared
 }
 
 // Next implements generator.Generator.
@@ -41,6 +42,7 @@ func (i *impatient) Next(c generator.Context) (step generator.Step, _ generator.
 		i.over = step.Kind == generator.Do && step.At > max(c.Now, i.end)
 	}
 	if i.over {
+		*i.gaveUp = true
 		return generator.Step{}, i
 	}
 	return step, i

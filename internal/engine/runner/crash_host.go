@@ -28,7 +28,7 @@ type CrashHost struct {
 	end      func() // ends the programs
 	// quickest is the shortest start so far, or 0. Probes long before that time would only slow the nodes down.
 	quickest time.Duration
-	// patient is set once haste has made a good state look bad.
+	// patient is set once haste has made a good state look bad, or has cut its reads short.
 	patient bool
 }
 
@@ -110,6 +110,10 @@ func (c *CrashHost) Try(ctx context.Context, crash *job.Crash, recoveries bool) 
 	}
 	e := Evidence{Test: r.Record, History: r.kept.History(true), Logs: r.starts.logs()}
 	a.Results, err = Check(ctx, r.Workload.Workload, e)
+	if a.Verdict == checker.Valid && r.starts.gaveUp { // the missing reads may show an anomaly
+		c.patient = true
+		return c.Try(ctx, crash, recoveries)
+	}
 	a.Recoveries, a.Start = r.starts.recoveries, r.starts.took
 	if a.Verdict == checker.Valid {
 		c.quickest = min(r.starts.took, cmp.Or(c.quickest, r.starts.took))

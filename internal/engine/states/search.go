@@ -173,6 +173,7 @@ func (s *search) try(ctx context.Context, c candidate, first bool) error {
 	}
 	if a.Verdict != checker.Valid && s.keeps(c, s.Wanted(crash, a.Results)) {
 		if a.Results, err = s.keep(ctx, c, a.Results); err != nil {
+			s.tally.count(c, rundir.Results{Verdict: checker.Unknown}) // it looked bad, but was not confirmed
 			return err
 		}
 	}
@@ -180,7 +181,7 @@ func (s *search) try(ctx context.Context, c candidate, first bool) error {
 	return nil
 }
 
-// keeps reports whether a run of a state is worth its time. One that needs POSIX is not as a mere example.
+// keeps reports whether a run of a state is worth its time. A state that needs POSIX is kept only as a finding.
 func (s *search) keeps(c candidate, want Want) bool {
 	return !s.explained[c.group(1)] && (want == AsFinding || want == AsExample && c.need() != crashfs.POSIX)
 }

@@ -135,6 +135,24 @@ func TestAStateThatIsBadOnlyOnceIsUnknown(t *testing.T) {
 	}
 }
 
+// stuck never ends the run that would confirm a bad state.
+type stuck struct{ server }
+
+func (stuck) Store(context.Context, *job.Crash, string) (runner.Outcome, error) {
+	return runner.Outcome{}, context.DeadlineExceeded
+}
+
+func TestABadStateThatIsCutShortIsUnknown(t *testing.T) {
+	tally := Tally{Nodes: 1, Outcomes: map[string]int{}, Groups: map[string]Group{}}
+	s := &search{host: stuck{}, tally: &tally, queue: newQueue(new(Turns), &tally, rand.New(rand.NewPCG(1, 1)))}
+	s.Over = func() bool { return false }
+	s.Wanted = func(*job.Crash, rundir.Results) Want { return AsFinding }
+	s.add(sceneOf(replacing(10, false)))
+	if err := s.run(t.Context(), time.Hour); err == nil || tally.Outcomes[Unknown] != 1 {
+		t.Errorf("%s; %v", Counts(tally), err)
+	}
+}
+
 // The simple twin builds every state. No folder may be missing, and none may be tried too early.
 func TestEqualStatesAreTriedOnceAtTheirLatest(t *testing.T) {
 	s := sceneOf(replacing(10, false))

@@ -12,7 +12,7 @@ const (
 	// inCluster begins the names of a cluster's groups. Its members run other code than a single node.
 	inCluster = "in a cluster, "
 	// aloneTurnsMax is the most turns of single nodes that count for the same group in a cluster. So a cluster
-	// begins with what only clusters do, and still comes to the rest.
+	// begins with what only clusters do, and still reaches the other groups.
 	aloneTurnsMax = 3
 )
 
