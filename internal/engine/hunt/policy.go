@@ -44,6 +44,9 @@ const (
 	together = "2"
 	// freshWrites is the number of writes after which a run on fresh objects replaces a key.
 	freshWrites = 4
+	// freshOps is the same for a workload that counts all operations. With fewer, a key would be replaced
+	// before a client has seen a value with which it can compare.
+	freshOps = 30
 	// replicated is the size of a cluster for comparing replicas, and nodesMax that of the largest shape.
 	replicated, nodesMax = 3, 5
 )

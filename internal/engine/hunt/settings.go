@@ -96,16 +96,22 @@ func sprinting(c choice, open []options.Option, values map[string]string) {
 		case !limitsKeys(o) || len(varied) == 0:
 		case c.shape.young && c.use.workload.Data != consistency.Cache: // a cache's keys last for a fixed time
 			least, _ := strconv.Atoi(varied[0]) // it is a number
-			setDefault(values, o.Name, strconv.Itoa(max(least, freshWrites)))
+			limit := freshWrites
+			if o.Name == opsPerKey {
+				limit = freshOps
+			}
+			setDefault(values, o.Name, strconv.Itoa(max(least, limit)))
 		default:
 			setDefault(values, o.Name, varied[len(varied)-1])
 		}
 	}
 }
 
+const opsPerKey = "ops-per-key"
+
 // limitsKeys reports whether an option says how soon a workload replaces a key with a new one.
 func limitsKeys(o options.Option) bool {
-	return o.Kind == options.Int && slices.Contains([]string{"ops-per-key", "writes-per-key", "elements"}, o.Name)
+	return o.Kind == options.Int && slices.Contains([]string{opsPerKey, "writes-per-key", "elements"}, o.Name)
 }
 
 // addHunted sets half of the options that only hunts vary. Other servers than the built-in ones may lack

@@ -90,10 +90,14 @@ func (s *space) choose(rng *rand.Rand, k *knowledge) choice {
 	}
 	possible := slices.DeleteFunc(shapes(), func(x shape) bool { return !s.allows(x, k) })
 	x := inTurn(rng, possible, func(x shape) (int, float64) {
-		if x.sprint {
-			return k.turns[x.name], sprintTurns
+		had := k.turns[x.name]
+		if x.young { // an introduction has this shape too
+			had += k.turns[introduction]
 		}
-		return k.turns[x.name], 1
+		if x.sprint {
+			return had, sprintTurns
+		}
+		return had, 1
 	})
 	return choice{shape: x, use: k.turns.workload(rng, x, s.usesOf(x))}
 }
