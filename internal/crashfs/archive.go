@@ -11,12 +11,6 @@ import (
 	"slices"
 )
 
-// The limits of a tree that is read from an archive or a folder.
-const (
-	MaxEntries = 200_000
-	MaxBytes   = 2 << 30 // the sizes of all files, with their zeros
-)
-
 // WriteTar writes the tree as a tar archive. It writes all zeros, so compress the result.
 func (t *Tree) WriteTar(w io.Writer) error {
 	archive := tar.NewWriter(w)
@@ -89,7 +83,7 @@ func ReadTar(r io.Reader) (*Tree, error) {
 	var (
 		archive = tar.NewReader(r)
 		entries []Entry
-		room    = int64(MaxBytes)
+		usage   Usage
 	)
 	for {
 		h, err := archive.Next()
@@ -99,19 +93,18 @@ func ReadTar(r io.Reader) (*Tree, error) {
 		if err != nil {
 			return nil, err
 		}
-		if h.Size > room || len(entries) == MaxEntries {
-			return nil, fmt.Errorf("the archive has more than %d files or %d MiB", MaxEntries, MaxBytes>>20)
+		if err := usage.AddEntry(); err != nil {
+			return nil, err
 		}
-		e, err := readEntry(h, archive)
+		e, err := readEntry(h, archive, &usage)
 		if err != nil {
 			return nil, fmt.Errorf("%.200q: %w", h.Name, err)
 		}
-		room -= e.Content.Size()
 		entries = append(entries, e)
 	}
 }
 
-func readEntry(h *tar.Header, data io.Reader) (e Entry, err error) {
+func readEntry(h *tar.Header, data io.Reader, usage *Usage) (e Entry, err error) {
 	e = Entry{Path: path.Clean(h.Name), Mode: h.FileInfo().Mode() &^ fs.ModeType, UID: h.Uid, GID: h.Gid}
 	switch h.Typeflag {
 	case tar.TypeLink:
@@ -121,7 +114,7 @@ func readEntry(h *tar.Header, data io.Reader) (e Entry, err error) {
 	case tar.TypeSymlink:
 		e.Mode, e.Target = e.Mode|fs.ModeSymlink, h.Linkname
 	case tar.TypeReg, tar.TypeGNUSparse:
-		e.Content, err = ReadContent(data, h.Size)
+		e.Content, err = usage.ReadContent(data, h.Size)
 	default:
 		err = errors.New("it is neither a file, a folder nor a link")
 	}

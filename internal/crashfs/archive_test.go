@@ -49,7 +49,7 @@ func TestReadTarRefusesBadArchives(t *testing.T) {
 		"twice":            {{Name: "x"}, {Name: "x"}},
 		"device":           {{Name: "x", Typeflag: tar.TypeChar}},
 		"root as a file":   {{Name: "."}},
-		"too large":        {{Name: "x", Size: MaxBytes + 1}},
+		"too large":        {{Name: "x", Size: maxSize + 1}},
 		"without its data": {{Name: "x", Size: 10}},
 	} {
 		var b bytes.Buffer

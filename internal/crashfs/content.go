@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
-	"io"
 	"iter"
 	"maps"
 	"slices"
@@ -37,20 +36,6 @@ func NewContent(data []byte) *Content {
 	e := edit(nil)
 	e.write(0, data, int64(len(data)))
 	return e.done()
-}
-
-// ReadContent reads exactly size bytes.
-func ReadContent(r io.Reader, size int64) (*Content, error) {
-	const chunk = 16 * PageSize
-	e, buffer := edit(nil), make([]byte, min(size, chunk))
-	for e.size < size {
-		b := buffer[:min(size-e.size, chunk)]
-		if _, err := io.ReadFull(r, b); err != nil {
-			return nil, err
-		}
-		e.write(e.size, trimZeros(b), int64(len(b)))
-	}
-	return e.done(), nil
 }
 
 // Size returns the length of the file in bytes.

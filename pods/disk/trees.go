@@ -4,7 +4,6 @@ package disk
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -33,11 +32,11 @@ func readTree(dir string) (*crashfs.Tree, error) {
 	var (
 		entries []crashfs.Entry
 		names   = map[uint64]string{} // by inode number
-		bytes   int64
+		usage   crashfs.Usage
 	)
 	err := walk(dir, func(name string, info fs.FileInfo) (err error) {
-		if bytes += info.Size(); bytes > crashfs.MaxBytes || len(entries) == crashfs.MaxEntries {
-			return fmt.Errorf("the data folder has more than %d files or %d MiB", crashfs.MaxEntries, crashfs.MaxBytes>>20)
+		if err := usage.AddEntry(); err != nil {
+			return err
 		}
 		a, number := accessOf(info), status(info).Ino
 		e := crashfs.Entry{Path: name, Mode: a.mode, UID: a.uid, GID: a.gid, Link: names[number]}
@@ -46,7 +45,7 @@ func readTree(dir string) (*crashfs.Tree, error) {
 		case a.mode&fs.ModeSymlink != 0:
 			e.Target, err = os.Readlink(filepath.Join(dir, name))
 		case a.mode.IsRegular():
-			e.Content, err = readContent(filepath.Join(dir, name), info.Size())
+			e.Content, err = readContent(filepath.Join(dir, name), info.Size(), &usage)
 		default:
 			return nil // a socket or a pipe
 		}
@@ -59,13 +58,13 @@ func readTree(dir string) (*crashfs.Tree, error) {
 	return crashfs.NewTree(entries...)
 }
 
-func readContent(path string, size int64) (*crashfs.Content, error) {
+func readContent(path string, size int64, usage *crashfs.Usage) (*crashfs.Content, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	return crashfs.ReadContent(f, size)
+	return usage.ReadContent(f, size)
 }
 
 // placed is a file as place has left it.
