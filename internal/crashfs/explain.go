@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// sentencesMost is how many losses of each kind Explain names. It names the latest.
+// sentencesMost is how many losses of each kind Explain names.
 const sentencesMost = 4
 
 // Explain says what a state has lost, and why a crash may lose it. Each sentence lacks its full stop.
@@ -20,15 +20,17 @@ func (r *Recording) Explain(s State) []string {
 		return []string{"nothing is lost: the kernel keeps all that a killed program has written"}
 	}
 	x := r.index()
-	return slices.Concat(latest(x.explainData(s), "file"), latest(x.explainJournal(s), "change"))
+	return slices.Concat(shortened(x.explainData(s), "file"), shortened(x.explainJournal(s), "change"))
 }
 
-func latest(sentences []string, noun string) []string {
+// shortened keeps the latest sentences, and the first: that loss may be the folder with all the rest.
+func shortened(sentences []string, noun string) []string {
 	more := len(sentences) - sentencesMost
 	if more <= 1 {
 		return sentences
 	}
-	return append(sentences[more:], "the same holds for "+count(int64(more), "earlier "+noun))
+	rest := "the same holds for " + count(int64(more), "other "+noun)
+	return slices.Concat(sentences[:1], sentences[1+more:], []string{rest})
 }
 
 func (x *index) explainJournal(s State) (sentences []string) {
