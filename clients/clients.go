@@ -158,9 +158,6 @@ type System struct {
 	// LogFailure is a regular expression for log lines that are anomalies, besides the usual panics and
 	// fatal errors. Lines that match LogHarmless never are. Both may be "".
 	LogFailure, LogHarmless string
-	// LogDigestMismatch is a regular expression for the line that a node logs when the digest of
-	// its data is not the expected one. It may be "".
-	LogDigestMismatch string
 	// CompareDigests is called when all operations have ended. If the nodes' own digests prove that
 	// their data differs, it says how. The error names what could not be compared.
 	CompareDigests func(ctx context.Context, nodes []Target) (difference string, err error)

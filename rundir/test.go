@@ -66,8 +66,6 @@ type Test struct {
 	// LogFailure and LogHarmless are a system file's regular expressions for the lines of the logs.
 	LogFailure  string `json:"log_failure,omitempty"`
 	LogHarmless string `json:"log_harmless,omitempty"`
-	// LogDigestMismatch is the system's regular expression for a node that finds its data wrong.
-	LogDigestMismatch string `json:"log_digest_mismatch,omitempty"`
 	// Assertions counts the nodes' assertions that have not failed. Failed ones are in the logs.
 	Assertions []PathCount `json:"assertions,omitempty"`
 	// Roles says how the logs show the roles of the nodes.

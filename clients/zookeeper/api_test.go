@@ -3,7 +3,6 @@ package zookeeper
 import (
 	"bufio"
 	"net"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -56,19 +55,6 @@ func TestAPICountsReplies(t *testing.T) {
 		calls := []call{{op: opPing}, {op: opAuth}, {op: opSync, path: "/a"}, {op: opPing}, {op: opCloseSession}}
 		if err := c.sendSession(t.Context(), "/s", calls, &answer); err != nil || answer.Surplus != replies-1 {
 			t.Errorf("%d replies: %+v, %v", replies, answer, err)
-		}
-	}
-}
-
-func TestDigestMismatchPattern(t *testing.T) {
-	pattern := regexp.MustCompile(System().LogDigestMismatch)
-	for line, want := range map[string]bool{
-		"WARN DataTree - Message:Digests are not matching. Value is Zxid. Value:4294967299": true,
-		"DEBUG DataTree - Digests are matching for Zxid: 100000003":                         false,
-		"INFO DataTree - Digest version changed, local: 2, new: 3":                          false,
-	} {
-		if pattern.MatchString(line) != want {
-			t.Errorf("%s: want %v", line, want)
 		}
 	}
 }

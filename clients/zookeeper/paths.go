@@ -4,10 +4,6 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 )
 
-// digestMismatch matches what servers log since 3.6 if their tree, after a transaction or a
-// snapshot, has another digest than the one that was recorded with it (DataTree.compareDigest).
-const digestMismatch = `Digests are not matching`
-
 // paths lists what servers log at the level "info". A follower synchronizes with a new leader by a
 // DIFF, a SNAP or a TRUNC.
 func paths(s clients.Setup) []clients.Path {

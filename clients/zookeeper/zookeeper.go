@@ -88,7 +88,7 @@ func System() clients.System {
 		// ZooKeeper measures time with the JVM's monotonic clock, which no fault changes.
 		Decisions: func(string, options.Values) []cluster.Decision { return nil },
 
-		LogDigestMismatch: digestMismatch,
+		CompareDigests: compareDigests,
 
 		Maintenance: maintenance(),
 		Paths:       paths,
@@ -179,6 +179,11 @@ func srvrField(ctx context.Context, c cluster.Cluster, n cluster.Node, word stri
 
 // srvr returns the server's response to the command srvr: its version, role and latest zxid.
 func srvr(ctx context.Context, c cluster.Cluster, n cluster.Node) (string, error) {
+	return fourLetters(ctx, c, n, "srvr")
+}
+
+// fourLetters returns the server's response to one of its commands with four letters.
+func fourLetters(ctx context.Context, c cluster.Cluster, n cluster.Node, command string) (string, error) {
 	conn, err := clients.AccessTo(c).Dial(ctx, n.Ports[clientPort])
 	if err != nil {
 		return "", err
@@ -189,10 +194,10 @@ func srvr(ctx context.Context, c cluster.Cluster, n cluster.Node) (string, error
 			return "", err
 		}
 	}
-	if _, err := conn.Write([]byte("srvr")); err != nil {
+	if _, err := conn.Write([]byte(command)); err != nil {
 		return "", err
 	}
-	const maxAnswer = 16 << 10
+	const maxAnswer = 256 << 10 // mntr has about a thousand lines
 	answer, err := io.ReadAll(io.LimitReader(conn, maxAnswer))
 	return string(answer), err
 }

@@ -15,9 +15,6 @@ func logPatterns(t rundir.Test) []logs.Pattern {
 	if own, err := regexp.Compile(t.LogFailure); err == nil && t.LogFailure != "" {
 		all = append(all, logs.Pattern{Name: "fatal", Regexp: own})
 	}
-	if own, err := regexp.Compile(t.LogDigestMismatch); err == nil && t.LogDigestMismatch != "" {
-		all = append(all, logs.Pattern{Name: digestMismatch, Regexp: own})
-	}
 	if slices.ContainsFunc(t.Nodes, func(n string) bool { return t.LogBytes[n+"/"+assertionsLog] != 0 }) {
 		all = append(all, logs.Pattern{Name: failedAssertion, Regexp: regexp.MustCompile("^" + failedPrefix + `"`)})
 	}

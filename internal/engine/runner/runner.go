@@ -176,7 +176,6 @@ func (t *Test) record() rundir.Test {
 		r.Nodes = names
 	}
 	r.LogFailure, r.LogHarmless = t.System.LogFailure, t.System.LogHarmless
-	r.LogDigestMismatch = t.System.LogDigestMismatch
 	r.Model, r.Promise = t.Workload.Model, t.Workload.Promise
 	if r.Scenario != "" {
 		_, r.Concurrency = scenario.Workers(t.Workload)

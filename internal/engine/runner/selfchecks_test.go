@@ -42,7 +42,6 @@ func TestServersOwnChecks(t *testing.T) {
 			}
 		}
 	}
-	logs := func(r *runner.Test) { r.System.LogDigestMismatch = "n3 says why" }
 	for _, c := range []struct {
 		name          string
 		change        func(*runner.Test)
@@ -55,7 +54,6 @@ func TestServersOwnChecks(t *testing.T) {
 		{"unreadable", asserts(errors.New("gone")), checker.Unknown, "", "", 0},
 		{"same digests", digests(""), checker.Valid, "", "", 0},
 		{"other digests", digests("n1 has 7"), checker.Invalid, "digest-mismatch", "n1 has 7", 0},
-		{"mismatch in a log", logs, checker.Invalid, "digest-mismatch", "n3 says why", 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := &memory{latency: 20 * time.Millisecond, log: true}
