@@ -15,7 +15,7 @@ func paths(s clients.Setup) []clients.Path {
 	mode := s.Options["mode"]
 	if mode == sentinel || mode == clustered {
 		all = append(all, clients.Path{
-			Name: "failover", Never: "no fail-over happened", Log: `MASTER MODE enabled|Failover election won`,
+			Name: "failover", Never: "no fail-over happened", Log: `(MASTER|PRIMARY) MODE enabled|Failover election won`,
 			Did: "is promoted",
 		})
 	}

@@ -30,3 +30,18 @@ func TestRolesInLogs(t *testing.T) {
 		}
 	}
 }
+
+func TestFailoversInLogs(t *testing.T) {
+	t.Parallel()
+	failover := regexp.MustCompile(paths(clients.Setup{Options: map[string]string{"mode": sentinel}})[0].Log)
+	for line, want := range map[string]bool{
+		"* MASTER MODE enabled (user request from 'id=7')":  true,
+		"* PRIMARY MODE enabled (user request from 'id=7')": true, // Valkey
+		"* Failover election won: I'm the new primary.":     true,
+		"* Connecting to PRIMARY n1:6379":                   false,
+	} {
+		if failover.MatchString(line) != want {
+			t.Errorf("%s: want %v", line, want)
+		}
+	}
+}
