@@ -35,7 +35,7 @@ func guide() clients.Guide {
 				"a member that is killed in a defragmentation applies entries twice (etcd-io/etcd#14685)."},
 			{Versions: "3.5.5 3.5.6", Fault: "disk", Variants: "torn", Anomalies: "no-recovery", Quote: "max entry size", Text: "In 3.5.5 and 3.5.6, " +
 				"a member whose log ends within a record exits with \"max entry size limit exceeded\" (etcd-io/etcd#15069)."},
-			{Versions: release.UpTo("3.5.", 13), Fault: "admin", Variants: "compact", Needs: cause.Crash, Anomalies: "version-regression revision-conflict stale-read digest-mismatch replica-mismatch", Text: "Before 3.5.14, " +
+			{Versions: release.UpTo("3.5.", 13), Fault: "admin", Variants: "compact", Needs: cause.Crash, Anomalies: "version-regression version-conflict revision-conflict stale-read digest-mismatch replica-mismatch", Text: "Before 3.5.14, " +
 				"a member that is killed in a compaction after a delete can start with a lower revision (etcd-io/etcd#17780)."},
 			{Bug: true, Anomalies: "wrong-event", Quote: "without the previous value", Text: "etcd can send a new watcher's first events " +
 				"before it has noted the request for prev_kv. --opt without=previous avoids this."},

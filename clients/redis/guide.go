@@ -79,5 +79,29 @@ func bugs() []clients.Risk {
 			Text: "With io-threads, Redis 8.6 and 8.8 acknowledge some writes before they are in the append-only file, even with appendfsync always. io-threads=1 avoids this.",
 		})
 	}
-	return all
+	return append(all, commandBugs()...)
+}
+
+// commandBugs returns the known bugs that the workload api finds. Their explanations begin with the command.
+func commandBugs() []clients.Risk {
+	const (
+		mismatch = "replica-mismatch"
+		consumer = "If XCLAIM or XAUTOCLAIM claims nothing, its new consumer exists only at the primary (redis/redis#6744)."
+	)
+	return []clients.Risk{
+		{Bug: true, Anomalies: mismatch, Quote: "after XCLAIM, the consumer", Text: consumer},
+		{Bug: true, Anomalies: mismatch, Quote: "after XAUTOCLAIM, the consumer", Text: consumer},
+		{
+			Bug: true, Anomalies: mismatch, Quote: "after BITFIELD,",
+			Text: "A BITFIELD whose writes all overflow creates or extends its key, but is not replicated (redis/redis#15599).",
+		},
+		{
+			Versions: "8.8.0", Anomalies: mismatch, Quote: `after VADD, the vector "`,
+			Text: "A VADD that replaces an element reaches neither the replicas nor the append-only file.",
+		},
+		{
+			Versions: "8.8.0", Anomalies: "wrong-reply-count", Quote: "after SET,",
+			Text: "SET with GET and a digest of the wrong length sends two replies.",
+		},
+	}
 }

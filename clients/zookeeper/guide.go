@@ -25,6 +25,10 @@ func guide() clients.Guide {
 				"A sync before each read makes it rare."},
 			{Fault: "disk", Variants: clients.PowerCuts, Anomalies: "no-recovery", Bug: true, Quote: "No snapshot found", Text: "ZooKeeper does not sync its snapshots. " +
 				"If a power failure removes the first one, the server exits with \"No snapshot found\"."},
+			{
+				Bug: true, Fault: "disk", Variants: "torn", Anomalies: "no-recovery", Quote: "invalid magic number 0",
+				Text: "ZooKeeper extends a new log before its header is on disk. If a power failure keeps only the size, the server exits at every start.",
+			},
 			{Bug: true, Anomalies: "no-recovery", Quote: "currentEpoch.tmp", Text: staleEpoch},
 			{Bug: true, Anomalies: "no-recovery", Quote: "is older than the last zxid", Text: staleEpoch},
 			{Versions: "3.9.0 3.9.1 3.9.2", Anomalies: "no-recovery", Quote: "EOFException", Text: "Before 3.9.3, a server that has died between the creation of a log " +
