@@ -61,6 +61,25 @@ func TestEachWorkloadBeginsWithTheStrongestPromise(t *testing.T) {
 	}
 }
 
+func TestFreshRegistersLastUntilACompareAndSet(t *testing.T) {
+	t.Parallel()
+	jobs, _ := planned(t, spec.Test{System: "postgres", Workload: "register", Seed: 1}, 1)
+	if o := jobs[0].Test().Options; o["ops-per-key"] != "30" {
+		t.Errorf("got %v", o)
+	}
+}
+
+func TestIntroductionsTakeTheTurnsOfFreshRuns(t *testing.T) {
+	t.Parallel()
+	jobs, _ := planned(t, spec.Test{System: "postgres", Seed: 1}, 16)
+	for i := 1; i < len(jobs); i += 2 { // those between the introductions
+		const freshKeys, introduced = 5, 2
+		if test := jobs[i].Test(); i > 2*introduced && faultless(jobs[i]) && test.Keys == freshKeys {
+			t.Errorf("run %d repeats the shape of the introductions: %v", i+1, test.Args())
+		}
+	}
+}
+
 func TestEveryPromiseGetsItsTurn(t *testing.T) {
 	t.Parallel()
 	jobs, s := planned(t, spec.Test{System: "postgres", Workload: "append", Seed: 1}, 90)
