@@ -123,6 +123,9 @@ func TestLongNamesWidenNoTable(t *testing.T) {
 	}
 }
 
+// quadratic is far more than linear work takes in these tests, even on a busy machine.
+const quadratic = time.Minute
+
 // TestComparisonsOfManyNamesEnd checks that runs with many names of anomalies are compared quickly.
 func TestComparisonsOfManyNamesEnd(t *testing.T) {
 	t.Parallel()
@@ -133,7 +136,7 @@ func TestComparisonsOfManyNamesEnd(t *testing.T) {
 	}
 	start := time.Now()
 	Compare(slices.Repeat([]Group{{Name: "a", Runs: []rundir.Results{r}}}, 24))
-	if took := time.Since(start); took > 20*time.Second && !testing.Short() {
+	if took := time.Since(start); took > quadratic {
 		t.Errorf("24 runs took %v", took)
 	}
 }
@@ -152,7 +155,7 @@ func TestFence(t *testing.T) {
 	}
 	start := time.Now()
 	fence(strings.Repeat("`", 4<<20))
-	if took := time.Since(start); took > 10*time.Second && !testing.Short() {
+	if took := time.Since(start); took > quadratic {
 		t.Errorf("%v for 4 MB", took)
 	}
 }

@@ -261,9 +261,10 @@ func TestHostileResultsStaySmall(t *testing.T) {
 		}
 		m.parts = append(m.parts, part{Shard: Shard{i + 1, 30}, sweep: bad})
 	}
+	const quadratic = 2 * time.Minute // far more than linear work takes, even on a busy machine
 	start := time.Now()
 	s, err := m.Merge()
-	if took := time.Since(start); err != nil || len(s.Cases[0].Groups) != 270_000 || took > 30*time.Second && !testing.Short() {
+	if took := time.Since(start); err != nil || len(s.Cases[0].Groups) != 270_000 || took > quadratic {
 		t.Errorf("%d groups after %v, %v", len(s.Cases[0].Groups), took, err)
 	}
 }

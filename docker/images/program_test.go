@@ -46,12 +46,14 @@ func TestIntegrationOwnSourceIsBuilt(t *testing.T) {
 
 // TestOwnSourceIsBuilt: the current folder may be somebody else's, with a go.mod that names other code.
 func TestOwnSourceIsBuilt(t *testing.T) {
-	if !filepath.IsAbs(sourceFolder()) {
-		t.Skip("with -trimpath, a program does not know its source")
+	own, err := filepath.Abs("../../cmd/faultline")
+	if err != nil {
+		t.Fatal(err)
 	}
+	const trimmed = "github.com/faultline-dev/faultline/cmd/faultline" // with -trimpath, which trusted refuses
 	t.Chdir(t.TempDir())
-	if _, err := os.Stat(filepath.Join(sourceFolder(), "command", "command.go")); err != nil {
-		t.Error(err)
+	if got := filepath.ToSlash(sourceFolder()); got != filepath.ToSlash(own) && got != trimmed {
+		t.Errorf("got %s, want %s", got, own)
 	}
 }
 
