@@ -18,8 +18,8 @@ type hunt struct {
 	Seed            uint64
 	Budget          time.Duration
 	Commit          string
+	States          int
 	Runs, Unknown   int
-	Working         float64
 	Findings        []finding
 }
 
@@ -28,29 +28,25 @@ func (h hunt) clashes(o hunt) bool {
 	return h.Commit != o.Commit || h.System == o.System && h.Version == o.Version
 }
 
-// effort returns the cells for the hunt's runs, its unknown runs and its share of working time.
+// effort returns the cells for the hunt's crash states, its runs and its unknown runs.
 func (h hunt) effort() []string {
-	if h.Runs == 0 {
-		return []string{"–", "–", "–"}
-	}
-	return []string{strconv.Itoa(h.Runs), strconv.Itoa(h.Unknown), fmt.Sprintf("%.0f %%", 100*h.Working)}
+	return []string{strconv.Itoa(h.States), strconv.Itoa(h.Runs), strconv.Itoa(h.Unknown)}
 }
 
 // efficiency sums up the hunts. It returns "" if there are none.
 func (r *record) efficiency() string {
-	var runs, unknown int
-	var minutes, worked float64
+	var sum hunt
 	for _, h := range r.hunts {
-		if h.Runs > 0 {
-			runs, unknown = runs+h.Runs, unknown+h.Unknown
-			minutes, worked = minutes+h.Budget.Minutes(), worked+h.Working*h.Budget.Minutes()
-		}
+		sum.Budget += h.Budget
+		sum.States += h.States
+		sum.Runs += h.Runs
+		sum.Unknown += h.Unknown
 	}
-	if runs == 0 {
+	if sum.Runs == 0 {
 		return ""
 	}
-	return fmt.Sprintf("- **Efficiency:** in %.0f minutes of searches, clients worked for %.0f %% of the time, and %d of %d runs were unknown.\n",
-		minutes, 100*worked/minutes, unknown, runs)
+	const line = "- **Effort:** in %.0f minutes, the hunts tried %d crash states and %d runs. %d of these runs were unknown.\n"
+	return fmt.Sprintf(line, sum.Budget.Minutes(), sum.States, sum.Runs, sum.Unknown)
 }
 
 type finding struct {
@@ -65,12 +61,12 @@ const absent, present, undecided = "absent", "present", "undecided"
 // counts reports whether a fixed release was tried, and did not show the finding.
 func (f finding) counts() bool { return f.Answer == absent || f.Answer == undecided }
 
-// control describes the replays on another release.
+// control describes what another release has shown, after a comma.
 func (f finding) control() string {
 	if f.Control == "" {
-		return "no control"
+		return ""
 	}
-	return map[string]string{absent: "not on ", present: "also on ", undecided: "undecided on "}[f.Answer] + f.Control
+	return ", " + map[string]string{absent: "not on ", present: "also on ", undecided: "undecided on "}[f.Answer] + f.Control
 }
 
 func readHunts(path string) (all []hunt, _ error) {

@@ -1,189 +1,246 @@
-# The latest series of `faultline hunt --system S --version V --for 20m --seed SEED`: one commit, and one
-# hunt for each release, also those without a finding. A new series replaces it. After a change, run
-# `make track-record`. A hunt looks like this:
+# The latest series of `faultline hunt`: one commit, and one hunt for each release, also those without a
+# finding. A new series replaces it. After a change, run `make track-record`. A hunt looks like this:
 #
 # - system: etcd
 #   version: 3.5.12
 #   seed: 1
 #   budget: 20m            # how long it searched
 #   commit: 0123abcd       # of faultline
-#   runs: 70               # these three come from hunt.json
+#   states: 600            # these three come from hunt.json
+#   runs: 70
 #   unknown: 3
-#   working: 0.85
-#   findings:
-#     - minutes: 1.5       # from the start until the first run that showed it
+#   findings:              # the first of each cause
+#     - minutes: 1.5       # from the start until the first run that showed it had ended
 #       anomaly: lost-event
 #       bug: etcd#17529    # as in the suite, or any other name; leave it out if the cause is not known
-#       control: 3.5.13    # the release of --against; leave both lines out if there was none
-#       answer: undecided  # absent, present or undecided, as in hunt.json
+#       control: 3.5.13    # a release with the fix; leave both lines out if none was tried
+#       answer: undecided  # absent, present or undecided, as for --against
 - system: etcd
   version: 3.5.12
-  seed: 301
-  budget: 18.3m
-  commit: "ce216865"
-  runs: 50
-  unknown: 1
-  working: 0.87
-  findings:
-    - {minutes: 2.5, anomaly: aborted-read, bug: "etcd#18667"}
-    - {minutes: 3.6, anomaly: lost-event, bug: "etcd#18089"}
-    - {minutes: 10.0, anomaly: revision-conflict, bug: "etcd#18667"}
-    - {minutes: 18.3, anomaly: lost-event, bug: "etcd#17529", control: 3.5.13, answer: undecided}
-- system: redis
-  version: 7.4.0
-  seed: 302
-  budget: 4.0m
-  commit: "ce216865"
-  runs: 10
+  seed: 401
+  budget: 20.8m
+  commit: "898827e3"
+  states: 598
+  runs: 53
   unknown: 0
-  working: 0.77
   findings:
-    - {minutes: 2.9, anomaly: lost-synced-write, bug: "redis#13793", control: 7.4.7, answer: undecided}
-- system: redis
-  version: 7.0.4
-  seed: 303
-  budget: 2.7m
-  commit: "ce216865"
-  runs: 7
-  unknown: 0
-  working: 0.74
-  findings:
-    - {minutes: 1.0, anomaly: embedded-invalidation, bug: "redis#11038"}
-    - {minutes: 2.7, anomaly: lost-earlier-write, bug: "redis#11004", control: 7.0.10, answer: undecided}
+    - {minutes: 2.1, anomaly: version-conflict, bug: "etcd#17780"}
+    - {minutes: 6.0, anomaly: replica-mismatch, bug: "etcd#18667"}
 - system: zookeeper
   version: 3.9.3
-  seed: 304
-  budget: 15.6m
-  commit: "ce216865"
-  runs: 19
-  unknown: 0
-  working: 0.78
+  seed: 402
+  budget: 20.8m
+  commit: "898827e3"
+  states: 63
+  runs: 42
+  unknown: 1
   findings:
-    - {minutes: 1.3, anomaly: no-recovery, bug: "the unsynced first snapshot"}
-    - {minutes: 15.6, anomaly: lost, bug: "ZOOKEEPER-4925", control: 3.9.4, answer: undecided}
+    - {minutes: 1.9, anomaly: no-recovery, bug: "the unsynced first snapshot"}
+    - {minutes: 2.6, anomaly: no-recovery, bug: "the log without a header"}
 - system: etcd
   version: 3.5.7
-  seed: 305
-  budget: 20.4m
-  commit: "ce216865"
-  runs: 45
-  unknown: 1
-  working: 0.88
-  findings:
-    - {minutes: 2.3, anomaly: lost-event, bug: "etcd#18089"}
-    - {minutes: 5.5, anomaly: early-progress, bug: "etcd#15220", control: 3.5.8, answer: undecided}
-    - {minutes: 13.4, anomaly: wrong-event, bug: "the missing prev_kv"}
-    - {minutes: 13.9, anomaly: aborted-read, bug: "etcd#18667"}
-    - {minutes: 18.7, anomaly: revision-conflict, bug: "etcd#18667"}
-- system: etcd
-  version: 3.5.5
-  seed: 306
-  budget: 4.0m
-  commit: "ce216865"
-  runs: 9
-  unknown: 0
-  working: 0.62
-  findings:
-    - {minutes: 3.3, anomaly: panic, bug: "a canceled read-only transaction"}
-    - {minutes: 3.4, anomaly: early-progress, bug: "etcd#15220"}
-    - {minutes: 4.0, anomaly: version-conflict, bug: "etcd#14685", control: 3.5.7, answer: undecided}
-- system: zookeeper
-  version: 3.9.2
-  seed: 307
-  budget: 20.0m
-  commit: "ce216865"
-  runs: 24
+  seed: 403
+  budget: 20.8m
+  commit: "898827e3"
+  states: 668
+  runs: 54
   unknown: 2
-  working: 0.85
   findings:
-    - {minutes: 5.3, anomaly: no-recovery, bug: "the unsynced first snapshot"}
-- system: etcd
-  version: 3.5.4
-  seed: 308
-  budget: 19.9m
-  commit: "ce216865"
-  runs: 50
-  unknown: 1
-  working: 0.87
-  findings:
-    - {minutes: 0.5, anomaly: lost-event, bug: "etcd#18089"}
-    - {minutes: 2.4, anomaly: aborted-read, bug: "etcd#18667"}
-    - {minutes: 10.2, anomaly: unexpected-event, bug: "etcd#20221"}
-    - {minutes: 12.3, anomaly: version-conflict, bug: "etcd#14685", control: 3.5.5, answer: undecided}
-    - {minutes: 12.3, anomaly: early-progress, bug: "etcd#15220"}
-    - {minutes: 14.1, anomaly: revision-conflict, bug: "etcd#18667"}
-    - {minutes: 19.0, anomaly: version-conflict, bug: "etcd#14370", control: 3.5.5, answer: undecided}
+    - {minutes: 5.9, anomaly: replica-mismatch, bug: "etcd#18667"}
+    - {minutes: 6.5, anomaly: early-progress, bug: "etcd#15220", control: 3.5.17, answer: undecided}
+    - {minutes: 10.3, anomaly: lost-event, bug: "etcd#17529"}
+    - {minutes: 14.2, anomaly: lost-event, bug: "etcd#18089"}
+    - {minutes: 20.3, anomaly: wrong-event, bug: "the missing prev_kv"}
 - system: zookeeper
   version: 3.9.1
-  seed: 309
-  budget: 4.8m
-  commit: "ce216865"
-  runs: 8
-  unknown: 0
-  working: 0.72
-  findings:
-    - {minutes: 1.3, anomaly: no-recovery, bug: "ZOOKEEPER-2332"}
-    - {minutes: 3.1, anomaly: no-recovery, bug: "the unsynced first snapshot"}
-    - {minutes: 4.8, anomaly: lost-write, bug: "ZOOKEEPER-4643", control: 3.9.4, answer: undecided}
-- system: etcd
-  version: 3.6.16
-  seed: 310
-  budget: 9.6m
-  commit: "ce216865"
-  runs: 26
+  seed: 404
+  budget: 20.4m
+  commit: "898827e3"
+  states: 94
+  runs: 43
   unknown: 1
-  working: 0.83
   findings:
-    - {minutes: 9.6, anomaly: revision-conflict, bug: "etcd#18667", control: 3.7.3, answer: undecided}
-- system: etcd
-  version: 3.5.15
-  seed: 311
-  budget: 3.6m
-  commit: "ce216865"
-  runs: 11
-  unknown: 0
-  working: 0.71
-  findings:
-    - {minutes: 3.6, anomaly: revision-conflict, bug: "etcd#18667"}
-    - {minutes: 3.6, anomaly: lost-event, bug: "etcd#18089", control: 3.5.16, answer: undecided}
-- system: redis
-  version: 7.0.15
-  seed: 312
-  budget: 20.3m
-  commit: "ce216865"
-  runs: 48
-  unknown: 0
-  working: 0.84
+    - {minutes: 1.4, anomaly: no-recovery, bug: "ZOOKEEPER-2332"}
+    - {minutes: 1.8, anomaly: no-recovery, bug: "the unsynced first snapshot"}
+    - {minutes: 14.7, anomaly: digest-mismatch, bug: "a false alarm: a digest after a snapshot"}
+    - {minutes: 15.9, anomaly: digest-mismatch}
+    - {minutes: 20.1, anomaly: lost-write, bug: "ZOOKEEPER-4643", control: 3.9.4, answer: undecided}
 - system: etcd
   version: 3.5.13
-  seed: 313
-  budget: 20.3m
-  commit: "ce216865"
-  runs: 51
-  unknown: 1
-  working: 0.86
+  seed: 405
+  budget: 20.2m
+  commit: "898827e3"
+  states: 693
+  runs: 53
+  unknown: 0
   findings:
-    - {minutes: 1.3, anomaly: lost-event, bug: "etcd#18089"}
-    - {minutes: 2.1, anomaly: aborted-read, bug: "etcd#18667"}
-    - {minutes: 8.0, anomaly: revision-conflict, bug: "etcd#18667"}
-    - {minutes: 11.3, anomaly: unexpected-event, bug: "etcd#20221"}
-    - {minutes: 17.1, anomaly: early-progress, bug: "etcd#18089"}
+    - {minutes: 5.2, anomaly: incompatible-order, bug: "the unsynced data folder"}
+    - {minutes: 6.0, anomaly: replica-mismatch, bug: "etcd#18667"}
+    - {minutes: 6.2, anomaly: dead-leader, bug: "the expired candidate"}
+    - {minutes: 8.6, anomaly: lost-event, bug: "etcd#18089"}
+- system: etcd
+  version: 3.5.4
+  seed: 406
+  budget: 2.6m
+  commit: "898827e3"
+  states: 278
+  runs: 0
+  unknown: 0
+  findings:
+    - {minutes: 0.4, anomaly: version-conflict, bug: "etcd#14370", control: 3.5.7, answer: undecided}
+    - {minutes: 1.9, anomaly: version-conflict}
 - system: etcd
   version: 3.5.2
-  seed: 314
-  budget: 20.3m
-  commit: "ce216865"
-  runs: 69
-  unknown: 3
-  working: 0.89
+  seed: 407
+  budget: 1.7m
+  commit: "898827e3"
+  states: 194
+  runs: 0
+  unknown: 0
   findings:
-    - {minutes: 1.2, anomaly: lost-event, bug: "etcd#18089"}
-    - {minutes: 2.3, anomaly: early-progress, bug: "etcd#15220"}
-    - {minutes: 5.5, anomaly: version-conflict, bug: "etcd#14685"}
-    - {minutes: 6.5, anomaly: diverged, bug: "etcd#13766", control: 3.5.4, answer: undecided}
-    - {minutes: 8.0, anomaly: duplicate-event, bug: "etcd#15271"}
-    - {minutes: 9.3, anomaly: revision-conflict, bug: "etcd#14685"}
-    - {minutes: 10.6, anomaly: aborted-read, bug: "etcd#18667"}
-    - {minutes: 14.1, anomaly: lost, bug: "etcd#14370"}
-    - {minutes: 16.1, anomaly: wrong-event, bug: "the missing prev_kv"}
-    - {minutes: 17.0, anomaly: dead-leader}
+    - {minutes: 1.5, anomaly: diverged, bug: "etcd#13766", control: 3.5.7, answer: undecided}
+- system: redis
+  version: 7.0.15
+  seed: 408
+  budget: 1.6m
+  commit: "898827e3"
+  states: 548
+  runs: 0
+  unknown: 0
+  findings:
+    - {minutes: 0.2, anomaly: no-recovery, bug: "a log that ends in zeros"}
+    - {minutes: 0.3, anomaly: out-of-bounds, bug: "the unsynced `appendonlydir`"}
+    - {minutes: 0.4, anomaly: no-recovery, bug: "the early manifest"}
+    - {minutes: 1.5, anomaly: no-recovery, bug: "redis#10924", control: 7.4.0, answer: undecided}
+- system: redis
+  version: 7.4.0
+  seed: 409
+  budget: 7.2m
+  commit: "898827e3"
+  states: 1356
+  runs: 7
+  unknown: 0
+  findings:
+    - {minutes: 0.2, anomaly: no-recovery, bug: "a log that ends in zeros"}
+    - {minutes: 0.4, anomaly: lost, bug: "the unsynced `appendonlydir`"}
+    - {minutes: 0.5, anomaly: no-recovery, bug: "the early manifest"}
+    - {minutes: 5.6, anomaly: replica-mismatch, bug: "redis#14227, redis#14963 and five more commands"}
+    - {minutes: 7.2, anomaly: lost-synced-write, bug: "redis#13793", control: 7.4.7, answer: undecided}
+- system: redis
+  version: 7.0.4
+  seed: 410
+  budget: 7.4m
+  commit: "898827e3"
+  states: 1708
+  runs: 9
+  unknown: 0
+  findings:
+    - {minutes: 0.2, anomaly: no-recovery, bug: "a log that ends in zeros"}
+    - {minutes: 0.4, anomaly: lost, bug: "the unsynced `appendonlydir`"}
+    - {minutes: 0.5, anomaly: no-recovery, bug: "the early manifest"}
+    - {minutes: 0.6, anomaly: phantom-read, bug: "a value that ends in zeros"}
+    - {minutes: 2.7, anomaly: no-recovery, bug: "redis#10924"}
+    - {minutes: 3.7, anomaly: incompatible-order, bug: "the torn transaction"}
+    - {minutes: 6.3, anomaly: replica-mismatch, bug: "BITFIELD, and the counter of a group"}
+    - {minutes: 7.4, anomaly: lost-earlier-write, bug: "redis#11004", control: 7.4.7, answer: undecided}
+- system: etcd
+  version: 3.5.15
+  seed: 411
+  budget: 6.4m
+  commit: "898827e3"
+  states: 685
+  runs: 6
+  unknown: 0
+  findings:
+    - {minutes: 1.5, anomaly: version-conflict, bug: "the lost rename of a snapshot"}
+    - {minutes: 5.8, anomaly: replica-mismatch, bug: "etcd#18667"}
+    - {minutes: 6.4, anomaly: lost-event, bug: "etcd#18089", control: 3.5.17, answer: undecided}
+- system: etcd
+  version: 3.5.5
+  seed: 412
+  budget: 5.3m
+  commit: "898827e3"
+  states: 659
+  runs: 1
+  unknown: 0
+  findings:
+    - {minutes: 1.3, anomaly: version-conflict, bug: "etcd#14685", control: 3.5.7, answer: undecided}
+    - {minutes: 5.3, anomaly: replica-mismatch, bug: "etcd#18667"}
+- system: etcd
+  version: 3.6.16
+  seed: 413
+  budget: 6.0m
+  commit: "898827e3"
+  states: 1026
+  runs: 3
+  unknown: 0
+  findings:
+    - {minutes: 3.7, anomaly: version-conflict, bug: "the unsynced data folder"}
+    - {minutes: 4.2, anomaly: diverged, bug: "the lost rename of a snapshot"}
+    - {minutes: 5.9, anomaly: replica-mismatch, bug: "etcd#18667", control: 3.7.3, answer: undecided}
+- system: zookeeper
+  version: 3.9.2
+  seed: 414
+  budget: 0.7m
+  commit: "898827e3"
+  states: 8
+  runs: 0
+  unknown: 0
+  findings:
+    - {minutes: 0.6, anomaly: no-recovery, bug: "ZOOKEEPER-2332", control: 3.9.3, answer: undecided}
+- system: etcd
+  version: 3.7.3
+  seed: 415
+  budget: 30.5m
+  commit: "898827e3"
+  states: 292
+  runs: 62
+  unknown: 4
+  findings:
+    - {minutes: 23.5, anomaly: wrong-event, bug: "the missing prev_kv"}
+- system: zookeeper
+  version: 3.9.6
+  seed: 416
+  budget: 31.0m
+  commit: "898827e3"
+  states: 26
+  runs: 33
+  unknown: 5
+  findings:
+    - {minutes: 3.7, anomaly: no-recovery, bug: "the unsynced first snapshot"}
+    - {minutes: 6.0, anomaly: no-recovery, bug: "the log without a header"}
+    - {minutes: 19.7, anomaly: digest-mismatch, bug: "a false alarm: a digest after a snapshot"}
+- system: redis
+  version: 8.8.0
+  seed: 417
+  budget: 30.6m
+  commit: "898827e3"
+  states: 721
+  runs: 60
+  unknown: 3
+  findings:
+    - {minutes: 0.3, anomaly: no-recovery, bug: "a log that ends in zeros"}
+    - {minutes: 0.4, anomaly: lost, bug: "the I/O threads"}
+    - {minutes: 0.6, anomaly: lost, bug: "the unsynced `appendonlydir`"}
+    - {minutes: 1.7, anomaly: no-recovery, bug: "the early manifest"}
+    - {minutes: 6.0, anomaly: no-recovery, bug: "the unsynced `nodes.conf`"}
+    - {minutes: 6.6, anomaly: incompatible-order, bug: "the torn transaction"}
+    - {minutes: 8.4, anomaly: replica-mismatch, bug: "VADD, XCLAIM and XAUTOCLAIM; later SORT and BITFIELD"}
+    - {minutes: 8.4, anomaly: wrong-reply-count, bug: "SET with a short digest"}
+    - {minutes: 8.4, anomaly: fatal, bug: "VADD with CAS"}
+- system: valkey
+  version: 9.1.0
+  seed: 418
+  budget: 30.5m
+  commit: "898827e3"
+  states: 630
+  runs: 59
+  unknown: 0
+  findings:
+    - {minutes: 0.3, anomaly: no-recovery, bug: "a log that ends in zeros"}
+    - {minutes: 0.7, anomaly: lost, bug: "the unsynced `appendonlydir`"}
+    - {minutes: 2.8, anomaly: incompatible-order, bug: "the torn transaction"}
+    - {minutes: 8.0, anomaly: replica-mismatch, bug: "XCLAIM, XAUTOCLAIM, XREADGROUP and BITFIELD"}
+    - {minutes: 10.6, anomaly: lost-write, bug: "a false alarm: an unnoticed fail-over"}
+    - {minutes: 10.9, anomaly: lost-synced-write, bug: "redis#13793"}
+    - {minutes: 24.8, anomaly: no-recovery, bug: "the unsynced `nodes.conf`"}

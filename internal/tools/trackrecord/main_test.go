@@ -111,11 +111,11 @@ func TestOnlyFindingsWithACleanControlCount(t *testing.T) {
 	}
 }
 
-func TestEfficiencyWeighsHuntsByTheirTime(t *testing.T) {
-	const hunts = `- {system: etcd, version: 3.5.1, budget: 10m, commit: a, runs: 30, unknown: 1, working: 0.9}
-- {system: etcd, version: 3.5.2, budget: 5m, commit: a, runs: 10, unknown: 2, working: 0.6}
+func TestTheEffortIsSummedUp(t *testing.T) {
+	const hunts = `- {system: etcd, version: 3.5.1, budget: 10m, commit: a, states: 100, runs: 30, unknown: 1}
+- {system: etcd, version: 3.5.2, budget: 5m, commit: a, states: 20, runs: 10, unknown: 2}
 `
-	wantPage(t, small(t, hunts), nil, "in 15 minutes", "80 % of the time, and 3 of 40 runs", "| etcd 3.5.2 | 0 | 5 | 10 | 2 | 60 % | none |")
+	wantPage(t, small(t, hunts), nil, "in 15 minutes", "120 crash states and 40 runs. 3 of", "| etcd 3.5.2 | 0 | 5 | 20 | 10 | 2 | none |")
 }
 
 func TestASeriesHasOneCommitAndOneHuntForEachRelease(t *testing.T) {
