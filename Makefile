@@ -179,7 +179,6 @@ sim-explore:
 
 sim-bugs:
 	$(TEST) -timeout 30m -run 'TestBugs|TestSameSeed|TestShrink|TestRareSeeds' ./internal/tests/endtoend
-	$(TEST) -timeout 30m -run '^TestStore$$/BugsAreSeen' ./stores/raft ./stores/paxos
 	$(TEST) -timeout 30m -run TestSeedsKeepTheirMeaning ./internal/engine/swarm
 
 .PHONY: sim-speed

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"testing"
 
@@ -86,8 +87,12 @@ func drawAdmin(rng *rand.Rand, names []string) *replica.Admin {
 
 func TestStore(t *testing.T) {
 	var bugs []string
+	// These simulations lack the operations for the other bugs. The simulator's TestBugs finds them.
+	others := regexp.MustCompile(`^(txn|log|watch|session|election)-|-sessions$`)
 	for _, b := range Catalogue() {
-		bugs = append(bugs, b.Name)
+		if !others.MatchString(b.Name) {
+			bugs = append(bugs, b.Name)
+		}
 	}
 	chaos.Worlds(world).Run(t, bugs)
 }

@@ -173,11 +173,14 @@ func (w *World) boot(x *Node) error {
 		return err
 	}
 	x.Replica, err = w.o.Boot(x.Name, w.names, w.rng.Uint64(), records, log.Damage())
+	if err != nil {
+		return err
+	}
 	x.log, x.syncs, x.Down, x.busy, x.session = log, nil, false, 0, 0
 	if log.Damage() != nil {
 		w.res.Damaged++
 	}
-	return err
+	return nil
 }
 
 // Crash stops a node immediately. Data that was not synced may be lost or damaged.

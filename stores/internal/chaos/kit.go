@@ -51,9 +51,6 @@ func (w Worlds) determinism(t *testing.T) {
 // an error. Other tests cover the bugs of locks and expiry.
 func (w Worlds) bugsAreSeen(t *testing.T, bugs []string) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("a few seconds")
-	}
 	elsewhere := []string{"lock-early", "fence-stuck", "fence-unchecked", "unlock-any", "ttl-resurrect", "lost-delete"}
 	for _, bug := range bugs {
 		if slices.Contains(elsewhere, bug) {
