@@ -45,7 +45,9 @@ func (u *Usage) ReadContent(r io.Reader, size int64) (*Content, error) {
 			return nil, err
 		}
 		data := trimZeros(b)
-		if u.data += int64(len(data)); u.data > maxData {
+		pages := (len(data) + PageSize - 1) / PageSize // a single byte takes a whole page
+		u.data += int64(pages) * PageSize
+		if u.data > maxData {
 			return nil, errTooLarge
 		}
 		e.write(e.size, data, int64(len(b)))

@@ -14,9 +14,8 @@ func TestZerosDoNotCountAsData(t *testing.T) {
 	if c, err := u.ReadContent(bytes.NewReader(log), size); err != nil || !c.Equal(NewContent(log)) {
 		t.Errorf("a log that is mostly zeros: got %d bytes, %v", c.Size(), err)
 	}
-	full := bytes.Repeat([]byte{1}, size)
-	if _, err := u.ReadContent(bytes.NewReader(full), size); !errors.Is(err, errTooLarge) {
-		t.Errorf("too much data: got %v", err)
+	if _, err := u.ReadContent(bytes.NewReader(log), size); !errors.Is(err, errTooLarge) {
+		t.Errorf("one page too many: got %v", err)
 	}
 	u = Usage{size: maxSize - 1}
 	if _, err := u.ReadContent(bytes.NewReader(log), size); !errors.Is(err, errTooLarge) {
