@@ -114,11 +114,14 @@ func (z *zones) fill() {
 		if c&(reading|writing|swapping) == 0 {
 			continue
 		}
-		value := written[k]
+		value, seen := written[k], read[k] // with both at hand, choosing needs no branch
 		if c == reading {
-			value = read[k]
+			value = seen
 		}
-		i := table.get(value)
+		i, near := table.near(value)
+		if !near {
+			i = table.sparse(value)
+		}
 		if i == 0 && value != history.Nil || int(i) >= len(blocks) { // the table may contain values that were written only later
 			z.found = append(z.found, conflict{kind: kindPhantom, a: int32(k)}) //nolint:gosec // fewer than 2^31 events
 			continue

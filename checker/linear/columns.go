@@ -41,10 +41,11 @@ const columnBytes = 4 + 4 + 1 + 8
 // value returns the value that operation k read or wrote. For a failed compare-and-set u→v, it
 // returns u.
 func (c *columns) value(k int) history.Value {
+	value, seen := c.written[k], c.read[k] // with both at hand, choosing needs no branch
 	if c.code[k] == reading {
-		return c.read[k]
+		value = seen
 	}
-	return c.written[k]
+	return value
 }
 
 // part returns the columns of the operations in [lo, hi).
@@ -86,12 +87,11 @@ func ownColumns(h *history.History, codes [][4]uint8, b *budget) (columns, error
 	return c, nil
 }
 
-// newColumns creates the columns of all operations of h, grouped by key. starts[k] is the position
-// of the first operation of key k; nil means that there is only one key. O(n).
-func newColumns(h *history.History, starts []int32, excluding bool, b *budget) (columns, error) {
-	n := h.Len()
+// newColumns creates the columns of all operations of h, grouped by key. O(n).
+func newColumns(h *history.History, stretches []stretch, excluding bool, b *budget) (columns, error) {
+	n, byKey := h.Len(), len(h.Keys()) > 1
 	codes, swaps := codesOf(h)
-	if !swaps && starts == nil && !h.Tied() {
+	if !swaps && !byKey && !h.Tied() {
 		return ownColumns(h, codes, b)
 	}
 	bytes := int64(n) * columnBytes
@@ -101,31 +101,35 @@ func newColumns(h *history.History, starts []int32, excluding bool, b *budget) (
 	if err := b.grow(bytes); err != nil {
 		return columns{}, err
 	}
-	c := columns{inv: make([]int32, n), ret: make([]int32, n), code: make([]uint8, n), read: make([]history.Value, n)}
-	c.written = c.read
-	if swaps {
-		c.from = make([]history.Value, n)
+	var c columns
+	var stamps []int32
+	var err error
+	jobs := []func(){ // clearing so much memory takes a while
+		func() { stamps, err = stampsOf(h, excluding && byKey, b) },
+		func() { c.inv, c.ret, c.code = make([]int32, n), make([]int32, n), make([]uint8, n) },
+		func() { c.read = make([]history.Value, n) },
 	}
-	stamps, err := stampsOf(h, excluding && starts != nil, b)
+	if swaps {
+		jobs = append(jobs, func() { c.from = make([]history.Value, n) })
+	}
+	inParallel(len(stretches), len(jobs), func(i int) { jobs[i]() })
 	if err != nil {
 		return columns{}, err
 	}
-	c.fill(h, starts, stamps, codes, excluding)
+	c.written = c.read
+	inParallel(len(stretches), len(stretches), func(i int) { c.fill(h, stretches[i], stamps, codes, excluding) })
 	_ = b.grow(-4 * int64(len(stamps)))
 	return c, nil
 }
 
-// fill copies the operations of h into the columns.
-func (c *columns) fill(h *history.History, starts, stamps []int32, codes [][4]uint8, excluding bool) {
-	next := append([]int32(nil), starts...)
-	from := h.Columns()
-	for i, inv := range from.Index {
-		k := i
-		if next != nil {
-			key := from.Key[i]
-			k = int(next[key])
-			next[key]++
-		}
+// fill copies a stretch of h into the columns.
+func (c *columns) fill(h *history.History, s stretch, stamps []int32, codes [][4]uint8, excluding bool) {
+	from, next := h.Columns(), slices.Clone(s.starts)
+	for i := s.from; i < s.to; i++ {
+		key := from.Key[i]
+		k := int(next[key])
+		next[key]++
+		inv := from.Index[i]
 		ret := from.Ret[i]
 		if stamps != nil {
 			inv = stamps[inv]
@@ -201,6 +205,9 @@ func stampsOf(h *history.History, byKey bool, b *budget) ([]int32, error) {
 	if err := b.grow(4 * int64(h.EventCount())); err != nil {
 		return nil, err
 	}
+	if !h.Tied() {
+		return stampsByKey(h), nil
+	}
 	const nobody = math.MinInt32
 	s := make([]int32, h.EventCount()) // per event: initially i if it invokes operation i, ^i if it completes it; then overwritten with its position
 	for e := range s {
@@ -249,4 +256,22 @@ func stampsOf(h *history.History, byKey bool, b *budget) ([]int32, error) {
 		from = to
 	}
 	return s, nil
+}
+
+// stampsByKey is the fast path of stampsOf, for a history whose events are in chronological order.
+func stampsByKey(h *history.History) []int32 {
+	from := h.Columns()
+	s := make([]int32, h.EventCount()) // per event: initially 1 + its key, or 0 for a fault
+	for i, key := range from.Key {
+		s[from.Index[i]] = key + 1
+		if r := from.Ret[i]; r >= 0 {
+			s[r] = key + 1
+		}
+	}
+	next := make([]int32, len(h.Keys())+1)
+	for e, key := range s {
+		s[e] = next[key]
+		next[key]++
+	}
+	return s
 }

@@ -5,13 +5,36 @@ package linear
 
 // key returns a hash of the operations placed so far and of the object's state.
 func (s *search) key() key {
-	x := mix(uint64(s.state) ^ 0x510e527fade682d1) //nolint:gosec // only the bit pattern matters
-	return key{s.h1 ^ x, s.h2 ^ mix(x)}
+	k := key{0x510e527fade682d1, 0x6a09e667f3bcc909} // any two different numbers
+	k.add(int64(s.state))
+	k.add(int64(s.invoked))
+	var recent int64 // one bit for each of the latest operations, which saves most of the mixing
+	for _, open := range s.open {
+		if age := s.invoked - 1 - open; age < 64 {
+			recent |= 1 << age
+		} else {
+			k.add(int64(open))
+		}
+	}
+	k.add(recent)
+	return k
+}
+
+func (k *key) add(n int64) {
+	x := uint64(n) //nolint:gosec // only the bit pattern matters
+	k.a, k.b = mix(k.a^x), mix(k.b+x)
+}
+
+func mix(x uint64) uint64 {
+	x += 0x9e3779b97f4a7c15
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
 }
 
 // pruned reports whether the current state is known to be a dead end.
 func (s *search) pruned() bool {
-	if len(s.dead.entries) == 0 {
+	if s.invoked > s.dead.horizon {
 		return false
 	}
 	k := s.key()
@@ -78,6 +101,8 @@ type table struct {
 	slots   []int32 // index in entries + 1; 0 if the slot is free
 	entries []deadEntry
 	more    []deadMore
+	// horizon is the largest window.invoked of a dead end. Beyond it, the search needs no lookup.
+	horizon int32
 }
 
 type deadEntry struct {
@@ -107,7 +132,8 @@ func (t *table) find(k key) int32 {
 	return -1
 }
 
-func (t *table) add(k key, used int32) {
+func (t *table) add(k key, used, invoked int32) {
+	t.horizon = max(t.horizon, invoked)
 	if e := t.find(k); e >= 0 {
 		t.more = append(t.more, deadMore{used, t.entries[e].next})
 		t.entries[e].next = int32(len(t.more) - 1) //nolint:gosec // bounded by the budget

@@ -243,7 +243,8 @@ func (p *plan) dropPure(v view) []int32 {
 	m := p.o.Model.New(v.h)
 	for k := range v.len() {
 		i := v.at(k)
-		op, f, err := v.decode(m, i)
+		op, f, err := m.Decode(i)
+		f = v.effect(i, op, f)
 		if err != nil || f == model.Drop {
 			continue
 		}

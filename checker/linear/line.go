@@ -20,6 +20,8 @@ type line struct {
 	blind []int64         // invocation times of dequeues with an unknown result, ascending
 	held  []history.Value // elements in the queue, in the current state
 	from  []int64         // for each element of held, its span.from
+
+	sorted []int32 // memory for byDue
 }
 
 // span is the period in which the dequeues of an element were in progress. An element may be
@@ -87,8 +89,8 @@ func (l *line) blocked(from []int64, by int64) bool {
 	return false
 }
 
-// lookAhead is the maximum number of calls and returns that search.stuck examines.
-const lookAhead = 32
+// lookAhead is the maximum number of operations that search.stuck examines.
+const lookAhead = 24
 
 // stuck reports whether the current state of the queue is a dead end. There are two cases:
 //
@@ -110,16 +112,60 @@ func (s *search) stuck() bool {
 	if by < latest && l.blocked(l.from[:len(l.from)-1], by) {
 		return true
 	}
-	for k, n := 0, s.next[s.head]; n != s.head && k < lookAhead; k, n = k+1, s.next[n] {
-		e := &s.p.must[n/2]
-		if n&1 == 1 || e.op.Code != model.CodeDequeue || e.ret >= latest {
+	for _, k := range s.open[:min(len(s.open), lookAhead)] {
+		if l.late(&s.must[k], latest) {
+			return true
+		}
+	}
+	later := s.upcoming()
+	for i := range min(len(later), lookAhead-len(s.open)) {
+		if l.late(&later[i], latest) {
+			return true
+		}
+	}
+	return false
+}
+
+// late reports whether e is a dequeue whose element cannot get to the front before e returns.
+// latest is the largest element of l.from.
+func (l *line) late(e *entry, latest int64) bool {
+	if e.op.Code != model.CodeDequeue || e.ret >= latest {
+		return false
+	}
+	before := slices.Index(l.held, e.op.A)
+	if before < 0 { // the queue was empty, or the element is not in it yet
+		before = len(l.held)
+	}
+	return l.blocked(l.from[:before], e.ret)
+}
+
+// byDue returns the open operations in the order of their deadlines.
+func (l *line) byDue(w *window) []int32 {
+	l.sorted = append(l.sorted[:0], w.open...)
+	slices.SortFunc(l.sorted, func(a, b int32) int {
+		return cmp.Or(cmp.Compare(l.due(&w.must[a]), l.due(&w.must[b])), cmp.Compare(a, b))
+	})
+	return l.sorted
+}
+
+// due returns the deadline for linearizing an operation. Those with an earlier one are tried first.
+func (l *line) due(e *entry) int64 {
+	if e.op.Code == model.CodeEnqueue {
+		return l.spans[e.op.A].by // elements are dequeued in the order in which they were enqueued
+	}
+	return e.ret
+}
+
+// placeSure linearizes a dequeue that must come next, and reports whether it found one.
+func (s *search) placeSure() bool {
+	for _, k := range s.open {
+		op := s.must[k].op
+		if !s.line.sure(op) {
 			continue
 		}
-		before := slices.Index(l.held, e.op.A)
-		if before < 0 { // the queue was empty, or the element is not in it yet
-			before = len(l.held)
-		}
-		if l.blocked(l.from[:before], e.ret) {
+		if to, ok := s.m.Step(s.state, op); ok {
+			s.state, s.order = to, append(s.order, k)
+			s.remove(k)
 			return true
 		}
 	}

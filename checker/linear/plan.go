@@ -52,6 +52,7 @@ type plan struct {
 	// columns holds the register operations of all keys, in columnar form. columnsOf creates them
 	// on first use.
 	columns    columns
+	stretches  []stretch
 	columnsErr error
 	once       sync.Once
 	exhausted  atomic.Int64
@@ -92,54 +93,10 @@ func (p *plan) prepare() error {
 	return p.split()
 }
 
-// split creates one part per key. It groups the operations by counting sort in O(n).
-func (p *plan) split() error {
-	h := p.h
-	whole := view{h: h, cut: h.EventCount()}
-	if p.can.elements {
-		return p.splitElements(whole)
-	}
-	if len(h.Keys()) <= 1 {
-		if len(h.Keys()) == 1 {
-			p.parts = []part{{v: whole, name: h.Keys()[0]}}
-		}
-		return nil
-	}
-	if err := p.b.grow(int64(h.Len())*4 + int64(len(h.Keys()))*64); err != nil {
-		return errors.New(p.b.describe(err, p.o))
-	}
-	at := make([]int32, len(h.Keys())+1)
-	for i := range h.Len() {
-		at[h.KeyID(i)+1]++
-	}
-	for k := range h.Keys() {
-		at[k+1] += at[k]
-	}
-	ops, from := make([]int32, h.Len()), slices.Clone(at)
-	for i := range h.Len() {
-		k := h.KeyID(i)
-		ops[from[k]] = int32(i) //nolint:gosec // fewer than 2^31 operations
-		from[k]++
-	}
-	for k, name := range h.Keys() {
-		v := whole
-		v.ops = ops[at[k]:at[k+1]:at[k+1]]
-		p.parts = append(p.parts, part{v, name, int(at[k])})
-	}
-	return nil
-}
-
 // columnsOf returns the register operations of pt in columnar form.
 func (p *plan) columnsOf(pt part) (columns, error) {
 	p.once.Do(func() {
-		var starts []int32
-		if len(p.parts) > 1 {
-			starts = make([]int32, len(p.parts))
-			for k, pt := range p.parts {
-				starts[k] = int32(pt.from) //nolint:gosec // fewer than 2^31 operations
-			}
-		}
-		p.columns, p.columnsErr = newColumns(p.h, starts, p.can.excluding, p.b)
+		p.columns, p.columnsErr = newColumns(p.h, p.stretches, p.can.excluding, p.b)
 	})
 	if p.columnsErr != nil {
 		return columns{}, p.columnsErr
@@ -147,35 +104,37 @@ func (p *plan) columnsOf(pt part) (columns, error) {
 	return p.columns.part(pt.from, pt.from+pt.v.len()), nil
 }
 
-// workers returns the number of parts checked in parallel.
-func (p *plan) workers() int {
-	n := p.o.Workers
-	if m := runtime.GOMAXPROCS(0); n <= 0 || n > m {
-		n = m
+// processors returns the number of goroutines that may work at once.
+func (p *plan) processors() int {
+	if m := runtime.GOMAXPROCS(0); p.o.Workers <= 0 || p.o.Workers > m {
+		return m
 	}
-	return max(1, min(n, len(p.parts)))
+	return p.o.Workers
 }
 
-// run checks the parts in parallel, with a limited number of workers.
+// workers returns the number of parts checked in parallel.
+func (p *plan) workers() int { return max(1, min(p.processors(), len(p.parts))) }
+
+// run checks all parts.
 func (p *plan) run() {
 	p.got = make([]decision, len(p.parts))
 	p.decodeAll()
-	n := p.workers()
-	if n <= 1 {
-		for i := range p.parts {
-			p.got[i] = p.check(p.parts[i])
-		}
-		return
-	}
+	inParallel(p.workers(), len(p.parts), func(i int) { p.got[i] = p.check(p.parts[i]) })
+}
+
+// inParallel performs the jobs 0 to jobs-1 with a number of goroutines, of which the caller is one.
+func inParallel(workers, jobs int, perform func(job int)) {
 	var next atomic.Int64
-	var wg sync.WaitGroup
-	for range n {
-		wg.Go(func() {
-			for i := next.Add(1) - 1; i < int64(len(p.parts)); i = next.Add(1) - 1 {
-				p.got[i] = p.check(p.parts[i])
-			}
-		})
+	work := func() {
+		for i := int(next.Add(1)) - 1; i < jobs; i = int(next.Add(1)) - 1 {
+			perform(i)
+		}
 	}
+	var wg sync.WaitGroup
+	for range workers - 1 {
+		wg.Go(work)
+	}
+	work()
 	wg.Wait()
 }
 
@@ -279,11 +238,20 @@ func (p *plan) decodeAll() {
 	if len(p.parts) < 2 || len(p.parts) != len(p.h.Keys()) || p.o.Memory > 0 && bytes > p.o.Memory/4 || p.b.grow(bytes) != nil {
 		return
 	}
-	if ps, err := problems(p.h, p.parts, p.o.Model, p.workers()); err == nil {
-		p.problems = ps
+	n := p.workers()
+	ps, errs := make([]*problem, len(p.parts)), make([]error, n)
+	inParallel(n, n, func(w int) {
+		from, to := len(ps)*w/n, len(ps)*(w+1)/n
+		for k := from; k < to; k++ {
+			ps[k] = emptyProblem(p.parts[k].v, p.o.Model)
+		}
+		errs[w] = decodeKeys(p.h, from, ps[from:to])
+	})
+	if errors.Join(errs...) != nil {
+		_ = p.b.grow(-bytes) // the error resurfaces when the key is decoded on its own
 		return
 	}
-	_ = p.b.grow(-bytes) // the error resurfaces when the key is decoded on its own
+	p.problems = ps
 }
 
 // bySearch checks a part of the history with the search engine, or with Porcupine if that answers

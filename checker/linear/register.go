@@ -1,6 +1,9 @@
 package linear
 
-import "slices"
+import (
+	"iter"
+	"math/bits"
+)
 
 // This file decides in linear time whether the history of a register is linearizable, if no value
 // was written twice. It extends an algorithm of Gibbons & Korach ("Testing shared memories", SIAM
@@ -241,11 +244,8 @@ func (z *zones) sweep(ends []int32) [][2]int32 {
 	type zone struct{ b, f, g int32 }
 	var active []zone
 	blocks, inv := z.blocks, z.col.inv
-	for p, end := range slices.Backward(ends) {
-		b := end - 1
-		if b < 0 {
-			continue
-		}
+	for p := range occupied(ends) {
+		b := ends[p] - 1
 		f, g := blocks[b].minRet, inv[p]
 		n := 0
 		for _, o := range active {
@@ -266,4 +266,22 @@ func (z *zones) sweep(ends []int32) [][2]int32 {
 		}
 	}
 	return pairs
+}
+
+// occupied yields the positions at which a chain ends, from the last to the first. It collects
+// them as bits, because the processor cannot predict a branch for each position.
+func occupied(ends []int32) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for to := len(ends); to > 0; to -= 64 {
+			var set uint64
+			for _, end := range ends[max(0, to-64):to] {
+				set = set<<1 | uint64(uint32(-end)>>31) //nolint:gosec // the sign bit: 1 if end is positive
+			}
+			for ; set != 0; set &= set - 1 {
+				if !yield(to - 1 - bits.TrailingZeros64(set)) {
+					return
+				}
+			}
+		}
+	}
 }

@@ -14,12 +14,12 @@ func replay(p *problem, order []int32) bool {
 			return false
 		}
 		placed[k] = true
-		var e entry
+		var e *entry
 		if int(k) < n {
 			left--
-			e = p.must[k]
+			e = &p.must[k]
 		} else {
-			e = p.may[int(k)-n]
+			e = &p.may[int(k)-n]
 		}
 		if e.ret < latest {
 			return false

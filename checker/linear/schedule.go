@@ -219,12 +219,13 @@ func (s *schedule) undo(p pick) {
 		s.done = s.done[:len(s.done)-1]
 		if b < 0 { // undo the insertion of block -b into a list
 			s.unlink(-b)
+			s.openNext[-b] = 0
 			continue
 		}
 		s.start[b] = 0
 		s.order = s.order[:len(s.order)-1]
 		s.hash ^= mix(uint64(b)) //nolint:gosec // only the bit pattern matters
-		if s.listOf(b) >= 0 {
+		if s.listed(b) {
 			s.relink(b)
 		}
 	}
@@ -316,7 +317,6 @@ func (s *schedule) choose(b, at int32) bool {
 // runTo starts block b just before the given time. It first starts all blocks that must come before
 // b.
 func (s *schedule) runTo(b, at int32) bool {
-	s.invoke(at)
 	head := s.head[b]
 	if s.start[head] == 0 {
 		if !s.finish(at) || !s.flush(head, at) {
@@ -388,10 +388,13 @@ func (s *schedule) begin(b, at int32) {
 	s.done = append(s.done, b)
 	s.hash ^= mix(uint64(b)) //nolint:gosec // only the bit pattern matters
 	s.cur = b
-	if s.listOf(b) >= 0 {
+	if s.listed(b) {
 		s.unlink(b)
 	}
 }
+
+// listed reports whether invoke has added block b to a list. Most blocks start before that.
+func (s *schedule) listed(b int32) bool { return s.openNext[b] != 0 }
 
 // listOf returns the head of the linked list in which block b waits to be started, or -1.
 func (s *schedule) listOf(b int32) int32 {
@@ -411,8 +414,11 @@ func (s *schedule) listOf(b int32) int32 {
 func (s *schedule) invoke(at int32) {
 	for ; int(s.passed) < len(s.z.blocks) && s.z.col.inv[s.z.blocks[s.passed].writer] < at; s.passed++ {
 		b := s.passed
+		if s.start[b] != 0 {
+			continue
+		}
 		list := s.listOf(b)
-		if list < 0 || s.start[b] != 0 {
+		if list < 0 {
 			continue
 		}
 		last := s.openPrev[list]

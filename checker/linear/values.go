@@ -62,10 +62,19 @@ func (t *values) put(v history.Value, block int32) bool {
 
 // get returns the block of v, or 0 if v was never written.
 func (t *values) get(v history.Value) int32 {
-	if i := uint64(int64(v>>2) - t.base); v&3 == t.tag && i < uint64(len(t.dense)) { //nolint:gosec // values below base wrap around and fail the bounds check
-		return t.dense[i]
+	if block, ok := t.near(v); ok {
+		return block
 	}
 	return t.sparse(v)
+}
+
+// near is the part of get for the array. It is small enough to be inlined.
+func (t *values) near(v history.Value) (int32, bool) {
+	i := uint64(int64(v>>2) - t.base) //nolint:gosec // values below base wrap around and fail the bounds check
+	if v&3 == t.tag && i < uint64(len(t.dense)) {
+		return t.dense[i], true
+	}
+	return 0, false
 }
 
 func (t *values) sparse(v history.Value) int32 {

@@ -1,11 +1,9 @@
 package linear
 
 import (
-	"errors"
 	"math"
 	"slices"
 	"sort"
-	"sync"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/model"
@@ -106,34 +104,23 @@ type problem struct {
 	may  []entry // operations with an unknown outcome, in invocation order
 }
 
-// decode decodes operation i for the model m. If the operation returned after event v.cut, its
-// outcome is unknown.
-func (v view) decode(m model.Machine, i int) (model.Op, model.Effect, error) {
-	op, f, err := m.Decode(i)
-	if f == model.Must && v.typ(i) == history.Info {
-		// The operation returned after the view's cutoff. A write may have taken effect; a read
-		// proves nothing, because its result is not known yet.
-		if op.Pure {
-			f = model.Drop
-		} else {
-			f = model.May
-		}
+// effect corrects the effect that a model gave operation i, if it returned after event v.cut. Then a
+// write may have taken effect, and a read proves nothing, because its result is not known yet.
+func (v view) effect(i int, op model.Op, f model.Effect) model.Effect {
+	switch {
+	case f != model.Must || v.typ(i) != history.Info:
+		return f
+	case op.Pure:
+		return model.Drop
 	}
-	return op, f, err
+	return model.May
 }
 
 const entryBytes = 48
 
 // newProblem decodes the operations of v for a model. O(n).
 func newProblem(v view, spec model.Spec) (*problem, error) {
-	p := &problem{v: v, m: spec.New(v.h)}
-	n := 0
-	for k := range v.len() {
-		if v.h.Type(v.at(k)) != history.Fail {
-			n++
-		}
-	}
-	p.must = make([]entry, 0, n)
+	p := emptyProblem(v, spec)
 	for k := range v.len() {
 		if err := p.add(v.at(k)); err != nil {
 			return nil, err
@@ -143,44 +130,55 @@ func newProblem(v view, spec model.Spec) (*problem, error) {
 	return p, nil
 }
 
+func emptyProblem(v view, spec model.Spec) *problem {
+	return &problem{v: v, m: spec.New(v.h), must: make([]entry, 0, v.len())}
+}
+
 // add decodes operation i and appends it to p.must or p.may.
 func (p *problem) add(i int) error {
-	op, effect, err := p.v.decode(p.m, i)
-	if err != nil || effect == model.Drop {
+	h := p.v.h
+	op, effect, err := p.m.Decode(i)
+	if err != nil {
 		return err
 	}
-	inv := int64(p.v.h.Invoke(i))
-	if effect == model.May {
-		p.may = append(p.may, entry{inv, forever, op, int32(i)}) //nolint:gosec // fewer than 2^31 operations
-	} else {
-		p.must = append(p.must, entry{inv, int64(p.v.h.Done(i)), op, int32(i)}) //nolint:gosec // fewer than 2^31 operations
+	if h.Type(i) == history.Info || h.Ret(i) > p.v.cut {
+		effect = p.v.effect(i, op, effect)
+	}
+	id, inv := int32(i), int64(h.Invoke(i)) //nolint:gosec // fewer than 2^31 operations
+	switch effect {
+	case model.Must:
+		p.must = p.must[:len(p.must)+1]
+		e := &p.must[len(p.must)-1] // field by field, which is faster than a literal
+		e.inv, e.ret, e.op, e.id = inv, int64(h.Done(i)), op, id
+	case model.May:
+		p.may = append(p.may, entry{inv, forever, op, id})
+	case model.Drop:
 	}
 	return nil
 }
 
-// problems decodes all operations of h into one problem per key. The caller must call shrink on
-// each problem. Every worker reads the whole history in order, because reading it key by key would
-// be slower.
-func problems(h *history.History, parts []part, spec model.Spec, workers int) ([]*problem, error) {
-	ps := make([]*problem, len(parts))
-	var wg sync.WaitGroup
-	errs := make([]error, workers)
-	for w := range workers {
-		wg.Go(func() {
-			mine := make([]bool, len(parts)) // a lookup is faster than computing k%workers for every operation
-			for k := w; k < len(parts); k += workers {
-				mine[k] = true
-				ps[k] = &problem{v: parts[k].v, m: spec.New(h), must: make([]entry, 0, parts[k].v.len())}
+// decodeKeys decodes the keys of h from the given one on, one into each problem. It reads h in
+// order: the operations of one key lie far apart, and fetching them one by one from main memory
+// would take longer than the search. The caller must call shrink on each problem.
+func decodeKeys(h *history.History, first int, ps []*problem) error {
+	const batch = 512 // operations that are selected at once, without a branch for each
+	var own [batch]int
+	keys := h.Columns().Key
+	for from := 0; from < len(keys); from += batch {
+		n := 0
+		for i := from; i < min(from+batch, len(keys)); i++ {
+			own[n] = i
+			if uint(int(keys[i])-first) < uint(len(ps)) { //nolint:gosec // earlier keys wrap around
+				n++
 			}
-			for i := 0; i < h.Len() && errs[w] == nil; i++ {
-				if k := h.KeyID(i); mine[k] {
-					errs[w] = ps[k].add(i)
-				}
+		}
+		for _, i := range own[:n] {
+			if err := ps[int(keys[i])-first].add(i); err != nil {
+				return err
 			}
-		})
+		}
 	}
-	wg.Wait()
-	return ps, errors.Join(errs...)
+	return nil
 }
 
 // shrink removes a write with an unknown outcome if no operation depends on its value. Example: a
@@ -203,112 +201,33 @@ func (p *problem) shrink() {
 	if !ok {
 		return
 	}
-	wanted := map[history.Value]bool{}
-	want := func(e entry) bool {
-		v, some, _ := k.Wants(p.m.Init(), e.op)
-		if some {
-			wanted[v] = true
+	for i := range p.must {
+		if p.must[i].op.Code == model.CodeNot {
+			return // any write could explain why a compare-and-set failed
 		}
-		return e.op.Code == model.CodeNot
 	}
-	if slices.ContainsFunc(p.must, want) {
-		return // any write could explain why a compare-and-set failed
-	}
-	gives := map[history.Value][]int{}
-	for i, e := range p.may {
+	unwanted := map[history.Value][]model.Op{} // the operations that give each value
+	for _, e := range p.may {
 		if v, ok := k.Gives(e.op); ok {
-			gives[v] = append(gives[v], i)
+			unwanted[v] = append(unwanted[v], e.op)
 		}
 	}
-	queue := make([]history.Value, 0, len(wanted))
-	for v := range wanted {
-		queue = append(queue, v)
-	}
-	keep := make([]bool, len(p.may))
-	for len(queue) > 0 {
-		v := queue[len(queue)-1]
-		queue = queue[:len(queue)-1]
-		for _, i := range gives[v] {
-			keep[i] = true
-			if u, some, _ := k.Wants(p.m.Init(), p.may[i].op); some && !wanted[u] {
-				wanted[u] = true
-				queue = append(queue, u)
-			}
+	var needed []model.Op
+	initial := p.m.Init()
+	want := func(op model.Op) {
+		if v, some, _ := k.Wants(initial, op); some && unwanted[v] != nil {
+			needed = append(needed, unwanted[v]...)
+			delete(unwanted, v)
 		}
 	}
-	kept := p.may[:0]
-	for i, e := range p.may {
-		if _, gives := k.Gives(e.op); keep[i] || !gives {
-			kept = append(kept, e)
-		}
+	for i := 0; i < len(p.must) && len(unwanted) > 0; i++ {
+		want(p.must[i].op)
 	}
-	p.may = kept
-}
-
-// indexed is the fast path of problem.events: it reuses the history's event order. It returns false
-// if it does not apply, for example because timestamps are tied or most events belong to other
-// keys.
-func (p *problem) indexed(visit func(node int32)) bool {
-	h := p.v.h
-	if _, lined := p.m.(model.Lined); lined || h.Tied() || h.EventCount() > 4*len(p.must) { // see shrinkLine
-		return false
+	for i := 0; i < len(needed); i++ { //nolint:intrange // needed grows
+		want(needed[i])
 	}
-	nodes := make([]int32, h.EventCount()) // per event: 1 + the node, or 0
-	for k, e := range p.must {
-		call, ret := h.Index(int(e.id)), h.Ret(int(e.id))
-		if ret < 0 {
-			return false
-		}
-		nodes[call], nodes[ret] = int32(2*k+1), int32(2*k+2) //nolint:gosec // fewer than 2^31 events
-	}
-	for _, n := range nodes {
-		if n > 0 {
-			visit(n - 1)
-		}
-	}
-	return true
-}
-
-// events visits the calls (2k) and returns (2k+1) of the operations in p.must, in chronological
-// order. Calls come before returns with the same time, because such operations count as concurrent.
-func (p *problem) events(visit func(node int32)) {
-	if p.indexed(visit) {
-		return
-	}
-	var open []int32
-	less := func(a, b int32) bool { return p.must[a].ret < p.must[b].ret }
-	pop := func() int32 {
-		top := open[0]
-		last := len(open) - 1
-		open[0] = open[last]
-		open = open[:last]
-		for i := 0; ; {
-			c := 2*i + 1
-			if c >= last {
-				break
-			}
-			if c+1 < last && less(open[c+1], open[c]) {
-				c++
-			}
-			if !less(open[c], open[i]) {
-				break
-			}
-			open[c], open[i] = open[i], open[c]
-			i = c
-		}
-		return top
-	}
-	for k := range p.must {
-		for len(open) > 0 && p.must[open[0]].ret < p.must[k].inv {
-			visit(2*pop() + 1)
-		}
-		visit(int32(2 * k))           //nolint:gosec // fewer than 2^31 events
-		open = append(open, int32(k)) //nolint:gosec // fewer than 2^31 events
-		for i := len(open) - 1; i > 0 && less(open[i], open[(i-1)/2]); i = (i - 1) / 2 {
-			open[i], open[(i-1)/2] = open[(i-1)/2], open[i]
-		}
-	}
-	for len(open) > 0 {
-		visit(2*pop() + 1)
-	}
+	p.may = slices.DeleteFunc(p.may, func(e entry) bool {
+		v, gives := k.Gives(e.op)
+		return gives && unwanted[v] != nil
+	})
 }

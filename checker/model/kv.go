@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -17,7 +18,11 @@ func KV() Spec {
 		Name: "kv", Doc: "get, put, append, delete and cas on the keys of a store",
 		Ops: []string{"get", "put", "append", "delete", "cas", "read", "write"},
 		New: func(h *history.History) Machine {
-			return &kv{h: h, canon: newCanon(h), ids: map[string]history.Value{"": history.Nil}, steps: map[[2]history.Value]history.Value{}}
+			m := &kv{h: h, canon: newCanon(h), ids: map[string]history.Value{"": history.Nil}}
+			if !slices.Contains(h.Fs(), "append") {
+				return wholeKV{m}
+			}
+			return m
 		},
 	}
 }
@@ -37,6 +42,15 @@ type kv struct {
 	reads  []string
 	sorted bool
 }
+
+// wholeKV is a kv whose history has no appends. Like a register, it is Keyed.
+type wholeKV struct{ *kv }
+
+func (wholeKV) Step(s State, op Op) (State, bool) { return stepRegister(s, op) }
+
+func (wholeKV) Gives(op Op) (history.Value, bool) { return gives(op) }
+
+func (wholeKV) Wants(s State, op Op) (v history.Value, ok, excluded bool) { return wants(s, op) }
 
 const codeAppend = CodeNot + 1
 
@@ -119,7 +133,7 @@ func (m *kv) Decode(i int) (Op, Effect, error) {
 		}
 		return Op{Code: codeAppend, A: m.value(h.In(i))}, effectOf(h.Type(i)), nil
 	case "cas":
-		op, effect, err := register{h: h}.decode(i)
+		op, effect, err := (&register{h: h}).swap(i)
 		if effect != Drop {
 			op.A, op.B = m.seenValue(op.A), m.value(op.B)
 		}
@@ -131,7 +145,7 @@ func (m *kv) Decode(i int) (Op, Effect, error) {
 
 func (m *kv) Step(s State, op Op) (State, bool) {
 	if op.Code != codeAppend {
-		return register{}.Step(s, op)
+		return stepRegister(s, op)
 	}
 	if s == State(unseen) {
 		return s, true
@@ -147,6 +161,9 @@ func (m *kv) Step(s State, op Op) (State, bool) {
 		v = unseen
 		if m.seen(a + b) {
 			v = m.intern(a + b)
+		}
+		if m.steps == nil {
+			m.steps = map[[2]history.Value]history.Value{}
 		}
 		m.steps[k] = v
 	}
@@ -169,8 +186,8 @@ func (*kv) Resets(op Op) bool { return op.Code == CodeWrite || op.Code == CodeCA
 // Leads reports whether appends alone can change s into the value that op expects.
 func (m *kv) Leads(s State, op Op) bool {
 	want, ok := m.text(op.A)
-	if !ok || s == State(unseen) {
-		return !ok
+	if !ok {
+		return s == State(op.A)
 	}
 	have, ok := m.text(history.Value(s))
 	return ok && strings.HasPrefix(want, have)

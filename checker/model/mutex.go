@@ -3,6 +3,7 @@ package model
 import (
 	"encoding/json"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/faultline-dev/faultline/history"
@@ -30,7 +31,7 @@ func OwnerMutex() Spec {
 		Name: "owner-mutex", Doc: "acquire and release of a lock that only its owner may release",
 		Ops: []string{"acquire", "release"},
 		New: func(h *history.History) Machine {
-			return &mutex{h: h, owners: map[string]State{}, seen: map[history.Value]State{}, processes: map[history.Process]State{}}
+			return &mutex{h: h, owners: map[string]State{}, seen: map[history.Value]State{}}
 		},
 	}
 }
@@ -39,15 +40,19 @@ type mutex struct {
 	h      *history.History
 	owners map[string]State // ID of each owner; nil for a lock without owners
 	names  []string
-	// seen caches owner IDs by operation value. processes caches them by process, for operations
-	// that name no owner.
-	seen      map[history.Value]State
-	processes map[history.Process]State
+	seen   map[history.Value]State // caches the IDs of named owners by operation value
 }
+
+// The lowest two bits of an owner's ID say what the other bits are. So the usual owners need no table.
+const (
+	namedOwner   = 1 // an index in mutex.names
+	numberOwner  = 2 // the owner itself
+	processOwner = 3 // the process of an operation that names no owner
+)
 
 func (*mutex) Init() State { return 0 }
 
-func (m *mutex) Bytes() int64 { return int64(len(m.names))*80 + int64(len(m.seen)+len(m.processes))*48 }
+func (m *mutex) Bytes() int64 { return int64(len(m.names))*80 + int64(len(m.seen))*48 }
 
 func (m *mutex) DescribeState(s State) string {
 	switch {
@@ -55,8 +60,12 @@ func (m *mutex) DescribeState(s State) string {
 		return "free"
 	case m.owners == nil:
 		return "held"
+	case s&3 == numberOwner:
+		return fmt.Sprintf("held by %d", s>>2)
+	case s&3 == processOwner:
+		return fmt.Sprintf("held by process %d", s>>2)
 	}
-	return "held by " + m.names[s-1]
+	return "held by " + m.names[s>>2]
 }
 
 func (m *mutex) Decode(i int) (Op, Effect, error) {
@@ -78,36 +87,42 @@ func (m *mutex) Decode(i int) (Op, Effect, error) {
 
 // owner returns the owner ID of operation i.
 func (m *mutex) owner(i int) State {
-	for _, v := range []history.Value{m.h.Out(i), m.h.In(i)} {
+	for _, v := range [...]history.Value{m.h.Out(i), m.h.In(i)} {
 		if v == history.None || v == history.Nil || v.IsPair() {
 			continue
 		}
-		id, ok := m.seen[v]
-		if !ok {
-			if name, named := ownerIn(m.h, v); named {
-				id = m.number(name)
-			}
-			m.seen[v] = id
-		}
-		if id != 0 {
+		if id := m.ownerIn(v); id != 0 {
 			return id
 		}
 	}
-	p := m.h.Process(i)
-	id, ok := m.processes[p]
+	return State(m.h.Process(i))<<2 | processOwner
+}
+
+// ownerIn returns the ID of the owner that v names, or 0.
+func (m *mutex) ownerIn(v history.Value) State {
+	fields, _ := m.h.Go(v).(map[string]any)
+	if n, ok := fields["owner"].(int64); ok && n<<2>>2 == n {
+		return State(n)<<2 | numberOwner
+	}
+	id, ok := m.seen[v]
 	if !ok {
-		id = m.number(fmt.Sprintf("process %d", p))
-		m.processes[p] = id
+		if name, named := ownerIn(m.h, v); named {
+			id = m.number(name)
+		}
+		m.seen[v] = id
 	}
 	return id
 }
 
-// number returns the ID of the named owner, assigning one if needed. IDs start at 1.
+// number returns the ID of the named owner, assigning one if needed.
 func (m *mutex) number(name string) State {
+	if n, err := strconv.ParseInt(name, 10, 62); err == nil && strconv.FormatInt(n, 10) == name {
+		return State(n)<<2 | numberOwner // such as an int, or a float64 without a fraction
+	}
 	id, ok := m.owners[name]
 	if !ok {
+		id = State(len(m.names))<<2 | namedOwner
 		m.names = append(m.names, name)
-		id = State(len(m.names))
 		m.owners[name] = id
 	}
 	return id

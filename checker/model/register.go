@@ -22,7 +22,7 @@ func Register() Spec {
 	return Spec{
 		Name: "register", Doc: "read, write and delete of one value per key",
 		Ops: []string{"read", "write", "delete"},
-		New: func(h *history.History) Machine { return register{h: h, canon: newCanon(h)} },
+		New: func(h *history.History) Machine { return &register{h: h, canon: newCanon(h)} },
 	}
 }
 
@@ -41,7 +41,7 @@ func CASRegister() Spec {
 func ExcludingRegister() Spec {
 	s := CASRegister()
 	s.Name, s.Doc = "excluding-register", "a register with compare-and-set; a failed cas proves that the value was not the expected one"
-	s.New = func(h *history.History) Machine { return register{h: h, canon: newCanon(h), excluding: true} }
+	s.New = func(h *history.History) Machine { return &register{h: h, canon: newCanon(h), excluding: true} }
 	return s
 }
 
@@ -51,51 +51,56 @@ type register struct {
 	excluding bool
 }
 
-func (register) Init() State    { return State(history.Nil) }
-func (m register) Bytes() int64 { return m.canon.bytes() }
+func (*register) Init() State    { return State(history.Nil) }
+func (m *register) Bytes() int64 { return m.canon.bytes() }
 
-func (m register) DescribeState(s State) string { return Text(m.h, history.Value(s)) }
+func (m *register) DescribeState(s State) string { return Text(m.h, history.Value(s)) }
 
 // Decode decodes operation i. Reads with an unknown outcome are dropped: they changed nothing and
 // returned nothing.
-func (m register) Decode(i int) (Op, Effect, error) {
-	op, f, err := m.decode(i)
-	if f != Drop {
-		op.A, op.B = m.canon.of(op.A), m.canon.of(op.B)
-	}
-	return op, f, err
-}
-
-func (m register) decode(i int) (Op, Effect, error) {
+func (m *register) Decode(i int) (Op, Effect, error) {
 	h := m.h
 	switch f := h.F(i); f {
 	case "read":
-		return Op{Code: CodeRead, Pure: true, A: h.Out(i)}, pureEffectOf(h.Type(i)), nil
+		if h.Type(i) != history.OK {
+			return Op{Code: CodeRead, Pure: true, A: h.Out(i)}, Drop, nil
+		}
+		return Op{Code: CodeRead, Pure: true, A: m.canon.of(h.Out(i))}, Must, nil
 	case "write":
-		return Op{Code: CodeWrite, A: h.In(i)}, effectOf(h.Type(i)), nil
+		return Op{Code: CodeWrite, A: m.canon.of(h.In(i))}, effectOf(h.Type(i)), nil
 	case "delete":
 		return Op{Code: CodeWrite, A: history.Nil}, effectOf(h.Type(i)), nil
 	case "cas":
-		if !h.In(i).IsPair() {
-			return Op{}, Drop, fmt.Errorf("%s: the value of a cas must be [old,new]", when.Event(h, h.Index(i)))
-		}
-		u, v := h.Pair(h.In(i))
-		if h.Type(i) != history.Fail {
-			return Op{Code: CodeCAS, A: u, B: v}, effectOf(h.Type(i)), nil
-		}
-		if o := h.Observed(i); o != history.None {
-			return Op{Code: CodeRead, Pure: true, A: o}, Must, nil
-		}
-		if m.excluding && h.Error(i) == "" {
-			return Op{Code: CodeNot, Pure: true, A: u}, Must, nil
-		}
-		return Op{}, Drop, nil
+		op, effect, err := m.swap(i)
+		return Op{Code: op.Code, Pure: op.Pure, A: m.canon.of(op.A), B: m.canon.of(op.B)}, effect, err
 	default:
 		return Op{}, Drop, unknownOp("register", f)
 	}
 }
 
-func (register) Step(s State, op Op) (State, bool) {
+// swap decodes a compare-and-set.
+func (m *register) swap(i int) (Op, Effect, error) {
+	h := m.h
+	if !h.In(i).IsPair() {
+		return Op{}, Drop, fmt.Errorf("%s: the value of a cas must be [old,new]", when.Event(h, h.Index(i)))
+	}
+	if h.Type(i) != history.Fail {
+		u, v := h.Pair(h.In(i))
+		return Op{Code: CodeCAS, A: u, B: v}, effectOf(h.Type(i)), nil
+	}
+	if o := h.Observed(i); o != history.None {
+		return Op{Code: CodeRead, Pure: true, A: o}, Must, nil
+	}
+	if m.excluding && h.Error(i) == "" {
+		u, _ := h.Pair(h.In(i))
+		return Op{Code: CodeNot, Pure: true, A: u}, Must, nil
+	}
+	return Op{}, Drop, nil
+}
+
+func (*register) Step(s State, op Op) (State, bool) { return stepRegister(s, op) }
+
+func stepRegister(s State, op Op) (State, bool) {
 	switch op.Code {
 	case CodeRead:
 		return s, s == State(op.A)
@@ -109,7 +114,9 @@ func (register) Step(s State, op Op) (State, bool) {
 }
 
 // Gives returns the value that op writes, and false if it writes none.
-func (register) Gives(op Op) (history.Value, bool) {
+func (*register) Gives(op Op) (history.Value, bool) { return gives(op) }
+
+func gives(op Op) (history.Value, bool) {
 	switch op.Code {
 	case CodeWrite:
 		return op.A, true
@@ -121,7 +128,9 @@ func (register) Gives(op Op) (history.Value, bool) {
 
 // Wants returns the value that op expects, and false if op expects no particular value. excluded is
 // true if op is illegal in state s, but legal in any other state.
-func (register) Wants(s State, op Op) (v history.Value, ok, excluded bool) {
+func (*register) Wants(s State, op Op) (v history.Value, ok, excluded bool) { return wants(s, op) }
+
+func wants(s State, op Op) (v history.Value, ok, excluded bool) {
 	switch op.Code {
 	case CodeRead, CodeCAS:
 		return op.A, true, false
@@ -153,6 +162,10 @@ func (c *canon) of(v history.Value) history.Value {
 	if !v.IsPair() || v < 0 {
 		return v
 	}
+	return c.pair(v)
+}
+
+func (c *canon) pair(v history.Value) history.Value {
 	a, b := c.h.Pair(v)
 	k := [2]history.Value{c.of(a), c.of(b)}
 	if first, ok := c.pairs[k]; ok {
