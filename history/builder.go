@@ -264,7 +264,7 @@ func (b *Builder) value(v any) (Value, error) {
 	case int:
 		return b.value(int64(v))
 	case float64:
-		if n, ok := number(v).(int64); ok {
+		if n, ok := syntax.Integral(v).(int64); ok {
 			return b.value(n)
 		}
 	case int64:
@@ -299,7 +299,7 @@ func (h *History) pair(p, q Value) Value {
 }
 
 func (b *Builder) other(v any) (Value, error) {
-	text, err := appendValue(b.text[:0], v, 0)
+	text, err := syntax.AppendValue(b.text[:0], v, 0)
 	if err != nil {
 		return 0, err
 	}

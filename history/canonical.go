@@ -9,7 +9,7 @@ import (
 // canonical is the fast path of decode. It parses only the exact format that AppendJSON writes. For
 // any other line it returns false and may leave op partly filled.
 func (d *decoder) canonical(line []byte, op *Event) bool {
-	d.b, d.i, d.values = line, 0, 0
+	d.b, d.i = line, 0
 	var index, at, process int64
 	ok := d.skip(`{"index":`) && d.readInt(&index) &&
 		d.skip(`,"time":`) && d.readInt(&at) && at >= 0 &&
@@ -17,8 +17,8 @@ func (d *decoder) canonical(line []byte, op *Event) bool {
 		d.skip(`,"type":"`) && d.readType(&op.Type) &&
 		d.skip(`,"f":`) && d.readString(&op.F) &&
 		(!d.skip(`,"key":`) || d.readString(&op.Key)) &&
-		d.skip(`,"value":`) && d.field(op, fieldValue) == nil &&
-		(!d.skip(`,"observed":`) || d.field(op, fieldObserved) == nil) &&
+		d.skip(`,"value":`) && (d.readSteps(op) || d.readValue(&op.Value)) &&
+		(!d.skip(`,"observed":`) || d.readObserved(op)) &&
 		(!d.skip(`,"node":`) || d.readString(&op.Node)) &&
 		(d.end() || // most events have no other fields
 			(!d.skip(`,"server":`) || d.readString(&op.Server)) &&
@@ -39,6 +39,14 @@ func (d *decoder) skip(text string) bool {
 	return true
 }
 
+func (d *decoder) take(c byte) bool {
+	if d.i < len(d.b) && d.b[d.i] == c {
+		d.i++
+		return true
+	}
+	return false
+}
+
 func (d *decoder) end() bool { return d.i == len(d.b)-1 && d.b[d.i] == '}' }
 
 func (d *decoder) readInt(n *int64) (ok bool) {
@@ -46,10 +54,58 @@ func (d *decoder) readInt(n *int64) (ok bool) {
 	return ok
 }
 
-func (d *decoder) readString(s *string) bool {
-	var err error
-	*s, err = d.str()
+// readSteps reads the value of a transaction into columns, if it can.
+func (d *decoder) readSteps(op *Event) bool {
+	if d.txns == nil || !hasMops(op.F) {
+		return false
+	}
+	s := d.transaction()
+	if s != nil {
+		op.Value = s
+	}
+	return s != nil
+}
+
+func (d *decoder) readObserved(op *Event) bool {
+	op.Observed = new(Seen)
+	return d.readValue(&op.Observed.Value)
+}
+
+// readValue reads the usual values itself, and all others through the tape.
+func (d *decoder) readValue(v *any) bool {
+	if d.readScalar(v) {
+		return true
+	}
+	start := d.i
+	var a, b any
+	if d.take('[') && d.readScalar(&a) && d.take(',') && d.readScalar(&b) && d.take(']') {
+		*v = []any{a, b}
+		return true
+	}
+	length, err := d.tape.ParseJSON(d.b[start:])
+	if err == nil {
+		*v, err = d.valueAt(0)
+	}
+	d.i = start + length
 	return err == nil
+}
+
+// readScalar reads an integer, null or a string. If it finds none, it reads nothing.
+func (d *decoder) readScalar(v *any) bool {
+	if n, ok := d.int(); ok {
+		*v = d.boxed(n)
+		return true
+	}
+	if d.skip("null") {
+		*v = nil
+		return true
+	}
+	var s string
+	ok := d.readString(&s)
+	if ok {
+		*v = s
+	}
+	return ok
 }
 
 // readType reads a type up to its closing quote. The opening quote has been read.

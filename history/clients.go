@@ -9,19 +9,20 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/faultline-dev/faultline/history/internal/guess"
 	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
 
 // client is a process of an input.
 type client struct {
-	name    string         // in the file
-	number  int32          // in the History; below Nemesis until finishProcesses finds a free one
-	open    int32          // its operation in progress plus 1, or 0
-	f       string         // of that operation, before it was renamed
-	invoked *operationName // the name of that operation, unless its line was as faultline writes it
-	group   string         // the independent test of that operation, if it is a transaction
-	unknown bool           // the outcome of its last operation is unknown
-	once    bool           // the file names no process, so the client has only this operation
+	name    string               // in the file
+	number  int32                // in the History; below Nemesis until finishProcesses finds a free one
+	open    int32                // its operation in progress plus 1, or 0
+	f       string               // of that operation, before it was renamed
+	invoked *guess.OperationName // the name of that operation, unless its line was as faultline writes it
+	group   string               // the independent test of that operation, if it is a transaction
+	unknown bool                 // the outcome of its last operation is unknown
+	once    bool                 // the file names no process, so the client has only this operation
 }
 
 func (c *client) String() string { return strings.TrimPrefix(c.name, byID) }
@@ -43,8 +44,8 @@ type clients struct {
 	renumbered []*client // the first few whose number is not their name
 	resumed    bool      // a process went on after an unknown outcome
 
-	returns           bool // a record of a whole operation had a return time
-	doubtful, endless int  // operations whose outcome is taken as unknown
+	returns bool // a record of a whole operation had a return time
+	endless int  // operations without one, whose outcome is taken as unknown
 }
 
 // lowProcesses is the number of processes that are found without a map.
@@ -118,7 +119,7 @@ func (s *clients) provisional() int32 {
 // clientOf returns the client of the record, or nil if the record does not identify it.
 func (l *loader) clientOf(t *syntax.Tape, typ Type) (*client, error) {
 	s := &l.clients
-	at := l.fields.take(t, roleProcess)
+	at := l.fields.Take(t, guess.RoleProcess)
 	if at == 0 {
 		return l.unnamed(t, typ), nil
 	}
@@ -132,7 +133,7 @@ func (l *loader) clientOf(t *syntax.Tape, typ Type) (*client, error) {
 	}
 	name := t.Name(at)
 	if name == nil {
-		name = []byte(spell(l.values.lenient(at)))
+		name = []byte(syntax.Spell(l.fields.Lenient(at)))
 	}
 	if c := s.named[string(name)]; c != nil {
 		return c, nil
@@ -152,10 +153,10 @@ func (l *loader) unnamed(t *syntax.Tape, typ Type) *client {
 	if l.joined {
 		return l.named([]byte(l.name), len(l.h.origin.files)-1)
 	}
-	if l.h.origin.anonymous = true; !l.fields.has(t, roleID) || l.shape != pairs && typ != Invoke {
+	if l.h.origin.anonymous = true; !l.fields.Has(t, guess.RoleID) || l.fields.Shape != guess.Pairs && typ != Invoke {
 		return nil
 	}
-	id := byID + spell(l.values.lenient(l.fields.take(t, roleID)))
+	id := byID + syntax.Spell(l.fields.Lenient(l.fields.Take(t, guess.RoleID)))
 	if s.named[id] == nil {
 		if s.named == nil {
 			s.named = map[string]*client{}
@@ -179,25 +180,25 @@ func (l *loader) anonymous() *client {
 }
 
 // caller returns the anonymous client whose operation the record completes.
-func (l *loader) caller(t *syntax.Tape, name *operationName) (*client, error) {
-	fit := slices.DeleteFunc(slices.Clone(l.clients.waiting), func(c *client) bool { return name != nil && c.f != name.f })
-	if key := l.keyAt(t, l.fields.take(t, roleKey)); len(fit) > 1 && key != "" {
+func (l *loader) caller(t *syntax.Tape, name *guess.OperationName) (*client, error) {
+	fit := slices.DeleteFunc(slices.Clone(l.clients.waiting), func(c *client) bool { return name != nil && c.f != name.F })
+	if key := l.keyAt(t, l.fields.Take(t, guess.RoleKey)); len(fit) > 1 && key != "" {
 		fit = slices.DeleteFunc(fit, func(c *client) bool { return l.h.keys.names[l.h.key[c.open-1]] != key && c.group != key })
 	}
-	if at := l.fields.take(t, roleValue); len(fit) > 1 && at != 0 {
+	if at := l.fields.Take(t, guess.RoleValue); len(fit) > 1 && at != 0 {
 		if mops, group := l.transactionAt(t, at, name); mops != 0 {
 			s, ok := l.transaction(t, mops, cmp.Or(l.keyAt(t, group), fit[0].group)).(*steps)
 			fit = slices.DeleteFunc(fit, func(c *client) bool {
 				_, _, stored := l.h.in[c.open-1].txn()
 				return ok && stored && !l.h.txns.repeats(int(c.open-1), s)
 			})
-		} else if name != nil && (name.class == writes || name.class == swaps) {
-			value := spell(l.values.plain(at))
-			fit = slices.DeleteFunc(fit, func(c *client) bool { return spell(l.h.Go(l.h.in[c.open-1])) != value })
+		} else if name != nil && (name.Class == guess.Writes || name.Class == guess.Swaps) {
+			value := syntax.Spell(l.fields.Plain(at))
+			fit = slices.DeleteFunc(fit, func(c *client) bool { return syntax.Spell(l.h.Go(l.h.in[c.open-1])) != value })
 		}
 	}
 	if len(fit) != 1 {
-		return nil, fmt.Errorf("%w, and this completion fits %d operations in progress; add \"process\" or \"id\" to each event", l.fields.missing("process"), len(fit))
+		return nil, fmt.Errorf("%w, and this completion fits %d operations in progress; add \"process\" or \"id\" to each event", l.fields.Missing("process"), len(fit))
 	}
 	return fit[0], nil
 }
@@ -217,7 +218,7 @@ func (l *loader) release(c *client) {
 
 // plainEvent stores an event from a line that is as faultline writes it.
 func (l *loader) plainEvent(e *Event) error {
-	l.plain, l.shape, l.fields.hasValues, l.fields.hasResults = true, pairs, true, true
+	l.plain, l.fields.Shape, l.fields.HasValues, l.fields.HasResults = true, guess.Pairs, true, true
 	l.indexes.add(int64(e.Index), l.line)
 	if l.TimeUnit > 1 {
 		e.Time = l.stamp(int64(e.Time), 0, l.TimeUnit)
@@ -257,7 +258,7 @@ func (l *loader) invoke(c *client, e *Event) error {
 		return fmt.Errorf("process %s invokes %s before its %s in line %d has completed", c, e.F, h.F(int(c.open-1)), line)
 	}
 	if len(s.waiting) > syntax.MaxUnpaired {
-		return fmt.Errorf("%w, and more than %d operations are in progress", l.fields.missing("process"), syntax.MaxUnpaired)
+		return fmt.Errorf("%w, and more than %d operations are in progress", l.fields.Missing("process"), syntax.MaxUnpaired)
 	}
 	if len(h.invoke) == cap(h.invoke) {
 		l.grow()
@@ -321,4 +322,29 @@ func (l *loader) place(e *Event) error {
 func (l *loader) firstLine() int {
 	_, line := l.h.Position(l.h.Index(0))
 	return line
+}
+
+// callOf returns the client of one of Porcupine's events, given the one that it names. Their ids pair
+// them, and all may name the same client.
+func (l *loader) callOf(t *syntax.Tape, named *client, typ Type) (*client, error) {
+	id := l.fields.Label(l.fields.Take(t, guess.RoleID))
+	c, open := l.calls[id]
+	switch {
+	case typ == Invoke && open:
+		return nil, fmt.Errorf("two calls in progress have the id %s; give each call its own", id)
+	case typ != Invoke && !open:
+		return nil, fmt.Errorf("this return has the id %s, which no call in progress has", id)
+	case open:
+		delete(l.calls, id)
+		return c, nil
+	case named.open != 0:
+		l.h.origin.anonymous = true
+		named = &client{name: named.name, number: l.clients.provisional()}
+	}
+	if l.calls == nil {
+		l.calls = map[string]*client{}
+	}
+	l.calls[id] = named
+	l.held += int64(len(id))
+	return named, nil
 }

@@ -2,26 +2,18 @@ package history
 
 import (
 	"bytes"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
-
-// number returns v as an int64 if v is a whole number, such as 1.0. Otherwise, it returns v
-// unchanged.
-func number(v float64) any {
-	if n := int64(v); float64(n) == v && max(n, -n) <= 1<<53 {
-		return n
-	}
-	return v
-}
 
 // decoder reads lines of history.jsonl. A history contains few different keys, nodes and kinds of
 // operation, and most values occur several times. So the decoder reuses strings and integers
@@ -29,13 +21,13 @@ func number(v float64) any {
 type decoder struct {
 	b       []byte
 	i       int
-	values  int             // number of values in the line so far
-	strings [slots]string   // recently read strings that contain no escapes
-	short   [slots]struct { // the same for strings of up to 7 bytes
+	tape    syntax.Tape            // for all that the fast path does not read itself
+	strings [syntax.Slots]string   // recently read strings that contain no escapes
+	short   [syntax.Slots]struct { // the same for strings of up to 7 bytes
 		word uint64
 		s    string
 	}
-	ints [slots]struct {
+	ints [syntax.Slots]struct {
 		n int64
 		v any // n, or nil if the slot is empty
 	}
@@ -43,29 +35,6 @@ type decoder struct {
 	// plain limits the decoder to the lines that Load takes as they are: in the form of AppendJSON, and
 	// without anything that would need a conversion or a note.
 	plain bool
-}
-
-// slots is the size of the direct-mapped caches of recently read strings and integers.
-const slots = 256
-
-// slotOf hashes s to a cache slot. For example, the keys k0 to k99 all get different slots.
-func slotOf[S string | []byte](s S) int {
-	n := len(s)
-	if n < 2 {
-		return n
-	}
-	return (n*100 + int(s[n-2])*10 + int(s[n-1])) % slots
-}
-
-type syntaxError struct {
-	col int
-	msg string
-}
-
-func (e syntaxError) Error() string { return fmt.Sprintf("column %d: %s", e.col, e.msg) }
-
-func (d *decoder) errorf(format string, args ...any) error {
-	return syntaxError{d.i + 1, fmt.Sprintf(format, args...)}
 }
 
 var (
@@ -90,353 +59,177 @@ func (d *decoder) decode(line []byte, op *Event) error {
 
 // general is the slow path of decode. It accepts any field order and white space.
 func (d *decoder) general(line []byte, op *Event) error {
-	d.b, d.i, d.values = line, 0, 0
-	var seen uint16
-	d.space()
-	if !d.take('{') {
-		return d.errorf("expected an event like {\"index\":0,\"time\":…,\"process\":…,\"type\":\"invoke\",\"f\":…}, found %s", d.here())
+	t := &d.tape
+	if text := bytes.TrimSpace(line); !bytes.HasPrefix(text, []byte("{")) {
+		return fmt.Errorf(`column 1: expected an event like {"index":0,"time":…,"process":…,"type":"invoke","f":…}, found %s`,
+			syntax.Excerpt(text))
 	}
-	for d.space(); !d.take('}'); d.space() {
-		f, err := d.name(seen != 0)
-		if err != nil {
-			return err
-		}
-		if err = d.field(op, f); err != nil {
-			return err
-		}
-		if seen&(1<<f) != 0 {
-			return d.errorf("the field %q is repeated", fieldNames[f])
-		}
-		seen |= 1 << f
+	end, err := t.ParseJSON(line)
+	if err != nil {
+		return err
 	}
-	d.space()
-	if d.i != len(d.b) {
-		return d.errorf("expected the end of the line, found %s", d.here())
+	if rest := bytes.TrimSpace(line[end:]); len(rest) > 0 {
+		return fmt.Errorf("column %d: expected the end of the line, found %s", end+1, syntax.Excerpt(rest))
 	}
-	if seen == 1<<fieldEnd {
+	if len(t.Nodes) == 3 && string(t.Text(1)) == "end" && t.Nodes[2].Kind == syntax.True {
 		return errEnd
 	}
-	return missing(seen)
+	return d.event(op)
 }
 
-// field is a field of an event.
-type field int
-
-const (
-	fieldIndex field = iota
-	fieldTime
-	fieldProcess
-	fieldType
-	fieldF
-	fieldKey
-	fieldValue
-	fieldObserved
-	fieldNode
-	fieldServer
-	fieldVersion
-	fieldForm
-	fieldError
-	fieldEnd
-)
-
-var fieldNames = [...]string{ //nolint:gochecknoglobals // constant
-	"index", "time", "process", "type", "f", "key", "value", "observed", "node", "server", "version", "form", "error", "end",
-}
-
-func missing(seen uint16) error {
-	for f := fieldIndex; f <= fieldF; f++ {
-		if seen&(1<<f) == 0 {
-			return fmt.Errorf("the field %q is missing", fieldNames[f])
+// event fills op from the object on the tape.
+func (d *decoder) event(op *Event) error {
+	const required = 5 // the first fields
+	var index, at, process int64
+	var typ string
+	names := [...]string{
+		"index", "time", "process", "type", "f", "key", "value", "observed", "node", "server", "version", "form", "error",
+	}
+	targets := [len(names)]any{
+		&index, &at, &process, &typ, &op.F, &op.Key, &op.Value, &op.Observed, &op.Node, &op.Server, &op.Version, &op.Form, &op.Error,
+	}
+	var seen [len(names)]bool
+	for t, key := &d.tape, 1; key < t.After(0); key = t.After(key + 1) {
+		name := string(t.Text(key))
+		i := slices.Index(names[:], name)
+		switch {
+		case name == "end":
+			return fmt.Errorf("the field %q is allowed only in the last line, which is %s", "end", endLine)
+		case i < 0:
+			return fmt.Errorf("unknown field %q", t.Text(key))
+		case seen[i]:
+			return fmt.Errorf("the field %q is repeated", names[i])
+		}
+		seen[i] = true
+		if err := d.assign(targets[i], names[i], key+1); err != nil {
+			return err
 		}
 	}
-	if seen&(1<<fieldEnd) != 0 {
-		return errors.New("the field \"end\" is allowed only in the last line")
+	switch missing := slices.Index(seen[:required], false); {
+	case missing >= 0:
+		return fmt.Errorf("the field %q is missing", names[missing])
+	case at < 0:
+		return fmt.Errorf("time %d is before the start of the run", at)
+	case process < -1 || process > math.MaxInt32:
+		return fmt.Errorf("process %d is out of range; expected 0 to %d, or -1 for the nemesis", process, math.MaxInt32)
+	}
+	op.Index, op.Time, op.Process = int(index), time.Duration(at), Process(process)
+	var err error
+	op.Type, err = parseType(typ)
+	return err
+}
+
+// assign stores the value at a node in the target of a field.
+func (d *decoder) assign(target any, name string, at int) error {
+	value, err := d.valueAt(at)
+	if err != nil {
+		return err
+	}
+	var ok bool
+	switch target := target.(type) {
+	case *any:
+		*target = value
+	case **Seen:
+		*target = &Seen{value}
+	case *int64:
+		if *target, ok = value.(int64); !ok {
+			return fmt.Errorf("%q must be an integer, found %s", name, syntax.Spell(value))
+		}
+	case *string:
+		if *target, ok = value.(string); !ok {
+			return fmt.Errorf("%q must be a string, found %s", name, syntax.Spell(value))
+		}
 	}
 	return nil
 }
 
-// name reads the name of a field and the colon after it. If comma is true, it first reads a comma.
-func (d *decoder) name(comma bool) (field, error) {
-	if comma {
-		if !d.take(',') {
-			return 0, d.errorf("expected a comma or }, found %s", d.here())
+// valueAt returns the value at a node of the tape.
+func (d *decoder) valueAt(at int) (value any, err error) {
+	t := &d.tape
+	switch n := t.Nodes[at]; n.Kind { //nolint:exhaustive // JSON has no others
+	case syntax.False, syntax.True:
+		return n.Kind == syntax.True, nil
+	case syntax.Int:
+		return d.boxed(n.N), nil
+	case syntax.Number:
+		return d.number(string(t.Text(at)))
+	case syntax.String:
+		return d.text(t.Text(at))
+	case syntax.List:
+		list := make([]any, n.N)
+		for i, e := 0, at+1; i < len(list) && err == nil; i, e = i+1, t.After(e) {
+			list[i], err = d.valueAt(e)
 		}
-		d.space()
+		return list, err
+	case syntax.Map:
+		return d.objectAt(at)
 	}
-	name, err := d.str()
-	if err != nil {
-		return 0, err
-	}
-	d.space()
-	if !d.take(':') {
-		return 0, d.errorf("expected a colon after %q, found %s", name, d.here())
-	}
-	d.space()
-	f := slices.Index(fieldNames[:], name)
-	if f < 0 {
-		return 0, d.errorf("unknown field %q", name)
-	}
-	return field(f), nil
+	return nil, nil //nolint:nilnil // JSON's null is nil in Go
 }
 
-func (d *decoder) field(op *Event, f field) (err error) {
-	var n int64
-	switch f {
-	case fieldIndex:
-		n, err = d.integer(f)
-		op.Index = int(n)
-	case fieldTime:
-		n, err = d.integer(f)
-		op.Time = time.Duration(n)
-		if err == nil && n < 0 {
-			err = d.errorf("time %d is before the start of the run", n)
+func (d *decoder) objectAt(at int) (map[string]any, error) {
+	t := &d.tape
+	object := make(map[string]any, t.Nodes[at].N/2)
+	for key := at + 1; key < t.After(at); key = t.After(key + 1) {
+		name, err := d.text(t.Text(key))
+		if err != nil {
+			return nil, err
 		}
-	case fieldProcess:
-		n, err = d.integer(f)
-		op.Process = Process(n)
-		if err == nil && (n < -1 || n > math.MaxInt32) {
-			err = d.errorf("process %d is out of range; expected 0 to %d, or -1 for the nemesis", n, math.MaxInt32)
+		if _, twice := object[name]; twice {
+			return nil, fmt.Errorf("the field %q is repeated", name)
 		}
-	case fieldType:
-		var s string
-		if s, err = d.str(); err == nil {
-			if op.Type, err = parseType(s); err != nil {
-				err = d.errorf("%v", err)
-			}
-		}
-	case fieldF:
-		op.F, err = d.str()
-	case fieldKey:
-		op.Key, err = d.str()
-	case fieldNode:
-		op.Node, err = d.str()
-	case fieldServer:
-		op.Server, err = d.str()
-	case fieldForm:
-		op.Form, err = d.str()
-	case fieldError:
-		op.Error, err = d.str()
-	case fieldValue:
-		if d.txns != nil && hasMops(op.F) {
-			if s := d.transaction(); s != nil {
-				op.Value = s
-				return nil
-			}
-		}
-		op.Value, err = d.value(0)
-	case fieldObserved:
-		var v any
-		v, err = d.value(0)
-		op.Observed = &Seen{v}
-	case fieldVersion:
-		op.Version, err = d.integer(f)
-	case fieldEnd:
-		var v any
-		if v, err = d.value(0); err == nil && v != true {
-			err = d.errorf("expected %s", endLine)
+		if object[name], err = d.valueAt(key + 1); err != nil {
+			return nil, err
 		}
 	}
-	return err
+	return object, nil
 }
 
-func (d *decoder) space() {
-	for d.i < len(d.b) && d.b[d.i] <= ' ' && (d.b[d.i] == ' ' || d.b[d.i] == '\t' || d.b[d.i] == '\r' || d.b[d.i] == '\n') {
-		d.i++
-	}
-}
-
-func (d *decoder) take(c byte) bool {
-	if d.i < len(d.b) && d.b[d.i] == c {
-		d.i++
-		return true
-	}
-	return false
-}
-
-// here quotes the next bytes of the input, for errors.
-func (d *decoder) here() string {
-	if d.i >= len(d.b) {
-		return "the end of the line"
-	}
-	return strconv.Quote(string(d.b[d.i:min(len(d.b), d.i+16)]))
-}
-
-func (d *decoder) integer(f field) (int64, error) {
-	if n, ok := d.int(); ok {
+// number returns an integer as an int64, and any other number as a float64. An integer that does
+// not fit into an int64 becomes a json.Number, which is not rounded.
+func (d *decoder) number(text string) (any, error) {
+	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return n, nil
 	}
-	v, err := d.number()
-	if err != nil {
-		return 0, err
-	}
-	n, ok := v.(int64)
-	if !ok {
-		return 0, d.errorf("%q must be an integer, found %v", fieldNames[f], v)
-	}
-	return n, nil
-}
-
-// Every integer with up to maxDigits digits fits into a Value.
-const maxDigits = 18
-
-// int reads an integer with up to maxDigits digits. If it finds anything else, it returns false and
-// reads nothing.
-func (d *decoder) int() (n int64, ok bool) {
-	text := d.b[d.i:]
-	neg := len(text) > 0 && text[0] == '-'
-	if neg {
-		text = text[1:]
-	}
-	digits := 0
-	if len(text) >= 8 {
-		n, digits = leadingDigits(binary.LittleEndian.Uint64(text))
-	}
-	for digits < len(text) && text[digits]-'0' <= 9 {
-		n = n*10 + int64(text[digits]-'0')
-		digits++
-	}
-	if digits == 0 || digits > maxDigits || text[0] == '0' && digits > 1 || digits < len(text) && notInteger(text[digits]) {
-		return 0, false
-	}
-	d.i = len(d.b) - len(text) + digits
-	if neg {
-		n = -n
-	}
-	return n, true
-}
-
-// notInteger reports whether c continues a number that is not an integer, such as 1.5 or 1e3.
-func notInteger(c byte) bool { return c == '.' || c == 'e' || c == 'E' || c == '+' || c == '-' }
-
-// number reads a number. It returns an integer as an int64, and any other number as a float64. An
-// integer that does not fit into an int64 becomes a json.Number, which is not rounded.
-func (d *decoder) number() (any, error) {
-	if n, ok := d.int(); ok {
-		seen := &d.ints[uint64(n)%slots] //nolint:gosec // wraparound is harmless in a hash
-		if seen.n != n || seen.v == nil {
-			seen.n, seen.v = n, n
-		}
-		return seen.v, nil
-	}
-	start := d.i
-	d.take('-')
-	digits := d.i
-	for d.i < len(d.b) && d.b[d.i] >= '0' && d.b[d.i] <= '9' {
-		d.i++
-	}
-	if d.i == digits {
-		return nil, d.errorf("expected a number, found %s", d.here())
-	}
-	if d.b[digits] == '0' && d.i-digits > 1 {
-		return nil, d.errorf("the number has a leading zero")
-	}
-	whole := d.i
-	for d.i < len(d.b) && (d.b[d.i] >= '0' && d.b[d.i] <= '9' || notInteger(d.b[d.i])) {
-		d.i++
-	}
-	text := string(d.b[start:d.i])
-	if d.i == whole {
-		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
-			return n, nil
-		}
+	if !strings.ContainsAny(text, ".eE") {
 		return json.Number(text), nil
 	}
-	var f float64
-	if err := json.Unmarshal([]byte(text), &f); err != nil {
-		return nil, d.errorf("malformed number %q", text)
+	f, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		return nil, fmt.Errorf("malformed number %q", text)
 	}
 	if d.plain && math.Abs(f) >= syntax.Exact {
 		return nil, errNotPlain
 	}
-	return number(f), nil
+	return syntax.Integral(f), nil
 }
 
-func (d *decoder) value(depth int) (any, error) {
-	if depth > syntax.MaxDepth {
-		return nil, d.errorf("the value is nested deeper than %d levels", syntax.MaxDepth)
+// boxed returns n as an interface, without an allocation if it has occurred recently.
+func (d *decoder) boxed(n int64) any {
+	seen := &d.ints[uint64(n)%syntax.Slots] //nolint:gosec // wraparound is harmless in a hash
+	if seen.n != n || seen.v == nil {
+		seen.n, seen.v = n, n
 	}
-	if d.values++; d.values > syntax.MaxValues {
-		return nil, syntax.ErrValues
-	}
-	if d.i >= len(d.b) {
-		return nil, d.errorf("expected a value, found the end of the line")
-	}
-	switch c := d.b[d.i]; {
-	case c == '"':
-		return d.str()
-	case c == '-' || c >= '0' && c <= '9':
-		return d.number()
-	case c == '[':
-		return d.array(depth)
-	case c == '{':
-		return d.object(depth)
-	}
-	rest := d.b[d.i:]
-	switch {
-	case bytes.HasPrefix(rest, []byte("null")):
-		d.i += len("null")
-		return nil, nil //nolint:nilnil // JSON's null is nil in Go
-	case bytes.HasPrefix(rest, []byte("true")):
-		d.i += len("true")
-		return true, nil
-	case bytes.HasPrefix(rest, []byte("false")):
-		d.i += len("false")
-		return false, nil
-	}
-	return nil, d.errorf("expected a value, found %s", d.here())
+	return seen.v
 }
 
-func (d *decoder) array(depth int) (any, error) {
-	d.i++
-	a := make([]any, 0, 2)
-	for {
-		d.space()
-		if d.take(']') {
-			return a, nil
-		}
-		if len(a) > 0 {
-			if !d.take(',') {
-				return nil, d.errorf("expected a comma or ], found %s", d.here())
-			}
-			d.space()
-		}
-		v, err := d.value(depth + 1)
-		if err != nil {
-			return nil, err
-		}
-		a = append(a, v)
+// text returns the bytes of a string, without an allocation if it has occurred recently.
+func (d *decoder) text(b []byte) (string, error) {
+	const longest = 64 // longer ones rarely repeat
+	seen := &d.strings[syntax.SlotOf(b)]
+	if *seen == string(b) {
+		return *seen, nil
 	}
+	if !utf8.Valid(b) {
+		return "", errors.New("a string is not UTF-8")
+	}
+	s := string(b)
+	if len(s) <= longest && !needsEscape(b) {
+		*seen = s
+	}
+	return s, nil
 }
 
-func (d *decoder) object(depth int) (any, error) {
-	d.i++
-	d.values += syntax.ObjectValues
-	m := map[string]any{}
-	for {
-		d.space()
-		if d.take('}') {
-			return m, nil
-		}
-		if len(m) > 0 {
-			if !d.take(',') {
-				return nil, d.errorf("expected a comma or }, found %s", d.here())
-			}
-			d.space()
-		}
-		k, err := d.str()
-		if err != nil {
-			return nil, err
-		}
-		d.space()
-		if !d.take(':') {
-			return nil, d.errorf("expected a colon after %q, found %s", k, d.here())
-		}
-		d.space()
-		if _, twice := m[k]; twice {
-			return nil, d.errorf("the key %q is repeated", k)
-		}
-		if m[k], err = d.value(depth + 1); err != nil {
-			return nil, err
-		}
-	}
+func needsEscape(b []byte) bool {
+	return slices.ContainsFunc(b, func(c byte) bool { return c < ' ' || c == '"' || c == '\\' })
 }

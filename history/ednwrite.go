@@ -106,20 +106,10 @@ func writeEDN(out *bufio.Writer, op Event, tuple bool) error {
 }
 
 func ednF(f string) string {
-	if isKeyword(f) {
+	if syntax.IsKeyword(f) {
 		return ":" + f
 	}
 	return string(ednString(nil, f))
-}
-
-func isKeyword(s string) bool {
-	for i := range len(s) {
-		c := s[i]
-		if c <= ' ' || c >= utf8.RuneSelf || syntax.Delimits(c) || strings.IndexByte(`\#@^~'`+"`", c) >= 0 {
-			return false
-		}
-	}
-	return s != "" && !strings.HasPrefix(s, ":")
 }
 
 func ednString(b []byte, s string) []byte {
@@ -152,7 +142,7 @@ func appendEDN(b []byte, v any, depth int) ([]byte, error) {
 	case nil:
 		return append(b, "nil"...), nil
 	case string:
-		if k, ok := strings.CutPrefix(v, ":"); ok && isKeyword(k) {
+		if k, ok := strings.CutPrefix(v, ":"); ok && syntax.IsKeyword(k) {
 			return append(b, v...), nil
 		}
 		return ednString(b, v), nil
@@ -180,5 +170,5 @@ func appendEDN(b []byte, v any, depth int) ([]byte, error) {
 		}
 		return append(b, '}'), nil
 	}
-	return appendValue(b, v, depth)
+	return syntax.AppendValue(b, v, depth)
 }

@@ -1,7 +1,7 @@
 package history
 
 import (
-	"github.com/faultline-dev/faultline/history/internal/mapping"
+	"github.com/faultline-dev/faultline/history/internal/guess"
 	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
 
@@ -57,21 +57,36 @@ const (
 	extraSize = 24
 )
 
-func (l *loader) extraOf(c *column, kind ExtraKind) *Extra {
-	if c.kept[kind] == nil {
-		c.kept[kind] = &Extra{Name: c.name, Kind: kind, Declared: c.declared}
-		l.h.origin.extras = append(l.h.origin.extras, c.kept[kind])
-	}
-	return c.kept[kind]
+// keptField is what the loader has stored of a field.
+type keptField struct {
+	extras [extraKinds]*Extra
+	words  map[string]Value // its first few texts
 }
 
-func (l *loader) keep(c *column, kind ExtraKind, i int32, v Value) {
+// keptOf returns what was stored of a field. It is valid until the next call.
+func (l *loader) keptOf(c *guess.Column) *keptField {
+	for len(l.kept) <= c.ID {
+		l.kept = append(l.kept, keptField{})
+	}
+	return &l.kept[c.ID]
+}
+
+func (l *loader) extraOf(c *guess.Column, kind ExtraKind) *Extra {
+	kept := l.keptOf(c)
+	if kept.extras[kind] == nil {
+		kept.extras[kind] = &Extra{Name: c.Name, Kind: kind, Declared: c.Declared}
+		l.h.origin.extras = append(l.h.origin.extras, kept.extras[kind])
+	}
+	return kept.extras[kind]
+}
+
+func (l *loader) keep(c *guess.Column, kind ExtraKind, i int32, v Value) {
 	x := l.extraOf(c, kind)
 	if n := len(x.Ops); n == cap(x.Ops) { // append would grow in small steps, and copy five times as much
 		x.Ops, x.Values = withRoom(x.Ops, 2*n), withRoom(x.Values, 2*n)
 	}
 	x.Ops, x.Values = append(x.Ops, i), append(x.Values, v)
-	l.fields.conditional = l.fields.conditional || kind == ExtraCondition
+	l.fields.Conditional = l.fields.Conditional || kind == ExtraCondition
 	l.held += extraSize
 }
 
@@ -84,106 +99,102 @@ func (l *loader) extraValue(t *syntax.Tape, at int) Value {
 	if t.Nodes[at].Kind > syntax.Int {
 		store = l.b.other
 	}
-	v, _ := store(l.values.lenient(at)) // lenient returns only values that can be stored
+	v, _ := store(l.fields.Lenient(at)) // lenient returns only values that can be stored
 	return v
 }
 
 // word is like extraValue for a field that has few different texts. It returns None for further ones.
-func (l *loader) word(t *syntax.Tape, c *column, at int) Value {
+func (l *loader) word(t *syntax.Tape, c *guess.Column, at int) Value {
 	switch {
 	case t.Nodes[at].Kind <= syntax.Int:
 		return l.extraValue(t, at)
 	case !t.IsText(at):
 		return None
 	}
-	if v, ok := c.words[string(t.Text(at))]; ok {
+	kept := l.keptOf(c)
+	if v, ok := kept.words[string(t.Text(at))]; ok {
 		return v
 	}
-	if len(c.words) == fewWords {
+	if len(kept.words) == fewWords {
 		return None
 	}
-	if c.words == nil {
-		c.words = map[string]Value{}
+	if kept.words == nil {
+		kept.words = map[string]Value{}
 	}
 	v := l.extraValue(t, at)
-	c.words[string(t.Text(at))] = v
+	kept.words[string(t.Text(at))] = v
 	return v
 }
 
-// blank reports whether a node is missing, null or the empty string.
-func blank(t *syntax.Tape, at int) bool {
-	return at == 0 || t.Nodes[at].Kind == syntax.Null || t.IsText(at) && len(t.Text(at)) == 0
-}
-
 // keepFields stores the fields of the current record that operation i has no place for.
-func (l *loader) keepFields(t *syntax.Tape, i int32, name *operationName) {
-	f := &l.fields
-	if f.condition.column == nil && l.shape != pairs && f.has(t, roleVersion) && f.from[roleVersion].signal == mapping.IfVersion {
-		f.condition = placed{f.from[roleVersion], f.at[roleVersion]}
+func (l *loader) keepFields(t *syntax.Tape, i int32, name *guess.OperationName) {
+	f := l.fields
+	if f.Condition.Column == nil && l.fields.Shape != guess.Pairs && f.Has(t, guess.RoleVersion) && f.From[guess.RoleVersion].Signal == guess.IfVersion {
+		f.Condition = guess.Placed{Column: f.From[guess.RoleVersion], At: f.At[guess.RoleVersion]}
 	}
-	if f.condition.column != nil && name.class != reads {
-		l.keep(f.condition.column, ExtraCondition, i, l.extraValue(t, f.condition.at))
+	if f.Condition.Column != nil && name.Class != guess.Reads {
+		l.keep(f.Condition.Column, ExtraCondition, i, l.extraValue(t, f.Condition.At))
 	}
-	for _, c := range f.extra {
+	for _, c := range f.Extra {
 		switch {
-		case c.signal == mapping.Ignore && c.only == "" || blank(t, c.node):
-		case c.signal == "" || c.signal == mapping.Ignore && !c.concerns(name):
+		case c.Signal == guess.Ignore && c.Only == "" || guess.Blank(t, c.Node):
+		case c.Signal == "" || c.Signal == guess.Ignore && !c.Concerns(name):
 			l.keepUnknown(t, c, i)
-		case !c.concerns(name):
-		case c.signal == mapping.Token:
-			c.used = true
-			l.keep(c, ExtraToken, i, l.extraValue(t, c.node))
-		case c.signal == mapping.IfVersion && name.class != reads:
-			c.used = true
-			l.keep(c, ExtraCondition, i, l.extraValue(t, c.node))
+		case !c.Concerns(name):
+		case c.Signal == guess.Token:
+			c.Used = true
+			l.keep(c, ExtraToken, i, l.extraValue(t, c.Node))
+		case c.Signal == guess.IfVersion && name.Class != guess.Reads:
+			c.Used = true
+			l.keep(c, ExtraCondition, i, l.extraValue(t, c.Node))
 		}
 	}
-	if f.at[roleExpected]|f.at[roleNew] == 0 || name.class == swaps {
+	if f.At[guess.RoleExpected]|f.At[guess.RoleNew] == 0 || name.Class == guess.Swaps {
 		return
 	}
-	for _, r := range []role{roleExpected, roleNew} {
-		if !mapping.Zero(t, f.at[r]) {
-			l.keepUnknown(t, f.from[r], i)
+	for _, r := range []guess.Role{guess.RoleExpected, guess.RoleNew} {
+		if !guess.Zero(t, f.At[r]) {
+			l.keepUnknown(t, f.From[r], i)
 		}
 	}
 }
 
-func (l *loader) keepUnknown(t *syntax.Tape, c *column, i int32) {
+func (l *loader) keepUnknown(t *syntax.Tape, c *guess.Column, i int32) {
 	kind := ExtraField
-	if c.inner {
+	if c.Inner {
 		kind = ExtraInner
 	}
-	l.keep(c, kind, i, l.word(t, c, c.node))
+	l.keep(c, kind, i, l.word(t, c, c.Node))
 }
 
 // keepReply stores the reply or the error that the completion of operation i has beside its value.
-func (l *loader) keepReply(t *syntax.Tape, i int32, name *operationName) {
-	f := &l.fields
-	if f.problem.column != nil {
-		text, _ := l.b.other(l.values.label(f.problem.at)) // any string can be stored
-		l.keep(f.problem.column, ExtraError, i, text)
+func (l *loader) keepReply(t *syntax.Tape, i int32, name *guess.OperationName) {
+	f := l.fields
+	if f.Problem.Column != nil {
+		text, _ := l.b.other(l.fields.Label(f.Problem.At)) // any string can be stored
+		l.keep(f.Problem.Column, ExtraError, i, text)
 	}
-	if f.contrary != nil {
-		l.keepUnknown(t, f.contrary, i)
+	if f.Contrary != nil {
+		l.keepUnknown(t, f.Contrary, i)
 	}
-	if at := f.at[roleVersion]; at != 0 && t.Nodes[at].Kind == syntax.Int && t.Nodes[at].N == 0 {
-		l.keep(f.from[roleVersion], ExtraVersion, i, Int(0))
+	if at := f.At[guess.RoleVersion]; at != 0 && t.Nodes[at].Kind == syntax.Int && t.Nodes[at].N == 0 {
+		l.keep(f.From[guess.RoleVersion], ExtraVersion, i, Int(0))
 	}
-	if f.answered {
+	if f.Answered {
 		l.h.origin.mark(MarkAnswered, i)
 	}
-	if f.settled {
+	if f.Settled {
 		l.h.origin.mark(MarkDeclared, i)
 	}
-	if name.class == reads {
-		l.watchResult(t, i)
+	if name.Class == guess.Reads {
+		l.fields.WatchResult(t, i)
 		return
 	}
-	at, c := f.at[roleOutput], f.from[roleOutput]
-	if blank(t, at) || f.settled || hasMops(l.h.F(int(i))) {
+	at, c := f.At[guess.RoleOutput], f.From[guess.RoleOutput]
+	if guess.Blank(t, at) || f.Settled || hasMops(l.h.F(int(i))) {
 		return
 	}
-	c.used = true
+	c.Used = true
 	v := None
 	if !l.repeatsArgument(t, at, l.h.in[i]) {
 		v = l.word(t, c, at)

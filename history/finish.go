@@ -6,6 +6,9 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/faultline-dev/faultline/history/internal/guess"
+	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
 
 // maxNotes limits the notes of a history. Each of many joined files may have some.
@@ -34,9 +37,9 @@ func (l *loader) where(index int) string {
 func (l *loader) finish() error {
 	h := l.h
 	l.finishing = true
-	h.Ended, h.Cut = l.ended || l.format != formatOwn || l.joined, l.cut != nil
+	h.Ended, h.Cut = l.ended || l.format != guess.FormatOwn || l.joined, l.cut != nil
 	switch {
-	case h.events == 0 && !l.ended && l.offset == 0 && l.format == formatOwn:
+	case h.events == 0 && !l.ended && l.offset == 0 && l.format == guess.FormatOwn:
 		return &Error{l.name, 1, errors.New("the file is empty; expected a history with one event per line")}
 	case h.events == 0 && !l.ended:
 		return &Error{l.name, 1, errors.New("the file contains no operations")}
@@ -44,7 +47,7 @@ func (l *loader) finish() error {
 		return fmt.Errorf("%w; operations that others depend on may be missing", l.cut)
 	case l.whole && !l.clients.returns:
 		return h.ErrorAt(h.Index(0), errors.New("no operation has a return time; add the field \"return\", or write an invocation and a completion for each operation"))
-	case l.values.latin && l.plain:
+	case l.fields.Latin && l.plain:
 		return &Error{l.name, l.line, errors.New("a string in the file is not UTF-8")}
 	}
 	l.numberProcesses()
@@ -84,15 +87,15 @@ func (l *loader) noteTheRest() {
 		l.note("the processes of the operations are unknown, so each operation has one of its own")
 	}
 	if len(l.renamed) > 0 {
-		l.note("operations whose values are micro-operations are transactions: %s", enumerate(l.renamed))
+		l.note("operations whose values are micro-operations are transactions: %s", guess.Enumerate(l.renamed))
 	}
-	if s.doubtful > 0 {
-		l.note("operations that report an error but no outcome, and are taken as unknown (info): %d", s.doubtful)
+	if l.fields.Doubtful > 0 {
+		l.note("operations that report an error but no outcome, and are taken as unknown (info): %d", l.fields.Doubtful)
 	}
 	if s.endless > 0 {
 		l.note("operations without a return time, whose outcome is taken as unknown (info): %d", s.endless)
 	}
-	if l.values.latin {
+	if l.fields.Latin {
 		l.note("the strings are not UTF-8, and are read as Latin-1")
 	}
 }
@@ -139,7 +142,7 @@ func (l *loader) finishIndexes() error {
 		return &Error{l.name, x.gap, fmt.Errorf("expected index %d, found %d; events are numbered from 0 without gaps", x.before+1, x.after)}
 	case l.plain && x.first > 1:
 		return &Error{l.name, 1, fmt.Errorf("expected index 0, found %d, so the beginning of the history is missing", x.first)}
-	case gaps && l.shape == pairs:
+	case gaps && l.fields.Shape == guess.Pairs:
 		l.note("the index skips a number in line %d; the verdict assumes that no operation on the same keys is missing", x.gap)
 	case x.back != 0 && l.times.last == noTime:
 		l.note("the index goes back in line %d, and is ignored", x.back)
@@ -231,5 +234,34 @@ func (l *loader) renumberAfterInfo() {
 			noted = true
 		}
 		*before = int32(i + 1) //nolint:gosec // fewer than 2^31 events
+	}
+}
+
+// finishFields reports misnamed values, and notes the fields that were renamed or ignored.
+func (l *loader) finishFields() error {
+	if err := l.fields.MissingValues(); err != nil {
+		return err
+	}
+	l.fields.NoteUnusedNames()
+	l.finishResults()
+	l.fields.NoteColumns()
+	return nil
+}
+
+// finishResults takes the result "ok" as an outcome, if no read has a value there and nobody wrote it.
+func (l *loader) finishResults() {
+	f, h := l.fields, l.h
+	if f.OutputsAreValues || len(f.BareReads) == 0 {
+		return
+	}
+	first := f.BareReads[0]
+	word := h.out[first]
+	if slices.ContainsFunc(h.in, func(v Value) bool { return v == word || v.IsPair() && h.pairs[v>>2][1] == word }) {
+		return
+	}
+	l.note("the result %s is an outcome, so a read without a value found nothing, as in %s",
+		syntax.Spell(h.Go(word)), l.where(h.Index(int(first))))
+	for _, i := range f.BareReads {
+		h.out[i] = Nil
 	}
 }

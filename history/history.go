@@ -5,6 +5,8 @@ import (
 	"iter"
 	"reflect"
 	"time"
+
+	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
 
 // Value is a value in a History, in a compact form. Compare Values with ==. For arrays of two
@@ -90,9 +92,9 @@ type table struct {
 
 func (t *table) of(s string) int32 {
 	if t.index == nil {
-		t.index, t.seen = map[string]int32{}, make([]int32, slots)
+		t.index, t.seen = map[string]int32{}, make([]int32, syntax.Slots)
 	}
-	seen := &t.seen[slotOf(s)]
+	seen := &t.seen[syntax.SlotOf(s)]
 	if i := int(*seen); i < len(t.names) && t.names[i] == s {
 		return *seen
 	}

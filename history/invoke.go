@@ -7,6 +7,8 @@ import (
 	"math"
 	"reflect"
 	"time"
+
+	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
 
 // NewRecorder returns a Recorder that keeps the history in memory. Use it in your own program: call
@@ -126,7 +128,7 @@ func jsonValue(v any) any {
 		}
 	case reflect.Float32, reflect.Float64:
 		if f := x.Float(); !math.IsNaN(f) && !math.IsInf(f, 0) {
-			return number(f)
+			return syntax.Integral(f)
 		}
 	case reflect.String:
 		return x.String()

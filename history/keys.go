@@ -34,11 +34,11 @@ func (l *loader) keyAt(t *syntax.Tape, at int) string {
 	case n.Kind == syntax.Int:
 		return l.keys.ofInt(l, n.N)
 	case t.IsText(at):
-		if o := l.keys.owners[string(t.Text(at))]; o.kind == syntax.String && !l.values.latin {
+		if o := l.keys.owners[string(t.Text(at))]; o.kind == syntax.String && !l.fields.Latin {
 			return o.name
 		}
 	}
-	return l.keys.of(l, l.values.plain(at))
+	return l.keys.of(l, l.fields.Plain(at))
 }
 
 // stepKey returns the name of the key of a micro-operation.
@@ -71,7 +71,7 @@ func (k *keyNames) of(l *loader, key any) string {
 	case string:
 		return k.name(l, key, "", syntax.String)
 	}
-	text, _ := appendValue(nil, key, 0) // the loader makes only values that appendValue accepts
+	text, _ := syntax.AppendValue(nil, key, 0) // the loader makes only values that appendValue accepts
 	return k.name(l, fmt.Sprint(key), string(text), syntax.Null)
 }
 
@@ -108,7 +108,7 @@ func (k *keyNames) name(l *loader, want, identity string, kind syntax.Kind) stri
 		return want
 	}
 	if identity == "" {
-		identity = string(appendString(nil, want))
+		identity = string(syntax.AppendString(nil, want))
 	}
 	if name, ok := k.others[identity]; ok {
 		return name

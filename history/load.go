@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/history/internal/mapping"
+	"github.com/faultline-dev/faultline/history/internal/guess"
 	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
 
@@ -53,17 +53,8 @@ func Load(o LoadOptions, inputs ...Input) (*History, error) {
 
 // Formats returns the names of all formats that Load and Decode can read.
 func Formats() []string {
-	return []string{formatOwn, formatEDN, formatLog, formatKV, formatJSON, formatCSV}
+	return []string{guess.FormatOwn, guess.FormatEDN, guess.FormatLog, guess.FormatKV, guess.FormatJSON, guess.FormatCSV}
 }
-
-const (
-	formatOwn  = "faultline"
-	formatEDN  = "edn"
-	formatLog  = "jepsen-log"
-	formatKV   = "porcupine-kv"
-	formatJSON = "elle-json"
-	formatCSV  = "csv"
-)
 
 // Decode reads a history in the given format, and returns the name of the format too. With "auto"
 // or "", it detects the format.
@@ -83,15 +74,13 @@ type loader struct {
 	LoadOptions
 	literal bool // for Decode
 
-	operations, outcomes mapping.Words // of Names
-	coded                bool          // the meaning of a code of an operation was guessed
-
 	b      Builder
 	h      *History // of b
 	joined bool
 
 	input
-	fields  fields
+	fields  *guess.Fields
+	kept    []keptField // by the ID of a column
 	values  values
 	keys    keyNames
 	clients clients
@@ -113,17 +102,14 @@ type loader struct {
 type input struct {
 	name     string
 	format   string
-	syntax   syntax.Syntax
 	text     *syntax.Text
 	fileSize int64 // 0 if it is unknown
 	measured int64 // the offset at which the memory was last measured
-	shape    shape
 	line     int   // of the current record
 	offset   int64 // in the text
 	plain    bool  // some lines were as faultline writes them
 	ended    bool  // endLine was read
-	structs  bool  // the inputs of the operations are structs that name them
-	// calls has the calls in progress by their ids. It is nil unless the records are Porcupine's events.
+	// calls has the calls in progress by their ids, if the records are Porcupine's events.
 	calls map[string]*client
 }
 
@@ -141,11 +127,11 @@ func (l *loader) load(inputs []Input) (*History, error) {
 	if err := l.Names.Validate(); err != nil {
 		return nil, err
 	}
-	l.operations, l.outcomes = mapping.NewWords(l.Names.Operations), mapping.NewWords(l.Names.Outcomes)
-	l.fields.innerRoles, l.fields.errorMeanings = map[string]role{}, map[string]Type{}
+	here := func(err error) error { return &Error{l.name, l.line, err} }
+	l.fields = guess.NewFields(guess.Options{Given: guess.Names(l.Names), Literal: l.literal, Note: l.note, Here: here})
 	l.h, l.joined, l.endLine = &l.b.h, len(inputs) > 1, true
 	l.times = times{last: noTime, rising: true, steady: true}
-	l.values.steps.of, l.values.allNames = &l.h.txns, map[string]*operationName{}
+	l.values.steps.of = &l.h.txns
 	for _, in := range inputs {
 		l.size += int64(sizeOf(in.Reader))
 	}
@@ -167,6 +153,7 @@ func (l *loader) read(in Input) error {
 	defer text.Close()
 	l.consumed += l.offset
 	l.input = input{name: in.Name, text: text, fileSize: size}
+	l.fields.File = guess.File{}
 	l.clients.nextInput()
 	o.files = append(o.files, in.Name)
 	err := l.readText(text)
@@ -180,7 +167,7 @@ func (l *loader) read(in Input) error {
 		l.note("%s contains no operations", in.Name)
 		return nil
 	}
-	if l.endLine = l.endLine && l.ended; before == 0 || l.format == formatLog {
+	if l.endLine = l.endLine && l.ended; before == 0 || l.format == guess.FormatLog {
 		o.format = l.format
 	}
 	return nil
@@ -192,13 +179,13 @@ func (l *loader) readText(text *syntax.Text) error {
 		return &Error{l.name, 1, err}
 	}
 	var rest io.Reader = text
-	if !l.joined && l.format == formatOwn && l.Names.IsZero() &&
+	if !l.joined && l.format == guess.FormatOwn && l.Names.IsZero() &&
 		bytes.HasPrefix(head, []byte(`{"index":`)) && bytes.Contains(head, []byte(`"type":"invoke"`)) {
 		if err := l.readPlain(&rest); err != nil {
 			return err
 		}
 	}
-	r := syntax.NewReader(rest, l.syntax, l.line, l.isField)
+	r := syntax.NewReader(rest, l.fields.Syntax, l.line, l.fields.IsField)
 	defer r.Close()
 	for start := l.offset; ; {
 		err := r.Next()
@@ -248,61 +235,20 @@ func (l *loader) readPlain(text *io.Reader) error {
 // chooseFormat sets the format and the syntax of the input that begins with head.
 func (l *loader) chooseFormat(head []byte) error {
 	switch l.format = l.Format; l.format {
-	case formatOwn, formatJSON:
-		l.syntax = syntax.JSON
-	case formatEDN, formatKV:
-		l.syntax = syntax.EDN
-	case formatLog:
-		l.syntax = syntax.Log
-	case formatCSV:
-		l.syntax = syntax.CSV
+	case guess.FormatOwn, guess.FormatJSON:
+		l.fields.Syntax = syntax.JSON
+	case guess.FormatEDN, guess.FormatKV:
+		l.fields.Syntax = syntax.EDN
+	case guess.FormatLog:
+		l.fields.Syntax = syntax.Log
+	case guess.FormatCSV:
+		l.fields.Syntax = syntax.CSV
 	default:
-		l.syntax = syntax.Detect(head, l.isField)
-		l.format = formatOf(l.syntax, head)
+		l.fields.Syntax = syntax.Detect(head, l.fields.IsField)
+		l.format = guess.FormatOf(l.fields.Syntax, head)
 	}
-	if l.syntax == syntax.Unknown {
-		return notText(head)
-	}
-	return nil
-}
-
-func formatOf(s syntax.Syntax, head []byte) string {
-	first, _, _ := bytes.Cut(bytes.TrimLeft(head, " \t\r\n,"), []byte("\n"))
-	begins := func(s string) bool { return bytes.HasPrefix(first, []byte(s)) }
-	has := func(s string) bool { return bytes.Contains(first, []byte(s)) }
-	switch {
-	case s == syntax.JSON && (begins(`{"`) && has(`"time"`) && has(`"index"`) || begins(endLine[:6]) && has("true") || len(first) == 0):
-		return formatOwn
-	case s == syntax.JSON:
-		return formatJSON
-	case s == syntax.EDN && begins("{:") && has(":key "):
-		return formatKV
-	case s == syntax.EDN:
-		return formatEDN
-	case s == syntax.CSV:
-		return formatCSV
-	}
-	return formatLog
-}
-
-// notText returns an error for a binary file, which says what it is.
-func notText(head []byte) error {
-	for _, kind := range [][2]string{
-		{"PK\x03\x04", "a zip archive or a spreadsheet; unpack it, or save it as CSV"},
-		{"\xfd7zXZ", "compressed with xz; decompress it"},
-		{"\x1f\x8b", "compressed twice; decompress it"},
-		{"\x28\xb5\x2f\xfd", "compressed twice; decompress it"},
-		{"JEPSEN", "Jepsen's binary store file; use the history.edn beside it"},
-	} {
-		if bytes.HasPrefix(head, []byte(kind[0])) {
-			return errors.New("the file is " + kind[1])
-		}
-	}
-	if len(head) > 262 && string(head[257:262]) == "ustar" {
-		return errors.New("the file is a tar archive; unpack it")
-	}
-	if bytes.IndexByte(head, 0) >= 0 {
-		return fmt.Errorf("the file is not text; it begins with %s", syntax.Excerpt(head))
+	if l.fields.Syntax == syntax.Unknown {
+		return guess.NotText(head)
 	}
 	return nil
 }

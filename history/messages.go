@@ -164,8 +164,8 @@ func (d *decoder) messages(kind MopKind, key string) bool {
 		if !first && !d.take(',') {
 			return false
 		}
-		k, err := d.str()
-		if err != nil || !first && k <= last || !d.skip(":[") {
+		var k string
+		if !d.readString(&k) || !first && k <= last || !d.skip(":[") {
 			return false // AppendJSON sorts the keys, so the line was written by something else
 		}
 		for last = k; ; {

@@ -6,24 +6,25 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/faultline-dev/faultline/history/internal/guess"
 	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
 
 // operationRecord stores a record that is a whole operation.
 func (l *loader) operationRecord(t *syntax.Tape, c *client, e *Event) error {
-	f, typ := &l.fields, e.Type
-	if typ == Invoke && l.shape == completions {
+	f, typ := l.fields, e.Type
+	if typ == Invoke && l.fields.Shape == guess.Completions {
 		return fmt.Errorf("this event is an invocation, but the completion in line %d had none; a history has all invocations or none", l.firstLine())
 	}
-	name, err := l.nameOf(t)
+	name, err := l.fields.NameOf(t)
 	if err != nil {
 		return err
 	}
 	known := name
 	if known == nil {
-		known = l.operationName([]byte("txn"))
+		known = l.fields.OperationName([]byte("txn"))
 	}
-	class := known.class
+	class := known.Class
 	if typ != Invoke {
 		if typ, err = l.outcome(t, typ, known, false); err != nil {
 			return err
@@ -40,43 +41,43 @@ func (l *loader) operationRecord(t *syntax.Tape, c *client, e *Event) error {
 	if isSteps {
 		e.Value = l.values.withoutResults(s)
 	}
-	if e.Type, e.Time = Invoke, time.Duration(l.h.events); l.shape == intervals {
-		if e.Time = l.timeOf(t, roleCall, roleTime); e.Time == noTime {
-			return cmp.Or(l.times.unreadable, f.missing("call"))
+	if e.Type, e.Time = Invoke, time.Duration(l.h.events); l.fields.Shape == guess.Intervals {
+		if e.Time = l.timeOf(t, guess.RoleCall, guess.RoleTime); e.Time == noTime {
+			return cmp.Or(l.times.unreadable, f.Missing("call"))
 		}
 	}
 	if err := l.invokeRecord(t, c, e, name); err != nil {
 		return err
 	}
-	e.Type, e.F = typ, name.f
+	e.Type, e.F = typ, name.F
 	if isSteps && (out == in || out == 0) {
 		e.Value = s
 		l.details(t, e)
 	} else {
 		l.describeCompletion(t, c, e, name, out)
 	}
-	l.checkValues(e, class)
+	l.fields.CheckValues(e.F, class, e.Type == OK)
 	l.keepReply(t, c.open-1, name)
 	return l.completeInterval(t, c, e)
 }
 
 // argumentAndResult returns the nodes of both values of a whole operation, or 0.
-func (l *loader) argumentAndResult(t *syntax.Tape, name *operationName, class class) (in, out int, err error) {
-	f, v := &l.fields, &l.values
-	value := f.take(t, roleValue)
-	in, out = cmp.Or(f.take(t, roleInput), value), cmp.Or(f.take(t, roleOutput), value)
-	if class == reads && value != 0 && out != value {
-		if x := spell(v.lenient(value)); x != spell(v.lenient(out)) && (x != "0" && x != `""` || t.Nodes[out].Kind <= syntax.True) {
+func (l *loader) argumentAndResult(t *syntax.Tape, name *guess.OperationName, class guess.Class) (in, out int, err error) {
+	f := l.fields
+	value := f.Take(t, guess.RoleValue)
+	in, out = cmp.Or(f.Take(t, guess.RoleInput), value), cmp.Or(f.Take(t, guess.RoleOutput), value)
+	if class == guess.Reads && value != 0 && out != value {
+		if x := syntax.Spell(f.Lenient(value)); x != syntax.Spell(f.Lenient(out)) && (x != "0" && x != `""` || t.Nodes[out].Kind <= syntax.True) {
 			return 0, 0, fmt.Errorf("both %q and %q could be the result of this %s; "+
-				"name the other with --field NAME=status or --field NAME=ignore", f.from[roleValue].name, f.from[roleOutput].name, name.f)
+				"name the other with --field NAME=status or --field NAME=ignore", f.From[guess.RoleValue].Name, f.From[guess.RoleOutput].Name, name.F)
 		}
 	}
-	if class == reads && (in == value || t.Nodes[in].Kind != syntax.List) {
+	if class == guess.Reads && (in == value || t.Nodes[in].Kind != syntax.List) {
 		if mops, _ := l.transactionAt(t, in, name); mops == 0 {
 			in = 0
 		}
 	}
-	if in == 0 && (name == nil || hasMops(name.f)) {
+	if in == 0 && (name == nil || hasMops(name.F)) {
 		in = out
 	}
 	return in, out, nil
@@ -84,12 +85,12 @@ func (l *loader) argumentAndResult(t *syntax.Tape, name *operationName, class cl
 
 // completeInterval completes the operation that was invoked last, if it has returned.
 func (l *loader) completeInterval(t *syntax.Tape, c *client, e *Event) error {
-	if e.Time++; l.shape == completions {
+	if e.Time++; l.fields.Shape == guess.Completions {
 		return l.complete(c, e)
 	}
-	at := l.fields.at[roleReturn]
+	at := l.fields.At[guess.RoleReturn]
 	never := at != 0 && t.Nodes[at].Kind == syntax.Int && t.Nodes[at].N == -1
-	e.Time = l.timeOf(t, roleReturn, roleReturn)
+	e.Time = l.timeOf(t, guess.RoleReturn, guess.RoleReturn)
 	call := l.h.Invoke(l.h.Len() - 1)
 	switch {
 	case l.times.unreadable != nil:

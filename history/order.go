@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/faultline-dev/faultline/history/internal/guess"
 	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
 
@@ -72,7 +73,7 @@ func (l *loader) survey(codes []int32) survey {
 		}
 		first(&s.contradiction, h.Ret(i), isTime(h.done[i]) && h.done[i] < invoked)
 		// Jepsen reads its clock a moment before it appends an event.
-		if *at < done && (l.syntax != syntax.EDN || !isTime(h.done[i]) || done-*at > (h.done[i]-*at)/10) {
+		if *at < done && (l.fields.Syntax != syntax.EDN || !isTime(h.done[i]) || done-*at > (h.done[i]-*at)/10) {
 			s.late++
 		}
 		*before, invoked = code, max(invoked, *at)
@@ -103,12 +104,12 @@ func (l *loader) finishOrder() error {
 	codes := h.eventCodes()
 	if t.rising {
 		first, last := h.timeRange()
-		if first == last && l.format != formatOwn && l.Order != byTime && !l.whole && !l.joined {
+		if first == last && l.format != guess.FormatOwn && l.Order != byTime && !l.whole && !l.joined {
 			l.note("all events have the same time, so the order of the lines is their order")
 			l.usePositions()
 			return nil
 		}
-		l.breakTies(codes, l.Order == byFile || l.Order != byTime && l.syntax == syntax.EDN && !l.whole && !l.joined)
+		l.breakTies(codes, l.Order == byFile || l.Order != byTime && l.fields.Syntax == syntax.EDN && !l.whole && !l.joined)
 		return nil
 	}
 	if l.Order == byFile {
@@ -135,11 +136,11 @@ func (l *loader) withoutTimes(s survey) error {
 	switch {
 	case l.joined || l.Order == byTime:
 		return h.ErrorAt(at, fmt.Errorf("%w; every event needs one to be ordered by time", cause))
-	case s.contradiction >= 0 || l.times.unreadable != nil && l.syntax == syntax.CSV:
+	case s.contradiction >= 0 || l.times.unreadable != nil && l.fields.Syntax == syntax.CSV:
 		return h.ErrorAt(at, fmt.Errorf("%w; correct that, or pass --order file if the lines are in the real order", cause))
 	case s.timed > 0 || l.times.unreadable != nil:
 		l.note("the order of the lines is the order of the events, because of %s: %v", l.where(at), cause)
-	case l.syntax != syntax.Log:
+	case l.fields.Syntax != syntax.Log:
 		l.note("the events have no times, so the order of the lines is their order")
 	}
 	l.usePositions()
@@ -160,7 +161,7 @@ func (l *loader) chooseOrder(codes []int32, s survey) error {
 		return h.ErrorAt(s.broken, errors.New("the time is before that of the previous event of the same process; use a monotonic clock, or pass --order file if the lines are in the real order"))
 	case sorted:
 	case s.backs == 0: // only the nemesis is out of order
-		return l.sortByTime(codes, l.syntax == syntax.EDN)
+		return l.sortByTime(codes, l.fields.Syntax == syntax.EDN)
 	case s.contradiction < 0 && s.late <= s.overlapped:
 		l.note("the time goes back a little in %s; the order of the lines is the order of the events, unless you pass --order time", l.where(s.firstBack))
 		l.breakTies(codes, true)

@@ -3,6 +3,8 @@ package history
 import (
 	"errors"
 	"strconv"
+
+	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
 
 // Checkers of transactions only compare values, so Txns holds integers alone. Any other value gets a
@@ -23,7 +25,7 @@ var (
 // smallInteger returns v if it is an integer that stands for itself.
 func smallInteger(v any) (Value, bool) {
 	if f, ok := v.(float64); ok {
-		v = number(f)
+		v = syntax.Integral(f)
 	}
 	n, ok := v.(int64)
 	if i, isInt := v.(int); isInt {
@@ -46,7 +48,7 @@ func (c *txnColumns) integer(v any) (Value, error) {
 	if v == nil {
 		return None, errNullWritten
 	}
-	text, err := appendValue(make([]byte, 0, 64), v, 0)
+	text, err := syntax.AppendValue(make([]byte, 0, 64), v, 0)
 	if err != nil {
 		return None, err
 	}
@@ -81,16 +83,7 @@ func (t *Txns) Text(v Value) string {
 	if n-firstStandIn >= int64(len(t.originals)) {
 		return strconv.FormatInt(n, 10)
 	}
-	return spell(t.originals[n-firstStandIn])
-}
-
-// spell returns a value as JSON, but a keyword of EDN without quotes.
-func spell(v any) string {
-	if s, ok := v.(string); ok && len(s) > 1 && s[0] == ':' && isKeyword(s[1:]) {
-		return s
-	}
-	text, _ := appendValue(nil, v, 0) // only values that were encoded before are stored
-	return string(text)
+	return syntax.Spell(t.originals[n-firstStandIn])
 }
 
 // registersWithLists returns the keys to which a transaction writes a list with w.

@@ -1,80 +1,22 @@
 package history
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
+	"github.com/faultline-dev/faultline/history/internal/guess"
 	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
 
-// kindNamed returns the kind of micro-operation that a word stands for. strict accepts only the
-// words that are unlikely in a value that is no transaction.
-func kindNamed(word []byte, strict bool) (MopKind, bool) {
-	switch string(word) {
-	case MopRead, "read":
-		return KindRead, true
-	case MopAppend:
-		return KindAppend, true
-	case MopWrite, "write":
-		return KindWrite, true
-	case MopSend:
-		return KindSend, !strict
-	case MopPoll:
-		return KindPoll, !strict
-	case "get":
-		return KindRead, !strict
-	case "put", "set":
-		return KindWrite, !strict
-	case "a":
-		return KindAppend, !strict
-	}
-	if len(word) <= maxName {
-		if lower := strings.ToLower(string(word)); lower != string(word) {
-			return kindNamed([]byte(lower), strict)
-		}
-	}
-	return 0, false
-}
-
-// step returns the kind of the micro-operation at a node, and the nodes of its key and value, or 0.
-// It is a list such as ["r", "x", 1], or a map such as {"op": "r", "key": "x", "value": 1}.
+// step is guess.Step with the kinds of this package.
 func step(t *syntax.Tape, at int, strict bool) (kind MopKind, key, value int, ok bool) {
-	n, name := &t.Nodes[at], at+1
-	switch {
-	case n.Kind == syntax.List && n.N >= 1 && n.N <= 3:
-		if n.N > 1 {
-			key = t.After(name)
-		}
-		if n.N > 2 {
-			value = t.After(key)
-		}
-	case n.Kind == syntax.Map && !strict:
-		name = 0
-		for k := at + 1; k < t.After(at); k = t.After(t.After(k)) {
-			switch meanings()[fold(string(t.Name(k)))].role {
-			case roleF, roleType:
-				name = t.After(k)
-			case roleKey:
-				key = t.After(k)
-			case roleValue:
-				value = t.After(k)
-			default:
-				return 0, 0, 0, false
-			}
-		}
-	default:
-		return 0, 0, 0, false
-	}
-	if kind, ok = kindNamed(t.Name(name), strict); kind == KindPoll {
-		return kind, 0, cmp.Or(key, value), ok && (key == 0 || value == 0)
-	}
-	return kind, key, value, ok && key != 0
+	guessed, key, value, ok := guess.Step(t, at, strict)
+	return MopKind(guessed), key, value, ok
 }
 
 // transactionAt returns the node of the micro-operations in the value at a node, or 0 if the value is
 // no transaction. In Jepsen's independent tests, the value is [group micro-operations].
-func (l *loader) transactionAt(t *syntax.Tape, at int, name *operationName) (mops, group int) {
+func (l *loader) transactionAt(t *syntax.Tape, at int, name *guess.OperationName) (mops, group int) {
 	if at == 0 || t.Nodes[at].Kind != syntax.List {
 		return 0, 0
 	}
@@ -83,11 +25,11 @@ func (l *loader) transactionAt(t *syntax.Tape, at int, name *operationName) (mop
 			return 0, 0
 		}
 	}
-	strict := name != nil && !hasMops(name.f)
+	strict := name != nil && !hasMops(name.F)
 	if strict {
 		// Jepsen's long-fork test calls its transactions read and write.
-		jepsen := l.format != formatOwn && (name.f == "read" || name.f == "write")
-		if t.Nodes[at].N == 0 || !jepsen && (l.literal || name.class == writes && name.f != "write") {
+		jepsen := l.format != guess.FormatOwn && (name.F == "read" || name.F == "write")
+		if t.Nodes[at].N == 0 || !jepsen && (l.literal || name.Class == guess.Writes && name.F != "write") {
 			return 0, 0
 		}
 	} else if name != nil && group == 0 {
@@ -121,11 +63,11 @@ func (l *loader) transaction(t *syntax.Tape, at int, group string) any {
 	if ok {
 		return s
 	}
-	list, _ := l.values.plain(at).([]any)
+	list, _ := l.fields.Plain(at).([]any)
 	for i, e := 0, at+1; i < len(list); i, e = i+1, t.After(e) {
 		if kind, key, value, ok := step(t, e, false); ok && kind != KindPoll {
 			name := [...]string{KindAppend: MopAppend, KindWrite: MopWrite, KindRead: MopRead, KindSend: MopSend}[kind]
-			list[i] = []any{name, l.stepKey(t, key, group), l.values.plain(value)}
+			list[i] = []any{name, l.stepKey(t, key, group), l.fields.Plain(value)}
 		}
 	}
 	return list
@@ -170,7 +112,7 @@ func (l *loader) element(t *syntax.Tape, at int) (Value, bool) {
 	if n := &t.Nodes[at]; n.Kind == syntax.Int {
 		return Int(n.N), true
 	}
-	v, err := l.h.txns.integer(l.values.plain(at))
+	v, err := l.h.txns.integer(l.fields.Plain(at))
 	return v, err == nil
 }
 
@@ -184,8 +126,8 @@ func (l *loader) addPolled(t *syntax.Tape, at int, group string) bool {
 	for key := at + 1; key < t.After(at); key = t.After(t.After(key)) {
 		list := t.After(key)
 		var name string
-		if t.Nodes[key].Kind == syntax.String && l.syntax != syntax.EDN {
-			name = l.keys.inGroup(l, group, l.values.string(t.Text(key))) // JSON spells the key 3 as "3"
+		if t.Nodes[key].Kind == syntax.String && l.fields.Syntax != syntax.EDN {
+			name = l.keys.inGroup(l, group, l.fields.String(t.Text(key))) // JSON spells the key 3 as "3"
 		} else {
 			name = l.stepKey(t, key, group)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/history/internal/guess"
 	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
 
@@ -21,7 +22,7 @@ type times struct {
 	known        bool  // some time had a unit, and is stored in nanoseconds
 	bare         bool  // some time had none
 	dates        bool
-	layout       int   // the layout of the last date
+	parser       guess.DateParser
 	unreadable   error // the first time that was not understood
 	unreadableAt int   // its event
 
@@ -30,16 +31,16 @@ type times struct {
 }
 
 // timeOf returns the time in the first of two fields that the record has, or noTime.
-func (l *loader) timeOf(t *syntax.Tape, r, other role) time.Duration {
-	f := &l.fields
-	if f.at[r] == 0 && (l.syntax != syntax.EDN || l.shape == intervals) {
+func (l *loader) timeOf(t *syntax.Tape, r, other guess.Role) time.Duration {
+	f := l.fields
+	if f.At[r] == 0 && (l.fields.Syntax != syntax.EDN || l.fields.Shape == guess.Intervals) {
 		r = other
 	}
-	at := f.take(t, r)
+	at := f.Take(t, r)
 	if at == 0 {
 		return noTime
 	}
-	unit := f.from[r].unit
+	unit := f.From[r].Unit
 	if l.TimeUnit != 0 {
 		unit = l.TimeUnit
 	}
@@ -48,36 +49,27 @@ func (l *loader) timeOf(t *syntax.Tape, r, other role) time.Duration {
 		when = l.stamp(n.N, 0, unit)
 	} else if n.Kind == syntax.Number || n.Kind == syntax.String {
 		text := bytes.TrimSpace(t.Text(at))
-		if r == roleReturn && never(text) {
+		if r == guess.RoleReturn && guess.Never(text) {
 			return noTime
 		}
 		when = l.parseTime(text, unit)
 	}
 	if when == noTime && l.times.unreadable == nil {
-		l.times.unreadable = fmt.Errorf("the time %s is neither a number nor a date like 2006-01-02T15:04:05.999Z, or does not fit the other times", l.values.describe(at))
+		l.times.unreadable = fmt.Errorf("the time %s is neither a number nor a date like 2006-01-02T15:04:05.999Z, or does not fit the other times", l.fields.Describe(at))
 		l.times.unreadableAt = l.h.events
 	}
 	return when
 }
 
-// never reports whether a return time says that the operation did not return.
-func never(text []byte) bool {
-	switch string(text) {
-	case "", "-", "9223372036854775807", "##Inf", "Infinity", "inf", "NaN", "0001-01-01T00:00:00Z":
-		return true
-	}
-	return false
-}
-
 func (l *loader) parseTime(text []byte, unit time.Duration) time.Duration {
-	if len(text) > maxName {
+	if len(text) > guess.MaxName {
 		return noTime
 	}
-	if whole, nanos, ok := decimalTime(text); ok {
+	if whole, nanos, ok := guess.DecimalTime(text); ok {
 		return l.stamp(whole, nanos, unit)
 	}
 	s := string(text)
-	if date, ok := l.times.parseDate(s); ok {
+	if date, ok := l.times.parser.Parse(s); ok {
 		l.times.dates = true
 		return l.stamp(date.UnixNano(), 0, time.Nanosecond)
 	}
@@ -88,61 +80,11 @@ func (l *loader) parseTime(text []byte, unit time.Duration) time.Duration {
 		if f, ok := x.(float64); ok {
 			x = strconv.FormatFloat(f, 'f', -1, 64)
 		}
-		if whole, nanos, ok := decimalTime(fmt.Append(nil, x)); ok {
+		if whole, nanos, ok := guess.DecimalTime(fmt.Append(nil, x)); ok {
 			return l.stamp(whole, nanos, unit)
 		}
 	}
 	return noTime
-}
-
-// decimalTime splits a number into its floor and the billionths above it. A float64 would lose the
-// nanoseconds of a time since 1970. A comma is a decimal comma, unless it could separate thousands.
-func decimalTime(text []byte) (whole, nanos int64, ok bool) {
-	digits, negative := bytes.CutPrefix(text, []byte("-"))
-	i := 0
-	for ; i < len(digits) && digits[i]-'0' <= 9; i++ {
-		d := int64(digits[i] - '0')
-		if whole > (math.MaxInt64-1-d)/10 {
-			return 0, 0, false
-		}
-		whole = whole*10 + d
-	}
-	if rest := digits[i:]; i == 0 || len(rest) > 0 && rest[0] != '.' && (rest[0] != ',' || len(rest) == 4 && i <= 3 && whole > 0) {
-		return 0, 0, false
-	}
-	for weight := int64(1e8); i+1 < len(digits); i, weight = i+1, weight/10 {
-		if digits[i+1]-'0' > 9 {
-			return 0, 0, false
-		}
-		nanos += weight * int64(digits[i+1]-'0')
-	}
-	switch {
-	case negative && nanos > 0:
-		return -whole - 1, 1e9 - nanos, true
-	case negative:
-		return -whole, 0, true
-	}
-	return whole, nanos, true
-}
-
-// parseDate parses a date and time. Without a zone, it is in UTC.
-func (t *times) parseDate(s string) (time.Time, bool) {
-	layouts := [...]string{
-		time.RFC3339, "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05Z0700",
-		"2006-01-02 15:04:05Z07", "2006-01-02 15:04:05 -0700 MST", "2006-01-02 15:04:05 -0700", "2006-01-02 15:04:05 UTC",
-		"2006/01/02 15:04:05", time.TimeOnly,
-	}
-	s, _, _ = strings.Cut(s, " m=") // Go prints its monotonic clock too
-	for i := range layouts {
-		n := (t.layout + i) % len(layouts)
-		if date, err := time.Parse(layouts[n], s); err == nil {
-			if t.layout = n; layouts[n] == time.TimeOnly {
-				date = date.AddDate(2000, 0, 0)
-			}
-			return date, date.Year() >= 1900 && date.Year() < 2100
-		}
-	}
-	return time.Time{}, false
 }
 
 // roomy is the size up to which times can be subtracted without an overflow.
@@ -233,17 +175,6 @@ func (h *History) timeRange() (first, last int64) {
 	return first, last
 }
 
-// sinceEpoch returns the unit in which a time is a date from 2011 to 2039, or 0. gap is the mean
-// distance of the events, which must then be less than a minute.
-func sinceEpoch(at, gap float64) time.Duration {
-	for unit := time.Nanosecond; unit <= time.Second; unit *= 1000 {
-		if seconds := at * unit.Seconds(); seconds > 1.3e9 && seconds < 2.2e9 && gap*unit.Seconds() < 60 {
-			return unit
-		}
-	}
-	return 0
-}
-
 // finishTimes converts the times to nanoseconds since the start.
 func (l *loader) finishTimes() {
 	t, h := &l.times, l.h
@@ -258,7 +189,7 @@ func (l *loader) finishTimes() {
 	start := float64(t.base) + float64(first)/float64(scale)
 	gap := (float64(last) - float64(first)) / float64(scale) / float64(max(h.events-1, 1))
 	unitName := map[time.Duration]string{time.Nanosecond: "nanoseconds", time.Microsecond: "microseconds", time.Millisecond: "milliseconds", time.Second: "seconds"}
-	switch epoch := sinceEpoch(start, gap); {
+	switch epoch := guess.SinceEpoch(start, gap); {
 	case t.known:
 		rebase = rebase || epoch == time.Nanosecond
 	case t.scale == 0 && (l.literal || l.endLine):
@@ -273,7 +204,7 @@ func (l *loader) finishTimes() {
 		if last > first {
 			l.note("the times are too close for nanoseconds, so they only order the events; --time-unit gives their unit")
 		}
-	case gap < 10_000 && l.format != formatOwn && l.syntax != syntax.EDN:
+	case gap < 10_000 && l.format != guess.FormatOwn && l.fields.Syntax != syntax.EDN:
 		l.note("the times are taken as nanoseconds; --time-unit changes that")
 	}
 	if rebase = rebase || start < 0; !rebase && scale == 1 && unit == 1 && t.base == 0 {

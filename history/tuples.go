@@ -3,16 +3,18 @@ package history
 import (
 	"errors"
 	"fmt"
+
+	"github.com/faultline-dev/faultline/history/internal/guess"
 )
 
 // tuple splits the argument of operation i, if it has the form [key value] of Jepsen's independent
 // tests. For a compare-and-set, that is [key [old new]].
-func (h *History) tuple(i int, class class) (key, value Value, ok bool) {
+func (h *History) tuple(i int, class guess.Class) (key, value Value, ok bool) {
 	if !h.in[i].IsPair() {
 		return 0, 0, false
 	}
 	key, value = h.Pair(h.in[i])
-	return key, value, key != Nil && !h.composite(key) && (class != swaps || h.isList(value))
+	return key, value, key != Nil && !h.composite(key) && (class != guess.Swaps || h.isList(value))
 }
 
 func (h *History) isList(v Value) bool {
@@ -31,26 +33,26 @@ func (h *History) composite(v Value) bool {
 	return ok || h.isList(v)
 }
 
-func (h *History) classes() []class {
-	all := make([]class, len(h.fs.names))
+func (h *History) classes() []guess.Class {
+	all := make([]guess.Class, len(h.fs.names))
 	for i, f := range h.fs.names {
-		all[i] = classOf(f)
+		all[i] = guess.ClassOf(f)
 	}
 	return all
 }
 
 // independent reports whether the values have the form [key value]. Either all do, or an operation
 // that takes no argument is invoked with [key nil].
-func (l *loader) independent(classes []class) bool {
+func (l *loader) independent(classes []guess.Class) bool {
 	h := l.h
 	if l.keyed || len(h.pairs) == 0 {
 		return false
 	}
-	all := l.format != formatOwn
+	all := l.format != guess.FormatOwn
 	for i := range h.Len() {
 		class := classes[h.kind[i]]
 		_, value, ok := h.tuple(i, class)
-		if ok && value == Nil && (class == reads || class == locks) {
+		if ok && value == Nil && (class == guess.Reads || class == guess.Locks) {
 			return true
 		}
 		all = all && ok && (h.typ[i] != OK || h.out[i] == Nil || h.out[i].IsPair())
@@ -68,7 +70,10 @@ func (l *loader) finishKeys() error {
 		return l.splitTuples(classes)
 	}
 	if !l.keyed {
-		return l.checkForKeys()
+		if err := l.fields.CheckForKeys(h.Len()); err != nil {
+			return h.ErrorAt(h.Index(0), err)
+		}
+		return nil
 	}
 	none, ok := h.keys.index[""]
 	if !ok || l.endLine {
@@ -76,8 +81,8 @@ func (l *loader) finishKeys() error {
 	}
 	stray, read, wrote := -1, false, false
 	for i := range h.Len() {
-		if class := classes[h.kind[i]]; h.key[i] == none && class != unknown && h.matters(i, class) {
-			if read, wrote = read || class == reads, wrote || class != reads; stray < 0 {
+		if class := classes[h.kind[i]]; h.key[i] == none && class != guess.Unclassed && h.matters(i, class) {
+			if read, wrote = read || class == guess.Reads, wrote || class != guess.Reads; stray < 0 {
 				stray = i
 			}
 		}
@@ -93,13 +98,13 @@ func (l *loader) finishKeys() error {
 }
 
 // matters reports whether operation i may have changed or shown anything.
-func (h *History) matters(i int, class class) bool {
-	return h.typ[i] == OK || h.typ[i] == Info && (class != reads || h.F(i) == "dequeue")
+func (h *History) matters(i int, class guess.Class) bool {
+	return h.typ[i] == OK || h.typ[i] == Info && (class != guess.Reads || h.F(i) == "dequeue")
 }
 
 var errOtherKey = errors.New("the completion has another key than its invocation")
 
-func (l *loader) splitTuples(classes []class) error {
+func (l *loader) splitTuples(classes []guess.Class) error {
 	h := l.h
 	bare := make([]bool, len(classes)) // per kind: some of its results are lists without a key
 	for i := range h.Len() {
@@ -111,7 +116,7 @@ func (l *loader) splitTuples(classes []class) error {
 		class := classes[h.kind[i]]
 		key, value, ok := h.tuple(i, class)
 		if !ok {
-			if !hasMops(h.F(i)) && h.matters(i, class) && (class != unknown || h.in[i] != Nil) {
+			if !hasMops(h.F(i)) && h.matters(i, class) && (class != guess.Unclassed || h.in[i] != Nil) {
 				return h.ErrorAt(h.Index(i), fmt.Errorf("this %s has no [key value] pair, but other operations have one; add its key", h.F(i)))
 			}
 			h.key[i] = h.keys.of("")

@@ -9,8 +9,8 @@ import (
 // stepBuffer holds the micro-operations of many transactions.
 type stepBuffer struct {
 	all  steps
-	each []steps         // per transaction: its subslices of stepBuffer.all
-	last [slots]readList // the last list parsed for each key, indexed by slotOf(key)
+	each []steps                // per transaction: its subslices of stepBuffer.all
+	last [syntax.Slots]readList // the last list parsed for each key, indexed by slotOf(key)
 }
 
 // readList is a list of integers: its text without brackets, and its elements.
@@ -59,14 +59,14 @@ func (d *decoder) mop() bool {
 	default:
 		return false
 	}
-	key, err := d.str()
-	if err != nil || !d.take(',') {
+	var key string
+	if !d.readString(&key) || !d.take(',') {
 		return false
 	}
 	v, before := Nil, len(s.elements)
 	switch {
 	case kind == KindRead && d.skip("null"):
-	case kind == KindRead && d.list(&d.txns.last[slotOf(key)]):
+	case kind == KindRead && d.list(&d.txns.last[syntax.SlotOf(key)]):
 		v = Value((len(s.elements)-before)<<2 | tagOther)
 	case kind == KindSend && d.i < len(d.b) && d.b[d.i] == '[':
 		if !d.messages(kind, key) {

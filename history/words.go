@@ -3,10 +3,9 @@ package history
 import (
 	"bytes"
 	"encoding/binary"
-	"encoding/json"
 	"math/bits"
-	"strings"
-	"unicode/utf8"
+
+	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
 
 // Most strings and numbers of a history are short, so the decoder looks at eight bytes at once.
@@ -31,75 +30,84 @@ func beforeQuote(b uint64) (word uint64, n int) {
 	return b & (1<<(8*n) - 1), n
 }
 
-// str reads a JSON string. It reuses short strings that it has read before.
-func (d *decoder) str() (string, error) {
+// readString reads a JSON string. It reuses short strings that it has read before.
+func (d *decoder) readString(s *string) bool {
 	text := d.b[d.i:]
 	if len(text) == 0 || text[0] != '"' {
-		return "", d.errorf("expected a string, found %s", d.here())
+		return false
 	}
-	if len(text) > 8 {
-		if word, n := beforeQuote(binary.LittleEndian.Uint64(text[1:])); n < 8 {
-			return d.shortString(text, word, n)
-		}
+	if len(text) <= 8 {
+		return d.longString(text, s)
 	}
-	return d.longString(text)
-}
-
-// shortString reads a string that has a quote after the n bytes in word.
-func (d *decoder) shortString(text []byte, word uint64, n int) (string, error) {
+	word, n := beforeQuote(binary.LittleEndian.Uint64(text[1:]))
+	if n == 8 {
+		return d.longString(text, s)
+	}
 	seen := &d.short[word*0x9e3779b97f4a7c15>>56]
 	if seen.word == word && len(seen.s) == n {
-		d.i += n + 2
-		return seen.s, nil
+		*s, d.i = seen.s, d.i+n+2
+		return true
 	}
-	s, err := d.longString(text)
-	if err == nil && s == string(text[1:n+1]) && !strings.Contains(s, `\`) {
-		seen.word, seen.s = word, s
+	ok := d.longString(text, s)
+	if ok && !needsEscape(text[1:n+1]) {
+		seen.word, seen.s = word, *s
 	}
-	return s, err
+	return ok
 }
 
-func (d *decoder) longString(text []byte) (string, error) {
-	if n := bytes.IndexByte(text[1:], '"'); n >= 0 {
-		if s := d.strings[slotOf(text[1:n+1])]; s == string(text[1:n+1]) {
-			d.i += n + 2
-			return s, nil
-		}
+func (d *decoder) longString(text []byte, s *string) bool {
+	n := bytes.IndexByte(text[1:], '"')
+	if n < 0 {
+		return false
 	}
-	plain := true
-	for i := 1; i < len(text); i++ {
-		switch c := text[i]; {
-		case c == '"':
-			d.i += i + 1
-			return d.unquote(text[:i+1], plain)
-		case c == '\\':
-			plain = false
-			i++
-		case c < 0x20:
-			d.i += i
-			return "", d.errorf("the string contains a control character")
-		}
+	inner := text[1 : n+1]
+	if seen := d.strings[syntax.SlotOf(inner)]; seen == string(inner) {
+		*s, d.i = seen, d.i+n+2
+		return true
 	}
-	return "", d.errorf("the string has no closing quote")
+	length := n + 2
+	var err error
+	if needsEscape(inner) {
+		if length, err = d.tape.ParseJSON(text); err != nil {
+			return false
+		}
+		inner = d.tape.Text(0)
+	}
+	if *s, err = d.text(inner); err != nil {
+		return false
+	}
+	d.i += length
+	return true
 }
 
-// unquote decodes a quoted string. plain is true if the string contains no escapes.
-func (d *decoder) unquote(quoted []byte, plain bool) (string, error) {
-	s := string(quoted[1 : len(quoted)-1])
-	if !plain {
-		if err := json.Unmarshal(quoted, &s); err != nil {
-			return "", d.errorf("the string is malformed: %v", err)
-		}
-		if d.plain && bytes.Contains(quoted, []byte(`\u`)) && strings.ContainsRune(s, utf8.RuneError) || d.plain && !utf8.Valid(quoted) {
-			return "", errNotPlain
-		}
-		return s, nil
+// Every integer with up to maxDigits digits fits into a Value.
+const maxDigits = 18
+
+// int reads an integer with up to maxDigits digits. If it finds anything else, it returns false and
+// reads nothing.
+func (d *decoder) int() (n int64, ok bool) {
+	text := d.b[d.i:]
+	neg := len(text) > 0 && text[0] == '-'
+	if neg {
+		text = text[1:]
 	}
-	if !utf8.ValidString(s) {
-		return "", d.errorf("the string is not UTF-8")
+	digits := 0
+	if len(text) >= 8 {
+		n, digits = leadingDigits(binary.LittleEndian.Uint64(text))
 	}
-	if len(s) <= 64 {
-		d.strings[slotOf(s)] = s
+	for digits < len(text) && text[digits]-'0' <= 9 {
+		n = n*10 + int64(text[digits]-'0')
+		digits++
 	}
-	return s, nil
+	if digits == 0 || digits > maxDigits || text[0] == '0' && digits > 1 || digits < len(text) && notInteger(text[digits]) {
+		return 0, false
+	}
+	d.i = len(d.b) - len(text) + digits
+	if neg {
+		n = -n
+	}
+	return n, true
 }
+
+// notInteger reports whether c continues a number that is not an integer, such as 1.5 or 1e3.
+func notInteger(c byte) bool { return c == '.' || c == 'e' || c == 'E' || c == '+' || c == '-' }

@@ -1,5 +1,28 @@
 package syntax
 
+import (
+	"encoding/json"
+	"errors"
+)
+
+// ParseJSON replaces the nodes with the value that text begins with, and returns its length. It
+// accepts only standard JSON. An error is an Error in line 1.
+func (t *Tape) ParseJSON(text []byte) (int, error) {
+	t.reset(text, true)
+	end := t.json(t.space(0), 0)
+	if end == failed {
+		return 0, Error{1, t.errAt + 1, t.err}
+	}
+	if json.Valid(text[:end]) {
+		return end, nil
+	}
+	err := json.Unmarshal(text[:end], new(any))
+	if at, ok := errors.AsType[*json.SyntaxError](err); ok {
+		err = Error{1, int(at.Offset), err}
+	}
+	return 0, err
+}
+
 // json parses the JSON value at offset i. It also accepts a comma after the last element, and what
 // Python prints: single quotes, tuples, None, True, False, Infinity and NaN.
 func (t *Tape) json(i, depth int) int {

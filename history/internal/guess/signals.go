@@ -1,4 +1,4 @@
-package mapping
+package guess
 
 import "github.com/faultline-dev/faultline/internal/base/vocabulary"
 

@@ -1,6 +1,4 @@
-// Package mapping holds what users say about the words in their histories, and the conventions that
-// apply if they say nothing.
-package mapping
+package guess
 
 import (
 	"fmt"
