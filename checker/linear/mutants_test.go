@@ -127,7 +127,7 @@ func TestMutants(t *testing.T) {
 				if slices.Contains(others, m) {
 					m.run(t, bent, filepath.Dir(m.file), ".*")
 				} else { // the fastest first
-					m.run(t, bent, ".", "TestHistories", "TestAgreeWithBrute", "TestCounterAgreesWithSearch", "TestExhaustive")
+					m.run(t, bent, ".", "TestHistories", "TestWorkersAgreeOnManyKeys", "TestAgreeWithBrute", "TestCounterAgreesWithSearch", "TestExhaustive")
 				}
 			})
 		}
