@@ -28,6 +28,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/history"
 )
 
@@ -273,14 +274,28 @@ func (r *Results) take(res checker.Result) (json.RawMessage, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot encode the results of checker %s: %w", res.Checker, err)
 	}
-	var models consistency.Results // any checker may rate models in this form
-	if json.Unmarshal(b, &models) == nil && len(models.Verdicts) > 0 {
+	if verdicts := ratedModels(res.Detail, b); len(verdicts) > 0 {
 		if r.Ladder == nil {
 			r.Ladder = map[string]checker.Verdict{}
 		}
-		maps.Copy(r.Ladder, models.Verdicts)
+		maps.Copy(r.Ladder, verdicts)
 	}
 	return b, nil
+}
+
+// ratedModels returns the verdicts on consistency models in a checker's detail.
+func ratedModels(detail any, encoded []byte) map[string]checker.Verdict {
+	switch d := detail.(type) {
+	case consistency.Results:
+		return d.Verdicts
+	case txn.Results:
+		return d.Verdicts
+	}
+	var own consistency.Results // a user's checker may have its own type, with the same JSON
+	if json.Unmarshal(encoded, &own) != nil {
+		return nil
+	}
+	return own.Verdicts
 }
 
 // AnomalyCounts returns the number of anomalies by name.

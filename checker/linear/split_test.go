@@ -33,9 +33,13 @@ func TestStretchesSortLikeAStableSort(t *testing.T) {
 // The histories are long enough for several stretches.
 func TestWorkersAgreeOnManyKeys(t *testing.T) {
 	t.Parallel()
-	for anomaly, want := range map[string]checker.Verdict{"": checker.Valid, "stale-read": checker.Invalid} {
+	for seed := range uint64(4) { // the stale read is not always in the first key
+		anomaly, want := "stale-read", checker.Invalid
+		if seed == 0 {
+			anomaly, want = "", checker.Valid
+		}
 		h, err := synth.History(synth.Options{
-			Model: "cas-register", Ops: 2*minStretch + 1, Processes: 8, Keys: 7, Info: 0.01, Anomaly: anomaly, At: 0.7, Seed: 1,
+			Model: "cas-register", Ops: 2*minStretch + 1, Processes: 8, Keys: 7, Info: 0.01, Anomaly: anomaly, At: 0.7, Seed: seed,
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -59,6 +59,14 @@ func (e Evidence) missingLogs() []string {
 //
 // If a checker panics, its result is unknown, and the other checkers still run.
 func Check(ctx context.Context, w workloads.Workload, e Evidence) (rundir.Results, error) {
+	return judge(ctx, w, e, details{})
+}
+
+// details has the Result.Detail of each checker that has run, by the checker's name.
+type details map[string]any
+
+// judge is like Check, and adds the checkers' details to found.
+func judge(ctx context.Context, w workloads.Workload, e Evidence, found details) (rundir.Results, error) {
 	e.Test.Promise = e.promise()
 	res := describe(e.Test)
 	res.Ops = rundir.CountOps(e.History)
@@ -70,6 +78,7 @@ func Check(ctx context.Context, w workloads.Workload, e Evidence) (rundir.Result
 	var err error
 	for _, c := range checkers {
 		r := check(ctx, c, e.History, e.Test.Check.Timeout)
+		found[r.Checker] = r.Detail
 		res.Warnings = append(res.Warnings, r.Notes...)
 		err = errors.Join(err, res.Add(r))
 	}
@@ -93,9 +102,9 @@ func Check(ctx context.Context, w workloads.Workload, e Evidence) (rundir.Result
 	return res, err
 }
 
-// Measure adds results that do not affect the verdict: availability, latencies, and which weaker
+// measure adds results that do not affect the verdict: availability, latencies, and which weaker
 // consistency models hold.
-func Measure(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.Results) error {
+func measure(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.Results, found details) error {
 	res.Availability = rundir.Measure(e.History, res.Faults)
 	measures := []checker.Checker{stats.New()}
 	if w.Measure != nil {
@@ -104,10 +113,12 @@ func Measure(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.
 	var err error
 	verdict := res.Verdict
 	for _, c := range measures {
-		err = errors.Join(err, res.Add(check(ctx, c, e.History, e.Test.Check.Timeout)))
+		r := check(ctx, c, e.History, e.Test.Check.Timeout)
+		found[r.Checker] = r.Detail
+		err = errors.Join(err, res.Add(r))
 	}
 	res.Verdict = verdict
-	survey(ctx, w, e, res)
+	survey(ctx, w, e, res, found)
 	return err
 }
 
@@ -160,12 +171,13 @@ func CheckFolderAt(ctx context.Context, w workloads.Workload, f *rundir.Folder, 
 	}
 	counts, times := countPaths(ctx, e, files)
 	e.Failovers = times[cause.Failover]
-	res, err := Check(ctx, w, e)
+	found := details{}
+	res, err := judge(ctx, w, e, found)
 	res.Paths = slices.Concat(counts, programPaths(t, h), t.Assertions)
 	if err == nil {
 		res.Exchanges, err = f.Exchanges()
 	}
-	return res, h, errors.Join(err, Measure(ctx, w, e, &res))
+	return res, h, errors.Join(err, measure(ctx, w, e, &res, found))
 }
 
 // describe returns results that contain only the configuration of the test.

@@ -3,7 +3,6 @@ package runner
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -79,15 +78,15 @@ func levelsOf(w workloads.Workload, p checker.Promise) *rundir.Consistency {
 }
 
 // survey adds to res which models the run has kept. It reuses the results of the checkers.
-func survey(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.Results) {
+func survey(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.Results, found details) {
 	e.Test.Promise = e.promise()
 	c := levelsOf(w, e.Test.Promise)
 	if w.Data == "" || e.History.Len() == 0 || len(res.Checks) == 0 {
 		return
 	}
 	var known consistency.Results
-	if i := slices.IndexFunc(res.Checks, func(c rundir.Check) bool { return c.Checker == "ladder" }); i >= 0 {
-		_ = json.Unmarshal(res.Checks[i].Detail, &known) // without it, the survey checks everything
+	if ladder, ran := found["ladder"]; ran {
+		known, _ = ladder.(consistency.Results) // without it, the survey checks everything
 	} else if first := res.Checks[0]; !c.Level.Weak() {
 		o := consistency.Outcome{Verdict: first.Verdict, Reason: first.Reason}
 		if i := slices.IndexFunc(res.Anomalies, func(a rundir.Anomaly) bool { return a.Checker == first.Checker }); i >= 0 {
