@@ -43,7 +43,7 @@ func (c *Client) SendRequests(ctx context.Context, space string, requests []data
 
 // sendSession sends calls in a new session. The last one closes it.
 func (c *Client) sendSession(ctx context.Context, root string, calls []call, answer *dataapi.Answer) error {
-	p, err := openPipeline(ctx, c.target)
+	p, err := openPipeline(ctx, c.target, new(ticket))
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func refused(c call, r result, answer *dataapi.Answer) bool {
 	case r.code != 0 || c.op != opMulti && c.op != opMultiRead:
 		return r.code != 0
 	}
-	n, failed := r.results()
+	n, failed, _ := r.results()
 	miscount(answer, n-len(c.parts), fmt.Sprintf("%d results for %d operations", n, len(c.parts)))
 	return failed
 }

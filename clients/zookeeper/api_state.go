@@ -38,7 +38,7 @@ func (r *replicas) session(ctx context.Context, t clients.Target) (*replica, err
 		return old, nil
 	}
 	r.put(t.Node.Name, nil)
-	p, err := openPipeline(ctx, t, reader)
+	p, err := openPipeline(ctx, t, new(ticket), reader)
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ func TestAPIHasEveryOpcode(t *testing.T) {
 func miscounting(replies int) func(net.Conn) {
 	return func(conn net.Conn) {
 		l := link{conn, bufio.NewReader(conn)}
-		if _, err := l.receive(); err != nil || l.send(record(nil).int32(0).int32(4000)) != nil {
+		if _, err := l.receive(); err != nil || l.send(record(nil).int32(0).int32(4000).int64(1).text("password")) != nil {
 			return
 		}
 		for f, err := l.receive(); err == nil; f, err = l.receive() {

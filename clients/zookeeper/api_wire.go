@@ -1,7 +1,7 @@
 package zookeeper
 
 import (
-	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -87,17 +87,17 @@ func (f *fields) texts() (all []string) {
 	return all
 }
 
-// results decodes the reply to a multi. It returns the number of results, and whether one is an error.
-func (f *fields) results() (n int, failed bool) {
+// results decodes the reply to a multi. It returns the number of results, whether one is an error,
+// and the first code of an error that is not 0.
+func (f *fields) results() (n int, failed bool, code int32) {
 	for ; ; n++ {
 		op, done := f.int32(), f.number(1) != 0
 		if f.int32(); done || f.short {
-			return n, failed
+			return n, failed, code
 		}
 		switch op {
 		case opError:
-			failed = true
-			f.int32()
+			failed, code = true, cmp.Or(code, f.int32())
 		case opCreate:
 			f.text()
 		case opCreate2, opCreateContainer, opCreateTTL, opGetData:
@@ -113,7 +113,8 @@ func (f *fields) results() (n int, failed bool) {
 
 // pipeline is a session that sends many requests before it reads their replies.
 type pipeline struct {
-	link
+	*link
+	ticket *ticket
 	limit  time.Duration
 	xid    int32
 	used   time.Time // of the last exchange
@@ -126,46 +127,22 @@ type result struct {
 	code    int32
 }
 
-// openPipeline opens a session with the target's server, and logs in.
-func openPipeline(ctx context.Context, t clients.Target, logins ...string) (*pipeline, error) {
+// openPipeline opens or continues a session at the target's server, and logs in.
+func openPipeline(ctx context.Context, t clients.Target, session *ticket, logins ...string) (*pipeline, error) {
 	limited, cancel := clients.Limited(ctx, t.Timeout)
 	defer cancel()
-	access := clients.AccessTo(t.Cluster)
-	conn, err := access.Dial(limited, t.Node.Ports[clientPort])
-	if err != nil {
-		return nil, err
-	}
-	p := &pipeline{link: link{conn, bufio.NewReader(conn)}, limit: t.Timeout, used: time.Now()}
-	stop := context.AfterFunc(limited, func() { _ = conn.Close() })
-	err = p.handshake(sessionTimeout(t))
-	stop()
-	if access.User != "" {
+	l, err := openLink(limited, t, t.Node, session)
+	if access := clients.AccessTo(t.Cluster); access.User != "" {
 		logins = append(logins, access.User+":"+access.Password)
 	}
+	p := &pipeline{link: l, ticket: session, limit: t.Timeout, used: time.Now()}
 	for i := 0; err == nil && i < len(logins); i++ {
 		_, _, err = p.exchange(ctx, "", []call{{op: opAuth, data: &logins[i]}})
 	}
 	if err != nil {
-		_ = conn.Close()
 		return nil, fmt.Errorf("no session with %s: %w", t.Node.Name, err)
 	}
 	return p, nil
-}
-
-func (p *pipeline) handshake(timeout time.Duration) error {
-	const passwordSize = 16
-	hello := record(nil).int32(0).int64(0).int32(int32(timeout.Milliseconds()))
-	if err := p.send(hello.int64(0).text(string(make([]byte, passwordSize))).flag(false)); err != nil {
-		return err
-	}
-	f, err := p.receive()
-	if err != nil {
-		return err
-	}
-	if f.int32(); f.int32() <= 0 { // the timeout that the server grants
-		return errors.New("the server refused the session")
-	}
-	return nil
 }
 
 // exchange sends the calls at once, and reads until the last one has its reply. A server answers
@@ -179,7 +156,7 @@ func (p *pipeline) exchange(ctx context.Context, root string, calls []call) (_ [
 			_ = p.Close()
 		}
 	}()
-	defer context.AfterFunc(ctx, func() { _ = p.Close() })()
+	defer p.interrupt(ctx)()
 	var all record
 	xids := make([]int32, len(calls)) // those that still wait for a reply
 	for i, c := range calls {
@@ -222,11 +199,24 @@ func (p *pipeline) next() (xid int32, r result, err error) {
 		return 0, r, err
 	}
 	xid = r.int32()
-	r.int64() // zxid
-	r.code = r.int32()
-	const connectionLoss, timeout, expired, authFailed, moved, throttled = -4, -7, -112, -115, -118, -127
-	if r.short || slices.Contains([]int32{connectionLoss, timeout, expired, authFailed, moved, throttled}, r.code) {
-		return 0, r, fmt.Errorf("the server has ended the session, or sent no valid reply (code %d)", r.code)
+	zxid := r.int64()
+	if r.code = r.int32(); r.short {
+		return 0, r, errShort
 	}
-	return xid, r, nil
+	if xid > 0 {
+		p.ticket.zxid = max(p.ticket.zxid, zxid)
+	}
+	return xid, r, endOfSession(r.code)
+}
+
+// endOfSession returns an error if an error code ends the session or its connection.
+func endOfSession(code int32) error {
+	const connectionLoss, timeout, authFailed, moved, throttled = -4, -7, -115, -118, -127
+	switch code {
+	case codeExpired:
+		return errExpired
+	case connectionLoss, timeout, authFailed, moved, throttled:
+		return fmt.Errorf("the server has ended the session (code %d)", code)
+	}
+	return nil
 }

@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/url"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -18,17 +16,17 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Client is one session over one connection. It never reconnects, so all its operations reach the
-// same server. Workloads whose sessions move between servers use further connections; see roaming.
+// Client has one session over one connection. It never reconnects, so all its operations reach the
+// same server. Some workloads use further sessions: those of the driver if they must move between
+// servers, and a link where the driver cannot do what they need.
 type Client struct {
-	driver *zk.Conn
-	conn   *clients.Wire
-	sync   bool // sync before each read, so that the server catches up with the leader
-	limit  time.Duration
-	recipe string        // lock recipe
-	done   chan struct{} // closed when the driver has stopped
-	closed sync.Once
-	style  *forms.Style
+	session *session
+	driver  *zk.Conn // of session
+	sync    bool     // sync before each read, so that the server catches up with the leader
+	limit   time.Duration
+	recipe  string // lock recipe
+	closed  sync.Once
+	style   *forms.Style
 	*further
 
 	candidate *candidate // guarded by electing
@@ -41,31 +39,41 @@ type Client struct {
 type further struct {
 	target clients.Target
 	mu     sync.Mutex
-	others []*roaming
+	others []*session
+	kept   map[*ticket]*pipeline // the connections of the sessions that are used at this client
 
 	replicas replicas
 }
 
-// own makes the client freeze and close a further connection. It closes those that have ended.
-func (c *Client) own(x *roaming) {
+// roam opens a session that moves, at first with the client's server. It ends when the client is
+// closed. All errors are marked with history.Definite.
+func (c *Client) roam(ctx context.Context) (*session, error) {
+	ctx, cancel := clients.Limited(ctx, c.limit)
+	defer cancel()
+	fresh, err := openSession(ctx, c.target, nil)
+	if err != nil {
+		return nil, history.SessionLost(history.Definite(fmt.Errorf("zookeeper: %w", err)))
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.others = append(slices.DeleteFunc(c.others, func(old *roaming) bool {
+	c.others = append(slices.DeleteFunc(c.others, func(old *session) bool {
 		if old.ended() == nil {
 			return false
 		}
 		old.close()
 		return true
-	}), x)
+	}), fresh)
+	return fresh, nil
 }
 
-// each calls f for all further connections.
-func (c *Client) each(f func(*roaming)) {
+// each calls f for all sessions of the driver.
+func (c *Client) each(f func(*session)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, x := range c.others {
 		f(x)
 	}
+	f(c.session)
 }
 
 // sessionTimeout returns the timeout that clients request for their sessions.
@@ -80,14 +88,6 @@ func sessionTimeout(t clients.Target) time.Duration {
 // shorter.
 const headerSize = 16
 
-var errRedial = errors.New("the connection is lost")
-
-// silent keeps the driver from logging.
-type silent struct{}
-
-// Printf implements zk.Logger.
-func (silent) Printf(string, ...any) {}
-
 // Open connects to the target's server and waits for a session.
 func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	addr := t.Node.Ports[clientPort]
@@ -96,108 +96,39 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	fail := func(err error) (*Client, error) {
 		return nil, history.Definite(fmt.Errorf("zookeeper: no session with %s at %s: %w", t.Node.Name, addr, err))
 	}
-	access := clients.AccessTo(t.Cluster)
-	raw, err := access.Dial(ctx, addr)
+	conn, err := clients.AccessTo(t.Cluster).Dial(ctx, addr)
 	if err != nil {
 		return fail(err)
 	}
-	answers := newAnswers()
-	c := &Client{
-		conn: &clients.Wire{Conn: requests{raw, answers}, Inspect: answers.inspect}, sync: t.Options.String("reads") == readSync,
-		limit: t.Timeout, recipe: t.Options.String("recipe"), done: make(chan struct{}), further: &further{target: t}, watcher: newWatcher(t),
-		style: offer().Style(t.Options),
-	}
-	var dialed atomic.Bool
-	driver, events, err := zk.Connect([]string{addr}, sessionTimeout(t),
-		zk.WithLogger(silent{}), zk.WithLogInfo(false),
-		zk.WithDialer(func(string, string, time.Duration) (net.Conn, error) {
-			if dialed.Swap(true) {
-				return nil, errRedial
-			}
-			return c.conn, nil
-		}))
-	if err != nil {
-		_ = raw.Close()
-		return fail(err)
-	}
-	c.driver = driver
-	established := make(chan error, 1)
-	clients.Go(func() error { c.follow(events, established); return nil })
-	select {
-	case err = <-established:
-	case <-ctx.Done():
-		err = ctx.Err()
-	}
-	if err == nil && access.User != "" {
-		err = c.do(ctx, func() error { return driver.AddAuth("digest", []byte(access.User+":"+access.Password)) })
+	own, err := openSession(ctx, t, conn)
+	if errors.Is(err, errRedial) {
+		err = errors.New("the server closed the connection")
 	}
 	if err != nil {
-		_ = c.conn.Close()
-		// The driver may take a second to close the session.
-		clients.Go(c.Close)
+		_ = conn.Close()
 		return fail(err)
 	}
-	return c, nil
+	return &Client{
+		session: own, driver: own.driver, sync: t.Options.String("reads") == readSync, limit: t.Timeout,
+		recipe: t.Options.String("recipe"), style: offer().Style(t.Options), watcher: newWatcher(t),
+		further: &further{target: t, kept: map[*ticket]*pipeline{}},
+	}, nil
 }
-
-// follow reads the driver's events until the end of the session. It sends exactly one value on
-// `established`: nil once the session is open, or else an error.
-func (c *Client) follow(events <-chan zk.Event, established chan<- error) {
-	defer close(c.done)
-	settled := false
-	settle := func(err error) {
-		if !settled {
-			settled = true
-			established <- err
-		}
-	}
-	for e := range events {
-		switch e.State {
-		case zk.StateHasSession:
-			settle(nil)
-		case zk.StateDisconnected, zk.StateExpired, zk.StateAuthFailed:
-			settle(errors.New("the server closed the connection"))
-		default:
-		}
-	}
-	settle(errors.New("the connection ended"))
-}
-
-// closeTimeout is the timeout for closing the session, since the server may not answer.
-const closeTimeout = 200 * time.Millisecond
 
 // Close implements clients.Client. It closes the session at the server, if possible, and stops the
 // driver.
 func (c *Client) Close() error {
 	c.closed.Do(func() {
-		c.each((*roaming).close)
 		c.watcher.close()
 		c.replicas.close()
-		timeout := time.AfterFunc(closeTimeout, func() { _ = c.conn.Close() })
-		c.driver.Close()
-		timeout.Stop()
-		_ = c.conn.Close()
-		<-c.done
+		c.disconnectAll()
+		c.each((*session).close)
 	})
 	return nil
 }
 
-// do calls f and classifies its error. The driver's calls accept no deadline. So if ctx is done
-// first, do closes the connection, which ends the call and the session.
-func (c *Client) do(ctx context.Context, f func() error) error {
-	ctx, cancel := clients.Limited(ctx, c.limit)
-	defer cancel()
-	if c.conn.Lost() {
-		return history.SessionLost(history.Definite(fmt.Errorf("zookeeper: %w", errRedial)))
-	}
-	select {
-	case err := <-clients.Go(f):
-		return classify(err)
-	case <-ctx.Done():
-		_ = c.conn.Close() // ends the pending call
-		return history.SessionLost(fmt.Errorf("zookeeper: no answer: %w", ctx.Err()))
-	}
-}
+// do calls f in the client's session, and classifies its error.
+func (c *Client) do(ctx context.Context, f func() error) error { return c.session.do(ctx, f) }
 
 // reply is like do for an f that fills in a reply. After an error the reply is empty, because f may
 // still be running.

@@ -17,7 +17,7 @@ import (
 // documentation: create an ephemeral sequential znode, and watch the one with the next lower number
 // until there is none. Its session moves between servers.
 type candidate struct {
-	session *roaming
+	session *session
 	name    string // "" if the client has no candidate
 	node    string // the path of its znode; "" until the creation was acknowledged
 	ahead   <-chan zk.Event
@@ -83,11 +83,11 @@ func (x *candidate) before(ctx context.Context, key string, current bool) (node 
 // enter creates the candidate's znode, unless it has one.
 func (c *Client) enter(ctx context.Context, key, name string) (*candidate, error) {
 	if c.candidate == nil {
-		session, err := c.roam(ctx, nil)
+		moving, err := c.roam(ctx)
 		if err != nil {
 			return nil, err
 		}
-		c.candidate = &candidate{session: session}
+		c.candidate = &candidate{session: moving}
 	}
 	x := c.candidate
 	if x.name == name {
@@ -210,4 +210,16 @@ func (c *Client) Candidates(ctx context.Context, key string) (map[int64]string, 
 		all[term], _, _ = seat(node)
 	}
 	return all, nil
+}
+
+// createChild creates an ephemeral znode, and its parent if necessary. It returns the znode's path.
+func createChild(driver *zk.Conn, parent, name string, flags int32) (string, error) {
+	created, err := driver.Create(parent+"/"+name, nil, flags, everybody())
+	if !errors.Is(err, zk.ErrNoNode) {
+		return created, err
+	}
+	if _, err := driver.Create(parent, nil, 0, everybody()); err != nil && !errors.Is(err, zk.ErrNodeExists) {
+		return "", err
+	}
+	return driver.Create(parent+"/"+name, nil, flags, everybody())
 }

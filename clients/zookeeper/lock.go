@@ -42,19 +42,19 @@ func (*Client) LockTTL(o options.Values, _ time.Duration) time.Duration {
 }
 
 // Lost implements lock.Watcher: it reports whether the connection is lost, and how long ago.
-func (c *Client) Lost(string, string, int64) (ago time.Duration, lost bool) { return c.conn.LostFor() }
+func (c *Client) Lost(string, string, int64) (ago time.Duration, lost bool) {
+	return c.session.lostFor()
+}
 
 // Freeze blocks everything that the client sends, including heartbeats, as if its process were
 // stopped.
 func (c *Client) Freeze() {
-	c.conn.Freeze()
-	c.each(func(x *roaming) { x.freeze(true) })
+	c.each(func(x *session) { x.freeze(true) })
 }
 
 // Thaw undoes Freeze.
 func (c *Client) Thaw() {
-	c.conn.Thaw()
-	c.each(func(x *roaming) { x.freeze(false) })
+	c.each(func(x *session) { x.freeze(false) })
 }
 
 // errHeld means that another client holds the lock. errGone means that the calling client no longer

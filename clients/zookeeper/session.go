@@ -4,180 +4,312 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
+	"net"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/wait"
 )
 
-func sessionName(id uint64) string { return strconv.FormatUint(id, 16) }
+// session is one session of the driver. If it moves, it goes to the next server whenever its
+// connection is lost. The driver then sends its last zxid and its watches, but no request for a
+// second time. Once the session has expired, it stays disconnected; the driver by itself would
+// silently open a new one.
+type session struct {
+	driver  *zk.Conn
+	target  clients.Target
+	timeout time.Duration // the session timeout that the client asks for
+	only    net.Conn      // the only connection of a session that does not move, or nil
+	done    chan struct{} // closed when the driver has stopped
 
-func entriesPath(key string) string { return path(key + "~entries") }
-
-// barrier performs a write that changes nothing. Like every write, it succeeds only if the leader
-// knows the session as alive. Later reads in the session see all earlier writes of all clients,
-// which sync does not guarantee.
-func barrier(driver *zk.Conn) error {
-	_, err := driver.Multi(&zk.CheckVersionRequest{Path: "/", Version: anyVersion})
-	return err
+	mu        sync.Mutex
+	node      cluster.Node  // the server of the newest connection
+	wire      *clients.Wire // the newest connection
+	handshake *time.Timer   // closes wire if the server does not accept the session
+	changed   chan struct{} // closed and replaced when `connected` or `over` changes
+	dials     int
+	connected bool
+	frozen    bool
+	over      error // why the session makes no more connections
 }
 
-// createChild creates an ephemeral znode, and its parent if necessary. It returns the znode's path.
-func createChild(driver *zk.Conn, parent, name string, flags int32) (string, error) {
-	created, err := driver.Create(parent+"/"+name, nil, flags, everybody())
-	if !errors.Is(err, zk.ErrNoNode) {
-		return created, err
-	}
-	if _, err := driver.Create(parent, nil, 0, everybody()); err != nil && !errors.Is(err, zk.ErrNodeExists) {
-		return "", err
-	}
-	return driver.Create(parent+"/"+name, nil, flags, everybody())
-}
+// Why a session makes no more connections.
+var (
+	errExpired = errors.New("the session has expired")
+	errClosed  = errors.New("the session is closed")
+	errRedial  = errors.New("the connection is lost")
+)
 
-// within calls f in a session, which it first moves to the client's server. An error of that
-// session says nothing about the client's own, so it is not marked with history.SessionLost.
-func (c *Client) within(ctx context.Context, session any, f func(*zk.Conn) error) (alive bool, err error) {
-	t, ok := session.(*ticket)
-	if !ok {
-		return false, history.Definite(fmt.Errorf("zookeeper: %T is not a session", session))
-	}
-	if t.owner != c || t.via == nil || t.via.ended() != nil {
-		if t.via != nil {
-			t.via.close()
-		}
-		t.owner = c
-		t.via, err = c.roam(ctx, t)
-	}
-	if via := t.via; err == nil {
-		err = via.do(ctx, func() error { return f(via.driver) })
-	}
-	switch {
-	case errors.Is(err, errExpired), errors.Is(err, zk.ErrSessionExpired):
-		return false, nil
-	case history.TypeOf(err) == history.Fail:
-		return false, history.Definite(errors.New(err.Error()))
-	}
-	return err == nil, err
-}
+const (
+	// redialPause is the pause between two attempts to connect.
+	redialPause = 50 * time.Millisecond
+	// closeTimeout is the timeout for closing a session, since the server may not answer.
+	closeTimeout = 200 * time.Millisecond
+)
 
-// inside is like within for calls that treat the end of the session as an error.
-func (c *Client) inside(ctx context.Context, session any, f func(*zk.Conn) error) error {
-	alive, err := c.within(ctx, session, f)
-	if err == nil && !alive {
-		return history.Definite(fmt.Errorf("zookeeper: %w", errExpired))
+// silent keeps the driver from logging.
+type silent struct{}
+
+// Printf implements zk.Logger.
+func (silent) Printf(string, ...any) {}
+
+// openSession opens a session with the target's server, and logs in. If only is not nil, it is a
+// connection to that server, and the session ends with it. Otherwise the session moves.
+func openSession(ctx context.Context, t clients.Target, only net.Conn) (*session, error) {
+	r := &session{
+		target: t, timeout: sessionTimeout(t), only: only, node: t.Node,
+		done: make(chan struct{}), changed: make(chan struct{}),
 	}
-	return err
-}
-
-// OpenSession implements session.Keeper. It also writes, so that the session has seen a zxid. A
-// server that does not know the session yet then refuses it, instead of calling it expired.
-func (c *Client) OpenSession(ctx context.Context, _ time.Duration) (session any, id string, lasts time.Duration, err error) {
-	t := &ticket{}
-	if err := c.inside(ctx, t, barrier); err != nil {
-		return nil, "", 0, err
+	driver, events, err := zk.Connect([]string{r.node.Ports[clientPort]}, r.timeout,
+		zk.WithLogger(silent{}), zk.WithLogInfo(false),
+		zk.WithHostProvider(servers{r}), zk.WithDialer(r.dial), zk.WithEventCallback(r.observe))
+	if err != nil {
+		return nil, err
 	}
-	number, timeout, _ := t.state()
-	return t, sessionName(number), timeout, nil
-}
-
-// RenewSession implements session.Keeper. It guarantees no duration: a follower tells the leader
-// only later that it has heard from a session, and may fail before.
-func (c *Client) RenewSession(ctx context.Context, session any) (lasts time.Duration, alive bool, err error) {
-	alive, err = c.within(ctx, session, barrier)
-	return 0, alive, err
-}
-
-var errUnconfirmed = errors.New("the server did not confirm that the session is closed")
-
-// CloseSession implements session.Keeper.
-func (c *Client) CloseSession(ctx context.Context, session any) (alive bool, err error) {
-	t, _ := session.(*ticket)
-	return c.within(ctx, session, func(driver *zk.Conn) error {
-		driver.Close()
-		if _, _, closed := t.state(); !closed {
-			return errUnconfirmed
+	r.driver = driver
+	clients.Go(func() error {
+		defer close(r.done)
+		for range events {
 		}
 		return nil
 	})
-}
-
-// CreateEntry implements session.Keeper with an ephemeral znode. The version is its czxid.
-func (c *Client) CreateEntry(ctx context.Context, session any, key, name string) (version int64, alive bool, err error) {
-	var czxid int64
-	alive, err = c.within(ctx, session, func(driver *zk.Conn) error {
-		created, err := createChild(driver, entriesPath(key), name, zk.FlagEphemeral)
-		if err != nil {
-			return err
-		}
-		if ok, stat, err := driver.Exists(created); err == nil && ok {
-			czxid = stat.Czxid
-		}
-		return nil
-	})
-	if !alive {
-		return 0, false, err
-	}
-	return czxid, true, nil
-}
-
-// maxOwners is the maximum number of entries whose owners one list asks for.
-const maxOwners = 8
-
-// ListEntries implements session.Keeper. The version is the parent's pzxid.
-func (c *Client) ListEntries(ctx context.Context, session any, key string, current bool) (owners map[string]string, version int64, err error) {
-	found, pzxid := map[string]string{}, int64(0)
-	list := func(driver *zk.Conn) error {
-		if current {
-			if err := barrier(driver); err != nil {
-				return err
-			}
-		}
-		names, stat, err := driver.Children(entriesPath(key))
-		if errors.Is(err, zk.ErrNoNode) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		for _, name := range names {
-			found[name] = ""
-		}
-		pzxid = stat.Pzxid
-		return readOwners(driver, entriesPath(key), found)
-	}
-	if session == nil {
-		err = c.do(ctx, func() error { return list(c.driver) })
-	} else {
-		err = c.inside(ctx, session, list)
+	err = r.await(ctx)
+	if access := clients.AccessTo(t.Cluster); err == nil && access.User != "" {
+		err = r.do(ctx, func() error { return driver.AddAuth("digest", []byte(access.User+":"+access.Password)) })
 	}
 	if err != nil {
-		return nil, 0, err
+		r.stop()
+		r.move()
+		clients.Go(func() error { r.close(); return nil }) // the driver may take a second
+		return nil, err
 	}
-	return found, pzxid, nil
+	return r, nil
 }
 
-// readOwners fills in the owners of some children, chosen by the random order of the map. Each
-// costs a request.
-func readOwners(driver *zk.Conn, parent string, owners map[string]string) error {
-	var names []string
-	for name := range owners {
-		if names = append(names, name); len(names) == maxOwners {
-			break
+// servers implements zk.HostProvider. It leaves the choice of the server to session.dial.
+type servers struct{ r *session }
+
+// Init implements zk.HostProvider.
+func (servers) Init([]string) error { return nil }
+
+// Len implements zk.HostProvider.
+func (servers) Len() int { return 1 }
+
+// Connected implements zk.HostProvider.
+func (servers) Connected() {}
+
+// Next implements zk.HostProvider. Only if retryStart is true does the driver fail its queued
+// requests, and notice that it was closed.
+func (s servers) Next() (server string, retryStart bool) { return "", s.r.ended() != nil }
+
+// connect returns the next connection, and how long its server may take to accept the session.
+func (r *session) connect(limit time.Duration) (conn net.Conn, patience time.Duration, err error) {
+	node, pause := r.nextServer()
+	ctx, cancel := context.WithTimeout(context.Background(), pause+limit)
+	defer cancel()
+	if err := errors.Join(r.ended(), wait.Sleep(ctx, pause)); err != nil {
+		return nil, 0, err
+	}
+	if r.only != nil {
+		return r.only, history.Forever, nil // the deadline of openSession applies
+	}
+	conn, err = clients.AccessTo(r.target.Cluster).Dial(ctx, node.Ports[clientPort])
+	return conn, r.timeout / 3, err // the driver would wait for a paused server for much longer than the session lasts
+}
+
+// dial is the driver's dialer.
+func (r *session) dial(_, _ string, limit time.Duration) (net.Conn, error) {
+	raw, patience, err := r.connect(limit)
+	if err != nil {
+		return nil, err
+	}
+	answers := newAnswers()
+	wire := &clients.Wire{Conn: requests{raw, answers}, Inspect: answers.inspect}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.over != nil {
+		_ = raw.Close()
+		return nil, r.over
+	}
+	if r.frozen {
+		wire.Freeze()
+	}
+	r.wire, r.handshake = wire, time.AfterFunc(patience, func() { _ = wire.Close() })
+	return wire, nil
+}
+
+// nextServer returns the server for the next attempt, and how long to wait before it.
+func (r *session) nextServer() (cluster.Node, time.Duration) {
+	var nodes []cluster.Node
+	if r.target.Cluster != nil {
+		nodes = r.target.Cluster.Nodes()
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.dials++; r.dials == 1 {
+		return r.node, 0
+	}
+	if len(nodes) > 0 && r.only == nil {
+		r.node = nodes[(slices.IndexFunc(nodes, func(n cluster.Node) bool { return n.Name == r.node.Name })+1)%len(nodes)]
+	}
+	return r.node, redialPause
+}
+
+// observe follows the state of the driver.
+func (r *session) observe(e zk.Event) {
+	if e.Type != zk.EventSession {
+		return
+	}
+	r.change(func() {
+		switch e.State {
+		case zk.StateHasSession:
+			r.handshake.Stop()
+			r.connected = true
+		case zk.StateExpired:
+			r.over = errExpired
+		case zk.StateConnecting:
+			if r.dials > 0 {
+				r.disconnect()
+			}
+		case zk.StateDisconnected:
+			r.disconnect()
+		default:
+		}
+	})
+}
+
+// change calls f under the lock, and wakes the callers of await.
+func (r *session) change(f func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	f()
+	close(r.changed)
+	r.changed = make(chan struct{})
+}
+
+// disconnect closes the connection. The caller holds the lock.
+func (r *session) disconnect() {
+	if r.connected = false; r.only != nil && r.over == nil {
+		r.over = errRedial
+	}
+	if r.wire != nil {
+		r.handshake.Stop()
+		_ = r.wire.Close()
+	}
+}
+
+// move closes the connection, so that the session moves to the next server, or ends.
+func (r *session) move() { r.change(r.disconnect) }
+
+// ended returns why the session makes no more connections, such as errExpired, or else nil.
+func (r *session) ended() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.over
+}
+
+// await waits until a server has accepted the session.
+func (r *session) await(ctx context.Context) error {
+	for {
+		r.mu.Lock()
+		connected, over, changed := r.connected, r.over, r.changed
+		r.mu.Unlock()
+		if connected || over != nil {
+			return over
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return fmt.Errorf("no server has accepted the session: %w", ctx.Err())
 		}
 	}
-	ids := make([]string, len(names))
-	err := wait.All(len(names), func(i int) error {
-		ok, stat, err := driver.Exists(parent + "/" + names[i])
-		if err == nil && ok {
-			ids[i] = sessionName(uint64(stat.EphemeralOwner))
+}
+
+// do waits for a connection, calls f, and classifies its error. The error is marked with
+// history.SessionLost only if the session has ended. The driver's calls accept no deadline. So if
+// ctx is done first, do closes the connection, and f may still be running: in a session that moves,
+// a request that it has queued can reach the next server.
+func (r *session) do(ctx context.Context, f func() error) error {
+	ctx, cancel := clients.Limited(ctx, r.target.Timeout)
+	defer cancel()
+	err := r.await(ctx)
+	if err != nil {
+		err = history.Definite(fmt.Errorf("zookeeper: %w", err))
+	} else {
+		select {
+		case err = <-clients.Go(f):
+			err = r.classify(err)
+		case <-ctx.Done():
+			r.move()
+			err = fmt.Errorf("zookeeper: no answer: %w", ctx.Err())
 		}
-		return err
-	})
-	for i, name := range names {
-		owners[name] = ids[i]
+	}
+	if err != nil && r.ended() != nil {
+		return history.SessionLost(err)
 	}
 	return err
+}
+
+// classify is like the function classify, but a lost connection does not end a session that moves.
+func (r *session) classify(err error) error {
+	switch {
+	case r.only != nil:
+		return classify(err)
+	case errors.Is(err, zk.ErrSessionExpired):
+		r.change(func() { r.over = errExpired })
+	case errors.Is(err, zk.ErrSessionMoved):
+		r.move()
+	}
+	if marked := classify(err); !history.IsSessionLost(marked) {
+		return marked
+	}
+	return fmt.Errorf("zookeeper: %w", err)
+}
+
+// freeze blocks or unblocks everything that the session sends, also on new connections.
+func (r *session) freeze(frozen bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch r.frozen = frozen; {
+	case r.wire == nil:
+	case frozen:
+		r.wire.Freeze()
+	default:
+		r.wire.Thaw()
+	}
+}
+
+// stop keeps the session from making more connections, and reports whether it has one.
+func (r *session) stop() (connected bool) {
+	r.change(func() {
+		connected = r.connected
+		if r.over == nil {
+			r.over = errClosed
+		}
+	})
+	return connected
+}
+
+// close ends the session at its server, if possible, and stops the driver. It may be called twice.
+func (r *session) close() {
+	if !r.stop() {
+		r.move()
+	}
+	timeout := time.AfterFunc(closeTimeout, r.move)
+	defer timeout.Stop()
+	clients.Go(func() error { r.driver.Close(); return nil }) // waits for up to a second if there is no connection
+	<-r.done
+}
+
+// lostFor reports whether the newest connection is lost, and how long ago.
+func (r *session) lostFor() (ago time.Duration, lost bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.wire.LostFor()
 }

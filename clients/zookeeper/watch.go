@@ -1,9 +1,9 @@
 package zookeeper
 
 import (
-	"bufio"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -28,14 +28,13 @@ import (
 type watcher struct {
 	t clients.Target
 
-	mu       sync.Mutex // held during a request
-	closed   bool
-	conn     *link // nil without a connection
-	at       int   // index of the node of conn, or of the node to try next
-	xid      int32
-	id       int64 // 0 without a session
-	password string
-	state    notify.Session
+	mu     sync.Mutex // held during a request
+	closed bool
+	conn   *link // nil without a connection
+	at     int   // index of the node of conn, or of the node to try next
+	xid    int32
+	ticket ticket
+	state  notify.Session
 }
 
 func newWatcher(t clients.Target) *watcher { return &watcher{t: t, at: -1} }
@@ -58,7 +57,7 @@ func (w *watcher) close() {
 	defer w.mu.Unlock()
 	if w.closed = true; w.conn != nil {
 		_ = w.conn.SetDeadline(time.Now().Add(closeTimeout))
-		_ = w.conn.send(record(nil).int32(w.xid + 1).int32(opClose))
+		_ = w.conn.send(record(nil).int32(w.xid + 1).int32(opCloseSession))
 		w.disconnect()
 	}
 }
@@ -138,12 +137,12 @@ func (w *watcher) perform(ctx context.Context, q notify.ZnodeRequest) (r notify.
 		for n := body.int32(); n > 0 && !body.short; n-- {
 			body.text()
 		}
-		_, r.Modified = body.stat()
+		r.Modified = body.stat().Pzxid
 	case notify.GetData:
 		body.text()
 		fallthrough
 	default:
-		r.Modified, _ = body.stat()
+		r.Modified = body.stat().Mzxid
 	}
 	if body.short {
 		return r, true, errShort
@@ -175,15 +174,9 @@ func encodeZnode(q notify.ZnodeRequest) record {
 	}
 }
 
-// interrupt makes reads and writes of the connection fail when ctx is done. Call the result afterwards.
-func (w *watcher) interrupt(ctx context.Context) (stop func() bool) {
-	conn := w.conn
-	return context.AfterFunc(ctx, func() { _ = conn.Close() })
-}
-
 // exchange sends a request, and reads events until its reply.
 func (w *watcher) exchange(ctx context.Context, xid int32, request record) (zxid int64, code int32, body *fields, err error) {
-	defer w.interrupt(ctx)()
+	defer w.conn.interrupt(ctx)()
 	if err := w.conn.send(append(record(nil).int32(xid), request...)); err != nil {
 		return 0, 0, nil, err
 	}
@@ -244,16 +237,15 @@ func (w *watcher) connect(ctx context.Context) error {
 		w.abandon()
 		return w.connect(ctx)
 	}
-	access := clients.AccessTo(w.t.Cluster)
-	raw, err := access.Dial(ctx, w.node().Ports[clientPort])
-	if err != nil {
+	w.ticket.zxid = w.state.Zxid
+	var err error
+	if w.conn, err = openLink(ctx, w.t, w.node(), &w.ticket); err != nil {
+		if errors.Is(err, errExpired) {
+			w.abandon()
+		}
 		return err
 	}
-	w.conn = &link{Conn: raw, in: bufio.NewReader(raw)}
-	if err := w.handshake(ctx); err != nil {
-		return err
-	}
-	if access.User != "" {
+	if access := clients.AccessTo(w.t.Cluster); access.User != "" {
 		login := record(nil).int32(opAuth).int32(0).text("digest").text(access.User + ":" + access.Password)
 		if _, code, _, err := w.exchange(ctx, xidAuth, login); err != nil || code != 0 {
 			return cmp.Or(err, zk.ErrAuthFailed)
@@ -269,30 +261,6 @@ func (w *watcher) connect(ctx context.Context) error {
 
 // abandon forgets the session and its watches.
 func (w *watcher) abandon() {
-	w.id, w.password = 0, ""
+	w.ticket = ticket{}
 	w.state.Notice(notify.Notice{Type: notify.Expired})
-}
-
-// handshake asks for the session. A server that is behind the session closes the connection instead.
-func (w *watcher) handshake(ctx context.Context) error {
-	const protocolVersion = 0
-	defer w.interrupt(ctx)()
-	request := record(nil).int32(protocolVersion).int64(w.state.Zxid).int32(int32(sessionTimeout(w.t).Milliseconds())).int64(w.id)
-	if err := w.conn.send(request.text(cmp.Or(w.password, string(make([]byte, passwordSize))))); err != nil {
-		return err
-	}
-	reply, err := w.conn.receive()
-	if err != nil {
-		return err
-	}
-	_, granted, id, password := reply.int32(), reply.int32(), reply.int64(), reply.text()
-	switch {
-	case reply.short:
-		return errShort
-	case granted <= 0 || id == 0:
-		w.abandon()
-		return errExpired
-	}
-	w.id, w.password = id, password
-	return nil
 }
