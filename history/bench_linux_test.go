@@ -111,7 +111,8 @@ func BenchmarkLoad(b *testing.B) {
 	}
 }
 
-// BenchmarkRefusal measures the slowest refusal of an input that exceeds a limit.
+// BenchmarkRefusal compares the slowest refusal of an input that exceeds a limit with loading a
+// million operations.
 func BenchmarkRefusal(b *testing.B) {
 	var slowest time.Duration
 	for name, open := range endlessInputs() {
@@ -121,5 +122,12 @@ func BenchmarkRefusal(b *testing.B) {
 			}
 		}))
 	}
-	atMost(b, 2, slowest.Seconds(), "s")
+	text := own(clean(b, subjects[0]))
+	loading := processorTime(func() {
+		if _, err := load(history.LoadOptions{}, text); err != nil {
+			b.Fatal(err)
+		}
+	})
+	b.ReportMetric(slowest.Seconds(), "s")
+	atMost(b, 3, slowest.Seconds()/loading.Seconds(), "x-load")
 }

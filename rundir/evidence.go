@@ -59,8 +59,10 @@ func (s safeFS) Open(name string) (fs.File, error) {
 // OpenFile opens a regular file whose path the user has given. It does not block if the file is a
 // named pipe, and refuses a link that leads out of its folder.
 func OpenFile(path string) (*os.File, error) {
-	if target, err := filepath.EvalSymlinks(path); err == nil && leavesFolder(path) {
-		return nil, fmt.Errorf("%s is a link to %s, which is in another folder; give the path of that file", path, target)
+	if leavesFolder(path) {
+		if target, err := filepath.EvalSymlinks(path); err == nil {
+			return nil, fmt.Errorf("%s is a link to %s, which is in another folder; give the path of that file", path, target)
+		}
 	}
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	return regular(f, path, err)

@@ -170,7 +170,7 @@ func Open(path string) (*Folder, error) {
 		return nil, fmt.Errorf("%s is a link to %s, which is in another folder; give the path of that file", path, target)
 	}
 	f := &Folder{history: target}
-	if dir := filepath.Dir(target); isRun(dir) && exists(filepath.Join(dir, TestFile)) {
+	if dir := filepath.Dir(target); exists(filepath.Join(dir, TestFile)) {
 		f.Path = dir
 		if b := filepath.Base(target); b == TestFile || b == PlanFile || b == ResultsFile || b == IndexFile {
 			f.history = filepath.Join(dir, HistoryFile)
@@ -182,6 +182,9 @@ func Open(path string) (*Folder, error) {
 // leavesFolder reports whether path is a symlink that points outside its own folder. In an
 // untrusted folder, such a symlink could expose any of the user's files.
 func leavesFolder(path string) bool {
+	if fi, err := os.Lstat(path); err == nil && fi.Mode().IsRegular() {
+		return false // saves looking at every folder on the way
+	}
 	path, err := filepath.Abs(path)
 	dir, e1 := filepath.EvalSymlinks(filepath.Dir(path))
 	target, e2 := filepath.EvalSymlinks(path)

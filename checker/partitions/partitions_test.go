@@ -223,15 +223,29 @@ func events(n int) []history.Event {
 	return all
 }
 
+// BenchmarkMillion compares the check of a million sends and polls with building their history.
 func BenchmarkMillion(b *testing.B) {
-	h, err := history.Of(events(1_000_000)...)
-	if err != nil {
-		b.Fatal(err)
-	}
+	const limit = 0.5
+	all := events(1_000_000)
+	var building, checking time.Duration
 	for b.Loop() {
+		began := time.Now()
+		h, err := history.Of(all...)
+		if err != nil {
+			b.Fatal(err)
+		}
+		building += time.Since(began)
+		began = time.Now()
 		if r := partitions.New(0).Check(b.Context(), h); r.Verdict == checker.Invalid {
 			b.Fatal(r)
 		}
+		checking += time.Since(began)
+	}
+	ratio := float64(checking) / float64(building)
+	b.ReportMetric(checking.Seconds()/float64(b.N), "s/check")
+	b.ReportMetric(ratio, "x-building")
+	if ratio > limit {
+		b.Errorf("%.2f times as long as building the history, but at most %v are promised", ratio, limit)
 	}
 }
 

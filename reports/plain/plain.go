@@ -41,6 +41,9 @@ var lineCommand, anyCommand = regexp.MustCompile(`(?m)^([\s\p{Z}]*)::`), regexp.
 
 // NoCommands defuses CI commands in s by inserting a space: a leading "::" becomes ": :".
 func NoCommands(s string) string {
+	if !strings.Contains(s, "::") && !strings.Contains(s, "##") {
+		return s
+	}
 	return anyCommand.ReplaceAllString(lineCommand.ReplaceAllString(s, "$1: :"), "# #$1")
 }
 

@@ -37,7 +37,7 @@ type checkFlags struct {
 	ignore, ignoreOps                    []string
 	names                                history.Names
 	replies                              map[string]string
-	arguments                            []string // as given; a folder stands for the histories in it
+	arguments                            map[string]bool // as given; a folder stands for the histories in it
 
 	spec     model.Spec // empty if the model is chosen automatically
 	bytes    int64
@@ -197,7 +197,10 @@ func (f *checkFlags) options() recorded.Options {
 // check checks all histories and prints the results in the order of the arguments. It checks
 // several small histories concurrently.
 func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
-	f.arguments = paths
+	f.arguments = map[string]bool{}
+	for _, path := range paths {
+		f.arguments[path] = true
+	}
 	paths, err := findHistories(paths, f.join)
 	if err != nil {
 		return exit.Usagef("%w", err)
@@ -212,7 +215,7 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 			return exit.Usagef("%s writes one history, but %d were given; check them one by one", out[0], len(paths))
 		}
 	}
-	if slices.ContainsFunc(slices.Concat(paths, joined), func(p string) bool { return sameFile(p, f.page) }) {
+	if f.page != "" && slices.ContainsFunc(slices.Concat(paths, joined), func(p string) bool { return sameFile(p, f.page) }) {
 		return exit.Usagef("--html %s would overwrite the history; name another file", f.page)
 	}
 	limitHeap(f.bytes)
@@ -251,7 +254,7 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 // checkOne checks one history, and writes the files that the flags ask for.
 func (f *checkFlags) checkOne(ctx context.Context, env *Env, path string, joined []string) (recorded.Checked, error) {
 	o, all := f.options(), append([]string{path}, joined...)
-	o.Join, o.InFolder = joined, !slices.Contains(f.arguments, path)
+	o.Join, o.InFolder = joined, !f.arguments[path]
 	if slices.Contains(all, "-") {
 		var stop func()
 		o.Stdin, stop = limitedInput(ctx, f.watchdog.Counted(env.Stdin), f.timeout)

@@ -32,14 +32,19 @@ type counter struct {
 	r      io.Reader
 	n      int64
 	failed error
+	ended  bool // saves a system call for each look at a short file
 }
 
 func (c *counter) Read(b []byte) (int, error) {
 	if c.failed != nil {
 		return 0, c.failed
 	}
+	if c.ended {
+		return 0, io.EOF
+	}
 	n, err := c.r.Read(b)
-	if c.n += int64(n); err != nil && !errors.Is(err, io.EOF) {
+	c.n, c.ended = c.n+int64(n), errors.Is(err, io.EOF)
+	if err != nil && !c.ended {
 		c.failed = err
 	}
 	return n, err

@@ -249,8 +249,10 @@ func BenchmarkMillionEvents(b *testing.B) {
 	seconds := ours.Seconds() / float64(b.N)
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(seconds, "s/million-events")
-	b.ReportMetric(float64(baseline)/float64(ours), "x-faster-than-json")
-	if seconds > 1 {
-		b.Errorf("%.2f s of processor time, but at most 1 s is promised", seconds)
+	const limit = 0.2
+	ratio := float64(ours) / float64(baseline)
+	b.ReportMetric(ratio, "x-json")
+	if ratio > limit {
+		b.Errorf("%.2f of the time of encoding/json, but at most %v are promised", ratio, limit)
 	}
 }

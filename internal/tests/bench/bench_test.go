@@ -30,9 +30,6 @@ func now() time.Duration {
 
 // timed returns the duration of work, which is repeated until it has taken 40 ms.
 func timed(work func()) time.Duration {
-	if work == nil {
-		return 0
-	}
 	runtime.GC()
 	start := now()
 	for n := 1; ; n++ {
@@ -43,8 +40,7 @@ func timed(work func()) time.Duration {
 	}
 }
 
-// compare runs both functions alternately, and returns our median time and the median speedup. If
-// the second function is nil, it measures only the first.
+// compare runs both functions alternately, and returns our median time and the median speedup.
 func compare(b *testing.B, ours, theirs func()) (took time.Duration, ratio float64) {
 	b.Helper()
 	var times []time.Duration

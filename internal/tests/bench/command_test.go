@@ -24,7 +24,7 @@ func BenchmarkCheckJSON(b *testing.B) {
 	run := func(s subject, args ...string) {
 		b.Run(s.String(), func(b *testing.B) {
 			c := newCommand(b, s, 1, args...)
-			_, ratio := compare(b, c.run, func() { unmarshal(b, filepath.Join(c.dir, "0.jsonl")) })
+			_, ratio := compare(b, c.run, c.unmarshal)
 			atMost(b, 0.2, 1/ratio, "x-json")
 			atMost(b, 500, c.megabytes, "MB")
 		})
@@ -36,8 +36,8 @@ func BenchmarkCheckJSON(b *testing.B) {
 	run(about("append", 100_000, 8, 1, 0, ""))
 }
 
-// BenchmarkCheckLadder measures `faultline check --ladder`, which finds the consistency models that a
-// history violates.
+// BenchmarkCheckLadder does the same for `faultline check --ladder`, which finds the consistency models
+// that a history violates.
 func BenchmarkCheckLadder(b *testing.B) {
 	for _, model := range []string{"register", "cas-register"} {
 		for _, unknown := range []float64{0, 0.01} {
@@ -45,8 +45,9 @@ func BenchmarkCheckLadder(b *testing.B) {
 				s := about(model, 1_000_000, 8, 100, unknown, anomaly)
 				b.Run(s.String(), func(b *testing.B) {
 					c := newCommand(b, s, 1, "--ladder")
-					took, _ := compare(b, c.run, nil)
-					atMost(b, 15, took.Seconds(), "s")
+					took, ratio := compare(b, c.run, c.unmarshal)
+					b.ReportMetric(took.Seconds(), "s")
+					atMost(b, 2, 1/ratio, "x-json")
 					atMost(b, 2000, c.megabytes, "MB")
 				})
 			}
@@ -54,13 +55,15 @@ func BenchmarkCheckLadder(b *testing.B) {
 	}
 }
 
-// BenchmarkCheckFiles measures `faultline check` of 10,000 files.
+// BenchmarkCheckFiles does the same for 10,000 small files.
 func BenchmarkCheckFiles(b *testing.B) {
 	for _, model := range []string{"register", "cas-register", "kv"} {
 		s := about(model, 50, 5, 1, 0, "")
 		b.Run(s.String(), func(b *testing.B) {
-			took, _ := compare(b, newCommand(b, s, 10_000).run, nil)
-			atLeast(b, 10_000, 10_000/took.Seconds(), "files/s")
+			c := newCommand(b, s, 10_000)
+			took, ratio := compare(b, c.run, c.unmarshal)
+			b.ReportMetric(float64(c.files)/took.Seconds(), "files/s")
+			atMost(b, 0.35, 1/ratio, "x-json")
 		})
 	}
 }
@@ -119,6 +122,13 @@ func (c *command) run() {
 	}
 	if u, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage); ok {
 		c.megabytes = max(c.megabytes, float64(u.Maxrss)/1024)
+	}
+}
+
+// unmarshal reads the lines of all files with encoding/json.
+func (c *command) unmarshal() {
+	for _, name := range c.args[len(c.args)-c.files:] {
+		unmarshal(c.B, filepath.Join(c.dir, name))
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 // BenchmarkTransactions measures checks of all isolation levels. The baseline is a plain cycle
 // search over the transactions.
 func BenchmarkTransactions(b *testing.B) {
-	run := func(name string, h *history.History, want checker.Verdict, ns, bytes float64) {
+	run := func(name string, h *history.History, want checker.Verdict, cycles, bytes float64) {
 		b.Run(name, func(b *testing.B) {
 			check := func() {
 				if r := txn.New(txn.Options{Level: txn.StrictSerializable}).Check(b.Context(), h); r.Verdict != want {
@@ -24,26 +24,26 @@ func BenchmarkTransactions(b *testing.B) {
 			n := float64(h.Len())
 			used := allocated(check)
 			took, ratio := compare(b, check, func() { components(h) })
-			atMost(b, ns, float64(took)/n, "ns/txn")
+			b.ReportMetric(float64(took)/n, "ns/txn")
 			atMost(b, bytes, used/n, "B/txn")
-			b.ReportMetric(1/ratio, "x-cycles")
+			atMost(b, cycles, 1/ratio, "x-cycles")
 		})
 	}
-	sizes := map[int]float64{100_000: 2000, 1_000_000: 2500}
+	sizes := []int{100_000, 1_000_000}
 	if long {
-		sizes[10_000_000] = 2500
+		sizes = append(sizes, 10_000_000)
 	}
-	for n, ns := range sizes {
-		run(fmt.Sprintf("correct/txns=%d", n), generate(b, appends(n)), checker.Valid, ns, 1024)
+	for _, n := range sizes {
+		run(fmt.Sprintf("correct/txns=%d", n), generate(b, appends(n)), checker.Valid, 2, 1024)
 	}
-	run("circular/txns=10000", circular(b, 10_000), checker.Invalid, 20_000, 2048)
+	run("circular/txns=10000", circular(b, 10_000), checker.Invalid, 100, 2048)
 }
 
 func appends(n int) synth.Options {
 	return synth.Options{Model: "append", Ops: n, Processes: 20, Keys: 10, Seed: 1}
 }
 
-// BenchmarkGrowing checks transactions while they are recorded.
+// BenchmarkGrowing compares checks while transactions are recorded with one check at the end.
 func BenchmarkGrowing(b *testing.B) {
 	const n = 200_000
 	events, err := synth.Events(appends(n))
@@ -54,15 +54,25 @@ func BenchmarkGrowing(b *testing.B) {
 	for e := range events {
 		all = append(all, e)
 	}
-	took, _ := compare(b, func() {
-		add := checker.Growing(b.Context(), []checker.Checker{txn.New(txn.Options{Level: txn.StrictSerializable})})
+	c := txn.New(txn.Options{Level: txn.StrictSerializable})
+	growing := func() {
+		add := checker.Growing(b.Context(), []checker.Checker{c})
 		for _, e := range all {
 			if err := add(e); err != nil {
 				b.Fatal(err)
 			}
 		}
-	}, nil)
-	atLeast(b, 50_000, n/took.Seconds(), "txns/s")
+	}
+	once := func() {
+		h, err := history.Of(all...)
+		if err != nil {
+			b.Fatal(err)
+		}
+		c.Check(b.Context(), h)
+	}
+	took, ratio := compare(b, growing, once)
+	b.ReportMetric(n/took.Seconds(), "txns/s")
+	atMost(b, 5, 1/ratio, "x-once")
 }
 
 // circular returns n transactions that form a cycle: each one misses the next one's append.

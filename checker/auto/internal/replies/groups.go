@@ -53,7 +53,10 @@ func isNumber(v any) bool {
 
 // implied returns the meaning of the replies that the name of an operation states, or "".
 func implied(name string) string {
-	name = strings.NewReplacer("-", "", "_", "", " ", "").Replace(strings.ToLower(name))
+	name = strings.ToLower(name)
+	for _, separator := range []string{"-", "_", " "} {
+		name = strings.ReplaceAll(name, separator, "")
+	}
 	switch {
 	case strings.HasSuffix(name, "andget"):
 		return New
