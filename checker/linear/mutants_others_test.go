@@ -15,6 +15,9 @@ func otherMutants() []mutant {
 		{"a holder must notice its loss at once", conflicts, "to-from < b.ttl", "to-from < 0"},
 		{"a hold goes on after the holder has learned of its loss", holds, "x.lost > 0 && x.lost < end.at", "false"},
 		{"an update does not show that a hold goes on", holds, "x.inv <= last && at > end.at", "x.inv <= last && at < 0"},
+		{"the lease does not limit what a lock promises", holds, "return min(x.end.at, x.bound)", "return x.end.at"},
+		{"a fault that was not felt excuses a loss", conflicts, "s.TookEffect && s.Start < to", "s.Start < to"},
+		{"a later fault excuses a loss", conflicts, "s.TookEffect && s.Start < to", "s.TookEffect"},
 
 		{"a value may outlive its expiry", windows, "case g.inv > s.latest:", "case false:"},
 		{"a get that overlaps the expiry must miss", windows, "case g.inv > s.latest:", "case g.ret > s.latest:"},
@@ -27,5 +30,6 @@ func otherMutants() []mutant {
 		{"a client may read the initial value again", sessions, "if t.from[i] == initial ||", "if"},
 		{"a client may miss its own write", sessions, "if w == initial {", "if false {"},
 		{"a client may disagree with itself on its last write", sessions, "o.own > p && o.source != w", "o.own < 0 && p < 0"},
+		{"a set must keep an element that was removed", "../consistency/final_set.go", "m.removed || m.add < 0", "m.add < 0"},
 	}
 }

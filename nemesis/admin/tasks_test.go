@@ -3,6 +3,7 @@ package admin_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -34,7 +35,7 @@ func TestConformanceOfTasks(t *testing.T) {
 }
 
 // compacting runs admin and kill for 10 s. The attempt for revision r ends with outcome(r).
-func compacting(t *testing.T, outcome func(revision int64) error) (nemesis.Plan, []evidence.Compaction) {
+func compacting(t *testing.T, outcome func(revision int64) error) (nemesis.Plan, []compaction) {
 	t.Helper()
 	var revision int64
 	faults := []nemesis.Fault{kill.Fault(), withTasks(cluster.Task{
@@ -64,7 +65,7 @@ func compacting(t *testing.T, outcome func(revision int64) error) (nemesis.Plan,
 	if err := errors.Join(err, failed); err != nil {
 		t.Fatal(err)
 	}
-	return plan, evidence.Compactions(&history.History{Faults: events})
+	return plan, compactionsIn(events)
 }
 
 func TestTasksOverlapOtherFaultsAndAreRecorded(t *testing.T) {
@@ -79,8 +80,8 @@ func TestTasksOverlapOtherFaultsAndAreRecorded(t *testing.T) {
 		}
 	}
 	for _, r := range plan.Reports() {
-		during := slices.DeleteFunc(slices.Clone(compactions), func(c evidence.Compaction) bool { return c.Invoked < r.Start || c.Invoked > r.End-100*time.Millisecond })
-		atDead := r.Fault == "kill" && slices.ContainsFunc(during, func(c evidence.Compaction) bool { return c.Node == "n1" })
+		during := slices.DeleteFunc(slices.Clone(compactions), func(c compaction) bool { return c.Invoked < r.Start || c.Invoked > r.End-100*time.Millisecond })
+		atDead := r.Fault == "kill" && slices.ContainsFunc(during, func(c compaction) bool { return c.Node == "n1" })
 		if !r.Bit || len(during) < 5 || atDead {
 			t.Errorf("%+v: compactions %+v", r, during)
 		}
@@ -111,4 +112,39 @@ func TestImpossibleTasksAreRefused(t *testing.T) {
 	if nemesis.Available(foreign, nemesistest.NewCluster(nil, 3, 1), "save", nil) == nil {
 		t.Error("maintenance is allowed on existing nodes")
 	}
+}
+
+// compaction is a request to discard all revisions below Revision.
+type compaction struct {
+	Revision int64
+	Node     string
+	// Returned is history.Forever if the outcome is unknown.
+	Invoked, Returned time.Duration
+	Type              history.Type // OK, Fail or Info
+}
+
+// compactionsIn returns the compactions that the fault admin:compact has requested, in order of
+// invocation.
+func compactionsIn(events []history.Event) []compaction {
+	var all []compaction
+	open := map[[2]string]int{} // by step and node
+	for _, op := range events {
+		v, _ := op.Value.(map[string]any)
+		facts, _ := v["facts"].(map[string]any)
+		revision, ok := evidence.JSON(facts["revision"]).(int64)
+		if !ok || v["phase"] != evidence.Attempt || v["arg"] != "compact" {
+			continue
+		}
+		key := [2]string{fmt.Sprint(v["id"]), fmt.Sprint(v["node"])}
+		i, invoked := open[key]
+		delete(open, key)
+		switch {
+		case op.Type == history.Invoke:
+			open[key] = len(all)
+			all = append(all, compaction{revision, key[1], op.Time, history.Forever, history.Info})
+		case invoked && op.Type != history.Info:
+			all[i].Returned, all[i].Type = op.Time, op.Type
+		}
+	}
+	return all
 }

@@ -1,10 +1,6 @@
 package evidence
 
-import (
-	"time"
-
-	"github.com/faultline-dev/faultline/history"
-)
+import "github.com/faultline-dev/faultline/history"
 
 // Attempt is the phase of the events that a Task writes. They occur between Start and Heal.
 const Attempt = "attempt"
@@ -26,41 +22,6 @@ func (t Task) Event(typ history.Type, err error) history.Event {
 		op.Error = err.Error()
 	}
 	return op
-}
-
-// Compaction is a request to discard all revisions below Revision.
-type Compaction struct {
-	Revision int64
-	Node     string
-	// Returned is history.Forever if the outcome is unknown.
-	Invoked, Returned time.Duration
-	Type              history.Type // OK, Fail or Info
-}
-
-// Compactions returns the compactions that the fault admin:compact has requested, in order of
-// invocation.
-func Compactions(h *history.History) []Compaction {
-	var all []Compaction
-	open := map[[2]string]int{} // by step and node
-	for _, op := range h.Faults {
-		v, _ := op.Value.(map[string]any)
-		facts, _ := v["facts"].(map[string]any)
-		revision, ok := JSON(facts["revision"]).(int64)
-		if !ok || v["phase"] != Attempt || v["arg"] != "compact" {
-			continue
-		}
-		key := [2]string{text(v["id"]), text(v["node"])}
-		i, invoked := open[key]
-		delete(open, key)
-		switch {
-		case op.Type == history.Invoke:
-			open[key] = len(all)
-			all = append(all, Compaction{revision, key[1], op.Time, history.Forever, history.Info})
-		case invoked && op.Type != history.Info:
-			all[i].Returned, all[i].Type = op.Time, op.Type
-		}
-	}
-	return all
 }
 
 // Successes returns how many attempts of a task have succeeded.
