@@ -50,22 +50,39 @@ install: build ## copy the binary to PREFIX/bin, by default ~/.local/bin
 bin/faultline-linux-amd64 bin/faultline-linux-arm64: bin/faultline-linux-%:
 	CGO_ENABLED=0 GOOS=linux GOARCH=$* $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $@ ./cmd/faultline
 
+# Tests that try many seeds, histories or screens, or wait for whole runs. CI runs all of them.
+SERIES := Exhaustive AgreesWithSearch LongForms LargeResultsCanBeRead \
+	SameSeedSameBytes ShrinkAndReplay ShrinkNeedsTheBug StoredRunsReplay \
+	EachWorkloadBeginsWithTheStrongestPromise EveryFixedChoiceLeavesTestsThatCanRun EveryPromiseGetsItsTurn \
+	APrimaryWithoutSuccessorIsNeverAwayForLong AShortHuntHasEveryPattern \
+	PageStaysFluent VerdictComesFirst BaselineOfUnchangedRuns \
+	RunsWithAProgram VerdictsOfHTTPStores FaultsOfUnusedLinksDoNotCount \
+	ExamplesForManyMachines HostileInputs Watchdog Scripts/^run Scripts/^suite Scripts/^shards
+series = $(subst $() ,|,$(SERIES:%=^Test%$$))
+
+.PHONY: series
+series: ## run the long series that `make test` leaves out
+	$(TEST) -short -timeout 60m -run '$(series)' $$(for t in $(SERIES); do \
+		grep -rl --include='*_test.go' "^func Test$${t%/*}(" .; done | xargs -n1 dirname | sort -u)
+
+# Fewer garbage collections save the compiler and the tests a fifth of their time.
 test: ## run the fast tests, which do not need Docker
-	$(TEST) -short -timeout 60m ./...
+	GOGC=400 $(TEST) -short -timeout 60m -skip '$(series)' ./...
 	@docker version >/dev/null 2>&1 || echo "skipping the container tests: Docker is not available"
 
 test-long: ## run all tests without -short, with the race detector
 	$(TEST_RACE) -timeout 60m ./...
 
-# The packages whose goroutines share memory. Those that import Docker's or Kubernetes' clients are
-# left to test-long, since compiling them again takes minutes.
+# The packages whose goroutines share memory. Those that import Kubernetes' client are left to
+# test-long, since compiling it again takes minutes.
 RACE := ./history ./cluster/local ./nemesis/all ./nemesis/custom ./clients ./clients/bundled ./clients/systemfile \
 	./internal/engine/runner ./cmd/faultline/internal/watchdog ./stores/peer ./stores/raft/server ./suites ./reports/serve ./reports/live \
 	./pods/agent ./pods/links ./pods/disk ./pods/supervisor ./faultlinetest \
 	./internal/network/gateway ./internal/network/tunnel ./internal/engine/intercept
 race: ## run the fast tests of the concurrent packages with the race detector
 	$(TEST_RACE) -short -timeout 30m $(RACE)
-	$(TEST_RACE) -short -run 'TestBeside|TestHistories|TestEveryKeyExplained|TestStops' ./checker/linear
+	$(TEST_RACE) -short -timeout 30m -skip '$(series)' ./internal/engine/hunt
+	$(TEST_RACE) -short -run 'TestBeside|TestHistories|TestWorkersAgree|TestEveryKeyExplained|TestStops' ./checker/linear
 
 mutants: ## change the checkers' conditions one at a time; fails if no test notices a change
 	$(TEST) -count=1 -timeout 60m -run '^TestMutants$$' ./checker/linear
@@ -307,7 +324,7 @@ pictures: ## compare screenshots of the HTML pages with reference images; depend
 
 BENCH ?= .
 bench: build ## run the benchmarks, which fail if they miss a target in docs/speed.md; BENCH=NAME selects some
-	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^$$' -bench '$(BENCH)' -timeout 3h ./internal/tests/bench ./history ./generator ./reports ./checker/... ./internal/checkers/...
+	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^$$' -bench '$(BENCH)' -skip 'API$$' -timeout 3h ./internal/tests/bench ./history ./generator ./reports ./checker/... ./internal/checkers/...
 
 bench-api: build ## compare the requests a second of the workload api with redis-benchmark; needs Docker
 	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^$$' -bench 'API$$' -benchtime 1x ./internal/tests/bench
@@ -338,7 +355,7 @@ cover: ## measure the code coverage of the short tests
 # Long series run in parts, and the commit decides whose turn it is.
 THIRD = $$(($${FAULTLINE_TURN:-0} % 3 + 1))
 ci: export FAULTLINE_TURN = $(shell echo $(COMMIT) | cksum | cut -d " " -f 1)
-ci: build local-faults ## run the checks that CI runs after the tests
+ci: build local-faults series ## run the checks that CI runs after the tests
 	$(MAKE) -j2 ci-nodes ci-code
 
 ci-nodes:

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"testing"
@@ -65,6 +66,8 @@ func system(command string, c ssh.Channel) bool {
 // TestMachinesWithMuchOutput checks that a machine cannot fill the harness' memory.
 func TestMachinesWithMuchOutput(t *testing.T) {
 	const most = 20 << 20
+	defer debug.SetGCPercent(debug.SetGCPercent(100)) // with a higher GOGC, garbage would count
+	runtime.GC()
 	part := bytes.Repeat([]byte("x"), 1<<15)
 	write := func(w io.Writer) {
 		for range 3 * most / len(part) {

@@ -24,7 +24,6 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/etcd"
@@ -35,6 +34,7 @@ import (
 	"github.com/faultline-dev/faultline/clients/zookeeper"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
 const password = "Correct-Horse-7"
@@ -196,7 +196,7 @@ func TestIntegrationAccess(t *testing.T) {
 			if c.user != "" {
 				test.Options["user"] = c.user
 			}
-			lab := all.Lab()
+			lab := testlab.Lab()
 			lab.Folder = t.TempDir()
 			lab.Warn = func(text string) {
 				if strings.Contains(text, "remain on the nodes") {

@@ -18,10 +18,10 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/docker/images"
 	"github.com/faultline-dev/faultline/docker/internal/testregistry"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
 func must[T any](v T, err error) func(*testing.T) T {
@@ -46,7 +46,7 @@ func needLong(t *testing.T) {
 // builder can build the images of all systems.
 func builder(engine *client.Client) images.Builder {
 	b := images.Builder{Engine: engine}
-	for _, system := range all.Lab().Systems {
+	for _, system := range testlab.Lab().Systems {
 		b.Images = append(b.Images, system.Images...)
 	}
 	return b
@@ -106,7 +106,7 @@ func run(t *testing.T, test faultline.Test) faultline.Run {
 	if _, err := os.Stat("/dev/fuse"); err != nil && strings.Contains(test.Nemesis, "disk") {
 		t.Skipf("this machine does not support disk faults: %v", err)
 	}
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder, test.On, test.Rate, test.Keys, test.Seed = t.TempDir(), "docker", cmp.Or(test.Rate, 100), 2, 1
 	return must(lab.Run(t.Context(), test))(t)
 }

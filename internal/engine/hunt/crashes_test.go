@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
 // smallStore builds the store of examples/crashes, and returns its system file.
@@ -39,7 +39,7 @@ func smallStore(t *testing.T) string {
 
 func huntCrashes(t *testing.T, test faultline.Test, limits faultline.Hunting, runs string) faultline.Hunt {
 	t.Helper()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder, lab.Log = runs, func(text string) { t.Log(text) }
 	limits.Stage, limits.Parallel = hunt.StageCrashes, 1
 	found, err := lab.Hunt(t.Context(), test, limits)
@@ -125,7 +125,7 @@ func TestAStageThatCannotRunIsRefused(t *testing.T) {
 		"nodes in Docker":  {hunt.StageCrashes, faultline.Test{System: "raft", On: "local"}},
 		"of the workloads": {hunt.StageCrashes, faultline.Test{System: "redis", Workload: "lock"}},
 	} {
-		lab := all.Lab()
+		lab := testlab.Lab()
 		lab.Folder = t.TempDir()
 		_, err := lab.Hunt(t.Context(), c.test, faultline.Hunting{Stage: c.stage})
 		if !errors.Is(err, faultline.ErrInput) || !strings.Contains(err.Error(), want) {

@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
@@ -23,6 +22,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -43,7 +43,7 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	perform := func(_ context.Context, dir string, j job.Job, _ func(string)) (runner.Outcome, error) {
 		if runs--; runs < 0 {
 			stop()

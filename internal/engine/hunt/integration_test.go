@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
 const systemFile = `
@@ -40,7 +40,7 @@ func logstore(t *testing.T) (faultline.Lab, faultline.Test) {
 	if err := os.WriteFile(file, []byte(systemFile), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder, lab.Log = t.TempDir(), func(text string) { t.Log(text) }
 	return lab, faultline.Test{System: file, Nodes: 1, Time: 4 * time.Second, Seed: 1}
 }

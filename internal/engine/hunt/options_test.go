@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/faultline-dev/faultline/all"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -16,7 +16,7 @@ Vary and Mode count too, but adding one of them changes what released seeds mean
 
 func TestEachOptionIsVariedOrSaysWhyNot(t *testing.T) {
 	t.Parallel()
-	lab, owners := all.Lab(), map[string][]options.Option{}
+	lab, owners := testlab.Lab(), map[string][]options.Option{}
 	for _, s := range lab.Systems {
 		owners["system "+s.Name] = s.Options
 	}

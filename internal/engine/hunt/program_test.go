@@ -10,11 +10,11 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/internal/engine/guarantees"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
 // A planted is a program of testdata/programs.py, and what a hunt must say about it.
@@ -86,7 +86,7 @@ func TestIntegrationProgramsAndTheirTwins(t *testing.T) {
 }
 
 func (c planted) hunt(t *testing.T) {
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	test := faultline.Test{
 		System: "redis", Client: "python3 -BS testdata/programs.py " + c.program, Options: map[string]string{"mode": "single"},
@@ -127,7 +127,7 @@ func TestIntegrationRequestsOfRecipes(t *testing.T) {
 		`{scenario: free, steps: [{fault: "request:lose", when: {request: NEVER}, for: 1s}]}`:                              "never fired",
 		`{time: 6s, steps: [{fault: "request:hold", when: {request: "*", op: release}, until: {rival: holds}, for: 5s}]}`:  "valid",
 	} {
-		lab := all.Lab()
+		lab := testlab.Lab()
 		lab.Folder = t.TempDir()
 		options := map[string]string{"mode": "single", "ttl": "2s", "hold": "50ms", "min-ok": "2"}
 		run, err := lab.Run(t.Context(), faultline.Test{System: "redis", Workload: "lock", Keys: 2, Rate: 200, Plan: plan, Options: options})

@@ -7,17 +7,17 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
 // TestShrinkKeepsDependencies checks that a correct store has no anomaly if random operations of a
 // run are missing. For a bug that nobody planted, only this prevents false alarms.
 func TestShrinkKeepsDependencies(t *testing.T) {
 	t.Parallel()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	parts := spec.Parts{Systems: lab.Systems, Workloads: lab.Workloads, Faults: lab.Faults, Environments: lab.Environments}
 	for _, workload := range []string{"register", "lock", "cache", "set", "counter", "queue", "log", "append", "rmw", "long-fork", "write-skew", "bank"} {
 		for seed := range uint64(4) {

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/sim"
 )
 
@@ -49,7 +49,7 @@ func TestSeedsKeepTheirMeaning(t *testing.T) {
 	}
 	want := append(strings.Split(string(stored), "\n"), make([]string, seeds)...)
 	var world *sim.World
-	lab, env := all.Lab(), sim.Environment()
+	lab, env := testlab.Lab(), sim.Environment()
 	lab.Folder, lab.Environments = t.TempDir(), []clients.Environment{env}
 	lab.Environments[0].New = func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {
 		c, err := env.New(ctx, s)

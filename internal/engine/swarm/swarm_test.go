@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/workloads"
 	"github.com/faultline-dev/faultline/workloads/register"
 )
@@ -18,7 +18,7 @@ import (
 func TestSeedsChooseNewWorkloads(t *testing.T) {
 	t.Parallel()
 	draw := func(more ...workloads.Workload) (chosen []string) {
-		lab := all.Lab()
+		lab := testlab.Lab()
 		lab.Workloads = append(lab.Workloads, more...)
 		for seed := range uint64(100) {
 			test, err := lab.Resolve(faultline.Test{On: "sim", Seed: seed})

@@ -195,15 +195,15 @@ func BenchmarkSearch(b *testing.B) {
 			}
 			porcupine(b, s, linear.Search, promised, 300, limit(20*time.Second))
 		}
-		run(3, 1_000, 8, 1, 0)
+		run(10, 1_000, 8, 1, 0)
 		run(20, 10_000, 8, 1, 0)
 		run(30, 100_000, 4, 1, 0)
 		run(30, 100_000, 8, 1, 0)
 		run(10, 1_000_000, 8, 100, 0)
 		for _, unknown := range []float64{0.001, 0.01} {
-			run(1, 1_000, 4, 1, unknown)
-			run(1, 10_000, 4, 1, unknown)
-			run(1, 100_000, 8, 100, unknown)
+			run(8, 1_000, 4, 1, unknown)
+			run(10, 10_000, 4, 1, unknown)
+			run(7, 100_000, 8, 100, unknown)
 		}
 	}
 }
@@ -250,5 +250,5 @@ func BenchmarkLogs(b *testing.B) {
 		}
 	}
 	_, ratio := compare(b, all(ours), all(theirs))
-	atLeast(b, 3, ratio, "x-porcupine")
+	atLeast(b, 8, ratio, "x-porcupine")
 }

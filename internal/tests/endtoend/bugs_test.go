@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/base/phrase/phrasetest"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
 // bugSeeds is the maximum number of seeds needed to find a bug. `make bugs` measures the number
@@ -22,7 +22,7 @@ func TestBugs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes minutes")
 	}
-	for _, s := range all.Lab().Systems {
+	for _, s := range testlab.Lab().Systems {
 		for _, b := range s.Bugs {
 			t.Run(s.Name+"/"+b.Name, func(t *testing.T) {
 				t.Parallel()
@@ -34,7 +34,7 @@ func TestBugs(t *testing.T) {
 
 func findBug(t *testing.T, b clients.Bug) {
 	t.Helper()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	for run, err := range lab.Seeds(t.Context(), faultline.Test{System: b.System, Bug: b.Name, On: "sim"}, 1, bugSeeds) {
 		if err != nil {

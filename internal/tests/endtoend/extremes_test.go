@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
 // TestExtremes repeats runs in which a correct store had a problem with extreme settings.
 func TestExtremes(t *testing.T) {
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	for name, test := range map[string]faultline.Test{
 		"a leader kept sending the same snapshot after an old reply": {

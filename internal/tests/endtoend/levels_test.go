@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -30,7 +30,7 @@ func localReads(workload, level string) faultline.Test {
 func TestPromiseOfLocalReads(t *testing.T) {
 	t.Parallel()
 	for _, workload := range []string{"register", "cache", "set", "counter"} {
-		lab := all.Lab()
+		lab := testlab.Lab()
 		lab.Folder = t.TempDir()
 		run, err := lab.Run(t.Context(), localReads(workload, ""))
 		if err != nil {
@@ -59,7 +59,7 @@ func TestPromiseOfLocalReads(t *testing.T) {
 
 func TestOnlineAndShrinkFollowTheLevel(t *testing.T) {
 	t.Parallel()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder, lab.Shrinking.Limit = t.TempDir(), time.Hour
 	const name = "not-bounded-staleness"
 	test := localReads("register", "bounded-staleness:100ms")
@@ -79,7 +79,7 @@ func TestOnlineAndShrinkFollowTheLevel(t *testing.T) {
 // The sums of a default run do not show which adds a read saw, but linearizability implies all models.
 func TestLinearizableCountersKeepAllModels(t *testing.T) {
 	t.Parallel()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	test := localReads("counter", "")
 	test.Options["reads"] = "linearizable"
@@ -95,7 +95,7 @@ func TestLinearizableCountersKeepAllModels(t *testing.T) {
 // A run in which no client reads its own writes has not tested read-your-writes.
 func TestCoverageFollowsTheLevel(t *testing.T) {
 	t.Parallel()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	test := localReads("register", "")
 	test.Nemesis, test.Keys, test.Concurrency = "none", 1, "300"
@@ -117,7 +117,7 @@ func TestCoverageFollowsTheLevel(t *testing.T) {
 
 func TestPorcupineDecidesAlone(t *testing.T) {
 	t.Parallel()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	test := localReads("register", "")
 	test.Engine = "porcupine"
@@ -136,7 +136,7 @@ func TestPorcupineDecidesAlone(t *testing.T) {
 // Each system promises a valid level in each of its modes, and a weak one if the mode has stale reads.
 func TestEveryModeHasAPromise(t *testing.T) {
 	t.Parallel()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	for _, s := range lab.Systems {
 		for _, w := range lab.Workloads {
 			for _, o := range s.Options {
@@ -159,7 +159,7 @@ func TestEveryModeHasAPromise(t *testing.T) {
 func TestMovingClientsMissTheirWrites(t *testing.T) {
 	t.Parallel()
 	for move, want := range map[string]checker.Verdict{"never": checker.Valid, "on-request": checker.Invalid} {
-		lab, test := all.Lab(), localReads("register", "")
+		lab, test := testlab.Lab(), localReads("register", "")
 		lab.Folder = t.TempDir()
 		maps.Copy(test.Options, map[string]string{"move": move, "own-keys": "true", "timeout": "100ms"})
 		run, err := lab.Run(t.Context(), test)

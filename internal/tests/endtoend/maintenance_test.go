@@ -11,16 +11,16 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
 func mustRun(t *testing.T, test faultline.Test) (faultline.Lab, faultline.Run, *rundir.Folder) {
 	t.Helper()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	run, err := lab.Run(t.Context(), test)
 	if err != nil || run.Verdict != checker.Valid {
@@ -71,7 +71,7 @@ func TestImpossibleUpgradesAreRefused(t *testing.T) {
 		"only one version":       {System: "etcd", Image: "mine"},
 		"the fault member":       {System: "etcd", Version: "3.5.9", Nemesis: ",member"},
 	} {
-		lab := all.Lab()
+		lab := testlab.Lab()
 		lab.Folder, test.Nemesis = t.TempDir(), "upgrade"+test.Nemesis
 		if _, err := lab.Run(t.Context(), test); !errors.Is(err, faultline.ErrInput) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

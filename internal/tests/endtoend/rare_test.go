@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
 // rareSeeds are runs in which a correct store had a problem that only a few seeds show. Replacing
@@ -111,7 +111,7 @@ const (
 // TestRareSeeds checks that each seed has no anomaly. Without -short, it also checks that each seed
 // has one without its fix. If a change of the simulator gives a seed another run, search for a new seed.
 func TestRareSeeds(t *testing.T) {
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	unfixed := os.Getenv(patched) != ""
 	for _, r := range rareSeeds {

@@ -6,15 +6,15 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
 // Checking a run's folder gives the run's verdict, for each workload, with and without a bug.
 func TestCheckRepeatsTheVerdict(t *testing.T) {
 	t.Parallel()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	tests := map[string]faultline.Test{}
 	for _, c := range lab.Matrix() {
@@ -51,7 +51,7 @@ func TestCheckRepeatsTheVerdict(t *testing.T) {
 // checkers do not know its operations.
 func TestOtherWorkloadsHideNoViolation(t *testing.T) {
 	t.Parallel()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	for _, bug := range []string{"follower-read", "lock-early", "lost-delete", "log-twice"} {
 		test := faultline.Test{System: "raft", Bug: bug, On: "sim", Rate: 100, Time: 3 * time.Second}

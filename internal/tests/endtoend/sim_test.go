@@ -12,17 +12,17 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/sim"
 )
 
 // traced returns a lab whose latest simulated cluster is in *last.
 func traced(tb testing.TB, last **sim.World) faultline.Lab {
 	tb.Helper()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder = tb.TempDir()
 	env := sim.Environment()
 	create := env.New
@@ -108,7 +108,7 @@ func TestRequestedFaultsAreRequired(t *testing.T) {
 // TestShrinkAndReplay checks that a failure of the bug stale-read shrinks to at most 2 faults, 3
 // nodes and 8 operations, and that a replay of the result is identical.
 func TestShrinkAndReplay(t *testing.T) {
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder, lab.Shrinking.Limit = t.TempDir(), time.Hour
 	same := func(a faultline.Run) {
 		t.Helper()
@@ -173,7 +173,7 @@ func TestShrinkNeedsTheBug(t *testing.T) {
 	if testing.Short() {
 		bugs = bugs[:1]
 	}
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder, lab.Shrinking.Limit = t.TempDir(), time.Hour
 	var sizes []int
 	for _, bug := range bugs {
@@ -199,7 +199,7 @@ func TestShrinkNeedsTheBug(t *testing.T) {
 // TestProgram checks that a binary of one's own names itself in the command that repeats a run.
 func TestProgram(t *testing.T) {
 	t.Parallel()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder, lab.Program = t.TempDir(), "mykv"
 	run, err := lab.Run(t.Context(), faultline.Test{On: "sim", Time: time.Second})
 	if err != nil || !strings.HasPrefix(run.Reproduce, "mykv run ") {
@@ -209,7 +209,7 @@ func TestProgram(t *testing.T) {
 
 // TestReproduces checks that the arguments of a resolved test give the same test.
 func TestReproduces(t *testing.T) {
-	lab := all.Lab()
+	lab := testlab.Lab()
 	for _, test := range []faultline.Test{
 		{},
 		{Seed: 7, On: "sim", Bug: "stale-read"},
@@ -229,7 +229,7 @@ func TestReproduces(t *testing.T) {
 
 // TestDefaultFaultsFitTheNodes checks that a single node is not partitioned unless requested.
 func TestDefaultFaultsFitTheNodes(t *testing.T) {
-	lab := all.Lab()
+	lab := testlab.Lab()
 	if test, err := lab.Resolve(faultline.Test{Nodes: 1}); err != nil || test.Nemesis != "kill" {
 		t.Errorf("the faults are %q, %v", test.Nemesis, err)
 	}

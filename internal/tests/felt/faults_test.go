@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/internal/tests/felt/alarm"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -67,7 +67,7 @@ func trials() []trial {
 
 func TestEveryFaultHasATrial(t *testing.T) {
 	t.Parallel()
-	for _, f := range all.Lab().Faults {
+	for _, f := range testlab.Lab().Faults {
 		if !slices.ContainsFunc(trials(), func(x trial) bool { return strings.HasPrefix(x.fault+":", f.Name+":") }) {
 			t.Errorf("no trial shows that a system feels %s", f.Name)
 		}
@@ -113,7 +113,7 @@ const short = 4 * time.Second
 // sense runs the sensor store under one fault, and returns the alarms that its clients have read.
 func sense(t *testing.T, file, on string, x trial, lasts time.Duration) (run faultline.Run, raised alarm.Alarm, err error) {
 	t.Helper()
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	test := faultline.Test{System: file, On: on, Nemesis: x.fault, Time: lasts, Rate: 60, Concurrency: "3", Options: map[string]string{}}
 	if name, value, ok := strings.Cut(x.option, "="); ok {

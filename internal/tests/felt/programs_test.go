@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
 func TestMain(m *testing.M) {
@@ -43,7 +43,7 @@ func run(t *testing.T, file string, test faultline.Test) faultline.Run {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lab := all.Lab()
+	lab := testlab.Lab()
 	lab.Folder, test.System = t.TempDir(), filepath.Join(t.TempDir(), "system.yaml")
 	if err := os.WriteFile(test.System, []byte(strings.ReplaceAll(file, "SELF", fmt.Sprintf("%q", self))), 0o600); err != nil {
 		t.Fatal(err)

@@ -9,15 +9,15 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/all"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
 func resolve(test faultline.Test) (job.Job, error) {
-	lab := all.Lab()
+	lab := testlab.Lab()
 	return job.Resolve(spec.Parts{Systems: lab.Systems, Workloads: lab.Workloads, Faults: lab.Faults, Environments: lab.Environments}, test)
 }
 
@@ -66,7 +66,7 @@ func TestSeedChoosesSettingsOnRequest(t *testing.T) {
 // its settings. A server refuses to start with a wrong name or unit.
 func TestIntegrationSmallestSettings(t *testing.T) {
 	dockertest.Need(t)
-	lab := all.Lab()
+	lab := testlab.Lab()
 	for _, s := range lab.Systems {
 		given := map[string]string{}
 		for _, o := range s.Options {
