@@ -80,6 +80,7 @@ type counterSearch struct {
 	layer   int32   // the layer that open describes
 	open    []int32 // indexes in ops of the operations of this layer, ascending
 	invoked int     // byInv[:invoked] are in this or earlier layers
+	recent  [recentLayers]layerOps
 
 	nodes    []counterNode
 	seen     []int32 // hash table of indexes in nodes, plus 1
@@ -124,6 +125,25 @@ func newCounterSearch(ops []counterOp, rising bool, b *budget) *counterSearch {
 // end returns the layer in which all operations are placed.
 func (s *counterSearch) end() int32 { return int32(len(s.ops)) } //nolint:gosec // fewer than 2^31 events
 
+// recentLayers is the number of layers whose operations are remembered. A search that is stuck goes
+// back and forth between about so many.
+const recentLayers = 256
+
+type layerOps struct {
+	layer int32
+	open  []int32 // never empty, once it is set
+}
+
+// openAt returns the operations of a layer. They are valid until the next call.
+func (s *counterSearch) openAt(layer int32) []int32 {
+	known := &s.recent[layer%recentLayers]
+	if known.layer != layer || len(known.open) == 0 {
+		s.seek(layer)
+		known.layer, known.open = layer, append(known.open[:0], s.open...)
+	}
+	return known.open
+}
+
 // seek makes s.open describe a layer.
 func (s *counterSearch) seek(layer int32) {
 	for ; s.layer < layer; s.layer++ {
@@ -149,8 +169,7 @@ func (s *counterSearch) seek(layer int32) {
 // another read can no longer be placed.
 func (s *counterSearch) settle(p *position, order *[]int32) (reads int32) {
 	for p.layer < s.end() {
-		s.seek(p.layer)
-		for _, i := range s.open {
+		for _, i := range s.openAt(p.layer) {
 			switch o := &s.ops[i]; {
 			case !o.read || o.n > p.value || p.placed.has(o.slot):
 			case o.n == p.value:
@@ -217,10 +236,9 @@ func (s *counterSearch) run(start position, layer int32) int32 {
 // expand adds the next successor of node i by an add, or all its successors by jumps.
 func (s *counterSearch) expand(i int32, jumps bool) {
 	n := s.nodes[i]
-	s.seek(n.layer)
 	var buffer [maxOpen]int32
 	next, ceiling := buffer[:0], forever
-	for _, k := range s.open {
+	for _, k := range s.openAt(n.layer) {
 		o := &s.ops[k]
 		if n.placed.has(o.slot) {
 			continue

@@ -89,6 +89,7 @@ type Fields struct {
 
 	names    [61]*OperationName // the recent ones of allNames
 	allNames map[string]*OperationName
+	types    [syntax.Slots]typeWord // the recent ones
 
 	At    [roles]int     // the node of each role in the current record, or 0
 	From  [roles]*Column // valid where at is not 0

@@ -74,7 +74,21 @@ func (f *Fields) typeAt(t *syntax.Tape, at int) Type {
 		}
 		return Invoke
 	}
-	return typeNamed(t.Name(at))
+	word := t.Name(at)
+	if len(word) == 0 || len(word) > MaxName {
+		return Untyped
+	}
+	seen := &f.types[syntax.SlotOf(word)]
+	if seen.word != string(word) {
+		seen.word, seen.typ = string(word), typeNamed(word)
+	}
+	return seen.typ
+}
+
+// typeWord is a word that has occurred as a type or status.
+type typeWord struct {
+	word string
+	typ  Type
 }
 
 // TypeOf returns the type of the record, which can be returned, absent or untyped.
