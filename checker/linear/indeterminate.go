@@ -133,7 +133,7 @@ func (s *search) usefulClasses(deadline int64) []int32 {
 			return s.allClasses(deadline)
 		}
 	}
-	for i := 0; i < len(s.wants); i++ {
+	for i := 0; i < len(s.wants); i++ { //nolint:intrange // s.wants grows
 		for _, class := range s.byValue[s.wants[i]] {
 			if c := &s.classes[class]; s.available(c, deadline) {
 				s.useful = append(s.useful, class)

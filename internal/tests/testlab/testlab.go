@@ -4,7 +4,6 @@ package testlab
 
 import (
 	"github.com/faultline-dev/faultline"
-
 	"github.com/faultline-dev/faultline/clients"
 	allclients "github.com/faultline-dev/faultline/clients/all"
 	"github.com/faultline-dev/faultline/docker"
