@@ -75,14 +75,21 @@ test-long: ## run all tests without -short, with the race detector
 
 # The packages whose goroutines share memory. Those that import Kubernetes' client are left to
 # test-long, since compiling it again takes minutes.
-RACE := ./history ./cluster/local ./nemesis/all ./nemesis/custom ./clients ./clients/bundled ./clients/systemfile \
-	./internal/engine/runner ./cmd/faultline/internal/watchdog ./stores/peer ./stores/raft/server ./suites ./reports/serve ./reports/live \
-	./pods/agent ./pods/links ./pods/disk ./pods/supervisor ./faultlinetest \
-	./internal/network/gateway ./internal/network/tunnel ./internal/engine/intercept
-race: ## run the fast tests of the concurrent packages with the race detector
-	$(TEST_RACE) -short -timeout 30m $(RACE)
+.PHONY: race-1 race-2 race-3
+race: race-1 race-2 race-3 ## run the fast tests of the concurrent packages with the race detector
+
+race-1:
 	$(TEST_RACE) -short -timeout 30m -skip '$(series)' ./internal/engine/hunt
+
+race-2:
+	$(TEST_RACE) -short -timeout 30m ./history ./suites ./reports/serve ./reports/live ./faultlinetest \
+		./internal/engine/runner ./internal/engine/intercept ./internal/network/gateway ./internal/network/tunnel
 	$(TEST_RACE) -short -run 'TestBeside|TestHistories|TestWorkersAgree|TestEveryKeyExplained|TestStops' ./checker/linear
+
+race-3:
+	$(TEST_RACE) -short -timeout 30m ./cluster/local ./nemesis/all ./nemesis/custom ./clients ./clients/bundled \
+		./clients/systemfile ./cmd/faultline/internal/watchdog ./stores/peer ./stores/raft/server \
+		./pods/agent ./pods/links ./pods/disk ./pods/supervisor
 
 mutants: ## change the checkers' conditions one at a time; fails if no test notices a change
 	$(TEST) -count=1 -timeout 60m -run '^TestMutants$$' ./checker/linear
@@ -363,7 +370,7 @@ ci-nodes:
 	$(MAKE) -o build integration-alone
 
 ci-systems:
-	$(MAKE) -o build -j1 integration-systems examples-run examples-testcontainers conformance suites race \
+	$(MAKE) -o build -j1 integration-systems examples-run examples-testcontainers conformance suites race-$(THIRD) \
 		CELLS=one PARTS=3 SHARDS=$(THIRD)
 
 ci-command:
