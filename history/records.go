@@ -135,7 +135,7 @@ func (l *loader) describeInvocation(t *syntax.Tape, c *client, e *Event, name *g
 	}
 	e.Node = l.fields.Label(f.Take(t, guess.RoleNode))
 	l.values.observedAlways = l.values.observedAlways || f.At[guess.RoleObserved] != 0 && l.fields.Shape == guess.Pairs
-	if f.At[guess.RoleObserved]|f.At[guess.RoleServer]|f.At[guess.RoleVersion]|f.At[guess.RoleForm]|f.At[guess.RoleError] != 0 { // tables and structs have them everywhere
+	if f.HasDetails() { // tables and structs have them everywhere
 		for r := guess.RoleObserved; r <= guess.RoleError; r++ {
 			f.Take(t, r)
 		}
@@ -242,7 +242,7 @@ func (l *loader) describeCompletion(t *syntax.Tape, c *client, e *Event, name *g
 		e.Value = l.ready(l.resultAt(t, at, h.in[i]))
 	}
 	f.Take(t, guess.RoleNode)
-	if f.At[guess.RoleObserved]|f.At[guess.RoleServer]|f.At[guess.RoleVersion]|f.At[guess.RoleForm]|f.At[guess.RoleError] != 0 {
+	if f.HasDetails() {
 		l.details(t, e)
 	}
 }
@@ -251,7 +251,8 @@ func (l *loader) details(t *syntax.Tape, e *Event) {
 	f := l.fields
 	// A table or a struct has the field in every record, so null there does not mean "observed null".
 	l.values.observedAlways = l.values.observedAlways || e.Type == OK && f.At[guess.RoleObserved] != 0
-	if at := f.Take(t, guess.RoleObserved); at != 0 || f.At[guess.RoleObserved] != 0 && l.fields.Syntax != syntax.CSV && (e.Type == Fail && !l.values.observedAlways || l.literal) {
+	nullCounts := f.Syntax != syntax.CSV && (e.Type == Fail && !l.values.observedAlways || l.literal)
+	if at := f.Take(t, guess.RoleObserved); at != 0 || f.At[guess.RoleObserved] != 0 && nullCounts {
 		e.Observed = &Seen{l.fields.Plain(at)}
 	}
 	e.Server, e.Error = l.fields.Label(f.Take(t, guess.RoleServer)), l.fields.Label(f.Take(t, guess.RoleError))

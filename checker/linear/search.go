@@ -155,16 +155,33 @@ func (s *search) run() (bool, error) {
 			return true, nil
 		}
 		s.note()
-		doomed := s.pruned() || s.growing != nil && s.hopeless() || s.line != nil && s.stuck()
-		for doomed = doomed || !s.try(0); doomed; doomed = !s.try(s.undo() + 1) {
-			if len(s.stack) == 0 {
-				return false, nil
-			}
-			if err := s.step(); err != nil {
-				return false, err
-			}
+		if !s.doomed() && s.try(0) {
+			continue
+		}
+		if ok, err := s.backtrack(); !ok {
+			return false, err
 		}
 	}
+}
+
+// doomed reports whether the current state is a dead end, without trying its alternatives.
+func (s *search) doomed() bool {
+	return s.pruned() || s.growing != nil && s.hopeless() || s.line != nil && s.stuck()
+}
+
+// backtrack undoes choices until one has another alternative, and takes that. It returns false if
+// none has, or a limit is reached.
+func (s *search) backtrack() (bool, error) {
+	for len(s.stack) > 0 {
+		if err := s.step(); err != nil {
+			return false, err
+		}
+		tried := s.undo()
+		if s.try(tried + 1) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // step counts a step. It returns an error if a limit is reached.

@@ -21,11 +21,11 @@ type Column struct {
 	Inner    bool // it occurs inside an input or output
 	Declared bool // Names.Fields has it
 
-	// Signal is the meaning of a field without a role: one of Signals, or "". If only is set,
+	// Signal is the meaning of a field without a role: one of Signals, or "". If Only is set,
 	// it applies only to that operation.
 	Signal, Only string
 
-	// For watchForKeys.
+	// For WatchForKeys.
 	seen        map[string]bool
 	invocations int
 }
@@ -46,7 +46,7 @@ type remarks struct {
 	Settled   bool    // Names.Outcomes gave the outcome
 }
 
-// Options configure fields.
+// Options configure Fields.
 type Options struct {
 	Given Names
 	// Literal keeps the names of operations, and takes no value for an answer such as {"found": true}.
@@ -92,7 +92,7 @@ type Fields struct {
 	types    [syntax.Slots]typeWord // the recent ones
 
 	At    [roles]int     // the node of each role in the current record, or 0
-	From  [roles]*Column // valid where at is not 0
+	From  [roles]*Column // valid where At is not 0
 	Extra []*Column      // the fields of the current record that have no role, or lost it to another
 	Marks []*Column      // those of them that are true
 
@@ -146,6 +146,11 @@ func (f *Fields) columnAt(t *syntax.Tape, key, n int) *Column {
 func (f *Fields) Ordinary() bool {
 	return len(f.Extra)|f.At[RoleOutput]|f.At[RoleStatus]|f.At[RoleOK]|f.At[RoleError]|f.At[RoleVersion]|
 		f.At[RoleFound]|f.At[RoleExpected]|f.At[RoleNew] == 0
+}
+
+// HasDetails reports whether the record has a field that only a completion needs.
+func (f *Fields) HasDetails() bool {
+	return f.At[RoleObserved]|f.At[RoleServer]|f.At[RoleVersion]|f.At[RoleForm]|f.At[RoleError] != 0
 }
 
 // addExtra adds a field that has no role in the current record.

@@ -91,7 +91,7 @@ type typeWord struct {
 	typ  Type
 }
 
-// TypeOf returns the type of the record, which can be returned, absent or untyped.
+// TypeOf returns the type of the record, which can be Returned, Absent or Untyped.
 func (f *Fields) TypeOf(t *syntax.Tape) (Type, error) {
 	at := f.Take(t, RoleType)
 	if at == 0 {
