@@ -50,8 +50,20 @@ func (c *Client) resume(ctx context.Context, s *keptSession) (*pipeline, error) 
 	if c.kept == nil {
 		return nil, history.Definite(errors.Join(errClosed, p.Close()))
 	}
+	c.closeAbandoned()
 	c.kept[&s.ticket] = p
 	return p, nil
+}
+
+// closeAbandoned closes the connections that were idle for longer than a session lasts. The workload
+// leaves many sessions to expire, and may never come back to them. The caller holds the lock.
+func (c *Client) closeAbandoned() {
+	for session, p := range c.kept {
+		if time.Since(p.used) > sessionTimeout(c.target) {
+			_ = p.Close()
+			delete(c.kept, session)
+		}
+	}
 }
 
 // disconnect closes the connection of a session, but not the session.

@@ -147,3 +147,31 @@ func TestOutcomesInASession(t *testing.T) {
 		})
 	}
 }
+
+func TestAbandonedSessionsLeaveNoConnections(t *testing.T) {
+	const lasts = time.Second // the shortest that the option allows
+	var s sessionServer
+	ended := make(chan struct{}, 3) // the client's own connection, and those of two sessions
+	k := kit()
+	k.Options["session"] = lasts.String()
+	k.Options["tick"] = "200ms"
+	c, err := zookeeper.Open(t.Context(), clienttest.Fake(t, k, func(conn net.Conn) {
+		s.serve(conn)
+		ended <- struct{}{}
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = c.Close() }()
+	for _, pause := range []time.Duration{0, lasts + time.Millisecond} {
+		time.Sleep(pause)
+		if _, _, _, err := c.OpenSession(t.Context(), 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	select {
+	case <-ended:
+	case <-time.After(time.Second):
+		t.Error("the connection of the first session is still open")
+	}
+}
