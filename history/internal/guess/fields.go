@@ -130,7 +130,7 @@ func (f *Fields) Begin(t *syntax.Tape) {
 	f.unwrap(t)
 }
 
-// maxColumns is the number of different fields that are told apart.
+// maxColumns is the number of different fields that get a Column of their own.
 const maxColumns = 1 << 10
 
 // columnAt returns the field whose name is at node key. n is its position in the record.

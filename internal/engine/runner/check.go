@@ -59,14 +59,14 @@ func (e Evidence) missingLogs() []string {
 //
 // If a checker panics, its result is unknown, and the other checkers still run.
 func Check(ctx context.Context, w workloads.Workload, e Evidence) (rundir.Results, error) {
-	return judge(ctx, w, e, details{})
+	return checkWithDetails(ctx, w, e, details{})
 }
 
 // details has the Result.Detail of each checker that has run, by the checker's name.
 type details map[string]any
 
-// judge is like Check, and adds the checkers' details to found.
-func judge(ctx context.Context, w workloads.Workload, e Evidence, found details) (rundir.Results, error) {
+// checkWithDetails is like Check, and adds the checkers' details to found.
+func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, found details) (rundir.Results, error) {
 	e.Test.Promise = e.promise()
 	res := describe(e.Test)
 	res.Ops = rundir.CountOps(e.History)
@@ -172,7 +172,7 @@ func CheckFolderAt(ctx context.Context, w workloads.Workload, f *rundir.Folder, 
 	counts, times := countPaths(ctx, e, files)
 	e.Failovers = times[cause.Failover]
 	found := details{}
-	res, err := judge(ctx, w, e, found)
+	res, err := checkWithDetails(ctx, w, e, found)
 	res.Paths = slices.Concat(counts, programPaths(t, h), t.Assertions)
 	if err == nil {
 		res.Exchanges, err = f.Exchanges()

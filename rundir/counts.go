@@ -1,0 +1,71 @@
+package rundir
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/history"
+)
+
+// Count contains the number of operations by outcome.
+type Count struct {
+	Total int `json:"total"`
+	OK    int `json:"ok"`
+	Fail  int `json:"fail"`
+	Info  int `json:"info"`
+}
+
+// count returns a Count with one operation that has the given outcome.
+func count(t history.Type) Count {
+	switch t {
+	case history.OK:
+		return Count{Total: 1, OK: 1}
+	case history.Fail:
+		return Count{Total: 1, Fail: 1}
+	case history.Info, history.Invoke:
+	}
+	return Count{Total: 1, Info: 1}
+}
+
+// Share returns the fraction of operations that succeeded, or 0 if there are none.
+func (c Count) Share() float64 {
+	if c.Total == 0 {
+		return 0
+	}
+	return float64(c.OK) / float64(c.Total)
+}
+
+// Plus returns the sum of c and d.
+func (c Count) Plus(d Count) Count {
+	return Count{c.Total + d.Total, c.OK + d.OK, c.Fail + d.Fail, c.Info + d.Info}
+}
+
+// Ops contains the number of a run's operations, in total and by kind.
+type Ops struct {
+	Count
+	ByF map[string]Count `json:"by_f"`
+	// Keys is the number of distinct keys used.
+	Keys int `json:"keys,omitempty"`
+}
+
+// CountOps counts the operations of h.
+func CountOps(h *history.History) Ops {
+	ops := Ops{ByF: map[string]Count{}, Keys: len(h.Keys())}
+	fs := h.Fs()
+	for _, key := range h.Keys() {
+		if strings.HasPrefix(key, locks.Spare) && slices.Contains(fs, locks.Acquire) {
+			ops.Keys-- // it shows only that a client works
+		}
+	}
+	by := make([]Count, len(fs))
+	for i := range h.Len() {
+		one := count(h.Type(i))
+		ops.Count = ops.Plus(one)
+		by[h.FID(i)] = by[h.FID(i)].Plus(one)
+	}
+	for i, f := range fs {
+		ops.ByF[f] = by[i]
+	}
+	return ops
+}
