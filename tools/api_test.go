@@ -6,6 +6,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"flag"
+	"fmt"
 	"go/token"
 	"go/types"
 	"os"
@@ -32,21 +33,28 @@ func TestAPIIsCompatible(t *testing.T) {
 	if *record != "" {
 		write(t, load(t, *record))
 	}
-	before, now := read(t), load(t, "..")
-	adopt(before)
-	adopt(now)
-	report := apidiff.ModuleChanges(&apidiff.Module{Path: module, Packages: before}, &apidiff.Module{Path: module, Packages: now})
-	for _, c := range report.Changes {
+	for _, change := range breakingChanges(read(t), load(t, "..")) {
+		t.Error(change)
+	}
+}
+
+// breakingChanges describes the changes that can break a program. It modifies the types of both APIs.
+func breakingChanges(before, now []*types.Package) (changes []string) {
+	adopt(before, now)
+	released := &apidiff.Module{Path: module, Packages: before}
+	current := &apidiff.Module{Path: module, Packages: now}
+	for _, c := range apidiff.ModuleChanges(released, current).Changes {
 		if !c.Compatible {
-			t.Error(c.Message)
+			changes = append(changes, c.Message)
 		}
 	}
 	names := jsonNames(now)
 	for field, was := range jsonNames(before) {
 		if names[field] != was {
-			t.Errorf("%s: its name in JSON changed from %q to %q", field, was, names[field])
+			changes = append(changes, fmt.Sprintf("%s: its name in JSON changed from %q to %q", field, was, names[field]))
 		}
 	}
+	return changes
 }
 
 // jsonNames returns the JSON name of each struct field that has one. apidiff ignores tags.
@@ -85,82 +93,6 @@ func load(t *testing.T, dir string) (public []*types.Package) {
 		}
 	}
 	return public
-}
-
-// adoptAliases treats `type T = internal.U` as the declaration of T. Users cannot tell the two apart,
-// but apidiff identifies types by package and name. It would report each use of T, and would not
-// compare its fields and methods.
-func adoptAliases(p *types.Package) {
-	for _, name := range p.Scope().Names() {
-		alias, ok := p.Scope().Lookup(name).(*types.TypeName)
-		if !ok || !alias.Exported() {
-			continue
-		}
-		if named, ok := types.Unalias(alias.Type()).(*types.Named); ok && named.Obj().Pkg() != nil && isInternal(named.Obj().Pkg()) {
-			*named.Obj() = *types.NewTypeName(alias.Pos(), p, name, named)
-			*alias = *named.Obj()
-		}
-	}
-}
-
-// adopt makes the internal types that users can reach a part of the API. So these are compared too,
-// and their packages may move.
-func adopt(public []*types.Package) {
-	a := adopter{seen: map[types.Type]bool{}}
-	for _, p := range public {
-		adoptAliases(p)
-		if p.Path() == module {
-			a.root = p
-		}
-	}
-	for _, p := range public {
-		for _, name := range p.Scope().Names() {
-			a.object(p.Scope().Lookup(name))
-		}
-	}
-}
-
-// An adopter moves the internal types that it visits to the root package.
-type adopter struct {
-	root *types.Package
-	seen map[types.Type]bool
-}
-
-func (a adopter) object(o types.Object) {
-	if o.Exported() {
-		a.visit(o.Type())
-	}
-}
-
-func (a adopter) visit(t types.Type) {
-	if a.seen[t] {
-		return
-	}
-	a.seen[t] = true
-	switch t := types.Unalias(t).(type) {
-	case *types.Struct:
-		for field := range t.Fields() {
-			a.object(field)
-		}
-	case *types.Signature:
-		a.visit(t.Params())
-		a.visit(t.Results())
-	case *types.Tuple:
-		for v := range t.Variables() {
-			a.visit(v.Type())
-		}
-	case interface{ Elem() types.Type }:
-		a.visit(t.Elem())
-	case *types.Named:
-		if name := t.Obj(); name.Pkg() != nil && isInternal(name.Pkg()) && strings.HasPrefix(name.Pkg().Path(), module) {
-			*name = *types.NewTypeName(name.Pos(), a.root, "Internal_"+name.Pkg().Name()+"_"+name.Name(), t)
-			a.root.Scope().Insert(name)
-		}
-		a.visit(t.Underlying())
-		for method := range t.Methods() {
-			a.object(method)
-		}
-	}
 }
 
 func read(t *testing.T) (public []*types.Package) {
