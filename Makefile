@@ -158,8 +158,8 @@ record-api: ## store the Go API of the commit RELEASE as the one that `make api`
 record-release: api ## let all guards protect the commit or tag RELEASE too; needs Docker
 	$(MAKE) record-api
 	$(released) && $(MAKE) -C "$$dir" build VERSION=$(RELEASE) COMMIT=$$(git rev-parse --short=12 '$(RELEASE)^{commit}') && \
-	$(TEST) ./internal/tests/compat -run TestNamesRemain -binary "$$dir/bin/faultline" -record && \
-	internal/tests/compat/testdata/record.sh "$$dir/bin/faultline" $(RELEASE)
+	internal/tests/compat/testdata/record.sh "$$dir/bin/faultline" $(RELEASE) && \
+	$(TEST) ./internal/tests/compat -run TestNamesRemain -binary "$$dir/bin/faultline" -record
 
 .PHONY: docs
 docs: ## regenerate the pages that list systems, workloads, faults, options and anomalies

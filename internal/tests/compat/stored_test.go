@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,22 +20,31 @@ const (
 	firstBuild = "5c06ade"
 	// firstRelease had no hunts and no triggers.
 	firstRelease = "ac59a769"
+	// secondRelease had no search of requests, no crash states, no Compose files and no known.yaml.
+	secondRelease = "d0e5dea0"
 )
 
 // forEachBuild runs a test in a copy of the files that each earlier build wrote; see testdata/record.sh.
 func forEachBuild(t *testing.T, test func(u user, build string), except ...string) {
 	t.Helper()
 	t.Parallel()
-	for _, archive := range (user{dir: "testdata"}).glob("*.zip") {
-		build := strings.TrimSuffix(archive, ".zip")
-		if slices.Contains(except, build) {
-			continue
-		}
+	for _, build := range storedBuilds(except...) {
 		t.Run(build, func(t *testing.T) {
 			t.Parallel()
 			test(unpack(t, build), build)
 		})
 	}
+}
+
+// storedBuilds returns the names of the builds that have an archive.
+func storedBuilds(except ...string) (builds []string) {
+	for _, archive := range (user{dir: "testdata"}).glob("*.zip") {
+		build := strings.TrimSuffix(archive, ".zip")
+		if !slices.Contains(except, build) {
+			builds = append(builds, build)
+		}
+	}
+	return builds
 }
 
 func unpack(t *testing.T, build string) user {
@@ -51,19 +61,24 @@ func unpack(t *testing.T, build string) user {
 	return u
 }
 
-// results has the fields of results.json that all builds write.
+// results has fields of results.json. The last two are only in the runs of scenarios and crash states.
 type results struct {
 	Verdict, Workload, On string
 	Anomalies             []struct{ Name string }
 	Faults                []struct{ Fault string }
 	Ops                   struct{ Total int }
+	Exchanges             []struct{ Client, Request, Reply, Fault string }
+	CrashState            struct {
+		Needs   string
+		Folders []struct{ Node, Path, Archive string }
+	} `json:"crash_state"`
 }
 
 func (r results) code() int { return slices.Index([]string{"valid", "invalid", "unknown"}, r.Verdict) }
 
 func TestStoredRuns(t *testing.T) {
 	forEachBuild(t, func(u user, _ string) {
-		runs := u.glob("runs/*")
+		runs := slices.Concat(u.glob("runs/*"), runsOfHunts(u))
 		checked := slices.Collect(strings.Lines(u.run(1, "check --json "+strings.Join(runs, " "))))
 		if len(checked) != len(runs) {
 			u.Fatalf("check prints %d results for %d runs", len(checked), len(runs))
@@ -75,6 +90,9 @@ func TestStoredRuns(t *testing.T) {
 			if got.Verdict != want.Verdict || got.Ops != want.Ops || len(got.Faults) != len(want.Faults) {
 				u.Errorf("%s: check gives %+v, but the run has %+v", run, got, want)
 			}
+			if !slices.Equal(got.Exchanges, want.Exchanges) || !reflect.DeepEqual(got.CrashState, want.CrashState) {
+				u.Errorf("%s: check gives other requests or another crash state: %+v, not %+v", run, got, want)
+			}
 			if len(want.Anomalies) > 0 && !slices.Contains(got.Anomalies, want.Anomalies[0]) {
 				u.Errorf("%s: check finds %v, but not %v", run, got.Anomalies, want.Anomalies[0])
 			}
@@ -83,7 +101,7 @@ func TestStoredRuns(t *testing.T) {
 					u.Errorf("%s/%s says %q, but the run is %s; %s", run, file, word, want.Verdict, stderr)
 				}
 			}
-			if !strings.Contains(compared, want.Workload) {
+			if path.Dir(run) == "runs" && !strings.Contains(compared, want.Workload) {
 				u.Errorf("the comparison lacks %s:\n%.2000s", run, compared)
 			}
 		}

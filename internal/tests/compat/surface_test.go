@@ -22,7 +22,9 @@ func TestNamesRemain(t *testing.T) {
 	s.commands("")
 	s.lists()
 	s.values()
+	s.yamlFields()
 	s.files()
+	s.hunts()
 	var lost []string
 	for name := range strings.Lines(testdata(t, "names.txt")) {
 		if name = strings.TrimSpace(name); !s.has[name] {
@@ -123,6 +125,32 @@ func (s surface) values() {
 	}
 }
 
+// yamlFields adds the fields of the other files that people write. The error for an unknown field names them.
+func (s surface) yamlFields() {
+	for command, places := range map[string][]string{
+		"run --system": {
+			"{?}", "nodes: {?}", "compose: {?}", "client: {?}", "client: {http: {?}}", "client: {http: {read: {?}}}",
+			"maintenance: {a: {?}}", "paths: {a: {?}}", "options: {a: {?}}", "logs: {?}", "versions: {?}",
+			"setup: {?}", "ready: {?}",
+		},
+		"run --on local --faults": {"faults: {a: {?}}"},
+		"run --on sim --plan":     {"{?}", "steps: [{?}]", "steps: [{fault: kill, when: {?}}]"},
+		"hunt --on local --known": {"[{?}]"},
+	} {
+		for _, place := range places {
+			s.write("wrong.yaml", strings.Replace(place, "?", "no-such-field: 1", 1))
+			_, stderr, _ := s.try(command + " wrong.yaml")
+			_, fields, found := strings.Cut(stderr, " one of ")
+			if !found {
+				s.Errorf("%s with %s: the error lists no fields: %s", command, place, stderr)
+			}
+			for field := range strings.SplitSeq(fields, ",") {
+				s.add("field", command, place, field)
+			}
+		}
+	}
+}
+
 // listen returns the address of a node that accepts connections and does nothing else.
 func listen(u user) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -155,6 +183,21 @@ func (s surface) files() {
 	}
 }
 
+// hunts adds the fields of hunt.json. Most hunts need Docker, so it has faultline summarize the stored ones again.
+func (s surface) hunts() {
+	for _, build := range storedBuilds(withoutSearches...) {
+		u := unpack(s.T, build)
+		for _, folder := range u.glob("hunt-*/hunt-*") {
+			merged, _, _ := u.try("merge --json " + folder)
+			s.fields("hunt.json", merged)
+		}
+		// This file accepts none of the findings, so the summary also lists entries that were not seen.
+		known := readHunt(u, "hunt-bug").Folder + "/known.yaml"
+		resumed := tryHunt(u, resumeFirstHunt+" --runs hunt-1 --known "+known, true)
+		s.fields("hunt.json", u.read(resumed.Folder+"/hunt.json"))
+	}
+}
+
 // json runs a command with --json, and adds the fields of its output.
 func (s surface) json(code int, line string) string {
 	s.Helper()
@@ -173,7 +216,8 @@ func (s surface) json(code int, line string) string {
 }
 
 // data matches the paths of objects whose keys are data, such as the names of nodes.
-var data = regexp.MustCompile(`\.(options|opts|totals|anomalies|by_f|by_node|by_fault|rungs|engines|log_bytes|states|offsets\w*|explained)$`)
+var data = regexp.MustCompile(`\.(options|opts|totals|anomalies|by_f|by_node|by_fault|rungs|engines|log_bytes|` +
+	`states|offsets\w*|explained|outcomes|groups)$`)
 
 func (s surface) fields(file, text string) {
 	var walk func(path string, v any)

@@ -1,14 +1,21 @@
 #!/usr/bin/env bash
-# record.sh BINARY NAME [RUN…] stores in NAME.zip what a released binary writes. It needs Docker.
+# record.sh BINARY NAME [RUN…] stores in NAME.zip what a released binary writes. It needs Docker and Go.
 # The RUNs are further folders of runs. Record each release once, and never change its archive.
 set -euo pipefail
 binary=$(realpath "$1") here=$(cd "$(dirname "$0")" && pwd) name=$2
+examples=$here/../../../../examples
 shift 2
 dir=$(mktemp -d) && trap 'rm -rf "$dir"' EXIT && mkdir "$dir/runs"
 [ $# -eq 0 ] || cp -r "$@" "$dir/runs"
 cd "$dir"
 
 faultline() { "$binary" "$@" --quiet || [ $? -le 2 ]; }
+# expect CODE ARG… runs faultline, and ends the recording unless it exits with CODE.
+expect() {
+	local code=0
+	"$binary" "${@:2}" --quiet >/dev/null || code=$?
+	[ "$code" -eq "$1" ] || { echo "faultline ${*:2}: exit code $code, expected $1" >&2 && exit 1; }
+}
 simulate() { faultline run --on sim "$@" >/dev/null; }
 
 for workload in $("$binary" list matrix | awk '$1 == "raft" && / runs/ {print $2}' | sort -u); do
@@ -29,12 +36,16 @@ cp scheduled/latest/plan.json schedule.json && rm -r scheduled
 
 cp "$here/stored-suite.yaml" suite.yaml
 faultline suite suite.yaml --runs suite --json >suite.json
+local_hunt=(hunt --on local --bug lost-delete --workload cache --nemesis none --nodes 3 --time 3s --rate 100
+	--seed 1 --for 4s --parallel 1 --replays 1 --shrink 0)
 for shard in 1 2; do
 	faultline run --on sim --seeds 1..6 --shard $shard/2 --bug stale-read "${short[@]}" --keep-going --runs failed --json >shard-$shard.json
-	faultline hunt --on local --bug lost-delete --workload cache --nemesis none --nodes 3 --time 3s --rate 100 \
-		--seed 1 --shard $shard/2 --for 4s --parallel 1 --replays 1 --shrink 0 --runs hunt-$shard >/dev/null
+	expect 1 "${local_hunt[@]}" --shard $shard/2 --runs hunt-$shard
 done
 rm -rf failed
+cat hunt-[12]/hunt-*/known.yaml >known.yaml
+faultline "${local_hunt[@]}" --shard 1/2 --known known.yaml --runs hunt-known >/dev/null
+grep -q '"accepted"' hunt-known/hunt-*/hunt.json
 
 simulate --opt reads=local --opt level=eventual --nemesis partition --seed 9 "${short[@]}"
 simulate --opt vary=false --nodes 3 --rate 100 --seed 8 --runs scheduled --plan '{time: 8s, steps: [
@@ -49,9 +60,31 @@ faultline "${redis[@]}" --workload watch --nemesis none --time 3s >/dev/null
 faultline "${redis[@]}" --workload durability --opt fsync=always \
 	--plan '{time: 5s, steps: [{fault: "disk:lose-unsynced", at: 1s, for: 1s, when: {before: sync, count: 3}}]}' >/dev/null
 
+# A lock with a bug, the same hunt with the bug accepted, and a correct lock that promises more than a lease can give.
+cp "$here/lock.py" "$examples/client/faultline.py" .
+lock_hunt=(hunt --system redis --opt mode=single --seed 1 --findings 1 --replays 1 --shrink 0)
+expect 1 "${lock_hunt[@]}" --client "python3 -BS lock.py get-then-del" --runs hunt-bug
+expect 1 "${lock_hunt[@]}" --client "python3 -BS lock.py get-then-del" --runs hunt-accepted-bug \
+	--known hunt-bug/hunt-*/known.yaml
+expect 1 "${lock_hunt[@]}" --client "python3 -BS lock.py" --runs hunt-limitation
+expect 1 run --system redis --opt mode=single --seed 1 --workload lock --client "python3 -BS lock.py get-then-del" --plan \
+	'{scenario: free, steps: [{fault: "request:hold", when: {request: DEL, op: release}, until: {rival: holds}, for: 4s}]}'
+rm faultline.py
+
+cp "$examples/crashes/store.yaml" .
+CGO_ENABLED=0 GOOS=linux go -C "$examples/crashes" build -trimpath -o "$dir/crashes" .
+store=(--system ./store.yaml --opt mistake=rewrite-in-place)
+expect 1 hunt "${store[@]}" --stage crashes --seed 1 --findings 1 --parallel 1 --replays 1 --shrink 0 --runs hunt-crashes
+expect 1 replay "${store[@]}" hunt-crashes/hunt-*/findings/1-*/run
+rm crashes
+
+cp "$examples"/compose/{compose,faultline}.yaml .
+expect 1 run --system ./faultline.yaml --workload set --rate 60 --seed 1 --time 4s \
+	--nemesis kill:main --opt kill.for=500ms --opt kill.interval=2s
+
 find . \( -name latest -o -name index.html -o -name junit.xml -o -name summary.md \) -delete # `report` writes these
 find . -name nodes.json -exec sed -i -e "s|$dir/||g" -e "s|$binary|faultline|g" {} + # the commands of local nodes
-if grep -r -l -F -e "$dir" -e "$HOME/" .; then
+if grep -r -l -F -e "$dir" -e "$binary" -e "$HOME/" .; then
 	echo "these files have paths of this machine" >&2
 	exit 1
 fi
