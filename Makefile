@@ -145,7 +145,7 @@ verify: api ## check formatting, go.mod and the Go API
 	cd examples/outoftree && $(GO) mod tidy -diff
 	cd examples/testcontainers && $(GO) mod tidy -diff
 
-.PHONY: api record-api record-release
+.PHONY: api record-api record-fields record-release
 api: ## fail if the Go API changed incompatibly since the release
 	$(STATIC) $(GO) -C tools test -vet=off -count=1 -run TestAPI .
 
@@ -155,8 +155,13 @@ released = dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && git archive $(RELE
 record-api: ## store the Go API of the commit RELEASE as the one that `make api` guards
 	$(released) && $(STATIC) $(GO) -C tools test -vet=off -count=1 -run TestAPI . -record "$$dir"
 
+record-fields: ## store the fields of the files that the commit RELEASE writes, which TestStoredFields guards
+	$(released) && cd "$$dir" && FAULTLINE_RECORD_FIELDS='$(CURDIR)/internal/tests/storedfields/released' \
+	$(TEST) -count=1 -run '^TestStoredFields$$' \
+		$$(grep -rl --include='*_test.go' '^func TestStoredFields(' . | xargs -r -n1 dirname | sort -u)
+
 record-release: api ## let all guards protect the commit or tag RELEASE too; needs Docker
-	$(MAKE) record-api
+	$(MAKE) record-api record-fields
 	$(released) && $(MAKE) -C "$$dir" build VERSION=$(RELEASE) COMMIT=$$(git rev-parse --short=12 '$(RELEASE)^{commit}') && \
 	internal/tests/compat/testdata/record.sh "$$dir/bin/faultline" $(RELEASE) && \
 	$(TEST) ./internal/tests/compat -run TestNamesRemain -binary "$$dir/bin/faultline" -record

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/faultline-dev/faultline/internal/tests/storedfields"
 )
 
 const (
@@ -112,6 +114,18 @@ var (
 	title   = regexp.MustCompile(`^#.*|<title>.*`)
 	verdict = regexp.MustCompile(`(?i)\b(valid|invalid|unknown)\b`)
 )
+
+// TestFieldsOfEachStoredFileAreGuarded notices a file of a release for which no test calls storedfields.Check.
+func TestFieldsOfEachStoredFileAreGuarded(t *testing.T) {
+	forEachBuild(t, func(u user, _ string) {
+		for _, file := range u.glob("*/*/*.json*") {
+			name := strings.TrimPrefix(path.Base(file), "crash-") // crash-history.jsonl is a history
+			if !storedfields.Guards(name) {
+				u.Errorf("the fields of %s are not recorded", file)
+			}
+		}
+	})
+}
 
 func TestCheckNamesNewerRules(t *testing.T) {
 	forEachBuild(t, func(u user, build string) {

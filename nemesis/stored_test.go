@@ -1,0 +1,11 @@
+package nemesis
+
+import (
+	"testing"
+
+	"github.com/faultline-dev/faultline/internal/tests/storedfields"
+)
+
+func TestStoredFields(t *testing.T) {
+	storedfields.Check(t, "plan.json", 1, Plan{})
+}

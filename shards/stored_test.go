@@ -1,0 +1,12 @@
+package shards
+
+import (
+	"testing"
+
+	"github.com/faultline-dev/faultline/internal/tests/storedfields"
+)
+
+func TestStoredFields(t *testing.T) {
+	storedfields.Check(t, "run-seeds.json", 1, Sweep{})
+	storedfields.Check(t, "merge.json", 1, Summary{})
+}

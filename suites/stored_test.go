@@ -1,0 +1,12 @@
+package suites
+
+import (
+	"testing"
+
+	"github.com/faultline-dev/faultline/internal/tests/storedfields"
+)
+
+func TestStoredFields(t *testing.T) {
+	storedfields.Check(t, "suite.jsonl", journalFormat, header{}, entryLine{})
+	storedfields.Check(t, "suite.json", 1, Report{})
+}
