@@ -11,8 +11,11 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/engine/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/scenariorun"
 	"github.com/faultline-dev/faultline/internal/engine/shrink"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -55,7 +58,22 @@ func (l Lab) parts() spec.Parts {
 }
 
 func (l Lab) session() runner.Session {
-	return runner.Session{Folder: cmp.Or(l.Folder, "runs"), Program: l.Program, Keep: l.Keep, NoSecondOpinion: l.NoSecondOpinion, Progress: l.Progress, Log: l.Log, Warn: l.Warn}
+	return runner.Session{
+		Folder: cmp.Or(l.Folder, "runs"), Program: l.Program, Keep: l.Keep, NoSecondOpinion: l.NoSecondOpinion,
+		Progress: l.Progress, Log: l.Log, Warn: l.Warn, ProcedureOf: procedureOf,
+	}
+}
+
+// procedureOf returns the procedure of a job that has a crash state or a scenario, and nil for a random run.
+func procedureOf(j job.Job, w *workloads.Instance) (runner.Procedure, error) {
+	plan, _ := j.Plan()
+	switch {
+	case j.Crash() != nil:
+		return crashrun.Procedure(j.Crash()), nil
+	case plan.Scenario != "":
+		return scenariorun.Procedure(w, plan.Scenario)
+	}
+	return nil, nil //nolint:nilnil // nil is the default procedure
 }
 
 // Job is a test that Lab.Prepare has checked and completed. It never changes, and can be performed any
@@ -171,7 +189,7 @@ func (l Lab) Check(ctx context.Context, folder *rundir.Folder, limits rundir.Che
 	if err != nil {
 		return rundir.Results{}, nil, err
 	}
-	return runner.CheckFolder(ctx, w, folder, limits, l.Systems...)
+	return judge.CheckFolder(ctx, w, folder, limits, l.Systems...)
 }
 
 // CheckAt is like Check, but the given value of the option "level" decides the verdict. The run's
@@ -184,7 +202,7 @@ func (l Lab) CheckAt(ctx context.Context, folder *rundir.Folder, limits rundir.C
 	if err != nil {
 		return rundir.Results{}, nil, err
 	}
-	return runner.CheckFolderAt(ctx, w, folder, limits, level, l.Systems...)
+	return judge.CheckFolderAt(ctx, w, folder, limits, level, l.Systems...)
 }
 
 // Finish writes the results and reports of a run whose process ended before it could write them.
@@ -196,7 +214,7 @@ func (l Lab) Finish(ctx context.Context, folder *rundir.Folder, failed error) (r
 		return rundir.Results{}, err
 	}
 	w, err := l.workloadOf(folder)
-	err = errors.Join(err, folder.WriteResults(runner.Unchecked(t, failed))) // written first, since the check could crash too
+	err = errors.Join(err, folder.WriteResults(judge.Unchecked(t, failed))) // written first, since the check could crash too
 	if err != nil {
 		return rundir.Results{}, err
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/checkers/causes"
 	"github.com/faultline-dev/faultline/internal/engine/intercept"
-	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/scenariorun"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
@@ -32,7 +32,7 @@ type violation struct {
 }
 
 // classify says which guarantees a run has broken, and whether better code could have kept them.
-func (s *search) classify(ctx context.Context, p point, run runner.Played, h *history.History) (_ []violation, err error) {
+func (s *search) classify(ctx context.Context, p point, run scenariorun.Played, h *history.History) (_ []violation, err error) {
 	if !s.isLock() {
 		return s.classifyData(p, run), nil
 	}
@@ -53,7 +53,7 @@ func (s *search) classify(ctx context.Context, p point, run runner.Played, h *hi
 // lockRun is a run of a scenario for locks.
 type lockRun struct {
 	point
-	runner.Played
+	scenariorun.Played
 
 	h      *history.History
 	faults []faults.Span
@@ -182,7 +182,7 @@ func (c lockRun) holders(a rundir.Anomaly) (own int, taken time.Duration) {
 	return own, taken
 }
 
-func (s *search) classifyData(p point, run runner.Played) (all []violation) {
+func (s *search) classifyData(p point, run scenariorun.Played) (all []violation) {
 	if run.StillStale && len(run.Anomalies) == 0 && s.isCache() {
 		a := checker.Anomaly{Explain: fmt.Sprintf("Reads still disagreed %v after the last operation and fault.", run.Stale.Round(time.Second))}
 		return []violation{{row: staleForEver, answer: Limit, anomaly: rundir.Anomaly{Anomaly: a}}}

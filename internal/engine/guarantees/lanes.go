@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
+	"github.com/faultline-dev/faultline/internal/engine/scenariorun"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -41,7 +41,7 @@ const (
 // A result is a point, and what its run has shown.
 type result struct {
 	point
-	runner.Played
+	scenariorun.Played
 
 	stage         stage
 	played, hasty bool
@@ -107,14 +107,14 @@ func (s *search) lanes(startup time.Duration) int {
 
 func (s *search) hire(lanes int) {
 	for len(s.teams) < lanes {
-		s.teams = append(s.teams, s.host.NewTeam())
+		s.teams = append(s.teams, s.host.NewClientPool())
 	}
 }
 
 // replace gives a lane new programs.
 func (s *search) replace(lane int) error {
 	old := s.teams[lane]
-	s.teams[lane] = s.host.NewTeam()
+	s.teams[lane] = s.host.NewClientPool()
 	return old.Close()
 }
 
@@ -189,7 +189,7 @@ func (s *search) playWave(ctx context.Context, all []*result) error {
 		return err
 	}
 	plan, _ := j.Plan()
-	wave := s.host.NewWave(len(all), plan)
+	wave := scenariorun.NewSharedFault(s.host.FaultEnv(), len(all), plan)
 	var lanes sync.WaitGroup
 	for lane, r := range all {
 		lanes.Go(func() { s.fail(s.play(ctx, r, lane, wave)) })
@@ -199,13 +199,14 @@ func (s *search) playWave(ctx context.Context, all []*result) error {
 }
 
 // play plays one point. Programs that may be confused afterwards are replaced.
-func (s *search) play(ctx context.Context, r *result, lane int, wave *runner.Wave) error {
+func (s *search) play(ctx context.Context, r *result, lane int, wave *scenariorun.SharedFault) error {
 	j, err := s.job.WithPlan(r.plan())
 	if err != nil {
 		return err
 	}
-	guest := runner.Guest{Team: s.teams[lane], Wave: wave, Hasty: r.stage != replayed && s.knowsEndlessWait()}
-	played, err := s.host.Play(ctx, j, s.Folder, guest)
+	guest := scenariorun.RunOptions{Clients: s.teams[lane], SharedFault: wave}
+	guest.ShortTimeouts = r.stage != replayed && s.knowsEndlessWait()
+	played, err := scenariorun.Play(ctx, s.host, j, s.Folder, guest)
 	if ctx.Err() != nil {
 		return os.RemoveAll(played.Folder) // an interrupted run shows nothing
 	}
@@ -225,7 +226,7 @@ func (s *search) play(ctx context.Context, r *result, lane int, wave *runner.Wav
 		played.Stale = max(played.Stale, staleness(h))
 	}
 	s.mu.Lock()
-	r.Played, r.violations, r.played, r.hasty = played, violations, true, guest.Hasty
+	r.Played, r.violations, r.played, r.hasty = played, violations, true, guest.ShortTimeouts
 	s.announce(r)
 	s.mu.Unlock()
 	if r.decided() && violations == nil {

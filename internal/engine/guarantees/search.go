@@ -44,12 +44,12 @@ type search struct {
 	Options
 
 	job      job.Job
-	host     *runner.Host
+	host     *runner.SharedCluster
 	workload *workloads.Instance
 	timeout  time.Duration // of an operation
 	began    time.Time
 	renews   bool
-	teams    []*runner.Team
+	teams    []*runner.ClientPool
 	// usual has the messages of each scenario without faults.
 	usual map[string][]intercept.Entry
 
@@ -64,7 +64,7 @@ type search struct {
 func Search(ctx context.Context, session runner.Session, j job.Job, o Options) (_ Report, err error) {
 	s := &search{Options: o, job: j, usual: map[string][]intercept.Entry{}}
 	s.timeout = spec.Subset(spec.RunOptions(), j.Test().Options).Duration("timeout")
-	if s.host, err = session.Host(ctx, j); err != nil {
+	if s.host, err = session.StartCluster(ctx, j); err != nil {
 		return Report{}, err
 	}
 	defer func() { err = errors.Join(err, s.dismiss(), s.host.Close(ctx)) }()

@@ -17,6 +17,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/engine/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/states"
@@ -108,7 +109,7 @@ func (h *hunt) searchCrashes(ctx context.Context) error {
 	if err := s.work(ctx); err != nil || s.ended == nil {
 		return err
 	}
-	if alone && errors.Is(s.ended, runner.ErrNoFolders) {
+	if alone && errors.Is(s.ended, crashrun.ErrNoFolders) {
 		return badinput.Errorf("--stage %s: %w", h.Stage, s.ended)
 	}
 	if alone && h.known.crashStates().Tried == 0 {
@@ -191,7 +192,7 @@ func (s *crashStage) keepRecording(r Recording, took time.Duration, failed error
 	if s.failures++; failed == nil || r.Tried > 0 {
 		s.failures = 0
 	}
-	if s.failures >= recordingFailuresMax || errors.Is(failed, runner.ErrNoFolders) {
+	if s.failures >= recordingFailuresMax || errors.Is(failed, crashrun.ErrNoFolders) {
 		s.ended = failed
 		return nil
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
@@ -56,7 +57,7 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 		if err != nil {
 			return runner.Outcome{}, err
 		}
-		record, results := j.Record(), runner.Unchecked(j.Record(), errors.New("pretended"))
+		record, results := j.Record(), judge.Unchecked(j.Record(), errors.New("pretended"))
 		record.Calls = []rundir.Calls{{Op: "write", Path: "log", Count: 900}, {Op: "rename", Path: "snap.*", Count: 3}, {Op: "delete", Path: markup, Count: 30}}
 		if !j.Environment().Images || j.Test().Image == unprivileged {
 			record.Calls = nil

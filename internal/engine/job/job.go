@@ -99,6 +99,9 @@ func (j Job) Plan() (nemesis.Plan, []nemesis.Fault) {
 	return p, slices.Clone(j.faults)
 }
 
+// Random reports whether the job is an ordinary run: neither a scenario nor a crash state.
+func (j Job) Random() bool { return j.plan.Scenario == "" && j.crash == nil }
+
 // Script returns the list of operations, or nil if the workload generates them.
 func (j Job) Script() []Op { return slices.Clone(j.script) }
 

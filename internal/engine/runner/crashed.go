@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 )
 
 // errCrashed means that waiting for a node is of no use, although its process runs.
@@ -40,7 +41,7 @@ type crashWatch struct {
 
 // crashed takes the result of a readiness probe, and reports whether the node will never respond.
 func (r *run) crashed(ctx context.Context, w *crashWatch, probe error) bool {
-	if !errors.Is(probe, clients.ErrNotListening) || r.patient() {
+	if !errors.Is(probe, clients.ErrNotListening) || r.hasStartupLimit() {
 		w.size = 0
 		return false
 	}
@@ -56,12 +57,12 @@ func (r *run) crashed(ctx context.Context, w *crashWatch, probe error) bool {
 	if size <= w.before || now-w.since < max(crashQuiet, 3*time.Duration(r.boot.Load())) {
 		return false
 	}
-	found := logs.New(ends, logPatterns(r.Record)...).Check(ctx, new(history.Builder).History(true))
+	found := logs.New(ends, judge.LogPatterns(r.Record)...).Check(ctx, new(history.Builder).History(true))
 	return len(found.Anomalies) > 0 || len(found.Notes) > 0
 }
 
-// patient reports whether the user has said how long to wait for nodes.
-func (r *run) patient() bool { return r.Record.Options["startup"] != "" }
+// hasStartupLimit reports whether the user has said how long to wait for nodes.
+func (r *run) hasStartupLimit() bool { return r.Record.Options["startup"] != "" }
 
 // logEnds returns the end of each log of a node, and the size of all its logs.
 func (r *run) logEnds(ctx context.Context, node string) (ends []logs.Log, size int64) {

@@ -11,12 +11,13 @@ import (
 	"github.com/faultline-dev/faultline/nemesis"
 )
 
-// startNemesis starts the schedule of faults (r.Plan) concurrently with the workload. The times in
-// the schedule count from the beginning of the history. When ctx is done, the schedule ends early.
-func (r *run) startNemesis(ctx context.Context, zero time.Duration) (wait func(), failed *error) {
-	failed = new(error)
-	if len(r.Plan.Steps) == 0 && r.team == nil {
-		return func() {}, failed
+// startFaults starts the schedule of faults (r.Plan) in the background. Its times count from zero, a time of the
+// runtime's clock. served is nemesis.Env.Served. When ctx is done, the schedule ends early.
+//
+// await waits until all faults are reverted. It returns an error if a fault could not be injected or reverted.
+func (r *run) startFaults(ctx context.Context, zero time.Duration, served func() int) (await func() error) {
+	if len(r.Plan.Steps) == 0 && r.pool == nil {
+		return func() error { return nil }
 	}
 	lane := r.lane()
 	env := nemesis.Env{
@@ -30,15 +31,12 @@ func (r *run) startNemesis(ctx context.Context, zero time.Duration) (wait func()
 			r.clocks.see(op)
 			r.source.fault(op.Time)
 			r.programs.fault(op.Time)
-			if x := r.team.interceptor(); x != nil {
+			if x := r.pool.interceptor(); x != nil {
 				x.Follow(op)
 			}
 		},
-		Workers: &r.stall,
-		Served: func() int {
-			ok, _, _ := r.source.counts()
-			return ok
-		},
+		Workers:  &r.stall,
+		Served:   served,
 		Responds: r.responds,
 		Began:    zero,
 		Commands: r.System.Commands,
@@ -46,14 +44,11 @@ func (r *run) startNemesis(ctx context.Context, zero time.Duration) (wait func()
 	if r.programs != nil {
 		env.Programs = r.programs.Pool
 	}
-	if r.team != nil {
+	if r.pool != nil {
 		env.Requests = r.intercept()
 	}
-	if r.Plan.Scenario != "" {
-		env.Served = nil // the script decides what happens during a fault
-	}
-	if r.hosted() {
-		env.Cluster = nodesOnly{r.Cluster, r.Cluster.Nodes()} // its end must not revert the faults of others
+	if r.sharesCluster { // at its end, a schedule restores all nodes, which would revert the faults of other runs
+		env.Cluster = nodesOnly{r.Cluster, r.Cluster.Nodes()}
 	}
 	env.Traffic, _ = r.Cluster.(cluster.Traffic)
 	if _, ok := r.Cluster.(cluster.Orchestrator); ok {
@@ -67,15 +62,19 @@ func (r *run) startNemesis(ctx context.Context, zero time.Duration) (wait func()
 	if r.System.Decisions != nil {
 		env.Decisions = append([]cluster.Decision{}, r.System.Decisions(r.Workload.Name, r.Options)...)
 	}
-	wait = r.Runtime.Go(func() {
+	var failed error
+	wait := r.Runtime.Go(func() {
 		executed, err := nemesis.Run(ctx, r.Runtime, r.Plan, env)
 		r.executed = executed
 		if r.Folder != nil {
 			err = errors.Join(err, r.Folder.WritePlan(executed))
 		}
-		*failed = err
+		failed = err
 	})
-	return wait, failed
+	return func() error {
+		wait()
+		return failed
+	}
 }
 
 func (r *run) leader(ctx context.Context) (string, error) {

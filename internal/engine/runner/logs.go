@@ -17,14 +17,24 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
+// logSource returns the logs that belong to this run, or nil if it has none. The logs of a shared cluster are not
+// used, because they also show what other runs have done.
+func (r *run) logSource() cluster.Logs {
+	logs, ok := r.Cluster.(cluster.Logs)
+	switch {
+	case ok && r.required.Logs != nil:
+		return r.required.Logs
+	case r.sharesCluster:
+		return nil
+	}
+	return logs
+}
+
 // collectLogs copies the nodes' logs into the run's folder and records their sizes.
 func (r *run) collectLogs(ctx context.Context) {
-	logs, ok := r.Cluster.(cluster.Logs)
-	if !ok || r.Folder == nil {
+	logs := r.logSource()
+	if logs == nil || r.Folder == nil {
 		return
-	}
-	if r.Crash != nil {
-		logs = &r.starts
 	}
 	r.Record.Pauses = r.stall.noted()
 	r.Record.LogBytes = map[string]int64{}
@@ -107,15 +117,15 @@ func (r *run) lastLines(ctx context.Context, node string) []string {
 	}
 	var lines []string
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		lines = append(lines, tail(files[name], 12)...)
+		lines = append(lines, Tail(files[name], 12)...)
 		files[name].Close()
 	}
 	return lines
 }
 
-// tail returns the last n lines of r. It omits stack frames, the timestamps that the container
+// Tail returns the last n lines of r. It omits stack frames, the timestamps that the container
 // engine adds, and everything up to the end of a crash report, except for its cause.
-func tail(r io.Reader, n int) []string {
+func Tail(r io.Reader, n int) []string {
 	var lines, cause []string
 	in := bufio.NewScanner(r)
 	in.Buffer(nil, 1<<20)
@@ -147,4 +157,43 @@ func withoutStamp(line string) string {
 		}
 	}
 	return line
+}
+
+// markLogs records how long the logs are before the test, so that the start of the cluster does not
+// count as exercised. Containers need no marks, since each of their lines begins with its time.
+func (r *run) markLogs(ctx context.Context) {
+	if r.required.Logs != nil { // paths and roles need logs with times
+		r.Record.Paths, r.Record.Roles = nil, nil
+	}
+	source, ok := r.Cluster.(cluster.Logs)
+	if !ok || r.Folder == nil {
+		r.Record.Paths = nil
+	}
+	if _, stamped := r.Cluster.(interface{ Since(t time.Time) }); stamped || len(r.Record.Paths) == 0 {
+		return
+	}
+	r.Record.LogStart = map[string]int64{}
+	for _, n := range r.Cluster.Nodes() {
+		files, err := source.Logs(ctx, n.Name)
+		for name, f := range files {
+			size, failed := io.Copy(io.Discard, f)
+			r.Record.LogStart[n.Name+"/"+name], err = size, errors.Join(err, failed, f.Close())
+		}
+		if err != nil {
+			r.Record.Paths = nil
+			r.Warn("cannot count the paths that the run exercises: " + err.Error())
+			return
+		}
+	}
+}
+
+// markOrigin records when the history begins on the clock of the logs, so that reports can put
+// log lines and operations in one order.
+func (r *run) markOrigin() {
+	if r.simulated() {
+		r.Record.Started = r.Record.Started.Add(r.start)
+		r.Record.LogOrigin = new(r.start)
+		return
+	}
+	r.Record.Started = time.Now().UTC().Add(r.start - r.Runtime.Now())
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -33,7 +34,8 @@ func Try(ctx context.Context, t Test) (Tried, error) {
 		return tried, err
 	}
 	tried.History = r.kept.History(true)
-	tried.Results, err = Check(context.WithoutCancel(ctx), t.Workload.Workload, Evidence{Test: r.Record, History: tried.History})
+	e := judge.Evidence{Test: r.Record, History: tried.History}
+	tried.Results, err = judge.Check(context.WithoutCancel(ctx), t.Workload.Workload, e)
 	return tried, err
 }
 

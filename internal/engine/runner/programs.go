@@ -12,7 +12,6 @@ import (
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/engine/scenario"
 )
 
 // A run ends early if a kind of operation has never succeeded, has ended badly before the first fault,
@@ -46,23 +45,20 @@ type suspect struct {
 // startPrograms starts the client programs, if the system has any, so that their start does not take
 // time from the run. The caller must call end.
 func (r *run) startPrograms(ctx context.Context) (end func(), err error) {
-	if r.Plan.NeedsRequests() && !r.hosted() {
-		r.team = newTeam(r.Driver)
+	if r.pool == nil && r.Plan.NeedsRequests() {
+		r.pool = newClientPool(r.Driver)
 	}
 	if r.Driver == nil {
 		return r.endClients, nil
 	}
 	p := &programs{worked: map[string]bool{}}
-	if r.team != nil {
-		p.Pool = r.team.pool
+	if r.pool != nil {
+		p.Pool = r.pool.programs
 	} else {
 		p.Pool = r.Driver.NewPool(slices.Contains(r.Plan.Faults(), "client:"+string(cluster.CutClient)))
 	}
 	r.programs = p
-	started := r.Record.Concurrency
-	if r.Plan.Scenario != "" {
-		started, _ = scenario.Workers(r.Workload)
-	}
+	started := r.Record.Concurrency - r.required.Reserves
 	nodes, targets := cluster.Serving(r.Cluster), make([]clients.Target, started)
 	for i := range targets {
 		targets[i] = r.target(nodes[i%len(nodes)])
@@ -82,13 +78,13 @@ func (r *run) startPrograms(ctx context.Context) (end func(), err error) {
 	}, err
 }
 
-// endClients ends the programs and gateways, unless they belong to a host.
+// endClients ends the programs and gateways, unless they belong to the caller of the run.
 func (r *run) endClients() {
 	var err error
 	switch {
-	case r.hosted():
-	case r.team != nil:
-		err = r.team.Close()
+	case r.Clients != nil:
+	case r.pool != nil:
+		err = r.pool.Close()
 	case r.programs != nil:
 		err = r.programs.Close()
 	}
@@ -105,7 +101,7 @@ func (r *run) session(ctx context.Context, w *worker) (clients.Client, error) {
 	}
 	ctx, cancel := r.Runtime.WithTimeout(ctx, r.OpTimeout)
 	defer cancel()
-	target, err := r.team.route(w.number, r.target(w.node))
+	target, err := r.pool.route(w.number, r.target(w.node))
 	if err != nil {
 		return nil, err
 	}
@@ -135,9 +131,9 @@ func (p *programs) failed() bool {
 }
 
 // review ends the run if the outcome of an operation shows that the client program does not work.
-func (r *run) review(op, done history.Event, err error) {
-	p := r.programs
-	if p == nil || r.Plan.Scenario != "" { // which has tried the program before its first operation
+func (r *run) review(o operation) {
+	p, op, done, err := r.programs, o.invoked, o.done, o.err
+	if p == nil {
 		return
 	}
 	p.mu.Lock()

@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/shell"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/live"
 	"github.com/faultline-dev/faultline/rundir"
@@ -19,9 +20,9 @@ import (
 // error, runErr is that error.
 func (r *run) report(ctx context.Context, runErr error) (rundir.Results, error) {
 	r.show(live.Snapshot{Stage: "check", Milestone: live.Recorded})
-	res, h, err := CheckFolder(ctx, r.Workload.Workload, r.Folder, r.Record.Check)
+	res, h, err := judge.CheckFolder(ctx, r.Workload.Workload, r.Folder, r.Record.Check)
 	if r.SecondOpinion && h != nil {
-		secondOpinion(ctx, r.Record, h, &res)
+		judge.SecondOpinion(ctx, r.Record, h, &res)
 	}
 	// An error that occurred after the history was complete, for example during teardown, does not
 	// affect the verdict. The caller reports it.
@@ -96,11 +97,4 @@ func Finish(ctx context.Context, w workloads.Workload, f *rundir.Folder, runErr 
 		Warn: func(string) {},
 	}}
 	return r.report(ctx, runErr)
-}
-
-// Unchecked returns the results of a run that failed and has no history to check.
-func Unchecked(t rundir.Test, runErr error) rundir.Results {
-	res := describe(t)
-	res.Verdict, res.Error, res.Reason = checker.Unknown, runErr.Error(), runErr.Error()
-	return res
 }

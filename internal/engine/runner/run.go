@@ -29,7 +29,8 @@ const (
 // run is the state of a running Test.
 type run struct {
 	Test
-	secrets   []string // strings to redact from errors
+	required  Requirements // of Test.Procedure
+	secrets   []string     // strings to redact from errors
 	rng       *rand.Rand
 	stage     atomic.Value // string
 	recorder  *history.Recorder
@@ -39,10 +40,8 @@ type run struct {
 	sites     int            // number of nodes to which the workers are connected at the same time
 	source    *source
 	stall     stall
-	programs  *programs // nil unless the clients are programs
-	team      *Team     // nil unless requests are intercepted
-	guest     Guest     // zero unless a Host performs the run
-	seen      Seen
+	programs  *programs   // nil unless the clients are programs
+	pool      *ClientPool // nil unless requests are intercepted
 	active    activeFaults
 	clocks    clocks
 	problems  problems
@@ -53,10 +52,8 @@ type run struct {
 	reverted  time.Duration   // when the last fault was reverted
 	kept      history.Builder // the history, if the run has no folder
 
-	// instead, if set, replaces the main phase and the final phase.
-	instead     func(ctx context.Context, clock func() time.Duration) error
-	starts      starts       // zero unless the run checks a crash state
-	unscheduled atomic.Int64 // number of the faults without a schedule
+	sharesCluster bool           // the run uses a SharedCluster
+	earlierTime   *time.Duration // the time of the event that recordEarlierEvents is recording, or nil
 }
 
 // The first stages of a run, as its progress names them.
@@ -162,41 +159,29 @@ func (r *run) watch(ctx context.Context) (context.Context, func()) {
 	}
 }
 
-// record runs the main phase and the final phase, and writes the history. When it returns, all
-// faults are reverted.
+// record performs the procedure, and writes the history. When it returns, all faults are reverted.
 func (r *run) record(ctx context.Context) (err error) {
 	file, closeFile, err := r.journal()
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeFile()) }()
-	if r.Crash != nil { // the logs of its starts have no times
-		r.Record.Paths, r.Record.Roles = nil, nil
-	}
 	r.markLogs(ctx)
-	start := r.Runtime.Now() - r.crashedAt()
+	start := r.Runtime.Now() - endOf(r.required.History)
 	r.start = start
 	if r.Began != nil {
 		r.Began(start)
 	}
-	clock := func() time.Duration { return r.Runtime.Now() - start }
 	ctx = workloads.WithClock(ctx, historyClock{r.Runtime, start})
 	r.Record.Nodes = nodesOf(r.Cluster)
 	if r.Folder != nil {
-		_, r.Record.Logs = r.Cluster.(cluster.Logs)
-		r.Record.Logs = r.Record.Logs && !r.hosted()
+		r.Record.Logs = r.logSource() != nil
 		r.markOrigin()
 		if err := r.Folder.WriteTest(r.Record); err != nil {
 			return err
 		}
 	}
-	recalled := time.Duration(-1)
-	r.recorder = history.RecordTo(file, func() time.Duration {
-		if recalled >= 0 {
-			return recalled
-		}
-		return clock()
-	})
+	r.recorder = history.RecordTo(file, r.eventTime)
 	if r.simulated() {
 		r.shared = r.recorder.Lane()
 	}
@@ -208,15 +193,10 @@ func (r *run) record(ctx context.Context) (err error) {
 	if r.programs != nil {
 		r.programs.stop = endMain
 	}
-	r.source = newSource(r.paced(), r.rng)
-	if r.Plan.Scenario != "" {
-		r.source.restart(generator.Concat())
-	}
+	r.source = newSource(generator.Concat(), r.rng) // the procedure chooses the operations
 	r.source.observe, r.source.tally.unseen = r.Workload.Observe, r.Progress == nil
 	r.processes = make([]atomic.Int64, r.Record.Concurrency)
-	if r.Crash != nil {
-		r.recall(&recalled)
-	}
+	r.recordEarlierEvents()
 	stopFlushing := r.flush(ctx, cancel)
 	whole := false
 	defer func() {
@@ -228,16 +208,16 @@ func (r *run) record(ctx context.Context) (err error) {
 		r.observe()
 		err = errors.Join(err, r.recorder.Close())
 	}()
-	if r.Crash == nil { // a crash state needs only one worker for each node
-		r.addWorkers(r.Record.Concurrency)
-	}
-	err = r.phases(ctx, mainCtx, clock)
+	err = r.Procedure.Perform(ctx, mainCtx, &Handle{Test: &r.Test, run: r})
 	if ctx.Err() != nil {
 		r.problems.add(faults.Interrupted)
 	}
 	whole = true
 	return err
 }
+
+// now returns the time of the history. Each call advances a simulation.
+func (r *run) now() time.Duration { return r.Runtime.Now() - r.start }
 
 func (r *run) simulated() bool {
 	_, ok := r.Cluster.(cluster.Runtime)
@@ -316,94 +296,11 @@ func (r *run) flush(ctx context.Context, cancel func()) (stop func()) {
 	return func() { end(); wait() }
 }
 
-// phases runs the main phase, with operations and faults at the same time, until mainCtx is done.
-// Then it runs the final phase.
-func (r *run) phases(ctx, mainCtx context.Context, clock func() time.Duration) error {
-	switch {
-	case r.instead != nil:
-		return r.instead(mainCtx, clock)
-	case r.Crash != nil:
-		return r.afterCrash(mainCtx, clock)
-	case r.Plan.Scenario != "":
-		return r.playScenario(mainCtx)
-	}
-	r.takeCalls(ctx) // those of the first start
-	r.enter(StageRun)
-	waitNemesis, nemesisErr := r.startNemesis(mainCtx, r.Runtime.Now()-clock())
-	stopBeside := r.startBeside(mainCtx)
-	r.work(mainCtx, clock)
-	stopBeside()
-	waitNemesis()
-	if err := *nemesisErr; err != nil {
-		r.problems.add("a fault could not be injected or reverted: " + err.Error())
-	}
-	if err := context.Cause(ctx); err != nil {
-		if e := r.recorder.Err(); e != nil {
-			return fmt.Errorf("cannot write the history: %w", e)
-		}
-		return nil
-	}
-	r.enter("settle")
-	r.reverted = r.Runtime.Now()
-	late, err := r.ready(ctx, r.settle(), false)
-	if err != nil && ctx.Err() == nil {
-		r.problems.add(fmt.Sprintf("not all nodes recovered after the last fault was reverted: %v", err))
-	}
-	r.Record.Calls = r.takeCalls(ctx)
-	r.recover(mainCtx, clock)
-	if err := r.final(ctx, clock); err != nil {
-		return err
-	}
-	r.compareDigests(ctx)
-	if len(late) == 0 {
-		return nil
-	}
-	r.enter("settle")
-	r.restartLate(ctx, late, r.reverted)
-	return nil
-}
-
-const (
-	// After faults, the main phase is extended by recoverStep at a time, up to recoverMax in total,
-	// until each kind of operation has succeeded often enough.
-	recoverStep = 500 * time.Millisecond
-	recoverMax  = 10 * time.Second
-	// Expiry times cannot always be checked while clocks are skewed. After clock faults, the main
-	// phase therefore continues for at least expiryFor, and until each kind of operation has
-	// succeeded expiryMin times.
-	expiryMin = 30
-	expiryFor = 4 * time.Second
-)
-
-// recover extends the main phase after the last fault, to show whether the system recovers. It
-// continues until each kind of operation has succeeded often enough, including at least once since
-// the last fault. If the workload checks expiry times, it also waits for the effects of clock
-// faults to wear off.
-func (r *run) recover(ctx context.Context, clock func() time.Duration) {
-	most, since, until := recoverMax, 1, time.Duration(0)
-	if right := r.clocks.harmlessFrom(); right > 0 && (r.Workload.Promise.NotEarly || r.Workload.Promise.NotLate) {
-		most, since, until = most+min(max(0, right-clock()), clocksMax), expiryMin, right+expiryFor
-		r.source.fault(right)
-	}
-	if r.programs != nil { // one that hangs makes each step last a whole timeout
-		var cancel context.CancelFunc
-		ctx, cancel = r.Runtime.WithTimeout(ctx, most+r.OpTimeout)
-		defer cancel()
-	}
-	for range int(most / recoverStep) {
-		if ctx.Err() != nil || clock() >= until && r.source.recovered(r.Record.Coverage.Kinds, r.Record.Coverage.Enough(), since) {
-			return
-		}
-		r.source.extend(clock() + recoverStep)
-		r.work(ctx, clock)
-	}
-}
-
 // final performs the final operations at every node. If there are fewer workers than nodes, it adds
 // some, so that the nodes are compared at the same time.
-func (r *run) final(ctx context.Context, clock func() time.Duration) error {
+func (r *run) final(ctx context.Context) {
 	if r.Workload.Final == nil || r.programs.failed() {
-		return nil
+		return
 	}
 	r.enter("final")
 	r.endMoves()
@@ -416,9 +313,8 @@ func (r *run) final(ctx context.Context, clock func() time.Duration) error {
 	}
 	r.addWorkers(max(len(r.workers), len(cluster.Serving(r.Cluster))) + r.Workload.FinalWorkers)
 	r.source.restart(r.Workload.Final(r.source.keys()))
-	r.work(limited, clock)
+	r.work(limited)
 	if limited.Err() != nil && ctx.Err() == nil {
 		r.problems.add("the final operations did not end in time")
 	}
-	return nil
 }

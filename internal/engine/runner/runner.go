@@ -1,8 +1,10 @@
-// Package runner performs a test: it starts the cluster, runs operations and faults, records the
-// history, and checks it.
+// Package runner performs one run: it starts the cluster, lets a Procedure perform operations and inject faults,
+// records the history, and lets package judge check it. The default procedure performs random operations under a
+// schedule of faults.
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,8 +20,6 @@ import (
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/engine/job"
-	"github.com/faultline-dev/faultline/internal/engine/scenario"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
@@ -76,8 +76,10 @@ type Test struct {
 	Driver *systemfile.Driver
 	// Remake creates the workload again, after System.Probe has found that operations are missing.
 	Remake func() (*workloads.Instance, error)
-	// Crash, if set, is the state on which the nodes are checked, instead of by Plan and random operations.
-	Crash *job.Crash
+	// Procedure is what the run does once the nodes respond; default: random operations under the faults of Plan.
+	Procedure Procedure
+	// Clients, if set, are used instead of new clients. The run does not close them.
+	Clients *ClientPool
 }
 
 // NodesDir is the subfolder of a run's folder in which local nodes keep their data. RemoveLeftovers
@@ -120,6 +122,9 @@ func (t *Test) defaults() error {
 	if t.Runtime == nil {
 		t.Runtime = cluster.Real()
 	}
+	if t.Procedure == nil {
+		t.Procedure = randomOperations{}
+	}
 	if t.Warn == nil {
 		t.Warn = func(string) {}
 	}
@@ -161,10 +166,13 @@ func Run(ctx context.Context, t Test) (rundir.Results, error) {
 }
 
 func newRun(t Test) *run {
+	required := t.Procedure.Requirements(t.Workload)
 	t.Record = t.record()
+	t.Record.Concurrency = cmp.Or(required.Workers, t.Record.Concurrency)
 	secrets := slices.Concat(clients.AccessTo(t.Cluster).Secrets(), t.System.Passwords)
 	t.System = t.System.Concealing(secrets)
-	return &run{Test: t, secrets: secrets, rng: rand.New(rand.NewPCG(t.Record.Seed, runStream))}
+	rng := rand.New(rand.NewPCG(t.Record.Seed, runStream))
+	return &run{Test: t, required: required, pool: t.Clients, secrets: secrets, rng: rng}
 }
 
 // record returns the content of test.json: t.Record, filled in with the settings needed to check
@@ -177,9 +185,6 @@ func (t *Test) record() rundir.Test {
 	}
 	r.LogFailure, r.LogHarmless = t.System.LogFailure, t.System.LogHarmless
 	r.Model, r.Promise = t.Workload.Model, t.Workload.Promise
-	if r.Scenario != "" {
-		_, r.Concurrency = scenario.Workers(t.Workload)
-	}
 	if r.Coverage.Kinds == nil {
 		r.Coverage.Kinds = t.Workload.Sometimes
 	}

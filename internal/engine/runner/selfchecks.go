@@ -12,24 +12,17 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/assertions"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
 // This file uses the checks that servers have built in: digests of their data, and assertions.
 
-// Names of anomalies.
 const (
-	digestMismatch  = "digest-mismatch"
-	failedAssertion = "failed-assertion"
-)
-
-const (
+	// digestMismatch is the name of an anomaly.
+	digestMismatch = "digest-mismatch"
 	// digestTimeout limits the comparison of all digests.
 	digestTimeout = 15 * time.Second
-
-	// assertionsLog is the log with a node's failed assertions. Each line begins with failedPrefix.
-	assertionsLog = "assertions.log"
-	failedPrefix  = "assertion failed: "
 	// maxAssertions limits the assertions that count as paths.
 	maxAssertions = 200
 )
@@ -69,15 +62,15 @@ func (r *run) collectAssertions(ctx context.Context, node string) {
 	for _, a := range reports {
 		if a.Failed() {
 			fmt.Fprintf(&failures, "%s%q (%s at %q, line %d) %s\n",
-				failedPrefix, a.Message, a.Display, a.Location.File, a.Location.Line, a.Details)
+				judge.FailedAssertionPrefix, a.Message, a.Display, a.Location.File, a.Location.Line, a.Details)
 		} else if a.Held() || a.MustHit {
 			r.countAssertion(a)
 		}
 	}
-	key := node + "/" + assertionsLog
+	key := node + "/" + judge.AssertionsLog
 	if failures.Len() > 0 {
 		text := strings.NewReader(clients.Without(r.secrets, failures.String()))
-		r.Record.LogBytes[key] = r.copyLog(node, assertionsLog, io.NopCloser(text))
+		r.Record.LogBytes[key] = r.copyLog(node, judge.AssertionsLog, io.NopCloser(text))
 	}
 	if err != nil {
 		r.Warn(fmt.Sprintf("cannot read the assertions of %s: %v", node, err))

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/base/assertions"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -63,7 +64,7 @@ func TestServersOwnChecks(t *testing.T) {
 			}
 			// The folder alone must give the verdict.
 			budget := rundir.CheckBudget{Timeout: time.Minute}
-			res, _, err := runner.CheckFolder(t.Context(), registers(t, 6).Workload, folder, budget)
+			res, _, err := judge.CheckFolder(t.Context(), registers(t, 6).Workload, folder, budget)
 			if err != nil || res.Verdict != c.verdict || len(res.Paths) != c.paths {
 				t.Fatalf("%v (%s), paths %v, error %v", res.Verdict, res.Reason, res.Paths, err)
 			}

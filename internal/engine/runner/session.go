@@ -18,9 +18,10 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/base/build"
 	"github.com/faultline-dev/faultline/internal/engine/job"
-	"github.com/faultline-dev/faultline/internal/engine/scenario"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/reports/live"
 	"github.com/faultline-dev/faultline/rundir"
+	"github.com/faultline-dev/faultline/workloads"
 )
 
 // Session performs jobs: it creates their clusters and folders. Its fields are explained at
@@ -31,6 +32,10 @@ type Session struct {
 	NoSecondOpinion bool
 	Progress        func(live.Snapshot)
 	Log, Warn       func(text string)
+
+	// ProcedureOf returns the procedure that performs a job, or nil for the default. An error means that the job
+	// does not fit the workload. ProcedureOf may be nil if all jobs are random runs.
+	ProcedureOf func(job.Job, *workloads.Instance) (Procedure, error)
 }
 
 // Outcome is the outcome of a job.
@@ -130,7 +135,7 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 	t = Test{Record: j.Record(), Warn: s.Warn, KeepData: test.KeepData}
 	t.System, t.Options = j.System()
 	t.Plan, t.Faults = j.Plan()
-	t.Driver, t.Remake, t.Crash = j.Driver(), j.Workload, j.Crash()
+	t.Driver, t.Remake = j.Driver(), j.Workload
 	contained := t.Driver != nil && t.Driver.InContainer()
 	if t.System.Learn != nil && !contained { // finds out which operations the clients support
 		if err := t.System.Learn(ctx, t.Options); err != nil {
@@ -140,10 +145,8 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 	if t.Workload, err = j.Workload(); err != nil {
 		return t, err
 	}
-	if name := t.Plan.Scenario; name != "" {
-		if _, err := scenario.Find(t.Workload, name); err != nil {
-			return t, badinput.Errorf("--plan: %w", err)
-		}
+	if t.Procedure, err = s.procedure(j, t.Workload); err != nil {
+		return t, err
 	}
 	versions, err := j.Upgrades()
 	if err != nil {
@@ -196,10 +199,21 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 	}
 	if test.Online {
 		if t.Stream = t.Workload.Online; t.Stream == nil {
-			t.Stream = checker.Growing(ctx, t.Workload.Checkers(t.Workload.Promise, budgetOf(t.Record)))
+			t.Stream = checker.Growing(ctx, t.Workload.Checkers(t.Workload.Promise, judge.BudgetOf(t.Record)))
 		}
 	}
 	return t, nil
+}
+
+// procedure returns the procedure of a job, or nil for the default.
+func (s Session) procedure(j job.Job, w *workloads.Instance) (Procedure, error) {
+	if s.ProcedureOf != nil {
+		return s.ProcedureOf(j, w)
+	}
+	if !j.Random() { // random operations would get a verdict on something that they have not tested
+		return nil, errors.New("internal error: the job is not a random run, but the session has no ProcedureOf")
+	}
+	return nil, nil //nolint:nilnil // nil is the default procedure
 }
 
 // prepareVersions gets the images for the fault "upgrade", so that no build disturbs the run.

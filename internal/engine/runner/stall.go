@@ -127,9 +127,9 @@ type staller struct {
 func (r *run) staller(run context.Context, w *worker) *staller {
 	s, rt, x := &r.stall, r.Runtime, &staller{}
 	x.ctx = workloads.WithStall(run, func(ctx context.Context) context.Context {
-		requests := r.team.interceptor()
+		requests := r.pool.interceptor()
 		if requests != nil && (x.f == locks.Update || x.f == locks.Check) && requests.Holding(run, w.number) {
-			return x.track(rt.WithTimeout(run, r.limit()))
+			return x.track(rt.WithTimeout(run, w.timeout))
 		}
 		leave := s.enter(x.key, func(paused []string) bool { return r.worthPausing(x.f, x.key, paused) })
 		if leave == nil {
@@ -154,8 +154,8 @@ func (r *run) notePause(client int) (ended func()) {
 	if r.simulated() {
 		return func() {}
 	}
-	from := r.Runtime.Now() - r.start
-	return func() { r.stall.note(rundir.Pause{Client: client, From: from, To: r.Runtime.Now() - r.start}) }
+	from := r.now()
+	return func() { r.stall.note(rundir.Pause{Client: client, From: from, To: r.now()}) }
 }
 
 // worthPausing reports whether a pause should stop an operation, if it has stopped some on the given keys.

@@ -116,7 +116,7 @@ func (r *run) formed(ctx context.Context, began time.Duration) error {
 			return nil
 		case existing && late:
 			return fmt.Errorf("%w; check the addresses of the nodes and the options of %s", apart, r.System.Name)
-		case r.declared() && !r.patient() && errors.Is(err, clients.ErrApart) && r.Runtime.Now()-asked >= refusedFor:
+		case r.declared() && !r.hasStartupLimit() && errors.Is(err, clients.ErrApart) && r.Runtime.Now()-asked >= refusedFor:
 			return r.advised(err)
 		case late:
 			return fmt.Errorf("%w; expected one cluster of %d nodes within %v (--opt startup), so check the image and the nodes' logs",
@@ -166,11 +166,11 @@ func (r *run) askVersion(ctx context.Context) {
 	r.Warn(fmt.Sprintf("cannot find out which version of %s the nodes run: %v", r.System.Name, err))
 }
 
-// errEnded means that the processes of a node exited before the node responded.
-var errEnded = errors.New("the processes of the node exited")
+// ErrExited means that the processes of a node exited before the node responded.
+var ErrExited = errors.New("the processes of the node exited")
 
 // hopeless reports whether a node has exited or crashed.
-func hopeless(err error) bool { return errors.Is(err, errEnded) || errors.Is(err, errCrashed) }
+func hopeless(err error) bool { return errors.Is(err, ErrExited) || errors.Is(err, errCrashed) }
 
 // ready waits until all nodes respond, and returns the nodes that have not responded in time. It
 // does not wait for a node whose processes have exited. With failFast, it returns as soon as any
@@ -249,7 +249,7 @@ func (r *run) readyNode(ctx context.Context, n cluster.Node) error {
 			last = err
 		}
 		if tries%stateCheckEvery == 0 && r.exited(ctx, n.Name) {
-			return fmt.Errorf("%s does not respond: %w%s", n.Name, errEnded, r.lastWords(ctx, n.Name))
+			return fmt.Errorf("%s does not respond: %w%s", n.Name, ErrExited, r.lastWords(ctx, n.Name))
 		}
 		if r.crashed(ctx, &crash, err) {
 			return fmt.Errorf("%s does not respond: %w%s", n.Name, errCrashed, r.lastWords(ctx, n.Name))

@@ -63,12 +63,12 @@ func (r *run) watchNode(ctx context.Context, n cluster.Node, warned *atomic.Bool
 	hopeful := began // the last time at which waiting could still help
 	for r.Runtime.Sleep(ctx, watchPause) == nil {
 		if r.exited(ctx, n.Name) {
-			return fmt.Errorf("%s does not respond: %w%s", n.Name, errEnded, r.lastWords(ctx, n.Name))
+			return fmt.Errorf("%s does not respond: %w%s", n.Name, ErrExited, r.lastWords(ctx, n.Name))
 		}
 		err := r.look(ctx, n)
 		now := r.Runtime.Now()
 		refuses := errors.Is(err, clients.ErrDenied) || errors.Is(err, clients.ErrApart)
-		if !refuses || r.patient() || r.stage.Load() != StageReady {
+		if !refuses || r.hasStartupLimit() || r.stage.Load() != StageReady {
 			hopeful = now
 		}
 		switch {

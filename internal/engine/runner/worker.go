@@ -161,8 +161,9 @@ type worker struct {
 	process history.Process
 	client  clients.Client
 	staller *staller
-	moved   int  // how often it went to the next node
-	settled bool // it moves no more
+	timeout time.Duration // of each operation
+	moved   int           // how often it went to the next node
+	settled bool          // it moves no more
 }
 
 // addWorkers adds workers until there are at least n. They are spread over the nodes.
@@ -200,13 +201,13 @@ func (w *worker) close() {
 
 // work lets all workers perform operations until the generator has no more operations or ctx is
 // done.
-func (r *run) work(ctx context.Context, clock func() time.Duration) {
+func (r *run) work(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var waits []func()
 	for _, w := range r.workers {
 		waits = append(waits, r.Runtime.Go(func() {
-			if err := r.loop(ctx, w, clock); err != nil {
+			if err := r.loop(ctx, w); err != nil {
 				r.problems.add(err.Error())
 				cancel()
 			}
@@ -219,12 +220,15 @@ func (r *run) work(ctx context.Context, clock func() time.Duration) {
 
 // loop performs a worker's operations one after another. It returns an error only if the client or
 // the workload has panicked.
-func (r *run) loop(ctx context.Context, w *worker, clock func() time.Duration) error {
+func (r *run) loop(ctx context.Context, w *worker) error {
 	idle := idleLeast
-	w.staller = r.staller(ctx, w)
+	w.staller, w.timeout = r.staller(ctx, w), r.opTimeout()
 	ctx = w.staller.ctx // one context for all waits is faster in the simulator
 	for ctx.Err() == nil {
-		c := generator.Context{Now: clock(), Worker: w.number, Workers: len(r.workers), Node: w.number % r.sites, Nodes: r.sites, Process: w.process}
+		c := generator.Context{
+			Now: r.now(), Worker: w.number, Workers: len(r.workers),
+			Node: w.number % r.sites, Nodes: r.sites, Process: w.process,
+		}
 		step := r.source.next(c)
 		switch step.Kind {
 		case generator.Done:
@@ -243,66 +247,75 @@ func (r *run) loop(ctx context.Context, w *worker, clock func() time.Duration) e
 			if step.At > c.Now && r.Runtime.Sleep(ctx, step.At-c.Now) != nil || ctx.Err() != nil {
 				continue // ctx is done, which ends the loop
 			}
-			_, pause, err := r.operate(ctx, w, c, step.Op)
-			if err != nil {
-				return err
+			o := r.operate(ctx, w, c, step.Op)
+			r.review(o)
+			if o.panicked != nil {
+				return o.panicked
 			}
-			if pause > 0 {
-				_ = r.Runtime.Sleep(ctx, pause)
+			if o.pause > 0 {
+				_ = r.Runtime.Sleep(ctx, o.pause)
 			}
 		}
 	}
 	return nil
 }
 
-// operate performs and records one operation. It returns its completion, how long the worker should wait
-// before the next operation, and an error only after a panic.
-func (r *run) operate(ctx context.Context, w *worker, c generator.Context, op history.Event) (done history.Event, pause time.Duration, broken error) {
+// An operation is what a worker has performed.
+type operation struct {
+	invoked, done history.Event
+	err           error         // of the client
+	panicked      error         // nil unless the client or the workload has panicked
+	pause         time.Duration // how long the worker should wait before its next operation
+}
+
+// operate performs and records one operation.
+func (r *run) operate(ctx context.Context, w *worker, c generator.Context, op history.Event) operation {
 	err := r.open(ctx, w)
 	opened := err == nil
 	op.Node = w.node.Name
 	op = w.lane.Record(op)
-	requests := r.team.interceptor()
+	requests := r.pool.interceptor()
 	if requests != nil {
 		requests.Begin(w.number, op)
 	}
 	var reply history.Reply
+	var panicked error
 	if opened {
-		reply, err, broken = r.attempt(w, op)
+		reply, err, panicked = r.attempt(w, op)
 	}
-	done = w.lane.Record(r.completion(op, reply, err))
+	done := w.lane.Record(r.completion(op, reply, err))
 	if requests != nil {
 		requests.End(w.number, done)
 	}
 	r.source.complete(c, done, done.Time-op.Time)
-	r.review(op, done, err)
 	// Do not reuse the session after an unanswered request: a late reply could be mistaken for the
 	// reply to the next request.
-	lost := history.IsSessionLost(err) || history.TypeOf(err) == history.Info || r.team.severed(w.number)
+	lost := history.IsSessionLost(err) || history.TypeOf(err) == history.Info || r.pool.disconnected(w.number)
 	if r.moves(w, lost || !opened) {
 		r.move(w)
 	} else if lost {
 		r.renew(w)
 	}
+	o := operation{invoked: op, done: done, err: err, panicked: panicked}
 	switch {
 	case err == nil || done.Observed != nil:
-		return done, 0, broken
 	case !opened || lost:
-		return done, backOff, broken
+		o.pause = backOff
 	default:
-		return done, failOff, broken
+		o.pause = failOff
 	}
+	return o
 }
 
 // attempt performs one operation with the worker's client. If the client panics, the outcome is
 // unknown.
-func (r *run) attempt(w *worker, op history.Event) (reply history.Reply, err, broken error) {
-	ctx := w.staller.track(r.Runtime.WithTimeout(w.staller.ctx, r.limit()))
+func (r *run) attempt(w *worker, op history.Event) (reply history.Reply, err, panicked error) {
+	ctx := w.staller.track(r.Runtime.WithTimeout(w.staller.ctx, w.timeout))
 	defer w.staller.end()
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("panic: %v", p)
-			broken = fmt.Errorf("panic during the operation %s of process %d: %v\n%s", op.F, op.Process, p, debug.Stack())
+			panicked = fmt.Errorf("panic during the operation %s of process %d: %v\n%s", op.F, op.Process, p, debug.Stack())
 		}
 	}()
 	op.Key = r.Prefix + op.Key
@@ -315,13 +328,8 @@ func (r *run) attempt(w *worker, op history.Event) (reply history.Reply, err, br
 	return reply, clients.Conceal(r.secrets, err), nil
 }
 
-// limit returns the time limit of an operation. In a scenario, a program decides itself when to give up.
-func (r *run) limit() time.Duration {
-	if r.Plan.Scenario != "" && r.programs != nil {
-		return r.Plan.Time
-	}
-	return max(r.OpTimeout, r.Workload.OpTimeout)
-}
+// opTimeout returns the usual time limit of an operation.
+func (r *run) opTimeout() time.Duration { return max(r.OpTimeout, r.Workload.OpTimeout) }
 
 // open opens a client if the worker has none. Its errors are marked by history.Definite, since no
 // operation was sent.
@@ -358,7 +366,7 @@ func (r *run) completion(op history.Event, reply history.Reply, err error) histo
 		done.Observed = nil
 	}
 	if err != nil {
-		done.Error = oneLine(err)
+		done.Error = OneLine(err)
 	}
 	return done
 }
@@ -366,7 +374,8 @@ func (r *run) completion(op history.Event, reply history.Reply, err error) histo
 // maxError is the maximum length of an error in an event.
 const maxError = 300
 
-func oneLine(err error) string {
+// OneLine returns the text of an error as a history stores it: shortened, and without line breaks.
+func OneLine(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return "timed out"
 	}

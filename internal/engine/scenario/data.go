@@ -16,16 +16,17 @@ import (
 
 const (
 	// stalePatience is how long reads may disagree, beyond a promised bound, before a script gives up.
-	// hastyPatience replaces it with Setup.Hasty.
-	stalePatience = 5 * time.Second
-	hastyPatience = time.Second
+	// shortStalePatience replaces it with Setup.ShortTimeouts.
+	stalePatience      = 5 * time.Second
+	shortStalePatience = time.Second
 	// shortLife is the time to live of a value that expires. Some caches need whole seconds.
 	shortLife = time.Second
 	// operationMost is how long an operation may take after the last fault.
 	operationMost = 8 * time.Second
 )
 
-// A dataScript is a scenario for a cache, a register or a counter. Its fields list operations.
+// A dataScript is a scenario for a cache, a register or a counter. Its fields list operations, separated by
+// spaces: read, write, delete, and expiring, which writes a value with a short time to live.
 type dataScript struct {
 	name, doc string
 	// before prepares the key: B performs these operations, and A those that begin with "a:".
@@ -35,8 +36,9 @@ type dataScript struct {
 }
 
 func dataScripts(workload string) []dataScript {
-	const cached = "write read a:read"
+	const cached = "write read a:read" // B writes the key; then B and A read it, so that both have it in their caches
 	caches := []dataScript{
+		// name, doc, the operations before, those of A, those of B
 		{"write-read", "A writes, and B reads", cached, "write", "read"},
 		{"write-write", "A and B write", cached, "write", "write"},
 		{"write-refill", "A writes, and B writes and reads", cached, "write", "write read"},
@@ -45,7 +47,8 @@ func dataScripts(workload string) []dataScript {
 		{"miss-refill", "A reads a key that is not cached, and B writes and reads", "write", "read", "write read"},
 		{"absent", "A reads a key without a value, and B writes", "", "read", "write"},
 		{"hit", "A reads a cached key, and B writes", cached, "read", "write"},
-		{"own", "A reads its own write", "a:write a:read", "write read", ""},
+		// A itself writes and caches the old value. B does nothing, so only A's own write can make that value stale.
+		{name: "own", doc: "A reads its own write", before: "a:write a:read", a: "write read"},
 	}
 	switch workload {
 	case "cache-aside":
@@ -141,7 +144,7 @@ func (s dataScript) run(ctx context.Context, p *play) error {
 		}
 		d.b.start(func() {
 			d.persist(ctx, s.b)
-			_ = wait.Sleep(ctx, retryEvery) // for an invalidation to reach A, where a fault may strike it
+			_ = wait.Sleep(ctx, retryEvery) // for an invalidation to reach A, so that a fault can be injected into it
 		})
 		d.oppose(ctx, "")
 	}
@@ -168,8 +171,8 @@ func (d *dataPlay) oppose(ctx context.Context, words string) (acted bool) {
 	answered := map[string]bool{}
 	for began := d.now(); wait.Sleep(ctx, tick) == nil; {
 		done := d.a.idle() && d.b.idle()
-		calm, active := d.calm()
-		if !active && (done || d.now() > max(began, calm)+operationMost) {
+		faultEnd, active := d.lastFaultEnd()
+		if !active && (done || d.now() > max(began, faultEnd)+operationMost) {
 			break
 		}
 		for _, f := range d.requests.Faults() {
@@ -195,8 +198,8 @@ func (d *dataPlay) oppose(ctx context.Context, words string) (acted bool) {
 // converge reads at all clients until they agree, with each other and with the store behind a cache.
 func (d *dataPlay) converge(ctx context.Context) error {
 	patience := stalePatience
-	if d.Hasty {
-		patience = hastyPatience
+	if d.ShortTimeouts {
+		patience = shortStalePatience
 	}
 	patience += d.Workload.Promise.Checked.Bound
 	var differ time.Duration // when the first round with different values began

@@ -39,7 +39,9 @@ const maxPermits = 10
 type lockScript struct {
 	Scenario
 
-	taken, insists, abandoned bool
+	taken     bool // the rivals hold the lock when A asks for it
+	insists   bool // they keep it until A may have given up
+	abandoned bool // a client that held the lock was killed, and its lease has ended
 	// modes has a letter for A and one for its rivals: r to read, w to write.
 	modes string
 }
@@ -124,7 +126,8 @@ func (s lockScript) run(ctx context.Context, p *play) error {
 		return err
 	}
 	if l.a.idle() && l.occupy(ctx) {
-		if calm, _ := l.calm(); s.Long && calm == 0 {
+		faultEnd, _ := l.lastFaultEnd()
+		if s.Long && faultEnd == 0 {
 			_ = wait.Sleep(ctx, l.leases(renewal)) // A may have forgotten to stop its renewals
 		}
 		l.challenge(ctx)
@@ -173,7 +176,7 @@ func (l *lockPlay) victim(ctx context.Context) {
 	}
 	granted := l.now()
 	if l.script.insists {
-		l.requests.Watch(false) // other scenarios strike its renewals and its release
+		l.requests.Watch(false) // other scenarios inject faults into the renewals and the release
 	}
 	l.keeping.Store(true)
 	a.work(ctx)
@@ -189,7 +192,7 @@ func (l *lockPlay) victim(ctx context.Context) {
 	a.release(ctx)
 }
 
-// overstay lets A release a lost lock only when it belongs to its rivals.
+// overstay delays A's release of a lost lock until the rivals hold it. A wrong release then frees their lock.
 func (l *lockPlay) overstay(ctx context.Context) {
 	if l.outcome.Renews {
 		l.requests.Note(l.a.worker, "A stops relying on its lock")
@@ -206,7 +209,8 @@ func (l *lockPlay) keepUntil(granted time.Duration) (until time.Duration) {
 		until = granted + l.leases(longHold)
 	}
 	if l.script.insists && l.outcome.Renews && len(faults) == 0 {
-		until = granted + l.leases(notice) // a lock that A has waited for must be renewed too
+		// A lock that A has waited for must be renewed too, so hold it for longer than one lease.
+		until = granted + l.leases(notice)
 	}
 	for _, f := range faults {
 		end := f.To
@@ -222,18 +226,19 @@ func (l *lockPlay) keepUntil(granted time.Duration) (until time.Duration) {
 		case f.From >= granted || l.script.Again:
 			until = max(until, end+blockedAfter)
 		case f.Step.Arg == nemesis.ResetConnection && f.Step.When.Reply != "" && l.outcome.Renews:
-			until = max(until, granted+l.leases(notice)) // and so must one that a retry has found
+			// A lock acquired by a retry must be renewed too, so hold it for longer than one lease.
+			until = max(until, granted+l.leases(notice))
 		default:
 			until = max(until, granted+blockedAfter)
 		}
 	}
-	calm, _ := l.calm()
-	if !l.outcome.Renews || l.script.modes == "rr" || calm == 0 || !l.rivalsHold(0) {
+	faultEnd, _ := l.lastFaultEnd()
+	if !l.outcome.Renews || l.script.modes == "rr" || faultEnd == 0 || !l.rivalsHold(0) {
 		return until
 	}
 	for _, r := range l.rivals {
 		if h := r.hold.Load(); h != nil {
-			until = max(until, max(h.since, granted, calm)+l.leases(notice))
+			until = max(until, max(h.since, granted, faultEnd)+l.leases(notice))
 		}
 	}
 	return until
@@ -276,16 +281,16 @@ func (l *lockPlay) oppose(ctx context.Context) {
 	yielding, follows := false, l.script.insists
 	for wait.Sleep(ctx, tick) == nil {
 		done := l.a.idle()
-		calm, active := l.calm()
+		faultEnd, active := l.lastFaultEnd()
 		switch {
 		case active:
 			yielding = false
 			l.react(ctx, answered)
-		case done, l.now() > max(progress, calm)+l.leases(expiry):
+		case done, l.now() > max(progress, faultEnd)+l.leases(expiry):
 			return
 		case l.keeping.Load():
 			progress = l.now()
-			if calm > 0 || l.script.Long || l.script.insists {
+			if faultEnd > 0 || l.script.Long || l.script.insists {
 				l.contend(ctx, fresh)
 			}
 		case yielding:
@@ -293,7 +298,7 @@ func (l *lockPlay) oppose(ctx context.Context) {
 		case follows && l.now() > progress+retryEvery/2: // C waits behind an A that may give up
 			follows = false
 			l.c.start(func() { l.c.visit(ctx, Key, queued(true)) })
-		case l.blocked(calm):
+		case l.blocked(faultEnd):
 			l.challenge(ctx)
 			yielding, progress = true, l.now()
 		}
@@ -301,13 +306,13 @@ func (l *lockPlay) oppose(ctx context.Context) {
 }
 
 // blocked reports whether A has waited long enough for a lock that its rivals hold.
-func (l *lockPlay) blocked(calm time.Duration) bool {
+func (l *lockPlay) blocked(faultEnd time.Duration) bool {
 	enough := blockedAfter
-	if calm > 0 || l.script.insists {
+	if faultEnd > 0 || l.script.insists {
 		enough = l.leases(insist)
 	}
 	asking := time.Duration(l.a.asking.Load())
-	return asking > 0 && l.now() > max(asking, calm)+enough && l.rivalsHold(0)
+	return asking > 0 && l.now() > max(asking, faultEnd)+enough && l.rivalsHold(0)
 }
 
 // react lets the rivals use the time of the active faults, and ends those that have waited for that.

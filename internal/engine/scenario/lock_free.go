@@ -41,8 +41,8 @@ func (l *lockPlay) free(ctx context.Context) error {
 }
 
 func (l *lockPlay) patience() time.Duration {
-	if l.Hasty {
-		return l.leases(renewal) // the rivals have waited for an expiry already
+	if l.ShortTimeouts {
+		return l.leases(renewal) // the rivals have already waited for a lease to expire
 	}
 	return locks.Patience(l.Workload.Lease)
 }

@@ -1,5 +1,6 @@
 // Package scenario has short scripts for a few clients on one key. A run plays one instead of random
-// operations. Faults strike the client A; the others are its rivals, and act while a fault has stopped A.
+// operations. Faults are injected into the requests of client A. The other clients, its rivals, act while a fault has
+// stopped A.
 package scenario
 
 import (
@@ -37,13 +38,14 @@ const (
 // A Scenario is a script for one workload.
 type Scenario struct {
 	Name, Doc string
-	// Like names scenarios whose operations need no second search, if they send the same requests here.
+	// Like names similar scenarios. If an operation sends the same requests in one of them, a search need not inject
+	// faults into that operation again.
 	Like []string
-	// Holds is set if A gets its lock at once, so that a fault can strike it as a holder.
+	// Holds is set if A gets its lock at once, so that a fault can be injected while A holds the lock.
 	Holds bool
 	// Long is set if A keeps its lock for several leases, so that its heartbeats matter.
 	Long bool
-	// Again is set if A is its own rival, which matters only for requests that arrive late.
+	// Again is set if A takes the lock twice. That tests whether a late request of the first hold harms the second.
 	Again bool
 	// Alone is set if only A writes.
 	Alone bool
@@ -100,8 +102,9 @@ type Setup struct {
 	Run
 
 	Workload *workloads.Instance
-	// Hasty shortens the wait for a lock to become free or a cache to catch up. Its verdict proves nothing.
-	Hasty bool
+	// ShortTimeouts shortens the wait for a lock to become free or a cache to catch up. A lock that is still taken
+	// then, or a cache that is still stale, proves nothing.
+	ShortTimeouts bool
 }
 
 // Outcome is what a script has seen, besides the history.
@@ -205,17 +208,17 @@ func (p *play) begin(ctx context.Context, work func(ctx context.Context, worker 
 	return p.requests.Ready(ctx)
 }
 
-// calm returns when the last fault ended, or now if one is active. It returns 0 if none has fired.
-func (p *play) calm() (since time.Duration, active bool) {
+// lastFaultEnd returns when the last fault ended, or now if one is active. It returns 0 if none has fired.
+func (p *play) lastFaultEnd() (end time.Duration, active bool) {
 	for _, f := range p.requests.Faults() {
 		if f.Active() {
 			return p.now(), true
 		}
 		if f.Fired {
-			since = max(since, f.To)
+			end = max(end, f.To)
 		}
 	}
-	return since, false
+	return end, false
 }
 
 // awaitNodes waits for the nodes, if they had a fault.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/crashfs"
-	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/crashrun"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -32,7 +32,7 @@ func like(a, b rundir.Results) bool {
 }
 
 // probe tries a state outside its turn.
-func (s *search) probe(ctx context.Context, c candidate) (runner.Attempt, error) {
+func (s *search) probe(ctx context.Context, c candidate) (crashrun.Attempt, error) {
 	s.tally.Explaining++
 	return s.host.Try(ctx, c.crash(), false)
 }

@@ -7,15 +7,15 @@ import (
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/engine/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/job"
-	"github.com/faultline-dev/faultline/internal/engine/runner"
 )
 
-// A timeline says what the clients knew at the times of file operations; see runner.Recording.
+// A timeline says what the clients knew at the times of file operations; see crashrun.Recording.
 type timeline interface {
 	InSetup(at time.Duration) bool
 	End() time.Duration
-	Activity(at time.Duration) runner.Activity
+	Activity(at time.Duration) crashrun.Activity
 	Until(at time.Duration) (before, next []history.Event)
 }
 
@@ -28,7 +28,7 @@ type scene struct {
 	crash   *candidate           // from which the nodes recover; nil in the recorded run
 }
 
-func newScene(r *runner.Recording) *scene {
+func newScene(r *crashrun.Recording) *scene {
 	s := &scene{clients: r, folders: r.Folders}
 	return s.with(r.Files)
 }
@@ -174,9 +174,9 @@ func (c candidate) time() time.Duration {
 func (c candidate) inSetup() bool { return c.scene.clients.InSetup(c.time()) }
 
 // activity returns what the clients and the maintenance did at the last file operation before the crash.
-func (c candidate) activity() runner.Activity {
+func (c candidate) activity() crashrun.Activity {
 	if c.state.At == 0 {
-		return runner.Activity{}
+		return crashrun.Activity{}
 	}
 	return c.scene.clients.Activity(c.scene.files[c.folder].Ops[c.state.At-1].Time)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/engine/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/rundir"
@@ -58,9 +59,9 @@ const (
 	AsFinding
 )
 
-// A host checks crash states; see runner.CrashHost.
+// A host checks crash states; see crashrun.Cluster.
 type host interface {
-	Try(ctx context.Context, crash *job.Crash, recoveries bool) (runner.Attempt, error)
+	Try(ctx context.Context, crash *job.Crash, recoveries bool) (crashrun.Attempt, error)
 	Store(ctx context.Context, crash *job.Crash, runs string) (runner.Outcome, error)
 	Exits(ctx context.Context, d crashfs.Disk, tree *crashfs.Tree, within time.Duration) (bool, error)
 }
@@ -80,7 +81,7 @@ type search struct {
 }
 
 // Search starts the nodes of a job, records them, and tries the crash states. If ctx is canceled, it returns
-// the counts so far. The error is runner.ErrNoFolders if the nodes have no such states.
+// the counts so far. The error is crashrun.ErrNoFolders if the nodes have no such states.
 func Search(ctx context.Context, session runner.Session, j job.Job, o Options) (t Tally, err error) {
 	began := time.Now()
 	t = newTally(j)
@@ -89,7 +90,7 @@ func Search(ctx context.Context, session runner.Session, j job.Job, o Options) (
 			err = nil
 		}
 	}()
-	h, err := session.CrashHost(ctx, j)
+	h, err := crashrun.StartCluster(ctx, session, j)
 	if err != nil {
 		return t, err
 	}

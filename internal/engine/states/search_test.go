@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/engine/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/rundir"
@@ -22,7 +23,7 @@ type idle struct{}
 func (idle) InSetup(time.Duration) bool { return false }
 func (idle) End() time.Duration         { return time.Second }
 
-func (idle) Activity(time.Duration) runner.Activity { return runner.Activity{} }
+func (idle) Activity(time.Duration) crashrun.Activity { return crashrun.Activity{} }
 
 func (idle) Until(at time.Duration) (before, next []history.Event) {
 	return []history.Event{{Time: at}}, nil
@@ -63,7 +64,7 @@ func sceneOf(files ...*crashfs.Recording) *scene {
 // server cannot start with an empty file `conf`.
 type server struct{ flaky bool }
 
-func (server) Try(_ context.Context, c *job.Crash, _ bool) (a runner.Attempt, _ error) {
+func (server) Try(_ context.Context, c *job.Crash, _ bool) (a crashrun.Attempt, _ error) {
 	a.Verdict = checker.Valid
 	if e, ok := c.Folders[0].Tree.Find("conf"); ok && e.Content.Size() == 0 {
 		a.Verdict = checker.Invalid
@@ -212,11 +213,11 @@ func TestGlancesFindANodeThatExits(t *testing.T) {
 // compacting is the timeline of a task that runs from 100 ns until 160 ns, after a delete.
 type compacting struct{ idle }
 
-func (compacting) Activity(at time.Duration) runner.Activity {
+func (compacting) Activity(at time.Duration) crashrun.Activity {
 	if at < 100 || at > 160 {
-		return runner.Activity{}
+		return crashrun.Activity{}
 	}
-	return runner.Activity{Write: "delete", Task: "compact", Since: 100}
+	return crashrun.Activity{Write: "delete", Task: "compact", Since: 100}
 }
 
 func TestKillsAtTheLastStepOfATaskComeFirst(t *testing.T) {

@@ -1,4 +1,4 @@
-package runner
+package judge
 
 import (
 	"context"
@@ -21,9 +21,9 @@ const (
 	opinionMemory = 256 << 20
 )
 
-// secondOpinion lets Porcupine check as many keys as it can in opinionTime, and records the result. If
+// SecondOpinion lets Porcupine check as many keys as it can in opinionTime, and records the result. If
 // Porcupine disagrees, the verdict on linearizability becomes unknown.
-func secondOpinion(ctx context.Context, t rundir.Test, h *history.History, res *rundir.Results) {
+func SecondOpinion(ctx context.Context, t rundir.Test, h *history.History, res *rundir.Results) {
 	if res.Consistency != nil && t.Promise.Checked.Until != "" {
 		t.Promise.Checked = res.Consistency.Level
 	}

@@ -1,4 +1,4 @@
-package runner_test
+package judge_test
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -39,9 +39,9 @@ func TestCheckersThatIgnoreTheTimeLimit(t *testing.T) {
 				w := workloads.Workload{Check: func(checker.Promise, checker.Budget) []checker.Checker {
 					return []checker.Checker{stuck, other(c.other)}
 				}}
-				e := runner.Evidence{Test: rundir.Test{Check: rundir.CheckBudget{Timeout: c.limit}}, History: &history.History{Ended: true}}
+				e := judge.Evidence{Test: rundir.Test{Check: rundir.CheckBudget{Timeout: c.limit}}, History: &history.History{Ended: true}}
 				began := time.Now()
-				res, err := runner.Check(ctx, w, e)
+				res, err := judge.Check(ctx, w, e)
 				if took := time.Since(began); took > 2*time.Minute {
 					t.Errorf("the check took %v", took)
 				}

@@ -1,4 +1,4 @@
-package runner
+package judge
 
 import (
 	"cmp"
@@ -8,12 +8,10 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
-	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
-	"github.com/faultline-dev/faultline/internal/facts/advice"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -30,32 +28,6 @@ func (e Evidence) promise() checker.Promise {
 	p.Checked = consistency.InRun(p.Checked, e.History, failover)
 	p.Documented = consistency.InRun(p.Documented, e.History, failover)
 	return p
-}
-
-// coverageOf returns the checker of a run's coverage. A weak level adds requirements of its own.
-func coverageOf(w workloads.Workload, t rundir.Test) checker.Checker {
-	if t.CrashState != nil {
-		return crashCoverage()
-	}
-	if t.Scenario != "" {
-		return scenarioCoverage(t.Coverage.Faults)
-	}
-	need := t.Coverage
-	need.Nodes = t.Serving()
-	for _, role := range t.Services {
-		if role.Backend {
-			need.Backends = append(need.Backends, role.Nodes)
-		}
-	}
-	return checker.Func(coverage.New(need).Name(), func(ctx context.Context, h *history.History) checker.Result {
-		need.RateLimited = advice.RateLimited(h, t.Rate, t.Time)
-		if t.Promise.Checked.Weak() {
-			for _, c := range w.Subject(promiseOf(t), budgetOf(t)).Chances(ctx, h) {
-				need.Chances = append(need.Chances, coverage.Chance(c))
-			}
-		}
-		return coverage.New(need).Check(ctx, h)
-	})
 }
 
 // levelsOf returns the level and the promise of a run, or nil if its workload has no such levels.
@@ -95,7 +67,7 @@ func survey(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.R
 		known.Models = map[string]consistency.Outcome{consistency.Linearizable: o}
 	}
 	r := check(ctx, checker.Func("survey", func(ctx context.Context, h *history.History) checker.Result {
-		return checker.Result{Detail: w.Subject(promiseOf(e.Test), budgetOf(e.Test)).Survey(ctx, h, known.Models)}
+		return checker.Result{Detail: w.Subject(promiseOf(e.Test), BudgetOf(e.Test)).Survey(ctx, h, known.Models)}
 	}), e.History, e.Test.Check.Timeout)
 	s, ok := r.Detail.(consistency.Survey)
 	if !ok {

@@ -1,4 +1,4 @@
-package runner
+package crashrun
 
 import (
 	"context"
@@ -29,16 +29,17 @@ const (
 	burstRate = 300
 	// quickTask is the longest task that runs twice in a round.
 	quickTask = time.Second
-	// awaitedMax is the most operations that a round adds until one is the write that it wants.
+	// awaitedMax limits the operations that a round performs to get the kind of write that must precede its task.
 	awaitedMax = 30
 	// headOps is the number of operations before the first round. A task can hide bugs, for example by
 	// keeping a log short.
 	headOps = 40
-	// tailOps is the number of operations after the last round. They supply the writes that follow its crashes.
+	// tailOps is the number of operations after the last round. A crash in that round needs writes that follow it.
 	tailOps = 30
 )
 
-// A round is a task, and the kind of write that comes last before it. Without one, clients work during the task.
+// A round has the index of a task, and the kind of write that must directly precede it. If that kind is "", the
+// clients work during the task instead.
 type round struct {
 	task  int
 	after string
@@ -59,58 +60,64 @@ func nextRound(rng *rand.Rand, tasks int, writes []string, played map[round]int)
 	return next
 }
 
-func (r *run) playRounds(ctx context.Context, clock func() time.Duration, quiet *silence) {
-	ops := &burst{g: generator.Rate(burstRate, r.Workload.Main), pure: r.Workload.Pure, away: -1}
-	r.source.restart(ops)
-	play := func(n int) {
+// playRounds performs all operations and tasks of a recording.
+func (p *recorder) playRounds(ctx context.Context) {
+	r := p.run
+	ops := &burst{g: generator.Rate(burstRate, r.Workload.Main), pure: r.Workload.Pure, cutOff: noNode}
+	perform := func(n int) {
 		ops.left = n
-		r.work(ctx, clock)
+		r.Work(ctx, ops)
 	}
-	tasks := r.recordedTasks()
-	previous, played := map[string]map[string]any{}, map[round]int{}
-	mend, cut := func() {}, false
-	play(headOps)
-	for i := 0; i < rounds && clock() < roundsTime && ctx.Err() == nil; i++ {
-		switch progress := max(float64(i)/rounds, float64(clock())/float64(roundsTime)); {
-		case !cut && progress >= cutFrom:
-			cut = true
-			ops.away, mend = r.cutOffFollower(ctx)
+	tasks, played := p.tasks(), map[round]int{}
+	idle := &idleWatch{disks: p.disks}
+	reconnect, wasCut := func() {}, false
+	perform(headOps)
+	for i := 0; i < rounds && r.Now() < roundsTime && ctx.Err() == nil; i++ {
+		progress := max(float64(i)/rounds, float64(r.Now())/float64(roundsTime))
+		switch {
+		case !wasCut && progress >= cutFrom:
+			wasCut = true
+			ops.cutOff, reconnect = p.cutOffFollower(ctx)
 		case progress >= cutUntil:
-			mend()
-			ops.away, mend = -1, func() {}
+			reconnect()
+			ops.cutOff, reconnect = noNode, func() {}
 		}
-		play(1 + r.rng.IntN(burstMax))
+		perform(1 + r.Rand().IntN(burstMax))
 		if len(tasks) == 0 {
-			quiet.await(ctx)
+			idle.await(ctx)
 			continue
 		}
-		next := nextRound(r.rng, len(tasks), ops.writes, played)
+		next := nextRound(r.Rand(), len(tasks), ops.writes, played)
 		ops.last = "" // the writes of a burst overlap, so their order is not known
 		for n := 0; n < awaitedMax && ops.last != next.after; n++ {
-			play(1)
+			perform(1)
 		}
-		began := clock()
-		await := r.startTask(ctx, tasks[next.task], ops.away, previous)
+		began := r.Now()
+		awaitTask := p.startTask(ctx, tasks[next.task], ops.cutOff)
 		if next.after == "" {
-			play(burstMax)
-			await()
+			perform(burstMax)
+			awaitTask()
 			continue
 		}
-		if await(); clock()-began < quickTask { // a second run finds little or nothing to do, which is an edge case
-			r.startTask(ctx, tasks[next.task], ops.away, previous)()
+		awaitTask()
+		if r.Now()-began < quickTask { // a second attempt finds little or nothing to do, which is an edge case
+			p.startTask(ctx, tasks[next.task], ops.cutOff)()
 		}
-		quiet.await(ctx)
+		idle.await(ctx)
 	}
-	mend()
-	play(tailOps)
+	reconnect()
+	perform(tailOps)
 }
 
-// burst lets a number of operations pass, but none of the workers at the node with the index `away`.
-// It changes in place.
+// noNode is the index of the node that is cut off while there is none.
+const noNode = -1
+
+// burst passes on a limited number of its generator's operations. It changes in place.
 type burst struct {
-	g          generator.Generator
-	pure       func(history.Event) bool // may be nil
-	left, away int
+	g      generator.Generator
+	pure   func(history.Event) bool // may be nil
+	left   int                      // operations that it still passes on
+	cutOff int                      // the index of a node whose workers get no operations, or noNode
 	// writes has the kinds of writes that have succeeded, and last is the latest.
 	writes []string
 	last   string
@@ -118,10 +125,11 @@ type burst struct {
 
 // Next implements generator.Generator.
 func (b *burst) Next(c generator.Context) (step generator.Step, _ generator.Generator) {
-	if b.left == 0 || c.Node == b.away {
+	if b.left == 0 || c.Node == b.cutOff {
 		return step, b
 	}
-	if step, b.g = b.g.Next(c); step.Kind == generator.Do {
+	step, b.g = b.g.Next(c)
+	if step.Kind == generator.Do {
 		b.left--
 	}
 	return step, b
@@ -131,15 +139,17 @@ func (b *burst) Next(c generator.Context) (step generator.Step, _ generator.Gene
 func (b *burst) Update(c generator.Context, e history.Event) generator.Generator {
 	b.g = b.g.Update(c, e)
 	if e.Type == history.OK && (b.pure == nil || !b.pure(e)) {
-		if b.last = e.F; !slices.Contains(b.writes, e.F) {
+		b.last = e.F
+		if !slices.Contains(b.writes, e.F) {
 			b.writes = append(b.writes, e.F)
 		}
 	}
 	return b
 }
 
-// recordedTasks returns the system's maintenance, without that for which it documents a loss.
-func (r *run) recordedTasks() (tasks []cluster.Task) {
+// tasks returns the system's maintenance tasks, except those that are documented to lose data.
+func (p *recorder) tasks() (tasks []cluster.Task) {
+	r := p.run
 	for _, t := range r.System.Maintenance {
 		loses := func(risk rundir.Risk) bool {
 			return !risk.Bug && risk.Fault == adminFault && slices.Contains(risk.Variants, t.Name)
@@ -152,67 +162,68 @@ func (r *run) recordedTasks() (tasks []cluster.Task) {
 	return tasks
 }
 
-const adminFault = "admin"
-
 // taskLimit is the time limit of a task.
 const taskLimit = 10 * time.Second
 
-// startTask begins one attempt of a task at a random node other than `away`. previous has the
-// measurements of the tasks' latest successes.
-func (r *run) startTask(ctx context.Context, t cluster.Task, away int, previous map[string]map[string]any) (wait func()) {
+// startTask begins one attempt of a task at a random node, but not at the node with the index cutOff.
+func (p *recorder) startTask(ctx context.Context, t cluster.Task, cutOff int) (wait func()) {
+	r := p.run
 	nodes := cluster.Serving(r.Cluster)
-	at := r.rng.IntN(len(nodes))
-	if at == away {
+	at := r.Rand().IntN(len(nodes))
+	if at == cutOff {
 		at = (at + 1) % len(nodes)
 	}
 	measured := map[string]any{}
 	attempt := cluster.Attempt{
-		Node: nodes[at], Cluster: r.Cluster, Options: r.Options, Previous: previous[t.Name],
-		Rand:     rand.New(rand.NewPCG(r.rng.Uint64(), 0)),
+		Node: nodes[at], Cluster: r.Cluster, Options: r.Options, Previous: p.measured[t.Name],
+		Rand:     rand.New(rand.NewPCG(r.Rand().Uint64(), 0)),
 		Announce: func(arguments map[string]any) { maps.Copy(measured, arguments) },
 	}
-	felt, end := r.beginFault(adminFault+":"+t.Name, []string{nodes[at].Name}, nil)
+	tookEffect, end := p.faults.begin(adminFault+":"+t.Name, []string{nodes[at].Name}, nil)
 	return r.Runtime.Go(func() {
 		ctx, cancel := r.Runtime.WithTimeout(ctx, taskLimit)
 		defer cancel()
 		if _, err := t.Run(ctx, attempt); err == nil {
-			previous[t.Name] = measured
-			felt()
+			p.measured[t.Name] = measured
+			tookEffect()
 		}
 		end(true)
 	})
 }
 
 // cutOffFollower separates a node from the others, so that it must catch up later. It returns the node's
-// index among those that serve clients, or -1 if the cluster cannot do without any.
-func (r *run) cutOffFollower(ctx context.Context) (away int, mend func()) {
-	const id, majorityLeft = "recording", 3
+// index among those that serve clients, or noNode if the cluster needs all its nodes.
+func (p *recorder) cutOffFollower(ctx context.Context) (cutOff int, reconnect func()) {
+	r := p.run
+	const id, minNodes = "recording", 3 // with fewer nodes, no majority would be left
 	nodes := cluster.Serving(r.Cluster)
 	network, cuts := r.Cluster.(cluster.Network)
-	if !cuts || len(nodes) < majorityLeft {
-		return -1, func() {}
+	if !cuts || len(nodes) < minNodes {
+		return noNode, func() {}
 	}
-	away = len(nodes) - 1
-	if leader, _ := r.leader(ctx); leader == nodes[away].Name { // without a leader, any node will do
-		away--
+	cutOff = len(nodes) - 1
+	leader, _ := r.Leader(ctx) // without a leader, any node will do
+	if leader == nodes[cutOff].Name {
+		cutOff--
 	}
-	name := nodes[away].Name
+	name := nodes[cutOff].Name
 	var links []cluster.Link
 	for _, n := range r.Cluster.Nodes() {
 		if n.Name != name {
 			links = append(links, cluster.Link{From: name, To: n.Name}, cluster.Link{From: n.Name, To: name})
 		}
 	}
-	felt, end := r.beginFault("partition:one", []string{name}, nil)
+	tookEffect, end := p.faults.begin("partition:one", []string{name}, nil)
 	err := network.Cut(ctx, id, links)
 	open, unmeasured := network.Reach(ctx, links)
 	if err == nil && unmeasured == nil && !slices.ContainsFunc(links, func(l cluster.Link) bool { return open[l] }) {
-		felt()
+		tookEffect()
 	}
-	return away, func() {
-		if err = errors.Join(err, network.Mend(ctx, id)); err != nil {
-			r.problems.add("a fault could not be injected or reverted: " + strings.TrimSpace(err.Error()))
+	return cutOff, func() {
+		err = errors.Join(err, network.Mend(ctx, id))
+		if err != nil {
+			r.AddProblem("a fault could not be injected or reverted: " + strings.TrimSpace(err.Error()))
 		}
-		end(err == nil && r.closed(ctx, name) == nil)
+		end(err == nil && r.CutLinks(ctx, name) == nil)
 	}
 }

@@ -1,11 +1,9 @@
-package runner
+package crashrun
 
 import (
 	"maps"
 	"slices"
 	"sort"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
@@ -34,25 +32,26 @@ type span struct{ least, most time.Duration }
 
 // An Activity says what the clients and the maintenance did last.
 type Activity struct {
-	// Write is the kind of the latest write, or "writes" if that has met the task. Task is the maintenance that
-	// runs, or has run since then. Both may be "".
+	// Write is the kind of the latest write, or "writes" if that write began during the task. Task is the maintenance
+	// that is running, or has run since the latest write. Both may be "".
 	Write, Task string
 	// Since is a time of the history.
 	Since time.Duration
 }
 
+// index stores the history, and finds its writes and activities. pure may be nil.
 func (rec *Recording) index(events []history.Event, pure func(history.Event) bool) {
 	rec.events = events
 	var now Activity
-	running := false // the task
+	taskRuns := false
 	for _, e := range events {
 		next := now
 		fault, _ := evidence.Read(e)
 		switch {
 		case e.Process == history.Nemesis && e.F == adminFault:
-			next.Task, running = fault.Arg, fault.Phase != evidence.Gone
+			next.Task, taskRuns = fault.Arg, fault.Phase != evidence.Gone
 		case e.Process == history.Nemesis || e.Type != history.Invoke || pure != nil && pure(e):
-		case running:
+		case taskRuns:
 			rec.writes, next.Write = append(rec.writes, e), "writes"
 		default:
 			rec.writes, next.Write, next.Task = append(rec.writes, e), e.F, ""
@@ -97,12 +96,14 @@ func (rec *Recording) Until(at time.Duration) (before, next []history.Event) {
 		_, waits := open[e.Process]
 		switch {
 		case e.Process == history.Nemesis:
-			if fault, ok := evidence.Read(e); ok && fault.Phase == evidence.Start {
+			fault, ok := evidence.Read(e)
+			if ok && fault.Phase == evidence.Start {
 				faults[fault.ID] = e
 			} else if fault.Phase == evidence.Gone {
 				delete(faults, fault.ID)
 			}
-		case e.Type == history.Invoke && waits: // its last reply is not certain, so it needs a process of its own
+		case e.Type == history.Invoke && waits:
+			// The previous operation of this process stays open, and a process can have only one open operation.
 			e.Process = history.Process(len(rec.events) + e.Index)
 			open[e.Process] = e
 		case e.Type == history.Invoke:
@@ -128,76 +129,4 @@ func (rec *Recording) Until(at time.Duration) (before, next []history.Event) {
 	}
 	first := sort.Search(len(rec.writes), func(i int) bool { return rec.writes[i].Time > sent })
 	return before, rec.writes[first:min(first+nextWrites, len(rec.writes))]
-}
-
-// beginFault records a fault, such as "disk:torn", that the run has caused without a schedule. facts may be
-// nil. The caller calls felt once it has seen the fault take effect, and must call end.
-func (r *run) beginFault(spec string, targets []string, facts map[string]any) (felt func(), end func(reverted bool)) {
-	name, arg, _ := strings.Cut(spec, ":")
-	fault := evidence.Event{Phase: evidence.Start, Arg: arg, Targets: targets, Background: name == adminFault}
-	fault.ID = name + "-" + strconv.FormatInt(r.unscheduled.Add(1), 10)
-	switch name {
-	case "kill", "disk":
-		fault.Effect = history.Restarts
-	case "partition":
-		fault.Effect = history.Silences
-	}
-	lane := r.lane()
-	start := lane.Record(history.Event{Process: history.Nemesis, Type: history.Invoke, F: name, Value: fault.Value()})
-	fault.Phase, fault.TookEffect, fault.Evidence = evidence.Probe, true, evidence.JSON(facts)
-	felt = func() {
-		lane.Record(history.Event{Process: history.Nemesis, Type: history.OK, F: name, Value: fault.Value()})
-	}
-	return felt, func(reverted bool) {
-		for _, e := range endOfFault(start, reverted) {
-			lane.Record(e)
-		}
-	}
-}
-
-// endOfFault returns the events that end the fault that an event has started.
-func endOfFault(start history.Event, reverted bool) (events []history.Event) {
-	fault, _ := evidence.Read(start)
-	fault.Reverted = reverted
-	for _, fault.Phase = range []string{evidence.Heal, evidence.Gone} {
-		events = append(events, history.Event{Process: history.Nemesis, Type: history.OK, F: start.F, Value: fault.Value()})
-	}
-	return events
-}
-
-// recall begins the history with that of the crash. It sets `now` to the time of each event, and finally
-// to -1.
-func (r *run) recall(now *time.Duration) {
-	lane := r.lane()
-	invoked := map[history.Process]time.Duration{}
-	highest := history.Process(-1)
-	for _, e := range r.Crash.Before {
-		*now = e.Time
-		lane.Record(e)
-		highest = max(highest, e.Process)
-		switch {
-		case e.Process == history.Nemesis:
-			if e.Type == history.Invoke {
-				r.unscheduled.Add(1)
-			}
-		case e.Type == history.Invoke:
-			invoked[e.Process] = e.Time
-			r.source.noteKeys(&e)
-		case r.Workload.Observe != nil:
-			r.Workload.Observe(e, invoked[e.Process])
-		}
-	}
-	*now = -1
-	for i := range r.processes {
-		r.processes[i].Store(int64(int(highest)+len(r.processes)) / int64(len(r.processes)))
-	}
-}
-
-// crashedAt returns the time of the history at which the run's nodes start; 0 if they start empty.
-func (r *run) crashedAt() time.Duration {
-	if r.Crash == nil || len(r.Crash.Before) == 0 {
-		return 0
-	}
-	const gap = time.Millisecond // events of one lane cannot share a time, so the last may move a little
-	return r.Crash.Before[len(r.Crash.Before)-1].Time + gap
 }

@@ -1,4 +1,4 @@
-package runner
+package crashrun
 
 import (
 	"math/rand/v2"

@@ -1,4 +1,4 @@
-package runner
+package crashrun
 
 import (
 	"context"
@@ -12,19 +12,22 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
 )
 
 const (
 	// crashStarts is how often nodes are started before they count as broken.
 	crashStarts = 2
 	// The pause between two attempts to reach a node is this share of the time since its start, since some
-	// servers need milliseconds, and others seconds. It is between probePause and readyPause.
-	probeShare = 8
-	probePause = time.Millisecond
-	// exitPause is the pause between two looks at whether a program has exited.
-	exitPause = 25 * time.Millisecond
+	// servers need milliseconds, and others seconds. It is between minProbePause and maxProbePause.
+	probeShare    = 8
+	minProbePause = time.Millisecond
+	maxProbePause = 50 * time.Millisecond
+	// exitPause is the pause between two checks whether a program has exited. exitCheckLimit limits each check.
+	exitPause      = 25 * time.Millisecond
+	exitCheckLimit = 5 * time.Second
 	// A setup that a crash has interrupted may hang when it is repeated. It gets setupTime, and
-	// setupFactor times as long as the first one took. So does a start in haste.
+	// setupFactor times as long as the first one took. Short timeouts give every start this limit.
 	setupTime   = 3 * time.Second
 	setupFactor = 2
 	// lastLinesKept is the number of log lines that explain why a node has not recovered.
@@ -36,7 +39,9 @@ type exitedError struct {
 	node, output string
 }
 
-func (e *exitedError) Error() string { return e.node + " does not respond: " + errEnded.Error() }
+func (e *exitedError) Error() string {
+	return e.node + " does not respond: " + runner.ErrExited.Error()
+}
 
 // silentError means that a node runs, but has not responded in time.
 type silentError struct {
@@ -46,61 +51,70 @@ type silentError struct {
 
 func (e *silentError) Error() string { return fmt.Sprintf("%s does not respond: %v", e.node, e.last) }
 
-// comeBack records a crash, starts all nodes, and reports whether they respond. trees has the content of
+// restart records a crash, starts all nodes, and reports whether they respond. trees has the content of
 // the data folders; with nil they stay as a kill leaves them. The history says why nodes have not responded.
-func (r *run) comeBack(ctx context.Context, fault string, facts map[string]any, trees []*crashfs.Tree) (up bool, err error) {
-	if err := r.starts.keepOutput(ctx); err != nil {
+func (s *stateCheck) restart(
+	ctx context.Context, fault string, facts map[string]any, trees []*crashfs.Tree,
+) (bool, error) {
+	if err := s.output.collect(ctx, s.disks); err != nil {
 		return false, err
 	}
-	felt, end := r.beginFault(fault, nodesOf(r.Cluster), facts)
+	r := s.run
+	tookEffect, end := s.faults.begin(fault, r.Record.Nodes, facts)
 	began := r.Runtime.Now()
-	setUp := trees != nil && r.Crash.InSetup && r.System.Init != nil
-	record := trees != nil && r.starts.record
+	setUp := trees != nil && s.crash.InSetup && r.System.Init != nil
+	record := trees != nil && s.recordRecovery
 	var failures []error
+	up := false
 	for len(failures) < crashStarts && !up {
-		if err := r.launch(ctx, trees, record); err != nil {
+		if err := s.launch(ctx, trees, record); err != nil {
 			return false, err
 		}
 		if len(failures) == 0 {
-			felt()
+			tookEffect()
 			end(true)
 		}
 		launched := r.Runtime.Now()
-		failed := r.awaitNodes(ctx, setUp)
-		r.starts.took = r.Runtime.Now() - launched
+		failed := s.awaitNodes(ctx, setUp)
+		s.startTook = r.Runtime.Now() - launched
 		if ctx.Err() != nil {
 			return false, nil //nolint:nilerr // the history says that the run was interrupted
 		}
-		if _, exited := errors.AsType[*exitedError](failed); failed != nil && setUp && !exited {
-			r.problems.add("the crash has interrupted faultline's setup, which could not be repeated: " + oneLine(failed))
-			return false, r.starts.keepOutput(ctx)
+		_, exited := errors.AsType[*exitedError](failed)
+		if failed != nil && setUp && !exited {
+			why := runner.OneLine(failed)
+			r.AddProblem("the crash has interrupted faultline's setup, which could not be repeated: " + why)
+			return false, s.output.collect(ctx, s.disks)
 		}
-		if up = failed == nil; !up {
-			failures, trees, record = append(failures, failed), nil, false
+		up = failed == nil
+		if !up {
+			failures = append(failures, failed)
+			trees, record = nil, false // the next start finds what this one has left
 		}
 	}
+	var err error
 	if record {
-		r.starts.recoveries, err = recorded(ctx, r.starts.disks)
+		s.recoveries, err = recorded(ctx, s.disks)
 	}
 	if failures != nil {
-		r.lane().Record(recoveryOf(failures, up, r.Runtime.Now()-began).Event())
+		r.Lane().Record(recoveryOf(failures, up, r.Runtime.Now()-began).Event())
 	}
 	if !up {
-		err = r.starts.keepOutput(ctx)
+		err = s.output.collect(ctx, s.disks)
 	}
 	return up, err
 }
 
-// recoveryOf describes the node that has kept the last failed start from succeeding.
+// recoveryOf describes the node that has caused the last of the failed starts.
 func recoveryOf(failures []error, back bool, waited time.Duration) faults.Recovery {
 	last := failures[len(failures)-1]
 	f := faults.Recovery{Back: back, Waited: waited, Starts: crashStarts, State: string(cluster.Running)}
 	if silent, ok := errors.AsType[*silentError](last); ok {
-		f.Node, f.Error = silent.node, oneLine(silent.last)
+		f.Node, f.Error = silent.node, runner.OneLine(silent.last)
 	}
 	if exited, ok := errors.AsType[*exitedError](last); ok {
-		f.Node, f.State, f.Error = exited.node, string(cluster.Dead), errEnded.Error()
-		f.Log = tail(strings.NewReader(exited.output), lastLinesKept)
+		f.Node, f.State, f.Error = exited.node, string(cluster.Dead), runner.ErrExited.Error()
+		f.Log = runner.Tail(strings.NewReader(exited.output), lastLinesKept)
 	}
 	for _, err := range failures {
 		if exited, ok := errors.AsType[*exitedError](err); ok && exited.node == f.Node {
@@ -110,11 +124,12 @@ func recoveryOf(failures []error, back bool, waited time.Duration) faults.Recove
 	return f
 }
 
-// launch kills all programs, and starts them again. No new program may meet an old one.
-func (r *run) launch(ctx context.Context, trees []*crashfs.Tree, record bool) error {
-	disks := r.starts.disks
+// launch kills all programs, and starts them again. It kills all before it starts any, because a new program must not
+// get data from an old one.
+func (s *stateCheck) launch(ctx context.Context, trees []*crashfs.Tree, record bool) error {
+	disks := s.disks
 	folders := disks.DataFolders()
-	if err := r.starts.keepOutput(ctx); err != nil {
+	if err := s.output.collect(ctx, s.disks); err != nil {
 		return err
 	}
 	if len(folders) > 1 {
@@ -122,7 +137,7 @@ func (r *run) launch(ctx context.Context, trees []*crashfs.Tree, record bool) er
 			return err
 		}
 	}
-	r.starts.running = true
+	s.output.pending = true
 	return eachFolder(folders, func(i int, d crashfs.Disk) error {
 		start := crashfs.Start{Record: record}
 		if trees != nil {
@@ -142,15 +157,17 @@ func eachFolder(folders []crashfs.Disk, f func(i int, d crashfs.Disk) error) err
 
 // awaitNodes waits until all nodes respond. It returns an *exitedError or a *silentError, or with setUp
 // the error of the system's setup.
-func (r *run) awaitNodes(ctx context.Context, setUp bool) error {
-	limit := r.settle()
-	if setUp || r.starts.hasty {
-		limit = setupTime + setupFactor*time.Duration(r.boot.Load())
+func (s *stateCheck) awaitNodes(ctx context.Context, setUp bool) error {
+	r := s.run
+	limit := r.RecoveryLimit()
+	if setUp || s.shortTimeouts {
+		limit = setupTime + setupFactor*r.StartupTime()
 	}
 	ctx, cancel := r.Runtime.WithTimeout(ctx, limit)
 	var exited *exitedError
 	watched := r.Runtime.Go(func() {
-		if exited = r.awaitExit(ctx); exited != nil {
+		exited = s.awaitExit(ctx)
+		if exited != nil {
 			cancel()
 		}
 	})
@@ -162,7 +179,7 @@ func (r *run) awaitNodes(ctx context.Context, setUp bool) error {
 	silent := make([]error, len(nodes))
 	if err == nil && r.System.Ready != nil {
 		_ = wait.All(len(nodes), func(i int) error {
-			silent[i] = r.probeSoon(ctx, nodes[i])
+			silent[i] = s.awaitNode(ctx, nodes[i])
 			return nil
 		})
 	}
@@ -178,12 +195,12 @@ func (r *run) awaitNodes(ctx context.Context, setUp bool) error {
 }
 
 // awaitExit returns the first program that exits, or nil when ctx ends.
-func (r *run) awaitExit(ctx context.Context) *exitedError {
-	disks := r.starts.disks
+func (s *stateCheck) awaitExit(ctx context.Context) *exitedError {
+	r, disks := s.run, s.disks
 	for r.Runtime.Sleep(ctx, exitPause) == nil {
 		for _, d := range disks.DataFolders() {
 			// A canceled request would close the connection to the node's agent.
-			ask, cancel := r.Runtime.WithTimeout(context.WithoutCancel(ctx), statusTimeout)
+			ask, cancel := r.Runtime.WithTimeout(context.WithoutCancel(ctx), exitCheckLimit)
 			ended, _, output, err := disks.Ended(ask, d)
 			cancel()
 			if err == nil && ended {
@@ -194,20 +211,21 @@ func (r *run) awaitExit(ctx context.Context) *exitedError {
 	return nil
 }
 
-// probeSoon waits until a node responds. It returns the error of the last attempt that had its full time.
-func (r *run) probeSoon(ctx context.Context, n cluster.Node) (last error) {
+// awaitNode waits until a node responds. It returns the error of the last attempt that had its full time.
+func (s *stateCheck) awaitNode(ctx context.Context, n cluster.Node) (last error) {
+	r := s.run
 	began := r.Runtime.Now()
-	_ = r.Runtime.Sleep(ctx, r.starts.quiet) // the first attempt notices if ctx has ended
+	_ = r.Runtime.Sleep(ctx, s.probeDelay) // the first attempt notices if ctx has ended
 	for {
 		waited := r.Runtime.Now() - began
-		err := r.tryReady(ctx, n, int(waited/readyTry))
+		err := r.Probe(ctx, n, waited)
 		if err == nil {
 			return nil
 		}
 		if last == nil || ctx.Err() == nil {
 			last = err
 		}
-		if r.Runtime.Sleep(ctx, min(max(probePause, waited/probeShare), readyPause)) != nil {
+		if r.Runtime.Sleep(ctx, min(max(minProbePause, waited/probeShare), maxProbePause)) != nil {
 			return last
 		}
 	}

@@ -1,4 +1,4 @@
-package runner
+package judge
 
 import (
 	"context"
@@ -41,7 +41,7 @@ p4 y: read nil    |-|`)
 		if err := res.Add(c.ours); err != nil {
 			t.Fatal(err)
 		}
-		secondOpinion(map[bool]context.Context{false: t.Context(), true: ended}[c.late], rundir.Test{Model: "cas-register"}, h, &res)
+		SecondOpinion(map[bool]context.Context{false: t.Context(), true: ended}[c.late], rundir.Test{Model: "cas-register"}, h, &res)
 		if res.Verdict != c.verdict || res.Porcupine == nil || !strings.Contains(res.Porcupine.String(), c.says) {
 			t.Errorf("%s: got %v and %v, expected %v and %q", name, res.Verdict, res.Porcupine, c.verdict, c.says)
 		}

@@ -1,4 +1,4 @@
-package runner
+package judge
 
 import (
 	"regexp"
@@ -8,15 +8,22 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// logPatterns returns the patterns for the logs of a run: the usual ones, and those of its system file.
+// AssertionsLog is the log with a node's failed assertions. Each line begins with FailedAssertionPrefix.
+const (
+	AssertionsLog         = "assertions.log"
+	FailedAssertionPrefix = "assertion failed: "
+)
+
+// LogPatterns returns the patterns for the logs of a run: the usual ones, and those of its system file.
 // It skips expressions that do not compile, which only an edited folder has.
-func logPatterns(t rundir.Test) []logs.Pattern {
+func LogPatterns(t rundir.Test) []logs.Pattern {
 	all := logs.Patterns()
 	if own, err := regexp.Compile(t.LogFailure); err == nil && t.LogFailure != "" {
 		all = append(all, logs.Pattern{Name: "fatal", Regexp: own})
 	}
-	if slices.ContainsFunc(t.Nodes, func(n string) bool { return t.LogBytes[n+"/"+assertionsLog] != 0 }) {
-		all = append(all, logs.Pattern{Name: failedAssertion, Regexp: regexp.MustCompile("^" + failedPrefix + `"`)})
+	if slices.ContainsFunc(t.Nodes, func(n string) bool { return t.LogBytes[n+"/"+AssertionsLog] != 0 }) {
+		failed := regexp.MustCompile("^" + FailedAssertionPrefix + `"`)
+		all = append(all, logs.Pattern{Name: "failed-assertion", Regexp: failed})
 	}
 	if t.LogHarmless == "" {
 		return all

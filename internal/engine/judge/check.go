@@ -1,4 +1,6 @@
-package runner
+// Package judge decides the verdict of a run from its evidence: the settings, the history and the nodes' logs.
+// It starts nothing, so it checks a stored run in the same way as a run that has just ended.
+package judge
 
 import (
 	"context"
@@ -73,8 +75,8 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 	res.Faults = rundir.FaultsOf(e.History)
 	res.Duration = faults.Last(e.History)
 	res.Consistency = levelsOf(w, e.Test.Promise)
-	checkers := slices.Concat(w.Checkers(promiseOf(e.Test), budgetOf(e.Test)),
-		[]checker.Checker{faults.Observed(), recovery.New(), coverageOf(w, e.Test), logs.New(e.Logs, logPatterns(e.Test)...)})
+	checkers := slices.Concat(w.Checkers(promiseOf(e.Test), BudgetOf(e.Test)),
+		[]checker.Checker{faults.Observed(), recovery.New(), coverageOf(w, e.Test), logs.New(e.Logs, LogPatterns(e.Test)...)})
 	var err error
 	for _, c := range checkers {
 		r := check(ctx, c, e.History, e.Test.Check.Timeout)
@@ -102,13 +104,25 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 	return res, err
 }
 
+// FirstAnomaly runs only the workload's checkers, without the coverage rules. It returns the name of the first
+// anomaly that makes the history invalid, or "".
+func FirstAnomaly(ctx context.Context, w workloads.Workload, e Evidence) string {
+	for _, c := range w.Checkers(promiseOf(e.Test), BudgetOf(e.Test)) {
+		r := check(ctx, c, e.History, e.Test.Check.Timeout)
+		if r.Verdict == checker.Invalid && r.Anomalies != nil {
+			return r.Anomalies[0].Name
+		}
+	}
+	return ""
+}
+
 // measure adds results that do not affect the verdict: availability, latencies, and which weaker
 // consistency models hold.
 func measure(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.Results, found details) error {
 	res.Availability = rundir.Measure(e.History, res.Faults)
 	measures := []checker.Checker{stats.New()}
 	if w.Measure != nil {
-		measures = append(measures, w.Measure(budgetOf(e.Test))...)
+		measures = append(measures, w.Measure(BudgetOf(e.Test))...)
 	}
 	var err error
 	verdict := res.Verdict
@@ -122,7 +136,8 @@ func measure(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.
 	return err
 }
 
-func budgetOf(t rundir.Test) checker.Budget {
+// BudgetOf returns the limits of each checker of a run.
+func BudgetOf(t rundir.Test) checker.Budget {
 	return checker.Budget{Time: t.Check.Timeout, Memory: t.Check.Memory, Engine: t.Engine}
 }
 
@@ -187,6 +202,13 @@ func describe(t rundir.Test) rundir.Results {
 		On: t.On, Seed: t.Seed, Nodes: len(t.Nodes), Concurrency: t.Concurrency, Started: t.Started, Settings: t.About.Modes,
 		CrashState: t.CrashState,
 	}
+}
+
+// Unchecked returns the results of a run that failed and has no history to check.
+func Unchecked(t rundir.Test, runErr error) rundir.Results {
+	res := describe(t)
+	res.Verdict, res.Error, res.Reason = checker.Unknown, runErr.Error(), runErr.Error()
+	return res
 }
 
 // grace is the extra time that a checker gets to return after its timeout expires.

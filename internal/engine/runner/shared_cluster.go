@@ -1,0 +1,153 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"os"
+	"runtime"
+	"sync/atomic"
+	"time"
+
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
+	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/rundir"
+	"github.com/faultline-dev/faultline/workloads"
+)
+
+// A SharedCluster is a running cluster that serves many short runs, each with its own history and verdict. Runs can
+// use it at the same time if each has its own Test.Prefix and Test.Clients.
+type SharedCluster struct {
+	session Session
+	owner   *run // starts and removes the cluster, but records no history
+	dir     string
+	runs    atomic.Int64
+	// startSlots limits how many runs start programs at the same time. Otherwise running programs could get too little
+	// processor time to renew their leases.
+	startSlots  chan struct{}
+	endPrograms func() // ends the programs of StartPrograms
+}
+
+// StartCluster starts the cluster of a job. The caller must close it.
+func (s Session) StartCluster(ctx context.Context, j job.Job) (*SharedCluster, error) {
+	dir, err := os.MkdirTemp("", "faultline-try-*")
+	if err != nil {
+		return nil, err
+	}
+	t, err := s.prepare(ctx, j, dir, false)
+	if err == nil {
+		err = t.defaults()
+	}
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(dir))
+	}
+	slots := make(chan struct{}, max(1, runtime.NumCPU()/2))
+	c := &SharedCluster{session: s, owner: newRun(t), dir: dir, startSlots: slots, endPrograms: func() {}}
+	if err := c.owner.up(ctx); err != nil {
+		return nil, errors.Join(err, c.Close(ctx))
+	}
+	return c, nil
+}
+
+// Close removes the cluster, even if ctx was canceled.
+func (c *SharedCluster) Close(ctx context.Context) error {
+	c.endPrograms()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.owner.Limits.Down)
+	defer cancel()
+	return errors.Join(c.owner.Cluster.Down(ctx), os.RemoveAll(c.dir))
+}
+
+// Cluster returns the nodes, with their capabilities.
+func (c *SharedCluster) Cluster() cluster.Cluster { return c.owner.Cluster }
+
+// Workload returns the workload as the job's client supports it.
+func (c *SharedCluster) Workload() *workloads.Instance { return c.owner.Workload }
+
+// Fits returns an error if the cluster does not support the faults of a job.
+func (c *SharedCluster) Fits(j job.Job) error { return j.Fits(c.owner.Cluster) }
+
+// FaultEnv returns an environment for faults of the nodes that belong to no single run.
+func (c *SharedCluster) FaultEnv() *nemesis.Env {
+	env := nemesis.Env{Faults: c.owner.Faults, Cluster: c.owner.Cluster, Leader: c.owner.leader}
+	return env.Prepare(c.owner.Runtime)
+}
+
+// NewClientPool returns a pool whose clients start with its first run. The caller must close it.
+func (c *SharedCluster) NewClientPool() *ClientPool { return newClientPool(c.owner.Driver) }
+
+// StartPrograms starts the client programs, if the system has any, for all runs without Test.Clients. Only one such
+// run can use them at a time.
+func (c *SharedCluster) StartPrograms(ctx context.Context) (err error) {
+	c.endPrograms, err = c.owner.startPrograms(ctx)
+	return err
+}
+
+// NextRunNumber returns 1, 2, 3 and so on. Runs can use it to name their keys and folders.
+func (c *SharedCluster) NextRunNumber() int64 { return c.runs.Add(1) }
+
+// NewTest returns the test of a job for Run, or for Record if folder is nil. The job must have the same system,
+// workload and options as that of the cluster.
+func (c *SharedCluster) NewTest(j job.Job, p Procedure, folder *rundir.Folder) (t Test, err error) {
+	t = c.owner.Test
+	t.Procedure = p
+	t.Runtime = cluster.Real() // the run's clock starts now
+	t.Plan, t.Faults = j.Plan()
+	t.Record = j.Record()
+	t.Record.Version = c.owner.Record.Version // the nodes may have reported it
+	t.Record.About.Risks = j.About().Risks
+	t.Workload, err = j.Workload()
+	if err != nil || folder == nil {
+		return t, err
+	}
+	c.session.describe(&t, j, folder)
+	return t, j.WriteFiles(folder)
+}
+
+// Record performs a test, and returns its history without checking or storing it. If ctx is canceled, it returns an
+// error.
+func (c *SharedCluster) Record(ctx context.Context, t Test) (judge.Evidence, error) {
+	r, _, err := c.perform(ctx, t)
+	if err != nil {
+		return judge.Evidence{}, err
+	}
+	return judge.Evidence{Test: r.Record, History: r.kept.History(true)}, nil
+}
+
+// Run performs a test, checks it, and stores it in its folder. startup is how long the programs of t.Clients took to
+// start. If ctx is canceled, Run returns an error, and the folder has no results.
+func (c *SharedCluster) Run(ctx context.Context, t Test) (_ rundir.Results, startup time.Duration, _ error) {
+	r, startup, err := c.perform(ctx, t)
+	if err := errors.Join(err, t.Folder.WriteTest(r.Record)); err != nil {
+		return rundir.Results{}, startup, err
+	}
+	if r.logSource() != nil {
+		r.describeNodes(ctx)
+		r.collectLogs(ctx)
+	}
+	results, err := r.report(context.WithoutCancel(ctx), nil)
+	return results, startup, err
+}
+
+// perform records the history of a test.
+func (c *SharedCluster) perform(ctx context.Context, t Test) (r *run, startup time.Duration, err error) {
+	r = newRun(t)
+	r.sharesCluster = true
+	r.Record.Promise = c.owner.Record.Promise // it may depend on the settings that the nodes have reported
+	r.boot.Store(c.owner.boot.Load())
+	endPrograms := func() {}
+	if t.Clients == nil {
+		r.programs = c.owner.programs
+	} else {
+		c.startSlots <- struct{}{} // this wait ends with ctx too, because the starts of the other runs do
+		began := time.Now()
+		endPrograms, err = r.startPrograms(ctx)
+		startup = time.Since(began)
+		<-c.startSlots
+	}
+	defer endPrograms()
+	if err == nil {
+		err = r.record(ctx)
+	}
+	return r, startup, errors.Join(err, ctx.Err())
+}

@@ -1,0 +1,111 @@
+// Package scenariorun performs the scripts of package scenario as runs: alone, or many at a time on a shared cluster.
+package scenariorun
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/scenario"
+	"github.com/faultline-dev/faultline/workloads"
+)
+
+// Observations are what a scenario shows besides its history.
+type Observations struct {
+	scenario.Outcome
+
+	// Messages are the requests of client A, and the pushes to it, at which a fault could have been injected.
+	Messages []intercept.Entry
+	// Broken is set if a client did not work even before the first fault.
+	Broken error
+}
+
+// procedure plays the scenario that the run's schedule names. It implements runner.Procedure.
+type procedure struct {
+	options  RunOptions
+	observed Observations
+}
+
+// Procedure returns the procedure that plays the named scenario. It returns an error if the workload has no such
+// scenario.
+func Procedure(w *workloads.Instance, name string) (runner.Procedure, error) {
+	if _, err := scenario.Find(w, name); err != nil {
+		return nil, badinput.Errorf("--plan: %w", err)
+	}
+	return &procedure{}, nil
+}
+
+// Requirements implements runner.Procedure.
+func (*procedure) Requirements(w *workloads.Instance) runner.Requirements {
+	used, most := scenario.Workers(w)
+	return runner.Requirements{Workers: most, Reserves: most - used}
+}
+
+// Perform implements runner.Procedure.
+func (p *procedure) Perform(_, ctx context.Context, r *runner.Handle) error {
+	s, err := scenario.Find(r.Workload, r.Plan.Scenario)
+	if err != nil {
+		return err
+	}
+	r.Begin(r.Record.Concurrency)
+	ctx, cancel := r.Runtime.WithTimeout(ctx, r.Plan.Time)
+	defer cancel()
+	run := &scriptedRun{Handle: r, sharedFault: p.options.SharedFault}
+	setup := scenario.Setup{Run: run, Workload: r.Workload, ShortTimeouts: p.options.ShortTimeouts}
+	p.observed.Outcome, err = s.Play(ctx, setup)
+	if errors.Is(err, scenario.ErrBroken) {
+		p.observed.Broken = clients.Conceal(r.Secrets(), err)
+	}
+	err = errors.Join(err, r.AwaitFaults())
+	interrupted := errors.Is(ctx.Err(), context.Canceled) // the runner records this problem itself
+	if err != nil && !interrupted {
+		r.AddProblem(clients.Without(r.Secrets(), err.Error()))
+	}
+	if run.requests == nil || r.Folder == nil {
+		return nil
+	}
+	return p.keepTranscript(r, run.requests)
+}
+
+// keepTranscript notes the messages of client A, and stores those of all clients in the run's folder. It removes
+// secrets and the run's key prefix from them.
+func (p *procedure) keepTranscript(r *runner.Handle, requests *intercept.Interceptor) error {
+	clean := func(text string) string {
+		return clients.Without(r.Secrets(), strings.ReplaceAll(text, r.Prefix+scenario.Key, scenario.Key))
+	}
+	for _, m := range requests.Watched() {
+		m.Text = clean(m.Text)
+		p.observed.Messages = append(p.observed.Messages, m)
+	}
+	return r.Folder.WriteExchanges(requests.Exchanges(scenario.Key, clean))
+}
+
+// scriptedRun implements scenario.Run.
+type scriptedRun struct {
+	*runner.Handle
+
+	sharedFault *SharedFault           // may be nil
+	requests    *intercept.Interceptor // nil before Start
+}
+
+// Start implements scenario.Run.
+func (r *scriptedRun) Start(ctx context.Context) *intercept.Interceptor {
+	if r.sharedFault != nil {
+		r.sharedFault.clientsReady.wait(ctx, clientsReadyLimit)
+	}
+	r.requests = r.StartFaults(ctx)
+	return r.requests
+}
+
+// Settle implements scenario.Run.
+func (r *scriptedRun) Settle(ctx context.Context) error {
+	if r.sharedFault != nil {
+		r.sharedFault.probing.Lock()
+		defer r.sharedFault.probing.Unlock()
+	}
+	return r.AwaitNodes(ctx)
+}
