@@ -83,7 +83,8 @@ race-1:
 
 race-2:
 	$(TEST_RACE) -short -timeout 30m ./history ./suites ./reports/serve ./reports/live ./faultlinetest \
-		./internal/engine/runner ./internal/engine/intercept ./internal/network/gateway ./internal/network/tunnel
+		./internal/engine/runner ./internal/engine/judge ./internal/engine/scenario ./internal/engine/scenariorun \
+		./internal/engine/intercept ./internal/network/gateway ./internal/network/tunnel
 	$(TEST_RACE) -short -run 'TestBeside|TestHistories|TestWorkersAgree|TestEveryKeyExplained|TestStops' ./checker/linear
 
 race-3:

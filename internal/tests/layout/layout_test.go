@@ -131,6 +131,28 @@ func TestStoresShareNoCode(t *testing.T) {
 	}
 }
 
+// TestTheRunnerKnowsOnlyRandomRuns checks that scenarios and crash states reach the runner only as procedures, and
+// that a run can be checked without the code that performs it.
+func TestTheRunnerKnowsOnlyRandomRuns(t *testing.T) {
+	const others = "internal/engine/scenario internal/engine/scenariorun internal/engine/crashrun internal/crashfs "
+	forbidden := map[string]string{
+		"internal/engine/runner": others,
+		"internal/engine/judge":  others + "internal/engine/runner",
+	}
+	for _, p := range packages(t) {
+		for _, imported := range p.Imports { // only direct imports count, since a job can carry a crash state
+			ours, _ := local(imported)
+			if matches(ours, forbidden[p.ImportPath]) {
+				t.Errorf("%s must not import %s", p.ImportPath, ours)
+			}
+		}
+		delete(forbidden, p.ImportPath)
+	}
+	for missing := range forbidden {
+		t.Errorf("there is no package %s", missing)
+	}
+}
+
 func matches(pkg, patterns string) (match bool) {
 	for pattern := range strings.FieldsSeq(patterns) {
 		pattern, excluded := strings.CutPrefix(pattern, "-")
@@ -153,14 +175,14 @@ func local(pkg string) (string, bool) {
 }
 
 type goPackage struct {
-	ImportPath    string // relative to the module
-	Name          string
-	GoFiles, Deps []string
+	ImportPath             string // relative to the module
+	Name                   string
+	GoFiles, Imports, Deps []string
 }
 
 func packages(t *testing.T) (all []goPackage) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Name,GoFiles,Deps", module+"/...")
+	cmd := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Name,GoFiles,Imports,Deps", module+"/...")
 	cmd.Stderr = t.Output()
 	out, err := cmd.Output()
 	if err != nil {
