@@ -23,6 +23,10 @@ type Risk struct {
 	Needs     []string      `json:"needs,omitempty"`
 	After     time.Duration `json:"after_ns,omitempty"`
 	Bug       bool          `json:"bug,omitempty"`
+	// Reference identifies a known bug, such as "etcd-io/etcd#18667". Risks with one reference have one cause.
+	Reference string `json:"reference,omitempty"`
+	// Fixed names the first release after the tested one that lacks the bug. It is "" if there is none.
+	Fixed string `json:"fixed,omitempty"`
 }
 
 // Explains reports whether the risk can cause an anomaly, if its conditions have occurred.
