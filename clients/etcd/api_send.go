@@ -63,7 +63,7 @@ func (c *Client) SendRequests(ctx context.Context, space string, requests []data
 			}
 			return err
 		}); err != nil {
-			return dataapi.Answer{}, afterWrites(r.Name, err)
+			return s.answer, afterWrites(r.Name, err)
 		}
 		s.answer.Refused = append(s.answer.Refused, refused)
 	}

@@ -58,7 +58,7 @@ func (c *Client) SendRequests(ctx context.Context, space string, requests []data
 		if err != nil {
 			// Nobody will read the stream again. This may fail too, so it awaits no reply.
 			_ = c.conn.PublishRequest(apiPrefix+"STREAM.DELETE."+s.stream, s.inbox+"0", nil)
-			return dataapi.Answer{}, apiError(fmt.Errorf("%s: %w", r.Name, err))
+			return s.answer, apiError(fmt.Errorf("%s: %w", r.Name, err))
 		}
 		s.answer.Refused = append(s.answer.Refused, refused)
 	}

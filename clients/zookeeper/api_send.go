@@ -30,12 +30,12 @@ func (c *Client) SendRequests(ctx context.Context, space string, requests []data
 	for rest := calls; len(rest) > 0; {
 		n := 1 + slices.IndexFunc(rest, func(c call) bool { return c.op == opCloseSession })
 		if err := c.sendSession(ctx, "/"+space, rest[:n], &answer); err != nil {
-			return dataapi.Answer{}, apiError(err)
+			return answer, apiError(err)
 		}
 		rest = rest[n:]
 	}
 	if answer.Refused[0] {
-		return dataapi.Answer{}, apiError(fmt.Errorf("cannot create /%s", space))
+		return answer, apiError(fmt.Errorf("cannot create /%s", space))
 	}
 	answer.Refused = answer.Refused[1 : len(calls)-1]
 	return answer, apiError(c.keepContainer(ctx, "/"+space))
@@ -56,10 +56,10 @@ func (c *Client) sendSession(ctx context.Context, root string, calls []call, ans
 		}
 		n = max(n, 1)
 		results, surplus, err := p.exchange(ctx, root, calls[:n])
+		miscount(answer, surplus, "the server sent replies that no request was waiting for")
 		if err != nil {
 			return err
 		}
-		miscount(answer, surplus, "the server sent replies that no request was waiting for")
 		for i, r := range results {
 			answer.Refused = append(answer.Refused, refused(calls[i], r, answer))
 		}

@@ -174,7 +174,7 @@ func (p *pipeline) exchange(ctx context.Context, root string, calls []call) (_ [
 	for unasked := 0; results[len(calls)-1].fields == nil; {
 		xid, r, err := p.next()
 		if err != nil {
-			return nil, 0, err
+			return nil, surplus, err
 		}
 		if i := slices.Index(xids, xid); i >= 0 && xid != xidEvent {
 			results[i], xids[i] = r, xidEvent
@@ -184,7 +184,7 @@ func (p *pipeline) exchange(ctx context.Context, root string, calls []call) (_ [
 			surplus++
 		}
 		if unasked++; unasked > maxUnasked {
-			return nil, 0, errors.New("the server sends messages without end")
+			return nil, surplus, errors.New("the server sends messages without end")
 		}
 	}
 	return results, surplus, <-written

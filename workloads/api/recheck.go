@@ -62,20 +62,37 @@ func (o *operation) finalRecheck(ctx context.Context, seed int64) error {
 func (o *operation) gather(ctx context.Context, seed int64) (batch []*trial, _ error) {
 	end := workloads.Now(ctx) + gatherFor
 	for i := 0; i < gatherMin || i < keptMax && workloads.Now(ctx) < end; i++ {
-		var err error
-		t := o.take()
-		if t == nil {
-			t, err = o.try(ctx, o.draw(o.api, salted(seed^o.spaces.Load()<<8, byte(seed))))
-		} else if err = o.gate.pass(ctx, func() error { return o.again(ctx, t, "") }); err != nil {
-			o.keep(t) // perhaps a node restarts, which is what the space waits for
-		}
-		if err == nil {
-			batch = append(batch, t)
-		} else if !errors.Is(err, dataapi.ErrUnsettled) {
+		t, err := o.nextTrial(ctx, seed)
+		if err != nil {
 			return batch, err
+		}
+		if t != nil {
+			batch = append(batch, t)
 		}
 	}
 	return batch, nil
+}
+
+// nextTrial compares the oldest kept trial again, or else a new one. It returns nil if the trial's state
+// is unsettled.
+func (o *operation) nextTrial(ctx context.Context, seed int64) (*trial, error) {
+	t := o.take()
+	if t == nil {
+		t, err := o.try(ctx, o.draw(o.api, salted(seed^o.spaces.Load()<<8, byte(seed))))
+		if err != nil {
+			return nil, o.abandon(ctx, t, err)
+		}
+		return t, nil
+	}
+	err := o.gate.pass(ctx, func() error { return o.again(ctx, t, "") })
+	if err == nil {
+		return t, nil
+	}
+	o.keep(t) // perhaps a node restarts, which is what the space waits for
+	if errors.Is(err, dataapi.ErrUnsettled) {
+		err = nil
+	}
+	return nil, err
 }
 
 // again compares a trial's space with what it was. The findings name the step, which may be "".
@@ -83,7 +100,8 @@ func (o *operation) again(ctx context.Context, t *trial, step string) error {
 	v, err := o.confirmed(ctx, t.space, t)
 	switch {
 	case errors.Is(err, dataapi.ErrLost):
-		v.findings = []check.Finding{{Anomaly: check.Changed, Aspect: check.WholeSpace}}
+		lost := check.Finding{Anomaly: check.Changed, Aspect: check.WholeSpace, Written: t.began, Copies: len(t.nodes)}
+		v.findings = []check.Finding{lost}
 	case err != nil:
 		return err
 	case !slices.Contains(t.nodes, v.nodes[0]):

@@ -34,6 +34,9 @@ func (o *operation) report(ctx context.Context, t *trial, f check.Finding) {
 	minimal := s.shrink(ctx)
 	f = o.written(s.finding, s.requests)
 	f.Minimal = minimal
+	if minimal {
+		f.Origin = s.origin(ctx)
+	}
 	o.shrunk(f, workloads.Now(ctx)-began)
 	o.findings = append(o.findings, f)
 }
@@ -111,6 +114,35 @@ func (s *shrinker) shrink(ctx context.Context) (minimal bool) {
 	return true
 }
 
+// origin returns the name of a request before the last one after which a whole key exists at only
+// some nodes, or "". Later requests then start from different states, so they are not to blame.
+func (s *shrinker) origin(ctx context.Context) string {
+	if s.finding.Anomaly == check.ReplyCount {
+		return ""
+	}
+	for n := 1; n < len(s.requests); n++ {
+		batch, _, err := s.trySome(ctx, [][]dataapi.Request{s.requests[:n]})
+		if err != nil {
+			return ""
+		}
+		if slices.ContainsFunc(batch, (*trial).lacksKey) {
+			return s.requests[n-1].Name
+		}
+	}
+	return ""
+}
+
+// lacksKey reports whether one of two copies lacks a whole key.
+func (t *trial) lacksKey() bool {
+	return slices.ContainsFunc(t.findings, func(f check.Finding) bool {
+		first := slices.IndexFunc(t.state, func(fact dataapi.Fact) bool { return fact.Key == f.Key })
+		if first < 0 {
+			return f.Got != nil
+		}
+		return f.Got == nil && f.Aspect == t.state[first].Aspect && f.Part == t.state[first].Part
+	})
+}
+
 // descend replaces the requests by a candidate as long as one shows the finding.
 func (s *shrinker) descend(ctx context.Context, next candidates) error {
 	for {
@@ -151,6 +183,9 @@ func (s *shrinker) trySome(ctx context.Context, all [][]dataapi.Request) (batch 
 		spaces = append(spaces, t)
 		switch {
 		case errors.Is(err, dataapi.ErrUnsettled):
+			if t.findings != nil { // a wrong number of replies needs no comparison
+				batch = append(batch, t)
+			}
 		case err != nil:
 			return nil, 0, err
 		case t.findings == nil && !s.complete(t.nodes): // the missing node may be the one that differs

@@ -39,6 +39,7 @@ type operation struct {
 // A trial is a sequence of requests in a space of its own.
 type trial struct {
 	space    string
+	began    time.Duration // no write to the space is older
 	requests []dataapi.Request
 	answer   dataapi.Answer
 	nodes    []string      // whose copies were compared
@@ -49,17 +50,29 @@ type trial struct {
 // sequence performs the operation check.Sequence.
 func (o *operation) sequence(ctx context.Context, seed int64) error {
 	t, err := o.try(ctx, o.draw(o.api, seed))
-	if errors.Is(err, dataapi.ErrUnsettled) {
-		return o.clear(ctx, t) // nothing was compared, so the result is empty
-	}
 	if err != nil {
-		return err
+		return o.abandon(ctx, t, err)
 	}
 	o.result[check.Requests] = int64(len(t.requests))
 	o.result[check.Refused] = o.count(t)
 	o.result[check.Nodes] = strings.Join(t.nodes, " ")
 	if o.keep(t) {
 		return nil
+	}
+	for _, f := range t.findings {
+		o.report(ctx, t, f)
+	}
+	return o.clear(ctx, t)
+}
+
+// abandon ends a trial whose copies could not be compared. It reports a wrong number of replies, which
+// needs no comparison. A state that was only unsettled is no error.
+func (o *operation) abandon(ctx context.Context, t *trial, err error) error {
+	if !errors.Is(err, dataapi.ErrUnsettled) {
+		for _, f := range t.findings { // the session may have ended, so nothing is shrunk
+			o.findings = append(o.findings, o.written(f, t.requests))
+		}
+		return err
 	}
 	for _, f := range t.findings {
 		o.report(ctx, t, f)
@@ -76,20 +89,35 @@ func inSpaces(r rune) rune {
 }
 
 // try sends requests to a new space, and compares its copies. It returns a trial even with an error.
+// That trial can have a finding too.
 func (o *operation) try(ctx context.Context, requests []dataapi.Request) (*trial, error) {
 	number := strconv.FormatInt(o.spaces.Add(1), 10)
 	t := &trial{space: strings.Map(inSpaces, o.key) + "-" + number + "-", requests: requests}
-	return t, o.gate.pass(ctx, func() (err error) {
-		if t.answer, err = o.store.SendRequests(ctx, t.space, requests); err != nil {
+	err := o.gate.pass(ctx, func() (err error) {
+		t.began = workloads.Now(ctx)
+		t.answer, err = o.store.SendRequests(ctx, t.space, requests)
+		if err != nil {
 			return err
 		}
 		v, err := o.confirmed(ctx, t.space, nil)
 		t.nodes, t.state, t.findings = v.nodes, v.leader, v.findings
-		if t.answer.Surplus != 0 {
-			t.findings = append(t.findings, miscounted(t.answer))
-		}
 		return err
 	})
+	if t.answer.Surplus != 0 {
+		t.findings = append(t.findings, miscounted(t.answer))
+	}
+	o.note(t.answer.Events)
+	return t, err
+}
+
+// note adds events to the result, each only once.
+func (o *operation) note(events []string) {
+	for _, event := range events {
+		noted, _ := o.result[check.Events].([]any)
+		if !slices.Contains(noted, any(event)) {
+			o.result[check.Events] = append(noted, event)
+		}
+	}
 }
 
 func (o *operation) clear(ctx context.Context, t *trial) error {
@@ -112,25 +140,57 @@ type view struct {
 	findings []check.Finding
 }
 
-// confirmed is like look, but returns findings only if two views in a row have the same. The
-// nodes are not read at the same instant, so something may have expired in between.
+// confirmed is like look, but returns only findings that no passing change can explain. The nodes are
+// not read at the same instant, so something may have expired in between. A finding counts if two views
+// in a row have it, or if the copies differ in all views.
 func (o *operation) confirmed(ctx context.Context, space string, before *trial) (view, error) {
-	var last view
+	var differing []view // in a row
 	pause := settlePause
 	for range settleTries {
 		v, err := o.look(ctx, space, before)
-		if err == nil && (v.findings == nil || slices.EqualFunc(v.findings, last.findings, same)) {
-			return v, nil
-		}
-		if err != nil && !errors.Is(err, dataapi.ErrUnsettled) {
-			return view{}, err
+		switch {
+		case errors.Is(err, dataapi.ErrUnsettled):
+			differing = nil
+		case err != nil || v.findings == nil:
+			return v, err
+		default:
+			lasting := repeated(v.findings, differing)
+			if lasting != nil {
+				v.findings = lasting
+				return v, nil
+			}
+			differing = append(differing, v)
 		}
 		if err := workloads.Sleep(ctx, pause); err != nil {
 			return view{}, err
 		}
-		last, pause = v, 2*pause
+		pause *= 2
 	}
-	return view{}, dataapi.ErrUnsettled
+	if len(differing) < settleTries {
+		return view{}, dataapi.ErrUnsettled
+	}
+	last := differing[len(differing)-1]
+	leaderChanged := slices.ContainsFunc(differing, func(v view) bool { return !slices.Equal(v.leader, last.leader) })
+	if before == nil && leaderChanged { // each replica may have been right at the instant of its dump
+		count, _ := o.result[check.Undecided].(int64)
+		o.result[check.Undecided] = count + 1
+		return view{}, dataapi.ErrUnsettled
+	}
+	return last, nil
+}
+
+// repeated returns those findings that the last of the earlier views has too.
+func repeated(findings []check.Finding, earlier []view) (both []check.Finding) {
+	if len(earlier) == 0 {
+		return nil
+	}
+	previous := earlier[len(earlier)-1].findings
+	for _, f := range findings {
+		if slices.ContainsFunc(previous, func(p check.Finding) bool { return same(f, p) }) {
+			both = append(both, f)
+		}
+	}
+	return both
 }
 
 // same reports whether two findings show the same values of the same fact.

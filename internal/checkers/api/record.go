@@ -1,8 +1,10 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
+	"time"
 )
 
 // Kinds of operations.
@@ -23,6 +25,9 @@ const (
 	Spaces   = "spaces"   // how many spaces a recheck has compared
 	Steps    = "steps"    // a list of the steps after which it has compared them again
 	Findings = "findings" // a list of Finding
+	Events   = "events"   // a list of the dataapi.Answer.Events of all its requests
+	// Undecided counts the spaces whose copies differed in every comparison, while the leader's kept changing.
+	Undecided = "undecided"
 )
 
 // Names of anomalies.
@@ -57,11 +62,17 @@ type Finding struct {
 	// Surplus and Replies describe a wrong number of replies.
 	Surplus int      `json:"surplus,omitempty"`
 	Replies []string `json:"replies,omitempty"`
+	// Written and Copies describe a space that was lost as a whole: when its first write was sent, and
+	// how many nodes had all its writes. They are 0 in the histories of older releases.
+	Written time.Duration `json:"written_ns,omitempty"`
+	Copies  int           `json:"copies,omitempty"`
 
 	// Names are the names of the requests. Minimal is set if they have shown the violation several
 	// times, and none of them can be left out.
 	Names   []string `json:"names"`
 	Minimal bool     `json:"minimal,omitempty"`
+	// Origin names the request of a minimal sequence that has caused the violation, unless it is the last one.
+	Origin string `json:"origin,omitempty"`
 	// Commands are the requests and the step as lines for the Shell. Look shows the fact.
 	Shell    string   `json:"shell,omitempty"`
 	Commands []string `json:"commands,omitempty"`
@@ -71,7 +82,7 @@ type Finding struct {
 // A Cause tells findings apart.
 type Cause struct {
 	Anomaly, Aspect, Step string
-	// Request is the last request of a minimal sequence, or "" if the sequence is not minimal.
+	// Request is the request that has caused the violation, or "" if the sequence is not minimal.
 	Request string
 }
 
@@ -79,7 +90,7 @@ type Cause struct {
 func (f Finding) Cause() Cause {
 	c := Cause{Anomaly: f.Anomaly, Aspect: f.Aspect, Step: f.Step}
 	if f.Minimal && len(f.Names) > 0 {
-		c.Request = f.Names[len(f.Names)-1]
+		c.Request = cmp.Or(f.Origin, f.Names[len(f.Names)-1])
 	}
 	return c
 }

@@ -33,7 +33,7 @@ type Store interface {
 	DescribeAPI(ctx context.Context) (*API, error)
 	// SendRequests sends the requests in their order. A request that the server refuses is no
 	// error. It returns an error if the outcome of a request is unknown; the workload then never
-	// dumps the space.
+	// dumps the space, and uses only the Surplus, Replies and Events that earlier requests have shown.
 	SendRequests(ctx context.Context, space string, requests []Request) (Answer, error)
 	// AwaitReplicas returns the nodes that have applied all writes to the space so far, the leader
 	// first. It omits nodes that do not catch up in time.
@@ -108,6 +108,8 @@ type Answer struct {
 	Surplus int
 	// Replies shows the replies if Surplus is not 0.
 	Replies []string
+	// Events names what the requests have done that known bugs need, in the words of package cause.
+	Events []string
 }
 
 // State is all that a node stores in a space. Equal states have their facts in the same order.
