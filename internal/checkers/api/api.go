@@ -5,7 +5,7 @@
 //	recheck  18 → {"spaces": 64, "steps": ["snapshot"], "findings": […]}
 //	describe    → a Description
 //
-// The checker drops the findings that a fault excuses, and reports one anomaly for each cause. It
+// The checker drops the losses that a fault can have caused, and reports one anomaly for each cause. It
 // also decides whether enough was compared.
 package api
 
@@ -59,6 +59,7 @@ func check(ctx context.Context, h *history.History) checker.Result {
 			f.Unknown(fmt.Sprintf("the result of event %d is malformed: %v", h.Index(op), err))
 		}
 	}
+	j.all = slices.DeleteFunc(j.all, j.excused)
 	j.report()
 	if why := j.untested(); why != "" && f.Reason == "" {
 		f.Unknown(why)
@@ -79,6 +80,7 @@ func (j *job) read(op int) error {
 	j.add("requests", result[Requests])
 	j.add("refused_requests", result[Refused])
 	j.add("rechecked_spaces", result[Spaces])
+	j.add("undecided_spaces", result[Undecided])
 	if nodes, ok := result[Nodes].(string); ok {
 		j.compared[nodes] = true
 	}
@@ -92,9 +94,7 @@ func (j *job) read(op int) error {
 	}
 	findings, err := decode[[]Finding](result[Findings])
 	for _, f := range findings {
-		if f.Aspect != WholeSpace || !j.mayHaveLost(op) {
-			j.all = append(j.all, shown{f, op})
-		}
+		j.all = append(j.all, shown{f, op})
 	}
 	return err
 }
@@ -103,15 +103,6 @@ func (j *job) add(figure string, count any) {
 	if n, ok := count.(int64); ok {
 		j.Figures[figure] += float64(n)
 	}
-}
-
-// mayHaveLost reports whether a fault that can lose the last writes began before an operation ended.
-// Maintenance and graceful stops cannot.
-func (j *job) mayHaveLost(op int) bool {
-	return slices.ContainsFunc(j.faults, func(s faults.Span) bool {
-		harmless := s.Kind() == "admin" || s.Kind() == "stop"
-		return !harmless && s.Start <= j.h.Done(op)
-	})
 }
 
 // report describes each cause by its shortest finding, and counts the other findings.
@@ -150,6 +141,9 @@ func shorter(a, b shown) int {
 
 // untested says which rule the run has not tested, or returns "".
 func (j *job) untested() string {
+	if j.Figures["undecided_spaces"] > 0 {
+		return "the nodes showed different states of a key space, but the leader's state kept changing without a request"
+	}
 	if j.Figures["requests"] == j.Figures["refused_requests"] {
 		return "no request was accepted and compared: see the errors returned to clients"
 	}

@@ -23,9 +23,23 @@ func found(findings ...api.Finding) []history.Event {
 	return op(api.Sequence, "n1", result{api.Findings: api.Encode(findings)})
 }
 
-func fault(name string) []history.Event {
-	start := evidence.Event{ID: name, Phase: evidence.Start}
-	return []history.Event{{Process: history.Nemesis, Type: history.Info, F: name, Value: start.Value()}}
+// fault returns the events of a fault, such as "disk:torn", whose probe has the given result.
+func fault(spec string, tookEffect bool) (events []history.Event) {
+	name, arg, _ := strings.Cut(spec, ":")
+	e := evidence.Event{ID: name, Arg: arg, TookEffect: tookEffect, Background: name == "admin"}
+	e.Effect = map[string]string{"kill": history.Restarts, "stop": history.Restarts, "partition": history.Silences}[name]
+	e.Evidence = evidence.Facts{Clean: spec == "stop"}.Into(nil)
+	for _, e.Phase = range []string{evidence.Start, evidence.Probe, evidence.Heal} {
+		events = append(events, history.Event{Process: history.Nemesis, Type: history.Info, F: name, Value: e.Value()})
+	}
+	return events
+}
+
+// skipped returns the events of a fault that could not start.
+func skipped(name string) []history.Event {
+	skip := evidence.Facts{Skipped: &evidence.Skip{Step: name, Why: "cannot find the leader"}}
+	gone := evidence.Event{ID: name, Phase: evidence.Gone, Evidence: skip.Into(nil)}
+	return append(fault(name, false), history.Event{Process: history.Nemesis, Type: history.OK, F: name, Value: gone.Value()})
 }
 
 var (
@@ -52,8 +66,9 @@ func check(t *testing.T, parts ...[]history.Event) checker.Result {
 func TestVerdicts(t *testing.T) {
 	stepless := op(api.Recheck, "n1", result{api.Spaces: int64(4)})
 	for want, parts := range map[string][][]history.Event{
-		"valid":                        {compared, rechecked, described, fault("kill"), lost},
-		"invalid: changed-state":       {compared, rechecked, described, fault("stop"), lost, fault("kill")},
+		"valid":                        {compared, rechecked, described, fault("kill", true), lost},
+		"invalid: changed-state":       {compared, rechecked, described, fault("stop", true), lost, fault("kill", true)},
+		"unknown: the nodes showed":    {compared, rechecked, described, op(api.Sequence, "n1", result{"undecided": int64(1)})},
 		"unknown: no request":          {rechecked, described},
 		"unknown: the state of n1":     {alone, rechecked, described},
 		"unknown: the final":           {compared, rechecked},
@@ -62,6 +77,47 @@ func TestVerdicts(t *testing.T) {
 	} {
 		if got := check(t, parts...).String(); !strings.HasPrefix(got, want) {
 			t.Errorf("got %s; want %s", got, want)
+		}
+	}
+}
+
+func TestWhichFaultsExcuseALoss(t *testing.T) {
+	const (
+		beforeFaults = 1
+		afterFaults  = 100 // check gives each event the time of its position
+	)
+	// lostSpace returns the loss of a space that some nodes had since the given time.
+	lostSpace := func(written int64, copies int64) []history.Event {
+		f := result{"anomaly": api.Changed, "aspect": api.WholeSpace, "written_ns": written, "copies": copies}
+		return op(api.Recheck, "n1", result{api.Findings: []any{f}})
+	}
+	everywhere, later, atOneNode := lostSpace(beforeFaults, 2), lostSpace(afterFaults, 2), lostSpace(beforeFaults, 1)
+	moving := slices.Concat(fault("admin:reshard", true), fault("partition", true))
+	for name, c := range map[string]struct {
+		faults, loss []history.Event
+		want         checker.Verdict
+	}{
+		"a kill":                        {fault("kill", true), everywhere, checker.Valid},
+		"a power cut":                   {fault("disk:torn", true), everywhere, checker.Valid},
+		"a stop that ended in a kill":   {fault("stop:one", true), everywhere, checker.Valid},
+		"a user's own fault":            {fault("wipe", true), everywhere, checker.Valid},
+		"an earlier damage to a file":   {fault("disk:bitflip", true), later, checker.Valid},
+		"a fail-over while keys move":   {moving, everywhere, checker.Valid},
+		"a fail-over without all nodes": {fault("partition", true), atOneNode, checker.Valid},
+		"a partition in an old history": {fault("partition", true), lost, checker.Valid},
+		"a kill that was not measured":  {fault("kill", false), everywhere, checker.Unknown},
+		"a kill that could not start":   {skipped("kill"), everywhere, checker.Invalid},
+		"a kill before the writes":      {fault("kill", true), later, checker.Invalid},
+		"a partition":                   {fault("partition", true), everywhere, checker.Invalid},
+		"a delay":                       {fault("delay", true), everywhere, checker.Invalid},
+		"a delay in an old history":     {fault("delay", true), lost, checker.Invalid},
+		"duplicates":                    {fault("duplicate", true), everywhere, checker.Invalid},
+		"a wrong clock":                 {fault("clock:jump", true), everywhere, checker.Invalid},
+		"a slow disk":                   {fault("disk:slow", true), everywhere, checker.Invalid},
+		"moving keys":                   {fault("admin:reshard", true), everywhere, checker.Invalid},
+	} {
+		if got := check(t, compared, rechecked, described, c.faults, c.loss); got.Verdict != c.want {
+			t.Errorf("%s: got %s; want %s", name, got, c.want)
 		}
 	}
 }
