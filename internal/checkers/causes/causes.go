@@ -20,6 +20,17 @@ type Run struct {
 	Nodes   int
 	// Failovers has the times of the fail-overs. It is nil, rather than empty, if the logs cannot tell.
 	Failovers []time.Duration
+
+	index *index
+}
+
+// Indexed returns a run whose cases share one index of the history, so that each takes almost no time.
+// Otherwise each case may read the whole history. The run's History must not change afterwards.
+func (r Run) Indexed() Run {
+	if r.index == nil {
+		r.index = newIndex(r.History)
+	}
+	return r
 }
 
 // A Condition is what must have happened. clients.Risk explains its fields.
@@ -27,6 +38,7 @@ type Condition struct {
 	Fault           string
 	Variants, Needs []string
 	After           time.Duration
+	Error           string
 	// Lasting is set if the cause can do damage that shows at any later time, as a bug can.
 	Lasting bool
 }
@@ -43,7 +55,7 @@ type Case struct {
 // Case finds the period of an anomaly: from the first invocation of its witness to the last reply.
 func (r Run) Case(a checker.Anomaly) Case {
 	h := r.History
-	c := Case{Run: r, key: a.Key, from: history.Forever, to: a.Time}
+	c := Case{Run: r.Indexed(), key: a.Key, from: history.Forever, to: a.Time}
 	for _, index := range a.Ops {
 		op := h.At(index)
 		if op < 0 {
@@ -66,25 +78,21 @@ func (r Run) Case(a checker.Anomaly) Case {
 
 // omitsWrites reports whether the write that went wrong can be any earlier one on the key.
 func (c Case) omitsWrites(anomaly string) bool {
-	writes := func(op int) bool {
-		return !slices.Contains([]string{"read", "get", "contains", "load", "poll"}, c.History.F(op))
-	}
+	writes := func(op int) bool { return !c.reads(op) }
 	return anomaly == "out-of-bounds" || anomaly == "nonlinearizable" || !slices.ContainsFunc(c.witness, writes)
 }
 
-func (c Case) firstUse() time.Duration {
-	for op := range c.History.Len() {
-		if c.onKey(op) {
-			return min(c.from, c.History.Invoke(op))
-		}
-	}
-	return c.from
+func (c Case) reads(op int) bool {
+	return slices.Contains([]string{"read", "get", "contains", "load", "poll"}, c.History.F(op))
 }
 
-// onKey reports whether an operation may concern the anomaly's key. Transactions have no single key.
-func (c Case) onKey(op int) bool {
-	key := c.History.Keys()[c.History.KeyID(op)]
-	return key == c.key || key == "" || c.key == ""
+// firstUse returns the start of the case, or of an earlier operation that may concern its key.
+func (c Case) firstUse() time.Duration {
+	first := c.from
+	for _, u := range c.index.keys().concerning(c.key) {
+		first = min(first, c.History.Invoke(u.first))
+	}
+	return first
 }
 
 // Meets reports whether all parts of a condition have occurred. It returns a phrase for each.
@@ -101,10 +109,23 @@ func (c Case) Meets(want Condition) (evidence []string, ok bool) {
 	for _, need := range want.Needs {
 		evidence = append(evidence, c.event(need))
 	}
-	if want.After > 0 && min(c.to, faults.Last(c.History))-c.from < want.After {
+	if want.Error != "" {
+		evidence = append(evidence, c.failure(want.Error))
+	}
+	if want.After > 0 && min(c.to, c.index.end())-c.from < want.After {
 		return nil, false
 	}
 	return evidence, !slices.Contains(evidence, "")
+}
+
+// failure describes an operation of the witness whose error contains a text. It returns "" if there is none.
+func (c Case) failure(text string) string {
+	for _, op := range c.witness {
+		if strings.Contains(c.History.Error(op), text) {
+			return fmt.Sprintf("a request of %s got the error %q", checker.At(c.History.Invoke(op)), text)
+		}
+	}
+	return ""
 }
 
 // fault describes the last fitting fault that was in effect during the case, or until `lag` before it.

@@ -1,6 +1,7 @@
 package causes
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -21,6 +22,9 @@ const (
 	demotion = 20 * time.Second
 	// leaseShare is the part of a lease that must have passed on the harness' clock, which may be slow.
 	leaseShare = 0.98
+	// recently is how long a healthy server can take to apply what the others have applied. Delays of
+	// 13 ms were measured; the rest allows for a busy machine.
+	recently = 250 * time.Millisecond
 )
 
 // event describes the event with this name. It returns "" if that has not occurred.
@@ -38,17 +42,77 @@ func (c Case) event(name string) string {
 	case cause.Retry:
 		return c.retry()
 	case cause.OtherServer:
-		return c.servers(c.witness)
+		return c.otherServer()
 	case cause.UnknownWrite:
 		if slices.ContainsFunc(c.witness, func(op int) bool { return h.Type(op) == history.Info }) {
 			return "the outcome of a write is unknown"
 		}
 	case cause.NoSurvivor:
-		if len(faults.Recoveries(h)) >= max(1, c.Nodes) {
+		if c.index.stuckNodes() >= max(1, c.Nodes) {
 			return "no node responded after the last fault"
 		}
+	case cause.NodePause:
+		return c.fault(0, func(s faults.Span) bool { return s.Is("pause") && !s.Is("pause:clients") })
+	case cause.SecondRestart:
+		return c.secondRestart()
+	case cause.OneNode:
+		if c.Nodes == 1 {
+			return "the cluster has one node"
+		}
+	case cause.SeveralNodes:
+		if c.Nodes > 1 {
+			return fmt.Sprintf("the cluster has %d nodes", c.Nodes)
+		}
+	case cause.RecentValue:
+		return c.recentValue()
+	case cause.Compaction:
+		task := c.fault(0, func(s faults.Span) bool { return s.Is("admin:compact") })
+		return cmp.Or(task, c.firstOperation(name, "a client requested a compaction"))
+	case cause.ProgressRequest:
+		return c.firstOperation(name, "a client requested a progress notification")
+	case cause.RefusedRevision:
+		return c.firstOperation(name, "a transaction with writes was refused for the revision of a read")
 	}
 	return ""
+}
+
+// firstOperation says when an operation first showed an event. It returns "" if none did before the case ended.
+func (c Case) firstOperation(event, what string) string {
+	op, found := c.index.firstEvent()[event]
+	if !found || c.History.Invoke(op) > c.to {
+		return ""
+	}
+	return what + " at " + checker.At(c.History.Invoke(op))
+}
+
+// secondRestart describes a fault during the case that restarted nodes after an earlier one had done so.
+func (c Case) secondRestart() string {
+	restarts := func(s faults.Span) bool { return s.Effect == history.Restarts || crashes(s) }
+	first := slices.IndexFunc(c.Faults, func(s faults.Span) bool { return s.TookEffect && restarts(s) })
+	if first < 0 {
+		return ""
+	}
+	c.Faults = c.Faults[first+1:]
+	return c.fault(0, restarts)
+}
+
+// recentValue says how soon after the rest of the witness its last operation began. It returns "" if
+// that was not recently.
+func (c Case) recentValue() string {
+	if len(c.witness) < 2 {
+		return ""
+	}
+	h, last := c.History, slices.Max(c.witness)
+	var known time.Duration // when the newer value was acknowledged or seen
+	for _, op := range c.witness {
+		if op != last && h.Done(op) <= h.Invoke(last) {
+			known = max(known, h.Done(op))
+		}
+	}
+	if h.Invoke(last)-known > recently {
+		return ""
+	}
+	return fmt.Sprintf("the read began only %v after the newer value was known", h.Invoke(last)-known)
 }
 
 func crashes(s faults.Span) bool {
@@ -57,6 +121,30 @@ func crashes(s faults.Span) bool {
 
 func disrupts(s faults.Span) bool {
 	return !s.Background && !slices.Equal(s.Targets, []string{"clients"})
+}
+
+// otherServer names the server of the witness's last read, and another server of the witness. It prefers
+// reads to writes, since a server that has answered a write has shown no data.
+func (c Case) otherServer() string {
+	h := c.History
+	latestFirst := slices.Sorted(slices.Values(c.witness))
+	slices.Reverse(latestFirst)
+	reads := slices.DeleteFunc(slices.Clone(latestFirst), func(op int) bool { return !c.reads(op) })
+	if len(reads) == 0 {
+		return c.servers(c.witness)
+	}
+	server := h.Server(reads[0])
+	for _, op := range slices.Concat(reads, latestFirst) {
+		if h.Server(op) == server {
+			continue
+		}
+		other := "a write"
+		if c.reads(op) {
+			other = "an earlier read"
+		}
+		return fmt.Sprintf("%s answered the last read, and %s answered %s", server, h.Server(op), other)
+	}
+	return ""
 }
 
 // servers names two servers that have answered some operations, or returns "".
@@ -69,22 +157,22 @@ func (c Case) servers(ops []int) string {
 	return ""
 }
 
-// operations returns those on the anomaly's key during the case, apart from failed ones.
-func (c Case) operations() (ops []int) {
-	h := c.History
-	for op := 0; op < h.Len() && h.Invoke(op) <= c.to; op++ {
-		if h.Invoke(op) >= c.from && h.Type(op) != history.Fail && c.onKey(op) {
-			ops = append(ops, op)
-		}
+// serversOfKey names two servers that have answered operations on the anomaly's key during the case,
+// or returns "". Failed operations do not count.
+func (c Case) serversOfKey() string {
+	var ops []int
+	for _, u := range c.index.keys().concerning(c.key) {
+		ops = append(ops, u.sample(c.History, c.from, c.to)...)
 	}
-	return ops
+	slices.Sort(ops)
+	return c.servers(ops)
 }
 
+// retry also looks before the case, since a witness may show only the copies.
 func (c Case) retry() string {
-	c.from = 0 // a witness may show only the copies
-	for _, op := range c.operations() {
-		if c.History.Form(op) == cause.Retry {
-			return "a client repeated a request of " + checker.At(c.History.Invoke(op))
+	for _, u := range c.index.keys().concerning(c.key) {
+		if u.firstRetry != none && c.History.Invoke(u.firstRetry) <= c.to {
+			return "a client repeated a request of " + checker.At(c.History.Invoke(u.firstRetry))
 		}
 	}
 	return ""
@@ -92,7 +180,7 @@ func (c Case) retry() string {
 
 // failover looks for a fail-over during the case, or an earlier one whose old primary still answered.
 func (c Case) failover(unplanned bool) string {
-	servers := c.servers(c.operations())
+	servers := c.serversOfKey()
 	if c.Failovers == nil { // a change of servers after a fault is the only sign
 		if fault := c.fault(demotion, disrupts); fault != "" && servers != "" {
 			return fault + ", and " + servers

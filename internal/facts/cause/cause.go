@@ -1,5 +1,5 @@
-// Package cause names the events that a documented weakness can need. The systems' guides use the
-// names, and package causes looks for the events in a run. Stored runs contain them.
+// Package cause names the events that a documented weakness or a known bug can need. The systems'
+// guides use the names, and package causes looks for the events in a run. Stored runs contain them.
 package cause
 
 // Each event must fit the time of the anomaly's witness.
@@ -22,4 +22,29 @@ const (
 	UnknownWrite = "unknown-write"
 	// NoSurvivor means that no node responded after the last fault.
 	NoSurvivor = "no-survivor"
+	// NodePause means that nodes were paused, rather than clients.
+	NodePause = "node-pause"
+	// SecondRestart means that a fault restarted nodes after an earlier fault had done so.
+	SecondRestart = "second-restart"
+	// RecentValue means that the witness's last operation began only a moment after the others had ended.
+	RecentValue = "recent-value"
+)
+
+// These describe the whole run.
+const (
+	// OneNode means that the cluster has a single node.
+	OneNode = "one-node"
+	// SeveralNodes means that the cluster has more than one node.
+	SeveralNodes = "several-nodes"
+)
+
+// These concern a store with revisions. They must occur before the end of the anomaly's witness.
+const (
+	// Compaction means that old revisions were discarded.
+	Compaction = "compaction"
+	// ProgressRequest means that a client asked for a progress notification.
+	ProgressRequest = "progress-request"
+	// RefusedRevision means that a transaction with writes failed, because it also read at a compacted
+	// or future revision.
+	RefusedRevision = "refused-revision"
 )
