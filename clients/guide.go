@@ -9,7 +9,8 @@ type Guide struct {
 	// Requests says what the client sends. Each key lists workloads, separated by spaces. The key ""
 	// stands for all workloads.
 	Requests map[string]string
-	// Risks are the documented ways in which settings weaken the system's guarantees.
+	// Risks are the documented ways in which settings weaken the system's guarantees, and its known bugs.
+	// If several bugs fit an anomaly, the first one counts, so the more specific ones stand first.
 	Risks []Risk
 	// Changed lists the servers' settings that differ from the system's defaults if faultline starts
 	// this number of nodes. It leaves out names, addresses and folders. Changed may be nil.
@@ -22,7 +23,7 @@ type Setting struct {
 	Default     string // the system's own value; "" if the report does not name it
 }
 
-// Risk is a documented cause of anomalies. It explains an anomaly only if the run meets all its
+// Risk is a documented cause of anomalies, or a known bug. It explains an anomaly only if the run meets all its
 // conditions. Faults and events must lie within the time of the anomaly's witness, or for a bug before its end.
 type Risk struct {
 	Options   string // settings that must all apply, such as "acks=1 producer=raw"
@@ -36,14 +37,34 @@ type Risk struct {
 	Quote     string // the anomaly's explanation must contain this text, such as a message of the server
 	// Needs lists events that must all have occurred, separated by spaces: crash, disruption (any fault of
 	// nodes), failover (the Path of this name), unplanned-failover, lease-end, retry (a reply with this
-	// form), other-server, unknown-write or no-survivor.
+	// form), other-server, unknown-write, no-survivor, node-pause, second-restart, recent-value (a read
+	// just after a write), one-node, several-nodes, compaction, progress-request or refused-revision (a
+	// transaction with writes has failed for the revision of a read).
 	Needs string
 	// After names an option with a duration. The witness must span at least this time.
 	After string
+
+	// Reference identifies a known bug: its entry in a tracker, such as "etcd-io/etcd#18667", or else a short
+	// name. Risks with one cause have one reference. It must never change, since users accept findings by it.
+	Reference string
+	// Affected has the ranges of releases with the bug, in ascending order and separated by spaces, such as
+	// "..3.4.34 3.5.0..3.5.16 3.7.0..". Each begins with the first release that has the bug, and ends with
+	// the first that lacks it. A missing end means no limit. An unknown version is in no range.
+	Affected string
+	// Forms lists values of checker.Anomaly.Form, separated by "|". The anomaly must have one of them.
+	Forms string
+	// Command is a text that the anomaly's commands must contain.
+	Command string
+	// Error is a text that the error of an operation in the anomaly's witness must contain.
+	Error string
+	// FileLeft and FileLost limit a risk to the crash states in which some node has a certain file or folder,
+	// or lacks it. Each has the name of a container, a colon, and a pattern for the path within its data
+	// folder, such as "db:snap/*.db".
+	FileLeft, FileLost string
 }
 
 // IsBug reports whether the risk is a known bug, rather than behavior that the system documents.
-func (r Risk) IsBug() bool { return r.Bug || r.Versions != "" }
+func (r Risk) IsBug() bool { return r.Bug || r.Versions != "" || r.Affected != "" || r.Reference != "" }
 
 // PowerCuts lists the variants of the fault "disk" that lose unsynced data, for Risk.Variants.
 const PowerCuts = "lose-unsynced torn"

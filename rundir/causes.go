@@ -23,6 +23,9 @@ type Risk struct {
 	Needs     []string      `json:"needs,omitempty"`
 	After     time.Duration `json:"after_ns,omitempty"`
 	Bug       bool          `json:"bug,omitempty"`
+	Forms     []string      `json:"forms,omitempty"`
+	Command   string        `json:"command,omitempty"`
+	Error     string        `json:"error,omitempty"`
 	// Reference identifies a known bug, such as "etcd-io/etcd#18667". Risks with one reference have one cause.
 	Reference string `json:"reference,omitempty"`
 	// Fixed names the first release after the tested one that lacks the bug. It is "" if there is none.
@@ -31,12 +34,18 @@ type Risk struct {
 
 // Explains reports whether the risk can cause an anomaly, if its conditions have occurred.
 func (r Risk) Explains(a Anomaly) bool {
-	return slices.Contains(r.Anomalies, a.Name) && strings.Contains(a.Explain, r.Quote)
+	if !slices.Contains(r.Anomalies, a.Name) || !strings.Contains(a.Explain, r.Quote) {
+		return false
+	}
+	hasForm := len(r.Forms) == 0 || slices.Contains(r.Forms, a.Form)
+	return hasForm && strings.Contains(strings.Join(a.Commands, "\n"), r.Command)
 }
 
 func (r Risk) condition() causes.Condition {
 	needs := r.Needs[:min(len(r.Needs), maxNeeds)]
-	return causes.Condition{Fault: r.Fault, Variants: r.Variants, Needs: needs, After: r.After, Lasting: r.Bug}
+	return causes.Condition{
+		Fault: r.Fault, Variants: r.Variants, Needs: needs, After: r.After, Error: r.Error, Lasting: r.Bug,
+	}
 }
 
 // An Explanation is a risk whose conditions have occurred.

@@ -34,8 +34,12 @@ func guide() clients.Guide {
 			{Options: "mode=one", Anomalies: wrong, Text: "At the consistency level ONE, a read can ask a replica that lacks the last write. " +
 				"Cassandra documents this. QUORUM prevents such stale reads, but only mode=lwt is linearizable."},
 			{Options: "sync=periodic", Needs: cause.Crash, Anomalies: symptoms.Rollback, Text: unsynced},
-			{Bug: true, Fault: "disk", Variants: clients.PowerCuts, Anomalies: "no-recovery", Quote: "commit log", Text: "A power failure can leave the newest commit log segment without a header. " +
-				"If the next start is interrupted too, every later start fails with \"Could not read commit log descriptor\"."},
+			{
+				Reference: "cassandra-segment-without-header",
+				Anomalies: "no-recovery", Quote: "commit log", Fault: "disk", Variants: clients.PowerCuts,
+				Text: "A power failure can leave the newest commit log segment without a header. If the next start " +
+					"is interrupted too, every later start fails with \"Could not read commit log descriptor\".",
+			},
 			{Needs: cause.Disruption, After: "gc-grace", Anomalies: "resurrected", Text: "Deleted data returns if a node misses a delete for longer than gc_grace_seconds (option gc-grace). " +
 				"Cassandra documents this. A repair within that time prevents it."},
 			{Needs: cause.Retry, Anomalies: "out-of-bounds", Text: "Counter updates are not idempotent, so an update that the client repeats (option retries) can count twice."},

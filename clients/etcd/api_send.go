@@ -9,12 +9,14 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/wait"
+	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/dataapi"
 )
 
@@ -96,6 +98,9 @@ func (s *sender) send(ctx context.Context, method string, request message) error
 		if err = s.conn.Invoke(ctx, method, r, reply); err == nil {
 			header, wrote = reply.Header, s.inspect(r, reply)
 		}
+		if refusesRevision(err) && (readsAndWrites(r.GetSuccess()) || readsAndWrites(r.GetFailure())) {
+			s.answer.Events = append(s.answer.Events, cause.RefusedRevision)
+		}
 	case *pb.DeleteRangeRequest:
 		reply := new(pb.DeleteRangeResponse)
 		err = s.conn.Invoke(ctx, method, r, reply)
@@ -117,6 +122,24 @@ func (s *sender) send(ctx context.Context, method string, request message) error
 		s.writes = append(s.writes, header.GetRevision())
 	}
 	return err
+}
+
+// refusesRevision reports whether a request has failed because it names a compacted or future revision.
+func refusesRevision(err error) bool {
+	known := rpctypes.Error(err)
+	return errors.Is(known, rpctypes.ErrCompacted) || errors.Is(known, rpctypes.ErrFutureRev)
+}
+
+// readsAndWrites reports whether a branch of a transaction reads at a given revision, and may also write.
+// Nested reads do not count, since all members evaluate them.
+func readsAndWrites(branch []*pb.RequestOp) bool {
+	readsAtRevision := func(op *pb.RequestOp) bool { return op.GetRequestRange().GetRevision() != 0 }
+	return slices.ContainsFunc(branch, readsAtRevision) && slices.ContainsFunc(branch, mayWrite)
+}
+
+func mayWrite(op *pb.RequestOp) bool {
+	nested := slices.Concat(op.GetRequestTxn().GetSuccess(), op.GetRequestTxn().GetFailure())
+	return op.GetRequestPut() != nil || op.GetRequestDeleteRange() != nil || slices.ContainsFunc(nested, mayWrite)
 }
 
 // count notes it if a request has got another number of replies than it must.

@@ -23,15 +23,24 @@ func guide() clients.Guide {
 				"so a power failure of the last in-sync replica loses them (KIP-966). flush.messages=1 prevents this."},
 			{Options: "producer=raw", Needs: cause.Retry, Anomalies: "duplicate", Text: "Without idempotence, a send that the client repeats after a timeout " +
 				"(option retry) can be appended twice. Kafka documents this. An idempotent producer prevents it."},
-			{Options: "producer=transactional", Versions: "4.3.0 4.3.1 4.3.2 4.4.0", Needs: cause.Disruption, Unknown: "reached the end of the log", Text: skippedMarker},
-			{Options: "transaction-version=1", Bug: true, Needs: cause.Disruption, Anomalies: "G1a lost-write", Text: lateEnd},
-			{Options: "transaction-version=0", Bug: true, Needs: cause.Disruption, Anomalies: "G1a lost-write", Text: lateEnd},
+			{
+				Reference: "KAFKA-20734", Affected: "4.3.0..", Unknown: "reached the end of the log",
+				Options: "producer=transactional", Needs: cause.Disruption, Text: skippedMarker,
+			},
+			lateEnd("0"), lateEnd("1"),
 		},
 	}
 }
 
-const lateEnd = "Before transaction.version=2, a delayed EndTxn request can end the producer's next transaction (KAFKA-17754). " +
-	"Version 2 prevents this (KIP-890)."
+// lateEnd returns the bug that the old protocols for transactions have in every release.
+func lateEnd(protocol string) clients.Risk {
+	return clients.Risk{
+		Reference: "KAFKA-17754", Anomalies: "G1a lost-write",
+		Options: "producer=transactional transaction-version=" + protocol, Needs: cause.Disruption,
+		Text: "Before transaction.version=2, a delayed EndTxn request can end the producer's next transaction " +
+			"(KAFKA-17754). Version 2 prevents this (KIP-890).",
+	}
+}
 
 const skippedMarker = "If a transaction ends while its partition has no leader, this version writes no marker (KAFKA-20734). " +
 	"The transaction then stays open, and consumers cannot read past it. The coordinator logs \"likely deleted already\". " +

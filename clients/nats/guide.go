@@ -2,7 +2,6 @@ package nats
 
 import (
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/internal/facts/cause"
 )
 
 func guide() clients.Guide {
@@ -18,22 +17,14 @@ func guide() clients.Guide {
 				"and STREAM.MSG.GET with reads=leader. A compare-and-set is such a read, a comparison in the client, " +
 				"and a publish with Nats-Expected-Last-Subject-Sequence. A version in this report is a sequence number of the bucket's stream.",
 		},
-		Risks: []clients.Risk{
+		Risks: append(bugs(), []clients.Risk{
 			{Options: "reads=any", Anomalies: "stale-read", Text: "Any replica may answer a direct get (allow_direct, the default for buckets). " +
 				"NATS documents that it can return old data. Reads at the leader avoid this, except while the leader is cut off."},
 			{Options: "reads=leader", Fault: "partition", Anomalies: "stale-read", Text: "The leader answers STREAM.MSG.GET without asking the other replicas. " +
 				"So a leader that is cut off returns old data until it steps down (nats-io/nats-server#7146)."},
-			{Bug: true, Fault: "partition", Anomalies: "aborted-read", Text: "After a partition, a publish can reach an old and a new leader. " +
-				"The old one may answer \"wrong last sequence\" while the new one stores the message."},
-			{Bug: true, Anomalies: "fatal", Quote: "last msgid mismatch", Text: "A publish whose Nats-Expected-Last-Msg-Id " +
-				"does not match stops a replicated stream on all its servers."},
-			{Versions: "2.10.20 2.10.21 2.10.22", Needs: cause.Crash, Anomalies: "lost-write", Text: "NATS 2.10.20 to 2.10.22 can lose a whole stream when its servers are killed " +
-				"(nats-io/nats-server#6888). 2.10.23 fixes this."},
-			{Bug: true, Fault: "disk", Variants: "bitflip", Anomalies: "lost-write diverged poll-skip int-poll-skip replica-mismatch changed-state", Text: "A replica can drop messages from a damaged file " +
-				"without copying them again from the others (nats-io/nats-server#7549)."},
 			{Options: "sync=2m", Fault: "disk", Variants: clients.PowerCuts, Anomalies: "lost-write diverged version-conflict inconsistent-offsets replica-mismatch changed-state", Text: "By default " +
 				"JetStream acknowledges messages at once, but syncs its files only every 2 minutes (nats-io/nats-server#7564, #7567). " +
 				"sync_interval: always prevents losses after a power failure."},
-		},
+		}...),
 	}
 }

@@ -41,16 +41,7 @@ func System() clients.System {
 	for i := range s.Options {
 		s.Options[i].Doc = renamed(s.Options[i].Doc)
 	}
-	s.Guide.Risks = []clients.Risk{{
-		Bug: true, Options: "fsync=everysec", Fault: "disk", Anomalies: "lost-synced-write",
-		Text: "WAITAOF can return before the sync, since Valkey 9.1.0 lacks the fix of redis/redis#13793. fsync=always avoids this.",
-	}}
-	for _, r := range base.Guide.Risks {
-		if r.Versions == "" { // not the bugs of certain releases of Redis
-			r.Text = renamed(r.Text)
-			s.Guide.Risks = append(s.Guide.Risks, r)
-		}
-	}
+	s.Guide.Risks = risks(base.Guide.Risks)
 	return s
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/faultline-dev/faultline/internal/crashfs"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -31,10 +30,7 @@ func (j Job) About() rundir.About {
 			}
 		}
 	}
-	a.Risks = Risks(j.system, j.test.Version, j.sysOpts, j.test.Options["level"])
-	if j.crash != nil && j.crash.Need > crashfs.Ext4 { // then only a bug in the use of the disk can be the cause
-		a.Risks = slices.DeleteFunc(a.Risks, func(r rundir.Risk) bool { return r.Bug && r.Fault != "disk" })
-	}
+	a.Risks = risksAfter(j.crash, j.system, j.test.Version, j.sysOpts, j.test.Options["level"])
 	for _, s := range j.plan.Steps {
 		if i := slices.IndexFunc(j.faults, func(f nemesis.Fault) bool { return f.Name == s.Fault }); i >= 0 {
 			a.Faults[s.Fault] = strings.TrimSpace(j.faults[i].Doc + ". " + j.faults[i].Method)

@@ -62,6 +62,9 @@ func choose(p spec.Parts, t spec.Test, nodes int) (s subject, _ spec.Test, err e
 	if s.system, err = p.System(t.System); err != nil {
 		return s, t, fmt.Errorf("%w. To test your own store, give the path of its system file, like ./mystore.yaml", err)
 	}
+	if err := checkRisks(s.system); err != nil {
+		return s, t, err
+	}
 	if s.workload, err = p.Workload(t.Workload); err != nil {
 		return s, t, err
 	}

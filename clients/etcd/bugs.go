@@ -1,0 +1,133 @@
+package etcd
+
+import (
+	"slices"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/facts/cause"
+	"github.com/faultline-dev/faultline/internal/facts/dataapi"
+)
+
+// divergence lists the anomalies of members that have different data, or different revisions for it.
+const divergence = "version-conflict version-regression revision-conflict diverged digest-mismatch replica-mismatch"
+
+// bugs returns the known bugs. docs/findings.md describes those without an entry in etcd's tracker.
+func bugs() []clients.Risk {
+	return slices.Concat(transactionBugs(), crashBugs(), watchBugs(), leaseBugs())
+}
+
+func transactionBugs() []clients.Risk {
+	// The members' revisions differ from then on, so any later request can show a difference.
+	refused := clients.Risk{
+		Reference: "etcd-io/etcd#18667", Affected: "..3.7.0", Needs: cause.RefusedRevision,
+		Anomalies: "aborted-read revision-conflict diverged digest-mismatch replica-mismatch changed-state",
+		Text: "A transaction that writes, and reads at a compacted or future revision, fails at its client's member, " +
+			"but the other members apply its writes (etcd-io/etcd#18667). " +
+			"--opt without=mixed-transactions avoids this in the workload watch, and --opt skip=Txn in the workload api.",
+	}
+	beside := refused // the history does not have the requests of the additional client
+	beside.Options, beside.Needs, beside.Anomalies = dataapi.BesideOption+"=true", "", "version-conflict digest-mismatch"
+	return []clients.Risk{refused, beside, {
+		Reference: "etcd-io/etcd#14899", Affected: "3.5.5..3.5.7",
+		Anomalies: "panic", Quote: "nil pointer dereference",
+		Text: "If a read-only transaction is canceled, the member panics while it logs the missing response " +
+			"(etcd-io/etcd#14899).",
+	}}
+}
+
+func crashBugs() []clients.Risk {
+	return []clients.Risk{
+		{
+			Reference: "etcd-io/etcd#15069", Affected: "3.5.5..3.5.7",
+			Anomalies: "no-recovery fatal", Quote: "max entry size", Fault: "disk", Variants: "torn",
+			Text: "A member whose log ends within a record exits with \"max entry size limit exceeded\" (etcd-io/etcd#15069).",
+		},
+		{
+			Reference: "etcd-unsynced-data-folder", Anomalies: divergence + " lost lost-write incompatible-order",
+			Fault: "disk", Variants: clients.PowerCuts, FileLost: "db:etcd/member/wal",
+			Text: "A new member does not sync the folders above its log. On a file system that keeps only what POSIX " +
+				"promises, a power failure can remove them, and the member starts without its data.",
+		},
+		{
+			Reference: "etcd-unsynced-snapshot-rename", Anomalies: divergence,
+			Fault: "disk", Variants: clients.PowerCuts, FileLeft: "db:etcd/member/snap/*.snap.db",
+			Text: "A member does not sync the rename with which it adopts the leader's snapshot. " +
+				"After a power failure it can start with its old data, and skip the writes of the snapshot.",
+		},
+		{
+			Reference: "etcd-io/etcd#14370", Affected: "..3.4.21 3.5.0..3.5.5",
+			Anomalies: "lost lost-write version-conflict version-regression", Needs: cause.OneNode + " " + cause.Crash,
+			Text: "A cluster of one member acknowledges a write before it is in the log on disk (etcd-io/etcd#14370).",
+		},
+		{
+			Reference: "etcd-io/etcd#14685", Affected: "3.5.0..3.5.6",
+			Anomalies: divergence, Fault: "admin", Variants: "defragment", Needs: cause.Crash,
+			Text: "A member that is killed in a defragmentation applies entries twice (etcd-io/etcd#14685).",
+		},
+		{
+			Reference: "etcd-io/etcd#13766", Affected: "3.5.0..3.5.3",
+			Anomalies: "version-conflict diverged digest-mismatch replica-mismatch", Needs: cause.Crash,
+			Text: "A member can store the consistent index before it applies the entry of that index. " +
+				"If it is killed in between, it never applies this entry (etcd-io/etcd#13766).",
+		},
+		{
+			Reference: "etcd-io/etcd#17780", Affected: "..3.4.32 3.5.0..3.5.14", Needs: cause.Compaction + " " + cause.Crash,
+			Anomalies: "version-regression version-conflict revision-conflict stale-read digest-mismatch replica-mismatch",
+			Text: "A member that is killed in a compaction after a delete can start with a lower revision " +
+				"(etcd-io/etcd#17780).",
+		},
+	}
+}
+
+func watchBugs() []clients.Risk {
+	const snapshot = cause.SeveralNodes + " " + cause.Disruption // only a member that has fallen behind gets one
+	return []clients.Risk{
+		{
+			Reference: "etcd-io/etcd#18089", Affected: "..3.4.34 3.5.0..3.5.16",
+			Anomalies: "lost-event", Forms: "delete", Needs: cause.Compaction,
+			Text: "A compaction at the revision of a delete drops its event (etcd-io/etcd#18089).",
+		},
+		{
+			Reference: "etcd-io/etcd#17529", Affected: "..3.4.31 3.5.0..3.5.13",
+			Anomalies: "lost-event", Needs: cause.Compaction,
+			Text: "A compacted watcher on a full stream skips events instead of being canceled (etcd-io/etcd#17529).",
+		},
+		{
+			Reference: "etcd-io/etcd#15220", Affected: "..3.4.25 3.5.0..3.5.8",
+			Anomalies: "early-progress stale-progress", Needs: cause.ProgressRequest,
+			Text: "A member answers a request for progress without waiting for its watchers (etcd-io/etcd#15220).",
+		},
+		{
+			Reference: "etcd-io/etcd#15271", Affected: "..3.4.25 3.5.0..3.5.8",
+			Anomalies: "duplicate-event", Needs: snapshot,
+			Text: "A member that gets a snapshot sends its watchers old events again (etcd-io/etcd#15271).",
+		},
+		{
+			Reference: "etcd-io/etcd#20221", Affected: "..3.4.38 3.5.0..3.5.22 3.6.0..3.6.2",
+			Anomalies: "unexpected-event", Quote: "although it starts at revision", Needs: snapshot,
+			Text: "A member that gets a snapshot sends old events to the watchers of a future revision (etcd-io/etcd#20221).",
+		},
+		{
+			Reference: "etcd-late-prev-kv", Anomalies: "wrong-event", Quote: "without the previous value",
+			Text: "etcd can send a new watcher's first events before it has noted the request for prev_kv. " +
+				"--opt without=previous avoids this.",
+		},
+	}
+}
+
+func leaseBugs() []clients.Risk {
+	return []clients.Risk{
+		{
+			// The bug is in the Go client, so the version of the servers does not matter.
+			Reference: "etcd-io/etcd#22387", Anomalies: "dead-leader", Options: "campaign=plain",
+			Text: "Campaign can elect a candidate whose lease has ended (etcd-io/etcd#22387). " +
+				"--opt campaign=checked avoids this.",
+		},
+		{
+			Reference: "etcd-paused-leader-revokes-leases",
+			Anomalies: "early-expiry", Needs: cause.SeveralNodes + " " + cause.NodePause,
+			Text: "A leader that was paused can revoke leases that clients have renewed with its successor. " +
+				"etcd-io/etcd#16822 has made this rarer.",
+		},
+	}
+}

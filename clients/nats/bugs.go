@@ -1,0 +1,39 @@
+package nats
+
+import (
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/facts/cause"
+)
+
+// bugs returns the known bugs. docs/findings.md describes those without an entry in the tracker.
+func bugs() []clients.Risk {
+	return []clients.Risk{
+		{
+			Reference: "nats-refused-publish-is-stored",
+			Anomalies: "aborted-read", Error: "wrong last sequence", Fault: "partition",
+			Text: "After a partition, a publish can reach an old and a new leader. " +
+				"The old one may answer \"wrong last sequence\" while the new one stores the message.",
+		},
+		{
+			Reference: "nats-wrong-last-msg-id", Affected: "2.14.0..", Anomalies: "fatal", Quote: "last msgid mismatch",
+			Text: "A publish whose Nats-Expected-Last-Msg-Id does not match stops a replicated stream on all its servers.",
+		},
+		{
+			Reference: "nats-refused-delete-is-replayed", Anomalies: "changed-state replica-mismatch",
+			Forms: "messages", Command: "STREAM.MSG.DELETE", Needs: cause.SeveralNodes + " " + cause.Crash,
+			Text: "A refused delete of a future sequence number stays in the Raft log. " +
+				"A server that is killed applies it again, and so deletes the message that has got this number.",
+		},
+		{
+			Reference: "nats-io/nats-server#7549", Fault: "disk", Variants: "bitflip",
+			Anomalies: "lost-write diverged poll-skip int-poll-skip replica-mismatch changed-state",
+			Text: "A replica can drop messages from a damaged file without copying them again from the others " +
+				"(nats-io/nats-server#7549).",
+		},
+		{
+			Reference: "nats-io/nats-server#6888", Affected: "2.10.20..2.10.23",
+			Anomalies: "lost-write", Needs: cause.SeveralNodes + " " + cause.Crash,
+			Text: "NATS can lose a whole stream when its servers are killed (nats-io/nats-server#6888).",
+		},
+	}
+}

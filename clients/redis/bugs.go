@@ -1,0 +1,99 @@
+package redis
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/internal/symptoms"
+	"github.com/faultline-dev/faultline/internal/facts/cause"
+)
+
+// bugs returns the known bugs. docs/findings.md describes those of current releases. Package valkey
+// lists those that Valkey has too.
+func bugs() []clients.Risk {
+	return slices.Concat(startBugs(), lossBugs(), replyBugs(), streamBugs(), commandBugs(), vectorBugs())
+}
+
+// startBugs returns the bugs after which a server never starts again.
+func startBugs() []clients.Risk {
+	return []clients.Risk{
+		{
+			Reference: "redis-aof-with-zeros",
+			Anomalies: "no-recovery", Quote: "Bad file format", Fault: "disk", Variants: "torn",
+			Text: "A power failure can leave zeros in place of unsynced writes, at the end of the append-only file or " +
+				"before later data. Redis then refuses the file. redis-check-aof --fix cuts it off at the first zeros.",
+		},
+		{
+			Reference: "redis-early-aof-manifest", Affected: "7.0.0..",
+			Anomalies: "no-recovery", Quote: "Unable to obtain the AOF file", Fault: "disk", Variants: clients.PowerCuts,
+			Text: "Redis renames the manifest before it syncs the folder with the new append-only file. On a file " +
+				"system that keeps only what POSIX promises, a power failure can keep the manifest and lose the file.",
+		},
+		{
+			Reference: "redis/redis#10924", Affected: "..7.2.0", Anomalies: "no-recovery fatal", Quote: "cluster",
+			Options: "mode=cluster", Fault: "disk", Variants: clients.PowerCuts,
+			Text: "Redis overwrites nodes.conf in place, so a power failure can damage it (redis/redis#10924).",
+		},
+		{
+			Reference: "redis-unsynced-nodes-conf", Affected: "7.2.0..", Anomalies: "no-recovery fatal", Quote: "cluster",
+			Options: "mode=cluster", Fault: "disk", Variants: clients.PowerCuts,
+			Text: "Redis does not always sync nodes.conf. " +
+				"After a power failure, a node can refuse the damaged file, or start without its identity.",
+		},
+	}
+}
+
+// lossBugs returns the bugs that lose writes in a crash.
+func lossBugs() []clients.Risk {
+	const losses = symptoms.Rollback + " duplicated lost-synced-write"
+	all := []clients.Risk{
+		{
+			Reference: "redis-unsynced-aof-folder", Affected: "7.0.0..",
+			Anomalies: losses, Fault: "disk", Variants: clients.PowerCuts, FileLost: "db:appendonlydir",
+			Text: "Redis creates appendonlydir, but syncs the folder above only with its first snapshot. On a file " +
+				"system that keeps only what POSIX promises, a power failure until then loses all writes.",
+		},
+		{
+			Reference: "redis/redis#11004", Affected: "7.0.0..7.0.5",
+			Anomalies: "lost-earlier-write", Fault: "disk", Variants: clients.PowerCuts,
+			Text: "A rewrite opens a new append-only file without syncing the old one (redis/redis#11004).",
+		},
+		{
+			Reference: "redis/redis#13793", Affected: "7.4.0..7.4.3",
+			Anomalies: "lost-synced-write", Options: "fsync=everysec", Fault: "disk", Variants: clients.PowerCuts,
+			Text: "WAITAOF can return before the sync (redis/redis#13793). fsync=always avoids this.",
+		},
+		{
+			Reference: "valkey-io/valkey#4342", Fault: "disk", Variants: "torn", Needs: cause.SecondRestart,
+			Anomalies: "G1b G-single-process fractured-read incompatible-order lost-write lost-synced-write",
+			Text: "If the append-only file ends within a command of a transaction, Redis leaves its MULTI there. " +
+				"The next start loses later writes, or applies half of the transaction (valkey-io/valkey#4342).",
+		},
+	}
+	for threads := 2; threads <= threadsMax; threads++ {
+		all = append(all, clients.Risk{
+			Reference: "redis-io-threads-reply-early", Affected: "8.6.0..",
+			Anomalies: losses, Options: fmt.Sprint("fsync=always io-threads=", threads), Needs: cause.Crash,
+			Text: "With io-threads, Redis acknowledges some writes before they are in the append-only file, " +
+				"even with appendfsync always. io-threads=1 avoids this.",
+		})
+	}
+	return all
+}
+
+// replyBugs returns the bugs that break the protocol.
+func replyBugs() []clients.Risk {
+	return []clients.Risk{
+		{
+			Reference: "redis/redis#11038", Affected: "..6.2.8 7.0.0..7.0.5",
+			Anomalies: "embedded-invalidation", Quote: "inside the reply to its flush",
+			Text: "The invalidation of a flush in a transaction stands inside the reply to EXEC (redis/redis#11038).",
+		},
+		{
+			Reference: "redis-set-digest-two-replies", Affected: "8.4.0..",
+			Anomalies: "wrong-reply-count", Forms: "SET: extra reply", Quote: "16 hexadecimal characters",
+			Text: "SET with GET and a digest of the wrong length sends two replies.",
+		},
+	}
+}

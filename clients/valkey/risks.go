@@ -1,0 +1,31 @@
+package valkey
+
+import "github.com/faultline-dev/faultline/clients"
+
+// risks returns the risks of Redis that Valkey has too. It documents the same behaviour, but has only
+// some of the bugs, and in releases of its own.
+func risks(ofRedis []clients.Risk) (all []clients.Risk) {
+	const always = ""
+	affected := map[string]string{
+		"redis/redis#6744":          always,
+		"redis/redis#12898":         "..8.0.0",
+		"redis/redis#13793":         "8.0.0..",
+		"redis/redis#14963":         always,
+		"redis/redis#15599":         always,
+		"valkey-io/valkey#4342":     "..9.1.2",
+		"redis-aof-with-zeros":      always,
+		"redis-sort-store-order":    always,
+		"redis-unsynced-aof-folder": always,
+		"redis-unsynced-nodes-conf": always,
+		"redis-xreadgroup-history":  always,
+	}
+	for _, r := range ofRedis {
+		releases, shared := affected[r.Reference]
+		if r.IsBug() && !shared {
+			continue
+		}
+		r.Affected, r.Text = releases, renamed(r.Text)
+		all = append(all, r)
+	}
+	return all
+}
