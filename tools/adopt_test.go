@@ -49,7 +49,8 @@ func adoptAliases(p *types.Package) {
 		if !ok || !alias.Exported() {
 			continue
 		}
-		if named, ok := types.Unalias(alias.Type()).(*types.Named); ok && named.Obj().Pkg() != nil && isInternal(named.Obj().Pkg()) {
+		named, ok := types.Unalias(alias.Type()).(*types.Named)
+		if ok && isInternalType(named) {
 			*named.Obj() = *types.NewTypeName(alias.Pos(), p, name, named)
 			*alias = *named.Obj()
 		}

@@ -51,7 +51,8 @@ func breakingChanges(before, now []*types.Package) (changes []string) {
 	names := jsonNames(now)
 	for field, was := range jsonNames(before) {
 		if names[field] != was {
-			changes = append(changes, fmt.Sprintf("%s: its name in JSON changed from %q to %q", field, was, names[field]))
+			change := fmt.Sprintf("%s: its name in JSON changed from %q to %q", field, was, names[field])
+			changes = append(changes, change)
 		}
 	}
 	return changes

@@ -88,9 +88,6 @@ func (l layout) checkAgainstRelease(file string) error {
 	return l.follows(old)
 }
 
-// formatFields may be added without a higher format, since a file without a number has format 1.
-var formatFields = []string{".format number", "[].format number"}
-
 // follows returns an error if l is not a legal successor of the released layout.
 func (l layout) follows(old layout) error {
 	var problems []error
@@ -100,9 +97,11 @@ func (l layout) follows(old layout) error {
 	gone := without(old.fields, l.fields)
 	if len(gone) > 0 {
 		problems = append(problems, fmt.Errorf(
-			"these fields of the last release are gone or have another type; keep them, so that its files still open:\n%s",
+			"these released fields are gone or have another type; keep them, so that old files still open:\n%s",
 			strings.Join(gone, "\n")))
 	}
+	// The number itself may be added to a file, since a file without one has format 1.
+	formatFields := []string{".format number", "[].format number"}
 	added := without(l.fields, slices.Concat(old.fields, formatFields))
 	if len(added) > 0 && l.format == old.format {
 		problems = append(problems, fmt.Errorf(

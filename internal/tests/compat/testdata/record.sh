@@ -67,14 +67,16 @@ expect 1 "${lock_hunt[@]}" --client "python3 -BS lock.py get-then-del" --runs hu
 expect 1 "${lock_hunt[@]}" --client "python3 -BS lock.py get-then-del" --runs hunt-accepted-bug \
 	--known hunt-bug/hunt-*/known.yaml
 expect 1 "${lock_hunt[@]}" --client "python3 -BS lock.py" --runs hunt-limitation
-expect 1 run --system redis --opt mode=single --seed 1 --workload lock --client "python3 -BS lock.py get-then-del" --plan \
-	'{scenario: free, steps: [{fault: "request:hold", when: {request: DEL, op: release}, until: {rival: holds}, for: 4s}]}'
+expect 1 run --system redis --opt mode=single --seed 1 --workload lock --client "python3 -BS lock.py get-then-del" \
+	--plan '{scenario: free, steps: [
+  {fault: "request:hold", when: {request: DEL, op: release}, until: {rival: holds}, for: 4s}]}'
 rm faultline.py
 
 cp "$examples/crashes/store.yaml" .
 CGO_ENABLED=0 GOOS=linux go -C "$examples/crashes" build -trimpath -o "$dir/crashes" .
 store=(--system ./store.yaml --opt mistake=rewrite-in-place)
-expect 1 hunt "${store[@]}" --stage crashes --seed 1 --findings 1 --parallel 1 --replays 1 --shrink 0 --runs hunt-crashes
+expect 1 hunt "${store[@]}" --stage crashes --seed 1 --findings 1 --parallel 1 --replays 1 --shrink 0 \
+	--runs hunt-crashes
 expect 1 replay "${store[@]}" hunt-crashes/hunt-*/findings/1-*/run
 rm crashes
 
