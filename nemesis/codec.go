@@ -3,10 +3,12 @@ package nemesis
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 )
 
 // planJSON and stepJSON are the JSON form of a schedule. Durations are strings such as "2.5s".
@@ -58,12 +60,16 @@ func (p Plan) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON implements json.Unmarshaler. Unknown fields are errors. For files that people
 // write, use package planfile, which has better error messages.
 func (p *Plan) UnmarshalJSON(b []byte) error {
+	err := fileformat.CheckJSON(b, fileformat.Schedule)
+	if err != nil {
+		return fmt.Errorf("cannot read a schedule: %w", err)
+	}
 	var j planJSON
 	if err := strict(b, &j); err != nil {
 		return fmt.Errorf("cannot read a schedule: %w", err)
 	}
-	if j.Format != 1 {
-		return fmt.Errorf("the schedule has format %d; this version of faultline reads only format 1", j.Format)
+	if j.Format < 1 {
+		return errors.New(`cannot read a schedule: it has no "format", so faultline did not write it`)
 	}
 	*p = Plan{j.Format, j.Seed, time.Duration(j.Time), j.Steps, j.Scenario}
 	return nil

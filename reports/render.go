@@ -17,6 +17,7 @@ import (
 	"io"
 	"io/fs"
 
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -61,6 +62,7 @@ func guard(f func() error) (err error) {
 
 // Read reads a run for its reports. If test.json or the history is missing, the reports show less.
 // If one of them is invalid, Read returns an error together with the other data.
+// If a newer faultline wrote a file of the run, Read returns only an error.
 func Read(f *rundir.Folder) (Source, error) {
 	r, err := f.Results()
 	if err != nil {
@@ -68,6 +70,14 @@ func Read(f *rundir.Folder) (Source, error) {
 	}
 	s := Source{Results: r, Dir: f.Path}
 	t, err := f.Test()
+	// The reports read these two files later, and can do without them.
+	_, planErr := f.Plan()
+	_, traceErr := f.Trace()
+	for _, e := range []error{err, planErr, traceErr} {
+		if errors.Is(e, fileformat.ErrNewer) {
+			return Source{}, e
+		}
+	}
 	switch {
 	case err == nil:
 		s.Test = &t

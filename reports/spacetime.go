@@ -2,7 +2,6 @@ package reports
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"html"
 	"html/template"
@@ -86,11 +85,11 @@ func spaceTime(s Source) (drawing template.HTML, left string) {
 	if s.Dir == "" || s.History == nil {
 		return "", ""
 	}
-	d := &spacetime{s: s}
-	b, err := (&rundir.Folder{Path: s.Dir}).Read(rundir.TraceFile)
-	if err != nil || json.Unmarshal(b, &d.trace) != nil || len(d.trace.Nodes) == 0 {
+	trace, err := (&rundir.Folder{Path: s.Dir}).Trace()
+	if err != nil || len(trace.Nodes) == 0 {
 		return "", ""
 	}
+	d := &spacetime{s: s, trace: trace}
 	if d.windows, d.ops = Windows(s.Results, s.History); len(d.windows) == 0 {
 		return "", ""
 	}

@@ -35,7 +35,7 @@ func (f *Folder) WriteExchanges(all []Exchange) error {
 
 // Exchanges returns the transcript of a scenario, or nil if the run has none.
 func (f *Folder) Exchanges() (all []Exchange, err error) {
-	b, err := f.Read(exchangesFile)
+	b, err := f.readList(exchangesFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

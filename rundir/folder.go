@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 )
 
 // The files in a run's folder.
@@ -325,8 +326,8 @@ func (f *Folder) Test() (Test, error) {
 	return t, nil
 }
 
-// Plan returns the content of plan.json, the schedule of faults.
-func (f *Folder) Plan() ([]byte, error) { return f.Read(PlanFile) }
+// Plan returns the content of plan.json, the schedule of faults. A newer format is an error.
+func (f *Folder) Plan() ([]byte, error) { return f.readNumbered(PlanFile, fileformat.Schedule) }
 
 // Results reads and parses results.json.
 func (f *Folder) Results() (Results, error) {

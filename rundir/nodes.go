@@ -43,7 +43,7 @@ const maxNodesFile = 1 << 20
 
 // Nodes reads and parses nodes.json.
 func (f *Folder) Nodes() ([]Node, error) {
-	b, err := f.Read(NodesFile)
+	b, err := f.readList(NodesFile)
 	if err != nil {
 		return nil, err
 	}

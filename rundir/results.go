@@ -28,6 +28,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/checker/txn"
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 )
 
 // The formats that this package writes. It also reads all earlier ones. A format rises when a field
@@ -420,9 +421,6 @@ func bounded(b []byte, entries int) error {
 	return nil
 }
 
-// tooNew is the advice for a file of a later release.
-const tooNew = "a newer faultline wrote it: upgrade to read it"
-
 // decode parses b. format points to the field of into that receives the format.
 func decode(b []byte, into any, format *int, newest int) error {
 	if err := Bounded(b); err != nil {
@@ -432,7 +430,7 @@ func decode(b []byte, into any, format *int, newest int) error {
 	d.DisallowUnknownFields()
 	switch err := d.Decode(into); {
 	case *format > newest: // this comes first, since it explains unknown fields
-		return fmt.Errorf("the file has format %d, but this faultline reads formats up to %d; %s", *format, newest, tooNew)
+		return fileformat.Check(*format, newest)
 	case err != nil:
 		return err
 	case d.More():

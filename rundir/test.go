@@ -8,6 +8,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/coverage"
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 )
 
 // Test is the content of test.json: the configuration of a run and the versions of all programs.
@@ -129,7 +130,9 @@ func decodeTest(b []byte) (Test, error) {
 	}
 	switch c := &t.Coverage; {
 	case c.Version > coverage.Current():
-		return t, fmt.Errorf("the run needs version %d of the coverage rules, but this faultline has versions up to %d; %s", c.Version, coverage.Current(), tooNew)
+		return t, fmt.Errorf(
+			"the run needs version %d of the coverage rules, but this faultline has versions up to %d; %w",
+			c.Version, coverage.Current(), fileformat.ErrNewer)
 	case t.Format > 1:
 	case c.Faults == nil && c.Kinds == nil && c.MinOK == 0:
 		// Format 1 does not name the version. Requirements have been stored since the second one.

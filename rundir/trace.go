@@ -2,9 +2,13 @@ package rundir
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
+	"path/filepath"
 	"time"
 )
+
+const traceFormat = 1
 
 // Trace is the content of trace.json: the messages between the nodes of a simulated run.
 type Trace struct {
@@ -25,6 +29,20 @@ type TraceMessage struct {
 
 // WriteTrace writes trace.json.
 func (f *Folder) WriteTrace(t Trace) error {
-	t.Format = 1
+	t.Format = traceFormat
 	return f.WriteFile(TraceFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(t) })
+}
+
+// Trace reads and parses trace.json.
+func (f *Folder) Trace() (Trace, error) {
+	b, err := f.readNumbered(TraceFile, traceFormat)
+	if err != nil {
+		return Trace{}, err
+	}
+	var t Trace
+	err = json.Unmarshal(b, &t)
+	if err != nil {
+		return Trace{}, fmt.Errorf("%s: %w", filepath.Join(f.Path, TraceFile), err)
+	}
+	return t, nil
 }

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -27,7 +28,11 @@ func (m *Merger) Read(in io.Reader, name string) error {
 		r = bufio.NewReader(packed)
 	}
 	l := &log{Merger: m, name: name, in: bufio.NewReader(transform.NewReader(r, unicode.BOMOverride(transform.Nop))), cut: map[string][]byte{}}
-	if err := l.read(); err != nil {
+	err := l.read()
+	if errors.Is(err, fileformat.ErrNewer) {
+		return fmt.Errorf("%s:%d: %w", name, l.at, err)
+	}
+	if err != nil {
 		return fmt.Errorf("%s:%d: %w; %s", name, l.at, err, wanted)
 	}
 	return nil

@@ -23,7 +23,11 @@ type Summary struct { //nolint:recvcheck // Merge adds the cases
 	Simulated  time.Duration `json:"simulated_ns"` // virtual time
 	Duration   time.Duration `json:"duration_ns"`  // summed over all machines
 	Cases      []Case        `json:"cases"`
+	// Format is the number of the JSON format. A summary without it has format 1.
+	Format int `json:"format,omitempty"`
 }
+
+const summaryFormat = 1
 
 // Case is an entry of the summary: a test with many seeds, a case of a suite, or an error message
 // about missing shards.
@@ -76,7 +80,7 @@ func (m *Merger) Merge() (Summary, error) {
 			return Summary{}, err
 		}
 	}
-	s := Summary{Results: len(m.parts), Cases: []Case{}}
+	s := Summary{Results: len(m.parts), Cases: []Case{}, Format: summaryFormat}
 	for _, key := range slices.Sorted(maps.Keys(sets)) {
 		s.add(sets[key], false)
 		if missing := sets[key].missing(canaries); missing != "" {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/suites"
 )
@@ -159,6 +160,14 @@ func (m *Merger) object(text []byte, at string) error {
 	}
 	if json.Unmarshal(text, &kind) != nil || kind.Shard == "" || kind.Seeds == nil && kind.Cases == nil {
 		return nil //nolint:nilerr // another program's object
+	}
+	newest := sweepFormat
+	if kind.Cases != nil {
+		newest = fileformat.SuiteReport
+	}
+	err := fileformat.CheckJSON(text, newest)
+	if err != nil {
+		return err
 	}
 	s, err := Parse(kind.Shard, func(string) string { return "" })
 	if err != nil {

@@ -7,6 +7,6 @@ import (
 )
 
 func TestStoredFields(t *testing.T) {
-	storedfields.Check(t, "run-seeds.json", 1, Sweep{})
-	storedfields.Check(t, "merge.json", 1, Summary{})
+	storedfields.Check(t, "run-seeds.json", sweepFormat, Sweep{})
+	storedfields.Check(t, "merge.json", summaryFormat, Summary{})
 }

@@ -20,6 +20,8 @@ const (
 	maxListed = 10_000
 	// maxSoonest is the maximum number of runs that a Group lists.
 	maxSoonest = 5
+	// sweepFormat is the newest format of a Sweep in JSON.
+	sweepFormat = 1
 )
 
 // Sweep contains the results of a test with many seeds. `faultline run --seeds --json` prints it.
@@ -51,6 +53,8 @@ type Sweep struct {
 	Operations int            `json:"operations"`
 	Simulated  time.Duration  `json:"simulated_ns"` // virtual time of all runs
 	Duration   time.Duration  `json:"duration_ns"`
+	// Format is the number of the JSON format. A sweep without it has format 1.
+	Format int `json:"format,omitempty"`
 }
 
 // Result is the result of one run.
@@ -81,7 +85,7 @@ type Group struct {
 func NewSweep(t faultline.Test, seeds faultline.SeedRange, s Shard) *Sweep {
 	t.Seed = 0
 	return &Sweep{
-		Shard: s.String(), Test: t, Range: seeds.String(),
+		Shard: s.String(), Test: t, Range: seeds.String(), Format: sweepFormat,
 		Failed: []Result{}, Unknown: []uint64{}, Groups: []Group{}, Coverage: []coverage.Rule{}, Explained: map[string]int{},
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	"github.com/faultline-dev/faultline/internal/base/journal"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -53,7 +54,11 @@ type entryLine struct {
 	Outcome
 }
 
-const journalFormat = 2
+const (
+	journalFormat = 2
+	// oldestJournalFormat is the first format from which a suite can be resumed.
+	oldestJournalFormat = 2
+)
 
 // fingerprint returns a hash of the case's name and test configuration. The expected result is not
 // included.
@@ -173,11 +178,12 @@ func readJournal(path string, s Suite) (*Journal, error) {
 		}
 		if n == 1 {
 			var h header
-			if err := json.Unmarshal(line, &h); err != nil || h.Format < journalFormat || h.Suite != s.Name {
+			if err := json.Unmarshal(line, &h); err != nil || h.Format < oldestJournalFormat || h.Suite != s.Name {
 				return nil, nil //nolint:nilnil // the journal belongs to another suite
 			}
-			if h.Format > journalFormat {
-				return nil, fmt.Errorf("%s: the journal has format %d, but this faultline reads format %d; a newer faultline wrote it: upgrade to resume it", path, h.Format, journalFormat)
+			err = fileformat.Check(h.Format, journalFormat)
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", path, err)
 			}
 			j = &Journal{Dir: filepath.Dir(path), Seed: h.Seed, s: s}
 			for i, c := range s.Cases {

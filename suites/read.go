@@ -31,6 +31,9 @@ func fieldNames() []string {
 	return names
 }
 
+// suiteFormat is the newest format of the files that Read parses.
+const suiteFormat = 1
+
 // Read parses a suite. Unknown fields are errors. Every error contains the line and column.
 func Read(r io.Reader, file string) (Suite, error) {
 	b, err := io.ReadAll(io.LimitReader(r, maxFile+1))
@@ -42,6 +45,10 @@ func Read(r io.Reader, file string) (Suite, error) {
 	}
 	p := reader{File: strictyaml.File(file), names: map[string]string{}, at: map[[2]string]*yaml.Node{}, defaults: entry{retries: -1}}
 	doc, err := p.Parse(b, "one suite with a list of runs")
+	if err != nil {
+		return Suite{}, err
+	}
+	_, err = p.Format(doc, suiteFormat)
 	if err != nil {
 		return Suite{}, err
 	}
@@ -122,7 +129,7 @@ func omitted(key string, v *yaml.Node) bool {
 func (p *reader) suite(n *yaml.Node) error {
 	p.s.File = string(p.File)
 	var runs *yaml.Node
-	known := []string{"name", "description", "budget", "seed", "compare", "defaults", "runs"}
+	known := []string{"name", "description", "budget", "seed", "compare", "defaults", "runs", "format"}
 	err := p.Fields(n, "a suite", known, func(key string, v *yaml.Node) error {
 		if omitted(key, v) {
 			return nil

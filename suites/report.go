@@ -8,6 +8,7 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 )
 
 // Report is the summary of a suite in machine-readable form. The file suite.json contains a Report,
@@ -18,6 +19,8 @@ type Report struct {
 	State State        `json:"state"`
 	Seed  uint64       `json:"seed"`
 	Cases []CaseReport `json:"cases"`
+	// Format is the number of the JSON format. A report without it has format 1.
+	Format int `json:"format,omitempty"`
 }
 
 // CaseReport is the part of a Report about one case.
@@ -48,7 +51,7 @@ type RunReport struct {
 
 // Report returns the summary in machine-readable form.
 func (m Summary) Report() Report {
-	r := Report{cmp.Or(m.Suite.Part, "1/1"), m.Suite.Name, m.State(), m.Seed, []CaseReport{}}
+	r := Report{cmp.Or(m.Suite.Part, "1/1"), m.Suite.Name, m.State(), m.Seed, []CaseReport{}, fileformat.SuiteReport}
 	for _, c := range m.Cases {
 		test := c.Test
 		test.Seed = 0

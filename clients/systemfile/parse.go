@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	"github.com/faultline-dev/faultline/internal/base/placeholder"
 	"github.com/faultline-dev/faultline/internal/base/strictyaml"
 )
@@ -63,13 +64,21 @@ func (r *reader) file(content []byte) error {
 	if err != nil {
 		return err
 	}
+	_, err = r.Format(doc, fileformat.SystemFile)
+	if err != nil {
+		return err
+	}
 	return r.system(doc)
 }
 
 func (r *reader) system(n *yaml.Node) error {
 	d := &r.d
 	given := map[string]bool{}
-	err := r.Fields(n, "a system", []string{"name", "description", "nodes", "compose", "client", "setup", "ready", "leader", "promise", "options", "faults", "maintenance", "paths", "logs", "versions"}, func(key string, v *yaml.Node) (err error) {
+	known := []string{
+		"name", "description", "nodes", "compose", "client", "setup", "ready", "leader", "promise", "options", "faults",
+		"maintenance", "paths", "logs", "versions", "format",
+	}
+	err := r.Fields(n, "a system", known, func(key string, v *yaml.Node) (err error) {
 		if strictyaml.Empty(v) && key != "name" && key != "nodes" && key != "compose" && key != "client" {
 			return nil
 		}

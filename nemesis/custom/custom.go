@@ -16,6 +16,7 @@ import (
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	"github.com/faultline-dev/faultline/internal/base/placeholder"
 	"github.com/faultline-dev/faultline/internal/base/strictyaml"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -78,13 +79,17 @@ func (r Reader) parse(content []byte, path string, alone bool) ([]nemesis.Fault,
 	if err != nil {
 		return nil, err
 	}
+	_, err = file.Format(doc, fileformat.SystemFile)
+	if err != nil {
+		return nil, err
+	}
 	folder, err := filepath.Abs(filepath.Dir(path))
 	if err != nil {
 		return nil, err
 	}
 	known := keys(doc)
 	if alone {
-		known = []string{"faults"}
+		known = []string{"faults", "format"}
 	}
 	var all []nemesis.Fault
 	err = file.Fields(doc, "a file of faults", known, func(key string, n *yaml.Node) error {

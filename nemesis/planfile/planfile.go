@@ -32,6 +32,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	"github.com/faultline-dev/faultline/internal/base/strictyaml"
 	"github.com/faultline-dev/faultline/nemesis"
 )
@@ -102,16 +103,15 @@ func (d *reader) fields(n *yaml.Node, what string, set map[string]func(*yaml.Nod
 }
 
 func (d *reader) plan(root *yaml.Node) (nemesis.Plan, error) {
-	p := nemesis.Plan{Format: 1}
+	format, err := d.Format(root, fileformat.Schedule)
+	if err != nil {
+		return nemesis.Plan{}, err
+	}
+	p := nemesis.Plan{Format: format}
 	d.counts = map[string]int{}
 	var steps *yaml.Node
-	err := d.fields(root, "a schedule", map[string]func(*yaml.Node) error{
-		"format": func(n *yaml.Node) error {
-			if n.Value != "1" {
-				return d.Errorf(n, "the schedule has format %s; this version of faultline reads only format 1", n.Value)
-			}
-			return nil
-		},
+	err = d.fields(root, "a schedule", map[string]func(*yaml.Node) error{
+		"format":   func(*yaml.Node) error { return nil }, // read above
 		"seed":     func(n *yaml.Node) error { return d.number(n, &p.Seed) },
 		"time":     func(n *yaml.Node) error { return d.duration(n, &p.Time) },
 		"scenario": func(n *yaml.Node) error { return d.text(n, &p.Scenario) },

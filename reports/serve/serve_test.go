@@ -252,6 +252,7 @@ func TestSuitesAreShownOverTime(t *testing.T) {
 		"suite-smoke-2": `{"name":"smoke","state":"unexpected","seed":2,"cases":[{"state":"expected"},{"state":"unexpected"}]}`,
 		"suite-evil":    `{"name":"<script>alert(1)</script>","state":"<img src=x>","cases":[]}`,
 		"suite-broken":  `{"name":`,
+		"suite-newer":   `{"name":"smoke","state":{},"format":99}`,
 	} {
 		sub := filepath.Join(dir, folder)
 		err := errors.Join(os.Mkdir(sub, 0o750), os.WriteFile(filepath.Join(sub, rundir.SuiteFile), []byte(text), 0o600),
@@ -278,6 +279,9 @@ func TestSuitesAreShownOverTime(t *testing.T) {
 	}
 	if !strings.Contains(body, "suite-broken: unexpected EOF") {
 		t.Error("what cannot be read is not named")
+	}
+	if !strings.Contains(body, "suite-newer: the file has format 99") {
+		t.Error("a suite of a newer faultline is not refused")
 	}
 	if code, h, body := get(t, srv.URL+"/runs/suite-smoke-2/index.html", nil); code != http.StatusOK || !strings.Contains(body, "the suite") || !strings.Contains(h.Get("Content-Security-Policy"), "sandbox") {
 		t.Errorf("the page of a suite: %d %s", code, body)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -160,10 +161,13 @@ func (s *Server) suiteRun(file string) suiteRun {
 		r.at = fi.ModTime()
 	}
 	var m struct {
+		Format      int
 		Name, State string
 		Cases       []struct{ State string }
 	}
-	if err := json.NewDecoder(io.LimitReader(f, maxSuite)).Decode(&m); err != nil {
+	err = json.NewDecoder(io.LimitReader(f, maxSuite)).Decode(&m)
+	err = cmp.Or(fileformat.Check(m.Format, fileformat.SuiteReport), err) // a newer format explains other errors
+	if err != nil {
 		r.Text = r.Folder + ": " + err.Error()
 		return r
 	}

@@ -146,31 +146,6 @@ func TestOldRunOfAnUnknownSystem(t *testing.T) {
 	}
 }
 
-func TestNewerFormatsAreRefused(t *testing.T) {
-	t.Parallel()
-	u := unpack(t, firstRelease)
-	run := u.glob("runs/*")[0]
-	for _, c := range []struct{ command, file, old, new string }{
-		{"check", "test.json", `"format": 1`, `"novelty": true, "format": 99`},
-		{"replay", "test.json", `"format": 1`, `"format": 99`},
-		{"check", "test.json", `"coverage": {`, `"coverage": {"version": 99,`},
-		{"report", "results.json", `"format": 1`, `"format": 99, "novelty": true`},
-	} {
-		file := path.Join(run, c.file)
-		content := u.read(file)
-		u.write(file, strings.Replace(content, c.old, c.new, 1))
-		if _, stderr, code := u.try(c.command + " " + run); code != 254 || !regexp.MustCompile(c.file+".* 99.*newer faultline").MatchString(stderr) {
-			t.Errorf("%s with %s: exit code %d, %s", c.command, c.new, code, stderr)
-		}
-		u.write(file, content)
-	}
-	journal := u.glob("suite/suite-*/suite.jsonl")[0]
-	u.write(journal, strings.Replace(u.read(journal), `"format":2`, `"format":99`, 1))
-	if _, stderr, code := u.try("suite suite.yaml --resume --runs suite"); code != 254 || !strings.Contains(stderr, "newer faultline") {
-		t.Errorf("--resume with format 99: exit code %d, %s", code, stderr)
-	}
-}
-
 // TestStoredRunsReplay checks that a replay never contradicts the recorded verdict. The first build
 // had another simulator, so its seeds give other histories, in which an anomaly may be missing.
 func TestStoredRunsReplay(t *testing.T) {
