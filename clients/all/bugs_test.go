@@ -28,7 +28,7 @@ func TestEachBugHasAReferenceATriggerAndARange(t *testing.T) {
 				continue
 			}
 			if r.Reference == "" || strings.ContainsAny(r.Reference, " \t") || r.Versions != "" {
-				t.Errorf("%s: %q needs a reference of one word, and ranges instead of a list of versions", s.Name, r.Text)
+				t.Errorf("%s: %q needs a reference of one word, and ranges instead of Versions", s.Name, r.Text)
 			}
 			trigger := cmp.Or(r.Options, r.Fault, r.Needs, r.Quote, r.Forms, r.Command, r.Error)
 			if trigger == "" || trigger == cause.SeveralNodes || r.Anomalies == "" && r.Unknown == "" {
@@ -59,11 +59,15 @@ func system(t *testing.T, name string) clients.System {
 func TestWhichReleasesHaveABug(t *testing.T) {
 	const unaffected, unfixed = "unaffected", ""
 	for bug, fixes := range map[string]map[string]string{
-		"zookeeper ZOOKEEPER-2332": {"3.5.10": "3.9.3", "3.8.4": "3.9.3", "3.9.2": "3.9.3", "3.9.3": unaffected, "": unaffected},
+		"zookeeper ZOOKEEPER-2332": {
+			"3.5.10": "3.9.3", "3.8.4": "3.9.3", "3.9.2": "3.9.3", "3.9.3": unaffected, "": unaffected,
+		},
 		"zookeeper ZOOKEEPER-4643": {"3.8.0": "3.8.5", "3.8.5": unaffected, "3.9.1": "3.9.2", "3.9.2": unaffected},
 		"zookeeper ZOOKEEPER-4925": {"3.9.2": unaffected, "3.9.3": "3.9.4", "3.9.4": unaffected},
 		"zookeeper ZOOKEEPER-2354": {"3.9.6": unfixed, "": unfixed},
-		"etcd etcd-io/etcd#18667":  {"3.4.23": "3.7.0", "3.5.17": "3.7.0", "3.6.16": "3.7.0", "3.7.3": unaffected, "": unaffected},
+		"etcd etcd-io/etcd#18667": {
+			"3.4.23": "3.7.0", "3.5.17": "3.7.0", "3.6.16": "3.7.0", "3.7.3": unaffected, "": unaffected,
+		},
 		"etcd etcd-io/etcd#18089":  {"3.4.23": "3.4.34", "3.5.15": "3.5.16", "3.5.16": unaffected},
 		"etcd etcd-io/etcd#13766":  {"3.4.23": unaffected, "3.5.2": "3.5.3", "3.5.3": unaffected},
 		"redis redis/redis#14963":  {"7.0.15": "8.6.4", "8.6.2": "8.6.4", "8.8.0": unaffected},
@@ -139,7 +143,8 @@ func (e example) reference(t *testing.T) string {
 	}
 	maps.Copy(values, e.settings)
 	for _, risk := range job.Risks(s, version, values, "") {
-		r := rundir.Results{Verdict: checker.Invalid, Nodes: cmp.Or(e.nodes, 3), Anomalies: []rundir.Anomaly{{Anomaly: e.anomaly}}}
+		r := rundir.Results{Verdict: checker.Invalid, Nodes: cmp.Or(e.nodes, 3)}
+		r.Anomalies = []rundir.Anomaly{{Anomaly: e.anomaly}}
 		rundir.About{Risks: []rundir.Risk{risk}}.Explain(&r, h, nil)
 		if risk.Bug && len(r.Causes) > 0 {
 			return risk.Reference
@@ -169,7 +174,8 @@ func mismatch(form string, commands ...string) checker.Anomaly {
 }
 
 func TestTriggersOfEtcd(t *testing.T) {
-	inSequence := []history.Event{{Type: history.Info, F: "sequence", Value: map[string]any{"events": []any{cause.RefusedRevision}}}}
+	result := map[string]any{"events": []any{cause.RefusedRevision}}
+	inSequence := []history.Event{{Type: history.Info, F: "sequence", Value: result}}
 	refusedWrite := []history.Event{{Type: history.Fail, F: "write", Value: "compacted"}}
 	refusedRead := []history.Event{{Type: history.Fail, F: "range", Value: "compacted"}}
 	progress := []history.Event{{Type: history.OK, F: "progress"}}
@@ -181,18 +187,29 @@ func TestTriggersOfEtcd(t *testing.T) {
 			{release: "etcd 3.5.17", anomaly: mismatch("version"), earlier: inSequence},
 			{release: "etcd 3.5.17", anomaly: named("digest-mismatch"), earlier: inSequence},
 			{release: "etcd 3.6.16", anomaly: named("aborted-read"), earlier: refusedWrite},
-			{release: "etcd 3.6.16", anomaly: named("digest-mismatch"), settings: options.Values{"api-beside": "true"}},
+			{
+				release: "etcd 3.6.16", anomaly: named("digest-mismatch"),
+				settings: options.Values{"api-beside": "true"},
+			},
 		},
 		"etcd-io/etcd#18089": {{release: "etcd 3.5.12", anomaly: lost("delete"), faults: compaction}},
 		"etcd-io/etcd#17529": {{release: "etcd 3.5.12", anomaly: lost("put"), faults: compaction}},
 		"etcd-io/etcd#15220": {{release: "etcd 3.5.7", anomaly: named("early-progress"), earlier: progress}},
-		"etcd-io/etcd#15271": {{release: "etcd 3.5.7", anomaly: named("duplicate-event"), faults: []string{"partition"}}},
+		"etcd-io/etcd#15271": {
+			{release: "etcd 3.5.7", anomaly: named("duplicate-event"), faults: []string{"partition"}},
+		},
 		"etcd-io/etcd#14370": {{release: "etcd 3.5.4", anomaly: named("lost"), faults: kill, nodes: 1}},
 		"etcd-io/etcd#13766": {{release: "etcd 3.5.2", anomaly: named("diverged"), faults: kill}},
-		"etcd-io/etcd#14685": {{release: "etcd 3.5.2", anomaly: named("diverged"), faults: []string{"admin:defragment", "kill"}}},
-		"etcd-io/etcd#17780": {{release: "etcd 3.5.13", anomaly: named("version-regression"), faults: []string{"admin:compact", "kill"}}},
+		"etcd-io/etcd#14685": {
+			{release: "etcd 3.5.2", anomaly: named("diverged"), faults: []string{"admin:defragment", "kill"}},
+		},
+		"etcd-io/etcd#17780": {
+			{release: "etcd 3.5.13", anomaly: named("version-regression"), faults: []string{"admin:compact", "kill"}},
+		},
 
-		"etcd-paused-leader-revokes-leases": {{release: "etcd 3.7.3", anomaly: named("early-expiry"), faults: []string{"pause:leader"}}},
+		"etcd-paused-leader-revokes-leases": {
+			{release: "etcd 3.7.3", anomaly: named("early-expiry"), faults: []string{"pause:leader"}},
+		},
 		"": {
 			{release: "etcd 3.5.17", anomaly: named("digest-mismatch")},
 			{release: "etcd 3.5.17", anomaly: named("aborted-read"), earlier: refusedRead},
@@ -217,14 +234,23 @@ func TestTriggersOfRedis(t *testing.T) {
 			{release: "redis 7.0.15", anomaly: mismatch("XREADGROUP: consumer")},
 			{release: "valkey 9.1.0", anomaly: changed("XREADGROUP: consumer after the replay of the log")},
 		},
-		"redis/redis#12898":        {{release: "redis 7.0.15", anomaly: mismatch("XREADGROUP: group's entries-read")}},
-		"redis-xreadgroup-history": {{release: "redis 7.0.15", anomaly: mismatch("XREADGROUP: delivery count", overflow)}},
-		"redis/redis#6744":         {{release: "redis 8.8.0", anomaly: mismatch("XAUTOCLAIM: consumer")}},
-		"redis/redis#15599":        {{release: "redis 7.0.15", anomaly: mismatch("BITFIELD: type", overflow)}},
-		"redis-sort-store-order":   {{release: "redis 7.2.4", anomaly: mismatch("SORT: list", "SORT b BY * ALPHA STORE b")}},
-		"valkey-io/valkey#4342":    {{release: "redis 8.8.0", anomaly: named("G1b"), faults: []string{"disk:torn", "kill"}}},
+		"redis/redis#12898": {{release: "redis 7.0.15", anomaly: mismatch("XREADGROUP: group's entries-read")}},
+		"redis-xreadgroup-history": {
+			{release: "redis 7.0.15", anomaly: mismatch("XREADGROUP: delivery count", overflow)},
+		},
+		"redis/redis#6744":  {{release: "redis 8.8.0", anomaly: mismatch("XAUTOCLAIM: consumer")}},
+		"redis/redis#15599": {{release: "redis 7.0.15", anomaly: mismatch("BITFIELD: type", overflow)}},
+		"redis-sort-store-order": {
+			{release: "redis 7.2.4", anomaly: mismatch("SORT: list", "SORT b BY * ALPHA STORE b")},
+		},
+		"valkey-io/valkey#4342": {
+			{release: "redis 8.8.0", anomaly: named("G1b"), faults: []string{"disk:torn", "kill"}},
+		},
 		"redis-aof-with-zeros": {
-			{release: "redis 7.0.15", anomaly: saying("no-recovery", "# Bad file format"), faults: []string{"disk:torn"}},
+			{
+				release: "redis 7.0.15", anomaly: saying("no-recovery", "# Bad file format"),
+				faults: []string{"disk:torn"},
+			},
 		},
 		"": {
 			{release: "redis 7.2.4", anomaly: mismatch("SETBIT: value", overflow, "SETBIT a 1 1")},
@@ -243,17 +269,25 @@ func TestTriggersOfRedis(t *testing.T) {
 func TestTriggersOfZooKeeperAndNATS(t *testing.T) {
 	emptyLog := saying("no-recovery", "Its log says: java.io.EOFException")
 	synced, kill, partition := options.Values{"reads": "sync"}, []string{"kill"}, []string{"partition"}
-	deleted := checker.Anomaly{Name: "changed-state", Form: "messages", Commands: []string{"$JS.API.STREAM.MSG.DELETE.S"}}
+	deleted := checker.Anomaly{Name: "changed-state", Form: "messages", Commands: []string{"STREAM.MSG.DELETE.S"}}
 	expect(t, map[string][]example{
 		"ZOOKEEPER-2332": {{release: "zookeeper 3.8.4", anomaly: emptyLog, faults: kill}},
 		"ZOOKEEPER-4643": {{release: "zookeeper 3.9.1", anomaly: named("lost"), faults: kill}},
-		"ZOOKEEPER-1675": {{release: "zookeeper 3.9.6", anomaly: named("stale-read"), settings: synced, pause: time.Millisecond}},
+		"ZOOKEEPER-1675": {
+			{release: "zookeeper 3.9.6", anomaly: named("stale-read"), settings: synced, pause: time.Millisecond},
+		},
 		"ZOOKEEPER-4925": {
-			{release: "zookeeper 3.9.3", anomaly: named("stale-read"), settings: synced, pause: time.Second, faults: partition},
+			{
+				release: "zookeeper 3.9.3", anomaly: named("stale-read"),
+				settings: synced, pause: time.Second, faults: partition,
+			},
 		},
 		"nats-refused-delete-is-replayed": {{release: "nats 2.15.3", anomaly: deleted, faults: kill}},
 		"nats-refused-publish-is-stored": {
-			{release: "nats 2.15.3", anomaly: named("aborted-read"), faults: partition, refusal: "nats: wrong last sequence"},
+			{
+				release: "nats 2.15.3", anomaly: named("aborted-read"),
+				faults: partition, refusal: "nats: wrong last sequence",
+			},
 		},
 		"": {
 			{release: "zookeeper 3.8.4", anomaly: emptyLog},

@@ -30,7 +30,8 @@ func TestWhichTransactionsCanSplitTheMembers(t *testing.T) {
 		}
 	}
 	for err, want := range map[error]bool{
-		rpctypes.ErrGRPCCompacted: true, rpctypes.ErrGRPCFutureRev: true, rpctypes.ErrGRPCLeaseNotFound: false, nil: false,
+		rpctypes.ErrGRPCCompacted: true, rpctypes.ErrGRPCFutureRev: true,
+		rpctypes.ErrGRPCLeaseNotFound: false, nil: false,
 	} {
 		if got := refusesRevision(err); got != want {
 			t.Errorf("%v: got %v", err, got)

@@ -21,12 +21,13 @@ func transactionBugs() []clients.Risk {
 	refused := clients.Risk{
 		Reference: "etcd-io/etcd#18667", Affected: "..3.7.0", Needs: cause.RefusedRevision,
 		Anomalies: "aborted-read revision-conflict diverged digest-mismatch replica-mismatch changed-state",
-		Text: "A transaction that writes, and reads at a compacted or future revision, fails at its client's member, " +
-			"but the other members apply its writes (etcd-io/etcd#18667). " +
-			"--opt without=mixed-transactions avoids this in the workload watch, and --opt skip=Txn in the workload api.",
+		Text: "A transaction that writes, and reads at a compacted or future revision, fails at its client's " +
+			"member, but the other members apply its writes (etcd-io/etcd#18667). The workload watch avoids this " +
+			"with --opt without=mixed-transactions, and the workload api with --opt skip=Txn.",
 	}
 	beside := refused // the history does not have the requests of the additional client
-	beside.Options, beside.Needs, beside.Anomalies = dataapi.BesideOption+"=true", "", "version-conflict digest-mismatch"
+	beside.Options, beside.Needs = dataapi.BesideOption+"=true", ""
+	beside.Anomalies = "version-conflict digest-mismatch"
 	return []clients.Risk{refused, beside, {
 		Reference: "etcd-io/etcd#14899", Affected: "3.5.5..3.5.7",
 		Anomalies: "panic", Quote: "nil pointer dereference",
@@ -40,13 +41,14 @@ func crashBugs() []clients.Risk {
 		{
 			Reference: "etcd-io/etcd#15069", Affected: "3.5.5..3.5.7",
 			Anomalies: "no-recovery fatal", Quote: "max entry size", Fault: "disk", Variants: "torn",
-			Text: "A member whose log ends within a record exits with \"max entry size limit exceeded\" (etcd-io/etcd#15069).",
+			Text: "A member whose log ends within a record exits with \"max entry size limit " +
+				"exceeded\" (etcd-io/etcd#15069).",
 		},
 		{
 			Reference: "etcd-unsynced-data-folder", Anomalies: divergence + " lost lost-write incompatible-order",
 			Fault: "disk", Variants: clients.PowerCuts, FileLost: "db:etcd/member/wal",
-			Text: "A new member does not sync the folders above its log. On a file system that keeps only what POSIX " +
-				"promises, a power failure can remove them, and the member starts without its data.",
+			Text: "A new member does not sync the folders above its log. On a file system that keeps only what " +
+				"POSIX promises, a power failure can remove them, and the member starts without its data.",
 		},
 		{
 			Reference: "etcd-unsynced-snapshot-rename", Anomalies: divergence,
@@ -71,8 +73,10 @@ func crashBugs() []clients.Risk {
 				"If it is killed in between, it never applies this entry (etcd-io/etcd#13766).",
 		},
 		{
-			Reference: "etcd-io/etcd#17780", Affected: "..3.4.32 3.5.0..3.5.14", Needs: cause.Compaction + " " + cause.Crash,
-			Anomalies: "version-regression version-conflict revision-conflict stale-read digest-mismatch replica-mismatch",
+			Reference: "etcd-io/etcd#17780", Affected: "..3.4.32 3.5.0..3.5.14",
+			Needs: cause.Compaction + " " + cause.Crash,
+			Anomalies: "version-regression version-conflict revision-conflict stale-read " +
+				"digest-mismatch replica-mismatch",
 			Text: "A member that is killed in a compaction after a delete can start with a lower revision " +
 				"(etcd-io/etcd#17780).",
 		},
@@ -105,7 +109,8 @@ func watchBugs() []clients.Risk {
 		{
 			Reference: "etcd-io/etcd#20221", Affected: "..3.4.38 3.5.0..3.5.22 3.6.0..3.6.2",
 			Anomalies: "unexpected-event", Quote: "although it starts at revision", Needs: snapshot,
-			Text: "A member that gets a snapshot sends old events to the watchers of a future revision (etcd-io/etcd#20221).",
+			Text: "A member that gets a snapshot sends old events to the watchers of a future " +
+				"revision (etcd-io/etcd#20221).",
 		},
 		{
 			Reference: "etcd-late-prev-kv", Anomalies: "wrong-event", Quote: "without the previous value",

@@ -48,7 +48,8 @@ func Galera() clients.System {
 		s.Guide.Risks = append(s.Guide.Risks, clients.Risk{
 			Reference: "galera-commit-and-chain", Options: "commit=" + commit,
 			Anomalies: "G1a G1b G1c dirty-update fractured-read",
-			Text:      "In Galera, COMMIT AND CHAIN sometimes starts no new transaction, so that each later statement commits by itself.",
+			Text: "In Galera, COMMIT AND CHAIN sometimes starts no new transaction, " +
+				"so that each later statement commits by itself.",
 		})
 	}
 	s.Nodes = func(options.Values) (least, most int) { return 3, 9 }

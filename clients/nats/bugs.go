@@ -15,11 +15,13 @@ func bugs() []clients.Risk {
 				"The old one may answer \"wrong last sequence\" while the new one stores the message.",
 		},
 		{
-			Reference: "nats-wrong-last-msg-id", Affected: "2.14.0..", Anomalies: "fatal", Quote: "last msgid mismatch",
-			Text: "A publish whose Nats-Expected-Last-Msg-Id does not match stops a replicated stream on all its servers.",
+			Reference: "nats-wrong-last-msg-id", Affected: "2.14.0..",
+			Anomalies: "fatal", Quote: "last msgid mismatch",
+			Text: "A publish whose Nats-Expected-Last-Msg-Id does not match stops a " +
+				"replicated stream on all its servers.",
 		},
 		{
-			Reference: "nats-refused-delete-is-replayed", Anomalies: "changed-state replica-mismatch",
+			Reference: "nats-refused-delete-is-replayed", Anomalies: "changed-state",
 			Forms: "messages", Command: "STREAM.MSG.DELETE", Needs: cause.SeveralNodes + " " + cause.Crash,
 			Text: "A refused delete of a future sequence number stays in the Raft log. " +
 				"A server that is killed applies it again, and so deletes the message that has got this number.",

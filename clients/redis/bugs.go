@@ -21,12 +21,13 @@ func startBugs() []clients.Risk {
 		{
 			Reference: "redis-aof-with-zeros",
 			Anomalies: "no-recovery", Quote: "Bad file format", Fault: "disk", Variants: "torn",
-			Text: "A power failure can leave zeros in place of unsynced writes, at the end of the append-only file or " +
-				"before later data. Redis then refuses the file. redis-check-aof --fix cuts it off at the first zeros.",
+			Text: "A power failure can leave zeros in place of unsynced writes, at the end of the append-only file " +
+				"or in its middle. Redis then refuses the file. redis-check-aof --fix cuts it off before the zeros.",
 		},
 		{
 			Reference: "redis-early-aof-manifest", Affected: "7.0.0..",
-			Anomalies: "no-recovery", Quote: "Unable to obtain the AOF file", Fault: "disk", Variants: clients.PowerCuts,
+			Anomalies: "no-recovery", Quote: "Unable to obtain the AOF file",
+			Fault: "disk", Variants: clients.PowerCuts,
 			Text: "Redis renames the manifest before it syncs the folder with the new append-only file. On a file " +
 				"system that keeps only what POSIX promises, a power failure can keep the manifest and lose the file.",
 		},
@@ -36,7 +37,8 @@ func startBugs() []clients.Risk {
 			Text: "Redis overwrites nodes.conf in place, so a power failure can damage it (redis/redis#10924).",
 		},
 		{
-			Reference: "redis-unsynced-nodes-conf", Affected: "7.2.0..", Anomalies: "no-recovery fatal", Quote: "cluster",
+			Reference: "redis-unsynced-nodes-conf", Affected: "7.2.0..",
+			Anomalies: "no-recovery fatal", Quote: "cluster",
 			Options: "mode=cluster", Fault: "disk", Variants: clients.PowerCuts,
 			Text: "Redis does not always sync nodes.conf. " +
 				"After a power failure, a node can refuse the damaged file, or start without its identity.",

@@ -32,18 +32,22 @@ func streamBugs() []clients.Risk {
 	return []clients.Risk{
 		{
 			Reference: "redis/redis#6744",
-			Anomalies: unpropagated, Forms: differences("XCLAIM", "consumer") + "|" + differences("XAUTOCLAIM", "consumer"),
-			Text: "If XCLAIM or XAUTOCLAIM claims nothing, its new consumer exists only at the primary (redis/redis#6744).",
+			Anomalies: unpropagated,
+			Forms:     differences("XCLAIM", "consumer") + "|" + differences("XAUTOCLAIM", "consumer"),
+			Text: "If XCLAIM or XAUTOCLAIM claims nothing, " +
+				"its new consumer exists only at the primary (redis/redis#6744).",
 		},
 		{
 			Reference: "redis/redis#14963", Affected: "..8.6.4",
 			Anomalies: unpropagated, Forms: differences("XREADGROUP", "consumer"),
-			Text: "If XREADGROUP delivers no new entry, its new consumer exists only at the primary (redis/redis#14963).",
+			Text: "If XREADGROUP delivers no new entry, " +
+				"its new consumer exists only at the primary (redis/redis#14963).",
 		},
 		{
 			Reference: "redis/redis#12898", Affected: "7.0.0..7.4.0",
 			Anomalies: unpropagated, Forms: differences("XREADGROUP", "group's entries-read"),
-			Text: "Without NOACK, XREADGROUP advances the group's entries-read only at the primary (redis/redis#12898).",
+			Text: "Without NOACK, XREADGROUP advances the group's entries-read only at the " +
+				"primary (redis/redis#12898).",
 		},
 		{
 			Reference: "redis-xreadgroup-history",
@@ -59,11 +63,14 @@ func commandBugs() []clients.Risk {
 		{
 			Reference: "redis/redis#15599",
 			Anomalies: unpropagated, Forms: differences("BITFIELD", "type", "value"), Command: "FAIL",
-			Text: "A BITFIELD whose writes all overflow creates or extends its key, but is not replicated (redis/redis#15599).",
+			Text: "A BITFIELD whose writes all overflow creates or extends its key, " +
+				"but is not replicated (redis/redis#15599).",
 		},
 		{
-			Reference: "redis-sort-store-order", Anomalies: unpropagated, Forms: differences("SORT", "list"), Command: "ALPHA",
-			Text: "If SORT with BY, ALPHA and STORE finds equal weights, each server stores the elements in an order of its own.",
+			Reference: "redis-sort-store-order", Anomalies: unpropagated,
+			Forms: differences("SORT", "list"), Command: "ALPHA",
+			Text: "If SORT with BY, ALPHA and STORE finds equal weights, " +
+				"each server stores the elements in an order of its own.",
 		},
 		{
 			Reference: "redis/redis#14224", Affected: "7.4.0..7.4.6 8.0.0..8.0.4",
@@ -73,7 +80,8 @@ func commandBugs() []clients.Risk {
 		{
 			Reference: "redis-hpersist-at-late-replica", Affected: "7.4.0..",
 			Anomalies: unpropagated, Forms: differences("HPERSIST", "type", "field"),
-			Text: "A replica that lags removes a field whose expiry has passed, although a later HPERSIST has kept the field.",
+			Text: "A replica that lags removes a field whose expiry has passed, " +
+				"although a later HPERSIST has kept the field.",
 		},
 	}
 }
@@ -81,7 +89,8 @@ func commandBugs() []clients.Risk {
 func vectorBugs() []clients.Risk {
 	return []clients.Risk{
 		{
-			Reference: "redis-vadd-update", Affected: "8.0.0..", Anomalies: unpropagated, Forms: differences("VADD", "vector"),
+			Reference: "redis-vadd-update", Affected: "8.0.0..",
+			Anomalies: unpropagated, Forms: differences("VADD", "vector"),
 			Text: "A VADD that replaces an element reaches neither the replicas nor the append-only file.",
 		},
 		{
@@ -92,7 +101,8 @@ func vectorBugs() []clients.Risk {
 		{
 			Reference: "redis-vadd-cas-in-aof", Affected: "8.0.0..",
 			Anomalies: "fatal no-recovery", Quote: "(fakeClient->flags & CLIENT_BLOCKED) == 0",
-			Text: "A server aborts when it loads an append-only file that has a VADD with CAS. --opt skip=VADD avoids this.",
+			Text: "A server aborts when it loads an append-only file that has a VADD with CAS. " +
+				"--opt skip=VADD avoids this.",
 		},
 	}
 }

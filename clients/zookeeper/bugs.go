@@ -15,7 +15,8 @@ func startBugs() []clients.Risk {
 	staleEpoch := func(message string) clients.Risk {
 		return clients.Risk{
 			Reference: "ZOOKEEPER-2354", Anomalies: "no-recovery", Quote: message, Needs: cause.Crash,
-			Text: "A server that dies after it has stored the writes of a new epoch, but before it has stored the epoch, " +
+			Text: "A server that dies after it has stored the writes of a new epoch, " +
+				"but before it has stored the epoch, " +
 				"exits at every start (ZOOKEEPER-2354). ZOOKEEPER-4269 has fixed only a part of this.",
 		}
 	}
@@ -45,11 +46,13 @@ func startBugs() []clients.Risk {
 
 // dataBugs returns the bugs that lose writes, or hide them from a read.
 func dataBugs() []clients.Risk {
-	const losses = "lost lost-write diverged incompatible-order out-of-bounds digest-mismatch replica-mismatch changed-state"
+	const losses = "lost lost-write diverged incompatible-order out-of-bounds digest-mismatch " +
+		"replica-mismatch changed-state"
 	gap := clients.Risk{
 		Reference: "ZOOKEEPER-4925", Affected: "3.9.3..3.9.4",
 		Anomalies: losses, Needs: cause.SeveralNodes + " " + cause.Disruption,
-		Text: "A server that has caught up can have a gap in the log that it later sends to followers (ZOOKEEPER-4925).",
+		Text: "A server that has caught up can have a gap in the log that it later sends to " +
+			"followers (ZOOKEEPER-4925).",
 	}
 	gapInRead := gap // without a sync, any read may be stale
 	gapInRead.Options, gapInRead.Anomalies = "reads=sync", "stale-read"

@@ -142,7 +142,7 @@ func shorter(a, b shown) int {
 // untested says which rule the run has not tested, or returns "".
 func (j *job) untested() string {
 	if j.Figures["undecided_spaces"] > 0 {
-		return "the nodes showed different states of a key space, but the leader's state kept changing without a request"
+		return "the nodes showed different states of a key space, but the leader's state kept changing by itself"
 	}
 	if j.Figures["requests"] == j.Figures["refused_requests"] {
 		return "no request was accepted and compared: see the errors returned to clients"

@@ -27,7 +27,9 @@ func found(findings ...api.Finding) []history.Event {
 func fault(spec string, tookEffect bool) (events []history.Event) {
 	name, arg, _ := strings.Cut(spec, ":")
 	e := evidence.Event{ID: name, Arg: arg, TookEffect: tookEffect, Background: name == "admin"}
-	e.Effect = map[string]string{"kill": history.Restarts, "stop": history.Restarts, "partition": history.Silences}[name]
+	e.Effect = map[string]string{
+		"kill": history.Restarts, "stop": history.Restarts, "partition": history.Silences,
+	}[name]
 	e.Evidence = evidence.Facts{Clean: spec == "stop"}.Into(nil)
 	for _, e.Phase = range []string{evidence.Start, evidence.Probe, evidence.Heal} {
 		events = append(events, history.Event{Process: history.Nemesis, Type: history.Info, F: name, Value: e.Value()})
@@ -39,7 +41,8 @@ func fault(spec string, tookEffect bool) (events []history.Event) {
 func skipped(name string) []history.Event {
 	skip := evidence.Facts{Skipped: &evidence.Skip{Step: name, Why: "cannot find the leader"}}
 	gone := evidence.Event{ID: name, Phase: evidence.Gone, Evidence: skip.Into(nil)}
-	return append(fault(name, false), history.Event{Process: history.Nemesis, Type: history.OK, F: name, Value: gone.Value()})
+	last := history.Event{Process: history.Nemesis, Type: history.OK, F: name, Value: gone.Value()}
+	return append(fault(name, false), last)
 }
 
 var (
@@ -64,11 +67,12 @@ func check(t *testing.T, parts ...[]history.Event) checker.Result {
 }
 
 func TestVerdicts(t *testing.T) {
+	undecided, kill := op(api.Sequence, "n1", result{api.Undecided: int64(1)}), fault("kill", true)
 	stepless := op(api.Recheck, "n1", result{api.Spaces: int64(4)})
 	for want, parts := range map[string][][]history.Event{
-		"valid":                        {compared, rechecked, described, fault("kill", true), lost},
-		"invalid: changed-state":       {compared, rechecked, described, fault("stop", true), lost, fault("kill", true)},
-		"unknown: the nodes showed":    {compared, rechecked, described, op(api.Sequence, "n1", result{"undecided": int64(1)})},
+		"valid":                        {compared, rechecked, described, kill, lost},
+		"invalid: changed-state":       {compared, rechecked, described, fault("stop", true), lost, kill},
+		"unknown: the nodes showed":    {compared, rechecked, described, undecided},
 		"unknown: no request":          {rechecked, described},
 		"unknown: the state of n1":     {alone, rechecked, described},
 		"unknown: the final":           {compared, rechecked},

@@ -35,7 +35,9 @@ func (j *job) canHaveLost(f shown) (suspects []faults.Span) {
 		return s.Start > j.h.Done(f.op) || skipped(s)
 	})
 	// A fail-over loses nothing that all nodes have. But keys that move get new copies, which can lag.
-	moved := slices.ContainsFunc(earlier, func(s faults.Span) bool { return s.Is("admin:reshard") && s.End >= f.Written })
+	moved := slices.ContainsFunc(earlier, func(s faults.Span) bool {
+		return s.Is("admin:reshard") && s.End >= f.Written
+	})
 	copiesKnown := f.Copies > 0
 	someNodeLacked := moved || copiesKnown && f.Copies < j.mostCopies()
 	for _, s := range earlier {

@@ -51,8 +51,12 @@ func needs(event string) causes.Condition { return causes.Condition{Needs: []str
 
 func TestAStaleReadNamesTheServersOfItsReads(t *testing.T) {
 	for want, ops := range map[string][]history.Event{
-		"n1 answered the last read, and n3 answered an earlier read": {ok("write", "n2"), ok("read", "n3"), ok("read", "n1")},
-		"n1 answered the last read, and n3 answered a write":         {ok("write", "n2"), ok("write", "n3"), ok("read", "n1")},
+		"n1 answered the last read, and n3 answered an earlier read": {
+			ok("write", "n2"), ok("read", "n3"), ok("read", "n1"),
+		},
+		"n1 answered the last read, and n3 answered a write": {
+			ok("write", "n2"), ok("write", "n3"), ok("read", "n1"),
+		},
 		"n2 and n1 answered": {ok("txn", "n2"), ok("txn", "n2"), ok("txn", "n1")},
 		"":                   {ok("write", "n1"), ok("read", "n1"), ok("read", "n1")},
 	} {
@@ -90,10 +94,16 @@ func TestWhichFaultsCount(t *testing.T) {
 		"a paused node":              {needs(cause.NodePause), []faults.Span{at(during, "pause", "")}, true},
 		"paused clients":             {needs(cause.NodePause), []faults.Span{at(during, "pause", "clients")}, false},
 		"a compaction":               {lasting(cause.Compaction), []faults.Span{at(before, "admin", "compact")}, true},
-		"other maintenance":          {lasting(cause.Compaction), []faults.Span{at(before, "admin", "transfer")}, false},
-		"two restarts":               {lasting(cause.SecondRestart), []faults.Span{at(before, "disk", "torn"), at(during, "kill", "")}, true},
-		"one restart in time":        {lasting(cause.SecondRestart), []faults.Span{at(before, "disk", "torn"), at(after, "kill", "")}, false},
-		"an unknown event":           {needs("eclipse"), []faults.Span{at(during, "kill", "")}, false},
+		"other maintenance": {
+			lasting(cause.Compaction), []faults.Span{at(before, "admin", "transfer")}, false,
+		},
+		"two restarts": {
+			lasting(cause.SecondRestart), []faults.Span{at(before, "disk", "torn"), at(during, "kill", "")}, true,
+		},
+		"one restart in time": {
+			lasting(cause.SecondRestart), []faults.Span{at(before, "disk", "torn"), at(after, "kill", "")}, false,
+		},
+		"an unknown event": {needs("eclipse"), []faults.Span{at(during, "kill", "")}, false},
 	} {
 		if got := evidence(causes.Run{History: h, Faults: c.faults}, c.want, "k", 2, 3); (got != "") != c.met {
 			t.Errorf("%s: got the evidence %q", name, got)

@@ -31,11 +31,17 @@ func TestWhichBugsFitACrashState(t *testing.T) {
 		crash *Crash
 		want  []string
 	}{
-		"no crash state":            {nil, []string{"kill"}},
-		"a file is left":            {&Crash{Folders: []Folder{folder("db", "log", "log/1.tmp")}}, []string{"left", "kill"}},
-		"one node lacks the folder": {&Crash{Folders: []Folder{folder("db", "log"), folder("db")}}, []string{"lost", "kill"}},
-		"another program lacks it":  {&Crash{Folders: []Folder{folder("db", "log"), folder("sentinel")}}, []string{"kill"}},
-		"a kill would do no harm":   {&Crash{Need: crashfs.POSIX, Folders: []Folder{folder("db")}}, []string{"lost"}},
+		"no crash state": {nil, []string{"kill"}},
+		"a file is left": {
+			&Crash{Folders: []Folder{folder("db", "log", "log/1.tmp")}}, []string{"left", "kill"},
+		},
+		"one node lacks the folder": {
+			&Crash{Folders: []Folder{folder("db", "log"), folder("db")}}, []string{"lost", "kill"},
+		},
+		"another program lacks it": {
+			&Crash{Folders: []Folder{folder("db", "log"), folder("sentinel")}}, []string{"kill"},
+		},
+		"a kill would do no harm": {&Crash{Need: crashfs.POSIX, Folders: []Folder{folder("db")}}, []string{"lost"}},
 	} {
 		var got []string
 		for _, r := range risksAfter(c.crash, s, "", nil, "") {
