@@ -96,9 +96,13 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 	return hunt.Run(ctx, hunt.Lab{Parts: parts, Session: runner.Session{Folder: folder}, Perform: perform, Shrink: shrink}, test, o)
 }
 
-// injected returns a history in which all faults of a job take effect.
+// injected returns a history in which all faults of a job take effect. Its operations are the triggers
+// of etcd's known bugs: a compaction, and a transaction that is refused for its revision.
 func injected(j job.Job) *history.History {
-	h := &history.History{}
+	h, _ := history.Of( // these events are well-formed
+		history.Event{F: "compact"}, history.Event{Type: history.OK, F: "compact"},
+		history.Event{F: "write"}, history.Event{Type: history.Fail, F: "write", Value: "compacted"},
+	)
 	plan, faults := j.Plan()
 	for _, s := range plan.Steps {
 		f, _ := nemesis.Find(faults, s.Fault)
