@@ -24,6 +24,13 @@ const (
 	ExtraCondition
 	// ExtraVersion names the field from which History.Version comes. It lists only versions of 0.
 	ExtraVersion
+	// ExtraObserved names the field from which History.Observed comes. It lists no values.
+	ExtraObserved
+	// ExtraOwner is the owner of a lock, outside the value of the operation.
+	ExtraOwner
+	// ExtraAside is a field that stands where its name has no meaning: a token inside an unknown object,
+	// or a value beside the argument and the result. The Name of a nested field is its path, "meta.token".
+	ExtraAside
 	extraKinds
 )
 
@@ -136,11 +143,19 @@ func (l *loader) keepFields(t *syntax.Tape, i int32, name *guess.OperationName) 
 		l.keep(f.Condition.Column, ExtraCondition, i, l.extraValue(t, f.Condition.At))
 	}
 	for _, c := range f.Extra {
+		if c.Nested {
+			l.extraOf(c, ExtraAside) // tells the checker that the field is accounted for, even without values
+		}
 		switch {
 		case c.Signal == guess.Ignore && c.Only == "" || guess.Blank(t, c.Node):
-		case c.Signal == "" || c.Signal == guess.Ignore && !c.Concerns(name):
-			l.keepUnknown(t, c, i)
+		case c.Signal == guess.Owner && name.OnLock():
+			c.Used = true
+			l.keep(c, ExtraOwner, i, l.extraValue(t, c.Node))
+		case c.Signal == "" || c.Signal == guess.Owner || c.Signal == guess.Ignore && !c.Concerns(name):
+			c.Skip(t, c.Node)
+			l.keepUnknown(t, guess.Placed{Column: c, At: c.Node}, i, name)
 		case !c.Concerns(name):
+			c.Skip(t, c.Node)
 		case c.Signal == guess.Token:
 			c.Used = true
 			l.keep(c, ExtraToken, i, l.extraValue(t, c.Node))
@@ -154,17 +169,68 @@ func (l *loader) keepFields(t *syntax.Tape, i int32, name *guess.OperationName) 
 	}
 	for _, r := range []guess.Role{guess.RoleExpected, guess.RoleNew} {
 		if !guess.Zero(t, f.At[r]) {
-			l.keepUnknown(t, f.From[r], i)
+			f.Skip(t, r)
+			l.keepUnknown(t, f.Placed(r), i, name)
 		}
 	}
 }
 
-func (l *loader) keepUnknown(t *syntax.Tape, c *guess.Column, i int32) {
-	kind := ExtraField
-	if c.Inner {
+func (l *loader) keepUnknown(t *syntax.Tape, p guess.Placed, i int32, name *guess.OperationName) {
+	c, kind := p.Column, ExtraField
+	switch {
+	case c.Nested:
+		kind = ExtraAside
+	case c.Inner:
 		kind = ExtraInner
 	}
-	l.keep(c, kind, i, l.word(t, c, c.Node))
+	v := l.word(t, c, p.At)
+	if v == None && t.IsText(p.At) && (c.KeepAll || name.Class == guess.Swaps) { // a cas may report the value it found
+		v = l.extraValue(t, p.At)
+	}
+	l.keep(c, kind, i, v)
+}
+
+// skipResults notes the fields of an invocation that only a completion has a use for.
+func (l *loader) skipResults(t *syntax.Tape) {
+	for _, r := range [...]guess.Role{guess.RoleObserved, guess.RoleOutput, guess.RoleError} {
+		l.fields.Skip(t, r)
+	}
+	if l.fields.Condition.Column == nil {
+		l.fields.Skip(t, guess.RoleVersion)
+	}
+}
+
+// keepAsides stores the values in the completion of operation i that are neither its argument nor its result.
+func (l *loader) keepAsides(t *syntax.Tape, i int32, name *guess.OperationName) {
+	f := l.fields
+	keep := func(p guess.Placed) {
+		if !guess.Blank(t, p.At) {
+			l.keep(p.Column, ExtraAside, i, l.extraValue(t, p.At))
+		}
+	}
+	keep(f.Displaced)
+	if f.OKIsData(t) {
+		l.keep(f.From[guess.RoleOK], ExtraInner, i, l.word(t, f.From[guess.RoleOK], f.At[guess.RoleOK]))
+	}
+	value := f.At[guess.RoleValue]
+	switch {
+	case !f.Has(t, guess.RoleValue) || name.Class == guess.Unclassed || hasMops(l.h.F(int(i))):
+	case f.Shape == guess.Pairs:
+		if name.Class == guess.Reads && f.Has(t, guess.RoleOutput) {
+			f.Skip(t, guess.RoleOutput)
+			keep(f.Placed(guess.RoleOutput))
+		}
+		if name.Class == guess.Swaps && f.Denies(t, guess.RoleOutput) && t.Nodes[value].Kind < syntax.List {
+			keep(f.Placed(guess.RoleValue)) // false has taken its place as the result
+		}
+	case name.Class == guess.Reads:
+	case f.Has(t, guess.RoleInput) || name.Class == guess.Swaps && f.Has(t, guess.RoleNew):
+		if !l.h.same(l.valueAt(t, value), l.h.in[i]) {
+			keep(f.Placed(guess.RoleValue))
+		}
+	case name.OnLock() && (t.Nodes[value].Kind == syntax.False || t.IsText(value)): // it may be a refusal
+		l.keep(f.From[guess.RoleValue], ExtraAside, i, l.word(t, f.From[guess.RoleValue], value))
+	}
 }
 
 // keepReply stores the reply or the error that the completion of operation i has beside its value.
@@ -175,8 +241,9 @@ func (l *loader) keepReply(t *syntax.Tape, i int32, name *guess.OperationName) {
 		l.keep(f.Problem.Column, ExtraError, i, text)
 	}
 	if f.Contrary != nil {
-		l.keepUnknown(t, f.Contrary, i)
+		l.keepUnknown(t, guess.Placed{Column: f.Contrary, At: f.Contrary.Node}, i, name)
 	}
+	l.keepAsides(t, i, name)
 	if at := f.At[guess.RoleVersion]; at != 0 && t.Nodes[at].Kind == syntax.Int && t.Nodes[at].N == 0 {
 		l.keep(f.From[guess.RoleVersion], ExtraVersion, i, Int(0))
 	}

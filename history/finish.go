@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -59,7 +60,11 @@ func (l *loader) finish() error {
 	if !h.origin.uninvoked {
 		l.finishTimes()
 	}
-	if err := l.finishOrder(); err != nil {
+	err := l.finishOrder()
+	if !l.times.unused {
+		err = cmp.Or(l.times.grouping.CheckTimes(), err)
+	}
+	if err != nil {
 		return err
 	}
 	l.renumberAfterInfo()
@@ -239,7 +244,7 @@ func (l *loader) renumberAfterInfo() {
 
 // finishFields reports misnamed values, and notes the fields that were renamed or ignored.
 func (l *loader) finishFields() error {
-	if err := l.fields.MissingValues(); err != nil {
+	if err := cmp.Or(l.fields.MissingValues(), l.values.grouping.CheckValues()); err != nil {
 		return err
 	}
 	l.fields.NoteUnusedNames()

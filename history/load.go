@@ -194,6 +194,9 @@ func (l *loader) readText(text *syntax.Text) error {
 			if err = l.record(&r.Tape); err == nil {
 				continue
 			}
+			if placed, ok := errors.AsType[*Error](err); ok { // it is about an earlier line
+				return placed
+			}
 			err = r.At(err)
 		}
 		for _, note := range r.Notes {

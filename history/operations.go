@@ -74,6 +74,9 @@ func (l *loader) argumentAndResult(t *syntax.Tape, name *guess.OperationName, cl
 	}
 	if class == guess.Reads && (in == value || t.Nodes[in].Kind != syntax.List) {
 		if mops, _ := l.transactionAt(t, in, name); mops == 0 {
+			if in != value {
+				f.Skip(t, guess.RoleInput)
+			}
 			in = 0
 		}
 	}
@@ -102,7 +105,7 @@ func (l *loader) completeInterval(t *syntax.Tape, c *client, e *Event) error {
 		e.Time = call
 		return l.complete(c, e)
 	case e.Time != noTime && e.Type != Invoke && !never && (t.Nodes[at].Kind != syntax.Int || t.Nodes[at].N != 0):
-		return errors.New("the operation returns before it is called")
+		return cmp.Or(l.times.grouping.Reorders(), errors.New("the operation returns before it is called"))
 	}
 	if e.Type == OK {
 		l.clients.endless++

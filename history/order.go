@@ -185,7 +185,7 @@ func (l *loader) usePositions() {
 	for i := range h.Faults {
 		h.Faults[i].Time = time.Duration(h.Faults[i].Index)
 	}
-	h.origin.untimed = true
+	h.origin.untimed, l.times.unused = true, true
 }
 
 // breakTies settles the order of events with equal times: they are concurrent, or in the order of

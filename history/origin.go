@@ -16,7 +16,7 @@ type origin struct {
 	marks  map[string][]int32 // the sorted operations that have each mark
 	extras []*Extra
 
-	untimed, uninvoked, anonymous bool
+	untimed, uninvoked, anonymous, oneRecord bool
 }
 
 // Format returns the format from which Load or Decode read h, or "".
@@ -38,6 +38,10 @@ func (h *History) HasInvocations() bool { return !h.origin.uninvoked }
 // HasProcesses reports whether h shows the process of every operation. If not, h has no session
 // order: each operation whose process is unknown has a number of its own.
 func (h *History) HasProcesses() bool { return !h.origin.anonymous }
+
+// OneRecordPerOperation reports whether the file of h has each operation in one record. Then an argument
+// and a result may stand in the same field.
+func (h *History) OneRecordPerOperation() bool { return h.origin.oneRecord }
 
 // Position returns the file and the line of the event with the given index; see Index and Ret. It
 // returns "" and 0 if h was not read from a file, or has no such event.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/faultline-dev/faultline/history/internal/guess"
@@ -51,6 +52,9 @@ func (l *loader) record(t *syntax.Tape) error {
 	if err := f.CheckSpelling(); err != nil {
 		return err
 	}
+	if f.Syntax == syntax.CSV {
+		f.WatchValues(&l.values.grouping, t)
+	}
 	switch {
 	case l.fields.Shape != guess.Pairs:
 		err = l.operationRecord(t, c, e)
@@ -85,7 +89,7 @@ func (l *loader) decideShape(t *syntax.Tape, typ guess.Type) error {
 	if l.h.Len() > 0 && (whole != l.whole || uninvoked != l.h.origin.uninvoked) {
 		return errors.New("this file has another kind of records than the files before it; all must have invocations, or whole operations, or only completions")
 	}
-	l.whole, l.h.origin.uninvoked = whole, uninvoked
+	l.whole, l.h.origin.uninvoked, l.h.origin.oneRecord = whole, uninvoked, whole || uninvoked
 	return nil
 }
 
@@ -103,6 +107,9 @@ func (l *loader) invocationRecord(t *syntax.Tape, c *client, e *Event) error {
 	if f := l.fields; f.At[guess.RoleVersion] != 0 && t.Nodes[f.At[guess.RoleVersion]].Kind == syntax.Int {
 		f.Condition = guess.Placed{Column: f.From[guess.RoleVersion], At: f.At[guess.RoleVersion]}
 	}
+	if !l.fields.Ordinary() || l.fields.HasDetails() {
+		l.skipResults(t)
+	}
 	return l.invokeRecord(t, c, e, name)
 }
 
@@ -115,10 +122,8 @@ func (l *loader) describeInvocation(t *syntax.Tape, c *client, e *Event, name *g
 	key := f.Take(t, guess.RoleKey)
 	mops, group := l.transactionAt(t, at, name)
 	switch {
-	case name == nil && mops == 0 && l.fields.Structs && len(f.Extra) == 0:
-		return nil, nil, fmt.Errorf("%w; if Go wrote the file, export the fields of the input's struct", f.Missing("f"))
 	case name == nil && mops == 0:
-		return nil, nil, f.Missing("f")
+		return nil, nil, f.MissingOperation(t)
 	case name == nil: // histories for Elle omit it
 		name = l.fields.OperationName([]byte("txn"))
 	}
@@ -153,6 +158,10 @@ func (l *loader) describeInvocation(t *syntax.Tape, c *client, e *Event, name *g
 
 func (l *loader) invokeRecord(t *syntax.Tape, c *client, e *Event, name *guess.OperationName) error {
 	if err := l.invoke(c, e); err != nil {
+		if len(l.h.fs.names) >= syntax.MaxKinds && guess.HasArguments(name.F) {
+			return fmt.Errorf("%w; give the arguments in %.64q fields of their own, as in %s",
+				err, name.F, l.fields.Example())
+		}
 		return err
 	}
 	l.mark(c.open - 1)
@@ -254,13 +263,29 @@ func (l *loader) details(t *syntax.Tape, e *Event) {
 	nullCounts := f.Syntax != syntax.CSV && (e.Type == Fail && !l.values.observedAlways || l.literal)
 	if at := f.Take(t, guess.RoleObserved); at != 0 || f.At[guess.RoleObserved] != 0 && nullCounts {
 		e.Observed = &Seen{l.fields.Plain(at)}
+		l.extraOf(f.From[guess.RoleObserved], ExtraObserved)
 	}
 	e.Server, e.Error = l.fields.Label(f.Take(t, guess.RoleServer)), l.fields.Label(f.Take(t, guess.RoleError))
 	e.Form = l.fields.Label(f.Take(t, guess.RoleForm))
-	if at := f.Take(t, guess.RoleVersion); at != 0 && t.Nodes[at].Kind <= syntax.Number {
-		e.Version, _ = l.fields.Lenient(at).(int64)
-		l.extraOf(f.From[guess.RoleVersion], ExtraVersion)
+	if at := f.Take(t, guess.RoleVersion); at != 0 {
+		e.Version = l.version(t, at)
 	}
+}
+
+// version returns the version at a node, or 0 if it is no whole number. Many APIs put large numbers in quotes.
+func (l *loader) version(t *syntax.Tape, at int) int64 {
+	f := l.fields
+	n, whole := f.Lenient(at).(int64)
+	if t.IsText(at) {
+		quoted, err := strconv.ParseInt(string(t.Text(at)), 10, 64)
+		n, whole = quoted, err == nil && quoted <= syntax.Exact
+	}
+	if !whole {
+		f.Skip(t, guess.RoleVersion)
+		return 0
+	}
+	l.extraOf(f.From[guess.RoleVersion], ExtraVersion)
+	return n
 }
 
 // faultRecord stores an event of the nemesis.

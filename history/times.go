@@ -25,6 +25,8 @@ type times struct {
 	parser       guess.DateParser
 	unreadable   error // the first time that was not understood
 	unreadableAt int   // its event
+	grouping     guess.Grouping
+	unused       bool // the order of the lines counts instead
 
 	last           time.Duration
 	rising, steady bool // no time is before, or not after, that of the previous event
@@ -40,6 +42,7 @@ func (l *loader) timeOf(t *syntax.Tape, r, other guess.Role) time.Duration {
 	if at == 0 {
 		return noTime
 	}
+	f.WatchNumber(&l.times.grouping, t, r)
 	unit := f.From[r].Unit
 	if l.TimeUnit != 0 {
 		unit = l.TimeUnit
@@ -55,7 +58,7 @@ func (l *loader) timeOf(t *syntax.Tape, r, other guess.Role) time.Duration {
 		when = l.parseTime(text, unit)
 	}
 	if when == noTime && l.times.unreadable == nil {
-		l.times.unreadable = fmt.Errorf("the time %s is neither a number nor a date like 2006-01-02T15:04:05.999Z, or does not fit the other times", l.fields.Describe(at))
+		l.times.unreadable = f.UnreadableTime(t, r)
 		l.times.unreadableAt = l.h.events
 	}
 	return when
@@ -75,6 +78,9 @@ func (l *loader) parseTime(text []byte, unit time.Duration) time.Duration {
 	}
 	if d, err := time.ParseDuration(strings.ReplaceAll(s, " ", "")); err == nil {
 		return l.stamp(int64(d), 0, time.Nanosecond)
+	}
+	if whole, nanos, ok := guess.DecimalTime(guess.Ungrouped(text)); ok {
+		return l.stamp(whole, nanos, unit)
 	}
 	if x, _, err := syntax.ParseNumber(s); err == nil { // 1.5e-3, 7/2, 12N
 		if f, ok := x.(float64); ok {

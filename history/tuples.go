@@ -3,8 +3,10 @@ package history
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/faultline-dev/faultline/history/internal/guess"
+	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
 
 // tuple splits the argument of operation i, if it has the form [key value] of Jepsen's independent
@@ -73,7 +75,7 @@ func (l *loader) finishKeys() error {
 		if err := l.fields.CheckForKeys(h.Len()); err != nil {
 			return h.ErrorAt(h.Index(0), err)
 		}
-		return nil
+		return l.refuseFlatSwaps(classes)
 	}
 	none, ok := h.keys.index[""]
 	if !ok || l.endLine {
@@ -97,6 +99,50 @@ func (l *loader) finishKeys() error {
 	return nil
 }
 
+// refuseFlatSwaps refuses a compare-and-set such as [key expected new] in a history without keys.
+func (l *loader) refuseFlatSwaps(classes []guess.Class) error {
+	const flat = 3
+	h := l.h
+	if !slices.Contains(classes, guess.Swaps) {
+		return nil
+	}
+	for i := range h.Len() {
+		if classes[h.kind[i]] != guess.Swaps || h.in[i].IsPair() || !h.matters(i, guess.Swaps) {
+			continue
+		}
+		list, _ := h.Go(h.in[i]).([]any)
+		if len(list) == flat {
+			example := l.inSyntax(`{"f":"cas","key":"x","value":[1,2]}`, `{:f :cas, :key "x", :value [1 2]}`)
+			return h.ErrorAt(h.Index(i), fmt.Errorf("this %s has the value %.80s, but needs [expected new]; "+
+				"give each operation its key in the field \"key\", as in %s", h.F(i), syntax.Spell(list), example))
+		}
+	}
+	return nil
+}
+
+// noTuple returns the error for operation i of an independent test, whose value has another form.
+func (l *loader) noTuple(i int, class guess.Class) error {
+	h := l.h
+	form := "[key value], such as " + l.inSyntax(`["x",1]`, `["x" 1]`)
+	switch class {
+	case guess.Swaps:
+		form = "[key [expected new]], such as " + l.inSyntax(`["x",[1,2]]`, `["x" [1 2]]`)
+	case guess.Reads, guess.Locks:
+		form = l.inSyntax(`[key,null], such as ["x",null]`, `[key nil], such as ["x" nil]`)
+	case guess.Writes, guess.Unclassed:
+	}
+	return fmt.Errorf("this %s has no [key value] pair, but other operations have one; its value is %.80s; expected %s",
+		h.F(i), syntax.Spell(h.Go(h.in[i])), form)
+}
+
+// inSyntax returns the spelling of an example that suits the file.
+func (l *loader) inSyntax(json, edn string) string {
+	if l.fields.Syntax == syntax.JSON || l.fields.Syntax == syntax.CSV {
+		return json
+	}
+	return edn
+}
+
 // matters reports whether operation i may have changed or shown anything.
 func (h *History) matters(i int, class guess.Class) bool {
 	return h.typ[i] == OK || h.typ[i] == Info && (class != guess.Reads || h.F(i) == "dequeue")
@@ -117,7 +163,7 @@ func (l *loader) splitTuples(classes []guess.Class) error {
 		key, value, ok := h.tuple(i, class)
 		if !ok {
 			if !hasMops(h.F(i)) && h.matters(i, class) && (class != guess.Unclassed || h.in[i] != Nil) {
-				return h.ErrorAt(h.Index(i), fmt.Errorf("this %s has no [key value] pair, but other operations have one; add its key", h.F(i)))
+				return h.ErrorAt(h.Index(i), l.noTuple(i, class))
 			}
 			h.key[i] = h.keys.of("")
 			keyless++

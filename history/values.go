@@ -14,6 +14,7 @@ type values struct {
 	value         Value
 	steps, called steps
 	text          []byte
+	grouping      guess.Grouping // of the values in CSV
 
 	observedAlways        bool // invocations have the field observed too
 	staleKeys, staleKinds bool // History.keys or History.fs may have unused names

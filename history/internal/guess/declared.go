@@ -40,6 +40,9 @@ func (f *Fields) IsField(name []byte) bool {
 // declare gives a column the meaning that the user chose, if any.
 func (f *Fields) declare(c *Column) {
 	given, only := f.Given.declaration(c.Name)
+	if given == "" && c.Nested {
+		given, only = f.Given.declaration(c.leaf)
+	}
 	if given == "" {
 		return
 	}
@@ -58,7 +61,8 @@ func (f *Fields) declare(c *Column) {
 func (f *Fields) NoteUnusedNames() {
 	for _, given := range slices.Sorted(maps.Keys(f.Given.Fields)) {
 		name := fold(given[strings.LastIndex(given, ":")+1:])
-		if !slices.ContainsFunc(f.all, func(c *Column) bool { return fold(c.Name) == name }) {
+		named := func(c *Column) bool { return fold(c.Name) == name || c.Nested && fold(c.leaf) == name }
+		if !slices.ContainsFunc(f.all, named) {
 			f.Note("no record has the field %q, which --field names", given)
 		}
 	}

@@ -20,6 +20,15 @@ type Column struct {
 	Node     int  // its value in the current record
 	Inner    bool // it occurs inside an input or output
 	Declared bool // Names.Fields has it
+	Nested   bool // it occurs inside an unknown field or the value of a lock; Name is its path
+	KeepAll  bool // it may hold tokens or replies, so each of its values counts
+	skipped  bool // some record has a value in it that is not used
+
+	// For findNested.
+	nested  map[string]*Column
+	leaf    string // the last part of the path
+	matters bool   // a field of this name could change the verdict at the top of a record
+	listed  bool   // it is in Fields.all
 
 	// Signal is the meaning of a field without a role: one of Signals, or "". If Only is set,
 	// it applies only to that operation.
@@ -41,7 +50,9 @@ type remarks struct {
 	Condition Placed  // a version in the input
 	Problem   Placed  // an error that came without an outcome
 	Contrary  *Column // a field that contradicts the type ok
+	Displaced Placed  // an output whose place a flag such as "swapped" took
 	absent    bool    // a read found nothing
+	applied   bool    // a flag says that the update took effect
 	Answered  bool    // a compare-and-set returned something other than its outcome
 	Settled   bool    // Names.Outcomes gave the outcome
 }
@@ -85,6 +96,7 @@ type Fields struct {
 
 	operations, outcomes Words // of the given names
 	coded                bool  // the meaning of a code of an operation was guessed
+	locking              bool  // some operation acquires or releases a lock
 	Doubtful             int   // operations whose outcome is taken as unknown
 
 	names    [61]*OperationName // the recent ones of allNames
@@ -100,6 +112,8 @@ type Fields struct {
 	byName  map[string]*Column
 	all     []*Column
 	columns int // how many were made
+	// nestedColumns counts those of them that findNested made.
+	nestedColumns int
 
 	innerRoles       map[string]Role // a cache for rolesIn
 	errorMeanings    map[string]Type // a cache
@@ -128,6 +142,9 @@ func (f *Fields) Begin(t *syntax.Tape) {
 	f.tape, f.Err = t, nil
 	f.locate(t)
 	f.unwrap(t)
+	if len(f.Extra) > 0 || IsMap(t, f.At[RoleValue]) || f.At[RoleInput]|f.At[RoleOutput] != 0 {
+		f.findNested(t)
+	}
 }
 
 // maxColumns is the number of different fields that get a Column of their own.
@@ -211,6 +228,7 @@ func (f *Fields) column(name []byte) *Column {
 		c.meaning = meaning{} // in Jepsen's histories, this is a time stamp of the database
 	}
 	c.Signal, c.Only = Signal(c.Name, folded)
+	c.KeepAll = mayBeData(c.Name)
 	if c.Used || c.role == RoleProcess || c.role == RoleTime {
 		c.Signal = Ignore
 	}
@@ -236,6 +254,19 @@ func (f *Fields) Take(t *syntax.Tape, r Role) int {
 	return at
 }
 
+// Placed returns the field that has a role in the current record. Its node is 0 if there is none.
+func (f *Fields) Placed(r Role) Placed { return Placed{f.From[r], f.At[r]} }
+
+// Skip notes that the record's value for a role is not used, although that of other records may be.
+func (f *Fields) Skip(t *syntax.Tape, r Role) {
+	if f.At[r] != 0 {
+		f.From[r].Skip(t, f.At[r])
+	}
+}
+
+// Skip notes that the field's value at a node is not used. What a struct has in an unused field does not count.
+func (c *Column) Skip(t *syntax.Tape, at int) { c.skipped = c.skipped || !Zero(t, at) }
+
 // Has reports whether the record has something other than null for a role.
 func (f *Fields) Has(t *syntax.Tape, r Role) bool {
 	return f.At[r] != 0 && t.Nodes[f.At[r]].Kind != syntax.Null
@@ -252,15 +283,14 @@ func (f *Fields) Missing(name string) error {
 		return fmt.Errorf("the field %q is missing", name)
 	}
 	return fmt.Errorf("the field %q is missing; the unknown fields are %s; name it with --field NAME=%[1]s",
-		name, names(f.Extra))
+		name, Enumerate(names(f.Extra)))
 }
 
-func names(columns []*Column) string {
-	var all []string
+func names(columns []*Column) (all []string) {
 	for _, c := range columns {
 		all = append(all, fmt.Sprintf("%q", c.Name))
 	}
-	return Enumerate(all)
+	return all
 }
 
 // Enumerate joins the first few items.
@@ -275,13 +305,16 @@ func Enumerate(items []string) string {
 // NoteColumns notes the fields that were renamed or ignored.
 func (f *Fields) NoteColumns() {
 	var renamed []string
-	var ignored []*Column
+	var ignored, skipped []*Column
 	for _, c := range f.all {
+		if c.Used && c.skipped {
+			skipped = append(skipped, c)
+		}
 		first, _, _ := strings.Cut(roleNames[c.role], " ")
 		switch {
 		case !c.Used && c.Name != "":
 			ignored = append(ignored, c)
-		case c.Used && c.Signal != "" && c.Signal != Ignore:
+		case c.Used && c.Signal != "" && c.Signal != Ignore && c.Name != Owner:
 			renamed = append(renamed, fmt.Sprintf("%q as %s", c.Name, c.Signal))
 		case c.Used && c.role != RoleNone && c.role <= RoleError && fold(c.Name) != first:
 			renamed = append(renamed, fmt.Sprintf("%q as %s", c.Name, first))
@@ -291,6 +324,9 @@ func (f *Fields) NoteColumns() {
 		f.Note("read the fields %s", Enumerate(renamed))
 	}
 	if len(ignored) > 0 {
-		f.Note("ignored fields: %s", names(ignored))
+		f.Note("ignored fields: %s", strings.Join(names(ignored), ", "))
+	}
+	if len(skipped) > 0 {
+		f.Note("fields that are ignored in some places: %s", strings.Join(names(skipped), ", "))
 	}
 }

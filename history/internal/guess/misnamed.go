@@ -57,7 +57,7 @@ func (f *Fields) CheckValues(operation string, class Class, ok bool) {
 	}
 	if len(unknown) > 0 {
 		*first = f.Here(fmt.Errorf("no %s has the field \"value\", and these fields are unknown: %s; "+
-			"name the one with the value with --field NAME=value", operation, names(unknown)))
+			"name the one with the value with --field NAME=value", operation, Enumerate(names(unknown))))
 	}
 }
 
@@ -71,7 +71,7 @@ func (f *Fields) WatchForKeys(t *syntax.Tape) {
 		columns = append(columns, f.From[RoleID])
 	}
 	for _, c := range columns {
-		if kind := t.Nodes[c.Node].Kind; kind < syntax.Int || kind >= syntax.List {
+		if kind := t.Nodes[c.Node].Kind; kind < syntax.Int || kind >= syntax.List || c.Nested {
 			continue
 		}
 		if c.invocations++; len(c.seen) < fewKeys {

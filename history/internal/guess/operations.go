@@ -45,6 +45,9 @@ type OperationName struct {
 	asksPresence, adds bool
 }
 
+// OnLock reports whether the operation acquires or releases a lock.
+func (n *OperationName) OnLock() bool { return n.Class == Locks && !n.asksPresence }
+
 // NameOf returns the name of the record's operation, or nil.
 func (f *Fields) NameOf(t *syntax.Tape) (*OperationName, error) {
 	at := f.Take(t, RoleF)
@@ -55,6 +58,8 @@ func (f *Fields) NameOf(t *syntax.Tape) (*OperationName, error) {
 		return f.OperationName(t.Text(at)), nil
 	case t.IsText(at):
 		return f.OperationName(t.Name(at)), nil
+	case t.Nodes[at].Kind >= syntax.List && f.operations.Of(f.Label(at)) == "":
+		return nil, f.wholeOperation(t, f.Placed(RoleF))
 	}
 	return f.codedName(t, at)
 }
@@ -75,6 +80,7 @@ func (f *Fields) OperationName(spelling []byte) *OperationName {
 			spelling: string(spelling), F: name, Class: ClassOf(name), adds: name == "add" || name == "insert",
 			asksPresence: slices.Contains([]string{"contains", "has", "remove", "delete", "del"}, fold(name)),
 		}
+		f.locking = f.locking || (*slot).OnLock()
 		if len(f.allNames) < syntax.MaxKinds {
 			f.allNames[string(spelling)] = *slot
 		}

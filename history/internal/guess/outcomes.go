@@ -188,7 +188,8 @@ func (f *Fields) declaredOutcome(t *syntax.Tape, name *OperationName, keyed bool
 
 // Concerns reports whether the meaning of a field applies to an operation.
 func (c *Column) Concerns(name *OperationName) bool {
-	return c.Only == "" || c.Only == name.F || c.Only == "cas" && name.Class == Swaps
+	return c.Only == "" || c.Only == name.F || c.Only == "cas" && name.Class == Swaps ||
+		c.Only == "acquire" && name.F == "lock"
 }
 
 // flaggedOutcome returns the outcome that a flag of the record states, or untyped.
@@ -213,7 +214,10 @@ func (f *Fields) flaggedOutcome(t *syntax.Tape, name *OperationName) Type {
 			outcome = Fail
 		case c.Signal == Applied && !set && name.Class != Reads:
 			outcome = Fail
+			f.Displaced = f.Placed(RoleOutput)
 			f.At[RoleOutput], f.From[RoleOutput] = c.Node, c
+		case c.Signal == Applied:
+			f.applied = true
 		}
 	}
 	return outcome
@@ -304,7 +308,7 @@ func (f *Fields) impliedOutcome(t *syntax.Tape, name *OperationName) (Type, erro
 		return Fail, nil
 	case ok != 0 && Zero(t, ok):
 		f.Problem = Placed{f.From[RoleOK], ok}
-	case name.Class == Swaps && ok == 0 && !acknowledgesSwap(t, f.At[RoleOutput]):
+	case name.Class == Swaps && ok == 0 && !f.applied && !acknowledgesSwap(t, f.At[RoleOutput]):
 		f.Answered = true // it may have returned the value that it found
 	case name.Class == Reads || name.Class == Unclassed || name.asksPresence || name.adds:
 		return OK, nil
@@ -315,6 +319,19 @@ func (f *Fields) impliedOutcome(t *syntax.Tape, name *OperationName) (Type, erro
 	}
 	f.Doubtful++
 	return Info, nil
+}
+
+// OKIsData reports whether a field such as "ok" has more than yes or no, as in Rust's {"Ok": "red"}.
+func (f *Fields) OKIsData(t *syntax.Tape) bool {
+	at := f.At[RoleOK]
+	n := t.Nodes[at]
+	switch {
+	case Zero(t, at) || n.Kind == syntax.True || n.Kind == syntax.Int && n.N == 1 || f.Settled:
+		return false
+	case t.IsText(at):
+		return !vocabulary.Success(string(t.Text(at)))
+	}
+	return true
 }
 
 // acknowledgesSwap reports whether the output of a compare-and-set is compatible only with success.

@@ -10,10 +10,11 @@ const (
 	Unknown   = "unknown"    // true: its outcome is unknown
 	Token     = "token"      // a fencing token
 	IfVersion = "if-version" // the version on which an update is conditional
+	Owner     = "owner"      // who acquires or releases a lock
 )
 
 // Signals returns all these meanings.
-func Signals() []string { return []string{Applied, Failed, Unknown, Token, IfVersion, Ignore} }
+func Signals() []string { return []string{Applied, Failed, Unknown, Token, IfVersion, Owner, Ignore} }
 
 // Signal guesses the meaning of a field from its name, which is also given in lower case and without
 // punctuation. only is the operation to which it is limited. Both results may be "".
@@ -25,6 +26,8 @@ func Signal(name, folded string) (signal, only string) {
 		return Applied, "acquire"
 	case folded == "ifversion" || folded == "expectedversion":
 		return IfVersion, ""
+	case folded == Owner:
+		return Owner, ""
 	case vocabulary.Uncertain(name):
 		return Unknown, ""
 	case vocabulary.Token(name):

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/history/internal/syntax"
+	"github.com/faultline-dev/faultline/internal/base/vocabulary"
 )
 
 // roleSet has one bit for each role.
@@ -55,6 +56,9 @@ func (f *Fields) move(from, to Role) {
 
 // unwrap finds the fields in an input or output that is a struct, as with Porcupine's Operation.
 func (f *Fields) unwrap(t *syntax.Tape) {
+	if f.At[RoleOutput] == 0 && f.tagged(t, f.At[RoleValue]) && f.valueIsResult(t) {
+		f.move(RoleValue, RoleOutput)
+	}
 	if f.At[RoleInput]|f.At[RoleOutput] == 0 {
 		if f.At[RoleF] != 0 || !f.openEvent(t) {
 			return
@@ -67,9 +71,54 @@ func (f *Fields) unwrap(t *syntax.Tape) {
 			f.openStruct(t, RoleInput, unnamed)
 		}
 	}
-	if out := f.At[RoleOutput]; IsMap(t, out) && (unnamed && f.Structs || f.wraps(t, out) || f.updates(t)) {
+	out := f.At[RoleOutput]
+	switch {
+	case !IsMap(t, out):
+	case f.tagged(t, out):
+		f.openTagged(t, unnamed)
+	case unnamed && f.Structs || f.wraps(t, out) || f.updates(t):
 		f.openStruct(t, RoleOutput, unnamed)
+		if f.tagged(t, f.At[RoleOutput]) {
+			f.openTagged(t, false)
+		}
 	}
+}
+
+// tagged reports whether the node is a result such as {"type": "nil"}, with a field that the user has
+// declared as the status. If the record has that field too, and not just as the type of an event, the result
+// may be a document that happens to have it; then its word must be an outcome.
+func (f *Fields) tagged(t *syntax.Tape, m int) bool {
+	if len(f.Given.Fields) == 0 || !IsMap(t, m) || f.rolesIn(t, m)&(1<<RoleStatus) == 0 {
+		return false
+	}
+	for key := m + 1; key < t.After(m); key = t.After(t.After(key)) {
+		if f.innerRoles[string(t.Name(key))] != RoleStatus {
+			continue
+		}
+		word := t.After(key)
+		isOutcome := f.typeAt(t, word) != Untyped || vocabulary.Absent(f.Label(word))
+		c := f.column(t.Name(key))
+		ofEvent := meanings()[fold(c.Name)].role == RoleType && typeNamed(t.Name(f.At[RoleStatus])) != Untyped
+		return c.Declared && (f.At[RoleStatus] == 0 || ofEvent || isOutcome)
+	}
+	return false
+}
+
+// valueIsResult reports whether the field "value" has the result of the operation, and not its argument.
+func (f *Fields) valueIsResult(t *syntax.Tape) bool {
+	if f.Shape == Pairs {
+		at := cmp.Or(f.At[RoleType], f.At[RoleStatus])
+		return at != 0 && f.typeAt(t, at) != Invoke
+	}
+	return f.Has(t, RoleInput) || t.IsText(f.At[RoleF]) && f.OperationName(t.Name(f.At[RoleF])).Class == Reads
+}
+
+// openTagged opens a tagged output. Events have a "type" of their own, which remains their type.
+func (f *Fields) openTagged(t *syntax.Tape, all bool) {
+	if f.At[RoleStatus] != 0 && f.At[RoleType] == 0 && f.typeAt(t, f.At[RoleStatus]) != Untyped {
+		f.move(RoleStatus, RoleType)
+	}
+	f.openStruct(t, RoleOutput, all)
 }
 
 // wraps reports whether the map at node m is a struct around a value. A document that has "value"
@@ -139,8 +188,10 @@ func (f *Fields) openStruct(t *syntax.Tape, side Role, all bool) {
 			c.Used, f.Condition = true, Placed{c, c.Node}
 		case r != RoleNone && f.At[r] == 0 && (all || payload&(1<<r) != 0):
 			f.At[r], f.From[r] = c.Node, c
-		case r != RoleKey && r != RoleF: // these only repeat what the record has
+		case r != RoleKey && r != RoleF:
 			f.addExtra(t, c)
+		case f.Label(c.Node) != f.Label(f.At[r]): // usually it repeats what the record has
+			c.Skip(t, c.Node)
 		}
 	}
 	if f.At[RoleValue] != 0 {

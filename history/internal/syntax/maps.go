@@ -11,9 +11,11 @@ import (
 // nested is the state of a Reader of JSON or EDN. Records stand one after another, or in arrays. The
 // array may be a field of wrappers, as in {"history": [...]}.
 type nested struct {
-	arrays   int  // arrays that are open
-	wrappers int  // wrappers that are open
-	closed   bool // nothing more may follow
+	arrays   int      // arrays that are open
+	wrappers int      // wrappers that are open
+	closed   bool     // nothing more may follow
+	lists    bool     // some record was a list
+	skipped  []string // the other fields of the wrappers
 }
 
 func (r *Reader) nextMap() error {
@@ -54,6 +56,9 @@ func (r *Reader) end() error {
 	if len(rest) > 0 && rest[0] != ';' && !comment(rest) || r.arrays > 0 || r.wrappers > 0 {
 		return r.At(ErrCut)
 	}
+	if len(r.skipped) > 0 {
+		r.Notes = append(r.Notes, "ignored fields around the events: "+strings.Join(r.skipped, ", "))
+	}
 	return io.EOF
 }
 
@@ -85,6 +90,10 @@ func (r *Reader) item() (end int, record bool) {
 		return r.fail(i, errors.New("the file continues after the array of operations")), false
 	case r.arrays == 0 && r.wrappers > 0:
 		return r.afterArray(i), false
+	case r.startsList(i):
+		return r.nextList(i), true
+	case (c == '[' || c == '(') && len(s)-i < headSize && r.blank(i+1) == len(s):
+		return r.short(), false // the bracket may begin an event or an array of events
 	case c == '[' || c == '(':
 		if r.arrays++; r.arrays > MaxDepth {
 			return r.fail(i, errDepth), false
@@ -110,6 +119,16 @@ func (r *Reader) item() (end int, record bool) {
 		return r.expected(i, r.example()), false
 	}
 	return end, len(r.Nodes) > 0
+}
+
+// nextList parses a record that is a list.
+func (r *Reader) nextList(i int) int {
+	end := r.listEvent(i, r.syntax)
+	if end != failed && !r.lists {
+		r.lists = true
+		r.Notes = append(r.Notes, "events that are lists are read as [process type f value]")
+	}
+	return end
 }
 
 func (r *Reader) example() string {
@@ -144,6 +163,7 @@ func (r *Reader) entry(i int) (name []byte, value int) {
 // array's bracket and the number of maps around it, which is 0 if there is no such array.
 func (r *Reader) wrapped(i, depth int) (end, wrappers int) {
 	s := r.buf
+	var skipped [][]byte
 	for i, fields := r.blank(i+1), 0; i < len(s) && s[i] != '}' && fields < eventFields; i = r.blank(i) {
 		name, value := r.entry(i)
 		switch {
@@ -153,12 +173,15 @@ func (r *Reader) wrapped(i, depth int) (end, wrappers int) {
 			fields++
 		case r.events(value):
 			r.Notes = append(r.Notes, fmt.Sprintf("the events are those in the field %q; the rest of the file is ignored", strings.ToValidUTF8(string(name), "?")))
+			r.skip(skipped...)
 			return value + 1, depth
 		case s[value] == '{' && depth < maxWrappers:
 			if end, wrappers = r.wrapped(value, depth+1); wrappers > 0 {
+				r.skip(skipped...)
 				return end, wrappers
 			}
 		}
+		skipped = append(skipped, name)
 		if i = r.value(value); i == failed {
 			break
 		}
@@ -173,8 +196,14 @@ const (
 
 // events reports whether an array of events begins at offset i.
 func (r *Reader) events(i int) bool {
-	at := len(r.Nodes)
-	if c := r.buf[i]; c != '[' && c != '(' || r.value(r.blank(i+1)) == failed || len(r.Nodes) == at || r.Nodes[at].Kind != Map {
+	if r.buf[i] != '[' && r.buf[i] != '(' {
+		return false
+	}
+	at, first := len(r.Nodes), r.blank(i+1)
+	if r.startsList(first) {
+		return r.listEvent(first, r.syntax) != failed
+	}
+	if r.value(first) == failed || len(r.Nodes) == at || r.Nodes[at].Kind != Map {
 		return false
 	}
 	fields := 0
@@ -204,6 +233,23 @@ func (r *Reader) afterArray(i int) int {
 		return r.short()
 	case r.events(value):
 		return r.fail(i, fmt.Errorf("the field %q is a second array of events; put all events into one array", name))
+	default:
+		r.skip(name)
 	}
 	return end
+}
+
+// maxSkipped limits the fields of wrappers that a note names, so that the note stays readable.
+const maxSkipped = 64
+
+// skip remembers fields of a wrapper for a note.
+func (r *Reader) skip(names ...[]byte) {
+	for _, name := range names {
+		switch {
+		case len(r.skipped) < maxSkipped:
+			r.skipped = append(r.skipped, fmt.Sprintf("%.64q", name))
+		case len(r.skipped) == maxSkipped:
+			r.skipped = append(r.skipped, "and more")
+		}
+	}
 }

@@ -174,9 +174,10 @@ func (r *Reader) noteLastLine() {
 // Detect guesses the syntax from the beginning of the text.
 func Detect(head []byte, isField func(name []byte) bool) Syntax {
 	t := Tape{text: head}
-	i := 0
+	i, bracket := 0, len(head)
 	for {
 		if i = t.blank(i); i < len(head) && (head[i] == '[' || head[i] == '(') {
+			bracket = i
 			i++
 		} else if comment(head[i:]) {
 			i = lineEnd(head, i)
@@ -197,6 +198,10 @@ func Detect(head []byte, isField func(name []byte) bool) Syntax {
 		}
 		return EDN
 	}
+	ofList, isEvent := listSyntax(head, bracket)
+	if isEvent {
+		return ofList
+	}
 	for n, line := range bytes.SplitN(head, []byte("\n"), maxTitle+1) {
 		if separator, _ := header(line, isField); separator != 0 && n < maxTitle {
 			return CSV
@@ -210,7 +215,7 @@ func Detect(head []byte, isField func(name []byte) bool) Syntax {
 			return Log
 		}
 	}
-	return Unknown
+	return ofList
 }
 
 // comment reports whether s begins with a comment that is in neither JSON nor EDN.

@@ -114,6 +114,38 @@ func Token(name string) bool {
 	return signs.in(name)
 }
 
+// Ordinal reports whether a number with this name may have to rise with each update, as a token does.
+func Ordinal(name string) bool {
+	const signs list = " token fence fencing epoch rev revision ver version gen generation "
+	return signs.in(name)
+}
+
+// Reply reports whether a field of this name may hold the data that an update found or left.
+func Reply(name string) bool {
+	const signs list = " observed seen current actual before after prev previous old new got returned reply answer" +
+		" result "
+	return signs.in(name) || Amount(name)
+}
+
+// Amount reports whether a field of this name may hold the value of a counter.
+func Amount(name string) bool {
+	const signs list = " total sum count counter "
+	return signs.in(name)
+}
+
+// Outcome reports whether a field of this name may say how an operation ended.
+func Outcome(name string) bool {
+	const names list = " ok success succeeded failed status outcome result error err found exists applied" +
+		" granted locked held "
+	return names.is(name)
+}
+
+// Period reports whether a number with this name says how long a lock lasts, or how long to wait for it.
+func Period(name string) bool {
+	const signs list = " ttl lease timeout wait waited expire expires expiry deadline until "
+	return signs.in(name)
+}
+
 // Stateful reports whether a number with this name tells something about the data.
 func Stateful(name string) bool {
 	const signs list = " token epoch rev revision ver version gen generation prev previous ttl delta amount sum "
