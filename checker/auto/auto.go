@@ -135,6 +135,9 @@ func begin(ctx context.Context, h *history.History, o Options) (*job, view, erro
 	if err == nil {
 		v, err = j.translate(ctx, v)
 	}
+	if err == nil && j.kind.name == mutex && j.guessed {
+		err = j.guessModel(v.h) // translate may have found the owners
+	}
 	if err == nil && j.kind.name == queue {
 		v, err = j.dequeues(ctx, v)
 	}

@@ -51,6 +51,12 @@ func harmless(f string) bool {
 	return slices.Contains([]string{"crash", "debug-topic-partitions", "topology"}, fold(f))
 }
 
+// hasArguments reports whether f is a known operation followed by more, such as "put x 1" or "get(x)".
+func hasArguments(f string) bool {
+	end := strings.IndexAny(f, " (")
+	return end > 0 && slices.ContainsFunc(kinds(), func(k kind) bool { return k.own(f[:end]) != "" })
+}
+
 // named reports whether the caller asked to leave out the operation f.
 func (j *job) named(f string) bool {
 	return slices.ContainsFunc(j.IgnoreOps, func(name string) bool { return fold(name) == fold(f) })
@@ -211,6 +217,11 @@ func (j *job) sortOps(h *history.History, all []usage) (names map[string]string,
 			why = "which all failed"
 		case j.kind.name == Transactions:
 			continue // the checker of transactions knows more of them, and refuses the others
+		case j.guessed && hasArguments(u.f):
+			return nil, nil, fmt.Errorf("%s: the operation %.64q seems to include its arguments; "+
+				`give each part its own field, as in {"f":"put","key":"x","value":1}; `+
+				"if it is only a name, pass --op or --ignore-op",
+				when.Event(h, h.Index(u.first)), u.f)
 		case j.guessed:
 			return nil, nil, fmt.Errorf("%s: no model supports all of these operations: %s; if %s changes no data, pass --ignore-op %[3]s; "+
 				"if it is another name of an operation, --op %[3]s=NAME; "+

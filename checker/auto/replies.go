@@ -31,7 +31,7 @@ func (o Options) foldedReplies() (map[string]string, error) {
 // subjectOfReplies returns v for package replies.
 func (j *job) subjectOfReplies(ctx context.Context, v view) *replies.Subject {
 	s := &replies.Subject{
-		H: v.h, Source: j.source, Weak: j.Level != linearizable, Note: j.note,
+		H: v.h, Source: j.source, Weak: j.Level != linearizable, ModelNamed: !j.guessed, Note: j.note,
 		From: func(i int) int { return i },
 		Data: map[string]replies.Data{
 			register: replies.Register, kv: replies.Register, counter: replies.Counter, set: replies.Set,

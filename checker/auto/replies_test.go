@@ -15,15 +15,19 @@ import (
 func records(ops string) string {
 	var b strings.Builder
 	for n, op := range strings.Split(ops, "; ") {
-		fields := word.ReplaceAllStringFunc(strings.ReplaceAll(op, " ", ","), func(w string) string {
-			if w == "true" || w == "false" || w == "null" {
-				return w
-			}
-			return `"` + w + `"`
-		})
-		fmt.Fprintf(&b, `{"client":%d,%s,"call_ms":%d,"return_ms":%d}`+"\n", n/2, fields, 2*n+1, 2*n+2)
+		fmt.Fprintf(&b, `{"client":%d,%s,"call_ms":%d,"return_ms":%d}`+"\n", n/2, jsonFields(op), 2*n+1, 2*n+2)
 	}
 	return b.String()
+}
+
+// jsonFields turns the short form of some fields into JSON.
+func jsonFields(short string) string {
+	return word.ReplaceAllStringFunc(strings.ReplaceAll(short, " ", ","), func(w string) string {
+		if w == "true" || w == "false" || w == "null" {
+			return w
+		}
+		return `"` + w + `"`
+	})
 }
 
 var word = regexp.MustCompile(`[A-Za-z]\w*`)
@@ -94,22 +98,7 @@ func TestNothingIsDropped(t *testing.T) {
 		"booleans as codes":   {"input:{op:false value:7} output:0; input:{op:true value:0} output:7", "> valid"},
 	} {
 		for _, line := range c[1:] {
-			flags, result, _ := strings.Cut(line, "> ")
-			want, says, _ := strings.Cut(result, ": ")
-			given := map[string]map[string]string{"field": {}, "op": {}, "outcome": {}, "reply": {}}
-			for words := strings.Fields(flags); len(words) > 0; words = words[2:] {
-				from, to, _ := strings.Cut(words[1], "=")
-				given[words[0]][from] = to
-			}
-			names := history.Names{Fields: given["field"], Operations: given["op"], Outcomes: given["outcome"]}
-			r, err := checkText(t, records(c[0]), names, auto.Options{Replies: given["reply"]})
-			got := fmt.Sprint(r, r.Notes)
-			if err != nil {
-				got = "error: " + err.Error()
-			}
-			if !strings.HasPrefix(got, want) || !strings.Contains(got, says) {
-				t.Errorf("%s: expected %s, got %s", name, line, got)
-			}
+			expectResult(t, name, records(c[0]), line)
 		}
 	}
 }

@@ -109,6 +109,9 @@ func (s *Subject) doubtInvalid(r checker.Result) string {
 			return s.ask(g, i, "and the history is invalid only if it took effect")
 		}
 	}
+	if why := s.askTag(i); why != "" {
+		return why
+	}
 	result := s.H.Go(s.H.Out(i))
 	text := fmt.Sprintf("%s returned %s, which is unlike all values that were written; ", s.at(i), model.TextOf(result))
 	if _, word := result.(string); composite(result) || !word && s.Data == Register {
@@ -188,9 +191,12 @@ func (s *Subject) strangeResults() (ops []int) {
 		}
 		word, isWord := v.(string)
 		alien := !written.types[reflect.TypeOf(v)]
+		tag, _ := tagOf(v)
 		switch {
 		case written.has(v):
 			plain = true
+		case alien && tag != "":
+			ops = append(ops, i)
 		case alien && (composite(v) || written.types[reflect.TypeFor[map[string]any]()]):
 			wrapped = append(wrapped, i)
 		case s.Data == Queue && (v == int64(-1) || v == int64(0) || v == "" || v == false):

@@ -32,7 +32,7 @@ const fewValues = 16
 // harmless unless it looks like an outcome, or is part of their input or output.
 func (s *Subject) suspects() (all []suspect) {
 	for _, x := range s.Source.Extras() {
-		if x.Kind != history.ExtraField && x.Kind != history.ExtraInner {
+		if x.Kind != history.ExtraField && x.Kind != history.ExtraInner && x.Kind != history.ExtraAside {
 			continue
 		}
 		c := s.columnOf(x)
@@ -91,6 +91,10 @@ func (s *Subject) examine(c column) suspect {
 		numbers && (vocabulary.Stateful(c.Name) || zeroByKind(byKind))
 	// Jepsen's checkers take arguments and replies only from :value, so its tests put none elsewhere.
 	mayBeData := partial && (s.Source.Format() != "edn" || c.Kind == history.ExtraInner) && s.Data != Other
+	if c.Kind == history.ExtraAside { // tryAsides tests it as data
+		mayBeData = false
+		bits = bits && (vocabulary.Outcome(leaf(c.Name)) || overall.values[history.False] > 0)
+	}
 	for i := range s.H.Len() {
 		v, t := s.value(c, i), byKind[s.H.FID(i)]
 		apart := false
@@ -103,6 +107,7 @@ func (s *Subject) examine(c column) suspect {
 		case v == history.Nil || success[v]:
 		case words:
 			apart = true
+		case mayBeData && s.repeatsPart(i, s.Source.Go(v)): // see checkFound
 		case mayBeData && v != history.Int(0):
 			_, text := s.Source.Go(v).(string)
 			setting := text && len(t.values) == 1 && t.total > 1

@@ -21,6 +21,7 @@ type group struct {
 	replies  []any // nil where an operation has none
 	echoes   int   // replies that repeat the argument
 	separate bool  // they are in a field of their own, and not in that of the argument
+	aside    bool  // that field is not meant for replies, so it would not have an acknowledgement
 }
 
 func (g *group) count(is func(any) bool) (n int) {
@@ -158,11 +159,15 @@ func (s *Subject) acknowledges(g *group, all []*group) bool {
 		}) == 0
 	case s.Data == Counter && g.all(isNumber):
 		return (echo || g.constant()) && len(g.ops) >= many
+	case g.f == "cas" && s.returnValues(g):
+		return true
 	case echo:
 		return s.Data != Set || !g.all(isYes) || len(g.ops) >= many
 	case (s.Data == Set || g.f == "delete") && g.all(isBit):
 		return g.constant() && len(g.ops) >= many && !s.mixed(g, all) || !slices.ContainsFunc(all, nonzero)
 	case g.f == "cas" && slices.ContainsFunc(g.ops, func(i int) bool { return s.H.Type(i) == history.Info }):
+		return false
+	case g.aside && len(g.ops) < many && !g.all(isBit) && g.all(s.arguments().has):
 		return false
 	case g.constant() && (len(g.ops) > 1 || isNumber(first)):
 		return !refusal(fmt.Sprint(first))

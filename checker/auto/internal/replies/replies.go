@@ -7,6 +7,7 @@
 package replies
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -55,6 +56,8 @@ type Subject struct {
 
 	Data    Data
 	Initial any
+	// ModelNamed is set if the user chose the model.
+	ModelNamed bool
 	// Weak is set if the checked level is below linearizability, and so promises nothing about replies.
 	Weak bool
 	// Declared returns the meaning that the user gave to the replies of an operation, or "".
@@ -69,17 +72,30 @@ type Subject struct {
 
 	// Answered is set by Review if it compared the replies of updates with the data.
 	Answered bool
+
+	tokens []string // the parts of a lock's values that were checked as tokens
 }
 
 // Review returns the result that holds once everything is accounted for, given that of the model.
 func (s *Subject) Review(r checker.Result) checker.Result {
+	s.noteUnread()
+	if s.Data == Lock {
+		defer s.noteLockValues()
+	}
 	switch r.Verdict {
 	case checker.Invalid:
-		if why := s.doubtInvalid(r); why != "" {
+		why := cmp.Or(s.doubtKeys(), s.doubtResults(r))
+		if why == "" {
+			why = s.doubtInvalid(r)
+		}
+		if why != "" {
 			return checker.Result{Checker: r.Checker, Engine: r.Engine, Reason: checker.Short(why)}
 		}
 	case checker.Valid:
-		steps := []func() checker.Result{s.checkReplies, s.checkRefusals, s.checkVersions, s.checkTokens, s.tryErrors, s.tryFields}
+		steps := []func() checker.Result{
+			s.checkReplies, s.checkFound, s.checkRefusals, s.checkVersions, s.checkTokens,
+			s.tryErrors, s.tryFields, s.tryAsides,
+		}
 		for _, step := range steps {
 			more := step()
 			if more.Verdict == checker.Invalid {
@@ -115,8 +131,11 @@ func (s *Subject) at(i int) string {
 
 // outcomeFlag returns the flag that gives a meaning to a reply or error of operation i.
 func (s *Subject) outcomeFlag(i int, word any, meaning string) string {
-	return flag("outcome", s.name(i)+":"+strings.TrimPrefix(fmt.Sprint(word), ":"), meaning)
+	return flag("outcome", s.name(i)+":"+plainWord(word), meaning)
 }
+
+// plainWord returns a word without the colon of a keyword.
+func plainWord(word any) string { return strings.TrimPrefix(fmt.Sprint(word), ":") }
 
 // fetches reports whether operation i returns a value that can be absent.
 func (s *Subject) fetches(i int) bool {

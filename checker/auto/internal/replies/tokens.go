@@ -29,13 +29,12 @@ func (s *Subject) tokensIn(g *group) map[string][]grant {
 	all := map[string][]grant{}
 	describes := memo(func(name string) bool { return vocabulary.Descriptive(name) && !vocabulary.Token(name) })
 	for n, i := range g.ops {
-		fields, isMap := g.replies[n].(map[string]any)
-		if !isMap {
-			fields = map[string]any{"": g.replies[n]}
-		}
 		sent, _ := s.H.Go(s.H.In(i)).(map[string]any)
-		for name, v := range fields {
-			if token, ok := v.(int64); ok && name != "owner" && sent[name] != v && !describes(name) {
+		if g.echoes == len(g.ops) { // one value is both the argument and the reply
+			sent = nil
+		}
+		for name, v := range flatten(map[string]any{}, "", g.replies[n]) {
+			if token, ok := tokenAt(name, v); ok && name != "owner" && sent[name] != v && !describes(leaf(name)) {
 				all[name] = append(all[name], grant{i, token})
 			}
 		}
@@ -64,32 +63,10 @@ func (s *Subject) risingReplies(g *group) checker.Result {
 
 // checkTokens checks the fields that hold fencing tokens, and the numbers that acquires returned.
 func (s *Subject) checkTokens() checker.Result {
-	if r := s.checkTokenField(); r.Verdict != checker.Valid || s.Data != Lock || s.ownRun() {
+	if r := s.checkTokenField(); r.Verdict != checker.Valid || s.Data != Lock {
 		return r
 	}
-	for _, g := range s.groups() {
-		if g.f != "acquire" || s.Declared(g.name) != "" || g.echoes == len(g.ops) {
-			continue
-		}
-		all := s.tokensIn(g)
-		for _, name := range slices.Sorted(maps.Keys(all)) {
-			grants := all[name]
-			named := vocabulary.Token(name) || name == "token" // the latter is how faultline records them
-			varies := slices.ContainsFunc(grants, func(x grant) bool { return x.token != grants[0].token })
-			if !varies && (grants[0].token == 0 || !named && (grants[0].token == 1 || len(grants) >= many)) {
-				continue
-			}
-			r := s.rising(grants)
-			if r.Verdict == checker.Invalid && !named {
-				return unknown("%s", s.ask(g, s.blame(r, g.ops), "which is too low if it is a fencing token"))
-			}
-			s.Note("the replies of %s were checked as fencing tokens; %s turns this off", g.name, flag("reply", g.name, Ignore))
-			if r.Verdict != checker.Valid {
-				return r
-			}
-		}
-	}
-	return valid()
+	return s.checkLockTokens()
 }
 
 func (s *Subject) checkTokenField() checker.Result {
@@ -100,7 +77,7 @@ func (s *Subject) checkTokenField() checker.Result {
 		if v == history.Nil || s.H.Type(i) != history.OK || !s.updates(i) || s.H.F(i) == "release" {
 			continue
 		}
-		token, number := v.IsInt()
+		token, number := tokenAt(Token, s.Source.Go(v))
 		if !number || s.Data != Lock && !c.Declared {
 			return unknown("%s has the token %q, but is no acquire that returned a number; pass %s",
 				s.at(i), c.Name, flag("field", c.Name, Ignore))

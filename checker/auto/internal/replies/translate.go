@@ -85,7 +85,8 @@ func (s *Subject) refusals() Edit {
 	return s.noted(ops, history.Fail, "operations that returned false", "were refused")
 }
 
-// owners gives a release that names no owner the one under which its process acquired the lock.
+// owners puts the owner of each operation into its value. A release that names no owner gets the one under
+// which its process acquired the lock.
 func (s *Subject) owners() Edit {
 	if s.Data != Lock {
 		return nil
@@ -95,11 +96,16 @@ func (s *Subject) owners() Edit {
 		key     int
 	}
 	h, held, owners := s.H, map[holder]any{}, map[int]any{}
+	beside := s.ownersBeside()
 	for i := range h.Len() {
-		var owner any
+		owner := s.Source.Go(s.value(beside, i))
+		if owner != nil {
+			owners[i] = owner
+		}
 		for _, v := range []history.Value{h.In(i), h.Out(i)} {
 			if m, _ := h.Go(v).(map[string]any); m["owner"] != nil {
 				owner = m["owner"]
+				delete(owners, i)
 			}
 		}
 		switch who := (holder{h.Process(i), h.KeyID(i)}); {
@@ -117,6 +123,18 @@ func (s *Subject) owners() Edit {
 			e.Value = map[string]any{"owner": owners[i]}
 		}
 	}
+}
+
+// ownersBeside returns the field that names the owners outside the values. It counts only if a release has
+// it too; otherwise there is nothing to compare.
+func (s *Subject) ownersBeside() column {
+	c := s.extra(history.ExtraOwner)
+	for i := 0; c.Extra != nil && i < s.H.Len(); i++ {
+		if s.H.F(i) == "release" && s.value(c, i) != history.Nil {
+			return c
+		}
+	}
+	return column{}
 }
 
 // withoutReplies hides replies of a known meaning from the model, which would take them as arguments.

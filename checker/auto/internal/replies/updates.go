@@ -34,8 +34,10 @@ func (s *Subject) ask(g *group, i int, problem string) string {
 }
 
 // checkReplies checks what the updates returned.
-func (s *Subject) checkReplies() checker.Result {
-	groups, sure := s.groups(), !s.Weak
+func (s *Subject) checkReplies() checker.Result { return s.checkGroups(s.groups()) }
+
+func (s *Subject) checkGroups(groups []*group) checker.Result {
+	sure := !s.Weak
 	var open []question
 	for _, g := range groups {
 		stated := cmp.Or(s.Declared(g.name), implied(g.name))
