@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/examples"
 )
 
 // MaxAnomalies is the default limit on how many anomalies a checker describes per anomaly name.
-const MaxAnomalies = 16
+const MaxAnomalies = examples.Few
 
 // Findings collects the anomalies that a checker finds. It counts all of them and describes the
 // first few of each name.
@@ -29,10 +30,8 @@ type Findings struct {
 // anomalies to describe per name; 0 means MaxAnomalies. The named figures are initialized to 0. If
 // h has no operations, Find returns false, and the caller must return Findings.Done().
 func Find(ctx context.Context, h *history.History, engine string, limit int, figures ...string) (*Findings, bool) {
-	f := &Findings{ctx: ctx, h: h, limit: limit, described: map[string]int{}, keys: map[[2]string]bool{}}
-	if limit == 0 {
-		f.limit = MaxAnomalies
-	}
+	f := &Findings{ctx: ctx, h: h, described: map[string]int{}, keys: map[[2]string]bool{}}
+	f.limit = examples.Limit(ctx, limit)
 	f.Result = Result{Verdict: Valid, Engine: engine, Ops: h.Len(), Figures: map[string]float64{}, Totals: map[string]Total{}}
 	for _, name := range figures {
 		f.Figures[name] = 0
@@ -93,6 +92,25 @@ func (f *Findings) Count(name, key string, n int) {
 	}
 	f.Totals[name] = t
 }
+
+// Repeat counts the latest described anomaly with this name once more, because it also affects another key.
+func (f *Findings) Repeat(name, key string) {
+	f.Count(name, key, 1)
+	if !examples.All(f.ctx) || f.Enough(name) {
+		return
+	}
+	for _, a := range slices.Backward(f.Anomalies) {
+		if a.Name == name {
+			f.described[name]++
+			f.Anomalies = append(f.Anomalies, a)
+			return
+		}
+	}
+}
+
+// DescribesAll reports whether each anomaly needs a description of its own, so that its cause can be found.
+// Otherwise one description may stand for several anomalies.
+func (f *Findings) DescribesAll() bool { return examples.All(f.ctx) }
 
 // Enough reports whether the result already describes the maximum number of anomalies with this
 // name. The caller can then use Count instead of Add.

@@ -71,13 +71,17 @@ func causeWords(r rundir.Results) string {
 	}
 	var texts []string
 	for _, e := range r.Explanations {
-		if e.Anomaly != r.Anomalies[0].Name {
+		first := r.Anomalies[0]
+		if e.Anomaly != first.Name || first.Class == anomaly.Bug || e.Reference != first.Reference {
 			continue
 		}
 		if e.Bug {
 			texts = append(texts, "A known bug:")
 		}
 		texts = append(texts, e.Text)
+		if e.Fixed != "" {
+			texts = append(texts, "Release "+e.Fixed+" fixes it.")
+		}
 		if e.Evidence != "" {
 			texts = append(texts, "In this run, "+e.Evidence+".")
 		}

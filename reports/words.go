@@ -16,16 +16,18 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/checkers/znodes"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// Sentence returns the verdict as one sentence.
+// Sentence returns the verdict as one sentence. After anomalies, a second one says whether they are a bug, a
+// known bug or documented.
 func Sentence(r rundir.Results) string {
 	if r.System == "" { // no name begins the sentence
 		return upper(sentence(r))
 	}
-	return sentence(r)
+	return strings.TrimSpace(sentence(r) + " " + verdict.Blame(r))
 }
 
 func sentence(r rundir.Results) string {
@@ -36,7 +38,8 @@ func sentence(r rundir.Results) string {
 	case r.Verdict == checker.Invalid && len(r.Count()) == 1 && r.Count()["no-recovery"].Count > 0:
 		return subject(r) + " did not recover after the last fault."
 	case r.Verdict == checker.Invalid:
-		what := "its guarantees"
+		const ownGuarantees = "its guarantees"
+		what := ownGuarantees
 		invalid := func(name string) bool {
 			return slices.ContainsFunc(r.Checks, func(c rundir.Check) bool { return c.Checker == name && c.Verdict == checker.Invalid })
 		}
@@ -51,6 +54,9 @@ func sentence(r rundir.Results) string {
 		}
 		if level := promisedLevel(r); level != "" && (invalid("txn") || invalid("bank")) {
 			what = "the isolation level " + level
+		}
+		if outcome, _ := verdict.OutcomeOf(r); what == ownGuarantees && outcome != verdict.Violated {
+			return fmt.Sprintf("%s showed %s.", subject(r), anomalyWords(r))
 		}
 		return fmt.Sprintf("%s violated %s: %s.", subject(r), what, anomalyWords(r))
 	case r.Verdict == checker.Valid:

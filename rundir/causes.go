@@ -1,6 +1,8 @@
 package rundir
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +12,9 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/checkers/causes"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	events "github.com/faultline-dev/faultline/internal/facts/cause"
+	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 )
 
 // Risk is a documented cause of anomalies, or a known bug. See clients.Risk for its conditions.
@@ -57,20 +62,29 @@ type Explanation struct {
 	// Bug is set for a known bug, which fits some anomalies of this name. Documented behavior is listed
 	// only if it explains all of them.
 	Bug bool `json:"bug,omitempty"`
+	// Reference and Fixed describe a known bug, as in Risk.
+	Reference string `json:"reference,omitempty"`
+	Fixed     string `json:"fixed,omitempty"`
 }
 
 // These limit the work for a test.json from elsewhere.
 const (
-	maxRisks = 30
+	maxRisks = 100
 	maxNeeds = 4
 )
 
-// Explain sets r.Explanations and r.Causes, and marks the anomalies that are documented. failovers has
+// Explain gives each anomaly its class, and sets r.Classes, r.Explanations and r.Causes. failovers has
 // the times of the fail-overs; nil means that they are unknown.
 func (a About) Explain(r *Results, h *history.History, failovers []time.Duration) {
-	if r.Verdict != checker.Valid && len(a.Risks) > 0 {
-		a.explain(r, causes.Run{History: h, Faults: faults.Spans(h), Nodes: r.Nodes, Failovers: failovers})
+	if r.Verdict != checker.Valid {
+		run := causes.Run{History: h, Faults: faults.Spans(h), Nodes: r.Nodes, Failovers: failovers}
+		a.explain(r, run.Indexed())
 	}
+}
+
+// MayExplain reports whether some risk can cause anomalies with this name.
+func (a About) MayExplain(name string) bool {
+	return slices.ContainsFunc(a.Risks, func(r Risk) bool { return slices.Contains(r.Anomalies, name) })
 }
 
 // Causes returns the texts of the risks that can explain the verdict of a run. It omits those whose
@@ -97,6 +111,12 @@ func (a About) explain(r *Results, run causes.Run) {
 			r.Causes = append(r.Causes, risk.Text)
 		}
 	}
+	r.countClasses(func(name string) anomaly.Class {
+		if a.MayExplain(name) {
+			return anomaly.Unexamined
+		}
+		return anomaly.Bug
+	})
 }
 
 // examples returns the described anomalies with this name, and at least one.
@@ -112,28 +132,67 @@ func (r *Results) examples(name string) (all []*Anomaly) {
 	return all
 }
 
-// explanations returns what explains some anomalies with the same name.
+// explanations classifies some anomalies with the same name, and returns what explains them.
 func explanations(risks []Risk, anomalies []*Anomaly, run causes.Run) (found []Explanation) {
 	allDocumented := true
 	for _, a := range anomalies {
-		a.Documented = false
-		c := run.Case(a.Anomaly)
-		for _, risk := range risks {
-			if !risk.Explains(*a) {
-				continue
-			}
-			evidence, occurred := c.Meets(risk.condition())
-			if !occurred {
-				continue
-			}
-			a.Documented = a.Documented || !risk.Bug
-			if !slices.ContainsFunc(found, func(e Explanation) bool { return e.Text == risk.Text }) {
-				found = append(found, Explanation{a.Name, risk.Text, strings.Join(evidence, "; "), risk.Bug})
+		for _, e := range a.classify(risks, run) {
+			if !slices.ContainsFunc(found, func(other Explanation) bool { return other.Text == e.Text }) {
+				found = append(found, e)
 			}
 		}
 		allDocumented = allDocumented && a.Documented
 	}
 	return slices.DeleteFunc(found, func(e Explanation) bool { return !e.Bug && !allDocumented })
+}
+
+// classify sets the class of an anomaly. It returns all documented behavior that explains the anomaly, or
+// else the first known bug that does.
+func (a *Anomaly) classify(risks []Risk, run causes.Run) (found []Explanation) {
+	a.Class, a.Documented, a.Reference, a.Cause = anomaly.Bug, false, "", ""
+	c := run.Case(a.Anomaly)
+	var known *Explanation
+	for _, risk := range risks {
+		if !risk.Explains(*a) || risk.Bug && known != nil {
+			continue
+		}
+		evidence, occurred := c.Meets(risk.condition())
+		if !occurred {
+			continue
+		}
+		e := Explanation{Anomaly: a.Name, Text: risk.Text, Evidence: strings.Join(evidence, "; "), Bug: risk.Bug}
+		if risk.Bug {
+			e.Reference, e.Fixed = risk.reference(), risk.Fixed
+			known = &e
+			continue
+		}
+		found = append(found, e)
+		if a.Cause == "" || risk.cause() == guarantee.LeaseEnd { // a lease that has ended needs no other cause
+			a.Class, a.Documented, a.Cause = anomaly.Documented, true, risk.cause()
+		}
+	}
+	if a.Documented || known == nil {
+		return found
+	}
+	a.Class, a.Reference = anomaly.KnownBug, known.Reference
+	return []Explanation{*known}
+}
+
+// reference identifies a known bug. The start of its text stands in for a reference that it lacks.
+func (r Risk) reference() string { return cmp.Or(r.Reference, fmt.Sprintf("%.60s", r.Text)) }
+
+// cause returns the value of Anomaly.Cause for documented behavior.
+func (r Risk) cause() string {
+	needs := func(event string) bool { return slices.Contains(r.Needs, event) }
+	switch {
+	case needs(events.LeaseEnd):
+		return guarantee.LeaseEnd
+	case needs(events.Failover), needs(events.UnplannedFailover):
+		return guarantee.Failover
+	case needs(events.Crash), r.Fault == "disk", r.Fault == "kill":
+		return guarantee.Crash
+	}
+	return guarantee.Setting
 }
 
 func (r Risk) explainsUnknown(results Results, run causes.Run) bool {

@@ -34,8 +34,8 @@ import (
 // The formats that this package writes. It also reads all earlier ones. A format rises when a field
 // or its absence changes its meaning, so that older builds refuse the file and do not misread it.
 const (
-	resultsFormat = 1
-	testFormat    = 2
+	resultsFormat = 2
+	testFormat    = 3
 )
 
 // Results is the content of results.json: the run's configuration, verdict and findings.
@@ -78,6 +78,10 @@ type Results struct {
 	Causes []string `json:"causes,omitempty"`
 	// Explanations says which anomalies these causes and known bugs explain, and why.
 	Explanations []Explanation `json:"explanations,omitempty"`
+	// Classes counts all anomalies by their class, the worst first. It is empty for a history from another tool.
+	Classes []ClassCount `json:"classes,omitempty"`
+	// Limitations are design limitations of a client program that its promise allows. They do not affect the verdict.
+	Limitations []Anomaly `json:"limitations,omitempty"`
 	// Notes says what the check assumed or ignored in a history from another tool.
 	Notes []string `json:"notes,omitempty"`
 	// Warnings says what the verdict of a run does not cover, such as tracebacks in the nodes' logs.
@@ -128,6 +132,15 @@ type Anomaly struct {
 	Checker string `json:"checker,omitempty"`
 	// Documented is set if a weakness that the system documents has occurred, and explains the anomaly.
 	Documented bool `json:"documented,omitempty"`
+	// Class is "bug", "known bug" or "documented". It is "" in a history from another tool.
+	Class string `json:"class,omitempty"`
+	// Reference identifies a known bug. Cause names what has caused a documented anomaly, such as "failover".
+	Reference string `json:"reference,omitempty"`
+	Cause     string `json:"cause,omitempty"`
+	// Guarantee names what a client program has failed to guarantee in a scenario. Follows is set if the anomaly
+	// is only the consequence of another one.
+	Guarantee string `json:"guarantee,omitempty"`
+	Follows   bool   `json:"follows,omitempty"`
 }
 
 // Fault describes a fault that was injected during the run.
@@ -373,7 +386,11 @@ func filled[T any](s []T) []T {
 // DecodeResults parses a results.json. Unknown fields and newer formats are errors.
 func DecodeResults(b []byte) (Results, error) {
 	var r Results
-	return r, decode(b, &r, &r.Format, resultsFormat)
+	err := decode(b, &r, &r.Format, resultsFormat)
+	if err == nil && r.Format == 1 {
+		r.inferClasses()
+	}
+	return r, err
 }
 
 const (

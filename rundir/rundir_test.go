@@ -74,7 +74,7 @@ func TestResultsRoundTrip(t *testing.T) {
 	if n := got.AnomalyCounts()["double-hold"]; n != 40 {
 		t.Errorf("read %d double holds of 40", n)
 	}
-	for _, bad := range []string{`{"format":2}`, `{"format":1,"surprise":1}`, `{"format":1}{}`, `{`} {
+	for _, bad := range []string{`{"format":99}`, `{"format":1,"surprise":1}`, `{"format":1}{}`, `{`} {
 		if _, err := DecodeResults([]byte(bad)); err == nil {
 			t.Errorf("%s was accepted", bad)
 		}

@@ -44,6 +44,8 @@ type Test struct {
 	Services []Service `json:"services,omitempty"`
 	// Scenario names the script that the clients have played instead of random operations.
 	Scenario string `json:"scenario,omitempty"`
+	// ScenarioOutcome is nil without a scenario, and in format 2.
+	ScenarioOutcome *ScenarioOutcome `json:"scenario_outcome,omitempty"`
 	// CrashState is nil if the nodes were started without data.
 	CrashState *CrashState `json:"crash_state,omitempty"`
 	// Model is the name of the model with which `faultline check --model` can check the history.

@@ -39,6 +39,8 @@ type Journal struct {
 	Done []Outcome
 	s    Suite
 	f    *journal.File
+	// older has the outcomes in a journal of an older format, as they are stored. Otherwise it is nil.
+	older []any
 }
 
 type header struct {
@@ -55,7 +57,8 @@ type entryLine struct {
 }
 
 const (
-	journalFormat = 2
+	// journalFormat is 3 since the results of runs have classes.
+	journalFormat = 3
 	// oldestJournalFormat is the first format from which a suite can be resumed.
 	oldestJournalFormat = 2
 )
@@ -150,7 +153,20 @@ func Resume(runsDir string, s Suite) (*Journal, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := newest.raiseFormat(); err != nil {
+		return nil, errors.Join(err, newest.f.Close())
+	}
 	return newest, nil
+}
+
+// raiseFormat gives an older journal the newest format before it gets new lines, which older releases would misread.
+func (j *Journal) raiseFormat() error {
+	if j.older == nil {
+		return nil
+	}
+	lines := append([]any{header{journalFormat, j.s.Name, j.Seed}}, j.older...)
+	j.older = nil
+	return j.f.Replace(lines)
 }
 
 // readJournal reads a journal, or returns nil if it belongs to another suite. It ignores an incomplete last line.
@@ -186,6 +202,9 @@ func readJournal(path string, s Suite) (*Journal, error) {
 				return nil, fmt.Errorf("%s: %w", path, err)
 			}
 			j = &Journal{Dir: filepath.Dir(path), Seed: h.Seed, s: s}
+			if h.Format < journalFormat {
+				j.older = []any{}
+			}
 			for i, c := range s.Cases {
 				cases[c.fingerprint()], cases[c.firstFingerprint()] = i, i
 			}
@@ -194,6 +213,9 @@ func readJournal(path string, s Suite) (*Journal, error) {
 		var o entryLine
 		if err := errors.Join(rundir.Bounded(line), json.Unmarshal(line, &o)); err != nil {
 			return nil, fmt.Errorf("%s:%d: the line is not the outcome of a run; remove the folder to start again", path, n)
+		}
+		if j.older != nil {
+			j.older = append(j.older, json.RawMessage(slices.Clone(line)))
 		}
 		if i, unchanged := cases[o.Asked]; unchanged {
 			o.Case, o.State = i, stateOf(s.Cases[i].Expect, o.Results, o.failure())

@@ -222,7 +222,7 @@ func report(found *checker.Findings, h *history.History, table uses.Table, spans
 	found.Add(a, d.node.first, d.node.last, d.other.first, d.other.last)
 	for k := range keys {
 		if k != key {
-			found.Count(Diverged, table.Keys[k], 1)
+			found.Repeat(Diverged, table.Keys[k])
 		}
 	}
 }

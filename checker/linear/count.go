@@ -2,10 +2,12 @@ package linear
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/reads"
+	"github.com/faultline-dev/faultline/internal/facts/examples"
 )
 
 // count tallies a key's invalid reads by anomaly name, such as stale-read, and describes the first
@@ -37,6 +39,8 @@ func (p *plan) count(pt part, d *decision) {
 	}
 	defer func() { _ = p.b.grow(-int64(len(ops)) * opBytes) }()
 	first := map[string]reads.Seen{}
+	var all []reads.Seen // only if each is to be described
+	describesAll := examples.All(p.b.ctx)
 	lost := map[int32]bool{}
 	for _, s := range reads.Of(pt.v.h, ops) {
 		name := s.Anomaly()
@@ -47,6 +51,9 @@ func (p *plan) count(pt part, d *decision) {
 			lost[s.Newest] = true
 		}
 		d.totals[name]++
+		if describesAll {
+			all = append(all, s)
+		}
 		if f, ok := first[name]; !ok || pt.v.h.Done(int(s.Op)) < pt.v.h.Done(int(f.Op)) {
 			first[name] = s
 		}
@@ -56,7 +63,13 @@ func (p *plan) count(pt part, d *decision) {
 	}
 	own := d.anomalies[0]
 	var found []checker.Anomaly
-	for _, s := range first {
+	if !describesAll {
+		all = slices.Collect(maps.Values(first))
+	}
+	for _, s := range all[:min(len(all), examples.Most)] {
+		if describesAll && p.b.spent() != nil {
+			break
+		}
 		if a, ok := p.wrongRead(pt, ops, s); ok {
 			found = append(found, a)
 		}

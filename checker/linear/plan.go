@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/facts/examples"
 )
 
 // part contains the operations on one key, or on one element of a set. Each part is checked on its
@@ -69,9 +70,7 @@ func (p *plan) prepare() error {
 	default:
 		return fmt.Errorf("unknown engine %q; expected auto, fast, search or porcupine", p.o.Engine)
 	}
-	if p.o.MaxAnomalies == 0 {
-		p.o.MaxAnomalies = 16
-	}
+	p.o.MaxAnomalies = examples.Limit(p.b.ctx, p.o.MaxAnomalies)
 	if p.o.Model.New == nil {
 		spec, err := model.Guess(p.h)
 		if err != nil {

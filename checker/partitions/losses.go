@@ -158,6 +158,15 @@ func (c *check) lost(k int32, l loss) {
 	if len(l.values) == 0 {
 		return
 	}
+	if c.DescribesAll() && len(l.values) > 1 {
+		for i := range l.values {
+			c.Step()
+			one := l
+			one.values = l.values[i : i+1]
+			c.lost(k, one)
+		}
+		return
+	}
 	part := "in the middle of the partition"
 	switch {
 	case l.cut && l.earlier:
@@ -219,7 +228,7 @@ func (c *check) extent(values []int32) string {
 // the first few anomalies of each name; the rest are just counted.
 func (c *check) add(name string, m int32, explain func() string, others ...int32) {
 	key := c.x.Keys[c.x.Messages[m].Key]
-	if c.Totals[name].Count >= checker.MaxAnomalies {
+	if c.Enough(name) {
 		c.Count(name, key, 1)
 		return
 	}

@@ -83,7 +83,7 @@ func (c *check) divergence() {
 	for _, k := range all {
 		if !counted[k] {
 			counted[k] = true
-			c.Count(diverged.Diverged, c.x.Keys[k], 1)
+			c.Repeat(diverged.Diverged, c.x.Keys[k])
 		}
 	}
 }

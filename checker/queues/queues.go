@@ -247,28 +247,33 @@ func (j *job) lost(k *object, o Options) {
 	gaps := j.gaps(k, o)
 	slices.SortStableFunc(gaps, func(a, b gap) int { return j.compare(a.gone, b.gone) })
 	slices.SortFunc(k.unknown, func(a, b call) int { return j.compare(a.inv, b.inv) })
-	lost, takers := 0, 0 // takers counts the unknown-outcome dequeues that could have taken an element
-	first := -1
+	takers := 0    // the unknown-outcome dequeues that could have taken an element
+	var lost []int // positions in gaps
 	for i, g := range gaps {
 		for takers < len(k.unknown) && k.unknown[takers].inv <= g.gone {
 			takers++
 		}
-		if i-lost < takers {
-			continue
-		}
-		if lost++; first < 0 {
-			first = i
+		if i-len(lost) >= takers {
+			lost = append(lost, i)
 		}
 	}
-	if lost == 0 {
+	if len(lost) == 0 {
 		return
 	}
-	j.Figures["lost"] += float64(lost)
+	j.Figures["lost"] += float64(len(lost))
 	for _, g := range gaps[:min(len(gaps), maxLosses-len(j.detail.Losses))] {
 		j.detail.Losses = append(j.detail.Losses, Loss{Key: k.name, Element: j.h.Go(g.value), Enqueued: g.in.ret, Missing: g.gone})
 	}
-	j.add(k, Lost, gaps[first].gone, k.loss(j.h, gaps, first, lost), k.witness(gaps, first)...)
-	j.Count(Lost, k.name, lost-1)
+	first := lost[0]
+	j.add(k, Lost, gaps[first].gone, k.loss(j.h, gaps, first, len(lost)), k.witness(gaps, first)...)
+	if !j.DescribesAll() {
+		j.Count(Lost, k.name, len(lost)-1)
+		return
+	}
+	for _, i := range lost[1:] { // without the earlier elements, whose losses may have other causes
+		j.Step()
+		j.add(k, Lost, gaps[i].gone, k.loss(j.h, gaps, i, len(lost)), k.witness(gaps[i:], 0)...)
+	}
 }
 
 // gaps finds the elements that must have left the queue although no dequeue returned them.

@@ -18,6 +18,7 @@ type findings struct {
 	totals []total
 	all    []checker.Anomaly
 	named  map[int32]int // number of each transaction in the current anomaly: T1, T2, …
+	limit  int           // number of anomalies to describe for each name
 	terse  bool          // omit explanations
 }
 
@@ -40,7 +41,7 @@ func (f *findings) count(name string) int {
 }
 
 // enough reports whether further anomalies with the given name are only counted.
-func (f *findings) enough(name string) bool { return f.count(name) >= checker.MaxAnomalies }
+func (f *findings) enough(name string) bool { return f.count(name) >= f.limit }
 
 // add counts an anomaly and returns it, so that the caller can set Explain. It returns nil if
 // enough anomalies with this name are described already. ops are the transactions that prove the
@@ -57,7 +58,7 @@ func (f *findings) add(name string, k int32, ops ...int32) *checker.Anomaly {
 		total.on[k] = true
 		total.Keys++
 	}
-	if total.Count > checker.MaxAnomalies {
+	if total.Count > f.limit {
 		return nil
 	}
 	h := f.t.h

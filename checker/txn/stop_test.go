@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/checkertest"
 	"github.com/faultline-dev/faultline/history"
 )
@@ -34,7 +35,7 @@ func TestLongTransactionsKeepTheTimeLimit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, err := load(h, x, nil, false)
+	all, err := load(h, x, nil, false, checker.MaxAnomalies)
 	if err != nil {
 		t.Fatal(err)
 	}

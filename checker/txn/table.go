@@ -66,7 +66,7 @@ type table struct {
 
 // load finds the order of the writes to each key. It also reports anomalies that make such an order
 // impossible.
-func load(h *history.History, x *history.Txns, start []history.Value, terse bool) (*table, error) {
+func load(h *history.History, x *history.Txns, start []history.Value, terse bool, described int) (*table, error) {
 	if slices.ContainsFunc(x.Kind, func(k history.MopKind) bool { return k > history.KindRead }) {
 		return nil, errLog
 	}
@@ -76,7 +76,7 @@ func load(h *history.History, x *history.Txns, start []history.Value, terse bool
 		base: make([]int32, keys+1), end: make([]int32, keys), shown: make([]int32, keys), known: make([]int32, keys), top: make([]int32, keys), fork: make([]bool, keys), regs: make([]bool, keys),
 		group: make([]int32, mops), from: make([]int32, keys+1),
 	}
-	t.found.t, t.found.terse = t, terse
+	t.found.t, t.found.terse, t.found.limit = t, terse, described
 	for i := range n {
 		t.live[i] = h.Type(i) == history.OK
 	}

@@ -28,6 +28,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/examples"
 )
 
 // Options configure New.
@@ -215,7 +216,7 @@ func (c *check) load(h *history.History, x *history.Txns, o Options) error {
 	if err != nil {
 		return err
 	}
-	t, err := load(h, x, start, c.terse)
+	t, err := load(h, x, start, c.terse, examples.Limit(c.ctx, 0))
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/engine/shrink"
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/kubernetes/remote"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/live"
@@ -196,7 +197,7 @@ func (env *Env) show(v view, t *faultline.Test, perform func(faultline.Lab) (fau
 		env.complain(err) // the exit code shows the anomaly, which is more important than this error
 		err = nil
 	}
-	env.code = exit.Of(run.Verdict)
+	env.code = verdict.OfRun(run.Results).ExitCode
 	return errors.Join(printEnd(env, v, run.Folder, run.Results), err)
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/shards"
 	"github.com/faultline-dev/faultline/suites"
@@ -298,17 +299,23 @@ func (f *suiteFlags) journal(ctx context.Context, env *Env, s suites.Suite, seed
 	return suites.NewJournal(f.runs, s, seed, now)
 }
 
-// codeOf returns the exit code for the worst of several states.
+// codeOf returns the exit code for the states of some cases, each of which must be as expected.
 func codeOf(states ...suites.State) int {
-	switch {
-	case slices.Contains(states, suites.Unexpected):
-		return exit.Anomalies
-	case slices.Contains(states, suites.Untested), slices.Contains(states, suites.Skipped):
-		return exit.Broken
-	case slices.ContainsFunc(states, func(s suites.State) bool { return s != suites.Expected }):
-		return exit.Unknown
+	var l verdict.Ledger
+	for _, state := range states {
+		c := verdict.Case{Search: "case", Outcome: verdict.Undecided, Required: true}
+		switch state {
+		case suites.Expected:
+			c.Outcome = verdict.Passed
+		case suites.Unexpected:
+			c.Outcome = verdict.Violated
+		case suites.Untested, suites.Skipped:
+			c.Outcome, l.Failure = verdict.Pending, "a case was not performed"
+		default:
+		}
+		l.Cases = append(l.Cases, c)
 	}
-	return exit.Valid
+	return verdict.Conclude(l).ExitCode
 }
 
 // printSuites prints the outcome of each case as JSON, in one line, so that `faultline merge` finds it

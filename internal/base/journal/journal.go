@@ -20,6 +20,7 @@ var ErrInUse = errors.New("another faultline is writing the journal")
 
 // A File is a journal that is open for appending.
 type File struct {
+	path string
 	file *os.File
 }
 
@@ -36,7 +37,7 @@ func Open(path string) (*File, error) {
 	if err := dropIncompleteLine(file); err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	return &File{file}, nil
+	return &File{path, file}, nil
 }
 
 func dropIncompleteLine(file *os.File) error {
@@ -67,6 +68,33 @@ func (f *File) Add(value any) error {
 	}
 	_, err = f.file.Write(append(line, '\n'))
 	return err
+}
+
+// Replace puts other lines in the place of all. A crash leaves either the old journal or the new one.
+func (f *File) Replace(values []any) error {
+	temporary := f.path + ".new"
+	if err := os.RemoveAll(temporary); err != nil {
+		return err
+	}
+	fresh, err := Open(temporary)
+	if err != nil {
+		return err
+	}
+	for _, value := range values {
+		if err == nil {
+			err = fresh.Add(value)
+		}
+	}
+	if err == nil {
+		err = fresh.file.Sync()
+	}
+	if err == nil {
+		err = os.Rename(temporary, f.path)
+	}
+	if err == nil {
+		f.file, fresh.file = fresh.file, f.file
+	}
+	return errors.Join(err, fresh.Close())
 }
 
 // Close releases the journal.

@@ -108,21 +108,31 @@ func (j *job) add(figure string, count any) {
 // report describes each cause by its shortest finding, and counts the other findings.
 func (j *job) report() {
 	slices.SortStableFunc(j.all, shorter)
-	var causes []Cause
+	var described []shown
 	for _, f := range j.all {
 		j.Step()
-		explains := func(c Cause) bool { return c == f.Cause() || !f.Minimal && c.Fits(f.Finding) }
-		if slices.ContainsFunc(causes, explains) {
+		explains := func(d shown) bool { return d.Cause() == f.Cause() || !f.Minimal && d.Cause().Fits(f.Finding) }
+		i := slices.IndexFunc(described, explains)
+		switch {
+		case i < 0:
+			described = append(described, f)
+			j.describe(f)
+		case j.DescribesAll(): // it has the same commands, but its own time
+			same := described[i]
+			same.Anomaly, same.op = f.Anomaly, f.op
+			j.describe(same)
+		default:
 			j.Count(f.Anomaly, "", 1)
-			continue
 		}
-		causes = append(causes, f.Cause())
-		j.Add(checker.Anomaly{
-			Name: f.Anomaly, Explain: f.explain(), Time: j.h.Done(f.op),
-			Form: f.Cause().String(), Commands: f.Commands,
-			Excerpts: []checker.Excerpt{{Op: j.h.Index(f.op), Out: f.Cause().String()}},
-		}, f.op)
 	}
+}
+
+func (j *job) describe(f shown) {
+	j.Add(checker.Anomaly{
+		Name: f.Anomaly, Explain: f.explain(), Time: j.h.Done(f.op),
+		Form: f.Cause().String(), Commands: f.Commands,
+		Excerpts: []checker.Excerpt{{Op: j.h.Index(f.op), Out: f.Cause().String()}},
+	}, f.op)
 }
 
 // shorter orders findings: the minimal ones first, then those with commands, then by length.

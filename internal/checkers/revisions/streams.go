@@ -375,7 +375,7 @@ func (c *check) finish(w *watcher) {
 		})
 		for other := range w.missed {
 			if other != x {
-				c.Count(Lost, keyName(other.Key), 1)
+				c.Repeat(Lost, keyName(other.Key))
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/network/gateway"
 	"github.com/faultline-dev/faultline/internal/network/wire"
 	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 // Clients controls the client of each worker.
@@ -52,6 +53,7 @@ type Interceptor struct {
 	traps    []*trap            // one for each step of the schedule
 	counts   map[[2]string]int  // the victim's watched messages, by operation and name
 	entries  []*Entry
+	answered []rundir.AnsweredRequest
 }
 
 type operation struct {
@@ -153,6 +155,7 @@ func (x *Interceptor) seeReply(p *gateway.Passage) *gateway.Catch {
 		return nil
 	}
 	e.Answered = true
+	x.noteAnswer(e, p.Lease)
 	if e.arrival != nil {
 		e.arrival.Reply = p.Text
 	} else {

@@ -29,7 +29,7 @@ func TestReportsExplainTheSetup(t *testing.T) {
 			{Options: "reads=local", Anomalies: "stale-read", Text: "SHOWN setting"},
 			{Needs: "crash", Anomalies: "stale-read", Text: "HIDDEN event"},
 			{Options: "reads=lease", Anomalies: "stale-read", Text: "HIDDEN setting"},
-			{Versions: "1.1 1.2", Anomalies: "stale-read", Text: "SHOWN version"},
+			{Versions: "1.1 1.2", Anomalies: "stale-read", Text: "HIDDEN bug, since documented behavior explains the anomaly"},
 			{Versions: "1.0 1.1", Anomalies: "stale-read", Text: "HIDDEN version"},
 			{Fault: "partition", Variants: "bridge leader", Anomalies: "stale-read", Text: "SHOWN variant"},
 			{Fault: "partition", Variants: "clients", Anomalies: "stale-read", Text: "HIDDEN variant"},
@@ -48,7 +48,7 @@ func TestReportsExplainTheSetup(t *testing.T) {
 	if err != nil || strings.Contains(string(page), "HIDDEN") {
 		t.Errorf("the page has a text that does not fit the run, or %v", err)
 	}
-	for _, want := range []string{"SHOWN for all", "SHOWN for registers", "SHOWN cause", "SHOWN version", "SHOWN variant", "<dt>reads=local</dt>", "<b>partition</b>: ", "Most frequent errors"} {
+	for _, want := range []string{"SHOWN for all", "SHOWN for registers", "SHOWN cause", "SHOWN variant", "<dt>reads=local</dt>", "<b>partition</b>: ", "Most frequent errors"} {
 		if !strings.Contains(string(page), want) {
 			t.Errorf("the page lacks %q", want)
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/stats"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/engine/classify"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
@@ -37,6 +38,8 @@ type Evidence struct {
 	LogBytes map[string]int64
 	// Failovers has the times at which the logs show a fail-over; nil if they cannot tell.
 	Failovers []time.Duration
+	// Exchanges is the transcript of a scenario.
+	Exchanges []rundir.Exchange
 }
 
 // missingLogs returns the logs that were stored with the run, but are now missing or shorter.
@@ -85,7 +88,8 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 		err = errors.Join(err, res.Add(r))
 	}
 	res.Warnings = append(res.Warnings, sparedRoles(e.Test, res)...)
-	e.Test.About.Explain(&res, e.History, e.Failovers)
+	res.Exchanges = e.Exchanges
+	err = errors.Join(err, classified(w, e).Anomalies(ctx, &res))
 	problems := faults.Problems(e.History)
 	if !e.History.Ended {
 		problems = append(problems, "the run was cut off before its end: the last line of its history is missing")
@@ -102,6 +106,19 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 		res.Reason = strings.Join(problems, "; ")
 	}
 	return res, err
+}
+
+// classified returns what is needed to give the anomalies of a run their classes.
+func classified(w workloads.Workload, e Evidence) classify.Run {
+	again := func(ctx context.Context, p checker.Promise) (all []checker.Result) {
+		t := e.Test
+		t.Promise = p
+		for _, c := range w.Checkers(promiseOf(t), BudgetOf(t)) {
+			all = append(all, check(ctx, c, e.History, t.Check.Timeout))
+		}
+		return all
+	}
+	return classify.Run{Test: e.Test, History: e.History, Failovers: e.Failovers, Check: again}
 }
 
 // FirstAnomaly runs only the workload's checkers, without the coverage rules. It returns the name of the first
@@ -133,6 +150,7 @@ func measure(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.
 	}
 	res.Verdict = verdict
 	survey(ctx, w, e, res, found)
+	classify.BeyondPromise(e.Test, w.Options, res)
 	return err
 }
 
@@ -186,12 +204,12 @@ func CheckFolderAt(ctx context.Context, w workloads.Workload, f *rundir.Folder, 
 	}
 	counts, times := countPaths(ctx, e, files)
 	e.Failovers = times[cause.Failover]
+	if e.Exchanges, err = f.Exchanges(); err != nil {
+		return describe(t), h, err
+	}
 	found := details{}
 	res, err := checkWithDetails(ctx, w, e, found)
 	res.Paths = slices.Concat(counts, programPaths(t, h), t.Assertions)
-	if err == nil {
-		res.Exchanges, err = f.Exchanges()
-	}
 	return res, h, errors.Join(err, measure(ctx, w, e, &res, found))
 }
 

@@ -23,7 +23,7 @@ func LogPatterns(t rundir.Test) []logs.Pattern {
 	}
 	if slices.ContainsFunc(t.Nodes, func(n string) bool { return t.LogBytes[n+"/"+AssertionsLog] != 0 }) {
 		failed := regexp.MustCompile("^" + FailedAssertionPrefix + `"`)
-		all = append(all, logs.Pattern{Name: "failed-assertion", Regexp: failed})
+		all = append(all, logs.Pattern{Name: failedAssertion, Regexp: failed})
 	}
 	if t.LogHarmless == "" {
 		return all
@@ -39,3 +39,8 @@ func LogPatterns(t rundir.Test) []logs.Pattern {
 	}
 	return all
 }
+
+// Names of anomalies.
+const (
+	failedAssertion = "failed-assertion"
+)

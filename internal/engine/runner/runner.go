@@ -160,6 +160,9 @@ func Run(ctx context.Context, t Test) (rundir.Results, error) {
 		return rundir.Results{}, err
 	}
 	err := r.performWithDeadline(ctx)
+	if r.Record.ScenarioOutcome != nil && r.logSource() == nil { // otherwise it was stored with the sizes of the logs
+		err = errors.Join(err, t.Folder.WriteTest(r.Record))
+	}
 	res, checkErr := r.report(context.WithoutCancel(ctx), err)
 	r.show(live.Snapshot{Stage: "done", Milestone: live.Ended, Folder: t.Folder.Path})
 	return res, errors.Join(err, checkErr)

@@ -18,9 +18,10 @@ import (
 
 // This file uses the checks that servers have built in: digests of their data, and assertions.
 
+// digestMismatch is the name of an anomaly.
+const digestMismatch = "digest-mismatch"
+
 const (
-	// digestMismatch is the name of an anomaly.
-	digestMismatch = "digest-mismatch"
 	// digestTimeout limits the comparison of all digests.
 	digestTimeout = 15 * time.Second
 	// maxAssertions limits the assertions that count as paths.

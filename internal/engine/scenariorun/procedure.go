@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
+	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -67,6 +68,11 @@ func (p *procedure) Perform(_, ctx context.Context, r *runner.Handle) error {
 	}
 	if run.requests == nil || r.Folder == nil {
 		return nil
+	}
+	seen := p.observed.Outcome
+	r.Record.ScenarioOutcome = &rundir.ScenarioOutcome{
+		Renews: seen.Renews, Alone: s.Alone, Stale: seen.Stale, StillStale: seen.StillStale,
+		Answered: run.requests.Answered(),
 	}
 	return p.keepTranscript(r, run.requests)
 }

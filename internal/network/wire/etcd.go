@@ -49,11 +49,15 @@ func (m method) describe(from Side, p proto, compressed bool) (_ Message, topic 
 	default:
 		text = etcdResult(m.name, p)
 	}
+	var granted Lease
+	if !compressed {
+		granted = etcdLease(m.name, from, p)
+	}
 	if from == Server {
-		return Message{Kind: Push, Name: m.name, Text: text}, ""
+		return Message{Kind: Push, Name: m.name, Text: text, Lease: granted}, ""
 	}
 	heartbeat := m.name == "LeaseKeepAlive"
-	return Message{Kind: Request, Name: m.name, Text: words(m.name, text), Heartbeat: heartbeat}, ""
+	return Message{Kind: Request, Name: m.name, Text: words(m.name, text), Heartbeat: heartbeat, Lease: granted}, ""
 }
 
 func etcdArguments(name string, p proto) string {

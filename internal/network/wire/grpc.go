@@ -194,7 +194,7 @@ func (s *stream) answer(m Message, topic string) Message {
 	if id == 0 {
 		return Message{}
 	}
-	return Message{Kind: Reply, ID: id, Text: m.Text}
+	return Message{Kind: Reply, ID: id, Text: m.Text, Lease: m.Lease}
 }
 
 func statusName(status string) string {

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 )
@@ -23,6 +24,7 @@ type redis struct {
 type transaction struct {
 	texts, briefs []string
 	secret        bool
+	lease         Lease
 }
 
 func (r *redis) next(from Side, b []byte) (m Message, err error) {
@@ -61,19 +63,20 @@ func (r *redis) request(v resp) (Message, error) {
 		r.multi, c.plumbing = nil, true
 	case c.name == "EXEC" && r.multi != nil:
 		c.text = fitting("EXEC "+list(r.multi.texts), "EXEC "+list(r.multi.briefs))
-		c.secret = r.multi.secret
+		c.secret, c.lease = r.multi.secret, r.multi.lease
 		r.multi = nil
 	case r.multi != nil:
 		r.multi.texts = listed(r.multi.texts, c.text)
 		r.multi.briefs = listed(r.multi.briefs, c.brief)
 		r.multi.secret = r.multi.secret || c.secret
+		r.multi.lease = cmp.Or(r.multi.lease, c.lease)
 		c.plumbing = true
 	}
 	var m Message
 	if !c.plumbing {
 		r.requests++
 		c.id = r.requests
-		m = Message{Kind: Request, ID: c.id, Name: c.name, Text: c.text, Heartbeat: c.name == "PING"}
+		m = Message{Kind: Request, ID: c.id, Name: c.name, Text: c.text, Heartbeat: c.name == "PING", Lease: c.lease}
 	}
 	r.waiting = append(r.waiting, c)
 	return m, nil
@@ -104,7 +107,7 @@ func (r *redis) reply(v resp) Message {
 	if c.plumbing {
 		return Message{}
 	}
-	return Message{Kind: Reply, ID: c.id, Text: v.show(c.secret)}
+	return Message{Kind: Reply, ID: c.id, Text: v.show(c.secret), Lease: Lease{Grants: c.lease.Grants && !v.refuses()}}
 }
 
 // count notes whether a confirmation leaves any subscriptions in RESP2.

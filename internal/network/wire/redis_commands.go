@@ -26,6 +26,7 @@ type command struct {
 	arguments int
 	plumbing  bool
 	discovery bool
+	lease     Lease
 	secret    bool // it or its reply may contain a password
 }
 
@@ -36,6 +37,7 @@ func readCommand(v resp) command {
 		c.name, args = first+" "+v.keyword(1), args[1:]
 	}
 	c.arguments, c.plumbing = len(args), isSetUp(v) || c.discovery
+	c.lease = redisLease(v)
 	head, keys := c.name, 1
 	switch first {
 	case "AUTH", "HELLO", "ACL", "SENTINEL", "CONFIG", "MIGRATE", "DEBUG", "MODULE", "SLOWLOG":
@@ -114,6 +116,8 @@ var scripts scriptCache //nolint:gochecknoglobals // an entry depends only on it
 type scriptCache struct {
 	mu    sync.Mutex
 	calls map[string]string
+	// leases has the scripts that can set an expiry.
+	leases map[string]bool
 }
 
 // learn abbreviates a script to the commands that it calls.
@@ -134,10 +138,18 @@ func (s *scriptCache) learn(source []byte) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.calls == nil || len(s.calls) >= maxRemembered {
-		s.calls = map[string]string{}
+		s.calls, s.leases = map[string]string{}, map[string]bool{}
 	}
-	s.calls[fmt.Sprintf("%x", sha1.Sum(source))] = text
+	sha := fmt.Sprintf("%x", sha1.Sum(source))
+	s.calls[sha], s.leases[sha] = text, luaLease.Match(source)
 	return text
+}
+
+// grantsLease reports whether a known script can set an expiry.
+func (s *scriptCache) grantsLease(sha []byte) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.leases[string(sha)]
 }
 
 // recall returns the abbreviation of a known script, or else its short hash or name.

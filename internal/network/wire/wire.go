@@ -31,6 +31,7 @@ type Message struct {
 	Text string
 	// Heartbeat is set for a request that only keeps a session or connection alive.
 	Heartbeat bool
+	Lease     Lease
 }
 
 // Side is the sender of some bytes.

@@ -11,6 +11,8 @@ const (
 	// These numbers stand in place of the number of a request.
 	xidEvent = -1
 	xidPing  = -2
+	// codeSessionExpired is the error of a request whose session has ended.
+	codeSessionExpired = -112
 )
 
 // zookeeper follows a connection to ZooKeeper. Each message has a length, and then records in Jute.
@@ -41,8 +43,10 @@ func (z *zookeeper) next(from Side, b []byte) (Message, error) {
 		m.Text = z.connect(from, j)
 	case from == Client:
 		m = z.request(j)
+		m.Lease.Grants = m.Kind == Request // every request keeps its session alive
 	default:
 		m = z.reply(j)
+		m.Lease.Grants = m.Kind == Reply && m.Text != errorName(codeSessionExpired)
 	}
 	m.Size = size
 	return m, j.err

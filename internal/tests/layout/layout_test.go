@@ -82,6 +82,7 @@ var rules = map[string]rule{
 	"internal/network":        {"cluster pods/agent", "... -github.com/spf13/... -github.com/moby/... -k8s.io/..."},
 	"internal/containers":     {systems + "pods/...", engines},
 	"internal/compose":        {systems, light + "github.com/compose-spec/..."},
+	"internal/verdict":        {checkers + "rundir", porcupine},
 	"internal/sequence":       {checkers + "rundir reports/plain", porcupine},
 	"internal/engine":         {interfaces, light},
 	"internal/engine/planted": {systems + "stores/...", small},

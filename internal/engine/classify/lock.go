@@ -1,0 +1,128 @@
+package classify
+
+import (
+	"slices"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/guarantee"
+	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// blameLock classifies the anomalies of a lock. One that the rules for locks do not foresee keeps its class,
+// and is not blamed on the program.
+func (s scenarioRun) blameLock(anomalies []rundir.Anomaly) {
+	var doubleHold *blame // the worst
+	for i, a := range anomalies {
+		if a.Name != locks.DoubleHold {
+			continue
+		}
+		b := s.twoHolders(a)
+		assign(&anomalies[i], b)
+		if doubleHold == nil || b.limitation == "" {
+			doubleHold = &b
+		}
+	}
+	for i := range anomalies {
+		a := &anomalies[i]
+		follows := a.Name == locks.LostUpdate || a.Name == locks.UnnoticedLoss && len(s.faults) == 0
+		switch {
+		case follows && doubleHold != nil:
+			assign(a, *doubleHold)
+			a.Follows = true
+		case a.Name == locks.StuckLock:
+			assign(a, blame{guarantee: guarantee.FreeAgain})
+		case a.Name == locks.UnnoticedLoss:
+			assign(a, blame{guarantee: guarantee.LearnsOfLoss})
+		case slices.Contains([]string{locks.LostUpdate, locks.FenceRegression, locks.AbortedRead, locks.PhantomRead}, a.Name):
+			assign(a, s.damagedData(*a))
+		}
+	}
+}
+
+// damagedData classifies an anomaly of the guarded data or of the fencing tokens.
+func (s scenarioRun) damagedData(a rundir.Anomaly) blame {
+	servers := s.serverFault()
+	switch {
+	case servers.guarantee == "":
+		return blame{guarantee: guarantee.PausedHolder}
+	case s.serversLost(a):
+		return servers
+	}
+	return blame{guarantee: servers.guarantee}
+}
+
+// twoHolders classifies a double hold. It is a bug if the leases of all holders were still valid on the servers,
+// unless these may have lost the lock.
+func (s scenarioRun) twoHolders(a rundir.Anomaly) blame {
+	holders, servers := s.holders(a), s.serverFault()
+	own := slices.IndexFunc(holders, s.isA)
+	expired := func(acquire int) bool { return !s.Renews && s.leaseOf(acquire, a.Time).end <= a.Time }
+	switch {
+	case slices.ContainsFunc(holders, expired) && servers.guarantee != "":
+		return blame{servers.guarantee, guarantee.LeaseEnd}
+	case slices.ContainsFunc(holders, expired):
+		return blame{guarantee.PausedHolder, guarantee.LeaseEnd}
+	case len(s.faults) == 0:
+		return blame{guarantee: guarantee.WithoutFaults}
+	case servers.guarantee == "" && s.Renews && own >= 0:
+		return s.renewingHolder(holders[own], a.Time)
+	case servers.guarantee == "":
+		return blame{guarantee: guarantee.WithinLease}
+	case servers.limitation == guarantee.Crash && !s.lossy && own >= 0 && s.grantedAfterFaults(holders[own], a.Time):
+		return blame{guarantee: servers.guarantee}
+	case s.serversLost(a), s.Renews: // a server may end a session when it dies
+		return servers
+	}
+	return blame{guarantee: servers.guarantee}
+}
+
+// renewingHolder classifies a double hold at a time, after faults of a client A that renews its lease.
+func (s scenarioRun) renewingHolder(acquire int, at time.Duration) blame {
+	lease, granted := s.leaseOf(acquire, at), s.h.Done(acquire)
+	for _, f := range s.faults {
+		if !f.TookEffect || f.End < s.h.Invoke(acquire) || f.Start > at {
+			continue
+		}
+		// Some locks have no lease, and end with their connection.
+		disconnected := !lease.seen && f.Arg == nemesis.ResetConnection && f.Start > granted
+		switch {
+		case lease.end > at && !disconnected:
+		case f.Arg == nemesis.PauseSender, f.Start < granted: // to the client, a late grant is like a pause
+			return blame{guarantee.PausedHolder, guarantee.LeaseEnd}
+		default:
+			return blame{guarantee.LearnsOfLoss, guarantee.LateNotice}
+		}
+	}
+	return blame{guarantee: guarantee.WithinLease}
+}
+
+// grantedAfterFaults reports whether the faults of the servers cannot have ended the renewed lease of A. That
+// holds if the servers answered its acquire after them, and it then had half a lease for a renewal.
+func (s scenarioRun) grantedAfterFaults(acquire int, at time.Duration) bool {
+	granted := s.h.Done(acquire)
+	if !s.Renews || at < granted+s.ttl(acquire)/2 {
+		return false
+	}
+	lastFaultEnd := slices.MaxFunc(s.faults, func(a, b faults.Span) int { return int(a.End - b.End) }).End
+	return slices.ContainsFunc(s.Answered, func(r rundir.AnsweredRequest) bool {
+		return r.Op == locks.Acquire && lastFaultEnd < r.Sent && r.Sent < granted
+	})
+}
+
+// holders returns the successful acquires in the witness of an anomaly.
+func (s scenarioRun) holders(a rundir.Anomaly) (acquires []int) {
+	for _, index := range a.Ops {
+		op := s.h.At(index)
+		if op >= 0 && s.h.F(op) == locks.Acquire && s.h.Type(op) == history.OK && s.h.Done(op) <= a.Time {
+			acquires = append(acquires, op)
+		}
+	}
+	return acquires
+}
+
+// isA reports whether an operation is one of the first client, whose requests the faults affect.
+func (s scenarioRun) isA(op int) bool { return int(s.h.Process(op))%s.clients == 0 }

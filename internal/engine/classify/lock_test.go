@@ -1,0 +1,142 @@
+package classify
+
+import (
+	"testing"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/facts/guarantee"
+	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+const ms = time.Millisecond
+
+func granted(op, node string, sent time.Duration) rundir.AnsweredRequest {
+	return rundir.AnsweredRequest{Op: op, Node: node, Sent: sent, Answered: sent + ms, Granted: true}
+}
+
+func span(fault, variant string, start, end time.Duration) []faults.Span {
+	return []faults.Span{{Fault: fault, Arg: variant, Start: start, End: end, TookEffect: true}}
+}
+
+// A asks for a lease of 2 s at time 0. B gets the lock too.
+func TestWhoIsToBlameForTwoHolders(t *testing.T) {
+	first := granted(locks.Acquire, "n1", ms)
+	renewal := func(sent time.Duration) rundir.AnsweredRequest { return granted(nemesis.InBackground, "n1", sent) }
+	refused := renewal(2050 * ms)
+	refused.Granted = false
+	cut := span("request", nemesis.CutSender, 1500*ms, 2100*ms)
+	restart := span("kill", "all", 1000*ms, 2000*ms)
+	type requests = []rundir.AnsweredRequest
+	for name, c := range map[string]struct {
+		renews, lossy  bool
+		granted, taken time.Duration
+		faults         []faults.Span
+		answered       requests
+		want           blame
+	}{
+		"no fault": {taken: 500 * ms, want: blame{guarantee: guarantee.WithoutFaults}},
+		"within the lease": {
+			taken: 500 * ms, faults: span("request", nemesis.HoldMessage, 0, 400*ms), answered: requests{first},
+			want: blame{guarantee: guarantee.WithinLease},
+		},
+		"paused beyond the lease": {
+			taken: 2100 * ms, faults: span("request", nemesis.PauseSender, 20*ms, 2200*ms), answered: requests{first},
+			want: blame{guarantee.PausedHolder, guarantee.LeaseEnd},
+		},
+		"the server granted it after a wait": {
+			granted: 1010 * ms, taken: 2100 * ms, faults: span("request", nemesis.PauseSender, 1020*ms, 2200*ms),
+			answered: requests{granted(locks.Acquire, "n1", 1000*ms)}, want: blame{guarantee: guarantee.WithinLease},
+		},
+		"the first of several servers decides": {
+			granted: 1010 * ms, taken: 2100 * ms, faults: span("request", nemesis.PauseSender, 1020*ms, 2200*ms),
+			answered: requests{first, granted(locks.Acquire, "n2", 1000*ms)}, want: blame{guarantee.PausedHolder, guarantee.LeaseEnd},
+		},
+		"a late renewal is cut off, and then refused": {
+			renews: true, taken: 2100 * ms, faults: cut, answered: requests{first, refused},
+			want: blame{guarantee.LearnsOfLoss, guarantee.LateNotice},
+		},
+		"the server has just renewed it": {
+			renews: true, taken: 2100 * ms, faults: span("request", nemesis.CutSender, 1000*ms, 2100*ms),
+			answered: requests{first, renewal(900 * ms)}, want: blame{guarantee: guarantee.WithinLease},
+		},
+		"a new session after the old one has ended": {
+			renews: true, taken: 2600 * ms, faults: cut, answered: requests{first, renewal(2500 * ms)},
+			want: blame{guarantee.LearnsOfLoss, guarantee.LateNotice},
+		},
+		"a lock that ends with its connection": {
+			renews: true, taken: 200 * ms, faults: span("request", nemesis.ResetConnection, 100*ms, 110*ms),
+			want: blame{guarantee.LearnsOfLoss, guarantee.LateNotice},
+		},
+		"a lease outlasts its connection": {
+			renews: true, taken: 200 * ms, faults: span("request", nemesis.ResetConnection, 100*ms, 110*ms),
+			answered: requests{first}, want: blame{guarantee: guarantee.WithinLease},
+		},
+		"a fail-over loses the lock": {
+			lossy: true, taken: 200 * ms, faults: span("kill", "leader", 100*ms, 900*ms), answered: requests{first},
+			want: blame{guarantee.InFailover, guarantee.Failover},
+		},
+		"a fail-over that loses nothing": {
+			taken: 200 * ms, faults: span("kill", "leader", 100*ms, 900*ms), answered: requests{first},
+			want: blame{guarantee: guarantee.InFailover},
+		},
+		"granted after a restart": {
+			renews: true, granted: 4000 * ms, taken: 6000 * ms, faults: restart,
+			answered: requests{granted(locks.Acquire, "n1", 3000*ms)}, want: blame{guarantee: guarantee.InRestart},
+		},
+		"granted before a restart": {
+			renews: true, taken: 6000 * ms, faults: restart, answered: requests{first}, want: blame{guarantee.InRestart, guarantee.Crash},
+		},
+		"only the reply came after the restart": {
+			renews: true, granted: 4000 * ms, taken: 6000 * ms, faults: restart, answered: requests{first},
+			want: blame{guarantee.InRestart, guarantee.Crash},
+		},
+		"taken before a renewal was due": {
+			renews: true, granted: 4000 * ms, taken: 4500 * ms, faults: restart,
+			answered: requests{granted(locks.Acquire, "n1", 3000*ms)}, want: blame{guarantee.InRestart, guarantee.Crash},
+		},
+	} {
+		lease := map[string]any{"ttl_ns": int64(2000 * ms)}
+		h, err := history.Of(
+			history.Event{Index: 0, Type: history.Invoke, F: locks.Acquire, Value: lease},
+			history.Event{Index: 1, Time: max(c.granted, 10*ms), Type: history.OK, F: locks.Acquire},
+			history.Event{Index: 2, Time: c.taken - ms, Process: 1, Type: history.Invoke, F: locks.Acquire, Value: lease},
+			history.Event{Index: 3, Time: c.taken, Process: 1, Type: history.OK, F: locks.Acquire},
+		)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := scenarioRun{h: h, faults: c.faults, clients: 3, lossy: c.lossy}
+		s.Renews, s.Answered = c.renews, c.answered
+		if got := s.twoHolders(rundir.Anomaly{Anomaly: checker.Anomaly{Ops: []int{0, 2}, Time: c.taken}}); got != c.want {
+			t.Errorf("%s: %+v, want %+v", name, got, c.want)
+		}
+	}
+}
+
+func TestUnforeseenAnomaliesAreNotBlamedOnTheLock(t *testing.T) {
+	for _, name := range []string{"no-recovery", "something-new"} {
+		all := []rundir.Anomaly{{Anomaly: checker.Anomaly{Name: name}, Class: anomaly.Bug}}
+		scenarioRun{faults: span("request", nemesis.PauseSender, 0, time.Second)}.blameLock(all)
+		if a := all[0]; a.Guarantee != "" || a.Class != anomaly.Bug {
+			t.Errorf("%+v", a)
+		}
+	}
+}
+
+func TestAWriteThatIsLostForGoodIsNotOnlyStale(t *testing.T) {
+	s := scenarioRun{faults: span("request", nemesis.HoldMessage, 0, time.Second)}
+	for name, want := range map[string]blame{
+		"lost-write": {guarantee: guarantee.AtomicOnce},
+		"stale-read": {guarantee.HowStale, guarantee.StaleCopy},
+	} {
+		if got := s.dataBlame("cache", rundir.Anomaly{Anomaly: checker.Anomaly{Name: name}}, true); got != want {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}

@@ -1,0 +1,32 @@
+package intercept
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/faultline-dev/faultline/internal/network/wire"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// maxAnswered limits the answered requests that a run stores. A client that polls every 10 ms needs 20 s for them.
+const maxAnswered = 2000
+
+// noteAnswer notes that a server has answered a request of the client A in a scenario.
+func (x *Interceptor) noteAnswer(e *Entry, reply wire.Lease) {
+	granted := e.Lease.Grants && reply.Grants
+	if !x.scripted() || e.Worker != Victim || e.Heartbeat && !granted || len(x.answered) == maxAnswered {
+		return
+	}
+	r := rundir.AnsweredRequest{Op: e.Op, Node: e.Node, Sent: e.At, Answered: x.config.Now(), Granted: granted}
+	if granted {
+		r.Lease = cmp.Or(reply.For, e.Lease.For)
+	}
+	x.answered = append(x.answered, r)
+}
+
+// Answered returns the requests of the client A that the servers have answered.
+func (x *Interceptor) Answered() []rundir.AnsweredRequest {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return slices.Clone(x.answered)
+}

@@ -1,0 +1,98 @@
+// Package guarantee names what a user's lock, cache or counter can guarantee, and the design limitations that
+// no such code can avoid. Stored runs and hunts contain these names.
+package guarantee
+
+import "github.com/faultline-dev/faultline/internal/facts/cause"
+
+// The guarantees of locks.
+const (
+	WithoutFaults = "exclusive without faults"
+	WithinLease   = "exclusive within its lease"
+	FreeAgain     = "free again after a crash or a lost reply"
+	LearnsOfLoss  = "a renewing holder learns of its loss"
+	PausedHolder  = "data safe with a paused holder"
+)
+
+// The guarantees of caches. Counters and registers have only the last one.
+const (
+	OwnWrites    = "reads its own writes"
+	HowStale     = "no staler than promised"
+	StaleForEver = "never stale for ever"
+	AtomicOnce   = "each operation takes effect once, as a whole"
+)
+
+// The guarantees of all programs.
+const (
+	InRestart  = "safe in a restart of the servers"
+	InFailover = "safe in a fail-over"
+)
+
+// The names of design limitations.
+const (
+	LeaseEnd     = cause.LeaseEnd
+	Failover     = cause.Failover
+	Crash        = cause.Crash
+	LateNotice   = "late-notice"
+	StaleCopy    = "stale-copy"
+	FailedWriter = "failed-writer"
+	// Setting stands for all other behavior that a system documents, such as stale reads at its replicas.
+	Setting = "setting"
+)
+
+// A Limitation is a violation that better code of the same design would not prevent.
+type Limitation struct {
+	Name string
+	// Needs is the situation in which it shows, Why explains it, and Fix names a design that avoids it.
+	Needs, Why, Fix string
+}
+
+// Limitations returns all design limitations.
+func Limitations() []Limitation {
+	return []Limitation{
+		{
+			LeaseEnd, "a holder that is slower than its lease",
+			"No lock with a lease can stop a holder that was paused or delayed beyond its lease.",
+			"let the data check a fencing token, and promise fenced-data",
+		},
+		{
+			LateNotice, "a holder that cannot renew its lease",
+			"The holder learns that its lease has ended, but only after another client has the lock.",
+			"stop the holder when no renewal has succeeded for most of a lease, or use a fencing token",
+		},
+		{
+			Failover, "a fail-over of the servers",
+			"A fail-over can end sessions. With asynchronous replication it also loses the latest writes, such as a lock.",
+			"use a store with consensus, such as etcd or ZooKeeper, and guard the data with a fencing token",
+		},
+		{
+			Crash, "a crash of the servers",
+			"A crash of the servers can end sessions, and lose the writes that were not synced.",
+			"let the servers sync each write, and guard the data with a fencing token",
+		},
+		{
+			StaleCopy, "an invalidation that is on its way",
+			"Every local copy is stale until its invalidation arrives.",
+			"limit the age of the copies, and declare it as staleness",
+		},
+		{
+			FailedWriter, "a writer that fails halfway",
+			"A writer that fails between the store and the cache leaves every such cache stale.",
+			"give each entry a time to live",
+		},
+		{
+			Setting, "the servers' settings",
+			"The servers document this behavior for their settings.",
+			"choose settings that promise more; the run's report names them",
+		},
+	}
+}
+
+// LimitationNamed returns the zero value for an unknown name.
+func LimitationNamed(name string) Limitation {
+	for _, l := range Limitations() {
+		if l.Name == name {
+			return l
+		}
+	}
+	return Limitation{}
+}

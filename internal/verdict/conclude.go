@@ -1,0 +1,158 @@
+package verdict
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+)
+
+// A Conclusion is the answer that every output gives.
+type Conclusion struct {
+	Verdict  checker.Verdict `json:"verdict"`
+	ExitCode int             `json:"exit_code"`
+	Headline string          `json:"headline"`
+	// Rows has the answer for each row of the ledger, and for each other row that was violated.
+	Rows []RowAnswer `json:"rows,omitempty"`
+	// Missing has a sentence for each reason why too little was tested. With one of them, the verdict is not valid.
+	Missing []string `json:"missing,omitempty"`
+}
+
+// Conclude derives the conclusion from a ledger. It depends on nothing else.
+//
+// The verdict is invalid if some finding fails. Otherwise it is valid only if nothing is missing: the work has
+// ended, every required case and most of the tried cases of each search are decided, and each required kind of
+// fault has taken effect.
+func Conclude(l Ledger) Conclusion {
+	findings := l.findings()
+	c := Conclusion{Verdict: checker.Valid, Missing: l.missing(), Rows: l.answers(findings)}
+	switch {
+	case slices.ContainsFunc(findings, Finding.Fails):
+		c.Verdict = checker.Invalid
+	case len(c.Missing) > 0:
+		c.Verdict = checker.Unknown
+	}
+	c.ExitCode = exit.Of(c.Verdict)
+	if c.Verdict == checker.Unknown && l.Failure != "" {
+		c.ExitCode = cmp.Or(l.FailureCode, exit.Broken)
+	}
+	c.Headline = l.headline(c.Verdict, findings)
+	return c
+}
+
+// unexplained is the ID of the finding that stands for all violations without one.
+const unexplained = "unexplained"
+
+// findings returns those of the ledger, and one more if some violation has none. So no violation can get lost
+// on its way to a finding.
+func (l Ledger) findings() []Finding {
+	lacksFinding := func(v Violation) bool { return indexOf(l.Findings, v.Finding) < 0 }
+	for _, c := range l.Cases {
+		if slices.ContainsFunc(c.Violations, lacksFinding) || c.Outcome == Violated && len(c.Violations) == 0 {
+			return append(slices.Clone(l.Findings), Finding{ID: unexplained, Class: anomaly.Bug})
+		}
+	}
+	return l.Findings
+}
+
+func indexOf(findings []Finding, id string) int {
+	return slices.IndexFunc(findings, func(f Finding) bool { return f.ID == id })
+}
+
+// A tally counts some cases.
+type tally struct {
+	decided, undecided int
+	// Of the required cases, these are undecided and pending.
+	requiredUndecided, requiredPending int
+	// whyUndecided and whyPending are the first reasons, of a required case if there is one.
+	whyUndecided, whyPending string
+}
+
+func (t *tally) add(c Case) {
+	switch {
+	case c.Outcome.Decided():
+		t.decided += c.count()
+	case c.Outcome == Pending && c.Required:
+		t.requiredPending += c.count()
+		t.whyPending = cmp.Or(t.whyPending, c.Why)
+	case c.Outcome == Pending:
+	default:
+		if t.whyUndecided == "" || c.Required && t.requiredUndecided == 0 {
+			t.whyUndecided = c.Why
+		}
+		t.undecided += c.count()
+		if c.Required {
+			t.requiredUndecided += c.count()
+		}
+	}
+}
+
+func (t *tally) tried() int { return t.decided + t.undecided }
+
+// gaps returns why the cases prove too little, as sentences without a full stop. noun names one case.
+func (t *tally) gaps(noun string) (all []string) {
+	because := func(text, why string) string {
+		if why == "" {
+			return text
+		}
+		return text + ": " + why
+	}
+	if t.requiredPending > 0 {
+		all = append(all, because(phrase.Plural(t.requiredPending, noun)+" remained untried", t.whyPending))
+	}
+	if t.requiredUndecided > 0 || t.undecided > 0 && t.undecided >= t.decided {
+		text := fmt.Sprintf("%s of %s had no verdict", phrase.Thousands(t.undecided), phrase.Plural(t.tried(), noun))
+		all = append(all, because(text, t.whyUndecided))
+	}
+	return all
+}
+
+// tallies counts the cases of each search, and returns the searches in the order of their first cases.
+func (l Ledger) tallies() (searches []string, of map[string]*tally) {
+	of = map[string]*tally{}
+	for _, c := range l.Cases {
+		if of[c.Search] == nil {
+			searches, of[c.Search] = append(searches, c.Search), &tally{}
+		}
+		of[c.Search].add(c)
+	}
+	return searches, of
+}
+
+// missing returns the reasons why too little was tested. Each search needs its own majority of decided cases,
+// so that thousands of quick crash states cannot make up for runs that have all failed.
+func (l Ledger) missing() (all []string) {
+	if l.Failure != "" {
+		all = append(all, "The test could not go on: "+l.Failure)
+	}
+	if l.Interrupted {
+		all = append(all, "The test was interrupted, or has not ended yet")
+	}
+	searches, of := l.tallies()
+	for _, search := range searches {
+		all = append(all, of[search].gaps(search)...)
+	}
+	if absent := l.AbsentFaults(); len(absent) > 0 {
+		all = append(all, "These faults never took effect in a test with a verdict: "+phrase.List(absent))
+	}
+	if all == nil && !slices.ContainsFunc(l.Cases, func(c Case) bool { return c.Outcome.Decided() }) {
+		all = append(all, "Nothing was tested")
+	}
+	for i := range all {
+		all[i] = sentence(all[i])
+	}
+	return all
+}
+
+// AbsentFaults returns the required faults that have taken effect in no decided case.
+func (l Ledger) AbsentFaults() []string {
+	return slices.DeleteFunc(slices.Clone(l.Faults), func(fault string) bool {
+		return slices.ContainsFunc(l.Cases, func(c Case) bool {
+			return c.Outcome.Decided() && slices.Contains(c.Faults, fault)
+		})
+	})
+}

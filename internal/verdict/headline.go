@@ -1,0 +1,92 @@
+package verdict
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+)
+
+// headline returns a text such as "etcd 3.5.17: 1 bug and 2 known bugs in 14 runs and 2m5s".
+func (l Ledger) headline(v checker.Verdict, findings []Finding) string {
+	found := l.countFindings(findings)
+	if len(found) == 0 {
+		found = []string{"no findings"}
+	}
+	text := fmt.Sprintf("%s: %s", l.Subject, phrase.List(found))
+	if effort := l.effort(); len(effort) > 0 {
+		text += " in " + phrase.List(effort)
+	}
+	if v == checker.Unknown {
+		text += ", but too little was tested"
+	}
+	return text
+}
+
+// countFindings returns texts such as "2 bugs" and "1 accepted known bug", those that fail first.
+func (l Ledger) countFindings(findings []Finding) (parts []string) {
+	var nouns []string
+	counts := map[string]int{}
+	for _, fails := range []bool{true, false} {
+		for _, class := range []anomaly.Class{anomaly.Bug, anomaly.KnownBug, anomaly.Documented} {
+			for _, f := range findings {
+				if f.Fails() != fails || f.Class != class {
+					continue
+				}
+				noun := l.noun(f)
+				if counts[noun] == 0 {
+					nouns = append(nouns, noun)
+				}
+				counts[noun]++
+			}
+		}
+	}
+	for _, noun := range nouns {
+		parts = append(parts, phrase.Plural(counts[noun], noun))
+	}
+	return parts
+}
+
+func (l Ledger) noun(f Finding) string {
+	noun := ClassNoun(f.Class, l.Program)
+	switch {
+	case f.ID == unexplained:
+		return "unexplained violation"
+	case f.Accepted:
+		return "accepted " + noun
+	case !f.Fails():
+		return "allowed " + noun
+	}
+	return noun
+}
+
+// ClassNoun returns the word for a finding of a class. program is set if it concerns a user's code.
+func ClassNoun(class anomaly.Class, program bool) string {
+	switch {
+	case class != anomaly.Documented:
+		return class
+	case program:
+		return "design limitation"
+	}
+	return "documented behaviour"
+}
+
+// effort returns texts such as "14 runs" and "2m5s".
+func (l Ledger) effort() (parts []string) {
+	searches, of := l.tallies()
+	for _, search := range searches {
+		if tried := of[search].tried(); tried > 0 {
+			parts = append(parts, phrase.Plural(tried, search))
+		}
+	}
+	if l.Took > 0 {
+		parts = append(parts, l.Took.Round(time.Second).String())
+	}
+	return parts
+}
+
+// sentence ends a text with one full stop.
+func sentence(text string) string { return strings.TrimRight(text, ". ") + "." }

@@ -1,0 +1,108 @@
+package verdict
+
+import (
+	"slices"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// OutcomeOf returns what a run has shown, and why if that is Undecided. Anomalies whose causes were not examined
+// may hide a bug behind documented ones.
+func OutcomeOf(r rundir.Results) (_ Outcome, why string) {
+	has := func(class anomaly.Class) bool {
+		return slices.ContainsFunc(r.Classes, func(c rundir.ClassCount) bool { return c.Class == class })
+	}
+	switch {
+	case r.Verdict == checker.Valid:
+		return Passed, ""
+	case r.Verdict != checker.Invalid:
+		return Undecided, r.Why()
+	case has(anomaly.Bug), has(anomaly.KnownBug), len(r.Classes) == 0:
+		return Violated, ""
+	case has(anomaly.Unexamined):
+		return Undecided, "it has too many anomalies to look for the cause of each"
+	}
+	return Documented, ""
+}
+
+// OfRun returns the conclusion for one run. The user has chosen the model that it checks, so documented
+// anomalies make it invalid too.
+func OfRun(r rundir.Results) Conclusion {
+	l := Ledger{Subject: r.System, Program: r.Client != "", Failure: r.Error}
+	c := Case{Search: "run", Required: true}
+	c.Outcome, c.Why = OutcomeOf(r)
+	classes := r.Classes
+	if r.Verdict == checker.Invalid && len(classes) == 0 { // a history from another tool
+		classes = []rundir.ClassCount{{Class: anomaly.Bug}}
+	}
+	for _, count := range classes {
+		f := Finding{ID: count.Class + count.Reference, Class: count.Class, Forbidden: true}
+		if r.Verdict == checker.Invalid && !slices.Contains(l.Findings, f) {
+			l.Findings = append(l.Findings, f)
+			c.Violations = append(c.Violations, Violation{Finding: f.ID})
+		}
+	}
+	l.Cases = []Case{c}
+	return Conclude(l)
+}
+
+// Blame says in one or two sentences whether the anomalies of a run are bugs, known bugs or documented. It
+// returns "" for a run without classes.
+func Blame(r rundir.Results) string {
+	counts := map[anomaly.Class]int{}
+	var references []string
+	for _, c := range r.Classes {
+		counts[c.Class] += c.Count
+		if text := KnownBugText(c.Reference, c.Fixed); text != "" && !slices.Contains(references, text) {
+			references = append(references, text)
+		}
+	}
+	if r.Verdict != checker.Invalid || len(counts) == 0 {
+		return ""
+	}
+	var parts []string
+	for _, class := range []anomaly.Class{anomaly.Bug, anomaly.KnownBug, anomaly.Documented, anomaly.Unexamined} {
+		if counts[class] == 0 {
+			continue
+		}
+		text := blameOf(class, r, references)
+		if len(counts) == 1 {
+			return sentence("This is " + text)
+		}
+		verb := " are "
+		if counts[class] == 1 {
+			verb = " is "
+		}
+		parts = append(parts, phrase.Thousands(counts[class])+verb+text)
+	}
+	return sentence("Of these, " + phrase.List(parts))
+}
+
+func blameOf(class anomaly.Class, r rundir.Results, references []string) string {
+	switch {
+	case class == anomaly.Unexamined:
+		return "not examined for a cause"
+	case class == anomaly.KnownBug && len(references) > 0:
+		return "a known bug (" + phrase.List(references) + ")"
+	case class == anomaly.KnownBug:
+		return "a known bug"
+	case class == anomaly.Bug && r.Bug != "":
+		return "a bug, as expected with --bug " + r.Bug
+	case class == anomaly.Bug:
+		return "a bug"
+	case r.Client != "":
+		return "a design limitation, which no such code can avoid"
+	}
+	return "documented behaviour"
+}
+
+// KnownBugText returns a text such as "etcd-io/etcd#18667, fixed in 3.7.0", or "" without a reference.
+func KnownBugText(reference, fixed string) string {
+	if reference == "" || fixed == "" {
+		return reference
+	}
+	return reference + ", fixed in " + fixed
+}
