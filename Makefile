@@ -54,7 +54,7 @@ bin/faultline-linux-amd64 bin/faultline-linux-arm64: bin/faultline-linux-%:
 SERIES := Exhaustive AgreesWithSearch LongForms LargeResultsCanBeRead \
 	SameSeedSameBytes ShrinkAndReplay ShrinkNeedsTheBug StoredRunsReplay \
 	EachWorkloadBeginsWithTheStrongestPromise EveryFixedChoiceLeavesTestsThatCanRun EveryPromiseGetsItsTurn \
-	APrimaryWithoutSuccessorIsNeverAwayForLong AShortHuntHasEveryPattern \
+	APrimaryWithoutSuccessorIsNeverAwayForLong AShortHuntHasEveryPattern AllOutputsAgree \
 	PageStaysFluent VerdictComesFirst BaselineOfUnchangedRuns \
 	RunsWithAProgram VerdictsOfHTTPStores FaultsOfUnusedLinksDoNotCount \
 	ExamplesForManyMachines HostileInputs Watchdog Scripts/^run Scripts/^suite Scripts/^shards
@@ -79,7 +79,7 @@ test-long: ## run all tests without -short, with the race detector
 race: race-1 race-2 race-3 ## run the fast tests of the concurrent packages with the race detector
 
 race-1:
-	$(TEST_RACE) -short -timeout 30m -skip '$(series)' ./internal/engine/hunt
+	$(TEST_RACE) -short -timeout 30m -skip '$(series)' ./internal/engine/hunt ./internal/engine/search/...
 
 race-2:
 	$(TEST_RACE) -short -timeout 30m ./history ./suites ./reports/serve ./reports/live ./faultlinetest \

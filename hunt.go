@@ -7,14 +7,15 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/reports/live"
 )
 
 // Hunting contains the limits of a hunt: For, Findings, Parallel, Shard, Resume, Replays, Shrink,
-// Against, Known and Stage. Zero values mean the defaults.
+// Against, Known, IgnoreKnownBugs and Stage. Zero values mean the defaults.
 type Hunting = hunt.Options
 
-// Hunt is the outcome of Lab.Hunt: its Verdict, Findings, Runs, Paths and Points.
+// Hunt is the outcome of Lab.Hunt: its Verdict, Conclusion, Findings, Limitations, Runs, Paths and Points.
 type Hunt = hunt.Summary
 
 // Hunt searches a system for bugs. Each run chooses everything that t leaves open: the workload, settings,
@@ -28,7 +29,7 @@ func (l Lab) Hunt(ctx context.Context, t Test, limits Hunting) (Hunt, error) {
 		own.Folder, own.Keep, own.NoSecondOpinion = runs, nil, true
 		return own
 	}
-	return hunt.Run(ctx, hunt.Lab{
+	return hunt.Run(ctx, search.Lab{
 		Parts: l.parts(), Session: l.session(),
 		Perform: func(ctx context.Context, runs string, j job.Job, stage func(string)) (runner.Outcome, error) {
 			own := in(runs)

@@ -18,6 +18,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
+	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/shards"
@@ -37,23 +38,23 @@ func newHuntCmd(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "hunt",
 		Short: "Search a system or your own lock or cache for bugs, with tests that faultline chooses",
-		Long: `Hunt performs random tests under which the system promises to be correct. Each run
-chooses a workload, settings, maintenance and faults; flags fix some of these choices.
-In Docker, it begins with crash states: it records the file operations of short runs, builds
-the data folders that a kill or a power cut could leave, and starts the servers on each.
+		Long: `Hunt performs random tests under which the system promises to be correct. It begins with a
+partition, a kill and a pause. Then each run chooses a workload, settings and faults; flags
+fix some of these choices. In Docker, it also starts the servers on the data folders that a
+kill or a power cut could leave.
 
-It groups runs with one cause into one finding, and goes on. At the end it replays and
-shrinks each finding, tests which faults and settings it needs, and drafts a bug report.
+With --client, it first tries every fault at every request of your program, and prints in
+which situations the program is safe. Without --for, that takes a minute or two.
 
-With --client, it first tries every fault at every request of your program, and prints
-what the program guarantees. Without --for, that takes a minute or two.
+Each cause is one finding: a bug, a known bug, or a design limitation of your program. At the
+end the hunt replays and shrinks each bug, and drafts a report.
 
-Exit codes: 0 no findings beyond --known, 1 findings or a program's broken promise,
-2 no run was valid, 253 faultline crashed (--resume continues the hunt), 254 bad input,
-255 the tests could not be performed.`,
+Exit codes: 0 valid, 1 a finding that is not accepted, 2 too little was tested, 253 faultline
+crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be performed.`,
 		Example: `  faultline hunt --system redis --client "python3 my_lock.py"
   faultline hunt --system etcd --version 3.5.12 --for 20m
   faultline hunt --system etcd --version 3.5.12 --for 20m --resume --against 3.7.3
+  faultline hunt --system etcd --for 1h --ignore-known-bugs         fail only for new bugs
   faultline hunt --system etcd --for 1h --known accepted.yaml       fail only for other findings
   faultline hunt --system ./mystore.yaml --for 8h --shard 3/20      see 'faultline merge'
   faultline hunt --system ./mystore.yaml --stage crashes --for 2m   only crash states
@@ -85,13 +86,14 @@ Exit codes: 0 no findings beyond --known, 1 findings or a program's broken promi
 	}
 	flags.StringArrayVar(&f.opts, "opt", nil, "an option that all runs have, as key=value; repeatable")
 	flags.DurationVar(&f.limits.For, "for", 10*time.Minute, "how long to search; examining the findings comes on top")
-	flags.IntVar(&f.limits.Findings, "findings", 0, "end the search after this many findings; 0 for no limit")
+	flags.IntVar(&f.limits.Findings, "findings", 0, "end the search after this many bugs that are not accepted; 0 for no limit")
 	flags.IntVar(&f.limits.Parallel, "parallel", 0, "number of tests to run at the same time (default: one, and the next starts while it ends)")
 	flags.IntVar(&f.limits.Replays, "replays", 3, "how often to repeat each finding; 0 for never, which also leaves it as it is")
 	flags.DurationVar(&f.limits.Shrink, "shrink", 3*time.Minute,
 		"time limit for each of: shrinking a finding, raising its rate, testing what it needs; 0 for none of these")
 	flags.StringVar(&f.limits.Against, "against", "", "repeat each finding on this version too, as often as its rate requires")
 	flags.StringVar(&f.limits.Known, "known", "", "file of accepted findings, which do not fail the hunt; each hunt writes a known.yaml")
+	flags.BoolVar(&f.limits.IgnoreKnownBugs, "ignore-known-bugs", false, "fail only for bugs that faultline's catalogue does not have")
 	flags.StringVar(&f.limits.Stage, "stage", "", "search only crash states (crashes), or only with live runs (runs); default: both")
 	flags.BoolVar(&f.limits.Resume, "resume", false, "continue the last hunt with the same system and flags")
 	flags.StringVar(&f.shard, "shard", "1/1", "this machine's part, such as 3/20 or auto; each part performs other runs")
@@ -119,7 +121,7 @@ func (f *huntFlags) parse(env *Env) (err error) {
 }
 
 func (f *huntFlags) run(ctx context.Context, env *Env) error {
-	l, end := env.lab(view{runs: f.runs, quiet: true, others: cmp.Or(f.limits.Parallel, hunt.Overlapping) - 1}, harness.Note{})
+	l, end := env.lab(view{runs: f.runs, quiet: true, others: cmp.Or(f.limits.Parallel, random.Overlapping) - 1}, harness.Note{})
 	defer end()
 	if !f.silent() {
 		l.Log = func(text string) { fmt.Fprintln(env.Stderr, plain.Lines(text)) }
@@ -128,14 +130,16 @@ func (f *huntFlags) run(ctx context.Context, env *Env) error {
 	if s.Folder == "" {
 		return err
 	}
+	if err != nil && s.Verdict == checker.Invalid { // the exit code shows the findings, which matter more
+		env.complain(err)
+		err = nil
+	}
 	return errors.Join(err, env.printHunt(s, f.json, f.junit, ""))
 }
 
 // printHunt prints the summary of a hunt, writes the files that are not "", and sets the exit code.
 func (env *Env) printHunt(s faultline.Hunt, asJSON bool, junit, html string) (err error) {
-	if env.code = exit.Of(s.Verdict); s.Interrupted && s.Verdict != checker.Invalid {
-		env.code = exit.Unknown
-	}
+	env.code = s.Conclusion.ExitCode
 	if junit != "" {
 		err = writeFile(junit, s.WriteJUnit)
 	}

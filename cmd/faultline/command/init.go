@@ -79,7 +79,7 @@ func writeLock(env *Env, folder, system, language string) error {
 	self, flags := shell.Quote(ownName()), fmt.Sprintf("--system %s --client %s", system, shell.Quote(x.Command))
 	fmt.Fprintf(env.Stdout, "  %s hunt %s\n", self, flags)
 	fmt.Fprintln(env.Stdout, "\nThe hunt tries faults at each request of the lock. After a minute or so, it ends with")
-	fmt.Fprint(env.Stdout, "a table of what the lock guarantees. Single runs are quicker:\n\n")
+	fmt.Fprint(env.Stdout, "a table of the situations in which the lock is safe. Single runs are quicker:\n\n")
 	run := fmt.Sprintf("%s run %s --workload lock --time 15s --nemesis", self, flags)
 	fmt.Fprintf(env.Stdout, "  %s none\n  %s pause:clients\n", run, run)
 	fmt.Fprintln(env.Stdout, "\nExpect VALID without faults, and INVALID when a holder is paused for longer than its lease.")

@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/nemesis"
 )
@@ -23,7 +24,7 @@ import (
 func examined(t *testing.T, test spec.Test, o hunt.Options, runs int, shows func(job.Job) string) hunt.Summary {
 	t.Helper()
 	folder := t.TempDir()
-	if _, err := pretend(t, folder, test, hunt.Options{}, runs, shows); err != nil {
+	if _, err := pretend(t, folder, test, hunt.Options{Known: o.Known}, runs, shows); err != nil {
 		t.Fatal(err)
 	}
 	o.Resume, o.For = true, time.Nanosecond
@@ -64,7 +65,7 @@ func TestOneFindingForEachCause(t *testing.T) {
 		return strings.Join(names, " ")
 	}
 	want := []string{"disagreement after admin:compact", "lost-data after partition-or-pause", "lost-data after power-cut"}
-	s := examined(t, spec.Test{System: "etcd", Seed: 1}, hunt.Options{Shrink: time.Hour}, 60, shows)
+	s := examined(t, spec.Test{System: "etcd", Version: "3.7.3", Seed: 1}, hunt.Options{Shrink: time.Hour}, 60, shows)
 	merged, err := hunt.Merge(s.Folder)
 	if got := signatures(s); err != nil || !slices.Equal(got, want) || !slices.Equal(signatures(merged), want) {
 		t.Errorf("got %q, merged %q, %v", got, signatures(merged), err)
@@ -182,7 +183,7 @@ func TestLogLinesOfNoValidRun(t *testing.T) {
 	if err := errors.Join(errMerge, errPage); err != nil || bytes.Contains(page, []byte(markup)) {
 		t.Fatalf("%v\n%s", err, page)
 	}
-	for _, f := range []hunt.Finding{s.Findings[0], merged.Findings[0]} {
+	for _, f := range []search.Finding{s.Findings[0], merged.Findings[0]} {
 		if len(f.LogLines) != 1 || f.LogLines[0].Place() != "n1:3" || f.ValidRuns != 2 {
 			t.Errorf("%+v in %d runs", f.LogLines, f.ValidRuns)
 		}

@@ -1,5 +1,5 @@
-// Package hunt searches a system for bugs. It performs random tests under which the system promises to be
-// correct, learns from each where to strike next, and examines what it finds.
+// Package hunt searches a system or a client program for bugs. It decides which searches run, in which order and
+// for how long, and presents their results. Package search has all that the searches share.
 package hunt
 
 import (
@@ -7,20 +7,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/fnv"
-	"math/rand/v2"
-	"os"
-	"path/filepath"
-	"sync"
+	"slices"
 	"time"
 
-	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
-	"github.com/faultline-dev/faultline/internal/engine/job"
-	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/crashrun"
+	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/search/crash"
+	"github.com/faultline-dev/faultline/internal/engine/search/random"
+	"github.com/faultline-dev/faultline/internal/engine/search/requests"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
-	"github.com/faultline-dev/faultline/rundir"
+	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/options"
 )
 
 // Options contains the limits of a hunt. Zero values mean the defaults.
@@ -28,7 +26,7 @@ type Options struct {
 	// For is how long the search starts new runs; default 10 min. Examining the findings comes on top.
 	// By default, the hunt of a client program ends soon after it has tried all single faults.
 	For time.Duration
-	// Findings ends the search once it has this many, apart from accepted ones; 0 means no limit.
+	// Findings ends the search once it has this many bugs, apart from accepted ones; 0 means no limit.
 	Findings int
 	// Parallel is the number of runs at the same time. By default the clients of one run work, while the
 	// nodes of the next start and the history of the last is checked.
@@ -47,208 +45,181 @@ type Options struct {
 	// Known is a file of accepted findings, which do not make the verdict invalid. Each hunt writes
 	// its findings in this format, as known.yaml.
 	Known string
+	// IgnoreKnownBugs accepts all findings that are catalogued bugs of the system's version.
+	IgnoreKnownBugs bool
 	// Stage limits the hunt to "crashes", the search of crash states, or to "runs", which is all the rest.
 	Stage string
 }
 
-// Lab is what a hunt needs to perform runs.
-type Lab struct {
-	Parts   spec.Parts
-	Session runner.Session
-	// Perform performs a job and stores it in the folder `runs`. It reports the stages of the run.
-	// Shrink searches for a smaller run.
-	Perform func(ctx context.Context, runs string, j job.Job, stage func(string)) (runner.Outcome, error)
-	Shrink  func(ctx context.Context, runs string, from runner.Outcome, j job.Job, limit time.Duration) (folder string, err error)
-}
-
+// The values of Options.Stage.
 const (
-	// failuresMax is the number of runs in a row that cannot be performed before a hunt gives up.
-	failuresMax = 5
-	// refusalsMax is the number of tests in a row that may be refused.
-	refusalsMax = 200
-	// unknownsKept is the number of unknown runs whose folders stay.
-	unknownsKept = 10
+	StageCrashes = "crashes"
+	StageRuns    = "runs"
 )
+
+// crashShare is the part of a hunt's time for crash states. Live runs look for more kinds of bugs.
+const crashShare = 4
 
 // hunt is the state of Run.
 type hunt struct {
-	Lab
-	Options
+	*state
 
-	space   space
-	journal *journal
-
-	mu       sync.Mutex // protects the fields below and the journal
-	known    *knowledge
-	next     int // number of the next run
-	failures int
-	refusals int
+	options Options
+	core    *search.Core
+	tests   *random.Tests
+	// brief is set if the user has not said how long to search.
+	brief bool
 }
 
 // Run hunts with the settings that base leaves open. If ctx is canceled, it returns what it has found so far.
-func Run(ctx context.Context, lab Lab, base spec.Test, o Options) (_ Summary, err error) {
-	brief := o.For == 0
-	o.For, o.Replays, o.Shrink = cmp.Or(o.For, 10*time.Minute), cmp.Or(o.Replays, 3), cmp.Or(o.Shrink, 3*time.Minute)
-	h := &hunt{Lab: lab, Options: o}
+func Run(ctx context.Context, lab search.Lab, base spec.Test, o Options) (_ Summary, err error) {
+	h := &hunt{options: o, brief: o.For == 0}
 	if base.Client != "" && base.Workload == "" {
 		if base.Workload, err = workloadOf(ctx, lab.Parts, base); err != nil {
 			return Summary{}, err
 		}
 	}
-	if h.space, err = newSpace(lab.Parts, base); err != nil {
+	if h.tests, err = random.NewTests(lab.Parts, base); err != nil {
 		return Summary{}, err
 	}
-	if err := h.checkStage(); err != nil {
+	accepted, err := h.checkOptions(lab.Parts, base)
+	if err != nil {
 		return Summary{}, err
 	}
-	if o.Against != "" {
-		other := base
-		other.Version, other.Image = o.Against, ""
-		if _, err := newSpace(lab.Parts, other); err != nil {
-			return Summary{}, fmt.Errorf("--against %s: %w", o.Against, err)
-		}
-	}
-	var accepted []Accepted
-	if o.Known != "" {
-		if accepted, err = readAccepted(o.Known, lab.Parts.Faults); err != nil {
-			return Summary{}, badinput.Mark(err)
-		}
-	}
-	start := header{Format: format, System: h.space.system.Name, Version: h.space.version, Test: base, Shard: o.Shard}
-	if h.journal, h.known, err = openJournal(lab.Session.Folder, start, o.Resume); err != nil {
+	h.core = &search.Core{Lab: lab, Limits: o.limits(), Subject: h.tests.Subject()}
+	subject := h.core.Subject
+	header := search.Header{Format: search.Format, System: subject.System.Name, Version: subject.Version, Test: base, Shard: o.Shard}
+	if h.core.Journal, h.state, err = open(lab.Session.Folder, header, o.Resume); err != nil {
 		return Summary{}, badinput.Mark(err)
 	}
-	defer func() { err = errors.Join(err, h.journal.close()) }()
-	if err := errors.Join(h.accept(accepted), h.offer()); err != nil {
+	defer func() { err = errors.Join(err, h.core.Journal.Close()) }()
+	h.core.Record = h.record
+	if err := h.core.Begin(accepted, o.IgnoreKnownBugs); err != nil {
 		return Summary{}, err
 	}
-	h.next = h.known.next
-	h.say("hunting in %s for up to %v; the results are in %s", h.known.subject(), max(0, o.For-h.known.searched).Round(time.Second), h.journal.dir)
-	if err = h.stages(ctx, brief); err == nil {
-		err = h.examine(ctx)
+	h.announce()
+	if err = h.stages(ctx); err == nil {
+		err = h.core.Examine(ctx)
 	}
-	s := h.known.summary(h.journal.dir)
-	s.Interrupted = ctx.Err() != nil
-	return s, errors.Join(err, s.store())
+	return h.end(ctx, err)
 }
 
-// stages searches until the time is over. brief is set if the user has not said how long.
-func (h *hunt) stages(ctx context.Context, brief bool) error {
-	if err := h.searchCrashes(ctx); err != nil || h.Stage == StageCrashes {
+func (o Options) limits() search.Limits {
+	return search.Limits{
+		For: cmp.Or(o.For, 10*time.Minute), Shrink: max(0, cmp.Or(o.Shrink, 3*time.Minute)),
+		Replays: max(0, cmp.Or(o.Replays, 3)), Findings: o.Findings, Against: o.Against,
+	}
+}
+
+// checkOptions returns the accepted findings, or an error if an option does not fit the test.
+func (h *hunt) checkOptions(parts spec.Parts, base spec.Test) ([]search.Accepted, error) {
+	o := h.options
+	if stages := []string{StageCrashes, StageRuns}; o.Stage != "" && !slices.Contains(stages, o.Stage) {
+		return nil, badinput.Mark(options.Unknown("stage", o.Stage, stages))
+	}
+	if why := h.skipsCrashes(); why != "" && o.Stage == StageCrashes {
+		return nil, badinput.Errorf("--stage %s cannot try crash states here: %s", o.Stage, why)
+	}
+	if o.Against != "" {
+		base.Version, base.Image = o.Against, ""
+		if _, err := random.NewTests(parts, base); err != nil {
+			return nil, fmt.Errorf("--against %s: %w", o.Against, err)
+		}
+	}
+	if o.Known == "" {
+		return nil, nil
+	}
+	accepted, err := search.ReadAccepted(o.Known, parts.Faults)
+	return accepted, badinput.Mark(err)
+}
+
+func (h *hunt) announce() {
+	length := fmt.Sprint("for ", max(0, h.core.For-h.core.Elapsed()).Round(time.Second), ", and then examining the findings")
+	if h.brief && h.record.Test.Client != "" {
+		length = "until each fault was tried at each request"
+	}
+	h.core.Say("hunting in %s %s; the results are in %s", h.record.Subject(), length, h.core.Journal.Dir)
+}
+
+// end records how the hunt has ended, and stores its summary.
+func (h *hunt) end(ctx context.Context, failed error) (Summary, error) {
+	end := search.End{Interrupted: ctx.Err() != nil}
+	if end.Interrupted && errors.Is(failed, ctx.Err()) {
+		failed = nil
+	}
+	if failed != nil {
+		end.Failure, end.FailureCode = search.OneLine(failed.Error()), exit.Code(failed)
+	}
+	err := h.core.End(end)
+	s, stored := h.store(h.core.Journal.Dir)
+	return s, errors.Join(failed, err, stored)
+}
+
+// stages performs the searches. The faults that a valid verdict needs come first.
+func (h *hunt) stages(ctx context.Context) error {
+	if h.options.Stage == StageCrashes {
+		return h.searchCrashes(ctx, h.core.For-h.core.Elapsed())
+	}
+	runs := &random.Search{Core: h.core, Tests: h.tests, Known: h.runs, Parallel: max(0, h.options.Parallel), Changed: h.refresh}
+	if err := errors.Join(runs.Offer(), h.searchProgram(ctx)); err != nil {
 		return err
 	}
-	if err := h.searchProgram(ctx, brief); err != nil {
+	if h.program != nil {
+		runs.Rows = requests.RowsOfRun
+	} else if err := runs.RequireMainFaults(); err != nil {
 		return err
 	}
-	return h.search(ctx)
-}
-
-// accept replaces the accepted findings. The journal has them for Merge.
-func (h *hunt) accept(all []Accepted) error {
-	if len(all)+len(h.known.accepted) == 0 {
-		return nil
-	}
-	e := entry{Accepted: append([]Accepted{}, all...)}
-	h.known.learn(e)
-	return h.journal.append(e)
-}
-
-func (h *hunt) say(format string, args ...any) {
-	if h.Session.Log != nil {
-		h.Session.Log(fmt.Sprintf(format, args...))
-	}
-}
-
-func (h *hunt) satisfied() bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.Findings > 0 && h.known.unaccepted() >= h.Findings
-}
-
-// draw returns the next job. It depends on the seed and on what earlier runs have shown.
-func (h *hunt) draw() (drawn, error) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.next++
-	name := fnv.New64a()
-	_, _ = fmt.Fprint(name, h.known.start.Shard, " ", h.next)
-	d, err := h.space.draw(rand.New(rand.NewPCG(h.known.start.Test.Seed, name.Sum64())), h.known)
-	if d.number = h.next; err == nil {
-		h.known.aim(d.job.Given(), d.shape, 1)
-	}
-	return d, err
-}
-
-// try performs one run, and learns from it.
-func (h *hunt) try(ctx context.Context, d drawn, s *stages, began time.Time) error {
-	j := d.job
-	o, err := h.Perform(ctx, h.runs(), j, s.enter)
-	if ctx.Err() != nil && o.Verdict != checker.Invalid {
-		return os.RemoveAll(o.Folder) // an interrupted run shows nothing
-	}
-	if o.Verdict == checker.Valid && err == nil {
-		if err := h.learnLogs(context.WithoutCancel(ctx), o.Folder); err != nil {
+	if h.noCrashes = h.skipsCrashes(); h.noCrashes == "" {
+		crashesLeft := max(0, h.core.For/crashShare-h.crashes.Spent())
+		if err := runs.Run(ctx, h.core.For-crashesLeft); err != nil {
+			return err
+		}
+		if err := h.searchCrashes(ctx, crashesLeft); err != nil {
 			return err
 		}
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.known.aim(j.Given(), d.shape, -1)
-	if lack, ok := errors.AsType[*clients.LackError](err); ok {
-		if !h.leaveOut(lack) {
-			return err
-		}
-		return os.RemoveAll(o.Folder)
-	}
-	if errors.Is(err, badinput.Err) && o.Folder == "" { // the environment lacks a fault
-		h.known.aim(j.Given(), d.shape, 1) // or else such a test would stay next for ever
-		if h.refusals++; h.refusals < refusalsMax {
-			return nil
-		}
-		return err
-	}
-	t := observe(j, o, err)
-	t.Number, t.Shape, t.Took, t.Ended = d.number, d.shape, time.Since(s.launched), time.Since(began)
-	t.Startup, t.Boot = s.before(runner.StageUp), s.before(runner.StageReady)
-	if t.Working > 0 {
-		t.Began = max(0, o.Started.Sub(began))
-	}
-	if h.refusals, h.failures = 0, h.failures+1; o.Ops.OK > 0 {
-		h.failures = 0
-	}
-	if h.failures >= failuresMax || err != nil && o.Folder == "" {
-		return fmt.Errorf("cannot test %s: %s", h.known.subject(), t.Why)
-	}
-	return h.keep(t, o)
+	return runs.Run(ctx, h.core.For)
 }
 
-func (h *hunt) runs() string { return filepath.Join(h.journal.dir, "runs") }
+// refresh stores the summary of a hunt in progress.
+func (h *hunt) refresh() error {
+	_, err := h.store(h.core.Journal.Dir)
+	return err
+}
 
-// keep records a run. It keeps the folder only if somebody may want to read it.
-func (h *hunt) keep(t trial, o runner.Outcome) error {
-	found, err := h.keepFindings(t, o.Folder)
+// skipsCrashes returns why the hunt tries no crash states, or "".
+func (h *hunt) skipsCrashes() string {
+	switch why := h.tests.WhyNoRecordings(); {
+	case h.options.Stage == StageRuns:
+		return "--stage runs leaves them out"
+	case why != "", h.options.Stage == StageCrashes:
+		return why
+	case h.tests.NamesFaults():
+		return "--nemesis names the faults"
+	case h.tests.Base().Client != "":
+		return "they test the server rather than the client program"
+	}
+	return ""
+}
+
+// searchCrashes tries crash states for some time.
+func (h *hunt) searchCrashes(ctx context.Context, lasts time.Duration) error {
+	alone := h.options.Stage == StageCrashes
+	lasts = min(lasts, h.core.For-h.core.Elapsed()+lasts/2) // the last runs may have taken some of it
+	if lasts <= 0 && h.crashes.Spent() == 0 {
+		h.noCrashes = "the runs have left no time for them"
+	}
+	s := &crash.Search{Core: h.core, Tests: h.tests, Known: h.crashes, Parallel: max(0, h.options.Parallel), Changed: h.refresh}
+	ended, err := s.Run(ctx, lasts)
 	switch {
-	case err != nil:
+	case err != nil || ended == nil:
 		return err
-	case len(found) > 0:
-		t.Folder = found[0].Folder
-	case h.known.newExcuse(t), t.Verdict == checker.Unknown && o.Folder != "" && h.known.count(unknown) < unknownsKept:
-		t.Folder = filepath.Join("runs", filepath.Base(o.Folder))
-	default:
-		err = os.RemoveAll(o.Folder)
+	case alone && errors.Is(ended, crashrun.ErrNoFolders):
+		return badinput.Errorf("--stage %s: %w", StageCrashes, ended)
+	case alone && h.crashes.Sum().Tried == 0:
+		return fmt.Errorf("cannot try the crash states of %s: %w", h.record.Subject(), ended)
 	}
-	e := entry{Run: &t}
-	h.known.learn(e)
-	h.say("%s", h.known.progress(t, found, h.For))
-	return errors.Join(err, h.journal.append(e), h.known.summary(h.journal.dir).store())
-}
-
-// recordedCalls returns the file operations that a run has stored.
-func recordedCalls(folder string) []rundir.Calls {
-	f, err := rundir.Open(folder)
-	if folder == "" || err != nil {
-		return nil
-	}
-	t, _ := f.Test() // a run that has just been checked has one
-	return t.Calls
+	h.noCrashes = search.OneLine(ended.Error())
+	h.core.Say("trying no more crash states: %s", h.noCrashes)
+	return nil
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
@@ -29,6 +30,9 @@ import (
 )
 
 const markup = "<script>alert(1)</script>"
+
+// noVerdict stands for the anomalies of a run that is unknown.
+const noVerdict = "?"
 
 // unprivileged is an image with which runs with disk faults are refused.
 const unprivileged = "unprivileged"
@@ -64,6 +68,9 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 		}
 		results.Verdict, results.Error, results.Ops.OK = checker.Valid, "", 100
 		names, explain, _ := strings.Cut(anomaly(j), ":")
+		if names == noVerdict {
+			results.Verdict, names = checker.Unknown, ""
+		}
 		for name := range strings.FieldsSeq(names) {
 			a := checker.Anomaly{Explain: explain + markup}
 			if a.Name, a.Form, _ = strings.Cut(name, "/"); name == "no-recovery" {
@@ -93,7 +100,7 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 	}
 	o.Shrink = cmp.Or(o.Shrink, -1)
 	o.Stage = hunt.StageRuns // crash states would start real nodes
-	return hunt.Run(ctx, hunt.Lab{Parts: parts, Session: runner.Session{Folder: folder}, Perform: perform, Shrink: shrink}, test, o)
+	return hunt.Run(ctx, search.Lab{Parts: parts, Session: runner.Session{Folder: folder}, Perform: perform, Shrink: shrink}, test, o)
 }
 
 // injected returns a history in which all faults of a job take effect. Its operations are the triggers
@@ -113,7 +120,7 @@ func injected(j job.Job) *history.History {
 }
 
 // says reports whether a finding's facts contain a text.
-func says(f hunt.Finding, text string) bool {
+func says(f search.Finding, text string) bool {
 	return strings.Contains(strings.Join(f.Facts(), "\n"), text)
 }
 
@@ -124,7 +131,7 @@ func has(j job.Job, fits func(nemesis.Step) bool) bool {
 
 func TestKeepsToThePromise(t *testing.T) {
 	t.Parallel()
-	s, err := pretend(t, t.TempDir(), spec.Test{System: "zookeeper", Seed: 1}, hunt.Options{}, 30, func(j job.Job) string {
+	s := examined(t, spec.Test{System: "zookeeper", Seed: 1}, hunt.Options{}, 30, func(j job.Job) string {
 		_, values := j.System()
 		w := j.Test().Workload
 		stale := w == "register" && values["reads"] != "sync" && j.Test().Options["level"] != "promised"
@@ -134,8 +141,8 @@ func TestKeepsToThePromise(t *testing.T) {
 		}
 		return ""
 	})
-	if err != nil || s.Verdict != checker.Valid || len(s.Runs) != 30 {
-		t.Errorf("%v: %v, %v", s.Verdict, s.Reach(), err)
+	if s.Verdict != checker.Valid || len(s.Runs) != 30 {
+		t.Errorf("%v: %v", s.Verdict, s.Reach())
 	}
 }
 
@@ -306,21 +313,21 @@ func TestAVariantTellsTwoBugsApart(t *testing.T) {
 		if runs++; runs == 2 {
 			withPut = j.Test().Seed
 		}
-		if j.Test().Version == "3.5.12" && j.Test().Seed == withPut {
+		if j.Test().Version == "3.7.2" && j.Test().Seed == withPut {
 			return "lost-event/put"
 		}
 		return "lost-event/delete"
 	}
-	folder, test := t.TempDir(), spec.Test{System: "etcd", Version: "3.5.12", Workload: "watch", Nemesis: "kill", Seed: 1}
+	folder, test := t.TempDir(), spec.Test{System: "etcd", Version: "3.7.2", Workload: "watch", Nemesis: "kill", Seed: 1}
 	if _, err := pretend(t, folder, test, hunt.Options{Parallel: 1}, 6, shows); err != nil {
 		t.Fatal(err)
 	}
-	s, err := pretend(t, folder, test, hunt.Options{Resume: true, Findings: 1, Against: "3.5.13"}, 99, shows)
+	s, err := pretend(t, folder, test, hunt.Options{Resume: true, Findings: 1, Against: "3.7.3"}, 99, shows)
 	if err != nil || len(s.Findings) != 1 || len(s.Findings[0].Variants) != 1 {
 		t.Fatalf("%+v, %v", s.Findings, err)
 	}
 	f, v := s.Findings[0], s.Findings[0].Variants[0]
-	if !says(f, "also on 3.5.13: 3 of 3 replays.") || !strings.HasSuffix(v.Evidence(), "3 of them only in another form") {
+	if !says(f, "also on 3.7.3: 3 of 3 replays.") || !strings.HasSuffix(v.Evidence(), "3 of them only in another form") {
 		t.Errorf("the finding: %s\nits variant: %s", f.Facts(), v.Evidence())
 	}
 	page, err := os.ReadFile(filepath.Join(s.Folder, "index.html"))
@@ -341,7 +348,7 @@ func TestANewFindingDoesNotHideAVariant(t *testing.T) {
 		t.Fatal(err)
 	}
 	stored, err := hunt.Merge(s.Folder)
-	for _, all := range [][]hunt.Finding{s.Findings, stored.Findings} {
+	for _, all := range [][]search.Finding{s.Findings, stored.Findings} {
 		if err != nil || len(all) != 2 || len(all[0].Variants) != 1 {
 			t.Fatalf("%+v, %v", all, err)
 		}

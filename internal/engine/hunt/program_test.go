@@ -12,8 +12,8 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
-	"github.com/faultline-dev/faultline/internal/engine/guarantees"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
+	"github.com/faultline-dev/faultline/internal/engine/search/requests"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
@@ -23,20 +23,20 @@ type planted struct {
 	// mistake is the start of the guarantee that it breaks, and request that of the guilty request.
 	mistake, request string
 	// answers has the answers of a correct program that do not depend on the machine's speed, by row.
-	answers map[int]guarantees.Answer
+	answers map[int]requests.Answer
 }
 
 const inLease, freeAgain, staleForEver = "exclusive within its lease", "free again", "never stale"
 
 var (
-	leased = map[int]guarantees.Answer{0: guarantees.Yes, 1: guarantees.Yes, 2: guarantees.Yes, 4: guarantees.Limit}
+	leased = map[int]requests.Answer{0: requests.Yes, 1: requests.Yes, 2: requests.Yes, 4: requests.Limit}
 
 	pairs = []planted{
 		{"Lock check-then-delete", inLease, "DEL", nil},
 		{"Lock late-expiry", freeAgain, "SETNX", nil},
 		{"Lock", "", "", leased},
 		{"Cache invalidates-first", staleForEver, "SET store:k", nil},
-		{"Cache", "", "", map[int]guarantees.Answer{0: guarantees.Yes, 2: guarantees.Limit}},
+		{"Cache", "", "", map[int]requests.Answer{0: requests.Yes, 2: requests.Limit}},
 	}
 	// CI runs a part of these.
 	morePrograms = []planted{
@@ -57,13 +57,14 @@ var (
 		{"Renewing no-renewal-after-error", "a renewing holder", "SET", nil},
 		{"Bounded", staleForEver, "", nil},
 		{"Waiting", "", "", leased},
-		{"RarelyRenewing", "", "", map[int]guarantees.Answer{3: guarantees.Limit}},
+		{"RarelyRenewing", "", "", map[int]requests.Answer{3: requests.Limit}},
+		{"Persistent", "", "", map[int]requests.Answer{1: requests.Yes, 3: requests.Limit}},
 		{"Blocking", "", "", leased},
 		{"Stamped", "", "", leased},
-		{"Semaphore", "", "", map[int]guarantees.Answer{1: guarantees.Yes, 2: guarantees.Yes}},
+		{"Semaphore", "", "", map[int]requests.Answer{1: requests.Yes, 2: requests.Yes}},
 		{"ReadWrite", "", "", leased},
-		{"Fenced", "", "", map[int]guarantees.Answer{1: guarantees.Yes, 4: guarantees.Yes}},
-		{"Renewing", "", "", map[int]guarantees.Answer{2: guarantees.Yes, 4: guarantees.Limit}},
+		{"Fenced", "", "", map[int]requests.Answer{1: requests.Yes, 4: requests.Yes}},
+		{"Renewing", "", "", map[int]requests.Answer{2: requests.Yes, 4: requests.Limit}},
 	}
 )
 
@@ -96,7 +97,7 @@ func (c planted) hunt(t *testing.T) {
 		t.Fatal(err)
 	}
 	rows := s.Program.Guarantees
-	found := slices.IndexFunc(rows, func(g guarantees.Guarantee) bool { return g.Answer == guarantees.Mistake && g.Proof != nil })
+	found := slices.IndexFunc(rows, func(g requests.Guarantee) bool { return g.Answer == requests.Mistake && g.Proof != nil })
 	for row, want := range c.answers {
 		if rows[row].Answer != want {
 			t.Errorf("%s: got %q, want %q", rows[row].Name, rows[row].Answer, want)
@@ -105,7 +106,14 @@ func (c planted) hunt(t *testing.T) {
 	if (found >= 0) != (c.mistake != "") {
 		t.Fatalf("want the mistake %q", c.mistake)
 	}
-	if found < 0 {
+	if found < 0 { // the program keeps its promise, unless that is full exclusion with a lease
+		want := checker.Valid
+		if s.Program.Promise == "exclusion" {
+			want = checker.Invalid
+		}
+		if s.Verdict != want || len(s.Findings) > 0 || len(s.Conclusion.Missing) > 0 {
+			t.Errorf("got %+v, want %v", s.Conclusion, want)
+		}
 		return
 	}
 	g := rows[found]

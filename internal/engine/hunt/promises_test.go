@@ -9,21 +9,22 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/nemesis"
 )
 
-// planned returns the jobs of a hunt that finds nothing.
+// planned returns the jobs of a hunt that finds nothing, after its opening run.
 func planned(t *testing.T, test spec.Test, runs int) (jobs []job.Job, s hunt.Summary) {
 	t.Helper()
-	s, err := pretend(t, t.TempDir(), test, hunt.Options{}, runs, func(j job.Job) string {
+	s, err := pretend(t, t.TempDir(), test, hunt.Options{}, 1+runs, func(j job.Job) string {
 		jobs = append(jobs, j)
 		return ""
 	})
-	if err != nil || len(jobs) != runs {
+	if err != nil || len(jobs) != 1+runs {
 		t.Fatalf("%d of %d runs: %v", len(jobs), runs, err)
 	}
-	return jobs, s
+	return jobs[1:], s
 }
 
 func faultless(j job.Job) bool { return !has(j, func(nemesis.Step) bool { return true }) }
@@ -50,7 +51,7 @@ func TestEachWorkloadBeginsWithTheStrongestPromise(t *testing.T) {
 			if !faultless(jobs[i]) || test.Rate != spec.NoLimit || values["mode"] == "patroni" && !values.Bool("synchronous") {
 				t.Errorf("%s: expected full speed, durability and no faults in %v", system, test.Args())
 			}
-			if !slices.ContainsFunc(s.Promises, func(p hunt.Promise) bool { return p.Workload != "" && !introduced[p.Workload] }) {
+			if !slices.ContainsFunc(s.Promises, func(p random.Promise) bool { return p.Workload != "" && !introduced[p.Workload] }) {
 				introduced = nil
 				break
 			}
@@ -119,7 +120,7 @@ func TestTheSummaryListsWhatWasNotTested(t *testing.T) {
 	for file, wanted := range map[string][]string{
 		"hunt.json": {`"setting": "mode=patroni"`},
 		"index.html": {
-			"Promises tested, but without a crash: serializable (append); mode=single, ",
+			"Promises tested with crashes: serializable (append); mode=single, ",
 			"Promises not tested: snapshot-isolation (append); read-committed (append); mode=standby, mode=patroni, ",
 		},
 	} {
@@ -140,7 +141,7 @@ func TestPlansNoRunWithoutAChanceOfAVerdict(t *testing.T) {
 			t.Errorf("this version comes without Patroni: %v", j.Given().Args())
 		}
 	}
-	if !slices.Contains(s.Promises, hunt.Promise{Setting: "mode=patroni"}) {
+	if !slices.Contains(s.Promises, random.Promise{Setting: "mode=patroni"}) {
 		t.Errorf("Patroni should be listed as not tested: %v", s.Promises)
 	}
 	jobs, _ = planned(t, spec.Test{System: "redis", Workload: "cache", Seed: 1}, 15)

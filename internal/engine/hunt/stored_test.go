@@ -3,11 +3,12 @@ package hunt
 import (
 	"testing"
 
+	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/tests/storedfields"
 )
 
 func TestStoredFields(t *testing.T) {
-	storedfields.Check(t, "hunt.jsonl", format, entry{})
-	storedfields.Check(t, "hunt.json", format, Summary{})
-	storedfields.Check(t, "known.yaml", 1, []Accepted{})
+	storedfields.Check(t, "hunt.jsonl", search.Format, entry{})
+	storedfields.Check(t, "hunt.json", search.Format, Summary{})
+	storedfields.Check(t, "known.yaml", search.KnownFormat, []search.Accepted{})
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	"github.com/faultline-dev/faultline/internal/crashfs"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -133,13 +134,15 @@ func readCrash(f *rundir.Folder) (*Crash, error) {
 		return nil, err
 	}
 	name := filepath.Join(f.Path, crashFile)
+	if err := fileformat.CheckJSON(text, crashFormat); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
 	stored := storedCrash{Crash: new(Crash)}
 	if err := json.Unmarshal(text, &stored); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	if stored.Format != crashFormat {
-		return nil, fmt.Errorf("%s has format %d; this version of faultline reads only format %d",
-			name, stored.Format, crashFormat)
+	if stored.Format < 1 {
+		return nil, fmt.Errorf(`%s has no "format", so faultline did not write it`, name)
 	}
 	events, err := readEvents(f)
 	if err != nil {

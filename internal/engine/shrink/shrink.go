@@ -419,14 +419,15 @@ func (s *shrinker) stopped() (Result, error) {
 }
 
 // shrinkFile is the file in the result's folder that lists all trials on real nodes.
-const shrinkFile = "shrink.json"
+const shrinkFile, shrinkFormat = "shrink.json", 1
 
 func (s *shrinker) write(folder string) error {
 	if len(s.trials) == 0 {
 		return nil
 	}
 	b, err := json.MarshalIndent(map[string]any{
-		"from": filepath.Base(s.from.Folder), "anomaly": s.target, "runs": s.runs, "bound": s.share, "trials": s.trials,
+		"format": shrinkFormat,
+		"from":   filepath.Base(s.from.Folder), "anomaly": s.target, "runs": s.runs, "bound": s.share, "trials": s.trials,
 	}, "", "  ")
 	if err == nil {
 		err = os.WriteFile(filepath.Join(folder, shrinkFile), append(b, '\n'), 0o644) //nolint:gosec // for everyone to read

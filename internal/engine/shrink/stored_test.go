@@ -11,5 +11,5 @@ func TestStoredFields(t *testing.T) {
 	type content struct {
 		Trials []trial `json:"trials"`
 	}
-	storedfields.Check(t, "shrink.json", 1, content{})
+	storedfields.Check(t, "shrink.json", shrinkFormat, content{})
 }

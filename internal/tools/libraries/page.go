@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/internal/engine/guarantees"
+	"github.com/faultline-dev/faultline/internal/engine/search/requests"
 )
 
 const introduction = `# What lock and cache libraries guarantee
@@ -43,11 +43,11 @@ func page(all []*library) []byte {
 	return b.Bytes()
 }
 
-func cell(g guarantees.Guarantee) string {
-	if g.Answer == guarantees.Mistake {
+func cell(g requests.Guarantee) string {
+	if g.Answer == requests.Mistake {
 		return "**mistake**"
 	}
-	if g.Detail == guarantees.Partly {
+	if g.Detail == requests.Partly {
 		return "so far"
 	}
 	return string(g.Answer)
@@ -61,7 +61,7 @@ func (l *library) writeMistakes(b *bytes.Buffer) {
 		return
 	}
 	for _, g := range l.hunt.Program.Violated() {
-		if g.Answer == guarantees.Mistake {
+		if g.Answer == requests.Mistake {
 			fmt.Fprintf(b, "| %s | %s | %s |\n", l.Name, g.Proof.Point, g.Proof.Evidence())
 		}
 	}

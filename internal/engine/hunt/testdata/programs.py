@@ -148,6 +148,22 @@ class RarelyRenewing(Renewing):
     period = 0.65
 
 
+class Persistent(Renewing):
+    """It renews late, and tries again until the server answers."""
+
+    period = 0.75
+
+    def renew(self, key, owner, released):
+        pause = self.cluster.ttl * self.period
+        while not released.wait(pause):
+            try:
+                if not self.send("EVAL", EXTEND, 1, key, owner, self.ms):
+                    return self.cluster.lost()
+                pause = self.cluster.ttl * self.period
+            except OSError:
+                pause = 0.05
+
+
 class Semaphore(Lock):
     permits = 2
 

@@ -1,0 +1,124 @@
+package hunt
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/engine/search/crash"
+	"github.com/faultline-dev/faultline/internal/engine/search/random"
+)
+
+// Reach returns sentences on what the hunt has tested, and what not.
+func (s Summary) Reach() (lines []string) {
+	lines = slices.Concat(s.Conclusion.Missing, s.reachOfProgram())
+	if s.Crashes != nil {
+		lines = append(lines, crash.Describe(s.Crashes)...)
+	}
+	switch {
+	case s.NoCrashes == "" || s.Crashes == nil && s.Client != "":
+	case s.Crashes == nil:
+		lines = append(lines, "Not tried: crash states; "+s.NoCrashes+".")
+	default:
+		lines = append(lines, "The search of crash states ended early: "+s.NoCrashes+".")
+	}
+	if s.Program == nil && s.Crashes == nil || len(s.Runs) > 0 {
+		lines = append(lines, s.reachOfRuns()...)
+	}
+	return append(lines, s.reminders()...)
+}
+
+func (s Summary) reachOfProgram() []string {
+	if s.Program != nil {
+		return s.Program.Reach()
+	}
+	if s.Untried != "" {
+		return []string{"Not tried: the program's requests one by one; " + s.Untried + "."}
+	}
+	return nil
+}
+
+func (s Summary) reminders() (lines []string) {
+	for _, a := range s.Unseen {
+		lines = append(lines, "Accepted, but not seen: "+a.String()+".")
+	}
+	if s.Interrupted && s.Folder != "" {
+		lines = append(lines, "--resume continues the hunt.")
+	}
+	return lines
+}
+
+func (s Summary) countRuns() string {
+	var counts []string
+	for _, outcome := range slices.Sorted(maps.Keys(s.Outcomes)) {
+		counts = append(counts, fmt.Sprintf("%d %s", s.Outcomes[outcome], outcome))
+	}
+	return cmp.Or(strings.Join(counts, ", "), "none")
+}
+
+func (s Summary) reachOfRuns() []string {
+	if s.Program != nil { // the servers' paths say little about it
+		return []string{"Random runs: " + s.countRuns() + "."}
+	}
+	lines := []string{fmt.Sprintf("Runs: %s. Clients worked for %.0f %% of the time.", s.countRuns(), 100*s.Working)}
+	lines = append(lines, random.DescribePromises(s.Promises)...)
+	if len(s.Points) > 0 {
+		hit := slices.DeleteFunc(slices.Clone(s.Points), func(p random.Point) bool { return p.Struck == 0 })
+		lines = append(lines, fmt.Sprintf("Live runs crashed a node at %d of %d kinds of file operations.", len(hit), len(s.Points)))
+	}
+	if len(s.Spared) > 0 {
+		lines = append(lines, "No fault took effect on: "+strings.Join(s.Spared, ", ")+".")
+	}
+	if never := s.neverReached(); never != nil {
+		lines = append(lines, "Not exercised: "+strings.Join(never, ", ")+".")
+	}
+	return lines
+}
+
+// neverReached describes the rarely used parts of the system that no run has reached.
+func (s Summary) neverReached() (never []string) {
+	for _, p := range s.Paths {
+		if p.Count == 0 {
+			never = append(never, p.Never)
+		}
+	}
+	return never
+}
+
+// untested says in a few sentences what the hunt has not tested. Reach has the details.
+func (s Summary) untested() (lines []string) {
+	lines = slices.Concat(s.Conclusion.Missing, s.reachOfProgram())
+	if s.Program != nil {
+		return append(lines, s.reminders()...)
+	}
+	var gaps []string
+	var workloads []string
+	for _, p := range s.Promises {
+		tested := func(r random.Tried) bool { return r.Workload == p.Workload && r.Outcome != checker.Unknown.String() }
+		if p.Workload != "" && !slices.ContainsFunc(s.Runs, tested) && !slices.Contains(workloads, p.Workload) {
+			workloads = append(workloads, p.Workload)
+		}
+	}
+	if len(workloads) > 0 {
+		gaps = append(gaps, "the workloads "+phrase.List(workloads))
+	}
+	if c := s.Crashes; c != nil && c.Tried < c.States {
+		gaps = append(gaps, fmt.Sprintf("%s of %s", phrase.Thousands(c.States-c.Tried), phrase.Plural(c.States, crash.Name)))
+	} else if c == nil && s.Client == "" {
+		gaps = append(gaps, strings.TrimSuffix("crash states ("+s.NoCrashes+")", " ()"))
+	}
+	if len(s.Spared) > 0 {
+		gaps = append(gaps, "faults of "+phrase.List(s.Spared))
+	}
+	if len(gaps) > 0 {
+		lines = append(lines, "Not tested: "+strings.Join(gaps, "; ")+".")
+	}
+	if never := s.neverReached(); never != nil {
+		lines = append(lines, "Not exercised: "+strings.Join(never, ", ")+". A longer --for tests more.")
+	}
+	return append(lines, s.reminders()...)
+}

@@ -1,0 +1,91 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+)
+
+// candidatesMax limits the runs of one bug that are replayed in search of one that always repeats.
+const candidatesMax = 3
+
+// Confirm is for a search that replays its cases by itself, on its own cluster. tried has its results whose folders
+// still exist, the clearest first. replay performs the case of tried[i] a number of times.
+//
+// Each new finding of a scenario gets the clearest run that shows it. A bug gets the first of these that repeats
+// in all its replays, or else the one that repeats most often. A bug that never repeats stays a finding, as it
+// does in every search. No worker may run.
+func (c *Core) Confirm(ctx context.Context, tried []Result, replay func(i, times int) ([]Result, error)) error {
+	groups := c.Record.groups()
+	for number, g := range groups {
+		if g.lead.Scenario == nil || g.lead.Examined {
+			continue
+		}
+		shownIn := func(r Result) int {
+			return slices.IndexFunc(r.Case.Shown, func(o Occurrence) bool {
+				return c.Record.explaining(groups, o.Observed()) == number && o.Allowed == g.lead.Allowed
+			})
+		}
+		best, rate, err := c.mostReliable(g.lead, tried, shownIn, replay)
+		if err != nil || ctx.Err() != nil {
+			return err
+		}
+		if best < 0 { // an earlier part of the hunt has found it
+			continue
+		}
+		if err := c.replaceRun(*g.lead, tried[best], tried[best].Case.Shown[shownIn(tried[best])], rate); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mostReliable returns the position of the run that shows a finding best, or -1, and its replays.
+func (c *Core) mostReliable(
+	f *Finding, tried []Result, shownIn func(Result) int, replay func(i, times int) ([]Result, error),
+) (best int, rate Recurrence, _ error) {
+	best, candidates := -1, 0
+	for i, r := range tried {
+		if shownIn(r) < 0 {
+			continue
+		}
+		if f.Class == anomaly.Documented || c.Replays == 0 {
+			return i, rate, nil
+		}
+		again, err := replay(i, c.Replays)
+		if err != nil {
+			return -1, rate, err
+		}
+		own := Recurrence{Tries: len(again)}
+		for _, r := range again {
+			if shownIn(r) >= 0 {
+				own.Shown++
+			} else if !r.Case.Outcome.Decided() {
+				own.Unknown++
+			}
+		}
+		c.Progress("%s in %s: %v", f.Anomaly, filepath.Base(f.Folder), own)
+		if best < 0 || own.Shown > rate.Shown {
+			best, rate = i, own
+		}
+		candidates++
+		if own.Shown == own.Tries || candidates == candidatesMax {
+			break
+		}
+	}
+	return best, rate, nil
+}
+
+// replaceRun lets another run stand for a finding. The finding keeps what identifies its cause.
+func (c *Core) replaceRun(old Finding, r Result, o Occurrence, rate Recurrence) error {
+	f := newFinding(o, r)
+	f.Folder, f.After, f.Signature.Operation = old.Folder, old.After, old.Signature.Operation
+	f.Replays, f.Examined = rate, true
+	if err := c.copyRun(r.Run.Folder, f.Best()); err != nil {
+		return err
+	}
+	return errors.Join(c.describe(&f), c.update(&f))
+}

@@ -1,0 +1,93 @@
+// Package search is the core that the searches of a hunt share: the workers, the time budget, the journal, the
+// ledger of cases, and the grouping and confirmation of findings. A search only offers cases and learns from their
+// results; see Space. The searches are the packages random, crash and requests.
+package search
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
+)
+
+// Lab is what a hunt needs to perform runs.
+type Lab struct {
+	Parts   spec.Parts
+	Session runner.Session
+	// Perform performs a job and stores it in the folder `runs`. It reports the stages of the run.
+	Perform func(ctx context.Context, runs string, j job.Job, stage func(string)) (runner.Outcome, error)
+	// Shrink searches for a smaller run.
+	Shrink func(ctx context.Context, runs string, from runner.Outcome, j job.Job, limit time.Duration) (string, error)
+}
+
+// A Subject is what a hunt tests. All its runs have these settings.
+type Subject struct {
+	// Test has the user's flags, and the environment.
+	Test    spec.Test
+	System  clients.System
+	Version string
+}
+
+// Limits bound the work of a hunt. hunt.Options explains them. 0 turns Findings, Replays and Shrink off.
+type Limits struct {
+	For, Shrink       time.Duration
+	Findings, Replays int
+	Against           string
+}
+
+// A Core is a hunt in progress. Its lock protects the record, the journal, and all that the searches have learned.
+type Core struct {
+	Lab
+	Limits
+	sync.Mutex
+
+	Subject Subject
+	Record  *Record
+	Journal *Journal
+
+	// began is when this part of the hunt began, and searched and took are the times of its earlier parts.
+	began          time.Time
+	searched, took time.Duration
+}
+
+// Begin starts or resumes the work. accepted and ignoreKnownBugs replace those of earlier parts of the hunt.
+func (c *Core) Begin(accepted []Accepted, ignoreKnownBugs bool) error {
+	c.began, c.searched, c.took = time.Now(), c.Record.searched, c.Record.took
+	return c.Add(Entry{Accepted: append([]Accepted{}, accepted...), Begin: &Begin{IgnoreKnownBugs: ignoreKnownBugs}})
+}
+
+// End records how the work has ended, so that merging the hunt later gives the same conclusion.
+func (c *Core) End(end End) error {
+	end.Took = c.took + time.Since(c.began)
+	return c.Add(Entry{End: &end})
+}
+
+// Add puts an entry into the record and the journal. While workers run, the caller must hold the lock.
+func (c *Core) Add(e Entry) error {
+	c.Record.Learn(e)
+	return c.Journal.Append(e)
+}
+
+// Elapsed returns how long the hunt has searched, in all its parts.
+func (c *Core) Elapsed() time.Duration { return c.searched + time.Since(c.began) }
+
+// Runs returns the folder for new runs.
+func (c *Core) Runs() string { return filepath.Join(c.Journal.Dir, "runs") }
+
+// Say reports progress.
+func (c *Core) Say(format string, args ...any) {
+	if c.Session.Log != nil {
+		c.Session.Log(fmt.Sprintf(format, args...))
+	}
+}
+
+// Progress reports progress after the time that the hunt has searched.
+func (c *Core) Progress(format string, args ...any) {
+	c.Say("%6v  %s", c.Elapsed().Round(time.Second), fmt.Sprintf(format, args...))
+}

@@ -1,0 +1,152 @@
+package crash
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/engine/crashrun"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/verdict"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// locateTime limits the search for each end of a window, since a JVM needs seconds for one state.
+const locateTime = 4 * time.Second
+
+// A window has the crash points around a bad state. Each is the number of operations before the crash.
+type window struct {
+	// first and last are bad.
+	first, last int
+	// begins is set if the point before first is good, and ends if that after last is.
+	begins, ends bool
+}
+
+// like reports whether two results have an undocumented anomaly with the same symptom.
+func like(a, b rundir.Results) bool {
+	outcome, _ := verdict.OutcomeOf(a)
+	return outcome == verdict.Violated && slices.ContainsFunc(a.Anomalies, func(x rundir.Anomaly) bool {
+		return !x.Documented && slices.ContainsFunc(b.Anomalies, func(y rundir.Anomaly) bool {
+			return !y.Documented && anomaly.Symptom(x.Name) == anomaly.Symptom(y.Name)
+		})
+	})
+}
+
+// probe tries a state outside its turn.
+func (s *recordingSearch) probe(ctx context.Context, c candidate) (crashrun.Attempt, error) {
+	s.tally.Explaining++
+	return s.nodes.Try(ctx, c.crash(), false)
+}
+
+// mildest returns the mildest state at the point of c that is as bad, with its results. That may be c. Of
+// two with the same need, one that is not torn is milder.
+func (s *recordingSearch) mildest(ctx context.Context, c candidate, bad rundir.Results) (candidate, rundir.Results, error) {
+	harshness := func(s crashfs.State) int {
+		if s.Torn() {
+			return 2*int(s.Need) + 1
+		}
+		return 2 * int(s.Need)
+	}
+	here := slices.Clone(c.scene.statesAt(c.folder, c.state.At))
+	slices.SortStableFunc(here, func(a, b crashfs.State) int { return harshness(a) - harshness(b) })
+	for i := 0; harshness(here[i]) < harshness(*c.state); i++ {
+		other := candidate{c.scene, c.folder, &here[i]}
+		if other.withinWrite() {
+			continue
+		}
+		a, err := s.probe(ctx, other)
+		if err != nil || like(a.Results, bad) {
+			return other, a.Results, err
+		}
+	}
+	return c, bad, nil
+}
+
+// locate finds the nearest good points before and after a bad state.
+func (s *recordingSearch) locate(ctx context.Context, c candidate, bad rundir.Results) (w window, err error) {
+	end := c.scene.end()
+	states := c.scene.states[c.folder]
+	lastPoint := c.state.At
+	for i := range states {
+		if states[i].At > lastPoint && (candidate{c.scene, c.folder, &states[i]}).possible(end) {
+			lastPoint = states[i].At
+		}
+	}
+	isBad := func(at int, deadline time.Time) (answer, error) { return s.tryPoint(ctx, c, at, bad, deadline) }
+	if w.first, w.begins, err = edge(c.state.At, 0, isBad); err != nil {
+		return w, err
+	}
+	w.last, w.ends, err = edge(c.state.At, lastPoint, isBad)
+	return w, err
+}
+
+// An answer says whether a crash point is bad.
+type answer int
+
+const (
+	undecided answer = iota
+	good
+	bad
+)
+
+// edge searches from a bad point towards a limit, in steps that double, and then bisects. It returns the
+// furthest bad point that it has reached, and whether the next one is good.
+func edge(from, limit int, try func(at int, deadline time.Time) (answer, error)) (at int, sharp bool, _ error) {
+	deadline := time.Now().Add(locateTime)
+	direction := 1
+	if limit < from {
+		direction = -1
+	}
+	// Distances from the first point. far is good, or beyond the limit.
+	near, far := 0, direction*(limit-from)+1
+	for step, found := 1, false; far-near > 1; step *= 2 {
+		distance := min(near+step, far-1)
+		if found {
+			distance = (near + far) / 2
+		}
+		switch a, err := try(from+direction*distance, deadline); {
+		case err != nil || a == undecided:
+			return from + direction*near, false, err
+		case a == bad:
+			near = distance
+		default:
+			far, found, sharp = distance, true, true
+		}
+	}
+	return from + direction*near, sharp, nil
+}
+
+// tryPoint reports whether a state at another point, which needs no more than c, is as bad. It tries
+// those first that are most like c.
+func (s *recordingSearch) tryPoint(ctx context.Context, c candidate, at int, results rundir.Results, deadline time.Time) (answer, error) {
+	here := slices.Clone(c.scene.statesAt(c.folder, at))
+	here = slices.DeleteFunc(here, func(other crashfs.State) bool { return other.Need > c.state.Need })
+	slices.SortStableFunc(here, func(a, b crashfs.State) int {
+		return sharedPrefix(b.Group, c.state.Group) - sharedPrefix(a.Group, c.state.Group) // it names the loss
+	})
+	result := good
+	for i := range here {
+		if time.Now().After(deadline) {
+			return undecided, nil
+		}
+		a, err := s.probe(ctx, candidate{c.scene, c.folder, &here[i]})
+		switch {
+		case err != nil:
+			return undecided, err
+		case like(a.Results, results):
+			return bad, nil
+		case a.Verdict == checker.Unknown:
+			result = undecided
+		}
+	}
+	return result, nil
+}
+
+func sharedPrefix(a, b string) (n int) {
+	for n < min(len(a), len(b)) && a[n] == b[n] {
+		n++
+	}
+	return n
+}

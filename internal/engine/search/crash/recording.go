@@ -1,0 +1,250 @@
+package crash
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/engine/crashrun"
+	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/verdict"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+const (
+	// storeTries is how often a bad state is tried again in order to store a run that shows its anomaly.
+	storeTries = 3
+	// skippedMax is the most recoveries in a row that are not recorded.
+	skippedMax = 7
+)
+
+// A cluster checks crash states; see crashrun.Cluster.
+type cluster interface {
+	Try(ctx context.Context, crash *job.Crash, recoveries bool) (crashrun.Attempt, error)
+	Store(ctx context.Context, crash *job.Crash, runs string) (runner.Outcome, error)
+	Exits(ctx context.Context, d crashfs.Disk, tree *crashfs.Tree, within time.Duration) (bool, error)
+}
+
+// A recordingSearch tries the states of one recording.
+type recordingSearch struct {
+	nodes  cluster
+	queue  *queue
+	probes *startupProbes // may be nil
+	tally  *Tally
+	// folder gets the runs that are stored. wanted says what the run of a state would add to the hunt.
+	folder   string
+	wanted   func(search.Case) search.Novelty
+	examples []Example
+	// lastTook is the time of the latest state.
+	lastTook time.Duration
+	// explained has the groups with a bad state that a milder one has explained, each with that one's case.
+	explained map[string]search.Case
+	// familiar counts the latest recoveries without a new group, and skipped those left out since the last.
+	familiar, skipped int
+}
+
+func newRecordingSearch(nodes cluster, turns *Turns, tally *Tally, rng *rand.Rand) *recordingSearch {
+	return &recordingSearch{
+		nodes: nodes, tally: tally, explained: map[string]search.Case{},
+		queue: newQueue(turns, tally, rng), probes: newStartupProbes(turns, tally.Nodes, rng),
+	}
+}
+
+// A state is a case of the search.
+type state struct {
+	candidate
+
+	of *recordingSearch
+	// first is set if the recording has not tried its group yet.
+	first bool
+}
+
+func (s *recordingSearch) add(scene *scene) {
+	if scene.crash == nil {
+		s.tally.Operations, s.tally.Full = scene.size()
+	}
+	all := scene.candidates()
+	s.queue.add(all)
+	if s.probes != nil {
+		s.probes.queue.add(all)
+	}
+}
+
+// next returns the state whose turn it is, or one at which a probe has seen a node exit.
+func (s *recordingSearch) next(ctx context.Context) (_ state, found bool, _ error) {
+	exits, err := s.probeStartups(ctx, time.Now().Add(s.lastTook/probeShare))
+	if err != nil {
+		return state{}, false, err
+	}
+	if exits != nil {
+		return state{candidate: *exits, of: s}, true, nil
+	}
+	c, first := s.queue.next()
+	if c == nil {
+		return state{}, false, nil
+	}
+	return state{candidate: *c, of: s, first: first}, true, nil
+}
+
+// recordsRecovery reports whether to record the start on the first state of a group. That slows the start down.
+// So after each recovery that has brought no new group, one more is left out, up to skippedMax.
+func (s *recordingSearch) recordsRecovery() bool {
+	if s.skipped < min(s.familiar, skippedMax) {
+		s.skipped++
+		return false
+	}
+	s.skipped = 0
+	return true
+}
+
+// try checks a state. If its recovery is recorded, the states of that join the search.
+func (s *recordingSearch) try(ctx context.Context, next state) (r search.Result, err error) {
+	c, began := next.candidate, time.Now()
+	defer func() { s.lastTook = time.Since(began) }()
+	crash := c.crash()
+	a, err := s.nodes.Try(ctx, crash, next.first && c.scene.crash == nil && s.recordsRecovery())
+	if err != nil {
+		return r, err
+	}
+	r.Case = caseOf(crash, runner.Outcome{Results: a.Results})
+	milder, explained := s.explained[c.group(1)]
+	switch {
+	case r.Case.Outcome == verdict.Passed:
+		s.learnFromStart(c, a)
+	case explained && sameSymptoms(r.Case, milder):
+		r.Case = milder
+	case s.worthStoring(c, r.Case):
+		r, err = s.store(ctx, c, a.Results)
+	}
+	if err != nil {
+		why := "the state looked bad, but its check was cut short: " + search.OneLine(err.Error())
+		r = search.Result{Case: undecidedCase(why)}
+	}
+	s.tally.count(c, r.Case.Outcome)
+	return r, err
+}
+
+func (s *recordingSearch) learnFromStart(c candidate, a crashrun.Attempt) {
+	if s.tally.Nodes == 1 {
+		s.queue.turns.noteStart(a.Start)
+	}
+	if a.Recoveries == nil {
+		return
+	}
+	groups := len(s.tally.Groups)
+	s.add(c.recovery(a.Recoveries))
+	s.familiar++
+	if len(s.tally.Groups) > groups {
+		s.familiar = 0
+	}
+}
+
+// worthStoring reports whether a run of a state is worth its time. Each bug has many states, and most of them
+// lose more than it needs. A state that neither ext4 nor XFS can leave is stored only for a new cause.
+func (s *recordingSearch) worthStoring(c candidate, shown search.Case) bool {
+	novelty := s.wanted(shown)
+	return novelty == search.NewCause || novelty == search.NewForm && c.need() != crashfs.POSIX
+}
+
+// store stores a run of a state that has not passed, or of a milder one that is as bad.
+//
+// The first check of a state has short timeouts, so its anomaly is only a suspicion. If no run with normal
+// timeouts shows it, the state is undecided, and the last of these runs stays.
+func (s *recordingSearch) store(ctx context.Context, c candidate, first rundir.Results) (r search.Result, err error) {
+	var window window
+	suspected := caseOf(c.crash(), runner.Outcome{Results: first})
+	if suspected.Outcome == verdict.Violated {
+		group := c.group(1)
+		if c, first, err = s.mildest(ctx, c, first); err != nil {
+			return r, err
+		}
+		suspected = caseOf(c.crash(), runner.Outcome{Results: first})
+		novelty := s.wanted(suspected)
+		if novelty == search.Familiar {
+			s.explained[group] = suspected
+			return search.Result{Case: suspected}, nil
+		}
+		if novelty == search.NewCause {
+			if window, err = s.locate(ctx, c, first); err != nil {
+				return r, err
+			}
+		}
+	}
+	crash := c.crash()
+	crash.Story, crash.Operations = c.story(window), c.operations(window)
+	for range storeTries {
+		if err := os.RemoveAll(r.Run.Folder); err != nil {
+			return r, err
+		}
+		if r.Run, err = s.nodes.Store(ctx, crash, s.folder); err != nil {
+			return r, errors.Join(err, os.RemoveAll(r.Run.Folder))
+		}
+		r.Case = caseOf(crash, r.Run)
+		if r.Case.Outcome == suspected.Outcome || r.Case.Outcome == verdict.Violated {
+			return r, nil
+		}
+		if r.Case.Outcome == verdict.Passed && suspected.Outcome == verdict.Undecided { // it has only needed more time
+			return search.Result{Case: r.Case}, os.RemoveAll(r.Run.Folder)
+		}
+	}
+	if suspected.Outcome != verdict.Violated {
+		return search.Result{Case: suspected}, os.RemoveAll(r.Run.Folder)
+	}
+	r.Case = undecidedCase("the state showed " + suspected.Shown[0].Anomaly + " with short timeouts, but not in further starts")
+	return r, nil
+}
+
+func undecidedCase(why string) search.Case {
+	return search.Case{Case: verdict.Case{Search: Name, Outcome: verdict.Undecided, Why: why}}
+}
+
+// caseOf returns the case for the run of a state. Its anomalies can be grouped with those of live runs.
+//
+// The milder states at its point are good, so its loss is necessary. That keeps it apart from other causes of
+// the same symptom, unless a server's message does.
+func caseOf(c *job.Crash, run runner.Outcome) search.Case {
+	shown := search.CaseOf(Name, runner.Outcome{Results: run.Results}, nil)
+	fileSystem := map[crashfs.Need]string{crashfs.XFS: search.XFSKind, crashfs.POSIX: search.POSIXKind}[c.Need]
+	kinds := search.WithImplied(search.KindOf(c.Fault), fileSystem)
+	for i := range shown.Shown {
+		o := &shown.Shown[i]
+		o.Faults = kinds
+		for _, needed := range search.WithoutImplied(kinds) {
+			if o.Message == "" && needed != search.CrashKind {
+				o.Needs = append(o.Needs, search.Need{Faults: []string{needed}, Answer: search.Necessary})
+			}
+		}
+	}
+	if shown.Outcome == verdict.Documented && len(run.Anomalies) > 0 {
+		a := run.Anomalies[0]
+		shown.Why = search.OneLine(a.Name + ": " + run.ExplanationOf(a).Text)
+	}
+	return shown
+}
+
+// sameSymptoms reports whether a case shows nothing but what another one does.
+func sameSymptoms(c, other search.Case) bool {
+	differs := func(o search.Occurrence) bool {
+		return !slices.ContainsFunc(other.Shown, func(x search.Occurrence) bool {
+			return anomaly.Symptom(o.Anomaly) == anomaly.Symptom(x.Anomaly) && o.Message == x.Message && o.Bug == x.Bug
+		})
+	}
+	return c.Outcome == other.Outcome && !slices.ContainsFunc(c.Shown, differs)
+}
+
+// Needs says in words which crash a state needs.
+func Needs(n crashfs.Need) string {
+	return [...]string{
+		crashfs.Kill:  "only a kill",
+		crashfs.Ext4:  "a power cut on default ext4",
+		crashfs.XFS:   "a power cut on XFS; default ext4 prevents it",
+		crashfs.POSIX: "a power cut on a file system that keeps only what POSIX promises; ext4 and XFS prevent it",
+	}[n]
+}

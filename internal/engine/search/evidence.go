@@ -1,0 +1,152 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/facts/guarantee"
+)
+
+// This file has the sentences about a finding that the terminal, the page and the draft share.
+
+// Title says in a few words what goes wrong, such as "lost writes" or "mismatch between replicas after HSET".
+func (f Finding) Title() string {
+	title := anomaly.Of(f.Anomaly).One
+	switch {
+	case f.Signature.Limitation == guarantee.FailedWriter, f.Guarantee == guarantee.StaleForEver:
+		title = "the cache stays stale"
+	case f.Anomaly == locks.DoubleHold:
+		title = "two holders"
+	case f.Anomaly == "no-recovery":
+		title = "a server does not start again"
+	}
+	if f.shrunkInRun() && f.Class != anomaly.KnownBug { // the forms of a known bug can end with any request
+		title += " after " + f.Signature.request()
+	}
+	return title
+}
+
+// Requires says in a few words what the finding needs in order to show.
+func (f Finding) Requires() string {
+	switch s := f.Signature; {
+	case s.Limitation != "":
+		return guarantee.LimitationNamed(s.Limitation).Needs
+	case s.Operation != "":
+		return "a fault in " + s.Operation
+	case len(s.Faults) == 0 || f.shrunkInRun() && len(f.Commands) > 0:
+		return "no fault"
+	case f.Crash == nil && len(f.Needs) == 0: // no replay has tested that
+		return "seen after " + phrase.List(s.Faults)
+	}
+	return phrase.List(f.Signature.Faults)
+}
+
+// Fix says how to avoid a design limitation, or a bug that a scenario has shown. Otherwise it returns "".
+func (f Finding) Fix() string {
+	if l := guarantee.LimitationNamed(f.Signature.Limitation); l.Name != "" {
+		return fmt.Sprintf("%s To avoid it, %s.", l.Why, l.Fix)
+	}
+	if f.Scenario != nil {
+		return f.Scenario.Fix
+	}
+	return ""
+}
+
+// Repeats returns a text such as "3 of 3", or "" if the finding was not replayed.
+func (f Finding) Repeats() string {
+	if f.rate().Tries == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d", f.rate().hits(), f.rate().Tries)
+}
+
+// Evidence says when and how often the search has seen a finding.
+func (f Finding) Evidence() string {
+	if f.Crash != nil {
+		return fmt.Sprintf("first after %v, in a crash state", f.After.Round(time.Second))
+	}
+	noun := "run"
+	if f.Scenario != nil {
+		noun = "scenario"
+	}
+	return fmt.Sprintf("first after %v, in %s", f.After.Round(time.Second), phrase.Plural(f.Runs, noun))
+}
+
+// Facts returns sentences on the finding's signature, rate and needs, and on other versions.
+func (f Finding) Facts() []string {
+	lines := []string{"Signature: " + f.Signature.String() + ".", "Rate: " + f.rates() + "."}
+	if f.Signature.Bug != "" { // the result has named it
+		lines = lines[1:]
+	}
+	if f.Crash == nil { // its story says what it needs
+		lines = append(lines, f.Necessities()...)
+	}
+	if len(f.Against) > 0 {
+		lines = append(lines, "Other versions: "+strings.Join(OnOthers(f.Against), "; ")+".")
+	}
+	return lines
+}
+
+// rates describes the replays of the best run, and then those of the others.
+func (f Finding) rates() string {
+	if f.rate().Tries == 0 {
+		return "not replayed"
+	}
+	first := fmt.Sprintf("%v of the first run", f.Replays)
+	repeated := fmt.Sprintf("%v with the critical steps %d times in one run", f.Repeated, f.Rounds)
+	parts := []string{first}
+	switch f.Run {
+	case smallerRun:
+		parts = []string{fmt.Sprintf("%v of the smaller run", f.Rate), first}
+	case repeatedRun:
+		return repeated + "; " + first
+	}
+	if f.Rounds > 0 {
+		parts = append(parts, repeated)
+	}
+	return strings.Join(parts, "; ")
+}
+
+// LogHeading introduces the finding's log lines.
+func (f Finding) LogHeading() string {
+	return "Log lines unlike any in " + phrase.Plural(f.ValidRuns, "valid run")
+}
+
+// LogTexts returns the log lines, each after its place.
+func (f Finding) LogTexts() (lines []string) {
+	for _, l := range f.LogLines {
+		lines = append(lines, l.Place()+"  "+l.Text)
+	}
+	return lines
+}
+
+// Evidence says when a variant has shown, what else it may need, and whether other versions have it.
+func (v Variant) Evidence() string {
+	parts := []string{fmt.Sprint("first after ", v.After.Round(time.Second))}
+	if len(v.Untested) > 0 {
+		parts = append(parts, "may also need "+phrase.List(v.Untested))
+	}
+	return strings.Join(append(parts, OnOthers(v.Against)...), "; ")
+}
+
+// Describe returns a line about one of the finding's variants.
+func (f Finding) Describe(v Variant) string {
+	return fmt.Sprintf("%s (%s): %s", cmp.Or(v.Anomaly, f.Anomaly), v.Evidence(), v.Explain)
+}
+
+// CrashLines describes the crash state of a finding, which may have none. `run` is the folder of its run.
+func (f Finding) CrashLines(run string) (lines []string) {
+	if f.Crash == nil {
+		return nil
+	}
+	for _, folder := range f.Crash.Folders {
+		lines = append(lines, fmt.Sprintf("%s has %s of %s.", filepath.Join(run, folder.Archive), folder.Path, folder.Node))
+	}
+	return lines
+}

@@ -1,0 +1,164 @@
+package search
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/faultline-dev/faultline/internal/base/release"
+	"github.com/faultline-dev/faultline/internal/base/shell"
+	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// keepFindings stores a run for each of its occurrences that may have a cause of its own.
+func (c *Core) keepFindings(r Result) (all []Finding, _ error) {
+	if r.Run.Folder == "" {
+		return nil, nil
+	}
+	novel, companions := c.Record.novel(r.Case)
+	for i, o := range novel {
+		f := newFinding(o, r)
+		f.Companions, f.After = companions[i], c.Elapsed()
+		f.Folder = filepath.Join(findingsDir, fmt.Sprintf("%d-%s", len(c.Record.findings)+1, o.Anomaly))
+		store := c.copyRun
+		if i == len(novel)-1 && !r.KeepFolder {
+			store = c.move
+		}
+		if err := store(r.Run.Folder, f.Best()); err != nil {
+			return nil, err
+		}
+		c.Record.learnFinding(f) // a draft depends on the finding's group
+		if err := errors.Join(c.describe(&f), c.update(&f)); err != nil {
+			return nil, err
+		}
+		all = append(all, f)
+	}
+	return all, nil
+}
+
+// newFinding returns the finding for an occurrence in a result, without a folder.
+func newFinding(o Occurrence, r Result) Finding {
+	f, a := o.Observed(), o.Example
+	f.Workload, f.Explain, f.Commands, f.Scenario = r.Run.Workload, a.Explain, a.Commands, o.Scenario
+	f.Anywhere = a.Explain != "" && a.Key == "" && len(a.Ops) == 0 && a.Guarantee == ""
+	for _, other := range r.Case.Shown {
+		if other.Anomaly != o.Anomaly && !slices.Contains(f.With, other.Anomaly) {
+			f.With = append(f.With, other.Anomaly)
+		}
+	}
+	if f.Class == anomaly.KnownBug {
+		e := r.Run.ExplanationOf(a)
+		f.Known, f.Fixed = []string{e.Text}, e.Fixed
+	}
+	return f
+}
+
+// update stores the newest state of a finding.
+func (c *Core) update(f *Finding) error { return c.Add(Entry{Finding: f}) }
+
+// move moves a run to a folder of the hunt.
+func (c *Core) move(run, to string) error {
+	to = filepath.Join(c.Journal.Dir, to)
+	if err := errors.Join(os.RemoveAll(to), os.MkdirAll(filepath.Dir(to), 0o755)); err != nil {
+		return err
+	}
+	return os.Rename(run, to)
+}
+
+// copyRun copies a run to a folder of the hunt.
+func (c *Core) copyRun(run, to string) error {
+	to = filepath.Join(c.Journal.Dir, to)
+	return errors.Join(os.RemoveAll(to), os.CopyFS(to, os.DirFS(run)))
+}
+
+// stored is a run in the folder of a finding, with the job that repeats it.
+type stored struct {
+	runner.Outcome
+
+	job job.Job
+}
+
+// open reads a run of a finding. The job repeats it on the given version; "" means the same.
+func (c *Core) open(folder, version string) (s stored, err error) {
+	f, err := rundir.Open(filepath.Join(c.Journal.Dir, folder))
+	if err != nil {
+		return s, err
+	}
+	recorded, errTest := f.Test()
+	s.Results, err = f.Results()
+	if err := errors.Join(errTest, err); err != nil {
+		return s, err
+	}
+	t := spec.Recorded(recorded).Clone()
+	// Only the user decides which programs run, even if somebody has changed the folder.
+	given := c.Subject.Test
+	t.System, t.Image, t.Version = spec.WithDefaults(given).System, given.Image, c.Subject.Version
+	t.FaultFile, t.On, t.Client = given.FaultFile, given.On, given.Client
+	for _, o := range spec.ClientSources() {
+		delete(t.Options, o.Name)
+		if given.Options[o.Name] != "" {
+			t.Options[o.Name] = given.Options[o.Name]
+		}
+	}
+	if version != "" {
+		t.Version, t.Image = version, ""
+	}
+	for _, o := range c.Subject.System.Options {
+		if release.Before(t.Version, o.Since) {
+			delete(t.Options, o.Name)
+		}
+	}
+	s.Folder = f.Path
+	s.job, err = job.Replay(c.Parts, t, f.Path, nil)
+	return s, err
+}
+
+// describe sets the command of a finding, and writes its draft.
+func (c *Core) describe(f *Finding) error {
+	s, err := c.open(f.Best(), "")
+	if err != nil {
+		return err
+	}
+	f.Crash = s.CrashState
+	program := cmp.Or(c.Session.Program, "faultline")
+	f.Command = s.job.Reproduce(program, s.Folder)
+	if err := noteCommand(s, f.Command); err != nil {
+		return err
+	}
+	if f.Class == anomaly.Documented { // nobody reports a design limitation
+		return nil
+	}
+	var text []byte
+	if lead := c.Record.leadOf(*f); lead != nil {
+		text = referral(*lead)
+	} else {
+		local := program + " replay " + shell.Join(append(s.job.Confirmed(), filepath.Base(s.Folder))...)
+		text = draft(c.Record.Subject(), c.Record.present(group{f, c.Record.variantsOf(*f)}, ""), s, local)
+	}
+	return os.WriteFile(filepath.Join(c.Journal.Dir, f.Folder, DraftFile), text, 0o644)
+}
+
+// noteCommand writes the command of a finding into the reports of a crash state. Their own names the folder in
+// which the run was first stored. Other runs are repeated by their flags.
+func noteCommand(s stored, command string) error {
+	if s.CrashState == nil || s.Reproduce == command {
+		return nil
+	}
+	folder, err := rundir.Open(s.Folder)
+	if err != nil {
+		return err
+	}
+	s.Reproduce = command
+	if err := folder.WriteResults(s.Results); err != nil {
+		return err
+	}
+	return reports.Render(folder)
+}

@@ -1,0 +1,163 @@
+package random
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
+)
+
+// drawsMax limits the attempts to draw one test.
+const drawsMax = 20
+
+// drawn is the next run of a hunt.
+type drawn struct {
+	job    job.Job
+	shape  string
+	number int
+	faults []string // those that an opening run is to try
+}
+
+// A choice is what a hunt decides about a run before its details.
+type choice struct {
+	shape shape
+	use   use
+	weak  bool // it also gives weaker promises their turns
+}
+
+// draw returns a random job. It first chooses a shape and a workload, and then among several tests with them.
+func (s *Tests) draw(rng *rand.Rand, k *Knowledge) (_ drawn, err error) {
+	for try := range drawsMax {
+		c := s.choose(rng, k)
+		name := c.shape.name
+		if try >= drawsMax/2 { // the user's settings may rule that shape out
+			c.shape = shapeNamed(scattered)
+		}
+		c.weak = name != introduction && !c.shape.stored && rng.IntN(weakOneIn) == 0
+		var jobs []job.Job
+		for range candidates {
+			var j job.Job
+			if j, err = s.candidate(rng, c, k); err == nil {
+				jobs = append(jobs, j)
+			}
+		}
+		if jobs == nil {
+			continue
+		}
+		j := k.pick(rng, jobs, c.use)
+		if k.counted > 0 && (c.shape.away || c.shape.stored) { // it costs some time, but relays need the crash points
+			j = j.Counting()
+		}
+		return drawn{job: j, shape: name}, nil
+	}
+	return drawn{}, fmt.Errorf("found no test that can run: %w", err)
+}
+
+// pick returns one of the candidates. It has enough operations for a verdict, if any of them has.
+func (k *Knowledge) pick(rng *rand.Rand, jobs []job.Job, u use) job.Job {
+	for {
+		j := weighted(rng, jobs, func(j job.Job) float64 { return k.appeal(j, u) })
+		jobs = slices.DeleteFunc(jobs, func(o job.Job) bool { return o.Test().Seed == j.Test().Seed })
+		if len(jobs) == 0 || !sparse(j) {
+			return j
+		}
+	}
+}
+
+// appeal returns the weight of a candidate. It is low for the causes of what was found already, for choices
+// with which runs were unknown, and for settings that do not withstand its faults.
+func (k *Knowledge) appeal(j job.Job, u use) float64 {
+	own := features(j)
+	penalty := unknownPenalty*k.doubt(j.Given(), own) + k.suspicion(own)
+	if u.workload.Nemesis == "" && fragile(j) { // a workload with its own faults checks what still holds under them
+		penalty += fragilePenalty
+	}
+	return math.Exp(-penalty)
+}
+
+// candidate returns a job with a random size, settings and schedule.
+func (s *Tests) candidate(rng *rand.Rand, c choice, k *Knowledge) (job.Job, error) {
+	w := c.use.workload
+	if w.Nemesis == powerCut && s.faults == nil && (c.shape.logged || !c.shape.stored) { // only crashes test it
+		c.shape = shapeNamed(crashes)
+	}
+	j, err := s.withoutFaults(rng, c, k)
+	if err != nil {
+		return j, err
+	}
+	x := c.shape
+	p, err := s.planner(rng, j, w, x, k)
+	if err != nil {
+		return j, err
+	}
+	if p.t.Nodes < x.nodes[0] {
+		return j, fmt.Errorf("the shape %s needs %d nodes", x.name, x.nodes[0])
+	}
+	switch share := oneOf(rng, maintenanceShares()...); {
+	case x.sprint:
+	case slices.Contains(p.own, powerCut): // its servers are busy with their own maintenance from one crash to the next
+	case x.name == members: // a task would fail at a node that has left
+	case x.away: // maintenance discards the old data with which the victim would catch up
+		p.background(p.names[len(p.names)-1], share/3)
+	case x.stored:
+		p.background(p.victim, share)
+	default:
+		p.background("", share)
+	}
+	if !x.sprint {
+		x.plan(p, k)
+	}
+	t, err := p.test()
+	if err != nil {
+		return j, err
+	}
+	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
+	return job.Resolve(s.parts, t)
+}
+
+// withoutFaults returns a job with a mode, settings and a size.
+func (s *Tests) withoutFaults(rng *rand.Rand, c choice, k *Knowledge) (job.Job, error) {
+	least := c.shape.nodes[0]
+	if c.use.workload.Name == apiWorkload && len(c.use.modesFor(replicated)) > 0 { // it compares replicas
+		least = max(least, replicated)
+	}
+	t := s.test(c.use, s.mode(rng, c, least, k.turns))
+	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
+	s.settings(rng, c, k, t.Options)
+	if t.Nodes == 0 {
+		t.Nodes = spec.FitNodes(s.system, t.Options, max(least, oneOf(rng, c.shape.nodes...)))
+	}
+	sizes := c.shape.sizes()
+	for _, f := range t.Fields() {
+		if f.String() == "" && sizes[f.Name] != nil && t.Client == "" {
+			_ = f.Set(oneOf(rng, sizes[f.Name]...)) // all are valid
+		}
+	}
+	if t.Rate > 0 && t.Client == "" {
+		// Single operations of a fast server would too rarely overlap for a verdict.
+		setDefault(t.Options, spec.TogetherOption, together)
+	}
+	j, err := job.Resolve(s.parts, t)
+	if err != nil && s.base.Nodes == 0 { // the workload's own defaults may limit the nodes
+		t.Nodes = 0
+		j, err = job.Resolve(s.parts, t)
+	}
+	return j, err
+}
+
+func oneOf[T any](rng *rand.Rand, all ...T) T { return all[rng.IntN(len(all))] }
+
+// weighted returns an element with a probability that is proportional to its weight.
+func weighted[T any](rng *rand.Rand, all []T, weight func(T) float64) (chosen T) {
+	sum := 0.0
+	for _, x := range all {
+		w := weight(x)
+		if sum += w; w > 0 && rng.Float64()*sum <= w {
+			chosen = x
+		}
+	}
+	return chosen
+}

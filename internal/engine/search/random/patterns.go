@@ -1,0 +1,141 @@
+package random
+
+import (
+	"slices"
+	"time"
+
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/nemesis"
+)
+
+// opening crashes the victim early, and returns the time of that. It often uses a kill, after which the
+// files of the node's setup are durable. Otherwise one such file without a sync would end every run with
+// power cuts.
+func (p *planner) opening() time.Duration {
+	s := p.timed(oneOf(p.rng, kill, p.crash), brief/3)
+	s.At, s.Targets = p.share(0.06, 0.12), []string{p.victim}
+	return p.add(s).At
+}
+
+// crashes stops a node again and again for a moment, because only one of many calls may be the dangerous one.
+// It does so at random times, or after the syncs of one file, each of which stores another state. A slow disk
+// lets the node's threads queue up, so that they meet in other orders.
+func (p *planner) crashes(k *Knowledge) {
+	at := p.opening()
+	if p.disks && p.rng.IntN(2) == 0 {
+		slow := p.during(slowDisk, p.window()/50, p.window(), p.victim)
+		slow.Opts["by"] = p.between(3*time.Millisecond, 30*time.Millisecond).String()
+		p.add(slow)
+	}
+	syncs := k.usualPoints(func(at *point) bool { return at.Op == cluster.CallSync && at.frequent() })
+	aimed := len(syncs) > 0 && len(p.own) == 0 && p.rng.IntN(2) == 0
+	for at += p.cycle(); at+brief < p.window(); at += p.between(p.cycle()*3/4, p.cycle()*5/4) {
+		s := p.timed(p.crash, brief/3)
+		if s.At = at; aimed {
+			s.When = &nemesis.Trigger{After: cluster.CallSync, Path: syncs[0].Path, Node: p.victim, Count: 1 + p.rng.IntN(8)}
+		} else {
+			s.Targets = []string{p.victim}
+		}
+		p.add(s)
+	}
+}
+
+// blackout lets the syncs of all nodes hang, and then cuts their power. This loses whatever the system has
+// acknowledged before it was on a disk.
+func (p *planner) blackout(*Knowledge) {
+	for at := p.share(0.1, 0.2); at+brief < p.window(); at += 2*brief + p.cycle() {
+		slow := p.during(slowDisk, at, at+brief, p.names...)
+		slow.Opts["by"] = brief.String()
+		slow = p.add(slow)
+		cut := p.timed(powerCut, brief/3)
+		cut.At, cut.When = at, &nemesis.Trigger{Started: slow.ID, Delay: p.between(brief/5, brief/2).String()}
+		cut = p.add(cut)
+		p.until(slow, nemesis.Trigger{Started: cut.ID})
+	}
+}
+
+// laggard keeps one node away for most of the run, so that it needs a snapshot. Mostly it is only cut off,
+// and keeps its clients and what it has in memory.
+func (p *planner) laggard(*Knowledge) {
+	p.add(p.during(oneOf(p.rng, kill, p.stop, partition, partition, partition), p.share(0.05, 0.1), p.share(0.7, 0.85), p.victim))
+}
+
+// rotation keeps one node away while the others restart in turn. So it catches up from a node that has had
+// to catch up itself.
+func (p *planner) rotation(*Knowledge) {
+	away := p.add(p.during(oneOf(p.rng, kill, partition), p.share(0.03, 0.05), p.window(), p.victim))
+	next := nemesis.Trigger{Started: away.ID, Delay: brief.String()}
+	restart := oneOf(p.rng, kill, kill, p.stop)
+	for _, node := range p.names[1:] {
+		s := p.during(restart, 0, p.between(brief/4, brief), node)
+		s.When = new(next)
+		next = nemesis.Trigger{Recovered: p.add(s).ID, Delay: (brief / 2).String()}
+	}
+	p.until(away, next)
+}
+
+// idle lets the clients pause for the middle third of the run. Timers expire meanwhile, and one node or all
+// restart with nothing new to store.
+func (p *planner) idle(*Knowledge) {
+	third := (p.plan.Time / 3).Round(time.Millisecond)
+	if _, given := p.t.Options[spec.IdleOption]; !given {
+		p.t.Options[spec.IdleOption] = third.String()
+	}
+	fault := oneOf(p.rng, kill, p.stop)
+	busy := p.share(0.05, 0.1) // a fault counts only if it also meets operations
+	p.add(p.during(fault, busy, busy+third/5, p.victim))
+	targets := oneOf(p.rng, []string{p.victim}, p.names)
+	p.add(p.during(fault, third+third/5, third+2*third/5, targets...))
+}
+
+// members lets one node leave the cluster and join it again. In half of the runs, some node stops afterwards,
+// and must then recover the new membership from its disk.
+func (p *planner) members(*Knowledge) {
+	change := p.during(oneOf(p.rng, "member:remove", "member:replace"), p.share(0.1, 0.2), p.share(0.45, 0.55))
+	change.Opts["on"] = "one"
+	if p.leader {
+		change.Opts["on"] = oneOf(p.rng, "one", "leader")
+	}
+	change = p.add(change)
+	if p.rng.IntN(2) == 0 {
+		s := p.during(oneOf(p.rng, kill, p.stop), 0, brief, p.victim)
+		s.When = &nemesis.Trigger{Ended: change.ID, Delay: brief.String()}
+		p.add(s)
+	}
+}
+
+// relay strikes a node while it catches up from the only other node that runs. That one stops at the same
+// moment, and the third returns. So the half-recovered node is part of the next majority.
+func (p *planner) relay(k *Knowledge) {
+	points := k.usualPoints(k.catchingUp)
+	at := slices.MinFunc(points, func(a, b *point) int { return a.relayTurn() - b.relayTurn() })
+	from := p.share(0.04, 0.06)
+	alone := from + 3*brief
+	behind := p.add(p.during(kill, from, alone+brief/2, p.victim))
+	third := p.add(p.during(kill, alone, max(alone+brief, p.window()*2/3), p.names[1]))
+	strike := p.timed(kill, brief/3)
+	strike.ID, strike.At, strike.When = relayed, behind.At+behind.For/2, &nemesis.Trigger{After: at.Op, Path: at.Path, Node: p.victim}
+	p.add(strike)
+	p.until(third, nemesis.Trigger{Started: relayed})
+	source := p.during(kill, 0, p.window()/2, p.names[2])
+	source.ID, source.When, source.Until = sequel+relayed, &nemesis.Trigger{Started: relayed}, &nemesis.Trigger{Recovered: third.ID, Delay: brief.String()}
+	p.add(source)
+}
+
+// catchingUp reports whether a point may be a step by which a restarted node catches up.
+func (k *Knowledge) catchingUp(at *point) bool {
+	return (at.restarted() || at.Op == cluster.CallRename) && !at.frequent() && !k.empty(at.Path) && !k.unique(at.Path)
+}
+
+// relayed is the name of the shape relay, and the ID of its strike.
+const relayed = "relay"
+
+// relayTurn orders the points for relays. A rename makes a step of the recovery final, so it comes first and
+// more often.
+func (p *point) relayTurn() int {
+	if p.Op == cluster.CallRename {
+		return p.relays
+	}
+	return 2 + 4*p.relays
+}

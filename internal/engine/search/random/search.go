@@ -1,0 +1,225 @@
+// Package random is the search with live runs. It draws tests under which the system promises to be correct, and
+// learns from each run which faults, settings and workloads to try next.
+package random
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/verdict"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// Name is that of the search in the ledger.
+const Name = "run"
+
+const (
+	// Overlapping is the most runs that are in progress unless the user sets a number. The clients of one work,
+	// and the nodes of the next start. The others wait for nodes that recover late or never.
+	Overlapping = 5
+	// failuresMax is the number of runs in a row without a successful operation before a hunt gives up.
+	failuresMax = 5
+	// refusalsMax is the number of tests in a row that may be refused.
+	refusalsMax = 200
+	// unknownsKept is the number of unknown runs whose folders stay.
+	unknownsKept = 10
+)
+
+// A Search performs random runs. It implements search.Space.
+type Search struct {
+	Core  *search.Core
+	Tests *Tests
+	Known *Knowledge
+	// Parallel is the number of runs at the same time. With 0, the next run starts its nodes while one ends.
+	Parallel int
+	// Rows, if not nil, returns the rows of a program's tables that an anomaly violates.
+	Rows func(search.Occurrence, rundir.Results) []string
+	// Changed is called after each run, with the core's lock held.
+	Changed func() error
+
+	budget search.Budget
+	// drawing is held by the worker that waits for its turn, and protects latest.
+	drawing sync.Mutex
+	latest  *attempt
+
+	// The core's lock protects these.
+	opening            bool // a run with the main faults is in progress
+	openings           int
+	singly             bool // the environment has refused some of the main faults, so each is tried alone
+	failures, refusals int  // in a row
+}
+
+// An attempt is a run in progress.
+type attempt struct {
+	drawn
+	*stages
+}
+
+// Run performs runs until the hunt has searched for the time `until`.
+func (s *Search) Run(ctx context.Context, until time.Duration) error {
+	s.latest = nil
+	s.budget = search.Budget{Workers: cmp.Or(s.Parallel, Overlapping), Until: until}
+	return search.Run(ctx, s.Core, s, s.budget)
+}
+
+// Next implements search.Space.
+func (s *Search) Next(ctx context.Context, _ int) (*attempt, bool, error) { //nolint:revive // only the core gets it
+	s.drawing.Lock()
+	defer s.drawing.Unlock()
+	s.awaitTurn(ctx)
+	if ctx.Err() != nil || s.Core.Over(s.budget) {
+		return nil, false, nil
+	}
+	s.Core.Lock()
+	defer s.Core.Unlock()
+	d, err := s.draw()
+	if err != nil {
+		return nil, false, err
+	}
+	s.Known.aim(d.job.Given(), d.shape, 1)
+	s.latest = &attempt{drawn: d, stages: newStages()}
+	return s.latest, true, nil
+}
+
+// draw returns the next job. It depends on the seed and on what earlier runs have shown.
+func (s *Search) draw() (drawn, error) {
+	header, number := s.Core.Record.Header, s.Known.next+1
+	name := fnv.New64a()
+	_, _ = fmt.Fprint(name, header.Shard, " ", number)
+	rng := rand.New(rand.NewPCG(header.Test.Seed, name.Sum64()))
+	d, opens, err := s.drawOpening(rng)
+	if err == nil && !opens {
+		d, err = s.Tests.draw(rng, s.Known)
+	}
+	d.number, s.Known.next = number, number
+	return d, err
+}
+
+// Try implements search.Space.
+func (s *Search) Try(ctx context.Context, _ int, a *attempt) (search.Result, error) {
+	run, failed := s.Core.Perform(ctx, s.Core.Runs(), a.job, a.enter)
+	counts, err := s.counts(ctx, a, run, failed)
+	if !counts {
+		s.Core.Lock()
+		s.end(a)
+		s.Core.Unlock()
+		return search.Result{}, errors.Join(err, os.RemoveAll(run.Folder))
+	}
+	r := search.Result{Case: search.CaseOf(Name, run, failed), Run: run}
+	for i, o := range r.Case.Shown {
+		if s.Rows != nil {
+			r.Case.Shown[i].Rows = s.Rows(o, run.Results)
+		}
+	}
+	if r.Case.Outcome == verdict.Passed {
+		err = s.Core.LearnLogs(context.WithoutCancel(ctx), run.Folder)
+	}
+	return r, err
+}
+
+// end lets the next run begin.
+func (s *Search) end(a *attempt) {
+	s.opening = s.opening && a.shape != opening
+	close(a.ended)
+}
+
+// counts reports whether a run says something about the system. One that does not may change what is drawn next.
+func (s *Search) counts(ctx context.Context, a *attempt, run runner.Outcome, failed error) (bool, error) {
+	s.Core.Lock()
+	defer s.Core.Unlock()
+	s.Known.aim(a.job.Given(), a.shape, -1)
+	lack, lacks := errors.AsType[*clients.LackError](failed)
+	switch {
+	case ctx.Err() != nil && run.Verdict != checker.Invalid: // an interrupted run shows nothing
+		return false, nil
+	case lacks && s.Tests.LeaveOut(lack, s.Core.Say):
+		s.openings = 0
+		return false, nil
+	case lacks:
+		return false, failed
+	case errors.Is(failed, badinput.Err) && run.Folder == "": // the environment lacks a fault
+		return false, s.refuse(a, failed)
+	case failed != nil && run.Folder == "":
+		return false, s.cannotTest(failed.Error())
+	}
+	return true, nil
+}
+
+func (s *Search) refuse(a *attempt, refusal error) error {
+	s.Known.aim(a.job.Given(), a.shape, 1) // or else such a test would stay next for ever
+	s.refusals++
+	switch {
+	case s.refusals >= refusalsMax:
+		return refusal
+	case a.shape == opening:
+		return s.refuseOpening(a.faults, refusal)
+	}
+	return nil
+}
+
+func (s *Search) cannotTest(why string) error {
+	return fmt.Errorf("cannot test %s: %s", s.Core.Record.Subject(), search.OneLine(why))
+}
+
+// Learn implements search.Space. It keeps the run's folder only if somebody may want to read it.
+func (s *Search) Learn(a *attempt, r search.Result, found []search.Finding) (err error) {
+	defer s.end(a)
+	t := observe(a.job, r)
+	t.Number, t.Shape, t.Took, t.Ended = a.number, a.shape, time.Since(a.launched), s.Core.Elapsed()
+	t.Startup, t.Boot = a.before(runner.StageUp), a.before(runner.StageReady)
+	if t.Working > 0 {
+		t.Began = max(0, t.Ended-time.Since(r.Run.Started))
+	}
+	unknownToKeep := t.outcome() == unknown && s.Known.count(unknown) < unknownsKept
+	switch {
+	case len(found) > 0:
+		t.Folder = found[0].Folder
+	case unknownToKeep, s.Known.newExcuse(t):
+		t.Folder = filepath.Join("runs", filepath.Base(r.Run.Folder))
+	default:
+		err = os.RemoveAll(r.Run.Folder)
+	}
+	e := Entry{Run: &t}
+	s.Known.Learn(e)
+	s.Core.Progress("%s", s.progress(t, found))
+	err = errors.Join(err, s.Core.Journal.Append(e), s.Changed())
+
+	s.refusals = 0
+	if r.Run.Ops.OK > 0 {
+		s.failures = 0
+	} else {
+		s.failures++
+	}
+	if s.failures >= failuresMax {
+		return errors.Join(err, s.cannotTest(t.Why))
+	}
+	return err
+}
+
+// progress returns the lines for a run that has just ended. found are the findings that it has added.
+func (s *Search) progress(t Trial, found []search.Finding) string {
+	r := t.tried("")
+	lines := []string{fmt.Sprintf("%-10s  %s, %s: %s", r.Outcome, r.Workload, phrase.Plural(r.Nodes, "node"), r.Faults)}
+	for _, f := range found {
+		lines = append(lines, s.Core.Record.Announce(f))
+	}
+	if len(found) == 0 && r.Why != "" {
+		lines = append(lines, r.Why)
+	}
+	return strings.Join(lines, "\n    ")
+}

@@ -1,0 +1,176 @@
+package random
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/internal/base/release"
+	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/workloads"
+)
+
+// ranked returns the values of an option that decides what the system promises. If they are ordered, the
+// strongest comes first.
+func ranked(o options.Option) []string {
+	if o.Promises != nil {
+		return o.Promises
+	}
+	return o.Values
+}
+
+// mode returns the values of a mode that allows a number of nodes. It decides one option after the
+// other. Each gets its strongest value that is still possible; values of equal strength take turns.
+func (s *Tests) mode(rng *rand.Rand, c choice, nodes int, n turns) map[string]string {
+	modes := c.use.modesFor(nodes)
+	if len(modes) == 0 {
+		modes = slices.Clone(c.use.modes)
+	}
+	for _, o := range slices.Concat(s.system.Options, c.use.workload.Options) {
+		values := slices.DeleteFunc(slices.Clone(ranked(o)), func(v string) bool {
+			return !slices.ContainsFunc(modes, func(m mode) bool { return m.values[o.Name] == v })
+		})
+		if len(values) == 0 {
+			continue
+		}
+		if !c.weak {
+			values = strongest(o, values)
+		}
+		value := inTurn(rng, values, func(v string) (int, float64) { return n[o.Name+"="+v], 1 })
+		modes = slices.DeleteFunc(modes, func(m mode) bool { return m.values[o.Name] != value })
+	}
+	return modes[0].values
+}
+
+// strongest returns those of an option's ranked values that promise most.
+func strongest(o options.Option, values []string) []string {
+	if o.Promises != nil {
+		return values[:1]
+	}
+	strong := slices.DeleteFunc(slices.Clone(values), func(v string) bool { return o.Finds[v] != "" })
+	if len(strong) == 0 {
+		return values
+	}
+	return strong
+}
+
+// settings adds values for the options that leave the promise as it is.
+func (s *Tests) settings(rng *rand.Rand, c choice, k *Knowledge, values map[string]string) {
+	open := s.open(c.use.workload)
+	if c.shape.sprint {
+		sprinting(c, open, values)
+	}
+	if _, given := values[spec.VaryOption]; given || c.shape.name == introduction || rng.Float64() >= c.shape.variety() {
+		return
+	}
+	values[spec.VaryOption] = "true"
+	k.subsets(rng, c.use.workload, values)
+	if rng.IntN(tightOneIn) == 0 {
+		s.tighten(rng, open, values)
+	}
+	s.addHunted(rng, open, values)
+}
+
+// open returns the options that affect a workload, and that the system's version surely has.
+func (s *Tests) open(w workloads.Workload) []options.Option {
+	return slices.DeleteFunc(slices.Concat(s.system.Options, w.Options), func(o options.Option) bool {
+		accepted := o.Since == "" || s.version != "" && !release.Before(s.version, o.Since)
+		return !accepted || !w.AffectedBy(o)
+	})
+}
+
+// sprinting sets the options of a run at full speed. An introduction has all forms of requests at once,
+// but no explicit locks. These would prevent the anomalies that the isolation level must prevent by itself.
+func sprinting(c choice, open []options.Option, values map[string]string) {
+	const allForms, locks = "mixed", "row-lock"
+	for _, o := range open {
+		varied := slices.Concat(o.Vary, o.Hunt)
+		switch {
+		case o.Name == options.ValueSize: // large values would fill the disk
+			setDefault(values, o.Name, o.Default)
+		case c.shape.name == introduction && o.Name != locks && slices.Contains(varied, allForms):
+			setDefault(values, o.Name, allForms)
+		case !limitsKeys(o) || len(varied) == 0:
+		case c.shape.young && c.use.workload.Data != consistency.Cache: // a cache's keys last for a fixed time
+			least, _ := strconv.Atoi(varied[0]) // it is a number
+			limit := freshWrites
+			if o.Name == opsPerKey {
+				limit = freshOps
+			}
+			setDefault(values, o.Name, strconv.Itoa(max(least, limit)))
+		default:
+			setDefault(values, o.Name, varied[len(varied)-1])
+		}
+	}
+}
+
+const opsPerKey = "ops-per-key"
+
+// limitsKeys reports whether an option says how soon a workload replaces a key with a new one.
+func limitsKeys(o options.Option) bool {
+	return o.Kind == options.Int && slices.Contains([]string{opsPerKey, "writes-per-key", "elements"}, o.Name)
+}
+
+// addHunted sets half of the options that only hunts vary. Other servers than the built-in ones may lack
+// them, and a client program has its own settings.
+func (s *Tests) addHunted(rng *rand.Rand, open []options.Option, values map[string]string) {
+	if s.system.File != "" || s.base.Client != "" {
+		return
+	}
+	for _, o := range open {
+		if _, given := values[o.Name]; given || o.Hunt == nil || rng.IntN(2) == 0 {
+			continue
+		}
+		o.Vary = o.Hunt
+		values[o.Name] = o.Random(rng)
+		if s.system.Check != nil && s.system.Check(spec.Subset(s.system.Options, values)) != nil {
+			delete(values, o.Name) // it needs another mode
+		}
+	}
+}
+
+// tighten sets most of the system's limits to their lowest values. Then rare code runs all the time, and one
+// rare activity meets another.
+func (s *Tests) tighten(rng *rand.Rand, open []options.Option, values map[string]string) {
+	for _, o := range s.limits(open) {
+		if rng.IntN(3) > 0 {
+			setDefault(values, o.Name, o.Vary[0])
+		}
+	}
+}
+
+// limits returns those options that are numbers of the system. The first value of Vary is the lowest.
+func (s *Tests) limits(open []options.Option) []options.Option {
+	return slices.DeleteFunc(slices.Clone(open), func(o options.Option) bool {
+		own := slices.ContainsFunc(s.system.Options, func(x options.Option) bool { return x.Name == o.Name })
+		return !own || o.Kind != options.Int || len(o.Vary) < 2
+	})
+}
+
+// subsets sets each option that is a list, such as one of operations to leave out, to a random subset. So a
+// bug in one operation does not hide those in others.
+func (k *Knowledge) subsets(rng *rand.Rand, w workloads.Workload, values map[string]string) {
+	shown := func(x *avoidance) bool { return x.workload == w.Name }
+	found := func(f *search.Finding) bool { return f.Workload == w.Name }
+	shares := omittedShares(slices.ContainsFunc(k.record.All(), found) || slices.ContainsFunc(k.avoided, shown))
+	for _, o := range w.Options {
+		if _, given := values[o.Name]; given || o.Kind != options.String || o.Values != nil || len(o.Vary) < 3 {
+			continue
+		}
+		share := oneOf(rng, shares...)
+		if some := slices.DeleteFunc(slices.Clone(o.Vary), func(string) bool { return rng.Float64() >= share }); len(some) > 0 {
+			values[o.Name] = strings.Join(some, ",")
+		}
+	}
+}
+
+// setDefault sets an option that has no value yet.
+func setDefault(values map[string]string, name, value string) {
+	if _, given := values[name]; !given {
+		values[name] = value
+	}
+}

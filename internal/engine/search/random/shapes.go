@@ -1,0 +1,196 @@
+package random
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/faultline-dev/faultline/nemesis"
+)
+
+// A shape is a family of schedules, with the sizes at which it tests most. Faults at independent random times
+// would rarely form these patterns.
+type shape struct {
+	name  string
+	plan  func(*planner, *Knowledge) // nil for a sprint
+	nodes []int                      // a repeated number is more likely; the first is the least that the shape needs
+	rates []string
+	// A run lasts at least for the time `lasts`, and for `cycles` crashes and recoveries of a node.
+	lasts  time.Duration
+	cycles int
+	sprint bool // it has no faults, and its clients work at full speed
+	young  bool // it replaces its keys after a few writes
+	disks  bool // it needs faultline's file system
+	away   bool // its victim is away for most of the run
+	logged bool // its victim should catch up from a log, which small limits would cut short
+	stored bool // it looks for damage to stored data, rather than for wrong answers
+}
+
+// The names of the shapes that stand in for others, or need special treatment.
+const (
+	introduction = "introduction" // the first run of a workload
+	scattered    = "scattered"
+	crashes      = "crashes"
+	idle         = "idle"
+	members      = "members"
+)
+
+// shapes returns all shapes.
+func shapes() []shape {
+	full, some := []string{"0"}, []string{"100", "100", "200", "200", "500"}
+	// A node that misses few writes gets them from a log; one that misses many gets a snapshot.
+	few, many := []string{"30", "40", "40", "100"}, []string{"200", "400", "1000"}
+	small, mostly3 := []int{1, 3, 3}, []int{1, 3, 3, 3, 3}
+	return []shape{
+		{name: introduction, nodes: small, rates: full, sprint: true, young: true},
+		{name: "fresh", nodes: small, rates: full, sprint: true, young: true},
+		{name: "hot", nodes: small, rates: full, sprint: true},
+		{name: "maintained", plan: (*planner).maintained, nodes: small, rates: many, lasts: usualRun},
+		{name: scattered, plan: (*planner).scattered, nodes: append(mostly3, 5), rates: some, lasts: usualRun, cycles: 3},
+		{name: idle, plan: (*planner).idle, nodes: small, rates: many, lasts: longRun, cycles: 5},
+		{name: members, plan: (*planner).members, nodes: []int{3, 3, 5}, rates: some, lasts: longRun, cycles: 5},
+		{name: "laggard", plan: (*planner).laggard, nodes: []int{3}, rates: many, lasts: longRun, away: true},
+		{name: crashes, plan: (*planner).crashes, nodes: mostly3, rates: many, lasts: longRun, cycles: 4, stored: true},
+		{
+			name: "blackout", plan: (*planner).blackout, nodes: []int{1, 1, 1, 3}, rates: some,
+			lasts: usualRun, cycles: 3, disks: true, stored: true,
+		},
+		{
+			name: "rotation", plan: (*planner).rotation, nodes: []int{5}, rates: few,
+			lasts: usualRun, cycles: 6, logged: true, away: true, stored: true,
+		},
+		{
+			name: relayed, plan: (*planner).relay, nodes: []int{3}, rates: few,
+			lasts: usualRun, cycles: 5, disks: true, logged: true, away: true, stored: true,
+		},
+	}
+}
+
+// shapeNamed returns the zero value for a shape that only older releases have.
+func shapeNamed(name string) shape {
+	for _, x := range shapes() {
+		if x.name == name {
+			return x
+		}
+	}
+	return shape{}
+}
+
+// choose returns the shape and the workload whose turn it is. Every other run introduces a workload, until
+// each has had a run with its strongest promise. If the user has named the faults, they are only scattered.
+func (s *Tests) choose(rng *rand.Rand, k *Knowledge) choice {
+	if s.faults != nil {
+		x := shapeNamed(scattered)
+		return choice{shape: x, use: k.turns.workload(rng, x, s.uses)}
+	}
+	if waiting := s.unintroduced(k); len(waiting) > 0 && k.turns[anyShape]%2 == 0 {
+		x := shapeNamed(introduction)
+		return choice{shape: x, use: k.turns.workload(rng, x, waiting)}
+	}
+	possible := slices.DeleteFunc(shapes(), func(x shape) bool { return !s.allows(x, k) })
+	x := inTurn(rng, possible, func(x shape) (int, float64) {
+		had := k.turns[x.name]
+		if x.young { // an introduction has this shape too
+			had += k.turns[introduction]
+		}
+		if x.sprint {
+			return had, sprintTurns
+		}
+		return had, 1
+	})
+	return choice{shape: x, use: k.turns.workload(rng, x, s.usesOf(x))}
+}
+
+// unintroduced returns the workloads that may have their introduction next.
+func (s *Tests) unintroduced(k *Knowledge) (waiting []use) {
+	for _, u := range s.uses {
+		switch {
+		case s.base.Client != "" || k.turns[introduction+" "+u.workload.Name] > 0:
+		case u.workload.Name == apiWorkload:
+			return []use{u}
+		default:
+			waiting = append(waiting, u)
+		}
+	}
+	return waiting
+}
+
+// allows reports whether a run of the shape is possible now.
+func (s *Tests) allows(x shape, k *Knowledge) bool {
+	switch {
+	case x.name == introduction,
+		x.away && len(k.runs) == 0, // the first run shows how long a node takes to start
+		x.disks && !s.on.Images,
+		s.base.Nodes != 0 && s.base.Nodes < x.nodes[0],
+		s.base.Client != "" && (x.sprint || x.name == idle), // a program keeps its own pace
+		x.stored && s.trustsServers(),
+		x.name == members && s.system.Members == nil,
+		x.name == relayed && len(k.usualPoints(k.catchingUp)) == 0:
+		return false
+	}
+	return len(s.usesOf(x)) > 0
+}
+
+// trustsServers reports whether the subject is a client program of a built-in system. A bug in how its servers
+// store their data would then be a finding that the program's author cannot fix.
+func (s *Tests) trustsServers() bool { return s.base.Client != "" && s.system.File == "" }
+
+// usesOf returns the workloads whose runs in a shape can get a verdict.
+func (s *Tests) usesOf(x shape) []use {
+	several := len(s.uses) > 1 // otherwise the user wants this one
+	return slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool {
+		switch w := u.workload; {
+		case x.sprint && w.Nemesis != "", // it tests nothing without its faults
+			x.name == idle && u.leases,                            // a holder would pause with its lease
+			several && x.stored && u.leases,                       // its clients would mostly wait
+			several && x.logged && w.Data == "" && !w.Accumulates: // some kinds of operations would be too rare
+			return true
+		}
+		return len(u.modesFor(x.nodes[0])) == 0
+	})
+}
+
+// maintained leaves the nodes running, so that the maintenance meets all operations.
+func (p *planner) maintained(k *Knowledge) {
+	if len(p.plan.Steps) == 0 {
+		p.scattered(k)
+	}
+}
+
+// scattered adds steps with a few kinds of faults. They overlap by chance, and some hit a node
+// while it recovers from the step before.
+func (p *planner) scattered(*Knowledge) {
+	menu := slices.DeleteFunc(slices.Clone(p.menu), func(name string) bool {
+		fault, arg, _ := strings.Cut(name, ":")
+		f, err := nemesis.Find(p.faults, fault)
+		return err != nil || f.Background && arg == "" || arg == "" && f.Deck != nil && len(f.Deck(p.t.Nodes, p.leader)) == 0
+	})
+	if len(menu) == 0 {
+		return
+	}
+	kinds := make([]string, 1+p.rng.IntN(3))
+	for i := range kinds {
+		kinds[i] = oneOf(p.rng, menu...)
+	}
+	var last nemesis.Step
+	for range oneOf(p.rng, 1, 2, 2, 3, 3, 4) {
+		s := p.timed(oneOf(p.rng, kinds...), p.window()/time.Duration(max(2, 5-p.t.Nodes)))
+		if last.ID != "" && last.At+last.For < p.window()*2/3 && s.Fault == kill && p.rng.IntN(3) == 0 {
+			s.At, s.For, s.When = last.At, min(s.For, brief), &nemesis.Trigger{Ended: last.ID, Delay: p.between(20*time.Millisecond, 2*time.Second).String()}
+			last = p.add(s)
+			continue
+		}
+		last = p.add(p.varied(s))
+	}
+	// While another fault lasts, there may be no leader to aim at.
+	for i, s := range p.plan.Steps {
+		during := func(o nemesis.Step) bool {
+			f, _ := nemesis.Find(p.faults, o.Fault)
+			return o.ID != s.ID && !f.Background && o.At <= s.At && s.At < o.At+o.For+brief
+		}
+		if s.Arg == "leader" && !p.named && slices.ContainsFunc(p.plan.Steps, during) {
+			p.plan.Steps[i].Arg = "one"
+		}
+	}
+}

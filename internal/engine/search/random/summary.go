@@ -1,0 +1,88 @@
+package random
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// Tried describes one run of a hunt.
+type Tried struct {
+	Number   int    `json:"number"`
+	Outcome  string `json:"outcome"`
+	Why      string `json:"why,omitempty"` // the anomalies, or the reason for unknown
+	Workload string `json:"workload"`
+	Nodes    int    `json:"nodes"`
+	Faults   string `json:"faults"`
+	Folder   string `json:"folder,omitempty"`
+}
+
+// A Point is a crash point: one kind of file operation. Struck counts the faults that have hit it.
+type Point struct {
+	Op     string `json:"op"`
+	Path   string `json:"path"`
+	Calls  int    `json:"calls"`
+	Struck int    `json:"struck"`
+}
+
+// Runs describes all runs, and counts their outcomes. dir is the hunt's folder.
+func (k *Knowledge) Runs(dir string) (all []Tried, outcomes map[string]int) {
+	all, outcomes = []Tried{}, map[string]int{}
+	for _, t := range k.runs {
+		all = append(all, t.tried(dir))
+		outcomes[t.outcome()]++
+	}
+	return all, outcomes
+}
+
+// Paths counts how often all runs have reached the rarely used parts of the system.
+func (k *Knowledge) Paths() []rundir.PathCount { return append([]rundir.PathCount{}, k.paths...) }
+
+// Points returns the crash points, the rarest first.
+func (k *Knowledge) Points() []Point {
+	all := []Point{}
+	for _, p := range k.points {
+		if !k.stray(p) {
+			all = append(all, p.Point)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Point) int { return cmp.Compare(a.Calls, b.Calls) })
+	return all
+}
+
+// Worked returns for how long the clients of at least one run Worked.
+func (k *Knowledge) Worked() (sum time.Duration) {
+	var until time.Duration
+	for _, t := range slices.SortedFunc(slices.Values(k.runs), func(a, b Trial) int { return cmp.Compare(a.Began, b.Began) }) {
+		sum += max(0, t.Began+t.Working-max(until, t.Began))
+		until = max(until, t.Began+t.Working)
+	}
+	return sum
+}
+
+func (t Trial) tried(dir string) Tried {
+	r := Tried{Number: t.Number, Outcome: t.outcome(), Why: cmp.Or(strings.Join(t.Anomalies, ", "), t.Why), Workload: t.Test.Workload, Nodes: t.Test.Nodes}
+	r.Folder = t.run(dir)
+	if t.outcome() == documented && t.Excuses != nil {
+		r.Why = strings.TrimSuffix(t.Excuses[0].Anomaly+": "+t.Excuses[0].Evidence, ": ")
+	}
+	var faults []string
+	for _, s := range schedule(t.Test).Steps {
+		name := s.Spec().String()
+		if trap, file := s.When.Trap(); file {
+			if !t.hit(strikeFeature(trap.Op, trap.Path)) {
+				continue
+			}
+			name += " at " + trap.Op + " " + path.Base(cmp.Or(trap.Path, "*"))
+		}
+		if !slices.Contains(faults, name) {
+			faults = append(faults, name)
+		}
+	}
+	r.Faults = cmp.Or(strings.Join(faults, ", "), "no faults")
+	return r
+}

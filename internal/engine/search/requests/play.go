@@ -1,0 +1,268 @@
+package requests
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/engine/scenario"
+	"github.com/faultline-dev/faultline/internal/engine/scenariorun"
+	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/verdict"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+const (
+	// Scenarios mostly wait for leases, so many play at once. Their programs may take startupBudget to start,
+	// and there are at most maxPrograms of them, which servers and laptops still bear.
+	startupBudget = 20 * time.Second
+	maxPrograms   = 48
+	minWorkers    = 3
+	// progressEvery is the time between two lines of progress.
+	progressEvery = 5 * time.Second
+	// undecidedKept is the number of runs without a verdict that a report names and keeps.
+	undecidedKept = 3
+)
+
+// A stage is a kind of cases.
+type stage string
+
+const (
+	noFaults      stage = "scenarios without faults"
+	singleFaults  stage = "single faults"
+	afterFaults   stage = "faults at requests that follow only a fault, such as retries"
+	pairsOfFaults stage = "pairs of faults"
+	serverFaults  stage = "faults of servers"
+	replayed      stage = "replays"
+)
+
+// An attempt is a case, and what its run has shown.
+type attempt struct {
+	faultCase
+	scenariorun.Played
+
+	stage stage
+	id    string // in the ledger
+	// shortTimeouts is set if the run has not waited long enough to prove a stuck lock or a stale cache.
+	shortTimeouts bool
+	result        search.Result
+}
+
+func (a *attempt) outcome() verdict.Outcome { return cmp.Or(a.result.Case.Outcome, verdict.Pending) }
+
+// basic reports whether the case has at most one fault. The search is complete only with all of these.
+func (a *attempt) basic() bool {
+	return a.stage == noFaults || a.stage == singleFaults || a.stage == serverFaults
+}
+
+// unreached reports whether a run lacks a verdict only because the program did not send the request in time.
+func (a *attempt) unreached() bool {
+	remains := func(f rundir.Fault) bool { return !f.Healed }
+	return a.Reason == "" && !a.Power.Enough && !slices.ContainsFunc(a.Faults, remains)
+}
+
+// workers returns the number of scenarios at the same time, if one's programs take this long to start.
+func (s *programSearch) workers(startup time.Duration) int {
+	programs, _ := scenario.Workers(s.workload)
+	affordable := int(startupBudget / max(startup, time.Millisecond))
+	return cmp.Or(s.Parallel, max(minWorkers, min(affordable, maxPrograms/programs)))
+}
+
+func (s *programSearch) addWorkers(workers int) {
+	for len(s.pools) < workers {
+		s.pools = append(s.pools, s.cluster.NewClientPool())
+	}
+}
+
+// replacePool gives a worker new programs.
+func (s *programSearch) replacePool(worker int) error {
+	old := s.pools[worker]
+	s.pools[worker] = s.cluster.NewClientPool()
+	return old.Close()
+}
+
+// replacePrograms ends all programs.
+func (s *programSearch) replacePrograms() (err error) {
+	for worker := range s.pools {
+		err = errors.Join(err, s.replacePool(worker))
+	}
+	return err
+}
+
+// budget lets cases begin until a time of the hunt.
+func (s *programSearch) budget(until time.Duration) search.Budget {
+	enough := func() bool { return s.AfterBug > 0 && s.core.Elapsed() >= s.AfterBug && s.core.Record.Bugs() > 0 }
+	return search.Budget{Workers: len(s.pools), Until: until, Over: enough}
+}
+
+// try plays cases without faults of the servers. Quick faults come first, so that a short search has reached
+// every request.
+func (s *programSearch) try(ctx context.Context, all []*attempt, until time.Duration) error {
+	order := slices.Clone(all)
+	slices.SortStableFunc(order, func(a, b *attempt) int { return cmp.Compare(a.waits(), b.waits()) })
+	return search.Run(ctx, s.core, &batch{programSearch: s, all: order}, s.budget(until))
+}
+
+// tryTogether plays cases with the same fault of the servers, as many at a time as there are workers. Replays
+// are not limited by the budget.
+func (s *programSearch) tryTogether(ctx context.Context, all []*attempt) error {
+	for together := range slices.Chunk(all, len(s.pools)) {
+		if ctx.Err() != nil || together[0].stage != replayed && s.core.Over(s.budget(s.Until)) {
+			break
+		}
+		j, err := s.job.WithPlan(together[0].plan())
+		if err != nil {
+			return err
+		}
+		plan, _ := j.Plan()
+		b := &batch{programSearch: s, all: together}
+		b.shared = scenariorun.NewSharedFault(s.cluster.FaultEnv(), len(together), plan)
+		err = search.Run(ctx, s.core, b, search.Budget{Workers: len(together), Unlimited: true})
+		if err := errors.Join(err, b.shared.Close(ctx)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// A batch is some cases that play side by side. It implements search.Space.
+type batch struct {
+	*programSearch
+
+	all    []*attempt
+	taken  atomic.Int64
+	shared *scenariorun.SharedFault // nil without a fault of the servers
+}
+
+// Next implements search.Space.
+func (b *batch) Next(context.Context, int) (*attempt, bool, error) {
+	i := int(b.taken.Add(1)) - 1
+	if i >= len(b.all) {
+		return nil, false, nil
+	}
+	return b.all[i], true, nil
+}
+
+// Try implements search.Space. A program's requests can vary, so a single fault without a verdict gets a second try.
+func (b *batch) Try(ctx context.Context, worker int, a *attempt) (search.Result, error) {
+	r, err := b.play(ctx, worker, a)
+	if err == nil && r.Case.Outcome == verdict.Undecided && a.stage == singleFaults {
+		if err := os.RemoveAll(a.Folder); err != nil {
+			return r, err
+		}
+		r, err = b.play(ctx, worker, a)
+	}
+	if a.stage == replayed { // it only counts for the finding that it repeats
+		a.result = r
+		return search.Result{}, errors.Join(err, os.RemoveAll(a.Folder))
+	}
+	return r, err
+}
+
+// play plays one case. Programs that may be confused afterwards are replaced.
+func (b *batch) play(ctx context.Context, worker int, a *attempt) (search.Result, error) {
+	j, err := b.job.WithPlan(a.plan())
+	if err != nil {
+		return search.Result{}, err
+	}
+	b.core.Lock()
+	a.shortTimeouts = b.endless && a.stage != replayed
+	b.core.Unlock()
+	options := scenariorun.RunOptions{Clients: b.pools[worker], SharedFault: b.shared, ShortTimeouts: a.shortTimeouts}
+	a.Played, err = scenariorun.Play(ctx, b.cluster, j, b.core.Runs(), options)
+	if ctx.Err() != nil { // an interrupted run shows nothing
+		return search.Result{}, os.RemoveAll(a.Folder)
+	}
+	if err != nil {
+		return search.Result{}, err
+	}
+	r, err := b.resultOf(a)
+	if r.Case.Outcome == verdict.Violated || a.Reason != "" {
+		err = errors.Join(err, b.replacePool(worker))
+	}
+	return r, err
+}
+
+// Learn implements search.Space.
+func (b *batch) Learn(a *attempt, r search.Result, found []search.Finding) error {
+	a.result = r
+	for _, o := range r.Case.Shown { // an accepted bug must not hide another one with its symptom
+		b.endless = b.endless || needsLongWait(o) && !b.core.Record.Accepts(o)
+	}
+	for _, f := range found {
+		b.core.Progress("%s", b.core.Record.Announce(f))
+	}
+	if a.stage != noFaults && time.Since(b.progress) >= progressEvery {
+		b.progress = time.Now()
+		c := b.count(a.stage)
+		b.core.Progress("tried %d of %d %s", c.Tried, c.Of, a.stage)
+	}
+	if r.Case.Outcome == verdict.Passed {
+		return os.RemoveAll(a.Folder)
+	}
+	return nil
+}
+
+// confirm lets the core choose and replay the clearest run of each new finding. The replays have new programs,
+// since an earlier scenario may have confused the old ones.
+func (s *programSearch) confirm(ctx context.Context) error {
+	var showing []*attempt
+	var results []search.Result
+	for _, a := range s.attempts {
+		if len(a.result.Case.Shown) > 0 && a.result.Run.Folder != "" {
+			showing, results = append(showing, a), append(results, a.result)
+		}
+	}
+	return s.core.Confirm(ctx, results, func(i, times int) ([]search.Result, error) {
+		return s.replay(ctx, showing[i].faultCase, times)
+	})
+}
+
+func (s *programSearch) replay(ctx context.Context, c faultCase, times int) (results []search.Result, err error) {
+	s.core.Progress("replaying: %v", c)
+	if err := s.replacePrograms(); err != nil {
+		return nil, err
+	}
+	again := make([]*attempt, times)
+	for i := range again {
+		again[i] = &attempt{faultCase: c, stage: replayed}
+	}
+	if c.servers != "" {
+		err = s.tryTogether(ctx, again)
+	} else {
+		err = search.Run(ctx, s.core, &batch{programSearch: s, all: again}, search.Budget{Workers: len(s.pools), Unlimited: true})
+	}
+	for _, a := range again {
+		results = append(results, a.result)
+	}
+	s.replays += times
+	return results, err
+}
+
+// undecided returns the cases that were played without a verdict, the most telling first.
+func (s *programSearch) undecided() (all []*attempt) {
+	for _, unreached := range []bool{false, true} {
+		for _, a := range s.attempts {
+			if a.outcome() == verdict.Undecided && a.unreached() == unreached && (a.basic() || !unreached) {
+				all = append(all, a)
+			}
+		}
+	}
+	return all
+}
+
+// removeRuns removes all runs but the first undecided ones. The findings have copies of theirs.
+func (s *programSearch) removeRuns() (err error) {
+	undecided := s.undecided()
+	kept := undecided[:min(len(undecided), undecidedKept)]
+	for _, a := range s.attempts {
+		if !slices.Contains(kept, a) {
+			err = errors.Join(err, os.RemoveAll(a.Folder))
+		}
+	}
+	return err
+}

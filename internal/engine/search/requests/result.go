@@ -1,0 +1,204 @@
+package requests
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/facts/guarantee"
+	"github.com/faultline-dev/faultline/internal/sequence"
+	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// resultOf returns what the run of a case has shown.
+func (s *programSearch) resultOf(a *attempt) (search.Result, error) {
+	folder, err := rundir.Open(a.Folder)
+	if err != nil {
+		return search.Result{}, err
+	}
+	c := search.CaseOf(Name, a.Outcome, nil)
+	c.ID, c.Faults = a.id, nil
+	c.Required = a.basic() && (c.Outcome.Decided() || !a.unreached())
+	if fault := a.mainFault(); fault != "" {
+		c.Faults = []string{fault}
+	}
+	if c.Why != "" {
+		c.Why = search.OneLine(fmt.Sprintf("%v: %s", a.faultCase, c.Why))
+	}
+	if c.Shown, err = s.describe(a, folder, c.Shown); err != nil {
+		return search.Result{}, err
+	}
+	c.Tests = s.tests(a)
+	if slices.ContainsFunc(c.Shown, outlastsLease) { // whatever its fault was, it was in that situation too
+		c.Tests = append(c.Tests, s.stalled())
+	}
+	if s.isCache() {
+		h, err := folder.History()
+		if err != nil {
+			return search.Result{}, err
+		}
+		a.Stale = max(a.Stale, staleness(h))
+	}
+	r := search.Result{Case: c, Run: a.Outcome, KeepFolder: true}
+	if a.shortTimeouts && slices.ContainsFunc(c.Shown, needsLongWait) {
+		r = s.unproven(r)
+	}
+	return r, nil
+}
+
+// unproven handles a run with short timeouts that looks like one more stuck lock or stale cache. It counts for
+// the finding that has proved one, but is no proof itself.
+func (s *programSearch) unproven(r search.Result) search.Result {
+	s.core.Lock()
+	defer s.core.Unlock()
+	for i, o := range r.Case.Shown {
+		proves := func(f *search.Finding) bool { return f.Guarantee == o.Guarantee && f.Signature.Limitation == "" }
+		if proof := slices.IndexFunc(s.core.Record.All(), proves); needsLongWait(o) && proof >= 0 {
+			r.Case.Shown[i].Operation = s.core.Record.All()[proof].Signature.Operation
+		}
+	}
+	if s.core.Record.Novelty(r.Case) == search.Familiar {
+		r.Run.Folder = ""
+	}
+	return r
+}
+
+// needsLongWait reports whether only a long wait proves a bug.
+func needsLongWait(o search.Occurrence) bool {
+	return o.Limitation == "" && (o.Guarantee == guarantee.FreeAgain || o.Guarantee == guarantee.StaleForEver)
+}
+
+// describe completes the occurrences of a scenario. Of those with one guarantee and class, the worst is enough.
+func (s *programSearch) describe(a *attempt, folder *rundir.Folder, shown []search.Occurrence) (all []search.Occurrence, _ error) {
+	if len(shown) == 0 {
+		return nil, nil
+	}
+	t, err := folder.Test()
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range shown {
+		same := func(x search.Occurrence) bool {
+			return o.Guarantee != "" && x.Guarantee == o.Guarantee && x.Limitation == o.Limitation && x.Allowed == o.Allowed
+		}
+		if slices.ContainsFunc(all, same) {
+			continue
+		}
+		o.Rows = s.violated(o, a.situation(s.program))
+		o.Scenario = &search.Scenario{
+			Text: a.String(), Request: a.suspect(o.Example.Time).Text,
+			Exchanges: sequence.Until(a.Exchanges, o.Example.Time),
+		}
+		if o.Guarantee != "" && o.Limitation == "" {
+			o.Operation = a.operationOf(o, t.ScenarioOutcome)
+			o.Scenario.Fix = fixFor(o.Guarantee, o.Anomaly, o.Operation)
+		}
+		all = append(all, o)
+	}
+	return all, nil
+}
+
+// suspect returns the request at which the last fault was injected, or else A's last one before a time.
+func (a *attempt) suspect(before time.Duration) (suspect intercept.Entry) {
+	for _, m := range a.Messages {
+		if len(a.injections) > 0 && placeOf(m) == placeOf(a.injections[len(a.injections)-1].message) {
+			return m
+		}
+		if m.At < before && !m.Heartbeat {
+			suspect = m
+		}
+	}
+	return suspect
+}
+
+// The operations of a lock in which a bug can lie, besides its acquire and its release.
+const inRenewal, inHold = "a renewal", "a hold"
+
+// operationOf returns the operation of the program in which a bug lies, as far as a run shows it. That tells two
+// bugs with the same symptom apart. For two holders it is that of A's last request that a server executed before
+// the second grant. Otherwise it is the one that met the fault.
+func (a *attempt) operationOf(o search.Occurrence, outcome *rundir.ScenarioOutcome) string {
+	if len(a.injections) == 0 {
+		return ""
+	}
+	op := a.injections[len(a.injections)-1].message.Op
+	if o.Anomaly == locks.DoubleHold && outcome != nil {
+		op = locks.Acquire
+		for _, r := range outcome.Answered {
+			if r.Answered < o.Example.Time && r.Op != locks.Update {
+				op = r.Op
+			}
+		}
+	}
+	switch op {
+	case "", locks.Update:
+		return inHold
+	case locks.Check:
+		return inRenewal
+	case nemesis.InBackground:
+		if a.Renews {
+			return inRenewal
+		}
+		return "the background"
+	}
+	return op
+}
+
+// fixFor says how to avoid a bug that breaks a guarantee in an operation.
+func fixFor(broken, anomaly, operation string) string {
+	switch {
+	case anomaly == locks.DoubleHold && operation == locks.Release:
+		return "Compare the owner and delete in one atomic step, such as a script or a transaction. Use a new owner for each acquire."
+	case anomaly == locks.DoubleHold && operation == inRenewal:
+		return "Let each renewal compare the owner and extend the lease in one atomic step, well before the lease ends."
+	case broken == guarantee.WithoutFaults, broken == guarantee.WithinLease:
+		return "Take the lock and its lease in one atomic step, grant it only if that succeeded, and never remove another owner's lock. " +
+			"If nothing renews the lease, declare renews: false."
+	}
+	const afterBreak = "Do not assume that a request has failed, or that a session still exists, when a connection breaks."
+	return map[string]string{
+		guarantee.FreeAgain: "Give the lock its lease in the request that takes it. After an error, find and remove what the request " +
+			"may have created, and stop its renewals or end its session. Let waiters wait only for those ahead of them.",
+		guarantee.LearnsOfLoss: "Let each renewal check the owner, and tell the holder (lost) if the lock is gone or cannot be renewed.",
+		guarantee.PausedHolder: "Take a rising fencing token in the step that grants the lock, and check it in the step that writes the data.",
+		guarantee.OwnWrites:    "Update or drop the writer's own copy before its write returns.",
+		guarantee.HowStale:     "Order the changes of the cache by a version, or declare how stale it may be (staleness).",
+		guarantee.StaleForEver: "Invalidate after the store has changed, fill an entry only if no write came in between (a lease or " +
+			"a version), and drop local copies when a connection is lost. A time to live limits the damage.",
+		guarantee.AtomicOnce: "Use one atomic request, and repeat it after an error only if the server can recognize the repetition.",
+		guarantee.InRestart:  afterBreak,
+		guarantee.InFailover: afterBreak,
+	}[broken]
+}
+
+// staleness returns the longest time for which a read's value had been replaced by an acknowledged change.
+func staleness(h *history.History) (longest time.Duration) {
+	written := map[any]time.Duration{} // when each value was certainly there
+	var changes []int
+	for op := range h.Len() {
+		if h.Type(op) != history.OK || h.F(op) == "load" {
+			continue
+		}
+		if h.F(op) != "read" && h.F(op) != "get" {
+			value := h.Go(h.In(op))
+			if entry, ok := value.(map[string]any); ok {
+				value = entry["v"]
+			}
+			written[value], changes = h.Done(op), append(changes, op)
+			continue
+		}
+		value, isNumber := h.Go(h.Out(op)).(int64)
+		since, known := written[value]
+		for _, change := range changes {
+			if isNumber && known && h.Invoke(change) > since {
+				longest = max(longest, h.Invoke(op)-h.Done(change))
+			}
+		}
+	}
+	return longest
+}

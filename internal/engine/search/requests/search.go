@@ -1,0 +1,282 @@
+// Package requests is the search that tests a client program. It records the requests of a few short scenarios,
+// and then plays them again with each fault at each request. It knows no command and no bug: the checkers and
+// package classify decide.
+package requests
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/scenario"
+	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/guarantee"
+	"github.com/faultline-dev/faultline/internal/verdict"
+	"github.com/faultline-dev/faultline/workloads"
+)
+
+// Name is that of the search in the ledger.
+const Name = "scenario"
+
+// Options are the limits of the search. All times count from the start of the hunt.
+type Options struct {
+	// Until is the time from which no scenario begins. SecondFaults is how long it may try second faults.
+	Until, SecondFaults time.Duration
+	// AfterBug, if not 0, replaces Until once a bug is found that is not accepted. Second faults are then left out.
+	AfterBug time.Duration
+	// Parallel is the number of scenarios at the same time; 0 lets the programs' start-up time decide.
+	Parallel int
+}
+
+// programSearch is the state of Search.
+type programSearch struct {
+	Options
+	program
+
+	core     *search.Core
+	job      job.Job
+	cluster  *runner.SharedCluster
+	workload *workloads.Instance
+	timeout  time.Duration // of an operation
+	renews   bool
+	pools    []*runner.ClientPool // by worker
+	// usual has the messages of each scenario without faults.
+	usual map[string][]intercept.Entry
+	// attempts has all cases but the replays, the clearest first.
+	attempts []*attempt
+	omitted  []string // what was not tried, and need not be
+	replays  int
+
+	// The core's lock protects these.
+	progress time.Time
+	// endless is set once a stuck lock or a cache that stays stale is proved. Further ones are only counted, and
+	// are not worth the long wait for a proof.
+	endless bool
+}
+
+// Search tries the client program of a job. If ctx is canceled, it returns what it has found so far. The report
+// is nil if the program could not be tried at all.
+func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Report, err error) {
+	s := &programSearch{Options: o, core: core, job: j, usual: map[string][]intercept.Entry{}}
+	s.timeout = spec.Subset(spec.RunOptions(), j.Test().Options).Duration("timeout")
+	if s.cluster, err = core.Session.StartCluster(ctx, j); err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, s.replacePrograms(), s.cluster.Close(ctx)) }()
+	s.workload = s.cluster.Workload()
+	s.program = program(s.workload.Name)
+	began := core.Elapsed()
+	if err := core.Add(search.Entry{Repeat: Name}); err != nil {
+		return nil, err
+	}
+	baselines, err := s.record(ctx)
+	if errors.Is(err, badinput.Err) {
+		return nil, err
+	}
+	if err == nil {
+		err = s.tryFaults(ctx, baselines)
+	}
+	report := s.report(core.Elapsed() - began)
+	return report, errors.Join(err, core.Add(search.Entry{Rows: s.rows(), At: core.Elapsed()}), s.removeRuns())
+}
+
+// tryFaults tries all single faults, and as many second ones as there is time for. Faults of the servers come last,
+// since a cluster may behave strangely for a while after them.
+func (s *programSearch) tryFaults(ctx context.Context, baselines []*attempt) error {
+	singles := s.add(singleFaults, s.singles(baselines))
+	ofServers := s.serverFaults(baselines)
+	if err := s.require(slices.Concat(singles, slices.Concat(ofServers...))); err != nil {
+		return err
+	}
+	if err := s.try(ctx, singles, s.Until); err != nil {
+		return err
+	}
+	if err := s.trySecondFaults(ctx, singles); err != nil {
+		return err
+	}
+	if err := s.confirm(ctx); err != nil {
+		return err
+	}
+	for _, alike := range ofServers {
+		if err := s.tryTogether(ctx, alike); err != nil {
+			return err
+		}
+	}
+	return s.confirm(ctx)
+}
+
+// add returns an attempt for each case.
+func (s *programSearch) add(stage stage, cases []faultCase) (added []*attempt) {
+	for _, c := range cases {
+		a := &attempt{faultCase: c, stage: stage, id: fmt.Sprint(Name, " ", len(s.attempts)+1)}
+		s.attempts, added = append(s.attempts, a), append(added, a)
+	}
+	return added
+}
+
+// require records some cases as pending, before any of them is tried. So a search that ends early, for
+// whatever reason, is never valid.
+func (s *programSearch) require(all []*attempt) error {
+	e := search.Entry{Rows: s.rows()}
+	for _, a := range all {
+		pending := verdict.Case{Search: Name, Outcome: verdict.Pending, Required: true, Tests: s.tests(a)}
+		pending.Why = "the search ended before them"
+		e.Cases = append(e.Cases, search.Case{Case: pending, ID: a.id})
+		if fault := a.mainFault(); fault != "" && !slices.Contains(e.Requires, fault) {
+			e.Requires = append(e.Requires, fault)
+		}
+	}
+	return s.core.Add(e)
+}
+
+// record plays each scenario without faults, and returns those in which nothing went wrong.
+func (s *programSearch) record(ctx context.Context) (sound []*attempt, _ error) {
+	var cases []faultCase
+	for _, x := range scenario.All(s.workload) {
+		cases = append(cases, faultCase{scenario: x})
+	}
+	baselines := s.add(noFaults, cases)
+	first := baselines[0]
+	s.addWorkers(1)
+	if err := errors.Join(s.require(baselines), s.try(ctx, baselines[:1], s.Until)); err != nil {
+		return nil, err
+	}
+	if first.Broken != nil && ctx.Err() == nil {
+		return nil, badinput.Errorf("%w; its standard error is in %s", first.Broken, first.Folder)
+	}
+	s.renews = first.Renews
+	s.addWorkers(s.workers(first.Startup))
+	if err := s.try(ctx, baselines[1:], s.Until); err != nil {
+		return nil, err
+	}
+	var untestable []search.Case
+	for _, a := range baselines {
+		sends := s.noteRequests(a)
+		switch {
+		case a.outcome() == verdict.Violated:
+			untestable = append(untestable, s.untestable("faults were left out where the program goes wrong without them"))
+		case a == first && a.outcome().Decided() && !sends:
+			untestable = append(untestable, s.untestable("the program sent no request to the nodes; it must use the addresses that it is given"))
+		case a.outcome().Decided():
+			sound = append(sound, a)
+		}
+	}
+	return sound, s.core.Note(untestable...)
+}
+
+// noteRequests remembers the requests of a scenario without faults, and reports whether it has any.
+func (s *programSearch) noteRequests(a *attempt) bool {
+	worth, omitted := targets(a.scenario, a.Messages)
+	s.usual[a.scenario.Name] = worth
+	if omitted > 0 {
+		const format = "%d requests in the scenario %s that repeat a command more than %d times"
+		s.omitted = append(s.omitted, fmt.Sprintf(format, omitted, a.scenario.Name, namesTried))
+	}
+	return len(worth) > 0
+}
+
+// untestable returns a case for the faults of a scenario that cannot be tried. Without them, no row with faults
+// is safe.
+func (s *programSearch) untestable(why string) search.Case {
+	c := verdict.Case{Search: Name, Outcome: verdict.Pending, Required: true, Why: why}
+	for _, row := range s.rows() {
+		if row.Name != withoutFaults && row.Name != guarantee.WithoutFaults {
+			c.Tests = append(c.Tests, row.Name)
+		}
+	}
+	return search.Case{Case: c}
+}
+
+// messages returns where faults are injected in a scenario: at the requests that no other scenario has, and at
+// a holder.
+func (s *programSearch) messages(x scenario.Scenario) []intercept.Entry {
+	all := slices.Clone(s.usual[x.Name])
+	for _, other := range x.Like {
+		all = unlike(all, s.usual[other])
+	}
+	if x.Holds {
+		all = slices.Insert(all, 0, intercept.Entry{})
+	}
+	return all
+}
+
+// singles returns each fault at each request.
+func (s *programSearch) singles(baselines []*attempt) (all []faultCase) {
+	var again []faultCase // their diagrams are the longest, so they come last
+	for _, v := range s.variants() {
+		for _, b := range baselines {
+			cases := b.with([]variant{v}, s.messages(b.scenario))
+			if b.scenario.Again {
+				again = append(again, cases...)
+			} else {
+				all = append(all, cases...)
+			}
+		}
+	}
+	return append(all, again...)
+}
+
+// trySecondFaults uses up to half of the remaining time, since the faults of servers need some too.
+func (s *programSearch) trySecondFaults(ctx context.Context, singles []*attempt) error {
+	retries, pairs := s.seconds(singles)
+	elapsed := s.core.Elapsed()
+	until := elapsed + min(s.SecondFaults, (s.Until-elapsed)/2)
+	if s.AfterBug > 0 && s.core.Record.Bugs() > 0 {
+		until = 0
+	}
+	untried := 0
+	for _, attempts := range [][]*attempt{s.add(afterFaults, retries), s.add(pairsOfFaults, pairs)} {
+		if err := s.try(ctx, attempts, until); err != nil {
+			return err
+		}
+		for _, a := range attempts {
+			if a.outcome() == verdict.Pending {
+				untried++
+			}
+		}
+	}
+	return s.core.Note(search.Pending(Name, untried)...)
+}
+
+// seconds returns the cases with a second fault, after a first one that did no harm. retries are those at
+// requests that appear only after a fault; each such request counts once. Both are in a random order.
+func (s *programSearch) seconds(singles []*attempt) (retries, pairs []faultCase) {
+	known := map[string][]place{}
+	for name, messages := range s.usual {
+		for _, m := range messages {
+			known[name] = append(known[name], placeOf(m))
+		}
+	}
+	for _, a := range singles {
+		if a.outcome() != verdict.Passed || a.scenario.Again {
+			continue
+		}
+		messages, _ := targets(a.scenario, a.Messages)
+		faulted := slices.IndexFunc(messages, func(m intercept.Entry) bool { return m.Note != "" })
+		if faulted < 0 {
+			continue
+		}
+		for _, m := range messages[faulted+1:] {
+			cases := a.with(s.variants(), []intercept.Entry{m})
+			if name := a.scenario.Name; slices.Contains(known[name], placeOf(m)) {
+				pairs = append(pairs, cases...)
+			} else {
+				known[name] = append(known[name], placeOf(m))
+				retries = append(retries, cases...)
+			}
+		}
+	}
+	rng := rand.New(rand.NewPCG(s.job.Test().Seed, 0))
+	for _, cases := range [][]faultCase{retries, pairs} {
+		rng.Shuffle(len(cases), func(i, j int) { cases[i], cases[j] = cases[j], cases[i] })
+	}
+	return retries, pairs
+}
