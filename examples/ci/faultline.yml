@@ -32,4 +32,4 @@ jobs:
     steps:
       - uses: OWNER/faultline@main
         with:
-          args: hunt --system etcd --for 20m
+          args: hunt --system etcd --for 20m --ignore-known-bugs
