@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/compose-spec/compose-go/v2/dotenv"
 	"github.com/compose-spec/compose-go/v2/loader"
 	"github.com/compose-spec/compose-go/v2/template"
 	"github.com/compose-spec/compose-go/v2/types"
@@ -88,7 +87,7 @@ func (src *source) load(ctx context.Context, c clients.Compose) (err error) {
 	if details.WorkingDir, err = filepath.Abs(filepath.Dir(src.name)); err != nil {
 		return err
 	}
-	if details.Environment, err = environmentIn(details.WorkingDir); err != nil {
+	if details.Environment, err = src.environmentIn(details.WorkingDir); err != nil {
 		return err
 	}
 	maps.Copy(details.Environment, src.options)
@@ -110,23 +109,7 @@ func (src *source) load(ctx context.Context, c clients.Compose) (err error) {
 	for name, s := range src.Services {
 		src.own[name] = maps.Clone(s.Environment)
 	}
-	src.Project, err = src.WithServicesEnvironmentResolved(true)
-	return err
-}
-
-// environmentIn returns the variables of this process, and those in the file .env of a folder.
-func environmentIn(folder string) (types.Mapping, error) {
-	variables := types.NewMapping(os.Environ())
-	variables["PWD"] = folder // files that use it expect Compose to run in their folder
-	path := filepath.Join(folder, ".env")
-	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
-		more, err := dotenv.GetEnvFromFile(variables, []string{path})
-		if err != nil { // the library's error would quote the line, which may be a secret
-			return nil, fmt.Errorf("cannot read %s as lines of NAME=value; `docker compose config` shows the mistake", path)
-		}
-		variables = variables.Merge(more)
-	}
-	return variables, nil
+	return src.readEnvFiles()
 }
 
 // substitute replaces the variables in a text, and remembers their values.
