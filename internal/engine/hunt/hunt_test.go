@@ -74,7 +74,7 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 		for name := range strings.FieldsSeq(names) {
 			a := checker.Anomaly{Explain: explain + markup}
 			if a.Name, a.Form, _ = strings.Cut(name, "/"); name == "no-recovery" {
-				a.LogLine = explain
+				a.LogLine = explain[strings.LastIndex(explain, "\n")+1:]
 			}
 			results.Verdict, results.Anomalies = checker.Invalid, append(results.Anomalies, rundir.Anomaly{Anomaly: a})
 		}

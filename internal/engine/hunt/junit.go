@@ -28,7 +28,7 @@ func (s Summary) WriteJUnit(w io.Writer) error {
 	suite.Add(whole)
 	for _, f := range v.All {
 		c := junit.Case{Name: plain.Clean(f.Workload + " " + f.Anomaly), Class: class}
-		text := plain.Lines(strings.Join(f.lines(), "\n"))
+		text := plain.Lines(strings.Join(slices.Concat(f.lines(), f.details()), "\n"))
 		if f.Fails() {
 			c.Failure = &junit.Problem{Message: plain.Clean(f.Explain), Type: checker.Invalid.String(), Text: text}
 		} else {
@@ -37,4 +37,19 @@ func (s Summary) WriteJUnit(w io.Writer) error {
 		suite.Add(c)
 	}
 	return junit.Write(w, "faultline", []junit.Suite{suite})
+}
+
+// details returns what the page folds away, since the reader of a CI job may not have the page.
+func (f shownFinding) details() (lines []string) {
+	if f.Scenario != nil || !f.Fails() {
+		return nil
+	}
+	if f.Crash != nil {
+		lines = paragraph(strings.Join(f.Crash.Story, " "))
+	}
+	lines = append(lines, paragraph(strings.Join(f.Facts(), " "))...)
+	for _, text := range f.LogTexts() {
+		lines = append(lines, "     "+text)
+	}
+	return lines
 }

@@ -5,6 +5,7 @@ import (
 	"html/template"
 	"io"
 	"path/filepath"
+	"strings"
 
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/sequence"
@@ -21,9 +22,28 @@ func (s Summary) WriteHTML(w io.Writer, dir string) error {
 	link := func(folder, file string) string {
 		return "./" + filepath.ToSlash(search.Relative(dir, filepath.Join(folder, file)))
 	}
-	t, err := template.New("hunt").Funcs(template.FuncMap{"link": link, "diagram": sequence.HTML}).Parse(pageTemplate)
+	functions := template.FuncMap{"link": link, "diagram": sequence.HTML, "spans": spans}
+	t, err := template.New("hunt").Funcs(functions).Parse(pageTemplate)
 	if err != nil {
 		return err
 	}
 	return t.Execute(w, map[string]any{"S": s.view(), "Style": template.CSS(reports.Style())}) //nolint:gosec // our own file
+}
+
+// A span is a part of a text.
+type span struct {
+	Text string
+	Code bool
+}
+
+// spans splits a text at its pairs of backticks.
+func spans(text string) (all []span) {
+	parts := strings.Split(text, "`")
+	if len(parts)%2 == 0 { // a value has a backtick of its own
+		return []span{{Text: text}}
+	}
+	for i, part := range parts {
+		all = append(all, span{part, i%2 == 1})
+	}
+	return all
 }

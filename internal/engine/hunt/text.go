@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/engine/search"
@@ -34,7 +33,9 @@ func (s Summary) WriteText(w io.Writer) error {
 	if len(v.All) > 0 { // the first line may have scrolled away
 		end = append(end, "", headline)
 	}
-	end = append(end, v.Next...)
+	for _, step := range v.Next {
+		end = append(end, strings.TrimSpace(step.Text+" "+step.Flags))
+	}
 	if s.Folder != "" {
 		end = append(end, "summary: "+filepath.Join(s.Folder, pageFile))
 	}
@@ -59,7 +60,8 @@ func (v view) findingTable() []string {
 	}
 	rows := [][]string{{"#", "what goes wrong", "needs", "class", "repeats"}}
 	for _, f := range v.All {
-		rows = append(rows, []string{f.Number, f.What(), f.Requires(), f.Noun, f.Repeats()})
+		class := strings.TrimSpace(f.Noun + "\n" + strings.Replace(f.Reference, ", ", ",\n", 1))
+		rows = append(rows, []string{f.Number, f.What(), f.Requires(), class, f.Repeats()})
 	}
 	return table(rows)
 }
@@ -69,42 +71,28 @@ func (v view) situationTable() []string {
 		return nil
 	}
 	var rows [][]string
+	given := map[string]bool{"": true} // a bug can show in several situations
 	for _, s := range v.Situations {
-		rows = append(rows, []string{s.Name, string(s.Answer), plain.Clip(s.Detail, textWidth)})
+		detail := plain.Clip(s.Detail, textWidth)
+		if !given[s.Fix] {
+			detail += "\nFix: " + s.Fix
+			given[s.Fix] = true
+		}
+		rows = append(rows, []string{s.Name, string(s.Answer), detail})
 	}
 	return append([]string{"The program promises " + v.Program.Promise + "."}, table(rows)...)
 }
 
-// table aligns cells in indented columns.
-func table(rows [][]string) []string {
-	var text strings.Builder
-	columns := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	for _, row := range rows {
-		for _, cell := range row {
-			fmt.Fprint(columns, "\t", plain.Clean(strings.ReplaceAll(cell, "\t", " ")))
-		}
-		fmt.Fprintln(columns)
-	}
-	_ = columns.Flush() // a strings.Builder never fails
-	var lines []string
-	for line := range strings.Lines(text.String()) {
-		lines = append(lines, strings.TrimRight(line, " \n"))
-	}
-	return lines
-}
-
-// lines describes a finding. One that does not fail the hunt gets only its cause and its run.
+// lines describes a finding. One that does not fail the hunt gets only its cause and its run. The page and the
+// draft have the details.
 func (f shownFinding) lines() []string {
 	lines := []string{fmt.Sprintf("%s. %s (%s): %s; %s", f.Number, f.Anomaly, f.Workload, f.Noun, f.Evidence())}
-	if f.Reference != "" {
-		lines = append(lines, paragraph("Known bug: "+f.Reference+".")...)
-	}
 	report := "   report: " + filepath.Join(f.Best(), pageFile)
 	switch {
 	case f.Class == anomaly.Documented && f.Scenario != nil:
 		return slices.Concat(lines, paragraph(f.Scenario.Text+"."), paragraph(f.Fix()), []string{report})
 	case f.Class == anomaly.Documented:
-		return slices.Concat(lines, paragraph(f.Explain), paragraph(f.Fix()), []string{report})
+		return slices.Concat(lines, paragraph(f.Sentence()), paragraph(f.Fix()), []string{report})
 	case !f.Fails():
 		return slices.Concat(lines, paragraph(f.Note), []string{report})
 	case f.Scenario != nil:
@@ -123,7 +111,7 @@ func (f shownFinding) scenarioLines() []string {
 	lines := slices.Concat(paragraph(f.Scenario.Text+"."), []string{""}, sequence.Lines(f.Scenario.Exchanges), []string{""})
 	switch {
 	case f.Guarantee == "":
-		lines = append(lines, paragraph(f.Explain)...)
+		lines = append(lines, paragraph(f.Sentence())...)
 	case f.NeverRepeated():
 		lines = append(lines, paragraph("No replay has shown it again. The machine may have been too busy to renew a lease.")...)
 	case f.Scenario.Request != "":
@@ -141,20 +129,22 @@ func (f shownFinding) NeverRepeated() bool {
 }
 
 func (f shownFinding) runLines() []string {
-	lines := paragraph(f.Explain)
+	lines := paragraph(f.Sentence())
 	for _, command := range f.Commands {
-		lines = append(lines, "       "+command)
+		lines = append(lines, "       "+plain.Clip(command, textWidth))
 	}
-	texts := slices.Clone(f.Known)
+	var texts []string
+	for _, known := range f.Known {
+		texts = append(texts, "Known bug: "+known)
+	}
 	if len(f.Companions) > 0 {
 		texts = append(texts, "The first run also shows "+strings.Join(f.Companions, ", ")+".")
 	}
-	if f.Crash != nil {
-		texts = append(texts, strings.Join(f.Crash.Story, " "))
+	if f.Crash == nil && len(f.Needs) > 0 {
+		texts = append(texts, f.Necessities()...)
 	}
-	texts = append(texts, f.Facts()...)
-	if len(f.Forms) > 1 {
-		texts = append(texts, "Forms: "+strings.Join(f.Forms, "; ")+".")
+	if len(f.Against) > 0 {
+		texts = append(texts, "Other versions: "+strings.Join(search.OnOthers(f.Against), "; ")+".")
 	}
 	for _, v := range f.Variants {
 		if len(v.Against) > 0 || len(v.Untested) > 0 && f.Class == anomaly.Bug { // it may have a cause of its own
@@ -163,15 +153,6 @@ func (f shownFinding) runLines() []string {
 	}
 	for _, text := range texts {
 		lines = append(lines, paragraph(text)...)
-	}
-	if len(f.LogLines) > 0 {
-		lines = append(lines, "   "+f.LogHeading()+":")
-	}
-	for _, text := range f.LogTexts() {
-		lines = append(lines, "     "+text)
-	}
-	for _, line := range f.CrashLines(f.Best()) {
-		lines = append(lines, "   data:   "+line)
 	}
 	return lines
 }

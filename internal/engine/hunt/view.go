@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -25,8 +26,11 @@ type view struct {
 	Situations []situation
 	Untested   []string
 	// Next says what to do about the findings.
-	Next []string
+	Next []step
 }
+
+// A step is a sentence of advice. If it has Flags, they end it.
+type step struct{ Text, Flags string }
 
 // A shownFinding is a finding with the words for its row.
 type shownFinding struct {
@@ -42,7 +46,7 @@ type shownFinding struct {
 type situation struct {
 	Name   string
 	Answer verdict.Answer
-	// Detail says what goes wrong, or why the situation was not tested. Fix is that of a design limitation.
+	// Detail says what goes wrong, or why the situation was not tested. Fix is that of its worst finding.
 	Detail, Fix string
 }
 
@@ -52,10 +56,11 @@ func (s Summary) view() view {
 	for _, fails := range []bool{true, false} {
 		for _, f := range all {
 			if f.Fails() == fails {
-				v.All = append(v.All, s.show(f, len(v.All)+1))
+				v.All = append(v.All, s.show(f))
 			}
 		}
 	}
+	numberByFolders(v.All)
 	for _, row := range s.Conclusion.Rows {
 		if row.Table != requests.Guarantees {
 			v.Situations = append(v.Situations, v.situation(row))
@@ -65,13 +70,27 @@ func (s Summary) view() view {
 	return v
 }
 
-func (s Summary) show(f search.Finding, position int) shownFinding {
+// numberByFolders gives each finding the number of its folder. Those of merged hunts may be equal, and those of old
+// hunts may be missing. Then all are numbered by position.
+func numberByFolders(all []shownFinding) {
+	numbers := map[string]bool{}
+	for i, f := range all {
+		all[i].Number, _, _ = strings.Cut(filepath.Base(f.Folder), "-")
+		if f.Run != search.OwnFolder {
+			numbers[all[i].Number] = true
+		}
+	}
+	if len(numbers) == len(all) {
+		return
+	}
+	for i := range all {
+		all[i].Number = strconv.Itoa(i + 1)
+	}
+}
+
+func (s Summary) show(f search.Finding) shownFinding {
 	shown := shownFinding{Finding: f, Noun: verdict.ClassNoun(f.Class, s.Client != "")}
 	shown.Reference = verdict.KnownBugText(f.Signature.Bug, f.Fixed)
-	shown.Number, _, _ = strings.Cut(filepath.Base(f.Folder), "-")
-	if s.Folder == "" || f.Run == search.OwnFolder {
-		shown.Number = strconv.Itoa(position)
-	}
 	if s.Client != "" && f.Anywhere {
 		shown.Noun += " of the servers"
 	}
@@ -87,6 +106,7 @@ func (s Summary) show(f search.Finding, position int) shownFinding {
 func (v view) situation(row verdict.RowAnswer) situation {
 	s := situation{Name: row.Name, Answer: row.Answer, Detail: row.Detail}
 	var causes []string
+	worst := len(v.All)
 	for _, id := range row.Findings {
 		i := slices.IndexFunc(v.All, func(f shownFinding) bool { return f.Folder == id })
 		if i < 0 {
@@ -94,8 +114,8 @@ func (v view) situation(row verdict.RowAnswer) situation {
 		}
 		f := v.All[i]
 		causes = append(causes, fmt.Sprintf("%s (#%s)", f.Title(), f.Number))
-		if row.Answer == verdict.Limitation && s.Fix == "" {
-			s.Fix = guarantee.LimitationNamed(f.Signature.Limitation).Fix
+		if i < worst {
+			worst, s.Fix = i, f.shortFix()
 		}
 	}
 	if causes != nil {
@@ -104,32 +124,57 @@ func (v view) situation(row verdict.RowAnswer) situation {
 	return s
 }
 
-// next returns the sentences that say what to do about the findings that fail the hunt.
-func (v view) next() (lines []string) {
+// shortFix returns a sentence that says how to avoid the finding, or "".
+func (f shownFinding) shortFix() string {
+	if l := guarantee.LimitationNamed(f.Signature.Limitation); l.Name != "" {
+		return sentence(l.Fix)
+	}
+	return f.Fix()
+}
+
+// Sentence says what has happened in the finding's run.
+func (f shownFinding) Sentence() string { return sentence(f.Explain) }
+
+// sentence begins a text with a capital letter, unless it begins with a name such as n1, and ends it with a period.
+func sentence(text string) string {
+	first, _, _ := strings.Cut(text, " ")
+	if first != "" && first != "etcd" && strings.Trim(first, "abcdefghijklmnopqrstuvwxyz") == "" {
+		text = strings.ToUpper(text[:1]) + text[1:]
+	}
+	if text != "" && !strings.HasSuffix(text, ".") {
+		text += "."
+	}
+	return text
+}
+
+// next says what to do about the findings that fail the hunt.
+func (v view) next() (steps []step) {
 	failing := map[anomaly.Class]int{}
 	for _, f := range v.All {
 		if f.Fails() {
 			failing[f.Class]++
 		}
 	}
-	known := "the known.yaml of a hunt"
-	if v.Folder != "" {
-		known = shell.Join(filepath.Join(v.Folder, search.KnownFile))
-	}
+	known := "--known " + shell.Join(filepath.Join(cmp.Or(v.Folder, "HUNT"), search.KnownFile))
 	switch {
 	case failing[anomaly.Bug] > 0 && v.Client != "":
-		lines = append(lines, "Fix the bugs, and hunt again. Each has a command that repeats it.")
+		steps = append(steps, step{Text: "Fix the bugs, and hunt again. Each has a command that repeats it."})
 	case failing[anomaly.Bug] > 0:
-		lines = append(lines, "Each bug has the draft of a report. To fail only for other bugs, add --known "+known)
+		steps = append(steps,
+			step{Text: "Each bug comes with the draft of a report for the maintainers."},
+			step{"To fail only for other bugs, add", known})
 	case failing[anomaly.Documented] > 0:
-		lines = append(lines,
-			"No code of this design can avoid the design limitations, but they break what the program promises.",
-			"To accept them in CI, add --known "+known)
+		steps = append(steps,
+			step{Text: "No code of this design can avoid the design limitations, but they break what the program promises."},
+			step{"To accept them in CI, add", known})
 	}
 	if failing[anomaly.KnownBug] > 0 {
-		lines = append(lines, "To fail only for bugs that are not known, add --ignore-known-bugs.")
+		if slices.ContainsFunc(v.All, func(f shownFinding) bool { return f.Fails() && f.Fixed != "" }) {
+			steps = append(steps, step{Text: "An upgrade avoids the known bugs that have a fix."})
+		}
+		steps = append(steps, step{"To fail only for bugs that are not known, add", "--ignore-known-bugs"})
 	}
-	return lines
+	return steps
 }
 
 // Word returns the verdict for a reader. With accepted findings, the system is not correct.

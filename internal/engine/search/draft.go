@@ -40,13 +40,14 @@ func draft(subject string, f Finding, s stored, command string) []byte {
 	fmt.Fprintf(&b, "# %s: %s\n\nExpected: %s\n", plain.Clean(subject), kind.One, kind.Promise)
 	explain := f.Explain
 	var shown *rundir.Anomaly
-	for _, a := range slices.Backward(s.Anomalies) {
-		if a.Name == f.Anomaly && !a.Documented && a.Reference == f.Signature.Bug && (f.Signature.Trigger == "" || a.Form == f.Form) {
-			explain, shown = a.Explain, &a
-		}
+	if i := slices.IndexFunc(s.Anomalies, f.shownBy); i >= 0 {
+		explain, shown = s.Anomalies[i].Explain, &s.Anomalies[i]
 	}
 	block("What happened", append(storyLines(s.Folder, shown), explain)...)
 	block("Commands that show it without faultline", f.Commands...)
+	if len(f.Commands) > 0 && f.Signature.Symptom == "disagreement" {
+		b.WriteString("\nThey need a server with at least one replica. Send them to the primary or leader, then ask each server.\n")
+	}
 	block("Requests", sequence.Lines(s.Exchanges)...)
 	if c := f.Crash; c != nil {
 		block("The crash", c.Story...)

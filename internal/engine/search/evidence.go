@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,7 +27,9 @@ func (f Finding) Title() string {
 	case f.Anomaly == "no-recovery":
 		title = "a server does not start again"
 	}
-	if f.shrunkInRun() && f.Class != anomaly.KnownBug { // the forms of a known bug can end with any request
+	otherRequest := func(form string) bool { return !strings.Contains(form, "("+f.Signature.request()+": ") }
+	anyRequest := f.Class == anomaly.KnownBug && slices.ContainsFunc(f.Forms, otherRequest)
+	if f.shrunkInRun() && !anyRequest {
 		title += " after " + f.Signature.request()
 	}
 	return title
@@ -42,9 +45,9 @@ func (f Finding) Requires() string {
 	case len(s.Faults) == 0 || f.shrunkInRun() && len(f.Commands) > 0:
 		return "no fault"
 	case f.Crash == nil && len(f.Needs) == 0: // no replay has tested that
-		return "seen after " + phrase.List(s.Faults)
+		return "seen after " + kindsInWords(s.Faults)
 	}
-	return phrase.List(f.Signature.Faults)
+	return kindsInWords(f.Signature.Faults)
 }
 
 // Fix says how to avoid a design limitation, or a bug that a scenario has shown. Otherwise it returns "".

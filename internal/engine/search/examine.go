@@ -15,9 +15,10 @@ import (
 // Examine replays the findings for which that has not been done, and writes their drafts. No worker may run.
 func (c *Core) Examine(ctx context.Context) (err error) {
 	visited := map[visit]bool{}
-	for next := c.visit(visited); next != nil && err == nil; next = c.visit(visited) {
-		f := *next
-		c.Say("examining %s: %s", filepath.Base(f.Folder), f.Title())
+	for left := c.pending(visited); len(left) > 0 && err == nil; left = c.pending(visited) {
+		f, total := *left[0].finding, len(visited)+len(left)
+		visited[left[0]] = true
+		c.Say("examining %s (%d of %d): %s", filepath.Base(f.Folder), len(visited), total, f.Title())
 		err = errors.Join(c.examineOne(ctx, &f), c.update(&f))
 	}
 	for _, known := range c.Record.findings {
@@ -53,9 +54,9 @@ type visit struct {
 	leads   bool
 }
 
-// visit returns the finding to examine next, or nil. The leads come first, since what they need
+// pending returns the findings that remain to be examined. The leads come first, since what they need
 // decides which findings are only variants.
-func (c *Core) visit(visited map[visit]bool) *Finding {
+func (c *Core) pending(visited map[visit]bool) []visit {
 	var leads, variants []visit
 	for _, g := range c.Record.groups() {
 		if g.lead.Class == anomaly.Documented {
@@ -70,13 +71,9 @@ func (c *Core) visit(visited map[visit]bool) *Finding {
 			}
 		}
 	}
-	for _, v := range slices.Concat(leads, variants) {
-		if !visited[v] && !v.finding.Examined && c.Replays > 0 {
-			visited[v] = true
-			return v.finding
-		}
-	}
-	return nil
+	return slices.DeleteFunc(slices.Concat(leads, variants), func(v visit) bool {
+		return visited[v] || v.finding.Examined || c.Replays <= 0
+	})
 }
 
 // examineOne finds the best way to repeat a finding, and what it needs. A variant or an accepted

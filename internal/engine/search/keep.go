@@ -130,7 +130,7 @@ func (c *Core) describe(f *Finding) error {
 	f.Crash = s.CrashState
 	program := cmp.Or(c.Session.Program, "faultline")
 	f.Command = s.job.Reproduce(program, s.Folder)
-	if err := noteCommand(s, f.Command); err != nil {
+	if err := f.headReport(s); err != nil {
 		return err
 	}
 	if f.Class == anomaly.Documented { // nobody reports a design limitation
@@ -146,19 +146,33 @@ func (c *Core) describe(f *Finding) error {
 	return os.WriteFile(filepath.Join(c.Journal.Dir, f.Folder, DraftFile), text, 0o644)
 }
 
-// noteCommand writes the command of a finding into the reports of a crash state. Their own names the folder in
-// which the run was first stored. Other runs are repeated by their flags.
-func noteCommand(s stored, command string) error {
-	if s.CrashState == nil || s.Reproduce == command {
+// headReport lets the report of the finding's run begin with the finding, since one run can show several. It also
+// gives a crash state the finding's command, since its own names the folder in which the run was first stored.
+func (f Finding) headReport(s stored) error {
+	first := slices.IndexFunc(s.Anomalies, f.shownBy)
+	moved := s.CrashState != nil && s.Reproduce != f.Command
+	if first <= 0 && !moved {
 		return nil
+	}
+	if first > 0 {
+		s.Anomalies = slices.Concat(s.Anomalies[first:first+1], s.Anomalies[:first], s.Anomalies[first+1:])
+	}
+	if moved {
+		s.Reproduce = f.Command
 	}
 	folder, err := rundir.Open(s.Folder)
 	if err != nil {
 		return err
 	}
-	s.Reproduce = command
 	if err := folder.WriteResults(s.Results); err != nil {
 		return err
 	}
 	return reports.Render(folder)
+}
+
+// shownBy reports whether an anomaly of the finding's run is the finding.
+func (f Finding) shownBy(a rundir.Anomaly) bool {
+	sameCause := a.Reference == f.Signature.Bug && a.Cause == f.Signature.Limitation
+	sameClass := a.Documented == (f.Class == anomaly.Documented)
+	return a.Name == f.Anomaly && sameCause && sameClass && (f.Signature.Trigger == "" || a.Form == f.Form)
 }

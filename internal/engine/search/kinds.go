@@ -1,10 +1,12 @@
 package search
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/nemesis"
 )
 
@@ -97,4 +99,22 @@ func KindsOf(steps []nemesis.Step) []string {
 // lacking returns the elements of `all` that are not in `some`.
 func lacking(some, all []string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(x string) bool { return slices.Contains(some, x) })
+}
+
+// kindsInWords returns a text such as "a crash and a partition or pause".
+func kindsInWords(kinds []string) string {
+	known := map[string]string{
+		CrashKind:    "a crash",
+		powerCutKind: "a power cut",
+		tornKind:     "a power cut that tears a write",
+		XFSKind:      "a power cut on XFS",
+		POSIXKind:    "a power cut, on neither ext4 nor XFS",
+		silenceKind:  "a partition or pause",
+		clientKind:   "a fault of a client",
+	}
+	words := make([]string, len(kinds))
+	for i, kind := range kinds {
+		words[i] = cmp.Or(known[kind], "the fault "+kind)
+	}
+	return phrase.List(words)
 }

@@ -166,8 +166,8 @@ func (c *Core) LearnLogs(ctx context.Context, folder string) error {
 }
 
 // unusualLines returns a few lines in the logs of a finding's best run whose patterns occur in no
-// valid run. It prefers patterns that its other runs have too, then lines before the anomaly, then
-// warnings, and then those nearest to the anomaly.
+// valid run. It prefers the line with which a server has failed, then patterns that the finding's other runs have
+// too, then lines before the anomaly, then warnings, and then those nearest to the anomaly.
 func (c *Core) unusualLines(ctx context.Context, f Finding) []LogLine {
 	if !c.Record.baseline.usable() {
 		return nil
@@ -186,8 +186,10 @@ func (c *Core) unusualLines(ctx context.Context, f Finding) []LogLine {
 	inOrder := func(a, b LogLine) int {
 		return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.File, b.File), cmp.Compare(a.Number, b.Number))
 	}
+	fatal := func(l LogLine) bool { return f.Signature.Message != "" && Message(l.Text) == f.Signature.Message }
 	slices.SortFunc(lines, func(a, b LogLine) int {
 		return cmp.Or(
+			trueFirst(fatal(a), fatal(b)),
 			cmp.Compare(recurs[b.Pattern], recurs[a.Pattern]),
 			trueFirst(!a.at.After(at), !b.at.After(at)),
 			trueFirst(a.warns(), b.warns()),

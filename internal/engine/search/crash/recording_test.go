@@ -138,7 +138,7 @@ func TestAMissingSyncIsFoundAndExplained(t *testing.T) {
 		t.Fatalf("%s; %s; kept %d", Reach(tally), Counts(tally), len(kept))
 	}
 	story := strings.Join(kept[0].Story, " ")
-	for _, want := range []string{"on XFS", "Good until operation", "`rename conf.tmp conf`", "conf.tmp was not synced"} {
+	for _, want := range []string{"on XFS", "A crash just before operation", "`rename conf.tmp conf`", "conf.tmp was not synced"} {
 		if !strings.Contains(story, want) {
 			t.Errorf("%q is missing in %q", want, story)
 		}

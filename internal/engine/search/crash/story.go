@@ -59,20 +59,20 @@ func (c candidate) loss() string {
 	return strings.Join(lost, "; ")
 }
 
-// describe returns a sentence such as "Good until operation 411; bad from 412, `rename a b`, until 430".
+// describe says which crash points around c were tried. A bisection has found them, so it claims nothing about the
+// points between them.
 func (c candidate) describe(w window) string {
-	from := fmt.Sprintf("from operation %d or earlier", w.first)
-	if w.begins {
-		from = fmt.Sprintf("from %d, `%s`,", w.first, c.ops()[w.first-1])
+	text := fmt.Sprintf("A crash after operation %d or after %d shows it; not every point between them was tried.", w.first, w.last)
+	if w.first == w.last {
+		text = fmt.Sprintf("A crash after operation %d shows it.", w.first)
 	}
-	until := fmt.Sprintf("until %d or later", w.last)
+	if w.begins {
+		text += fmt.Sprintf(" A crash just before operation %d, `%s`, does not.", w.first, c.ops()[w.first-1])
+	}
 	if w.ends {
-		until = fmt.Sprintf("until %d; good again after `%s`", w.last, c.ops()[w.last])
+		text += fmt.Sprintf(" A crash just after operation %d, `%s`, does not.", w.last+1, c.ops()[w.last])
 	}
-	if w.begins {
-		return fmt.Sprintf("Good until operation %d; bad %s %s.", w.first-1, from, until)
-	}
-	return fmt.Sprintf("Bad %s %s.", from, until)
+	return text
 }
 
 // operations lists the file operations around the crash, and those around the beginning of the window.
