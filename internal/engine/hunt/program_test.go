@@ -49,7 +49,7 @@ var (
 		{"Fenced expiring-counter", "data safe", "", nil},
 		{"Renewing silent-error", "a renewing holder", "EVAL", nil},
 		{"Renewing renews-after-error", freeAgain, "EVAL", nil},
-		{"Semaphore count-then-add", inLease, "EVAL", nil},
+		{"Semaphore count-then-add", "exclusive", "EVAL", nil}, // its race can also show without a fault
 		{"Semaphore no-lease", freeAgain, "", nil},
 		{"ReadWrite frees-all-readers", "exclusive", "DEL", nil},
 		{"Cache late-fill", staleForEver, "SET k", nil},

@@ -114,7 +114,7 @@ func (f shownFinding) scenarioLines() []string {
 		lines = append(lines, paragraph(f.Sentence())...)
 	case f.NeverRepeated():
 		lines = append(lines, paragraph("No replay has shown it again. The machine may have been too busy to renew a lease.")...)
-	case f.Scenario.Request != "":
+	case f.Scenario.Request != "" && f.Signature.Operation != "":
 		lines = append(lines, "   The fault was at: "+f.Scenario.Request)
 	}
 	if len(f.Against) > 0 {
