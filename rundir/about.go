@@ -1,5 +1,7 @@
 package rundir
 
+import "time"
+
 // About explains a test to readers who know the system but not faultline.
 type About struct {
 	// Client names the client's library, and says what the client sends.
@@ -12,6 +14,9 @@ type About struct {
 	Faults map[string]string `json:"faults,omitempty"`
 	// Risks are the documented weaknesses of these settings.
 	Risks []Risk `json:"risks,omitempty"`
+	// Failover is how long the other nodes need to take over from a node that is cut off. It is 0 if that is
+	// not known, or if they never do.
+	Failover time.Duration `json:"failover_ns,omitempty"`
 }
 
 // Setting is the value of an option, and the option's description.

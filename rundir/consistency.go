@@ -24,6 +24,8 @@ type Consistency struct {
 	Lost consistency.Losses `json:"lost_writes"`
 	// Converged says whether all nodes returned the same data in the end.
 	Converged checker.Verdict `json:"converged"`
+	// Opportunities counts the operations that could have shown a violation. It is nil in format 1.
+	Opportunities *consistency.Opportunities `json:"opportunities,omitempty"`
 }
 
 // PromiseSentence says what a system promises and whether that held. It returns "" if c is nil, if

@@ -104,6 +104,10 @@ type Results struct {
 	Exchanges []Exchange `json:"exchanges,omitempty"`
 	// CrashState is that of the test.
 	CrashState *CrashState `json:"crash_state,omitempty"`
+	// Load is nil for simulated runs, and in format 1.
+	Load *Load `json:"load,omitempty"`
+	// Failover is About.Failover of the test.
+	Failover time.Duration `json:"failover_ns,omitempty"`
 	// Reproduce is the command that repeats the run.
 	Reproduce string `json:"reproduce"`
 	// LeftOut is the number of list entries that were omitted to limit the size of results.json.

@@ -79,6 +79,8 @@ type Test struct {
 	Pauses []Pause `json:"pauses,omitempty"`
 	// Calls lists the file operations of the nodes, if they ran on the file system for disk faults.
 	Calls []Calls `json:"calls,omitempty"`
+	// Load is nil for simulated runs, and until the history has ended.
+	Load *Load `json:"load,omitempty"`
 	// Argv contains the arguments of the command line.
 	Argv []string `json:"argv"`
 	// Started is the wall-clock time at the beginning of the history.

@@ -17,6 +17,8 @@ type Survey struct {
 	Held      Outcome
 	Lost      Losses
 	Converged checker.Verdict
+	// Opportunities says whether the history could have shown a violation.
+	Opportunities *Opportunities
 }
 
 // Survey checks all models, for each client and for each connection. known contains outcomes for each
@@ -58,6 +60,7 @@ func (s Subject) Survey(ctx context.Context, h *history.History, known map[strin
 	default:
 		v.Held = outcomeOf(e.decide(g))
 	}
+	v.Opportunities = e.opportunities(v)
 	return v
 }
 
@@ -94,12 +97,16 @@ func (s Subject) Chances(ctx context.Context, h *history.History) []Chance {
 	if err != nil {
 		return nil // the check of the level says why
 	}
-	n := t.chances()
-	all := []Chance{{"reads return a write of another " + g.Scope, len(n.foreign)}}
-	models := append(Implied(g.Model), g.Model)
+	return t.chances().neededFor(g.Model, g.Scope)
+}
+
+// neededFor returns the kinds of operation that a violation of a model, or of one that it implies, needs.
+func (n chances) neededFor(name, scope string) []Chance {
+	all := []Chance{{"reads return a write of another " + scope, len(n.foreign)}}
+	models := append(Implied(name), name)
 	add := func(model, what string, ops map[int]bool) {
 		if slices.Contains(models, model) {
-			all = append(all, Chance{fmt.Sprintf(what, g.Scope), len(ops)})
+			all = append(all, Chance{fmt.Sprintf(what, scope), len(ops)})
 		}
 	}
 	add(ReadYourWrites, "reads follow a write of the same %s to the same data", n.own)

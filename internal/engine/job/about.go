@@ -30,6 +30,9 @@ func (j Job) About() rundir.About {
 			}
 		}
 	}
+	if j.system.Failover != nil {
+		a.Failover = j.system.Failover(j.sysOpts)
+	}
 	a.Risks = risksAfter(j.crash, j.system, j.test.Version, j.sysOpts, j.test.Options["level"])
 	for _, s := range j.plan.Steps {
 		if i := slices.IndexFunc(j.faults, func(f nemesis.Fault) bool { return f.Name == s.Fault }); i >= 0 {

@@ -74,6 +74,7 @@ func survey(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.R
 		s.Held.Reason = r.Reason
 	}
 	c.ByClient, c.ByConnection, c.Held, c.Lost, c.Converged = s.ByClient, s.ByConnection, s.Held, s.Lost, s.Converged
+	c.Opportunities = s.Opportunities
 	if c.Converged == checker.Valid && res.Power.Uncompared != nil {
 		c.Converged = checker.Unknown
 	}

@@ -197,6 +197,7 @@ func (r *run) record(ctx context.Context) (err error) {
 	r.source.observe, r.source.tally.unseen = r.Workload.Observe, r.Progress == nil
 	r.processes = make([]atomic.Int64, r.Record.Concurrency)
 	r.recordEarlierEvents()
+	defer r.measureLoad()()
 	stopFlushing := r.flush(ctx, cancel)
 	whole := false
 	defer func() {

@@ -160,7 +160,8 @@ func Run(ctx context.Context, t Test) (rundir.Results, error) {
 		return rundir.Results{}, err
 	}
 	err := r.performWithDeadline(ctx)
-	if r.Record.ScenarioOutcome != nil && r.logSource() == nil { // otherwise it was stored with the sizes of the logs
+	changed := r.Record.ScenarioOutcome != nil || r.Record.Load != nil
+	if changed && r.logSource() == nil { // otherwise the record was stored with the sizes of the logs
 		err = errors.Join(err, t.Folder.WriteTest(r.Record))
 	}
 	res, checkErr := r.report(context.WithoutCancel(ctx), err)

@@ -1,0 +1,18 @@
+package runner_test
+
+import (
+	"testing"
+	"time"
+)
+
+func TestRealRunRecordsTheLoad(t *testing.T) {
+	t.Parallel()
+	res, folder, err := inVirtualTime(t, &memory{latency: time.Millisecond}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored, err := folder.Test()
+	if err != nil || stored.Load == nil || res.Load == nil || *res.Load != *stored.Load {
+		t.Errorf("test.json has %+v, and the results %+v; %v", stored.Load, res.Load, err)
+	}
+}
