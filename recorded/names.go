@@ -42,22 +42,41 @@ func nameColumns(groups []reports.Group) {
 	}
 }
 
-// differing returns for each column the words that not all columns of its system have.
+// differing returns for each column the words that distinguish it. It names the faults and the environment only
+// if the other words are not enough.
 func differing(columns []*reports.Group) []string {
+	runs := withDefaults(columns)
+	names, long := namesFrom(runs, settings), namesFrom(runs, words)
+	uses := map[string]int{}
+	for _, name := range names {
+		uses[name]++
+	}
+	for i, name := range names {
+		if uses[name] > 1 {
+			names[i] = long[i]
+		}
+	}
+	return names
+}
+
+// namesFrom names each run by those of its words that not all runs have. Of the words that all runs of its system
+// have, it keeps only the planted bug and the modes.
+func namesFrom(runs []rundir.Results, wordsOf func(rundir.Results) []string) []string {
 	type word struct{ system, text string }
 	systems, count, everywhere := map[string]int{}, map[word]int{}, map[string]int{}
-	runs := withDefaults(columns)
 	for _, r := range runs {
 		systems[r.System]++
-		for _, w := range words(r) {
+		for _, w := range wordsOf(r) {
 			count[word{r.System, w}]++
 			everywhere[w]++
 		}
 	}
-	names := make([]string, len(columns))
+	names := make([]string, len(runs))
 	for i, r := range runs {
-		own := slices.DeleteFunc(words(r), func(w string) bool {
-			return everywhere[w] == len(columns) || w == r.Version && count[word{r.System, w}] == systems[r.System]
+		own := slices.DeleteFunc(wordsOf(r), func(w string) bool {
+			option, _, _ := strings.Cut(w, "=")
+			essential := option == "bug" || r.Settings[option] != ""
+			return everywhere[w] == len(runs) || !essential && count[word{r.System, w}] == systems[r.System]
 		})
 		if len(systems) > 1 || len(own) == 0 || own[0] == r.Version {
 			own = slices.Insert(own, 0, r.System)
@@ -90,8 +109,8 @@ func withDefaults(columns []*reports.Group) (runs []rundir.Results) {
 	return runs
 }
 
-// words returns the parts of a run's configuration, except its system and workload.
-func words(r rundir.Results) []string {
+// settings returns the version, the planted bug and the options of a run.
+func settings(r rundir.Results) []string {
 	all := []string{r.Version}
 	if r.Bug != "" {
 		all = append(all, "bug="+r.Bug)
@@ -101,10 +120,14 @@ func words(r rundir.Results) []string {
 			all = append(all, name+"="+r.Options[name])
 		}
 	}
+	return slices.DeleteFunc(all, func(w string) bool { return w == "" })
+}
+
+// words returns the parts of a run's configuration, except its system and workload.
+func words(r rundir.Results) []string {
 	faults := cmp.Or(strings.Join(r.RequestedFaults(), "+"), "no faults")
 	if slices.Contains(r.Drawn, rundir.DrawnFaults) {
 		faults = "random faults"
 	}
-	all = append(all, "under "+faults, "on "+r.On)
-	return slices.DeleteFunc(all, func(w string) bool { return w == "" })
+	return append(settings(r), "under "+faults, "on "+r.On)
 }

@@ -16,6 +16,8 @@ func TestColumnsAreNamedByWhatDiffers(t *testing.T) {
 	local, sync := of("etcd", "3.6", "register", "local", 1), of("etcd", "3.6", "register", "sync", 1)
 	plain := local
 	plain.Options, plain.Settings = map[string]string{"cas": "0"}, map[string]string{"reads": "linearizable", "form": "alone"}
+	planted, killed := of("raft", "", "register", "local", 1), local
+	planted.Bug, planted.Nemesis, killed.Nemesis = "stale-read", []string{"partition"}, []string{"kill"}
 	for want, runs := range map[string][]rundir.Results{
 		"reads=linearizable; reads=local":                         {plain, local},
 		"reads=local; reads=sync":                                 {local, sync},
@@ -23,6 +25,8 @@ func TestColumnsAreNamedByWhatDiffers(t *testing.T) {
 		"etcd; redis":                                             {local, of("redis", "7", "register", "local", 1)},
 		"etcd seed 1; etcd seed 2; folder":                        {local, of("etcd", "3.6", "register", "local", 2), local},
 		"register: reads=local; lock: etcd; register: reads=sync": {local, of("etcd", "3.6", "lock", "local", 1), sync},
+		"etcd; raft bug=stale-read":                               {local, planted},
+		"under no faults; under kill":                             {local, killed},
 		"folder; folder":                                          {{}, {}},
 	} {
 		var groups []reports.Group

@@ -9,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/reports/internal/tradeoff"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -32,8 +33,10 @@ type Comparison struct {
 	Conclusion string    `json:"conclusion,omitempty"`
 	Columns    []Column  `json:"columns"`
 	Sections   []Section `json:"sections"`
+	// Summary has one row for each column, from the safest to the least safe of each subject.
+	Summary []SummaryRow `json:"summary,omitempty"`
 	// Answer says in a few sentences which columns stayed available in partitions, and at what cost.
-	// It is nil if no partition was measured, or if the columns have several subjects.
+	// It is nil if no run has a partition, or if the columns have several subjects.
 	Answer []string `json:"answer,omitempty"`
 	// Notes are shown in the head of the HTML page. Cases is the address of the suite that it links to.
 	Notes []string `json:"-"`
@@ -108,10 +111,10 @@ func table(groups []Group) Comparison {
 		{name: "verdict", of: verdictCell},
 		{name: "runs", of: func(g Group) Cell { return Cell{Text: phrase.Thousands(len(g.Runs)), value: float64(len(g.Runs))} }},
 		{name: "operations", of: func(g Group) Cell { return Cell{Text: phrase.Thousands(g.ops().Total), value: float64(g.ops().Total)} }},
-		{name: "succeeded", of: func(g Group) Cell { return shareCell(g.ops()) }},
+		{name: "succeeded", of: func(g Group) Cell { return shareCell(g.calm().ops()) }},
 	})
-	add(byClient, ladderRows(groups, tradeoff.ByClient))
-	add(byConnection, ladderRows(groups, tradeoff.ByConnection))
+	add(byClient, ladderRows(groups, checker.PerClient))
+	add(byConnection, ladderRows(groups, checker.PerConnection))
 	add(anomalyRates, anomalyRows(groups))
 	add(succeededDuring, faultRows(groups, func(g Group, fault string) Cell {
 		var n rundir.Count
@@ -166,6 +169,16 @@ func section(title string, groups []Group, rows []measure) []Section {
 	return []Section{s}
 }
 
+// calm returns the group without the runs in which the machine was overloaded. Latencies and availability come
+// only from these runs.
+func (g Group) calm() Group {
+	overloaded := func(r rundir.Results) bool { return r.Overloaded() }
+	if !slices.ContainsFunc(g.Runs, overloaded) {
+		return g
+	}
+	return Group{Name: g.Name, Runs: slices.DeleteFunc(slices.Clone(g.Runs), overloaded)}
+}
+
 func (g Group) ops() rundir.Count {
 	var n rundir.Count
 	for _, r := range g.Runs {
@@ -187,7 +200,7 @@ func (g Group) verdict() checker.Verdict {
 
 func (g Group) during(fault string) []rundir.FaultAvailability {
 	var all []rundir.FaultAvailability
-	for _, r := range g.Runs {
+	for _, r := range g.calm().Runs {
 		for _, f := range r.Availability.Faults {
 			if kindOfFault(f.Fault) == fault {
 				all = append(all, f)
@@ -219,28 +232,26 @@ func shareCell(n rundir.Count) Cell {
 	return Cell{Text: percent(n.Share()), value: n.Share()}
 }
 
-func ladderRows(groups []Group, verdicts func(rundir.Results) map[string]checker.Verdict) []measure {
+// ladderRows returns a row for each model that was checked in a scope.
+func ladderRows(groups []Group, scope string) []measure {
 	all := map[string]checker.Verdict{}
 	for _, g := range groups {
-		for _, r := range g.Runs {
-			maps.Copy(all, verdicts(r))
+		for _, name := range verdict.CheckedModels(g.Runs, scope) {
+			all[name] = checker.Unknown
 		}
 	}
 	var rows []measure
 	for _, name := range rungs(all) {
 		rows = append(rows, measure{name: name, of: func(g Group) Cell {
-			v, known := checker.Valid, false
-			for _, r := range g.Runs {
-				x, ok := verdicts(r)[name]
-				if !ok {
-					x = checker.Unknown
-				}
-				v, known = checker.Merge(v, x), known || ok
-			}
-			if !known {
+			claim := verdict.ModelClaim(g.Runs, name, scope)
+			if !claim.Checked() {
 				return Cell{}
 			}
-			return Cell{Text: v.String(), Verdict: v.String()}
+			cell := Cell{Text: claim.Verdict.String(), Verdict: claim.Verdict.String()}
+			if claim.Verdict == checker.Unknown {
+				cell.Label = claim.String()
+			}
+			return cell
 		}})
 	}
 	return rows
@@ -321,7 +332,7 @@ func longest[T any](items []T, of func(T) time.Duration) time.Duration {
 
 // latency returns the highest latency of the group's runs, or 0 if no operation succeeded.
 func (g Group) latency(of func(rundir.Latency) time.Duration) time.Duration {
-	return max(0, longest(g.Runs, func(r rundir.Results) time.Duration { return of(r.Availability.Latency) }))
+	return max(0, longest(g.calm().Runs, func(r rundir.Results) time.Duration { return of(r.Availability.Latency) }))
 }
 
 func faultKinds(groups ...Group) []string {

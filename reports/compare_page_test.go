@@ -27,7 +27,9 @@ func partitioned(t *testing.T, name string, shape func(*synth, *rundir.Results))
 		others := slices.DeleteFunc([]string{"n1", "n2", "n3"}, func(n string) bool { return n == fault.Targets[0] })
 		r.Faults[i].Evidence = map[string]any{"sides": fault.Targets[0] + "|" + strings.Join(others, "+")}
 	}
-	r.Checks = append(r.Checks, rundir.Check{Figures: map[string]float64{"stale_ms_max": 13 * float64(len(r.Anomalies))}})
+	stale := float64(len(r.Anomalies))
+	figures := map[string]float64{"stale_ms_max": 13 * stale, "stale_reads": stale}
+	r.Checks = append(r.Checks, rundir.Check{Figures: figures})
 	if err := errors.Join(f.WriteResults(r), Render(f)); err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +64,9 @@ func TestComparisonInABrowser(t *testing.T) {
 		report(t, ctx, l.name, `
 			const box = e => e.getBoundingClientRect(), all = q => [...document.querySelectorAll(q)];
 			if (document.documentElement.scrollWidth > innerWidth) out.push('the page is wider than the screen');
-			if (box(all('.answer li')[0]).bottom > innerHeight) out.push('the answer is not on the first screen');
+			if (box(all('.answer li').at(-1)).bottom > innerHeight) out.push('the answer is not on the first screen');
+			const row = all('.summary tr').at(innerWidth > 760 ? -1 : 1);
+			if (box(row).bottom > innerHeight) out.push('the table is not on the first screen');
 			if (all('script, img').length) out.push('a name became markup');
 			for (const [q, n] of [['.lattice .model', 9], ['.lattice .edge', 9], ['.field .no', 3], ['.bars svg', 6]])
 				if (all(q).filter(e => box(e).height > 0).length !== n) out.push('not ' + n + ' of ' + q);
@@ -103,7 +107,7 @@ func TestOnlyTheSameWorkloadIsCompared(t *testing.T) {
 	if err := WriteCompareText(&text, c, Baseline{}); err != nil {
 		t.Fatal(err)
 	}
-	registers, locks, _ := strings.Cut(text.String(), "Workload lock")
+	registers, locks, _ := strings.Cut(text.String()[len(c.SummaryText()):], "Workload lock")
 	if !strings.Contains(registers, "\n3.6: invalid instead of valid") || strings.Contains(registers, "double-hold") ||
 		!strings.Contains(locks, "double-hold") || strings.Contains(locks, "linearizable") {
 		t.Errorf("the workloads are mixed:\n%s", &text)

@@ -59,7 +59,7 @@ func Compare(groups []Group) Comparison {
 		if s == "histories" {
 			part.Title = "Histories from files"
 		}
-		c.parts = append(c.parts, part)
+		c.parts, c.Summary = append(c.parts, part), append(c.Summary, part.Summary...)
 	}
 	return c
 }
@@ -87,6 +87,9 @@ func (b *budget) compare(groups []Group) Comparison {
 	}
 	c.picture = tradeoff.New(configs)
 	c.Answer = c.picture.Answer()
+	if len(groups) > 0 {
+		c.Summary = c.summaryRows(c.Columns[0].Subject)
+	}
 	return c
 }
 
@@ -161,7 +164,7 @@ func (m measure) linked(g Group, section string) Cell {
 }
 
 // Table returns a header and a row for each column, with its availability in partitions, its
-// strongest model, its staleness and its latency. It is nil if no partition was measured.
+// strongest model, its staleness and its latency. It is nil if no run has a partition.
 func (c Comparison) Table() [][]string {
 	if c.picture == nil || c.Answer == nil {
 		return nil
@@ -169,12 +172,17 @@ func (c Comparison) Table() [][]string {
 	return c.picture.Table()
 }
 
+// eachSubject returns one comparison for each subject.
+func (c Comparison) eachSubject() []Comparison {
+	if c.parts == nil {
+		return []Comparison{c}
+	}
+	return slices.Clone(c.parts)
+}
+
 // shown returns the comparisons to show one after the other, without the rows that repeat others.
 func (c Comparison) shown() []Comparison {
-	parts := slices.Clone(c.parts)
-	if parts == nil {
-		parts = []Comparison{c}
-	}
+	parts := c.eachSubject()
 	for i := range parts {
 		var sections []Section
 		for _, s := range parts[i].Sections {

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"bytes"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -126,5 +127,43 @@ func TestConclusion(t *testing.T) {
 		if got := Compare(groups).Conclusion; got != c.want {
 			t.Errorf("got  %q\nwant %q", got, c.want)
 		}
+	}
+}
+
+func TestSummaryFitsATerminal(t *testing.T) {
+	t.Parallel()
+	var groups []Group
+	stale := run("3.6", checker.Invalid, 950, "stale-read")
+	for _, name := range []string{"short", strings.Repeat("some words ", 30), strings.Repeat("x", 300)} {
+		groups = append(groups, Group{Name: name, Runs: []rundir.Results{stale}})
+	}
+	c := Compare(groups)
+	var b strings.Builder
+	err := WriteCompareSummary(&b, c, Baseline{})
+	if err != nil || widest(strings.Split(b.String(), "\n")) > 100 || strings.Contains(b.String(), "latency") {
+		t.Errorf("%v:\n%s", err, &b)
+	}
+	cells := c.Summary[0].Cells
+	if len(c.Summary) != 3 || cells["strongest model"] != "eventual" || cells["stale reads"] != "1" {
+		t.Errorf("the JSON has %+v", c.Summary)
+	}
+}
+
+func TestOverloadedRunsHaveNoLatencies(t *testing.T) {
+	t.Parallel()
+	idle, busy := run("3.6", checker.Valid, 950), run("3.6", checker.Valid, 100)
+	busy.Load = &rundir.Load{Overloaded: true}
+	busy.Availability.Faults[0].Latency.P50 = time.Second
+	alone := Compare([]Group{{Name: "a", Runs: []rundir.Results{idle}}})
+	mixed := Compare([]Group{{Name: "a", Runs: []rundir.Results{idle, busy}}})
+	for i, s := range mixed.Sections {
+		if strings.HasSuffix(s.Title, "during") && !reflect.DeepEqual(s, alone.Sections[i]) {
+			t.Errorf("%s: got %+v, want %+v", s.Title, s.Rows, alone.Sections[i].Rows)
+		}
+	}
+	const gate = "slowest median latency during partition"
+	base := baseline(t, slices.Repeat([]rundir.Results{idle}, 9), slices.Repeat([]rundir.Results{busy}, 9), gate)
+	if len(base.Worse) != 0 || len(base.Undecided) != 1 || !strings.Contains(base.Undecided[0].What, "overloaded") {
+		t.Errorf("the gate gives %+v", base)
 	}
 }

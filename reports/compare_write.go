@@ -19,9 +19,10 @@ var compareTemplate string
 // tableWidth is the width from which a table in the terminal gets numbers instead of column names.
 const tableWidth = 120
 
-// WriteCompareText writes a comparison as a table for the terminal.
+// WriteCompareText writes a comparison for the terminal: its summary, and then all figures.
 func WriteCompareText(w io.Writer, c Comparison, base Baseline) error {
 	var b strings.Builder
+	b.WriteString(c.SummaryText() + "\n")
 	if c.parts != nil {
 		writeParagraphs(&b, c.Title, c.Conclusion)
 	}
@@ -35,14 +36,18 @@ func WriteCompareText(w io.Writer, c Comparison, base Baseline) error {
 		}
 		part.writeTable(&b)
 	}
-	for _, x := range base.Worse {
-		fmt.Fprintf(&b, "worse: %s\n", plain.Clean(x.String()))
-	}
-	for _, x := range base.Undecided {
-		fmt.Fprintf(&b, "undecided: %s\n", plain.Clean(x.String()))
-	}
+	writeRegressions(&b, base)
 	_, err := io.WriteString(w, plain.NoCommands(b.String()))
 	return err
+}
+
+func writeRegressions(b *strings.Builder, base Baseline) {
+	for _, x := range base.Worse {
+		fmt.Fprintf(b, "worse: %s\n", plain.Clean(x.String()))
+	}
+	for _, x := range base.Undecided {
+		fmt.Fprintf(b, "undecided: %s\n", plain.Clean(x.String()))
+	}
 }
 
 func writeParagraphs(b *strings.Builder, texts ...string) {
@@ -108,6 +113,7 @@ func (c Comparison) writeTable(b *strings.Builder) {
 type comparePart struct {
 	Comparison
 	Picture template.HTML
+	Warning string
 }
 
 // WriteCompareHTML writes a comparison as a self-contained HTML page.
@@ -120,6 +126,7 @@ func WriteCompareHTML(w io.Writer, c Comparison, base Baseline) error {
 	for _, shown := range c.shown() {
 		part := comparePart{Comparison: shown}
 		if shown.picture != nil {
+			part.Warning = shown.picture.Warning()
 			var err error
 			if part.Picture, err = shown.picture.HTML(); err != nil {
 				return err

@@ -78,8 +78,9 @@ func conclusion(groups []Group) string {
 	if x, y := a.outage(), b.outage(); differ(x, y, notableOutage) {
 		parts = append(parts, "longest outage "+short(y)+" instead of "+short(x))
 	}
-	if x, y := a.ops().Share(), b.ops().Share(); math.Abs(x-y) >= notableShare {
-		parts = append(parts, percent(y)+" of the operations succeeded instead of "+percent(x))
+	first, second := a.calm().ops(), b.calm().ops()
+	if min(first.Total, second.Total) > 0 && math.Abs(first.Share()-second.Share()) >= notableShare {
+		parts = append(parts, percent(second.Share())+" of the operations succeeded instead of "+percent(first.Share()))
 	}
 	parts = slices.DeleteFunc(parts, func(s string) bool { return s == "" })
 	if len(parts) == 0 {
@@ -221,7 +222,7 @@ func (g Group) median() time.Duration {
 
 // outage returns the longest time without a successful operation during a fault, or -1.
 func (g Group) outage() time.Duration {
-	return longest(g.Runs, func(r rundir.Results) time.Duration {
+	return longest(g.calm().Runs, func(r rundir.Results) time.Duration {
 		return longest(r.Availability.Faults, func(f rundir.FaultAvailability) time.Duration { return f.Outage })
 	})
 }

@@ -40,6 +40,8 @@ func readableFigure(name string, v float64) fact {
 		return fact{"succeeded", figure(name, v).Value}
 	case "keys_invalid":
 		return fact{"keys with anomalies", figure(name, v).Value}
+	case "lost_percent":
+		return fact{"lost, as a share of the adds", figure(name, v).Value}
 	}
 	for suffix, statistic := range map[string]string{"_max": "maximum", "_median": "median", "_p99": "99th percentile"} {
 		base, ok := strings.CutSuffix(name, suffix)
@@ -69,7 +71,7 @@ func figureRows(groups []Group) []measure {
 			}
 		}
 	}
-	repeated := []string{"latency_ms_median", "latency_ms_p99", "ok_percent"} // by other sections
+	repeated := []string{"latency_ms_median", "latency_ms_p99", "ok_percent", "lost", "stale"} // by other sections
 	var rows []measure
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		rows = append(rows, measure{name: figure(name, 0).Name, label: readableFigure(name, 0).Name, repeats: slices.Contains(repeated, name), of: func(g Group) Cell {
@@ -86,6 +88,9 @@ func figureRows(groups []Group) []measure {
 // figure returns the mean of the named checker metric over the group's runs. If no run has this
 // metric, ok is false.
 func (g Group) figure(name string) (mean float64, ok bool) {
+	if strings.HasPrefix(name, "latency") || strings.HasPrefix(name, "ok_") { // these depend on the machine's load
+		g = g.calm()
+	}
 	sum, n := 0.0, 0
 	for _, r := range g.Runs {
 		for _, c := range r.Checks {

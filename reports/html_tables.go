@@ -129,7 +129,7 @@ func unfolded[T any](rows []T) (first, more []T) {
 }
 
 func (p *page) checks() {
-	for _, c := range p.R.Checks {
+	for _, c := range shownChecks(p.R) {
 		x := pageCheck{
 			Checker: c.Checker, Engine: c.Engine, Verdict: c.Verdict.String(), Ops: phrase.Thousands(c.Ops),
 			Time: short(c.Duration), Memory: bytesWords(c.PeakBytes), Reason: c.Reason,
@@ -160,7 +160,7 @@ func (p *page) models() {
 		}
 		p.Ladder = append(p.Ladder, r)
 	}
-	p.Staleness = append(endFacts(p.R), p.Staleness...)
+	p.Staleness = slices.Concat(endFacts(p.R), sideFacts(p.R, p.src.History), p.Staleness)
 }
 
 // rungWords describes each consistency model and isolation level.
@@ -173,7 +173,7 @@ var rungWords = map[string]string{ //nolint:gochecknoglobals // a table
 	"read-your-writes":                  "a client sees its own writes",
 	"monotonic-reads":                   "a client never reads older data than it has read before",
 	"monotonic-writes":                  "a client's writes take effect in the order of their invocation",
-	"eventual":                          "after the last fault, all nodes return the same data",
+	"eventual":                          "in the end, all clients read the same data, and it lacks no acknowledged add",
 	"strict-serializable":               "the results are the same as if transactions ran one after the other, in real-time order",
 	"strong-snapshot-isolation":         "snapshot isolation, and each transaction sees all transactions that returned before it began",
 	"strong-session-serializable":       "the results are the same as if transactions ran one after the other, with each client's transactions in order",

@@ -78,7 +78,7 @@ func summaryTables(b *bytes.Buffer, r rundir.Results) {
 	if len(r.Checks) > 0 {
 		b.WriteString("\n| check | verdict | engine | remarks |\n|---|---|---|---|\n")
 	}
-	for _, c := range r.Checks {
+	for _, c := range shownChecks(r) {
 		fmt.Fprintf(b, "| %s | %s | %s | %s |\n", plain.Markdown(c.Checker), c.Verdict, plain.Markdown(c.Engine), plain.Markdown(c.Reason))
 	}
 	summaryModels(b, r)

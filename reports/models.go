@@ -1,14 +1,17 @@
 package reports
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/checker/diverged"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/reports/internal/tradeoff"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/rundir"
@@ -45,19 +48,41 @@ func settingWords(r rundir.Results) string {
 	return plain.Clip(strings.Join(append(own, others...), ", "), maxSettings)
 }
 
-// headLines returns the sentences that follow the verdict: whether the system's own promise held,
-// and what Porcupine thinks.
+// headLines returns the sentences that follow the verdict: whether the machine was overloaded, whether
+// the system's own promise held, and what Porcupine thinks.
 func headLines(r rundir.Results) (lines []string) {
 	if r.Error != "" {
 		return nil
 	}
-	if s := r.Consistency.PromiseSentence(checker.Short(r.System)); s != "" && r.Client == "" { // a program makes its own promise
-		lines = append(lines, s)
+	if r.Overloaded() {
+		lines = append(lines, overloadWords(r.Load))
+	}
+	promise := promiseSentence(r)
+	if promise != "" && r.Client == "" { // a program makes its own promise
+		lines = append(lines, promise)
 	}
 	if r.Porcupine != nil {
 		lines = append(lines, r.Porcupine.String())
 	}
 	return lines
+}
+
+func overloadWords(l *rundir.Load) string {
+	return fmt.Sprintf("The machine was overloaded: tasks waited for a processor %d %% of the time. "+
+		"Anomalies are real, but latencies are distorted, and comparisons use nothing else from this run.",
+		max(l.WaitingPercent, l.StalledPercent))
+}
+
+// promiseSentence is like Consistency.PromiseSentence, but says that the promise held only if it was tested.
+func promiseSentence(r rundir.Results) string {
+	system := checker.Short(r.System)
+	text := r.Consistency.PromiseSentence(system)
+	claim := verdict.PromiseClaim([]rundir.Results{r})
+	if text == "" || claim.Why == "" || r.Consistency.Held.Verdict != checker.Valid {
+		return text
+	}
+	return fmt.Sprintf("With these settings, %s promises %v. The run did not violate that, but has not tested it, "+
+		"because %s.", system, r.Consistency.Promised, claim.Why)
 }
 
 // weakLevel returns the model that has decided the verdict, or "" if that is linearizability.
@@ -68,19 +93,24 @@ func weakLevel(r rundir.Results) string {
 	return ""
 }
 
-// modelColumn is the verdicts on models in one scope.
+// modelColumn is the verdicts on models in one scope. A model that was not tested is unknown.
 type modelColumn struct {
 	scope    string
 	verdicts map[string]checker.Verdict
+	standing verdict.Standing
 }
 
 // modelColumns returns the scopes in which a run's models were checked, that of an application first.
 func modelColumns(r rundir.Results) (all []modelColumn) {
-	if clients := tradeoff.ByClient(r); len(clients) > 0 {
-		all = append(all, modelColumn{eachClient, clients})
-	}
-	if connections := tradeoff.ByConnection(r); len(connections) > 0 {
-		all = append(all, modelColumn{eachConnection, connections})
+	for _, scope := range []string{checker.PerClient, checker.PerConnection} {
+		c := modelColumn{scope: "for each " + scope, verdicts: map[string]checker.Verdict{}}
+		c.standing = verdict.StandingOf([]rundir.Results{r}, scope)
+		for model, claim := range c.standing.Claims {
+			c.verdicts[model] = claim.Verdict
+		}
+		if len(c.verdicts) > 0 {
+			all = append(all, c)
+		}
 	}
 	return all
 }
@@ -96,10 +126,11 @@ func modelNames(columns []modelColumn) []string {
 
 // text returns the verdict on a model, or "–" if it was not checked.
 func (c modelColumn) text(model string) string {
-	if v, ok := c.verdicts[model]; ok {
-		return v.String()
+	claim, checked := c.standing.Claims[model]
+	if !checked {
+		return "–"
 	}
-	return "–"
+	return claim.String()
 }
 
 func (c modelColumn) with(v checker.Verdict) []string {
@@ -156,16 +187,81 @@ func undone(r rundir.Results, h *history.History) consistency.Undone {
 	return tradeoff.Losses(h, r).Undone
 }
 
-// endFacts says whether acknowledged writes were lost, and whether the nodes converged.
+// endFacts follows the table of models. It says why some were not tested, whether acknowledged writes were lost,
+// and whether the nodes converged.
 func endFacts(r rundir.Results) []fact {
-	c := r.Consistency
-	if c == nil {
+	facts := modelFacts(r)
+	if r.Consistency == nil {
+		return facts
+	}
+	runs := []rundir.Results{r}
+	lost := claimWords(verdict.DurabilityClaim(runs), "none in the final reads", lostWords(r))
+	converged := claimWords(verdict.ConvergenceClaim(runs), "yes", "no")
+	return append(facts, fact{"Lost writes", lost}, fact{"Nodes converged", converged})
+}
+
+// modelFacts says why models were not tested, and if linearizability held without being promised.
+func modelFacts(r rundir.Results) (facts []fact) {
+	for _, c := range modelColumns(r) {
+		var here []fact
+		for _, model := range c.with(checker.Unknown) {
+			here = append(here, fact{"Not tested", c.standing.Claims[model].Why})
+		}
+		if c.standing.UnpromisedLinearizable {
+			here = append(here, fact{"Not promised", "linearizability, so a comparison does not place this run there"})
+		}
+		for _, f := range here {
+			if !slices.Contains(facts, f) && len(facts) < maxModelFacts {
+				facts = append(facts, f)
+			}
+		}
+	}
+	return facts
+}
+
+// maxModelFacts keeps the reasons shorter than the table that they explain.
+const maxModelFacts = 3
+
+func claimWords(c verdict.Claim, valid, invalid string) string {
+	switch c.Verdict {
+	case checker.Valid:
+		return valid
+	case checker.Invalid:
+		return invalid
+	default:
+		return c.String() + ", because " + c.Why
+	}
+}
+
+// lostWords returns the number of lost writes. For a set, these are the adds of its lost elements and the removals
+// of its resurrected ones.
+func lostWords(r rundir.Results) string {
+	adds, removals := r.Totals["lost"].Count, r.Totals["resurrected"].Count
+	all := max(r.Consistency.Lost.Count, adds, min(1, r.Totals["lost-write"].Count))
+	if adds == 0 || removals == 0 || adds+removals != all {
+		return phrase.Thousands(all)
+	}
+	return fmt.Sprintf("%s (%s and %s)",
+		phrase.Thousands(all), phrase.Plural(adds, "add"), phrase.Plural(removals, "removal"))
+}
+
+// sideFacts says which sides of the run's partitions stayed available. h may be nil.
+func sideFacts(r rundir.Results, h *history.History) []fact {
+	side := tradeoff.AvailableSide(h, r)
+	if side == "" {
 		return nil
 	}
-	lost := map[checker.Verdict]string{checker.Valid: "none in the final reads", checker.Invalid: phrase.Thousands(c.Lost.Count), checker.Unknown: "unknown"}
-	converged := map[checker.Verdict]string{checker.Valid: "yes", checker.Invalid: "no", checker.Unknown: "unknown"}
-	if r.Power.Uncompared != nil {
-		converged[checker.Unknown] = "unknown (not tested)"
+	return []fact{{"Available side", side}}
+}
+
+// shownChecks returns the checks of a run for a table. The check "diverged" finds no difference if one node has
+// answered for the others, so it is then not shown as valid.
+func shownChecks(r rundir.Results) []rundir.Check {
+	checks, why := slices.Clone(r.Checks), verdict.Uncompared(&r)
+	for i, c := range checks {
+		if c.Checker == diverged.Diverged && c.Verdict == checker.Valid && why != "" {
+			checks[i].Verdict, checks[i].Reason = checker.Unknown, "not tested, because "+why
+		}
 	}
-	return []fact{{"Lost writes", lost[c.Lost.Verdict]}, {"Nodes converged", converged[c.Converged]}}
+	return checks
 }

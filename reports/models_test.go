@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -45,7 +46,8 @@ func TestHeadOfAReport(t *testing.T) {
 			}
 		}
 	}
-	want := "For each client, the run violates causal; eventual holds. Only for each connection, causal holds. Lost writes: 338. Nodes converged: yes."
+	want := "For each client, the run violates causal; eventual holds. Only for each connection, causal holds. " +
+		"Not tested: a check has not reached a verdict. Lost writes: 338. Nodes converged: yes."
 	if got := modelWords(r); got != want {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
@@ -68,5 +70,46 @@ func TestReadableLogLines(t *testing.T) {
 		if got := readable(line); got != want {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
+	}
+}
+
+// TestReportSaysWhatWasNotTested checks that no form of a run's report claims more than a comparison does.
+func TestReportSaysWhatWasNotTested(t *testing.T) {
+	t.Parallel()
+	held := consistency.Outcome{Verdict: checker.Valid}
+	r := run("3.6", checker.Valid, 950)
+	r.Checks = []rundir.Check{{Checker: "diverged", Verdict: checker.Valid}}
+	r.Consistency = &rundir.Consistency{
+		Level: checker.Guarantee{Model: "linearizable"}, Promised: &checker.Guarantee{Model: "eventual"}, Held: held,
+		ByClient: map[string]consistency.Outcome{"linearizable": held, "eventual": held},
+	}
+	followers, busy := r, r
+	followers.Power.Uncompared = []string{"n1", "n3"}
+	busy.Load = &rundir.Load{Overloaded: true, WaitingPercent: 97}
+	for _, c := range []struct {
+		results rundir.Results
+		text    string
+		times   int
+	}{
+		{followers, "not tested, because n1 and n3 did not answer all final reads", 2}, // the check, and the fact
+		{busy, "tasks waited for a processor 97 % of the time", 1},
+		{busy, "has not tested it, because the machine was overloaded", 1},
+	} {
+		var text, markdown, page strings.Builder
+		err := errors.Join(Text(&text, c.results, nil, TextOptions{}), writeSummary(&markdown, c.results),
+			WriteHTML(&page, Source{Results: c.results}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, b := range []string{text.String(), markdown.String(), page.String()} {
+			got := strings.Join(strings.Fields(strings.ReplaceAll(b, `\`, "")), " ")
+			if strings.Count(got, c.text) != c.times {
+				t.Errorf("%q is not %d times in %.600s", c.text, c.times, got)
+			}
+		}
+	}
+	cell := Compare([]Group{{Name: "a", Runs: []rundir.Results{busy}}}).Sections[1].Rows[0].Cells[0]
+	if own := modelColumns(busy)[0].text("linearizable"); own != "not tested" || cell.Label != own {
+		t.Errorf("the report says %q, and the comparison %+v", own, cell)
 	}
 }

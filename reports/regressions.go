@@ -104,8 +104,17 @@ func CompareBaseline(before, now []rundir.Results, gates []string) (Baseline, er
 			names[r.name] = true
 		}
 		for _, gate := range gates {
-			if i := slices.IndexFunc(rows, func(r figureTrial) bool { return sameName(r.name, gate) || r.label != "" && sameName(r.label, gate) }); i >= 0 {
-				trials = append(trials, rows[i].trial)
+			row, measured := gated(rows, gate)
+			if measured {
+				trials = append(trials, row.trial)
+				delete(unknown, gate)
+				continue
+			}
+			row, spoiled := gated(figuresOf(b.ignoringLoad(), n.ignoringLoad()), gate)
+			if spoiled {
+				x := row.found[0]
+				x.What += ", measured on an overloaded machine"
+				out.Undecided = append(out.Undecided, x)
 				delete(unknown, gate)
 			}
 		}
@@ -118,6 +127,25 @@ func CompareBaseline(before, now []rundir.Results, gates []string) (Baseline, er
 	}
 	out.decide(trials)
 	return out, nil
+}
+
+// gated returns the metric that a gate names, and whether there is one.
+func gated(rows []figureTrial, gate string) (figureTrial, bool) {
+	for _, r := range rows {
+		if sameName(r.name, gate) || r.label != "" && sameName(r.label, gate) {
+			return r, true
+		}
+	}
+	return figureTrial{}, false
+}
+
+// ignoringLoad returns the group as if the machine had not been overloaded in any of its runs.
+func (g Group) ignoringLoad() Group {
+	g.Runs = slices.Clone(g.Runs)
+	for i := range g.Runs {
+		g.Runs[i].Load = nil
+	}
+	return g
 }
 
 // trial holds two samples of one metric: one from the earlier runs and one from the new runs.

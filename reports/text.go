@@ -289,7 +289,7 @@ func (t *texter) checks(r rundir.Results) {
 		names = append(names, plain.Clean(c.Checker))
 	}
 	width := widest(names)
-	for i, c := range r.Checks {
+	for i, c := range shownChecks(r) {
 		t.printf("  %s  %-7s  %s\n", pad(names[i], width), c.Verdict, t.paint(dim, plain.Clean(checkWords(c))))
 	}
 }

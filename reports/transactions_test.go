@@ -39,6 +39,7 @@ func writeSkew(t *testing.T) (rundir.Results, *history.History) {
 		},
 	}
 	r := rundir.Results{System: "postgres", Version: "15", Workload: "append", On: "docker", Nodes: 1, Concurrency: 10, Ops: rundir.CountOps(h)}
+	r.Ops.OK = 100 // enough for the weaker level to count as tested
 	detail := map[string]any{
 		"expected": "serializable",
 		"ladder":   map[string]any{"serializable": "invalid", "snapshot-isolation": "valid"},

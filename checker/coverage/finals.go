@@ -103,8 +103,11 @@ func (m *measure) finals() {
 	if !f.failed && len(f.written) > 1 { // the time for final reads ended before their turn
 		remedy = advice.FewerKeys(m.h)
 	}
-	m.rule(missing == 0, "every node answers a final read of every written key",
-		fmt.Sprintf("%d of %d", all-missing, all),
+	got := fmt.Sprintf("%d of %d", all-missing, all)
+	if missing == 0 && m.d.Uncompared != nil {
+		got += ", but other nodes answered in place of " + strings.Join(m.d.Uncompared, ", ")
+	}
+	m.rule(missing == 0, "a final read of every written key succeeds through every node", got,
 		fmt.Sprintf("%d of %d final reads are missing: %s; %s", missing, all, example, remedy))
 }
 

@@ -21,6 +21,7 @@ type compareFlags struct {
 	checkFlags
 	html, baseline string
 	gates          []string
+	verbose        bool
 }
 
 func newCompareCmd(env *Env) *cobra.Command {
@@ -28,16 +29,18 @@ func newCompareCmd(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "compare RUN|HISTORY|DIR…",
 		Short: "Compare runs: consistency, anomalies, availability, staleness",
-		Long: `Compare prints a table of runs. Histories without results are checked first. For a
-folder of runs it includes all runs in it, grouped by what they tested. Each workload
-gets its own table, whose columns are named by what differs.
-
-If the runs had partitions, it first says which configuration stayed available and what
-that cost. --html also draws the consistency models that held, latency against
+		Long: `Compare prints one row for each configuration: what it promises, the strongest
+consistency model that held, its stale reads and lost writes, and which side of a
+partition stayed available. What the runs could not have shown is "not tested", with the
+reason. --verbose adds all figures. --html also draws the models, latency against
 staleness, and what each side of the partitions did.
 
+Histories without results are checked first. For a folder of runs it includes all runs in
+it, grouped by what they tested. Each workload gets its own table, whose configurations
+are named by what differs. Of a run on an overloaded machine, only the anomalies count.
+
 With --baseline it exits with 1 if a verdict or a consistency model is significantly
-worse than in the runs of that folder. --gate does the same for any metric in the table.
+worse than in the runs of that folder. --gate does the same for any figure of --verbose.
 Both need several runs on each side; if there are too few, compare prints how many
 to record.`,
 		Example: `  faultline compare runs/etcd-register-*
@@ -53,6 +56,7 @@ to record.`,
 	}
 	f.add(c)
 	c.Flags().BoolVar(&f.json, "json", false, "print the comparison as JSON, and nothing else")
+	c.Flags().BoolVar(&f.verbose, "verbose", false, "also print each model, and all figures such as latencies")
 	c.Flags().StringVar(&f.html, "html", "", "write the comparison to this file as an HTML page with drawings, linked to the runs")
 	c.Flags().StringVar(&f.baseline, "baseline", "", "compare with the earlier runs in this folder; exit 1 if a verdict or consistency model is worse now")
 	c.Flags().StringArrayVar(&f.gates, "gate", nil, "with --baseline: also exit 1 if this figure is worse, e.g. \"stale reads\"; repeatable")
@@ -91,7 +95,10 @@ func compareRuns(ctx context.Context, env *Env, f *compareFlags, args []string) 
 			reports.Baseline
 		}{c, base})
 	}
-	return reports.WriteCompareText(env.Stdout, c, base)
+	if f.verbose {
+		return reports.WriteCompareText(env.Stdout, c, base)
+	}
+	return reports.WriteCompareSummary(env.Stdout, c, base)
 }
 
 // linkPages gives each run that has a report its address, as seen from the given page.

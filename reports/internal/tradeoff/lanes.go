@@ -30,18 +30,17 @@ type lane struct {
 	Bands                []band
 	Reads, Stale, Writes string
 	Lost                 []float64
-	Serves, Found        []finding
+	Serves, Found        []Finding
 }
 
 type band struct{ X, W float64 }
 
 // lanes returns nil if no run has a partition with two sides.
 func (p *Picture) lanes() *lanes {
-	shown := p.where(func(c *profile) bool { return c.worst.Timeline != nil && len(c.worst.Timeline.partitions) > 0 })
+	shown := p.where(func(c *profile) bool { return c.worst.drawable() })
 	if len(shown) == 0 {
 		return nil
 	}
-	slices.SortStableFunc(shown, func(a, b *profile) int { return int(a.class() - b.class()) })
 	var length time.Duration
 	var rates [2][]float64
 	for _, c := range shown {
@@ -67,7 +66,7 @@ func (p *Picture) lanes() *lanes {
 		l.X = append(l.X, tick{tenth(100 * float64(at) / float64(length)), duration(at)})
 	}
 	for _, c := range shown {
-		row := laneRow{chip: c.chip(c.worst.Page), Class: c.class().String()}
+		row := laneRow{chip: c.chip(c.worst.Page), Class: "available: " + c.available.class().String()}
 		for side := range row.Sides {
 			row.Sides[side] = c.lane(side, length, peak)
 		}
@@ -111,16 +110,18 @@ func (c *profile) lane(side int, length time.Duration, peak [2]float64) lane {
 	}
 	l.Reads, l.Stale, l.Writes = paths[0].String(), paths[1].String(), paths[2].String()
 	for kind, name := range []string{"reads", "writes"} {
-		if n := c.serves[side][kind]; n.all > 0 {
+		if n := c.available.serves[side][kind]; n.all > 0 {
 			class := map[bool]string{true: "up", false: "down"}[n.always()]
-			l.Serves = append(l.Serves, finding{Text: name + ": " + n.String(), Class: class})
+			l.Serves = append(l.Serves, Finding{Text: name + ": " + n.String(), Class: class})
 		}
 	}
 	if sum.stale > 0 {
-		l.Found = append(l.Found, finding{phrase.Thousands(sum.stale) + " stale", r.Witness("ladder", "stale-read"), "stale"})
+		link := r.Witness("ladder", "stale-read")
+		l.Found = append(l.Found, Finding{Text: phrase.Thousands(sum.stale) + " stale", Link: link, Class: "stale"})
 	}
 	if sum.lost > 0 {
-		l.Found = append(l.Found, finding{phrase.Thousands(sum.lost) + " lost", r.lostWitness(), "lost"})
+		link := r.lostWitness()
+		l.Found = append(l.Found, Finding{Text: phrase.Thousands(sum.lost) + " lost", Link: link, Class: "lost"})
 	}
 	return l
 }

@@ -1,14 +1,15 @@
 package tradeoff
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/verdict"
 )
 
 // place is an area of the lattice's grid, which has four columns. Rows and columns begin at 1, and
@@ -37,10 +38,11 @@ type edge struct {
 type chip struct {
 	No, Color         int
 	Name, Link, Title string
-	Open              bool // whether other models are undecided
+	Open              bool // whether other models were not tested
 	Lost              bool // whether it lost writes, which most models allow
 	Again             bool // whether an earlier box has named it
 	Unpromised        bool // whether no promise of the system is known to cover the model
+	Broken            bool // whether the configuration broke its promise
 	Remark            string
 }
 
@@ -54,6 +56,8 @@ type lattice struct {
 	Rest  []box // configurations at no model
 	// Promises is set if some configuration declares its promise. Only then are chips Unpromised.
 	Promises bool
+	// Broken is set if some configuration broke its promise.
+	Broken bool
 }
 
 // modelBoxes returns the consistency models at their places. Edges are in the even rows.
@@ -62,7 +66,7 @@ func modelBoxes() []box {
 	return []box{
 		{place: at(1, 1, 4), Name: consistency.Linearizable, What: "every read sees the latest write"},
 		{place: at(3, 1, 3), Name: consistency.Sequential, What: "one order for all, perhaps late"},
-		{place: place{3, 11, 4, 4}, Name: consistency.Eventual, What: "nodes agree in the end"},
+		{place: place{3, 11, 4, 4}, Name: consistency.Eventual, What: "clients read the same in the end"},
 		{place: at(5, 1, 3), Name: consistency.Causal, What: "no effect before its cause"},
 		{place: at(7, 1, 2), Name: consistency.PRAM, What: "each writer's order is kept"},
 		{place: at(7, 3, 3), Name: consistency.WritesFollowReads},
@@ -76,8 +80,8 @@ func modelBoxes() []box {
 func edges(boxes []box) (all []edge) {
 	for _, a := range boxes {
 		for _, b := range boxes {
-			between := func(c box) bool { return implies(a.Name, c.Name) && implies(c.Name, b.Name) }
-			if implies(a.Name, b.Name) && !slices.ContainsFunc(boxes, between) {
+			between := func(c box) bool { return verdict.Implies(a.Name, c.Name) && verdict.Implies(c.Name, b.Name) }
+			if verdict.Implies(a.Name, b.Name) && !slices.ContainsFunc(boxes, between) {
 				all = append(all, edge{place{a.row + 1, b.row - 1, max(a.column, b.column), min(a.lastColumn, b.lastColumn)}, a.Name, b.Name})
 			}
 		}
@@ -88,12 +92,12 @@ func edges(boxes []box) (all []edge) {
 // levelBoxes returns the isolation levels that are a strongest one of some configuration, one below
 // the other. Only neighbors are joined.
 func (p *Picture) levelBoxes() (boxes []box, joined []edge) {
-	for _, name := range allModels() {
-		if len(p.where(func(c *profile) bool { return slices.Contains(p.standing(c).strongest, name) })) == 0 {
+	for _, name := range verdict.Models() {
+		if len(p.where(func(c *profile) bool { return slices.Contains(p.standing(c).Strongest, name) })) == 0 {
 			continue
 		}
 		row := 2*len(boxes) + 1
-		if n := len(boxes); n > 0 && implies(boxes[n-1].Name, name) {
+		if n := len(boxes); n > 0 && verdict.Implies(boxes[n-1].Name, name) {
 			joined = append(joined, edge{place{row - 1, row - 1, 1, 4}, boxes[n-1].Name, name})
 		}
 		boxes = append(boxes, box{place: place{row, row, 1, 4}, Name: name})
@@ -103,27 +107,32 @@ func (p *Picture) levelBoxes() (boxes []box, joined []edge) {
 
 // lattice returns nil if no model was checked.
 func (p *Picture) lattice() *lattice {
-	checked := p.where(func(c *profile) bool { return len(p.standing(c).verdicts) > 0 })
+	checked := p.where(p.hasModels)
 	if len(checked) == 0 {
 		return nil
 	}
-	l := &lattice{Boxes: modelBoxes(), Promises: slices.ContainsFunc(p.configs, (*profile).declares)}
+	l := &lattice{Boxes: modelBoxes()}
 	l.Edges = edges(l.Boxes)
-	if _, ok := p.standing(checked[0]).verdicts[consistency.Linearizable]; !ok && p.isolation() {
+	_, hasRegisters := p.standing(checked[0]).Claims[consistency.Linearizable]
+	if !hasRegisters && p.isolation() {
 		l.Boxes, l.Edges = p.levelBoxes()
 	}
-	none, open := box{Name: "none of these", What: "every checked model was violated"}, box{Name: "undecided", What: "no model is known to hold"}
+	for _, c := range p.configs {
+		l.Promises = l.Promises || verdict.DeclaresPromise(c.results)
+		l.Broken = l.Broken || c.kept.Verdict == checker.Invalid
+	}
+	none := box{Name: "none of these", What: "every checked model was violated"}
+	open := box{Name: notTested, What: "the runs do not show that any model holds"}
 	for _, c := range p.configs {
 		s := p.standing(c)
-		x := c.chip(s.witness.Section("ladder"))
-		x.Title, x.Open, x.Lost = strings.TrimSpace(x.Name+". "+s.verdictWords()), len(s.open) > 0, c.lost > 0
-		if verdict, _ := c.promiseVerdict(); verdict == checker.Invalid {
-			x.Remark = "broke its promise"
-		}
-		placed := l.place(x, p.awards(c))
+		x := c.chip(p.witness(c).Section("ladder"))
+		x.Title = strings.TrimSpace(x.Name + ". " + verdictWords(s))
+		x.Lost, x.Broken = c.lost > 0, c.kept.Verdict == checker.Invalid
 		switch {
-		case placed:
-		case len(s.verdicts) > 0 && len(s.open)+len(s.strongest) == 0:
+		case len(s.Strongest) > 0:
+			x.Open = len(s.Untested) > 0
+			p.place(l, c, x)
+		case len(s.Claims) > 0 && len(s.Untested) == 0:
 			none.Chips = append(none.Chips, x)
 		default:
 			open.Chips = append(open.Chips, x)
@@ -133,44 +142,44 @@ func (p *Picture) lattice() *lattice {
 	return l
 }
 
-// place puts a chip into the box of each award, and reports whether there was one.
-func (l *lattice) place(x chip, awards []award) (placed bool) {
+// place puts a chip into the box of each place of a configuration.
+func (p *Picture) place(l *lattice, c *profile, x chip) {
+	places, named := p.places(c), false
 	for i := range l.Boxes {
 		b := &l.Boxes[i]
-		n := slices.IndexFunc(awards, func(a award) bool { return a.model == b.Name })
-		if n < 0 {
+		if !slices.Contains(places, b.Name) {
 			continue
 		}
-		here := x
-		here.Again = placed && awards[n].reason != promisedAndHeld
-		here.Unpromised = l.Promises && awards[n].reason != promisedAndHeld
+		here, promised := x, verdict.Promises(c.results, b.Name, checker.PerConnection)
+		here.Again = named && !promised
+		here.Unpromised = l.Promises && !promised && !x.Broken
 		switch {
-		case l.Promises && awards[n].reason == "":
+		case l.Promises && !verdict.DeclaresPromise(c.results):
 			here.Remark = "promise not known"
-		case awards[n].perConnection:
-			here.Remark = cmp.Or(x.Remark, "promised for each connection")
+		case promised && !x.Broken && !verdict.Promises(c.results, b.Name, p.scope()):
+			here.Remark = "promised for each connection"
 		}
-		b.Chips, placed = append(b.Chips, here), true
+		b.Chips, named = append(b.Chips, here), true
 	}
-	return placed
 }
 
 // isolation reports whether isolation levels were checked.
 func (p *Picture) isolation() bool {
 	return slices.ContainsFunc(p.configs, func(c *profile) bool {
-		return slices.ContainsFunc(allModels()[len(consistency.Names()):], func(level string) bool { _, ok := p.standing(c).verdicts[level]; return ok })
+		checked := func(level string) bool { return p.standing(c).Claims[level].Checked() }
+		return slices.ContainsFunc(txn.Levels(), checked)
 	})
 }
 
-// verdictWords lists the violated and the undecided models.
-func (s standing) verdictWords() string {
+// verdictWords lists the violated models, and those that were not tested.
+func verdictWords(s verdict.Standing) string {
 	var parts []string
-	violated := slices.DeleteFunc(allModels(), func(m string) bool { return s.verdicts[m] != checker.Invalid })
+	violated := s.With(checker.Invalid)
 	if len(violated) > 0 {
 		parts = append(parts, "Violated: "+phrase.List(violated)+".")
 	}
-	if len(s.open) > 0 {
-		parts = append(parts, "Undecided: "+phrase.List(s.open)+".")
+	if len(s.Untested) > 0 {
+		parts = append(parts, "Not tested: "+phrase.List(s.Untested)+".")
 	}
 	return strings.Join(parts, " ")
 }

@@ -21,32 +21,13 @@ func Style() string { return style }
 // maxDrawn is the maximum number of configurations in a picture.
 const maxDrawn = 40
 
-// group is the configurations of one class.
-type group struct {
-	Title, Meaning string
-	Members        []member
-}
-
+// member is a configuration with some words about it.
 type member struct {
 	chip
-	Findings []finding
+	Text string
 }
 
-func (p *Picture) groups() (all []group) {
-	if p.Answer() == nil {
-		return nil
-	}
-	for k := range unmeasured + 1 {
-		g := group{Title: k.String(), Meaning: k.meaning()}
-		for _, c := range p.of(k) {
-			g.Members = append(g.Members, member{c.chip(c.worst.Page), p.findings(c)})
-		}
-		all = append(all, g)
-	}
-	return slices.DeleteFunc(all, func(g group) bool { return g.Members == nil })
-}
-
-// HTML returns the drawings as sections of a page. They need no script.
+// HTML returns the summary and the drawings as sections of a page. They need no script.
 func (p *Picture) HTML() (template.HTML, error) {
 	drawn := *p
 	drawn.configs = p.configs[:min(len(p.configs), maxDrawn)]
@@ -58,8 +39,9 @@ func (p *Picture) HTML() (template.HTML, error) {
 	}
 	var b strings.Builder
 	err = t.Execute(&b, map[string]any{
-		"Groups": drawn.groups(), "Lattice": drawn.lattice(), "Scatter": drawn.scatter(), "Lanes": drawn.lanes(),
-		"ByClient": p.byClient, "Scope": p.Scope(), "Left": len(p.configs) - len(drawn.configs), "Differing": drawn.differing(),
+		"Summary": drawn.Summary(), "Lattice": drawn.lattice(), "Scatter": drawn.scatter(), "Lanes": drawn.lanes(),
+		"ByClient": p.byClient, "Scope": "for each " + p.scope(), "Left": len(p.configs) - len(drawn.configs),
+		"Differing": drawn.differing(),
 	})
 	joined := regexp.MustCompile(`(\d) (s|ms|%)([ ,<])`).ReplaceAllString(b.String(), "$1\u00a0$2$3") // no line ends before a unit
 	return template.HTML(joined), err                                                                 //nolint:gosec // the template has escaped it
@@ -68,8 +50,8 @@ func (p *Picture) HTML() (template.HTML, error) {
 // differing returns the configurations whose strongest models by connection are not those by client.
 func (p *Picture) differing() (all []member) {
 	for _, c := range p.configs {
-		if s := c.byConnection; p.byClient && !slices.Equal(s.strongest, c.byClient.strongest) {
-			all = append(all, member{c.chip(s.witness.Section("ladder")), []finding{{Text: s.String()}}})
+		if p.byClient && !slices.Equal(c.byConnection.Strongest, c.byClient.Strongest) {
+			all = append(all, member{c.chip(p.witness(c).Section("ladder")), c.modelWords(c.byConnection)})
 		}
 	}
 	return all

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/faultline-dev/faultline/checker"
 )
 
 // scatter is the chart of latency against staleness. All positions are percentages of the plot, from
@@ -72,7 +74,10 @@ func tenth(f float64) float64 { return math.Round(10*f) / 10 }
 
 // scatter returns nil if no configuration has both figures.
 func (p *Picture) scatter() *scatter {
-	shown := p.where(func(c *profile) bool { return c.latency.n > 0 && c.staleness.n > 0 })
+	shown := p.where(func(c *profile) bool {
+		staleness := c.staleness.most > 0 || c.staleness.n > 0 && c.fresh.Verdict == checker.Valid
+		return c.latency.n > 0 && staleness
+	})
 	if len(shown) == 0 {
 		return nil
 	}
@@ -86,7 +91,7 @@ func (p *Picture) scatter() *scatter {
 		if c.staleness.most == 0 {
 			fresh++
 		}
-		for _, r := range c.Runs {
+		for _, r := range c.calm {
 			if d, _ := r.staleness(); d > 0 {
 				ages = append(ages, d)
 			}
@@ -132,7 +137,7 @@ func (p *Picture) point(c *profile, x, y func(time.Duration) float64, label floa
 		Y: y(c.staleness.median), Top: y(c.staleness.most), Bottom: y(c.staleness.least),
 	}
 	pt.Title = c.Name + ": latency " + c.latency.String() + ", staleness " + c.staleness.String()
-	for _, r := range c.Runs[:min(len(c.Runs), maxDots)] {
+	for _, r := range c.calm[:min(len(c.calm), maxDots)] {
 		if age, ok := r.staleness(); ok && p.latencyOf(r) > 0 {
 			pt.Runs = append(pt.Runs, dot{x(p.latencyOf(r)), y(age), r.Witness("", "stale-read"), pt.Name + ", one run: latency " + duration(p.latencyOf(r)) + ", staleness " + duration(age)})
 		}

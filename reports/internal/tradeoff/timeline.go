@@ -65,13 +65,26 @@ func (p *partition) side(node string) int {
 	return majority
 }
 
-// Measure returns the timeline of a run, or nil if its history has no times.
-func Measure(h *history.History, r rundir.Results) *Timeline {
-	if h.Len() == 0 || !h.HasTimes() {
+// measureSides returns a timeline with only the partitions and what succeeded in them, or nil if the history is
+// missing or has no times.
+func measureSides(h *history.History, r rundir.Results) *Timeline {
+	if h == nil || h.Len() == 0 || !h.HasTimes() {
 		return nil
 	}
 	t := &Timeline{length: max(faults.Last(h), bins)}
 	t.partitions = partitions(r.Faults, t.length)
+	if len(t.partitions) > 0 {
+		t.count(h)
+	}
+	return t
+}
+
+// Measure returns the timeline of a run, or nil if its history has no times.
+func Measure(h *history.History, r rundir.Results) *Timeline {
+	t := measureSides(h, r)
+	if t == nil {
+		return nil
+	}
 	var took []time.Duration
 	for i := range h.Len() {
 		if kindOf(h, i) == read && h.Type(i) == history.OK {
@@ -80,7 +93,6 @@ func Measure(h *history.History, r rundir.Results) *Timeline {
 	}
 	t.readLatency = spreadOf(took).median
 	if len(t.partitions) > 0 {
-		t.count(h)
 		t.markStale(h)
 		t.lost = Losses(h, r)
 		for _, index := range t.lost.Ops {

@@ -1,17 +1,19 @@
 // Package tradeoff compares configurations by what they give up in a partition: availability or
-// consistency. It states the answer in sentences, and draws it as a lattice of consistency models, a
-// chart of latency against staleness, and timelines of both sides of the partitions.
+// consistency. It states the answer in sentences and in a table, and draws it as a lattice of consistency
+// models, a chart of latency against staleness, and timelines of both sides of the partitions. Package
+// verdict decides which models held.
 package tradeoff
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
-	"github.com/faultline-dev/faultline/checker/txn"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -28,30 +30,6 @@ type Run struct {
 	Page string
 	// Timeline is nil if the history was not read.
 	Timeline *Timeline
-}
-
-// ByClient returns the verdicts on models for each client across its reconnects, or nil.
-func ByClient(r rundir.Results) map[string]checker.Verdict {
-	if r.Consistency == nil {
-		return nil
-	}
-	return verdictsOf(r.Consistency.ByClient)
-}
-
-// ByConnection returns the verdicts on models if each reconnect begins a new session, or nil.
-func ByConnection(r rundir.Results) map[string]checker.Verdict {
-	if r.Consistency == nil || len(r.Consistency.ByConnection) == 0 {
-		return r.Ladder
-	}
-	return verdictsOf(r.Consistency.ByConnection)
-}
-
-func verdictsOf(outcomes map[string]consistency.Outcome) map[string]checker.Verdict {
-	all := map[string]checker.Verdict{}
-	for model, o := range outcomes {
-		all[model] = o.Verdict
-	}
-	return all
 }
 
 // shownAnomalies is the number of anomalies that a run's report draws.
@@ -76,7 +54,7 @@ func (r Run) Witness(section string, names ...string) string {
 
 // Section returns the address of a section of the run's report.
 func (r Run) Section(id string) string {
-	if r.Page == "" || id == "" || id == "ladder" && len(ByConnection(r.Results)) == 0 {
+	if r.Page == "" || id == "" || id == "ladder" && r.Consistency == nil && len(r.Ladder) == 0 {
 		return r.Page
 	}
 	return r.Page + "#" + id
@@ -98,8 +76,8 @@ func (r Run) staleness() (d time.Duration, measured bool) {
 }
 
 func (r Run) staleReads() int {
-	n, _ := r.figure("stale_reads")
-	return max(int(n), r.Totals["stale-read"].Count)
+	n, _ := verdict.StaleReads(&r.Results)
+	return n
 }
 
 // lostWitness returns the address of the evidence that the run lost writes.
@@ -137,57 +115,99 @@ type Picture struct {
 type profile struct {
 	Config
 	No, Color int
-	worst     Run // the run that timelines show
-	// serves tells, by side and kind of operation, whether operations succeeded in partitions.
-	serves                    [2][2]tally
+	results   []rundir.Results // of Runs
+	calm      []Run            // those of Runs in which the machine was not overloaded
+	worst     Run              // the run that timelines show
+
+	// These come only from the calm runs.
+	available                 availability
 	pause, latency, staleness spread
-	reads, stale, lost        int
-	byClient, byConnection    standing
-}
 
-// tally counts partitions: all, those in which operations were sent, and those in which some succeeded.
-type tally struct{ all, sent, ok int }
+	// Anomalies come from all runs.
+	stale, lost int
+	stalest     time.Duration
 
-func (t tally) always() bool { return t.all > 0 && t.ok == t.all }
-
-// spread summarizes one value of each run; n is their number.
-type spread struct {
-	n                   int
-	least, median, most time.Duration
-}
-
-func spreadOf(d []time.Duration) spread {
-	if len(d) == 0 {
-		return spread{}
-	}
-	slices.Sort(d)
-	low := d[(len(d)-1)/2]
-	return spread{len(d), d[0], low + (d[len(d)/2]-low)/2, d[len(d)-1]}
+	byClient, byConnection      verdict.Standing
+	kept, fresh, durable, clean verdict.Claim
 }
 
 // colors is the number of colors in the style sheet.
 const colors = 6
 
-// New compares the configurations. It ignores runs in which the system could not be tested.
+// New compares the configurations, and numbers them from the safest to the least safe.
 func New(configs []Config) *Picture {
 	p := &Picture{reads: true}
 	var systems []string
 	for _, c := range configs {
-		c.Runs = slices.DeleteFunc(slices.Clone(c.Runs), func(r Run) bool { return r.Error != "" || r.Ops.OK == 0 })
 		if len(c.Runs) == 0 {
 			continue
 		}
 		if !slices.Contains(systems, c.Runs[0].System) {
 			systems = append(systems, c.Runs[0].System)
 		}
-		p.configs = append(p.configs, &profile{Config: c, No: len(p.configs) + 1, Color: slices.Index(systems, c.Runs[0].System) % colors})
-		p.reads = p.reads && slices.ContainsFunc(c.Runs, func(r Run) bool { return r.Timeline != nil && r.Timeline.readLatency > 0 })
-		p.byClient = p.byClient || slices.ContainsFunc(c.Runs, func(r Run) bool { return len(ByClient(r.Results)) > 0 })
+		x := profileOf(c)
+		x.Color = slices.Index(systems, c.Runs[0].System) % colors
+		p.configs = append(p.configs, x)
+		timed := func(r Run) bool { return r.Timeline != nil && r.Timeline.readLatency > 0 }
+		p.reads = p.reads && (len(x.calm) == 0 || slices.ContainsFunc(x.calm, timed))
+		p.byClient = p.byClient || len(x.byClient.Claims) > 0
 	}
-	for _, c := range p.configs {
-		p.summarize(c)
+	slices.SortStableFunc(p.configs, func(a, b *profile) int { return cmp.Compare(p.tier(a), p.tier(b)) })
+	for i, c := range p.configs {
+		c.No = i + 1
+		p.measure(c)
 	}
 	return p
+}
+
+// profileOf decides what the runs of a configuration have shown.
+func profileOf(config Config) *profile {
+	c := &profile{Config: config, available: availabilityOf(config.Runs)}
+	for _, r := range c.Runs {
+		results := r.Results
+		if r.lostWrites() > 0 { // the history of an older run can prove losses that its results lack
+			results.Totals = maps.Clone(r.Count())
+			results.Totals["lost-write"] = checker.Total{Count: r.lostWrites()}
+		}
+		c.results = append(c.results, results)
+		age, _ := r.staleness()
+		c.stale, c.lost, c.stalest = c.stale+r.staleReads(), c.lost+r.lostWrites(), max(c.stalest, age)
+		if !r.Overloaded() {
+			c.calm = append(c.calm, r)
+		}
+	}
+	c.byClient = verdict.StandingOf(c.results, checker.PerClient)
+	c.byConnection = verdict.StandingOf(c.results, checker.PerConnection)
+	c.kept, c.clean = verdict.PromiseClaim(c.results), verdict.NoAnomalyClaim(c.results)
+	c.fresh, c.durable = verdict.FreshReadsClaim(c.results), verdict.DurabilityClaim(c.results)
+	c.worst = slices.MaxFunc(c.Runs, func(a, b Run) int {
+		if a.drawable() != b.drawable() {
+			return map[bool]int{true: 1, false: -1}[a.drawable()]
+		}
+		return cmp.Or(a.lostWrites()-b.lostWrites(), a.staleReads()-b.staleReads())
+	})
+	return c
+}
+
+// drawable reports whether the timelines may show the run.
+func (r Run) drawable() bool {
+	return !r.Overloaded() && r.Timeline != nil && len(r.Timeline.partitions) > 0
+}
+
+// measure sets the durations of a configuration.
+func (p *Picture) measure(c *profile) {
+	var latencies, ages []time.Duration
+	for _, r := range c.calm {
+		latency := p.latencyOf(r)
+		if latency > 0 {
+			latencies = append(latencies, latency)
+		}
+		age, measured := r.staleness()
+		if measured {
+			ages = append(ages, age)
+		}
+	}
+	c.pause, c.latency, c.staleness = spreadOf(c.available.pauses), spreadOf(latencies), spreadOf(ages)
 }
 
 func (p *Picture) latencyOf(r Run) time.Duration {
@@ -200,136 +220,41 @@ func (p *Picture) latencyOf(r Run) time.Duration {
 	return r.Timeline.readLatency
 }
 
-func (p *Picture) summarize(c *profile) {
-	var pauses, latencies, ages []time.Duration
-	for _, r := range c.Runs {
-		c.reads, c.stale, c.lost = c.reads+r.Ops.ByF["read"].OK+r.Ops.ByF["get"].OK, c.stale+r.staleReads(), c.lost+r.lostWrites()
-		if d := p.latencyOf(r); d > 0 {
-			latencies = append(latencies, d)
-		}
-		if d, ok := r.staleness(); ok {
-			ages = append(ages, d)
-		}
-		if r.Timeline != nil {
-			pauses = append(pauses, c.add(r.Timeline)...)
-		}
+func (p *Picture) latencyName() string {
+	if p.reads {
+		return "median latency of reads"
 	}
-	c.pause, c.latency, c.staleness = spreadOf(pauses), spreadOf(latencies), spreadOf(ages)
-	drawable := func(r Run) int {
-		if r.Timeline == nil {
-			return 0
-		}
-		return min(1, len(r.Timeline.partitions))
-	}
-	c.worst = slices.MaxFunc(c.Runs, func(a, b Run) int {
-		return cmp.Or(drawable(a)-drawable(b), a.lostWrites()-b.lostWrites(), a.staleReads()-b.staleReads())
-	})
-	c.byConnection = standingOf(c.Runs, ByConnection)
-	c.byClient = standingOf(c.Runs, ByClient)
+	return "median latency"
 }
 
-// add counts the partitions of a run, and returns their pauses. It skips those that another fault
-// overlapped, and those under half as long as the longest, which may end before a fail-over.
-func (c *profile) add(t *Timeline) (pauses []time.Duration) {
-	var longest time.Duration
-	for _, p := range t.partitions {
-		if p.alone {
-			longest = max(longest, p.to-p.from)
-		}
-	}
-	for _, p := range t.partitions {
-		if !p.alone || p.to-p.from < longest/2 {
-			continue
-		}
-		for side := range c.serves {
-			for kind := range c.serves[side] {
-				n := &c.serves[side][kind]
-				*n = tally{n.all + 1, n.sent + min(1, p.sent[side][kind]), n.ok + min(1, p.ok[side][kind])}
-			}
-		}
-		if p.ok[majority][write] > 0 {
-			pauses = append(pauses, p.pause)
-		}
-	}
-	return pauses
+func (p *Picture) where(keep func(*profile) bool) []*profile {
+	return slices.DeleteFunc(slices.Clone(p.configs), func(c *profile) bool { return !keep(c) })
 }
 
-// standing is the place of a configuration among the models.
-type standing struct {
-	// verdicts has the models that were checked. A model is valid only if it held in every run, and
-	// the runs had enough coverage.
-	verdicts map[string]checker.Verdict
-	// strongest lists the valid models that no other valid model implies.
-	strongest []string
-	// open lists the undecided models that no valid model implies.
-	open []string
-	// witness is a run that violates as many models as any other.
-	witness Run
-}
-
-// allModels returns the consistency models and the isolation levels, each from the strongest down.
-func allModels() []string {
-	levels := txn.Levels()
-	slices.Reverse(levels)
-	return append(consistency.Names(), levels...)
-}
-
-func implies(strong, weak string) bool {
-	return strong != weak && (slices.Contains(consistency.Implied(strong), weak) || slices.Contains(txn.Implied(strong), weak))
-}
-
-func standingOf(runs []Run, verdicts func(rundir.Results) map[string]checker.Verdict) standing {
-	s := standing{verdicts: map[string]checker.Verdict{}}
-	var held []string
-	for _, model := range allModels() {
-		all, checked := checker.Valid, false
-		for _, r := range runs {
-			v, ok := verdicts(r.Results)[model]
-			if !ok || v == checker.Valid && len(r.Power.Missing) > 0 {
-				v = checker.Unknown
-			}
-			all, checked = checker.Merge(all, v), checked || ok
-		}
-		if checked {
-			s.verdicts[model] = all
-		}
-		if checked && all == checker.Valid {
-			held = append(held, model)
-		}
+// scope returns for whom the picture's models hold: checker.PerClient or checker.PerConnection.
+func (p *Picture) scope() string {
+	if p.byClient {
+		return checker.PerClient
 	}
-	for _, model := range allModels() {
-		switch v, checked := s.verdicts[model]; {
-		case !checked || slices.ContainsFunc(held, func(other string) bool { return implies(other, model) }):
-		case v == checker.Valid:
-			s.strongest = append(s.strongest, model)
-		case v == checker.Unknown:
-			s.open = append(s.open, model)
-		}
-	}
-	violated := func(r Run) (n int) {
-		for _, v := range verdicts(r.Results) {
-			if v == checker.Invalid {
-				n++
-			}
-		}
-		return n
-	}
-	s.witness = slices.MaxFunc(runs, func(a, b Run) int { return violated(a) - violated(b) })
-	return s
+	return checker.PerConnection
 }
 
 // standing returns the place at which the picture shows a configuration.
-func (p *Picture) standing(c *profile) standing {
+func (p *Picture) standing(c *profile) verdict.Standing {
 	if p.byClient {
 		return c.byClient
 	}
 	return c.byConnection
 }
 
-// Scope returns "for each client" or "for each connection": for whom the picture's models hold.
-func (p *Picture) Scope() string {
-	if p.byClient {
-		return "for each client"
+// witness returns a run of the configuration that violates as many models as any other.
+func (p *Picture) witness(c *profile) Run {
+	worst, most := c.Runs[0], 0
+	for i, r := range c.Runs {
+		violated := len(verdict.StandingOf(c.results[i:i+1], p.scope()).With(checker.Invalid))
+		if violated > most {
+			worst, most = r, violated
+		}
 	}
-	return "for each connection"
+	return worst
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -66,6 +67,7 @@ func measured(t *testing.T, faults []rundir.Fault, ops ...op) Run {
 		t.Fatal(err)
 	}
 	r := rundir.Results{System: "store", Ops: rundir.CountOps(h), Faults: faults}
+	r.Ops.OK = 100 // enough to count as a test
 	if err := r.Add(consistency.New(consistency.Options{}).Check(t.Context(), h)); err != nil {
 		t.Fatal(err)
 	}
@@ -105,35 +107,86 @@ func TestLostWritesNeedProof(t *testing.T) {
 	}
 }
 
+// overloaded returns r as if the machine had been overloaded.
+func overloaded(r Run) Run {
+	r.Load = &rundir.Load{Overloaded: true, WaitingPercent: 99}
+	return r
+}
+
+// cutOffRun returns a run in which the majority side works during the partition, and in which ops occur too.
+func cutOffRun(t *testing.T, ops ...op) Run {
+	t.Helper()
+	works := []op{wrote(45, "n2", 2), wrote(65, "n2", 3), saw(66, "n3", 3), saw(90, "n1", 3)}
+	return measured(t, []rundir.Fault{cut()}, slices.Concat(works, ops)...)
+}
+
 func TestAnswer(t *testing.T) {
 	t.Parallel()
-	works := []op{wrote(45, "n2", 2), wrote(65, "n2", 3), saw(66, "n3", 3), saw(90, "n1", 3)}
-	with := func(ops ...op) Run { return measured(t, []rundir.Fault{cut()}, slices.Concat(works, ops)...) }
-	strict := with(refused(67, "read"), refused(68, "write"))
-	brief, lucky := cut(), strict
-	brief.Start, brief.End = 0, time.Second
-	lucky.Consistency = &rundir.Consistency{Promised: &checker.Guarantee{Model: consistency.Sequential}}
-	if got := New([]Config{{"A", []Run{lucky}}}).Answer(); !strings.HasSuffix(got[1], "is not promised by A.") {
-		t.Errorf("linearizable by luck: %q", got)
-	}
-	briefly := measured(t, []rundir.Fault{brief, cut()}, slices.Concat(works, []op{refused(67, "read")})...)
-	kill := rundir.Fault{Fault: "kill", Start: 3 * time.Second, End: 4 * time.Second, Bit: true}
+	strict, stale := cutOffRun(t, refused(67, "read"), refused(68, "write")), cutOffRun(t, saw(70, "n1", 1))
+	split := cutOffRun(t, wrote(68, "n1", 4))
 	for want, runs := range map[string][]Run{
-		"Available for writes on both sides: A. The cost: reads that were up to 2.2 s out of date, and acknowledged writes that were lost.": {with(wrote(68, "n1", 4))},
-		"Available for reads on both sides: A. The cost: reads that were up to 2.5 s out of date.":                                          {with(saw(70, "n1", 1))},
-		"Linearizable instead: A. The cost: the minority side stopped, and writes on the majority side paused for up to 2.5 s.":             {strict, briefly},
-		"Available only on the majority side: A. Clients saw reads that were up to 490 ms out of date.":                                     {with(saw(50, "n1", 1), refused(67, "read"))},
-		"No clear pattern: A. Clients saw reads that were up to 2.5 s out of date.":                                                         {strict, with(saw(70, "n1", 1))},
-		"No clear pattern: A.": {with()}, // nobody tried the minority side
-		"":                     {measured(t, []rundir.Fault{cut(), kill}, works...), measured(t, nil, works...)},
+		"Lost writes: A. It accepted writes on both sides.":                              {split},
+		"Stale reads: A. Data was up to 2.5 s old. It answered reads on both sides.":     {stale, overloaded(strict)},
+		"No stale reads, no lost writes: A. It worked only on the majority side.":        {strict},
+		"Stale reads: A. Data was up to 2.5 s old.":                                      {overloaded(stale)},
+		"Stale reads: A. Data was up to 2.5 s old. It worked only on the majority side.": {strict, overloaded(stale)},
+		"Not tested: A.": {overloaded(strict)},
+		"":               {measured(t, nil, wrote(45, "n2", 2))},
 	} {
-		got := ""
-		if answer := New([]Config{{"A", runs}}).Answer(); answer != nil {
-			got = answer[len(answer)-1]
-		}
+		got := strings.Join(New([]Config{{"A", runs}}).Answer(), "\n")
 		if got != want {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
+	}
+}
+
+func TestAvailableSide(t *testing.T) {
+	t.Parallel()
+	strict, stale := cutOffRun(t, refused(67, "read"), refused(68, "write")), cutOffRun(t, saw(70, "n1", 1))
+	slowFailover := stale
+	slowFailover.Failover = 5 * time.Second
+	brief := cut()
+	brief.Start, brief.End = 0, time.Second
+	kill := rundir.Fault{Fault: "kill", Start: 3 * time.Second, End: 4 * time.Second, Bit: true}
+	late := []op{wrote(65, "n2", 3), refused(67, "read"), saw(90, "n1", 3)}
+	overlapped := measured(t, []rundir.Fault{cut(), kill}, late...)
+	for name, c := range map[string]struct {
+		runs         []Run
+		side, remark string
+	}{
+		"the cut-off node refuses":  {[]Run{strict}, "majority", ""},
+		"it answers":                {[]Run{stale}, "both, for reads", ""},
+		"a brief partition too":     {[]Run{measured(t, []rundir.Fault{brief, cut()}, late...)}, "majority", ""},
+		"the runs differ":           {[]Run{strict, stale}, "varied", "reads in 2 and 1"},
+		"nobody tries the minority": {[]Run{cutOffRun(t)}, "at least majority", "No client tried the minority"},
+		"nobody tries the majority": {
+			[]Run{measured(t, []rundir.Fault{cut()}, wrote(68, "n1", 2), saw(90, "n1", 2))},
+			"at least minority", "no client tried the majority",
+		},
+		"it ends before a fail-over": {[]Run{slowFailover}, notTested, "no partition lasted 7.5 s"},
+		"another fault overlaps it":  {[]Run{overlapped}, notTested, "another fault"},
+		"an overloaded machine":      {[]Run{overloaded(stale)}, notTested, ""},
+	} {
+		a := availabilityOf(c.runs)
+		side, remark := a.class().String(), a.remark()
+		if side != c.side || !strings.Contains(remark, c.remark) || c.remark == "" && remark != "" {
+			t.Errorf("%s: got %q and %q, want %q and %q", name, side, remark, c.side, c.remark)
+		}
+	}
+}
+
+func TestOverloadedRunsAreNotDrawn(t *testing.T) {
+	t.Parallel()
+	stale := cutOffRun(t, saw(70, "n1", 1))
+	slow := overloaded(cutOffRun(t, saw(70, "n1", 1), saw(71, "n1", 1)))
+	slow.Timeline.readLatency = time.Second
+	p := New([]Config{{"A", []Run{stale, slow}}, {"B", []Run{slow}}})
+	points, rows := p.scatter().Points, p.lanes().Rows
+	if len(points) != 1 || len(points[0].Runs) != 1 || points[0].Latency != "10 ms" || len(rows) != 1 {
+		t.Errorf("drawn are %+v and %d timelines", points, len(rows))
+	}
+	if p.configs[0].stale != 3 || !strings.Contains(p.Warning(), "overloaded in 2 of 3 runs") {
+		t.Errorf("%d stale reads count; the warning is %q", p.configs[0].stale, p.Warning())
 	}
 }
 
@@ -151,9 +204,10 @@ func TestOnlyTwoUnequalSidesCount(t *testing.T) {
 
 // holding returns a run in which the given model and all that it implies hold. The other models get `rest`.
 func holding(model string, rest checker.Verdict) Run {
-	r := rundir.Results{Ops: rundir.Ops{Count: rundir.Count{Total: 1, OK: 1}}, Ladder: map[string]checker.Verdict{}}
+	r := rundir.Results{System: "store", Ladder: map[string]checker.Verdict{}}
+	r.Ops.OK = 100
 	for _, m := range consistency.Names() {
-		if r.Ladder[m] = rest; m == model || implies(model, m) {
+		if r.Ladder[m] = rest; m == model || verdict.Implies(model, m) {
 			r.Ladder[m] = checker.Valid
 		}
 	}
@@ -172,9 +226,9 @@ func TestNoModelIsClaimedWithoutProof(t *testing.T) {
 		"all runs agree":       {[]Run{linear, linear}, "linearizable"},
 		"the weakest run":      {[]Run{linear, holding("pram", checker.Invalid)}, "pram"},
 		"incomparable runs":    {[]Run{holding("pram", checker.Invalid), holding("writes-follow-reads", checker.Invalid)}, "monotonic-reads"},
-		"stronger are unknown": {[]Run{linear, holding("causal", checker.Unknown)}, "causal?"},
-		"too little coverage":  {[]Run{linear, thin}, "undecided?"},
-		"one run not checked":  {[]Run{linear, unchecked}, "undecided?"},
+		"stronger are unknown": {[]Run{linear, holding("causal", checker.Unknown)}, "eventual?,causal?"},
+		"too little coverage":  {[]Run{thin}, notTested},
+		"one run not checked":  {[]Run{linear, unchecked}, "eventual?"},
 		"all violated":         {[]Run{holding("", checker.Invalid)}, "none of these"},
 		"only for connections": {[]Run{reconnecting}, "none of these"},
 	} {
@@ -215,11 +269,12 @@ func TestScatterKeepsTheOrder(t *testing.T) {
 	var configs []Config
 	for i, ms := range []float64{0, 0.001, 3, 4000, 1e300} {
 		r := holding("", checker.Invalid)
+		r.Totals = map[string]checker.Total{"stale-read": {Count: i}}
 		r.Availability.Latency.P50, r.Checks = time.Nanosecond<<(15*i), []rundir.Check{{Figures: map[string]float64{"stale_ms_max": ms}}}
-		configs = append(configs, Config{"c", []Run{r}})
+		configs = append(configs, Config{strconv.Itoa(i), []Run{r}})
 	}
 	points := New(configs).scatter().Points
-	slices.SortFunc(points, func(a, b point) int { return cmp.Compare(a.No, b.No) })
+	slices.SortFunc(points, func(a, b point) int { return strings.Compare(a.Name, b.Name) })
 	for i, p := range points {
 		if !(p.X >= 0 && p.X <= 100 && p.Y >= 0 && p.Y <= 100) || i > 0 && (p.X <= points[i-1].X || p.Y >= points[i-1].Y) {
 			t.Errorf("point %d is at %v, %v", i, p.X, p.Y)
@@ -227,30 +282,49 @@ func TestScatterKeepsTheOrder(t *testing.T) {
 	}
 }
 
-func TestPromisedOrOnlyNotViolated(t *testing.T) {
+// promising returns a run like holding, of a system that promises a level.
+func promising(t *testing.T, level, model string) Run {
+	t.Helper()
+	g, err := consistency.ParseLevel(level)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := holding(model, checker.Invalid)
+	r.Ladder[consistency.Eventual] = checker.Valid
+	r.Consistency = &rundir.Consistency{Promised: &g, ByClient: map[string]consistency.Outcome{}}
+	for name, v := range r.Ladder {
+		r.Consistency.ByClient[name] = consistency.Outcome{Verdict: v}
+	}
+	r.Consistency.Held.Verdict = r.Ladder[g.Model]
+	return r
+}
+
+// TestTableAndLatticeAgree checks the cells of a row, and the places and marks of the same configuration.
+func TestTableAndLatticeAgree(t *testing.T) {
 	t.Parallel()
-	for level, want := range map[string][]award{
-		"linearizable":      {{"linearizable", promisedAndHeld, false}},
-		"eventual:lossy":    {{"linearizable", onlyNotViolated, false}, {"eventual", promisedAndHeld, false}},
-		"causal:connection": {{"linearizable", onlyNotViolated, false}, {"causal", promisedAndHeld, true}},
-		"none":              {{"linearizable", onlyNotViolated, false}},
-		"not declared":      {{"linearizable", "", false}},
+	for _, c := range []struct {
+		run          Run
+		cells, chips string
+	}{
+		{promising(t, "linearizable", "linearizable"), "linearizable; linearizable", "linearizable"},
+		{promising(t, "sequential:connection", "linearizable"), "sequential†; sequential", "sequential"},
+		{promising(t, "eventual:lossy", "pram"), "eventual, lossy; pram*, eventual", "eventual, pram unpromised"},
+		{promising(t, "linearizable", "pram"), "linearizable: broken; pram, eventual", "eventual broken, pram broken"},
+		{overloaded(promising(t, "linearizable", "linearizable")), "linearizable; not tested", notTested},
+		{overloaded(promising(t, "linearizable", "pram")), "linearizable: broken; not tested", notTested + " broken"},
 	} {
-		r := holding("linearizable", checker.Invalid)
-		r.Consistency = &rundir.Consistency{ByClient: map[string]consistency.Outcome{}}
-		for model, verdict := range r.Ladder {
-			r.Consistency.ByClient[model] = consistency.Outcome{Verdict: verdict}
+		p := New([]Config{{"A", []Run{c.run}}})
+		row, l := p.Summary().Rows[0], p.lattice()
+		var chips []string
+		for _, b := range slices.Concat(l.Boxes, l.Rest) {
+			for _, x := range b.Chips {
+				mark := map[bool]string{true: " broken"}[x.Broken] + map[bool]string{true: " unpromised"}[x.Unpromised]
+				chips = append(chips, b.Name+mark)
+			}
 		}
-		if g, err := consistency.ParseLevel(level); err == nil {
-			r.Consistency.Promised = &g
-		}
-		p := New([]Config{{"A", []Run{r}}})
-		if got := p.awards(p.configs[0]); !slices.Equal(got, want) {
-			t.Errorf("%s: %v, want %v", level, got, want)
-		}
-		page, err := p.HTML()
-		if hollow := strings.Contains(string(page), "chip c0 unpromised"); err != nil || hollow != (want[0].reason == onlyNotViolated) {
-			t.Errorf("%s: drawn as not promised: %v, %v", level, hollow, err)
+		cells := row.Cells[0].Text + "; " + row.Cells[1].Text
+		if cells != c.cells || strings.Join(chips, ", ") != c.chips {
+			t.Errorf("got %q and %q, want %q and %q", cells, chips, c.cells, c.chips)
 		}
 	}
 }

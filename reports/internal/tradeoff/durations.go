@@ -1,0 +1,53 @@
+package tradeoff
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"time"
+)
+
+// spread summarizes one value of each run; n is their number.
+type spread struct {
+	n                   int
+	least, median, most time.Duration
+}
+
+func spreadOf(d []time.Duration) spread {
+	if len(d) == 0 {
+		return spread{}
+	}
+	slices.Sort(d)
+	low := d[(len(d)-1)/2]
+	return spread{len(d), d[0], low + (d[len(d)/2]-low)/2, d[len(d)-1]}
+}
+
+// String returns the median, and the range if the runs differ: "2.1 ms (1.9 ms to 3 ms)".
+func (s spread) String() string {
+	if s.n == 0 {
+		return "–"
+	}
+	if duration(s.least) == duration(s.most) {
+		return duration(s.median)
+	}
+	return duration(s.median) + " (" + duration(s.least) + " to " + duration(s.most) + ")"
+}
+
+// duration formats d with two significant digits, since runs differ by more than the third.
+func duration(d time.Duration) string {
+	switch {
+	case d <= 0:
+		return "0 s"
+	case d < 995*time.Millisecond:
+		return round(float64(d)/float64(time.Millisecond)) + " ms"
+	}
+	return round(d.Seconds()) + " s"
+}
+
+func round(f float64) string {
+	if f >= 10 {
+		return strconv.FormatFloat(math.Round(f), 'f', 0, 64)
+	}
+	two, _ := strconv.ParseFloat(strconv.FormatFloat(f, 'g', 2, 64), 64) // it parses what it has formatted
+	return strconv.FormatFloat(two, 'f', -1, 64)
+}

@@ -1,0 +1,308 @@
+package tradeoff
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/verdict"
+)
+
+// Words in the cells of the summary.
+const (
+	notTested  = "not tested"
+	noneFound  = "none"
+	notChecked = "–"
+
+	unpromisedMark    = "*"
+	perConnectionMark = "†"
+)
+
+// The columns of the summary.
+const (
+	promiseColumn   = "promise"
+	modelColumn     = "strongest model"
+	staleColumn     = "stale reads"
+	lostColumn      = "lost writes"
+	anomaliesColumn = "anomalies"
+	availableColumn = "available side"
+)
+
+// A Summary has one row for each configuration, from the safest to the least safe.
+type Summary struct {
+	// Header names the cells of a row.
+	Header []string
+	Rows   []Row
+	// Notes explain the marks in the cells, and why something was not tested.
+	Notes []string
+}
+
+// A Row is a configuration in a Summary.
+type Row struct {
+	chip
+	Cells []Finding
+}
+
+// A Finding is a short statement about a configuration.
+type Finding struct {
+	Text string
+	// Detail adds to Text where there is room. Link is the address of the evidence, and Class a CSS class.
+	Detail, Link, Class string
+}
+
+// Summary returns what each configuration promises, and what its runs have shown. Workloads without consistency
+// models, such as locks, get their anomalies instead.
+func (p *Picture) Summary() Summary {
+	s := Summary{Header: []string{anomaliesColumn, availableColumn}, Notes: p.notes()}
+	switch {
+	case p.hasReads():
+		s.Header = []string{promiseColumn, modelColumn, staleColumn, lostColumn, availableColumn}
+	case len(p.where(p.hasModels)) > 0:
+		s.Header = slices.Insert(s.Header, 0, modelColumn)
+	}
+	for _, c := range p.configs {
+		row := Row{chip: c.chip(c.worst.Page)}
+		for _, column := range s.Header {
+			row.Cells = append(row.Cells, p.cell(c, column))
+		}
+		s.Rows = append(s.Rows, row)
+	}
+	return s
+}
+
+func (p *Picture) hasModels(c *profile) bool { return len(p.standing(c).Claims) > 0 }
+
+// hasReads reports whether the workload is one of those whose reads can be stale.
+func (p *Picture) hasReads() bool {
+	return slices.ContainsFunc(p.configs, func(c *profile) bool { return c.fresh.Checked() })
+}
+
+func (p *Picture) cell(c *profile, column string) Finding {
+	var f Finding
+	switch column {
+	case promiseColumn:
+		f = c.promiseFinding()
+	case modelColumn:
+		f = Finding{Text: c.modelWords(p.standing(c)), Link: p.witness(c).Section("ladder"), Class: "strongest"}
+	case staleColumn:
+		f = c.staleFinding()
+	case lostColumn:
+		f = c.lostFinding()
+	case anomaliesColumn:
+		f = c.anomalyFinding()
+	default:
+		f = Finding{Text: c.available.class().String(), Link: c.worst.Section("time")}
+	}
+	if f.Text == notTested {
+		f.Class = "untested"
+	}
+	return f
+}
+
+func (c *profile) promiseFinding() Finding {
+	g, r := c.promise()
+	f := Finding{Text: cmp.Or(checker.Short(g.Model), notChecked), Link: r.Page}
+	if g.Lossy {
+		f.Text += ", lossy"
+	}
+	if g.Scope == checker.PerConnection {
+		f.Text += perConnectionMark
+	}
+	if c.kept.Verdict == checker.Invalid {
+		f.Text, f.Class = f.Text+": broken", "lost"
+	}
+	return f
+}
+
+// modelWords returns the strongest models that held.
+func (c *profile) modelWords(s verdict.Standing) string {
+	var held []string
+	for _, model := range s.Strongest {
+		if c.unpromised(model) {
+			model += unpromisedMark
+		}
+		held = append(held, model)
+	}
+	switch {
+	case len(s.Claims) == 0:
+		return notChecked
+	case len(s.Untested) == 0:
+		return cmp.Or(strings.Join(held, ", "), noneFound)
+	case held == nil:
+		return notTested
+	}
+	return "at least " + strings.Join(held, ", ")
+}
+
+// absence returns the words for a claim that the runs have not refuted.
+func absence(c verdict.Claim) string {
+	switch {
+	case !c.Checked():
+		return notChecked
+	case c.Verdict == checker.Valid:
+		return noneFound
+	}
+	return notTested
+}
+
+func (c *profile) staleFinding() Finding {
+	if c.stale == 0 {
+		return Finding{Text: absence(c.fresh), Link: c.worst.Section("ladder")}
+	}
+	r := slices.MaxFunc(c.Runs, func(a, b Run) int { return a.staleReads() - b.staleReads() })
+	f := Finding{Text: phrase.Thousands(c.stale), Link: r.Witness("ladder", "stale-read"), Class: "stale"}
+	if c.stalest > 0 {
+		f.Detail = "up to " + duration(c.stalest) + " old"
+	}
+	return f
+}
+
+func (c *profile) lostFinding() Finding {
+	if c.lost == 0 {
+		return Finding{Text: absence(c.durable), Link: c.worst.Section("ladder")}
+	}
+	r := slices.MaxFunc(c.Runs, func(a, b Run) int { return a.lostWrites() - b.lostWrites() })
+	return Finding{Text: phrase.Thousands(c.lost), Link: r.lostWitness(), Class: "lost"}
+}
+
+// anomalyFinding names the worst kind of anomaly in the runs.
+func (c *profile) anomalyFinding() Finding {
+	counts := map[string]int{}
+	for _, r := range c.Runs {
+		for name, n := range r.AnomalyCounts() {
+			counts[name] += n
+		}
+	}
+	if c.clean.Verdict != checker.Invalid || len(counts) == 0 {
+		return Finding{Text: absence(c.clean), Link: c.worst.Page}
+	}
+	worst := slices.MinFunc(slices.Collect(maps.Keys(counts)), anomaly.Compare)
+	r := slices.MaxFunc(c.Runs, func(a, b Run) int { return a.Totals[worst].Count - b.Totals[worst].Count })
+	text := checker.Short(worst) + " × " + phrase.Thousands(counts[worst])
+	if len(counts) > 1 {
+		text += ", and " + phrase.Plural(len(counts)-1, "other kind")
+	}
+	return Finding{Text: text, Link: r.Witness("", worst), Class: "lost"}
+}
+
+// because returns a sentence that says why something was not tested. It returns "" for an overloaded machine,
+// which has one note for all configurations.
+func because(what, why string) string {
+	if why == "" || why == verdict.Overloaded {
+		return ""
+	}
+	return fmt.Sprintf("%s%s not tested, because %s.", strings.ToUpper(what[:1]), what[1:], strings.TrimSuffix(why, "."))
+}
+
+// remarks returns the sentences that explain a configuration's row.
+func (p *Picture) remarks(c *profile) []string {
+	var reasons []string
+	subjects := map[string][]string{}
+	add := func(what, why string) {
+		if subjects[why] == nil {
+			reasons = append(reasons, why)
+		}
+		subjects[why] = append(subjects[why], what)
+	}
+	s := p.standing(c)
+	if len(s.Untested) > 0 {
+		add(modelColumn, s.Claims[s.Untested[0]].Why)
+	}
+	if p.hasReads() {
+		add(promiseColumn, c.kept.Why)
+		add(staleColumn, c.fresh.Why)
+		add(lostColumn, c.durable.Why)
+	} else {
+		add(anomaliesColumn, c.clean.Why)
+	}
+	var all []string
+	for _, why := range reasons {
+		all = append(all, because(phrase.List(subjects[why]), why))
+	}
+	if s.UnpromisedLinearizable {
+		all = append(all, "No run violated linearizability, but the system does not promise it.")
+	}
+	if p.hasReads() && p.tier(c) == otherAnomalies {
+		all = append(all, "Found "+c.anomalyFinding().Text+".")
+	}
+	all = append(all, c.available.remark())
+	return slices.DeleteFunc(all, func(remark string) bool { return remark == "" })
+}
+
+// notes returns Summary.Notes. Configurations with the same remark share a note.
+func (p *Picture) notes() []string {
+	notes := p.footnotes()
+	var remarks []string
+	about := map[string][]*profile{}
+	for _, c := range p.configs {
+		for _, remark := range p.remarks(c) {
+			if about[remark] == nil {
+				remarks = append(remarks, remark)
+			}
+			about[remark] = append(about[remark], c)
+		}
+	}
+	for _, remark := range remarks {
+		if len(about[remark]) < len(p.configs) {
+			remark = names(about[remark]) + ": " + remark
+		}
+		notes = append(notes, remark)
+	}
+	return notes
+}
+
+// footnotes explains the marks that the summary uses.
+func (p *Picture) footnotes() (notes []string) {
+	var unpromised, perConnection bool
+	for _, c := range p.configs {
+		g, _ := c.promise()
+		perConnection = perConnection || g.Scope == checker.PerConnection && g.Model != consistency.None
+		unpromised = unpromised || slices.ContainsFunc(p.standing(c).Strongest, c.unpromised)
+	}
+	if unpromised {
+		notes = append(notes, unpromisedMark+" No run violated this model, but the system does not promise it.")
+	}
+	if perConnection {
+		notes = append(notes,
+			perConnectionMark+" Promised only for each connection: a client that reconnects may see less.")
+	}
+	return notes
+}
+
+// Warning says how many runs the machine's load has spoiled, or "" if none.
+func (p *Picture) Warning() string {
+	all, overloaded := 0, 0
+	for _, c := range p.configs {
+		all, overloaded = all+len(c.Runs), overloaded+len(c.Runs)-len(c.calm)
+	}
+	if overloaded == 0 {
+		return ""
+	}
+	text := fmt.Sprintf("The machine was overloaded in %d of %s. From such a run, only the anomalies count.",
+		overloaded, phrase.Plural(all, "run"))
+	if slices.ContainsFunc(p.configs, func(c *profile) bool { return len(c.calm) == 0 }) {
+		text += " To test the rest, repeat the runs on an idle machine."
+	}
+	return text
+}
+
+// Table returns the summary with its details, and with the pauses and latencies. Its first row is the header.
+func (p *Picture) Table() [][]string {
+	s := p.Summary()
+	times := []string{"pause of writes on the majority side", p.latencyName()}
+	rows := [][]string{slices.Concat([]string{"configuration"}, s.Header, times)}
+	for i, c := range p.configs {
+		row := []string{c.Name}
+		for _, cell := range s.Rows[i].Cells {
+			row = append(row, strings.TrimSuffix(cell.Text+", "+cell.Detail, ", "))
+		}
+		rows = append(rows, append(row, c.pause.String(), c.latency.String()))
+	}
+	return rows
+}
