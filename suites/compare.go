@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline/reports"
@@ -21,23 +22,74 @@ func (m Summary) comparison() reports.Comparison {
 	for _, c := range m.Cases {
 		g := reports.Group{Name: c.Name}
 		for _, o := range c.Runs {
-			if o.Folder == "" || o.Results.Ops.Total == 0 {
-				continue
+			for _, t := range o.Tries {
+				m.addTry(&g, t)
 			}
-			folder := o.Folder
-			if m.Link != nil {
-				folder = m.Link(folder)
-			}
-			page := url.URL{Path: folder + "/" + rundir.IndexFile}
-			g.Runs, g.Folders, g.Pages = append(g.Runs, o.Results), append(g.Folders, o.Folder), append(g.Pages, page.String())
+			m.addRun(&g, o.Folder, o.Results)
 		}
 		if len(g.Runs) > 0 {
 			groups = append(groups, g)
 		}
 	}
 	c := reports.Compare(groups)
-	c.Notes, c.Cases = []string{strings.TrimSpace(m.Suite.Description + " Suite " + m.Sentence())}, casesFile
+	c.Notes, c.Cases = []string{m.note()}, casesFile
 	return c
+}
+
+// note describes the suite for the head of its page. It has the suite's result only if something went wrong.
+func (m Summary) note() string {
+	if m.State() == Expected {
+		return m.Suite.Description
+	}
+	return strings.TrimSpace(m.Suite.Description + " Suite " + m.Sentence())
+}
+
+// addRun adds a run to a group, if it has a folder and has tried to test the system.
+func (m Summary) addRun(g *reports.Group, folder string, r rundir.Results) {
+	if folder == "" || r.Ops.Total == 0 && r.Error == "" {
+		return
+	}
+	address := folder
+	if m.Link != nil {
+		address = m.Link(folder)
+	}
+	page := url.URL{Path: address + "/" + rundir.IndexFile}
+	g.Runs, g.Folders, g.Pages = append(g.Runs, r), append(g.Folders, folder), append(g.Pages, page.String())
+}
+
+// addTry adds an attempt that was repeated because of the machine's load, since its anomalies count.
+func (m Summary) addTry(g *reports.Group, t Try) {
+	if !t.overloaded() {
+		return
+	}
+	folder := rundir.Folder{Path: t.Folder}
+	r, err := folder.Results()
+	if err == nil { // otherwise the folder has been removed since
+		m.addRun(g, t.Folder, r)
+	}
+}
+
+// maxFutileRepeats is how many repeats in a row may be overloaded again. Then the load will probably stay, and
+// further repeats would only double the suite's time.
+const maxFutileRepeats = 2
+
+// repeatsOverloaded reports whether a run must be repeated, because the suite compares its cases and the machine
+// was overloaded. A run is repeated once, and not if it has already failed its case.
+func (x *execution) repeatsOverloaded(o Outcome) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	repeated := slices.ContainsFunc(o.Tries, Try.overloaded)
+	switch {
+	case !x.s.Compare:
+		return false
+	case !o.Results.Overloaded():
+		x.futileRepeats = 0
+		return false
+	case repeated:
+		x.futileRepeats++
+		return false
+	}
+	return x.futileRepeats < maxFutileRepeats && (o.State == Expected || o.State == Undecided)
 }
 
 // writePages writes the summary's HTML pages to a folder.
@@ -51,12 +103,12 @@ func (m Summary) writePages(dir rundir.Folder) error {
 	return dir.WriteFile(PageFile, func(w io.Writer) error { return reports.WriteCompareHTML(w, m.comparison(), reports.Baseline{}) })
 }
 
-// answerText returns the comparison's answer for the terminal, or "".
+// answerText returns the comparison's table for the terminal, or "".
 func (m Summary) answerText() string {
 	if !m.Suite.Compare {
 		return ""
 	}
-	if text := m.comparison().AnswerText(); text != "" {
+	if text := m.comparison().SummaryText(); text != "" {
 		return "\n" + text + "\n"
 	}
 	return ""
@@ -82,8 +134,12 @@ func (m Summary) writeAnswer(b *bytes.Buffer) bool {
 			b.WriteString(strings.Repeat("|---", len(row)) + "|\n")
 		}
 	}
-	if c.Answer != nil {
-		b.WriteString("\n")
+	if c.Answer == nil {
+		return false
 	}
-	return c.Answer != nil
+	for _, remark := range c.Remarks() {
+		fmt.Fprintf(b, "\n%s\n", plain.Markdown(remark))
+	}
+	b.WriteString("\n")
+	return true
 }

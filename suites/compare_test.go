@@ -1,11 +1,14 @@
 package suites
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -42,5 +45,41 @@ func TestComparingSuiteLinksToItsRuns(t *testing.T) {
 	}
 	if _, err := Read(strings.NewReader("name: a\ncompare: often\nruns: [{}]\n"), "s.yaml"); err == nil || !strings.Contains(err.Error(), "s.yaml:2:10") {
 		t.Errorf("compare: often gives %v", err)
+	}
+}
+
+func TestOverloadedRunsAreRepeated(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		head       string
+		overloaded []bool // of the attempts, in order
+	}{
+		"one busy moment":    {"compare: true\n", []bool{true, false, false, false, false}},
+		"the load stays":     {"compare: true\n", []bool{true, true, true, true, true, true}},
+		"it comes back":      {"compare: true\n", []bool{true, true, false, true, true, true, true}},
+		"nothing to compare": {"", []bool{true, true, true, true}},
+	} {
+		s, err := Read(strings.NewReader("name: a\n"+c.head+"runs: [{name: x, repeat: 4, expect: any}]\n"), "s.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		attempts := 0
+		run := func(context.Context, faultline.Test) (faultline.Run, error) {
+			r := rundir.Results{Verdict: checker.Valid, Ops: rundir.Ops{Count: rundir.Count{Total: 100, OK: 100}}}
+			r.Load = &rundir.Load{Overloaded: attempts >= len(c.overloaded) || c.overloaded[attempts]}
+			if attempts == 0 {
+				r.Verdict, r.Totals = checker.Invalid, map[string]checker.Total{"stale-read": {Count: 77}}
+			}
+			attempts++
+			folder := rundir.Folder{Path: t.TempDir()}
+			return faultline.Run{Results: r, Folder: folder.Path}, folder.WriteResults(r)
+		}
+		m := Sum(s, Execute(t.Context(), s, Options{Run: run, Now: time.Now}))
+		if attempts != len(c.overloaded) || m.State() != Expected {
+			t.Errorf("%s: %d attempts, want %d; %s", name, attempts, len(c.overloaded), m.Sentence())
+		}
+		if s.Compare && !strings.Contains(m.answerText(), " 77 ") {
+			t.Errorf("%s: the stale reads of the first attempt are missing:\n%s", name, m.answerText())
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -41,13 +42,16 @@ type Outcome struct {
 	Tries []Try `json:"tries,omitempty"`
 }
 
-// Try is an attempt at a run whose verdict was unknown. The run was then repeated with the same
-// seed.
+// Try is an attempt at a run whose verdict was unknown, or whose machine was overloaded. The run was
+// then repeated with the same seed.
 type Try struct {
 	Why    string        `json:"why"`
 	Folder string        `json:"folder,omitempty"`
 	Took   time.Duration `json:"took_ns"`
 }
+
+// overloaded reports whether the run was repeated because of the machine's load.
+func (t Try) overloaded() bool { return t.Why == verdict.Overloaded }
 
 // failure returns the reason why the run could not be tested, or nil.
 func (o Outcome) failure() error {
@@ -117,6 +121,8 @@ type execution struct {
 	begun    time.Time
 	mu       sync.Mutex
 	outcomes []Outcome
+
+	futileRepeats int // repeats in a row in which the machine was overloaded again
 }
 
 // plan creates the list of all runs, with the outcomes of those that are already done.
@@ -174,11 +180,16 @@ func (x *execution) one(ctx context.Context, i int) {
 	x.set(i, func(o *Outcome) { o.State = Running })
 	for {
 		last := x.try(ctx, c, x.outcomes[i])
-		if last.State != Undecided || len(last.Tries) == c.Retries || x.finished(ctx) {
+		t := Try{Why: last.Why(c.Expect), Folder: last.Folder, Took: last.Took}
+		if x.repeatsOverloaded(last) {
+			t.Why = verdict.Overloaded
+		}
+		unknown := last.State == Undecided && len(last.Tries) < c.Retries
+		if !unknown && !t.overloaded() || x.finished(ctx) {
 			x.set(i, func(o *Outcome) { *o = last })
 			return
 		}
-		x.set(i, func(o *Outcome) { o.Tries = append(o.Tries, Try{last.Why(c.Expect), last.Folder, last.Took}) })
+		x.set(i, func(o *Outcome) { o.Tries = append(o.Tries, t) })
 	}
 }
 

@@ -1,5 +1,5 @@
 name: models
-description: Each configuration runs the same register workload while one node is cut off from the other nodes for 1 s, and then the leader for 8 s.
+description: Clients read and write registers while two nodes are cut off from the others in turn for 1.5 s, and then the leader for 8 s.
 compare: true
 defaults:
   on: docker
@@ -7,8 +7,10 @@ defaults:
   concurrency: 4n # at each node, one client only reads and three also write; one of these moves
   keys: 20 # with fewer, later writes would hide most lost ones
   rate: 150 # far below capacity, so that latency is not time in a queue
-  # The first partition shows whether a follower returns stale data. The second outlasts every system's fail-over.
-  plan: '{time: 15s, steps: [{fault: partition:n2, at: 1s, for: 1s}, {fault: partition:leader, at: 3500ms, for: 8s}]}'
+  # In the first seconds, a JVM is still slow. Then n2 and n3 are cut off in turn, since one of them may be the
+  # leader, and only a follower can miss writes before a fail-over. The last partition outlasts every fail-over.
+  # After it, each key is written again, so that no read at a deposed primary counts as that node's final one.
+  plan: '{time: 22s, steps: [{fault: partition:n2, at: 3s, for: 1500ms}, {fault: partition:n3, at: 5500ms, for: 1500ms}, {fault: partition:leader, at: 8500ms, for: 8s}]}'
   opts:
     cas: 0 # a compare-and-set can fail although the node is available
     timeout: 500ms
@@ -24,9 +26,9 @@ runs:
   - name: etcd, serializable reads
     system: etcd
     opts: {reads: serializable, move: on-request}
-  - name: ZooKeeper, sync before reads
+  - name: ZooKeeper, sync reads
     system: zookeeper
-    opts: {reads: sync}
+    opts: {reads: sync} # each read follows a sync
   - name: ZooKeeper, local reads
     system: zookeeper
     opts: {reads: local}
@@ -36,7 +38,7 @@ runs:
   - name: Redis Sentinel, WAIT 1
     system: redis
     opts: {mode: sentinel, follow: 500ms, wait: 1}
-  - name: Redis, fixed primary, replica reads
+  - name: Redis, replica reads
     system: redis
     opts: {mode: replicated, reads: replica, move: on-request} # as RouteRandomly of go-redis spreads reads
   - name: Redis Cluster

@@ -77,7 +77,7 @@ func (m Summary) Sentence() string {
 	for _, c := range m.Cases {
 		count[c.State]++
 		runs += len(c.Runs)
-		tries += len(c.Tries())
+		tries += len(slices.DeleteFunc(c.Tries(), Try.overloaded)) // the comparison counts those
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %d of %d cases as expected, in %d runs", m.Suite.Name, count[Expected], len(m.Cases), runs)
@@ -92,7 +92,7 @@ func (m Summary) Sentence() string {
 	return b.String() + "."
 }
 
-// Tries returns the attempts that were repeated because their verdict was unknown.
+// Tries returns the attempts that were repeated because of an unknown verdict or an overloaded machine.
 func (c CaseSummary) Tries() []Try {
 	var all []Try
 	for _, o := range c.Runs {
@@ -102,7 +102,12 @@ func (c CaseSummary) Tries() []Try {
 }
 
 // String returns the attempt as text: "repeated after unknown: REASON".
-func (t Try) String() string { return "repeated after unknown: " + t.Why }
+func (t Try) String() string {
+	if t.overloaded() {
+		return "repeated because " + t.Why
+	}
+	return "repeated after unknown: " + t.Why
+}
 
 // Bound describes how rare anomalies must be, given that none was found: "no anomaly in 10 runs; at
 // 95 % confidence, fewer than 26 % of all runs have one". It returns "" if any run was invalid or
