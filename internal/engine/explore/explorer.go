@@ -1,0 +1,60 @@
+package explore
+
+import (
+	"math/rand/v2"
+	"slices"
+)
+
+// A Case is a schedule for a scenario, which says what the clients do.
+type Case[S any] struct {
+	Scenario S
+	Schedule Schedule
+}
+
+// An Explorer keeps the cases that remain to be played, in numbered stages. It is not safe for concurrent use.
+type Explorer[S any] struct {
+	stageOf func(Case[S]) (stage int, wanted bool)
+	waiting map[int][]Case[S]
+}
+
+// New returns an explorer without cases. stageOf sets its bounds: a case that is not wanted is dropped, and so are
+// all that would extend it. A case must not have a lower stage than the one that it extends.
+func New[S any](stageOf func(Case[S]) (stage int, wanted bool)) *Explorer[S] {
+	return &Explorer[S]{stageOf: stageOf, waiting: map[int][]Case[S]{}}
+}
+
+// Add adds a case, if it is wanted.
+func (e *Explorer[S]) Add(c Case[S]) {
+	stage, wanted := e.stageOf(c)
+	if wanted {
+		e.waiting[stage] = append(e.waiting[stage], c)
+	}
+}
+
+// Extend adds the cases with one more decision than a case that was played.
+func (e *Explorer[S]) Extend(played Case[S], t Trace) {
+	if !t.Followed {
+		return
+	}
+	for _, d := range t.Options {
+		e.Add(Case[S]{played.Scenario, append(slices.Clip(played.Schedule), d)})
+	}
+}
+
+// Waiting returns the cases of a stage that were not taken yet. The caller must not change them.
+func (e *Explorer[S]) Waiting(stage int) []Case[S] { return e.waiting[stage] }
+
+// Take removes the oldest case of a stage, and returns it. With rng it takes a random one, which spreads a
+// search that may not end over all scenarios.
+func (e *Explorer[S]) Take(stage int, rng *rand.Rand) (c Case[S], ok bool) {
+	all := e.waiting[stage]
+	if len(all) == 0 {
+		return c, false
+	}
+	if rng != nil {
+		chosen := rng.IntN(len(all))
+		all[0], all[chosen] = all[chosen], all[0]
+	}
+	e.waiting[stage] = all[1:]
+	return all[0], true
+}

@@ -1,0 +1,71 @@
+package explore
+
+// Clients are two clients that each perform one operation. Their requests wait until Apply decides on them.
+type Clients interface {
+	// Await starts the client's operation if it has not begun, and returns the position of its next request. ready is
+	// false if the operation has ended, or waits for the other client.
+	Await(client int) (at Position, ready bool)
+	// CanRun reports whether the client's operation has not begun, or has sent a request with which it can go on.
+	CanRun(client int) bool
+	// AwaitAny is called when neither client can run. It returns a client that is ready again, or false if none will be.
+	AwaitAny() (client int, ok bool)
+	// Faults returns the faults that are possible at a client's next request.
+	Faults(at Position) []Decision
+	// Apply performs a decision on a client's next request. After Switch and Expire, the request still waits.
+	Apply(Decision)
+}
+
+// A Trace says how far a run has followed its schedule, and how it could have gone on.
+type Trace struct {
+	// Followed is false if the clients have ended before they reached all decisions.
+	Followed bool
+	// Options has each decision that was possible after the last one of the schedule.
+	Options []Decision
+}
+
+// Play lets the clients run to their end under a schedule. A client keeps running until it ends, waits or is
+// preempted by a switch.
+func Play(c Clients, s Schedule) Trace {
+	var options []Decision
+	current := A
+	// Switching back before a client has made a step would only undo the last switch.
+	mayPreempt := true
+	for {
+		at, ready := c.Await(current)
+		if !ready {
+			next, ok := successor(c, current)
+			if !ok {
+				return Trace{Followed: len(s) == 0, Options: options}
+			}
+			current, mayPreempt = next, false
+			continue
+		}
+		decision := Decision{Action: Deliver, At: at}
+		canSwitch := mayPreempt && c.CanRun(1-current)
+		switch {
+		case len(s) == 0:
+			if canSwitch {
+				options = append(options, Decision{Action: Switch, At: at})
+			}
+			options = append(options, c.Faults(at)...)
+		case s[0].At == at && (s[0].Action != Switch || canSwitch):
+			decision, s = s[0], s[1:]
+		}
+		c.Apply(decision)
+		switch decision.Action {
+		case Switch:
+			current, mayPreempt = 1-current, false
+		case Expire: // the client has made no step
+		default:
+			mayPreempt = true
+		}
+	}
+}
+
+// successor returns the client that runs when the current one cannot. This switch is free, since there is no choice.
+func successor(c Clients, current int) (client int, ok bool) {
+	if c.CanRun(1 - current) {
+		return 1 - current, true
+	}
+	return c.AwaitAny()
+}
