@@ -21,6 +21,16 @@ const (
 	AtomicOnce   = "each operation takes effect once, as a whole"
 )
 
+// The guarantees of a program's own operations.
+const (
+	LikeSerial   = "overlapping operations act as if one after the other"
+	AllOrNothing = "an interrupted operation happens wholly or not at all"
+	TrueOutcome  = "an operation reports its true outcome"
+	ExecutedOnce = "a request that is sent again takes effect once"
+	KeepsExpiry  = "keys keep their expiry"
+	NoErrors     = "no errors without a fault"
+)
+
 // The guarantees of all programs.
 const (
 	InRestart  = "safe in a restart of the servers"
@@ -35,6 +45,8 @@ const (
 	LateNotice   = "late-notice"
 	StaleCopy    = "stale-copy"
 	FailedWriter = "failed-writer"
+	TwoStores    = "two-stores"
+	Contention   = "contention"
 	// Setting stands for all other behavior that a system documents, such as stale reads at its replicas.
 	Setting = "setting"
 )
@@ -78,6 +90,16 @@ func Limitations() []Limitation {
 			FailedWriter, "a writer that fails halfway",
 			"A writer that fails between the store and the cache leaves every such cache stale.",
 			"give each entry a time to live",
+		},
+		{
+			TwoStores, "a client that fails between two stores",
+			"No transaction spans two stores, so a client that fails between its writes to them leaves only the first.",
+			"give cached entries a time to live, or record the second write in the first store and let a worker repeat it",
+		},
+		{
+			Contention, "two operations at the same time",
+			"An operation gives up without any effect, and returns what it would not return serially.",
+			"let the operation wait or try again, or raise Refused if its callers expect this answer",
 		},
 		{
 			Setting, "the servers' settings",

@@ -1,0 +1,206 @@
+package serial
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/faultline-dev/faultline/internal/facts/guarantee"
+)
+
+// Names of anomalies.
+const (
+	RaceCondition    = "race-condition"
+	PartialOperation = "partial-operation"
+	WrongOutcome     = "wrong-outcome"
+	RepeatedRequest  = "repeated-request"
+	BrokenInvariant  = "broken-invariant"
+	MissingExpiry    = "missing-expiry"
+	UnexpectedError  = "unexpected-error"
+)
+
+// A Judgement says whether the serial runs explain a run. The zero value means that they do.
+type Judgement struct {
+	// Anomaly is "" unless the run went wrong. Limitation is set if no code of the same design could avoid that.
+	Anomaly, Limitation string
+	// Key is the key that lacks its expiry.
+	Key string
+	// Undecided says why the serial runs neither explain the run nor rule it out.
+	Undecided string
+}
+
+// Passed reports whether the serial runs explain the run.
+func (j Judgement) Passed() bool { return j == Judgement{} }
+
+// Check compares a run with the serial runs. It reports an anomaly only if all orders that could explain the run
+// were learned, and if the repetitions of each agree.
+func (s *Spec) Check(r Run) Judgement {
+	run := newSample(r)
+	j := s.firstAnomaly(run)
+	if j.Anomaly == "" {
+		return j
+	}
+	if len(s.Missing(r)) > 0 {
+		return Judgement{Undecided: "a serial run is missing"}
+	}
+	if difference := s.Unstable(); difference != "" {
+		return Judgement{Undecided: difference + "; the results must not depend on chance or on short times"}
+	}
+	for i, op := range run.ops {
+		switch {
+		case op.Role == Prepare && !s.someSerialRunGives(op.Call, run.results[i]):
+			return Judgement{Undecided: fmt.Sprintf("%v gave %s before the test, unlike in the serial runs", op.Call, cell(op))}
+		case op.Role == Observe && op.Outcome == Refused && !s.someSerialRunGives(op.Call, run.results[i]):
+			return Judgement{Undecided: fmt.Sprintf("the observer %v was refused: %s", op.Call, op.Text)}
+		}
+	}
+	return j
+}
+
+// firstAnomaly returns the worst that a run shows: wrong data, then a missing expiry, an error, and a limitation.
+func (s *Spec) firstAnomaly(run *sample) Judgement {
+	j := s.checkResults(run)
+	if j.Anomaly != "" && j.Anomaly != UnexpectedError && j.Limitation == "" {
+		return j
+	}
+	if key := s.keyWithoutExpiry(run); key != "" {
+		return Judgement{Anomaly: MissingExpiry, Key: key}
+	}
+	return j
+}
+
+func (s *Spec) checkResults(run *sample) Judgement {
+	faulted, hasFault := run.ops.Faulted()
+	if s.explains(run, s.freedoms(hasFault)) {
+		// After an expiry or a fault, the invariant may fail as it does in the serial run which explains that.
+		if !hasFault && !run.ops.has(Expire) && run.breaksInvariant() {
+			return Judgement{Anomaly: BrokenInvariant}
+		}
+		return Judgement{}
+	}
+	if s.explains(run, s.freedoms(true)) {
+		return Judgement{Anomaly: UnexpectedError}
+	}
+	if s.explains(run, s.withSilentRefusals) {
+		return Judgement{Anomaly: RaceCondition, Limitation: guarantee.Contention}
+	}
+	failed := hasFault && s.hasUnknownOutcome(faulted)
+	switch {
+	case failed && faulted.Fault == BetweenStores && !run.ops.has(Retry):
+		return Judgement{Anomaly: PartialOperation, Limitation: guarantee.TwoStores}
+	case faulted.Fault == Resent:
+		return Judgement{Anomaly: RepeatedRequest}
+	case failed:
+		return Judgement{Anomaly: PartialOperation}
+	case hasFault:
+		return Judgement{Anomaly: WrongOutcome}
+	case run.breaksInvariant():
+		return Judgement{Anomaly: BrokenInvariant}
+	}
+	return Judgement{Anomaly: RaceCondition}
+}
+
+func (s *sample) breaksInvariant() bool {
+	return slices.ContainsFunc(s.ops, func(op Op) bool {
+		return op.Role == Invariant && (op.Outcome == Refused || op.Outcome == Returned && op.Text == "false")
+	})
+}
+
+// freedoms returns how each call may differ from its serial runs. With errorsAllowed, any tested call may end with an
+// error, as it may after a fault of either client.
+func (s *Spec) freedoms(errorsAllowed bool) func(Op) freedom {
+	return func(op Op) freedom {
+		switch {
+		case !op.Role.Tested():
+			return exact
+		case op.Role == Expire, s.hasUnknownOutcome(op), op.Outcome == Raised && errorsAllowed:
+			return wholeOrAbsent
+		case op.Outcome == Refused:
+			return exactOrAbsent
+		}
+		return exact
+	}
+}
+
+// hasUnknownOutcome reports whether a call has told its caller that a fault has interrupted it. Programs also do so by
+// a result that no serial run has, such as false or the status 500.
+func (s *Spec) hasUnknownOutcome(op Op) bool {
+	if op.Fault == "" || op.Outcome == Refused {
+		return false
+	}
+	return op.Outcome == Raised || op.Fault != Resent && !s.someSerialRunGives(op.Call, resultOf(op))
+}
+
+func (s *Spec) someSerialRunGives(c Call, result value) bool {
+	return slices.ContainsFunc(s.orders, func(o *order) bool { return o.gives(c, result) })
+}
+
+func (o *order) gives(c Call, result value) bool {
+	return slices.ContainsFunc(o.samples, func(one *sample) bool {
+		i := slices.Index(one.ops.Calls(), c)
+		return i >= 0 && o.pattern.fits(one.results[i], result)
+	})
+}
+
+// withSilentRefusals is like freedoms, but lets a call give up without raising Refused, for example when another
+// client holds a lock. The call must change the state in some serial order, and must have a result that it never has
+// when it does.
+func (s *Spec) withSilentRefusals(op Op) freedom {
+	usual := s.freedoms(true)(op)
+	if usual != exact || op.Role != Test || op.Fault != "" {
+		return usual
+	}
+	changesState := false
+	for _, o := range s.orders {
+		at := slices.Index(o.tested, op.Call)
+		if at < 0 {
+			continue
+		}
+		without := s.find(slices.Delete(slices.Clone(o.tested), at, at+1))
+		if without == nil || o.endsLike(without) {
+			continue
+		}
+		if o.gives(op.Call, resultOf(op)) {
+			return exact
+		}
+		changesState = true
+	}
+	if changesState {
+		return exactOrAbsent
+	}
+	return exact
+}
+
+// endsLike reports whether the observers see the same state after both orders.
+func (o *order) endsLike(other *order) bool {
+	one := other.samples[0]
+	for i, op := range one.ops {
+		if op.Role == Observe && !o.gives(op.Call, one.results[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+// keyWithoutExpiry returns a key that has no expiry after a run, although it has one whenever a serial run leaves it.
+func (s *Spec) keyWithoutExpiry(run *sample) string {
+	for _, key := range slices.Sorted(maps.Keys(run.expiries)) {
+		if !run.expiries[key] && s.alwaysExpires(key) {
+			return key
+		}
+	}
+	return ""
+}
+
+func (s *Spec) alwaysExpires(key string) (always bool) {
+	for _, o := range s.orders {
+		for _, one := range o.samples {
+			expires, exists := one.expiries[key]
+			if exists && !expires {
+				return false
+			}
+			always = always || exists
+		}
+	}
+	return always
+}

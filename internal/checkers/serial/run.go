@@ -1,0 +1,163 @@
+// Package serial checks a program's own operations against what the same code does when they run one after the
+// other. A Spec learns that from serial runs, and Porcupine checks a concurrent run against it.
+package serial
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// The clients of a run. A and B perform the tested operations, and C observes.
+const (
+	A = iota
+	B
+	C
+	// Stores stands for faultline itself, which lets keys expire and lists them.
+	Stores
+	clientCount
+)
+
+// A Role says what a call is for.
+type Role string
+
+const (
+	// Prepare brings the stores into the state in which the test begins.
+	Prepare Role = "prepare"
+	// Test is a tested operation, and TestObserver one that the program has declared as an observer.
+	Test         Role = "test"
+	TestObserver Role = "test-observer"
+	// Retry repeats a tested operation whose outcome was unknown.
+	Retry Role = "retry"
+	// Expire lets the key F expire.
+	Expire Role = "expire"
+	// ListKeys returns an object that says for each key of the stores whether it has an expiry.
+	ListKeys Role = "list-keys"
+	// Observe and Invariant look at the final state. The invariant returns whether it holds.
+	Observe   Role = "observe"
+	Invariant Role = "invariant"
+)
+
+// Tested reports whether calls with this role can overlap.
+func (r Role) Tested() bool { return r == Test || r == TestObserver || r == Retry || r == Expire }
+
+// A Call is an operation with its argument.
+type Call struct {
+	Role   Role
+	Client int
+	F      string
+	Value  int64
+}
+
+// String returns a text such as "A's redeem".
+func (c Call) String() string {
+	switch c.Role {
+	case Expire:
+		return "the expiry of " + c.F
+	case Observe, Invariant:
+		return c.F
+	case Retry:
+		return "the retry of " + c.F
+	default:
+		return fmt.Sprintf("%c's %s", 'A'+c.Client, c.F)
+	}
+}
+
+// An Outcome says how a call has ended.
+type Outcome uint8
+
+const (
+	// Returned means that it has a result.
+	Returned Outcome = iota
+	// Refused means that the program has declared that it had no effect.
+	Refused
+	// Raised means that it has ended with an error, or that its client has died.
+	Raised
+)
+
+// A Fault says how an injected fault has affected a call. It is "" if there was none.
+type Fault string
+
+const (
+	// Interrupted means that a connection has broken, or that the client was killed.
+	Interrupted Fault = "interrupted"
+	// BetweenStores is like Interrupted, between writes that no transaction could have joined.
+	BetweenStores Fault = "between-stores"
+	// Resent means that a reply was lost, and that the client has sent the executed request again.
+	Resent Fault = "resent"
+)
+
+// An Op is a call that has ended.
+type Op struct {
+	Call
+
+	Outcome Outcome
+	// Text is the result as JSON, or else the error.
+	Text  string
+	Fault Fault
+	// Begin and End order the calls of one run.
+	Begin, End int64
+}
+
+// A Run lists the calls that followed one reset of the stores, in the order in which they began.
+type Run []Op
+
+// Tested returns the calls that can overlap.
+func (r Run) Tested() Run {
+	return slices.DeleteFunc(slices.Clone(r), func(op Op) bool { return !op.Role.Tested() })
+}
+
+// Calls returns the calls without their results.
+func (r Run) Calls() (all []Call) {
+	for _, op := range r {
+		all = append(all, op.Call)
+	}
+	return all
+}
+
+// Faulted returns the call that a fault has affected.
+func (r Run) Faulted() (_ Op, found bool) {
+	i := slices.IndexFunc(r, func(op Op) bool { return op.Fault != "" })
+	if i < 0 {
+		return Op{}, false
+	}
+	return r[i], true
+}
+
+// has reports whether some call has this role.
+func (r Run) has(role Role) bool {
+	return slices.ContainsFunc(r, func(op Op) bool { return op.Role == role })
+}
+
+// staysOpen reports whether a call may take effect after it has ended, as long as nobody has observed the final
+// state. For example, a later operation may complete what a dead client has begun.
+func (r Run) staysOpen(op Op) bool {
+	return op.Role == Expire || op.Role.Tested() && op.Outcome == Raised && !r.has(Retry)
+}
+
+// Orders returns the serial orders that can explain a run: the permutations of all subsets of its tested calls that
+// keep a call behind those which had ended before it began. The longest come first.
+func Orders(r Run) (all [][]Call) {
+	var extend func(order, rest Run)
+	extend = func(order, rest Run) {
+		all = append(all, order.Calls())
+		for i, next := range rest {
+			beganLater := func(placed Op) bool { return next.End < placed.Begin && !r.staysOpen(next) }
+			if !slices.ContainsFunc(order, beganLater) {
+				extend(append(slices.Clip(order), next), slices.Delete(slices.Clone(rest), i, i+1))
+			}
+		}
+	}
+	extend(nil, r.Tested())
+	slices.SortStableFunc(all, func(a, b []Call) int { return len(b) - len(a) })
+	return all
+}
+
+// errorClass returns the start of an error, such as "KeyError". The rest often names a row or an address.
+func errorClass(text string) string {
+	end := strings.IndexAny(text, "(:0123456789\"'")
+	if end < 0 {
+		return text
+	}
+	return strings.TrimSpace(text[:end])
+}
