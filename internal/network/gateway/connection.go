@@ -1,11 +1,13 @@
 package gateway
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"io"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,6 +18,8 @@ import (
 
 const (
 	readSize = 16 << 10
+	// pauseWait is how long a client may take between the writes of one request. After that it may have begun a pipeline.
+	pauseWait = 10 * time.Millisecond
 	// restWait is how long the start of a message waits for its rest. After that the parser may be wrong,
 	// and the sender may be waiting for an answer.
 	restWait = time.Second
@@ -24,6 +28,8 @@ const (
 	replyWait = 200 * time.Millisecond
 	// maxPending limits the remembered requests of a connection, since some never get a reply.
 	maxPending = 4096
+	// shortestTimeout is below the timeouts of drivers. After a shorter hold, no client has given up.
+	shortestTimeout = 20 * time.Millisecond
 )
 
 // A connection joins a client with a node.
@@ -32,6 +38,7 @@ type connection struct {
 	to           string
 	routes       wire.Routes
 	client, node net.Conn
+	fromClient   *bufio.Reader
 	end          context.CancelFunc
 	muted        atomic.Bool
 	sent         atomic.Bool // everything that the client will ever send has reached the node
@@ -60,6 +67,7 @@ func (g *Gateway) forward(client net.Conn, to string) {
 	}
 	context.AfterFunc(ctx, func() { _ = node.Close() })
 	c := &connection{gateway: g, to: to, client: client, node: node, end: cancel, pending: map[int64]pending{}}
+	c.fromClient = bufio.NewReader(client)
 	g.mu.Lock()
 	c.routes = g.routes
 	g.mu.Unlock()
@@ -67,36 +75,44 @@ func (g *Gateway) forward(client net.Conn, to string) {
 	defer g.open.Delete(c)
 	var sending sync.WaitGroup
 	sending.Go(func() {
-		c.copy(ctx, wire.Client, client)
+		c.copy(ctx, wire.Client, client, c.fromClient)
 		relay.End(node, io.EOF) // the node may still answer
 		c.sent.Store(true)
 		if c.deaf.Load() {
 			cancel()
 		}
 	})
-	c.copy(ctx, wire.Server, node)
+	c.copy(ctx, wire.Server, node, node)
 	cancel()
 	sending.Wait()
 }
 
 // copy passes on what one side sends, until the end of its stream. A cut holds back both data and that
 // end, as TCP does when its packets are lost.
-func (c *connection) copy(ctx context.Context, side wire.Side, from net.Conn) {
+func (c *connection) copy(ctx context.Context, side wire.Side, from net.Conn, stream io.Reader) {
 	chunk := make([]byte, readSize)
 	var rest []byte // the start of a message
+	paused := false // the sender has stopped within that message
 	for {
 		var deadline time.Time
-		if len(rest) > 0 && c.routes == nil { // with routes the protocol is known, and must be followed
+		switch {
+		case len(rest) == 0 || c.routes != nil: // with routes the protocol is known, and must be followed
+		case side == wire.Client && !paused:
+			deadline = time.Now().Add(pauseWait)
+		default:
 			deadline = time.Now().Add(restWait)
 		}
 		_ = from.SetReadDeadline(deadline) // if it is closed, Read fails
-		n, err := from.Read(chunk)
+		n, err := stream.Read(chunk)
 		c.stall(ctx)
-		if err != nil && len(rest) > 0 {
-			c.mu.Lock()
+		paused = side == wire.Client && !paused && errors.Is(err, os.ErrDeadlineExceeded)
+		c.mu.Lock()
+		if paused {
+			c.talk.Pause()
+		} else if err != nil && len(rest) > 0 {
 			c.talk.GiveUp()
-			c.mu.Unlock()
 		}
+		c.mu.Unlock()
 		rest = append(rest, chunk[:n]...)
 		used, ok := c.relay(ctx, side, rest)
 		if !ok || err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
@@ -121,7 +137,7 @@ func (c *connection) relay(ctx context.Context, side wire.Side, b []byte) (used 
 	}
 	var unsent []byte
 	for {
-		m := c.inspect(side, b[used:])
+		m := c.inspect(side, b[used:], nil)
 		if m.size == 0 {
 			return used, c.write(ctx, side, unsent)
 		}
@@ -129,6 +145,10 @@ func (c *connection) relay(ctx context.Context, side wire.Side, b []byte) (used 
 		if m.catch == nil {
 			unsent = append(unsent, m.out...)
 			continue
+		}
+		if m.catch.batch {
+			more, ok := c.relayBatch(ctx, unsent, m, b[used:])
+			return used + more, ok
 		}
 		ok = c.write(ctx, side, unsent) && c.hold(ctx, m.catch) && c.write(ctx, side, m.out)
 		if ok && m.answered != nil {
@@ -140,6 +160,30 @@ func (c *connection) relay(ctx context.Context, side wire.Side, b []byte) (used 
 		}
 		unsent = nil
 	}
+}
+
+// relayBatch holds a request together with the whole messages in rest, and returns the size of these. before precedes
+// the request, and is not held.
+func (c *connection) relayBatch(ctx context.Context, before []byte, first inspected, rest []byte) (used int, ok bool) {
+	defer close(first.catch.done)
+	batch := slices.Clone(first.out)
+	for {
+		m := c.inspect(wire.Client, rest[used:], first.note)
+		if m.size == 0 {
+			break
+		}
+		batch, used = append(batch, m.out...), used+m.size
+	}
+	caught := time.Now()
+	if !c.write(ctx, wire.Client, before) || !c.hold(ctx, first.catch) {
+		return used, false
+	}
+	if time.Since(caught) > shortestTimeout {
+		_ = c.client.SetReadDeadline(time.Now().Add(time.Millisecond)) // if it is closed, Peek fails
+		_, err := c.fromClient.Peek(1)
+		first.catch.abandoned.Store(err != nil && !errors.Is(err, os.ErrDeadlineExceeded))
+	}
+	return used, c.write(ctx, wire.Client, batch)
 }
 
 func awaitReply(ctx context.Context, answered <-chan struct{}) {
@@ -155,14 +199,15 @@ type inspected struct {
 	size     int    // as it was received; 0 if it is incomplete
 	out      []byte // what the other side gets
 	catch    *Catch
+	note     any
 	answered chan struct{} // of a request: closed when its reply arrives
 }
 
 // inspect reads the next message, and shows it to the tap.
-func (c *connection) inspect(side wire.Side, b []byte) (m inspected) {
+func (c *connection) inspect(side wire.Side, b []byte, leader any) (m inspected) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p := &Passage{Message: c.talk.Next(side, b), To: c.to}
+	p := &Passage{Message: c.talk.Next(side, b), To: c.to, Leader: leader}
 	if p.Size == 0 {
 		return m
 	}
@@ -176,6 +221,7 @@ func (c *connection) inspect(side wire.Side, b []byte) (m inspected) {
 		defer close(request.answered)
 	}
 	m.catch = c.gateway.Tap(p)
+	m.note = p.Note
 	if p.Kind == wire.Request {
 		if len(c.pending) >= maxPending {
 			clear(c.pending)

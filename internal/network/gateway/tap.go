@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/faultline-dev/faultline/internal/network/wire"
 )
@@ -18,6 +19,9 @@ type Passage struct {
 	To string
 	// Note is what the tap has stored here when it saw the request. So it recognizes the reply.
 	Note any
+	// Leader is the Note of the request that a batch catch has stopped, if this message has come with it. The tap
+	// must not catch such a message.
+	Leader any
 }
 
 // A Catch stops a message, and all that follow it in its direction, until Deliver or Reset is called.
@@ -28,6 +32,9 @@ type Catch struct {
 	mute    func()
 	muted   chan struct{}
 	done    chan struct{}
+
+	batch     bool
+	abandoned atomic.Bool
 }
 
 // NewCatch returns a catch for one message.
@@ -36,6 +43,18 @@ func NewCatch() *Catch {
 	c.mute = sync.OnceFunc(func() { close(c.muted) })
 	return c
 }
+
+// NewBatchCatch returns a catch for a request and for all messages that the client has sent together with it. They
+// are delivered together, as they would have reached the server, and Done does not wait for a reply.
+func NewBatchCatch() *Catch {
+	c := NewCatch()
+	c.batch = true
+	return c
+}
+
+// Abandoned reports whether the client had closed its connection before a batch was delivered, as drivers do after
+// a timeout.
+func (c *Catch) Abandoned() bool { return c.abandoned.Load() }
 
 // Deliver passes the message on, even if its sender has closed the connection by now.
 func (c *Catch) Deliver() { c.decide.Do(func() { close(c.decided) }) }

@@ -25,6 +25,11 @@ type postgres struct {
 	unsynced    bool // something was executed that the next Sync may commit
 	requests    int64
 	waiting     []step
+
+	paused  bool   // the client has sent nothing for a moment
+	backend uint32 // the server's process
+	// uncommitted is set if the open transaction may have changed data.
+	inTransaction, uncommitted bool
 }
 
 // A portal is a statement with its parameters.
@@ -41,7 +46,7 @@ type step struct {
 	batch     *batch
 }
 
-// A batch is the client's messages up to a Query, Sync or Flush.
+// A batch is the client's messages up to a Query, Sync or Flush, or up to an Execute after which it pauses.
 type batch struct {
 	id     int64 // 0 for plumbing, and once the reply was reported
 	secret bool
@@ -114,6 +119,19 @@ func pgMessages(b []byte, last func(index int, kind byte) bool) (all []pgMessage
 	return nil, 0, nil
 }
 
+// pgPipeline reads all of b if it ends with an Execute. The server executes that at once, and a client with a pipeline
+// may send its Sync only much later.
+func pgPipeline(b []byte) (all []pgMessage, size int) {
+	for size < len(b) {
+		more, n, _ := pgMessages(b[size:], func(_ int, kind byte) bool { return kind == 'E' })
+		if n == 0 {
+			return nil, 0
+		}
+		all, size = append(all, more...), size+n
+	}
+	return all, size
+}
+
 // request reads a batch. One that only prepares statements is plumbing, since drivers cache these.
 func (p *postgres) request(b []byte) (Message, error) {
 	const (
@@ -121,7 +139,12 @@ func (p *postgres) request(b []byte) (Message, error) {
 		answered = extended + "QFS" // Query, FunctionCall, Sync
 	)
 	messages, size, err := pgMessages(b, func(_ int, kind byte) bool { return !oneOf(kind, extended) })
+	if size == 0 && err == nil && p.paused {
+		messages, size = pgPipeline(b)
+	}
+	p.paused = false
 	m, current := Message{Size: size}, &batch{}
+	access := Access{ReadOnly: true, Backend: p.backend}
 	var texts []string
 	for _, message := range messages {
 		subject, err := p.subject(message)
@@ -134,6 +157,11 @@ func (p *postgres) request(b []byte) (Message, error) {
 		current.secret = current.secret || subject.secret || subject.statement.secret
 		if oneOf(message.kind, "EQF") || message.kind == 'S' && p.unsynced && texts == nil {
 			m.Name, texts = cmp.Or(m.Name, subject.statement.name), listed(texts, subject.text)
+			if access.Shape == "" || access.Shape == "BEGIN" { // some drivers send BEGIN with the first statement
+				access.Shape = subject.statement.shape()
+			}
+			commits := p.commits(subject.statement)
+			access.ReadOnly = access.ReadOnly && !commits
 		}
 		if oneOf(message.kind, "EQS") {
 			p.unsynced = message.kind == 'E'
@@ -143,7 +171,7 @@ func (p *postgres) request(b []byte) (Message, error) {
 		p.requests++
 		current.id = p.requests
 		m.Kind, m.ID, m.Text = Request, current.id, strings.Join(texts, "; ")
-		m.Heartbeat = m.Text == emptyStatement
+		m.Heartbeat, m.Access = m.Text == emptyStatement, access
 	}
 	return m, err
 }

@@ -104,6 +104,15 @@ func (p *postgres) follow(m pgMessage, r *results) (err error) {
 	}
 	p.waiting = remaining(p.waiting, m.kind)
 	switch m.kind {
+	case 'K':
+		var key pgproto3.BackendKeyData
+		err = key.Decode(m.body)
+		p.backend = key.ProcessID
+	case 'Z':
+		if len(p.waiting) == 0 { // otherwise later requests have changed the state since
+			p.inTransaction = string(m.body) != "I"
+			p.uncommitted = p.uncommitted && p.inTransaction
+		}
 	case 't':
 		var description pgproto3.ParameterDescription
 		err = description.Decode(m.body)

@@ -77,6 +77,7 @@ func (r *redis) request(v resp) (Message, error) {
 		r.requests++
 		c.id = r.requests
 		m = Message{Kind: Request, ID: c.id, Name: c.name, Text: c.text, Heartbeat: c.name == "PING", Lease: c.lease}
+		m.Access = redisAccess(v)
 	}
 	r.waiting = append(r.waiting, c)
 	return m, nil

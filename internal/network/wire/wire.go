@@ -32,6 +32,8 @@ type Message struct {
 	// Heartbeat is set for a request that only keeps a session or connection alive.
 	Heartbeat bool
 	Lease     Lease
+	// Access describes a request further.
+	Access Access
 }
 
 // Side is the sender of some bytes.
@@ -80,7 +82,18 @@ func (c *Conversation) Next(from Side, b []byte) Message {
 		return c.Next(from, b)
 	}
 	m.Name, m.Text = line(m.Name), line(m.Text)
+	if m.Kind == Request && m.Access.Shape == "" {
+		m.Access.Shape = m.Name
+	}
 	return m
+}
+
+// Pause says that the client has stopped within a message. If the server could act on the bytes so far, the next call
+// of Next returns them as a message.
+func (c *Conversation) Pause() {
+	if p, ok := c.parser.(*postgres); ok {
+		p.paused = true
+	}
 }
 
 // GiveUp treats the rest of the connection as an unknown protocol, which never needs more bytes.

@@ -92,6 +92,7 @@ func (z *zookeeper) request(j *jute) Message {
 	} else {
 		m.Text = j.operation(op)
 	}
+	m.Access = zookeeperAccess(m.Name, m.Text)
 	return m
 }
 
