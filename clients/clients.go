@@ -143,6 +143,8 @@ type System struct {
 	// Connection tells client programs how to find the nodes. `at` returns the addresses of a port on all
 	// nodes, in their order.
 	Connection func(at func(port string) []string, o options.Values) Connection
+	// Stores lists the servers that client programs find under their names. It is nil if faultline cannot reset them.
+	Stores []Store
 	// Members returns the functions that change the cluster's membership during a run. It is also
 	// called with a nil rt before the cluster starts, to check that membership changes are
 	// supported.

@@ -47,6 +47,7 @@ func All(bugs []clients.Bug) []clients.System {
 		nats.System(),
 		cached(etcd.System(), "heartbeat", "election"),
 		cached(raft.System(nil)),
+		cached(postgres.System()),
 	}
 }
 

@@ -93,6 +93,7 @@ func System() clients.System {
 		Formed:     formed.ByViewsOrKey(view, Open),
 		Guide:      guide(),
 		Connection: connection,
+		Stores:     stores(),
 		Protocol:   protocol(),
 		Clean:      clean,
 		Status:     describe,

@@ -50,6 +50,8 @@ func (l Layers) System() clients.System {
 		Check: func(o options.Values) error {
 			return errors.Join(check(l.Cache, optionsOf(l.Cache, o)), check(l.Store, optionsOf(l.Store, o)))
 		},
+		Init:     l.initialize,
+		Stores:   slices.Concat(l.Cache.Stores, l.Store.Stores),
 		Ready:    l.ready,
 		Formed:   l.formed,
 		Guide:    clients.Guide{Changed: l.changes},
@@ -66,6 +68,13 @@ func (l Layers) System() clients.System {
 			return l.Store.Leader(ctx, c, rt, optionsOf(l.Store, o))
 		},
 	}
+}
+
+func (l Layers) initialize(ctx context.Context, c cluster.Cluster, o options.Values) error {
+	if l.Store.Init == nil {
+		return nil
+	}
+	return l.Store.Init(ctx, c, optionsOf(l.Store, o))
 }
 
 // changes lists the changed settings of both layers.

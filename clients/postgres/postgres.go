@@ -107,6 +107,7 @@ func System() clients.System {
 		Configured: configured,
 		Guide:      guide(),
 		Connection: connection,
+		Stores:     stores(),
 		Protocol:   protocol(),
 		Clean:      clean,
 		Status:     status,

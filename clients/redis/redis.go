@@ -38,6 +38,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/internal/formed"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -82,7 +83,8 @@ func System() clients.System {
 		Doc:  "Redis as a single node, replicated, with Sentinel or as a cluster; from Debian, conda-forge or an image",
 		Options: append([]options.Option{
 			{
-				Name: "mode", Kind: options.String, Default: sentinel, Mode: true, For: forDurability(single),
+				Name: "mode", Kind: options.String, Default: sentinel, Mode: true,
+				For:    map[string]string{"durability": single, appdata.Workload: single},
 				Values: []string{single, replicated, sentinel, clustered, independent},
 				Doc:    "how the nodes are connected; independent masters do not replicate",
 			},
@@ -129,6 +131,7 @@ func System() clients.System {
 		Formed:     func(ctx context.Context, nodes []clients.Target) error { return formed.ByViews(ctx, nodes, view) },
 		Guide:      guide(),
 		Connection: connection,
+		Stores:     stores(),
 		Clean:      clean,
 		Status:     status,
 		Failover:   failover,

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -74,6 +75,8 @@ type Client struct {
 	program *program // nil for none
 	seat    *seat    // nil unless the program belongs to a Pool
 	data    *data
+	// unlearned is set if the program has not said yet which operations it has.
+	unlearned bool
 
 	mu   sync.Mutex
 	hold hold
@@ -113,6 +116,9 @@ func (c *Client) has(f string) bool { return slices.Contains(c.Operations, f) }
 
 // For implements workloads.Varied.
 func (c *Client) For(workload string) (any, error) {
+	if c.declaresOwn() || workload == appdata.Workload {
+		return c.forOwn(workload)
+	}
 	i := slices.IndexFunc(workloads(), func(n needs) bool { return n.workload == workload })
 	if i < 0 {
 		var names []string

@@ -112,7 +112,7 @@ func (d *Driver) methods() any {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.found.Operations == nil {
-		return Unconnected(operations()...)
+		return &Client{greeting: greeting{Operations: operations()}, unlearned: true}
 	}
 	return &Client{greeting: d.found}
 }
@@ -147,6 +147,7 @@ func (d *Driver) learn(ctx context.Context, o options.Values, c cluster.Cluster)
 		nodes.add(name, d.system.Ports, func(cluster.Port) string { return nowhere })
 	}
 	h := d.hello(nodes, d.settings.Nodes, clients.Target{Node: cluster.Node{Name: d.settings.Nodes[0]}, Options: o, Timeout: d.settings.Timeout})
+	h.Probe = true
 	p, err := d.start(starting, c, o, gateway.New(), nil, io.Discard)
 	if err != nil {
 		return err
@@ -239,7 +240,7 @@ func (d *Driver) hello(a addresses, nodes []string, t clients.Target) hello {
 	return hello{
 		Node: t.Node.Name, Address: a[t.Node.Name][d.firstPort()], Ports: a[t.Node.Name], Options: t.Options, Timeout: t.Timeout.Seconds(),
 		Nodes: a, Addresses: a.of(nodes, d.firstPort()), URL: c.URL, Sentinels: c.Sentinels, Master: c.Master,
-		Workload: d.settings.Workload, TTL: d.settings.TTL.Seconds(),
+		Workload: d.settings.Workload, TTL: d.settings.TTL.Seconds(), Stores: d.stores(a[nodes[0]], access),
 		User: access.User, Password: access.Password, TLS: access.TLS != nil,
 	}
 }
@@ -308,6 +309,9 @@ func (d *Driver) route(t clients.Target, cuts bool) (r route, err error) {
 // start starts the program. It closes g when the program ends, or cannot be started.
 func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values, g *gateway.Gateway, hosts []gateway.Host, log io.Writer) (*program, error) {
 	args, dir, stderr := d.system.Client.Command, d.system.Client.Dir, &local.Tail{}
+	if d.system.Client.Serve != nil {
+		return newProgram(serve(d.system.Client, g), stderr), nil
+	}
 	var err error
 	if d.system.File != "" {
 		if args, err = placeholder.ExpandAll(args, place{options: o}.value); err != nil {

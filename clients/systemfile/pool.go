@@ -198,7 +198,7 @@ func (s *seat) start(l *instance, t clients.Target) error {
 	case errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf(`the client program did not connect and print {"ready":true} within %v, %d times --opt client-start%s`, crowded*d.settings.Start, crowded, words(l.program.stderr))
 	case err != nil:
-		return fmt.Errorf("while it connected, %w", err)
+		return d.WithNetworkHint(fmt.Errorf("while it connected, %w", err))
 	case json.Unmarshal(line, &ready) != nil || !ready.Ready:
 		return &ProgramError{Err: fmt.Errorf(`the client program printed %s; expected {"ready":true}, and messages on standard error`, excerpt(line)), Fatal: true}
 	}

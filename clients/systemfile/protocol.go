@@ -37,6 +37,10 @@ type hello struct {
 	Master    string   `json:"master,omitempty"`
 	Workload  string   `json:"workload,omitempty"`
 	TTL       float64  `json:"ttl,omitempty"` // of the workload's leases or sessions, in seconds
+	// Stores has the servers of a built-in system by their names, such as "redis" and "postgres".
+	Stores map[string]store `json:"stores,omitempty"`
+	// Probe is set if faultline only wants the first answer, and no node is running.
+	Probe bool `json:"probe,omitempty"`
 	// The fields below are set only for an existing cluster (clients.Existing).
 	User     string `json:"user,omitempty"`
 	Password string `json:"password,omitempty"`
@@ -58,6 +62,12 @@ type greeting struct {
 	TTLStep    float64  `json:"ttl_step"`  // its cache supports only multiples of these seconds
 	Staleness  float64  `json:"staleness"` // seconds for which its cache may return a replaced value
 	Library    string   `json:"library"`
+
+	// These are explained at appdata.Declaration.
+	Observers []string `json:"observers"`
+	Retried   []string `json:"retried"`
+	Setup     bool     `json:"setup"`
+	Invariant bool     `json:"invariant"`
 }
 
 // question is a request to perform an operation.
@@ -66,6 +76,8 @@ type question struct {
 	F     string `json:"f"`
 	Key   string `json:"key,omitempty"`
 	Value any    `json:"value"`
+	// Fixture is the result of the setup of a program with its own operations.
+	Fixture json.RawMessage `json:"fixture,omitempty"`
 }
 
 // answer is the program's answer to a question.
@@ -124,10 +136,14 @@ func greet(ctx context.Context, p Pipe, h hello) (greeting, error) {
 	case json.Unmarshal(b, &g) != nil || len(g.Operations) == 0:
 		return g, fmt.Errorf("the client program printed %s; %s", excerpt(b), expected)
 	}
+	if g.declaresOwn() {
+		return g, g.checkOwn()
+	}
 	known := operations()
 	for _, f := range g.Operations {
 		if !slices.Contains(known, f) {
-			return g, fmt.Errorf("the client program lists an operation that faultline does not know: %.80q; expected one of %s", f, strings.Join(known, ", "))
+			return g, fmt.Errorf("the client program lists an operation that faultline does not know: %.80q; "+
+				`expected one of %s, or "observers" for a program's own operations`, f, strings.Join(known, ", "))
 		}
 	}
 	return g, g.check()

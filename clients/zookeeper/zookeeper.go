@@ -75,6 +75,7 @@ func System() clients.System {
 		Formed:   formed.ByViewsOrKey(view, Open),
 		Guide:    guide(),
 		Protocol: protocol(),
+		Stores:   stores(),
 		Clean:    clean,
 		Status:   func(ctx context.Context, t clients.Target) (string, error) { return srvr(ctx, t.Cluster, t.Node) },
 		Failover: func(o options.Values) time.Duration { return failoverTicks * o.Duration("tick") },
