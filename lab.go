@@ -14,10 +14,12 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/judge"
+	"github.com/faultline-dev/faultline/internal/engine/operations"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/scenariorun"
 	"github.com/faultline-dev/faultline/internal/engine/shrink"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/reports/live"
 	"github.com/faultline-dev/faultline/rundir"
@@ -70,6 +72,8 @@ func procedureOf(j job.Job, w *workloads.Instance) (runner.Procedure, error) {
 	switch {
 	case j.Crash() != nil:
 		return crashrun.Procedure(j.Crash()), nil
+	case w.Name == appdata.Workload && j.Driver() != nil:
+		return operations.ProcedureOf(j)
 	case plan.Scenario != "":
 		return scenariorun.Procedure(w, plan.Scenario)
 	}

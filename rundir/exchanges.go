@@ -26,6 +26,9 @@ type Exchange struct {
 	Late bool `json:"late,omitempty"`
 	// Repeats says how often the client then did the same again.
 	Repeats int `json:"repeats,omitempty"`
+	// Comparison is a line of the table that compares the results with those of serial runs. Such entries come last,
+	// and have no other field.
+	Comparison string `json:"comparison,omitempty"`
 }
 
 // WriteExchanges stores the transcript of a scenario.

@@ -1,6 +1,6 @@
-"""Connects a lock, a cache, a counter or an election to faultline's `--client`. It has no dependencies.
+"""Connects your code to faultline's `--client`. It has no dependencies.
 
-Subclass Lock, Cache, CacheAside, Counter or Election, and pass an instance to serve(). An exception in an
+Subclass Operations, Lock, Cache, CacheAside, Counter or Election, and pass an instance to serve(). An exception in an
 operation means that its outcome is unknown. Times are seconds. What the program prints goes to standard error.
 """
 
@@ -11,9 +11,10 @@ import json
 import os
 import sys
 import threading
+import traceback
 from abc import ABC, abstractmethod
-from collections.abc import Callable
-from typing import Any, Union
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, TypeVar, Union, overload
 
 Value = Union[int, str, bytes, None]
 """A cached integer, also as text. None means that the key has no value."""
@@ -21,6 +22,15 @@ Value = Union[int, str, bytes, None]
 
 class Refused(Exception):
     """Raise this if an operation had no effect, and never will."""
+
+
+class Store:
+    """One server of the system."""
+
+    def __init__(self, entry: dict[str, str]) -> None:
+        self.url = entry["url"]
+        self.address = _split(entry["address"])
+        self.host, self.port = self.address
 
 
 class Cluster:
@@ -32,6 +42,8 @@ class Cluster:
         self.address = _split(hello["address"])
         """The host and port of this program's node."""
         self.addresses = [_split(a) for a in hello.get("addresses") or []]
+        self.stores = {name: Store(entry) for name, entry in (hello.get("stores") or {}).items()}
+        """The servers by their names, such as "redis" and "postgres"."""
         self.sentinels = [_split(a) for a in hello.get("sentinels") or []]
         self.master: str = hello.get("master", "")
         """The primary's name at the sentinels."""
@@ -52,7 +64,7 @@ class Client(ABC):
     """The name and version of the library under test, for reports."""
 
     @abstractmethod
-    def connect(self, cluster: Cluster) -> None:
+    def connect(self, cluster: Cluster) -> Any:
         """Called once, before the first operation."""
 
     @abstractmethod
@@ -60,6 +72,114 @@ class Client(ABC):
 
     @abstractmethod
     def _perform(self, f: str, key: str, value: Any) -> Any: ...
+
+    def _finish(self, result: Any) -> Any:
+        return result
+
+
+_Method = TypeVar("_Method", bound=Callable[..., Any])
+
+
+@overload
+def operation(method: _Method) -> _Method: ...
+
+
+@overload
+def operation(*, retried: bool) -> Callable[[_Method], _Method]: ...
+
+
+def operation(method: Any = None, *, retried: bool = False) -> Any:
+    """Marks a method of Operations. With retried=True, its caller repeats it after an unknown outcome."""
+    if method is None:
+        return lambda later: _marked(later, "retried" if retried else "operation")
+    return _marked(method, "operation")
+
+
+def observer(method: _Method) -> _Method:
+    """Marks an operation that shows the state. All observers are also called at the end of each run."""
+    return _marked(method, "observer")
+
+
+def _marked(method: _Method, role: str) -> _Method:
+    method.__dict__["_faultline"] = role
+    return method
+
+
+class Operations(Client):
+    """Any operations of an application. Faultline compares them with what they do one after the other.
+
+    An operation takes the key, or the key and a small unique integer. It may be async, and may return anything that
+    JSON can express. Three instances of the program run at once, so keep the state in the stores.
+    """
+
+    fixture: Any = None
+    """What setup() has returned in this run, in whichever instance it was called."""
+    _loop: Any = None
+
+    def setup(self, key: str) -> Any:
+        """Override it to create the data with which each run begins."""
+        raise NotImplementedError
+
+    def invariant(self, key: str) -> Any:
+        """Override it to check the state at the end of each run. It fails by returning False, or by an assert."""
+        raise NotImplementedError
+
+    def _describe(self) -> dict[str, Any]:
+        roles: dict[str, str] = {}
+        for base in reversed(type(self).__mro__):
+            roles.update({name: m._faultline for name, m in vars(base).items() if inspect.isfunction(m) and "_faultline" in vars(m)})
+        return {
+            "operations": list(roles),
+            "observers": [name for name, role in roles.items() if role == "observer"],
+            "retried": [name for name, role in roles.items() if role == "retried"],
+            "setup": type(self).setup is not Operations.setup and "setup" not in roles,
+            "invariant": type(self).invariant is not Operations.invariant and "invariant" not in roles,
+        }
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        method = getattr(self, f)
+        others = list(inspect.signature(method).parameters.values())[1:2]
+        takes_value = any(p.default is p.empty or p.name == "value" for p in others)
+        try:
+            result = self._finish(method(key, value) if takes_value else method(key))
+        except AssertionError as error:
+            if f == "invariant":
+                raise Refused(str(error)) from error
+            raise
+        if f == "invariant":
+            return result is None or bool(result)
+        return _jsonable(result)
+
+    def _finish(self, result: Any) -> Any:
+        """Awaits the result of an async method. All of them share one event loop."""
+        if not inspect.isawaitable(result):
+            return result
+        import asyncio  # it would slow the start of all other programs
+
+        async def wait() -> Any:
+            return await result
+
+        if self._loop is None:
+            self._loop = asyncio.new_event_loop()
+            threading.Thread(target=self._loop.run_forever, daemon=True).start()
+        return asyncio.run_coroutine_threadsafe(wait(), self._loop).result()
+
+
+def _jsonable(value: Any) -> Any:
+    """Converts what drivers and ORMs usually return. Other objects become text."""
+    if value is None or isinstance(value, (bool, int, str)):
+        return value
+    if isinstance(value, float):
+        return value if abs(value) < float("inf") else str(value)
+    if isinstance(value, (bytes, bytearray, memoryview)):
+        return bytes(value).decode(errors="backslashreplace")
+    if hasattr(value, "__dataclass_fields__"):
+        return _jsonable({name: getattr(value, name) for name in value.__dataclass_fields__})
+    if isinstance(value, Mapping):
+        return {str(_jsonable(name)): _jsonable(item) for name, item in value.items()}
+    if isinstance(value, Iterable):
+        return [_jsonable(item) for item in value]
+    return str(value)
 
 
 class Lock(Client):
@@ -258,12 +378,14 @@ def serve(client: Client) -> None:
     library = client.library if isinstance(client.library, str) else ""
     out.send({**client._describe(), "library": library, "keep": True, "connects": True})
     client.cluster = Cluster(json.loads(first), out.lost)
-    client.connect(client.cluster)
+    client._finish(client.connect(client.cluster))
     out.send({"ready": True})
     for line in sys.stdin:
         request = json.loads(line)
         f, value = request["f"], request["value"]
-        if f in ("acquire", "release"):
+        if isinstance(client, Operations):
+            client.fixture = request.get("fixture")
+        elif f in ("acquire", "release"):
             out.begin(value["owner"] if f == "acquire" else None)
         try:
             answer = {"type": "ok", "value": client._perform(f, request.get("key", ""), value)}
@@ -271,6 +393,8 @@ def serve(client: Client) -> None:
             answer = {"type": "fail", "error": str(error)}
         except Exception as error:
             answer = {"type": "info", "error": repr(error)}
+            if isinstance(client, Operations):
+                traceback.print_exc()
         out.answer({"id": request["id"], **answer})
 
 

@@ -16,6 +16,8 @@ const (
 	// maxLanes and maxText limit a diagram, since a run's folder may come from anywhere.
 	maxLanes = 16
 	maxText  = 200
+	// maxComparison has room for a dozen results.
+	maxComparison = 3 * maxText
 	// laneWidth is the distance of two lanes in a terminal.
 	laneWidth = 3
 	// recording is how much later than in the history an outcome can stand in the transcript.
@@ -40,6 +42,8 @@ func Until(all []rundir.Exchange, proved time.Duration) []rundir.Exchange {
 type diagram struct {
 	clients []string
 	rows    []row
+	// comparison has the lines of the table below it.
+	comparison []string
 }
 
 type row struct {
@@ -71,6 +75,10 @@ func newDiagram(all []rundir.Exchange) (d diagram) {
 	}
 	slices.Sort(d.clients)
 	for _, e := range all {
+		if e.Comparison != "" {
+			d.comparison = append(d.comparison, plain.Clip(plain.Clean(e.Comparison), maxComparison))
+			continue
+		}
 		r := row{at: fmt.Sprintf("%.3f s", e.At.Seconds()), lane: slices.Index(d.clients, e.Client)}
 		if r.lane < 0 {
 			r.lane = len(d.clients)
@@ -122,6 +130,12 @@ func Lines(all []rundir.Exchange) (lines []string) {
 		}
 		lines = append(lines, fmt.Sprintf("%8s  %s  %s", r.at, d.arrow(r), text))
 	}
+	if d.comparison != nil {
+		lines = append(lines, "")
+	}
+	for _, line := range d.comparison {
+		lines = append(lines, "   "+line)
+	}
 	return lines
 }
 
@@ -159,5 +173,9 @@ func HTML(all []rundir.Exchange) template.HTML {
 		}
 		b.WriteString("</td></tr>\n")
 	}
-	return template.HTML(b.String() + "</table></div>") //nolint:gosec // all texts are escaped
+	b.WriteString("</table></div>")
+	if d.comparison != nil {
+		fmt.Fprintf(&b, `<div class="scroll"><pre>%s</pre></div>`, escape(strings.Join(d.comparison, "\n")))
+	}
+	return template.HTML(b.String()) //nolint:gosec // all texts are escaped
 }

@@ -19,6 +19,15 @@ const (
 	UnexpectedError  = "unexpected-error"
 )
 
+// Guarantee returns the guarantee that an anomaly breaks.
+func Guarantee(anomaly string) string {
+	return map[string]string{
+		RaceCondition: guarantee.LikeSerial, BrokenInvariant: guarantee.LikeSerial, PartialOperation: guarantee.AllOrNothing,
+		WrongOutcome: guarantee.TrueOutcome, RepeatedRequest: guarantee.ExecutedOnce, MissingExpiry: guarantee.KeepsExpiry,
+		UnexpectedError: guarantee.NoErrors,
+	}[anomaly]
+}
+
 // A Judgement says whether the serial runs explain a run. The zero value means that they do.
 type Judgement struct {
 	// Anomaly is "" unless the run went wrong. Limitation is set if no code of the same design could avoid that.
@@ -40,7 +49,7 @@ func (s *Spec) Check(r Run) Judgement {
 	if j.Anomaly == "" {
 		return j
 	}
-	if len(s.Missing(r)) > 0 {
+	if slices.ContainsFunc(Orders(r), func(tested []Call) bool { return s.find(tested) == nil }) {
 		return Judgement{Undecided: "a serial run is missing"}
 	}
 	if difference := s.Unstable(); difference != "" {
@@ -157,7 +166,7 @@ func (s *Spec) withSilentRefusals(op Op) freedom {
 			continue
 		}
 		without := s.find(slices.Delete(slices.Clone(o.tested), at, at+1))
-		if without == nil || o.endsLike(without) {
+		if without == nil || o.endsLike(without.samples[0]) {
 			continue
 		}
 		if o.gives(op.Call, resultOf(op)) {
@@ -171,15 +180,23 @@ func (s *Spec) withSilentRefusals(op Op) freedom {
 	return exact
 }
 
-// endsLike reports whether the observers see the same state after both orders.
-func (o *order) endsLike(other *order) bool {
-	one := other.samples[0]
-	for i, op := range one.ops {
-		if op.Role == Observe && !o.gives(op.Call, one.results[i]) {
+// endsLike reports whether the observers see the same state after the order as after a run.
+func (o *order) endsLike(run *sample) bool {
+	for i, op := range run.ops {
+		if (op.Role == Observe || op.Role == Invariant) && !o.gives(op.Call, run.results[i]) {
 			return false
 		}
 	}
 	return true
+}
+
+// EndsAlike reports whether the observers see the same state after a run as after the repetitions of another one.
+func EndsAlike(r Run, repetitions []Run) bool {
+	var s Spec
+	for _, other := range repetitions {
+		s.Learn(other)
+	}
+	return slices.ContainsFunc(s.orders, func(o *order) bool { return o.endsLike(newSample(r)) })
 }
 
 // keyWithoutExpiry returns a key that has no expiry after a run, although it has one whenever a serial run leaves it.

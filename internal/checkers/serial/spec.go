@@ -78,9 +78,13 @@ func (s *Spec) Learn(r Run) {
 	o.compare()
 }
 
-// Missing returns the orders that could explain a run, but were not learned yet.
-func (s *Spec) Missing(r Run) [][]Call {
-	return slices.DeleteFunc(Orders(r), func(tested []Call) bool { return s.find(tested) != nil })
+// Repetitions returns how many serial runs with this order of the tested calls are known.
+func (s *Spec) Repetitions(tested []Call) int {
+	o := s.find(tested)
+	if o == nil {
+		return 0
+	}
+	return len(o.samples)
 }
 
 // compare finds out what the repetitions have in common.

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/internal/facts/examples"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -33,7 +34,9 @@ func (r Run) Anomalies(ctx context.Context, res *rundir.Results) error {
 		r.examineAll(ctx, about, res)
 	}
 	var err error
-	if r.Test.Client != "" && r.Test.ScenarioOutcome != nil {
+	if r.Test.Workload == appdata.Workload {
+		r.blameOperations(res)
+	} else if r.Test.Client != "" && r.Test.ScenarioOutcome != nil {
 		err = r.scenario(ctx, res)
 	}
 	sortByClass(res)

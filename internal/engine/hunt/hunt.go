@@ -12,12 +12,14 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/engine/crashrun"
+	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/crash"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -66,7 +68,9 @@ type hunt struct {
 
 	options Options
 	core    *search.Core
-	tests   *random.Tests
+	tests   *random.Tests // nil if own is set
+	// own is the job of a program that declares its own operations, or nil.
+	own *job.Job
 	// brief is set if the user has not said how long to search.
 	brief bool
 }
@@ -79,15 +83,15 @@ func Run(ctx context.Context, lab search.Lab, base spec.Test, o Options) (_ Summ
 			return Summary{}, err
 		}
 	}
-	if h.tests, err = random.NewTests(lab.Parts, base); err != nil {
+	subject, err := h.prepare(ctx, lab.Parts, base)
+	if err != nil {
 		return Summary{}, err
 	}
 	accepted, err := h.checkOptions(lab.Parts, base)
 	if err != nil {
 		return Summary{}, err
 	}
-	h.core = &search.Core{Lab: lab, Limits: o.limits(), Subject: h.tests.Subject()}
-	subject := h.core.Subject
+	h.core = &search.Core{Lab: lab, Limits: o.limits(), Subject: subject}
 	header := search.Header{Format: search.Format, System: subject.System.Name, Version: subject.Version, Test: base, Shard: o.Shard}
 	if h.core.Journal, h.state, err = open(lab.Session.Folder, header, o.Resume); err != nil {
 		return Summary{}, badinput.Mark(err)
@@ -104,6 +108,19 @@ func Run(ctx context.Context, lab search.Lab, base spec.Test, o Options) (_ Summ
 	return h.end(ctx, err)
 }
 
+// prepare sets h.own or h.tests.
+func (h *hunt) prepare(ctx context.Context, parts spec.Parts, base spec.Test) (_ search.Subject, err error) {
+	if base.Workload == appdata.Workload && base.Client != "" {
+		j, subject, err := operationsJob(ctx, parts, base, h.options)
+		h.own = &j
+		return subject, err
+	}
+	if h.tests, err = random.NewTests(parts, base); err != nil {
+		return search.Subject{}, err
+	}
+	return h.tests.Subject(), nil
+}
+
 func (o Options) limits() search.Limits {
 	return search.Limits{
 		For: cmp.Or(o.For, 10*time.Minute), Shrink: max(0, cmp.Or(o.Shrink, 3*time.Minute)),
@@ -117,8 +134,11 @@ func (h *hunt) checkOptions(parts spec.Parts, base spec.Test) ([]search.Accepted
 	if stages := []string{StageCrashes, StageRuns}; o.Stage != "" && !slices.Contains(stages, o.Stage) {
 		return nil, badinput.Mark(options.Unknown("stage", o.Stage, stages))
 	}
-	if why := h.skipsCrashes(); why != "" && o.Stage == StageCrashes {
-		return nil, badinput.Errorf("--stage %s cannot try crash states here: %s", o.Stage, why)
+	if o.Stage == StageCrashes && h.skipsCrashes() != "" {
+		return nil, badinput.Errorf("--stage %s cannot try crash states here: %s", o.Stage, h.skipsCrashes())
+	}
+	if o.Against != "" && h.own != nil {
+		return nil, badinput.Errorf("--against compares versions of the servers, which the hunt of a program's own operations does not test")
 	}
 	if o.Against != "" {
 		base.Version, base.Image = o.Against, ""
@@ -157,6 +177,9 @@ func (h *hunt) end(ctx context.Context, failed error) (Summary, error) {
 
 // stages performs the searches. The faults that a valid verdict needs come first.
 func (h *hunt) stages(ctx context.Context) error {
+	if h.own != nil {
+		return h.searchOperations(ctx)
+	}
 	if h.options.Stage == StageCrashes {
 		return h.searchCrashes(ctx, h.core.For-h.core.Elapsed())
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -43,7 +44,7 @@ func workloadOf(ctx context.Context, parts spec.Parts, t spec.Test) (string, err
 			return "", badinput.Mark(err)
 		}
 		program, _ := system.Methods().(workloads.Varied)
-		for _, name := range names {
+		for _, name := range append(names, appdata.Workload) {
 			if _, err := program.For(name); err == nil {
 				return name, nil
 			}

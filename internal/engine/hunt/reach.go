@@ -26,7 +26,7 @@ func (s Summary) Reach() (lines []string) {
 	default:
 		lines = append(lines, "The search of crash states ended early: "+s.NoCrashes+".")
 	}
-	if s.Program == nil && s.Crashes == nil || len(s.Runs) > 0 {
+	if s.Program == nil && s.Operations == nil && s.Crashes == nil || len(s.Runs) > 0 {
 		lines = append(lines, s.reachOfRuns()...)
 	}
 	return append(lines, s.reminders()...)
@@ -35,6 +35,9 @@ func (s Summary) Reach() (lines []string) {
 func (s Summary) reachOfProgram() []string {
 	if s.Program != nil {
 		return s.Program.Reach()
+	}
+	if s.Operations != nil {
+		return s.Operations.Reach()
 	}
 	if s.Untried != "" {
 		return []string{"Not tried: the program's requests one by one; " + s.Untried + "."}
@@ -92,7 +95,7 @@ func (s Summary) neverReached() (never []string) {
 // untested says in a few sentences what the hunt has not tested. Reach has the details.
 func (s Summary) untested() (lines []string) {
 	lines = slices.Concat(s.Conclusion.Missing, s.reachOfProgram())
-	if s.Program != nil {
+	if s.Program != nil || s.Operations != nil {
 		return append(lines, s.reminders()...)
 	}
 	var gaps []string

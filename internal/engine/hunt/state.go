@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/search/crash"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -22,6 +23,7 @@ type (
 	runEntry     = random.Entry
 	crashEntry   = crash.Entry
 	programEntry = requests.Entry
+	ownEntry     = schedules.Entry
 )
 
 // An entry is any line of the journal.
@@ -30,6 +32,7 @@ type entry struct {
 	runEntry
 	crashEntry
 	programEntry
+	ownEntry
 }
 
 // state is all that a hunt has learned. Apart from the last two fields, it follows from the journal alone.
@@ -38,6 +41,8 @@ type state struct {
 	runs    *random.Knowledge
 	crashes *crash.Knowledge
 	program *requests.Report // nil unless the requests of a client program were tried
+	// operations is nil unless the program's own operations were tried.
+	operations *schedules.Report
 
 	untried   string // why they were not
 	noCrashes string // why no more crash states were tried
@@ -51,6 +56,7 @@ func replay(entries ...entry) *state {
 		s.runs.Learn(e.runEntry)
 		s.crashes.Learn(e.crashEntry)
 		s.program = cmp.Or(e.Program, s.program)
+		s.operations = cmp.Or(e.Operations, s.operations)
 	}
 	return s
 }
@@ -143,7 +149,7 @@ func Merge(dirs ...string) (Summary, error) {
 		switch {
 		case header.Subject() != all.record.Subject():
 			return Summary{}, fmt.Errorf("%s is a hunt in %s, but %s is one in %s", dir, header.Subject(), dirs[0], all.record.Subject())
-		case own.program != nil && all.program != nil && header.Test.Client != all.record.Test.Client:
+		case own.testsProgram() && all.testsProgram() && header.Test.Client != all.record.Test.Client:
 			return Summary{}, fmt.Errorf("%s and %s have hunted different client programs", dirs[0], dir)
 		case seen[which] != "":
 			return Summary{}, fmt.Errorf("%s and %s have the same seed and shard; name only one of them", seen[which], dir)
@@ -154,12 +160,15 @@ func Merge(dirs ...string) (Summary, error) {
 	return all.summary(""), nil
 }
 
+func (st *state) testsProgram() bool { return st.program != nil || st.operations != nil }
+
 // adopt learns all that another hunt, in the folder dir, has learned.
 func (st *state) adopt(other *state, dir string) {
 	start := st.record.Searched()
 	st.record.Adopt(other.record, dir)
 	st.runs.Adopt(other.runs, dir, start)
 	st.crashes.Adopt(other.crashes, dir)
+	st.operations = cmp.Or(st.operations, other.operations)
 	if st.program == nil {
 		st.program = other.program
 	} else if other.program != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/search/crash"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
@@ -45,6 +46,8 @@ type Summary struct {
 	// Program says what a client program guarantees. If it is nil, Untried may say why.
 	Program *requests.Report `json:"program,omitempty"`
 	Untried string           `json:"untried,omitempty"`
+	// Operations says how far the operations that a program declares by itself were tried.
+	Operations *schedules.Report `json:"operations,omitempty"`
 	// Crashes counts the crash states. NoCrashes says why none, or no more, were tried.
 	Crashes   *crash.States `json:"crashes,omitempty"`
 	NoCrashes string        `json:"no_crashes,omitempty"`
@@ -77,7 +80,7 @@ func (st *state) summary(dir string) Summary {
 		Conclusion: verdict.Conclude(ledger), Interrupted: ledger.Interrupted, Searched: r.Searched(), Took: ledger.Took,
 		Findings: []search.Finding{}, Unseen: r.Unseen(), Untried: st.untried, NoCrashes: st.noCrashes,
 		Crashes: st.crashes.Summary(dir), Excused: st.runs.Excuses(dir), Spared: st.runs.Spared(),
-		Promises: st.runs.Promises(), Paths: st.runs.Paths(), Points: st.runs.Points(),
+		Promises: st.runs.Promises(), Paths: st.runs.Paths(), Points: st.runs.Points(), Operations: st.operations,
 	}
 	s.Verdict = s.Conclusion.Verdict
 	s.Runs, s.Outcomes = st.runs.Runs(dir)

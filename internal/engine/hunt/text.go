@@ -67,7 +67,7 @@ func (v view) findingTable() []string {
 }
 
 func (v view) situationTable() []string {
-	if len(v.Situations) == 0 || v.Program == nil {
+	if len(v.Situations) == 0 || v.Program == nil && v.Operations == nil {
 		return nil
 	}
 	var rows [][]string
@@ -79,6 +79,9 @@ func (v view) situationTable() []string {
 			given[s.Fix] = true
 		}
 		rows = append(rows, []string{s.Name, string(s.Answer), detail})
+	}
+	if v.Program == nil {
+		return table(rows)
 	}
 	return append([]string{"The program promises " + v.Program.Promise + "."}, table(rows)...)
 }
@@ -114,8 +117,8 @@ func (f shownFinding) scenarioLines() []string {
 		lines = append(lines, paragraph(f.Sentence())...)
 	case f.NeverRepeated():
 		lines = append(lines, paragraph("No replay has shown it again. The machine may have been too busy to renew a lease.")...)
-	case f.Scenario.Request != "" && f.Signature.Operation != "":
-		lines = append(lines, "   The fault was at: "+f.Scenario.Request)
+	case f.Scenario.Damage != "":
+		lines = append(lines, "   This request did the damage: "+f.Scenario.Damage)
 	}
 	if len(f.Against) > 0 {
 		lines = append(lines, paragraph("Other versions: "+strings.Join(search.OnOthers(f.Against), "; ")+".")...)

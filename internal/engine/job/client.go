@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 )
@@ -30,6 +31,8 @@ func withClientDefaults(t spec.Test) spec.Test {
 		t.Keys, values["ttl"], values["hold"] = cmp.Or(t.Keys, 2), "2s", "300ms"
 	case "election":
 		values["ttl"] = "2s"
+	case appdata.Workload: // the limit only ends an operation that hangs, and drivers back off for seconds
+		t.Nodes, values["timeout"] = cmp.Or(t.Nodes, 1), "10s"
 	}
 	for name, v := range values {
 		t.Options[name] = cmp.Or(t.Options[name], v)
@@ -98,7 +101,10 @@ func (s setting) replaceClient() (clients.System, error) {
 	if strings.ContainsAny(command, "|&;<>()$`\\\"'*?[#~\n") || strings.Contains(args[0], "=") {
 		args = []string{"sh", "-c", command}
 	}
-	system.Client, system.Ordered = &clients.Program{Command: args, Dir: dir}, nil
+	if system.Client == nil || system.Client.Serve == nil { // otherwise the command is only its name
+		system.Client = &clients.Program{Command: args, Dir: dir}
+	}
+	system.Ordered = nil
 	system.Guide.Driver, system.Guide.Requests = "", map[string]string{"": "Program: " + command}
 	return system, nil
 }

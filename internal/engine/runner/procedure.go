@@ -65,6 +65,9 @@ func (h *Handle) AddProblem(reason string) { h.run.problems.add(reason) }
 // Secrets returns the strings that no stored text may contain.
 func (h *Handle) Secrets() []string { return h.run.secrets }
 
+// StoreStderr stores what programs have written that the procedure has started by itself.
+func (h *Handle) StoreStderr(texts map[int]string) { h.run.storeStderr(texts) }
+
 // Work lets all workers perform operations until the generator has no more, or ctx is done.
 func (h *Handle) Work(ctx context.Context, g generator.Generator) {
 	h.run.source.restart(g)

@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 )
 
@@ -26,6 +27,10 @@ func (f Finding) Title() string {
 		title = "two holders"
 	case f.Anomaly == "no-recovery":
 		title = "a server does not start again"
+	case f.Signature.Limitation == guarantee.Contention:
+		title = "an operation gives up"
+	case f.Workload == appdata.Workload && f.Signature.Operation != "":
+		title = f.Signature.Operation + ": " + title
 	}
 	otherRequest := func(form string) bool { return !strings.Contains(form, "("+f.Signature.request()+": ") }
 	anyRequest := f.Class == anomaly.KnownBug && slices.ContainsFunc(f.Forms, otherRequest)
@@ -40,6 +45,8 @@ func (f Finding) Requires() string {
 	switch s := f.Signature; {
 	case s.Limitation != "":
 		return guarantee.LimitationNamed(s.Limitation).Needs
+	case f.Scenario != nil && f.Scenario.Needs != "":
+		return f.Scenario.Needs
 	case s.Operation != "":
 		return "a fault in " + s.Operation
 	case len(s.Faults) == 0 || f.shrunkInRun() && len(f.Commands) > 0:
@@ -75,7 +82,9 @@ func (f Finding) Evidence() string {
 		return fmt.Sprintf("first after %v, in a crash state", f.After.Round(time.Second))
 	}
 	noun := "run"
-	if f.Scenario != nil {
+	if f.Workload == appdata.Workload {
+		noun = "schedule"
+	} else if f.Scenario != nil {
 		noun = "scenario"
 	}
 	return fmt.Sprintf("first after %v, in %s", f.After.Round(time.Second), phrase.Plural(f.Runs, noun))

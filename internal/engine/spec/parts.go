@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/workloads"
@@ -24,7 +25,11 @@ func (p Parts) System(name string) (clients.System, error) {
 
 // Workload returns the workload with this name.
 func (p Parts) Workload(name string) (workloads.Workload, error) {
-	return find("workload", name, p.Workloads, func(w workloads.Workload) string { return w.Name })
+	w, err := find("workload", name, p.Workloads, func(w workloads.Workload) string { return w.Name })
+	if err != nil && name == appdata.Workload {
+		return ownOperations(), nil
+	}
+	return w, err
 }
 
 // Environment returns the environment with this name.

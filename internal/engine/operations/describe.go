@@ -1,0 +1,183 @@
+package operations
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/checkers/serial"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// stepAt returns the position of a request among a client's steps, or -1.
+func stepAt(steps []gate.Step, at explore.Position) int {
+	return slices.IndexFunc(steps, func(s gate.Step) bool { return s.At == at })
+}
+
+// Describe returns a text such as "After login, A performs visit and B performs logout; A's SET is held while B runs".
+func Describe(c Case) string {
+	var prepare []string
+	for _, s := range streaks(c.Scenario.Prepare) {
+		if s.times > 1 {
+			s.f += fmt.Sprintf(" (%d times)", s.times)
+		}
+		prepare = append(prepare, s.f)
+	}
+	text := "A performs " + c.Scenario.A
+	if c.Scenario.B != "" {
+		text += " and B performs " + c.Scenario.B
+	}
+	if prepare != nil {
+		text = "After " + phrase.List(prepare) + ", " + text
+	}
+	for _, d := range c.Schedule {
+		text += "; " + describeDecision(d)
+	}
+	return text
+}
+
+// shapeHash matches the end of a shape that only tells statements and scripts apart.
+var shapeHash = regexp.MustCompile(`-[[:xdigit:]]{4}$`)
+
+func describeDecision(d explore.Decision) string {
+	client, other := 'A'+d.At.Client, 'B'-d.At.Client
+	request := fmt.Sprintf("%c's %s", client, shapeHash.ReplaceAllString(d.At.Shape, ""))
+	if d.At.Count > 1 {
+		request += fmt.Sprint(" no. ", d.At.Count)
+	}
+	switch d.Action {
+	case explore.Switch:
+		return fmt.Sprintf("%s is held while %c runs", request, other)
+	case explore.LoseRequest:
+		return request + " is lost"
+	case explore.LoseReply:
+		return "the reply to " + request + " is lost"
+	case explore.Kill:
+		return fmt.Sprintf("%c is killed before %s arrives", client, request)
+	default:
+		return fmt.Sprintf("%s expires just before %s", d.Key, request)
+	}
+}
+
+// Operation returns the operation in which the anomaly of a case lies: the one with the fault, or else the one that was
+// interrupted first.
+func Operation(c Case) string {
+	for _, d := range c.Schedule {
+		if d.Action != explore.Switch {
+			return c.Scenario.Operation(d.At.Client)
+		}
+	}
+	if len(c.Schedule) > 0 {
+		return c.Scenario.Operation(c.Schedule[0].At.Client)
+	}
+	return c.Scenario.A
+}
+
+// sqlWrite matches the statements that change rows, even if a later one commits them.
+var sqlWrite = regexp.MustCompile(`(?i)^(INSERT|UPDATE|DELETE|MERGE)\b`)
+
+// Damage returns the request that has done the damage, or "" if no single one has. The case must come from Simplify.
+func (a Attempt) Damage() string {
+	if a.Anomaly == serial.RepeatedRequest {
+		op, _ := a.played.ops.Faulted()
+		resent, _ := resentIn(a.played.Steps[op.Client])
+		return resent.Request
+	}
+	if len(a.Schedule) != 1 || a.Limitation != "" || a.Anomaly == serial.UnexpectedError {
+		return ""
+	}
+	d := a.Schedule[0]
+	steps := a.played.Steps[d.At.Client]
+	at := stepAt(steps, d.At)
+	isWrite := func(s gate.Step) bool { return !s.ReadOnly || sqlWrite.MatchString(s.Request) }
+	if at < 0 || !isWrite(steps[at]) {
+		return ""
+	}
+	// A late write does damage if it rests on what the client had read before the other one wrote.
+	hasRead := slices.ContainsFunc(steps[:at], func(s gate.Step) bool { return !isWrite(s) && s.At.Shape != "BEGIN" })
+	overwrites := d.Action == explore.Switch && hasRead && len(writes(a.played.Steps[explore.B])) > 0
+	if overwrites && !a.played.Waited[explore.B] || d.Action == explore.Expire && a.Anomaly == serial.MissingExpiry {
+		return steps[at].Request
+	}
+	return ""
+}
+
+// Fix says how to avoid the bug of an attempt.
+func (a Attempt) Fix() string {
+	expired := a.Schedule.Count(explore.Expire) > 0
+	switch {
+	case a.Anomaly == serial.MissingExpiry:
+		return "Give the key its expiry in the same step that can create it: with SET … EX, in MULTI, or in a script."
+	case a.Anomaly == serial.PartialOperation:
+		return "Make the writes one atomic step, such as a transaction or a script. If a repetition completes the operation " +
+			"and its callers do repeat it, declare it as retried."
+	case a.Anomaly == serial.WrongOutcome:
+		return "Pass the error on to the caller, or repeat the request until it succeeds. After a broken connection, " +
+			"do not assume that the request has had no effect."
+	case a.Anomaly == serial.RepeatedRequest:
+		return "The store had executed the request, and your code or its driver has sent it again. Many drivers do that by " +
+			"default. Turn their retries off, or let the store recognize a repetition, for example by an id."
+	case expired:
+		return "A key can expire between any two requests. Use one atomic step, or handle the key that is gone."
+	case a.Anomaly == serial.UnexpectedError:
+		return "Handle the conflict, for example by trying again. If the error is an honest refusal without any effect, " +
+			"such as a serialization failure or a lock that is taken, raise Refused for it."
+	case len(a.Schedule) == 0:
+		return "The invariant fails although the operations ran one after the other. Check their logic, and the invariant."
+	}
+	return "Let no other client get between the requests: use one conditional write, a transaction that locks what it " +
+		"reads, WATCH, or a script."
+}
+
+const (
+	// roundsShown is how many requests of one shape a diagram shows before it only counts them.
+	roundsShown = 3
+	// linesMax limits a diagram.
+	linesMax = 200
+)
+
+// Exchanges returns the diagram of a proof, with the table of its results. Loops are folded.
+func (p Proof) Exchanges() (all []rundir.Exchange) {
+	if p.played == nil {
+		return nil
+	}
+	// streak has the lines since the last other event, by the shapes of their requests or by their operations.
+	streak := map[string][]int{}
+	for _, e := range p.played.transcript {
+		line := rundir.Exchange{At: e.Time, Node: e.Store, Request: e.Request, Reply: e.Reply, Outcome: e.Outcome, Fault: e.Note}
+		if e.Client != gate.NoClient {
+			line.Client = string(rune('A' + e.Client))
+		}
+		if e.Late && e.Note == "" {
+			line.Late, line.Fault = true, "arrives now"
+		}
+		if n := len(all); n > 0 && (all[n-1].Client != line.Client || line.Fault != "" || (all[n-1].Outcome == "") != (line.Outcome == "")) {
+			clear(streak)
+		}
+		operation, _, _ := strings.Cut(e.Outcome, " ")
+		alike := e.Access.Shape + operation
+		shown := streak[alike]
+		same := slices.IndexFunc(shown, func(i int) bool {
+			return all[i].Request == line.Request && all[i].Reply == line.Reply && all[i].Outcome == line.Outcome
+		})
+		switch {
+		case same >= 0:
+			all[shown[same]].Repeats++
+		case len(shown) == roundsShown:
+			all[shown[roundsShown-1]].Repeats++
+		case len(all) < linesMax:
+			if line.Fault == "" {
+				streak[alike] = append(shown, len(all))
+			}
+			all = append(all, line)
+		}
+	}
+	for _, row := range p.Table {
+		all = append(all, rundir.Exchange{Comparison: row})
+	}
+	return all
+}

@@ -1,0 +1,73 @@
+package operations
+
+import (
+	"context"
+	"errors"
+	"math"
+
+	"github.com/faultline-dev/faultline/internal/checkers/serial"
+)
+
+// checkMemory finds out whether the programs remember earlier runs, since a reset of the stores does not clear their
+// memory. It repeats two serial runs, with old and with new programs. That also warms the drivers up, so that their
+// scripts are loaded. blind is set if the observers show nothing that could be compared.
+func (t *Tester) checkMemory(ctx context.Context) (blind bool, _ error) {
+	idle := t.callsOf(Scenario{})
+	busy := idle
+	for _, client := range []int{serial.A, serial.B} {
+		for _, f := range t.Program.Operations {
+			busy.tested = append(busy.tested, serial.Call{Role: serial.Test, Client: client, F: f, Value: int64(len(busy.tested) + 1)})
+		}
+	}
+	var mixed, fresh serial.Spec
+	// perform begins with new programs, and learns the first run as a fresh one.
+	perform := func(runs ...calls) error {
+		for i, c := range runs {
+			r, err := t.runSerially(ctx, c, 0)
+			if errors.Is(err, errHangs) { // the survey reports that
+				continue
+			}
+			if err != nil {
+				return err
+			}
+			mixed.Learn(r.ops)
+			if i == 0 {
+				fresh.Learn(r.ops)
+			}
+		}
+		return nil
+	}
+	restartAndPerform := func(runs ...calls) error { return errors.Join(t.endPrograms(), perform(runs...)) }
+	if err := perform(busy, idle, busy); err != nil {
+		return false, err
+	}
+	if err := restartAndPerform(idle, busy); err != nil {
+		return false, err
+	}
+	// Ids and times differ among new programs too. Two rounds make it unlikely that they agree by chance.
+	for round := 0; round < 2 && noise(&mixed) > noise(&fresh); round++ {
+		if err := errors.Join(restartAndPerform(idle), restartAndPerform(busy)); err != nil {
+			return false, err
+		}
+	}
+	t.remembers = noise(&mixed) > noise(&fresh)
+	spec := &mixed
+	if t.remembers {
+		spec = &fresh
+	}
+	t.noteMasks(spec)
+	return len(spec.Masks()) > 0 && spec.Blind(), nil
+}
+
+// noise says how much the repetitions of serial runs differ. Generated ids do not count.
+func noise(s *serial.Spec) (ignored int) {
+	if s.Unstable() != "" {
+		return math.MaxInt
+	}
+	for _, m := range s.Masks() {
+		if !m.Renamed {
+			ignored++
+		}
+	}
+	return ignored
+}

@@ -1,0 +1,107 @@
+package operations
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/checkers/serial"
+	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/workloads"
+)
+
+// A Procedure proves one case as a stored run. It implements runner.Procedure.
+type Procedure struct {
+	// Proof is set by Perform.
+	Proof Proof
+
+	job    job.Job
+	proved Case
+	tester *Tester // nil if the run has a cluster of its own
+}
+
+// ProcedureOf returns the procedure for a job whose plan names a case.
+func ProcedureOf(j job.Job) (*Procedure, error) {
+	plan, _ := j.Plan()
+	if plan.Scenario == "" || len(plan.Steps) > 0 {
+		return nil, badinput.Errorf("a program's own operations have no random runs and no faults of nodes; use faultline hunt")
+	}
+	if err := Check(j); err != nil {
+		return nil, err
+	}
+	c, err := Parse(plan.Scenario, j.Driver().Declaration())
+	if err != nil {
+		return nil, badinput.Errorf("--plan: %w", err)
+	}
+	return &Procedure{job: j, proved: c}, nil
+}
+
+// Procedure returns the procedure that proves a case on the tester's cluster.
+func (t *Tester) Procedure(c Case) *Procedure { return &Procedure{proved: c, tester: t} }
+
+// Requirements implements runner.Procedure. The tester starts the programs by itself.
+func (*Procedure) Requirements(*workloads.Instance) runner.Requirements {
+	return runner.Requirements{Workers: instances, Reserves: instances}
+}
+
+// Perform implements runner.Procedure.
+func (p *Procedure) Perform(_, ctx context.Context, h *runner.Handle) (err error) {
+	h.Begin(instances)
+	t := p.tester
+	if t == nil {
+		if t, err = Open(ctx, p.job, h.Cluster); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, t.Close(ctx)) }()
+		if _, err := t.Survey(ctx); err != nil {
+			return err
+		}
+	}
+	t.pool.TakeStderr() // that of earlier runs
+	if p.Proof, err = t.ProveAfresh(ctx, p.proved); err != nil {
+		return err
+	}
+	if p.Proof.Undecided != "" {
+		h.AddProblem(p.Proof.Undecided)
+		p.Proof.Tested = nil
+	}
+	record(h.Lane(), p.Proof)
+	if h.Folder == nil {
+		return nil
+	}
+	h.StoreStderr(t.pool.TakeStderr())
+	return errors.Join(h.Folder.WritePlan(h.Plan), h.Folder.WriteExchanges(p.Proof.Exchanges()))
+}
+
+// record adds the runs of a proof to the history, each on a key of its own. The history keeps the order of their events,
+// and the diagram has their times.
+func record(lane *history.Lane, p Proof) {
+	type event struct {
+		at int64
+		history.Event
+	}
+	generations := map[int]int{} // by client
+	for i, r := range slices.Concat(p.Serial, p.Tested) {
+		key := fmt.Sprintf("%s-%d", serial.SerialKey, i+1)
+		if i >= len(p.Serial) {
+			key = fmt.Sprintf("%s-%d", serial.TestedKey, i+1-len(p.Serial))
+		}
+		var events []event
+		for _, op := range r {
+			invoked := serial.Invocation(key, op.Call, generations[op.Client])
+			events = append(events, event{op.Begin, invoked}, event{op.End, serial.Completion(invoked, op)})
+			if op.Outcome == serial.Raised {
+				generations[op.Client]++
+			}
+		}
+		slices.SortFunc(events, func(a, b event) int { return cmp.Compare(a.at, b.at) })
+		for _, e := range events {
+			lane.Record(e.Event)
+		}
+	}
+}

@@ -1,0 +1,142 @@
+// Package operations tests the operations that a client program declares by itself. A Tester resets the stores,
+// performs serial runs, plays schedules through a gate, and lets package serial compare the results. It knows nothing
+// about what the operations mean.
+package operations
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/faultline-dev/faultline/internal/checkers/serial"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
+)
+
+// A Scenario says what the clients do. After the program's setup, B performs the operations of Prepare. Then A and B
+// perform one operation each, and C calls the observers.
+type Scenario struct {
+	Prepare []string
+	// B is "" if A runs alone.
+	A, B string
+}
+
+// A Case is a scenario with a schedule.
+type Case = explore.Case[Scenario]
+
+// prepareMax limits Scenario.Prepare. It is enough to reach a limit of a hundred requests.
+const prepareMax = 128
+
+// Operation returns the operation of the client explore.A or explore.B.
+func (s Scenario) Operation(client int) string { return []string{s.A, s.B}[client] }
+
+// String returns a text such as "login visit*3; visit | logout".
+func (s Scenario) String() string {
+	var prepare []string
+	for _, r := range streaks(s.Prepare) {
+		word := strings.ReplaceAll(explore.Escape(r.f), "*", "%2A")
+		if r.times > 1 {
+			word += fmt.Sprint("*", r.times)
+		}
+		prepare = append(prepare, word)
+	}
+	text := strings.Join(prepare, " ") + "; " + explore.Escape(s.A)
+	if s.B != "" {
+		text += " | " + explore.Escape(s.B)
+	}
+	return text
+}
+
+// A streak is an operation that is performed several times in a row.
+type streak struct {
+	f     string
+	times int
+}
+
+func streaks(operations []string) (all []streak) {
+	for i, f := range operations {
+		if i == 0 || f != operations[i-1] {
+			all = append(all, streak{f: f})
+		}
+		all[len(all)-1].times++
+	}
+	return all
+}
+
+// Text returns a case as the field "scenario" of a plan has it, such as "login; visit | logout; switch at A SET 1".
+func Text(c Case) string { return strings.TrimSpace(fmt.Sprintf("%v; %v", c.Scenario, c.Schedule)) }
+
+// Parse reads what Text returns, and checks that the program has the operations.
+func Parse(text string, program appdata.Declaration) (c Case, err error) {
+	parts := strings.Split(text, ";")
+	if len(parts) != len([]string{"preparation", "operations", "decisions"}) {
+		return c, fmt.Errorf(`the scenario %.200q is not like "login; visit | logout; switch at A SET 1"`, text)
+	}
+	operation := func(word string) string {
+		f, _ := url.PathUnescape(strings.TrimSpace(word)) // after an error it is "", which no program has
+		if !slices.Contains(program.Operations, f) {
+			err = fmt.Errorf("the scenario names the operation %.80q; the client program has %s",
+				strings.TrimSpace(word), strings.Join(program.Operations, ", "))
+		}
+		return f
+	}
+	for word := range strings.FieldsSeq(parts[0]) {
+		name, count, repeated := strings.Cut(word, "*")
+		times, notNumber := strconv.Atoi(count)
+		if !repeated {
+			times, notNumber = 1, nil
+		}
+		if notNumber != nil || times < 1 || times > prepareMax-len(c.Scenario.Prepare) {
+			return c, fmt.Errorf("%.80q in the scenario: expected 1 to %d operations before the test", word, prepareMax)
+		}
+		c.Scenario.Prepare = append(c.Scenario.Prepare, slices.Repeat([]string{operation(name)}, times)...)
+	}
+	a, b, paired := strings.Cut(parts[1], "|")
+	c.Scenario.A = operation(a)
+	if paired {
+		c.Scenario.B = operation(b)
+	}
+	if err != nil {
+		return c, err
+	}
+	if c.Schedule, err = explore.ParseSchedule(parts[2]); err == nil && c.Schedule.Faults() > 1 {
+		err = fmt.Errorf("the scenario has %d faults; expected at most one", c.Schedule.Faults())
+	}
+	return c, err
+}
+
+// calls are all calls of a run but the setup. Each has its own value.
+type calls struct {
+	prepare, tested, observe []serial.Call
+}
+
+func (t *Tester) callsOf(s Scenario) (all calls) {
+	var value int64
+	next := func(role serial.Role, client int, f string) serial.Call {
+		value++
+		return serial.Call{Role: role, Client: client, F: f, Value: value}
+	}
+	for _, f := range s.Prepare {
+		all.prepare = append(all.prepare, next(serial.Prepare, serial.B, f))
+	}
+	for client, f := range []string{s.A, s.B} {
+		switch {
+		case f == "":
+		case t.Program.Observes(f):
+			all.tested = append(all.tested, next(serial.TestObserver, client, f))
+		default:
+			all.tested = append(all.tested, next(serial.Test, client, f))
+		}
+	}
+	// The keys come first, since an observer may give them an expiry.
+	all.observe = []serial.Call{{Role: serial.ListKeys, Client: serial.Stores, F: "keys"}}
+	for _, f := range t.Program.Observers {
+		all.observe = append(all.observe, next(serial.Observe, serial.C, f))
+	}
+	if t.Program.HasInvariant {
+		all.observe = append(all.observe, next(serial.Invariant, serial.C, appdata.Invariant))
+	}
+	return all
+}

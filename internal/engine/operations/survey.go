@@ -1,0 +1,278 @@
+package operations
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/checkers/serial"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
+)
+
+const (
+	// depthMax is the most operations that lead to a state. Three reach most states of an order or a session.
+	depthMax = 3
+	// statesMax limits the states, and candidatesMax the sequences that are tried to find them. Each state costs a
+	// scenario for each pair of operations.
+	statesMax     = 16
+	candidatesMax = 64
+	// repeatFor limits how long an operation is repeated in search of a limit.
+	repeatFor = 2 * time.Second
+)
+
+// facts are what a tester has learned about its program.
+type facts struct {
+	// remembers is set if the programs keep something from one run to the next, so that each run needs new ones.
+	remembers bool
+	// leases has the kinds of keys that operations create with an expiry, and remove again.
+	leases        map[string]bool
+	shortestLease time.Duration
+	// counters are the keys that serve as sequences.
+	counters []appdata.Key
+	uses     keyUses
+
+	habits    map[string]gate.Habits // by operation
+	alone     map[string]*playback   // by scenario
+	scenarios map[string]*knowledge
+	masks     []serial.Mask
+}
+
+func newFacts() facts {
+	return facts{
+		leases: map[string]bool{}, uses: keyUses{incremented: map[string]Scenario{}, others: map[string]bool{}},
+		habits: map[string]gate.Habits{}, alone: map[string]*playback{}, scenarios: map[string]*knowledge{},
+	}
+}
+
+// A Survey says what is worth testing in a program.
+type Survey struct {
+	// Alone has a scenario for each way in which an operation can go. Pairs has the scenarios with two operations.
+	Alone, Pairs []Scenario
+	// States is the number of different states from which they begin. MoreStates is set if there may be others nearby.
+	States     int
+	MoreStates bool
+	// Gaps says why some operations cannot be tested.
+	Gaps []string
+}
+
+// Survey performs serial runs, in order to find the states from which the operations behave differently, and to learn
+// what a tester must know before it can play schedules.
+func (t *Tester) Survey(ctx context.Context) (s Survey, err error) {
+	blind, err := t.checkMemory(ctx)
+	if err != nil {
+		return s, err
+	}
+	if blind {
+		s.Gaps = append(s.Gaps, "the observers return only values that differ in each run, so nothing can be compared")
+	}
+	states, err := t.findStates(ctx, &s)
+	if err != nil {
+		return s, err
+	}
+	if states, err = t.addLimits(ctx, states); err != nil {
+		return s, err
+	}
+	if err := t.checkOperations(states, &s); err != nil {
+		return s, err
+	}
+	s.States = len(states)
+	t.listScenarios(states, &s)
+	return s, t.findCounters(ctx)
+}
+
+// study returns the run of one operation alone. It is nil if that hangs.
+func (t *Tester) study(ctx context.Context, prepare []string, f string) (*playback, error) {
+	s := Scenario{Prepare: prepare, A: f}
+	if known, ok := t.alone[s.String()]; ok {
+		return known, nil
+	}
+	p, err := t.play(ctx, Case{Scenario: s}, nil, pace{})
+	if errors.Is(err, errHangs) {
+		t.alone[s.String()] = nil
+		return nil, nil //nolint:nilnil // see above
+	}
+	if err != nil {
+		return nil, err
+	}
+	t.alone[s.String()] = p
+	t.uses.note(s, p.key, t.gate.Transcript())
+	habits := t.habits[f]
+	if habits.Counts == nil {
+		habits.Counts = map[string]int{}
+	}
+	habits.Duration = max(habits.Duration, p.tested)
+	for _, step := range p.Steps[explore.A] {
+		habits.Counts[step.At.Shape] = max(habits.Counts[step.At.Shape], step.At.Count)
+	}
+	t.habits[f] = habits
+	return p, nil
+}
+
+// studied returns the run of one operation alone, or nil.
+func (t *Tester) studied(prepare []string, f string) *playback {
+	return t.alone[Scenario{Prepare: prepare, A: f}.String()]
+}
+
+// changes reports whether an operation can change the stores in a state.
+func (t *Tester) changes(prepare []string, f string) bool {
+	p := t.studied(prepare, f)
+	return p != nil && len(writes(p.Steps[explore.A])) > 0
+}
+
+// studyState runs each operation in a state, and returns a text that is the same for states that are alike.
+func (t *Tester) studyState(ctx context.Context, prepare []string) (signature string, _ error) {
+	for _, f := range t.Program.Operations {
+		p, err := t.study(ctx, prepare, f)
+		if err != nil {
+			return "", err
+		}
+		if p != nil {
+			signature += p.signature()
+		}
+	}
+	return signature, nil
+}
+
+// findStates searches breadth first for short sequences of operations after which the operations behave differently.
+func (t *Tester) findStates(ctx context.Context, s *Survey) (states [][]string, _ error) {
+	seen := map[string]bool{}
+	candidates := [][]string{nil}
+	for next := 0; next < len(candidates); next++ {
+		if next == candidatesMax || len(states) == statesMax {
+			s.MoreStates = true
+			break
+		}
+		prepare := candidates[next]
+		signature, err := t.studyState(ctx, prepare)
+		if err != nil {
+			return nil, err
+		}
+		if seen[signature] {
+			continue
+		}
+		seen[signature], states = true, append(states, prepare)
+		for _, f := range t.Program.Operations {
+			if len(prepare) < depthMax && t.changes(prepare, f) {
+				candidates = append(candidates, append(slices.Clip(prepare), f))
+			}
+		}
+	}
+	return states, nil
+}
+
+// addLimits adds the states in which an operation can succeed only once more, such as the last place of a quota.
+func (t *Tester) addLimits(ctx context.Context, states [][]string) ([][]string, error) {
+	for _, f := range t.Program.Operations {
+		first := slices.IndexFunc(states, func(prepare []string) bool { return t.changes(prepare, f) })
+		if first < 0 || t.Program.Observes(f) {
+			continue
+		}
+		turns, err := t.turningPoints(ctx, states[first], f)
+		if err != nil {
+			return nil, err
+		}
+		for _, turn := range turns {
+			prepare := slices.Concat(states[first], slices.Repeat([]string{f}, turn-1))
+			if slices.ContainsFunc(states, func(other []string) bool { return slices.Equal(other, prepare) }) {
+				continue
+			}
+			if _, err := t.studyState(ctx, prepare); err != nil {
+				return nil, err
+			}
+			states = append(states, prepare)
+		}
+	}
+	return states, nil
+}
+
+// turningPoints repeats an operation, and returns after how many calls its result has changed its kind. It looks for two
+// such changes, since an operation may first return "0 left", and only then refuse.
+func (t *Tester) turningPoints(ctx context.Context, prepare []string, f string) (turns []int, _ error) {
+	r, err := t.begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	calls := t.callsOf(Scenario{Prepare: slices.Concat(prepare, slices.Repeat([]string{f}, prepareMax-len(prepare)))}).prepare
+	r.callInTurn(ctx, calls[:len(prepare)])
+	var previous string
+	for done, c := range calls[len(prepare):] {
+		result := serial.Sketch(r.call(ctx, c))
+		if done > 1 && result != previous {
+			turns = append(turns, done)
+		}
+		previous = result
+		if r.err != nil || len(turns) == 2 || time.Since(r.began) > repeatFor {
+			break
+		}
+	}
+	if errors.Is(r.err, errHangs) { // it waits at its limit
+		return turns, nil
+	}
+	return turns, r.err
+}
+
+// checkOperations returns an error if the program does not work at all, and notes each operation that never does.
+func (t *Tester) checkOperations(states [][]string, s *Survey) error {
+	works, failures := map[string]bool{}, map[string]string{}
+	sends := false
+	for _, prepare := range states {
+		for _, f := range t.Program.Operations {
+			p := t.studied(prepare, f)
+			if p == nil {
+				continue
+			}
+			sends = sends || len(p.Steps[explore.A]) > 0
+			for _, op := range p.ops[len(prepare):] {
+				works[op.F] = works[op.F] || op.Outcome != serial.Raised
+				failures[op.F] = cmp.Or(failures[op.F], op.Text)
+			}
+		}
+	}
+	names := slices.Clone(t.Program.Operations)
+	if t.Program.HasInvariant {
+		names = append(names, appdata.Invariant)
+	}
+	for _, f := range names {
+		if works[f] {
+			continue
+		}
+		why := cmp.Or(failures[f], fmt.Sprintf("it does not return within %v (--opt timeout)", t.target.Timeout))
+		gap := fmt.Sprintf("%s fails in every serial run: %s", f, why)
+		if t.Program.Observes(f) || f == appdata.Invariant || !sends {
+			return t.driver.WithNetworkHint(badinput.Errorf("the client program does not work: %s", gap))
+		}
+		s.Gaps = append(s.Gaps, t.driver.WithNetworkHint(errors.New(gap)).Error())
+	}
+	if !sends {
+		return badinput.Errorf("the client program sent no request to the stores; it must use the addresses that it is given")
+	}
+	return nil
+}
+
+// listScenarios leaves out the pairs in which nothing can change.
+func (t *Tester) listScenarios(states [][]string, s *Survey) {
+	seen := map[string]bool{}
+	for _, prepare := range states {
+		for _, a := range t.Program.Operations {
+			alone := t.studied(prepare, a)
+			if alone == nil {
+				continue
+			}
+			if signature := alone.signature(); !seen[signature] {
+				seen[signature] = true
+				s.Alone = append(s.Alone, alone.Scenario)
+			}
+			for _, b := range t.Program.Operations {
+				if t.studied(prepare, b) != nil && (t.changes(prepare, a) || t.changes(prepare, b)) {
+					s.Pairs = append(s.Pairs, Scenario{Prepare: prepare, A: a, B: b})
+				}
+			}
+		}
+	}
+}

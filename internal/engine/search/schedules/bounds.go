@@ -1,0 +1,105 @@
+package schedules
+
+import (
+	"slices"
+
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/operations"
+)
+
+// A bound is a stage of the search: all schedules with so many switches and faults.
+type bound int
+
+// The bounds, in the order in which they are tried. Kills come late, since each needs a new program.
+const (
+	noSwitch bound = iota
+	oneSwitch
+	oneLoss
+	oneExpiry
+	oneKill
+	switchAndFault
+	twoSwitches
+	switchAndKill
+	boundCount
+)
+
+// required reports whether a valid verdict needs all schedules of the bound. Nearly all known bugs need only one switch
+// or one fault.
+func (b bound) required() bool { return b <= oneKill }
+
+func (b bound) String() string {
+	return [...]string{
+		"no switch", "one switch", "one lost request or reply", "one expiry", "one kill",
+		"one switch and a loss or an expiry", "two switches", "one switch and a kill",
+	}[b]
+}
+
+// roundsMax limits the requests of one shape in one operation that get decisions. More are the rounds of a loop.
+const roundsMax = 8
+
+// boundOf returns the bound to which a case belongs.
+func boundOf(c operations.Case) (_ bound, wanted bool) {
+	s := c.Schedule
+	switches, faults, kills := s.Count(explore.Switch), s.Faults(), s.Count(explore.Kill)
+	switch {
+	case len(s) == 0:
+		return noSwitch, true
+	case s[0].At.Client == explore.B, faults > 1, switches+faults > 2: // in the first case, B runs alone after A
+		return 0, false
+	case faults == 0:
+		return map[int]bound{1: oneSwitch, 2: twoSwitches}[switches], true
+	case c.Scenario.B != "" && kills > 0:
+		return switchAndKill, true
+	case c.Scenario.B != "":
+		return switchAndFault, true
+	case kills > 0:
+		return oneKill, true
+	case s.Count(explore.Expire) > 0:
+		return oneExpiry, true
+	}
+	return oneLoss, true
+}
+
+// inLoop reports whether a case has a decision in a late round of a loop.
+func inLoop(c operations.Case) bool {
+	return slices.ContainsFunc(c.Schedule, func(d explore.Decision) bool { return d.At.Count > roundsMax })
+}
+
+// Table is the name of the table with a row for each situation.
+const Table = "situations"
+
+// The situations. Each case is in one of them.
+const (
+	serialRow  = "operations run one after the other"
+	overlapRow = "two operations overlap"
+	lossRow    = "a request or reply is lost"
+	expiryRow  = "a key expires between two requests"
+	killRow    = "a client dies"
+)
+
+// row returns the situation of the cases of a required bound.
+func (b bound) row() string {
+	return [...]string{serialRow, overlapRow, lossRow, expiryRow, killRow}[b]
+}
+
+// situation returns the row of a case, and what an anomaly in it needs.
+func situation(s explore.Schedule) (row, needs string) {
+	switch {
+	case s.Count(explore.Kill) > 0:
+		row, needs = killRow, "a client that dies"
+	case s.Count(explore.Expire) > 0:
+		row, needs = expiryRow, "a key that expires"
+	case s.Count(explore.LoseReply) > 0:
+		row, needs = lossRow, "a lost reply"
+	case s.Count(explore.LoseRequest) > 0:
+		row, needs = lossRow, "a lost request"
+	case len(s) > 0:
+		return overlapRow, "two clients"
+	default:
+		return serialRow, "no fault"
+	}
+	if s.Count(explore.Switch) > 0 {
+		needs = "two clients and " + needs
+	}
+	return row, needs
+}

@@ -1,0 +1,123 @@
+package schedules
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/checkers/serial"
+)
+
+// An Entry is a line of the journal that concerns this search.
+type Entry struct {
+	Operations *Report `json:"operations,omitempty"`
+}
+
+// A Report says how much the search has tried.
+type Report struct {
+	// Names has the program's operations. States counts the different states from which they were tested.
+	Names  []string `json:"names"`
+	States int      `json:"states"`
+	Bounds []Bound  `json:"bounds"`
+	// Ended is set if the search has reached all schedules that a valid verdict needs.
+	Ended bool `json:"ended"`
+	// Masks lists the parts of results that are not compared exactly.
+	Masks []serial.Mask `json:"masks,omitempty"`
+	// Notes has sentences on what was left out, and on how the program was treated.
+	Notes []string `json:"notes,omitempty"`
+	// Runs counts all resets of the stores, for schedules and for serial runs.
+	Runs int           `json:"runs"`
+	Took time.Duration `json:"took_ns"`
+}
+
+// A Bound counts the schedules with some number of switches and faults.
+type Bound struct {
+	Name string `json:"name"`
+	// Tried counts those with a verdict. Of may rise as long as the bound is not complete.
+	Tried    int  `json:"tried"`
+	Of       int  `json:"of"`
+	Complete bool `json:"complete"`
+	Required bool `json:"required"`
+}
+
+func (s *scheduleSearch) report(took time.Duration) *Report {
+	first := s.lanes[0]
+	r := &Report{Names: first.tester.Program.Operations, States: first.survey.States, Ended: true, Took: took}
+	for b := range boundCount {
+		count := s.counts[b]
+		count.Name, count.Required, count.Of = b.String(), b.required(), count.Of+s.waiting(b)
+		if b.required() && s.waiting(b) > 0 {
+			r.Ended = false
+		}
+		// The schedules of a bound extend those of the required ones before it.
+		count.Complete = count.Tried == count.Of && r.Ended
+		r.Bounds = append(r.Bounds, count)
+	}
+	for _, l := range s.lanes {
+		masks, notes := l.tester.Notes()
+		r.Masks, r.Notes, r.Runs = union(r.Masks, masks), union(r.Notes, notes), r.Runs+l.tester.Runs
+	}
+	notTried := func(format string, args ...any) {
+		r.Notes = append(r.Notes, "Not tried: "+fmt.Sprintf(format, args...)+".")
+	}
+	if first.survey.MoreStates {
+		notTried("further states that up to three operations can reach")
+	}
+	if s.inLoops > 0 {
+		notTried("%s at requests that an operation repeats more than %d times", phrase.Plural(s.inLoops, Name), roundsMax)
+	}
+	if s.besideBugs > 0 {
+		notTried("%s beyond one switch or one fault, for operations that have a bug", phrase.Plural(s.besideBugs, Name))
+	}
+	for _, why := range s.undecided {
+		r.Notes = append(r.Notes, "No verdict: "+why+".")
+	}
+	return r
+}
+
+func union[T comparable](all, more []T) []T {
+	for _, x := range more {
+		if !slices.Contains(all, x) {
+			all = append(all, x)
+		}
+	}
+	return all
+}
+
+// Reach returns sentences on what was tried, and what not.
+func (r Report) Reach() (lines []string) {
+	var complete, partial []string
+	for _, b := range r.Bounds {
+		switch {
+		case b.Of == 0:
+		case b.Complete:
+			complete = append(complete, fmt.Sprintf("%s (%s)", b.Name, phrase.Thousands(b.Of)))
+		default:
+			partial = append(partial, fmt.Sprintf("%s (%s of %s)", b.Name, phrase.Thousands(b.Tried), phrase.Thousands(b.Of)))
+		}
+	}
+	if complete != nil {
+		lines = append(lines, fmt.Sprintf("From %s, tried all schedules with: %s.", phrase.Plural(r.States, "state"), strings.Join(complete, "; ")))
+	}
+	if partial != nil {
+		lines = append(lines, fmt.Sprintf("Tried only some with: %s. A longer --for tries more.", strings.Join(partial, "; ")))
+	}
+	var renamed, ignored []string
+	for _, m := range r.Masks {
+		if m.Renamed {
+			renamed = append(renamed, m.Path)
+		} else {
+			ignored = append(ignored, m.Path)
+		}
+	}
+	if renamed != nil {
+		lines = append(lines, "Generated ids, compared only with each other: "+phrase.List(renamed)+".")
+	}
+	if ignored != nil {
+		lines = append(lines, "Not compared, because they differ between equal serial runs: "+phrase.List(ignored)+".")
+	}
+	const assumption = "Each client is an instance of its own, so races between the threads of one instance are not tested."
+	return slices.Concat(lines, r.Notes, []string{assumption})
+}

@@ -1,0 +1,231 @@
+// Package schedules is the search that tests a program's own operations. It lets package explore enumerate the
+// schedules of each scenario, one bound after the other, and package operations play them.
+package schedules
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"runtime"
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/base/wait"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/operations"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/verdict"
+)
+
+// Name is that of the search in the ledger.
+const Name = "schedule"
+
+// Options are the limits of the search.
+type Options struct {
+	// Until is the time of the hunt from which no schedule begins.
+	Until time.Duration
+	// Deeper, if not 0, limits the time for the bounds that a valid verdict does not need.
+	Deeper time.Duration
+	// Parallel is the number of clusters; 0 lets the number of processors decide.
+	Parallel int
+}
+
+// A lane is a cluster with its programs. Applications choose their own keys, so no two schedules can share one.
+type lane struct {
+	cluster *runner.SharedCluster
+	tester  *operations.Tester
+	survey  operations.Survey
+}
+
+// lanesMax limits the default number of lanes, since each must start its servers and learn the program first.
+const lanesMax = 4
+
+// scheduleSearch is the state of Search. It implements search.Space for its current bound.
+type scheduleSearch struct {
+	Options
+
+	core  *search.Core
+	job   job.Job
+	lanes []lane
+
+	// The core's lock protects all further fields.
+	explorer *explore.Explorer[operations.Scenario]
+	current  bound
+	rng      *rand.Rand
+	counts   [boundCount]Bound
+	// signatures has those of the scenarios whose schedules are tried.
+	signatures map[string]bool
+	// bugs has the anomalies that were proved in each operation, and hangs counts its hangs within the current bound.
+	bugs   map[string][]string
+	hangs  map[string]int
+	proofs []proof
+	// inLoops and besideBugs count the cases that are left out.
+	inLoops, besideBugs int
+	// undecided says why the first cases that are not required have no verdict.
+	undecided []string
+	progress  time.Time
+}
+
+// Search tries the operations of a job's program, whose driver must have learned them. If ctx is canceled, it returns what
+// it has found so far. The report is nil if the program could not be tried at all.
+func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Report, err error) {
+	if err := operations.Check(j); err != nil {
+		return nil, err
+	}
+	s := &scheduleSearch{Options: o, core: core, job: j, signatures: map[string]bool{}, bugs: map[string][]string{}}
+	s.explorer, s.rng = explore.New(s.stageOf), rand.New(rand.NewPCG(j.Test().Seed, 0))
+	began := core.Elapsed()
+	if err := errors.Join(core.Add(search.Entry{Repeat: Name}), s.notePending(noSwitch)); err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, s.closeLanes(ctx)) }()
+	if err := s.openLanes(ctx); err != nil {
+		return nil, err
+	}
+	err = s.explore(ctx)
+	if err == nil {
+		err = s.confirm(ctx)
+	}
+	return s.report(core.Elapsed() - began), errors.Join(err, s.removeRuns())
+}
+
+func (s *scheduleSearch) stageOf(c operations.Case) (stage int, wanted bool) {
+	b, wanted := boundOf(c)
+	if wanted && inLoop(c) {
+		if b.required() {
+			s.inLoops++
+		}
+		return 0, false
+	}
+	return int(b), wanted
+}
+
+func (s *scheduleSearch) openLanes(ctx context.Context) error {
+	// A cluster needs a job that could be performed.
+	first := operations.Scenario{A: s.job.Driver().Declaration().Operations[0]}
+	j, err := s.jobOf(operations.Case{Scenario: first})
+	if err != nil {
+		return err
+	}
+	lanes := s.Parallel
+	if lanes == 0 { // a schedule keeps about two processors busy
+		lanes = min(max(1, runtime.NumCPU()/2), lanesMax)
+	}
+	s.lanes = make([]lane, lanes)
+	failures := make([]error, lanes)
+	_ = wait.All(lanes, func(i int) error {
+		failures[i] = s.lanes[i].open(ctx, s.core.Session, j)
+		return nil
+	})
+	for _, err := range failures { // they all have the same cause
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l *lane) open(ctx context.Context, session runner.Session, j job.Job) (err error) {
+	if l.cluster, err = session.StartCluster(ctx, j); err != nil {
+		return err
+	}
+	if l.tester, err = operations.Open(ctx, j, l.cluster.Cluster()); err != nil {
+		return err
+	}
+	l.survey, err = l.tester.Survey(ctx)
+	return err
+}
+
+func (s *scheduleSearch) closeLanes(ctx context.Context) error {
+	return wait.All(len(s.lanes), func(i int) (err error) {
+		l := s.lanes[i]
+		if l.tester != nil {
+			err = l.tester.Close(ctx)
+		}
+		if l.cluster != nil {
+			err = errors.Join(err, l.cluster.Close(ctx))
+		}
+		return err
+	})
+}
+
+// explore tries one bound after the other.
+func (s *scheduleSearch) explore(ctx context.Context) error {
+	if err := s.addScenarios(); err != nil {
+		return err
+	}
+	until := s.Until
+	for s.current = range boundCount {
+		if s.current == switchAndFault && s.Deeper > 0 {
+			until = min(until, s.core.Elapsed()+s.Deeper)
+		}
+		budget := search.Budget{Workers: len(s.lanes), Until: until}
+		if !s.current.required() { // each of these gets its share
+			budget.Until = s.core.Elapsed() + (until-s.core.Elapsed())/time.Duration(boundCount-s.current)
+		}
+		if err := s.tryBound(ctx, budget); err != nil {
+			return err
+		}
+	}
+	for s.current = switchAndFault; s.current < boundCount; s.current++ { // with the time that the others have left
+		if err := s.tryBound(ctx, search.Budget{Workers: len(s.lanes), Until: until}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *scheduleSearch) addScenarios() error {
+	survey := s.lanes[0].survey
+	for _, scenarios := range [][]operations.Scenario{survey.Alone, survey.Pairs} {
+		for _, scenario := range scenarios {
+			s.explorer.Add(operations.Case{Scenario: scenario})
+		}
+	}
+	s.core.Progress("found %s in serial runs", phrase.Plural(survey.States, "different state"))
+	var gaps []search.Case
+	for _, why := range survey.Gaps {
+		gap := verdict.Case{Search: Name, Outcome: verdict.Undecided, Required: true, Why: why}
+		for b := noSwitch; b.required(); b++ {
+			gap.Tests = append(gap.Tests, b.row())
+		}
+		gaps = append(gaps, search.Case{Case: gap})
+	}
+	return s.core.Note(gaps...)
+}
+
+func (s *scheduleSearch) waiting(b bound) int { return len(s.explorer.Waiting(int(b))) }
+
+func (s *scheduleSearch) tryBound(ctx context.Context, budget search.Budget) error {
+	s.hangs = map[string]int{}
+	// A worker ends when no case is waiting, but the case of another one may still add some.
+	for s.waiting(s.current) > 0 && ctx.Err() == nil && !s.core.Over(budget) {
+		if err := search.Run(ctx, s.core, s, budget); err != nil {
+			return err
+		}
+	}
+	if ctx.Err() != nil || !s.current.required() {
+		return ctx.Err()
+	}
+	return s.notePending(s.current + 1)
+}
+
+// notePending records which required cases remain, if the bounds before next have had their turn. So a search that ends
+// early, for whatever reason, is never valid.
+func (s *scheduleSearch) notePending(next bound) error {
+	var e search.Entry
+	// The schedules of a scenario are known only after it has run without a switch.
+	unknown := next == noSwitch || s.waiting(noSwitch) > 0
+	for b := noSwitch; b.required(); b++ {
+		pending := verdict.Case{Search: Name, Outcome: verdict.Pending, Tests: []string{b.row()}, More: max(0, s.waiting(b)-1)}
+		pending.Required, pending.Why = unknown || s.waiting(b) > 0, "the search ended before them"
+		e.Cases = append(e.Cases, search.Case{Case: pending, ID: Name + " with " + b.String()})
+		if next > noSwitch && (pending.Required || s.counts[b].Of > 0) {
+			e.Rows = append(e.Rows, verdict.Row{Table: Table, Name: b.row()})
+		}
+	}
+	e.At = s.core.Elapsed()
+	return s.core.Add(e)
+}
