@@ -12,7 +12,7 @@ export MAVEN_OPTS="${MAVEN_OPTS:--XX:TieredStopAtLevel=1}"
 .venv/bin/mypy client/redis/*.py client/testdata/*.py libraries/python/[krs]*.py tutorial/*_cache.py mongodb/*.py
 .venv/bin/mypy client/zookeeper/*.py
 .venv/bin/mypy client/etcd/*.py
-.venv/bin/mypy client/postgres/*.py
+.venv/bin/mypy client/postgres/*.py client/operations/*.py
 
 classes=$(mktemp -d)
 trap 'rm -rf "$classes"' EXIT
@@ -22,6 +22,8 @@ for folder in client/redis client/zookeeper client/etcd libraries/curator librar
 	javac -J-XX:TieredStopAtLevel=1 -Xlint:all,-classfile,-path -Werror -proc:none -cp "$classes/$folder/*" -d "$classes" \
 		client/Faultline.java $(find "$folder" -maxdepth 1 -type f -name '*.java')
 done
+javac -J-XX:TieredStopAtLevel=1 -Xlint:all,-classfile,-path -Werror -proc:none -cp "$classes/client/redis/*" -d "$classes" \
+	client/Faultline.java client/operations/Vouchers.java
 
 # A copy keeps node_modules, which contains Go files, out of faultline's module.
 cp -R client "$classes/node"

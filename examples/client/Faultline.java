@@ -5,18 +5,22 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Connects a lock, a cache, a counter or an election to faultline's {@code --client}. It has no dependencies.
+ * Connects your code to faultline's {@code --client}. It has no dependencies.
  *
- * <p>Extend Lock, Cache, CacheAside, Counter or Election, and call serve(). One thread performs all operations. An
- * exception means that the outcome is unknown. Times are milliseconds. System.out goes to standard error.
+ * <p>Extend Operations, Lock, Cache, CacheAside, Counter or Election, and call serve(). One thread performs all
+ * operations. An exception means that the outcome is unknown. Times are milliseconds. System.out goes to standard error.
  */
 public final class Faultline {
   private Faultline() {}
@@ -36,14 +40,19 @@ public final class Faultline {
    * @param master the primary's name at the sentinels
    * @param ttl use it for leases and session timeouts
    * @param timeout the time limit of an operation
+   * @param stores the servers by their names, such as "redis" and "postgres"
    */
   public record Cluster(String url, String address, List<String> addresses, List<String> sentinels,
-      String master, int ttl, int timeout, Map<?, ?> options) {}
+      String master, int ttl, int timeout, Map<?, ?> options, Map<String, Store> stores) {}
+
+  /** One server of the system. The address is host:port. */
+  public record Store(String address, String url) {}
 
   /** What all kinds of clients have in common. */
   public abstract static class Client {
     protected Cluster cluster;
     final Output out = new Output();
+    Object fixture;
 
     /** Called once, before the first operation. */
     protected abstract void connect(Cluster cluster) throws Exception;
@@ -65,7 +74,7 @@ public final class Faultline {
         out.send(first);
         cluster = new Cluster(text(hello, "url"), text(hello, "address"), texts(hello, "addresses"), texts(hello, "sentinels"),
             text(hello, "master"), millis(hello, "ttl"), millis(hello, "timeout"),
-            field(hello, "options") instanceof Map<?, ?> options ? options : Map.of());
+            field(hello, "options") instanceof Map<?, ?> options ? options : Map.of(), stores(hello));
         connect(cluster);
         out.send(Map.of("ready", true));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
@@ -81,6 +90,7 @@ public final class Faultline {
     private void answer(Object request) {
       String f = text(request, "f");
       Object value = field(request, "value");
+      fixture = field(request, "fixture");
       if (f.equals("acquire") || f.equals("release")) {
         out.begin(f.equals("acquire") ? text(value, "owner") : null);
       }
@@ -93,6 +103,58 @@ public final class Faultline {
         answer.putAll(Map.of("type", "info", "error", e.toString()));
       }
       out.answer(answer);
+    }
+  }
+
+  /** An operation gets a small unique value. It may return maps, collections, records, texts, numbers and booleans. */
+  public interface Operation {
+    Object call(String key, long value) throws Exception;
+  }
+
+  /**
+   * Any operations of an application. Faultline compares them with what they do one after the other. Declare them in
+   * the constructor. Three instances of the program run at once, so keep the state in the stores.
+   */
+  public abstract static class Operations extends Client {
+    private final Map<String, Operation> declared = new LinkedHashMap<>();
+    private final List<String> observers = new ArrayList<>();
+    private final List<String> retried = new ArrayList<>();
+    private Operation setup;
+    private Operation invariant;
+
+    /** Declares an operation. */
+    protected final void operation(String name, Operation operation) { declared.put(name, operation); }
+
+    /** Declares an operation that its caller repeats after an unknown outcome. */
+    protected final void retried(String name, Operation operation) {
+      operation(name, operation);
+      retried.add(name);
+    }
+
+    /** Declares an operation that shows the state. All observers are also called at the end of each run. */
+    protected final void observer(String name, Operation operation) {
+      operation(name, operation);
+      observers.add(name);
+    }
+
+    /** Declares what creates the data with which each run begins. */
+    protected final void setup(Operation operation) { setup = operation; }
+
+    /** Declares what checks the state at the end of each run. It fails by returning false. */
+    protected final void invariant(Operation operation) { invariant = operation; }
+
+    /** Returns what the setup has returned in this run, in whichever instance it was called. Integers are Long. */
+    protected final Object fixture() { return fixture; }
+
+    @Override
+    final Map<String, Object> describe() {
+      return Map.of("operations", declared.keySet(), "observers", observers, "retried", retried,
+          "setup", setup != null, "invariant", invariant != null);
+    }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception {
+      return declared.getOrDefault(f, f.equals("setup") ? setup : invariant).call(key, (Long) value);
     }
   }
 
@@ -342,6 +404,14 @@ public final class Faultline {
     return field(object, name) instanceof List<?> list ? list.stream().map(Object::toString).toList() : List.of();
   }
 
+  private static Map<String, Store> stores(Object hello) {
+    var all = new HashMap<String, Store>();
+    if (field(hello, "stores") instanceof Map<?, ?> stores) {
+      stores.forEach((name, store) -> all.put(name.toString(), new Store(text(store, "address"), text(store, "url"))));
+    }
+    return all;
+  }
+
   private static int millis(Object object, String name) {
     return field(object, name) instanceof Number seconds ? (int) Math.round(seconds.doubleValue() * 1000) : 0;
   }
@@ -413,15 +483,40 @@ public final class Faultline {
     }
 
     static String write(Object value) {
-      if (value instanceof Map<?, ?> map) {
-        return map.entrySet().stream().map(e -> write(e.getKey()) + ":" + write(e.getValue())).collect(Collectors.joining(",", "{", "}"));
-      } else if (value instanceof List<?> list) {
-        return list.stream().map(Json::write).collect(Collectors.joining(",", "[", "]"));
-      } else if (value instanceof String s) {
-        return s.chars().mapToObj(c -> c < ' ' || c > '~' || c == '"' || c == '\\' ? String.format("\\u%04x", c) : Character.toString(c))
-            .collect(Collectors.joining("", "\"", "\""));
+      boolean finite = value instanceof Number number && Double.isFinite(number.doubleValue());
+      if (value == null || value instanceof Boolean || finite) {
+        return String.valueOf(value);
+      } else if (value instanceof Map<?, ?> map) {
+        return map.entrySet().stream().map(e -> write(String.valueOf(e.getKey())) + ":" + write(e.getValue()))
+            .collect(Collectors.joining(",", "{", "}"));
+      } else if (value instanceof Collection<?> items) {
+        return items.stream().map(Json::write).collect(Collectors.joining(",", "[", "]"));
+      } else if (value instanceof Object[] items) {
+        return write(Arrays.asList(items));
+      } else if (value instanceof byte[] bytes) {
+        return write(new String(bytes, StandardCharsets.UTF_8));
+      } else if (value instanceof Optional<?> optional) {
+        return write(optional.orElse(null));
+      } else if (value instanceof Record) {
+        return write(fields(value));
       }
-      return String.valueOf(value);
+      return value.toString().chars()
+          .mapToObj(c -> c < ' ' || c > '~' || c == '"' || c == '\\' ? String.format("\\u%04x", c) : Character.toString(c))
+          .collect(Collectors.joining("", "\"", "\""));
+    }
+
+    private static Map<String, Object> fields(Object value) {
+      var fields = new LinkedHashMap<String, Object>();
+      for (var component : value.getClass().getRecordComponents()) {
+        var accessor = component.getAccessor();
+        accessor.setAccessible(true);
+        try {
+          fields.put(component.getName(), accessor.invoke(value));
+        } catch (ReflectiveOperationException e) {
+          throw new IllegalStateException(e);
+        }
+      }
+      return fields;
     }
   }
 }

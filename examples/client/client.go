@@ -1,5 +1,5 @@
 // Package client contains what `faultline init --client` writes: a lock for each system and
-// language, and the helpers that speak faultline's client protocol.
+// language, applications with their own operations, and the helpers that speak faultline's client protocol.
 package client
 
 import (
@@ -8,13 +8,15 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 )
 
 //go:embed faultline.py Faultline.java faultline/faultline.go faultline.mjs
 //go:embed */my_lock.py */requirements.txt */MyLock.java */pom.xml */main.go */my_lock.mjs */package.json
+//go:embed operations/*.py operations/*.java operations/*.mjs
 var files embed.FS
 
-// Example is a lock with everything that it needs to run.
+// Example is a program with everything that it needs to run.
 type Example struct {
 	// Files are the contents by path. Lock is the path of the file to edit.
 	Files map[string][]byte
@@ -35,27 +37,49 @@ func New(system, language string) (Example, error) {
 	if system == "postgres" && language != "python" && language != "node" {
 		return Example{}, fmt.Errorf("--language: no example for postgres in %q; expected python or node", language)
 	}
-	x := Example{Files: map[string][]byte{}}
-	var helper string
-	var own []string
+	names := map[string]string{"python": "my_lock.py", "java": "MyLock.java", "go": "main.go", "node": "my_lock.mjs"}
+	return assemble(language, path.Join(system, names[language]), "mylock", system)
+}
+
+// NewOperations returns an application with its own operations, for a system (redis or redis+postgres) and a language
+// (python, java, go or node). That for redis+postgres is only in python.
+func NewOperations(system, language string) (Example, error) {
+	switch {
+	case system == "redis":
+		names := map[string]string{"python": "vouchers.py", "java": "Vouchers.java", "go": "main.go", "node": "vouchers.mjs"}
+		return assemble(language, path.Join("operations", names[language]), "myapp", "redis")
+	case system != "redis+postgres":
+		return Example{}, fmt.Errorf("--client: no example with operations for %q; expected redis or redis+postgres", system)
+	case language != "python":
+		return Example{}, fmt.Errorf("--language: no example for redis+postgres in %q; expected python", language)
+	}
+	return assemble(language, "operations/shop.py", "myapp", "redis", "postgres")
+}
+
+// assemble returns a program with its helper, and with the libraries that the locks for some systems use. module is
+// its name in Go.
+func assemble(language, program, module string, systems ...string) (Example, error) {
+	x := Example{Files: map[string][]byte{}, Lock: path.Base(program)}
+	var helper, libraries string
 	switch language {
 	case "python":
-		x.Lock, x.Needs, x.Command = "my_lock.py", []string{"python3"}, ".venv/bin/python my_lock.py"
+		x.Needs, x.Command = []string{"python3"}, ".venv/bin/python "+x.Lock
 		x.Build = []string{"python3 -m venv .venv", ".venv/bin/pip install -q -r requirements.txt"}
-		helper, own = "faultline.py", []string{"requirements.txt"}
+		helper, libraries = "faultline.py", "requirements.txt"
 	case "java":
-		x.Lock, x.Needs, x.Command = "MyLock.java", []string{"javac", "mvn"}, "java -XX:TieredStopAtLevel=1 -cp classes:lib/* MyLock"
+		x.Needs = []string{"javac", "mvn"}
+		x.Command = "java -XX:TieredStopAtLevel=1 -cp classes:lib/* " + strings.TrimSuffix(x.Lock, ".java")
 		x.Build = []string{"mvn -q", "javac -cp 'lib/*' -d classes *.java"}
-		helper, own = "Faultline.java", []string{"pom.xml"}
+		helper, libraries = "Faultline.java", "pom.xml"
 	case "go":
-		x.Lock, x.Needs, x.Command = "main.go", []string{"go"}, "./mylock"
+		x.Needs, x.Command = []string{"go"}, "./"+module
 		x.Build = []string{"go mod tidy", "go build"}
-		x.Files["go.mod"] = []byte("module mylock\n\ngo 1.24\n\nrequire " + driver(system) + "\n")
+		x.Files["go.mod"] = []byte("module " + module + "\n\ngo 1.24\n\nrequire " + driver(systems[0]) + "\n")
 		helper = "faultline/faultline.go"
 	case "node":
-		x.Lock, x.Needs, x.Command = "my_lock.mjs", []string{"node", "npm"}, "node my_lock.mjs"
+		x.Needs, x.Command = []string{"node", "npm"}, "node "+x.Lock
 		x.Build = []string{"npm install --no-audit --no-fund"}
-		helper, own = "faultline.mjs", []string{"package.json"}
+		helper, libraries = "faultline.mjs", "package.json"
 	default:
 		return Example{}, fmt.Errorf("--language: no example in %q; expected python, java, go or node", language)
 	}
@@ -63,15 +87,20 @@ func New(system, language string) (Example, error) {
 	if x.Files[helper], err = files.ReadFile(helper); err != nil {
 		return Example{}, err
 	}
-	for _, name := range append(own, x.Lock) {
-		b, err := files.ReadFile(path.Join(system, name))
+	for _, system := range systems {
+		if libraries == "" {
+			break
+		}
+		listed, err := files.ReadFile(path.Join(system, libraries))
 		if err != nil {
 			return Example{}, err
 		}
-		b = bytes.ReplaceAll(b, []byte("../faultline.mjs"), []byte("./faultline.mjs"))
-		x.Files[name] = bytes.ReplaceAll(b, []byte("github.com/faultline-dev/faultline/examples/client/"), []byte("mylock/"))
+		x.Files[libraries] = append(x.Files[libraries], listed...)
 	}
-	return x, nil
+	source, err := files.ReadFile(program)
+	source = bytes.ReplaceAll(source, []byte("../faultline.mjs"), []byte("./faultline.mjs"))
+	x.Files[x.Lock] = bytes.ReplaceAll(source, []byte("github.com/faultline-dev/faultline/examples/client/"), []byte(module+"/"))
+	return x, err
 }
 
 // driver returns the Go module that the system's example uses, with its version.

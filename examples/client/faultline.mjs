@@ -1,7 +1,7 @@
-// Connects a lock, a cache, a counter or an election to faultline's `--client`. It has no dependencies.
+// Connects your code to faultline's `--client`. It has no dependencies.
 //
-// Pass an object to serveLock, serveCache, serveCacheAside, serveCounter or serveElection. Its methods may
-// be async. An exception in an operation means that its outcome is unknown. Times are milliseconds. What
+// Pass an object to serveOperations, serveLock, serveCache, serveCacheAside, serveCounter or serveElection. Its
+// methods may be async. An exception in an operation means that its outcome is unknown. Times are milliseconds. What
 // the program prints goes to standard error.
 
 import process from "node:process";
@@ -23,6 +23,7 @@ export class Refused extends Error {}
  * @property {string} url The usual connection string.
  * @property {Address} address This program's node.
  * @property {Address[]} addresses
+ * @property {Record<string, Address & {url: string}>} stores The servers by their names, such as redis and postgres.
  * @property {Address[]} sentinels
  * @property {string} master The primary's name at the sentinels.
  * @property {number} ttl Use it for leases and session timeouts.
@@ -37,6 +38,61 @@ export class Refused extends Error {}
  * @property {(cluster: Cluster) => unknown} connect Called once, before the first operation.
  * @property {string} [library] The name and version of the library under test, for reports.
  */
+
+/**
+ * @callback Operation It may return anything that JSON can express.
+ * @param {string} key
+ * @param {number} value A small unique integer.
+ * @param {any} fixture What setup has returned in this run, in whichever instance it was called.
+ * @returns {unknown}
+ */
+
+/**
+ * @typedef {object} Application Any operations of an application. Faultline compares them with what they do one after
+ *   the other. Three instances of the program run at once, so keep the state in the stores.
+ * @property {Operation} [setup] Creates the data with which each run begins.
+ * @property {Record<string, Operation>} operations
+ * @property {Record<string, Operation>} [observers] Operations that show the state. They are also called at the end of
+ *   each run.
+ * @property {string[]} [retried] The operations that their caller repeats after an unknown outcome.
+ * @property {Operation} [invariant] Checks the state at the end of each run. It fails by returning false, or by an
+ *   assertion.
+ */
+
+/** @param {Client & Application} application */
+export function serveOperations(application) {
+  const { setup, invariant, observers = {}, retried = [] } = application;
+  const declared = { ...application.operations, ...observers };
+  const first = {
+    operations: Object.keys(declared), observers: Object.keys(observers), retried,
+    setup: Boolean(setup), invariant: Boolean(invariant),
+  };
+  /** @type {Operations} */
+  const calls = {};
+  for (const [f, operation] of Object.entries({ setup, ...declared })) {
+    calls[f] = async (key, value, fixture) => plain(await operation?.call(application, key, value, fixture));
+  }
+  calls.invariant ??= async (key, value, fixture) => {
+    try {
+      return (await invariant?.call(application, key, value, fixture)) !== false;
+    } catch (error) {
+      throw error instanceof Error && error.name === "AssertionError" ? new Refused(error.message) : error;
+    }
+  };
+  return serve(application, first, calls);
+}
+
+/**
+ * Converts what drivers usually return into what JSON can express.
+ * @param {unknown} result
+ */
+function plain(result) {
+  return JSON.parse(JSON.stringify(result ?? null, function (name, value) {
+    if (this[name] instanceof Uint8Array || typeof value === "bigint") return String(this[name]);
+    if (value instanceof Map) return Object.fromEntries(value);
+    return value instanceof Set ? [...value] : value;
+  }));
+}
 
 /**
  * @callback Acquire Returns false if the lock is taken. It may instead block, even without a time limit.
@@ -160,7 +216,7 @@ export function serveElection(election) {
   });
 }
 
-/** @typedef {Record<string, (key: string, value: any) => unknown>} Operations */
+/** @typedef {Record<string, (key: string, value: any, fixture?: any) => unknown>} Operations */
 
 /**
  * Performs faultline's operations until it closes standard input, and then ends the program.
@@ -172,15 +228,15 @@ async function serve(client, first, operations) {
   const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
   const hello = await lines.next();
   if (hello.done) throw new Error("start this program with: faultline run --client");
-  send({ ...first, operations: Object.keys(operations), library: client.library, keep: true, connects: true });
+  send({ operations: Object.keys(operations), ...first, library: client.library, keep: true, connects: true });
   const losses = new Losses();
   await client.connect(clusterOf(JSON.parse(hello.value), losses));
   send({ ready: true });
   for await (const line of lines) {
-    const { id, f, key = "", value } = JSON.parse(line);
-    if (f === "acquire" || f === "release") losses.begin(f === "acquire" ? value.owner : "");
+    const { id, f, key = "", value, fixture } = JSON.parse(line);
+    if (f === "acquire" || f === "release") losses.begin(f === "acquire" ? (value.owner ?? "") : "");
     try {
-      send({ id, type: "ok", value: await operations[f](key, value) });
+      send({ id, type: "ok", value: await operations[f](key, value, fixture) });
       losses.answered(true);
     } catch (error) {
       send({ id, type: error instanceof Refused ? "fail" : "info", error: String(error) });
@@ -227,6 +283,9 @@ function clusterOf(hello, losses) {
     url: hello.url ?? "",
     address: split(hello.address),
     addresses: (hello.addresses ?? []).map(split),
+    stores: Object.fromEntries(
+      Object.entries(hello.stores ?? {}).map(([name, { address, url }]) => [name, { ...split(address), url }]),
+    ),
     sentinels: (hello.sentinels ?? []).map(split),
     master: hello.master ?? "",
     ttl: millis(hello.ttl),

@@ -17,7 +17,8 @@ import (
 	"github.com/faultline-dev/faultline/examples/client/faultline"
 )
 
-const hello = `{"address":"n1:6379","ports":{},"url":"a\"\u00e9\u003c","sentinels":["n1:26379"],"ttl":1.5,"timeout":2,"options":null,"tls":true}`
+const hello = `{"address":"n1:6379","ports":{},"url":"a\"\u00e9\u003c","sentinels":["n1:26379"],"ttl":1.5,"timeout":2,"options":null,"tls":true,` +
+	`"stores":{"redis":{"address":"n1:6379","url":"redis://n1:6379"}}}`
 
 // dialogues contains for each kind of client the requests (>), and after each one the lines that
 // must follow (<). Such a line must contain each of the words.
@@ -58,6 +59,18 @@ var dialogues = map[string]string{
 < "type":"ok"
 > {"id":7,"f":"release","key":"k","value":{"owner":"d"}}
 < "type":"ok"`,
+	"operations": `< "operations":["acquire","pay","show"] "observers":["show"] "retried":["pay"] "setup":true "invariant":true
+< "ready":true
+> {"id":1,"f":"setup","key":"k","value":0}
+< "type":"ok" "value":"redis://n1:6379"
+> {"id":2,"f":"acquire","key":"k","value":7,"fixture":"it"}
+< "type":"ok" "value":false
+> {"id":3,"f":"pay","key":"k","value":7,"fixture":"it"}
+< "type":"fail" busy
+> {"id":4,"f":"show","key":"k","value":8,"fixture":"it"}
+< "type":"ok" "fixture":"it" "values":[8]
+> {"id":5,"f":"invariant","key":"k","value":9,"fixture":"it"}
+< "type":"ok" "value":false`,
 	"counter": `< "operations":["increment","count"]
 < "ready":true
 > {"id":1,"f":"count","key":"k","value":null}
@@ -210,6 +223,18 @@ func fakes() map[string]interface{ Serve() } {
 			AcquireShared: func(_ context.Context, r request) (bool, error) { return r.Wait == time.Second/2, nil },
 			ReleaseShared: func(context.Context, request) error { return errors.New("reader") },
 			Held:          func(context.Context, request) (bool, error) { c.Lost(); return true, nil },
+		},
+		"operations": faultline.Operations{
+			Connect: connect, Retried: []string{"pay"},
+			Setup: func(context.Context, request) (any, error) { return c.Stores["redis"].URL, nil },
+			Operations: map[string]faultline.Operation{
+				"acquire": func(context.Context, request) (any, error) { return false, nil },
+				"pay":     func(context.Context, request) (any, error) { return nil, fmt.Errorf("busy: %w", faultline.ErrRefused) },
+			},
+			Observers: map[string]faultline.Operation{"show": func(_ context.Context, r request) (any, error) {
+				return map[string]any{"fixture": r.Fixture, "values": []int64{r.Amount}}, nil
+			}},
+			Invariant: func(context.Context, request) (bool, error) { return false, nil },
 		},
 		"counter": faultline.Counter{
 			Connect:   connect,

@@ -21,12 +21,13 @@ import (
 
 func newInitCmd(env *Env) *cobra.Command {
 	var system, language, composeFile string
+	var operations bool
 	cmd := &cobra.Command{
 		Use:   "init [FOLDER]",
 		Short: "Write a working example, to test your own lock or your own store",
 		Long: `With --client, init writes a lock of at most 20 lines into a new folder (default: mylock), with
 the helper that talks to faultline, and prints the commands that test it. Then replace the lock by
-your own.
+your own. With --operations too, it writes a small application instead (default folder: myapp).
 
 With --compose, it writes the system file faultline.yaml for the services of a Compose file
 (default folder: that of the file). Its guesses are marked by comments.
@@ -36,6 +37,7 @@ a small store in Python with a consistency bug, and its client. The example runs
 Python 3 is installed. Then replace the store and the client by your own, in any language.`,
 		Example: `  faultline init --client redis --language python
   faultline init --client zookeeper --language java zklock
+  faultline init --client redis+postgres --operations
   faultline init --compose compose.yaml
   faultline init
   faultline run --system mystore/store.yaml`,
@@ -48,6 +50,10 @@ Python 3 is installed. Then replace the store and the client by your own, in any
 			switch {
 			case cmd.Flags().Changed("compose") && (cmd.Flags().Changed("client") || cmd.Flags().Changed("language")):
 				return exit.Usagef("--compose writes only a system file; omit --client and --language")
+			case operations && !cmd.Flags().Changed("client"):
+				return exit.Usagef("--operations needs --client, such as: faultline init --client redis --operations")
+			case operations:
+				return writeApplication(env, cmp.Or(folder, "myapp"), system, language)
 			case cmd.Flags().Changed("compose"):
 				return writeComposeSystem(cmd.Context(), env, composeFile, folder)
 			case cmd.Flags().Changed("client"):
@@ -60,6 +66,7 @@ Python 3 is installed. Then replace the store and the client by your own, in any
 	}
 	cmd.Flags().StringVar(&system, "client", "", "write a lock for this system: redis, zookeeper, etcd or postgres")
 	cmd.Flags().StringVar(&language, "language", "python", "language of the lock: python, java, go or node")
+	cmd.Flags().BoolVar(&operations, "operations", false, "write an application instead of a lock; for redis or redis+postgres")
 	cmd.Flags().StringVar(&composeFile, "compose", "", "write a system file for this Compose file")
 	return cmd
 }
@@ -83,6 +90,23 @@ func writeLock(env *Env, folder, system, language string) error {
 	run := fmt.Sprintf("%s run %s --workload lock --time 15s --nemesis", self, flags)
 	fmt.Fprintf(env.Stdout, "  %s none\n  %s pause:clients\n", run, run)
 	fmt.Fprintln(env.Stdout, "\nExpect VALID without faults, and INVALID when a holder is paused for longer than its lease.")
+	return nil
+}
+
+func writeApplication(env *Env, folder, system, language string) error {
+	x, err := client.NewOperations(system, language)
+	if err != nil {
+		return exit.Usagef("%w", err)
+	}
+	if err := writeFiles(env, folder, x.Files, x.Needs...); err != nil {
+		return err
+	}
+	fmt.Fprintf(env.Stdout, "\nThe operations are in %s. Test them with:\n\n", filepath.Join(folder, x.Lock))
+	hunt := fmt.Sprintf("%s hunt --system %s --client %s", shell.Quote(ownName()), system, shell.Quote(x.Command))
+	for _, line := range slices.Concat([]string{"cd " + shell.Quote(folder)}, x.Build, []string{hunt}) {
+		fmt.Fprintf(env.Stdout, "  %s\n", line)
+	}
+	fmt.Fprintln(env.Stdout, "\nExpect INVALID: two clients can redeem the same voucher. A comment in the file has the fix.")
 	return nil
 }
 

@@ -1,12 +1,11 @@
-// Package faultline connects a lock, a cache, a counter or an election to faultline's `--client`. It has
-// no dependencies.
+// Package faultline connects your code to faultline's `--client`. It has no dependencies.
 //
-// Fill in a Lock, Cache, CacheAside, Counter or Election, and call its Serve. An error of an operation means
-// that the outcome is unknown, unless it wraps ErrRefused. What the program prints goes to standard
-// error.
+// Fill in Operations, a Lock, Cache, CacheAside, Counter or Election, and call its Serve. An error of an operation
+// means that the outcome is unknown, unless it wraps ErrRefused. What the program prints goes to standard error.
 package faultline
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -37,6 +36,14 @@ type Cluster struct {
 	Timeout              time.Duration // the time limit of an operation
 	// Lost reports that the current lock may be lost. Call it at once, from any goroutine.
 	Lost func()
+	// Stores has the servers by their names, such as "redis" and "postgres".
+	Stores map[string]Store
+}
+
+// Store is one server of the system.
+type Store struct {
+	Address string // host:port
+	URL     string
 }
 
 // Request contains the arguments of an operation. Each operation uses some of them.
@@ -48,6 +55,48 @@ type Request struct {
 	Shared                bool  // the operation concerns a read lock
 	// Lost is like Cluster.Lost, but has no effect after this Owner has released the lock.
 	Lost func()
+	// Fixture is what Operations.Setup has returned in this run, as JSON.
+	Fixture json.RawMessage
+}
+
+// An Operation gets a Key and a small unique integer, both as Value and as Amount. It may return anything that JSON
+// can express.
+type Operation func(context.Context, Request) (any, error)
+
+// Operations are any operations of an application. Faultline compares them with what they do one after the other.
+// Three instances of the program run at once, so keep the state in the stores.
+type Operations struct {
+	// Connect is called once, before the first operation.
+	Connect func(Cluster) error
+	// Setup, if set, creates the data with which each run begins.
+	Setup Operation
+	// Observers are operations that show the state. They are also called at the end of each run.
+	Operations, Observers map[string]Operation
+	// Retried names the operations that their caller repeats after an unknown outcome.
+	Retried []string
+	// Invariant, if set, reports at the end of each run whether the state is right.
+	Invariant func(context.Context, Request) (bool, error)
+	Library   string
+}
+
+// Serve performs faultline's operations until it closes standard input.
+func (o Operations) Serve() {
+	all := map[string]Operation{}
+	maps.Copy(all, o.Operations)
+	maps.Copy(all, o.Observers)
+	first := message{
+		"operations": slices.Sorted(maps.Keys(all)), "observers": append([]string{}, slices.Sorted(maps.Keys(o.Observers))...),
+		"retried": o.Retried, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
+	}
+	serve(first, o.Library, o.Connect, func(ctx context.Context, f string, r Request) (any, error) {
+		switch {
+		case all[f] != nil:
+			return all[f](ctx, r)
+		case f == "setup":
+			return o.Setup(ctx, r)
+		}
+		return o.Invariant(ctx, r)
+	})
 }
 
 // Lock is a lock, a semaphore or a read-write lock. The program holds at most one at a time.
@@ -304,9 +353,9 @@ func serve(first message, library string, connect func(Cluster) error, perform p
 
 func next(in *json.Decoder) (id int64, f string, r Request, err error) {
 	var line struct {
-		ID     int64
-		F, Key string
-		Value  json.RawMessage
+		ID             int64
+		F, Key         string
+		Value, Fixture json.RawMessage
 	}
 	if err := in.Decode(&line); err != nil {
 		return 0, "", r, err
@@ -318,12 +367,12 @@ func next(in *json.Decoder) (id int64, f string, r Request, err error) {
 		Shared           bool
 	}
 	var into any = &v
-	if line.F == "write" || line.F == "increment" {
+	if !bytes.HasPrefix(line.Value, []byte("{")) {
 		into = &v.Value
 	}
 	err = json.Unmarshal(line.Value, into)
 	r = Request{Key: line.Key, Owner: v.Owner, Candidate: v.Candidate, Value: strconv.FormatInt(v.Value, 10), TTL: seconds(v.TTL), Wait: seconds(v.Wait)}
-	r.Amount, r.Shared = v.Value, v.Shared
+	r.Amount, r.Shared, r.Fixture = v.Value, v.Shared, line.Fixture
 	return line.ID, line.F, r, err
 }
 

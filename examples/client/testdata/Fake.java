@@ -111,8 +111,22 @@ public final class Fake {
     @Override protected Map<Long, String> candidates(String key) { return Map.of(7L, "b", 3L, "a"); }
   }
 
+  private static final class Operations extends Faultline.Operations {
+    private record Shown(Object fixture, Long[] values) {}
+
+    Operations() {
+      setup((key, value) -> cluster.stores().get("redis").url());
+      operation("acquire", (key, value) -> false);
+      retried("pay", (key, value) -> { throw new Faultline.Refused("busy"); });
+      observer("show", (key, value) -> new Shown(fixture(), new Long[] {value}));
+      invariant((key, value) -> false);
+    }
+
+    @Override protected void connect(Faultline.Cluster c) {}
+  }
+
   public static void main(String[] args) {
-    Map.of("lock", new Lock(), "read-write", new ReadWrite(), "counter", new Counter(),
+    Map.of("lock", new Lock(), "read-write", new ReadWrite(), "counter", new Counter(), "operations", new Operations(),
         "cache", new Cache(), "cache-aside", new CacheAside(), "election", new Election()).get(args[0]).serve();
   }
 }

@@ -48,6 +48,16 @@ const clients = {
       return true;
     },
   }),
+  operations: () => faultline.serveOperations({
+    connect, retried: ["pay"],
+    setup: () => Buffer.from(cluster.stores.redis.url),
+    operations: {
+      acquire: () => false,
+      pay: () => Promise.reject(new faultline.Refused("busy")),
+    },
+    observers: { show: (key, value, fixture) => new Map([["fixture", fixture], ["values", new Set([value])]]) },
+    invariant: () => false,
+  }),
   counter: () => faultline.serveCounter({
     connect,
     increment: (key, amount) => values.set(key, amount),

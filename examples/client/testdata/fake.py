@@ -107,7 +107,28 @@ class Election(Memory, faultline.Election):
         return {7: "b", 3: "a"}
 
 
+class Operations(Memory, faultline.Operations):
+    def setup(self, key: str) -> bytes:
+        return self.cluster.stores["redis"].url.encode()
+
+    @faultline.operation
+    async def acquire(self, key: str) -> bool:
+        return False
+
+    @faultline.operation(retried=True)
+    def pay(self, key: str) -> None:
+        raise faultline.Refused("busy")
+
+    @faultline.observer
+    def show(self, key: str, value: int) -> object:
+        return {"fixture": self.fixture, b"values": {value}}
+
+    def invariant(self, key: str) -> bool:
+        return False
+
+
 clients = {
+    "operations": Operations(),
     "lock": Lock(),
     "read-write": ReadWrite(),
     "counter": Counter(),
