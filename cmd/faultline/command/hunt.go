@@ -44,7 +44,8 @@ fix some of these choices. In Docker, it also starts the servers on the data fol
 kill or a power cut could leave.
 
 With --client, it first tries every fault at every request of your program, and prints in
-which situations the program is safe. Without --for, that takes a minute or two.
+which situations the program is safe. Without --for, that takes a minute or two. If the program
+declares its own operations, the hunt compares them with what they do one after the other.
 
 Each cause is one finding: a bug, a known bug, or a design limitation of your program. At the
 end the hunt replays and shrinks each bug, and drafts a report.
@@ -52,6 +53,7 @@ end the hunt replays and shrinks each bug, and drafts a report.
 Exit codes: 0 valid, 1 a finding that is not accepted, 2 too little was tested, 253 faultline
 crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be performed.`,
 		Example: `  faultline hunt --system redis --client "python3 my_lock.py"
+  faultline hunt --system redis+postgres --client "python3 shop.py"
   faultline hunt --system etcd --version 3.5.12 --for 20m
   faultline hunt --system etcd --version 3.5.12 --for 20m --resume --against 3.7.3
   faultline hunt --system etcd --for 1h --ignore-known-bugs         fail only for new bugs
@@ -94,7 +96,7 @@ crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be
 	flags.StringVar(&f.limits.Against, "against", "", "repeat each finding on this version too, as often as its rate requires")
 	flags.StringVar(&f.limits.Known, "known", "", "file of accepted findings, which do not fail the hunt; each hunt writes a known.yaml")
 	flags.BoolVar(&f.limits.IgnoreKnownBugs, "ignore-known-bugs", false, "fail only for bugs that faultline's catalogue does not have")
-	flags.StringVar(&f.limits.Stage, "stage", "", "search only crash states (crashes), or only with live runs (runs); default: both")
+	flags.StringVar(&f.limits.Stage, "stage", "", "search only crash states (crashes), all but these (runs), or the requests of --client (requests)")
 	flags.BoolVar(&f.limits.Resume, "resume", false, "continue the last hunt with the same system and flags")
 	flags.StringVar(&f.shard, "shard", "1/1", "this machine's part, such as 3/20 or auto; each part performs other runs")
 	flags.StringVar(&f.junit, "junit", "", "write JUnit XML to this file")

@@ -21,11 +21,13 @@ const Repetitions = 3
 
 // Invocation returns the event with which a call begins. generation counts the calls of its client that have had an
 // unknown outcome, since a process of a history ends with such a call.
-func Invocation(key string, c Call, generation int) history.Event {
-	return history.Event{
-		Process: history.Process(c.Client + generation*clientCount), Type: history.Invoke, F: c.F, Key: key,
-		Value: map[string]any{"role": string(c.Role), "value": c.Value},
+func Invocation(key string, op Op, generation int) history.Event {
+	argument := map[string]any{"role": string(op.Role), "value": op.Value}
+	if op.TwoStores {
+		argument["two_stores"] = true
 	}
+	process := history.Process(op.Client + generation*clientCount)
+	return history.Event{Process: process, Type: history.Invoke, F: op.F, Key: key, Value: argument}
 }
 
 // Completion returns the event with which a call ends.
@@ -49,6 +51,7 @@ func opAt(h *history.History, i int) Op {
 	op := Op{Text: h.Error(i), Fault: Fault(h.Form(i)), Begin: int64(h.Index(i)), End: int64(max(h.Index(i), h.Ret(i)))}
 	op.Role, op.Client, op.F = Role(fmt.Sprint(argument["role"])), int(h.Process(i))%clientCount, h.F(i)
 	op.Value, _ = argument["value"].(int64)
+	op.TwoStores = argument["two_stores"] == true
 	switch h.Type(i) {
 	case history.OK:
 		op.Text = fmt.Sprint(h.Go(h.Out(i)))

@@ -80,18 +80,26 @@ func (s *Spec) firstAnomaly(run *sample) Judgement {
 
 func (s *Spec) checkResults(run *sample) Judgement {
 	faulted, hasFault := run.ops.Faulted()
-	if s.explains(run, s.freedoms(hasFault)) {
+	if faulted.Role == TestObserver && faulted.Outcome == Raised { // it need not be atomic, as in freedoms
+		return Judgement{}
+	}
+	if s.explains(run, s.freedoms(run.ops, hasFault)) {
 		// After an expiry or a fault, the invariant may fail as it does in the serial run which explains that.
 		if !hasFault && !run.ops.has(Expire) && run.breaksInvariant() {
 			return Judgement{Anomaly: BrokenInvariant}
 		}
 		return Judgement{}
 	}
-	if s.explains(run, s.freedoms(true)) {
+	lenient := s.freedoms(run.ops, true)
+	if s.explains(run, lenient) {
 		return Judgement{Anomaly: UnexpectedError}
 	}
-	if s.explains(run, s.withSilentRefusals) {
+	if s.explains(run, s.withSilentRefusals(lenient)) {
 		return Judgement{Anomaly: RaceCondition, Limitation: guarantee.Contention}
+	}
+	twoStores := slices.ContainsFunc(run.ops, func(op Op) bool { return op.TwoStores })
+	if twoStores && s.explains(run, withoutTestedObservers(lenient)) { // the observer has come between the stores
+		return Judgement{Anomaly: RaceCondition, Limitation: guarantee.TwoStores}
 	}
 	failed := hasFault && s.hasUnknownOutcome(faulted)
 	switch {
@@ -117,17 +125,35 @@ func (s *sample) breaksInvariant() bool {
 
 // freedoms returns how each call may differ from its serial runs. With errorsAllowed, any tested call may end with an
 // error, as it may after a fault of either client.
-func (s *Spec) freedoms(errorsAllowed bool) func(Op) freedom {
+//
+// An observer need not be atomic, since it is often written only for the test. So if something has happened in the middle
+// of an observer, only the final state counts. That still shows a cache which the observer has filled too late.
+func (s *Spec) freedoms(r Run, errorsAllowed bool) func(Op) freedom {
+	onlyFinalState := r.overtakesObserver()
 	return func(op Op) freedom {
 		switch {
 		case !op.Role.Tested():
 			return exact
 		case op.Role == Expire, s.hasUnknownOutcome(op), op.Outcome == Raised && errorsAllowed:
 			return wholeOrAbsent
+		case onlyFinalState && op.Outcome == Returned:
+			return whole
+		case onlyFinalState:
+			return wholeOrAbsent
 		case op.Outcome == Refused:
 			return exactOrAbsent
 		}
 		return exact
+	}
+}
+
+// withoutTestedObservers also ignores what an observer has returned during the test.
+func withoutTestedObservers(usual func(Op) freedom) func(Op) freedom {
+	return func(op Op) freedom {
+		if op.Role == TestObserver {
+			return wholeOrAbsent
+		}
+		return usual(op)
 	}
 }
 
@@ -151,15 +177,18 @@ func (o *order) gives(c Call, result value) bool {
 	})
 }
 
-// withSilentRefusals is like freedoms, but lets a call give up without raising Refused, for example when another
-// client holds a lock. The call must change the state in some serial order, and must have a result that it never has
-// when it does.
-func (s *Spec) withSilentRefusals(op Op) freedom {
-	usual := s.freedoms(true)(op)
-	if usual != exact || op.Role != Test || op.Fault != "" {
-		return usual
+// withSilentRefusals also lets a call give up without raising Refused, for example when another client holds a lock.
+func (s *Spec) withSilentRefusals(usual func(Op) freedom) func(Op) freedom {
+	return func(op Op) freedom {
+		if usual(op) == exact && op.Role == Test && op.Fault == "" && s.looksRefused(op) {
+			return exactOrAbsent
+		}
+		return usual(op)
 	}
-	changesState := false
+}
+
+// looksRefused reports whether a call changes the state in some serial order, but never has this result when it does.
+func (s *Spec) looksRefused(op Op) (changesState bool) {
 	for _, o := range s.orders {
 		at := slices.Index(o.tested, op.Call)
 		if at < 0 {
@@ -170,14 +199,11 @@ func (s *Spec) withSilentRefusals(op Op) freedom {
 			continue
 		}
 		if o.gives(op.Call, resultOf(op)) {
-			return exact
+			return false
 		}
 		changesState = true
 	}
-	if changesState {
-		return exactOrAbsent
-	}
-	return exact
+	return changesState
 }
 
 // endsLike reports whether the observers see the same state after the order as after a run.

@@ -14,9 +14,14 @@ const (
 	exact freedom = iota
 	// exactOrAbsent also allows that it had no effect.
 	exactOrAbsent
+	// whole demands that it took effect, but allows any result.
+	whole
 	// wholeOrAbsent allows any result, and that it had no effect.
 	wholeOrAbsent
 )
+
+func (f freedom) mayBeAbsent() bool   { return f == exactOrAbsent || f == wholeOrAbsent }
+func (f freedom) ignoresResult() bool { return f == whole || f == wholeOrAbsent }
 
 // A step is a call as Porcupine gets it.
 type step struct {
@@ -66,13 +71,13 @@ func (c candidate) after(next *step) (all []any) {
 		}
 		return nil
 	}
-	if next.freedom != exact {
+	if next.freedom.mayBeAbsent() {
 		all = append(all, c)
 	}
 	if at == len(c.ops) || c.ops[at].Call != next.call {
 		return all
 	}
-	if next.freedom == wholeOrAbsent || c.pattern.fits(c.results[at], next.result) {
+	if next.freedom.ignoresResult() || c.pattern.fits(c.results[at], next.result) {
 		all = append(all, candidate{c.sample, append(slices.Clip(c.matched), next)})
 	}
 	return all
@@ -84,7 +89,7 @@ func (c candidate) hasSameIDs() bool {
 	}
 	var serial, actual []value
 	for i, s := range c.matched {
-		if s.freedom != wholeOrAbsent {
+		if !s.freedom.ignoresResult() {
 			serial, actual = append(serial, c.results[i]), append(actual, s.result)
 		}
 	}

@@ -95,6 +95,8 @@ type Op struct {
 	// Text is the result as JSON, or else the error.
 	Text  string
 	Fault Fault
+	// TwoStores is set for a tested call that writes to more than one store.
+	TwoStores bool
 	// Begin and End order the calls of one run.
 	Begin, End int64
 }
@@ -127,6 +129,14 @@ func (r Run) Faulted() (_ Op, found bool) {
 // has reports whether some call has this role.
 func (r Run) has(role Role) bool {
 	return slices.ContainsFunc(r, func(op Op) bool { return op.Role == role })
+}
+
+// overtakesObserver reports whether a call has begun or ended in the middle of an observer.
+func (r Run) overtakesObserver() bool {
+	return slices.ContainsFunc(r, func(observer Op) bool {
+		within := func(at int64) bool { return observer.Begin < at && at < observer.End }
+		return observer.Role == TestObserver && slices.ContainsFunc(r, func(op Op) bool { return within(op.Begin) || within(op.End) })
+	})
 }
 
 // staysOpen reports whether a call may take effect after it has ended, as long as nobody has observed the final

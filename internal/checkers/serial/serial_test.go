@@ -33,7 +33,10 @@ func run(text string, overlap bool) (r serial.Run) {
 		} else if strings.HasPrefix(result, "?") {
 			op.Outcome, op.Text = serial.Raised, result[1:]
 		}
-		first := slices.IndexFunc(r, func(op serial.Op) bool { return op.Role == serial.Test })
+		first := slices.IndexFunc(r, func(op serial.Op) bool { return op.Role == serial.Test || op.Role == serial.TestObserver })
+		if fault == "two-stores" {
+			op.Fault, op.TwoStores = "", true
+		}
 		if overlap && first >= 0 && op.Role.Tested() && op.Role != serial.Retry {
 			r[first].End = op.End + 1
 		}
@@ -69,6 +72,8 @@ var (
 	expiry  = []string{
 		`A=2; E=null; K={}; O=0`, `E=null; A=1; K={"n":true}; O=1`, `A=2; K={"n":true}; O=2`, `E=null; K={}; O=0`, `K={"n":true}; O=1`,
 	}
+	// V reads through a cache, and A writes 2.
+	cached   = []string{"V=1; A=null; O=2", "A=null; V=2; O=2", "A=null; O=2", "V=1; O=1", "O=1"}
 	transfer = []string{"A=null; V=10; O=10", "V=10; A=null; O=10", "A=null; O=10", "V=10; O=10", "O=10"}
 )
 
@@ -88,6 +93,12 @@ func TestCheck(t *testing.T) {
 		{"undeclared refusal", deposit, `A=true; B="busy"; O=1`, guarantee.Contention},
 		{"undeclared refusal with an effect", deposit, `A=true; B="busy"; O=3`, serial.RaceCondition},
 		{"an observer has no excuse", transfer, "A=null; V=9; O=10", serial.RaceCondition},
+		{"an observer between two stores", transfer, "A/two-stores=null; V=9; O=10", guarantee.TwoStores},
+		{"two stores excuse no final state", transfer, "A/two-stores=null; V=9; O=9", serial.RaceCondition},
+		{"an observer need not be atomic", transfer, "V=9; A=null; O=10", ""},
+		{"an observer fills a cache too late", cached, "V=1; A=null; O=1", serial.RaceCondition},
+		{"an observer fails halfway", transfer, "V/interrupted=?reset; O=9", ""},
+		{"an observer caches an error", cached, "V/interrupted=null; O=null", serial.PartialOperation},
 		{"error", deposit, "A=true; B=?Deadlock(7); O=1", serial.UnexpectedError},
 		{"wrong data comes before an error", deposit, "A=true; B=?Deadlock; O=2", serial.RaceCondition},
 		{"an error that also occurs serially", []string{"A=1; B=?Empty(7); O=0"}, "A=1; B=?Empty(8); O=0", ""},
@@ -206,7 +217,7 @@ func TestStoredHistory(t *testing.T) {
 					key = fmt.Sprint(serial.TestedKey, i)
 				}
 				for _, op := range run(text, false) {
-					invoked := serial.Invocation(key, op.Call, i)
+					invoked := serial.Invocation(key, op, i)
 					for _, e := range []history.Event{invoked, serial.Completion(invoked, op)} {
 						e.Index = index
 						index++

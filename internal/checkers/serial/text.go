@@ -105,9 +105,9 @@ func (s *Spec) Table(r Run, j Judgement) []string {
 
 // couldExplain reports whether an order has all calls of a run that must have taken effect.
 func (s *Spec) couldExplain(tested []Call, r Run) bool {
-	freedomOf := s.freedoms(true)
+	freedomOf := s.freedoms(r, true)
 	return !slices.ContainsFunc(r.Tested(), func(op Op) bool {
-		return freedomOf(op) == exact && !slices.Contains(tested, op.Call)
+		return !freedomOf(op).mayBeAbsent() && !slices.Contains(tested, op.Call)
 	})
 }
 

@@ -75,6 +75,8 @@ type Played struct {
 	Steps [2][]Step
 	// Waited is set for a client that has waited for the other one.
 	Waited [2]bool
+	// Hasty is set if a client has counted as waiting only because it was silent, and its requests show no reason to wait.
+	Hasty bool
 	// TimedOut is set if a client has given up on a request that the gate held. That is a fault which the schedule
 	// does not have.
 	TimedOut bool
@@ -94,8 +96,8 @@ type client struct {
 	// mayPoll lets it send one more request although it seems to poll.
 	mayPoll bool
 	// active is the time of its latest traffic.
-	active           time.Time
-	waited, timedOut bool
+	active                      time.Time
+	waited, wasSilent, timedOut bool
 }
 
 // play implements explore.Clients.
@@ -124,6 +126,7 @@ func (g *Gate) Play(ctx context.Context, s Setup, schedule explore.Schedule) Pla
 	defer g.mu.Unlock()
 	for i, c := range p.clients {
 		played.Waited[i] = c.waited
+		played.Hasty = played.Hasty || c.wasSilent && !c.hasCauseToWait()
 		played.TimedOut = played.TimedOut || c.timedOut
 		for _, b := range c.sent {
 			first := b.requests[0]

@@ -55,8 +55,11 @@ func (c *client) state() (_ state, recheck time.Duration) {
 	case inFlight && last.requests[0].Access.Backend != 0:
 		return asking, askAfter
 	}
+	if last == nil { // it cannot know of the other client yet
+		return working, silent
+	}
 	patience := silent
-	if slices.ContainsFunc(c.sent, func(b *batch) bool { return b.requests[0].Access.Waits }) {
+	if slices.ContainsFunc(c.sent, (*batch).canWait) {
 		patience = silentAfterWait
 	}
 	left := patience + slowness*c.Usual.Duration - time.Since(c.active)
@@ -64,6 +67,15 @@ func (c *client) state() (_ state, recheck time.Duration) {
 		return waiting, silent
 	}
 	return working, left
+}
+
+func (b *batch) canWait() bool { return b.requests[0].Access.Waits }
+
+// hasCauseToWait reports whether the client has sent a request that can wait, has repeated one, or has had a fault.
+func (c *client) hasCauseToWait() bool {
+	return c.faulted() || slices.ContainsFunc(c.sent, func(b *batch) bool {
+		return b.canWait() || b.at.Count > max(1, c.Usual.Counts[b.at.Shape])
+	})
 }
 
 // polls reports whether the client's next request looks like a further round of a loop. One more request than usual is
@@ -123,6 +135,7 @@ func (p *play) rest(number int, now state) {
 		return b.action == explore.LoseReply && b.at.Shape == c.held[0].at.Shape
 	})
 	c.reported = s.Ended
+	c.wasSilent = c.wasSilent || now == waiting
 	c.waited = c.waited || now != ready && now != ended
 	p.mu.Unlock()
 	p.Stores.Rested(number, s)

@@ -50,13 +50,15 @@ type Options struct {
 	// IgnoreKnownBugs accepts all findings that are catalogued bugs of the system's version.
 	IgnoreKnownBugs bool
 	// Stage limits the hunt to "crashes", the search of crash states, or to "runs", which is all the rest.
+	// "requests" leaves only the search of a client program's requests.
 	Stage string
 }
 
 // The values of Options.Stage.
 const (
-	StageCrashes = "crashes"
-	StageRuns    = "runs"
+	StageCrashes  = "crashes"
+	StageRuns     = "runs"
+	StageRequests = "requests"
 )
 
 // crashShare is the part of a hunt's time for crash states. Live runs look for more kinds of bugs.
@@ -131,8 +133,11 @@ func (o Options) limits() search.Limits {
 // checkOptions returns the accepted findings, or an error if an option does not fit the test.
 func (h *hunt) checkOptions(parts spec.Parts, base spec.Test) ([]search.Accepted, error) {
 	o := h.options
-	if stages := []string{StageCrashes, StageRuns}; o.Stage != "" && !slices.Contains(stages, o.Stage) {
+	if stages := []string{StageCrashes, StageRuns, StageRequests}; o.Stage != "" && !slices.Contains(stages, o.Stage) {
 		return nil, badinput.Mark(options.Unknown("stage", o.Stage, stages))
+	}
+	if o.Stage == StageRequests && base.Client == "" {
+		return nil, badinput.Errorf("--stage %s needs a client program; add --client", o.Stage)
 	}
 	if o.Stage == StageCrashes && h.skipsCrashes() != "" {
 		return nil, badinput.Errorf("--stage %s cannot try crash states here: %s", o.Stage, h.skipsCrashes())
@@ -182,6 +187,9 @@ func (h *hunt) stages(ctx context.Context) error {
 	}
 	if h.options.Stage == StageCrashes {
 		return h.searchCrashes(ctx, h.core.For-h.core.Elapsed())
+	}
+	if h.options.Stage == StageRequests {
+		return h.searchProgram(ctx)
 	}
 	runs := &random.Search{Core: h.core, Tests: h.tests, Known: h.runs, Parallel: max(0, h.options.Parallel), Changed: h.refresh}
 	if err := errors.Join(runs.Offer(), h.searchProgram(ctx)); err != nil {

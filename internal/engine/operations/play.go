@@ -78,7 +78,11 @@ func (t *Tester) play(ctx context.Context, c Case, habits []gate.Habits, pace pa
 // its caller retries it, C repeats it, as another instance behind a load balancer would.
 func (r *run) markFault(ctx context.Context, played gate.Played) {
 	for i, op := range r.ops {
-		if op.Role != serial.Test && op.Role != serial.TestObserver || faultIn(played.Steps[op.Client]) < 0 {
+		if op.Role != serial.Test && op.Role != serial.TestObserver {
+			continue
+		}
+		r.ops[i].TwoStores = r.twoStores[op.F]
+		if faultIn(played.Steps[op.Client]) < 0 {
 			continue
 		}
 		r.ops[i].Fault = serial.Interrupted
@@ -117,18 +121,13 @@ func writes(steps []gate.Step) []gate.Step {
 	})
 }
 
-// signature is the same for runs whose requests and results are alike.
+// signature is the same for runs of one operation whose requests and results are alike.
 func (p *playback) signature() string {
 	text := sketch(p.ops)
-	for _, steps := range p.Steps {
-		counts := map[string]int{}
-		for _, s := range steps {
-			counts[s.At.Shape]++
-			if counts[s.At.Shape] <= 2 { // further rounds of a loop add nothing
-				text += s.At.Shape + " "
-			}
+	for _, s := range p.Steps[explore.A] {
+		if s.At.Count <= 2 { // further rounds of a loop add nothing
+			text += s.At.Shape + "\n"
 		}
-		text += "\n"
 	}
 	return text
 }

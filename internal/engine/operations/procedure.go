@@ -93,7 +93,7 @@ func record(lane *history.Lane, p Proof) {
 		}
 		var events []event
 		for _, op := range r {
-			invoked := serial.Invocation(key, op.Call, generations[op.Client])
+			invoked := serial.Invocation(key, op, generations[op.Client])
 			events = append(events, event{op.Begin, invoked}, event{op.End, serial.Completion(invoked, op)})
 			if op.Outcome == serial.Raised {
 				generations[op.Client]++

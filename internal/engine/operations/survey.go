@@ -11,7 +11,6 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/explore"
-	"github.com/faultline-dev/faultline/internal/engine/gate"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
 )
 
@@ -37,8 +36,11 @@ type facts struct {
 	counters []appdata.Key
 	uses     keyUses
 
-	habits    map[string]gate.Habits // by operation
-	alone     map[string]*playback   // by scenario
+	// counts has for each operation the most requests of each shape. twoStores has those that can write to two stores.
+	counts    map[string]map[string]int
+	twoStores map[string]bool
+
+	alone     map[string]*playback // by scenario
 	scenarios map[string]*knowledge
 	masks     []serial.Mask
 }
@@ -46,13 +48,14 @@ type facts struct {
 func newFacts() facts {
 	return facts{
 		leases: map[string]bool{}, uses: keyUses{incremented: map[string]Scenario{}, others: map[string]bool{}},
-		habits: map[string]gate.Habits{}, alone: map[string]*playback{}, scenarios: map[string]*knowledge{},
+		counts: map[string]map[string]int{}, twoStores: map[string]bool{},
+		alone: map[string]*playback{}, scenarios: map[string]*knowledge{},
 	}
 }
 
 // A Survey says what is worth testing in a program.
 type Survey struct {
-	// Alone has a scenario for each way in which an operation can go. Pairs has the scenarios with two operations.
+	// Alone has the scenarios with one operation, and Pairs those with two.
 	Alone, Pairs []Scenario
 	// States is the number of different states from which they begin. MoreStates is set if there may be others nearby.
 	States     int
@@ -102,15 +105,13 @@ func (t *Tester) study(ctx context.Context, prepare []string, f string) (*playba
 	}
 	t.alone[s.String()] = p
 	t.uses.note(s, p.key, t.gate.Transcript())
-	habits := t.habits[f]
-	if habits.Counts == nil {
-		habits.Counts = map[string]int{}
+	if t.counts[f] == nil {
+		t.counts[f] = map[string]int{}
 	}
-	habits.Duration = max(habits.Duration, p.tested)
 	for _, step := range p.Steps[explore.A] {
-		habits.Counts[step.At.Shape] = max(habits.Counts[step.At.Shape], step.At.Count)
+		t.counts[f][step.At.Shape] = max(t.counts[f][step.At.Shape], step.At.Count)
 	}
-	t.habits[f] = habits
+	t.twoStores[f] = t.twoStores[f] || len(storeChanges(writes(p.Steps[explore.A]))) > 0
 	return p, nil
 }
 
@@ -264,12 +265,18 @@ func (t *Tester) listScenarios(states [][]string, s *Survey) {
 			if alone == nil {
 				continue
 			}
-			if signature := alone.signature(); !seen[signature] {
+			// What a failed write leaves behind depends on the whole state, such as on what was cached.
+			if signature := alone.signature(); !seen[signature] || t.changes(prepare, a) {
 				seen[signature] = true
 				s.Alone = append(s.Alone, alone.Scenario)
 			}
 			for _, b := range t.Program.Operations {
-				if t.studied(prepare, b) != nil && (t.changes(prepare, a) || t.changes(prepare, b)) {
+				// An observer is interrupted only to see whether that spoils what it writes, such as an entry of a cache.
+				worthwhile := t.changes(prepare, a) || t.changes(prepare, b)
+				if t.Program.Observes(a) {
+					worthwhile = t.changes(prepare, a) && t.changes(prepare, b) && !t.Program.Observes(b)
+				}
+				if worthwhile && t.studied(prepare, b) != nil {
 					s.Pairs = append(s.Pairs, Scenario{Prepare: prepare, A: a, B: b})
 				}
 			}

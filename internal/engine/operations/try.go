@@ -16,6 +16,9 @@ import (
 // the machine.
 const playsMax = 3
 
+// morePatience is added to the usual duration of the operations if one of them was only slow, and seemed to wait.
+const morePatience = 200 * time.Millisecond
+
 // An Attempt is a case that was played and judged.
 type Attempt struct {
 	Case
@@ -25,8 +28,6 @@ type Attempt struct {
 	// Unreached is set if the case is undecided only because the program has not sent a request of its schedule, and
 	// Hangs if an operation has not returned.
 	Unreached, Hangs bool
-	// Signature is the same for scenarios whose runs without decisions are alike.
-	Signature string
 
 	played *playback
 }
@@ -127,9 +128,9 @@ func (t *Tester) attempt(ctx context.Context, c Case, pace pace) (a Attempt, _ e
 		if alone == nil {
 			return a.unlessHanging(fmt.Errorf("%s %w even when it ran alone", call.F, errHangs))
 		}
-		habits, a.Signature = append(habits, t.habits[call.F]), a.Signature+alone.signature()
+		habits = append(habits, gate.Habits{Duration: alone.tested, Counts: t.counts[call.F]})
 	}
-	for range playsMax {
+	for play := 1; play <= playsMax; play++ {
 		p, err := t.play(ctx, c, habits, pace)
 		if err == nil {
 			err = t.recover(ctx, p)
@@ -144,8 +145,12 @@ func (t *Tester) attempt(ctx context.Context, c Case, pace pace) (a Attempt, _ e
 				"give the drivers timeouts that are longer than an operation"
 		case !p.Followed:
 			a.Undecided = "the program has not sent a request at which the schedule has a decision"
+		case p.Hasty && play < playsMax: // the machine may have been busy
+			for i := range habits {
+				habits[i].Duration += morePatience
+			}
 		default:
-			a.Undecided, a.Signature = "", a.Signature+p.signature()
+			a.Undecided = ""
 			return a, nil
 		}
 	}
@@ -156,28 +161,29 @@ func (t *Tester) attempt(ctx context.Context, c Case, pace pace) (a Attempt, _ e
 // connection or an aborted transaction, and every later run would go wrong.
 func (t *Tester) recover(ctx context.Context, p *playback) error {
 	for _, op := range p.ops.Tested() {
-		if op.Client > serial.B || t.programs[op.Client] == nil || t.remembers {
+		if op.Client > serial.B || t.remembers {
 			continue
 		}
-		if op.Fault == "" && !p.TimedOut && (op.Outcome == serial.Returned || len(p.Schedule) == 0) {
+		troubled := op.Fault != "" || p.TimedOut || op.Outcome != serial.Returned && len(p.Schedule) > 0
+		if !troubled {
 			continue
 		}
 		works, err := t.worksAsBefore(ctx, p.Scenario.Prepare, op.Call)
+		if err == nil && !works {
+			t.programs[op.Client] = nil
+			if err = t.pool.Kill(op.Client); err == nil {
+				_, err = t.worksAsBefore(ctx, p.Scenario.Prepare, op.Call)
+			}
+		}
 		if err != nil {
 			return err
-		}
-		if !works {
-			t.programs[op.Client] = nil
-			if err := t.pool.Kill(op.Client); err != nil {
-				return err
-			}
 		}
 	}
 	return nil
 }
 
 // worksAsBefore lets a client perform an operation alone. It gets two tries, since some drivers notice a broken
-// connection only when they use it.
+// connection only when they use it. That also warms a new program up, whose first requests are often unusual.
 func (t *Tester) worksAsBefore(ctx context.Context, prepare []string, c serial.Call) (bool, error) {
 	usual := t.studied(prepare, c.F)
 	again := t.callsOf(usual.Scenario)

@@ -22,10 +22,8 @@ func (t *Tester) markTwoStores(ctx context.Context, p *playback) error {
 	done := writes(steps[:faultIn(steps)+1])
 	usual := writes(t.studied(p.Scenario.Prepare, op.F).Steps[explore.A])
 	if p.Scenario.B != "" { // the other client may have sent it down another path
-		for _, alone := range t.alone {
-			if alone != nil && alone.Scenario.A == op.F && len(storeChanges(writes(alone.Steps[explore.A]))) > 0 {
-				op.Fault = serial.BetweenStores
-			}
+		if op.TwoStores {
+			op.Fault = serial.BetweenStores
 		}
 		return nil
 	}

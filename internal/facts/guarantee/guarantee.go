@@ -92,8 +92,9 @@ func Limitations() []Limitation {
 			"give each entry a time to live",
 		},
 		{
-			TwoStores, "a client that fails between two stores",
-			"No transaction spans two stores, so a client that fails between its writes to them leaves only the first.",
+			TwoStores, "writes to two stores",
+			"No transaction spans two stores. So others can see only the first of two writes, and a client that fails in " +
+				"between never makes the second.",
 			"give cached entries a time to live, or record the second write in the first store and let a worker repeat it",
 		},
 		{

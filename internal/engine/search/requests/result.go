@@ -96,6 +96,7 @@ func (s *programSearch) describe(a *attempt, folder *rundir.Folder, shown []sear
 		}
 		if o.Guarantee != "" && o.Limitation == "" {
 			o.Operation = a.operationOf(o, t.ScenarioOutcome)
+			o.Scenario.Damage = damage(o, o.Scenario.Exchanges)
 			o.Scenario.Fix = fixFor(o.Guarantee, o.Anomaly, o.Operation)
 		}
 		all = append(all, o)

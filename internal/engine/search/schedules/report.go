@@ -59,6 +59,9 @@ func (s *scheduleSearch) report(took time.Duration) *Report {
 		masks, notes := l.tester.Notes()
 		r.Masks, r.Notes, r.Runs = union(r.Masks, masks), union(r.Notes, notes), r.Runs+l.tester.Runs
 	}
+	if r.Ended && r.Bounds[oneKill].Of == 0 {
+		r.Notes = append(r.Notes, "No kill was needed: no operation sends a further request after it has made a lasting change.")
+	}
 	notTried := func(format string, args ...any) {
 		r.Notes = append(r.Notes, "Not tried: "+fmt.Sprintf(format, args...)+".")
 	}

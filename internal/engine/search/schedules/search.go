@@ -55,8 +55,6 @@ type scheduleSearch struct {
 	current  bound
 	rng      *rand.Rand
 	counts   [boundCount]Bound
-	// signatures has those of the scenarios whose schedules are tried.
-	signatures map[string]bool
 	// bugs has the anomalies that were proved in each operation, and hangs counts its hangs within the current bound.
 	bugs   map[string][]string
 	hangs  map[string]int
@@ -74,7 +72,7 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 	if err := operations.Check(j); err != nil {
 		return nil, err
 	}
-	s := &scheduleSearch{Options: o, core: core, job: j, signatures: map[string]bool{}, bugs: map[string][]string{}}
+	s := &scheduleSearch{Options: o, core: core, job: j, bugs: map[string][]string{}}
 	s.explorer, s.rng = explore.New(s.stageOf), rand.New(rand.NewPCG(j.Test().Seed, 0))
 	began := core.Elapsed()
 	if err := errors.Join(core.Add(search.Entry{Repeat: Name}), s.notePending(noSwitch)); err != nil {

@@ -2,7 +2,6 @@ package schedules
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"slices"
 	"strconv"
@@ -105,6 +104,13 @@ func (s *scheduleSearch) try(ctx context.Context, l lane, t *trial) (_ search.Re
 	if err != nil {
 		return search.Result{}, err
 	}
+	if masks, _ := l.tester.Notes(); p.Passed() && len(masks) > 0 {
+		// A clock that shows whole seconds may have ticked between the run and its serial runs.
+		again, err := l.tester.Try(ctx, t.Case)
+		if err != nil || again.Passed() {
+			return s.resultOf(again), err
+		}
+	}
 	if !s.isNew(p.Attempt) {
 		return s.resultOfSuspicion(p), nil
 	}
@@ -205,7 +211,7 @@ func (s *scheduleSearch) Learn(t *trial, r search.Result, found []search.Finding
 	if t.Hangs {
 		s.hangs[operations.Operation(t.Case)]++
 	}
-	s.extend(t.Attempt)
+	s.explorer.Extend(t.Case, t.Trace)
 	if r.Run.Folder != "" {
 		s.proofs = append(s.proofs, proof{t.proved, r})
 	}
@@ -221,18 +227,6 @@ func (s *scheduleSearch) Learn(t *trial, r search.Result, found []search.Finding
 		s.core.Progress("tried %d of %d schedules with %v", count.Tried, count.Of+s.waiting(s.current), s.current)
 	}
 	return nil
-}
-
-// extend adds the schedules with one more decision, unless another scenario is just like this one.
-func (s *scheduleSearch) extend(a operations.Attempt) {
-	if len(a.Schedule) == 0 && a.Trace.Followed {
-		signature := fmt.Sprint(a.Scenario.A, "|", a.Scenario.B, "|", a.Signature)
-		if s.signatures[signature] {
-			return
-		}
-		s.signatures[signature] = true
-	}
-	s.explorer.Extend(a.Case, a.Trace)
 }
 
 // confirm lets the core replay each new finding.

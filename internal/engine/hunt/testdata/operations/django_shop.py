@@ -13,19 +13,21 @@ BUG = [*sys.argv, ""][1]
 
 
 def define_models():
+    """The models belong to an installed application, so that Django knows their relations."""
+
     class Voucher(models.Model):
         code = models.CharField(max_length=20, unique=True)
         uses = models.IntegerField()
 
         class Meta:
-            app_label = "shop"
+            app_label, db_table = "auth", "vouchers"
 
     class Order(models.Model):
         voucher = models.ForeignKey(Voucher, on_delete=models.CASCADE)
         created = models.DateTimeField(auto_now_add=True)
 
         class Meta:
-            app_label = "shop"
+            app_label, db_table = "auth", "orders"
 
     return Voucher, Order
 
@@ -43,7 +45,7 @@ class Shop(faultline.Operations):
         )
         django.setup()
         self.Voucher, self.Order = define_models()
-        if "shop_voucher" not in connection.introspection.table_names():
+        if "vouchers" not in connection.introspection.table_names():
             call_command("migrate", verbosity=0)
             with connection.schema_editor() as editor:
                 editor.create_model(self.Voucher)

@@ -1,0 +1,160 @@
+package faultlinetc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	tc "github.com/testcontainers/testcontainers-go"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/shell"
+	"github.com/faultline-dev/faultline/internal/engine/hunt"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
+	faults "github.com/faultline-dev/faultline/nemesis/all"
+	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/workloads"
+	"github.com/faultline-dev/faultline/workloads/lock"
+)
+
+// A Store is a running container that [Hunt] may use for itself.
+type Store struct {
+	// Container must expose the server's usual port.
+	Container tc.Container
+	// System says what runs in it: redis.System(), postgres.System(), etcd.System() or zookeeper.System().
+	System clients.System
+	// The credentials are optional. PostgreSQL needs a superuser.
+	User, Password, Database string
+}
+
+// Hunt searches your code for bugs, as `faultline hunt --client` does: it tries each interleaving and each fault at its
+// requests to the stores. A bug fails the test with a diagram of the requests. So does a search that has tested too little.
+//
+// For [Operations], Hunt resets all data in the containers many times, to what they were once the instances had connected.
+// So no other test may use the containers meanwhile. It needs no [Adopt], and never stops a container.
+func Hunt(tb testing.TB, p Program, stores ...Store) faultline.Hunt {
+	tb.Helper()
+	described, err := p.describe()
+	must(tb, err)
+	system, node, err := systemOf(tb.Context(), stores)
+	must(tb, err)
+	system.Client = &clients.Program{Serve: described.Serve}
+	folder, err := os.MkdirTemp("", "faultline-*") //nolint:usetesting // the folder must remain after a failure
+	must(tb, err)
+	tb.Cleanup(func() {
+		if !tb.Failed() {
+			_ = os.RemoveAll(folder) // it is only a temporary folder
+		}
+	})
+	test, _, _ := strings.Cut(tb.Name(), "/")
+	repeat := shell.Join("go", "test", "-count=1", "-run", "^"+regexp.QuoteMeta(test)+"$"+strings.TrimPrefix(tb.Name(), test))
+	lab := faultline.Lab{
+		Systems: []clients.System{system}, Workloads: []workloads.Workload{lock.Workload()}, Faults: faults.All(),
+		Environments: []clients.Environment{node.environment()}, Folder: folder, Program: repeat + " #",
+	}
+	limits := described.limits
+	limits.Stage = hunt.StageRequests
+	if described.workload == appdata.Workload {
+		limits.Parallel = 1 // each further search would need containers of its own
+	}
+	result, err := lab.Hunt(tb.Context(), faultline.Test{System: system.Name, Client: tb.Name(), Workload: described.workload}, limits)
+	must(tb, err)
+	for i := range result.Findings {
+		result.Findings[i].Command = repeat
+	}
+	var text strings.Builder
+	must(tb, result.WriteText(&text))
+	if result.Conclusion.ExitCode != 0 {
+		tb.Errorf("\n%s", &text)
+	} else {
+		tb.Log(strings.Join(append([]string{result.Headline() + "."}, result.Reach()...), "\n"))
+	}
+	return result
+}
+
+// systemOf describes some containers as a system with one node.
+func systemOf(ctx context.Context, stores []Store) (s clients.System, n oneNode, _ error) {
+	if len(stores) == 0 {
+		return s, n, errors.New("Hunt needs at least one store") //nolint:staticcheck // it begins with a name
+	}
+	n = oneNode{Name: "n1", Ports: map[string]string{}}
+	var names []string
+	for i, given := range stores {
+		if idOf(given.Container) == "" || len(given.System.Stores) != 1 || slices.Contains(names, given.System.Stores[0].Name) {
+			return s, n, fmt.Errorf("store %d needs a container, and a System of its own such as redis.System()", i+1)
+		}
+		store := given.withCredentials()
+		port := given.System.Ports[slices.IndexFunc(given.System.Ports, func(p cluster.Port) bool { return p.Name == store.Port })]
+		address, err := given.Container.PortEndpoint(ctx, fmt.Sprint(port.Number, "/tcp"), "")
+		if err != nil {
+			return s, n, fmt.Errorf("the container of %s must expose the port %d: %w", store.Name, port.Number, err)
+		}
+		names, s.Stores, s.Ports = append(names, store.Name), append(s.Stores, store), append(s.Ports, port)
+		n.Ports[port.Name] = address
+	}
+	s.Name = strings.Join(names, "+")
+	s.Nodes = func(options.Values) (least, most int) { return 1, 1 }
+	s.Ready = func(ctx context.Context, _ clients.Target) error { return n.listens(ctx) }
+	if err := n.listens(ctx); err != nil {
+		return s, n, fmt.Errorf("a container cannot be reached at the address that testcontainers names: %w; "+
+			"if the host is wrong, set TESTCONTAINERS_HOST_OVERRIDE", err)
+	}
+	return s, n, nil
+}
+
+// withCredentials returns the store of the system, with this container's credentials.
+func (s Store) withCredentials() clients.Store {
+	original, access := s.System.Stores[0], clients.Access{User: s.User, Password: s.Password, Database: s.Database}
+	own := original
+	own.URL = func(address string, _ clients.Access) string { return original.URL(address, access) }
+	own.Control = func(ctx context.Context, t clients.Target) (appdata.Store, error) {
+		t.Cluster = usersCluster{t.Cluster, access}
+		return original.Control(ctx, t)
+	}
+	return own
+}
+
+// usersCluster tells a store that faultline has not set it up.
+type usersCluster struct {
+	cluster.Cluster
+
+	access clients.Access
+}
+
+// Access implements clients.Existing.
+func (c usersCluster) Access() clients.Access { return c.access }
+
+// oneNode is a running node. It implements cluster.Cluster.
+type oneNode cluster.Node
+
+func (n oneNode) Nodes() []cluster.Node    { return []cluster.Node{cluster.Node(n)} }
+func (oneNode) Up(context.Context) error   { return nil }
+func (oneNode) Down(context.Context) error { return nil }
+
+func (n oneNode) environment() clients.Environment {
+	return clients.Environment{
+		Name: "testcontainers", Runs: func(clients.System) error { return nil },
+		New: func(context.Context, clients.Setup) (cluster.Cluster, error) { return n, nil },
+	}
+}
+
+func (n oneNode) listens(ctx context.Context) error {
+	dialer := net.Dialer{Timeout: 10 * time.Second}
+	for _, address := range n.Ports {
+		conn, err := dialer.DialContext(ctx, "tcp", address)
+		if err != nil {
+			return err
+		}
+		conn.Close()
+	}
+	return nil
+}

@@ -1,0 +1,53 @@
+package requests
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/facts/guarantee"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// diagramOf reads lines such as "A GET k → 1", "A DEL k !" for a request with a fault, and "B: acquire succeeds".
+func diagramOf(text string) (all []rundir.Exchange) {
+	for line := range strings.SplitSeq(text, "; ") {
+		e := rundir.Exchange{Client: line[:1]}
+		rest, faulted := strings.CutSuffix(line[2:], " !")
+		if faulted {
+			e.Fault = "a fault"
+		}
+		if line[1] == ':' {
+			e.Outcome = rest
+		} else {
+			e.Request, e.Reply, _ = strings.Cut(rest, " → ")
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+func TestDamage(t *testing.T) {
+	twoHolders := search.Occurrence{Anomaly: locks.DoubleHold}
+	stale := search.Occurrence{Anomaly: "stale-read", Guarantee: guarantee.StaleForEver}
+	const other = "; B SET k b NX → OK; B: acquire succeeds; "
+	for _, c := range []struct {
+		name          string
+		shown         search.Occurrence
+		diagram, want string
+	}{
+		{"check, then delete", twoHolders, "A GET k → a; A DEL k !" + other + "A DEL k → 1", "DEL k"},
+		{"blind clean-up after a fault elsewhere", twoHolders, "A SET k a NX !" + other + "A DEL k → 1", "DEL k"},
+		{"a late request that checks", twoHolders, "A SET k a NX !" + other + "A SET k a NX → nil", ""},
+		{"a script may check", twoHolders, "A EVAL {get,del} k a !" + other + "A EVAL {get,del} k a → 1", ""},
+		{"no fault", twoHolders, "A SET k a → OK" + other + "A DEL k → 1", ""},
+		{"stuck lock", search.Occurrence{Anomaly: locks.StuckLock}, "A SETNX k a → 1 !" + other + "A DEL k → 1", ""},
+		{"late fill", stale, "A GET store:k → 1; A SET k 1 !; B: write 2 succeeds; A SET k 1 → OK", "SET k 1"},
+		{"early invalidation", stale, "A DEL k → 1; A SET store:k 2 !; B: write 3 succeeds; A SET store:k 2 → OK", ""},
+	} {
+		if got := damage(c.shown, diagramOf(c.diagram)); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
