@@ -22,8 +22,8 @@ for folder in client/redis client/zookeeper client/etcd libraries/curator librar
 	javac -J-XX:TieredStopAtLevel=1 -Xlint:all,-classfile,-path -Werror -proc:none -cp "$classes/$folder/*" -d "$classes" \
 		client/Faultline.java $(find "$folder" -maxdepth 1 -type f -name '*.java')
 done
-javac -J-XX:TieredStopAtLevel=1 -Xlint:all,-classfile,-path -Werror -proc:none -cp "$classes/client/redis/*" -d "$classes" \
-	client/Faultline.java client/operations/Vouchers.java
+javac -J-XX:TieredStopAtLevel=1 -Xlint:all,-classfile,-path -Werror -proc:none -cp "$classes/client/redis/*" \
+	-d "$classes" client/Faultline.java client/operations/Vouchers.java
 
 # A copy keeps node_modules, which contains Go files, out of faultline's module.
 cp -R client "$classes/node"

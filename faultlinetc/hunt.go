@@ -36,11 +36,12 @@ type Store struct {
 	User, Password, Database string
 }
 
-// Hunt searches your code for bugs, as `faultline hunt --client` does: it tries each interleaving and each fault at its
-// requests to the stores. A bug fails the test with a diagram of the requests. So does a search that has tested too little.
+// Hunt searches your code for bugs, as `faultline hunt --client` does: it tries each interleaving and each fault at
+// its requests to the stores. A bug fails the test with a diagram of the requests. So does a search that has tested
+// too little.
 //
-// For [Operations], Hunt resets all data in the containers many times, to what they were once the instances had connected.
-// So no other test may use the containers meanwhile. It needs no [Adopt], and never stops a container.
+// For [Operations], Hunt resets all data in the containers many times, to what they were once the instances had
+// connected. So no other test may use the containers meanwhile. It needs no [Adopt], and never stops a container.
 func Hunt(tb testing.TB, p Program, stores ...Store) faultline.Hunt {
 	tb.Helper()
 	described, err := p.describe()
@@ -56,7 +57,8 @@ func Hunt(tb testing.TB, p Program, stores ...Store) faultline.Hunt {
 		}
 	})
 	test, _, _ := strings.Cut(tb.Name(), "/")
-	repeat := shell.Join("go", "test", "-count=1", "-run", "^"+regexp.QuoteMeta(test)+"$"+strings.TrimPrefix(tb.Name(), test))
+	pattern := "^" + regexp.QuoteMeta(test) + "$" + strings.TrimPrefix(tb.Name(), test)
+	repeat := shell.Join("go", "test", "-count=1", "-run", pattern)
 	lab := faultline.Lab{
 		Systems: []clients.System{system}, Workloads: []workloads.Workload{lock.Workload()}, Faults: faults.All(),
 		Environments: []clients.Environment{node.environment()}, Folder: folder, Program: repeat + " #",
@@ -66,7 +68,8 @@ func Hunt(tb testing.TB, p Program, stores ...Store) faultline.Hunt {
 	if described.workload == appdata.Workload {
 		limits.Parallel = 1 // each further search would need containers of its own
 	}
-	result, err := lab.Hunt(tb.Context(), faultline.Test{System: system.Name, Client: tb.Name(), Workload: described.workload}, limits)
+	hunted := faultline.Test{System: system.Name, Client: tb.Name(), Workload: described.workload}
+	result, err := lab.Hunt(tb.Context(), hunted, limits)
 	must(tb, err)
 	for i := range result.Findings {
 		result.Findings[i].Command = repeat
@@ -89,11 +92,13 @@ func systemOf(ctx context.Context, stores []Store) (s clients.System, n oneNode,
 	n = oneNode{Name: "n1", Ports: map[string]string{}}
 	var names []string
 	for i, given := range stores {
-		if idOf(given.Container) == "" || len(given.System.Stores) != 1 || slices.Contains(names, given.System.Stores[0].Name) {
+		if idOf(given.Container) == "" || len(given.System.Stores) != 1 ||
+			slices.Contains(names, given.System.Stores[0].Name) {
 			return s, n, fmt.Errorf("store %d needs a container, and a System of its own such as redis.System()", i+1)
 		}
 		store := given.withCredentials()
-		port := given.System.Ports[slices.IndexFunc(given.System.Ports, func(p cluster.Port) bool { return p.Name == store.Port })]
+		ofStore := func(p cluster.Port) bool { return p.Name == store.Port }
+		port := given.System.Ports[slices.IndexFunc(given.System.Ports, ofStore)]
 		address, err := given.Container.PortEndpoint(ctx, fmt.Sprint(port.Number, "/tcp"), "")
 		if err != nil {
 			return s, n, fmt.Errorf("the container of %s must expose the port %d: %w", store.Name, port.Number, err)

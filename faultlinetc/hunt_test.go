@@ -28,12 +28,14 @@ func (l *errorLog) Errorf(format string, args ...any) { l.text += fmt.Sprintf(fo
 
 func redisStore(t *testing.T) faultlinetc.Store {
 	t.Helper()
-	server := startRedis(t, tc.WithExposedPorts("6379/tcp"), tc.WithWaitStrategy(wait.ForLog("Ready to accept connections")))
+	ready := tc.WithWaitStrategy(wait.ForLog("Ready to accept connections"))
+	server := startRedis(t, tc.WithExposedPorts("6379/tcp"), ready)
 	return faultlinetc.Store{Container: server, System: redis.System()}
 }
 
 func connect(_ context.Context, servers faultlinetc.Servers) (*driver.Client, error) {
-	return driver.NewClient(&driver.Options{Addr: servers["redis"].Address, MaxRetries: -1, ReadTimeout: time.Second}), nil
+	options := &driver.Options{Addr: servers["redis"].Address, MaxRetries: -1, ReadTimeout: time.Second}
+	return driver.NewClient(options), nil
 }
 
 func TestIntegrationHuntOperations(t *testing.T) {

@@ -29,7 +29,8 @@ const port = 6379
 
 func TestMain(m *testing.M) {
 	_ = os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true") // its image would need a registry
-	if os.Getenv("DOCKER_HOST") == "" {                   // within a container, the library would look for the engine at the gateway
+	// Within a container, the library would look for the engine at the gateway.
+	if os.Getenv("DOCKER_HOST") == "" {
 		_ = os.Setenv("TESTCONTAINERS_HOST_OVERRIDE", "127.0.0.1")
 	}
 	m.Run()

@@ -49,11 +49,11 @@ type Call struct {
 // An Operation is performed by an instance of your code. It may return anything that JSON can express.
 type Operation[T any] func(ctx context.Context, instance T, c Call) (any, error)
 
-// Operations are any operations of an application, whose instances have the type T. [Hunt] compares them with what they
-// do one after the other.
+// Operations are any operations of an application, whose instances have the type T. [Hunt] compares them with what
+// they do one after the other.
 type Operations[T any] struct {
-	// Connect creates an instance. There are three at a time, which must share nothing but the stores. When an instance is
-	// killed, it loses its connections, ctx is canceled, and its method Close is called if it has one.
+	// Connect creates an instance. There are three at a time, which must share nothing but the stores. When an
+	// instance is killed, it loses its connections, ctx is canceled, and its method Close is called if it has one.
 	Connect func(ctx context.Context, servers Servers) (T, error)
 	// Setup, if set, creates the data with which each run begins.
 	Setup Operation[T]
@@ -76,8 +76,9 @@ func (o Operations[T]) describe() (program, error) {
 	}
 	p := program{workload: appdata.Workload, limits: o.Limits}
 	p.Declares = map[string]any{
-		"operations": slices.Sorted(maps.Keys(all)), "observers": append([]string{}, slices.Sorted(maps.Keys(o.Observers))...),
-		"retried": o.Retried, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
+		"operations": slices.Sorted(maps.Keys(all)),
+		"observers":  append([]string{}, slices.Sorted(maps.Keys(o.Observers))...),
+		"retried":    o.Retried, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
 	}
 	p.Connect = connecting(o.Connect, func(ctx context.Context, instance T, r served.Request) (any, error) {
 		c := Call{Key: r.Key, Value: r.Value, Fixture: r.Fixture}
@@ -98,7 +99,8 @@ type Hold struct {
 	Key, Owner string
 	// TTL is the duration that the lease must have.
 	TTL time.Duration
-	// Lost tells faultline that this hold may have ended. A lock that renews its lease must call it, from any goroutine.
+	// Lost tells faultline that this hold may have ended. A lock that renews its lease must call it, from any
+	// goroutine.
 	Lost func()
 }
 
@@ -122,7 +124,10 @@ func (l Lock[T]) describe() (program, error) {
 		return program{}, errors.New("a Lock needs Connect, Acquire and Release")
 	}
 	p := program{workload: "lock", limits: l.Limits}
-	p.Declares = map[string]any{"operations": []string{"acquire", "release"}, "lock": "exclusion-within-lease", "renews": l.Renews}
+	p.Declares = map[string]any{
+		"operations": []string{"acquire", "release"},
+		"lock":       "exclusion-within-lease", "renews": l.Renews,
+	}
 	p.Connect = func(ctx context.Context, servers map[string]served.Server) (served.Perform, error) {
 		var holder string
 		return connecting(l.Connect, func(ctx context.Context, client T, r served.Request) (any, error) {

@@ -20,7 +20,8 @@ func stores() []clients.Store {
 		Name: "postgres", Port: sqlPort, Control: openAppStore,
 		URL: func(address string, a clients.Access) string {
 			user := cmp.Or(a.User, "postgres")
-			u := url.URL{Scheme: "postgresql", User: url.User(user), Host: address, Path: cmp.Or(a.Database, "postgres")}
+			database := cmp.Or(a.Database, "postgres")
+			u := url.URL{Scheme: "postgresql", User: url.User(user), Host: address, Path: database}
 			if a.Password != "" {
 				u.User = url.UserPassword(user, a.Password)
 			}
@@ -75,7 +76,8 @@ func (s *appStore) connectAll(ctx context.Context) error {
 	for _, d := range s.databases {
 		known = append(known, d.db.Config().Database)
 	}
-	const others = "SELECT datname::text FROM pg_database WHERE datallowconn AND NOT datistemplate AND datname <> ALL($1)"
+	const others = "SELECT datname::text FROM pg_database WHERE datallowconn AND NOT datistemplate " +
+		"AND datname <> ALL($1)"
 	rows, _ := s.databases[0].db.Query(ctx, others, known) // CollectRows returns its error
 	names, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	for _, name := range names {

@@ -66,7 +66,8 @@ const emptyTable = "0"
 func (d *appDatabase) fingerprint(ctx context.Context, tables []table) (map[string]string, error) {
 	parts := []string{"SELECT -1, ''"} // so that the query is valid without tables
 	for i, t := range tables {
-		parts = append(parts, fmt.Sprintf("SELECT %d, concat_ws(' ', count(*), sum(xmin::text::bigint)) FROM ONLY %s", i, t.Name))
+		const part = "SELECT %d, concat_ws(' ', count(*), sum(xmin::text::bigint)) FROM ONLY %s"
+		parts = append(parts, fmt.Sprintf(part, i, t.Name))
 	}
 	all := map[string]string{}
 	var position int
@@ -82,7 +83,8 @@ func (d *appDatabase) fingerprint(ctx context.Context, tables []table) (map[stri
 }
 
 func (d *appDatabase) listSequences(ctx context.Context) ([]sequence, error) {
-	const query = `SELECT format('%I.%I', schemaname, sequencename), coalesce(last_value, start_value), last_value IS NOT NULL,
+	const query = `SELECT format('%I.%I', schemaname, sequencename), coalesce(last_value, start_value),
+		last_value IS NOT NULL,
 			increment_by > 0 AND max_value::numeric - coalesce(last_value, start_value) > 2e9
 		FROM pg_sequences WHERE schemaname NOT LIKE 'pg\_temp%' ORDER BY 1`
 	rows, _ := d.db.Query(ctx, query) // CollectRows returns its error
@@ -117,7 +119,8 @@ func (d *appDatabase) save(ctx context.Context) error {
 		}
 		saved := table{Name: fmt.Sprint("saved", i), Columns: t.Columns}
 		d.copies[t.Name] = saved
-		statements = append(statements, fmt.Sprintf("CREATE TEMP TABLE %s AS SELECT %s FROM ONLY %s", saved.Name, t.Columns, t.Name))
+		create := fmt.Sprintf("CREATE TEMP TABLE %s AS SELECT %s FROM ONLY %s", saved.Name, t.Columns, t.Name)
+		statements = append(statements, create)
 	}
 	return d.execute(ctx, statements)
 }
@@ -163,7 +166,8 @@ func (d *appDatabase) setSequences(ctx context.Context, all []sequence) error {
 	for _, s := range all {
 		names, values, used = append(names, s.Name), append(values, s.Value), append(used, s.Used)
 	}
-	const set = "SELECT setval(name::regclass, value, used) FROM unnest($1::text[], $2::int8[], $3::bool[]) AS s (name, value, used)"
+	const set = "SELECT setval(name::regclass, value, used) " +
+		"FROM unnest($1::text[], $2::int8[], $3::bool[]) AS s (name, value, used)"
 	_, err := d.db.Exec(ctx, set, names, values, used)
 	return err
 }

@@ -30,11 +30,13 @@ func (g greeting) checkOwn() error {
 	for i, f := range g.Operations {
 		switch {
 		case f == "" || len(f) > nameMax || strings.ContainsFunc(f, func(r rune) bool { return !unicode.IsPrint(r) }):
-			return fmt.Errorf("the client program lists the operation %.100q; expected 1 to %d printable characters", f, nameMax)
+			return fmt.Errorf("the client program lists the operation %.100q; expected 1 to %d printable characters",
+				f, nameMax)
 		case slices.Contains(g.Operations[:i], f):
 			return fmt.Errorf("the client program lists the operation %s twice", f)
 		case f == appdata.Setup && g.Setup || f == appdata.Invariant && g.Invariant:
-			return fmt.Errorf("the client program has both an operation named %s and %q: true; rename the operation", f, f)
+			return fmt.Errorf("the client program has both an operation named %s and %q: true; rename the operation",
+				f, f)
 		}
 	}
 	for _, f := range slices.Concat(g.Observers, g.Retried) {
@@ -46,7 +48,8 @@ func (g greeting) checkOwn() error {
 	case len(g.Operations) > ownMax:
 		return fmt.Errorf("the client program lists %d operations; expected at most %d", len(g.Operations), ownMax)
 	case len(g.Observers) == 0 && !g.Invariant:
-		return errors.New("the client program has no observer; add an operation that returns the state, or an invariant")
+		return errors.New("the client program has no observer; " +
+			"add an operation that returns the state, or an invariant")
 	}
 	return nil
 }
@@ -69,7 +72,8 @@ func (d *Driver) Declaration() appdata.Declaration {
 	defer d.mu.Unlock()
 	g := d.found
 	return appdata.Declaration{
-		Operations: g.Operations, Observers: g.Observers, Retried: g.Retried, HasSetup: g.Setup, HasInvariant: g.Invariant,
+		Operations: g.Operations, Observers: g.Observers, Retried: g.Retried,
+		HasSetup: g.Setup, HasInvariant: g.Invariant,
 	}
 }
 
@@ -117,7 +121,8 @@ func (d *Driver) stores(ports map[string]string, access clients.Access) map[stri
 }
 
 // unreachable matches the errors of the usual runtimes for an address that cannot be reached or resolved.
-var unreachable = regexp.MustCompile(`(?i)connection refused|ECONNREFUSED|unreachable|ENETUNREACH|EAI_AGAIN|ENOTFOUND|` +
+var unreachable = regexp.MustCompile(`(?i)connection refused|ECONNREFUSED|unreachable|ENETUNREACH|` +
+	`EAI_AGAIN|ENOTFOUND|` +
 	`name resolution|name or service not known|no such host|UnknownHost|could not translate host|resolve host`)
 
 // WithNetworkHint returns the error of a program. If the program has failed to reach an address from its private
@@ -128,6 +133,7 @@ func (d *Driver) WithNetworkHint(err error) error {
 	if err == nil || d.network != privateNetwork || !unreachable.MatchString(err.Error()) {
 		return err
 	}
-	return fmt.Errorf("%w\nThe program runs in a private network, in which it reaches only the addresses in its first line. "+
+	return fmt.Errorf("%w\nThe program runs in a private network, "+
+		"in which it reaches only the addresses in its first line. "+
 		"If it also needs others, add --opt client-network=host", err)
 }

@@ -20,7 +20,8 @@ import java.util.stream.Collectors;
  * Connects your code to faultline's {@code --client}. It has no dependencies.
  *
  * <p>Extend Operations, Lock, Cache, CacheAside, Counter or Election, and call serve(). One thread performs all
- * operations. An exception means that the outcome is unknown. Times are milliseconds. System.out goes to standard error.
+ * operations. An exception means that the outcome is unknown. Times are milliseconds. System.out goes to standard
+ * error.
  */
 public final class Faultline {
   private Faultline() {}
@@ -501,7 +502,8 @@ public final class Faultline {
         return write(fields(value));
       }
       return value.toString().chars()
-          .mapToObj(c -> c < ' ' || c > '~' || c == '"' || c == '\\' ? String.format("\\u%04x", c) : Character.toString(c))
+          .mapToObj(c -> c < ' ' || c > '~' || c == '"' || c == '\\'
+              ? String.format("\\u%04x", c) : Character.toString(c))
           .collect(Collectors.joining("", "\"", "\""));
     }
 

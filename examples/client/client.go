@@ -46,10 +46,14 @@ func New(system, language string) (Example, error) {
 func NewOperations(system, language string) (Example, error) {
 	switch {
 	case system == "redis":
-		names := map[string]string{"python": "vouchers.py", "java": "Vouchers.java", "go": "main.go", "node": "vouchers.mjs"}
+		names := map[string]string{
+			"python": "vouchers.py", "java": "Vouchers.java",
+			"go": "main.go", "node": "vouchers.mjs",
+		}
 		return assemble(language, path.Join("operations", names[language]), "myapp", "redis")
 	case system != "redis+postgres":
-		return Example{}, fmt.Errorf("--client: no example with operations for %q; expected redis or redis+postgres", system)
+		return Example{}, fmt.Errorf("--client: no example with operations for %q; expected redis or redis+postgres",
+			system)
 	case language != "python":
 		return Example{}, fmt.Errorf("--language: no example for redis+postgres in %q; expected python", language)
 	}
@@ -99,7 +103,8 @@ func assemble(language, program, module string, systems ...string) (Example, err
 	}
 	source, err := files.ReadFile(program)
 	source = bytes.ReplaceAll(source, []byte("../faultline.mjs"), []byte("./faultline.mjs"))
-	x.Files[x.Lock] = bytes.ReplaceAll(source, []byte("github.com/faultline-dev/faultline/examples/client/"), []byte(module+"/"))
+	const imported = "github.com/faultline-dev/faultline/examples/client/"
+	x.Files[x.Lock] = bytes.ReplaceAll(source, []byte(imported), []byte(module+"/"))
 	return x, err
 }
 

@@ -50,12 +50,14 @@ func TestApplicationsStandAlone(t *testing.T) {
 		system, language, _ := strings.Cut(choice, " ")
 		x, err := client.NewOperations(system, language)
 		program := string(x.Files[x.Lock])
-		if err != nil || !strings.Contains(program, "redeem") || strings.Contains(program, "faultline-dev") || len(x.Files) != 3 {
+		if err != nil || !strings.Contains(program, "redeem") || strings.Contains(program, "faultline-dev") ||
+			len(x.Files) != 3 {
 			t.Errorf("%s: %v, with %d files:\n%s", choice, err, len(x.Files), program)
 		}
 	}
 	for _, choice := range [][2]string{{"etcd", "python"}, {"redis", "rust"}, {"redis+postgres", "go"}} {
-		if _, err := client.NewOperations(choice[0], choice[1]); err == nil || !strings.Contains(err.Error(), "expected") {
+		_, err := client.NewOperations(choice[0], choice[1])
+		if err == nil || !strings.Contains(err.Error(), "expected") {
 			t.Errorf("%v: %v", choice, err)
 		}
 	}

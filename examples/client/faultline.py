@@ -127,7 +127,8 @@ class Operations(Client):
     def _describe(self) -> dict[str, Any]:
         roles: dict[str, str] = {}
         for base in reversed(type(self).__mro__):
-            roles.update({name: m._faultline for name, m in vars(base).items() if inspect.isfunction(m) and "_faultline" in vars(m)})
+            methods = {name: m for name, m in vars(base).items() if inspect.isfunction(m)}
+            roles.update({name: m._faultline for name, m in methods.items() if "_faultline" in vars(m)})
         return {
             "operations": list(roles),
             "observers": [name for name, role in roles.items() if role == "observer"],

@@ -17,7 +17,8 @@ import (
 	"github.com/faultline-dev/faultline/examples/client/faultline"
 )
 
-const hello = `{"address":"n1:6379","ports":{},"url":"a\"\u00e9\u003c","sentinels":["n1:26379"],"ttl":1.5,"timeout":2,"options":null,"tls":true,` +
+const hello = `{"address":"n1:6379","ports":{},"url":"a\"\u00e9\u003c","sentinels":["n1:26379"],` +
+	`"ttl":1.5,"timeout":2,"options":null,"tls":true,` +
 	`"stores":{"redis":{"address":"n1:6379","url":"redis://n1:6379"}}}`
 
 // dialogues contains for each kind of client the requests (>), and after each one the lines that
@@ -59,7 +60,8 @@ var dialogues = map[string]string{
 < "type":"ok"
 > {"id":7,"f":"release","key":"k","value":{"owner":"d"}}
 < "type":"ok"`,
-	"operations": `< "operations":["acquire","pay","show"] "observers":["show"] "retried":["pay"] "setup":true "invariant":true
+	"operations": `< "operations":["acquire","pay","show"] "observers":["show"] ` +
+		`"retried":["pay"] "setup":true "invariant":true
 < "ready":true
 > {"id":1,"f":"setup","key":"k","value":0}
 < "type":"ok" "value":"redis://n1:6379"
@@ -229,7 +231,9 @@ func fakes() map[string]interface{ Serve() } {
 			Setup: func(context.Context, request) (any, error) { return c.Stores["redis"].URL, nil },
 			Operations: map[string]faultline.Operation{
 				"acquire": func(context.Context, request) (any, error) { return false, nil },
-				"pay":     func(context.Context, request) (any, error) { return nil, fmt.Errorf("busy: %w", faultline.ErrRefused) },
+				"pay": func(context.Context, request) (any, error) {
+					return nil, fmt.Errorf("busy: %w", faultline.ErrRefused)
+				},
 			},
 			Observers: map[string]faultline.Operation{"show": func(_ context.Context, r request) (any, error) {
 				return map[string]any{"fixture": r.Fixture, "values": []int64{r.Amount}}, nil

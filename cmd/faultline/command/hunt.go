@@ -96,7 +96,8 @@ crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be
 	flags.StringVar(&f.limits.Against, "against", "", "repeat each finding on this version too, as often as its rate requires")
 	flags.StringVar(&f.limits.Known, "known", "", "file of accepted findings, which do not fail the hunt; each hunt writes a known.yaml")
 	flags.BoolVar(&f.limits.IgnoreKnownBugs, "ignore-known-bugs", false, "fail only for bugs that faultline's catalogue does not have")
-	flags.StringVar(&f.limits.Stage, "stage", "", "search only crash states (crashes), all but these (runs), or the requests of --client (requests)")
+	flags.StringVar(&f.limits.Stage, "stage", "",
+		"search only crash states (crashes), all but these (runs), or the requests of --client (requests)")
 	flags.BoolVar(&f.limits.Resume, "resume", false, "continue the last hunt with the same system and flags")
 	flags.StringVar(&f.shard, "shard", "1/1", "this machine's part, such as 3/20 or auto; each part performs other runs")
 	flags.StringVar(&f.junit, "junit", "", "write JUnit XML to this file")

@@ -66,7 +66,8 @@ Python 3 is installed. Then replace the store and the client by your own, in any
 	}
 	cmd.Flags().StringVar(&system, "client", "", "write a lock for this system: redis, zookeeper, etcd or postgres")
 	cmd.Flags().StringVar(&language, "language", "python", "language of the lock: python, java, go or node")
-	cmd.Flags().BoolVar(&operations, "operations", false, "write an application instead of a lock; for redis or redis+postgres")
+	cmd.Flags().BoolVar(&operations, "operations", false,
+		"write an application instead of a lock; for redis or redis+postgres")
 	cmd.Flags().StringVar(&composeFile, "compose", "", "write a system file for this Compose file")
 	return cmd
 }
@@ -106,7 +107,8 @@ func writeApplication(env *Env, folder, system, language string) error {
 	for _, line := range slices.Concat([]string{"cd " + shell.Quote(folder)}, x.Build, []string{hunt}) {
 		fmt.Fprintf(env.Stdout, "  %s\n", line)
 	}
-	fmt.Fprintln(env.Stdout, "\nExpect INVALID: two clients can redeem the same voucher. A comment in the file has the fix.")
+	fmt.Fprintln(env.Stdout,
+		"\nExpect INVALID: two clients can redeem the same voucher. A comment in the file has the fix.")
 	return nil
 }
 

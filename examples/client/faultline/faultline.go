@@ -85,8 +85,9 @@ func (o Operations) Serve() {
 	maps.Copy(all, o.Operations)
 	maps.Copy(all, o.Observers)
 	first := message{
-		"operations": slices.Sorted(maps.Keys(all)), "observers": append([]string{}, slices.Sorted(maps.Keys(o.Observers))...),
-		"retried": o.Retried, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
+		"operations": slices.Sorted(maps.Keys(all)),
+		"observers":  append([]string{}, slices.Sorted(maps.Keys(o.Observers))...),
+		"retried":    o.Retried, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
 	}
 	serve(first, o.Library, o.Connect, func(ctx context.Context, f string, r Request) (any, error) {
 		switch {

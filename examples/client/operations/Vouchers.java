@@ -1,6 +1,6 @@
 import redis.clients.jedis.JedisPooled;
 
-/** Vouchers on Redis, with a bug. Replace the operations by those of your application; Faultline.java documents them. */
+/** Vouchers on Redis, with a bug. Replace the operations by your own; Faultline.java documents them. */
 public final class Vouchers extends Faultline.Operations {
   private JedisPooled redis;
 

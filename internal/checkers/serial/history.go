@@ -9,8 +9,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// A stored history has each run on a key of its own, which begins with one of these words. So the history alone decides
-// the verdict.
+// A stored history has each run on a key of its own, which begins with one of these words. So the history alone
+// decides the verdict.
 const (
 	SerialKey = "serial"
 	TestedKey = "tested"
@@ -76,7 +76,8 @@ func Judge(h *history.History) (Judgement, checker.Anomaly) {
 		switch {
 		case len(runs[id]) == 0:
 		case len(runs[id].Tested()) > testedMax:
-			return Judgement{Undecided: fmt.Sprintf("the run %.40q has more than %d tested calls", name, testedMax)}, checker.Anomaly{}
+			why := fmt.Sprintf("the run %.40q has more than %d tested calls", name, testedMax)
+			return Judgement{Undecided: why}, checker.Anomaly{}
 		case strings.HasPrefix(name, SerialKey):
 			spec.Learn(runs[id])
 		case tested == nil:

@@ -22,8 +22,10 @@ const (
 // Guarantee returns the guarantee that an anomaly breaks.
 func Guarantee(anomaly string) string {
 	return map[string]string{
-		RaceCondition: guarantee.LikeSerial, BrokenInvariant: guarantee.LikeSerial, PartialOperation: guarantee.AllOrNothing,
-		WrongOutcome: guarantee.TrueOutcome, RepeatedRequest: guarantee.ExecutedOnce, MissingExpiry: guarantee.KeepsExpiry,
+		RaceCondition: guarantee.LikeSerial, BrokenInvariant: guarantee.LikeSerial,
+		PartialOperation: guarantee.AllOrNothing,
+		WrongOutcome:     guarantee.TrueOutcome, RepeatedRequest: guarantee.ExecutedOnce,
+		MissingExpiry:   guarantee.KeepsExpiry,
 		UnexpectedError: guarantee.NoErrors,
 	}[anomaly]
 }
@@ -58,7 +60,8 @@ func (s *Spec) Check(r Run) Judgement {
 	for i, op := range run.ops {
 		switch {
 		case op.Role == Prepare && !s.someSerialRunGives(op.Call, run.results[i]):
-			return Judgement{Undecided: fmt.Sprintf("%v gave %s before the test, unlike in the serial runs", op.Call, cell(op))}
+			why := fmt.Sprintf("%v gave %s before the test, unlike in the serial runs", op.Call, cell(op))
+			return Judgement{Undecided: why}
 		case op.Role == Observe && op.Outcome == Refused && !s.someSerialRunGives(op.Call, run.results[i]):
 			return Judgement{Undecided: fmt.Sprintf("the observer %v was refused: %s", op.Call, op.Text)}
 		}
@@ -126,8 +129,8 @@ func (s *sample) breaksInvariant() bool {
 // freedoms returns how each call may differ from its serial runs. With errorsAllowed, any tested call may end with an
 // error, as it may after a fault of either client.
 //
-// An observer need not be atomic, since it is often written only for the test. So if something has happened in the middle
-// of an observer, only the final state counts. That still shows a cache which the observer has filled too late.
+// An observer need not be atomic, since it is often written only for the test. So if something has happened in the
+// middle of an observer, only the final state counts. That still shows a cache which the observer has filled too late.
 func (s *Spec) freedoms(r Run, errorsAllowed bool) func(Op) freedom {
 	onlyFinalState := r.overtakesObserver()
 	return func(op Op) freedom {

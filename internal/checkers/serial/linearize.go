@@ -111,7 +111,8 @@ func (s *Spec) explains(r *sample, freedomOf func(Op) freedom) bool {
 		if r.ops.staysOpen(op) {
 			end = testEnd
 		}
-		calls = append(calls, porcupine.Operation{Input: &step{op.Call, r.results[i], freedomOf(op)}, Call: op.Begin, Return: end})
+		input := &step{op.Call, r.results[i], freedomOf(op)}
+		calls = append(calls, porcupine.Operation{Input: input, Call: op.Begin, Return: end})
 	}
 	calls = append(calls, porcupine.Operation{Input: (*step)(nil), Call: runEnd + 1, Return: runEnd + 2})
 	return porcupine.CheckOperations(s.model(), calls)

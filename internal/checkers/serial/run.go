@@ -135,7 +135,8 @@ func (r Run) has(role Role) bool {
 func (r Run) overtakesObserver() bool {
 	return slices.ContainsFunc(r, func(observer Op) bool {
 		within := func(at int64) bool { return observer.Begin < at && at < observer.End }
-		return observer.Role == TestObserver && slices.ContainsFunc(r, func(op Op) bool { return within(op.Begin) || within(op.End) })
+		return observer.Role == TestObserver &&
+			slices.ContainsFunc(r, func(op Op) bool { return within(op.Begin) || within(op.End) })
 	})
 }
 

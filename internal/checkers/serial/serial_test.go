@@ -20,20 +20,27 @@ func run(text string, overlap bool) (r serial.Run) {
 	calls := map[string]serial.Call{
 		"A": {Role: serial.Test, Client: serial.A, F: "f"}, "B": {Role: serial.Test, Client: serial.B, F: "g"},
 		"V": {Role: serial.TestObserver, Client: serial.B, F: "o"}, "R": {Role: serial.Retry, Client: serial.C, F: "f"},
-		"E": {Role: serial.Expire, Client: serial.Stores, F: "k"}, "P": {Role: serial.Prepare, Client: serial.B, F: "f"},
-		"O": {Role: serial.Observe, Client: serial.C, F: "o"}, "I": {Role: serial.Invariant, Client: serial.C, F: "holds"},
+		"E": {Role: serial.Expire, Client: serial.Stores, F: "k"},
+		"P": {Role: serial.Prepare, Client: serial.B, F: "f"},
+		"O": {Role: serial.Observe, Client: serial.C, F: "o"},
+		"I": {Role: serial.Invariant, Client: serial.C, F: "holds"},
 		"K": {Role: serial.ListKeys, Client: serial.Stores, F: "keys"},
 	}
 	for i, part := range strings.Split(text, "; ") {
 		name, result, _ := strings.Cut(part, "=")
 		name, fault, _ := strings.Cut(name, "/")
-		op := serial.Op{Call: calls[name], Text: result, Fault: serial.Fault(fault), Begin: int64(10 * i), End: int64(10*i + 1)}
+		op := serial.Op{
+			Call: calls[name], Text: result, Fault: serial.Fault(fault),
+			Begin: int64(10 * i), End: int64(10*i + 1),
+		}
 		if result == "!" {
 			op.Outcome = serial.Refused
 		} else if strings.HasPrefix(result, "?") {
 			op.Outcome, op.Text = serial.Raised, result[1:]
 		}
-		first := slices.IndexFunc(r, func(op serial.Op) bool { return op.Role == serial.Test || op.Role == serial.TestObserver })
+		first := slices.IndexFunc(r, func(op serial.Op) bool {
+			return op.Role == serial.Test || op.Role == serial.TestObserver
+		})
 		if fault == "two-stores" {
 			op.Fault, op.TwoStores = "", true
 		}
@@ -70,7 +77,8 @@ var (
 	charge  = []string{`A="paid"; R="duplicate"; O=1`, `A="paid"; O=1`, `R="paid"; O=1`, `O=0`}
 	limiter = []string{`A=true; K={"n":true}; O=1`, `K={}; O=0`}
 	expiry  = []string{
-		`A=2; E=null; K={}; O=0`, `E=null; A=1; K={"n":true}; O=1`, `A=2; K={"n":true}; O=2`, `E=null; K={}; O=0`, `K={"n":true}; O=1`,
+		`A=2; E=null; K={}; O=0`, `E=null; A=1; K={"n":true}; O=1`, `A=2; K={"n":true}; O=2`, `E=null; K={}; O=0`,
+		`K={"n":true}; O=1`,
 	}
 	// V reads through a cache, and A writes 2.
 	cached   = []string{"V=1; A=null; O=2", "A=null; V=2; O=2", "A=null; O=2", "V=1; O=1", "O=1"}
@@ -123,7 +131,10 @@ func TestCheck(t *testing.T) {
 		{"foreign id", create, "A=1000901; B=1000902; O=[1000901,1000903]", serial.RaceCondition},
 		{"id of an unknown outcome", create, "A/interrupted=?reset; B=1000902; O=[1000901,1000902]", ""},
 		{"equal times", stamped, `A=1767000000100; B=1767000000100; O="{\"at\":\"2026-01-01 10:00:09\",\"n\":2}"`, ""},
-		{"a time masks no count", stamped, `A=1767000000100; B=1767000000101; O="{\"at\":\"x\",\"n\":1}"`, serial.RaceCondition},
+		{
+			"a time masks no count", stamped, `A=1767000000100; B=1767000000101; O="{\"at\":\"x\",\"n\":1}"`,
+			serial.RaceCondition,
+		},
 		{"sums of fractions", []string{"A=0.3; O=10.0"}, "A=0.30000000000000004; O=10", ""},
 
 		{"expiry is missing", limiter, `A/interrupted=?killed; K={"n":false}; O=1`, serial.MissingExpiry},
@@ -165,13 +176,16 @@ func TestCheckAgreesWithLookup(t *testing.T) {
 			*results = [3]int{rng.IntN(2), rng.IntN(2), rng.IntN(2)}
 		}
 		spec := learn(
-			fmt.Sprintf("A=%d; B=%d; O=%d", both[0], both[1], both[2]), fmt.Sprintf("B=%d; A=%d; O=%d", other[1], other[0], other[2]),
+			fmt.Sprintf("A=%d; B=%d; O=%d", both[0], both[1], both[2]),
+			fmt.Sprintf("B=%d; A=%d; O=%d", other[1], other[0], other[2]),
 			fmt.Sprintf("B=%d; O=%d", onlyB[1], onlyB[2]), "A=7; O=7", "O=8")
 		got := [3]int{rng.IntN(2), rng.IntN(2), rng.IntN(2)}
 		text, want := fmt.Sprintf("A=%d; B=%d; O=%d", got[0], got[1], got[2]), got == both || got == other
 		if rng.IntN(2) == 0 {
 			text = fmt.Sprintf("A/interrupted=?reset; B=%d; O=%d", got[1], got[2])
-			want = slices.ContainsFunc([][3]int{both, other, onlyB}, func(s [3]int) bool { return slices.Equal(s[1:], got[1:]) })
+			want = slices.ContainsFunc([][3]int{both, other, onlyB}, func(s [3]int) bool {
+				return slices.Equal(s[1:], got[1:])
+			})
 		}
 		if j := spec.Check(run(text, true)); j.Passed() != want {
 			t.Fatalf("%s after %v, %v and %v: %+v", text, both, other, onlyB, j)

@@ -123,7 +123,8 @@ func (s *sample) firstDifference() string {
 		}
 		for i, op := range s.ops {
 			if !s.pattern.fits(s.results[i], other.results[i]) {
-				return fmt.Sprintf("%v gave %s in one serial run, and %s in its repetition", op.Call, cell(op), cell(other.ops[i]))
+				return fmt.Sprintf("%v gave %s in one serial run, and %s in its repetition",
+					op.Call, cell(op), cell(other.ops[i]))
 			}
 		}
 	}
@@ -187,7 +188,8 @@ func (o *order) ignoresAllOf(v value) bool {
 	case list: // its length is compared
 		return false
 	case object:
-		return len(v.items) > 0 && !slices.ContainsFunc(v.items, func(f value) bool { return !o.ignoresAllOf(f.items[1]) })
+		return len(v.items) > 0 &&
+			!slices.ContainsFunc(v.items, func(f value) bool { return !o.ignoresAllOf(f.items[1]) })
 	default:
 		return o.pattern.masks(v) && (!o.comparesIDs || !isID(v.text))
 	}

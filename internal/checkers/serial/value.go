@@ -193,7 +193,8 @@ const shortestID = 7
 
 // isID reports whether a masked scalar is meant to be unique.
 func isID(text string) bool {
-	return len(text) >= shortestID && !strings.Contains(text, " ") && !fraction.MatchString(text) && !clockTime.MatchString(text)
+	return len(text) >= shortestID && !strings.Contains(text, " ") &&
+		!fraction.MatchString(text) && !clockTime.MatchString(text)
 }
 
 // Sketch returns an outcome without its details: numbers have only their sign, and lists at most two elements.

@@ -25,7 +25,8 @@ type machine struct {
 }
 
 func (m *machine) CanRun(client int) bool {
-	return m.next[client] < len(m.programs[client]) && (m.programs[client][m.next[client]] != 'l' || m.holder != 2-client)
+	return m.next[client] < len(m.programs[client]) &&
+		(m.programs[client][m.next[client]] != 'l' || m.holder != 2-client)
 }
 
 func (m *machine) Await(client int) (explore.Position, bool) {
@@ -40,7 +41,9 @@ func (*machine) AwaitAny() (int, bool) { return 0, false }
 
 func (*machine) Faults(at explore.Position) []explore.Decision {
 	return []explore.Decision{
-		{Action: explore.LoseRequest, At: at}, {Action: explore.LoseReply, At: at}, {Action: explore.Kill, At: at},
+		{Action: explore.LoseRequest, At: at},
+		{Action: explore.LoseReply, At: at},
+		{Action: explore.Kill, At: at},
 		{Action: explore.Expire, At: at, Key: "number"},
 	}
 }
@@ -162,7 +165,8 @@ func TestExplorerAgreesWithBruteForce(t *testing.T) {
 				bruteForce(machine{programs: [2]string{a, b}}, explore.A, bound[0], bound[1], want)
 				got := slices.Collect(maps.Values(explored(t, [2]string{a, b}, bound[0], bound[1])))
 				if !slices.Equal(withoutExpiringClient(got), withoutExpiringClient(slices.Collect(maps.Keys(want)))) {
-					t.Errorf("%q beside %q with %v switches and faults: got %d runs, want %d", a, b, bound, len(got), len(want))
+					t.Errorf("%q beside %q with %v switches and faults: got %d runs, want %d",
+						a, b, bound, len(got), len(want))
 				}
 			}
 		}
@@ -198,14 +202,18 @@ func TestReplayAndShrink(t *testing.T) {
 
 func TestScheduleAsText(t *testing.T) {
 	s := explore.Schedule{
-		{Action: explore.Expire, Key: "a b,;|%", At: explore.Position{Client: explore.B, Shape: "SCRIPT LOAD", Count: 2}},
+		{
+			Action: explore.Expire, Key: "a b,;|%",
+			At: explore.Position{Client: explore.B, Shape: "SCRIPT LOAD", Count: 2},
+		},
 		{Action: explore.Kill, At: explore.Position{Shape: "at", Count: 1}},
 	}
 	if got, err := explore.ParseSchedule(s.String()); err != nil || !slices.Equal(got, s) {
 		t.Errorf("%q is read as %v, %v", s, got, err)
 	}
 	for _, text := range []string{
-		",", "kill", "kill at C SET 1", "kill at A SET 0", "kill k at A SET 1", "expire at A SET 1", "deliver at A SET 1",
+		",", "kill", "kill at C SET 1", "kill at A SET 0", "kill k at A SET 1",
+		"expire at A SET 1", "deliver at A SET 1",
 		"kill at A %zz 1", "kill on A SET 1",
 	} {
 		if _, err := explore.ParseSchedule(text); err == nil {

@@ -7,7 +7,8 @@ type Clients interface {
 	Await(client int) (at Position, ready bool)
 	// CanRun reports whether the client's operation has not begun, or has sent a request with which it can go on.
 	CanRun(client int) bool
-	// AwaitAny is called when neither client can run. It returns a client that is ready again, or false if none will be.
+	// AwaitAny is called when neither client can run. It returns a client that is ready again, or false if none will
+	// be.
 	AwaitAny() (client int, ok bool)
 	// Faults returns the faults that are possible at a client's next request.
 	Faults(at Position) []Decision

@@ -80,7 +80,8 @@ func (s Schedule) String() string {
 		if d.Action == Expire {
 			action += " " + Escape(d.Key)
 		}
-		decisions = append(decisions, fmt.Sprintf("%s at %c %s %d", action, 'A'+d.At.Client, Escape(d.At.Shape), d.At.Count))
+		decision := fmt.Sprintf("%s at %c %s %d", action, 'A'+d.At.Client, Escape(d.At.Shape), d.At.Count)
+		decisions = append(decisions, decision)
 	}
 	return strings.Join(decisions, ", ")
 }

@@ -75,7 +75,8 @@ type Played struct {
 	Steps [2][]Step
 	// Waited is set for a client that has waited for the other one.
 	Waited [2]bool
-	// Hasty is set if a client has counted as waiting only because it was silent, and its requests show no reason to wait.
+	// Hasty is set if a client has counted as waiting only because it was silent, and its requests show no reason to
+	// wait.
 	Hasty bool
 	// TimedOut is set if a client has given up on a request that the gate held. That is a fault which the schedule
 	// does not have.
@@ -130,7 +131,10 @@ func (g *Gate) Play(ctx context.Context, s Setup, schedule explore.Schedule) Pla
 		played.TimedOut = played.TimedOut || c.timedOut
 		for _, b := range c.sent {
 			first := b.requests[0]
-			step := Step{At: b.at, Store: first.Store, Request: first.Request, ReadOnly: b.readOnly(), Action: b.action, Late: b.overtaken}
+			step := Step{
+				At: b.at, Store: first.Store, Request: first.Request,
+				ReadOnly: b.readOnly(), Action: b.action, Late: b.overtaken,
+			}
 			played.Steps[i] = append(played.Steps[i], step)
 			played.TimedOut = played.TimedOut || b.catch.Abandoned()
 		}
@@ -232,7 +236,10 @@ func (p *play) step(c *client, d explore.Decision) bool {
 		return false
 	case d.Action == explore.Switch:
 		first := b.requests[0]
-		p.record(&Entry{Client: first.Client, Store: first.Store, Request: first.Request, Tested: true, Note: "the request is held"})
+		p.record(&Entry{
+			Client: first.Client, Store: first.Store, Request: first.Request,
+			Tested: true, Note: "the request is held",
+		})
 		b.overtaken = true
 		return true
 	}

@@ -143,7 +143,8 @@ func (h *hunt) checkOptions(parts spec.Parts, base spec.Test) ([]search.Accepted
 		return nil, badinput.Errorf("--stage %s cannot try crash states here: %s", o.Stage, h.skipsCrashes())
 	}
 	if o.Against != "" && h.own != nil {
-		return nil, badinput.Errorf("--against compares versions of the servers, which the hunt of a program's own operations does not test")
+		return nil, badinput.Errorf("--against compares versions of the servers, " +
+			"which the hunt of a program's own operations does not test")
 	}
 	if o.Against != "" {
 		base.Version, base.Image = o.Against, ""

@@ -13,7 +13,8 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 )
 
-// briefSchedules is the time for schedules with more than one switch or fault, if the user has not said how long to search.
+// briefSchedules is the time for schedules with more than one switch or fault, if the user has not said how long to
+// search.
 const briefSchedules = 20 * time.Second
 
 // operationsJob returns the job of a program that declares its own operations, and what its hunt is about.
@@ -46,7 +47,8 @@ func (h *hunt) searchOperations(ctx context.Context) error {
 	if h.brief {
 		o.Deeper = briefSchedules
 	}
-	h.core.Say("comparing %s with what they do one after the other", strings.Join(h.own.Driver().Declaration().Operations, ", "))
+	names := h.own.Driver().Declaration().Operations
+	h.core.Say("comparing %s with what they do one after the other", strings.Join(names, ", "))
 	report, err := schedules.Search(ctx, h.core, *h.own, o)
 	if report == nil {
 		return err

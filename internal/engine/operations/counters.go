@@ -61,7 +61,8 @@ func (t *Tester) tryCounter(ctx context.Context, name string, c calls) error {
 		return err
 	}
 	keys := r.keys(ctx)
-	i := slices.IndexFunc(keys, func(k storedKey) bool { return k.Name == strings.ReplaceAll(name, keyPlaceholder, r.key) })
+	ownName := strings.ReplaceAll(name, keyPlaceholder, r.key)
+	i := slices.IndexFunc(keys, func(k storedKey) bool { return k.Name == ownName })
 	if i < 0 || keys[i].Expires {
 		return r.err
 	}

@@ -63,8 +63,8 @@ func describeDecision(d explore.Decision) string {
 	}
 }
 
-// Operation returns the operation in which the anomaly of a case lies: the one with the fault, or else the one that was
-// interrupted first.
+// Operation returns the operation in which the anomaly of a case lies: the one with the fault, or else the one that
+// was interrupted first.
 func Operation(c Case) string {
 	for _, d := range c.Schedule {
 		if d.Action != explore.Switch {
@@ -113,24 +113,26 @@ func (a Attempt) Fix() string {
 	case a.Anomaly == serial.MissingExpiry:
 		return "Give the key its expiry in the same step that can create it: with SET … EX, in MULTI, or in a script."
 	case a.Anomaly == serial.PartialOperation:
-		return "Make the writes one atomic step, such as a transaction or a script. If a repetition completes the operation " +
-			"and its callers do repeat it, declare it as retried."
+		return "Make the writes one atomic step, such as a transaction or a script. If a repetition completes the " +
+			"operation and its callers do repeat it, declare it as retried."
 	case a.Anomaly == serial.WrongOutcome:
 		return "Pass the error on to the caller, or repeat the request until it succeeds. After a broken connection, " +
 			"do not assume that the request has had no effect."
 	case a.Anomaly == serial.RepeatedRequest:
-		return "The store had executed the request, and your code or its driver has sent it again. Many drivers do that by " +
-			"default. Turn their retries off, or let the store recognize a repetition, for example by an id."
+		return "The store had executed the request, and your code or its driver has sent it again. Many drivers do " +
+			"that by default. Turn their retries off, or let the store recognize a repetition, for example by " +
+			"an id."
 	case expired:
 		return "A key can expire between any two requests. Use one atomic step, or handle the key that is gone."
 	case a.Anomaly == serial.UnexpectedError:
-		return "Handle the conflict, for example by trying again. If the error is an honest refusal without any effect, " +
-			"such as a serialization failure or a lock that is taken, raise Refused for it."
+		return "Handle the conflict, for example by trying again. If the error is an honest refusal without any " +
+			"effect, such as a serialization failure or a lock that is taken, raise Refused for it."
 	case len(a.Schedule) == 0:
-		return "The invariant fails although the operations ran one after the other. Check their logic, and the invariant."
+		return "The invariant fails although the operations ran one after the other. Check their logic, and the " +
+			"invariant."
 	}
-	return "Let no other client get between the requests: use one conditional write, a transaction that locks what it " +
-		"reads, WATCH, or a script."
+	return "Let no other client get between the requests: use one conditional write, a transaction that locks " +
+		"what it reads, WATCH, or a script."
 }
 
 const (
@@ -140,6 +142,11 @@ const (
 	linesMax = 200
 )
 
+// continues reports whether a line can belong to the same loop as the line before it.
+func continues(before, line rundir.Exchange) bool {
+	return before.Client == line.Client && line.Fault == "" && (before.Outcome == "") == (line.Outcome == "")
+}
+
 // Exchanges returns the diagram of a proof, with the table of its results. Loops are folded.
 func (p Proof) Exchanges() (all []rundir.Exchange) {
 	if p.played == nil {
@@ -148,14 +155,15 @@ func (p Proof) Exchanges() (all []rundir.Exchange) {
 	// streak has the lines since the last other event, by the shapes of their requests or by their operations.
 	streak := map[string][]int{}
 	for _, e := range p.played.transcript {
-		line := rundir.Exchange{At: e.Time, Node: e.Store, Request: e.Request, Reply: e.Reply, Outcome: e.Outcome, Fault: e.Note}
+		line := rundir.Exchange{At: e.Time, Node: e.Store, Request: e.Request, Reply: e.Reply}
+		line.Outcome, line.Fault = e.Outcome, e.Note
 		if e.Client != gate.NoClient {
 			line.Client = string(rune('A' + e.Client))
 		}
 		if e.Late && e.Note == "" {
 			line.Late, line.Fault = true, "arrives now"
 		}
-		if n := len(all); n > 0 && (all[n-1].Client != line.Client || line.Fault != "" || (all[n-1].Outcome == "") != (line.Outcome == "")) {
+		if len(all) > 0 && !continues(all[len(all)-1], line) {
 			clear(streak)
 		}
 		operation, _, _ := strings.Cut(e.Outcome, " ")

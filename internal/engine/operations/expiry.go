@@ -65,7 +65,9 @@ func (r *run) newWatch(ctx context.Context, s explore.Schedule, studies bool) *w
 		}
 	}
 	// The keys that are named after the run's key matter most.
-	slices.SortStableFunc(w.old, func(a, b storedKey) int { return strings.Count(b.Name, r.key) - strings.Count(a.Name, r.key) })
+	slices.SortStableFunc(w.old, func(a, b storedKey) int {
+		return strings.Count(b.Name, r.key) - strings.Count(a.Name, r.key)
+	})
 	w.old = w.old[:min(len(w.old), expirableMax)]
 	if len(w.old) > 0 {
 		r.pause(ctx, 2*deadlineError) // so that a renewal gives another deadline

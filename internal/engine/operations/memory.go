@@ -16,7 +16,8 @@ func (t *Tester) checkMemory(ctx context.Context) (blind bool, _ error) {
 	busy := idle
 	for _, client := range []int{serial.A, serial.B} {
 		for _, f := range t.Program.Operations {
-			busy.tested = append(busy.tested, serial.Call{Role: serial.Test, Client: client, F: f, Value: int64(len(busy.tested) + 1)})
+			call := serial.Call{Role: serial.Test, Client: client, F: f, Value: int64(len(busy.tested) + 1)}
+			busy.tested = append(busy.tested, call)
 		}
 	}
 	var mixed, fresh serial.Spec

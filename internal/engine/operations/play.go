@@ -29,7 +29,8 @@ type playback struct {
 	lasted, tested time.Duration
 }
 
-// play resets the stores and plays a case. habits has an entry for each client, or is nil if the purpose is to learn them.
+// play resets the stores and plays a case. habits has an entry for each client, or is nil if the purpose is to learn
+// them.
 func (t *Tester) play(ctx context.Context, c Case, habits []gate.Habits, pace pace) (*playback, error) {
 	r, err := t.begin(ctx)
 	if err != nil {

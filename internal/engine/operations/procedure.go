@@ -29,7 +29,8 @@ type Procedure struct {
 func ProcedureOf(j job.Job) (*Procedure, error) {
 	plan, _ := j.Plan()
 	if plan.Scenario == "" || len(plan.Steps) > 0 {
-		return nil, badinput.Errorf("a program's own operations have no random runs and no faults of nodes; use faultline hunt")
+		return nil, badinput.Errorf("a program's own operations have no random runs and no faults of nodes; " +
+			"use faultline hunt")
 	}
 	if err := Check(j); err != nil {
 		return nil, err
@@ -78,8 +79,8 @@ func (p *Procedure) Perform(_, ctx context.Context, h *runner.Handle) (err error
 	return errors.Join(h.Folder.WritePlan(h.Plan), h.Folder.WriteExchanges(p.Proof.Exchanges()))
 }
 
-// record adds the runs of a proof to the history, each on a key of its own. The history keeps the order of their events,
-// and the diagram has their times.
+// record adds the runs of a proof to the history, each on a key of its own. The history keeps the order of their
+// events, and the diagram has their times.
 func record(lane *history.Lane, p Proof) {
 	type event struct {
 		at int64

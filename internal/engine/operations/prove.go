@@ -23,15 +23,16 @@ type Proof struct {
 	// Attempt is its first repetition, with the judgement of all.
 	Attempt
 
-	// Serial and Tested are all runs on which the judgement rests. Table compares the first tested run with the serial ones.
+	// Serial and Tested are all runs on which the judgement rests. Table compares the first tested run with the serial
+	// ones.
 	Serial, Tested []serial.Run
 	Table          []string
 	// HasPassed is set if one of the repetitions has not gone wrong.
 	HasPassed bool
 }
 
-// Prove decides a case from runs that it performs now. It reports an anomaly only if each repetition shows it, and if the
-// serial runs before, between and after the repetitions do not explain it. The last serial runs are as slow as the
+// Prove decides a case from runs that it performs now. It reports an anomaly only if each repetition shows it, and if
+// the serial runs before, between and after the repetitions do not explain it. The last serial runs are as slow as the
 // repetitions, so that results which depend on the time are noticed.
 func (t *Tester) Prove(ctx context.Context, c Case) (Proof, error) {
 	k := &knowledge{calls: t.callsOf(c.Scenario), keeps: true}
@@ -87,8 +88,8 @@ func (t *Tester) ProveAfresh(ctx context.Context, c Case) (Proof, error) {
 	return t.Prove(ctx, c)
 }
 
-// Simplify returns the clearest attempt with the anomaly of an attempt: it has no needless decision, and a single switch or
-// expiry comes as late as possible, which is just before the request that does the damage.
+// Simplify returns the clearest attempt with the anomaly of an attempt: it has no needless decision, and a single
+// switch or expiry comes as late as possible, which is just before the request that does the damage.
 func (t *Tester) Simplify(ctx context.Context, a Attempt) (_ Attempt, err error) {
 	fails := func(s explore.Schedule) bool {
 		if err != nil {

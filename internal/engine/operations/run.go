@@ -56,7 +56,8 @@ func (r *run) clean(text string) string {
 }
 
 // generatedPart matches what differs between the keys of one kind: UUIDs, words with a digit, and long random words.
-var generatedPart = regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|[[:alnum:]]{20,}|[[:alnum:]]*\d[[:alnum:]]*`)
+var generatedPart = regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|` +
+	`[[:alnum:]]{20,}|[[:alnum:]]*\d[[:alnum:]]*`)
 
 // kindOf returns the name of a key without its generated parts, such as "session:N".
 func (r *run) kindOf(k storedKey) string {

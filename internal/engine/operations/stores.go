@@ -98,12 +98,15 @@ func (all stores) advanceSequences(ctx context.Context, run int, counters []appd
 	err := each(ctx, all, "advance the sequences", func(ctx context.Context, d appdata.Database) error {
 		return d.AdvanceSequences(ctx, run)
 	})
-	return cmp.Or(err, each(ctx, all, "advance the counters", func(ctx context.Context, c appdata.Counters) (err error) {
+	if err != nil {
+		return err
+	}
+	return each(ctx, all, "advance the counters", func(ctx context.Context, c appdata.Counters) (err error) {
 		for i, k := range counters {
 			err = cmp.Or(err, c.Increment(ctx, k, appdata.Gap(firstCounter+i, run)))
 		}
 		return err
-	}))
+	})
 }
 
 // keys returns the keys of all stores, sorted by their names.

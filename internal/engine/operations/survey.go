@@ -192,14 +192,15 @@ func (t *Tester) addLimits(ctx context.Context, states [][]string) ([][]string, 
 	return states, nil
 }
 
-// turningPoints repeats an operation, and returns after how many calls its result has changed its kind. It looks for two
-// such changes, since an operation may first return "0 left", and only then refuse.
+// turningPoints repeats an operation, and returns after how many calls its result has changed its kind. It looks for
+// two such changes, since an operation may first return "0 left", and only then refuse.
 func (t *Tester) turningPoints(ctx context.Context, prepare []string, f string) (turns []int, _ error) {
 	r, err := t.begin(ctx)
 	if err != nil {
 		return nil, err
 	}
-	calls := t.callsOf(Scenario{Prepare: slices.Concat(prepare, slices.Repeat([]string{f}, prepareMax-len(prepare)))}).prepare
+	repetitions := slices.Repeat([]string{f}, prepareMax-len(prepare))
+	calls := t.callsOf(Scenario{Prepare: slices.Concat(prepare, repetitions)}).prepare
 	r.callInTurn(ctx, calls[:len(prepare)])
 	var previous string
 	for done, c := range calls[len(prepare):] {
@@ -251,7 +252,8 @@ func (t *Tester) checkOperations(states [][]string, s *Survey) error {
 		s.Gaps = append(s.Gaps, t.driver.WithNetworkHint(errors.New(gap)).Error())
 	}
 	if !sends {
-		return badinput.Errorf("the client program sent no request to the stores; it must use the addresses that it is given")
+		return badinput.Errorf("the client program sent no request to the stores; " +
+			"it must use the addresses that it is given")
 	}
 	return nil
 }
@@ -271,7 +273,8 @@ func (t *Tester) listScenarios(states [][]string, s *Survey) {
 				s.Alone = append(s.Alone, alone.Scenario)
 			}
 			for _, b := range t.Program.Operations {
-				// An observer is interrupted only to see whether that spoils what it writes, such as an entry of a cache.
+				// An observer is interrupted only to see whether that spoils what it writes, such as an entry of a
+				// cache.
 				worthwhile := t.changes(prepare, a) || t.changes(prepare, b)
 				if t.Program.Observes(a) {
 					worthwhile = t.changes(prepare, a) && t.changes(prepare, b) && !t.Program.Observes(b)

@@ -53,10 +53,12 @@ func Check(j job.Job) error {
 	system, _ := j.System()
 	switch {
 	case len(system.Stores) == 0:
-		return badinput.Errorf("faultline cannot reset the data of %s, which the test of a program's own operations needs; "+
+		return badinput.Errorf("faultline cannot reset the data of %s, "+
+			"which the test of a program's own operations needs; "+
 			"use --system redis, valkey, postgres, redis+postgres, etcd or zookeeper", system.Name)
 	case j.Test().Nodes != 1:
-		return badinput.Errorf("a program's own operations are tested on one node, not on %d; omit --nodes and --opt mode",
+		return badinput.Errorf("a program's own operations are tested on one node, not on %d; "+
+			"omit --nodes and --opt mode",
 			j.Test().Nodes)
 	}
 	return badinput.Mark(j.CanIntercept())
@@ -131,11 +133,13 @@ func (t *Tester) endPrograms() (err error) {
 	return err
 }
 
-// slowSetup is the duration from which a setup is not worth repeating for each run. Hashing a password takes that long.
+// slowSetup is the duration from which a setup is not worth repeating for each run. Hashing a password takes that
+// long.
 const slowSetup = 100 * time.Millisecond
 
-// chooseReset decides how runs get the state after the setup. Calling it each time is best: each run has a new key, which
-// no program remembers, and stored times are fresh. But a setup that creates tables or is slow is called only once.
+// chooseReset decides how runs get the state after the setup. Calling it each time is best: each run has a new key,
+// which no program remembers, and stored times are fresh. But a setup that creates tables or is slow is called only
+// once.
 func (t *Tester) chooseReset(ctx context.Context) error {
 	if !t.Program.HasSetup {
 		return nil

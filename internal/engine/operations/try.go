@@ -235,7 +235,8 @@ func (t *Tester) judge(ctx context.Context, a *Attempt, k *knowledge) error {
 	}
 	a.Judgement = k.spec.Check(a.played.ops)
 	if a.Anomaly != "" && a.Scenario.B != "" && t.shortestLease > 0 && a.played.tested >= t.shortestLease {
-		why := fmt.Sprintf("the run took %v, so a lease of %v may have ended while its holder was held; use longer leases",
+		why := fmt.Sprintf("the run took %v, so a lease of %v may have ended while its holder was held; "+
+			"use longer leases",
 			a.played.tested.Round(time.Millisecond), t.shortestLease)
 		a.Judgement = serial.Judgement{Undecided: why}
 	}
@@ -249,10 +250,12 @@ func (t *Tester) Notes() (masks []serial.Mask, notes []string) {
 			"The search is much faster if the program keeps in memory only what belongs to the given key.")
 	}
 	if t.setup != nil {
-		notes = append(notes, "The setup is slow or creates tables, so it was called once, and its data were restored for each run.")
+		notes = append(notes, "The setup is slow or creates tables, so it was called once, "+
+			"and its data were restored for each run.")
 	}
 	if t.gate.Background() {
-		notes = append(notes, "The program has traffic between its operations. Faultline does not reorder that traffic.")
+		notes = append(notes, "The program has traffic between its operations. "+
+			"Faultline does not reorder that traffic.")
 	}
 	return t.masks, notes
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/gate"
 )
 
-// markTwoStores notes in a run if its operation is half done only because no transaction can span two stores. That is a
-// design limitation. It is a bug if the operation could have joined two writes to its database.
+// markTwoStores notes in a run if its operation is half done only because no transaction can span two stores. That is
+// a design limitation. It is a bug if the operation could have joined two writes to its database.
 func (t *Tester) markTwoStores(ctx context.Context, p *playback) error {
 	i := slices.IndexFunc(p.ops, func(op serial.Op) bool { return op.Fault == serial.Interrupted })
 	if i < 0 {

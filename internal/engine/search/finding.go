@@ -83,7 +83,8 @@ type Scenario struct {
 	Exchanges []rundir.Exchange `json:"exchanges"`
 	// Damage is the request that has done the damage. It is "" unless the run proves which one that was.
 	Damage string `json:"damage,omitempty"`
-	// Needs is set for a program's own operations. It says in a few words what the anomaly needs, such as "two clients".
+	// Needs is set for a program's own operations. It says in a few words what the anomaly needs, such as "two
+	// clients".
 	Needs string `json:"needs,omitempty"`
 	// Fix says how to avoid a bug.
 	Fix string `json:"fix,omitempty"`

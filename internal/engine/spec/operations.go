@@ -23,7 +23,8 @@ func ownOperations() workloads.Workload {
 				return nil, errors.New("the workload operations needs a client program; add --client")
 			}
 			perform := func(context.Context, any, history.Event) (history.Reply, error) {
-				return history.Reply{}, history.Definite(errors.New("only a schedule performs a program's own operations"))
+				err := errors.New("only a schedule performs a program's own operations")
+				return history.Reply{}, history.Definite(err)
 			}
 			return &workloads.Instance{Main: generator.Concat(), Perform: perform}, nil
 		},

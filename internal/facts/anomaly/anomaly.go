@@ -130,13 +130,34 @@ var kinds = []Kind{ //nolint:gochecknoglobals // a table
 	{"session-regression", "session regression", "session regressions", "A session never sees an older state than it has seen or written, even after it moves to another node."},
 	{"expired-read", "expired read", "expired reads", "A cache never returns an entry after its time to live."},
 	{"early-eviction", "early eviction", "early evictions", "A cache keeps an entry until its time to live ends, unless it is replaced or deleted."},
-	{"race-condition", "race condition", "race conditions", "Operations that overlap give a result that they also give one after the other."},
-	{"broken-invariant", "broken invariant", "broken invariants", "A program's own invariant holds after its operations."},
-	{"partial-operation", "operation that is half done", "operations that are half done", "An operation with an unknown outcome has happened wholly or not at all."},
-	{"wrong-outcome", "wrong outcome after a fault", "wrong outcomes after a fault", "An operation that reports success has happened wholly, and one that is refused has no effect."},
-	{"repeated-request", "request that takes effect twice", "requests that take effect twice", "A request that is sent again after a lost reply takes effect once."},
-	{"missing-expiry", "key that never expires", "keys that never expire", "A key that has an expiry after every serial run has one after every other run."},
-	{"unexpected-error", "unexpected error", "unexpected errors", "Without a fault, an operation raises only the errors that it also raises serially."},
+	{
+		"race-condition", "race condition", "race conditions",
+		"Operations that overlap give a result that they also give one after the other.",
+	},
+	{
+		"broken-invariant", "broken invariant", "broken invariants",
+		"A program's own invariant holds after its operations.",
+	},
+	{
+		"partial-operation", "operation that is half done", "operations that are half done",
+		"An operation with an unknown outcome has happened wholly or not at all.",
+	},
+	{
+		"wrong-outcome", "wrong outcome after a fault", "wrong outcomes after a fault",
+		"An operation that reports success has happened wholly, and one that is refused has no effect.",
+	},
+	{
+		"repeated-request", "request that takes effect twice", "requests that take effect twice",
+		"A request that is sent again after a lost reply takes effect once.",
+	},
+	{
+		"missing-expiry", "key that never expires", "keys that never expire",
+		"A key that has an expiry after every serial run has one after every other run.",
+	},
+	{
+		"unexpected-error", "unexpected error", "unexpected errors",
+		"Without a fault, an operation raises only the errors that it also raises serially.",
+	},
 	{"wrong-reply-count", "wrong number of replies", "wrong numbers of replies", "Each request gets exactly one reply."},
 	{"digest-mismatch", "digest mismatch", "digest mismatches", "After the same changes, all nodes compute the same digest of their data."},
 	{"failed-assertion", "failed assertion", "failed assertions", "A node's own assertions hold."},

@@ -93,9 +93,10 @@ func Limitations() []Limitation {
 		},
 		{
 			TwoStores, "writes to two stores",
-			"No transaction spans two stores. So others can see only the first of two writes, and a client that fails in " +
-				"between never makes the second.",
-			"give cached entries a time to live, or record the second write in the first store and let a worker repeat it",
+			"No transaction spans two stores. So others can see only the first of two writes, and a client " +
+				"that fails in between never makes the second.",
+			"give cached entries a time to live, or record the second write in the first store and let a " +
+				"worker repeat it",
 		},
 		{
 			Contention, "two operations at the same time",

@@ -18,7 +18,8 @@ import (
 
 const (
 	readSize = 16 << 10
-	// pauseWait is how long a client may take between the writes of one request. After that it may have begun a pipeline.
+	// pauseWait is how long a client may take between the writes of one request. After that it may have begun a
+	// pipeline.
 	pauseWait = 10 * time.Millisecond
 	// restWait is how long the start of a message waits for its rest. After that the parser may be wrong,
 	// and the sender may be waiting for an answer.

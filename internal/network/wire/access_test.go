@@ -25,7 +25,10 @@ func encoded(t *testing.T, messages ...pgproto3.Message) string {
 // postgresLogin returns the turns with which a connection to the backend 77 begins.
 func postgresLogin(t *testing.T) []turn {
 	t.Helper()
-	startup := &pgproto3.StartupMessage{ProtocolVersion: pgproto3.ProtocolVersion30, Parameters: map[string]string{"user": "u"}}
+	startup := &pgproto3.StartupMessage{
+		ProtocolVersion: pgproto3.ProtocolVersion30,
+		Parameters:      map[string]string{"user": "u"},
+	}
 	key := &pgproto3.BackendKeyData{ProcessID: 77, SecretKey: []byte("1234")}
 	return []turn{
 		client(encoded(t, startup)),
@@ -68,7 +71,8 @@ func TestAccessOfSQL(t *testing.T) {
 	}
 	turns := postgresLogin(t)
 	for _, s := range statements {
-		done := encoded(t, &pgproto3.CommandComplete{CommandTag: []byte("OK")}, &pgproto3.ReadyForQuery{TxStatus: s.status})
+		done := encoded(t, &pgproto3.CommandComplete{CommandTag: []byte("OK")},
+			&pgproto3.ReadyForQuery{TxStatus: s.status})
 		turns = append(turns, client(encoded(t, &pgproto3.Query{String: s.sql})), server(done))
 	}
 	got := accesses(t, turns)
@@ -85,7 +89,8 @@ func TestAccessOfSQL(t *testing.T) {
 func TestAccessOfRedis(t *testing.T) {
 	var turns []turn
 	// The hash is that of the script "return".
-	for _, command := range []string{"GET k", "incr id", "INCRBY id 2", "BLPOP k 0", "EVAL return 0", "EVALSHA 63143b6f 0"} {
+	commands := []string{"GET k", "incr id", "INCRBY id 2", "BLPOP k 0", "EVAL return 0", "EVALSHA 63143b6f 0"}
+	for _, command := range commands {
 		words := strings.Fields(command)
 		text := fmt.Sprintf("*%d\r\n", len(words))
 		for _, word := range words {
@@ -94,8 +99,12 @@ func TestAccessOfRedis(t *testing.T) {
 		turns = append(turns, client(text), server(":1\r\n"))
 	}
 	want := []wire.Access{
-		{Shape: "GET", ReadOnly: true}, {Shape: "INCR", Increments: "id"}, {Shape: "INCRBY"}, {Shape: "BLPOP", Waits: true},
-		{Shape: "EVAL-6314"}, {Shape: "EVAL-6314"},
+		{Shape: "GET", ReadOnly: true},
+		{Shape: "INCR", Increments: "id"},
+		{Shape: "INCRBY"},
+		{Shape: "BLPOP", Waits: true},
+		{Shape: "EVAL-6314"},
+		{Shape: "EVAL-6314"},
 	}
 	if got := accesses(t, turns); !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)
@@ -109,7 +118,8 @@ func TestPipelineIsPassedOnAfterAPause(t *testing.T) {
 			rest = rest[c.Next(turn.from, rest).Size:]
 		}
 	}
-	pipeline := []byte(encoded(t, &pgproto3.Parse{Query: "SELECT pg_advisory_lock(1)"}, &pgproto3.Bind{}, &pgproto3.Execute{}))
+	parse := &pgproto3.Parse{Query: "SELECT pg_advisory_lock(1)"}
+	pipeline := []byte(encoded(t, parse, &pgproto3.Bind{}, &pgproto3.Execute{}))
 	c.Pause()
 	if m := c.Next(wire.Client, pipeline[:len(pipeline)-1]); m.Size != 0 {
 		t.Fatalf("an incomplete Execute gives %+v", m)

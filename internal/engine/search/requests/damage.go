@@ -13,13 +13,15 @@ import (
 
 var (
 	// overwriting matches the requests that replace or remove data.
-	overwriting = regexp.MustCompile(`^(?i:SET|GETSET|P?SETEX|HSET|DEL|UNLINK|HDEL|ZREM|SREM|UPDATE|DELETE|Put|DeleteRange|setData) `)
+	overwriting = regexp.MustCompile(`^(?i:SET|GETSET|P?SETEX|HSET|DEL|UNLINK|HDEL|ZREM|SREM|` +
+		`UPDATE|DELETE|Put|DeleteRange|setData) `)
 	// conditional matches those of them that cannot harm another client, because they check something first.
 	conditional = regexp.MustCompile(`(?i) NX\b| if version=| WHERE .* AND `)
 )
 
-// damage returns the request that has caused a bug, or "" unless the diagram proves which one it was. That is so if exactly
-// one request of A has blindly overwritten data after another client had completed an operation during A's own.
+// damage returns the request that has caused a bug, or "" unless the diagram proves which one it was. That is so if
+// exactly one request of A has blindly overwritten data after another client had completed an operation during A's
+// own.
 func damage(o search.Occurrence, diagram []rundir.Exchange) string {
 	const victim = "A"
 	if o.Anomaly != locks.DoubleHold && o.Guarantee != guarantee.StaleForEver && o.Guarantee != guarantee.AtomicOnce {
@@ -44,7 +46,8 @@ func damage(o search.Occurrence, diagram []rundir.Exchange) string {
 			suspects = append(suspects, e.Request)
 		}
 	}
-	// A late write to a store is innocent if the cache was only invalidated too early. A late fill rests on an old read.
+	// A late write to a store is innocent if the cache was only invalidated too early. A late fill rests on an old
+	// read.
 	if len(suspects) != 1 || o.Anomaly != locks.DoubleHold && !hasRead {
 		return ""
 	}

@@ -150,7 +150,8 @@ func (s *programSearch) record(ctx context.Context) (sound []*attempt, _ error) 
 		return nil, err
 	}
 	if first.Broken != nil && ctx.Err() == nil {
-		return nil, s.job.Driver().WithNetworkHint(badinput.Errorf("%w; its standard error is in %s", first.Broken, first.Folder))
+		broken := badinput.Errorf("%w; its standard error is in %s", first.Broken, first.Folder)
+		return nil, s.job.Driver().WithNetworkHint(broken)
 	}
 	s.renews = first.Renews
 	s.addWorkers(s.workers(first.Startup))

@@ -23,8 +23,8 @@ const (
 	boundCount
 )
 
-// required reports whether a valid verdict needs all schedules of the bound. Nearly all known bugs need only one switch
-// or one fault.
+// required reports whether a valid verdict needs all schedules of the bound. Nearly all known bugs need only one
+// switch or one fault.
 func (b bound) required() bool { return b <= oneKill }
 
 func (b bound) String() string {

@@ -60,7 +60,8 @@ func (s *scheduleSearch) report(took time.Duration) *Report {
 		r.Masks, r.Notes, r.Runs = union(r.Masks, masks), union(r.Notes, notes), r.Runs+l.tester.Runs
 	}
 	if r.Ended && r.Bounds[oneKill].Of == 0 {
-		r.Notes = append(r.Notes, "No kill was needed: no operation sends a further request after it has made a lasting change.")
+		r.Notes = append(r.Notes, "No kill was needed: "+
+			"no operation sends a further request after it has made a lasting change.")
 	}
 	notTried := func(format string, args ...any) {
 		r.Notes = append(r.Notes, "Not tried: "+fmt.Sprintf(format, args...)+".")
@@ -69,7 +70,8 @@ func (s *scheduleSearch) report(took time.Duration) *Report {
 		notTried("further states that up to three operations can reach")
 	}
 	if s.inLoops > 0 {
-		notTried("%s at requests that an operation repeats more than %d times", phrase.Plural(s.inLoops, Name), roundsMax)
+		notTried("%s at requests that an operation repeats more than %d times",
+			phrase.Plural(s.inLoops, Name), roundsMax)
 	}
 	if s.besideBugs > 0 {
 		notTried("%s beyond one switch or one fault, for operations that have a bug", phrase.Plural(s.besideBugs, Name))
@@ -98,14 +100,16 @@ func (r Report) Reach() (lines []string) {
 		case b.Complete:
 			complete = append(complete, fmt.Sprintf("%s (%s)", b.Name, phrase.Thousands(b.Of)))
 		default:
-			partial = append(partial, fmt.Sprintf("%s (%s of %s)", b.Name, phrase.Thousands(b.Tried), phrase.Thousands(b.Of)))
+			tried, of := phrase.Thousands(b.Tried), phrase.Thousands(b.Of)
+			partial = append(partial, fmt.Sprintf("%s (%s of %s)", b.Name, tried, of))
 		}
 	}
 	if complete != nil {
-		lines = append(lines, fmt.Sprintf("From %s, tried all schedules with: %s.", phrase.Plural(r.States, "state"), strings.Join(complete, "; ")))
+		states, all := phrase.Plural(r.States, "state"), strings.Join(complete, "; ")
+		lines = append(lines, fmt.Sprintf("From %s, tried all schedules with: %s.", states, all))
 	}
 	if partial != nil {
-		lines = append(lines, fmt.Sprintf("Tried only some with: %s. A longer --for tries more.", strings.Join(partial, "; ")))
+		lines = append(lines, "Tried only some with: "+strings.Join(partial, "; ")+". A longer --for tries more.")
 	}
 	var renamed, ignored []string
 	for _, m := range r.Masks {
@@ -121,6 +125,7 @@ func (r Report) Reach() (lines []string) {
 	if ignored != nil {
 		lines = append(lines, "Not compared, because they differ between equal serial runs: "+phrase.List(ignored)+".")
 	}
-	const assumption = "Each client is an instance of its own, so races between the threads of one instance are not tested."
+	const assumption = "Each client is an instance of its own, " +
+		"so races between the threads of one instance are not tested."
 	return slices.Concat(lines, r.Notes, []string{assumption})
 }

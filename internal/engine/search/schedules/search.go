@@ -66,8 +66,8 @@ type scheduleSearch struct {
 	progress  time.Time
 }
 
-// Search tries the operations of a job's program, whose driver must have learned them. If ctx is canceled, it returns what
-// it has found so far. The report is nil if the program could not be tried at all.
+// Search tries the operations of a job's program, whose driver must have learned them. If ctx is canceled, it returns
+// what it has found so far. The report is nil if the program could not be tried at all.
 func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Report, err error) {
 	if err := operations.Check(j); err != nil {
 		return nil, err
@@ -210,14 +210,15 @@ func (s *scheduleSearch) tryBound(ctx context.Context, budget search.Budget) err
 	return s.notePending(s.current + 1)
 }
 
-// notePending records which required cases remain, if the bounds before next have had their turn. So a search that ends
-// early, for whatever reason, is never valid.
+// notePending records which required cases remain, if the bounds before next have had their turn. So a search that
+// ends early, for whatever reason, is never valid.
 func (s *scheduleSearch) notePending(next bound) error {
 	var e search.Entry
 	// The schedules of a scenario are known only after it has run without a switch.
 	unknown := next == noSwitch || s.waiting(noSwitch) > 0
 	for b := noSwitch; b.required(); b++ {
-		pending := verdict.Case{Search: Name, Outcome: verdict.Pending, Tests: []string{b.row()}, More: max(0, s.waiting(b)-1)}
+		pending := verdict.Case{Search: Name, Outcome: verdict.Pending, Tests: []string{b.row()}}
+		pending.More = max(0, s.waiting(b)-1)
 		pending.Required, pending.Why = unknown || s.waiting(b) > 0, "the search ended before them"
 		e.Cases = append(e.Cases, search.Case{Case: pending, ID: Name + " with " + b.String()})
 		if next > noSwitch && (pending.Required || s.counts[b].Of > 0) {

@@ -59,11 +59,13 @@ func (s *scheduleSearch) Next(context.Context, int) (*trial, bool, error) {
 			continue
 		}
 		s.counts[s.current].Of++
-		return &trial{Attempt: operations.Attempt{Case: c}, hopeless: s.hangs[operations.Operation(c)] >= hangsMax}, true, nil
+		hopeless := s.hangs[operations.Operation(c)] >= hangsMax
+		return &trial{Attempt: operations.Attempt{Case: c}, hopeless: hopeless}, true, nil
 	}
 }
 
-// repeatsBug reports whether a case beyond the required ones would probably only show a bug that a simpler one has shown.
+// repeatsBug reports whether a case beyond the required ones would probably only show a bug that a simpler one has
+// shown.
 func (s *scheduleSearch) repeatsBug(c operations.Case) bool {
 	bugs := slices.Concat(s.bugs[c.Scenario.A], s.bugs[c.Scenario.B])
 	if s.current == twoSwitches {
@@ -147,8 +149,8 @@ func (s *scheduleSearch) resultOf(a operations.Attempt) search.Result {
 	return search.Result{Case: c}
 }
 
-// resultOfSuspicion returns the result of a case that has gone wrong once. If it has also passed, it has no verdict, but
-// does not keep the search from having one: that is how a clock or work in the background looks.
+// resultOfSuspicion returns the result of a case that has gone wrong once. If it has also passed, it has no verdict,
+// but does not keep the search from having one: that is how a clock or work in the background looks.
 func (s *scheduleSearch) resultOfSuspicion(p operations.Proof) search.Result {
 	if !p.HasPassed {
 		return s.resultOf(p.Attempt)
@@ -195,7 +197,10 @@ func (s *scheduleSearch) store(ctx context.Context, l lane, c operations.Case) (
 	r.Run, r.KeepFolder = run, true
 	o := &r.Case.Shown[0]
 	o.Example = shown[i]
-	o.Scenario = &search.Scenario{Text: operations.Describe(c), Exchanges: run.Exchanges, Damage: p.Damage(), Fix: p.Fix()}
+	o.Scenario = &search.Scenario{
+		Text: operations.Describe(c), Exchanges: run.Exchanges,
+		Damage: p.Damage(), Fix: p.Fix(),
+	}
 	_, o.Scenario.Needs = situation(c.Schedule)
 	return r, nil
 }

@@ -35,13 +35,14 @@ def define_models():
 class Shop(faultline.Operations):
     def connect(self, cluster):
         db = cluster.stores["postgres"]
-        database = {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres", "USER": "postgres", "CONN_MAX_AGE": None}
+        database = {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres", "USER": "postgres"}
+        redis = {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": cluster.stores["redis"].url}
         settings.configure(
             USE_TZ=True,
             TIME_ZONE="UTC",
             INSTALLED_APPS=["django.contrib.contenttypes", "django.contrib.auth"],
-            DATABASES={"default": {**database, "HOST": db.host, "PORT": db.port}},
-            CACHES={"default": {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": cluster.stores["redis"].url}},
+            DATABASES={"default": {**database, "HOST": db.host, "PORT": db.port, "CONN_MAX_AGE": None}},
+            CACHES={"default": redis},
         )
         django.setup()
         self.Voucher, self.Order = define_models()

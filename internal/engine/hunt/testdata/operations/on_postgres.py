@@ -31,11 +31,12 @@ class Application(faultline.Operations):
 
 
 class Accounts(Application):
-    """With `overdraft`, a withdrawal checks the balance and then subtracts. No update is lost, but it goes below zero."""
+    """With `overdraft`, a withdrawal checks the balance and then subtracts, so that it can go below zero."""
 
     @faultline.operation
     def deposit(self, key):
-        self.sql("INSERT INTO accounts VALUES (%s, 1) ON CONFLICT (key) DO UPDATE SET balance = accounts.balance + 1", key)
+        upsert = "INSERT INTO accounts VALUES (%s, 1) ON CONFLICT (key) DO UPDATE SET balance = accounts.balance + 1"
+        self.sql(upsert, key)
 
     @faultline.operation
     def withdraw(self, key):
@@ -93,7 +94,8 @@ class Shop(Application):
     @faultline.observer
     def state(self, key):
         items = "SELECT json_agg(json_build_object('id', id, 'token', token, 'created', created)) FROM items"
-        return self.sql(f"SELECT json_build_object('balance', balance, 'items', ({items})) FROM accounts WHERE key = %s", key).fetchone()[0]
+        query = f"SELECT json_build_object('balance', balance, 'items', ({items})) FROM accounts WHERE key = %s"
+        return self.sql(query, key).fetchone()[0]
 
 
 faultline.serve(globals()[KIND]())

@@ -17,7 +17,8 @@ KIND, BUG = [*sys.argv, ""][1:3]
 class Application(faultline.Operations):
     def connect(self, cluster):
         retries = Retry(NoBackoff(), 1 if BUG == "driver-retries" else 0)
-        self.redis = redis.Redis(*cluster.stores["redis"].address, db=1, socket_timeout=5, retry=retries, decode_responses=True)
+        address = cluster.stores["redis"].address
+        self.redis = redis.Redis(*address, db=1, socket_timeout=5, retry=retries, decode_responses=True)
 
 
 class Sessions(Application):
@@ -76,7 +77,8 @@ class Limiter(Application):
 class Jobs(Application):
     """With `pop-then-work`, a job is lost if its worker fails before it has recorded the result."""
 
-    FINISH = "if redis.call('lindex', KEYS[1], 0) == ARGV[1] then redis.call('lpop', KEYS[1]) return redis.call('sadd', KEYS[2], ARGV[1]) end"
+    FINISH = """if redis.call('lindex', KEYS[1], 0) == ARGV[1] then
+        redis.call('lpop', KEYS[1]) return redis.call('sadd', KEYS[2], ARGV[1]) end"""
 
     @faultline.operation
     def enqueue(self, key, value):
@@ -102,7 +104,7 @@ class Jobs(Application):
 
 
 class Cart(Application):
-    """A WATCH loop around a document with ids from a counter, UUIDs and timestamps. With `unwatched`, it loses updates."""
+    """A WATCH loop around a document with generated ids and timestamps. With `unwatched`, it loses updates."""
 
     @faultline.operation
     def add(self, key, value):
@@ -161,7 +163,7 @@ class Wallet(Application):
 
 
 class Payments(Application):
-    """The caller repeats a payment after an error. With `mark-first`, the repetition skips a payment that was never made."""
+    """The caller repeats a payment after an error. With `mark-first`, that skips a payment that was never made."""
 
     @faultline.operation(retried=True)
     def pay(self, key):
