@@ -28,8 +28,10 @@ type Report struct {
 	// Notes has sentences on what was left out, and on how the program was treated.
 	Notes []string `json:"notes,omitempty"`
 	// Runs counts all resets of the stores, for schedules and for serial runs.
-	Runs int           `json:"runs"`
-	Took time.Duration `json:"took_ns"`
+	Runs int `json:"runs"`
+	// RequiredTook is the part of Took until the required bounds were complete.
+	Took         time.Duration `json:"took_ns"`
+	RequiredTook time.Duration `json:"required_took_ns,omitempty"`
 }
 
 // A Bound counts the schedules with some number of switches and faults.
@@ -42,9 +44,10 @@ type Bound struct {
 	Required bool `json:"required"`
 }
 
-func (s *scheduleSearch) report(took time.Duration) *Report {
+func (s *scheduleSearch) report(began time.Duration) *Report {
 	first := s.lanes[0]
-	r := &Report{Names: first.tester.Program.Operations, States: first.survey.States, Ended: true, Took: took}
+	r := &Report{Names: first.tester.Program.Operations, States: first.survey.States, Ended: true}
+	r.Took, r.RequiredTook = s.core.Elapsed()-began, max(0, s.requiredEnded-began)
 	for b := range boundCount {
 		count := s.counts[b]
 		count.Name, count.Required, count.Of = b.String(), b.required(), count.Of+s.waiting(b)

@@ -64,6 +64,8 @@ type scheduleSearch struct {
 	// undecided says why the first cases that are not required have no verdict.
 	undecided []string
 	progress  time.Time
+	// requiredEnded is the time of the hunt at which the last required bound was complete.
+	requiredEnded time.Duration
 }
 
 // Search tries the operations of a job's program, whose driver must have learned them. If ctx is canceled, it returns
@@ -86,7 +88,7 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 	if err == nil {
 		err = s.confirm(ctx)
 	}
-	return s.report(core.Elapsed() - began), errors.Join(err, s.removeRuns())
+	return s.report(began), errors.Join(err, s.removeRuns())
 }
 
 func (s *scheduleSearch) stageOf(c operations.Case) (stage int, wanted bool) {
@@ -165,6 +167,9 @@ func (s *scheduleSearch) explore(ctx context.Context) error {
 		}
 		if err := s.tryBound(ctx, budget); err != nil {
 			return err
+		}
+		if s.current == oneKill && s.waiting(oneKill) == 0 {
+			s.requiredEnded = s.core.Elapsed()
 		}
 	}
 	for s.current = switchAndFault; s.current < boundCount; s.current++ { // with the time that the others have left

@@ -1,0 +1,128 @@
+package hunt_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/internal/checkers/serial"
+	"github.com/faultline-dev/faultline/internal/engine/hunt"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
+)
+
+// An application is a program of testdata/operations, and what a hunt must say about it.
+type application struct {
+	system, program string
+	verdict         checker.Verdict
+	// anomaly is that of its first bug, and damage the start of the request that does the damage.
+	anomaly, damage string
+}
+
+func correct(system, program string) application {
+	return application{system: system, program: program, verdict: checker.Valid}
+}
+
+func buggy(system, program, anomaly, damage string) application {
+	return application{system, program, checker.Invalid, anomaly, damage}
+}
+
+var (
+	// The correct ones have row locks, upserts, serializable transactions with retries, a WATCH loop, ids and times.
+	applications = []application{
+		correct("postgres", "on_postgres.py Shop"),
+		correct("redis", "on_redis.py Cart"),
+		buggy("redis", "on_redis.py Sessions revived", serial.RaceCondition, "SET k user"),
+	}
+	// CI runs one of each of the following lists.
+	moreCorrect = []application{
+		correct("redis", "on_redis.py Sessions"),
+		correct("redis", "on_redis.py Limiter"),
+		correct("redis", "on_redis.py Jobs"),
+		correct("redis", "on_redis.py Wallet"),
+		correct("redis", "on_redis.py Payments"),
+		correct("redis", "on_redis.py Remembering"),
+		correct("postgres", "on_postgres.py Accounts"),
+		correct("redis+postgres", "two_stores.py Operations"),
+		correct("redis+postgres", "two_stores.py CacheAside"),
+		correct("redis+postgres", "django_shop.py"),
+		correct("etcd", "on_coordinators.py Etcd"),
+		correct("zookeeper", "on_coordinators.py ZooKeeper"),
+		{system: "redis", program: "on_redis.py Lottery", verdict: checker.Unknown},
+	}
+	moreBuggy = []application{
+		buggy("redis", "on_redis.py Limiter get-set", serial.RaceCondition, "SET k"),
+		buggy("redis", "on_redis.py Limiter check-then-count", serial.RaceCondition, "EVAL"),
+		buggy("redis", "on_redis.py Limiter create-then-count", serial.MissingExpiry, "INCR"),
+		buggy("redis", "on_redis.py Limiter late-expiry", serial.MissingExpiry, ""),
+		buggy("redis", "on_redis.py Limiter driver-retries", serial.RepeatedRequest, "EVAL"),
+		buggy("redis", "on_redis.py Jobs pop-then-work", serial.PartialOperation, ""),
+		buggy("redis", "on_redis.py Cart unwatched", serial.RaceCondition, "MULTI"),
+		buggy("redis", "on_redis.py Wallet wrong-invariant", serial.BrokenInvariant, ""),
+		buggy("redis", "on_redis.py Payments mark-first", serial.PartialOperation, ""),
+		buggy("postgres", "on_postgres.py Accounts overdraft", serial.RaceCondition, "UPDATE"),
+		buggy("postgres", "on_postgres.py Shop no-lock", serial.RaceCondition, "UPDATE"),
+		buggy("postgres", "on_postgres.py Shop no-transaction", serial.PartialOperation, ""),
+		buggy("postgres", "on_postgres.py Shop no-retry", serial.UnexpectedError, ""),
+		buggy("redis+postgres", "two_stores.py Operations swallows", serial.WrongOutcome, ""),
+		buggy("redis+postgres", "django_shop.py no-lock", serial.RaceCondition, "UPDATE"),
+		buggy("etcd", "on_coordinators.py Etcd blind", serial.RaceCondition, ""),
+		buggy("zookeeper", "on_coordinators.py ZooKeeper blind", serial.RaceCondition, "setData"),
+	}
+)
+
+func TestIntegrationOperations(t *testing.T) {
+	dockertest.Need(t)
+	python := testlab.Python(t, "testdata/operations/requirements.txt")
+	helpers, _ := filepath.Abs("../../../examples/client")
+	t.Setenv("PYTHONPATH", helpers)
+	more := slices.Concat(moreCorrect, moreBuggy)
+	turn, err := strconv.Atoi(os.Getenv("FAULTLINE_TURN"))
+	if err == nil {
+		more = []application{moreCorrect[turn%len(moreCorrect)], moreBuggy[turn%len(moreBuggy)]}
+	}
+	for _, a := range slices.Concat(applications, more) {
+		t.Run(a.program, func(t *testing.T) { a.hunt(t, python) })
+	}
+}
+
+func (a application) hunt(t *testing.T, python string) {
+	lab := testlab.Lab()
+	lab.Folder = t.TempDir()
+	test := faultline.Test{System: a.system, Client: python + " -B testdata/operations/" + a.program}
+	s, err := lab.Hunt(t.Context(), test, faultline.Hunting{Findings: 1, Replays: 2, Stage: hunt.StageRequests})
+	if err != nil || s.WriteText(t.Output()) != nil {
+		t.Fatal(err)
+	}
+	if s.Verdict != a.verdict || (len(s.Findings) > 0) != (a.anomaly != "") {
+		t.Fatalf("got %v with %d findings, want %v", s.Verdict, len(s.Findings), a.verdict)
+	}
+	if a.anomaly == "" {
+		return
+	}
+	f := s.Findings[0]
+	damage := f.Scenario.Damage
+	if f.Anomaly != a.anomaly || !strings.HasPrefix(damage, a.damage) || (damage == "") != (a.damage == "") {
+		t.Errorf("got %s by %q, want %s by %q", f.Anomaly, damage, a.anomaly, a.damage)
+	}
+	if f.Replays.Shown != 2 {
+		t.Errorf("its replays gave %+v", f.Replays)
+	}
+	merged, err := hunt.Merge(s.Folder)
+	if err != nil || merged.Verdict != s.Verdict || merged.Operations.Runs != s.Operations.Runs {
+		t.Errorf("the journal gives %+v, %v", merged, err)
+	}
+	stored, err := faultline.Open(f.Best())
+	if err != nil {
+		t.Fatal(err)
+	}
+	again, err := lab.Replay(t.Context(), stored)
+	if err != nil || again.Totals[a.anomaly].Count == 0 {
+		t.Errorf("the stored run gives %v, %v", again, err)
+	}
+}
