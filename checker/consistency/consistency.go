@@ -378,7 +378,11 @@ func (t *table) say(i int) string {
 	}
 	at := when.Invoked(h, i)
 	if when.Timed(h) {
-		at = fmt.Sprintf("%.3f s", h.Invoke(i).Seconds())
+		moment := h.Return(i) // a report's story also places an operation at its reply
+		if moment == history.Forever {
+			moment = h.Invoke(i)
+		}
+		at = fmt.Sprintf("%.3f s", moment.Seconds())
 	}
 	if at = "at " + at; h.Keys()[h.KeyID(i)] != "" {
 		at = "key " + checker.Short(h.Keys()[h.KeyID(i)]) + ", " + at

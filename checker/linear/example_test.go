@@ -19,7 +19,7 @@ func ExampleCheck() {
 	}
 	result := linear.Check(context.Background(), h, model.CASRegister())
 	fmt.Println(result)
-	// Output: invalid: stale-read on x: process 1 read 24 at 0.009 s, but the value 25 had replaced it 3 ms earlier.
+	// Output: invalid: stale-read on x: process 1 read 24 at 0.010 s, but the value 25 had replaced it 3 ms before that request began.
 }
 
 // Record and check the operations of your own goroutines.

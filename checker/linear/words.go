@@ -72,7 +72,11 @@ func (s story) describe(i int32) string {
 	if node != "" {
 		text += where + node
 	}
-	return fmt.Sprintf("process %d %s at %s", h.Process(int(i)), text, invoked(h, int(i)))
+	at := invoked(h, int(i))
+	if when.Timed(h) && h.Return(int(i)) != history.Forever {
+		at = returned(h, int(i)) // a report's story also places an operation at its reply
+	}
+	return fmt.Sprintf("process %d %s at %s", h.Process(int(i)), text, at)
 }
 
 // otherType returns a hint if operation i read a value that differs from a written one only in
@@ -173,7 +177,7 @@ func (s story) explainStale(name string, r int32, x history.Value) checker.Anoma
 	}
 	earlier := "earlier, at " + when.Returned(h, int(sure))
 	if when.Timed(h) {
-		earlier = gap(h.Invoke(int(r))-h.Return(int(sure))) + " earlier"
+		earlier = gap(h.Invoke(int(r))-h.Return(int(sure))) + " before that request began"
 	}
 	return s.anomaly(name, fmt.Sprintf("%s, but %s %s%s.", s.describe(r), replaced, earlier, end), forces...)
 }
