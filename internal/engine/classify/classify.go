@@ -29,6 +29,7 @@ type Run struct {
 // program, it also adds the bugs that the program's own promise would allow.
 func (r Run) Anomalies(ctx context.Context, res *rundir.Results) error {
 	about := r.about()
+	moveTypicalFirst(res.Anomalies, r.History)
 	about.Explain(res, r.History, r.Failovers)
 	if slices.ContainsFunc(res.Classes, unexamined) {
 		r.examineAll(ctx, about, res)
@@ -61,6 +62,7 @@ func (r Run) examineAll(ctx context.Context, about rundir.About, res *rundir.Res
 		replaceExamples(&all, again)
 	}
 	about.Explain(&all, r.History, r.Failovers)
+	keepEvidence(all.Explanations, res.Explanations)
 	res.Classes, res.Explanations, res.Causes = all.Classes, all.Explanations, all.Causes
 
 	type kind struct{ name, class, reference, cause string }
