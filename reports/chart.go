@@ -2,7 +2,6 @@ package reports
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -256,14 +255,21 @@ func bands(faults []rundir.Fault, length time.Duration, colors map[string]int) [
 	return b
 }
 
-// faultColors assigns one of the eight colours to each kind of fault.
+// faultColors returns the colour of each kind of fault, which is the same in all reports. Related faults share one,
+// since only eight colours differ enough from each other and from those of the operations.
 func faultColors(faults []rundir.Fault) map[string]int {
+	families := []string{
+		"partition", "kill restart rolling stop pod drain", "pause", "delay loss duplicate reorder corrupt rate",
+		"clock", "disk call", "client request",
+	}
 	colors := map[string]int{}
 	for _, f := range faults {
-		colors[f.Fault] = 0
-	}
-	for i, n := range slices.Sorted(maps.Keys(colors)) {
-		colors[n] = i % 8
+		colors[f.Fault] = len(families)
+		for i, family := range families {
+			if slices.Contains(strings.Fields(family), f.Fault) {
+				colors[f.Fault] = i
+			}
+		}
 	}
 	return colors
 }

@@ -86,7 +86,6 @@ type plan struct {
 	gutter  float64
 	row     []int // row of each span
 	rows    []history.Process
-	clients int
 }
 
 func (p *plan) at(d time.Duration) int {
@@ -95,11 +94,11 @@ func (p *plan) at(d time.Duration) int {
 }
 
 // draw returns the drawing of the witness, or nil if it has no operations.
-func (w *witness) draw(faults []rundir.Fault, colors map[string]int, clients int) *drawing {
+func (w *witness) draw(faults []rundir.Fault, colors map[string]int) *drawing {
 	if len(w.spans) == 0 {
 		return nil
 	}
-	p := &plan{w: w, moments: w.moments(), clients: clients}
+	p := &plan{w: w, moments: w.moments()}
 	p.assignRows()
 	p.placeMoments()
 	d := &drawing{Title: fmt.Sprintf("Drawing of the anomaly %s: %s", w.anomaly.Name, phrase.Plural(len(w.spans), "operation")), Timed: !w.untimed}
@@ -132,7 +131,7 @@ func (p *plan) assignRows() {
 		if r < 0 {
 			r = len(p.rows)
 			p.rows = append(p.rows, who)
-			p.gutter = max(p.gutter, drawChar*float64(len(fmt.Sprintf("process %d", who)))+24)
+			p.gutter = max(p.gutter, drawChar*float64(len(p.w.who.name(who)))+24)
 		}
 		p.row[i] = r
 	}
@@ -141,8 +140,7 @@ func (p *plan) assignRows() {
 	}
 }
 
-// subtitle returns the second line of a row's label, such as "client 8 at n1, n2". The client is
-// omitted if it has the same number as the process.
+// subtitle returns the second line of a row's label, such as "at n1, n2".
 func (p *plan) subtitle(r int) string {
 	var nodes []string
 	for s, o := range p.w.spans {
@@ -150,14 +148,7 @@ func (p *plan) subtitle(r int) string {
 			nodes = append(nodes, n)
 		}
 	}
-	text := ""
-	if c, ok := clientOf(p.rows[r], p.clients); ok {
-		text = fmt.Sprintf("client %d ", c)
-	}
-	if len(nodes) > 0 {
-		text += "at " + plain.Clip(strings.Join(nodes, ", "), 14)
-	}
-	return strings.TrimSpace(text)
+	return strings.TrimSpace(at(plain.Clip(strings.Join(nodes, ", "), 14)))
 }
 
 // placeMoments sets the horizontal positions of the moments at which operations were invoked or
@@ -225,7 +216,7 @@ func (p *plan) drawRows(d *drawing) {
 	for r, who := range p.rows {
 		y := p.barY(r)
 		d.Rows = append(d.Rows, drawnRow{
-			Name: fmt.Sprintf("process %d", who), Node: p.subtitle(r), NameY: px(y + 4), NodeY: px(y + 19), Line: px(y + drawBar/2),
+			Name: p.w.who.name(who), Node: p.subtitle(r), NameY: px(y + 4), NodeY: px(y + 19), Line: px(y + drawBar/2),
 		})
 	}
 }
@@ -259,8 +250,8 @@ func (p *plan) drawBars(d *drawing) {
 			X: px(x), Y: px(y), W: px(end - x), H: px(drawBar), TextY: px(y - 7),
 			End: px(end - 9), EndY: px(y + 11), MarkY: px(y + drawBar + 13),
 			Label: inputWords(o.Operation), Result: outcomeWords(o.Operation), Class: class, Index: o.Index,
-			Title: fmt.Sprintf("event %d: process %d, %s, %s; from %s to %s",
-				o.Index, o.Process, inputWords(o.Operation), outcomeWords(o.Operation), o.invoked, o.returned),
+			Title: fmt.Sprintf("event %d: %s, %s, %s; from %s to %s",
+				o.Index, p.w.who.name(o.Process), inputWords(o.Operation), outcomeWords(o.Operation), o.invoked, o.returned),
 			Open: o.open, Culprit: o.culprit,
 		})
 	}

@@ -2,10 +2,12 @@ package reports
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/checker/sets"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
@@ -23,6 +25,8 @@ func (w *witness) focus() {
 		switch {
 		case len(w.anomaly.Excerpts) > 0:
 			o.In, o.Out = w.spelled(o.In), w.spelled(o.Out)
+		case w.who.clients > 0 && slices.Contains([]string{locks.Acquire, locks.Update, locks.Release}, o.F):
+			o.In, o.Out = lockFields(o.In, out), lockFields(o.Out, nil)
 		case o.Type != history.OK:
 		case o.F == sessions.List:
 			entries, _ := out["entries"].(map[string]any)
@@ -41,6 +45,28 @@ func (w *witness) focus() {
 			o.Out = excerpt(candidateWords(out))
 		}
 	}
+}
+
+// lockFields returns the value of an operation on a lock without the owner, which the client's name stands for,
+// without the client's own bookkeeping, and without what the operation's result says again.
+func lockFields(v any, result map[string]any) any {
+	fields, ok := v.(map[string]any)
+	if !ok {
+		return v
+	}
+	fields = maps.Clone(fields)
+	maps.DeleteFunc(fields, func(name string, value any) bool {
+		switch name {
+		case "token":
+			return value == nil || value == int64(0)
+		case "write":
+			return result["wrote"] != nil
+		case "ttl_ns":
+			return result["lease_ns"] != nil || fields["lease_ns"] != nil
+		}
+		return slices.Contains([]string{"owner", "until_ns", "lost_ns", "resumed_ns"}, name)
+	})
+	return fields
 }
 
 // members says which of the things that the witness's operations of kind f have added to a key are

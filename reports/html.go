@@ -64,7 +64,10 @@ type page struct {
 	R                                  rundir.Results
 	Reading, Folded, Facts, Asked      []fact
 	Settings, FaultDocs, Paths         []fact
-	Client, Head, Scopes               []string
+	Labels                             []string // the classes of the anomalies
+	Answer                             []answerRow
+	Porcupine                          string
+	Client, Scopes                     []string
 	Errors                             []*repeated
 	Notable                            []notableLog
 	Notes                              []note
@@ -124,7 +127,6 @@ type pageAnomaly struct {
 	Versions                 bool
 	Open                     bool // initially expanded; true for the first anomaly of each kind
 	Left                     string
-	Renamed                  string // explanation of the process numbers
 	Logs                     []logLine
 	Raw                      []string
 	Commands                 []string // see checker.Anomaly
@@ -147,6 +149,7 @@ type pageFault struct {
 
 type strip struct {
 	Name  string
+	Color int
 	Bands []chartBand
 }
 
@@ -173,8 +176,8 @@ type rung struct {
 }
 
 type pageCheck struct {
-	Checker, Engine, Verdict, Ops, Time, Memory, Reason string
-	Figures                                             []fact
+	Checker, Doc, Engine, Verdict, Ops, Time, Reason string
+	Figures                                          []fact
 }
 
 // WriteHTML writes the report as a self-contained HTML page. For a history from another tool, s
@@ -183,7 +186,11 @@ func WriteHTML(w io.Writer, s Source) error { return guard(func() error { return
 
 func writeHTML(w io.Writer, s Source) error {
 	p := newPage(s)
-	t := template.Must(template.New("index").Funcs(template.FuncMap{"timeline": func() bool { return p.HasOps }}).Parse(indexTemplate + storyTemplate))
+	functions := template.FuncMap{
+		"timeline": func() bool { return p.HasOps },
+		"clients":  func() int { return actorsOf(p.R).clients },
+	}
+	t := template.Must(template.New("index").Funcs(functions).Parse(indexTemplate + storyTemplate))
 	out := bufio.NewWriterSize(w, 1<<16)
 	err := t.ExecuteTemplate(out, "head", p)
 	if err == nil && p.HasOps {
@@ -196,7 +203,7 @@ func writeHTML(w io.Writer, s Source) error {
 }
 
 func newPage(s Source) *page {
-	r := s.Results
+	r := forReaders(s.Results, s.History)
 	p := &page{
 		src: s, R: r, Class: r.Verdict.String(), Word: r.Verdict.String(), Sentence: joinUnits(Sentence(r)),
 		Style: template.CSS(indexStyle + storyStyle), Script: template.JS(indexScript), //nolint:gosec // our own files
@@ -211,15 +218,14 @@ func newPage(s Source) *page {
 	}
 	p.Untimed = s.History != nil && !s.History.HasTimes()
 	p.HasOps = s.History != nil && s.History.Len() > 0 && !p.Untimed
-	p.Head = headLines(r)
+	p.answer()
 	if c := r.Consistency; c != nil && c.Promised != nil && c.Promised.Note != "" {
 		p.Reading = append(p.Reading, fact{documentedPromise, plain.Clip(c.Promised.Note, aboutRunes)})
 	}
-	if r.Bug != "" {
-		p.Reading = append(p.Reading, fact{"Planted bug", bugWords(r)})
-	}
 	for _, f := range reading(r, s.History) {
-		p.Reading = append(p.Reading, fact{f.Name, p.sentence(f.Value)})
+		if f.Name != possibleCause || r.Verdict != checker.Invalid { // else it is a part of the answer
+			p.Reading = append(p.Reading, fact{f.Name, p.sentence(f.Value)})
+		}
 	}
 	if never := notExercised(r); never != "" {
 		p.Reading = append(p.Reading, fact{"Not exercised", upper(never)})
@@ -252,7 +258,7 @@ func newPage(s Source) *page {
 }
 
 // sentence formats a checker's explanation for the page.
-func (p *page) sentence(s string) string { return withClients(joinUnits(upper(s)), p.R.Concurrency) }
+func (p *page) sentence(s string) string { return joinUnits(upper(s)) }
 
 // joinUnits replaces the spaces between numbers and units by non-breaking spaces.
 func joinUnits(s string) string { return unit().ReplaceAllString(s, "$1\u00a0$2") }

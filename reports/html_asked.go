@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/rundir"
@@ -27,6 +28,9 @@ func (p *page) facts() {
 	add("Workload", r.Workload)
 	add("Faults", strings.Join(r.RequestedFaults(), ", "))
 	load := phrase.Plural(r.Nodes, "node") + ", " + phrase.Plural(r.Concurrency, "client")
+	if h := p.src.History; r.Concurrency == 0 && h != nil {
+		load = phrase.Plural(r.Nodes, "node") + ", " + phrase.Plural(processCount(h), "process")
+	}
 	if r.On != "" {
 		load += ", on " + r.On
 	}
@@ -49,6 +53,15 @@ func (p *page) facts() {
 		p.asked(*t)
 		p.about(t.About)
 	}
+}
+
+// processCount returns the number of processes with operations.
+func processCount(h *history.History) int {
+	seen := map[history.Process]bool{}
+	for i := range h.Len() {
+		seen[h.Process(i)] = true
+	}
+	return len(seen)
 }
 
 func (p *page) asked(t rundir.Test) {

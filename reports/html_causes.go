@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -26,7 +27,8 @@ const (
 
 // repeated is a message that may have occurred several times, with different numbers in it.
 type repeated struct {
-	Text        string // of the first occurrence
+	Text        string       // of the first occurrence
+	varies      map[int]bool // the places among its numbers at which other occurrences differ
 	Count       int
 	first, last time.Duration
 }
@@ -48,12 +50,38 @@ func (t tally) add(text string, at time.Duration) {
 		return r
 	}, text[:min(len(text), shapeBytes)])
 	if t[shape] == nil && len(t) < maxShapes {
-		t[shape] = &repeated{Text: logText(text), first: at}
+		t[shape] = &repeated{Text: logText(text), first: at, varies: map[int]bool{}}
 	}
 	if r := t[shape]; r != nil {
 		r.Count++
+		r.compare(text)
 		r.first, r.last = min(r.first, at), max(r.last, at)
 	}
+}
+
+var digitRun = regexp.MustCompile(`\d+`)
+
+// compare notes which numbers of another occurrence differ from those of the first.
+func (r *repeated) compare(text string) {
+	if text == r.Text {
+		return
+	}
+	others := digitRun.FindAllString(logText(text), -1)
+	for i, number := range digitRun.FindAllString(r.Text, -1) {
+		r.varies[i] = r.varies[i] || i >= len(others) || others[i] != number
+	}
+}
+
+// maskNumbers replaces the numbers that differ between the occurrences by "#".
+func (r *repeated) maskNumbers() {
+	place := -1
+	r.Text = digitRun.ReplaceAllStringFunc(r.Text, func(number string) string {
+		place++
+		if r.varies[place] {
+			return "#"
+		}
+		return number
+	})
 }
 
 // sorted returns the first n messages in the given order.
@@ -62,7 +90,7 @@ func (t tally) sorted(n int, order func(a, b *repeated) int) []*repeated {
 	return all[:min(len(all), n)]
 }
 
-// clientErrors returns the n errors that clients got most often.
+// clientErrors returns the n errors that clients got most often. "#" stands for a number that varies.
 func clientErrors(h *history.History, n int) []*repeated {
 	t := tally{}
 	for i := range h.Len() {
@@ -70,7 +98,11 @@ func clientErrors(h *history.History, n int) []*repeated {
 			t.add(e, h.Invoke(i))
 		}
 	}
-	return t.sorted(n, func(a, b *repeated) int { return cmp.Compare(b.Count, a.Count) })
+	frequent := t.sorted(n, func(a, b *repeated) int { return cmp.Compare(b.Count, a.Count) })
+	for _, r := range frequent {
+		r.maskNumbers()
+	}
+	return frequent
 }
 
 // notableLog contains the notable lines of one log.

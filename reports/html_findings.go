@@ -60,7 +60,9 @@ func (p *page) anomalies() {
 	if len(p.R.Anomalies) == 0 {
 		return
 	}
-	for _, x := range incidents(p.R, p.src.History) {
+	recorded := p.R
+	recorded.Faults = p.src.Results.Faults // an anomaly may also come about while a fault is injected or reverted
+	for _, x := range incidents(recorded, p.src.History) {
 		p.Incidents = append(p.Incidents, p.incident(x))
 	}
 	if t := p.src.Test; t != nil {
@@ -88,7 +90,7 @@ func (p *page) foldReading() {
 	all := p.Reading
 	p.Reading = nil
 	for _, f := range all {
-		if f.Name == whyReal || f.Name == documentedPromise {
+		if f.Name == whyReal || f.Name == documentedPromise || f.Name == expected {
 			p.Folded = append(p.Folded, f)
 		} else {
 			p.Reading = append(p.Reading, f)
@@ -101,7 +103,7 @@ const maxNodeList = 200
 
 // incident returns a card with one witness for each kind of anomaly, and a table of the others.
 func (p *page) incident(x *incident) pageIncident {
-	card := pageIncident{Title: joinUnits(x.title(p.R, !p.Untimed))}
+	card := pageIncident{Title: joinUnits(x.title(p.src.Results, !p.Untimed))}
 	var drawn []string
 	if x.key.fault >= 0 {
 		card.Context = "During or after the " + faultWords(p.R.Faults[x.key.fault]) + "."
@@ -115,7 +117,7 @@ func (p *page) incident(x *incident) pageIncident {
 			})
 			continue
 		}
-		w := newWitness(p.src.History, m.Anomaly, m.no)
+		w := newWitness(actorsOf(p.R), p.src.History, m.Anomaly, m.no)
 		if m.no == 1 {
 			p.Story = newPageStory(tell(p.src, w))
 		}
@@ -134,11 +136,11 @@ func (p *page) incident(x *incident) pageIncident {
 func named(ops []int) []int { return ops[:min(len(ops), 12)] }
 
 func (p *page) anomaly(w witness) pageAnomaly {
-	a := w.anomaly
+	a, h := w.anomaly, p.src.History
 	x := pageAnomaly{No: w.number, Name: heading(a), Key: a.Key, Explain: p.sentence(a.Explain), Cycle: w.drawCycle()}
 	x.Commands = a.Commands
 	if x.Cycle == nil {
-		x.Drawing = w.draw(p.R.Faults, p.colors, p.R.Concurrency)
+		x.Drawing = w.draw(p.R.Faults, p.colors)
 	}
 	if len(w.spans) == 0 {
 		x.Left = "The operations that prove this anomaly are missing from the history file."
@@ -155,23 +157,10 @@ func (p *page) anomaly(w witness) pageAnomaly {
 	if !w.untimed {
 		x.When = "at " + clock(at) + " of the run"
 	}
-	said := []string{a.Explain} // texts that mention processes
 	for _, s := range w.spans {
-		said = append(said, fmt.Sprintf("process %d", s.Process))
-	}
-	for _, f := range p.Reading {
-		said = append(said, f.Value)
-	}
-	if !slices.ContainsFunc(p.Anomalies, func(b *pageAnomaly) bool { return b.Renamed != "" }) {
-		x.Renamed = renamed(strings.Join(said, "\n"), p.R.Concurrency)
-	}
-	for _, s := range w.spans {
-		who := strconv.Itoa(int(s.Process))
+		who := w.who.name(s.Process)
 		if s.name != "" {
 			who = s.name + " by " + who
-		}
-		if c, ok := clientOf(s.Process, p.R.Concurrency); ok {
-			who += fmt.Sprintf(" (client %d)", c)
 		}
 		row := opRow{
 			Index: s.Index, Process: who, Node: s.At(), Asked: inputWords(s.Operation), Came: outcomeWords(s.Operation),
@@ -185,7 +174,7 @@ func (p *page) anomaly(w witness) pageAnomaly {
 		}
 		x.Ops = append(x.Ops, row)
 		if !w.untimed { // the events would show positions as times
-			x.Raw = append(x.Raw, raw(s.Operation)...)
+			x.Raw = append(x.Raw, raw(h.Operation(h.At(s.Index)))...)
 		}
 	}
 	return x

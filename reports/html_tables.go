@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/facts/checks"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -28,7 +29,7 @@ func (p *page) faults() {
 	}
 	p.Faults, p.MoreFaults = unfolded(p.Faults)
 	for _, name := range slices.Sorted(maps.Keys(p.colors)) {
-		p.Strips = append(p.Strips, strip{Name: name})
+		p.Strips = append(p.Strips, strip{Name: name, Color: p.colors[name]})
 	}
 }
 
@@ -132,7 +133,7 @@ func (p *page) checks() {
 	for _, c := range shownChecks(p.R) {
 		x := pageCheck{
 			Checker: c.Checker, Engine: c.Engine, Verdict: c.Verdict.String(), Ops: phrase.Thousands(c.Ops),
-			Time: short(c.Duration), Memory: bytesWords(c.PeakBytes), Reason: c.Reason,
+			Time: short(c.Duration), Doc: checks.Doc(c.Checker), Reason: c.Reason,
 		}
 		for _, k := range slices.Sorted(maps.Keys(c.Figures)) {
 			x.Figures = append(x.Figures, readableFigure(k, c.Figures[k]))

@@ -36,6 +36,9 @@ func writeSummary(w io.Writer, r rundir.Results) error {
 	if causeWords(r) != "" {
 		fmt.Fprintf(&b, "\nPossible cause: %s\n", plain.Markdown(causeWords(r)))
 	}
+	if next := nextStep(r); next != "" {
+		fmt.Fprintf(&b, "\nNext step: %s\n", plain.Markdown(strings.ReplaceAll(next, "`", "")))
+	}
 	for i, a := range r.Anomalies {
 		if i == summaryAnomalies {
 			fmt.Fprintf(&b, "\n%s in %s.\n", upper(moreText(len(r.Anomalies)-i)), rundir.ResultsFile)
@@ -158,6 +161,7 @@ func fence(s string) string {
 // WriteAnnotations writes the findings as CI annotations. An anomaly or a failed run becomes an
 // error, and an unknown verdict becomes a warning.
 func WriteAnnotations(w io.Writer, r rundir.Results) error {
+	r = forReaders(r, nil)
 	var b bytes.Buffer
 	line := func(level, title, text string) { b.WriteString(plain.Annotation(level, title, text)) }
 	for i, a := range r.Anomalies {

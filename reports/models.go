@@ -57,8 +57,8 @@ func headLines(r rundir.Results) (lines []string) {
 	if r.Overloaded() {
 		lines = append(lines, overloadWords(r.Load))
 	}
-	promise := promiseSentence(r)
-	if promise != "" && r.Client == "" { // a program makes its own promise
+	promise := promiseWords(r)
+	if promise != "" {
 		lines = append(lines, promise)
 	}
 	if r.Porcupine != nil {

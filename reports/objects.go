@@ -136,13 +136,13 @@ func draw(of map[int][]hold, h *history.History, r rundir.Results, length time.D
 			o.Note += fmt.Sprintf(" %d of %d keys are shown.", i, len(keys))
 			break
 		}
-		o.Charts = append(o.Charts, drawObject(h.Keys()[k.key], of[k.key], length))
+		o.Charts = append(o.Charts, drawObject(h.Keys()[k.key], of[k.key], length, actorsOf(r)))
 	}
 	return &o
 }
 
 // drawObject returns the chart of one key. If bars overlap, it draws them below each other.
-func drawObject(key string, holds []hold, length time.Duration) objectChart {
+func drawObject(key string, holds []hold, length time.Duration, who actors) objectChart {
 	c := objectChart{Name: key}
 	var lanes []time.Duration
 	clashes := 0
@@ -163,7 +163,7 @@ func drawObject(key string, holds []hold, length time.Duration) objectChart {
 			}
 			lanes[lane] = max(lanes[lane], x.to)
 		}
-		c.Bars = append(c.Bars, x.bar(lane, length))
+		c.Bars = append(c.Bars, x.bar(lane, length, who))
 	}
 	c.Height = 14*max(1, len(lanes)) + 3
 	c.Text = phrase.Plural(len(holds), "bar")
@@ -176,7 +176,7 @@ func drawObject(key string, holds []hold, length time.Duration) objectChart {
 	return c
 }
 
-func (x hold) bar(lane int, length time.Duration) objectBar {
+func (x hold) bar(lane int, length time.Duration, who actors) objectBar {
 	class := "hold"
 	switch {
 	case x.get:
@@ -191,6 +191,6 @@ func (x hold) bar(lane int, length time.Duration) objectBar {
 		X: px(float64(x.from) / float64(length) * chartWidth),
 		W: px(max(1.5, float64(to-x.from)/float64(length)*chartWidth)),
 		Y: strconv.Itoa(3 + 14*lane), Class: class,
-		Title: fmt.Sprintf("process %d: %s, %s – %s", x.process, x.words, clock(x.from), clock(x.to)),
+		Title: fmt.Sprintf("%s: %s, %s – %s", who.name(x.process), x.words, clock(x.from), clock(x.to)),
 	}
 }

@@ -20,6 +20,8 @@ import (
 
 // Names of explanations.
 const (
+	expected          = "Expected"
+	possibleCause     = "Possible cause"
 	whyReal           = "Why it is real"
 	documentedPromise = "Documented promise"
 )
@@ -40,14 +42,14 @@ func reading(r rundir.Results, h *history.History) []fact {
 		add("What this means", "The history may or may not contain an anomaly.")
 	case r.Verdict == checker.Unknown:
 		add("What this means", "The run says nothing about the system, because it could have missed a bug.")
-		add("Possible cause", causeWords(r))
+		add(possibleCause, causeWords(r))
 		add("Errors returned to clients", errorWords(r, h))
 	case r.Verdict == checker.Invalid && len(r.Anomalies) > 0:
 		a := r.Anomalies[0]
-		add("Expected", anomaly.Of(a.Name).Promise)
+		add(expected, anomaly.Of(a.Name).Promise)
 		add("Required level", requiredLevel(r))
-		add("Possible cause", causeWords(r))
-		add(whyReal, blame(r, h, newWitness(h, a, 1)))
+		add(possibleCause, causeWords(r))
+		add(whyReal, blame(r, h, newWitness(actorsOf(r), h, a, 1)))
 		add("Errors returned to clients", errorWords(r, h))
 		if promisedLevel(r) != "" { // one short sentence; all other models are in a table
 			add("Consistency", modelWords(r))
@@ -167,7 +169,9 @@ func rungAnomalies(r rundir.Results) map[string]checker.Anomaly {
 	for _, outcomes := range all {
 		for name, rung := range outcomes {
 			if rung.Anomaly != nil {
-				broken[name] = *rung.Anomaly
+				a := *rung.Anomaly
+				a.Explain = actorsOf(r).rename(a.Explain)
+				broken[name] = a
 			}
 		}
 	}

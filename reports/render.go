@@ -42,10 +42,11 @@ func RenderSource(f *rundir.Folder, s Source) error {
 	if f.Path == "" {
 		return errNoFolder
 	}
+	r := forReaders(s.Results, s.History)
 	return errors.Join(
 		f.WriteFile(rundir.IndexFile, func(w io.Writer) error { return WriteHTML(w, s) }),
-		f.WriteFile(rundir.JUnitFile, func(w io.Writer) error { return guard(func() error { return writeJUnit(w, s.Results) }) }),
-		f.WriteFile(rundir.SummaryFile, func(w io.Writer) error { return guard(func() error { return writeSummary(w, s.Results) }) }),
+		f.WriteFile(rundir.JUnitFile, func(w io.Writer) error { return guard(func() error { return writeJUnit(w, r) }) }),
+		f.WriteFile(rundir.SummaryFile, func(w io.Writer) error { return guard(func() error { return writeSummary(w, r) }) }),
 	)
 }
 

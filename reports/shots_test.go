@@ -56,7 +56,8 @@ func TestPictures(t *testing.T) {
 	eachLook(t, func(ctx context.Context, name string) {
 		compareShot(t, name, shot(t, ctx, chromedp.CaptureScreenshot()))
 		report(t, ctx, name, `
-			const first = document.querySelector('.story') ? found.slice(0, 2) : found;
+			const needed = innerWidth > 640 ? ['h1', '.answer', '.story'] : ['h1', '.answer'];
+			const first = document.querySelector('.story') ? found.filter(([q]) => needed.includes(q)) : found;
 			for (const [q, r] of first) if (r.top < 0 || r.bottom > innerHeight) out.push(q + ' is not on the first screen');
 			if (document.documentElement.scrollWidth > innerWidth) out.push('the page is wider than the screen');`)
 		if dir == "" {
@@ -103,11 +104,11 @@ func eachLook(t *testing.T, check func(ctx context.Context, name string)) {
 }
 
 // report runs statements that append problems to out. They can use found: the verdict's sentence,
-// the story, the event and the explanation, each with its position on the page.
+// the answer, the story, the event and the explanation, each with its position on the page.
 func report(t *testing.T, ctx context.Context, name, js string) {
 	t.Helper()
 	wrong := eval[[]string](t, ctx, `(() => {
-		const found = ['h1', '.story', '.lead', 'header > div > .reading'].filter(q => document.querySelector(q)).map(q => [q, document.querySelector(q).getBoundingClientRect()]);
+		const found = ['h1', '.answer', '.story', '.lead', 'header > div > .reading:not(.answer)'].filter(q => document.querySelector(q)).map(q => [q, document.querySelector(q).getBoundingClientRect()]);
 		const out = [];
 		`+js+`
 		return out;
@@ -327,10 +328,10 @@ func TestReadableWithoutScriptAndOnPaper(t *testing.T) {
 		const shown = q => [...document.querySelectorAll(q)].some(e => e.checkVisibility() && e.getBoundingClientRect().height > 0);
 		return [typeof window.faultline, ...['h1', '.lead', '.reading', '.drawing svg', '#faults table', '.plot', '.ladder', '#checks table', '#viewer', 'nav', 'noscript p'].map(shown)].join(' ');
 	})()`
-	if got, want := eval[string](t, ctx, seen), "undefined true true true true true true true true false true true"; got != want {
+	if got, want := eval[string](t, ctx, seen), "undefined true true true true true true true false false true true"; got != want {
 		t.Errorf("without script: got %s, want %s", got, want)
 	}
-	call(t, ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"})
+	call(t, ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"}) // unfolds the checks
 	if got, want := eval[string](t, ctx, seen), "undefined true true true true true true true true false false false"; got != want {
 		t.Errorf("on paper: got %s, want %s", got, want)
 	}

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"path"
@@ -9,7 +10,6 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/internal/story"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/rundir"
@@ -19,7 +19,7 @@ import (
 // its time and the place of its evidence. It returns nil if the run does not show when or where
 // the anomaly happened.
 func Story(s Source, a rundir.Anomaly) []string {
-	told := tell(s, newWitness(s.History, a, 1))
+	told := tell(s, newWitness(actorsOf(s.Results), s.History, a, 1))
 	if told == nil {
 		return nil
 	}
@@ -47,7 +47,7 @@ func tell(s Source, w witness) *story.Story {
 	}
 	formats := logFormats()
 	in := story.Input{
-		History: s.History, Anomaly: w.anomaly.Anomaly, Raw: raw,
+		History: s.History, Anomaly: w.anomaly.Anomaly, Raw: raw, ClientName: w.who.numbered,
 		Versions: strings.HasPrefix(w.anomaly.Name, "version-"),
 		WallTime: func(line string) (time.Time, bool) { return logTime(formats, line) },
 	}
@@ -60,10 +60,9 @@ func tell(s Source, w witness) *story.Story {
 		in.Logs = allLines(folder)
 	}
 	for _, o := range w.spans {
-		client, _ := clientOf(o.Process, s.Results.Concurrency)
 		op := story.Op{
 			Operation: o.Operation, Asked: inputWords(o.Operation), Came: outcomeWords(o.Operation),
-			Name: o.name, Client: client, Culprit: o.culprit, Held: o.held,
+			Name: o.name, Client: w.who.number(o.Process), Culprit: o.culprit, Held: o.held,
 		}
 		if edges := w.anomaly.Edges; len(edges) > 0 {
 			op.Asked = strings.Join(relevantWords(o.Operation, edges), ", ")
@@ -116,13 +115,13 @@ func (t *texter) story(r rundir.Results, h *history.History) {
 	if len(r.Anomalies) == 0 || h == nil {
 		return
 	}
-	s := Source{Results: r, History: h, Dir: t.o.Folder}
+	s := Source{Results: r, History: h, Dir: cmp.Or(t.o.Folder, t.o.Logs)}
 	if s.Dir != "" {
 		if test, err := (&rundir.Folder{Path: s.Dir}).Test(); err == nil {
 			s.Test = &test
 		}
 	}
-	told := tell(s, newWitness(h, r.Anomalies[0], 1))
+	told := tell(s, newWitness(actorsOf(r), h, r.Anomalies[0], 1))
 	if told == nil {
 		return
 	}
@@ -132,7 +131,7 @@ func (t *texter) story(r rundir.Results, h *history.History) {
 		if slices.ContainsFunc(e.Facts, func(f story.Fact) bool { return f.Wrong }) {
 			color = red
 		}
-		for _, line := range phrase.Wrap(plain.Clean(e.Text()), max(minStoryWidth, t.columns()-len(head))) {
+		for _, line := range wrap(plain.Clean(e.Text()), max(minStoryWidth, t.columns()-len(head))) {
 			t.printf("%s%s\n", head, t.paint(color, line))
 			head = strings.Repeat(" ", len(head))
 		}

@@ -262,7 +262,7 @@ func BenchmarkStory(b *testing.B) {
 	var ratios []float64
 	for range rounds {
 		began := time.Now()
-		told := newPageStory(tell(s, newWitness(s.History, s.Results.Anomalies[0], 1)))
+		told := newPageStory(Tell(s))
 		incidents(s.Results, s.History)
 		story := time.Since(began)
 		if err := WriteHTML(io.Discard, s); err != nil || told == nil {

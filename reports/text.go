@@ -5,17 +5,16 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
-	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/facts/checks"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -31,7 +30,11 @@ type TextOptions struct {
 	Anomalies int
 	// Folder is the path of the run to print; "" for none.
 	Folder string
-	// Brief shortens the text of a valid run to a few lines, and adds the path of the HTML report.
+	// Logs is the run's folder if Folder is "", so that the story can use the nodes' logs.
+	Logs string
+	// Report is the path of the HTML report to print. The default is the report in Folder.
+	Report string
+	// Brief shortens the text to one screen, and that of a valid run to a few lines.
 	Brief bool
 }
 
@@ -53,13 +56,11 @@ func Text(w io.Writer, r rundir.Results, h *history.History, o TextOptions) erro
 		o.Anomalies = textAnomalies
 	}
 	t := &texter{o: o}
-	if o.Brief && r.Verdict == checker.Valid && r.Error == "" {
+	r = forReaders(r, h)
+	if o.Brief {
 		t.brief(r, h)
 	} else {
 		t.full(r, h)
-	}
-	if o.Brief && o.Folder != "" {
-		t.printf("report:    %s\n", plain.Clean(filepath.Join(o.Folder, rundir.IndexFile)))
 	}
 	if o.Color {
 		w = plain.Raw(w)
@@ -99,25 +100,8 @@ func (t *texter) paint(code, s string) string {
 
 func (t *texter) printf(format string, args ...any) { fmt.Fprintf(t, format, args...) }
 
-// headline writes the verdict and its sentence.
-func (t *texter) headline(r rundir.Results) {
-	color := map[checker.Verdict]string{checker.Valid: green, checker.Invalid: red, checker.Unknown: yellow}[r.Verdict]
-	word := strings.ToUpper(r.Verdict.String())
-	if r.Error != "" {
-		word = "NOT TESTED"
-	}
-	sentence := plain.Clean(Sentence(r))
-	if t.o.Width > 0 {
-		first := utf8.RuneCountInString(word) + 2 // the first line is shorter, since it begins with the verdict
-		lines := phrase.Wrap(strings.Repeat("_", first-1)+" "+sentence, t.o.Width-1)
-		lines[0] = strings.TrimPrefix(lines[0], strings.Repeat("_", first-1)+" ")
-		sentence = strings.Join(lines, "\n")
-	}
-	t.printf("%s  %s\n", t.paint(color, word), sentence)
-}
-
 func (t *texter) verdict(r rundir.Results, h *history.History) {
-	t.headline(r)
+	t.headline(r, "")
 	for _, line := range headLines(r) {
 		t.paragraph("", "", line)
 	}
@@ -136,15 +120,23 @@ func (t *texter) verdict(r rundir.Results, h *history.History) {
 	for _, w := range r.Warnings {
 		t.line("  ", "", "warning: "+w)
 	}
-	stuck := r.Totals[locks.StuckLock].Count > 0 // then no longer run would add successes
-	if r.Verdict != checker.Valid && r.Error == "" && !stuck {
-		for _, m := range r.Power.Missing {
-			t.line("  ", "", "missing: "+m)
-		}
+	for _, n := range r.Notes {
+		t.line("  ", "", "note: "+n)
+	}
+	for _, m := range missing(r) {
+		t.line("  ", "", "missing: "+m)
 	}
 	if r.Verdict != checker.Invalid || r.Error != "" {
 		t.reading(r, h)
 	}
+}
+
+// missing returns what an unknown verdict lacks.
+func missing(r rundir.Results) []string {
+	if r.Verdict != checker.Unknown || r.Error != "" {
+		return nil
+	}
+	return r.Power.Missing
 }
 
 // reading writes the explanations of the verdict as paragraphs.
@@ -154,7 +146,7 @@ func (t *texter) reading(r rundir.Results, h *history.History) {
 		t.printf("\n")
 	}
 	for _, f := range facts {
-		for i, line := range phrase.Wrap(plain.Clean(f.Name+": "+f.Value), t.columns()-3) {
+		for i, line := range wrap(plain.Clean(f.Name+": "+f.Value), t.columns()-3) {
 			if name := f.Name + ":"; i == 0 && strings.HasPrefix(line, name) {
 				line = t.paint(bold, name) + strings.TrimPrefix(line, name)
 			}
@@ -166,39 +158,39 @@ func (t *texter) reading(r rundir.Results, h *history.History) {
 // maxEdges is the maximum number of dependencies that are printed for an anomaly.
 const maxEdges = 20
 
+// anomalies describes the first anomalies. A terminal gets only one of each kind, since the others are nearly the same.
 func (t *texter) anomalies(r rundir.Results, h *history.History) {
-	explained := false // whether the text has explained the numbers of processes
-	for i, a := range r.Anomalies {
-		if i >= t.o.Anomalies {
-			t.printf("\n%s\n", t.paint(dim, "and "+moreText(len(r.Anomalies)-i)+" in "+rundir.ResultsFile))
-			return
+	var described []string
+	for _, a := range r.Anomalies {
+		if len(described) >= t.o.Anomalies || t.o.Width > 0 && slices.Contains(described, a.Name) {
+			continue
 		}
-		t.printf("\n%d. %s\n", i+1, t.paint(red, plain.Clean(headingOn(a))))
-		start := t.Len()
+		described = append(described, a.Name)
+		t.printf("\n%d. %s\n", len(described), t.paint(red, plain.Clean(headingOn(a))))
 		t.paragraph("   ", "", upper(a.Explain))
-		for _, command := range a.Commands { // not wrapped, so that they can be pasted
-			t.printf("       %s\n", plain.Clean(command))
-		}
-		for _, e := range a.Edges[:min(len(a.Edges), maxEdges)] {
-			t.paragraph("   ", "", "- "+e.Explain)
-		}
-		if n := len(a.Edges) - maxEdges; n > 0 {
-			t.paragraph("   ", "", fmt.Sprintf("- and %d more in %s", n, rundir.ResultsFile))
-		}
-		w := newWitness(h, a, i+1)
-		t.witness(&w, r.Faults)
-		explain := func() {
-			if who := renamed(t.String()[start:], r.Concurrency); who != "" && !explained {
-				explained = true
-				t.paragraph("   ", dim, who)
-			}
-		}
-		explain()
-		if i == 0 {
+		t.proof(r, a, h)
+		if len(described) == 1 {
 			t.reading(r, h)
-			explain()
 		}
 	}
+	if more := len(r.Anomalies) - len(described); more > 0 {
+		t.printf("\n%s\n", t.paint(dim, "and "+moreText(more)+" in "+rundir.ResultsFile))
+	}
+}
+
+// proof writes the commands, the dependencies and the operations that prove an anomaly.
+func (t *texter) proof(r rundir.Results, a rundir.Anomaly, h *history.History) {
+	for _, command := range a.Commands { // not wrapped, so that they can be pasted
+		t.printf("       %s\n", plain.Clean(command))
+	}
+	for _, e := range a.Edges[:min(len(a.Edges), maxEdges)] {
+		t.paragraph("   ", "", "- "+e.Explain)
+	}
+	if n := len(a.Edges) - maxEdges; n > 0 {
+		t.paragraph("   ", "", fmt.Sprintf("- and %d more in %s", n, rundir.ResultsFile))
+	}
+	w := newWitness(actorsOf(r), h, a, 1)
+	t.witness(&w, r.Faults)
 }
 
 // paragraph writes s in lines that fit the terminal. If s is "", it writes nothing.
@@ -206,9 +198,19 @@ func (t *texter) paragraph(indent, code, s string) {
 	if s == "" {
 		return
 	}
-	for _, line := range phrase.Wrap(plain.Clean(s), t.columns()-3) {
+	for _, line := range wrap(plain.Clean(s), t.columns()-3) {
 		t.printf("%s%s\n", indent, t.paint(code, line))
 	}
+}
+
+// wrap breaks a text into lines, but not between a number and its unit.
+func wrap(text string, width int) []string {
+	const glue = "\x00" // plain.Clean has removed it from the text
+	lines := phrase.Wrap(unit().ReplaceAllString(text, "${1}"+glue+"${2}"), width)
+	for i := range lines {
+		lines[i] = strings.ReplaceAll(lines[i], glue, " ")
+	}
+	return lines
 }
 
 // line writes s as a paragraph on a terminal, and otherwise as one line.
@@ -290,7 +292,15 @@ func (t *texter) checks(r rundir.Results) {
 	}
 	width := widest(names)
 	for i, c := range shownChecks(r) {
-		t.printf("  %s  %-7s  %s\n", pad(names[i], width), c.Verdict, t.paint(dim, plain.Clean(checkWords(c))))
+		if r.Verdict == checker.Invalid && c.Checker == "power" {
+			c.Reason = "" // an anomaly needs no more coverage
+		}
+		words := checkWords(c)
+		if t.o.Width > 0 {
+			words = join(checks.Doc(c.Checker), labelled("– ", c.Reason))
+		}
+		head := fmt.Sprintf("  %s  %-7s  ", pad(names[i], width), c.Verdict)
+		t.hang(head, utf8.RuneCountInString(head), words)
 	}
 }
 
@@ -352,16 +362,6 @@ func rungs(l map[string]checker.Verdict) []string {
 		}
 	}
 	return names
-}
-
-func (t *texter) end(r rundir.Results) {
-	t.printf("\n")
-	if t.o.Folder != "" {
-		t.printf("folder:    %s\n", plain.Clean(t.o.Folder))
-	}
-	if r.Reproduce != "" {
-		t.printf("reproduce: %s\n", plain.Clean(r.Reproduce))
-	}
 }
 
 func widest(s []string) int {

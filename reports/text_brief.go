@@ -5,48 +5,200 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// briefLines is the length of a valid run's brief text. With the two lines that describe the test
-// before it starts, it fills half of a terminal with 24 rows.
-const briefLines = 10
+const (
+	// briefLines is the most that a brief text takes. With the two lines that describe the test before it starts,
+	// a run takes 30 lines.
+	briefLines = 28
+	// validLines is the same for a valid run, which then fills half of a terminal with 24 rows.
+	validLines = 10
+	// briefRunes is the length of four lines, to which a brief text shortens a checker's explanation.
+	briefRunes = 4 * textWidth
+)
 
-// brief writes the verdict of a valid run, and as many whole paragraphs as fit into briefLines.
-// What limits the verdict comes first.
+// A passage is a part of a brief text. If not all passages fit, those with a higher need stay.
+type passage struct {
+	lines []string
+	need  int
+}
+
+const (
+	optional = iota
+	useful
+	important
+	essential // such a passage loses its first lines if it is too long
+)
+
+// brief writes as much as fits on one screen, and ends with the verdict.
 func (t *texter) brief(r rundir.Results, h *history.History) {
-	t.headline(r)
-	var paragraphs []string
-	for _, w := range r.Warnings {
-		paragraphs = append(paragraphs, "Warning: "+w)
+	ending := t.capture(func() { t.briefEnding(r) })
+	room := briefLines
+	var passages []passage
+	switch {
+	case r.Verdict == checker.Valid && r.Error == "":
+		room, passages = validLines, t.aboutValid(r, h)
+	case r.Verdict == checker.Invalid:
+		passages = t.aboutInvalid(r, h)
+	default:
+		passages = t.aboutUnknown(r, h)
 	}
-	if never := notExercised(r); never != "" {
-		paragraphs = append(paragraphs, "Not exercised: "+never)
+	if r.Overloaded() && r.Error == "" {
+		passages = append(passages, t.passage(important, overloadWords(r.Load)))
 	}
-	if r.Bug != "" {
-		paragraphs = append(paragraphs, "Planted bug "+bugWords(r))
+	if r.Porcupine != nil && len(r.Porcupine.Disagreed) > 0 {
+		passages = append(passages, t.passage(essential, r.Porcupine.String()))
 	}
-	paragraphs = append(paragraphs, operationCounts(r), faultCounts(r))
-	paragraphs = append(paragraphs, headLines(r)...)
+	lines := fitted(passages, room-len(ending)-1)
+	if len(lines) > 0 && lines[len(lines)-1] != "" {
+		lines = append(lines, "")
+	}
+	t.printf("%s\n", strings.Join(append(lines, ending...), "\n"))
+}
+
+// capture returns the lines that write adds to the text, and removes them from it.
+func (t *texter) capture(write func()) []string {
+	start := t.Len()
+	write()
+	text := strings.Trim(t.String()[start:], "\n")
+	t.Truncate(start)
+	if text == "" {
+		return nil
+	}
+	return strings.Split(text, "\n")
+}
+
+// passage returns a paragraph, which has no lines if the text is "".
+func (t *texter) passage(need int, text string) passage {
+	return passage{t.capture(func() { t.paragraph("", "", text) }), need}
+}
+
+// fitted returns the lines of those passages that fit into the room, in their order.
+func fitted(passages []passage, room int) []string {
+	kept := make([][]string, len(passages))
+	for need := essential; need >= optional; need-- {
+		for i, p := range passages {
+			switch {
+			case p.need != need:
+			case len(p.lines) <= room:
+				kept[i] = p.lines
+			case need == essential && room > 1:
+				kept[i] = slices.Concat([]string{"  … (the report has the beginning)"}, p.lines[len(p.lines)-room+1:])
+			}
+			if p.need == need {
+				room -= len(kept[i])
+			}
+		}
+	}
+	return slices.Concat(kept...)
+}
+
+// briefEnding writes the verdict, what to do next, and where to find more.
+func (t *texter) briefEnding(r rundir.Results) {
+	t.headline(r, promiseWords(r))
+	t.labelled("next:", nextStep(r))
+	t.reportPath()
+	if r.Verdict != checker.Valid {
+		t.command(r.Reproduce)
+	}
+}
+
+// aboutValid returns what limits a valid verdict, and what the run has done.
+func (t *texter) aboutValid(r rundir.Results, h *history.History) []passage {
+	all := []passage{t.passage(useful, operationCounts(r)), t.passage(useful, faultCounts(r))}
+	if r.Porcupine != nil && len(r.Porcupine.Disagreed) == 0 {
+		all = append(all, t.passage(optional, r.Porcupine.String()))
+	}
 	for _, f := range reading(r, h) {
-		paragraphs = append(paragraphs, f.Name+": "+f.Value)
+		all = append(all, t.passage(optional, f.Name+": "+f.Value))
 	}
-	last := "--verbose prints the faults, checks and models."
-	for i, p := range paragraphs {
-		before := t.Len()
-		t.paragraph("", "", p)
-		if strings.Count(t.String(), "\n") < briefLines {
-			continue
-		}
-		t.Truncate(before)
-		if i < len(r.Warnings) {
-			last = "There are more warnings; --verbose prints them."
+	all = append(all, t.passage(important, labelled("Planted bug ", bugWords(r))))
+	all = append(all, t.passage(important, labelled("Not exercised: ", notExercised(r))))
+	return append(all, t.remarks(essential, r)...)
+}
+
+// aboutUnknown returns why a run has no verdict.
+func (t *texter) aboutUnknown(r rundir.Results, h *history.History) []passage {
+	var all []passage
+	if r.Ops.Total > 0 {
+		all = append(all, t.passage(useful, operationCounts(r)), t.passage(useful, faultCounts(r)))
+	}
+	for _, m := range missing(r) {
+		if !strings.Contains(r.Why(), m) { // the verdict's sentence has the first reasons
+			all = append(all, t.passage(optional, "Also missing: "+m))
 		}
 	}
-	t.printf("%s\n", t.paint(dim, last))
+	all = append(all, t.remarks(useful, r)...)
+	for _, f := range reading(r, h) {
+		all = append(all, t.passage(important, f.Name+": "+f.Value))
+	}
+	return all
+}
+
+// aboutInvalid returns what happened in the first anomaly, and why.
+func (t *texter) aboutInvalid(r rundir.Results, h *history.History) []passage {
+	if len(r.Anomalies) == 0 {
+		return nil
+	}
+	a := r.Anomalies[0]
+	a.Explain = plain.Clip(a.Explain, briefRunes)
+	told := t.capture(func() { t.requests(r) })
+	if told == nil {
+		told = t.capture(func() { t.story(r, h) })
+	}
+	explained := useful
+	if told == nil {
+		told, explained = t.capture(func() { t.proof(r, a, h) }), essential
+	}
+	if told != nil {
+		told = append(told, "")
+	}
+	all := []passage{{told, essential}, t.passage(explained, headingOn(a)+": "+a.Explain)}
+	if explained == essential { // the explanation introduces the proof
+		all[0], all[1] = all[1], all[0]
+	}
+	if c := r.CrashState; c != nil {
+		all = append(all, t.passage(important, "Crash state: "+plain.Clip(strings.Join(c.Story, " "), briefRunes)))
+	}
+	all = append(all, t.passage(important, labelled("Cause: ", plain.Clip(causeWords(r), 2*briefRunes))))
+	all = append(all, t.passage(important, labelled("Planted bug ", bugWords(r))))
+	all = append(all, t.passage(useful, requiredLevel(r)))
+	r.Warnings = nil // they say what a verdict does not cover, which does not matter after an anomaly
+	return append(all, t.remarks(useful, r)...)
+}
+
+// briefRemarks is the number of warnings and notes in a brief text. With more, a valid run would not stay short.
+const briefRemarks = 2
+
+// remarks returns the first warnings of a run, and the notes on how a history was read.
+func (t *texter) remarks(need int, r rundir.Results) (all []passage) {
+	var texts []string
+	for _, w := range r.Warnings {
+		texts = append(texts, "Warning: "+w)
+	}
+	for _, n := range r.Notes {
+		texts = append(texts, "Note: "+n)
+	}
+	if more := len(texts) - briefRemarks; more > 0 {
+		all = append(all, t.passage(essential, "--verbose prints "+phrase.Plural(more, "more remark")+"."))
+	}
+	for _, text := range slices.Backward(texts[:min(len(texts), briefRemarks)]) {
+		all = slices.Insert(all, 0, t.passage(need, plain.Clip(text, briefRunes/2)))
+	}
+	return all
+}
+
+// labelled returns a text after its label, or "" if the text is "".
+func labelled(label, text string) string {
+	if text == "" {
+		return ""
+	}
+	return label + text
 }
 
 func operationCounts(r rundir.Results) string {

@@ -78,8 +78,10 @@ func TestTextReports(t *testing.T) {
 				t.Fatal(err)
 			}
 			var text, junit, summary, notes bytes.Buffer
+			shown := forReaders(r, h)
 			for _, err := range []error{
-				Text(&text, r, h, TextOptions{Folder: "runs/latest"}), writeJUnit(&junit, r), writeSummary(&summary, r), WriteAnnotations(&notes, r),
+				Text(&text, r, h, TextOptions{Folder: "runs/latest"}), writeJUnit(&junit, shown),
+				writeSummary(&summary, shown), WriteAnnotations(&notes, r),
 			} {
 				if err != nil {
 					t.Fatal(err)
@@ -138,14 +140,14 @@ func TestBriefTextOfAValidRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for warnings, want := range map[int]string{0: "Faults that took effect: ", 1: "Warning: a traceback", 20: "more warnings"} {
+	for warnings, want := range map[int]string{0: "Faults that took effect: ", 1: "Warning: a traceback", 20: "18 more remarks"} {
 		s.Results.Warnings = slices.Repeat([]string{"a traceback"}, warnings)
 		var b bytes.Buffer
 		if err := Text(&b, s.Results, s.History, TextOptions{Width: 80, Brief: true, Folder: "runs/x"}); err != nil {
 			t.Fatal(err)
 		}
 		text, ok := strings.CutSuffix(b.String(), "report:    runs/x/index.html\n")
-		if !ok || strings.Count(text, "\n") > briefLines || !strings.Contains(text, want) {
+		if !ok || strings.Count(text, "\n") > validLines || !strings.Contains(text, want) {
 			t.Errorf("with %d warnings:\n%s", warnings, &b)
 		}
 	}

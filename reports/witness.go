@@ -17,6 +17,7 @@ const maxWitness = 40
 // witness is an anomaly with the operations that prove it, prepared for drawing.
 type witness struct {
 	anomaly rundir.Anomaly
+	who     actors
 	number  int // starts at 1
 	spans   []span
 	arrows  [][2]int // pairs of spans: the first must come before the second
@@ -43,9 +44,9 @@ type span struct {
 
 // newWitness returns the witness of an anomaly with its operations from the history. It skips
 // operations that the history does not contain.
-func newWitness(h *history.History, a rundir.Anomaly, number int) witness {
+func newWitness(who actors, h *history.History, a rundir.Anomaly, number int) witness {
 	a.Edges = a.Edges[:min(len(a.Edges), maxWitness+1)] // longer cycles are not drawn
-	w := witness{anomaly: a, number: number, untimed: h != nil && !h.HasTimes()}
+	w := witness{anomaly: a, who: who, number: number, untimed: h != nil && !h.HasTimes()}
 	at, held := map[int]int{}, map[int]time.Duration{}
 	if h != nil && slices.Contains(h.Fs(), locks.Acquire) {
 		for _, x := range locks.Holds(h) {

@@ -22,12 +22,12 @@ import (
 )
 
 // Sentence returns the verdict as one sentence. After anomalies, a second one says whether they are a bug, a
-// known bug or documented.
+// known bug or documented. In a valid run, it names the model that held.
 func Sentence(r rundir.Results) string {
 	if r.System == "" { // no name begins the sentence
-		return upper(sentence(r))
+		return join(upper(sentence(r)), heldWords(r))
 	}
-	return strings.TrimSpace(sentence(r) + " " + verdict.Blame(r))
+	return join(sentence(r), cmp.Or(verdict.Blame(r), heldWords(r)))
 }
 
 func sentence(r rundir.Results) string {
@@ -85,7 +85,7 @@ func subject(r rundir.Results) string {
 }
 
 // anomalyWords says how many anomalies of each kind there are, beginning with the most serious
-// kind: "2 lost writes on 1 of 10 keys and 2,986 stale reads on 10 of 10 keys".
+// kind: "2 lost writes and 2,986 stale reads". A single kind also has its keys: "2 lost writes on 1 of 10 keys".
 func anomalyWords(r rundir.Results) string {
 	totals := r.Count()
 	names := slices.SortedFunc(maps.Keys(totals), anomaly.Compare)
@@ -93,7 +93,7 @@ func anomalyWords(r rundir.Results) string {
 	for _, name := range names {
 		s, t := counted(name, totals[name].Count), totals[name]
 		switch {
-		case t.Keys == 0 || t.Count == 1 || r.Ops.Keys == 1:
+		case t.Keys == 0 || t.Count == 1 || r.Ops.Keys == 1 || len(names) > 1:
 		case r.Ops.Keys >= t.Keys:
 			s += fmt.Sprintf(" on %s of %s", phrase.Thousands(t.Keys), phrase.Plural(r.Ops.Keys, "key"))
 		default:

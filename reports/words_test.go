@@ -14,7 +14,7 @@ func TestSentenceCounts(t *testing.T) {
 		"raft violated linearizability: 2,986 stale reads on 10 of 10 keys.": {
 			Checks: linear, Ops: rundir.Ops{Keys: 10}, Totals: map[string]checker.Total{"stale-read": {Count: 2986, Keys: 10}},
 		},
-		"raft violated linearizability: 1 lost write and 12 stale reads on 3 of 10 keys.": {
+		"raft violated linearizability: 1 lost write and 12 stale reads.": {
 			Checks: linear, Ops: rundir.Ops{Keys: 10}, Totals: map[string]checker.Total{"stale-read": {Count: 12, Keys: 3}, "lost-write": {Count: 1, Keys: 1}},
 		},
 		"raft violated its guarantees: 459 lost elements.": {

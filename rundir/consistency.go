@@ -39,11 +39,11 @@ func (c *Consistency) PromiseSentence(system string) string {
 	case c.Promised.Model == consistency.None:
 		return text + "."
 	case c.Held.Verdict == checker.Valid:
-		return text + ", and that held; --opt level=promised checks only this."
+		return text + ", and that held."
 	case c.Held.Verdict == checker.Invalid:
-		return text + ", and that was violated; --opt level=promised checks only this."
+		return text + ", and that was violated."
 	}
-	return text + "; this run does not show whether that held, but one with --opt level=promised can."
+	return text + "; this run does not show whether that held."
 }
 
 // SecondOpinion is the result of checking keys again with Porcupine, after a run on real nodes.

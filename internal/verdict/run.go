@@ -81,6 +81,17 @@ func Blame(r rundir.Results) string {
 	return sentence("Of these, " + phrase.List(parts))
 }
 
+// Labels returns a word for each class among the anomalies of a run, such as "known bug", the worst first.
+func Labels(r rundir.Results) (labels []string) {
+	for _, c := range r.Classes {
+		label := ClassNoun(c.Class, r.Client != "")
+		if r.Verdict == checker.Invalid && !slices.Contains(labels, label) {
+			labels = append(labels, label)
+		}
+	}
+	return labels
+}
+
 func blameOf(class anomaly.Class, r rundir.Results, references []string) string {
 	switch {
 	case class == anomaly.Unexamined:

@@ -197,7 +197,7 @@
       }
       const workers = [...seen.keys()], order = workers.map((_, r) => r).sort((a, b) => workers[a] - workers[b]);
       const place = new Int32Array(order.length);
-      order.forEach((r, at) => { place[r] = at; this.names[at] = 'p' + workers[r]; });
+      order.forEach((r, at) => { place[r] = at; this.names[at] = (c > 0 ? 'client ' : 'p') + workers[r]; });
       for (let i = 0; i < n; i++) row[i] = place[row[i]];
       return row;
     }
@@ -271,7 +271,7 @@
       const ratio = Math.min(window.devicePixelRatio || 1, 2), w = this.canvas.clientWidth || 600;
       this.ratio = ratio;
       this.width = w;
-      this.left = w < 480 ? 34 : 48;
+      this.left = 58; // room for a name such as "client 10"
       this.height = Math.max(120, Math.min(460, this.names.length * 26)) + 22;
       for (const [c, h] of [[this.canvas, this.height], [this.over, 34]]) {
         c.width = Math.round(w * ratio);
@@ -420,7 +420,7 @@
       g.textBaseline = 'middle';
       g.fillStyle = this.css.soft;
       const every = Math.max(1, Math.ceil(13 / this.rowHeight));
-      for (let l = 0; l < this.lanes.length; l += every) g.fillText(clip(this.names[this.lanes[l]], 7), 4, l * this.rowHeight + this.rowHeight / 2, this.left - 6);
+      for (let l = 0; l < this.lanes.length; l += every) g.fillText(clip(this.names[this.lanes[l]], 10), 4, l * this.rowHeight + this.rowHeight / 2, this.left - 6);
       g.strokeStyle = this.css.line;
       g.strokeRect(this.left + 0.5, -1, this.width, body + 1.5);
       const step = nice((this.t1 - this.t0) / Math.max(2, (this.width - this.left) / 110));
@@ -591,9 +591,10 @@
         box.append(wrap);
       };
       field('key', 'key', m.keys.length > 1 ? `${clip(m.keys[0] || '', 8)}, …` : 'key');
-      field('process', 'process', '0, 1, …');
+      const actor = m.concurrency > 0 ? 'client' : 'process';
+      field(actor, 'process', '0, 1, …');
       const wrap = document.createElement('label'), select = document.createElement('select');
-      for (const r of ['worker', 'node', 'key']) select.append(new Option('rows by ' + r, r));
+      for (const r of ['worker', 'node', 'key']) select.append(new Option('rows by ' + (r === 'worker' ? actor : r), r));
       select.id = 'rows';
       select.onchange = () => { this.rows = select.value; this.refilter(); this.resize(); };
       wrap.append(select);
@@ -705,7 +706,7 @@
       tip.hidden = i < 0;
       if (i < 0) return;
       const { d, m } = this, key = m.keys[d.key[i]], node = m.nodes[d.node[i]];
-      tip.textContent = `${key ? key + ': ' : ''}${words(d, m, i)} · process ${d.proc[i]}${node ? ' at ' + node : ''} · ${moment(d.inv[i])}, took ${span(d.done[i] - d.inv[i])}` + (d.error[i] ? ' · ' + clip(m.errors[d.error[i]], 120) : '');
+      tip.textContent = `${key ? key + ': ' : ''}${words(d, m, i)} · ${m.concurrency > 0 ? 'client ' + d.proc[i] % m.concurrency : 'process ' + d.proc[i]}${node ? ' at ' + node : ''} · ${moment(d.inv[i])}, took ${span(d.done[i] - d.inv[i])}` + (d.error[i] ? ' · ' + clip(m.errors[d.error[i]], 120) : '');
       const r = this.canvas.parentElement.getBoundingClientRect(), top = this.over.offsetHeight + y + 16;
       tip.style.top = top + 'px';
       tip.style.left = Math.max(4, Math.min(x + 10, r.width - tip.offsetWidth - 6)) + 'px';

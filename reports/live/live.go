@@ -99,12 +99,20 @@ func (v *View) measure(s Snapshot, since time.Duration, fresh bool) {
 	}
 }
 
-// Close ends the display. Its last output stays on the terminal.
+// Close ends the display. On a terminal it erases its lines, so that the result takes their place.
 func (v *View) Close() {
 	if v.tty && v.lines > 0 {
-		fmt.Fprintln(v.w)
+		fmt.Fprint(v.w, v.toFirstLine()+"\x1b[J")
 		v.lines = 0
 	}
+}
+
+// toFirstLine returns the codes that move the cursor to the beginning of the display.
+func (v *View) toFirstLine() string {
+	if v.lines > 1 {
+		return fmt.Sprintf("\x1b[%dA\r", v.lines-1)
+	}
+	return "\r"
 }
 
 // plain formats the state in one line.
@@ -146,10 +154,7 @@ func (v *View) draw(s Snapshot) {
 		lines = append(lines, faults)
 	}
 	var b strings.Builder
-	if v.lines > 1 {
-		fmt.Fprintf(&b, "\x1b[%dA", v.lines-1)
-	}
-	b.WriteString("\r")
+	b.WriteString(v.toFirstLine())
 	for i, l := range lines {
 		if i > 0 {
 			b.WriteString("\n")

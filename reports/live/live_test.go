@@ -35,10 +35,10 @@ func TestTerminalRewritesItsLines(t *testing.T) {
 	}
 	v.Close()
 	out := b.String()
-	if !strings.Contains(out, "\x1b[3A") || !strings.Contains(out, "█") || !strings.HasSuffix(out, "\n") {
+	if !strings.Contains(out, "\x1b[3A") || !strings.Contains(out, "█") || !strings.HasSuffix(out, "\x1b[3A\r\x1b[J") {
 		t.Errorf("got %q", out)
 	}
-	for line := range strings.SplitSeq(out, "\n") {
+	for line := range strings.SplitSeq(strings.TrimSuffix(out, "\x1b[3A\r\x1b[J"), "\n") {
 		if i := strings.LastIndex(line, "\x1b[K"); i >= 0 && len([]rune(strings.TrimSuffix(line[i+3:], "\x1b[J"))) > 40 {
 			t.Errorf("a line is too wide: %q", line)
 		}

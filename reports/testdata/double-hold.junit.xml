@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <testsuites>
-  <testsuite name="raft-register-20261123T033610Z-7" tests="3" failures="1" errors="2" skipped="0" time="10.000" timestamp="2026-11-23T03:36:10">
+  <testsuite name="raft-register-20261123T033610Z-7" tests="2" failures="1" errors="1" skipped="0" time="10.000" timestamp="2026-11-23T03:36:10">
     <properties>
       <property name="system" value="raft"></property>
       <property name="version" value="0.1.0"></property>
@@ -12,13 +12,10 @@
       <property name="reproduce" value="faultline run --system raft --workload lock --nemesis pause:clients --seed 7"></property>
     </properties>
     <testcase name="lock" classname="faultline.raft.lock" time="0.031">
-      <failure message="raft 0.1.0 violated its guarantees: 1 lost update under the lock and 1 double hold." type="anomaly">lost-update-under-lock on &#34;invoices&#34;, events [120 124 127 131]: process 10 at n1 (as client-0) wrote 22 (from 3.450 s to 3.454 s) and process 12 at n3 (as client-2) wrote 21 (from 3.480 s to 3.484 s) under the lock, and both replaced 20: one of the two updates is lost.&#xA;double-hold on &#34;invoices&#34;, events [120 124 129 134]: process 12 at n3 (as client-2) held the lock from 3.105 s until 3.500 s, when it invoked the release. But process 10 at n1 (as client-0) acquired it too, at 3.355 s, and held it until 3.470 s, when it invoked the release. So both held it for 115.000 ms; the first holder&#39;s lease of 200.000 ms had expired 55.000 ms earlier, by its own clock.&#xA;reproduce: faultline run --system raft --workload lock --nemesis pause:clients --seed 7&#xA;</failure>
+      <failure message="raft 0.1.0 violated its guarantees: 1 lost update under the lock and 1 double hold." type="anomaly">lost-update-under-lock on &#34;invoices&#34;, events [120 124 127 131]: client 0 at n1 wrote 22 (from 3.450 s to 3.454 s) and client 2 at n3 wrote 21 (from 3.480 s to 3.484 s) under the lock, and both replaced 20: one of the two updates is lost.&#xA;double-hold on &#34;invoices&#34;, events [120 124 129 134]: client 2 at n3 held the lock from 3.105 s until 3.500 s, when it invoked the release. But client 0 at n1 acquired it too, at 3.355 s, and held it until 3.470 s, when it invoked the release. So both held it for 115.000 ms; the first holder&#39;s lease of 200.000 ms had expired 55.000 ms earlier, by its own clock.&#xA;reproduce: faultline run --system raft --workload lock --nemesis pause:clients --seed 7&#xA;</failure>
     </testcase>
     <testcase name="power" classname="faultline.raft.lock" time="0.031">
       <error message="power: no update or release operation was invoked while faults were active: run longer, or with more faults (--interval)" type="unknown">no update or release operation was invoked while faults were active: run longer, or with more faults (--interval)</error>
-    </testcase>
-    <testcase name="power" classname="faultline.raft.lock" time="0.000">
-      <error message="no update or release operation was invoked while faults were active: run longer, or with more faults (--interval)" type="unknown">no update or release operation was invoked while faults were active: run longer, or with more faults (--interval)</error>
     </testcase>
   </testsuite>
 </testsuites>

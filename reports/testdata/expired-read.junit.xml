@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <testsuites>
-  <testsuite name="raft-register-20261123T033610Z-7" tests="3" failures="1" errors="2" skipped="0" time="10.000" timestamp="2026-11-23T03:36:10">
+  <testsuite name="raft-register-20261123T033610Z-7" tests="2" failures="1" errors="1" skipped="0" time="10.000" timestamp="2026-11-23T03:36:10">
     <properties>
       <property name="system" value="raft"></property>
       <property name="version" value="0.1.0"></property>
@@ -16,9 +16,6 @@
     </testcase>
     <testcase name="power" classname="faultline.raft.cache" time="0.031">
       <error message="power: no set operation was invoked while faults were active: run longer, or with more faults (--interval)" type="unknown">no set operation was invoked while faults were active: run longer, or with more faults (--interval)</error>
-    </testcase>
-    <testcase name="power" classname="faultline.raft.cache" time="0.000">
-      <error message="no set operation was invoked while faults were active: run longer, or with more faults (--interval)" type="unknown">no set operation was invoked while faults were active: run longer, or with more faults (--interval)</error>
     </testcase>
   </testsuite>
 </testsuites>

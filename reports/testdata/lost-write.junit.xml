@@ -12,7 +12,7 @@
       <property name="reproduce" value="faultline run --system raft --workload register --nemesis partition,kill --seed 7"></property>
     </properties>
     <testcase name="linear" classname="faultline.raft.register" time="0.031">
-      <failure message="raft 0.1.0 violated linearizability: 1 lost write." type="anomaly">lost-write on &#34;stock&#34;, events [275 286 818]: process 1004 read 9016 from n1 at 9.500 s, but the value 9017 had replaced it 7.0 s earlier, and was never seen again.&#xA;reproduce: faultline run --system raft --workload register --nemesis partition,kill --seed 7&#xA;</failure>
+      <failure message="raft 0.1.0 violated linearizability: 1 lost write." type="anomaly">lost-write on &#34;stock&#34;, events [275 286 818]: client 4 read 9016 from n1 at 9.503 s, but the value 9017 had replaced it 7.0 s before that request began, and was never seen again.&#xA;reproduce: faultline run --system raft --workload register --nemesis partition,kill --seed 7&#xA;</failure>
     </testcase>
     <testcase name="ladder" classname="faultline.raft.register" time="0.031"></testcase>
     <testcase name="power" classname="faultline.raft.register" time="0.031"></testcase>

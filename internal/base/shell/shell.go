@@ -45,3 +45,37 @@ func Join(args ...string) string {
 	}
 	return strings.Join(words, " ")
 }
+
+// Wrap breaks a command before its flags into lines of at most width characters, where that is possible. All lines
+// but the last end with a backslash.
+func Wrap(command string, width int) []string {
+	const continued = ` \`
+	parts := splitBeforeFlags(command)
+	lines := parts[:1:1]
+	for _, part := range parts[1:] {
+		last := &lines[len(lines)-1]
+		if utf8.RuneCountInString(*last+" "+part+continued) <= width {
+			*last += " " + part
+			continue
+		}
+		*last += continued
+		lines = append(lines, part)
+	}
+	return lines
+}
+
+// splitBeforeFlags splits a command that Join has written at each space before "--" that is not quoted.
+func splitBeforeFlags(command string) (parts []string) {
+	start, quoted := 0, false
+	for i := 0; i < len(command); i++ {
+		switch {
+		case command[i] == '\\' && !quoted:
+			i++
+		case command[i] == '\'':
+			quoted = !quoted
+		case !quoted && strings.HasPrefix(command[i:], " --"):
+			parts, start = append(parts, command[start:i]), i+1
+		}
+	}
+	return append(parts, command[start:])
+}

@@ -58,3 +58,12 @@ func TestBashReadsWhatWasPrinted(t *testing.T) {
 		t.Errorf("%v\n got %q\nwant %q", err, got, args)
 	}
 }
+
+func TestWrappedCommandHasTheSameArguments(t *testing.T) {
+	args := []string{"--client", "python3 it's.py --port 1 --host a", "--opt", "a\nb --c", "--seed", "7"}
+	lines := shell.Wrap(shell.Join(append([]string{"printf", `%s\0`}, args...)...), 20)
+	out, err := exec.CommandContext(t.Context(), "bash", "-c", strings.Join(lines, "\n    ")).Output()
+	if want := strings.Join(args, "\x00") + "\x00"; err != nil || string(out) != want || len(lines) != 4 {
+		t.Errorf("%q printed %q, %v", lines, out, err)
+	}
+}

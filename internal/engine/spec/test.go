@@ -71,7 +71,7 @@ func (t Test) String() string {
 			system = append(system, part.word+part.value)
 		}
 	}
-	return fmt.Sprintf("%s, %s, faults %s, %d nodes on %s, %s workers, %v",
+	return fmt.Sprintf("%s, %s, faults %s, %d nodes on %s, %s clients, %v",
 		strings.Join(system, " "), t.Workload, cmp.Or(strings.ReplaceAll(t.Nemesis, ",", "+"), "of "+t.Plan), t.Nodes, t.On, t.Concurrency, t.Time)
 }
 

@@ -69,11 +69,16 @@ func choose(witness, context []Fact) *Story {
 	return s
 }
 
-// hedged says so if a fault may have taken effect before the fact that precedes it.
+// hedged says so if a fault or a write may have taken effect before the fact that precedes it.
 func hedged(facts []Fact) []Fact {
-	for i, f := range facts {
-		if i > 0 && f.Kind == Fault && f.since < facts[i-1].At {
-			facts[i].Text += " The injection began at " + Clock(f.since) + "."
+	for i := 1; i < len(facts); i++ {
+		f, previous := &facts[i], facts[i-1]
+		switch {
+		case f.since >= previous.At:
+		case f.Kind == Fault:
+			f.Text += " This may have taken effect before the previous event."
+		case f.since > 0 && previous.Kind == Fault:
+			f.Text += " The request was sent before that fault."
 		}
 	}
 	return facts
@@ -104,12 +109,48 @@ func weighed(ops, context []Fact) []Fact {
 	})
 	// What was acknowledged is most often lost soon afterwards, however late a read shows it.
 	anchor := ops[max(0, len(ops)-2)].At
+	context = untilLost(ops, context)
 	after, _ := slices.BinarySearchFunc(context, Fact{At: anchor}, byTime)
 	weigh(context[after:], ops)
 	slices.Reverse(context[:after])
 	weigh(context[:after], ops)
 	slices.Reverse(context[:after])
+	if i := promotion(ops, context); i >= 0 {
+		context[i].weight = max(context[i].weight, discardWeight)
+	}
 	return context
+}
+
+// untilLost ends the context when a node that has acknowledged a write in isolation throws its data away. Later
+// faults have nothing to do with the loss. Only the promotion of the node that shows the loss stays.
+func untilLost(ops, context []Fact) []Fact {
+	write := ops[max(0, len(ops)-2)]
+	lost := slices.IndexFunc(context, func(f Fact) bool {
+		return f.discards && f.At > write.At && slices.Equal(f.Lanes, write.Lanes)
+	})
+	if !write.isolated || write.since == 0 || lost < 0 {
+		return context
+	}
+	kept := slices.Clone(context[:lost+1])
+	if i := promotion(ops, context); i > lost {
+		kept = append(kept, context[i])
+	}
+	return kept
+}
+
+// promotion returns the index of the last change of leaders if it made the node of the last operation the leader,
+// and otherwise -1.
+func promotion(ops, context []Fact) int {
+	for i, f := range slices.Backward(context) {
+		if f.Kind != Elected {
+			continue
+		}
+		if slices.Equal(f.Lanes, ops[len(ops)-1].Lanes) {
+			return i
+		}
+		break
+	}
+	return -1
 }
 
 // weigh adjusts the weights of facts, which are in order of their distance from the witness.

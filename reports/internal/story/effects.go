@@ -98,11 +98,11 @@ func (t *teller) clientEffect(f fault) effect {
 	client := "a client"
 	measured, _ := f.Evidence.(map[string]any)
 	if n, ok := evidence.JSON(measured["client"]).(int64); ok {
-		client = t.client(int(n))
+		client = t.ClientName(int(n))
 		e.lanes = []string{client}
 	}
 	if letter, _ := measured["client"].(string); len(letter) == 1 && letter >= "A" && letter <= "Z" {
-		client = t.client(int(letter[0] - 'A'))
+		client = t.ClientName(int(letter[0] - 'A'))
 		e.lanes = []string{client}
 	}
 	subject := capital(client)
@@ -149,6 +149,9 @@ func partitionEffect(f fault, nodes []string) effect {
 		e.label, e.sentence = "cut off from clients", "The clients cannot reach "+who
 	case len(links) == 0:
 		e.sentence = "A partition affects " + who
+	case len(links) == 2 && mutual(links) != nil:
+		e.lanes = mutual(links)
+		e.sentence = who + " cannot reach each other"
 	case len(links) > maxLinks:
 		e.sentence = "A partition cuts " + phrase.Plural(len(links), "one-way link") + " between the nodes"
 	default:
@@ -158,6 +161,15 @@ func partitionEffect(f fault, nodes []string) effect {
 		e.sentence = "A partition cuts " + phrase.List(links)
 	}
 	return e
+}
+
+// mutual returns the two nodes if two links are the directions between them, and otherwise nil.
+func mutual(links []string) []string {
+	a, b, _ := strings.Cut(links[0], ">")
+	if links[1] != b+">"+a {
+		return nil
+	}
+	return []string{min(a, b), max(a, b)}
 }
 
 // cuts reports whether the links include all from one group to the other.

@@ -2,7 +2,6 @@ package story
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -30,15 +29,24 @@ type fault struct {
 	effect   effect
 }
 
-// faults returns the faults that took effect, and began before the story ends.
-func (t *teller) faults() []fault {
+// FaultPeriods returns, by the ids of the faults that took effect, when each of them certainly held.
+func FaultPeriods(h *history.History) map[string]Period {
+	t := &teller{Input: Input{History: h, ClientName: func(int) string { return allClients }}}
+	periods := map[string]Period{}
+	for _, f := range t.faults(history.Forever) {
+		periods[f.ID] = Period{From: f.from, To: f.to}
+	}
+	return periods
+}
+
+// faults returns the faults that took effect, and began before the end.
+func (t *teller) faults(end time.Duration) []fault {
 	events := map[string][]history.Event{}
 	for _, e := range t.History.Faults {
 		if v, ok := evidence.Read(e); ok && v.ID != "" && v.Phase != evidence.Attempt {
 			events[v.ID] = append(events[v.ID], e)
 		}
 	}
-	_, end := t.period()
 	spans := slices.DeleteFunc(faults.Spans(t.History), func(s faults.Span) bool {
 		return !s.TookEffect || s.Irrelevant || s.Start > end || events[s.ID] == nil
 	})
@@ -195,7 +203,7 @@ func (t *teller) replacedByPauses(f fault) bool {
 // addPauses adds the pauses of the witness's clients.
 func (t *teller) addPauses() {
 	for _, p := range t.pauses() {
-		l := t.lane(t.client(p.Client))
+		l := t.lane(t.ClientName(p.Client))
 		l.Faults = append(l.Faults, Period{Paused, "paused", p.From, p.To})
 		t.context = append(t.context, Fact{
 			Kind: Fault, At: p.From, Until: p.To, Lanes: []string{l.Name}, Label: "paused",
@@ -205,14 +213,6 @@ func (t *teller) addPauses() {
 			weight:   faultWeight + triggerBonus, since: p.From,
 		})
 	}
-}
-
-// client returns the name of a client: "client 2". Scenarios use letters, as in their transcripts.
-func (t *teller) client(n int) string {
-	if t.Test.Scenario != "" && 0 <= n && n <= 'Z'-'A' {
-		return "client " + string(rune('A'+n))
-	}
-	return "client " + strconv.Itoa(n)
 }
 
 // capital returns the name of a client as the start of a sentence.

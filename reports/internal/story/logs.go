@@ -168,7 +168,7 @@ func (t *teller) addPath(m mark) {
 	// Older runs and system files do not describe their paths, but use the same names.
 	switch {
 	case m.path.Discards, slices.Contains([]string{"trunc", "snap", "full-resync", "snapshot-applied"}, m.path.Name):
-		fact.weight = discardWeight
+		fact.weight, fact.discards = discardWeight, true
 	case isElection(*m.path):
 		fact.weight = electedWeight
 	}

@@ -55,11 +55,15 @@ func (t *teller) witness(faults []fault) []Fact {
 			Wrong: o.Culprit, Source: eventSource(o.Index),
 		}
 		f.Text, f.Label = t.opWords(o)
+		f.isolated = t.lane(t.place(o)).is(CutOff, o.Invoke)
+		if isWrite(o.F) {
+			f.since = o.Invoke
+		}
 		if i := t.History.At(o.Index); t.Raw != nil && i >= 0 {
 			f.Evidence = t.Raw(t.History.Operation(i))
 		}
 		if o.Held > o.Return {
-			l := t.lane(t.client(o.Client))
+			l := t.lane(t.ClientName(o.Client))
 			l.Roles = append(l.Roles, Period{Holder, "holds " + name(o.Key), o.Return, o.Held})
 		}
 		facts = append(facts, f)
@@ -77,7 +81,7 @@ func (t *teller) place(o Op) string {
 	if t.hasNode(o) {
 		return o.At()
 	}
-	return t.client(o.Client)
+	return t.ClientName(o.Client)
 }
 
 // maxWords is the number of characters of an operation's input or outcome in a sentence.
@@ -102,7 +106,7 @@ func (t *teller) opWords(o Op) (text, label string) {
 		asked += " on " + key
 	}
 	if o.Type == history.OK && slices.Contains(t.History.Fs(), locks.Acquire) {
-		if text, label := lockWords(o, t.client(o.Client), node, t.hasNode(o)); text != "" {
+		if text, label := lockWords(o, t.ClientName(o.Client), node, t.hasNode(o)); text != "" {
 			return text, label
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// Input is what a run has recorded. Only History and Anomaly are required.
+// Input is what a run has recorded. Only History, Anomaly and ClientName are required.
 type Input struct {
 	History *history.History
 	Anomaly checker.Anomaly
@@ -28,6 +28,8 @@ type Input struct {
 	Logs     iter.Seq[Line] // the lines of each file are in order
 	// WallTime returns the time that a server has written into a line of its log.
 	WallTime func(line string) (time.Time, bool)
+	// ClientName returns the name of the client with a number, such as "client 2".
+	ClientName func(int) string
 	// Raw returns the events of an operation as the history stores them.
 	Raw func(history.Operation) []string
 }
@@ -59,8 +61,11 @@ type Fact struct {
 	Source   string
 	Evidence []string
 
-	weight int           // see choose.go
-	since  time.Duration // when the injection of a fault began; it was complete at At
+	weight int // see choose.go
+	// since is when the injection of a fault began, or when a write was invoked. It is 0 for other facts.
+	since time.Duration
+	// isolated is set for an operation at a node that was cut off, and discards if a node has thrown data away.
+	isolated, discards bool
 }
 
 // Event is a numbered step of the story: one fact, or two that directly follow each other.
@@ -112,7 +117,8 @@ func Tell(in Input) *Story {
 	for _, node := range t.Test.Nodes {
 		t.lane(node)
 	}
-	faults := t.faults()
+	_, end := t.period()
+	faults := t.faults(end)
 	for _, f := range faults {
 		t.drawFault(f)
 	}

@@ -1,0 +1,33 @@
+// Package checks says what faultline's general checkers look at. Results name a checker only by one word.
+package checks
+
+// A Check is a checker that belongs to no single workload.
+type Check struct{ Name, Doc string }
+
+// General returns the general checkers.
+func General() []Check {
+	return []Check{
+		{"linear", "linearizability of every key, with a witness for each violation"},
+		{"level", "the consistency model that --opt level names, for registers, caches, sets and counters"},
+		{"ladder", "which consistency models hold, from linearizable to eventual, and how stale reads were"},
+		{"stats", "number and latency of operations, by kind and node"},
+		{"power", "test coverage: whether operations succeeded, faults took effect and written values were read"},
+		{"logs", "panics, fatal errors, data races and corruption in the nodes' logs"},
+		{"observed", "anomalies that faultline saw directly in the nodes during the run"},
+		{"recovery", "whether all nodes recover after the last fault was reverted"},
+		{"diverged", "whether all nodes return the same data after the last write"},
+		{"versions", "whether the version numbers in replies agree with the order of changes"},
+		{"znodes", "the watches of ZooKeeper, in runs with --workload watch"},
+		{"tracking", "the invalidations of Redis's client-side caching, in runs with --workload watch"},
+	}
+}
+
+// Doc describes any checker. One that is not general belongs to the run's workload.
+func Doc(name string) string {
+	for _, c := range General() {
+		if c.Name == name {
+			return c.Doc
+		}
+	}
+	return "the rules of the workload"
+}

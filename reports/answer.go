@@ -1,0 +1,97 @@
+package reports
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/facts/guarantee"
+	"github.com/faultline-dev/faultline/internal/verdict"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// heldWords names the model that a valid run has kept. It returns "" for other runs, if the verdict's own sentence
+// names the model, and for a workload without a model.
+func heldWords(r rundir.Results) string {
+	if r.Verdict != checker.Valid || r.Error != "" || weakLevel(r) != "" {
+		return ""
+	}
+	if level := promisedLevel(r); level != "" {
+		return "The isolation level " + checker.Short(level) + " held."
+	}
+	linear := slices.ContainsFunc(r.Checks, func(c rundir.Check) bool { return c.Checker == "linear" })
+	switch claim := verdict.ModelClaim([]rundir.Results{r}, consistency.Linearizable, checker.PerConnection); {
+	case linear && claim.Why != "":
+		return "No operation violated linearizability, but " + checker.Short(claim.Why) + "."
+	case claim.Verdict == checker.Valid, linear && !claim.Checked():
+		return "Linearizability held."
+	}
+	return map[locks.Promise]string{
+		locks.Exclusion:   "Mutual exclusion held.",
+		locks.WithinLease: "Mutual exclusion within the lease held.",
+		locks.FencedData:  "Fencing tokens protected the data.",
+	}[detail[locks.Detail](r, "lock").Promise]
+}
+
+// promiseWords says what the system promises and whether that held, if the verdict is about another model.
+func promiseWords(r rundir.Results) string {
+	if r.Error != "" || r.Client != "" { // a program makes its own promise
+		return ""
+	}
+	return promiseSentence(r)
+}
+
+// nextStep says what to do about the first anomaly, which is of the worst class. It returns "" if there is none.
+// Commands stand between backticks.
+func nextStep(r rundir.Results) string {
+	if r.Verdict != checker.Invalid || len(r.Anomalies) == 0 {
+		return ""
+	}
+	a := r.Anomalies[0]
+	switch a.Class {
+	case anomaly.Documented:
+		return afterDocumented(r, a)
+	case anomaly.KnownBug:
+		if fixed := checker.Short(r.ExplanationOf(a).Fixed); fixed != "" {
+			return "Upgrade to " + fixed + ". To test that release, use `--version " + fixed + "`."
+		}
+		return "Faultline knows no release that fixes this bug. Send the report to the system's maintainers."
+	}
+	causes := ""
+	if anomaly.Known(a.Name) {
+		causes = "`faultline list anomalies " + a.Name + "` explains the usual causes."
+	}
+	switch {
+	case fromFile(r), len(r.Exchanges) > 0:
+		return causes
+	case r.Client != "":
+		return join("`faultline hunt --client` looks for the request at which your program fails.", causes)
+	}
+	return join(causes, "`faultline shrink` makes the run smaller for a bug report.")
+}
+
+func afterDocumented(r rundir.Results, a rundir.Anomaly) string {
+	c := r.Consistency
+	weakerPromise := promiseWords(r) != "" && c.Promised.Model != consistency.None && c.Held.Verdict != checker.Invalid
+	fix := guarantee.LimitationNamed(a.Cause).Fix
+	switch {
+	case weakerPromise:
+		return "To test only what " + checker.Short(r.System) + " promises, use `--level promised`."
+	case r.Client != "" && fix != "":
+		return "To avoid this, " + fix + "."
+	case a.Cause == guarantee.LeaseEnd:
+		return "To protect the data, let it check a fencing token. `faultline list systems` shows the lock recipes."
+	}
+	return "If you cannot accept this, test other settings. `faultline list systems` shows them."
+}
+
+// join joins two sentences, each of which may be "".
+func join(first, second string) string {
+	if first == "" || second == "" {
+		return cmp.Or(first, second)
+	}
+	return first + " " + second
+}

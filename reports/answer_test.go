@@ -1,0 +1,312 @@
+package reports
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/checker/sets"
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/facts/guarantee"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+func readSynth(t *testing.T, shape func(*synth, *rundir.Results)) Source {
+	t.Helper()
+	s, err := Read(synthFolder(t, 400, shape))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func textOf(t *testing.T, s Source, o TextOptions) string {
+	t.Helper()
+	var b strings.Builder
+	if err := Text(&b, s.Results, s.History, o); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+// everything returns the brief text, the full text and the page, each with single spaces between its words.
+func everything(t *testing.T, s Source) map[string]string {
+	t.Helper()
+	var page strings.Builder
+	if err := WriteHTML(&page, s); err != nil {
+		t.Fatal(err)
+	}
+	shown, _, _ := strings.Cut(page.String(), "</main>") // the timeline's data and script follow
+	all := map[string]string{
+		"brief text": textOf(t, s, TextOptions{Width: 100, Brief: true}),
+		"full text":  textOf(t, s, TextOptions{}),
+		"page":       shown,
+	}
+	for name, text := range all {
+		all[name] = strings.Join(strings.Fields(text), " ")
+	}
+	return all
+}
+
+// documented turns the stale read of a run into documented behaviour of a system that promises less.
+func documented(r *rundir.Results) {
+	r.Anomalies[0].Class = anomaly.Documented
+	r.Classes = []rundir.ClassCount{{Anomaly: "stale-read", Class: anomaly.Documented, Count: 1}}
+	r.Explanations = []rundir.Explanation{{Anomaly: "stale-read", Text: "A server answers reads from its own data."}}
+	r.Consistency = &rundir.Consistency{
+		Level:    checker.Guarantee{Model: consistency.Linearizable},
+		Promised: &checker.Guarantee{Model: consistency.Sequential},
+		Held:     consistency.Outcome{Verdict: checker.Valid},
+	}
+}
+
+func TestBriefTextFitsOneScreen(t *testing.T) {
+	t.Parallel()
+	long := strings.Repeat("many words ", 300)
+	for name, shape := range situations() {
+		s := readSynth(t, shape)
+		s.Results.BugDoc, s.Results.Warnings = long, slices.Repeat([]string{long}, 9)
+		for i := range s.Results.Anomalies {
+			s.Results.Anomalies[i].Explain += long
+		}
+		for _, width := range []int{60, 80, 120} {
+			text := textOf(t, s, TextOptions{Width: width, Brief: true, Folder: "runs/x"})
+			lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
+			tooWide := func(line string) bool { return utf8.RuneCountInString(line) >= width }
+			if len(lines) > briefLines || slices.ContainsFunc(lines, tooWide) {
+				t.Errorf("%s does not fit %d columns and %d lines:\n%s", name, width, briefLines, text)
+			}
+			ending := text[strings.LastIndex(text, "\n\n")+1:]
+			_, afterVerdict, found := strings.Cut(ending, Sentence(s.Results)[:12])
+			if !found || !strings.Contains(afterVerdict, "report:    runs/x/index.html") {
+				t.Errorf("%s does not end with the verdict and the report:\n%s", name, text)
+			}
+			if s.Results.Verdict == checker.Invalid && !strings.HasPrefix(text, "what happened") && width > 60 {
+				t.Errorf("%s does not begin with its story:\n%s", name, text)
+			}
+		}
+	}
+}
+
+func TestLongScenarioKeepsItsEnd(t *testing.T) {
+	t.Parallel()
+	s := readSynth(t, doubleHold)
+	s.Results.Exchanges = slices.Repeat([]rundir.Exchange{{Client: "A", Request: "GET k", Reply: "1"}}, 100)
+	s.Results.Exchanges[99].Request = "DEL k"
+	text := textOf(t, s, TextOptions{Width: 100, Brief: true})
+	if strings.Count(text, "\n") > briefLines || !strings.Contains(text, "DEL k") || !strings.Contains(text, "…") {
+		t.Error(text)
+	}
+	full := textOf(t, s, TextOptions{})
+	if !strings.Contains(full, "Client C acquires") || strings.Contains(full, "client 2") {
+		t.Errorf("the clients of a scenario have letters:\n%s", full)
+	}
+}
+
+func TestFullTextBeginsAndEndsWithTheVerdict(t *testing.T) {
+	t.Parallel()
+	for name, shape := range situations() {
+		lines := strings.Split(strings.TrimSpace(textOf(t, readSynth(t, shape), TextOptions{})), "\n")
+		if last := lines[len(lines)-1]; last != lines[0] {
+			t.Errorf("%s begins with %q, but ends with %q", name, lines[0], last)
+		}
+	}
+}
+
+func TestDocumentedBehaviourSaysWhatHeld(t *testing.T) {
+	t.Parallel()
+	s := readSynth(t, staleRead)
+	documented(&s.Results)
+	s.Results.Power.Missing = []string{"run longer"}
+	for name, text := range everything(t, s) {
+		text, _, _ = strings.Cut(text, `<section class="story"`) // on the page, all this stands above the story
+		for _, want := range []string{
+			"This is documented behaviour.", "from its own data.",
+			"sequential consistency, and that held.", "--level promised",
+		} {
+			if !strings.Contains(text, want) {
+				t.Errorf("the %s lacks %q", name, want)
+			}
+		}
+	}
+	for name, text := range everything(t, s) {
+		if strings.Contains(text, "run longer") {
+			t.Errorf("the %s asks for more coverage after an anomaly", name)
+		}
+	}
+}
+
+func TestEveryResultSaysThatTheMachineWasOverloaded(t *testing.T) {
+	t.Parallel()
+	for _, shape := range []func(*synth, *rundir.Results){nil, staleRead, didNotBite} {
+		s := readSynth(t, shape)
+		s.Results.Load = &rundir.Load{WaitingPercent: 99, Overloaded: true}
+		for name, text := range everything(t, s) {
+			if !strings.Contains(text, "The machine was overloaded") {
+				t.Errorf("the %s of a run that is %v does not say so", name, s.Results.Verdict)
+			}
+		}
+	}
+}
+
+func TestNextStep(t *testing.T) {
+	t.Parallel()
+	for want, change := range map[string]func(*rundir.Results){
+		"use `--level promised`": func(*rundir.Results) {},
+		"test other settings":    func(r *rundir.Results) { r.Consistency.Held.Verdict = checker.Invalid },
+		"let the data check a fencing token": func(r *rundir.Results) {
+			r.Client, r.Anomalies[0].Cause = "./lock", guarantee.LeaseEnd
+		},
+		"Upgrade to 3.7.0.": func(r *rundir.Results) {
+			r.Anomalies[0].Class, r.Explanations[0].Bug, r.Explanations[0].Fixed = anomaly.KnownBug, true, "3.7.0"
+		},
+		"no release that fixes":     func(r *rundir.Results) { r.Anomalies[0].Class = anomaly.KnownBug },
+		"list anomalies stale-read": func(r *rundir.Results) { r.Anomalies[0].Class = anomaly.Bug },
+		"hunt --client":             func(r *rundir.Results) { r.Client, r.Anomalies[0].Class = "./lock", anomaly.Bug },
+	} {
+		r := rundir.Results{System: "db", Verdict: checker.Invalid}
+		r.Anomalies = []rundir.Anomaly{{Anomaly: checker.Anomaly{Name: "stale-read"}}}
+		documented(&r)
+		change(&r)
+		if got := nextStep(r); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestValidRunNamesItsModel(t *testing.T) {
+	t.Parallel()
+	for want, check := range map[string]rundir.Check{
+		"Linearizability held.":                  {Checker: "linear"},
+		"The isolation level serializable held.": {Checker: "bank", Detail: []byte(`{"expected":"serializable"}`)},
+		"Mutual exclusion within the lease held.": {
+			Checker: "lock", Detail: []byte(`{"promise":"exclusion-within-lease"}`),
+		},
+	} {
+		r := rundir.Results{System: "db", Verdict: checker.Valid, Checks: []rundir.Check{check}}
+		if got := Sentence(r); !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		r.Verdict = checker.Unknown
+		if got := Sentence(r); strings.Contains(got, "held") {
+			t.Errorf("an unknown verdict says %q", got)
+		}
+	}
+}
+
+func TestEachClientHasOneName(t *testing.T) {
+	t.Parallel()
+	for name, text := range everything(t, readSynth(t, doubleHold)) {
+		if other := mention.FindString(text); other != "" || strings.Contains(text, "owner client-") {
+			t.Errorf("the %s has a process (%q) or an owner", name, other)
+		}
+	}
+	s := readSynth(t, doubleHold)
+	s.Results.System, s.Results.Workload, s.Results.Concurrency = "", "", 0
+	for name, text := range everything(t, s) {
+		if !strings.Contains(text, "Process 12 acquires") || strings.Contains(text, "0 clients") {
+			t.Errorf("the %s of another tool's history does not keep its processes", name)
+		}
+	}
+	logged := []rundir.Anomaly{{Anomaly: checker.Anomaly{Explain: "process 4711 was killed"}}}
+	if got := withClientNames(logged, actors{clients: 10})[0].Explain; got != logged[0].Explain {
+		t.Errorf("a line of a log became %q", got)
+	}
+}
+
+func TestEachEventHasOneTime(t *testing.T) {
+	t.Parallel()
+	s := readSynth(t, func(s *synth, r *rundir.Results) {
+		staleRead(s, r)
+		for _, e := range s.events {
+			if v, _ := e.Value.(map[string]any); e.Process == history.Nemesis && v["phase"] == "start" {
+				e.Time -= 123 * time.Millisecond // when the injection began
+				e.Type = history.Invoke
+				s.events = append(s.events, e)
+			}
+		}
+	})
+	if start := s.Results.Faults[0].Start; start != 1877*time.Millisecond {
+		t.Fatalf("the stored fault begins at %v", start)
+	}
+	for name, text := range everything(t, s) {
+		if strings.Contains(text, "1.877") || !strings.Contains(text, "2.000 s") {
+			t.Errorf("the %s does not let the partition begin at 2.000 s only", name)
+		}
+		if !strings.Contains(text, "read 9017 from n1 at 2.546 s") {
+			t.Errorf("the %s does not place the read at its reply", name)
+		}
+	}
+}
+
+// failover loses an element at a leader that is cut off. A second partition has nothing to do with that.
+func failover(s *synth, _ *rundir.Results) {
+	s.events = nil
+	s.fault(1, "partition", 0.1, 0.3, []any{"n1"}, map[string]any{"cut": []any{"n1>n2", "n2>n1", "n1>n3", "n3>n1"}})
+	s.fault(2, "partition", 0.5, 0.7, []any{"n2"}, map[string]any{"cut": []any{"n1>n2", "n2>n1", "n2>n3", "n3>n2"}})
+	s.do(s.other+1, "n1", 1200, 1205, "add", "k", int64(1), int64(1))
+	s.do(s.other+2, "n3", 9000, 9005, "read", "k", nil, []any{})
+	s.judges = []checker.Checker{sets.New(sets.Options{})}
+}
+
+func TestStoryEndsWithTheLoss(t *testing.T) {
+	t.Parallel()
+	s := withLogs(t, synthFolder(t, 10, failover), map[string]map[int]string{
+		"n1": {-500: "1 became leader at term 1", 3500: "1 became follower at term 2", 4000: "Truncating"},
+		"n2": {-500: "2 became follower at term 1", 2000: "2 became leader at term 2", 8000: "Truncating"},
+		"n3": {-500: "3 became follower at term 1", 6000: "3 became leader at term 3"},
+	})
+	told := strings.Join(Story(s, s.Results.Anomalies[0]), "\n")
+	hasCause := strings.Contains(told, "n1 truncates") && strings.Contains(told, "n3 becomes the leader")
+	if !hasCause || strings.Contains(told, "n2 truncates") || strings.Contains(told, "n2 (leader) is cut off") {
+		t.Error(told)
+	}
+}
+
+func TestStorySaysThatAWriteBeganBeforeAFault(t *testing.T) {
+	t.Parallel()
+	s := readSynth(t, func(s *synth, r *rundir.Results) {
+		failover(s, r)
+		s.do(s.other+3, "n2", 990, 1005, "add", "j", int64(2), int64(2))
+		s.do(s.other+4, "n3", 1100, 1105, "read", "j", nil, []any{})
+	})
+	for _, a := range s.Results.Anomalies {
+		told := strings.Join(Story(s, a), "\n")
+		if strings.Contains(told, "sent before that fault") != (a.Key == "j") {
+			t.Errorf("the story of %s:\n%s", a.Key, told)
+		}
+	}
+	if len(s.Results.Anomalies) != 2 {
+		t.Errorf("the anomalies are %v", s.Results.Anomalies)
+	}
+}
+
+func TestErrorsThatDifferDoNotHideBehindOne(t *testing.T) {
+	t.Parallel()
+	var b history.Builder
+	for i, text := range []string{"error 503: the value is 3", "error 503: the value is 17"} {
+		invoke := history.Event{Index: 2 * i, Time: time.Duration(2 * i), F: "cas"}
+		done := history.Event{Index: 2*i + 1, Time: invoke.Time + 1, F: "cas", Type: history.Fail, Error: text}
+		if err := errors.Join(b.Add(invoke), b.Add(done)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := clientErrors(b.History(true), 5); len(got) != 1 || got[0].Text != "error 503: the value is #" {
+		t.Errorf("got %+v", got[0])
+	}
+}
+
+func TestAFaultHasTheSameColourInEveryReport(t *testing.T) {
+	t.Parallel()
+	alone := faultColors([]rundir.Fault{{Fault: "partition"}})
+	both := faultColors([]rundir.Fault{{Fault: "kill"}, {Fault: "partition"}})
+	if alone["partition"] != both["partition"] || both["kill"] == both["partition"] {
+		t.Errorf("%v and %v", alone, both)
+	}
+}

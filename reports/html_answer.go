@@ -1,0 +1,57 @@
+package reports
+
+import (
+	"strings"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/verdict"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// An answerRow is a row directly below the verdict.
+type answerRow struct {
+	Name  string
+	Parts []textPart
+	Held  bool // it is about a promise that held
+}
+
+// A textPart is a part of a sentence. Code is set for a command or a flag.
+type textPart struct {
+	Text string
+	Code bool
+}
+
+// answer adds what a reader needs beside the verdict: who is to blame, why, and what to do next.
+func (p *page) answer() {
+	r := p.R
+	p.Labels = verdict.Labels(r)
+	add := func(name, text string, held bool) {
+		if text != "" {
+			p.Answer = append(p.Answer, answerRow{name, []textPart{{Text: joinUnits(text)}}, held})
+		}
+	}
+	if r.Verdict == checker.Invalid {
+		add("Cause", causeWords(r), false)
+	}
+	add("Planted bug", bugWords(r), false)
+	add("Promise", promiseWords(r), verdict.PromiseClaim([]rundir.Results{r}).Verdict == checker.Valid)
+	if r.Overloaded() && r.Error == "" {
+		add("Machine", overloadWords(r.Load), false)
+	}
+	if r.Porcupine != nil && len(r.Porcupine.Disagreed) > 0 {
+		add("Warning", r.Porcupine.String(), false)
+	} else if r.Porcupine != nil && r.Error == "" {
+		p.Porcupine = r.Porcupine.String()
+	}
+	if next := nextStep(r); next != "" {
+		p.Answer = append(p.Answer, answerRow{Name: "Next step", Parts: withCode(next)})
+	}
+}
+
+// withCode splits a sentence at its backticks.
+func withCode(text string) (parts []textPart) {
+	for i, part := range strings.Split(text, "`") {
+		parts = append(parts, textPart{part, i%2 == 1})
+	}
+	return parts
+}

@@ -1,0 +1,77 @@
+package reports
+
+import (
+	"path/filepath"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/shell"
+	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// endIndent is the width of the labels at the end of a text, such as "reproduce: ".
+const endIndent = 11
+
+// end writes the last lines of the full text. They repeat the verdict, which may have scrolled away.
+func (t *texter) end(r rundir.Results) {
+	t.printf("\n")
+	if t.o.Folder != "" {
+		t.printf("folder:    %s\n", plain.Clean(t.o.Folder))
+	}
+	t.reportPath()
+	t.command(r.Reproduce)
+	t.labelled("next:", nextStep(r))
+	t.headline(r, "")
+}
+
+// headline writes the verdict and its sentence, followed by more.
+func (t *texter) headline(r rundir.Results, more string) {
+	color := map[checker.Verdict]string{checker.Valid: green, checker.Invalid: red, checker.Unknown: yellow}[r.Verdict]
+	word := strings.ToUpper(r.Verdict.String())
+	if r.Error != "" {
+		word = "NOT TESTED"
+	}
+	t.hang(t.paint(color, word)+"  ", len(word)+2, join(Sentence(r), more))
+}
+
+// labelled writes a text after a label. If the text is "", it writes nothing.
+func (t *texter) labelled(label, text string) {
+	if text != "" {
+		t.hang(pad(label, endIndent), endIndent, text)
+	}
+}
+
+// hang writes a text after a head that takes indent columns. On a terminal, further lines are indented as far.
+func (t *texter) hang(head string, indent int, text string) {
+	text = plain.Clean(text)
+	if t.o.Width > 0 {
+		lines := wrap(text, max(minStoryWidth, t.columns()-indent))
+		text = strings.Join(lines, "\n"+strings.Repeat(" ", indent))
+	}
+	t.printf("%s%s\n", head, text)
+}
+
+func (t *texter) reportPath() {
+	path := t.o.Report
+	if path == "" && t.o.Folder != "" {
+		path = filepath.Join(t.o.Folder, rundir.IndexFile)
+	}
+	if path != "" {
+		t.printf("%s%s\n", pad("report:", endIndent), plain.Clean(path))
+	}
+}
+
+// command writes the command that repeats a run. On a terminal it has several lines, and can still be pasted.
+func (t *texter) command(command string) {
+	if command == "" {
+		return
+	}
+	command = plain.Clean(command)
+	if t.o.Width > 0 && utf8.RuneCountInString(command) >= t.o.Width-endIndent {
+		lines := shell.Wrap(command, t.o.Width-1-endIndent)
+		command = strings.Join(lines, "\n"+strings.Repeat(" ", endIndent))
+	}
+	t.printf("%s%s\n", pad("reproduce:", endIndent), command)
+}
