@@ -51,6 +51,14 @@ func (e *entry) Verdict() string {
 	return e.Results.Verdict.String()
 }
 
+// Target returns the file that a click on the run opens: its report, or "" for the page with its files.
+func (e *entry) Target() string {
+	if e.Index {
+		return rundir.IndexFile
+	}
+	return ""
+}
+
 // maxCached is the maximum number of runs in the cache.
 const maxCached = 10_000
 
@@ -99,7 +107,8 @@ func (x *index) listed(name string) (*entry, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if e := x.seen[name]; e != nil {
-		if fi, err := x.root.Stat(path.Join(name, rundir.ResultsFile)); err == nil && e.mod.Equal(fi.ModTime()) && e.size == fi.Size() {
+		fi, err := x.root.Stat(path.Join(name, rundir.ResultsFile))
+		if err == nil && e.mod.Equal(fi.ModTime()) && e.size == fi.Size() && e.Index == x.hasReport(name) {
 			return e, nil
 		}
 		delete(x.seen, name)
@@ -149,9 +158,14 @@ func (x *index) get(name string) (*entry, error) {
 	}
 	e := &entry{Name: name, mod: fi.ModTime(), size: fi.Size()}
 	e.Results, e.sentence, e.Err = x.read(name, fi)
-	_, err = x.root.Stat(path.Join(name, rundir.IndexFile))
-	e.Index = err == nil
+	e.Index = x.hasReport(name)
 	return e, nil
+}
+
+// hasReport reports whether a run has its index.html, which is written after its results.
+func (x *index) hasReport(name string) bool {
+	_, err := x.root.Stat(path.Join(name, rundir.IndexFile))
+	return err == nil
 }
 
 // read returns a run's results without the details of the checkers, and a sentence that summarizes
@@ -201,15 +215,20 @@ type query struct {
 }
 
 func (q query) match(e *entry) bool {
-	if q.Verdict != "" && e.Verdict() != q.Verdict {
-		return false
-	}
 	r := e.Results
-	words := []string{e.Name, r.System, r.Version, r.Bug, r.Workload, strings.Join(r.Nemesis, " "), r.On, e.Verdict()}
+	words := []string{e.Name, r.System, r.Version, r.Bug, r.Workload, strings.Join(r.Nemesis, " "), r.On}
 	for name := range r.Totals {
 		words = append(words, name)
 	}
-	text := strings.ToLower(strings.Join(words, " "))
+	return q.matchWords(e.Verdict(), words...)
+}
+
+// matchWords reports whether a run or a hunt with this verdict and these words belongs in the list.
+func (q query) matchWords(verdict string, words ...string) bool {
+	if q.Verdict != "" && verdict != q.Verdict {
+		return false
+	}
+	text := strings.ToLower(verdict + " " + strings.Join(words, " "))
 	for word := range strings.FieldsSeq(strings.ToLower(q.Text)) {
 		if !strings.Contains(text, word) {
 			return false

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -31,6 +32,7 @@ func functions() template.FuncMap {
 		"percent":  func(f float64) string { return strconv.FormatFloat(100*f, 'f', 1, 64) + " %" },
 		"verdicts": func() []string { return []string{"valid", "invalid", "unknown", "not tested", "broken"} },
 		"join":     func(s []string) string { return checker.Short(strings.Join(s, ", ")) },
+		"plural":   phrase.Plural,
 		"short":    checker.Short, // for texts from runs, which can have many megabytes
 		"class": func(verdict string) string {
 			switch verdict {
@@ -103,6 +105,11 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	q := queryOf(r.URL.Query())
+	hunts, err := s.hunts(q)
+	if err != nil {
+		s.fail(w, http.StatusInternalServerError, err)
+		return
+	}
 	runs := q.of(all)
 	total := len(runs)
 	from := min(q.Page*pageSize, total)
@@ -110,6 +117,8 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request) {
 	page := map[string]any{"Title": "Runs", "Q": q, "Runs": runs, "Total": total, "All": len(all), "Columns": columnsOf(q)}
 	if q.Page > 0 {
 		page["Newer"] = q.link("", q.Page-1)
+	} else {
+		page["Hunts"] = hunts
 	}
 	if from+pageSize < total {
 		page["Older"] = q.link("", q.Page+1)
@@ -168,11 +177,12 @@ func allowed(file string) bool {
 	return false
 }
 
-// file sends one file of a run. Only index.html is sent as HTML. This page runs in a sandbox, since
+// file sends one file of a run or a hunt. Only index.html is sent as HTML. This page runs in a sandbox, since
 // its content may come from an untrusted source.
 func (s *Server) file(w http.ResponseWriter, r *http.Request) {
 	run, name := r.PathValue("run"), r.PathValue("file")
-	if !plainName(run) || !allowed(name) {
+	servable := allowed(name) || allowedInHunt(name) && s.isHunt(run)
+	if !plainName(run) || !servable {
 		s.notFound(w, fs.ErrNotExist)
 		return
 	}
@@ -194,6 +204,8 @@ func (s *Server) file(w http.ResponseWriter, r *http.Request) {
 		h.Set("Content-Security-Policy", "sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
 	case ".json":
 		h.Set("Content-Type", "application/json")
+	case ".gz":
+		h.Set("Content-Type", "application/gzip")
 	default:
 		h.Set("Content-Type", "text/plain; charset=utf-8")
 	}

@@ -296,6 +296,10 @@ func plainName(name string) bool {
 }
 
 func (s *Server) run(w http.ResponseWriter, r *http.Request) {
+	if name := r.PathValue("run"); s.isHunt(name) {
+		http.Redirect(w, r, "/runs/"+url.PathEscape(name)+"/"+rundir.IndexFile, http.StatusSeeOther)
+		return
+	}
 	name, err := s.requested(r)
 	var e *entry
 	if err == nil {

@@ -48,7 +48,7 @@ func (s *Server) trends(w http.ResponseWriter, _ *http.Request) {
 		k := e.Results.Kind()
 		t := by[k]
 		if t == nil {
-			t = &trend{Kind: checker.Short(k), Search: "/?" + url.Values{"q": {checker.Short(e.Results.System + " " + e.Results.Workload)}}.Encode()}
+			t = &trend{Kind: kindWords(e.Results), Search: "/?" + url.Values{"q": {checker.Short(e.Results.System + " " + e.Results.Workload)}}.Encode()}
 			by[k] = t
 		}
 		t.add(e)
@@ -64,6 +64,15 @@ func (s *Server) trends(w http.ResponseWriter, _ *http.Request) {
 		return
 	}
 	s.show(w, "trends", map[string]any{"Title": "Trends", "Trends": trends, "Suites": suites})
+}
+
+// kindWords describes the configuration of a run: "raft with the bug stale-read: register, faults kill on sim".
+func kindWords(r rundir.Results) string {
+	if r.Bug != "" {
+		r.System, r.Bug = r.System+" with the bug "+r.Bug, ""
+	}
+	r.System, r.Workload = r.System+":", r.Workload+", faults"
+	return checker.Short(r.Kind())
 }
 
 func (t *trend) add(e *entry) {

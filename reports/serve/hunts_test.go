@@ -1,0 +1,88 @@
+package serve
+
+import (
+	"encoding/json"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/faultline-dev/faultline/checker"
+)
+
+func writeFiles(t *testing.T, dir string, files map[string]string) {
+	t.Helper()
+	for name, content := range files {
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestListHasHuntsAndOpensReports(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	run := made(t, dir, 1, checker.Valid)
+	headline, err := json.Marshal("redis: 2 bugs " + evil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFiles(t, dir, map[string]string{
+		"hunt-a/hunt.jsonl": "", "hunt-a/index.html": "the page",
+		"hunt-a/hunt.json":  `{"format":2,"verdict":"invalid","conclusion":{"headline":` + string(headline) + `}}`,
+		"hunt-b/hunt.jsonl": "", "hunt-b/hunt.json": `{"format":1,"subject":"etcd","verdict":"valid","findings":[]}`,
+		"hunt-c/hunt.jsonl": "", "hunt-c/hunt.json": `{"format":99}`,
+		"hunt-d/hunt.jsonl": "",
+	})
+	if err := os.Symlink("hunt-a", filepath.Join(dir, "newest")); err != nil {
+		t.Fatal(err)
+	}
+	srv := start(t, dir, Options{})
+	_, _, list := get(t, srv.URL+"/", nil)
+	for _, want := range []string{
+		"and 4 hunts", "redis: 2 bugs &lt;script", "etcd: 0 findings", "upgrade faultline", "no results yet",
+		`href="/runs/hunt-a/index.html"`, `href="/runs/` + run + `/index.html"`, `href="/runs/` + run + `/"`,
+	} {
+		if !strings.Contains(list, want) {
+			t.Errorf("the list lacks %q", want)
+		}
+	}
+	if _, _, found := get(t, srv.URL+"/?q=redis&verdict=invalid", nil); !strings.Contains(found, "and 1 hunt<") {
+		t.Errorf("the search does not find one hunt:\n%s", found)
+	}
+	if code, header, _ := get(t, srv.URL+"/runs/hunt-a/", nil); header.Get("Location") != "/runs/hunt-a/index.html" {
+		t.Errorf("the hunt's folder answers %d, %v", code, header)
+	}
+}
+
+func TestOnlyResultsAreServedOfAHunt(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	served := map[string]bool{
+		"hunt/findings/1-lost/run/index.html": true, "hunt/findings/1-lost/draft.md": true, "hunt/known.yaml": true,
+		"hunt/findings/1-lost/run/nodes/n1/db.log": true, "hunt/hunt.jsonl": false, "hunt/findings/notes.txt": false,
+		"other/findings/1-lost/draft.md": false,
+	}
+	for name := range served {
+		writeFiles(t, dir, map[string]string{name: "content"})
+	}
+	if err := os.Symlink("../other/findings/1-lost/draft.md", filepath.Join(dir, "hunt", "draft.md")); err != nil {
+		t.Fatal(err)
+	}
+	served["hunt/draft.md"] = false
+	srv := start(t, dir, Options{})
+	for name, want := range served {
+		code, header, _ := get(t, srv.URL+"/runs/"+name, nil)
+		if (code == http.StatusOK) != want {
+			t.Errorf("%s: status %d", name, code)
+		}
+		if strings.HasSuffix(name, ".html") && !strings.HasPrefix(header.Get("Content-Security-Policy"), "sandbox") {
+			t.Errorf("%s has no sandbox", name)
+		}
+	}
+}
