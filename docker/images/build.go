@@ -215,16 +215,19 @@ func messages(r io.ReadCloser) error {
 	}
 }
 
-// lock locks a file, so that only one process on this machine builds this image.
-func lock(ctx context.Context, path string) (unlock func(), err error) {
+// lock locks a file, so that only one process on this machine builds this image. It says if it has to wait.
+func (b Builder) lock(ctx context.Context, path string) (unlock func(), err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600) // no other user may read the file, since a reader could keep it locked
 	if err != nil {
 		return nil, fmt.Errorf("images: cannot lock the build: %w", err)
 	}
-	for {
+	for attempt := 0; ; attempt++ {
 		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 		if err == nil {
 			return func() { _ = f.Close() }, nil
+		}
+		if attempt == 0 {
+			b.say("waiting for another faultline process, which is building an image")
 		}
 		if wait.Sleep(ctx, 100*time.Millisecond) != nil {
 			return nil, errors.Join(fmt.Errorf("images: another build did not end in time: %w", ctx.Err()), f.Close())

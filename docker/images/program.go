@@ -73,7 +73,7 @@ func ownBinary(ctx context.Context, j *job) (string, error) {
 			return "", noBinary(j.arch, why, err)
 		}
 	}
-	unlock, err := lock(ctx, filepath.Join(j.cache, "binary.lock"))
+	unlock, err := j.lock(ctx, filepath.Join(j.cache, "binary.lock"))
 	if err != nil {
 		return "", err
 	}
