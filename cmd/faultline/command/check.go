@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"runtime"
 	"slices"
@@ -23,13 +24,15 @@ import (
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/recorded"
+	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
 type checkFlags struct {
 	model, level, engine, format, memory string
 	timeout                              time.Duration
-	json, ladder, join                   bool
+	json, ladder, join, verbose          bool
 	edn, page                            string // paths to which the history is written as EDN, and its report
 	initial                              string // value before the first operation; "" means none
 	unit, order                          string
@@ -47,6 +50,10 @@ type checkFlags struct {
 	// watchdog limits the whole command. parallel is the number of histories checked at the same time.
 	watchdog *watchdog.Watchdog
 	parallel int
+	// text has the options of the results on a terminal. In a pipe, its Width is 0. several is set if there is more
+	// than one history.
+	text    reports.TextOptions
+	several bool
 }
 
 func newCheckCmd(env *Env) *cobra.Command {
@@ -63,9 +70,10 @@ For the folder of a run, check runs all checkers of the run's workload again, in
 those for test coverage. --level chooses another consistency model for them. With a flag
 such as --model, or with an isolation level, check looks only at the run's operations.
 
-For each history it prints a line with file, verdict, model, engine, number of
-operations and milliseconds, separated by tabs. Then follow notes on what it assumed or
-ignored, and the anomalies with their lines in the file.
+On a terminal it prints what went wrong and the verdict, as run does. Into a pipe it prints
+a line for each history with file, verdict, model, engine, number of operations and
+milliseconds, separated by tabs. Then follow notes on what it assumed or ignored, and the
+anomalies with their lines in the file.
 
 If a reply, error or field that check does not understand could change the verdict, the
 verdict is unknown. The reason names the line, and the flag that settles it: --field, --op,
@@ -113,6 +121,7 @@ verdict, 254 bad input.`,
 	c.Flags().StringVar(&f.order, "order", "auto", "what orders the events if their times and lines disagree: auto|time|file")
 	c.Flags().StringVar(&f.page, "html", "", "also write the full report to this file")
 	c.Flags().StringVar(&f.edn, "edn", "", "also write the history to this file as Jepsen's EDN, for other checkers")
+	c.Flags().BoolVar(&f.verbose, "verbose", false, verboseDoc)
 	c.Flags().BoolVar(&f.json, "json", false, "print each result as JSON in the format of results.json, and nothing else")
 	return c
 }
@@ -123,7 +132,7 @@ func (f *checkFlags) add(c *cobra.Command) {
 	for _, m := range auto.Models() {
 		models = append(models, m.Name)
 	}
-	c.Flags().StringVar(&f.model, "model", "auto", "kind of data: "+strings.Join(models, "|")+", or a name such as list-append or g-set")
+	c.Flags().StringVar(&f.model, "model", "auto", "kind of data: "+strings.Join(models, ", ")+", or a name such as list-append or g-set")
 	c.Flags().StringVar(&f.level, "level", "", "what the system promises; see 'faultline list levels' (default: serializable for transactions and banks, else linearizable)")
 	c.Flags().StringVar(&f.engine, "engine", linear.Auto, "algorithm: auto|fast|search|porcupine; auto uses the fastest exact one for each key")
 	c.Flags().StringVar(&f.format, "format", "auto", "auto|"+strings.Join(history.Formats(), "|"))
@@ -219,6 +228,7 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 		return exit.Usagef("--html %s would overwrite the history; name another file", f.page)
 	}
 	limitHeap(f.bytes)
+	f.text, f.several = env.textOptions(f.verbose), len(paths) > 1
 	verdict, bad := checker.Valid, false
 	f.parallel = 1
 	if len(paths) > 16 {
@@ -226,6 +236,10 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 		// Heap ballast: this unused allocation makes the garbage collector run less often.
 		ballast := make([]byte, 64<<20)
 		defer runtime.KeepAlive(ballast)
+	}
+	out := env.Stdout
+	if f.text.Color && !f.json {
+		out = plain.Raw(out) // the text is already harmless, and has colours
 	}
 	var failed error
 	forEach(paths, f.parallel, func(p string) outcome {
@@ -238,8 +252,11 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 			return
 		}
 		verdict = checker.Merge(verdict, o.verdict)
-		if _, err := env.Stdout.Write(o.text); err != nil {
+		if _, err := out.Write(o.text); err != nil {
 			failed = err
+		}
+		if f.page != "" && f.text.Width == 0 && !f.json {
+			fmt.Fprintf(env.Stderr, "report: %s\n", f.page) // the lines on standard output are for programs
 		}
 	})
 	if failed != nil {

@@ -65,9 +65,9 @@ func (m meanings) GetSlice() (pairs []string) {
 
 // addNames adds the flags that say what the names and words in a history mean.
 func (f *checkFlags) addNames(c *cobra.Command) {
-	c.Flags().Var(meanings{&f.names.Fields}, "field", "what a field means: process|type|f|key|value|input|output|"+
-		"expected|new|time|call|return|id|status|error|ok|found|applied|failed|unknown|version|if-version|token|owner|"+
-		"ignore")
+	c.Flags().Var(meanings{&f.names.Fields}, "field", "what a field means: process, type, f, key, value, input, "+
+		"output, expected, new, time, call, return, id, status, error, ok, found, applied, failed, unknown, version, "+
+		"if-version, token, owner or ignore")
 	c.Flags().Var(meanings{&f.names.Operations}, "op", "the operation for which a name or code stands, as in 0=get,1=put")
 	c.Flags().Var(meanings{&f.names.Outcomes}, "outcome", "what a type, status or error means: "+
 		"ok|fail|info|absent|invoke|return; OPERATION:WORD also matches replies, and WORD* all that begin so")

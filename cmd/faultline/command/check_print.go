@@ -35,12 +35,39 @@ func (f *checkFlags) render(j *recorded.Checked, err error) outcome {
 		return outcome{err: err}
 	}
 	var b bytes.Buffer
-	if f.json {
+	switch {
+	case f.json:
 		err = writeResultsJSON(&b, j)
-	} else {
+	case f.text.Width > 0:
+		err = f.writeText(&b, j)
+	default:
 		writeLine(&b, j)
 	}
 	return outcome{verdict: j.Result.Verdict, text: b.Bytes(), err: err}
+}
+
+// writeText prints a result for a terminal.
+func (f *checkFlags) writeText(w io.Writer, j *recorded.Checked) error {
+	r, err := j.Results()
+	if err != nil {
+		return err
+	}
+	if f.several {
+		say(w, "\n%s\n", j.Path)
+	}
+	writeLadder(w, j.Weaker, j.History != nil && j.History.HasTimes())
+	if j.Weaker != nil && j.Run != nil {
+		writeByClient(w, j.Run.Consistency)
+	}
+	o := f.text
+	o.Report = f.page
+	if folder, err := rundir.Open(j.Path); err == nil && j.Run != nil {
+		o.Logs = folder.Path // its own report is not named, since that may be about another level
+	}
+	if r.Power.Newer != "" {
+		r.Notes = append(r.Notes, r.Power.Newer)
+	}
+	return reports.Text(w, r, j.History, o)
 }
 
 func writeResultsJSON(w io.Writer, j *recorded.Checked) error {

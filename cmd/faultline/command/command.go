@@ -134,6 +134,7 @@ func Main(args []string, env Env) int {
 	root.SetIn(env.Stdin)
 	root.SetOut(env.Stdout)
 	root.SetErr(env.Stderr)
+	correctBashCompletion(root)
 	cmd, err := root.ExecuteContextC(ctx)
 	if err != nil && !unread(err) {
 		env.complain(err)
@@ -240,10 +241,16 @@ history up to then), 254 bad arguments or input, 255 the test could not be perfo
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          noArgs,
-		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	version := root.Flags().Bool("version", false, "print faultline's version")
+	root.RunE = func(cmd *cobra.Command, _ []string) error {
+		if *version {
+			return printVersion(env.Stdout)
+		}
+		return cmd.Help()
 	}
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		return exit.Usagef("%w; see `%s --help`", flagMistake(cmd.Flags(), err), cmd.CommandPath())
+		return exit.Usagef("%w; see `%s --help`", flagMistake(cmd, err), cmd.CommandPath())
 	})
 	root.PersistentPreRun = env.warnOfMistakes
 	for _, c := range commands(env) {
@@ -253,6 +260,7 @@ history up to then), 254 bad arguments or input, 255 the test could not be perfo
 		root.AddCommand(c)
 	}
 	root.SetUsageFunc(env.printUsage)
+	root.SetHelpFunc(env.printHelp)
 	return root
 }
 

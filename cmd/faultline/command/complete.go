@@ -1,30 +1,90 @@
 package command
 
 import (
+	"io"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/checker/synth"
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/options"
 )
 
-// completeFlags lets the shell complete the values of those flags of c that take names.
+// completeFlags lets the shell complete the values of those flags and arguments of c that take names.
 func (env *Env) completeFlags(c *cobra.Command) {
-	for name, complete := range map[string]cobra.CompletionFunc{
-		"system":   env.completeSystem,
-		"workload": completeEntries(env.workloadEntries),
+	completions := map[string]cobra.CompletionFunc{
+		"system":   orFiles(completeEntries(env.systemEntries)),
+		"workload": env.completeWorkload,
 		"level":    completeEntries(levelEntries),
 		"on":       completeEntries(env.environmentEntries),
 		"version":  env.completeVersion,
 		"nemesis":  env.completeFaults,
 		"opt":      env.completeOption,
-	} {
+		"language": completeWords("python", "java", "go", "node"),
+		"model":    completeEntries(modelEntries),
+	}
+	switch c.Name() {
+	case "init":
+		completions["client"] = completeWords("redis", "zookeeper", "etcd", "postgres")
+	case "gen":
+		completions["model"] = completeWords(synth.Models()...)
+	case "suite":
+		c.ValidArgsFunction = orFiles(completeEntries(suiteEntries))
+	}
+	for name, complete := range completions {
 		if c.Flags().Lookup(name) != nil {
 			_ = c.RegisterFlagCompletionFunc(name, complete) // it fails only for an unknown flag
 		}
 	}
+}
+
+// correctBashCompletion makes `faultline completion bash` print a script that can complete lists of faults.
+func correctBashCompletion(root *cobra.Command) {
+	root.InitDefaultCompletionCmd()
+	bash, _, _ := root.Find([]string{"completion", "bash"}) // the call above has added this command
+	bash.RunE = func(c *cobra.Command, _ []string) error {
+		plain, _ := c.Flags().GetBool("no-descriptions") // cobra declares this flag
+		var script strings.Builder
+		if err := root.GenBashCompletionV2(&script, !plain); err != nil {
+			return err
+		}
+		_, err := io.WriteString(c.OutOrStdout(), shell.CompleteLists(script.String()))
+		return err
+	}
+}
+
+func completeWords(words ...string) cobra.CompletionFunc {
+	return func(_ *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		return startingWith(typed, slices.Clone(words)), cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+// orFiles lets the shell offer files if no name matches.
+func orFiles(complete cobra.CompletionFunc) cobra.CompletionFunc {
+	return func(c *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		names, _ := complete(c, args, typed)
+		return names, cobra.ShellCompDirectiveDefault
+	}
+}
+
+// completeWorkload offers the workloads of the built-in system that --system names, and otherwise all.
+func (env *Env) completeWorkload(
+	c *cobra.Command, args []string, typed string,
+) ([]cobra.Completion, cobra.ShellCompDirective) {
+	lab, system := env.Lab, flagOrDefault(c, "system")
+	lab.Systems = slices.DeleteFunc(slices.Clone(lab.Systems), func(s clients.System) bool { return s.Name != system })
+	entries := env.workloadEntries()
+	if cells := lab.Matrix(); len(cells) > 0 && flagOrDefault(c, "client") == "" { // a program brings its own workloads
+		entries = slices.DeleteFunc(entries, func(e entry) bool {
+			return !slices.ContainsFunc(cells, func(x faultline.Cell) bool { return x.Runs && x.Workload == e.Name })
+		})
+	}
+	return completeEntries(func() []entry { return entries })(c, args, typed)
 }
 
 // startingWith returns the completions that begin with typed.
@@ -47,12 +107,6 @@ func (env *Env) environmentEntries() (entries []entry) {
 		entries = append(entries, entry{Name: e.Name})
 	}
 	return entries
-}
-
-// completeSystem offers the built-in systems. If none matches, the shell offers files.
-func (env *Env) completeSystem(c *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	names, _ := completeEntries(env.systemEntries)(c, args, typed)
-	return names, cobra.ShellCompDirectiveDefault
 }
 
 // flagOrDefault returns the value that a flag of c has so far.

@@ -1,6 +1,8 @@
 package command
 
 import (
+	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -33,6 +35,12 @@ func TestShellCompletesNames(t *testing.T) {
 		"run --nemesis pause --opt pause.fo":       "pause.for=",
 		"check --level read-yo":                    "read-your-writes",
 		"list systems zoo":                         "zookeeper",
+		"suite smo":                                "smoke",
+		"init --language ja":                       "java",
+		"init --client zoo":                        "zookeeper",
+		"check --model que":                        "queue",
+		"run --system zookeeper --workload l":      "lock",
+		"run --system kafka --workload l":          "log",
 		"run --system ./my.yaml --opt min-overlap": "min-overlap=",
 	} {
 		out, _ := printed(append([]string{cobra.ShellCompRequestCmd}, strings.Fields(line)...)...)
@@ -45,15 +53,67 @@ func TestShellCompletesNames(t *testing.T) {
 
 func TestLikelyMistakesAreExplained(t *testing.T) {
 	for line, want := range map[string]string{
-		"run --faults partition,kill":               "use --nemesis partition,kill",
-		"hunt --faults kill:leader":                 "use --nemesis kill:leader",
-		"list systems ectd":                         "etcd",
-		"run --level causal --opt level=sequential": "given twice",
-		"run --workload set --level casual":         "causal",
+		"run --faults partition,kill":                        "use --nemesis partition,kill",
+		"hunt --faults kill:leader":                          "use --nemesis kill:leader",
+		"list systems ectd":                                  "etcd",
+		"run --level causal --opt level=sequential":          "given twice",
+		"run --on sim --workload queue --level linearisable": "did you mean linearizable?",
+		"run --workload queue --level causal":                "the workload queue has no levels",
+		"run redis":                                          "use `faultline run --system redis`",
+		"hunt redis":                                         "use `faultline hunt --system redis`",
+		"rnu":                                                "did you mean run?",
+		"open":                                               `"open"; expected one of`,
+		"run --duration 5s":                                  "did you mean --time?",
+		"run --for 10s":                                      "use --time 10s",
+		"run --junit out.xml":                                "runs/latest/junit.xml",
+		"run --html out.html":                                "report --open",
+		"run --workload set --level casual":                  "causal",
 	} {
 		out, code := printed(strings.Fields(line)...)
 		if code != exit.Usage || !strings.Contains(out, want) {
 			t.Errorf("%s: exit %d, %s", line, code, out)
+		}
+	}
+}
+
+// TestBashCompletesAListOfFaults runs the script for bash. A function stands in for the command.
+func TestBashCompletesAListOfFaults(t *testing.T) {
+	script, _ := printed("completion", "bash")
+	answer, _ := printed(cobra.ShellCompRequestCmd, "run", "--nemesis", "partition,ki")
+	answer, _, _ = strings.Cut(answer, "Completion ended") // this goes to standard error
+	script += `
+		faultline() { printf %s "$ANSWER"; }
+		_init_completion() { words=(faultline run --nemesis partition,ki); cword=3; cur=partition,ki; }
+		__start_faultline; echo "${COMPREPLY[@]}"`
+	bash := exec.CommandContext(t.Context(), "bash", "-c", script)
+	bash.Env = append(os.Environ(), "ANSWER="+answer)
+	if out, err := bash.Output(); err != nil || string(out) != "partition,kill\n" {
+		t.Errorf("got %q, %v", out, err)
+	}
+}
+
+func TestShortAnswers(t *testing.T) {
+	for line, want := range map[string]string{
+		"--version":                 " (commit ",
+		"list suites":               "smoke ",
+		"list anomalies stale-read": "  3. Client 2 reads x = 1.\n",
+		"list anomalies G0 --json":  `"causes": "Write locks`,
+	} {
+		if out, code := printed(strings.Fields(line)...); code != 0 || !strings.Contains(out, want) {
+			t.Errorf("%s: exit %d, %s", line, code, out)
+		}
+	}
+}
+
+func TestHelpFitsAPager(t *testing.T) {
+	for _, c := range Root().Commands() {
+		out, _ := printed(c.Name(), "--help")
+		_, flags, _ := strings.Cut(out, "Flags:") // examples are not wrapped, so that they can be pasted
+		description, _, _ := strings.Cut(out, "Usage:")
+		for line := range strings.SplitSeq(description+flags, "\n") {
+			if utf8.RuneCountInString(line) > pipedHelpWidth {
+				t.Errorf("%s: too wide: %s", c.Name(), line)
+			}
 		}
 	}
 }

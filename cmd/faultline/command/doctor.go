@@ -1,19 +1,24 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
 	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/docker/images"
 	"github.com/faultline-dev/faultline/doctor"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/pods/agent"
 )
 
@@ -24,7 +29,7 @@ func newDoctorCmd(env *Env) *cobra.Command {
 		Use:   "doctor",
 		Short: "Check this machine: Docker, images, and which faults are possible",
 		Long: `Doctor checks Docker and lists faultline's images and anything that runs left behind.
-For each environment, it shows which faults are supported and why the others are not.
+For each environment, it shows which faults are supported; --json has all reasons why not.
 It briefly starts two containers to test the kernel.
 
 With --clean it removes what finished runs on this machine left behind. It also removes
@@ -54,7 +59,7 @@ no test can run there.`,
 			if asJSON {
 				return printJSON(env.Stdout, d)
 			}
-			return diagnosis(d).print(env.Stdout, clean)
+			return newDiagnosis(d, env.Faults).print(env.Stdout, clean, env.width())
 		},
 	}
 	cmd.Flags().StringVar(&on, "on", onDocker, "what to check: docker (includes sim and local) or kubernetes")
@@ -64,10 +69,23 @@ no test can run there.`,
 }
 
 // diagnosis adds printing methods to doctor.Diagnosis.
-type diagnosis doctor.Diagnosis
+type diagnosis struct {
+	doctor.Diagnosis
 
-func (d diagnosis) print(w io.Writer, clean bool) error {
-	p := &printer{w: w}
+	// forKubernetes has the faults that act on pods, and so work in no other environment.
+	forKubernetes map[string]bool
+}
+
+func newDiagnosis(d doctor.Diagnosis, faults []nemesis.Fault) diagnosis {
+	forKubernetes := map[string]bool{}
+	for _, f := range faults {
+		forKubernetes[f.Name] = f.Pods
+	}
+	return diagnosis{d, forKubernetes}
+}
+
+func (d diagnosis) print(w io.Writer, clean bool, width int) error {
+	p := &printer{w: w, width: width}
 	if e := d.Engine; e != nil {
 		p.line("engine   %s %s, API %s, %s/%s, at %s", e.Name, e.Version, e.API, e.OS, e.Arch, e.Host)
 		if e.Tunnel {
@@ -94,7 +112,27 @@ func (d diagnosis) print(w io.Writer, clean bool) error {
 	case len(d.Left) == 0 && len(d.Removed) == 0:
 		p.line("No leftovers of runs in Docker.")
 	}
+	p.line("")
+	p.line("%s", d.answer())
 	return p.err
+}
+
+// answer says in one or two sentences what this machine can test.
+func (d diagnosis) answer() string {
+	if d.Missing[onDocker] != "" {
+		return "Partly ready: the bundled stores and system files run without Docker. " +
+			"Other systems need Docker or Podman."
+	}
+	var lacking []string
+	for _, a := range d.Faults {
+		if a.Environments[onDocker] != "" && !d.forKubernetes[a.Fault] {
+			lacking = append(lacking, a.Fault)
+		}
+	}
+	if len(lacking) > 0 {
+		return "Ready, but these faults do not work in Docker here: " + phrase.List(lacking) + "."
+	}
+	return "Ready: all faults for containers work in Docker."
 }
 
 func (d diagnosis) printImages(p *printer) {
@@ -113,10 +151,11 @@ func (d diagnosis) printImages(p *printer) {
 		p.line("image    %s, %d MB", i.Ref, i.Bytes>>20)
 	}
 	if n := len(stale); n > 0 {
-		p.line("stale    %d images of other builds of faultline, %d MB; `faultline doctor --clean` removes them", n, sum(stale))
+		p.line("stale    %s of other builds of faultline, %d MB; `faultline doctor --clean` removes them",
+			phrase.Plural(n, "image"), sum(stale))
 	}
 	if n := len(d.RemovedImages); n > 0 {
-		p.line("removed  %d images of other builds of faultline, %d MB", n, sum(d.RemovedImages))
+		p.line("removed  %s of other builds of faultline, %d MB", phrase.Plural(n, "image"), sum(d.RemovedImages))
 	}
 }
 
@@ -135,7 +174,7 @@ func printItems(p *printer, word string, items []docker.Item) {
 	for _, run := range runs {
 		var parts []string
 		for _, kind := range slices.Sorted(maps.Keys(by[run])) {
-			parts = append(parts, fmt.Sprintf("%d %ss", by[run][kind], kind))
+			parts = append(parts, phrase.Plural(by[run][kind], kind))
 		}
 		state := map[docker.Fate]string{
 			docker.Alive: "which is running", docker.Gone: "which has ended", docker.Unknown: "which ran on another machine, in a container or before the last boot",
@@ -145,22 +184,27 @@ func printItems(p *printer, word string, items []docker.Item) {
 }
 
 func (d diagnosis) printKernel(p *printer) {
+	abilities := map[string]string{
+		agent.FeatureCut: "cut links", agent.FeatureLoss: "drop packets", agent.FeatureQueue: "delay packets",
+		agent.FeatureCopy: "duplicate and corrupt packets", "clock": "change clocks", "fuse": "make disks fail",
+	}
 	var have, lack []string
 	for _, k := range slices.Sorted(maps.Keys(d.Kernel)) {
 		if k == agent.FeatureNetem {
 			continue
 		}
+		ability := cmp.Or(abilities[k], k)
 		if why := d.Kernel[k]; why != "" {
-			lack = append(lack, k+" ("+why+")")
+			lack = append(lack, ability+" ("+why+")")
 		} else {
-			have = append(have, k)
+			have = append(have, ability)
 		}
 	}
 	if len(have) > 0 {
-		p.line("kernel   has %s", strings.Join(have, ", "))
+		p.line("kernel   can %s", strings.Join(have, ", "))
 	}
 	if len(lack) > 0 {
-		p.line("         lacks %s", strings.Join(lack, ", "))
+		p.line("kernel   cannot %s", strings.Join(lack, ", "))
 	}
 	if why, asked := d.Kernel[agent.FeatureNetem]; asked {
 		by := "the kernel (netem), and corrupted by faultline's agents"
@@ -175,7 +219,7 @@ func (d diagnosis) printFaults(p *printer) {
 	environments := []string{onSim, onLocal, onDocker}
 	t := tabwriter.NewWriter(p, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "fault\t"+strings.Join(environments, "\t"))
-	var why []string
+	var why, pods []string
 	for _, a := range d.Faults {
 		cells := []string{a.Fault}
 		for _, w := range environments {
@@ -184,12 +228,12 @@ func (d diagnosis) printFaults(p *printer) {
 				continue
 			}
 			cells = append(cells, "no")
-			if d.Missing[w] != "" {
-				continue
-			}
-			if text := fmt.Sprintf("%s on %s: %s", a.Fault, w, a.Environments[w]); !slices.Contains(why, text) {
-				why = append(why, text)
-			}
+		}
+		switch reason := a.Environments[onDocker]; {
+		case d.forKubernetes[a.Fault]:
+			pods = append(pods, a.Fault)
+		case reason != "" && d.Missing[onDocker] == "": // the simulator and local processes are the same everywhere
+			why = append(why, fmt.Sprintf("%s on %s: %s", a.Fault, onDocker, reason))
 		}
 		fmt.Fprintln(t, strings.Join(cells, "\t"))
 	}
@@ -202,12 +246,16 @@ func (d diagnosis) printFaults(p *printer) {
 	for _, text := range why {
 		p.line("%s", text)
 	}
+	if len(pods) > 0 {
+		p.line("Only for Kubernetes, with --target: %s.", phrase.List(pods))
+	}
 }
 
 // printer is a writer that remembers its first error, so that callers check it only once.
 type printer struct {
-	w   io.Writer
-	err error
+	w     io.Writer
+	width int // of the terminal, or 0
+	err   error
 }
 
 // Write implements io.Writer.
@@ -219,4 +267,15 @@ func (p *printer) Write(b []byte) (int, error) {
 	return n, err
 }
 
-func (p *printer) line(format string, args ...any) { fmt.Fprintf(p, format+"\n", args...) }
+// line prints a line. If it is too wide for the terminal, the rest stands below the text after its label.
+func (p *printer) line(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if p.width == 0 || utf8.RuneCountInString(text) < p.width {
+		fmt.Fprintln(p, text)
+		return
+	}
+	label := labelOfLine.FindString(text)
+	hang(p, label, text[len(label):], p.width)
+}
+
+var labelOfLine = regexp.MustCompile(`^\w+  +`)

@@ -1,13 +1,17 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
 
 // A helpGroup is a heading of --help, with the names of the commands or flags below it, in their order.
@@ -49,6 +53,25 @@ func flagGroups() []helpGroup {
 	}
 }
 
+// pipedHelpWidth is the width of --help in a pipe, which usually leads to a pager.
+const pipedHelpWidth = 100
+
+func (env *Env) helpWidth() int { return cmp.Or(env.width(), pipedHelpWidth) }
+
+// printHelp prints the description of a command and its usage. It wraps the paragraphs that are too wide again.
+func (env *Env) printHelp(c *cobra.Command, _ []string) {
+	w, width := c.OutOrStdout(), env.helpWidth()
+	tooWide := func(line string) bool { return utf8.RuneCountInString(line) >= width }
+	for paragraph := range strings.SplitSeq(strings.TrimSpace(cmp.Or(c.Long, c.Short)), "\n\n") {
+		isList := strings.Contains("\n"+paragraph, "\n ") || strings.Contains(paragraph, "\t")
+		if !isList && slices.ContainsFunc(strings.Split(paragraph, "\n"), tooWide) {
+			paragraph = strings.Join(phrase.Wrap(paragraph, width-1), "\n")
+		}
+		fmt.Fprintf(w, "%s\n\n", paragraph)
+	}
+	fmt.Fprint(w, c.UsageString())
+}
+
 // printUsage prints the part of --help after the description, with commands and flags in groups.
 // It replaces cobra's template, which can neither group flags nor keep the order of commands.
 func (env *Env) printUsage(c *cobra.Command) error {
@@ -60,8 +83,8 @@ func (env *Env) printUsage(c *cobra.Command) error {
 	if c.HasExample() {
 		fmt.Fprintf(w, "\nExamples:\n%s\n", c.Example)
 	}
-	printCommands(w, c, env.width())
-	printFlags(w, c, env.width())
+	printCommands(w, c, env.helpWidth())
+	printFlags(w, c, env.helpWidth())
 	if c.HasAvailableSubCommands() {
 		fmt.Fprintf(w, "\n`%s COMMAND --help` describes a command.\n", c.CommandPath())
 	}

@@ -68,6 +68,10 @@ crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be
 			if err := f.parse(env); err != nil {
 				return err
 			}
+			if !cmd.Flags().Changed("system") && !f.silent() {
+				hang(env.Stderr, "", "Without --system, this hunts in faultline's own Raft store. To hunt in another "+
+					"system, add a flag such as --system redis; `faultline list systems` shows all.", env.width())
+			}
 			if !cmd.Flags().Changed("for") {
 				f.limits.For = 0 // the default depends on what is hunted
 			}

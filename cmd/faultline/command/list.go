@@ -13,9 +13,11 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/auto"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
-	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly/guide"
+	"github.com/faultline-dev/faultline/internal/facts/checks"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/suites"
 )
 
 // entry is one line of a list.
@@ -26,6 +28,8 @@ type entry struct {
 	Options []options.Option `json:"options,omitempty"`
 	// Versions are examples of supported versions, the default first.
 	Versions []string `json:"versions,omitempty"`
+	// Guide explains an anomaly.
+	Guide *guide.Entry `json:"guide,omitempty"`
 }
 
 func newListCmd(env *Env) *cobra.Command {
@@ -33,9 +37,10 @@ func newListCmd(env *Env) *cobra.Command {
 		Use:   "list",
 		Short: "List systems, workloads, faults, levels, options and more",
 		Example: `  faultline list systems
-  faultline list systems etcd     with its versions and options
+  faultline list systems etcd           with its versions and options
   faultline list faults partition
-  faultline list options          those of a run and of its environment
+  faultline list anomalies stale-read   with an example, its usual causes and the next step
+  faultline list options                those of a run and of its environment
   faultline list bugs --json`,
 		RunE: noSubcommand,
 		Args: noArgs,
@@ -50,6 +55,7 @@ func newListCmd(env *Env) *cobra.Command {
 		{"levels", "level", "consistency models and isolation levels for --level", levelEntries},
 		{"options", "group of options", "options of a run and of each environment", env.runEntries},
 		{"anomalies", "anomaly", "anomalies, the most serious first, with the rule that each violates", anomalyEntries},
+		{"suites", "suite", "bundled suites, which `faultline suite NAME` runs", suiteEntries},
 		{"checkers", "checker", "checkers that analyze a run", env.checkerEntries},
 		{"models", "model", "kinds of data for `faultline check --model`", modelEntries},
 	} {
@@ -82,19 +88,9 @@ func (env *Env) systemEntries() []entry {
 
 // checkerEntries returns the general checkers, followed by those of specific workloads.
 func (env *Env) checkerEntries() []entry {
-	es := []entry{
-		{Name: "linear", Doc: "linearizability of every key, with a witness for each violation"},
-		{Name: "level", Doc: "the consistency model that --opt level names, for registers, caches, sets and counters"},
-		{Name: "ladder", Doc: "which consistency models hold, from linearizable to eventual, and how stale reads were"},
-		{Name: "stats", Doc: "number and latency of operations, by kind and node"},
-		{Name: "power", Doc: "test coverage: whether operations succeeded, faults took effect and written values were read"},
-		{Name: "logs", Doc: "panics, fatal errors, data races and corruption in the nodes' logs"},
-		{Name: "observed", Doc: "anomalies that faultline saw directly in the nodes during the run"},
-		{Name: "recovery", Doc: "whether all nodes recover after the last fault was reverted"},
-		{Name: "diverged", Doc: "whether all nodes return the same data after the last write"},
-		{Name: "versions", Doc: "whether the version numbers in replies agree with the order of changes"},
-		{Name: "znodes", Doc: "the watches of ZooKeeper, in runs with --workload watch"},
-		{Name: "tracking", Doc: "the invalidations of Redis's client-side caching, in runs with --workload watch"},
+	var es []entry
+	for _, c := range checks.General() {
+		es = append(es, entry{Name: c.Name, Doc: c.Doc})
 	}
 	users := map[string][]string{}
 	for _, w := range env.Workloads {
@@ -125,10 +121,11 @@ func (env *Env) runEntries() []entry {
 	return es
 }
 
-func anomalyEntries() []entry {
+func suiteEntries() []entry {
 	var es []entry
-	for _, name := range anomaly.Names() {
-		es = append(es, entry{Name: name, Doc: anomaly.Of(name).Promise})
+	for _, name := range suites.Names() {
+		s, _ := suites.Open(name) // a file of the same name may be invalid; `faultline suite` then says why
+		es = append(es, entry{Name: name, Doc: s.Description})
 	}
 	return es
 }

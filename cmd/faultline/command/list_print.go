@@ -32,6 +32,8 @@ func (l listing) command(env *Env, asJSON *bool) *cobra.Command {
 				return err
 			case *asJSON:
 				return printJSON(env.Stdout, entries)
+			case len(names) > 0 && entries[0].Guide != nil:
+				printDetails(env.Stdout, entries, env.width())
 			case env.width() == 0:
 				return printTable(env.Stdout, entries)
 			case len(names) == 0:
@@ -96,13 +98,23 @@ func (l listing) printOverview(w io.Writer, entries []entry, width int) {
 		fmt.Fprintln(w)
 		hang(w, "", fmt.Sprintf("Add a name to see its options: faultline list %s %s", l.name, entries[i].Name), width)
 	}
+	if len(entries) > 0 && entries[0].Guide != nil {
+		fmt.Fprintln(w)
+		hang(w, "", "Add a name to see an example and the usual causes: faultline list anomalies stale-read", width)
+	}
 }
 
-// printDetails prints the entries with their versions, variants and options.
+// printDetails prints the entries with their versions, variants, options and guides.
 func printDetails(w io.Writer, entries []entry, width int) {
 	const indent = "      "
-	for _, e := range entries {
+	for i, e := range entries {
+		if i > 0 && e.Guide != nil {
+			fmt.Fprintln(w)
+		}
 		hang(w, e.Name+"  ", e.Doc, width)
+		if e.Guide != nil {
+			printGuide(w, e.Guide, width)
+		}
 		if len(e.Versions) > 0 {
 			hang(w, "  --version ", strings.Join(e.Versions, ", "), width)
 		}

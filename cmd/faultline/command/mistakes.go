@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/exit"
@@ -59,10 +61,13 @@ func onlyOnce(flags *pflag.FlagSet) {
 
 // flagMistake returns an error that explains a wrong flag: which flag, which value, and what is
 // expected.
-func flagMistake(flags *pflag.FlagSet, err error) error {
+func flagMistake(cmd *cobra.Command, err error) error {
 	if e, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		if hint := flagHint(cmd.Name(), e.GetSpecifiedName()); hint != "" {
+			return fmt.Errorf("%w (%s)", err, hint)
+		}
 		var names []string
-		flags.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
+		cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
 		if near := options.Nearest(e.GetSpecifiedName(), names); near != "" {
 			return fmt.Errorf("%w (did you mean --%s?)", err, near)
 		}
@@ -91,6 +96,47 @@ func flagMistake(flags *pflag.FlagSet, err error) error {
 		}
 	}
 	return fmt.Errorf("--%s %s: %w", name, value, cause)
+}
+
+// flagHint returns advice for a flag that users expect from other tools or other commands, or "".
+func flagHint(command, flag string) string {
+	return map[string]string{
+		"run --duration":  "did you mean --time?",
+		"hunt --duration": "did you mean --for?",
+		"run --junit":     "each run writes junit.xml into its folder, such as runs/latest/junit.xml",
+		"run --html":      "each run writes index.html into its folder; `faultline report --open` opens the latest",
+		"hunt --html":     "each hunt writes index.html into its folder; `faultline report --open` opens the latest",
+	}[command+" --"+flag]
+}
+
+// seedsMistake returns an error for a flag of `run` that needs --seeds.
+func seedsMistake(flags *pflag.FlagSet) error {
+	const advice = "works only with a range of seeds; add --seeds, like --seeds 1..1000"
+	switch {
+	case flags.Changed("for"):
+		return exit.Usagef("--for %s. To set the length of one run, use --time %s", advice, flags.Lookup("for").Value)
+	case flags.Changed("shard"):
+		return exit.Usagef("--shard %s", advice)
+	}
+	return nil
+}
+
+// levelMistake returns an error for a misspelt level. It does not depend on the workload, which a seed may choose.
+func levelMistake(t faultline.Test) error {
+	level := t.Options["level"]
+	name, _, _ := strings.Cut(level, ":")
+	var names []string
+	for _, e := range levelEntries() {
+		known, _, _ := strings.Cut(e.Name, ":")
+		names = append(names, known)
+	}
+	near := options.Nearest(name, names)
+	_, notIsolation := txn.ParseLevel(level) // it also knows the names of other tools
+	hasOwnOptions := systemfile.Is(t.System)
+	if near == "" || strings.EqualFold(near, strings.TrimSpace(name)) || notIsolation == nil || hasOwnOptions {
+		return nil
+	}
+	return exit.Usagef("unknown level %q; did you mean %s? `faultline list levels` shows all", level, near)
 }
 
 // warnOfMistakes warns of flags that are valid, but probably not what the user meant.
@@ -142,6 +188,11 @@ func extraArgument(env *Env, cmd *cobra.Command, args []string) error {
 			return exit.Usagef("separate faults with commas: --nemesis %s", shell.Quote(strings.Join(strings.FieldsFunc(
 				f.Value.String()+" "+strings.Join(args, " "), func(r rune) bool { return r == ' ' || r == ',' }), ",")))
 		}
+	}
+	isSystem := slices.Contains(namesOf(env.systemEntries()), args[0]) || systemfile.Is(args[0])
+	if f := cmd.Flags().Lookup("system"); f != nil && !f.Changed && isSystem {
+		return exit.Usagef("unexpected argument %q; to test that system, use `%s --system %s`",
+			args[0], cmd.CommandPath(), shell.Quote(args[0]))
 	}
 	return exit.Usagef("unexpected argument %q; `%s` takes only flags, see `%[2]s --help`", args[0], cmd.CommandPath())
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly/guide"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -93,10 +94,19 @@ func meaningOf(o options.Option) string {
 
 func anomaliesPage() string {
 	var b strings.Builder
-	b.WriteString("# Anomalies\n\n`make docs` generates this page, and `faultline list anomalies` prints the same. The most serious come first.\n" +
-		"\n| anomaly | the rule that it violates |\n|---|---|\n")
+	b.WriteString("# Anomalies\n\n`make docs` generates this page, and `faultline list anomalies NAME` prints the same. The most serious come first.\n" +
+		"Each anomaly has the rule that it violates, and a tiny history that shows it. " + guide.HowToRead + "\n\n")
+	var links []string
 	for _, e := range anomalyEntries() {
-		fmt.Fprintf(&b, "| `%s` | %s |\n", e.Name, tableCell(e.Doc))
+		links = append(links, fmt.Sprintf("[%s](#%s)", e.Name, strings.ToLower(e.Name)))
+	}
+	b.WriteString(strings.Join(links, " ·\n") + "\n")
+	for _, e := range anomalyEntries() {
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n", e.Name, e.Doc)
+		for i, step := range e.Guide.Example {
+			fmt.Fprintf(&b, "%d. %s\n", i+1, step)
+		}
+		fmt.Fprintf(&b, "\n%s\n\n**Usual causes.** %s\n\n**Next step.** %s\n", e.Guide.Why, e.Guide.Causes, e.Guide.Next)
 	}
 	return b.String()
 }

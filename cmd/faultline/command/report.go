@@ -2,61 +2,112 @@ package command
 
 import (
 	"fmt"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
+	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
+type reportFlags struct{ annotations, quiet, verbose, open bool }
+
 func newReportCmd(env *Env) *cobra.Command {
-	var annotations, quiet bool
+	var f reportFlags
 	c := &cobra.Command{
-		Use:   "report RUN…",
-		Short: "Write a run's reports again: index.html, junit.xml, summary.md",
-		Long: `Report writes the reports of a run again from the results in its folder, and prints the
-summary. It does not check the history again: the verdict stays the same.`,
+		Use:   "report RUN|HUNT…",
+		Short: "Show the result of a run or a hunt again, or open its report in a browser",
+		Long: `Report prints the result of a run or a hunt from its folder, and writes its reports again:
+index.html, and for a run also junit.xml and summary.md. It does not check the history
+again: the verdict stays the same.
+
+--open shows index.html with the program in $BROWSER, or with the desktop's browser. It
+needs no folder, and then opens runs/latest.`,
 		Example: `  faultline report runs/latest
+  faultline report --open                         the latest run or hunt, in a browser
   faultline report --annotations runs/latest      findings as a CI service shows them`,
-		Args: cobra.MinimumNArgs(1),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if f.open {
+				return nil
+			}
+			return cobra.MinimumNArgs(1)(cmd, args)
+		},
 		RunE: func(_ *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				args = []string{filepath.Join("runs", "latest")}
+			}
 			_, stop := env.watchInput(args...)
 			defer stop()
 			for _, path := range args {
-				if err := writeReports(env, path, annotations, quiet); err != nil {
+				if err := f.report(env, path); err != nil {
 					return err
 				}
 			}
 			return nil
 		},
 	}
-	c.Flags().BoolVar(&annotations, "annotations", false, "print the findings as annotations for a CI service instead of text")
-	c.Flags().BoolVar(&quiet, "quiet", false, "print nothing")
+	flags := c.Flags()
+	flags.BoolVar(&f.open, "open", false, "open the report in a browser")
+	flags.BoolVar(&f.annotations, "annotations", false,
+		"print the findings as annotations for a CI service instead of text")
+	flags.BoolVar(&f.quiet, "quiet", false, "print nothing")
+	flags.BoolVar(&f.verbose, "verbose", false, verboseDoc)
 	return c
 }
 
-func writeReports(env *Env, path string, annotations, quiet bool) error {
-	f, err := rundir.Open(path)
+func (f reportFlags) report(env *Env, path string) error {
+	write := f.reportRun
+	if hunt.Is(path) {
+		write = f.reportHunt
+	}
+	folder, err := write(env, path)
+	if err != nil || !f.open {
+		return err
+	}
+	return env.openInBrowser(filepath.Join(folder, rundir.IndexFile))
+}
+
+// reportRun writes and prints the reports of a run, and returns its folder.
+func (f reportFlags) reportRun(env *Env, path string) (string, error) {
+	folder, err := rundir.Open(path)
 	if err != nil {
-		return &exit.Error{Code: exit.Usage, Err: err}
+		return "", &exit.Error{Code: exit.Usage, Err: err}
 	}
-	s, err := reports.Read(f)
+	s, err := reports.Read(folder)
 	if s.Results.Format == 0 {
-		return &exit.Error{Code: exit.Usage, Err: err}
+		return "", &exit.Error{Code: exit.Usage, Err: err}
 	}
-	if e := reports.RenderSource(f, s); e != nil {
-		return e
+	if e := reports.RenderSource(folder, s); e != nil {
+		return "", e
 	}
 	if err != nil {
 		fmt.Fprintf(env.Stderr, "faultline: the reports are incomplete: %s\n", plain.Lines(err.Error()))
 	}
 	switch {
-	case annotations:
-		return reports.WriteAnnotations(env.Stdout, s.Results)
-	case quiet:
-		return nil
+	case f.annotations:
+		return folder.Path, reports.WriteAnnotations(env.Stdout, s.Results)
+	case f.quiet:
+		return folder.Path, nil
 	}
-	return reports.Text(env.Stdout, s.Results, s.History, reports.TextOptions{Folder: f.Path, Color: env.color(), Width: env.width()})
+	o := env.textOptions(f.verbose)
+	o.Folder = folder.Path
+	return folder.Path, reports.Text(env.Stdout, s.Results, s.History, o)
+}
+
+// reportHunt writes the page of a hunt and prints its summary, and returns its folder.
+func (f reportFlags) reportHunt(env *Env, path string) (string, error) {
+	if f.annotations {
+		return "", exit.Usagef("--annotations needs a run, but %s is a hunt; name the run of one of its findings", path)
+	}
+	s, err := hunt.Open(path)
+	if err != nil {
+		return "", &exit.Error{Code: exit.Usage, Err: err}
+	}
+	if err := s.WritePage(); err != nil || f.quiet {
+		return s.Folder, err
+	}
+	return s.Folder, s.WriteText(env.Stdout)
 }

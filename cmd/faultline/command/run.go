@@ -40,7 +40,14 @@ func (v *view) add(f *pflag.FlagSet) {
 // addOne adds the flags of a command that prints the result of one run.
 func (v *view) addOne(f *pflag.FlagSet) {
 	v.add(f)
-	f.BoolVar(&v.verbose, "verbose", false, "on a terminal, also print the faults, checks and models of a valid run")
+	f.BoolVar(&v.verbose, "verbose", false, verboseDoc)
+}
+
+const verboseDoc = "on a terminal, print the full text, with the witnesses, faults, checks and models"
+
+// textOptions returns the options for the text of a result on standard output.
+func (env *Env) textOptions(verbose bool) reports.TextOptions {
+	return reports.TextOptions{Color: env.color(), Width: env.width(), Brief: env.width() > 0 && !verbose}
 }
 
 // silent reports whether no progress is shown.
@@ -79,6 +86,9 @@ under partitions and kills; that needs neither Docker nor root.`,
 			if t.Options, err = parseOpts(opts); err != nil {
 				return err
 			}
+			if err := levelMistake(t); err != nil {
+				return err
+			}
 			if !cmd.Flags().Changed("seed") {
 				t.Seed = rand.Uint64N(faultline.SeedLimit)
 			}
@@ -88,10 +98,8 @@ under partitions and kills; that needs neither Docker nor root.`,
 			if many.seeds != "" {
 				return runSeeds(cmd.Context(), env, v, t, many)
 			}
-			for _, name := range []string{"for", "shard"} {
-				if cmd.Flags().Changed(name) {
-					return exit.Usagef("--%s works only with a range of seeds; add --seeds, like --seeds 1..1000", name)
-				}
+			if err := seedsMistake(cmd.Flags()); err != nil {
+				return err
 			}
 			var job faultline.Job
 			_, stop := env.watchInput(t.Plan)
@@ -183,7 +191,7 @@ func (env *Env) lab(v view, prints harness.Note) (l faultline.Lab, end func()) {
 func (env *Env) show(v view, t *faultline.Test, perform func(faultline.Lab) (faultline.Run, error)) error {
 	l, end := env.lab(v, harness.Note{JSON: v.json, Text: !v.json})
 	if t != nil && !v.silent() {
-		fmt.Fprintf(env.Stderr, "seed %d: %s\n", t.Seed, *t)
+		hang(env.Stderr, "", fmt.Sprintf("seed %d: %s", t.Seed, *t), env.width())
 	}
 	run, err := perform(l)
 	end()
@@ -219,8 +227,8 @@ func printEnd(env *Env, v view, path string, res rundir.Results) (err error) {
 			h = nil // without the history, the text contains no drawing of the witness
 		}
 	}
-	o := reports.TextOptions{Folder: folder.Path, Color: env.color(), Width: env.width()}
-	o.Brief = o.Width > 0 && !v.verbose
+	o := env.textOptions(v.verbose)
+	o.Folder = folder.Path
 	return errors.Join(err, reports.Text(env.Stdout, res, h, o))
 }
 

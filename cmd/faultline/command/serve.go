@@ -28,8 +28,9 @@ func newServeCmd(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "serve [DIR]",
 		Short: "Browse, search, compare and check runs in a web page",
-		Long: `Serve shows the runs in a folder (default: runs/) as web pages until it is interrupted.
-By default it can be reached only from this machine and does not change any file.`,
+		Long: `Serve shows the runs and hunts in a folder (default: runs/) as web pages until it is
+interrupted. By default it can be reached only from this machine and does not change
+any file.`,
 		Example: `  faultline serve
   faultline serve --listen 127.0.0.1:9000 --write ci-runs/`,
 		Args: cobra.MaximumNArgs(1),

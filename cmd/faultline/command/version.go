@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"io"
 	"runtime"
 
 	"github.com/spf13/cobra"
@@ -14,10 +15,13 @@ func newVersionCmd(env *Env) *cobra.Command {
 		Use:     "version",
 		Short:   "Print the version, the commit and the Go version it was built with",
 		Example: "  faultline version",
-		RunE: func(*cobra.Command, []string) error {
-			v, c := build.Version()
-			_, err := fmt.Fprintf(env.Stdout, "faultline %s (commit %s, %s %s/%s)\n", v, c, runtime.Version(), runtime.GOOS, runtime.GOARCH)
-			return err
-		},
+		RunE:    func(*cobra.Command, []string) error { return printVersion(env.Stdout) },
 	}
+}
+
+func printVersion(w io.Writer) error {
+	v, c := build.Version()
+	_, err := fmt.Fprintf(w, "faultline %s (commit %s, %s %s/%s)\n",
+		v, c, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	return err
 }

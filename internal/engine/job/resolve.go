@@ -159,7 +159,8 @@ func newSetting(sub subject, t spec.Test, environments []clients.Environment) (s
 	s.budget.Memory, _ = options.ParseSize(t.CheckMemory) // validated above
 	_, others := nemesis.Split(t.Options)                 // the options of faults are resolved together with the faults
 	hasLevels := s.workload.Data != "" || s.workload.Name == "cache-aside"
-	if isLevel := func(o options.Option) bool { return o.Name == "level" }; hasLevels && slices.ContainsFunc(s.system.Options, isLevel) {
+	isLevel := func(o options.Option) bool { return o.Name == "level" }
+	if hasLevels && slices.ContainsFunc(s.system.Options, isLevel) {
 		s.workload.Options = slices.DeleteFunc(slices.Clone(s.workload.Options), isLevel) // a user's system may be older than this option
 	}
 	common := slices.Concat(s.workload.Options, spec.RunOptions(), s.on.Options, s.on.Params)
@@ -168,7 +169,12 @@ func newSetting(sub subject, t spec.Test, environments []clients.Environment) (s
 			return s, fmt.Errorf("%s: rename the option %s, because the workload %s or the run has an option with the same name", s.system.File, o.Name, s.workload.Name)
 		}
 	}
-	if _, err := options.Resolve(slices.Concat(s.system.Options, common), others); err != nil {
+	known := slices.Concat(s.system.Options, common)
+	if level := others["level"]; level != "" && !slices.ContainsFunc(known, isLevel) {
+		return s, fmt.Errorf("--level %s: the workload %s has no levels; omit it, or choose another --workload, "+
+			"such as register", level, s.workload.Name)
+	}
+	if _, err := options.Resolve(known, others); err != nil {
 		return s, fmt.Errorf("--opt: %w%s", err, s.elsewhere(environments))
 	}
 	s.own, s.sysOpts, s.workOpts = spec.Subset(spec.RunOptions(), others), spec.Subset(s.system.Options, t.Options), spec.Subset(s.workload.Options, t.Options)

@@ -26,6 +26,7 @@ import (
 	"github.com/spf13/cobra/doc"
 
 	"github.com/faultline-dev/faultline/cmd/faultline/command"
+	"github.com/faultline-dev/faultline/internal/base/shell"
 )
 
 func main() {
@@ -121,7 +122,12 @@ func (r *release) documents() ([]file, error) {
 	}
 	root := command.Root()
 	for name, generate := range map[string]func(*bytes.Buffer) error{
-		"faultline.bash": func(b *bytes.Buffer) error { return root.GenBashCompletionV2(b, true) },
+		"faultline.bash": func(b *bytes.Buffer) error {
+			var script strings.Builder
+			err := root.GenBashCompletionV2(&script, true)
+			b.WriteString(shell.CompleteLists(script.String()))
+			return err
+		},
 		"_faultline":     func(b *bytes.Buffer) error { return root.GenZshCompletion(b) },
 		"faultline.fish": func(b *bytes.Buffer) error { return root.GenFishCompletion(b, true) },
 	} {

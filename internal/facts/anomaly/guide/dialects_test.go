@@ -399,7 +399,7 @@ func apiSentences() sentences {
 
 func nodeSentences() sentences {
 	return sentences{
-		`n1 logs "(.*)"`:                          func(s *script, m []string) { s.log += m[1] + "\n" },
+		`n1 logs "(.*)"`: func(s *script, m []string) { s.log += m[1] + "\n" },
 		`n1 is killed, and its fault is reverted`: func(s *script, _ []string) { s.fault("kill", "one") },
 		`n1 is started (\d) times, and exits each time`: func(s *script, m []string) {
 			starts := int(number(m[1]))
