@@ -56,12 +56,15 @@ func dataBugs() []clients.Risk {
 	}
 	gapInRead := gap // without a sync, any read may be stale
 	gapInRead.Options, gapInRead.Anomalies = "reads=sync", "stale-read"
+	gapInQuorumRead := gapInRead
+	gapInQuorumRead.Options = "reads=quorum"
 	return []clients.Risk{
 		{
 			Reference: "ZOOKEEPER-1675", Anomalies: "stale-read",
 			Options: "reads=sync", Needs: cause.OtherServer + " " + cause.RecentValue,
 			Text: "At the leader, sync does not wait for the writes that followers have already applied. " +
-				"So a read after it can miss a write of the last milliseconds (ZOOKEEPER-1675).",
+				"So a read after it can miss a write of the last milliseconds (ZOOKEEPER-1675). " +
+				"--opt reads=quorum avoids this.",
 		},
 		{
 			// The change for ZOOKEEPER-4785 has fixed it.
@@ -70,6 +73,12 @@ func dataBugs() []clients.Risk {
 			Text: "A follower stores a new epoch before the writes that it has missed. " +
 				"If it dies in between, it can win the next election and truncate them (ZOOKEEPER-4643).",
 		},
-		gap, gapInRead,
+		gap, gapInRead, gapInQuorumRead,
+		{
+			Reference: "zookeeper-renewed-ttl-znode", Anomalies: "early-eviction", Options: "ttl-znode=reused",
+			Quote: "to live, so it had to last", // a value without a TTL is in no such znode
+			Text: "The leader lists the expired znodes, and then deletes them without looking at their times again. " +
+				"So it can delete a znode that a client has just modified. --opt ttl-znode=fresh avoids this.",
+		},
 	}
 }

@@ -22,7 +22,7 @@ import (
 type Client struct {
 	session *session
 	driver  *zk.Conn // of session
-	sync    bool     // sync before each read, so that the server catches up with the leader
+	reads   string   // value of the option "reads"
 	limit   time.Duration
 	recipe  string // lock recipe
 	closed  sync.Once
@@ -109,7 +109,7 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 		return fail(err)
 	}
 	return &Client{
-		session: own, driver: own.driver, sync: t.Options.String("reads") == readSync, limit: t.Timeout,
+		session: own, driver: own.driver, reads: t.Options.String("reads"), limit: t.Timeout,
 		recipe: t.Options.String("recipe"), style: offer().Style(t.Options), watcher: newWatcher(t),
 		further: &further{target: t, kept: map[*ticket]*pipeline{}},
 	}, nil

@@ -11,15 +11,18 @@ func guide() clients.Guide {
 		Changed: changes,
 		Requests: map[string]string{
 			"": "Each client has one session with one server. A version in this report is a znode's mzxid.",
-			"register": "Read: getData, with reads=sync after a sync of the root. Write: setData, or create for a new key. " +
+			"register": "Read: getData; with reads=sync after a sync of the root, with reads=quorum after a write. " +
+				"Write: setData, or create for a new key. " +
 				"Compare-and-set: getData, and then setData with the version that it returned.",
+			"cache": "A key is a persistent znode. Set: createTTL of a child with the value, and then setData of " +
+				"the key with the child's path. Get: getData of the key and of that child. Delete: setData without data.",
 			"lock": "A lock is an ephemeral znode. The data under the lock is read after a sync.",
 			"watch": "Clients speak the protocol themselves. Write: setData, or create for a missing znode. Move: the client drops its connection, " +
 				"and sends its last zxid and its watches to the next server. Events are listed with the reply that follows them.",
 		},
 		Risks: append(bugs(), []clients.Risk{
 			{Options: "reads=local", Needs: cause.OtherServer, Anomalies: "stale-read", Text: "A server answers reads from its own data. ZooKeeper documents that this may be stale. " +
-				"A sync before each read makes it rare."},
+				"A sync before each read makes it rare, and a write (reads=quorum) prevents it."},
 			{Needs: cause.LeaseEnd, Anomalies: "double-hold lost-update-under-lock", Text: "A session can expire before its client notices, and the client's ephemeral znodes are then deleted. " +
 				"So the lock alone does not protect a resource."},
 		}...),

@@ -28,6 +28,9 @@ func changes(o options.Values, nodes int) []clients.Setting {
 		"tickTime": "3000, or 2000 in the sample configuration", "initLimit": "10", "syncLimit": "5", "4lw.commands.whitelist": "srvr",
 		"admin.enableServer": "true", "quorumListenOnAllIPs": "false", "maxClientCnxns": "60", "standaloneEnabled": "true", "reconfigEnabled": "false",
 	}).In("=", settings(o, nodes)...)
+	if ttlCheck(o) != "" {
+		all = append(all, clients.Setting{Name: ttlCheckProperty, Value: ttlCheck(o), Default: "60000"})
+	}
 	return append(all,
 		clients.Setting{Name: "-Dzookeeper.DigestAuthenticationProvider.superDigest", Value: superUser + ":…", Default: "no superuser"},
 		// These are the options of image/start.
@@ -41,9 +44,13 @@ func changes(o options.Values, nodes int) []clients.Setting {
 func pod(l cluster.Launch) (cluster.Pod, error) {
 	id, cfg := strconv.Itoa(slices.Index(l.Nodes, l.Node)+1), settings(l.Options, len(l.Nodes))
 	env := official(cfg)
-	env["ZOO_MY_ID"], env["JVMFLAGS"] = id, superDigest()
+	flags := superDigest()
+	if ttlCheck(l.Options) != "" {
+		flags += " " + ttlCheckProperty + "=" + ttlCheck(l.Options)
+	}
+	env["ZOO_MY_ID"], env["JVMFLAGS"] = id, flags
 	env["ZOO_DATA_DIR"], env["ZOO_DATA_LOG_DIR"] = l.Dir, l.Dir // disk faults affect only this folder
-	env["ZOO_ID"], env["ZOO_JVM"] = id, superDigest()
+	env["ZOO_ID"], env["ZOO_JVM"] = id, flags
 	env["ZOO_CFG"] = strings.Join(append(cfg, "dataDir="+l.Dir), "\n")
 	if len(l.Nodes) == 1 {
 		env["ZOO_CFG"] += "\nclientPort=2181"

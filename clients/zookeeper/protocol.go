@@ -10,10 +10,10 @@ import (
 func protocol() *clients.Protocol {
 	return &clients.Protocol{
 		Name:        "zookeeper",
-		Unsupported: []string{"unknown error: -6"}, // UNIMPLEMENTED, for which the driver has no name
+		Unsupported: []string{unimplemented},
 		Denied:      []string{"authentication failed", "not authenticated"},
 		Client: func() clients.System {
-			s := anyserver.ClientOf(System(), "reads", "recipe", "form", options.ValueSize, "session")
+			s := anyserver.ClientOf(System(), "reads", "recipe", "ttl-znode", "form", options.ValueSize, "session")
 			anyserver.Prefer(s, "reads", readSync)
 			s.Check = offer().Check
 			return s

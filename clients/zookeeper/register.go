@@ -14,11 +14,30 @@ import (
 // Read implements register.Store. The version is the ID of the transaction (zxid) that wrote the
 // value.
 func (c *Client) Read(ctx context.Context, key string) (history.Reply, error) {
+	return c.read(ctx, key, c.reads)
+}
+
+// beforeRead makes the client's server catch up before a key is read, as far as a value of the option "reads"
+// demands. ZooKeeper Internals documents that a read is linearizable after a write, but not after a sync.
+func (c *Client) beforeRead(key, reads string) (err error) {
+	switch reads {
+	case readSync:
+		_, err = c.driver.Sync("/")
+	case readQuorum:
+		scratch := path(key + "~quorum") // it exists only within the transaction
+		_, err = c.driver.Multi(
+			&zk.CreateRequest{Path: scratch, Acl: everybody()},
+			&zk.DeleteRequest{Path: scratch, Version: anyVersion},
+		)
+	}
+	return err
+}
+
+func (c *Client) read(ctx context.Context, key, reads string) (history.Reply, error) {
 	return c.reply(ctx, func(r *history.Reply) error {
-		if c.sync {
-			if _, err := c.driver.Sync("/"); err != nil {
-				return err
-			}
+		err := c.beforeRead(key, reads)
+		if err != nil {
+			return err
 		}
 		data, stat, err := c.driver.Get(path(key))
 		if errors.Is(err, zk.ErrNoNode) {

@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"strconv"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients/internal/tuning"
@@ -67,8 +68,9 @@ func tunings() tuning.Table {
 			Key: "extendedTypesEnabled", Usual: "false",
 			Option: options.Option{
 				Name: "ttl-nodes", Kind: options.String, Values: []string{"true", "false"},
-				For: map[string]string{"api": "true"}, Doc: "whether znodes may have a TTL",
-				Fixed: "only the workload api creates such znodes, and it turns them on",
+				For:   map[string]string{"api": "true", "cache": "true", "cache-aside": "true"},
+				Doc:   "whether znodes may have a TTL",
+				Fixed: "the workloads that create such znodes turn them on",
 			},
 		},
 		{
@@ -79,4 +81,26 @@ func tunings() tuning.Table {
 			},
 		},
 	}}
+}
+
+// ttlCheckProperty is a property of the JVM. Unlike the other settings, it cannot be set in zoo.cfg.
+const ttlCheckProperty = "-Dznode.container.checkIntervalMs"
+
+func ttlCheckOption() options.Option {
+	// The shortest TTL of the workload cache. With ZooKeeper's default of a minute, nothing expires in most runs.
+	const often = "100ms"
+	return options.Option{
+		Name: "ttl-check", Kind: options.Duration, Min: "10ms", Max: "1h", Server: true,
+		For:   map[string]string{"cache": often, "cache-aside": often},
+		Doc:   "how often the leader looks for znodes whose TTL has passed (znode.container.checkIntervalMs)",
+		Fixed: "with a longer interval, fewer values expire",
+	}
+}
+
+// ttlCheck returns the value of ttlCheckProperty, or "" for the server's default.
+func ttlCheck(o options.Values) string {
+	if o["ttl-check"] == "" {
+		return ""
+	}
+	return strconv.FormatInt(o.Duration("ttl-check").Milliseconds(), 10)
 }

@@ -34,10 +34,12 @@ func (c *Client) txns() clients.Guarded { return clients.Guarded{Read: c.readAll
 func (c *Client) readAll(ctx context.Context, keys []string) ([]clients.Guard, error) {
 	guards := make([]clients.Guard, len(keys))
 	err := c.do(ctx, func() error {
-		if c.sync {
-			if _, err := c.driver.Sync("/"); err != nil {
-				return err
-			}
+		if len(keys) == 0 {
+			return nil
+		}
+		err := c.beforeRead(keys[0], c.reads)
+		if err != nil {
+			return err
 		}
 		reads := make([]<-chan error, len(keys))
 		for i, key := range keys {

@@ -35,8 +35,9 @@ const (
 )
 
 const (
-	readLocal = "local"
-	readSync  = "sync"
+	readLocal  = "local"
+	readSync   = "sync"
+	readQuorum = "quorum"
 	// The server allows session timeouts of 2 to 20 ticks.
 	leastTicks, mostTicks = 2, 20
 	// A fail-over takes 5 ticks (syncLimit) to detect the failure, plus an election.
@@ -49,8 +50,10 @@ func System() clients.System {
 		Name: "zookeeper",
 		Doc:  "ZooKeeper, from Debian's packages, Maven artifacts or your own image",
 		Options: append([]options.Option{
-			clients.Reads("local reads return the server's own data, which may be stale; sync reads first make the server catch up with the leader",
-				[]string{readLocal}, readLocal, readSync),
+			clients.Reads("local reads return the server's own data, which may be stale; sync reads first make "+
+				"the server catch up with the leader; quorum reads follow a write, which makes them linearizable",
+				[]string{readLocal}, readLocal, readSync, readQuorum),
+			ttlZnodeOption(), ttlCheckOption(),
 			recipeOption(), offer().Form(), offer().Size(), beside.Option("watch", "durability"),
 			{
 				Name: "session", Kind: options.Duration, Default: "4s", Min: "1s", Max: "60s",
@@ -69,25 +72,24 @@ func System() clients.System {
 			{Name: electionPort, Number: 3888, Peer: true},
 		},
 		Versions: image().Versions, Images: []clients.Image{image()},
-		Pod:      pod,
-		Check:    check,
-		Ready:    ready,
-		Formed:   formed.ByViewsOrKey(view, Open),
-		Guide:    guide(),
-		Protocol: protocol(),
-		Stores:   stores(),
-		Clean:    clean,
-		Status:   func(ctx context.Context, t clients.Target) (string, error) { return srvr(ctx, t.Cluster, t.Node) },
-		Failover: func(o options.Values) time.Duration { return failoverTicks * o.Duration("tick") },
-		Version:  version,
-		Open:     func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
-		Methods:  func() any { return &Client{} },
-		Promise:  promise,
-		Leader:   leader,
-		Ordered:  clients.PerStore, // the zxid
-		Members:  newMembers,
-		// ZooKeeper measures time with the JVM's monotonic clock, which no fault changes.
-		Decisions: func(string, options.Values) []cluster.Decision { return nil },
+		Pod:       pod,
+		Check:     check,
+		Ready:     ready,
+		Formed:    formed.ByViewsOrKey(view, Open),
+		Guide:     guide(),
+		Protocol:  protocol(),
+		Stores:    stores(),
+		Clean:     clean,
+		Status:    func(ctx context.Context, t clients.Target) (string, error) { return srvr(ctx, t.Cluster, t.Node) },
+		Failover:  func(o options.Values) time.Duration { return failoverTicks * o.Duration("tick") },
+		Version:   version,
+		Open:      func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
+		Methods:   func() any { return &Client{} },
+		Promise:   promise,
+		Leader:    leader,
+		Ordered:   clients.PerStore, // the zxid
+		Members:   newMembers,
+		Decisions: decisions,
 
 		CompareDigests: compareDigests,
 
@@ -95,6 +97,15 @@ func System() clients.System {
 		Paths:       paths,
 		Roles:       roles,
 	}
+}
+
+// decisions implements clients.System.Decisions. Only TTLs depend on the real-time clock. ZooKeeper measures
+// all other times with the JVM's monotonic clock, which no fault changes.
+func decisions(workload string, _ options.Values) []cluster.Decision {
+	if workload != "cache" {
+		return nil
+	}
+	return []cluster.Decision{{Clock: cluster.RealTime, What: "expiry of znodes"}}
 }
 
 // check rejects session timeouts that the server would silently change.

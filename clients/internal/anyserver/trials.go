@@ -157,6 +157,10 @@ type cacheAside interface {
 }
 
 func tryCacheAside(ctx context.Context, c cacheAside, key string) error {
+	if layered, ok := c.(interface{ Layers() (cache, store any) }); ok { // its cache may need other commands
+		cache, _ := layered.Layers()
+		c = cache.(cacheAside)
+	}
 	f := first{trySwap(ctx, c, key)}
 	f.note(c.Delete(ctx, key))
 	return f.err
