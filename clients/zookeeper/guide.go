@@ -15,7 +15,8 @@ func guide() clients.Guide {
 				"Write: setData, or create for a new key. " +
 				"Compare-and-set: getData, and then setData with the version that it returned.",
 			"cache": "A key is a persistent znode. Set: createTTL of a child with the value, and then setData of " +
-				"the key with the child's path. Get: getData of the key and of that child. Delete: setData without data.",
+				"the key with the child's path. Get: getData of the key and of that child. " +
+				"Delete: setData without data.",
 			"lock": "A lock is an ephemeral znode. The data under the lock is read after a sync.",
 			"watch": "Clients speak the protocol themselves. Write: setData, or create for a missing znode. Move: the client drops its connection, " +
 				"and sends its last zxid and its watches to the next server. Events are listed with the reply that follows them.",
