@@ -34,33 +34,12 @@ func (l Lab) Matrix() []Cell {
 	var cells []Cell
 	for _, s := range l.Systems {
 		for _, w := range l.Workloads {
-			for _, mode := range modes(s, w) {
+			for _, mode := range spec.Modes(s, w) {
 				cells = append(cells, newCell(s, w, mode))
 			}
 		}
 	}
 	return cells
-}
-
-// modes returns every combination of values for the mode options (such as reads=local) of s and w.
-// It skips options that do not affect the workload.
-func modes(s clients.System, w workloads.Workload) []map[string]string {
-	all := []map[string]string{{}}
-	for _, o := range slices.Concat(s.Options, w.Options) {
-		if !o.Mode || !w.AffectedBy(o) {
-			continue
-		}
-		var more []map[string]string
-		for _, m := range all {
-			for _, v := range o.Values {
-				x := maps.Clone(m)
-				x[o.Name] = v
-				more = append(more, x)
-			}
-		}
-		all = more
-	}
-	return all
 }
 
 // newCell returns the cell of a combination, and determines whether the system supports it.

@@ -30,6 +30,8 @@ type entry struct {
 	Versions []string `json:"versions,omitempty"`
 	// Guide explains an anomaly.
 	Guide *guide.Entry `json:"guide,omitempty"`
+	// Workloads are those that a system supports.
+	Workloads []string `json:"workloads,omitempty"`
 }
 
 func newListCmd(env *Env) *cobra.Command {
@@ -81,7 +83,10 @@ func noSubcommand(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 func (env *Env) systemEntries() []entry {
 	var es []entry
 	for _, s := range env.Systems {
-		es = append(es, entry{Name: s.Name, Doc: s.Doc, Options: s.Options, Versions: s.Versions})
+		es = append(es, entry{
+			Name: s.Name, Doc: s.Doc, Options: s.Options, Versions: s.Versions,
+			Workloads: spec.Parts{Workloads: env.Workloads}.WorkloadsOf(s),
+		})
 	}
 	return es
 }

@@ -75,6 +75,9 @@ func printTable(w io.Writer, entries []entry) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, e := range entries {
 		fmt.Fprintf(table, "%s\t%s\n", e.Name, e.Doc)
+		if len(e.Workloads) > 0 {
+			fmt.Fprintf(table, "\t  --workload %s\n", strings.Join(e.Workloads, "|"))
+		}
 		for _, a := range e.Args {
 			fmt.Fprintf(table, "\t  %s:%s  %s\n", e.Name, a.Name, a.Doc)
 		}
@@ -93,6 +96,9 @@ func (l listing) printOverview(w io.Writer, entries []entry, width int) {
 	}
 	for _, e := range entries {
 		hang(w, fmt.Sprintf("%-*s  ", column, e.Name), e.Doc, width)
+		if len(e.Workloads) > 0 {
+			hang(w, strings.Repeat(" ", column)+"  workloads: ", strings.Join(e.Workloads, ", "), width)
+		}
 	}
 	if i := slices.IndexFunc(entries, func(e entry) bool { return len(e.Options) > 0 }); i >= 0 {
 		fmt.Fprintln(w)
@@ -114,6 +120,9 @@ func printDetails(w io.Writer, entries []entry, width int) {
 		hang(w, e.Name+"  ", e.Doc, width)
 		if e.Guide != nil {
 			printGuide(w, e.Guide, width)
+		}
+		if len(e.Workloads) > 0 {
+			hang(w, "  --workload ", strings.Join(e.Workloads, ", "), width)
 		}
 		if len(e.Versions) > 0 {
 			hang(w, "  --version ", strings.Join(e.Versions, ", "), width)

@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/engine/swarm"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -147,7 +148,7 @@ func (j Job) Workload() (*workloads.Instance, error) {
 	})
 	switch {
 	case err != nil:
-		return nil, badinput.Errorf("%s: %w", j.system.Name, err)
+		return nil, j.refusal(err)
 	case j.test.Engine != "" && j.test.Engine != "auto" && !Linear(w.Model, w.Promise):
 		return nil, badinput.Errorf("--engine %s checks only the linearizability of the workloads register, set, counter and queue; omit it", j.test.Engine)
 	case j.script != nil:
@@ -159,6 +160,18 @@ func (j Job) Workload() (*workloads.Instance, error) {
 		record(w, j.performed)
 	}
 	return w, nil
+}
+
+// refusal returns the error for a workload that could not be created. If the system has only other workloads,
+// the error lists them. Otherwise the cause is more useful: it names an option, or what the user's client lacks.
+func (j Job) refusal(cause error) error {
+	_, isProgram := j.system.Methods().(workloads.Varied)
+	supported := j.parts.WorkloadsOf(j.system)
+	if isProgram || len(supported) == 0 || slices.Contains(supported, j.workload.Name) {
+		return badinput.Errorf("%s: %w", j.system.Name, cause)
+	}
+	return badinput.Errorf("%s does not support the workload %s; its workloads are %s",
+		j.system.Name, j.workload.Name, phrase.List(supported))
 }
 
 // aroundTime is an upper limit for the simulated time that a run takes before and after its main
