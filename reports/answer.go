@@ -67,10 +67,12 @@ func nextStep(r rundir.Results) string {
 	switch {
 	case fromFile(r), len(r.Exchanges) > 0:
 		return causes
+	case r.Bug != "":
+		return join("Omit `--bug` to test the store without the planted bug.", causes)
 	case r.Client != "":
 		return join("`faultline hunt --client` looks for the request at which your program fails.", causes)
 	}
-	return join(causes, "`faultline shrink` makes the run smaller for a bug report.")
+	return join("Fix the bug or report it; `faultline shrink` makes the run smaller.", causes)
 }
 
 func afterDocumented(r rundir.Results, a rundir.Anomaly) string {

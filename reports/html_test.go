@@ -105,7 +105,7 @@ func hostile(s *synth, r *rundir.Results) {
 func TestSummariesGiveNoCommands(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
-	err := writeSummary(&b, rundir.Results{System: "::error::a", Reproduce: "##vso[task.setvariable]a"})
+	err := writeSummary(&b, Source{Results: rundir.Results{System: "::error::a", Reproduce: "##vso[task.setvariable]a"}})
 	if text := b.String(); err != nil || strings.Contains(text, "\n::") || strings.Contains(text, "##vso[") {
 		t.Errorf("%v\n%s", err, text)
 	}

@@ -3,6 +3,7 @@ package reports
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -17,15 +18,19 @@ const (
 	junitChecks    = 32 // maximum number of test cases; each may contain all anomalies
 )
 
-// writeJUnit writes JUnit XML with one suite per run and one test case per check. Problems outside
-// the checks, such as insufficient coverage, get an extra test case. Anomalies are reported as
-// failures. Unknown verdicts and runs that could not finish are reported as errors.
-func writeJUnit(w io.Writer, runs ...rundir.Results) error {
-	var all []junit.Suite
-	for _, r := range runs {
-		all = append(all, junitRun(r))
+// writeJUnit writes JUnit XML with one test case per check. The first failure has the story.
+// Problems outside the checks, such as insufficient coverage, get an extra test case. Anomalies are reported
+// as failures. Unknown verdicts and runs that could not finish are reported as errors.
+func writeJUnit(w io.Writer, run Source) error {
+	s := junitRun(forReaders(run.Results, run.History))
+	failed := slices.IndexFunc(s.Cases, func(c junit.Case) bool { return c.Failure != nil })
+	if failed >= 0 {
+		f := FailureOf(run)
+		f.Repeat = "" // the text ends with it
+		problem := s.Cases[failed].Failure
+		problem.Text = strings.Join(f.Lines(0), "\n") + "\n\n" + problem.Text
 	}
-	return junit.Write(w, "", all)
+	return junit.Write(w, "", []junit.Suite{s})
 }
 
 func junitRun(r rundir.Results) junit.Suite {

@@ -18,9 +18,17 @@ const (
 )
 
 // writeSummary writes a run's results as Markdown, for the summary page of a CI job.
-func writeSummary(w io.Writer, r rundir.Results) error {
+func writeSummary(w io.Writer, run Source) error {
+	r := forReaders(run.Results, run.History)
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "## %s %s\n\n%s\n", mark(r), plain.Markdown(r.System+" · "+r.Workload), plain.Markdown(Sentence(r)))
+	if len(r.Anomalies) > 0 {
+		f := FailureOf(run)
+		fmt.Fprintf(&b, "\n%s\n", f.storyMarkdown())
+		if f.Advice != "" {
+			fmt.Fprintf(&b, "\n**What to do:** %s\n", plain.Markdown(f.Advice))
+		}
+	}
 	for _, line := range headLines(r) {
 		fmt.Fprintf(&b, "\n%s\n", plain.Markdown(line))
 	}
@@ -35,9 +43,6 @@ func writeSummary(w io.Writer, r rundir.Results) error {
 	}
 	if causeWords(r) != "" {
 		fmt.Fprintf(&b, "\nPossible cause: %s\n", plain.Markdown(causeWords(r)))
-	}
-	if next := nextStep(r); next != "" {
-		fmt.Fprintf(&b, "\nNext step: %s\n", plain.Markdown(strings.ReplaceAll(next, "`", "")))
 	}
 	for i, a := range r.Anomalies {
 		if i == summaryAnomalies {

@@ -27,7 +27,7 @@ func TestHeadOfAReport(t *testing.T) {
 	}
 	for form, write := range map[string]func(io.Writer) error{
 		"text":     func(w io.Writer) error { return Text(w, r, nil, TextOptions{}) },
-		"markdown": func(w io.Writer) error { return writeSummary(w, r) },
+		"markdown": func(w io.Writer) error { return writeSummary(w, Source{Results: r}) },
 		"html":     func(w io.Writer) error { return WriteHTML(w, Source{Results: r}) },
 	} {
 		var b strings.Builder

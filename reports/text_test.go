@@ -78,10 +78,10 @@ func TestTextReports(t *testing.T) {
 				t.Fatal(err)
 			}
 			var text, junit, summary, notes bytes.Buffer
-			shown := forReaders(r, h)
 			for _, err := range []error{
-				Text(&text, r, h, TextOptions{Folder: "runs/latest"}), writeJUnit(&junit, shown),
-				writeSummary(&summary, shown), WriteAnnotations(&notes, r),
+				Text(&text, r, h, TextOptions{Folder: "runs/latest"}), WriteAnnotations(&notes, r),
+				writeJUnit(&junit, Source{Results: r, History: h}),
+				writeSummary(&summary, Source{Results: r, History: h}),
 			} {
 				if err != nil {
 					t.Fatal(err)

@@ -12,7 +12,7 @@
       <property name="reproduce" value="faultline run --system raft --workload register --nemesis partition,kill --seed 7"></property>
     </properties>
     <testcase name="linear" classname="faultline.raft.register" time="0.031">
-      <failure message="raft 0.1.0 violated linearizability: 1 stale read." type="anomaly">stale-read on &#34;question&#34;, events [284 298]: client 3 read nothing from n3 at 2.543 s, but the value 7001 had been written 31 ms before that request began.&#xA;reproduce: faultline run --system raft --workload register --nemesis partition,kill --seed 7&#xA;</failure>
+      <failure message="raft 0.1.0 violated linearizability: 1 stale read." type="anomaly">raft 0.1.0 violated linearizability: 1 stale read.&#xA;  2.000 s  n1 is cut off from n2 and n3 until 3.800 s.&#xA;  2.509 s  n1 (cut off) acknowledges write 7001 on question.&#xA;  2.543 s  n3 answers a read of question: nothing.&#xA;Violated rule: After a value was acknowledged or read, no later read returns an older value.&#xA;What to do: Do not rely on raft 0.1.0 with these settings. Fix the bug, or send the run&#39;s report to the maintainers.&#xA;&#xA;stale-read on &#34;question&#34;, events [284 298]: process 1003 read nothing from n3 at 2.540 s, but the value 7001 had been written 31 ms earlier.&#xA;reproduce: faultline run --system raft --workload register --nemesis partition,kill --seed 7&#xA;</failure>
     </testcase>
     <testcase name="ladder" classname="faultline.raft.register" time="0.031"></testcase>
     <testcase name="power" classname="faultline.raft.register" time="0.031"></testcase>

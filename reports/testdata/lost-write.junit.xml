@@ -12,7 +12,7 @@
       <property name="reproduce" value="faultline run --system raft --workload register --nemesis partition,kill --seed 7"></property>
     </properties>
     <testcase name="linear" classname="faultline.raft.register" time="0.031">
-      <failure message="raft 0.1.0 violated linearizability: 1 lost write." type="anomaly">lost-write on &#34;stock&#34;, events [275 286 818]: client 4 read 9016 from n1 at 9.503 s, but the value 9017 had replaced it 7.0 s before that request began, and was never seen again.&#xA;reproduce: faultline run --system raft --workload register --nemesis partition,kill --seed 7&#xA;</failure>
+      <failure message="raft 0.1.0 violated linearizability: 1 lost write." type="anomaly">raft 0.1.0 violated linearizability: 1 lost write.&#xA;  2.000 s  n1 is cut off from n2 and n3 until 3.800 s.&#xA;  2.420 s  n2 acknowledges write 9016 on stock.&#xA;  2.512 s  n1 (cut off) acknowledges write 9017 on stock.&#xA;  5.000 s  n2 is killed, and is down until 6.000 s.&#xA;  7.000 s  A partition cuts n1→n2, n2→n1, n1→n3 and n3→n1 until 8.200 s.&#xA;  9.503 s  n1 answers a read of stock: 9016.&#xA;Violated rule: An acknowledged write is kept until a later write replaces it.&#xA;What to do: Omit --bug to test the store without the planted bug.&#xA;&#xA;lost-write on &#34;stock&#34;, events [275 286 818]: process 1004 read 9016 from n1 at 9.500 s, but the value 9017 had replaced it 7.0 s earlier, and was never seen again.&#xA;reproduce: faultline run --system raft --workload register --nemesis partition,kill --seed 7&#xA;</failure>
     </testcase>
     <testcase name="ladder" classname="faultline.raft.register" time="0.031"></testcase>
     <testcase name="power" classname="faultline.raft.register" time="0.031"></testcase>

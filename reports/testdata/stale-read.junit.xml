@@ -12,7 +12,7 @@
       <property name="reproduce" value="faultline run --system raft --workload register --nemesis partition,kill --seed 7"></property>
     </properties>
     <testcase name="linear" classname="faultline.raft.register" time="0.031">
-      <failure message="raft 0.1.0 violated linearizability: 1 stale read." type="anomaly">stale-read on &#34;stock&#34;, events [284 287 299]: client 5 read 9017 from n1 at 2.546 s, but the value 9018 had replaced it 13 ms before that request began.&#xA;reproduce: faultline run --system raft --workload register --nemesis partition,kill --seed 7&#xA;</failure>
+      <failure message="raft 0.1.0 violated linearizability: 1 stale read." type="anomaly">raft 0.1.0 violated linearizability: 1 stale read.&#xA;  2.000 s  n1 is cut off from n2 and n3 until 3.800 s.&#xA;  2.512 s  n2 acknowledges write 9017 on stock.&#xA;  2.531 s  n3 acknowledges write 9018 on stock.&#xA;  2.546 s  n1 (cut off) answers a read of stock: 9017.&#xA;Violated rule: After a value was acknowledged or read, no later read returns an older value.&#xA;What to do: Do not rely on raft 0.1.0 with these settings. Fix the bug, or send the run&#39;s report to the maintainers.&#xA;&#xA;stale-read on &#34;stock&#34;, events [284 287 299]: process 1005 read 9017 from n1 at 2.544 s, but the value 9018 had replaced it 13 ms earlier.&#xA;reproduce: faultline run --system raft --workload register --nemesis partition,kill --seed 7&#xA;</failure>
     </testcase>
     <testcase name="ladder" classname="faultline.raft.register" time="0.031"></testcase>
     <testcase name="power" classname="faultline.raft.register" time="0.031"></testcase>
