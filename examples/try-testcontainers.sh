@@ -4,6 +4,7 @@
 set -eu
 ETCD_IMAGE=$("$1" images build etcd)
 export ETCD_IMAGE TESTCONTAINERS_RYUK_DISABLED=true
+export FAULTLINE_SEED=0 # a schedule that is known to show stale reads
 unset FAULTLINE_BIN # the helper must build within the example's module
 cd "$(dirname "$0")/testcontainers"
 TMPDIR=$(mktemp -d)
@@ -14,7 +15,8 @@ go test -vet=off -c -o "$TMPDIR/test"
 "$TMPDIR/test" -test.timeout 5m &
 READS=serializable "$TMPDIR/test" -test.timeout 5m >"$TMPDIR/log" 2>&1 || true
 wait $!
-for expected in 'FAIL: TestReads' 'stale-read on' 'FAIL: TestOwnModel' 'cannot come next' 'report: .*index.html'; do
+for expected in 'FAIL: TestReads' 'stale read' 'Repeat: FAULTLINE_SEED=[0-9]* go test' \
+	'FAIL: TestOwnModel' 'cannot come next' 'partition of n' 'Report: .*index.html'; do
 	grep -q "$expected" "$TMPDIR/log" || { cat "$TMPDIR/log"; echo "the output lacks: $expected"; exit 1; }
 done
 echo "Serializable reads have failed both tests, as they must."

@@ -13,6 +13,8 @@
 package faultlinetc
 
 import (
+	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"sync/atomic"
@@ -27,6 +29,7 @@ import (
 	"github.com/faultline-dev/faultline/faultlinetest"
 	"github.com/faultline-dev/faultline/nemesis"
 	faults "github.com/faultline-dev/faultline/nemesis/all"
+	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -87,7 +90,8 @@ func (c *Cluster) Addr(node tc.Container, port int) string {
 // Check runs a workload under random faults, and reports like [faultlinetest.Check]. s is a built-in system,
 // such as etcd.System(), or your own with the fields Name, Ports, Methods, Open and Ready.
 //
-// All fields of test are optional. The default faults are partition, kill and pause.
+// All fields of test are optional. The default faults are partition, kill and pause. Besides the options
+// of the command, test.Options may have a "password".
 func (c *Cluster) Check(tb testing.TB, s clients.System, w workloads.Workload, test faultline.Test) faultline.Run {
 	tb.Helper()
 	defer c.active.Add(-1)
@@ -97,6 +101,7 @@ func (c *Cluster) Check(tb testing.TB, s clients.System, w workloads.Workload, t
 	addresses, err := c.adopted.Addresses(s)
 	must(tb, err)
 	test.System, test.Workload, test.Addresses = s.Name, w.Name, addresses
+	test = withPasswordFile(tb, s, test)
 	if test.Nemesis == "" && test.Plan == "" {
 		test.Nemesis = "partition,kill,pause"
 		if len(c.ids) == 1 {
@@ -107,6 +112,22 @@ func (c *Cluster) Check(tb testing.TB, s clients.System, w workloads.Workload, t
 		Systems: []clients.System{s}, Workloads: []workloads.Workload{w}, Faults: faults.All(),
 		Environments: []clients.Environment{c.adopted.Environment()},
 	}, test)
+}
+
+// withPasswordFile moves the option "password" into a file, since a run stores its options and reports print them.
+func withPasswordFile(tb testing.TB, s clients.System, test faultline.Test) faultline.Test {
+	tb.Helper()
+	const name = "password"
+	password, given := test.Options[name]
+	if !given || slices.ContainsFunc(s.Options, func(o options.Option) bool { return o.Name == name }) {
+		return test
+	}
+	file := filepath.Join(tb.TempDir(), name)
+	must(tb, os.WriteFile(file, []byte(password), 0o600))
+	test = test.Clone()
+	delete(test.Options, name)
+	test.Options["password-file"] = file
+	return test
 }
 
 // names returns the names of at least one adopted container.

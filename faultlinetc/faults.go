@@ -14,6 +14,7 @@ import (
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/faultlinetc/internal/adopted"
+	"github.com/faultline-dev/faultline/internal/base/testfaults"
 )
 
 // Partition drops all packets between the given containers and the other adopted ones. The test still
@@ -95,11 +96,13 @@ func (c *Cluster) inject(kind string, nodes []string, f fault) (revert func()) {
 	what := kind + " of " + strings.Join(nodes, ", ")
 	id := fmt.Sprint("test-", c.injected.Add(1))
 	c.active.Add(1)
+	ended := testfaults.Begin(c.tb, what)
 	var reverted atomic.Bool
 	revert = func() {
 		c.tb.Helper()
 		if !reverted.Swap(true) {
 			c.revert(id, what, f)
+			ended()
 		}
 	}
 	c.tb.Cleanup(revert)

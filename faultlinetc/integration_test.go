@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"sync"
@@ -33,6 +34,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv("DOCKER_HOST") == "" {
 		_ = os.Setenv("TESTCONTAINERS_HOST_OVERRIDE", "127.0.0.1")
 	}
+	_ = os.Setenv("FAULTLINE_SEED", "0") // a schedule that is known to lose writes
 	m.Run()
 }
 
@@ -151,6 +153,24 @@ func TestIntegrationDisk(t *testing.T) {
 	})
 	if run.Verdict != checker.Invalid || !strings.Contains(failing.said, "lost") {
 		t.Errorf("got %v and %q, want lost writes", run, failing.said)
+	}
+}
+
+func TestIntegrationPassword(t *testing.T) {
+	t.Parallel()
+	const password = "open-sesame"
+	server := startRedis(t)
+	c := faultlinetc.Adopt(t, server)
+	await(t, c.Addr(server, port), "CONFIG SET requirepass "+password, "+OK")
+	run := c.Check(t, redis.System(), set.Workload(), faultline.Test{
+		Nemesis: "none", Time: 3 * time.Second, Options: map[string]string{"mode": "single", "password": password},
+	})
+	for _, name := range []string{"test.json", "results.json", "index.html"} {
+		text, err := os.ReadFile(filepath.Join(run.Folder, name))
+		must(t, err)
+		if strings.Contains(string(text), password) {
+			t.Errorf("%s contains the password", name)
+		}
 	}
 }
 

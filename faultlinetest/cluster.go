@@ -61,14 +61,14 @@ func (c Cluster) Check(tb testing.TB, s clients.System, w workloads.Workload, te
 	if test.Plan == "" {
 		test.Nemesis = cmp.Or(test.Nemesis, strings.Join(defaults, ","), "none")
 	}
-	run := Check(tb, lab, test)
-	if run.Verdict != checker.Valid {
-		return run
+	run := perform(tb, lab, test)
+	if run.Verdict == checker.Valid {
+		err = c.felt(run)
 	}
-	if err := c.felt(run); err != nil {
+	if err != nil {
 		run.Verdict, run.Reason = checker.Unknown, err.Error()
-		tb.Errorf("inconclusive: %v", err)
 	}
+	report(tb, run)
 	return run
 }
 

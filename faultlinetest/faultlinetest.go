@@ -11,6 +11,7 @@ package faultlinetest
 import (
 	"cmp"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -21,7 +22,6 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
@@ -38,40 +38,76 @@ func Run(tb testing.TB, s clients.System, w workloads.Workload, addrs ...string)
 	})
 }
 
-// Check runs a test and reports each anomaly with tb.Errorf. An unknown verdict also fails the
-// test. After a failure, Check logs the witness and the path of the report, and keeps the run's folder.
+// Check runs a test. If the verdict is valid, it logs one line with the operations, the faults and the seed.
+// Otherwise it fails the test with the story of the first anomaly and the command that repeats the test, and
+// keeps the run's folder.
+//
+// Without test.Seed, each call has a new seed, unless the environment variable FAULTLINE_SEED gives one.
 func Check(tb testing.TB, lab faultline.Lab, test faultline.Test) faultline.Run {
 	tb.Helper()
+	run := perform(tb, lab, test)
+	report(tb, run)
+	return run
+}
+
+// seedVariable is the environment variable with the seed for tests that set none.
+const seedVariable = "FAULTLINE_SEED"
+
+func perform(tb testing.TB, lab faultline.Lab, test faultline.Test) faultline.Run {
+	tb.Helper()
+	if test.Seed == 0 {
+		test.Seed = chooseSeed(tb)
+	}
 	lab.Folder = keptFolder(tb)
 	// Only the test can repeat the run. In the reports, the run's flags become a comment.
-	lab.Program = cmp.Or(lab.Program, shell.Join("go", "test", "-run", tb.Name())+" #")
+	lab.Program = cmp.Or(lab.Program, repeatCommand(tb, test.Seed)+" #")
 	run, err := lab.Run(tb.Context(), test)
 	if err != nil {
-		tb.Fatal(err)
-	}
-	for _, a := range run.Anomalies {
-		tb.Errorf("%s on %s: %s", a.Name, a.Key, a.Explain)
-	}
-	if run.Verdict == checker.Unknown {
-		tb.Errorf("inconclusive: %s", run.Why())
-	}
-	if run.Verdict != checker.Valid {
-		tb.Logf("%sreport: %s", summary(run), filepath.Join(run.Folder, rundir.IndexFile))
+		tb.Fatalf("%s\nRepeat: %s", withoutFlags(err.Error()), repeatCommand(tb, test.Seed))
 	}
 	return run
 }
 
-// summary returns what the command prints about a run, with one witness.
-func summary(run faultline.Run) string {
-	var text strings.Builder
-	h, err := historyOf(run)
-	if err == nil {
-		err = reports.Text(&text, run.Results, h, reports.TextOptions{Anomalies: 1})
+func chooseSeed(tb testing.TB) uint64 {
+	tb.Helper()
+	text := os.Getenv(seedVariable)
+	if text == "" {
+		return rand.Uint64N(faultline.SeedLimit)
 	}
+	seed, err := faultline.ParseSeed(text)
 	if err != nil {
-		return fmt.Sprintln("cannot show the witness:", err)
+		tb.Fatalf("%s=%s: %v", seedVariable, text, err)
 	}
-	return text.String()
+	return seed
+}
+
+func repeatCommand(tb testing.TB, seed uint64) string {
+	tb.Helper()
+	return fmt.Sprintf("%s=%d %s", seedVariable, seed, goTestCommand(tb))
+}
+
+// report passes or fails the test.
+func report(tb testing.TB, run faultline.Run) {
+	tb.Helper()
+	if run.Verdict == checker.Valid {
+		tb.Logf("%s", passLine(run))
+		return
+	}
+	f := reports.FailureOf(sourceOf(run))
+	f.Sentence, f.Cause, f.Advice = withoutFlags(f.Sentence), withoutFlags(f.Cause), withoutFlags(f.Advice)
+	f.Repeat = repeatCommand(tb, run.Seed)
+	tb.Errorf("%s\nReport: %s", strings.Join(f.Lines(0), "\n"), filepath.Join(run.Folder, rundir.IndexFile))
+}
+
+// sourceOf reads what the story of a run needs. A file that cannot be read only shortens the story.
+func sourceOf(run faultline.Run) reports.Source {
+	var s reports.Source
+	folder, err := rundir.Open(run.Folder)
+	if err == nil {
+		s, _ = reports.Read(folder)
+	}
+	s.Results = run.Results
+	return s
 }
 
 func historyOf(run faultline.Run) (*history.History, error) {

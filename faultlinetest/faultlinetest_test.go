@@ -4,13 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"regexp"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/faultlinetest"
@@ -89,21 +91,78 @@ func TestRunPassesACorrectStore(t *testing.T) {
 // recorder is a test that may fail.
 type recorder struct {
 	testing.TB
-	errors []string
+	errors, logs []string
 }
 
 func (r *recorder) Errorf(format string, args ...any) {
 	r.errors = append(r.errors, fmt.Sprintf(format, args...))
 }
 
-func TestRunFailsWithAStaleNode(t *testing.T) {
+func (r *recorder) Logf(format string, args ...any) {
+	r.logs = append(r.logs, fmt.Sprintf(format, args...))
+}
+
+// Fatalf ends the goroutine, like that of a test.
+func (r *recorder) Fatalf(format string, args ...any) {
+	r.Errorf(format, args...)
+	runtime.Goexit()
+}
+
+func TestAFailureHasTheStoryAndTheCommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &recorder{TB: t}
 		run := faultlinetest.Run(r, system(), register.Workload(), "a", "slow")
-		if run.AnomalyCounts()["stale-read"] == 0 || !slices.ContainsFunc(r.errors, func(e string) bool { return strings.HasPrefix(e, "stale-read on ") }) {
-			t.Errorf("got %v with %v, want a stale read", run.Verdict, r.errors)
+		if run.AnomalyCounts()["stale-read"] == 0 || len(r.errors) != 1 || len(r.logs) != 0 {
+			t.Fatalf("got %v with %q and %q, want a stale read in one error", run.Verdict, r.errors, r.logs)
+		}
+		command := fmt.Sprintf("Repeat: FAULTLINE_SEED=%d go test -count=1 -run '^%s$' %s\n",
+			run.Seed, t.Name(), "github.com/faultline-dev/faultline/faultlinetest")
+		for _, want := range []string{"mine violated linearizability", " answers a read of ", command, "Report: "} {
+			if !strings.Contains(r.errors[0], want) {
+				t.Errorf("the failure lacks %q:\n%s", want, r.errors[0])
+			}
+		}
+		if lines := strings.Count(r.errors[0], "\n"); lines > 20 {
+			t.Errorf("the failure has %d lines:\n%s", lines, r.errors[0])
 		}
 	})
+}
+
+func TestAPassLogsOneLineWithItsSeed(t *testing.T) {
+	seedOfRun := func() (seed uint64) {
+		synctest.Test(t, func(t *testing.T) {
+			r := &recorder{TB: t}
+			seed = faultlinetest.Run(r, system(), register.Workload(), "a").Seed
+			want := regexp.MustCompile(fmt.Sprintf(`^PASS mine register: [\d,]+ operations, no faults, seed %d$`, seed))
+			if len(r.errors) > 0 || len(r.logs) != 1 || !want.MatchString(r.logs[0]) {
+				t.Errorf("got the errors %q and the lines %q", r.errors, r.logs)
+			}
+		})
+		return seed
+	}
+	t.Setenv("FAULTLINE_SEED", "")
+	if first, second := seedOfRun(), seedOfRun(); first == second {
+		t.Errorf("two runs have the seed %d", first)
+	}
+	t.Setenv("FAULTLINE_SEED", "17")
+	if seed := seedOfRun(); seed != 17 {
+		t.Errorf("FAULTLINE_SEED=17 gives the seed %d", seed)
+	}
+}
+
+func TestErrorsNameFieldsInsteadOfFlags(t *testing.T) {
+	for want, test := range map[string]faultline.Test{
+		"Test.CheckMemory much":               {CheckMemory: "much"},
+		`Test.Options["level"] = "strongest"`: {Options: map[string]string{"level": "strongest"}},
+	} {
+		r := &recorder{TB: t}
+		var ended sync.WaitGroup
+		ended.Go(func() { faultlinetest.Cluster{Addrs: []string{"a"}}.Check(r, system(), register.Workload(), test) })
+		ended.Wait()
+		if len(r.errors) != 1 || !strings.Contains(r.errors[0], want) || strings.Contains(r.errors[0], "--") {
+			t.Errorf("got %q, want %s and no flag", r.errors, want)
+		}
+	}
 }
 
 func TestExample(t *testing.T) { synctest.Test(t, testStore) }

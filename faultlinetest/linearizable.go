@@ -1,7 +1,9 @@
 package faultlinetest
 
 import (
+	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,6 +12,8 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/faultlinetest/internal/ownmodel"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/base/testfaults"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -24,21 +28,59 @@ const modelTimeout = time.Minute
 // value passed to Return; nil stands for the zero value.
 func Linearizable(tb testing.TB, rec *history.Recorder, model porcupine.Model) {
 	tb.Helper()
-	result := ownmodel.Check(model, rec.Operations(), modelTimeout)
-	switch result.Verdict {
-	case checker.Valid:
-	case checker.Invalid:
-		tb.Errorf("not linearizable: %s", result.Explain)
-	case checker.Unknown:
-		tb.Errorf("inconclusive: %s", result.Explain)
-	}
-	if result.Draw == nil {
+	operations := rec.Operations()
+	result := ownmodel.Check(model, operations, modelTimeout)
+	if result.Verdict == checker.Valid {
+		tb.Logf("PASS linearizable: %s, %s",
+			phrase.Plural(len(operations), "operation"), phrase.Plural(len(testfaults.Of(tb)), "fault"))
 		return
 	}
+	lines := []string{"inconclusive: " + result.Explain}
+	if result.Verdict == checker.Invalid {
+		lines[0] = "not linearizable: " + result.Explain
+	}
+	if result.Draw != nil {
+		lines = append(lines, faultLines(tb, rec, result.Time)...)
+	}
+	lines = append(lines, "Repeat: "+goTestCommand(tb))
+	if result.Draw != nil {
+		lines = append(lines, draw(tb, result))
+	}
+	tb.Errorf("%s", strings.Join(lines, "\n"))
+}
+
+// shownFaults limits the faults of a failure, so that its lines fit on a screen.
+const shownFaults = 5
+
+// faultLines lists the last faults that the test has started before a time of the recorder.
+func faultLines(tb testing.TB, rec *history.Recorder, before time.Duration) []string {
+	tb.Helper()
+	began := time.Now().Add(-rec.Elapsed())
+	var lines []string
+	for _, f := range testfaults.Of(tb) {
+		start := f.Start.Sub(began)
+		if start > before {
+			break
+		}
+		end := "not reverted"
+		if !f.End.IsZero() {
+			end = checker.At(max(0, f.End.Sub(began)))
+		}
+		lines = append(lines, fmt.Sprintf("  %s  %s – %s", f.What, checker.At(max(0, start)), end))
+	}
+	if lines == nil {
+		return nil
+	}
+	return append([]string{"The last faults until then:"}, lines[max(0, len(lines)-shownFaults):]...)
+}
+
+// draw writes Porcupine's page, and returns a line with its path.
+func draw(tb testing.TB, result ownmodel.Result) string {
+	tb.Helper()
 	page := filepath.Join(keptFolder(tb), rundir.IndexFile)
-	if err := result.Draw(page); err != nil {
-		tb.Errorf("cannot write the report: %v", err)
-		return
+	err := result.Draw(page)
+	if err != nil {
+		return fmt.Sprint("Cannot write the report: ", err)
 	}
-	tb.Logf("report: %s", page)
+	return "Report: " + page
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/faultline-dev/faultline/faultlinetest"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/testfaults"
 )
 
 type (
@@ -86,4 +87,41 @@ func TestLinearizable(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAFailureShowsTheHolderTheStateAndTheFault(t *testing.T) {
+	lock := porcupine.Model{ // the state is the holder
+		Init: func() any { return "" },
+		Step: func(holder, client, acquired any) (bool, any) {
+			if acquired == true {
+				return holder == "", client
+			}
+			return holder != "", holder
+		},
+	}
+	synctest.Test(t, func(t *testing.T) {
+		rec := history.NewRecorder()
+		acquire := func(client string, acquired bool) {
+			time.Sleep(time.Second)
+			rec.Invoke(0, "acquire", "", client).Return(acquired, nil)
+		}
+		acquire("ann", true)
+		for range 10 {
+			acquire("bob", false)
+		}
+		restart := testfaults.Begin(t, "kill of n1")
+		time.Sleep(time.Second)
+		restart()
+		acquire("bob", true)
+		time.Sleep(time.Second)
+		testfaults.Begin(t, "pause of n2")
+		r := &recorder{TB: t}
+		faultlinetest.Linearizable(r, rec, lock)
+		got := strings.Join(r.errors, "\n")
+		want := `(?s)ann → true[^\n]*← since this one.*….*bob → true[^\n]*← cannot come next\n.*state before it: ann\n` +
+			`.*kill of n1  11.000 s – 12.000 s\nRepeat: go test .*Report: `
+		if !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("got:\n%s\nwant %s", got, want)
+		}
+	})
 }

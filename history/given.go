@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"slices"
+	"time"
 )
 
 // Operations returns the operations that Invoke has recorded so far, in the order of their invocations.
@@ -18,6 +19,9 @@ func (r *Recorder) Operations() []Operation {
 	slices.SortStableFunc(all, func(a, b Operation) int { return cmp.Compare(a.Invoke, b.Invoke) })
 	return all
 }
+
+// Elapsed returns the current time on the clock of the recorded operations.
+func (r *Recorder) Elapsed() time.Duration { return r.clock() }
 
 // keep notes an invocation for Operations.
 func (r *Recorder) keep(e Event, value any) *Operation {

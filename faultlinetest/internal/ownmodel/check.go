@@ -30,6 +30,8 @@ type Result struct {
 	Verdict checker.Verdict
 	// Explain is the witness, or the reason for an unknown verdict.
 	Explain string
+	// Time is when the operation returned that fits no order. It is set together with Draw.
+	Time time.Duration
 	// Draw writes Porcupine's page about the operations that have no valid order. It may be nil.
 	Draw func(path string) error
 }
@@ -161,7 +163,8 @@ func (s *search) run(timeout time.Duration) Result {
 		return Result{Verdict: checker.Valid}
 	}
 	s.bytes = math.MinInt64 // the witness and the page repeat steps, which must not reach the limit
-	result := Result{Verdict: checker.Invalid, Explain: s.witness(info)}
+	result := Result{Verdict: checker.Invalid}
+	result.Explain, result.Time = s.witness(info)
 	result.Draw = func(path string) error { return porcupine.VisualizePath(model, info, path) }
 	if s.doubted != nil {
 		result.Verdict = checker.Unknown

@@ -1,0 +1,89 @@
+package faultlinetest
+
+import (
+	"fmt"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/base/shell"
+)
+
+// goTestCommand returns the command that runs only this test.
+func goTestCommand(tb testing.TB) string {
+	tb.Helper()
+	var levels []string
+	for name := range strings.SplitSeq(tb.Name(), "/") {
+		levels = append(levels, "^"+regexp.QuoteMeta(name)+"$")
+	}
+	words := []string{"go", "test", "-count=1", "-run", strings.Join(levels, "/")}
+	build, ok := debug.ReadBuildInfo()
+	if ok && strings.HasSuffix(build.Path, ".test") {
+		words = append(words, strings.TrimSuffix(build.Path, ".test"))
+	}
+	return shell.Join(words...)
+}
+
+// passLine returns a text such as "PASS etcd register: 2,000 operations, 3 faults (kill and pause), seed 7".
+func passLine(run faultline.Run) string {
+	var kinds []string
+	effective := 0
+	for _, f := range run.Faults {
+		if !f.Bit {
+			continue
+		}
+		effective++
+		if !slices.Contains(kinds, f.Fault) {
+			kinds = append(kinds, f.Fault)
+		}
+	}
+	faults := "no faults"
+	if effective > 0 {
+		faults = fmt.Sprintf("%s (%s)", phrase.Plural(effective, "fault"), phrase.List(kinds))
+	}
+	return fmt.Sprintf("PASS %s %s: %s, %s, seed %d",
+		run.System, run.Workload, phrase.Plural(run.Ops.Total, "operation"), faults, run.Seed)
+}
+
+var (
+	optionFlag = regexp.MustCompile(`--opt ([\w.-]*\w)(?:=([^\s,;)]*[^\s,;:.)]))?`)
+	fieldFlag  = regexp.MustCompile(`--[a-z]+(?:-[a-z]+)*`)
+)
+
+// withoutFlags replaces the flags of the command in a message by the fields of faultline.Test.
+func withoutFlags(message string) string {
+	message = optionFlag.ReplaceAllStringFunc(message, func(flag string) string {
+		match := optionFlag.FindStringSubmatch(flag)
+		name, value := match[1], match[2]
+		if value == "" {
+			return fmt.Sprintf("Test.Options[%q]", name)
+		}
+		return fmt.Sprintf("Test.Options[%q] = %q", name, value)
+	})
+	return fieldFlag.ReplaceAllStringFunc(message, fieldOf)
+}
+
+// fieldOf returns the field for a flag, such as Test.CheckTimeout for --check-timeout. It leaves other flags alone.
+func fieldOf(flag string) string {
+	switch flag {
+	case "--opt":
+		return "Test.Options"
+	case "--faults":
+		return "Test.FaultFile"
+	}
+	for _, f := range new(faultline.Test).Fields() {
+		if flag != "--"+f.Name {
+			continue
+		}
+		words := strings.Split(f.Name, "-")
+		for i, word := range words {
+			words[i] = strings.ToUpper(word[:1]) + word[1:]
+		}
+		return "Test." + strings.Join(words, "")
+	}
+	return flag
+}
