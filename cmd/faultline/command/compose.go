@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -16,13 +15,12 @@ import (
 // composeSystemFile is the name of the system file that `init --compose` writes.
 const composeSystemFile = "faultline.yaml"
 
-// writeComposeSystem writes a system file for a Compose file into a folder, by default beside it.
+// writeComposeSystem writes a system file for a Compose file into a folder.
 func writeComposeSystem(ctx context.Context, env *Env, file, folder string) error {
 	guess, err := compose.GuessFrom(ctx, file)
 	if err != nil {
 		return exit.Usagef("%w", err)
 	}
-	folder = cmp.Or(folder, filepath.Dir(file))
 	absolute, err := filepath.Abs(file)
 	if err != nil {
 		return err

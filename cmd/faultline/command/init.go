@@ -22,6 +22,7 @@ import (
 func newInitCmd(env *Env) *cobra.Command {
 	var system, language, composeFile string
 	var operations bool
+	var ci bool
 	cmd := &cobra.Command{
 		Use:   "init [FOLDER]",
 		Short: "Write a working example, to test your own lock or your own store",
@@ -34,11 +35,14 @@ With --compose, it writes the system file faultline.yaml for the services of a C
 
 Without these flags, it writes three files (default folder: mystore): a system file with comments,
 a small store in Python with a consistency bug, and its client. The example runs as it is, if
-Python 3 is installed. Then replace the store and the client by your own, in any language.`,
+Python 3 is installed. Then replace the store and the client by your own, in any language.
+
+With --ci, it also writes a suite into the folder, and a workflow for GitHub Actions into the folder's
+Git repository. If the lock, the store or the system file exists already, it writes only these two.`,
 		Example: `  faultline init --client redis --language python
   faultline init --client zookeeper --language java zklock
   faultline init --client redis+postgres --operations
-  faultline init --compose compose.yaml
+  faultline init --compose compose.yaml --ci
   faultline init
   faultline run --system mystore/store.yaml`,
 		Args: cobra.MaximumNArgs(1),
@@ -47,21 +51,31 @@ Python 3 is installed. Then replace the store and the client by your own, in any
 			if len(args) > 0 {
 				folder = args[0]
 			}
+			t := initTarget{kind: initStore, folder: cmp.Or(folder, "mystore"), system: system, language: language}
+			write := func() error { return writeStore(env, t.folder) }
 			switch {
 			case cmd.Flags().Changed("compose") && (cmd.Flags().Changed("client") || cmd.Flags().Changed("language")):
 				return exit.Usagef("--compose writes only a system file; omit --client and --language")
 			case operations && !cmd.Flags().Changed("client"):
 				return exit.Usagef("--operations needs --client, such as: faultline init --client redis --operations")
+			case operations && ci:
+				return exit.Usagef("--operations writes no suite; omit --ci, and run the hunt in CI: " +
+					"it exits with 1 if it finds a bug")
 			case operations:
 				return writeApplication(env, cmp.Or(folder, "myapp"), system, language)
 			case cmd.Flags().Changed("compose"):
-				return writeComposeSystem(cmd.Context(), env, composeFile, folder)
+				t.kind, t.folder = initCompose, cmp.Or(folder, filepath.Dir(composeFile))
+				write = func() error { return writeComposeSystem(cmd.Context(), env, composeFile, t.folder) }
 			case cmd.Flags().Changed("client"):
-				return writeLock(env, cmp.Or(folder, "mylock"), system, language)
+				t.kind, t.folder = initLock, cmp.Or(folder, "mylock")
+				write = func() error { return writeLock(env, t.folder, system, language) }
 			case cmd.Flags().Changed("language"):
 				return exit.Usagef("--language needs --client, such as: faultline init --client redis --language python")
 			}
-			return writeStore(env, cmp.Or(folder, "mystore"))
+			if ci {
+				return t.writeCI(env, write)
+			}
+			return write()
 		},
 	}
 	cmd.Flags().StringVar(&system, "client", "", "write a lock for this system: redis, zookeeper, etcd or postgres")
@@ -69,6 +83,7 @@ Python 3 is installed. Then replace the store and the client by your own, in any
 	cmd.Flags().BoolVar(&operations, "operations", false,
 		"write an application instead of a lock; for redis or redis+postgres")
 	cmd.Flags().StringVar(&composeFile, "compose", "", "write a system file for this Compose file")
+	cmd.Flags().BoolVar(&ci, "ci", false, "also write a suite, and a workflow for GitHub Actions that runs it")
 	return cmd
 }
 

@@ -1,0 +1,173 @@
+package command
+
+import (
+	"bytes"
+	"embed"
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"text/template"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/examples/client"
+	"github.com/faultline-dev/faultline/internal/base/shell"
+	"github.com/faultline-dev/faultline/internal/exit"
+)
+
+//go:embed templates/*.tmpl
+var ciTemplates embed.FS
+
+// ownSuiteFile is the name of the suite that `init --ci` writes.
+const ownSuiteFile = "faultline-suite.yaml"
+
+// initKind says what init writes for the user to test.
+type initKind int
+
+const (
+	initStore initKind = iota
+	initLock
+	initCompose
+)
+
+// initTarget is what init writes. system and language are those of a lock.
+type initTarget struct {
+	kind                     initKind
+	folder, system, language string
+}
+
+// systemFile returns the name of the target's system file, unless the target is a lock.
+func (t initTarget) systemFile() string {
+	if t.kind == initCompose {
+		return composeSystemFile
+	}
+	return "store.yaml"
+}
+
+// ciFiles describes a suite and the GitHub workflow that runs it. The templates read its exported fields.
+type ciFiles struct {
+	Name string
+	// System is the name of a built-in system, or of a system file in the suite's folder.
+	System string
+	// Client is the command of a lock, and Build are the commands that prepare it.
+	Client string
+	Build  []string
+	// Example is set for the store that init has just written, whose options are known.
+	Example bool
+	// Partition is the variant of the fault that the system's nodes allow.
+	Partition string
+	// Folder is that of the suite, relative to the repository.
+	Folder string
+
+	suite, workflow string // paths
+}
+
+// writeCI writes a suite and a workflow. It first writes the lock, the store or the system file that they test,
+// unless the user has that already.
+func (t initTarget) writeCI(env *Env, writeTarget func() error) error {
+	files, err := placeCI(t.folder)
+	if err != nil {
+		return err
+	}
+	tested := t.systemFile()
+	if t.kind == initLock {
+		lock, err := client.New(t.system, t.language)
+		if err != nil {
+			return exit.Usagef("%w", err)
+		}
+		tested, files.Client, files.Build = lock.Lock, lock.Command, lock.Build
+	}
+	isNew := missing(filepath.Join(t.folder, tested))
+	if isNew {
+		err = writeTarget()
+	}
+	if err != nil {
+		return err
+	}
+	if t.kind == initLock {
+		files.System = t.system
+		return files.write(env, "lock.yaml.tmpl")
+	}
+	files.System, files.Example = tested, isNew && t.kind == initStore
+	files.Partition = partitionFor(env.Lab, filepath.Join(t.folder, tested))
+	return files.write(env, "store.yaml.tmpl")
+}
+
+// partitionFor returns a partition that fits a system file. A single node can be cut off only from the clients.
+func partitionFor(lab faultline.Lab, systemFile string) string {
+	test, err := lab.Resolve(faultline.Test{System: systemFile, Nemesis: "none"})
+	if err == nil && test.Nodes == 1 {
+		return "partition:clients"
+	}
+	return "partition"
+}
+
+// placeCI chooses the paths of the two files, and refuses to overwrite them.
+func placeCI(folder string) (ciFiles, error) {
+	absolute, err := filepath.Abs(folder)
+	if err != nil {
+		return ciFiles{}, err
+	}
+	repository := repositoryOf(absolute)
+	inside, err := filepath.Rel(repository, absolute)
+	if err != nil {
+		return ciFiles{}, err
+	}
+	up, err := filepath.Rel(absolute, repository)
+	if err != nil {
+		return ciFiles{}, err
+	}
+	name := unsafeInName.ReplaceAllString(filepath.Base(absolute), "-")
+	files := ciFiles{
+		Name: name, Folder: filepath.ToSlash(inside), suite: filepath.Join(folder, ownSuiteFile),
+		workflow: filepath.Join(folder, up, ".github", "workflows", "faultline-"+name+".yml"),
+	}
+	for _, path := range []string{files.suite, files.workflow} {
+		if !missing(path) {
+			return ciFiles{}, exit.Usagef("%s exists already; remove it to get a new one", path)
+		}
+	}
+	return files, nil
+}
+
+// repositoryOf returns the root of the Git repository that contains a folder, since GitHub looks for workflows
+// only there. A folder outside any repository is taken as the root of a future one.
+func repositoryOf(folder string) string {
+	for dir := folder; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if !missing(filepath.Join(dir, ".git")) {
+			return dir
+		}
+	}
+	return folder
+}
+
+// SuiteArgs returns the arguments with which the workflow runs faultline.
+func (f ciFiles) SuiteArgs() string { return shell.Join("suite", f.Folder+"/"+ownSuiteFile) }
+
+func (f ciFiles) write(env *Env, suiteTemplate string) error {
+	// Go's quoted strings are also strings of YAML.
+	all, err := template.New("").Funcs(template.FuncMap{"quote": strconv.Quote}).ParseFS(ciTemplates, "templates/*")
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(env.Stdout)
+	texts := map[string][]byte{}
+	for path, name := range map[string]string{f.suite: suiteTemplate, f.workflow: "workflow.yml.tmpl"} {
+		var text bytes.Buffer
+		err = all.ExecuteTemplate(&text, name, f)
+		if err != nil {
+			return err
+		}
+		texts[path] = text.Bytes()
+	}
+	err = writeFiles(env, "", texts)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(env.Stdout, strings.Join([]string{
+		"",
+		"The workflow runs the suite at each push. In it, replace OWNER by the owner of your copy of faultline.",
+		"Try the suite with: faultline suite " + shell.Quote(f.suite),
+	}, "\n"))
+	return nil
+}
