@@ -121,9 +121,13 @@ integration-alone: build
 local-faults: ## measure each fault on real processes from outside; needs an idle machine
 	$(TEST) -count=1 -run '^TestLocal$$' ./nemesis/all
 
-suites: build ## run the smoke and ci suites, and compare their results with the expected ones
-	@dir=$$(mktemp -d); echo "folder for junit.xml, summary.md and (on failure) the runs: $$dir"; \
-	timeout 20m bin/faultline suite smoke ci --runs "$$dir/runs" --junit "$$dir/junit.xml" --markdown "$$dir/summary.md"; code=$$?; \
+SUITES ?= smoke zookeeper redis etcd raft
+# The part of the suite ci that `make suites` runs too.
+CI_SHARD ?= 1/1
+suites: build ## run the suites in SUITES and the suite ci, and check each of their runs again
+	@dir=$$(mktemp -d); echo "folder for junit.xml, summary.md and (on failure) the runs: $$dir"; code=0; \
+	timeout 30m bin/faultline suite $(SUITES) --runs "$$dir/runs" --junit "$$dir/junit.xml" --markdown "$$dir/summary.md" || code=$$?; \
+	timeout 20m bin/faultline suite ci --shard $(CI_SHARD) --runs "$$dir/runs" || code=$$?; \
 	for r in "$$dir"/runs/*/results.json; do again=$$(bin/faultline check "$${r%/*}" | head -n 1 | cut -f 2); \
 		grep -q "^  \"verdict\": \"$$again\"" "$$r" || { echo "$$r: checking the run again gave a different verdict: $$again"; code=1; }; done; \
 	[ $$code -ne 0 ] || rm -rf "$$dir/runs"; exit $$code
@@ -374,6 +378,7 @@ cover: ## measure the code coverage of the short tests
 .PHONY: ci-nodes ci-systems ci-command ci-code
 # Long series run in parts, and the commit decides whose turn it is.
 THIRD = $$(($${FAULTLINE_TURN:-0} % 3 + 1))
+SYSTEM_SUITE = $$(echo zookeeper redis etcd raft | cut -d " " -f $$(($${FAULTLINE_TURN:-0} % 4 + 1)))
 ci: export FAULTLINE_TURN = $(shell echo $(COMMIT) | cksum | cut -d " " -f 1)
 ci: build local-faults series ## run the checks that CI runs after the tests
 	$(MAKE) -j2 ci-nodes ci-code
@@ -384,7 +389,7 @@ ci-nodes:
 
 ci-systems:
 	$(MAKE) -o build -j1 integration-systems examples-run examples-testcontainers conformance suites race-$(THIRD) \
-		CELLS=one PARTS=3 SHARDS=$(THIRD)
+		CELLS=one PARTS=3 SHARDS=$(THIRD) SUITES="smoke $(SYSTEM_SUITE)" CI_SHARD=$(THIRD)/3
 
 ci-command:
 	$(MAKE) -o build -j1 integration-command integration-searches

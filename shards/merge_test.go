@@ -77,7 +77,7 @@ func TestMerge(t *testing.T) {
 		state suites.State
 		text  string
 	}{
-		"all valid":              {first + second + third, suites.Expected, "4 runs from 3 shards: 0 failed; 1 of 1 cases as expected"},
+		"all valid":              {first + second + third, suites.Expected, "4 runs from 3 shards: 0 failed; 1 of 1 cases passed"},
 		"other lines":            {"seeds 3 of 10 {\n" + first + `{"level":"info","shard":7}` + "\n[pod/seeds-1/faultline] " + second + "\n\x1b[31m" + third, suites.Expected, "from 3 shards"},
 		"a missing shard":        {first + third, suites.Skipped, "no result of shard 2/3"},
 		"a torn line":            {first + third + second[:len(second)/2], suites.Skipped, "no result of shard 2/3 (no complete result in pods.log:3)"},

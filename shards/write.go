@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -83,14 +82,7 @@ func (s Summary) States() []suites.State {
 }
 
 // State returns the worst state of all cases.
-func (s Summary) State() suites.State {
-	for _, worst := range []suites.State{suites.Unexpected, suites.Untested, suites.Skipped, suites.Undecided} {
-		if slices.Contains(s.States(), worst) {
-			return worst
-		}
-	}
-	return suites.Expected
-}
+func (s Summary) State() suites.State { return suites.Conclude("", s.States()...).State }
 
 // Sentence returns the result in one sentence.
 func (s Summary) Sentence() string {
@@ -104,7 +96,7 @@ func (s Summary) Sentence() string {
 			failed += g.Count
 		}
 	}
-	return fmt.Sprintf("%s from %s: %d failed; %d of %d cases as expected.",
+	return fmt.Sprintf("%s from %s: %d failed; %d of %d cases passed.",
 		reports.Plural(s.Runs, "run"), reports.Plural(s.Results, "shard"), failed, met, len(s.Cases))
 }
 
@@ -113,7 +105,7 @@ func (s Summary) WriteText(w io.Writer) error {
 	var b bytes.Buffer
 	line := func(text string) { fmt.Fprintf(&b, "            %s\n", plain.Clean(text)) }
 	for _, c := range s.Cases {
-		fmt.Fprintf(&b, "%-10s  %s\n", c.State, plain.Clean(c.Title()))
+		fmt.Fprintf(&b, "%-10s  %s\n", c.State.Label(), plain.Clean(c.Title()))
 		if c.Seeds != "" {
 			line(fmt.Sprintf("%s, seeds %s", reports.Plural(c.Runs, "run"), c.Seeds))
 		}

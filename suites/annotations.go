@@ -48,9 +48,9 @@ func (m Summary) annotations() (all []annotation) {
 	for _, c := range m.Cases {
 		level := map[State]string{Unexpected: "error", Untested: "error", Skipped: "warning", Undecided: "warning"}[c.State]
 		if level != "" {
-			text := fmt.Sprintf("expected %s; %d of %d runs had this result\n%s", c.Expect, c.Met, c.Of, strings.Join(c.Why(), "\n"))
+			text := strings.Join(c.failureLines(), "\n")
 			all = append(all, annotation{level, "faultline " + m.Suite.Name + ": " + c.Name, text})
 		}
 	}
-	return append(all, annotation{"notice", "faultline " + m.Suite.Name, m.Sentence()})
+	return append(all, annotation{"notice", "faultline " + m.Suite.Name, m.State().Label() + " " + m.Sentence()})
 }

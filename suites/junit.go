@@ -43,13 +43,11 @@ func (c CaseSummary) junit(suite string) (junit.Case, time.Duration) {
 			out = append(out, fmt.Sprintf("seed %d %s %s", o.Seed, t, t.Folder))
 		}
 		took += o.Took
-		out = append(out, fmt.Sprintf("%s seed %d %s %s", o.State, o.Seed, o.Results.Verdict, o.Folder))
+		out = append(out, fmt.Sprintf("%s seed %d %s %s", c.labelOf(o), o.Seed, o.Results.Verdict, o.Folder))
 	}
 	x.Time, x.Out = junit.Seconds(took), printableLines(out)
-	problem := &junit.Problem{
-		Message: plain.Clean(fmt.Sprintf("expected %s in %d of %d runs, but only %d had this result: %s", c.Expect, c.Need, c.Of, c.Met, strings.Join(c.Why(), "; "))),
-		Type:    string(c.State), Text: printableLines(c.Why()),
-	}
+	lines := c.failureLines()
+	problem := &junit.Problem{Message: plain.Clean(lines[0]), Type: string(c.State), Text: printableLines(lines)}
 	switch c.State {
 	case Expected, Waiting, Running:
 	case Unexpected:

@@ -12,6 +12,8 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -169,4 +171,31 @@ func (s Suite) Validate(lab faultline.Lab) error {
 		}
 	}
 	return nil
+}
+
+// A Release selects what a suite tests, in place of the same fields of its cases. Empty fields change nothing.
+type Release struct{ Version, Image, Bug string }
+
+// With returns the suite for another release of its system. It fails if the suite tests several systems.
+func (s Suite) With(r Release) (Suite, error) {
+	if r == (Release{}) {
+		return s, nil
+	}
+	var systems []string
+	s.Cases = slices.Clone(s.Cases)
+	for i := range s.Cases {
+		t := &s.Cases[i].Test
+		systems = append(systems, cmp.Or(t.System, spec.DefaultSystem))
+		if r.Version != "" || r.Image != "" { // a case's own image would hide the version
+			t.Version, t.Image = r.Version, r.Image
+		}
+		t.Bug = cmp.Or(r.Bug, t.Bug)
+	}
+	slices.Sort(systems)
+	systems = slices.Compact(systems)
+	if len(systems) > 1 {
+		return Suite{}, fmt.Errorf("%s: --version, --image and --bug need a suite of one system, but this one tests %s",
+			s.File, phrase.List(systems))
+	}
+	return s, nil
 }

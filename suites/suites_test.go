@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -168,7 +169,8 @@ func TestShippedSuitesAreWellFormed(t *testing.T) {
 			t.Errorf("%s: %v", n, err)
 		}
 	}
-	if strings.Join(Names(), " ") != "ci controls current-releases known-results models promises smoke soak track-record" {
+	if strings.Join(Names(), " ") != "ci controls current-releases etcd known-results models promises raft redis smoke "+
+		"soak track-record zookeeper" {
 		t.Errorf("names: %v", Names())
 	}
 }
@@ -425,7 +427,8 @@ func TestExampleWorkflowIsWellFormed(t *testing.T) {
 	}
 	var w struct {
 		Jobs map[string]struct {
-			Steps []struct {
+			Strategy struct{ Matrix struct{ Suite []string } }
+			Steps    []struct {
 				Uses, Run string
 				With      struct{ Args string }
 			}
@@ -440,15 +443,17 @@ func TestExampleWorkflowIsWellFormed(t *testing.T) {
 			if (s.Uses == "") == (s.Run == "") {
 				t.Errorf("%s: a step neither uses nor runs one thing: %+v", name, s)
 			}
-			if rest, ok := strings.CutPrefix(s.With.Args, "suite "); ok {
+			if s.With.Args == "suite ${{ matrix.suite }}" {
 				found++
-				if n, _, _ := strings.Cut(rest, " "); !strings.Contains(strings.Join(Names(), " "), n) {
-					t.Errorf("%s runs the suite %s, which is not bundled", name, n)
-				}
+			}
+		}
+		for _, suite := range job.Strategy.Matrix.Suite {
+			if !slices.Contains(Names(), suite) {
+				t.Errorf("%s runs the suite %s, which is not bundled", name, suite)
 			}
 		}
 	}
-	if found != 2 {
+	if found != 1 {
 		t.Errorf("%d steps run suites", found)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports"
 )
 
@@ -30,9 +31,12 @@ type CaseSummary struct {
 	State State
 	Met   int // number of runs that were as expected
 	Runs  []Outcome
+	// Failure is nil if the case has passed, or was not run.
+	Failure *Failure
 }
 
-// Sum returns the summary of a suite with the given outcomes.
+// Sum returns the summary of a suite with the given outcomes. It reads the stories of failures from the
+// folders of their runs.
 func Sum(s Suite, outcomes []Outcome) Summary {
 	m := Summary{Suite: s}
 	for i, c := range s.Cases {
@@ -47,6 +51,7 @@ func Sum(s Suite, outcomes []Outcome) Summary {
 		x.Met = count[Expected]
 		x.State = Expected
 		if x.Met < c.Need {
+			x.State = Skipped // unless a run says why the case has not passed
 			for _, st := range []State{Unexpected, Untested, Skipped, Undecided} {
 				if count[st] > 0 {
 					x.State = st
@@ -54,42 +59,120 @@ func Sum(s Suite, outcomes []Outcome) Summary {
 				}
 			}
 		}
+		x.Failure = x.failure()
 		m.Cases = append(m.Cases, x)
 	}
 	return m
 }
 
-// State returns the worst state of all cases. From the worst to the best, the states are:
-// unexpected, not tested, not run, unknown, expected.
-func (m Summary) State() State {
-	for _, st := range []State{Unexpected, Untested, Skipped, Undecided} {
-		if slices.ContainsFunc(m.Cases, func(c CaseSummary) bool { return c.State == st }) {
-			return st
-		}
+// Conclusion returns the result of the suite.
+func (m Summary) Conclusion() Conclusion {
+	var states []State
+	for _, c := range m.Cases {
+		states = append(states, c.State)
 	}
-	return Expected
+	return Conclude(m.subject(), states...)
 }
 
-// Sentence returns the outcome of the suite in one sentence.
-func (m Summary) Sentence() string {
-	count := map[State]int{}
-	runs, tries := 0, 0
+// subject returns the suite's name. If that is the name of the system that it tests, the version follows.
+func (m Summary) subject() string {
+	var versions []string
 	for _, c := range m.Cases {
-		count[c.State]++
-		runs += len(c.Runs)
-		tries += len(slices.DeleteFunc(c.Tries(), Try.overloaded)) // the comparison counts those
-	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %d of %d cases as expected, in %d runs", m.Suite.Name, count[Expected], len(m.Cases), runs)
-	for _, st := range []State{Unexpected, Untested, Undecided, Skipped} {
-		if count[st] > 0 {
-			fmt.Fprintf(&b, "; %d %s", count[st], st)
+		for _, o := range c.Runs {
+			r := o.Results
+			if r.System == m.Suite.Name && r.Version != "" && !slices.Contains(versions, r.Version) {
+				versions = append(versions, r.Version)
+			}
 		}
 	}
-	if tries > 0 {
-		fmt.Fprintf(&b, "; runs repeated because their first verdict was unknown: %d", tries)
+	if len(versions) != 1 {
+		return m.Suite.Name
 	}
-	return b.String() + "."
+	return m.Suite.Name + " " + versions[0]
+}
+
+// State returns the state of the suite's Conclusion.
+func (m Summary) State() State { return m.Conclusion().State }
+
+// Sentence returns the headline of the suite's Conclusion, and says whether runs were repeated.
+func (m Summary) Sentence() string {
+	tries := 0
+	for _, c := range m.Cases {
+		tries += len(slices.DeleteFunc(c.Tries(), Try.overloaded)) // the comparison counts those
+	}
+	text := m.Conclusion().Headline + "."
+	if tries > 0 {
+		text += fmt.Sprintf(" Runs repeated after an unknown verdict: %d.", tries)
+	}
+	return text
+}
+
+// failed returns the cases that have a Failure. Those with an unexpected result come first.
+func (m Summary) failed() []CaseSummary {
+	var all []CaseSummary
+	for _, state := range []State{Unexpected, Untested, Undecided} {
+		for _, c := range m.Cases {
+			if c.State == state && c.Failure != nil {
+				all = append(all, c)
+			}
+		}
+	}
+	return all
+}
+
+// Result says in a few words what the case has shown: "no anomaly in 5,210 operations".
+func (c CaseSummary) Result() string {
+	operations := 0
+	for _, o := range c.Runs {
+		operations += o.Results.Ops.Total
+	}
+	found := c.Found()
+	var text string
+	switch {
+	case found != "" && c.State == Expected && c.Expect.Verdict == checker.Invalid:
+		text = "found " + found + ", as it must"
+	case found != "":
+		text = "found " + found
+	case c.State == Skipped:
+		return "not run, or interrupted"
+	case c.State == Untested:
+		text = "could not be tested"
+	case c.State == Undecided, c.State == Expected && !slices.ContainsFunc(c.Runs, Outcome.valid):
+		text = "no verdict"
+	default:
+		text = "no anomaly in " + phrase.Plural(operations, "operation")
+	}
+	if c.State == Unexpected && c.Expect.String() != checker.Valid.String() {
+		text += ", but must be " + c.Expect.String()
+	}
+	if c.Of > 1 {
+		text += fmt.Sprintf("; %d of %d runs passed", c.Met, c.Of)
+	}
+	if c.Need < c.Of {
+		text += fmt.Sprintf(", %d needed", c.Need)
+	}
+	return text
+}
+
+func (o Outcome) valid() bool { return o.Results.Verdict == checker.Valid }
+
+// notes returns what tables add to the Result.
+func (c CaseSummary) notes() (all []string) {
+	if c.Bound() != "" {
+		all = append(all, c.Bound())
+	}
+	for _, t := range c.Tries() {
+		all = append(all, t.String())
+	}
+	return all
+}
+
+// labelOf returns the label of one run. If the case may pass without this run, another result is only a miss.
+func (c Case) labelOf(o Outcome) string {
+	if o.State == Unexpected && c.Need < c.Of {
+		return "MISS"
+	}
+	return o.State.Label()
 }
 
 // Tries returns the attempts that were repeated because of an unknown verdict or an overloaded machine.

@@ -2,119 +2,76 @@ package suites
 
 import (
 	"bytes"
-	_ "embed" // the page's template
 	"fmt"
-	"html/template"
 	"io"
 	"strings"
-	"time"
+	"unicode/utf8"
 
-	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
-	"github.com/faultline-dev/faultline/rundir"
 )
 
-//go:embed assets/summary.html.tmpl
-var summaryTemplate string
+// textWidth is the number of columns at which sentences wrap, as in the output of a run.
+const textWidth = 95
 
-// WriteText writes the summary for the terminal.
+// WriteText writes the summary for the terminal: a line for each case, the failures, and last the result.
 func (m Summary) WriteText(w io.Writer) error {
 	var b bytes.Buffer
-	width := 0
+	labels, names := 0, 0
 	for _, c := range m.Cases {
-		width = max(width, len([]rune(c.Name)))
+		labels = max(labels, len(c.State.Label()))
+		names = max(names, utf8.RuneCountInString(plain.Clean(c.Name)))
 	}
 	for _, c := range m.Cases {
-		fmt.Fprintf(&b, "%-10s  %s%s  %d of %d  should be %s", c.State, plain.Clean(c.Name), strings.Repeat(" ", width-len([]rune(c.Name))), c.Met, c.Of, c.Expect)
-		if f := c.Found(); f != "" {
-			fmt.Fprintf(&b, "; found %s", plain.Clean(f))
-		}
-		b.WriteByte('\n')
+		fmt.Fprintf(&b, "%-*s  %-*s  %s\n", labels, c.State.Label(), names, plain.Clean(c.Name), plain.Clean(c.Result()))
 		for _, t := range c.Tries() {
-			fmt.Fprintf(&b, "            %s\n            %s\n", plain.Clean(t.String()), t.Folder)
-		}
-		if c.State == Expected {
-			continue
-		}
-		for _, why := range c.Why() {
-			fmt.Fprintf(&b, "            %s\n", plain.Clean(why))
-		}
-		for _, o := range c.Runs {
-			if o.State != Expected && o.Folder != "" {
-				fmt.Fprintf(&b, "            %s\n", o.Folder)
+			for _, line := range phrase.Wrap(plain.Clean(t.String()+" "+t.Folder), textWidth) {
+				fmt.Fprintf(&b, "    %s\n", line)
 			}
 		}
 	}
-	fmt.Fprintf(&b, "%s%s\n", m.answerText(), plain.Clean(m.Sentence()))
-	_, err := w.Write(b.Bytes())
+	failed := m.failed()
+	for i, c := range failed {
+		fmt.Fprintf(&b, "\n%s  %s\n", c.State.Label(), plain.Clean(c.Name))
+		f := *c.Failure
+		if i > 0 { // the first story must not scroll away; the page has all of them
+			f.Story, f.Rule, f.Cause, f.Advice = nil, "", "", ""
+		}
+		for _, line := range f.Lines(textWidth) {
+			fmt.Fprintf(&b, "  %s\n", line)
+		}
+	}
+	if len(failed) > 0 {
+		b.WriteByte('\n')
+	}
+	fmt.Fprintf(&b, "%s%s  %s\n", m.answerText(), m.State().Label(), plain.Clean(m.Sentence()))
+	_, err := io.WriteString(w, plain.NoCommands(b.String()))
 	return err
 }
 
-// WriteMarkdown writes the summary as Markdown, for the summary page of a CI job.
+// WriteMarkdown writes the summary as Markdown, for the summary page of a CI job. Failures come first.
 func (m Summary) WriteMarkdown(w io.Writer) error {
 	var b bytes.Buffer
-	mark := map[State]string{Expected: "🟢", Unexpected: "🔴", Undecided: "🟡", Untested: "⚪", Skipped: "⚪"}
-	fmt.Fprintf(&b, "## %s %s\n\n", mark[m.State()], plain.Markdown(m.Sentence()))
+	fmt.Fprintf(&b, "## %s %s\n\n", markedLabel(m.State()), plain.Markdown(m.Sentence()))
+	for _, c := range m.failed() {
+		fmt.Fprintf(&b, "### %s %s\n\n%s\n", c.State.Label(), plain.Markdown(c.Name), c.Failure.Markdown())
+	}
 	m.writeAnswer(&b)
-	b.WriteString("| | case | runs with the expected result | expected result | anomalies found |\n|---|---|--:|---|---|\n")
+	b.WriteString("| result | case | details |\n|---|---|---|\n")
 	for _, c := range m.Cases {
-		found := c.Found()
-		if found == "" {
-			found = c.Bound()
+		details := []string{plain.Markdown(c.Result())}
+		for _, note := range c.notes() {
+			details = append(details, plain.Markdown(note))
 		}
-		fmt.Fprintf(&b, "| %s %s | %s | %d of %d | %s | %s |\n", mark[c.State], c.State, plain.Markdown(c.Name), c.Met, c.Of, plain.Markdown(c.Expect.String()), plain.Markdown(found))
+		fmt.Fprintf(&b, "| %s | %s | %s |\n",
+			markedLabel(c.State), plain.Markdown(c.Name), strings.Join(details, "<br>"))
 	}
-	for _, c := range m.Cases {
-		if c.State == Expected && len(c.Tries()) == 0 {
-			continue
-		}
-		fmt.Fprintf(&b, "\n**%s**\n\n", plain.Markdown(strings.TrimSpace(c.Name)))
-		for _, t := range c.Tries() {
-			fmt.Fprintf(&b, "- %s\n", plain.Markdown(t.String()))
-		}
-		for _, why := range c.Why() {
-			fmt.Fprintf(&b, "- %s\n", plain.Markdown(why))
-		}
-	}
+	b.WriteByte('\n')                                         // the next suite may follow
 	_, err := io.WriteString(w, plain.NoCommands(b.String())) // a CI job may print the file
 	return err
 }
 
-// WriteHTML writes the summary as a self-contained HTML page with links to the runs.
-func (m Summary) WriteHTML(w io.Writer) error {
-	t, err := template.New("suite").Parse(summaryTemplate)
-	if err != nil {
-		return fmt.Errorf("the summary's template: %w", err)
-	}
-	link := m.Link
-	if link == nil {
-		link = func(folder string) string { return folder }
-	}
-	class := map[State]string{Expected: "valid", Unexpected: "invalid", Undecided: "unknown"}
-	type run struct{ Link, Label, Class, Title string }
-	type row struct {
-		CaseSummary
-		Class string
-		Links []run
-	}
-	var rows []row
-	for _, c := range m.Cases {
-		r := row{CaseSummary: c, Class: class[c.State]}
-		page := func(folder string) string {
-			if folder == "" {
-				return ""
-			}
-			return link(folder) + "/" + rundir.IndexFile
-		}
-		for _, o := range c.Runs {
-			for _, t := range o.Tries {
-				r.Links = append(r.Links, run{page(t.Folder), marks()[Undecided], class[Undecided], fmt.Sprintf("seed %d, %s, %s", o.Seed, t, t.Took.Round(100*time.Millisecond))})
-			}
-			r.Links = append(r.Links, run{page(o.Folder), marks()[o.State], class[o.State], fmt.Sprintf("%s: seed %d, %s, %s", o.State, o.Seed, o.Results.Verdict, o.Took.Round(100*time.Millisecond))})
-		}
-		rows = append(rows, r)
-	}
-	return t.Execute(w, map[string]any{
-		"M": m, "Rows": rows, "Class": class[m.State()], "State": m.State(), "Style": template.CSS(reports.Style()), //nolint:gosec // our own file
-	})
+func markedLabel(s State) string {
+	mark := map[State]string{Expected: "🟢", Unexpected: "🔴", Undecided: "🟡", Untested: "⚪", Skipped: "⚪"}
+	return mark[s] + " " + s.Label()
 }

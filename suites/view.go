@@ -67,7 +67,7 @@ func (v *View) Update(o Outcome) {
 	if o.State == Running {
 		return
 	}
-	line := fmt.Sprintf("%d/%d  %-10s  %s", v.done, v.s.Runs(), o.State, v.name(o))
+	line := fmt.Sprintf("%d/%d  %-7s  %s", v.done, v.s.Runs(), v.s.Cases[o.Case].labelOf(o), v.name(o))
 	line += fmt.Sprintf("  %s", o.Took.Round(100*time.Millisecond))
 	if why := o.Why(v.s.Cases[o.Case].Expect); why != "" && o.State != Skipped {
 		line += "  " + why

@@ -44,7 +44,7 @@ func TestExamplesForManyMachines(t *testing.T) {
 					}
 				}
 			}
-			if out := inShell(t, dir, "", merge); !strings.Contains(out, "2 of 2 cases as expected") {
+			if out := inShell(t, dir, "", merge); !strings.Contains(out, "2 of 2 cases passed") {
 				t.Errorf("%s prints\n%s", merge, out)
 			}
 		})

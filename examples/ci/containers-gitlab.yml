@@ -1,4 +1,4 @@
-# GitLab: the suite with containers, on an engine that is a service of the job. The runner must allow
+# GitLab: ZooKeeper's suite, on an engine that is a service of the job. The runner must allow
 # privileged services, and share /certs/client. If it mounts /var/run/docker.sock instead, remove
 # "services" and the variables DOCKER_….
 containers:
@@ -14,7 +14,7 @@ containers:
     - git clone --depth 1 "$FAULTLINE_URL" /tmp/faultline
     - make -C /tmp/faultline install PREFIX=/usr/local
     - faultline doctor
-    - faultline suite ci --junit junit.xml
+    - faultline suite zookeeper --version 3.9.6 --junit junit.xml
   artifacts:
     when: always
     paths: [runs/]

@@ -1,4 +1,5 @@
-# GitHub Actions: the smoke suite and, in four parts, the suite with containers; every night also a hunt.
+# GitHub Actions: the suite of each system at each push, and every night also a hunt.
+# Keep the systems that you use. For a lock or store of your own, `faultline init --ci` writes a workflow.
 # Replace OWNER by the owner of your copy of faultline's repository, and main by a commit.
 name: consistency
 on:
@@ -6,25 +7,18 @@ on:
   schedule:
     - cron: "17 3 * * *"
 jobs:
-  smoke:
+  suite:
     runs-on: ubuntu-latest
-    timeout-minutes: 15
-    steps:
-      - uses: OWNER/faultline@main
-        with:
-          args: suite smoke
-  containers:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 20
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4]
+        suite: [zookeeper, redis, etcd, raft]
     steps:
-      - uses: actions/checkout@v7 # for suites and client programs of your own
       - uses: OWNER/faultline@main
         with:
-          args: suite ci --shard ${{ matrix.shard }}/4
+          # To test the release that you run, add --version or --image: suite zookeeper --version 3.9.6
+          args: suite ${{ matrix.suite }}
   hunt:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-latest

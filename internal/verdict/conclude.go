@@ -139,7 +139,7 @@ func (l Ledger) missing() (all []string) {
 	if absent := l.AbsentFaults(); len(absent) > 0 {
 		all = append(all, "These faults never took effect in a test with a verdict: "+phrase.List(absent))
 	}
-	if all == nil && !slices.ContainsFunc(l.Cases, func(c Case) bool { return c.Outcome.Decided() }) {
+	if all == nil && !l.Suite && !slices.ContainsFunc(l.Cases, func(c Case) bool { return c.Outcome.Decided() }) {
 		all = append(all, "Nothing was tested")
 	}
 	for i := range all {

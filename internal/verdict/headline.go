@@ -12,6 +12,9 @@ import (
 
 // headline returns a text such as "etcd 3.5.17: 1 bug and 2 known bugs in 14 runs and 2m5s".
 func (l Ledger) headline(v checker.Verdict, findings []Finding) string {
+	if l.Suite {
+		return l.suiteHeadline()
+	}
 	found := l.countFindings(findings)
 	if len(found) == 0 {
 		found = []string{"no findings"}

@@ -14,7 +14,10 @@ type Ledger struct {
 	// Subject names what was tested, such as "etcd 3.5.17".
 	Subject string
 	// Program is set if that is a user's code. Its documented anomalies are called design limitations.
-	Program  bool
+	Program bool
+	// Suite is set if each case has an expected result. Such a case is Violated if it has any other result. A
+	// ledger of a suite may lack cases, since other shards have them all.
+	Suite    bool
 	Cases    []Case
 	Findings []Finding
 	// Faults lists the kinds of faults of which each must have taken effect in some decided case.

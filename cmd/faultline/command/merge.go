@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/shards"
+	"github.com/faultline-dev/faultline/suites"
 )
 
 type mergeFlags struct {
@@ -72,7 +73,7 @@ func merge(ctx context.Context, env *Env, f mergeFlags, args []string) error {
 		}
 		end()
 	}
-	env.code = codeOf(sum.States()...)
+	env.code = suites.Conclude("", sum.States()...).ExitCode
 	if f.junit != "" {
 		err = writeFile(f.junit, sum.WriteJUnit)
 	}

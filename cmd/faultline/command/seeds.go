@@ -21,6 +21,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/shards"
+	"github.com/faultline-dev/faultline/suites"
 )
 
 // seedFlags are the flags of `faultline run` for many seeds.
@@ -104,7 +105,7 @@ func runSeeds(ctx context.Context, env *Env, v view, t faultline.Test, f seedFla
 	if err := s.keeper.Close(context.WithoutCancel(ctx)); err != nil {
 		return exit.Brokenf("%w", err)
 	}
-	env.code = codeOf(s.State())
+	env.code = suites.Conclude("", s.State()).ExitCode
 	return s.report()
 }
 

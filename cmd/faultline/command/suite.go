@@ -18,7 +18,6 @@ import (
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/exit"
-	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/shards"
 	"github.com/faultline-dev/faultline/suites"
@@ -30,6 +29,8 @@ type suiteFlags struct {
 	annotations, dry, keep                      bool
 	parallel                                    int
 
+	release suites.Release
+
 	part shards.Shard
 	base uint64
 }
@@ -37,15 +38,21 @@ type suiteFlags struct {
 func newSuiteCmd(env *Env) *cobra.Command {
 	f := &suiteFlags{}
 	c := &cobra.Command{
-		Use:   "suite FILE.yaml…",
-		Short: "Run a matrix of tests with expected verdicts",
-		Long: `Suite runs all tests of the given files, and compares each verdict and the anomalies
-found with the file's expectations. Instead of a file, you can name a bundled suite: ` + strings.Join(suites.Names(), ", ") + `.
+		Use:   "suite NAME|FILE.yaml…",
+		Short: "Run a list of tests that must pass, for example in CI",
+		Long: `Suite runs all tests of the given files. A case passes if its verdict and anomalies are
+the expected ones. 'faultline init --ci' writes a suite for your own lock or store.
 
-Exit codes: 0 all as expected, 1 an unexpected verdict or anomaly, 2 an unexpected
-unknown verdict, 253 faultline crashed (--resume continues the suite), 254 bad input
-(nothing was run), 255 a test could not be performed.`,
-		Example: `  faultline suite smoke
+The bundled suites zookeeper, redis, etcd and raft test registers, locks and caches under
+partitions, kills and pauses, against what the system promises.
+
+All bundled suites: ` + strings.Join(suites.Names(), ", ") + `.
+
+Exit codes: 0 all cases passed, 1 a case failed, 2 a case had no verdict, 253 faultline
+crashed (--resume continues the suite), 254 bad input (nothing was run), 255 a test could
+not be performed.`,
+		Example: `  faultline suite zookeeper --version 3.9.6
+  faultline suite raft --bug stale-read
   faultline suite --parallel 2 --junit junit.xml --markdown "$GITHUB_STEP_SUMMARY" suite.yaml
   faultline suite --shard 2/4 suite.yaml
   faultline suite --resume soak`,
@@ -63,6 +70,9 @@ unknown verdict, 253 faultline crashed (--resume continues the suite), 254 bad i
 	c.Flags().StringVar(&f.figures, "figures", "", "write the results of all cases, with statistics, to this Markdown file")
 	c.Flags().StringVar(&f.runs, "runs", "runs", "folder for the results of runs")
 	c.Flags().StringVar(&f.seed, "seed", "", "random seed (default: the suite's own, or a new one)")
+	c.Flags().StringVar(&f.release.Version, "version", "", "test this version of the suite's system")
+	c.Flags().StringVar(&f.release.Image, "image", "", "test this container image of the suite's system")
+	c.Flags().StringVar(&f.release.Bug, "bug", "", "plant this bug in a bundled store, to see the suite fail")
 	c.Flags().BoolVar(&f.json, "json", false, "print the outcome of each case as JSON, and nothing else")
 	c.Flags().BoolVar(&f.annotations, "annotations", false, "also print unexpected outcomes as annotations for a CI service")
 	c.Flags().BoolVar(&f.quiet, "quiet", false, "print only the result, no progress")
@@ -84,6 +94,9 @@ func (f *suiteFlags) parse(env *Env) (err error) {
 	if f.keep && f.parallel > 1 {
 		return exit.Usagef("--keep-clusters works with one run at a time; omit --parallel %d", f.parallel)
 	}
+	if f.release.Version != "" && f.release.Image != "" {
+		return exit.Usagef("an image has its own version; give either --version or --image")
+	}
 	if f.base = rand.Uint64N(faultline.SeedLimit); f.seed == "" {
 		return nil
 	}
@@ -102,6 +115,9 @@ func readSuites(env *Env, f *suiteFlags, paths []string) ([]suites.Suite, error)
 		s, err := suites.Open(path)
 		if err == nil {
 			env.warn(suiteWarnings(s)...)
+			s, err = s.With(f.release)
+		}
+		if err == nil {
 			err = s.Validate(env.Lab)
 		}
 		if err != nil {
@@ -152,7 +168,7 @@ func runSuites(ctx context.Context, env *Env, f *suiteFlags, paths []string) err
 	for _, m := range sums {
 		states = append(states, m.State())
 	}
-	env.code = codeOf(states...)
+	env.code = suites.Conclude("", states...).ExitCode
 	if f.junit != "" {
 		err = errors.Join(err, writeFile(f.junit, func(w io.Writer) error { return suites.WriteJUnit(w, sums...) }))
 	}
@@ -297,25 +313,6 @@ func (f *suiteFlags) journal(ctx context.Context, env *Env, s suites.Suite, seed
 		fmt.Fprintf(env.Stderr, "found no interrupted execution of the suite %s in %s: starting from the beginning\n", s.Name, f.runs)
 	}
 	return suites.NewJournal(f.runs, s, seed, now)
-}
-
-// codeOf returns the exit code for the states of some cases, each of which must be as expected.
-func codeOf(states ...suites.State) int {
-	var l verdict.Ledger
-	for _, state := range states {
-		c := verdict.Case{Search: "case", Outcome: verdict.Undecided, Required: true}
-		switch state {
-		case suites.Expected:
-			c.Outcome = verdict.Passed
-		case suites.Unexpected:
-			c.Outcome = verdict.Violated
-		case suites.Untested, suites.Skipped:
-			c.Outcome, l.Failure = verdict.Pending, "a case was not performed"
-		default:
-		}
-		l.Cases = append(l.Cases, c)
-	}
-	return verdict.Conclude(l).ExitCode
 }
 
 // printSuites prints the outcome of each case as JSON, in one line, so that `faultline merge` finds it

@@ -1,0 +1,70 @@
+package suites
+
+import (
+	"slices"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/verdict"
+)
+
+// A Conclusion is the result of some cases together. Every output of a suite shows it.
+type Conclusion struct {
+	// State is the worst state of the cases. From the worst to the best, the states are: unexpected, not
+	// tested, not run, unknown, expected.
+	State State
+	// ExitCode is that of `faultline suite`.
+	ExitCode int
+	// Headline is a text such as "etcd 3.6.16: 6 of 6 cases passed".
+	Headline string
+}
+
+// Conclude returns the conclusion for cases with these states, each of which must pass. The headline begins with
+// the subject.
+func Conclude(subject string, states ...State) Conclusion {
+	l := verdict.Ledger{Subject: subject, Suite: true}
+	for _, state := range states {
+		c := verdict.Case{Search: "case", Outcome: verdict.Undecided, Required: true}
+		switch state {
+		case Expected:
+			c.Outcome = verdict.Passed
+		case Unexpected:
+			c.Outcome = verdict.Violated
+		case Untested, Skipped, Waiting, Running:
+			c.Outcome, l.Failure = verdict.Pending, "a case was not performed"
+		case Undecided:
+		}
+		l.Cases = append(l.Cases, c)
+	}
+	drawn := verdict.Conclude(l)
+	c := Conclusion{ExitCode: drawn.ExitCode, Headline: drawn.Headline}
+	switch {
+	case drawn.Verdict == checker.Valid:
+		c.State = Expected
+	case drawn.Verdict == checker.Invalid:
+		c.State = Unexpected
+	case drawn.ExitCode != exit.Broken:
+		c.State = Undecided
+	case slices.Contains(states, Untested):
+		c.State = Untested
+	default:
+		c.State = Skipped
+	}
+	return c
+}
+
+// Label returns the word that people see for a state, such as PASS or FAIL. Files keep the state's own value.
+func (s State) Label() string {
+	switch s {
+	case Expected:
+		return "PASS"
+	case Unexpected:
+		return "FAIL"
+	case Untested:
+		return "ERROR"
+	case Skipped, Waiting, Running:
+		return "NOT RUN"
+	case Undecided:
+	}
+	return "UNKNOWN"
+}

@@ -1,0 +1,123 @@
+package suites
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/faultline-dev/faultline/checker"
+)
+
+func TestConclusion(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		states []State
+		want   Conclusion
+	}{
+		{nil, Conclusion{Expected, 0, "s: this shard has no cases"}},
+		{[]State{Expected, Expected}, Conclusion{Expected, 0, "s: 2 of 2 cases passed"}},
+		{[]State{Expected, Expected, Undecided}, Conclusion{Undecided, 2, "s: 2 of 3 cases passed; 1 had no verdict"}},
+		{[]State{Expected, Skipped}, Conclusion{Skipped, 255, "s: 1 of 2 cases passed; 1 remained untested"}},
+		{
+			[]State{Undecided, Skipped, Untested},
+			Conclusion{Untested, 255, "s: 0 of 3 cases passed; 1 had no verdict and 2 remained untested"},
+		},
+		{
+			[]State{Untested, Unexpected, Expected},
+			Conclusion{Unexpected, 1, "s: 1 of 3 cases failed; 1 passed and 1 remained untested"},
+		},
+	} {
+		if got := Conclude("s", test.states...); got != test.want {
+			t.Errorf("%v: got %+v, want %+v", test.states, got, test.want)
+		}
+	}
+}
+
+func TestAllOutputsOfASuiteAgree(t *testing.T) {
+	t.Parallel()
+	s := read(t, "{name: s, runs: [{name: a}]}")
+	for _, state := range []State{Expected, Unexpected, Undecided, Untested, Skipped} {
+		m := Sum(s, []Outcome{{State: state}})
+		var text, markdown, page, junit bytes.Buffer
+		err := errors.Join(m.WriteText(&text), m.WriteMarkdown(&markdown), m.WriteHTML(&page), WriteJUnit(&junit, m))
+		if err != nil {
+			t.Fatal(err)
+		}
+		label, headline := state.Label(), m.Conclusion().Headline
+		if m.State() != state || m.Report().State != state {
+			t.Errorf("%s: the summary has the state %s, and its JSON %s", state, m.State(), m.Report().State)
+		}
+		if !strings.HasSuffix(text.String(), label+"  "+headline+".\n") ||
+			!strings.Contains(markdown.String(), label+" "+headline) ||
+			!strings.Contains(page.String(), label+"</span><h1>"+headline) {
+			t.Errorf("%s: an output lacks %s %s:\n%s\n%s", state, label, headline, &text, &markdown)
+		}
+		if strings.Contains(junit.String(), `failures="0" errors="0"`) != (state == Expected) {
+			t.Errorf("%s: %s", state, &junit)
+		}
+	}
+}
+
+func TestACaseWithoutRunsHasNotPassed(t *testing.T) {
+	t.Parallel()
+	if state := Sum(read(t, "{name: s, runs: [{name: a}]}"), nil).State(); state != Skipped {
+		t.Errorf("got %s", state)
+	}
+}
+
+func TestSuitesOfSystemsAreCompleteAndShort(t *testing.T) {
+	t.Parallel()
+	// A run also starts its containers, reads all keys and is checked. ZooKeeper needs longest for that.
+	const aroundContainers = 10 * time.Second
+	for _, name := range []string{"zookeeper", "redis", "etcd", "raft"} {
+		s, err := Open(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		faults := map[string]string{} // by workload
+		var total time.Duration
+		for _, c := range s.Cases {
+			if c.Need != c.Of {
+				t.Errorf("%s: %s may miss in some runs", name, c.Name)
+			}
+			if c.Expect.Verdict == checker.Valid && !c.Expect.Any {
+				faults[c.Test.Workload] += c.Test.Nemesis + c.Test.Plan
+			}
+			if c.Test.Plan != "" {
+				c.Test.Time = timeOfPlan(t, c.Test.Plan)
+			}
+			total += c.Time()
+			if c.Test.On == "docker" {
+				total += aroundContainers
+			}
+		}
+		for _, workload := range []string{"register", "lock", "cache"} {
+			for _, fault := range []string{"partition", "kill", "pause"} {
+				if !strings.Contains(faults[workload], fault) {
+					t.Errorf("%s tests no %s under %s", name, workload, fault)
+				}
+			}
+		}
+		if !slices.ContainsFunc(s.Cases, func(c Case) bool { return len(c.Expect.Anomalies) > 0 }) {
+			t.Errorf("%s has no control", name)
+		}
+		if total > 4*time.Minute {
+			t.Errorf("%s takes about %v", name, total)
+		}
+	}
+}
+
+func timeOfPlan(t *testing.T, plan string) time.Duration {
+	t.Helper()
+	var fields struct{ Time time.Duration }
+	err := yaml.Unmarshal([]byte(plan), &fields)
+	if err != nil || fields.Time == 0 {
+		t.Fatalf("%s has no time: %v", plan, err)
+	}
+	return fields.Time
+}

@@ -1,0 +1,77 @@
+package suites
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// A Failure says why a case has not passed. It describes the first run with the case's state.
+type Failure struct {
+	reports.Failure
+
+	// Folder is that of the run, or "" if it has none.
+	Folder string
+}
+
+// Lines returns the failure as text, with the path of the run's report. A width of 0 wraps no line.
+func (f Failure) Lines(width int) []string {
+	lines := f.Failure.Lines(width)
+	if f.Folder == "" {
+		return lines
+	}
+	return append(lines, "Report: "+plain.Clean(filepath.Join(f.Folder, rundir.IndexFile)))
+}
+
+// failure describes a case that has not passed. It returns nil if the case has passed or was not run.
+func (c CaseSummary) failure() *Failure {
+	i := slices.IndexFunc(c.Runs, func(o Outcome) bool { return o.State == c.State })
+	if c.State == Expected || c.State == Skipped || i < 0 {
+		return nil
+	}
+	o := c.Runs[i]
+	f := &Failure{Failure: reports.FailureOf(o.source()), Folder: o.Folder}
+	f.Sentence = o.Why(c.Expect)
+	c.Test.Seed = o.Seed
+	f.Repeat = cmp.Or(f.Repeat, c.Test.Command("faultline"))
+	switch {
+	case o.State == Untested:
+		f.Advice = "Remove the cause of this error. The command \"faultline doctor\" checks what this machine needs."
+	case o.State == Unexpected && o.Results.Verdict == checker.Valid:
+		f.Sentence = fmt.Sprintf("This case must be %s. %s", c.Expect, f.Sentence)
+		f.Advice = "If this case is a control, the other cases may have missed violations too. " +
+			"Repeat it on an idle machine. If the system now behaves better, change the field expect."
+	case o.State == Unexpected && (c.Expect.Any || c.Expect.Verdict != checker.Valid):
+		f.Sentence = fmt.Sprintf("This case must be %s. %s", c.Expect, f.Sentence)
+	}
+	return f
+}
+
+// source reads what the story of a run needs. A folder that is gone or damaged only shortens the story.
+func (o Outcome) source() reports.Source {
+	var s reports.Source
+	if o.Folder != "" && len(o.Results.Anomalies) > 0 {
+		folder, err := rundir.Open(o.Folder)
+		if err == nil {
+			s, _ = reports.Read(folder)
+		}
+	}
+	if s.History == nil {
+		return reports.Source{Results: o.Results}
+	}
+	return s
+}
+
+// failureLines returns at least one line about a case that has not passed.
+func (c CaseSummary) failureLines() []string {
+	if c.Failure == nil {
+		return []string{c.Result()}
+	}
+	return c.Failure.Lines(0)
+}

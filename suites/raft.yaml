@@ -1,0 +1,97 @@
+# Checks the bundled Raft store. It needs no Docker. docs/suites.md explains the cases.
+name: raft
+description: >-
+  The bundled Raft store's registers, locks and caches under partitions, kills and pauses, on real processes and in
+  the simulator.
+defaults:
+  system: raft
+  on: local
+  rate: 400
+  retries-unknown: 1 # on a busy machine, too few operations may succeed
+
+x-faults: &faults
+  nemesis: ["partition:leader", "kill:leader", "pause:leader"]
+  time: 15s
+  interval: 6s
+
+# The simulator also checks Raft's invariants inside the store. With fixed seeds, it always gives the same result.
+x-simulated: &simulated
+  on: sim
+  seed: 1
+  time: 20s
+  keys: 3
+  rate: 0
+  retries-unknown: 0
+  opts.vary: "false"
+
+runs:
+  - name: simulated registers
+    <<: *simulated
+    workload: register
+    nemesis: [partition, kill, pause]
+    interval: 3s
+    repeat: 10
+  - name: simulated registers, quick restarts
+    <<: *simulated
+    workload: register
+    nemesis: [partition, "restart:leader", "restart:all", "disk:lose-unsynced"]
+    interval: 4s
+    opts: {partition.interval: 700ms}
+    repeat: 5
+  - name: simulated registers, a bad network
+    <<: *simulated
+    workload: register
+    nemesis: ["duplicate:all", "reorder:all", "loss:all", "kill:leader"]
+    interval: 4s
+    opts: {duplicate.for: 3s, duplicate.p: 0.5, reorder.for: 3s, reorder.p: 0.3, kill.interval: 1500ms}
+    repeat: 5
+  - name: simulated registers, changing members
+    <<: *simulated
+    workload: register
+    nemesis: [member, partition]
+    opts: {member.on: majority}
+    repeat: 5
+  - name: simulated locks
+    <<: *simulated
+    workload: lock
+    nemesis: [partition, kill, "pause:clients"]
+    matrix: {opts.recipe: [fenced, lease]}
+    repeat: 3
+  - name: simulated caches
+    <<: *simulated
+    workload: cache
+    nemesis: [partition, "kill:leader", pause]
+    interval: 3s
+    repeat: 3
+  - name: registers are linearizable
+    <<: *faults
+    workload: register
+  - name: a fenced lock loses no update
+    <<: *faults
+    workload: lock
+    nemesis: ["partition:leader", "kill:leader", "pause:leader", "pause:clients"]
+    keys: 3
+    opts: {recipe: fenced}
+  - name: a lock has one holder within its lease
+    <<: *faults
+    workload: lock
+    keys: 3
+    opts: {recipe: lease}
+  - name: keys expire on time
+    <<: *faults
+    workload: cache
+  - name: cache-aside with leases is never stale
+    workload: cache-aside
+    nemesis: pause:clients # no strategy is correct if a write cannot reach the cache
+    time: 8s
+    keys: 3
+    opts: {strategy: lease}
+  - name: "control: local reads are stale"
+    workload: register
+    nemesis: partition:one
+    time: 30s
+    interval: 8s
+    keys: 3
+    online: true # so it ends at the first stale read
+    opts: {reads: local}
+    expect: {anomalies: stale-read}

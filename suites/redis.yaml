@@ -1,0 +1,58 @@
+# Checks what Redis documents. docs/suites.md explains the cases.
+name: redis
+description: Redis's registers, locks and caches under partitions, kills and pauses, checked against what it promises.
+defaults:
+  system: redis
+  on: docker
+  rate: 200
+  retries-unknown: 1 # on a busy machine, too few operations may succeed
+  opts: {fsync: always} # with the default, everysec, Redis allows a crash to lose writes
+
+x-faults: &faults
+  nemesis: [partition, "kill:leader", "pause:leader"]
+  time: 20s
+  interval: 9s
+
+runs:
+  # Redis promises most if no fail-over can happen: one primary executes all commands in turn.
+  - name: registers at the primary are linearizable
+    <<: *faults
+    workload: register
+    opts: {mode: replicated}
+  - name: with Sentinel, the nodes converge
+    workload: register
+    plan:
+      time: 29s
+      steps:
+        - {fault: "partition:leader", at: 2s, for: 5s}
+        - {fault: "kill:leader", at: 11s, for: 4s}
+        - {fault: "pause:leader", at: 20s, for: 4s}
+    opts: {mode: sentinel, level: promised}
+  - name: Redlock has one holder
+    workload: lock
+    nemesis: ["partition:clients", "kill:one", "pause:one"] # its servers never talk to each other
+    time: 20s
+    interval: 9s
+    keys: 3
+    opts: {mode: independent, recipe: redlock, ttl: 2s, hold: 300ms} # Redlock assumes that holders finish in time
+  - name: keys expire on time
+    <<: *faults
+    workload: cache
+    keys: 4
+    opts: {mode: replicated}
+  - name: cache-aside with leases is never stale
+    workload: cache-aside
+    nodes: 1
+    nemesis: pause:clients # no strategy is correct if a write cannot reach the cache
+    time: 8s
+    keys: 3
+    opts: {mode: single, strategy: lease}
+  - name: "control: a replica that is cut off is stale"
+    workload: register
+    nemesis: partition:leader
+    time: 30s
+    interval: 8s
+    keys: 3
+    online: true # so it ends at the first stale read
+    opts: {mode: replicated, reads: replica}
+    expect: {anomalies: stale-read}
