@@ -16,6 +16,9 @@ type Promise struct {
 	// Permits is how many clients may hold a semaphore; 0 means one. Shared is set if readers may share the lock.
 	Permits int  `json:"permits,omitempty"`
 	Shared  bool `json:"shared,omitempty"`
+	// Renews is set if a lock declares that it renews its lease. Reentrant is set if its holder may take it again.
+	Renews    bool `json:"renews,omitempty"`
+	Reentrant bool `json:"reentrant,omitempty"`
 	// NotEarly means that values never expire before their TTL. NotLate means that they never
 	// outlive it. Both allow an error of up to Tolerance.
 	NotEarly  bool          `json:"expires_not_early,omitempty"`

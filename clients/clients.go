@@ -116,6 +116,8 @@ type System struct {
 	// whose name has the prefix `space` (see Access.Space). The caller tries the nodes in turn
 	// until one call succeeds.
 	Clean func(ctx context.Context, t Target, space string) error
+	// Inspect returns the keys of a node whose names are wanted. A report shows them if a lock is stuck. It may be nil.
+	Inspect func(ctx context.Context, t Target, wanted func(name string) bool) ([]StoredKey, error)
 	// Version returns the version that a node runs. It is needed if users can run versions that are
 	// not in Versions.
 	Version func(context.Context, Target) (string, error)
@@ -190,6 +192,15 @@ type System struct {
 	// Conformance returns overrides for the settings of the conformance suite, or nil. The keys are
 	// fields of a suite file, such as "rate" or "opts.timeout".
 	Conformance func(workload string) map[string]string
+}
+
+// A StoredKey is a key or a znode, as System.Inspect finds it.
+type StoredKey struct {
+	Name string
+	// Values has its value, or the members of a collection.
+	Values []string
+	// Expiry says how it ends by itself, such as "expires in 2s". It is "" if it never does.
+	Expiry string
 }
 
 // Sequence returns how the versions in the system's replies are ordered.

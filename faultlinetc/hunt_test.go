@@ -71,7 +71,7 @@ func TestIntegrationHuntOperations(t *testing.T) {
 	log := &errorLog{TB: t}
 	faultlinetc.Hunt(log, vouchers, store)
 	for _, want := range []string{
-		"redeem: race condition", "3 of 3", "DEL k  [the request is held]", "A, then B", "did the damage: DEL k",
+		"redeem: race condition", "3 of 3", "DEL k  [the request is held]", "A, then B", `the request "DEL k"`,
 		"repeat: go test -count=1 -run '^TestIntegrationHuntOperations$'\n",
 	} {
 		if !strings.Contains(log.text, want) {
@@ -96,7 +96,7 @@ func TestIntegrationHuntLock(t *testing.T) {
 		},
 		Limits: faultline.Hunting{Findings: 1, Replays: 1},
 	}, redisStore(t))
-	if !strings.Contains(log.text, "two holders") || !strings.Contains(log.text, "did the damage: DEL k") {
+	if !strings.Contains(log.text, "two holders") || !strings.Contains(log.text, `A's request "DEL k"`) {
 		t.Errorf("the failure is:%s", log.text)
 	}
 }

@@ -18,6 +18,8 @@ const (
 	RivalDone = "done"
 	// RivalHolds means that another client has acquired the same lock.
 	RivalHolds = "holds"
+	// RivalLeft means that another client has acquired the same lock, and has released it again.
+	RivalLeft = "left"
 )
 
 // Variants of the fault "request", and actions of Requests.Strike.
@@ -63,6 +65,8 @@ func (t *Trigger) requestWords() string {
 		return "before a holder writes"
 	case t.Rival == RivalHolds:
 		return "when a rival holds the lock"
+	case t.Rival == RivalLeft:
+		return "when a rival has taken and released the lock"
 	case t.Rival != "":
 		return "when a rival is done"
 	case t.Returned:
@@ -98,8 +102,8 @@ func (s Step) checkRequests(f Fault) error {
 		return errors.New("when: op needs request or reply")
 	case s.Until.endsRequest() && !when.AtClient():
 		return errors.New("until: rival and returned need a step that starts at a request, a reply or a holder")
-	case s.Until != nil && !slices.Contains([]string{"", RivalDone, RivalHolds}, s.Until.Rival):
-		return fmt.Errorf("until: rival %q: expected done or holds", s.Until.Rival)
+	case s.Until != nil && !slices.Contains([]string{"", RivalDone, RivalHolds, RivalLeft}, s.Until.Rival):
+		return fmt.Errorf("until: rival %q: expected done, holds or left", s.Until.Rival)
 	}
 	return nil
 }

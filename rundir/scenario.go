@@ -14,6 +14,28 @@ type ScenarioOutcome struct {
 	StillStale bool          `json:"still_stale,omitempty"`
 	// Answered lists the requests of the client A that the servers have answered, in the order of their replies.
 	Answered []AnsweredRequest `json:"answered,omitempty"`
+	// Delays lists when the machine or a server was slow, in a scenario of a lock without faults.
+	Delays []Delay `json:"delays,omitempty"`
+	// Leftovers has the keys of a lock that were on the servers when no client could acquire it at the end.
+	Leftovers []Leftover `json:"leftovers,omitempty"`
+}
+
+// A Delay is a period in which faultline did not run, a server did not answer, or a client's requests had to wait.
+type Delay struct {
+	From time.Duration `json:"from_ns"`
+	To   time.Duration `json:"to_ns"`
+}
+
+// A Leftover is a key or a znode of a stuck lock.
+type Leftover struct {
+	Name  string `json:"name"`
+	Value string `json:"value,omitempty"`
+	// Expiry says how it ends by itself. It is "" if it never does.
+	Expiry string `json:"expiry,omitempty"`
+	// Created is the request that has created it, and Renewed the last one that has extended its lease. Each is nil
+	// if the requests do not show that.
+	Created *Exchange `json:"created,omitempty"`
+	Renewed *Exchange `json:"renewed,omitempty"`
 }
 
 // An AnsweredRequest is a request that a server has executed. Its reply may not have reached the client.

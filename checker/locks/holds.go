@@ -39,6 +39,7 @@ type grant struct { //nolint:recvcheck // only the method that decodes a grant n
 	waiting string
 	// shared is set for a reader. renews is set if a scenario relies on renewals of the lease.
 	shared, renews bool
+	raised, visits bool // see Raised and Visits
 }
 
 // read decodes all operations.
@@ -84,6 +85,8 @@ func (g *grant) fields(h *history.History, i int) {
 		}
 		g.shared = g.shared || m[Shared] == true
 		g.renews = g.renews || m["renews"] == true
+		g.raised = g.raised || m[Raised] == true
+		g.visits = g.visits || m[Visits] == true
 		g.ttl = duration(m, "ttl_ns", g.ttl)
 		g.lease = duration(m, "lease_ns", g.lease)
 		g.until = duration(m, "until_ns", g.until)
@@ -276,6 +279,8 @@ func (j *job) endOf(g grant, own []grant) ending {
 			end, said = ending{x.inv, x.op, "when it learned that it had lost the lock"}, false
 		case x.f == Acquire:
 			end, said = ending{x.inv, x.op, "when it invoked acquire again"}, true
+		case (x.f == NestedAcquire || x.f == NestedRelease) && x.typ != history.OK:
+			end, said = ending{x.inv, x.op, "when it invoked a nested operation that did not succeed"}, true
 		case x.f == Release && (!released || x.typ == history.Fail && x.saw):
 			end, said = ending{x.inv, x.op, "when it invoked the release"}, true
 		}

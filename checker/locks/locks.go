@@ -13,6 +13,7 @@
 //   - the client invoked a release that failed because another client held the lock;
 //   - the client learned that it had lost the lock: one of its operations recorded that
 //     (lost_ns), or the client invoked an operation "lost";
+//   - the client invoked a nested acquire or release that did not succeed;
 //   - the client stopped relying on its lease, as it recorded itself (until_ns);
 //   - the client's process ended: its last operation returned.
 //
@@ -63,10 +64,22 @@ const (
 	Lost    = "lost"
 	// Check asks a client whether it still relies on its lock. Histories do not contain it.
 	Check = "check"
+	// The holder of a reentrant lock takes it again with NestedAcquire, and ends that with NestedRelease.
+	// Its hold goes on if they succeed.
+	NestedAcquire = "nested-acquire"
+	NestedRelease = "nested-release"
 )
 
 // Shared is the field that is true in the value of an acquire for reading. Such holds may overlap each other.
 const Shared = "shared"
+
+// More fields in the values of operations. They are true, or missing.
+const (
+	// Raised means that the client program itself has ended an acquire with an error.
+	Raised = "raised"
+	// Visits marks the release of a client that has taken the lock only while a fault stopped its holder.
+	Visits = "visits"
+)
 
 // Names of anomalies.
 const (
@@ -77,6 +90,8 @@ const (
 	UnnoticedLoss   = "unnoticed-loss"
 	AbortedRead     = "aborted-read"
 	PhantomRead     = "phantom-read"
+	FalseLoss       = "false-loss"
+	AcquireError    = "acquire-error"
 )
 
 // Options configure a check.

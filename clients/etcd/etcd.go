@@ -96,6 +96,7 @@ func System() clients.System {
 		Stores:     stores(),
 		Protocol:   protocol(),
 		Clean:      clean,
+		Inspect:    inspect,
 		Status:     describe,
 		Failover:   func(o options.Values) time.Duration { return 3 * o.Duration("election") },
 		Version:    version,

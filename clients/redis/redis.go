@@ -133,6 +133,7 @@ func System() clients.System {
 		Connection: connection,
 		Stores:     stores(),
 		Clean:      clean,
+		Inspect:    inspect,
 		Status:     status,
 		Failover:   failover,
 		Version:    version,

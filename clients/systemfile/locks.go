@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -27,6 +28,7 @@ type holder struct {
 	Token  int64   `json:"token,omitempty"`
 	Value  any     `json:"value,omitempty"`
 	Shared bool    `json:"shared,omitempty"`
+	Nested bool    `json:"nested,omitempty"`
 }
 
 // hold is the lock that a client has acquired last.
@@ -90,7 +92,7 @@ func (c lock) acquire(ctx context.Context, key string, h holder, ttl time.Durati
 		return history.Reply{Value: map[string]any{"owner": h.Owner, "waiting": earlier.Owner}}, err
 	}
 	if err != nil {
-		return history.Reply{Node: r.node}, err
+		return failedAcquire(h.Owner, r, err), err
 	}
 	v := map[string]any{"owner": h.Owner}
 	token, ok := r.value.(int64)
@@ -106,6 +108,19 @@ func (c lock) acquire(ctx context.Context, key string, h holder, ttl time.Durati
 	defer c.mu.Unlock()
 	c.hold = hold{owner: h.Owner, token: token, confirmed: time.Now()}
 	return history.Reply{Value: v, Node: r.node}, nil
+}
+
+// failedAcquire returns the reply to an acquire that did not succeed. It marks the errors that the program itself
+// has caused. The end of the deadline that the helper for Go gives to each operation is not one of them.
+func failedAcquire(owner string, r reply, err error) history.Reply {
+	_, reported := errors.AsType[reportedError](err)
+	ended, isProgramError := errors.AsType[*ProgramError](err)
+	crashed := isProgramError && !ended.Fatal
+	overdue := strings.Contains(err.Error(), context.DeadlineExceeded.Error())
+	if history.TypeOf(err) == history.Info && (crashed || reported && !overdue) {
+		return history.Reply{Value: map[string]any{"owner": owner, "raised": true}, Node: r.node}
+	}
+	return history.Reply{Node: r.node}
 }
 
 // leased reports whether holders must stop when the first lease ends.
@@ -215,6 +230,29 @@ func (c waiter) AcquireWait(ctx context.Context, key, owner string, ttl time.Dur
 		wait = max(time.Millisecond, time.Until(deadline)/2)
 	}
 	return c.acquire(ctx, key, holder{Owner: owner, TTL: ttl.Seconds(), Wait: wait.Round(time.Millisecond).Seconds()}, ttl)
+}
+
+// LockNesting implements lock.Nester.
+func (c lock) LockNesting() any {
+	if !c.Reentrant {
+		return nil
+	}
+	return nested{c}
+}
+
+// nested is a lock as its holder takes it again.
+type nested struct{ lock }
+
+func (c nested) Acquire(ctx context.Context, key, owner string, ttl time.Duration) (history.Reply, error) {
+	r, err := c.call(ctx, "acquire", key, holder{Owner: owner, TTL: ttl.Seconds(), Nested: true})
+	if err != nil {
+		return failedAcquire(owner, r, err), err
+	}
+	return history.Reply{Node: r.node}, nil
+}
+
+func (c nested) Release(ctx context.Context, key, owner string, token int64) (history.Reply, error) {
+	return c.do(ctx, "release", key, holder{Owner: owner, Token: token, Nested: true})
 }
 
 // data is what faultline keeps for programs that have no store of their own: the data under locks, or

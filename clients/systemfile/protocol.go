@@ -58,6 +58,7 @@ type greeting struct {
 	Waits      bool     `json:"waits"`     // its acquire can block
 	Permits    int      `json:"permits"`   // how many may hold its lock at once
 	Shared     bool     `json:"shared"`    // its lock can be taken for reading
+	Reentrant  bool     `json:"reentrant"` // its holder may take the lock again
 	Expiry     string   `json:"expiry"`    // what its cache guarantees
 	TTLStep    float64  `json:"ttl_step"`  // its cache supports only multiples of these seconds
 	Staleness  float64  `json:"staleness"` // seconds for which its cache may return a replaced value

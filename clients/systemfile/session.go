@@ -43,6 +43,9 @@ func (busyError) Error() string {
 	return "the client program has not yet answered an earlier operation"
 }
 
+// reportedError is the error with which a program has answered "info".
+type reportedError struct{ error }
+
 // Close implements caller.
 func (s *session) Close() error { return s.pipe.Close() }
 
@@ -122,6 +125,9 @@ func (s *session) exchange(ctx context.Context, q question) (reply, error) {
 	if c, ok := q.Value.(candidacy); ok && q.F == "campaign" {
 		s.owe(c.Candidate, question{F: "resign", Key: q.Key, Value: candidacy{Candidate: c.Candidate}})
 	}
+	if h, ok := q.Value.(holder); ok && h.Nested && q.F == "release" {
+		delete(s.undo, h.debt()) // a second one could end the outer hold
+	}
 	return s.await(ctx, q)
 }
 
@@ -150,7 +156,7 @@ func (s *session) await(ctx context.Context, q question) (reply, error) {
 	}
 	if a.Type == "info" {
 		s.over = !s.keep
-		return reply{}, said
+		return reply{}, reportedError{said}
 	}
 	r := reply{hasValue: a.Value != nil, value: decode(a.Value), raw: a.Value, node: nodeNamed(a.Server, s.servers)}
 	s.settle(q, a.Type == "ok", r.value)
@@ -167,16 +173,26 @@ func (s *session) await(ctx context.Context, q question) (reply, error) {
 func (s *session) settle(q question, ok bool, value any) {
 	switch v := q.Value.(type) {
 	case holder:
-		if token, _ := value.(int64); q.F == "acquire" && ok {
-			s.owe(v.Owner, question{F: "release", Key: q.Key, Value: holder{Owner: v.Owner, Token: token, Shared: v.Shared}})
+		token, _ := value.(int64)
+		release := holder{Owner: v.Owner, Token: token, Shared: v.Shared, Nested: v.Nested}
+		if q.F == "acquire" && ok {
+			s.owe(v.debt(), question{F: "release", Key: q.Key, Value: release})
 		} else if q.F == "release" {
-			delete(s.undo, v.Owner)
+			delete(s.undo, v.debt())
 		}
 	case candidacy:
 		if q.F == "resign" {
 			delete(s.undo, v.Candidate)
 		}
 	}
+}
+
+// debt returns the key of a hold in session.undo. A nested hold comes first in their order.
+func (h holder) debt() string {
+	if h.Nested {
+		return " " + h.Owner
+	}
+	return h.Owner
 }
 
 func (s *session) owe(owner string, q question) {

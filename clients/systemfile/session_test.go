@@ -63,6 +63,50 @@ func TestKeptProgramReleasesALockThatItGotTooLate(t *testing.T) {
 	}
 }
 
+func TestEachNestedHoldGetsOneRelease(t *testing.T) {
+	const outer, inner = `"value":{"owner":"a"}}`, `"value":{"owner":"a","nested":true}}`
+	for _, releasesInner := range []bool{false, true} {
+		p := &slow{answers: []string{
+			`{"id":1,"type":"ok"}`, `{"id":2,"type":"ok"}`, `{"id":3,"type":"ok"}`, `{"id":4,"type":"ok"}`,
+		}}
+		s := &session{pipe: p, keep: true}
+		_, _ = s.call(t.Context(), "acquire", "k", holder{Owner: "a"})
+		_, _ = s.call(t.Context(), "acquire", "k", holder{Owner: "a", Nested: true})
+		if releasesInner {
+			p.answers[0] = `{"id":3,"type":"info"}`
+			_, _ = s.call(t.Context(), "release", "k", holder{Owner: "a", Nested: true})
+		}
+		s.abandon(nil)
+		want := []string{`{"id":3,"f":"release","key":"k",` + inner, `{"id":4,"f":"release","key":"k",` + outer}
+		if err := s.catchUp(t.Context()); err != nil || !slices.Equal(p.sent[2:], want) {
+			t.Errorf("%v; the program got\n%s", err, strings.Join(p.sent, "\n"))
+		}
+	}
+}
+
+func TestOnlyTheErrorsOfTheProgramMarkAnAcquire(t *testing.T) {
+	for answer, want := range map[string]bool{
+		`{"id":1,"type":"info","error":"too long"}`:                  true,
+		`{"id":1,"type":"info","error":"context deadline exceeded"}`: false,
+		`{"id":1,"type":"fail","error":"taken"}`:                     false,
+		"":                                                           false,
+	} {
+		p := &slow{answers: []string{`{"operations":["acquire","release"]}`}}
+		if answer != "" {
+			p.answers = append(p.answers, answer)
+		}
+		c, err := Connect(t.Context(), p, "n1", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		reply, err := lock{Client: c}.Acquire(t.Context(), "k", "a", time.Second)
+		value, _ := reply.Value.(map[string]any)
+		if err == nil || (value["raised"] == true) != want {
+			t.Errorf("%s: %v, %v", answer, reply.Value, err)
+		}
+	}
+}
+
 func TestDeniedLockEndsWhenItWasLastConfirmed(t *testing.T) {
 	p := &slow{answers: []string{`{"operations":["acquire","release","held"]}`, `{"id":1,"type":"ok"}`, `{"id":2,"type":"ok","value":true}`, `{"id":3,"type":"ok","value":false}`}}
 	c, err := Connect(t.Context(), p, "n1", "")

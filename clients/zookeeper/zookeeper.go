@@ -80,6 +80,7 @@ func System() clients.System {
 		Protocol:  protocol(),
 		Stores:    stores(),
 		Clean:     clean,
+		Inspect:   inspect,
 		Status:    func(ctx context.Context, t clients.Target) (string, error) { return srvr(ctx, t.Cluster, t.Node) },
 		Failover:  func(o options.Values) time.Duration { return failoverTicks * o.Duration("tick") },
 		Version:   version,

@@ -92,7 +92,7 @@ public final class Faultline {
       String f = text(request, "f");
       Object value = field(request, "value");
       fixture = field(request, "fixture");
-      if (f.equals("acquire") || f.equals("release")) {
+      if ((f.equals("acquire") || f.equals("release")) && field(value, "nested") == null) {
         out.begin(f.equals("acquire") ? text(value, "owner") : null);
       }
       var answer = new HashMap<String, Object>(Map.of("id", field(request, "id"), "type", "ok"));
@@ -197,6 +197,9 @@ public final class Faultline {
     /** Returns whether acquire waits for at most maxWait(). */
     protected boolean waits() { return false; }
 
+    /** Returns whether the holder may acquire again, with the same owner. Each acquire gets its release. */
+    protected boolean reentrant() { return false; }
+
     /** Returns how long this acquire may wait: 0 unless the run has --opt acquire=wait. */
     protected int maxWait() { return maxWait; }
 
@@ -210,7 +213,7 @@ public final class Faultline {
     final Map<String, Object> describe() {
       var operations = this instanceof Held ? List.of("acquire", "release", "held") : List.of("acquire", "release");
       return Map.of("operations", operations, "lock", promise(), "renews", renews(), "permits", permits(),
-          "shared", this instanceof Shared, "waits", waits());
+          "shared", this instanceof Shared, "waits", waits(), "reentrant", reentrant());
     }
 
     @Override
@@ -232,7 +235,9 @@ public final class Faultline {
       if (!owner.equals(holder)) {
         throw new Refused("this owner does not hold the lock");
       }
-      holder = null;
+      if (field(value, "nested") == null) {
+        holder = null;
+      }
       if (shared) {
         ((Shared) this).releaseShared(key, owner);
       } else {

@@ -114,13 +114,14 @@ function plain(result) {
  * @property {Acquire} [acquireShared] Takes the read lock of a read-write lock; acquire takes the write lock.
  * @property {(key: string, owner: string) => unknown} [releaseShared] The default is release.
  * @property {boolean} [waits] acquire waits for at most wait, which is 0 unless the run has --opt acquire=wait.
+ * @property {boolean} [reentrant] The holder may acquire again, with the same owner. Each acquire gets its release.
  * @property {(key: string, owner: string) => Result<boolean>} [held] Returns whether the library still holds
  *   the lock. After false, the holder stops.
  */
 
 /** @param {Client & Lock} lock */
 export function serveLock(lock) {
-  const { promise = "exclusion", renews = false, permits, waits } = lock;
+  const { promise = "exclusion", renews = false, permits, waits, reentrant } = lock;
   let holder = "";
   /** @type {Operations} */
   const operations = {
@@ -131,9 +132,9 @@ export function serveLock(lock) {
       holder = owner;
       return lock.token?.();
     },
-    async release(key, { owner, shared }) {
+    async release(key, { owner, shared, nested }) {
       if (owner !== holder) throw new Refused("this owner does not hold the lock");
-      holder = "";
+      if (!nested) holder = "";
       const release = (shared && lock.releaseShared) || lock.release;
       await release.call(lock, key, owner);
     },
@@ -141,7 +142,8 @@ export function serveLock(lock) {
   if (lock.held) {
     operations.held = async (key, { owner }) => owner === holder && Boolean(await lock.held?.(key, owner));
   }
-  return serve(lock, { lock: promise, renews, permits, waits, shared: Boolean(lock.acquireShared) }, operations);
+  const shared = Boolean(lock.acquireShared);
+  return serve(lock, { lock: promise, renews, permits, waits, reentrant, shared }, operations);
 }
 
 /**
@@ -234,7 +236,8 @@ async function serve(client, first, operations) {
   send({ ready: true });
   for await (const line of lines) {
     const { id, f, key = "", value, fixture } = JSON.parse(line);
-    if (f === "acquire" || f === "release") losses.begin(f === "acquire" ? (value.owner ?? "") : "");
+    const outermost = (f === "acquire" || f === "release") && !value.nested;
+    if (outermost) losses.begin(f === "acquire" ? (value.owner ?? "") : "");
     try {
       send({ id, type: "ok", value: await operations[f](key, value, fixture) });
       losses.answered(true);

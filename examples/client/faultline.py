@@ -195,6 +195,8 @@ class Lock(Client):
     waits = False
     """Whether acquire() waits for at most self.wait, which is 0 unless the run has --opt acquire=wait."""
     wait = 0.0
+    reentrant = False
+    """Whether the holder may call acquire() again, with the same owner. Each call gets its release()."""
     _holder: str | None = None
     _holder_shares = False
 
@@ -232,6 +234,8 @@ class Lock(Client):
             first["permits"] = self.permits
         if self.waits is True:
             first["waits"] = True
+        if self.reentrant is True:
+            first["reentrant"] = True
         return first
 
     def _perform(self, f: str, key: str, value: Any) -> Any:
@@ -249,7 +253,8 @@ class Lock(Client):
             return owner == self._holder and bool(self.held(key, owner))
         if owner != self._holder:
             raise Refused("this owner does not hold the lock")
-        self._holder = None
+        if not value.get("nested"):
+            self._holder = None
         release = self.release_shared if self._holder_shares else self.release
         release(key, owner)
         return None
@@ -386,7 +391,7 @@ def serve(client: Client) -> None:
         f, value = request["f"], request["value"]
         if isinstance(client, Operations):
             client.fixture = request.get("fixture")
-        elif f in ("acquire", "release"):
+        elif f in ("acquire", "release") and not value.get("nested"):
             out.begin(value["owner"] if f == "acquire" else None)
         try:
             answer = {"type": "ok", "value": client._perform(f, request.get("key", ""), value)}

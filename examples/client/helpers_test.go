@@ -73,6 +73,19 @@ var dialogues = map[string]string{
 < "type":"ok" "fixture":"it" "values":[8]
 > {"id":5,"f":"invariant","key":"k","value":9,"fixture":"it"}
 < "type":"ok" "value":false`,
+	"reentrant": `< "reentrant":true
+< "ready":true
+> {"id":1,"f":"acquire","key":"k","value":{"owner":"a"}}
+< "id":1 "type":"ok"
+> {"id":2,"f":"acquire","key":"k","value":{"owner":"a","nested":true}}
+< "id":2 "type":"ok"
+> {"id":3,"f":"release","key":"k","value":{"owner":"a","nested":true}}
+< {"lost":"a"}
+< "id":3 "type":"ok"
+> {"id":4,"f":"release","key":"k","value":{"owner":"a"}}
+< "id":4 "type":"ok"
+> {"id":5,"f":"release","key":"k","value":{"owner":"a"}}
+< "id":5 "type":"fail"`,
 	"counter": `< "operations":["increment","count"]
 < "ready":true
 > {"id":1,"f":"count","key":"k","value":null}
@@ -239,6 +252,11 @@ func fakes() map[string]interface{ Serve() } {
 				return map[string]any{"fixture": r.Fixture, "values": []int64{r.Amount}}, nil
 			}},
 			Invariant: func(context.Context, request) (bool, error) { return false, nil },
+		},
+		"reentrant": faultline.Lock{
+			Reentrant: true, Connect: connect,
+			Acquire: func(context.Context, request) (bool, error) { return true, nil },
+			Release: func(context.Context, request) error { c.Lost(); return nil },
 		},
 		"counter": faultline.Counter{
 			Connect:   connect,

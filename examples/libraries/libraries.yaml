@@ -3,7 +3,7 @@
 - {name: sherlock 0.4.0, system: redis, mode: single, client: env PYTHONPATH=python/lib/sherlock-0.4.0 python/.venv/bin/python python/sherlock_lock.py}
 - {name: sherlock 0.4.1, system: redis, mode: single, client: env PYTHONPATH=python/lib/sherlock-0.4.1 python/.venv/bin/python python/sherlock_lock.py}
 - {name: Redisson RLock, system: redis, client: "java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp redisson/classes:redisson/lib/* RedissonLock"}
-- {name: redsync, system: redis, mode: independent, flags: [--opt, recipe=redlock], client: go/adapters redsync}
+- {name: redsync, system: redis, mode: independent, client: go/adapters redsync}
 - {name: kazoo Lock, system: zookeeper, client: python/.venv/bin/python python/kazoo_lock.py exclusion}
 - {name: kazoo Lock with a fencing token, system: zookeeper, client: python/.venv/bin/python python/kazoo_lock.py fenced-data}
 - {name: kazoo 2.8.0 read-write lock, system: zookeeper, client: env PYTHONPATH=python/lib/kazoo-2.8.0 python/.venv/bin/python python/kazoo_read_write.py}

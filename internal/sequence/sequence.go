@@ -64,6 +64,7 @@ const (
 )
 
 func newDiagram(all []rundir.Exchange) (d diagram) {
+	all = Fold(all)
 	nodes := map[string]bool{}
 	for _, e := range all {
 		if e.Node != "" {

@@ -95,6 +95,13 @@ type Renewer interface {
 	Confirm(ctx context.Context, key string)
 }
 
+// Nester is a Locker whose holder may take the lock again.
+type Nester interface {
+	// LockNesting returns a Locker whose Acquire and Release begin and end a nested hold of the present owner.
+	// It returns nil if the lock is not reentrant.
+	LockNesting() any
+}
+
 // Isolable is a Locker that a fault can cut off from all nodes. A holder that is cut off keeps its lock
 // for longer than the lease, unless it learns that it has lost it.
 type Isolable interface{ CutOff() bool }
@@ -156,6 +163,12 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		if permits > 1 {
 			promised.Permits, updates = permits, 0 // a semaphore guards no data
 		}
+	}
+	if r, ok := p.Opened.(Renewer); ok {
+		promised.Renews = r.LockRenews()
+	}
+	if n, ok := p.Opened.(Nester); ok {
+		promised.Reentrant = n.LockNesting() != nil
 	}
 	r := recipe{scripted: p.Scripted, wait: wait, watch: p.Options.Bool("watch"), rules: lockOptions(promised)}
 	sometimes := []string{locks.Acquire, locks.Release}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/lockwait"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -53,6 +54,8 @@ func (r recipe) perform(ctx context.Context, client any, op history.Event) (hist
 		reply, err := l.Release(ctx, op.Key, h.owner, h.token)
 		reply.Value = r.record(ctx, h, v, 0)
 		return reply, err
+	case locks.NestedAcquire, locks.NestedRelease:
+		return r.nested(ctx, h, op.F, v)
 	case locks.Update:
 		return r.update(ctx, h, v)
 	case locks.Check:
@@ -84,7 +87,7 @@ func (r recipe) acquire(ctx context.Context, h held, ttl time.Duration) (history
 		asked := workloads.Now(ctx)
 		reply, err := try(ctx, h.key, h.owner, ttl)
 		if v, ok := reply.Value.(map[string]any); ok && err == nil {
-			r.describeGrant(v, h, asked)
+			r.describeGrant(ctx, v, h, asked)
 		}
 		if !r.wait || queue || history.TypeOf(err) != history.Fail || history.IsSessionLost(err) || workloads.Sleep(ctx, tryEvery) != nil {
 			return reply, err
@@ -94,7 +97,7 @@ func (r recipe) acquire(ctx context.Context, h held, ttl time.Duration) (history
 
 // describeGrant adds to the value of a successful acquire until when its holder relies on the lock. A scenario
 // tests renewals even if the promise ends with the first lease.
-func (r recipe) describeGrant(v map[string]any, h held, asked time.Duration) {
+func (r recipe) describeGrant(ctx context.Context, v map[string]any, h held, asked time.Duration) {
 	if h.shared {
 		v[locks.Shared] = true
 	}
@@ -105,8 +108,35 @@ func (r recipe) describeGrant(v map[string]any, h held, asked time.Duration) {
 	case r.scripted && (lease == 0 || ok && x.LockRenews()):
 		v["renews"] = true
 	case lease > 0:
-		v["until_ns"] = int64(r.rules.Deadline(asked, time.Duration(lease)))
+		start := max(asked, lockwait.LeaseStart(ctx))
+		if start > asked {
+			v[lockwait.Field] = int64(start)
+		}
+		v["until_ns"] = int64(r.rules.Deadline(start, time.Duration(lease)))
 	}
+}
+
+// nested lets a holder take its lock again, or end that nested hold.
+func (r recipe) nested(ctx context.Context, h held, f string, v map[string]any) (reply history.Reply, err error) {
+	var inner Locker
+	if n, ok := h.locker.(Nester); ok {
+		inner, _ = n.LockNesting().(Locker)
+	}
+	switch {
+	case inner == nil:
+		return reply, history.Definite(errors.New("lock: the client's lock is not reentrant"))
+	case f == locks.NestedAcquire:
+		ttl, _ := v["ttl_ns"].(int64)
+		reply, err = inner.Acquire(ctx, h.key, h.owner, time.Duration(ttl))
+	default:
+		reply, err = inner.Release(ctx, h.key, h.owner, h.token)
+	}
+	value := r.record(ctx, h, v, 0)
+	if fields, _ := reply.Value.(map[string]any); fields[locks.Raised] == true {
+		value[locks.Raised] = true
+	}
+	reply.Value = value
+	return reply, err
 }
 
 // stall blocks while the fault pause:clients is active, and suspends the client's heartbeats

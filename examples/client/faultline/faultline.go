@@ -53,6 +53,7 @@ type Request struct {
 	TTL, Wait             time.Duration
 	Amount                int64 // of an increment
 	Shared                bool  // the operation concerns a read lock
+	Nested                bool  // the Owner already holds the lock, and will still hold it after this release
 	// Lost is like Cluster.Lost, but has no effect after this Owner has released the lock.
 	Lost func()
 	// Fixture is what Operations.Setup has returned in this run, as JSON.
@@ -123,6 +124,8 @@ type Lock struct {
 	ReleaseShared func(context.Context, Request) error
 	// Waits is true if Acquire waits for at most Wait, which is 0 unless the run has --opt acquire=wait.
 	Waits bool
+	// Reentrant is true if the holder may call Acquire again, with the same Owner. Each call gets its Release.
+	Reentrant bool
 	// Held, if set, returns whether the library still holds the lock. After false, the holder stops.
 	Held func(context.Context, Request) (bool, error)
 	// Library is the name and version of the library under test, for reports.
@@ -132,7 +135,7 @@ type Lock struct {
 func (l Lock) describe() message {
 	first := message{
 		"operations": []string{"acquire", "release"}, "lock": cmp.Or(l.Promise, "exclusion"),
-		"renews": l.Renews, "waits": l.Waits, "shared": l.AcquireShared != nil,
+		"renews": l.Renews, "waits": l.Waits, "shared": l.AcquireShared != nil, "reentrant": l.Reentrant,
 	}
 	if l.Held != nil {
 		first["operations"] = []string{"acquire", "release", "held"}
@@ -157,7 +160,9 @@ func (l Lock) Serve() {
 			if r.Owner != holder {
 				return nil, fmt.Errorf("%w: this owner does not hold the lock", ErrRefused)
 			}
-			holder = ""
+			if !r.Nested {
+				holder = ""
+			}
 			if r.Shared && l.ReleaseShared != nil {
 				return nil, l.ReleaseShared(ctx, r)
 			}
@@ -167,8 +172,12 @@ func (l Lock) Serve() {
 		if r.Shared {
 			acquire = l.AcquireShared
 		}
-		if ok, err := acquire(ctx, r); err != nil || !ok {
-			return nil, cmp.Or(err, fmt.Errorf("%w: the lock is taken", ErrRefused))
+		ok, err := acquire(ctx, r)
+		if err != nil {
+			return nil, errors.Join(err, ctx.Err()) // an error at the deadline is no bug of the lock
+		}
+		if !ok {
+			return nil, fmt.Errorf("%w: the lock is taken", ErrRefused)
 		}
 		if holder = r.Owner; l.Token == nil {
 			return nil, nil
@@ -335,10 +344,10 @@ func serve(first message, library string, connect func(Cluster) error, perform p
 			log.Fatalf("cannot read the next operation: %v", err)
 		}
 		r.Lost = func() { out.lose(r.Owner) }
-		if f != "held" {
+		if f != "held" && !r.Nested {
 			out.begin(f, r.Owner)
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), c.Timeout)
+		ctx, cancel := context.WithTimeout(context.Background(), max(c.Timeout, 2*r.Wait))
 		value, err := perform(ctx, f, r)
 		cancel()
 		switch {
@@ -365,7 +374,7 @@ func next(in *json.Decoder) (id int64, f string, r Request, err error) {
 		Owner, Candidate string
 		Value            int64
 		TTL, Wait        float64
-		Shared           bool
+		Shared, Nested   bool
 	}
 	var into any = &v
 	if !bytes.HasPrefix(line.Value, []byte("{")) {
@@ -373,7 +382,7 @@ func next(in *json.Decoder) (id int64, f string, r Request, err error) {
 	}
 	err = json.Unmarshal(line.Value, into)
 	r = Request{Key: line.Key, Owner: v.Owner, Candidate: v.Candidate, Value: strconv.FormatInt(v.Value, 10), TTL: seconds(v.TTL), Wait: seconds(v.Wait)}
-	r.Amount, r.Shared, r.Fixture = v.Value, v.Shared, line.Fixture
+	r.Amount, r.Shared, r.Nested, r.Fixture = v.Value, v.Shared, v.Nested, line.Fixture
 	return line.ID, line.F, r, err
 }
 

@@ -65,6 +65,16 @@ public final class Fake {
     }
   }
 
+  private static final class Reentrant extends Faultline.Lock {
+    @Override protected void connect(Faultline.Cluster c) {}
+
+    @Override protected boolean reentrant() { return true; }
+
+    @Override protected boolean acquire(String key, String owner) { return true; }
+
+    @Override protected void release(String key, String owner) { lost(); }
+  }
+
   private static final class Counter extends Faultline.Counter {
     private long sum;
 
@@ -127,6 +137,7 @@ public final class Fake {
 
   public static void main(String[] args) {
     Map.of("lock", new Lock(), "read-write", new ReadWrite(), "counter", new Counter(), "operations", new Operations(),
+        "reentrant", new Reentrant(),
         "cache", new Cache(), "cache-aside", new CacheAside(), "election", new Election()).get(args[0]).serve();
   }
 }

@@ -58,6 +58,11 @@ const clients = {
     observers: { show: (key, value, fixture) => new Map([["fixture", fixture], ["values", new Set([value])]]) },
     invariant: () => false,
   }),
+  reentrant: () => faultline.serveLock({
+    connect, reentrant: true,
+    acquire: () => true,
+    release: () => cluster.lost(),
+  }),
   counter: () => faultline.serveCounter({
     connect,
     increment: (key, amount) => values.set(key, amount),

@@ -57,6 +57,16 @@ class ReadWrite(Memory, faultline.Lock):
         return True
 
 
+class Reentrant(Memory, faultline.Lock):
+    reentrant = True
+
+    def acquire(self, key: str, owner: str) -> bool:
+        return True
+
+    def release(self, key: str, owner: str) -> None:
+        self.cluster.lost()
+
+
 class Counter(Memory, faultline.Counter):
     sum: int | None = None
 
@@ -131,6 +141,7 @@ clients = {
     "operations": Operations(),
     "lock": Lock(),
     "read-write": ReadWrite(),
+    "reentrant": Reentrant(),
     "counter": Counter(),
     "cache": Cache(),
     "cache-aside": CacheAside(),

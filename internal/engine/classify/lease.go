@@ -2,8 +2,10 @@ package classify
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/facts/lockwait"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -26,11 +28,28 @@ func (s scenarioRun) ttl(acquire int) time.Duration {
 	return time.Duration(ttl)
 }
 
+// leaseStart returns the earliest start of the lease of an acquire that has waited for long, or 0.
+func (s scenarioRun) leaseStart(acquire int) time.Duration {
+	fields, _ := s.h.Go(s.h.Out(acquire)).(map[string]any)
+	start, _ := fields[lockwait.Field].(int64)
+	return time.Duration(start)
+}
+
+// delayed reports whether a slow machine or server may have caused an event at a time. A program needs a while to
+// notice a delay, and a loss is dated back to the last check that succeeded. So the longer a delay is, the further
+// its effects reach in both directions.
+func (s scenarioRun) delayed(at time.Duration) bool {
+	return slices.ContainsFunc(s.Delays, func(d rundir.Delay) bool {
+		length := d.To - d.From
+		return d.From-length <= at && at <= d.To+2*length
+	})
+}
+
 // leaseOf returns the lease of an acquire, from the grants that the servers have given before a time. If several
 // servers have granted it, it ends with the first of their leases.
 func (s scenarioRun) leaseOf(acquire int, before time.Duration) lease {
 	ttl, invoked, returned := s.ttl(acquire), s.h.Invoke(acquire), s.h.Done(acquire)
-	fromInvocation := invoked + ttl*certainPercent/100
+	fromInvocation := max(invoked, s.leaseStart(acquire)) + ttl*certainPercent/100
 	unseen := lease{end: fromInvocation}
 	if s.Renews { // its session may be older than the acquire, and drivers renew at least twice in a lease
 		unseen.end = invoked + ttl/2

@@ -1,12 +1,15 @@
 package classify
 
 import (
+	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/engine/culprit"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
@@ -28,19 +31,39 @@ func (s scenarioRun) blameLock(anomalies []rundir.Anomaly) {
 	}
 	for i := range anomalies {
 		a := &anomalies[i]
-		follows := a.Name == locks.LostUpdate || a.Name == locks.UnnoticedLoss && len(s.faults) == 0
+		// A holder has lost nothing if the lock has wrongly let a visitor in.
+		wrongVisit := doubleHold != nil && doubleHold.limitation == "" && slices.ContainsFunc(a.Ops, s.visits)
+		follows := a.Name == locks.LostUpdate || a.Name == locks.UnnoticedLoss && (len(s.faults) == 0 || wrongVisit)
 		switch {
 		case follows && doubleHold != nil:
 			assign(a, *doubleHold)
 			a.Follows = true
 		case a.Name == locks.StuckLock:
 			assign(a, blame{guarantee: guarantee.FreeAgain})
+			a.Explain = strings.TrimSpace(a.Explain + " " + culprit.Leftovers(s.Leftovers))
 		case a.Name == locks.UnnoticedLoss:
 			assign(a, blame{guarantee: guarantee.LearnsOfLoss})
 		case slices.Contains([]string{locks.LostUpdate, locks.FenceRegression, locks.AbortedRead, locks.PhantomRead}, a.Name):
 			assign(a, s.damagedData(*a))
 		}
 	}
+}
+
+// worksWithoutFaults adds the bugs of a lock that fails although its scenario has no fault.
+func (r Run) worksWithoutFaults(ctx context.Context, s scenarioRun, res *rundir.Results) error {
+	if len(s.faults) > 0 || len(r.Test.Coverage.Faults) > 0 {
+		return nil
+	}
+	promise := r.Test.Promise
+	options := locks.WorkOptions{Renews: promise.Renews, Permits: promise.Permits, Delayed: s.delayed}
+	err := res.Add(locks.Works(options).Check(ctx, r.History))
+	broken := map[string]string{locks.FalseLoss: guarantee.KeepsLock, locks.AcquireError: guarantee.AcquireWorks}
+	for i, a := range res.Anomalies {
+		if broken[a.Name] != "" {
+			assign(&res.Anomalies[i], blame{guarantee: broken[a.Name]})
+		}
+	}
+	return err
 }
 
 // damagedData classifies an anomaly of the guarded data or of the fencing tokens.
@@ -60,11 +83,14 @@ func (s scenarioRun) damagedData(a rundir.Anomaly) blame {
 func (s scenarioRun) twoHolders(a rundir.Anomaly) blame {
 	holders, servers := s.holders(a), s.serverFault()
 	own := slices.IndexFunc(holders, s.isA)
-	expired := func(acquire int) bool { return !s.Renews && s.leaseOf(acquire, a.Time).end <= a.Time }
+	mayHaveExpired := func(acquire int) bool { return s.leaseOf(acquire, a.Time).end <= a.Time }
+	expired := func(acquire int) bool { return !s.Renews && mayHaveExpired(acquire) }
 	switch {
 	case slices.ContainsFunc(holders, expired) && servers.guarantee != "":
 		return blame{servers.guarantee, guarantee.LeaseEnd}
 	case slices.ContainsFunc(holders, expired):
+		return blame{guarantee.PausedHolder, guarantee.LeaseEnd}
+	case len(s.faults) == 0 && s.delayed(a.Time) && slices.ContainsFunc(holders, mayHaveExpired):
 		return blame{guarantee.PausedHolder, guarantee.LeaseEnd}
 	case len(s.faults) == 0:
 		return blame{guarantee: guarantee.WithoutFaults}
@@ -122,6 +148,16 @@ func (s scenarioRun) holders(a rundir.Anomaly) (acquires []int) {
 		}
 	}
 	return acquires
+}
+
+// visits reports whether an event of a witness is the release of a client that came and went during a fault.
+func (s scenarioRun) visits(index int) bool {
+	op := s.h.At(index)
+	if op < 0 {
+		return false
+	}
+	fields, _ := s.h.Go(s.h.In(op)).(map[string]any)
+	return fields[locks.Visits] == true
 }
 
 // isA reports whether an operation is one of the first client, whose requests the faults affect.

@@ -38,9 +38,25 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 		granted, taken time.Duration
 		faults         []faults.Span
 		answered       requests
+		delays         []rundir.Delay
 		want           blame
 	}{
 		"no fault": {taken: 500 * ms, want: blame{guarantee: guarantee.WithoutFaults}},
+		"a busy machine has delayed a renewal": {
+			renews: true, taken: 2100 * ms, answered: requests{first},
+			delays: []rundir.Delay{{From: 1400 * ms, To: 2050 * ms}},
+			want:   blame{guarantee.PausedHolder, guarantee.LeaseEnd},
+		},
+		"the delay was long before": {
+			renews: true, taken: 2100 * ms, answered: requests{first},
+			delays: []rundir.Delay{{From: 100 * ms, To: 400 * ms}},
+			want:   blame{guarantee: guarantee.WithoutFaults},
+		},
+		"the lease has outlasted the delay": {
+			renews: true, taken: 500 * ms, answered: requests{first},
+			delays: []rundir.Delay{{From: 100 * ms, To: 400 * ms}},
+			want:   blame{guarantee: guarantee.WithoutFaults},
+		},
 		"within the lease": {
 			taken: 500 * ms, faults: span("request", nemesis.HoldMessage, 0, 400*ms), answered: requests{first},
 			want: blame{guarantee: guarantee.WithinLease},
@@ -112,7 +128,7 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := scenarioRun{h: h, faults: c.faults, clients: 3, lossy: c.lossy}
-		s.Renews, s.Answered = c.renews, c.answered
+		s.Renews, s.Answered, s.Delays = c.renews, c.answered, c.delays
 		if got := s.twoHolders(rundir.Anomaly{Anomaly: checker.Anomaly{Ops: []int{0, 2}, Time: c.taken}}); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}

@@ -40,7 +40,7 @@ func (r Run) scenario(ctx context.Context, res *rundir.Results) (err error) {
 	}
 	if r.Test.Workload == "lock" {
 		s.blameLock(res.Anomalies)
-		err = r.beyondLockPromise(ctx, s, res)
+		err = errors.Join(r.beyondLockPromise(ctx, s, res), r.worksWithoutFaults(ctx, s, res))
 	} else {
 		s.blameData(r.Test.Workload, res)
 	}

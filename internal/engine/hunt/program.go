@@ -16,7 +16,7 @@ import (
 )
 
 // Without Options.For, the hunt of a client program is short. It tries all single faults, and second faults
-// for briefDeeper. Random runs begin until it has lasted briefHunt. With a bug it ends then at the latest.
+// for briefDeeper. Random runs begin until it has lasted briefHunt. After a bug it leaves out both.
 const (
 	briefDeeper = 10 * time.Second
 	briefHunt   = time.Minute
@@ -111,7 +111,7 @@ func (h *hunt) searchProgram(ctx context.Context) error {
 func (h *hunt) tryRequests(ctx context.Context, j job.Job) error {
 	o := requests.Options{Until: h.core.For, SecondFaults: h.core.For / 2, Parallel: max(0, h.options.Parallel)}
 	if h.brief {
-		o.SecondFaults, o.AfterBug = briefDeeper, briefHunt
+		o.SecondFaults, o.Brief = briefDeeper, true
 	}
 	h.core.Say("trying each fault at each request of the %s in %s", j.Test().Workload, j.Test().Client)
 	report, err := requests.Search(ctx, h.core, j, o)

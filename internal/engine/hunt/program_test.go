@@ -20,7 +20,8 @@ import (
 // A planted is a program of testdata/programs.py, and what a hunt must say about it.
 type planted struct {
 	program string
-	// mistake is the start of the guarantee that it breaks, and request that of the guilty request.
+	// mistake is the start of the guarantee that it breaks, and request that of the guilty request. A lock
+	// without a request must get none.
 	mistake, request string
 	// answers has the answers of a correct program that do not depend on the machine's speed, by row.
 	answers map[int]requests.Answer
@@ -28,8 +29,13 @@ type planted struct {
 
 const inLease, freeAgain, staleForEver = "exclusive within its lease", "free again", "never stale"
 
+const noFaults, learns, keeps = "exclusive without faults", "a renewing holder learns", "a renewing holder keeps"
+
 var (
-	leased = map[int]requests.Answer{0: requests.Yes, 1: requests.Yes, 2: requests.Yes, 4: requests.Limit}
+	leased  = map[int]requests.Answer{0: requests.Yes, 1: requests.Yes, 2: requests.Yes, 4: requests.Limit}
+	renewed = map[int]requests.Answer{
+		0: requests.Yes, 2: requests.Yes, 4: requests.Limit, 7: requests.Yes, 8: requests.Yes,
+	}
 
 	pairs = []planted{
 		{"Lock check-then-delete", inLease, "DEL", nil},
@@ -41,20 +47,30 @@ var (
 	// CI runs a part of these.
 	morePrograms = []planted{
 		{"Lock check-then-set", inLease, "SET", nil},
-		{"Lock blind-cleanup", inLease, "SET", nil},
+		{"Lock blind-cleanup", inLease, "DEL", nil},
 		{"Lock constant-owner", inLease, "EVAL", nil},
 		{"Blocking check-then-delete", inLease, "DEL", nil},
 		{"Blocking late-expiry", freeAgain, "SETNX", nil},
 		{"Stamped blind-takeover", inLease, "DEL", nil},
 		{"Fenced expiring-counter", "data safe", "", nil},
-		{"Renewing silent-error", "a renewing holder", "EVAL", nil},
-		{"Renewing renews-after-error", freeAgain, "EVAL", nil},
+		{"Renewing silent-error", learns, "", nil},
+		{"Renewing renews-after-error", freeAgain, "SET", nil},
 		{"Semaphore count-then-add", "exclusive", "EVAL", nil}, // its race can also show without a fault
-		{"Semaphore no-lease", freeAgain, "", nil},
+		{"Semaphore no-lease", freeAgain, "EVAL", nil},
 		{"ReadWrite frees-all-readers", "exclusive", "DEL", nil},
 		{"Cache late-fill", staleForEver, "SET k", nil},
-		{"Waiting grants-at-timeout", "exclusive without faults", "SET", nil},
-		{"Renewing no-renewal-after-error", "a renewing holder", "SET", nil},
+		{"Waiting grants-at-timeout", noFaults, "", nil},
+		{"Renewing no-renewal-after-error", learns, "", nil},
+		{"Patient counts-from-call", keeps, "", nil},
+		{"Patient gives-up", keeps, "", nil},
+		{"Patient impatient", "acquire works", "", nil},
+		{"Patient tired", noFaults, "", nil},
+		{"Blocking tired", noFaults, "", nil},
+		{"Patient retakes", learns, "EVAL", nil},
+		{"Reentrant inner-release-frees", noFaults, "EVAL", nil},
+		{"Patient", "", "", renewed},
+		{"Reentrant", "", "", renewed},
+		{"CachedScripts", "", "", renewed},
 		{"Bounded", staleForEver, "", nil},
 		{"Waiting", "", "", leased},
 		{"RarelyRenewing", "", "", map[int]requests.Answer{3: requests.Limit}},
@@ -119,6 +135,9 @@ func (c planted) hunt(t *testing.T) {
 	g := rows[found]
 	if !strings.HasPrefix(g.Name, c.mistake) || !strings.HasPrefix(g.Proof.Request, c.request) || s.Verdict != checker.Invalid {
 		t.Errorf("want %q at %q", c.mistake, c.request)
+	}
+	if s.Findings[0].Workload == "lock" && c.request == "" && g.Proof.Request != "" {
+		t.Errorf("%q is blamed, although it is correct", g.Proof.Request)
 	}
 	merged, err := hunt.Merge(s.Folder)
 	if err != nil || len(merged.Findings) != len(s.Findings) || merged.Program.Guarantees[found].Proof.Folder != g.Proof.Folder {

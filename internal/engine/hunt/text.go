@@ -118,7 +118,7 @@ func (f shownFinding) scenarioLines() []string {
 	case f.NeverRepeated():
 		lines = append(lines, paragraph("No replay has shown it again. The machine may have been too busy to renew a lease.")...)
 	case f.Scenario.Damage != "":
-		lines = append(lines, "   This request did the damage: "+f.Scenario.Damage)
+		lines = append(lines, paragraph(f.Scenario.Damage)...)
 	}
 	if len(f.Against) > 0 {
 		lines = append(lines, paragraph("Other versions: "+strings.Join(search.OnOthers(f.Against), "; ")+".")...)

@@ -13,12 +13,11 @@ const maxAnswered = 2000
 
 // noteAnswer notes that a server has answered a request of the client A in a scenario.
 func (x *Interceptor) noteAnswer(e *Entry, reply wire.Lease) {
-	granted := e.Lease.Grants && reply.Grants
-	if !x.scripted() || e.Worker != Victim || e.Heartbeat && !granted || len(x.answered) == maxAnswered {
+	if !x.scripted() || e.Worker != Victim || e.Heartbeat && !e.Granted || len(x.answered) == maxAnswered {
 		return
 	}
-	r := rundir.AnsweredRequest{Op: e.Op, Node: e.Node, Sent: e.At, Answered: x.config.Now(), Granted: granted}
-	if granted {
+	r := rundir.AnsweredRequest{Op: e.Op, Node: e.Node, Sent: e.At, Answered: e.AnsweredAt, Granted: e.Granted}
+	if e.Granted {
 		r.Lease = cmp.Or(reply.For, e.Lease.For)
 	}
 	x.answered = append(x.answered, r)

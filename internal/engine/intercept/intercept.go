@@ -5,6 +5,7 @@ package intercept
 import (
 	"context"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -108,7 +109,8 @@ func (x *Interceptor) End(worker int, done history.Event) {
 		switch {
 		case until.Returned && t.entry.operation == op,
 			until.Rival == nemesis.RivalDone && rival && op.began >= t.From,
-			until.Rival == nemesis.RivalHolds && rival && op.f == "acquire":
+			until.Rival == nemesis.RivalHolds && rival && op.f == "acquire",
+			until.Rival == nemesis.RivalLeft && rival && op.f == "release" && op.began >= t.From:
 			t.ending.fire()
 		}
 	}
@@ -132,9 +134,9 @@ func (x *Interceptor) See(worker int, p *gateway.Passage) *gateway.Catch {
 	if p.Kind == wire.Plumbing || !x.watches(worker) {
 		return nil
 	}
-	if x.scripted() {
-		x.counts[[2]string{e.Op, e.Name}]++
-		e.Count = x.counts[[2]string{e.Op, e.Name}]
+	if x.scripted() && !managesScripts(e) {
+		x.counts[countedAs(e)]++
+		e.Count = x.counts[countedAs(e)]
 	}
 	var now *trap
 	for _, t := range x.traps {
@@ -154,8 +156,11 @@ func (x *Interceptor) seeReply(p *gateway.Passage) *gateway.Catch {
 	if !known || e.owner != x { // an earlier run has seen the request
 		return nil
 	}
-	e.Answered = true
+	e.Answered, e.AnsweredAt, e.Granted = true, x.config.Now(), e.Lease.Grants && p.Lease.Grants
 	x.noteAnswer(e, p.Lease)
+	if strings.HasPrefix(p.Text, missingScript) {
+		x.uncount(e)
+	}
 	if e.arrival != nil {
 		e.arrival.Reply = p.Text
 	} else {

@@ -14,8 +14,8 @@ import (
 const (
 	// maxEntries limits a transcript, since a client may poll without a pause.
 	maxEntries = 20_000
-	// maxExchanges limits what a run stores of it.
-	maxExchanges = 300
+	// maxExchanges limits what a run stores of it. Diagrams fold the loops in these.
+	maxExchanges = 2000
 	// noWorker is the worker of a fault of nodes.
 	noWorker = -1
 )
@@ -32,16 +32,20 @@ type Entry struct {
 	// Count says which of the messages with this Op and Name it is. It is 0 if no trigger could fire here.
 	Count    int
 	Answered bool
-	Reply    string
-	Outcome  *history.Event
+	// AnsweredAt is when the server's reply reached the relay. Granted is set if that has started or extended a lease.
+	AnsweredAt time.Duration
+	Granted    bool
+	Reply      string
+	Outcome    *history.Event
 	// Note says what a fault has done.
 	Note string
 
 	owner     *Interceptor
 	operation *operation
-	awaited   *trap  // it waits for the reply
-	late      bool   // it is the arrival of a held request
-	arrival   *Entry // of a held request; it gets the reply
+	awaited   *trap   // it waits for the reply
+	matched   []*trap // they have counted it
+	late      bool    // it is the arrival of a held request
+	arrival   *Entry  // of a held request; it gets the reply
 }
 
 // record adds an entry to the transcript. Only scenarios have one.
@@ -60,15 +64,19 @@ func (x *Interceptor) Note(worker int, text string) {
 	x.record(&Entry{Worker: worker, Note: text})
 }
 
+// detached returns a copy of an entry that does not keep the whole run in memory.
+func (e Entry) detached() Entry {
+	e.owner, e.awaited, e.arrival, e.matched = nil, nil, nil, nil
+	return e
+}
+
 // Watched returns the messages at which a trigger could have fired.
 func (x *Interceptor) Watched() (all []Entry) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, e := range x.entries {
 		if e.Count > 0 {
-			own := *e
-			own.owner, own.awaited, own.arrival = nil, nil, nil // they would keep the whole run in memory
-			all = append(all, own)
+			all = append(all, e.detached())
 		}
 	}
 	return all
@@ -80,13 +88,17 @@ func (x *Interceptor) Exchanges(key string, clean func(string) string) (all []ru
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	repeats := x.repeatedOperations(key)
-	recent := map[Entry]int{} // the position of each request since the last outcome or fault
+	type repetition struct {
+		worker            int
+		node, text, reply string
+	}
+	recent := map[repetition]int{} // the position of each request since the last outcome or fault
 	for _, e := range x.entries {
 		times, shown := repeats[e.operation]
 		if e.Note == "" && (e.Heartbeat || e.operation != nil && !shown) || len(all) == maxExchanges {
 			continue
 		}
-		same := Entry{Worker: e.Worker, Node: e.Node, Note: e.Text, Reply: e.Reply}
+		same := repetition{e.Worker, e.Node, e.Text, e.Reply}
 		if e.Outcome != nil || e.Note != "" {
 			clear(recent)
 		} else if i, again := recent[same]; again {
@@ -132,7 +144,7 @@ func (x *Interceptor) repeatedOperations(key string) map[*operation]int {
 
 // outcomeWords describes the end of an operation, such as "read returns 2".
 func outcomeWords(e history.Event) string {
-	name := e.F
+	name := strings.ReplaceAll(e.F, "-", " ")
 	fields, composite := e.Value.(map[string]any)
 	reads := slices.Contains([]string{"read", "get", "load"}, e.F)
 	switch {

@@ -80,8 +80,16 @@ func (t *trap) counts(e *Entry) bool {
 	if e.Kind == wire.Push {
 		name = when.Reply
 	}
-	named := name == nemesis.AnyRequest || name != "" && strings.EqualFold(name, e.Name)
-	return named && cmp.Or(when.Op, e.Op) == e.Op && t.due()
+	named := name == nemesis.AnyRequest || name != "" && strings.EqualFold(commonName(name), commonName(e.Name))
+	if !named || cmp.Or(when.Op, e.Op) != e.Op {
+		return false
+	}
+	e.matched = append(e.matched, t)
+	if when.Request != "" && callsUnknownScript(e) { // the fault waits for the request that will run the script
+		t.seen++
+		return false
+	}
+	return t.due()
 }
 
 func (t *trap) due() bool {

@@ -40,6 +40,29 @@ func withClientDefaults(t spec.Test) spec.Test {
 	return t
 }
 
+// withFittingRecipe returns t with a lock recipe that suits the system's other options, if a program is the client.
+// The recipe concerns only the built-in client, so the user of a program need not choose one.
+func (s subject) withFittingRecipe(t spec.Test) spec.Test {
+	const name = "recipe"
+	i := slices.IndexFunc(s.system.Options, func(o options.Option) bool { return o.Name == name })
+	if t.Client == "" || t.Workload != "lock" || t.Options[name] != "" || i < 0 || s.system.Check == nil {
+		return t
+	}
+	values := spec.Subset(s.system.Options, t.Options)
+	if s.system.Check(values) == nil {
+		return t
+	}
+	for _, recipe := range s.system.Options[i].Values {
+		values[name] = recipe
+		if s.system.Check(values) == nil {
+			t = t.Clone()
+			t.Options[name] = recipe
+			break
+		}
+	}
+	return t
+}
+
 // withClient returns s with a driver, if its client is a program.
 func (s setting) withClient() (_ setting, err error) {
 	t, image := s.test, s.own.String(spec.ClientImage)

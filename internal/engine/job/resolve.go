@@ -70,7 +70,7 @@ func resolve(parts spec.Parts, given spec.Test, bugSettings bool) (Job, error) {
 	if !s.on.Simulated && t.Options[spec.VaryOption] == "true" {
 		t, j.drawn = random.Tunings(t, s.has)
 	}
-	t = s.withDefaults(t)
+	t = s.withFittingRecipe(s.withDefaults(t))
 	if s.found != nil {
 		t.Nodes = len(s.found)
 	} else if given.Nodes == 0 {

@@ -52,6 +52,17 @@ func TestOptionsThatDoNotFitTheWorkload(t *testing.T) {
 	}
 }
 
+func TestAProgramNeedsNoRecipeOfTheBuiltInClient(t *testing.T) {
+	t.Parallel()
+	for client, works := range map[string]bool{"python3 my_lock.py": true, "": false} {
+		given := spec.Test{System: "redis", Workload: "lock", Client: client}
+		given.Options = map[string]string{"mode": "independent"}
+		if _, err := job.Resolve(parts(all.Lab()), given); (err == nil) != works {
+			t.Errorf("client %q: %v", client, err)
+		}
+	}
+}
+
 func TestOneVariantOfAPartitionLeavesTwiceTheTimeForABurst(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/generator"
 	"github.com/faultline-dev/faultline/history"
@@ -136,6 +137,14 @@ func (h *Handle) Kill(worker int) error {
 	return h.run.pool.Kill(worker)
 }
 
+// Detain holds back all traffic of a worker's client until resume is called. The history shows no fault, so it
+// must be brief. The run must have a ClientPool.
+func (h *Handle) Detain(worker int) (resume func()) {
+	g := h.run.pool.Gateway(worker)
+	g.Cut(true)
+	return func() { g.Cut(false) }
+}
+
 // Unique returns a number that no earlier run has used with these clients. The run must have a ClientPool.
 func (h *Handle) Unique() int64 { return h.run.pool.Unique() }
 
@@ -176,6 +185,18 @@ func (h *Handle) AwaitNodes(ctx context.Context) error {
 // Probe checks once whether a node responds. The longer the caller has waited, the more time the node gets.
 func (h *Handle) Probe(ctx context.Context, n cluster.Node, waited time.Duration) error {
 	return h.run.tryReady(ctx, n, int(waited/readyTry))
+}
+
+// Inspect returns the wanted keys of each node that can list them.
+func (h *Handle) Inspect(ctx context.Context, wanted func(name string) bool) (all []clients.StoredKey) {
+	if h.System.Inspect == nil {
+		return nil
+	}
+	for _, n := range cluster.Serving(h.Cluster) {
+		keys, _ := h.System.Inspect(ctx, h.run.target(n), wanted) // they only explain a finding
+		all = append(all, keys...)
+	}
+	return all
 }
 
 // Leader returns the name of the node that leads the cluster.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -30,6 +31,8 @@ const (
 	insist = 0.6
 	// shortWait is how long A waits for rivals that insist, if its acquire takes a time limit.
 	shortWait = 0.4
+	// shortDelay is shorter than the usual timeouts of drivers. longDelay lets a request outlast shortWait.
+	shortDelay, longDelay = 0.15, 0.45
 )
 
 // maxPermits limits the clients of a scenario, which needs a rival for each permit.
@@ -46,15 +49,19 @@ type lockScript struct {
 	modes string
 }
 
-func lockScenarios(p checker.Promise) (all []Scenario) {
+func lockScenarios(p checker.Promise, lease time.Duration) (all []Scenario) {
 	if p.Permits > maxPermits {
 		return nil
 	}
 	free, contended := []string{"free"}, []string{"contended"}
+	short, long := time.Duration(shortDelay*float64(lease)), time.Duration(longDelay*float64(lease))
 	scripts := []lockScript{
 		{Scenario: Scenario{Name: "free", Doc: "A takes a free lock", Holds: true}},
-		{Scenario: Scenario{Name: "contended", Doc: "A asks for a lock that B holds"}, taken: true},
-		{Scenario: Scenario{Name: "refused", Doc: "A asks for a lock that B keeps", Like: contended}, taken: true, insists: true},
+		{Scenario: Scenario{Name: "contended", Doc: "A asks for a lock that B holds", Delay: short}, taken: true},
+		{
+			Scenario: Scenario{Name: "refused", Doc: "A asks for a lock that B keeps", Like: contended, Delay: long},
+			taken:    true, insists: true,
+		},
 		{Scenario: Scenario{Name: "long", Doc: "A works for several leases", Like: free, Long: true}},
 		{Scenario: Scenario{Name: "abandoned", Doc: "A takes the lock of a dead holder", Like: free}, abandoned: true},
 		{Scenario: Scenario{Name: "again", Doc: "A takes a lock twice", Again: true}},
@@ -75,6 +82,16 @@ func lockScenarios(p checker.Promise) (all []Scenario) {
 			all = append(all, s.Scenario)
 		}
 	}
+	more := []lockScript{{Scenario: Scenario{Name: "long-wait", Doc: longWaitDoc, Lengthy: true}, taken: true}}
+	if p.Reentrant {
+		nested := Scenario{Name: "nested", Doc: "A takes its lock again while it holds it", Like: free, Nests: true}
+		more = append(more, lockScript{Scenario: nested})
+	}
+	for _, s := range more {
+		s.modes = "ww"
+		s.play = s.run
+		all = append(all, s.Scenario)
+	}
 	return all
 }
 
@@ -84,7 +101,7 @@ func (s Scenario) withReaders(modes string) Scenario {
 	plain := s.Name
 	s.Name += "-" + modes
 	if !slices.Contains([]string{"free-rw", "contended-rw", "free-rr"}, s.Name) {
-		s.Like, s.Holds = []string{plain, "free-rw", "contended-rw"}, false
+		s.Like, s.Holds, s.Delay = []string{plain, "free-rw", "contended-rw"}, false, 0
 	}
 	return s
 }
@@ -98,6 +115,11 @@ type lockPlay struct {
 	a, c        *locker
 	rivals, all []*locker
 	keeping     atomic.Bool // A works under its last lock
+	// visited is set once the rivals have come and gone during a fault. They then leave the lock free.
+	visited atomic.Bool
+	// waitEnd is when A's long wait is over. takenAt is the last time in it at which the rivals certainly held the lock.
+	waitEnd, takenAt atomic.Int64
+	delays           delays
 }
 
 func (s lockScript) run(ctx context.Context, p *play) error {
@@ -115,11 +137,18 @@ func (s lockScript) run(ctx context.Context, p *play) error {
 	if err := p.begin(ctx, warmUp); err != nil {
 		return err
 	}
+	if len(l.requests.Faults()) == 0 {
+		defer l.measureDelays(ctx)()
+	}
 	if err := l.prepare(ctx); err != nil {
 		return err
 	}
-	l.requests.Watch(true)
+	l.requests.Watch(!s.Lengthy)
+	l.waitEnd.Store(int64(l.now() + longWait))
 	l.a.start(func() { l.victim(ctx) })
+	if s.Lengthy {
+		l.outlast(ctx)
+	}
 	l.oppose(ctx)
 	l.requests.Watch(false)
 	if err := l.awaitNodes(ctx); err != nil {
@@ -160,22 +189,15 @@ func (l *lockPlay) prepare(ctx context.Context) error {
 // victim is what A does.
 func (l *lockPlay) victim(ctx context.Context) {
 	a := l.a
-	if l.script.Again {
-		a.visit(ctx, Key, nil)
-		l.requests.Watch(false)
-	}
-	waits := queued(l.script.taken)
-	if l.script.insists {
-		waits["wait_ns"] = int64(l.leases(shortWait))
-	}
-	for began := l.now(); !a.acquire(ctx, Key, waits); {
-		// In its second turn, A waits for the end of its own first lease.
-		if !l.script.Again || l.now() > began+l.leases(expiry) || wait.Sleep(ctx, retryEvery) != nil {
-			return
-		}
+	if !l.ask(ctx) {
+		return
 	}
 	granted := l.now()
-	if l.script.insists {
+	if l.script.Nests && !a.nest(ctx) {
+		a.release(ctx)
+		return
+	}
+	if l.script.insists || l.script.Nests {
 		l.requests.Watch(false) // other scenarios inject faults into the renewals and the release
 	}
 	l.keeping.Store(true)
@@ -188,9 +210,34 @@ func (l *lockPlay) victim(ctx context.Context) {
 		_ = wait.Sleep(ctx, retryEvery/2)
 	}
 	l.keeping.Store(false)
-	l.outcome.Ousted = l.rivalsHold(0) && l.script.modes != "rr"
+	l.outcome.Ousted = (l.rivalsHold(0) || l.visited.Load()) && l.script.modes != "rr"
 	a.release(ctx)
 }
+
+// ask lets A acquire the lock that it will keep, and reports whether it has got it.
+func (l *lockPlay) ask(ctx context.Context) bool {
+	if l.script.Lengthy {
+		return l.askForLong(ctx)
+	}
+	if l.script.Again {
+		l.a.visit(ctx, Key, nil)
+		l.requests.Watch(false)
+	}
+	waits := queued(l.script.taken)
+	if l.script.insists {
+		waits["wait_ns"] = int64(l.leases(shortWait))
+	}
+	for began := l.now(); !l.a.acquire(ctx, Key, waits); {
+		// In its second turn, A waits for the end of its own first lease.
+		if !l.script.Again || l.now() > began+l.leases(expiry) || wait.Sleep(ctx, retryEvery) != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// contested reports whether the rivals try to get the lock during A's hold even without a fault.
+func (s lockScript) contested() bool { return s.Long || s.insists || s.Lengthy || s.Nests }
 
 // overstay delays A's release of a lost lock until the rivals hold it. A wrong release then frees their lock.
 func (l *lockPlay) overstay(ctx context.Context) {
@@ -199,6 +246,7 @@ func (l *lockPlay) overstay(ctx context.Context) {
 	} else {
 		l.requests.Note(l.a.worker, "A's lease is over")
 	}
+	l.visited.Store(false)
 	l.await(ctx, l.leases(expiry), func() bool { return l.rivalsHold(fresh) })
 }
 
@@ -208,9 +256,11 @@ func (l *lockPlay) keepUntil(granted time.Duration) (until time.Duration) {
 	if l.script.Long && (len(faults) == 0 || !faults[len(faults)-1].Fired) {
 		until = granted + l.leases(longHold)
 	}
-	if l.script.insists && l.outcome.Renews && len(faults) == 0 {
-		// A lock that A has waited for must be renewed too, so hold it for longer than one lease.
-		until = granted + l.leases(notice)
+	if l.script.contested() && len(faults) == 0 {
+		until = max(until, granted+blockedAfter)
+		if l.outcome.Renews { // the renewals must go on after a wait or a nested hold, so keep it beyond one lease
+			until = max(until, granted+l.leases(notice))
+		}
 	}
 	for _, f := range faults {
 		end := f.To
@@ -221,7 +271,9 @@ func (l *lockPlay) keepUntil(granted time.Duration) (until time.Duration) {
 		case !f.Fired:
 		case f.OfNodes():
 			until = max(until, max(end, granted)+l.leases(expiry))
-		case f.From >= granted && l.script.Long:
+		case rival(f) == nemesis.RivalLeft:
+			until = max(until, end+l.leases(notice)) // a renewal must tell A that others have had the lock
+		case f.From >= granted && (l.script.Long || l.script.Nests):
 			until = max(until, end+l.leases(notice)) // the renewals may have stopped for good
 		case f.From >= granted || l.script.Again:
 			until = max(until, end+blockedAfter)
@@ -290,7 +342,7 @@ func (l *lockPlay) oppose(ctx context.Context) {
 			return
 		case l.keeping.Load():
 			progress = l.now()
-			if faultEnd > 0 || l.script.Long || l.script.insists {
+			if (faultEnd > 0 || l.script.contested()) && !l.visited.Load() {
 				l.contend(ctx, fresh)
 			}
 		case yielding:
@@ -335,6 +387,8 @@ func (l *lockPlay) react(ctx context.Context, answered map[string]bool) {
 			}
 			l.await(ctx, blockedAfter, func() bool { return l.leave(ctx) })
 			l.requests.Finish(id)
+		case rival(f) == nemesis.RivalLeft:
+			l.comeAndGo(ctx, id)
 		case rival(f) == nemesis.RivalHolds && first && l.script.taken:
 			l.await(ctx, blockedAfter, func() bool { return l.leave(ctx) }) // so that the lock changes hands
 		case rival(f) == nemesis.RivalHolds:
@@ -347,11 +401,31 @@ func (l *lockPlay) react(ctx context.Context, answered map[string]bool) {
 	}
 }
 
+// comeAndGo takes one step of the rivals' visit during a fault: they get the lock, release it, and end the fault.
+func (l *lockPlay) comeAndGo(ctx context.Context, fault string) {
+	if !l.visited.Load() {
+		if !l.rivalsHold(0) || !l.rivalsIdle() {
+			l.contend(ctx, spent)
+			return
+		}
+		l.visited.Store(true)
+		for _, r := range l.rivals {
+			r.start(func() { r.releaseWith(ctx, map[string]any{locks.Visits: true}) })
+		}
+	}
+	if l.leave(ctx) {
+		l.requests.Finish(fault)
+	}
+}
+
 // challenge lets C ask for the lock that the rivals hold. So does A, which may be confused by a fault.
 func (l *lockPlay) challenge(ctx context.Context) {
 	for _, x := range []*locker{l.c, l.a} {
 		if l.killed(x) {
 			continue
+		}
+		if l.a.idle() { // only a slow run would record its second acquire, and no fault would find that again
+			l.requests.Watch(false)
 		}
 		queues := queued(!l.a.idle())
 		if x.start(func() { x.visit(ctx, Key, queues) }) || x == l.c {

@@ -33,6 +33,7 @@ func (l *lockPlay) free(ctx context.Context) error {
 		return errors.New("no client worked at the end")
 	}
 	if !l.probe(ctx, prober) {
+		l.outcome.Stuck = true
 		l.spare(ctx, l.available())
 		return nil
 	}

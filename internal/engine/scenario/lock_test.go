@@ -168,10 +168,10 @@ func TestCorrectLocksPassEveryScenario(t *testing.T) {
 		service   *lockService
 		scenarios int
 	}{
-		"lease":      {&lockService{}, 6},
-		"renewing":   {&lockService{renews: true}, 6},
-		"semaphore":  {&lockService{permits: 2}, 6},
-		"read-write": {&lockService{readers: true}, 24},
+		"lease":      {&lockService{}, 7},
+		"renewing":   {&lockService{renews: true}, 7},
+		"semaphore":  {&lockService{permits: 2}, 7},
+		"read-write": {&lockService{readers: true}, 25},
 	} {
 		all := scenario.All(c.service.play("").instance(t))
 		if len(all) != c.scenarios {

@@ -92,6 +92,15 @@ func (l *locker) acquire(ctx context.Context, key string, more map[string]any) b
 	return done.Type == history.OK
 }
 
+// nest takes the held lock again, and ends that nested hold. It reports whether both have succeeded.
+func (l *locker) nest(ctx context.Context) bool {
+	h := l.hold.Load()
+	l.asking.Store(int64(max(1, l.play.now())))
+	done := l.do(ctx, h.operation(locks.NestedAcquire, map[string]any{"ttl_ns": int64(l.play.Workload.Lease)}))
+	l.asking.Store(0)
+	return done.Type == history.OK && l.do(ctx, h.operation(locks.NestedRelease, nil)).Type == history.OK
+}
+
 // work updates the guarded data. A holder that may have company only checks its lock.
 func (l *locker) work(ctx context.Context) {
 	switch h := l.hold.Load(); {
@@ -113,9 +122,12 @@ func (l *locker) relies(ctx context.Context) bool {
 	return err == nil && reply.Value == true
 }
 
-func (l *locker) release(ctx context.Context) {
+func (l *locker) release(ctx context.Context) { l.releaseWith(ctx, nil) }
+
+// releaseWith releases the lock, if the client has it. more has further fields of the operation.
+func (l *locker) releaseWith(ctx context.Context, more map[string]any) {
 	if h := l.hold.Swap(nil); h != nil && ctx.Err() == nil {
-		l.do(ctx, h.operation(locks.Release, nil))
+		l.do(ctx, h.operation(locks.Release, more))
 	}
 }
 

@@ -36,6 +36,9 @@ type testRun struct {
 	reverted chan struct{}          // closed when the fault of the plan has ended
 	tasks    sync.WaitGroup
 	unique   atomic.Int64
+	detained atomic.Bool // the requests of client A wait
+	leaks    int         // see play
+	overtake atomic.Bool // the requests of the other clients are slow
 
 	mu       sync.Mutex
 	sessions map[int]session // by worker
@@ -59,6 +62,12 @@ func (r *testRun) Sleep(ctx context.Context, d time.Duration) error { return wai
 
 func (r *testRun) send(worker int, request string) {
 	time.Sleep(time.Millisecond)
+	for worker == intercept.Victim && r.detained.Load() {
+		time.Sleep(time.Millisecond)
+	}
+	if worker != intercept.Victim && request == "SET" && r.overtake.Load() {
+		time.Sleep(time.Second / 4)
+	}
 	message := &gateway.Passage{Message: wire.Message{Kind: wire.Request, Name: request, Text: request}}
 	if r.requests != nil && r.requests.See(worker, message) != nil {
 		<-r.reverted
@@ -97,7 +106,14 @@ func (r *testRun) Do(ctx context.Context, worker int, op history.Event) (history
 	}
 	done = r.record(done)
 	r.requests.End(worker, done)
-	return done, false
+	if done.Type != history.Info {
+		return done, false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.sessions[worker] = session{r.sessions[worker].client, history.Process(r.opened)}
+	r.opened++
+	return done, true
 }
 
 func (r *testRun) Ask(ctx context.Context, worker int, op history.Event) (history.Reply, error) {
@@ -113,7 +129,7 @@ func (r *testRun) Ask(ctx context.Context, worker int, op history.Event) (histor
 func (r *testRun) Kill(worker int) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if c, ok := r.sessions[worker].client.(*lockClient); ok {
+	if c, ok := r.sessions[worker].client.(interface{ kill() }); ok {
 		c.kill()
 	}
 	delete(r.sessions, worker)
@@ -147,6 +163,16 @@ func (r *testRun) inject(ctx context.Context, step nemesis.Step) {
 	announce(evidence.Gone)
 }
 
+func (r *testRun) Detain(int) (resume func()) {
+	r.detained.Store(r.leaks <= 0)
+	r.overtake.Store(r.leaks > 0)
+	r.leaks--
+	return func() {
+		r.detained.Store(false)
+		r.overtake.Store(false)
+	}
+}
+
 func (*testRun) Settle(context.Context) error { return nil }
 
 func (r *testRun) Unique() int64 { return r.unique.Add(1) }
@@ -168,6 +194,8 @@ type play struct {
 	scenario      string
 	fault         *nemesis.Step // may be nil
 	shortTimeouts bool
+	// leaks is how often client A overtakes the other clients although it should be detained.
+	leaks int
 }
 
 // played is what a scenario has shown.
@@ -205,6 +233,7 @@ func (p play) run(t *testing.T) (got played) {
 		t.Fatal(err)
 	}
 	r := &testRun{workload: w, open: p.open, plan: nemesis.Plan{Scenario: p.scenario}, sessions: map[int]session{}}
+	r.leaks = p.leaks
 	if p.fault != nil {
 		r.plan.Steps = []nemesis.Step{*p.fault}
 	}
@@ -215,23 +244,31 @@ func (p play) run(t *testing.T) (got played) {
 		got.took = r.Now()
 		cancel()
 		r.tasks.Wait()
+		for worker := range r.sessions {
+			_ = r.Kill(worker) // it ends the renewals, and cannot fail
+		}
+		time.Sleep(time.Minute) // the time of a bubble stops at its end, so let all sleeping goroutines end
 	})
 	if p.fault != nil && !r.requests.Faults()[0].Fired {
 		t.Errorf("%s: the fault was never injected", p.scenario)
 	}
 	got.events = r.events
-	got.verdict, got.anomalies = check(t, w, r.events)
+	got.verdict, got.anomalies = check(t, w, r.events, p.fault == nil)
 	return got
 }
 
-func check(t *testing.T, w *workloads.Instance, events []history.Event) (checker.Verdict, string) {
+func check(t *testing.T, w *workloads.Instance, events []history.Event, faultless bool) (checker.Verdict, string) {
 	t.Helper()
 	h, err := history.Of(events...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	verdict, names := checker.Valid, map[string]bool{}
-	for _, c := range w.Checkers(w.Promise, checker.Budget{}) {
+	checkers := w.Checkers(w.Promise, checker.Budget{})
+	if faultless && w.Name == "lock" {
+		checkers = append(checkers, locks.Works(locks.WorkOptions{Renews: w.Promise.Renews, Permits: w.Promise.Permits}))
+	}
+	for _, c := range checkers {
 		result := c.Check(t.Context(), h)
 		verdict = checker.Merge(verdict, result.Verdict)
 		for _, a := range result.Anomalies {
@@ -263,4 +300,9 @@ func (p played) shows(want string) bool {
 		rest = rest[i+1:]
 	}
 	return true
+}
+
+// has reports whether the checkers have found an anomaly.
+func (p played) has(anomaly string) bool {
+	return slices.Contains(strings.Fields(p.anomalies), anomaly)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/engine/intercept"
+	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -49,6 +50,12 @@ type Scenario struct {
 	Again bool
 	// Alone is set if only A writes.
 	Alone bool
+	// Nests is set if A takes its lock again while it holds it.
+	Nests bool
+	// Lengthy is set if it lasts for more than half a minute. It gets no faults, and can play beside the others.
+	Lengthy bool
+	// Delay, if not 0, is how long a request of A's acquire can be delayed while the other clients keep the lock.
+	Delay time.Duration
 
 	play func(context.Context, *play) error
 }
@@ -56,7 +63,7 @@ type Scenario struct {
 // All returns the scenarios of a workload, the most basic first. Most workloads have none.
 func All(w *workloads.Instance) []Scenario {
 	if w.Name == "lock" {
-		return lockScenarios(w.Promise)
+		return lockScenarios(w.Promise, w.Lease)
 	}
 	return dataScenarios(w.Name)
 }
@@ -89,6 +96,8 @@ type Run interface {
 	// Ask performs an operation without recording it.
 	Ask(ctx context.Context, worker int, op history.Event) (history.Reply, error)
 	Kill(worker int) error
+	// Detain holds back the requests of a worker until resume is called.
+	Detain(worker int) (resume func())
 	// Start starts the schedule of faults.
 	Start(ctx context.Context) *intercept.Interceptor
 	// Settle waits until all nodes respond.
@@ -113,6 +122,12 @@ type Outcome struct {
 	Renews bool
 	// Ousted is set if the rivals got the lock before A released it.
 	Ousted bool
+	// Stuck is set if no client could acquire the lock at the end.
+	Stuck bool
+	// WaitCutShort is set if A has always got the lock before the end of its long wait.
+	WaitCutShort bool
+	// Delays lists when the machine or a server was slow. Only the scenarios of locks without faults measure that.
+	Delays []rundir.Delay
 	// Stale is how long reads disagreed after the last write and fault. StillStale is set if that never ended.
 	Stale      time.Duration
 	StillStale bool

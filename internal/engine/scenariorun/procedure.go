@@ -4,10 +4,13 @@ package scenariorun
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/engine/culprit"
 	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
@@ -21,6 +24,8 @@ type Observations struct {
 
 	// Messages are the requests of client A, and the pushes to it, at which a fault could have been injected.
 	Messages []intercept.Entry
+	// Executed has the requests of all clients of a lock that the servers have answered.
+	Executed []intercept.Entry
 	// Broken is set if a client did not work even before the first fault.
 	Broken error
 }
@@ -72,16 +77,44 @@ func (p *procedure) Perform(_, ctx context.Context, r *runner.Handle) error {
 	seen := p.observed.Outcome
 	r.Record.ScenarioOutcome = &rundir.ScenarioOutcome{
 		Renews: seen.Renews, Alone: s.Alone, Stale: seen.Stale, StillStale: seen.StillStale,
-		Answered: run.requests.Answered(),
+		Answered: run.requests.Answered(), Delays: seen.Delays,
+	}
+	if seen.Stuck && !p.options.ShortTimeouts {
+		r.Record.ScenarioOutcome.Leftovers = culprit.Trace(keysOfLock(ctx, r), run.requests.Executed(), cleaner(r))
 	}
 	return p.keepTranscript(r, run.requests)
 }
 
-// keepTranscript notes the messages of client A, and stores those of all clients in the run's folder. It removes
-// secrets and the run's key prefix from them.
-func (p *procedure) keepTranscript(r *runner.Handle, requests *intercept.Interceptor) error {
-	clean := func(text string) string {
+// cleaner returns a function that removes secrets and the run's key prefix from a text.
+func cleaner(r *runner.Handle) func(string) string {
+	return func(text string) string {
 		return clients.Without(r.Secrets(), strings.ReplaceAll(text, r.Prefix+scenario.Key, scenario.Key))
+	}
+}
+
+// inspectionLimit is how long the nodes may take to list their keys.
+const inspectionLimit = 10 * time.Second
+
+// keysOfLock returns the keys on the servers whose names contain that of the scenario's lock.
+func keysOfLock(ctx context.Context, r *runner.Handle) (all []clients.StoredKey) {
+	ctx, cancel := r.Runtime.WithTimeout(ctx, inspectionLimit)
+	defer cancel()
+	for _, key := range r.Inspect(ctx, func(name string) bool { return culprit.Belongs(name, r.Prefix+scenario.Key) }) {
+		if !slices.ContainsFunc(all, func(k clients.StoredKey) bool { return k.Name == key.Name }) {
+			all = append(all, key)
+		}
+	}
+	return all
+}
+
+// keepTranscript notes the messages of client A, and stores those of all clients in the run's folder.
+func (p *procedure) keepTranscript(r *runner.Handle, requests *intercept.Interceptor) error {
+	clean := cleaner(r)
+	if r.Workload.Name == "lock" {
+		for _, e := range requests.Executed() {
+			e.Text, e.Reply = clean(e.Text), clean(e.Reply)
+			p.observed.Executed = append(p.observed.Executed, e)
+		}
 	}
 	for _, m := range requests.Watched() {
 		m.Text = clean(m.Text)

@@ -77,11 +77,11 @@ type Finding struct { //nolint:recvcheck // examining it changes it
 // A Scenario describes the scenario of a client program that has shown a finding.
 type Scenario struct {
 	// Text names the scenario and its faults. Request is the one at which the last fault was injected, or else the
-	// last one of the client A.
+	// last one of the client A. For a lock it is the request that did the damage, or "" if that is not known.
 	Text      string            `json:"text"`
 	Request   string            `json:"request,omitempty"`
 	Exchanges []rundir.Exchange `json:"exchanges"`
-	// Damage is the request that has done the damage. It is "" unless the run proves which one that was.
+	// Damage is a sentence that names the request that has done the damage. It is "" if the run leaves a doubt.
 	Damage string `json:"damage,omitempty"`
 	// Needs is set for a program's own operations. It says in a few words what the anomaly needs, such as "two
 	// clients".
@@ -145,4 +145,12 @@ func RunIn(folder string) string {
 		return filepath.Join(folder, firstRun)
 	}
 	return folder
+}
+
+// DamageBy returns the Damage of a scenario in which a request is to blame. It returns "" for no request.
+func DamageBy(request string) string {
+	if request == "" {
+		return ""
+	}
+	return `The damage was done by the request "` + request + `".`
 }

@@ -76,6 +76,8 @@ var kinds = []Kind{ //nolint:gochecknoglobals // a table
 	{"double-hold", "double hold", "double holds", "A lock has one holder at a time."},
 	{"fence-regression", "fence regression", "fence regressions", "Each new fencing token is greater than all earlier tokens, and writes with an older token are refused."},
 	{"stuck-lock", "stuck lock", "stuck locks", "After all faults and leases have ended, a lock that no client holds can be acquired."},
+	{"false-loss", "lock that was given up without a fault", "locks that were given up without a fault", "Without a fault, a holder that renews its lease keeps its lock."},
+	{"acquire-error", "error of an acquire without a fault", "errors of an acquire without a fault", "Without a fault, an acquire succeeds, is refused, or waits."},
 	{"dead-leader", "leader without a session", "leaders without a session", "A candidate leads only while its lease or session is alive."},
 	{"early-leader", "leader out of turn", "leaders out of turn", "A candidate leads only after all candidates with lower terms have left."},
 	{"term-regression", "term regression", "term regressions", "Each candidate gets a higher term than all candidates before it."},

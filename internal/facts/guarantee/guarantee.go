@@ -11,6 +11,8 @@ const (
 	FreeAgain     = "free again after a crash or a lost reply"
 	LearnsOfLoss  = "a renewing holder learns of its loss"
 	PausedHolder  = "data safe with a paused holder"
+	AcquireWorks  = "acquire works without faults"
+	KeepsLock     = "a renewing holder keeps its lock"
 )
 
 // The guarantees of caches. Counters and registers have only the last one.

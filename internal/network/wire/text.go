@@ -101,3 +101,9 @@ func listed(items []string, item string) []string {
 func list(items []string) string { return "[" + strings.Join(items, ", ") + "]" }
 
 func oneOf(kind byte, kinds string) bool { return strings.IndexByte(kinds, kind) >= 0 }
+
+// ShortKey returns the name of a key as the texts of messages show it.
+func ShortKey(name string) string { return etcdKey([]byte(name)) }
+
+// ShortValue returns a value as the texts of messages show it.
+func ShortValue(v string) string { return value([]byte(v)) }

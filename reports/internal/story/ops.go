@@ -157,6 +157,10 @@ func lockWords(o Op, client, node string, hasNode bool) (text, label string) {
 		return text + ".", client + " acquires"
 	case o.F == locks.Release:
 		return fmt.Sprintf("%s releases the lock %s%s.", subject, key, where), client + " releases"
+	case o.F == locks.NestedAcquire:
+		return fmt.Sprintf("%s takes its lock %s again.", subject, key), client + " acquires again"
+	case o.F == locks.NestedRelease:
+		return fmt.Sprintf("%s ends its nested hold of the lock %s.", subject, key), client + " ends a nested hold"
 	case o.F == locks.Update && out["wrote"] != nil:
 		read, wrote := "nothing", name(compact(out["wrote"]))
 		if out["read"] != nil {

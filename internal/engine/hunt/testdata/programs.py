@@ -1,5 +1,6 @@
 """Correct locks, caches and counters on Redis. The first argument names one, and the second plants a mistake."""
 
+import hashlib
 import socket
 import sys
 import threading
@@ -10,6 +11,8 @@ import faultline
 KIND, MISTAKE = [*sys.argv, ""][1:3]
 DELETE = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end"
 EXTEND = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('pexpire', KEYS[1], ARGV[2]) end"
+RETAKE = """if (redis.call('get', KEYS[1]) or ARGV[1]) == ARGV[1] then
+return redis.call('set', KEYS[1], ARGV[1], 'px', ARGV[2]) end"""
 # The members of a sorted set are the holders, with the ends of their leases.
 EXPIRE = """local t = redis.call('time') local now = t[1] * 1000 + t[2] / 1000
 redis.call('zremrangebyscore', KEYS[1], 0, now) """
@@ -64,7 +67,10 @@ class Lock(Redis, faultline.Lock):
 
 class Blocking(Lock):
     def acquire(self, key, owner):
+        began = time.monotonic()
         while not super().acquire(key, owner):
+            if time.monotonic() > began + 10 and MISTAKE == "tired":
+                break
             time.sleep(0.05)
         return True
 
@@ -162,6 +168,74 @@ class Persistent(Renewing):
                 pause = self.cluster.ttl * self.period
             except OSError:
                 pause = 0.05
+
+
+class Patient(Renewing):
+    """It waits for its lock, and renews it only within the lease. A renewal that finds no key ends the hold."""
+
+    promise = "exclusion-within-lease"
+
+    def acquire(self, key, owner):
+        began = time.monotonic()
+        while True:
+            asked = time.monotonic()
+            if Lock.acquire(self, key, owner):
+                break
+            if asked > began + self.cluster.ttl and MISTAKE == "impatient":
+                raise RuntimeError("the lock should have expired by now")
+            if asked > began + 10 and MISTAKE == "tired":
+                break
+            time.sleep(0.05)
+        self.released = threading.Event()
+        since = began if MISTAKE == "counts-from-call" else asked
+        threading.Thread(target=self.keep, args=(key, owner, self.released, since), daemon=True).start()
+        return True
+
+    def keep(self, key, owner, released, since):
+        script = RETAKE if MISTAKE == "retakes" else EXTEND
+        while not released.wait(self.cluster.ttl * self.period):
+            asked = time.monotonic()
+            too_late = asked > since + self.cluster.ttl * 0.9 and MISTAKE != "retakes"
+            try:
+                if too_late or MISTAKE == "gives-up" or not self.send("EVAL", script, 1, key, owner, self.ms):
+                    break
+            except OSError:
+                break
+            since = asked
+        if not released.is_set():
+            self.cluster.lost()
+
+
+class Reentrant(Renewing):
+    promise, reentrant = "exclusion-within-lease", True
+    holder, depth = None, 0
+
+    def acquire(self, key, owner):
+        if owner != self.holder:
+            if not super().acquire(key, owner):
+                return False
+            self.holder, self.depth = owner, 0
+        self.depth += 1
+        return True
+
+    def release(self, key, owner):
+        self.depth = 0 if MISTAKE == "inner-release-frees" else self.depth - 1
+        if self.depth == 0:
+            super().release(key, owner)
+
+
+class CachedScripts(Renewing):
+    """It names each script by its hash, and sends the source only if the server lacks it."""
+
+    def send(self, *words):
+        if words[0] != "EVAL":
+            return super().send(*words)
+        try:
+            return super().send("EVALSHA", hashlib.sha1(words[1].encode()).hexdigest(), *words[2:])
+        except ConnectionError as error:
+            if "NOSCRIPT" not in str(error):
+                raise
+        return super().send(*words)
 
 
 class Semaphore(Lock):

@@ -46,6 +46,7 @@ const atRequest, atReply, atHolder = "request", "reply", "holder"
 // The ends of a fault, as YAML.
 const (
 	untilHolds    = "rival: " + nemesis.RivalHolds
+	untilLeft     = "rival: " + nemesis.RivalLeft
 	untilDone     = "rival: " + nemesis.RivalDone
 	untilReturned = "returned: true"
 )
@@ -67,7 +68,7 @@ func (s *programSearch) variants() []variant {
 	var all []variant
 	add := func(applies bool, action, side, until, words string) {
 		lasts := map[string]time.Duration{"": moment, untilReturned: forTimeout}[until]
-		if side == atHolder && until == untilHolds {
+		if side == atHolder && (until == untilHolds || until == untilLeft) {
 			lasts = locks.Patience(s.workload.Lease) // a server may have made the lease longer
 		}
 		if applies {
@@ -91,7 +92,28 @@ func (s *programSearch) variants() []variant {
 	add(lock, nemesis.PauseSender, atReply, untilHolds, "A is paused after %s, until another client has the lock")
 	add(!lock, nemesis.PauseSender, atReply, untilDone, "A is paused after %s")
 	add(s.renews, nemesis.CutSender, atRequest, untilHolds, "A is cut off from %s on, until another client has the lock")
+	const visit = "until another client has taken and released the lock"
+	add(s.renews, nemesis.PauseSender, atHolder, untilLeft, "A is paused %s, "+visit)
+	add(s.renews, nemesis.HoldMessage, atRequest, untilLeft, "%s is held "+visit)
+	add(s.renews, nemesis.CutSender, atRequest, untilLeft, "A is cut off from %s on, "+visit)
 	return all
+}
+
+// delays returns the cases in which a message of A's acquire is delayed while the other clients keep the lock.
+func (s *programSearch) delays(baseline faultCase) []faultCase {
+	delay := baseline.scenario.Delay
+	if delay == 0 {
+		return nil
+	}
+	const fault = "request:" + nemesis.HoldMessage
+	words := "%s is delayed by " + delay.String()
+	variants := []variant{
+		{fault: fault, side: atRequest, words: words, lasts: delay},
+		{fault: fault, side: atReply, words: "the reply to " + words, lasts: delay},
+	}
+	messages := slices.Clone(s.usual[baseline.scenario.Name])
+	messages = slices.DeleteFunc(messages, func(m intercept.Entry) bool { return m.Op != locks.Acquire })
+	return baseline.with(variants, messages)
 }
 
 // fits reports whether a variant can be injected at a message of a scenario.
@@ -101,6 +123,8 @@ func (v variant) fits(s scenario.Scenario, m intercept.Entry) bool {
 		return v.side == atRequest && v.until == untilDone && m.Kind == wire.Request
 	case v.side == atHolder || m.Name == "":
 		return v.side == atHolder && m.Name == ""
+	case v.until == untilLeft: // it tests a renewal
+		return m.Kind == wire.Request && m.Op == nemesis.InBackground && s.Long
 	case v.side == atRequest:
 		return m.Kind == wire.Request
 	}
@@ -124,7 +148,7 @@ func (c faultCase) with(variants []variant, messages []intercept.Entry) (all []f
 // waits returns the number of the case's faults that last until a lease or a timeout has ended.
 func (c faultCase) waits() (n int) {
 	for _, s := range c.injections {
-		if s.side != atHolder && (s.until == untilHolds || s.until == untilReturned) {
+		if s.side != atHolder && (s.until == untilHolds || s.until == untilLeft || s.until == untilReturned) {
 			n++
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/rundir"
@@ -19,12 +18,12 @@ var (
 	conditional = regexp.MustCompile(`(?i) NX\b| if version=| WHERE .* AND `)
 )
 
-// damage returns the request that has caused a bug, or "" unless the diagram proves which one it was. That is so if
-// exactly one request of A has blindly overwritten data after another client had completed an operation during A's
-// own.
+// damage returns the request that has caused a bug in a cache, counter or register, or "" unless the diagram proves
+// which one it was. That is so if exactly one request of A has blindly overwritten data after another client had
+// completed an operation during A's own.
 func damage(o search.Occurrence, diagram []rundir.Exchange) string {
 	const victim = "A"
-	if o.Anomaly != locks.DoubleHold && o.Guarantee != guarantee.StaleForEver && o.Guarantee != guarantee.AtomicOnce {
+	if o.Guarantee != guarantee.StaleForEver && o.Guarantee != guarantee.AtomicOnce {
 		return ""
 	}
 	fault := slices.IndexFunc(diagram, func(e rundir.Exchange) bool { return e.Fault != "" })
@@ -48,7 +47,7 @@ func damage(o search.Occurrence, diagram []rundir.Exchange) string {
 	}
 	// A late write to a store is innocent if the cache was only invalidated too early. A late fill rests on an old
 	// read.
-	if len(suspects) != 1 || o.Anomaly != locks.DoubleHold && !hasRead {
+	if len(suspects) != 1 || !hasRead {
 		return ""
 	}
 	return suspects[0]

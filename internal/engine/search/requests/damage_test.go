@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/rundir"
@@ -29,20 +28,16 @@ func diagramOf(text string) (all []rundir.Exchange) {
 }
 
 func TestDamage(t *testing.T) {
-	twoHolders := search.Occurrence{Anomaly: locks.DoubleHold}
 	stale := search.Occurrence{Anomaly: "stale-read", Guarantee: guarantee.StaleForEver}
-	const other = "; B SET k b NX → OK; B: acquire succeeds; "
+	const other = "; B: write 2 succeeds; "
 	for _, c := range []struct {
 		name          string
 		shown         search.Occurrence
 		diagram, want string
 	}{
-		{"check, then delete", twoHolders, "A GET k → a; A DEL k !" + other + "A DEL k → 1", "DEL k"},
-		{"blind clean-up after a fault elsewhere", twoHolders, "A SET k a NX !" + other + "A DEL k → 1", "DEL k"},
-		{"a late request that checks", twoHolders, "A SET k a NX !" + other + "A SET k a NX → nil", ""},
-		{"a script may check", twoHolders, "A EVAL {get,del} k a !" + other + "A EVAL {get,del} k a → 1", ""},
-		{"no fault", twoHolders, "A SET k a → OK" + other + "A DEL k → 1", ""},
-		{"stuck lock", search.Occurrence{Anomaly: locks.StuckLock}, "A SETNX k a → 1 !" + other + "A DEL k → 1", ""},
+		{"no fault", stale, "A GET store:k → 1" + other + "A SET k 1 → OK", ""},
+		{"a fill that checks", stale, "A GET store:k → 1; A SET k 1 NX !" + other + "A SET k 1 NX → OK", ""},
+		{"another guarantee", search.Occurrence{}, "A GET store:k → 1; A SET k 1 !" + other + "A SET k 1 → OK", ""},
 		{"late fill", stale, "A GET store:k → 1; A SET k 1 !; B: write 2 succeeds; A SET k 1 → OK", "SET k 1"},
 		{"early invalidation", stale, "A DEL k → 1; A SET store:k 2 !; B: write 3 succeeds; A SET store:k 2 → OK", ""},
 	} {

@@ -22,6 +22,8 @@ const (
 	startupBudget = 20 * time.Second
 	maxPrograms   = 48
 	minWorkers    = 3
+	// clientPercent is the part of the time that the faults of clients may use once a bug is found.
+	clientPercent = 60
 	// progressEvery is the time between two lines of progress.
 	progressEvery = 5 * time.Second
 	// undecidedKept is the number of runs without a verdict that a report names and keeps.
@@ -95,16 +97,35 @@ func (s *programSearch) replacePrograms() (err error) {
 
 // budget lets cases begin until a time of the hunt.
 func (s *programSearch) budget(until time.Duration) search.Budget {
-	enough := func() bool { return s.AfterBug > 0 && s.core.Elapsed() >= s.AfterBug && s.core.Record.Bugs() > 0 }
-	return search.Budget{Workers: len(s.pools), Until: until, Over: enough}
+	return search.Budget{Workers: len(s.pools), Until: until}
 }
 
-// try plays cases without faults of the servers. Quick faults come first, so that a short search has reached
-// every request.
+// trySingles plays the single faults of clients. After a bug they get only a part of the time, so that the search
+// still reaches the faults of the servers.
+func (s *programSearch) trySingles(ctx context.Context, all []*attempt) error {
+	b := s.budget(s.Until)
+	b.Over = func() bool { return s.core.Elapsed() >= s.Until*clientPercent/100 && s.core.Record.Bugs() > 0 }
+	return search.Run(ctx, s.core, &batch{programSearch: s, all: s.quickFirst(all)}, b)
+}
+
+// try plays cases without faults of the servers.
 func (s *programSearch) try(ctx context.Context, all []*attempt, until time.Duration) error {
+	return search.Run(ctx, s.core, &batch{programSearch: s, all: s.quickFirst(all)}, s.budget(until))
+}
+
+// quickFirst orders cases by their duration, so that a short search has reached every request. A kill costs the
+// start of a new program.
+func (s *programSearch) quickFirst(all []*attempt) []*attempt {
+	cost := func(a *attempt) time.Duration {
+		waiting := time.Duration(a.waits()) * s.timeout
+		if a.situation(s.program) == clientDies {
+			return waiting + s.startup
+		}
+		return waiting
+	}
 	order := slices.Clone(all)
-	slices.SortStableFunc(order, func(a, b *attempt) int { return cmp.Compare(a.waits(), b.waits()) })
-	return search.Run(ctx, s.core, &batch{programSearch: s, all: order}, s.budget(until))
+	slices.SortStableFunc(order, func(a, b *attempt) int { return cmp.Compare(cost(a), cost(b)) })
+	return order
 }
 
 // tryTogether plays cases with the same fault of the servers, as many at a time as there are workers. Replays
@@ -165,15 +186,12 @@ func (b *batch) Try(ctx context.Context, worker int, a *attempt) (search.Result,
 
 // play plays one case. Programs that may be confused afterwards are replaced.
 func (b *batch) play(ctx context.Context, worker int, a *attempt) (search.Result, error) {
-	j, err := b.job.WithPlan(a.plan())
-	if err != nil {
-		return search.Result{}, err
-	}
 	b.core.Lock()
 	a.shortTimeouts = b.endless && a.stage != replayed
 	b.core.Unlock()
 	options := scenariorun.RunOptions{Clients: b.pools[worker], SharedFault: b.shared, ShortTimeouts: a.shortTimeouts}
-	a.Played, err = scenariorun.Play(ctx, b.cluster, j, b.core.Runs(), options)
+	var err error
+	a.Played, err = b.perform(ctx, a, options)
 	if ctx.Err() != nil { // an interrupted run shows nothing
 		return search.Result{}, os.RemoveAll(a.Folder)
 	}
@@ -181,10 +199,26 @@ func (b *batch) play(ctx context.Context, worker int, a *attempt) (search.Result
 		return search.Result{}, err
 	}
 	r, err := b.resultOf(a)
+	a.Executed = nil // it is large, and has served its purpose
 	if r.Case.Outcome == verdict.Violated || a.Reason != "" {
 		err = errors.Join(err, b.replacePool(worker))
 	}
 	return r, err
+}
+
+// perform returns the run of a case.
+func (s *programSearch) perform(ctx context.Context, a *attempt, o scenariorun.RunOptions) (scenariorun.Played, error) {
+	if s.lengthy != nil && s.lengthy.attempt == a {
+		return s.lengthy.await()
+	}
+	j, err := s.job.WithPlan(a.plan())
+	if err != nil {
+		return scenariorun.Played{}, err
+	}
+	if a.stage == noFaults && s.isLock() {
+		return s.playUntilClear(ctx, j, o)
+	}
+	return scenariorun.Play(ctx, s.cluster, j, s.core.Runs(), o)
 }
 
 // Learn implements search.Space.

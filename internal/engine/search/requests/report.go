@@ -78,6 +78,7 @@ type Proof struct {
 	Anomaly string `json:"anomaly,omitempty"`
 	Explain string `json:"explain"`
 	// Point describes the scenario and its faults. Request is the one at which a fault was injected, or else A's last.
+	// For a lock it is the request that did the damage, or "" if that is not known.
 	Point     string            `json:"point"`
 	Request   string            `json:"request,omitempty"`
 	Exchanges []rundir.Exchange `json:"exchanges"`

@@ -92,12 +92,17 @@ func (s *programSearch) describe(a *attempt, folder *rundir.Folder, shown []sear
 		o.Rows = s.violated(o, a.situation(s.program))
 		o.Scenario = &search.Scenario{
 			Text: a.String(), Request: a.suspect(o.Example.Time).Text,
-			Exchanges: sequence.Until(a.Exchanges, o.Example.Time),
+			Exchanges: sequence.Fold(sequence.Until(a.Exchanges, o.Example.Time)),
 		}
 		if o.Guarantee != "" && o.Limitation == "" {
 			o.Operation = a.operationOf(o, t.ScenarioOutcome)
-			o.Scenario.Damage = damage(o, o.Scenario.Exchanges)
+			o.Scenario.Damage = search.DamageBy(damage(o, o.Scenario.Exchanges))
 			o.Scenario.Fix = fixFor(o.Guarantee, o.Anomaly, o.Operation)
+		}
+		if s.isLock() {
+			if err := s.explainLock(o, a, folder, t); err != nil {
+				return nil, err
+			}
 		}
 		all = append(all, o)
 	}
@@ -167,8 +172,13 @@ func fixFor(broken, anomaly, operation string) string {
 			"may have created, and stop its renewals or end its session. Let waiters wait only for those ahead of them.",
 		guarantee.LearnsOfLoss: "Let each renewal check the owner, and tell the holder (lost) if the lock is gone or cannot be renewed.",
 		guarantee.PausedHolder: "Take a rising fencing token in the step that grants the lock, and check it in the step that writes the data.",
-		guarantee.OwnWrites:    "Update or drop the writer's own copy before its write returns.",
-		guarantee.HowStale:     "Order the changes of the cache by a version, or declare how stale it may be (staleness).",
+		guarantee.AcquireWorks: "Let acquire return false if the lock is taken, or wait on. An error is for a failure " +
+			"of the servers. A reentrant lock must admit its holder at once.",
+		guarantee.KeepsLock: "Count each lease from the request that has started or extended it, " +
+			"renew it in time, and report a loss only if a renewal has failed. " +
+			"If nothing renews the lease, declare renews: false.",
+		guarantee.OwnWrites: "Update or drop the writer's own copy before its write returns.",
+		guarantee.HowStale:  "Order the changes of the cache by a version, or declare how stale it may be (staleness).",
 		guarantee.StaleForEver: "Invalidate after the store has changed, fill an entry only if no write came in between (a lease or " +
 			"a version), and drop local copies when a connection is lost. A time to live limits the damage.",
 		guarantee.AtomicOnce: "Use one atomic request, and repeat it after an error only if the server can recognize the repetition.",

@@ -56,7 +56,11 @@ func (p program) situations() []string {
 func (p program) guarantees() (all []string) {
 	switch {
 	case p.isLock():
-		all = []string{guarantee.WithoutFaults, guarantee.WithinLease, guarantee.FreeAgain, guarantee.LearnsOfLoss, guarantee.PausedHolder}
+		return []string{
+			guarantee.WithoutFaults, guarantee.WithinLease, guarantee.FreeAgain, guarantee.LearnsOfLoss,
+			guarantee.PausedHolder, guarantee.InRestart, guarantee.InFailover,
+			guarantee.AcquireWorks, guarantee.KeepsLock,
+		}
 	case p.isCache():
 		all = []string{guarantee.OwnWrites, guarantee.HowStale, guarantee.StaleForEver, guarantee.AtomicOnce}
 	default:
@@ -112,7 +116,7 @@ func (s *programSearch) untestableRow(row string) string {
 		return "a semaphore guards no data"
 	case (row == guarantee.PausedHolder || row == holderStalls) && neverOusted:
 		return "no other client got the lock of a paused holder"
-	case row == guarantee.LearnsOfLoss && !s.renews:
+	case row == guarantee.LearnsOfLoss && !s.renews, row == guarantee.KeepsLock && !s.workload.Promise.Renews:
 		return "the lease is not renewed"
 	}
 	return ""
@@ -160,7 +164,7 @@ func (p program) tests(a *attempt) []string {
 			tested = a.servers == restart
 		case guarantee.InFailover:
 			tested = a.servers == failover
-		case guarantee.WithoutFaults:
+		case guarantee.WithoutFaults, guarantee.AcquireWorks, guarantee.KeepsLock:
 			tested = len(a.injections) == 0
 		case guarantee.OwnWrites:
 			tested = a.servers == "" && a.scenario.Alone

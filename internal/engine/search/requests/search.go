@@ -18,7 +18,6 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
-	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -30,8 +29,8 @@ const Name = "scenario"
 type Options struct {
 	// Until is the time from which no scenario begins. SecondFaults is how long it may try second faults.
 	Until, SecondFaults time.Duration
-	// AfterBug, if not 0, replaces Until once a bug is found that is not accepted. Second faults are then left out.
-	AfterBug time.Duration
+	// Brief leaves out the second faults once a bug is found that is not accepted.
+	Brief bool
 	// Parallel is the number of scenarios at the same time; 0 lets the programs' start-up time decide.
 	Parallel int
 }
@@ -54,6 +53,10 @@ type programSearch struct {
 	attempts []*attempt
 	omitted  []string // what was not tried, and need not be
 	replays  int
+	// lengthy plays beside the other cases; it is nil if the workload has no such scenario.
+	lengthy *sideRun
+	// startup is how long the programs of one scenario take to start.
+	startup time.Duration
 
 	// The core's lock protects these.
 	progress time.Time
@@ -84,6 +87,7 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 	if err == nil {
 		err = s.tryFaults(ctx, baselines)
 	}
+	s.lengthy.stop()
 	report := s.report(core.Elapsed() - began)
 	return report, errors.Join(err, core.Add(search.Entry{Rows: s.rows(), At: core.Elapsed()}), s.removeRuns())
 }
@@ -96,10 +100,13 @@ func (s *programSearch) tryFaults(ctx context.Context, baselines []*attempt) err
 	if err := s.require(slices.Concat(singles, slices.Concat(ofServers...))); err != nil {
 		return err
 	}
-	if err := s.try(ctx, singles, s.Until); err != nil {
+	if err := s.trySingles(ctx, singles); err != nil {
 		return err
 	}
 	if err := s.trySecondFaults(ctx, singles); err != nil {
+		return err
+	}
+	if err := s.finishLengthy(ctx); err != nil {
 		return err
 	}
 	if err := s.confirm(ctx); err != nil {
@@ -153,7 +160,8 @@ func (s *programSearch) record(ctx context.Context) (sound []*attempt, _ error) 
 		broken := badinput.Errorf("%w; its standard error is in %s", first.Broken, first.Folder)
 		return nil, s.job.Driver().WithNetworkHint(broken)
 	}
-	s.renews = first.Renews
+	s.renews, s.startup = first.Renews, first.Startup
+	baselines = s.startLengthy(ctx, baselines)
 	s.addWorkers(s.workers(first.Startup))
 	if err := s.try(ctx, baselines[1:], s.Until); err != nil {
 		return nil, err
@@ -162,7 +170,7 @@ func (s *programSearch) record(ctx context.Context) (sound []*attempt, _ error) 
 	for _, a := range baselines {
 		sends := s.noteRequests(a)
 		switch {
-		case a.outcome() == verdict.Violated:
+		case a.outcome() == verdict.Violated && !a.onlyFails():
 			untestable = append(untestable, s.untestable("faults were left out where the program goes wrong without them"))
 		case a == first && a.outcome().Decided() && !sends:
 			untestable = append(untestable, s.untestable("the program sent no request to the nodes; it must use the addresses that it is given"))
@@ -189,7 +197,7 @@ func (s *programSearch) noteRequests(a *attempt) bool {
 func (s *programSearch) untestable(why string) search.Case {
 	c := verdict.Case{Search: Name, Outcome: verdict.Pending, Required: true, Why: why}
 	for _, row := range s.rows() {
-		if row.Name != withoutFaults && row.Name != guarantee.WithoutFaults {
+		if !slices.Contains(s.tests(&attempt{}), row.Name) { // a case without faults tests the others
 			c.Tests = append(c.Tests, row.Name)
 		}
 	}
@@ -222,6 +230,9 @@ func (s *programSearch) singles(baselines []*attempt) (all []faultCase) {
 			}
 		}
 	}
+	for _, b := range baselines {
+		all = append(all, s.delays(b.faultCase)...)
+	}
 	return append(all, again...)
 }
 
@@ -230,7 +241,7 @@ func (s *programSearch) trySecondFaults(ctx context.Context, singles []*attempt)
 	retries, pairs := s.seconds(singles)
 	elapsed := s.core.Elapsed()
 	until := elapsed + min(s.SecondFaults, (s.Until-elapsed)/2)
-	if s.AfterBug > 0 && s.core.Record.Bugs() > 0 {
+	if s.Brief && s.core.Record.Bugs() > 0 {
 		until = 0
 	}
 	untried := 0

@@ -199,7 +199,7 @@ func (s *scheduleSearch) store(ctx context.Context, l lane, c operations.Case) (
 	o.Example = shown[i]
 	o.Scenario = &search.Scenario{
 		Text: operations.Describe(c), Exchanges: run.Exchanges,
-		Damage: p.Damage(), Fix: p.Fix(),
+		Damage: search.DamageBy(p.Damage()), Fix: p.Fix(),
 	}
 	_, o.Scenario.Needs = situation(c.Schedule)
 	return r, nil

@@ -66,6 +66,9 @@ func dialects() map[string]dialect {
 		"api":         {always(api.New()), apiSentences()},
 		"recovery":    {always(recovery.New()), nodeSentences()},
 		"logs":        {logChecker, nodeSentences()},
+		"operations":  {serialChecker, operationSentences()},
+
+		"locks-without-faults": {always(locks.Works(locks.WorkOptions{Renews: true})), lockSentences()},
 
 		"transactions":              {isolationChecker, transactionSentences()},
 		"transactions-in-sessions":  isolation(txn.StrongSessionSerializable),
@@ -161,6 +164,13 @@ func lockSentences() sentences {
 		},
 		`acquires (a|another) lock that nobody has used`: func(s *script, m []string) {
 			op(s, locks.Acquire, m[1], fields{"final": locks.Spare, "patience_ns": int64(patience)})
+		},
+		`waits for the lock, and its acquire raises an error`: func(s *script, _ []string) {
+			s.outcome = history.Info
+			op(s, locks.Acquire, "x", fields{locks.Raised: true})
+		},
+		`releases the lock, which it has reported as lost before`: func(s *script, _ []string) {
+			op(s, locks.Release, "x", fields{"lost_ns": int64(s.now + stepTime*3/4)})
 		},
 		`is refused the first lock`: func(s *script, _ []string) {
 			s.outcome = history.Fail

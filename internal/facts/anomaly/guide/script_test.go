@@ -11,6 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/serial"
 )
 
 // A dialect says what the sentences of a topic mean, and which checker judges them.
@@ -24,6 +25,7 @@ type dialect struct {
 type script struct {
 	events []history.Event
 	log    string // of the node n1
+	calls  serial.Run
 	// count is a number that a dialect needs across sentences, such as the last zxid.
 	count int64
 

@@ -1,0 +1,59 @@
+package requests
+
+import (
+	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/internal/engine/culprit"
+	"github.com/faultline-dev/faultline/internal/engine/scenario"
+	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// explainLock names the request that did the damage in the scenario of an occurrence, or none. The request that
+// met the fault is often correct code.
+func (s *programSearch) explainLock(o search.Occurrence, a *attempt, folder *rundir.Folder, t rundir.Test) error {
+	var found culprit.Culprit
+	switch {
+	case o.Guarantee == "" || o.Limitation != "" || t.ScenarioOutcome == nil:
+	case o.Anomaly == locks.StuckLock:
+		found = culprit.OfStuckLock(t.ScenarioOutcome.Leftovers)
+	case needsRepetition(o.Example):
+		found.Sentence = o.Example.Explain
+	default:
+		h, err := folder.History()
+		if err != nil {
+			return err
+		}
+		run := culprit.Run{
+			History: h, Requests: a.Executed, Key: scenario.Key, Clients: max(1, t.Concurrency),
+			Lease: s.workload.Lease, Sharing: t.Promise.Shared || t.Promise.Permits > 1,
+		}
+		found = run.Of(o.Example.Anomaly)
+	}
+	o.Scenario.Request, o.Scenario.Damage = found.Request, found.Sentence
+	if fix := fixOfLock(o, found, a.scenario); fix != "" {
+		o.Scenario.Fix = fix
+	}
+	return nil
+}
+
+// fixOfLock returns the advice that follows from the damage, or "" if the broken guarantee must decide.
+func fixOfLock(o search.Occurrence, found culprit.Culprit, x scenario.Scenario) string {
+	switch {
+	case o.Anomaly == locks.DoubleHold && o.Limitation == "" && x.Nests:
+		return "Count the holds of an owner. Remove the lock, and stop its renewals, only in the last release. " +
+			"Do not let a repeated request count twice."
+	case found.Effect == culprit.Removed:
+		return "Compare the owner and delete in one atomic step, such as a script or a transaction. " +
+			"Use a new owner for each acquire."
+	case found.Effect == culprit.Overwritten:
+		return "Check that the lock is free and take it in one atomic step, " +
+			"such as SET with NX, a script or a transaction."
+	case found.Effect == culprit.Ignored:
+		return "Report success only if the request that takes the lock has succeeded. " +
+			"At the end of a wait, return false."
+	case found.Effect == culprit.Retaken:
+		return "Let a renewal succeed only if the lock still exists and has this owner. " +
+			"Otherwise tell the holder (lost)."
+	}
+	return ""
+}
