@@ -96,8 +96,9 @@ func TestReportSaysWhatWasNotTested(t *testing.T) {
 		{busy, "has not tested it, because the machine was overloaded", 1},
 	} {
 		var text, markdown, page strings.Builder
-		err := errors.Join(Text(&text, c.results, nil, TextOptions{}), writeSummary(&markdown, c.results),
-			WriteHTML(&page, Source{Results: c.results}))
+		source := Source{Results: c.results}
+		err := errors.Join(Text(&text, c.results, nil, TextOptions{}), writeSummary(&markdown, source),
+			WriteHTML(&page, source))
 		if err != nil {
 			t.Fatal(err)
 		}
