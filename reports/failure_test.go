@@ -5,21 +5,18 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-func TestAdviceFollowsTheWorstClass(t *testing.T) {
-	documented := rundir.ClassCount{Class: anomaly.Documented, Count: 900}
-	for want, classes := range map[string][]rundir.ClassCount{
-		"change the settings":           {documented},
-		"Upgrade etcd to 3.5.3":         {documented, {Class: anomaly.KnownBug, Count: 1, Fixed: "3.5.3"}},
-		"no release that fixes":         {{Class: anomaly.KnownBug, Count: 1}},
-		"send the run's report to the ": {documented, {Class: anomaly.Bug, Count: 1}},
+func TestAFailureSaysWhatToDo(t *testing.T) {
+	stale := []rundir.Anomaly{{Anomaly: checker.Anomaly{Name: "stale-read"}}}
+	for want, r := range map[string]rundir.Results{
+		`"faultline list anomalies stale-read"`: {Verdict: checker.Invalid, Anomalies: stale},
+		"Remove the cause of this error":        {Verdict: checker.Unknown, Error: "no engine"},
+		"This run proves nothing":               {Verdict: checker.Unknown},
 	} {
-		r := rundir.Results{System: "etcd", Verdict: checker.Invalid, Classes: classes}
 		if got := FailureOf(Source{Results: r}).Advice; !strings.Contains(got, want) {
-			t.Errorf("%v: got %q, want %q", classes, got, want)
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package systemfile
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -32,11 +33,12 @@ func serve(program *clients.Program, g *gateway.Gateway) *served {
 		_, _ = in.Close(), out.Close() // closing a pipe never fails
 		cancel()
 	}
-	go func() {
-		s.err = <-clients.Go(func() error { return program.Serve(ctx, programIn, programOut) })
+	ended := clients.Go(func() error { return program.Serve(ctx, programIn, programOut) })
+	clients.Go(func() error {
+		s.err = <-ended
 		close(s.done)
-		_, _ = programIn.Close(), programOut.Close()
-	}()
+		return errors.Join(programIn.Close(), programOut.Close())
+	})
 	return s
 }
 

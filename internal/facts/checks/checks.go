@@ -19,6 +19,8 @@ func General() []Check {
 		{"versions", "whether the version numbers in replies agree with the order of changes"},
 		{"znodes", "the watches of ZooKeeper, in runs with --workload watch"},
 		{"tracking", "the invalidations of Redis's client-side caching, in runs with --workload watch"},
+		{"lock-works", "whether a lock program works in a scenario without faults"},
+		{"serial", "whether a program's own operations give results that they also give one after the other"},
 	}
 }
 
