@@ -64,11 +64,11 @@ func (t *Trigger) requestWords() string {
 	case t.Holder:
 		return "before a holder writes"
 	case t.Rival == RivalHolds:
-		return "when a rival holds the lock"
+		return "when another client holds the lock"
 	case t.Rival == RivalLeft:
-		return "when a rival has taken and released the lock"
+		return "when another client has taken and released the lock"
 	case t.Rival != "":
-		return "when a rival is done"
+		return "when another client is done"
 	case t.Returned:
 		return "when the operation has returned"
 	}

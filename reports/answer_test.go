@@ -2,6 +2,7 @@ package reports
 
 import (
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/sets"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/actors"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/rundir"
@@ -206,7 +208,7 @@ func TestValidRunNamesItsModel(t *testing.T) {
 func TestEachClientHasOneName(t *testing.T) {
 	t.Parallel()
 	for name, text := range everything(t, readSynth(t, doubleHold)) {
-		if other := mention.FindString(text); other != "" || strings.Contains(text, "owner client-") {
+		if other := regexp.MustCompile(`[Pp]rocess \d+`).FindString(text); other != "" || strings.Contains(text, "owner client-") {
 			t.Errorf("the %s has a process (%q) or an owner", name, other)
 		}
 	}
@@ -218,7 +220,7 @@ func TestEachClientHasOneName(t *testing.T) {
 		}
 	}
 	logged := []rundir.Anomaly{{Anomaly: checker.Anomaly{Explain: "process 4711 was killed"}}}
-	if got := withClientNames(logged, actors{clients: 10})[0].Explain; got != logged[0].Explain {
+	if got := withClientNames(logged, actors.Names{Clients: 10})[0].Explain; got != logged[0].Explain {
 		t.Errorf("a line of a log became %q", got)
 	}
 }

@@ -131,7 +131,7 @@ func (p *plan) assignRows() {
 		if r < 0 {
 			r = len(p.rows)
 			p.rows = append(p.rows, who)
-			p.gutter = max(p.gutter, drawChar*float64(len(p.w.who.name(who)))+24)
+			p.gutter = max(p.gutter, drawChar*float64(len(p.w.who.Name(who)))+24)
 		}
 		p.row[i] = r
 	}
@@ -216,7 +216,7 @@ func (p *plan) drawRows(d *drawing) {
 	for r, who := range p.rows {
 		y := p.barY(r)
 		d.Rows = append(d.Rows, drawnRow{
-			Name: p.w.who.name(who), Node: p.subtitle(r), NameY: px(y + 4), NodeY: px(y + 19), Line: px(y + drawBar/2),
+			Name: p.w.who.Name(who), Node: p.subtitle(r), NameY: px(y + 4), NodeY: px(y + 19), Line: px(y + drawBar/2),
 		})
 	}
 }
@@ -251,7 +251,7 @@ func (p *plan) drawBars(d *drawing) {
 			End: px(end - 9), EndY: px(y + 11), MarkY: px(y + drawBar + 13),
 			Label: inputWords(o.Operation), Result: outcomeWords(o.Operation), Class: class, Index: o.Index,
 			Title: fmt.Sprintf("event %d: %s, %s, %s; from %s to %s",
-				o.Index, p.w.who.name(o.Process), inputWords(o.Operation), outcomeWords(o.Operation), o.invoked, o.returned),
+				o.Index, p.w.who.Name(o.Process), inputWords(o.Operation), outcomeWords(o.Operation), o.invoked, o.returned),
 			Open: o.open, Culprit: o.culprit,
 		})
 	}

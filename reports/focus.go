@@ -25,7 +25,7 @@ func (w *witness) focus() {
 		switch {
 		case len(w.anomaly.Excerpts) > 0:
 			o.In, o.Out = w.spelled(o.In), w.spelled(o.Out)
-		case w.who.clients > 0 && slices.Contains([]string{locks.Acquire, locks.Update, locks.Release}, o.F):
+		case w.who.Clients > 0 && slices.Contains([]string{locks.Acquire, locks.Update, locks.Release}, o.F):
 			o.In, o.Out = lockFields(o.In, out), lockFields(o.Out, nil)
 		case o.Type != history.OK:
 		case o.F == sessions.List:

@@ -188,7 +188,7 @@ func writeHTML(w io.Writer, s Source) error {
 	p := newPage(s)
 	functions := template.FuncMap{
 		"timeline": func() bool { return p.HasOps },
-		"clients":  func() int { return actorsOf(p.R).clients },
+		"clients":  func() int { return actorsOf(p.R).Clients },
 	}
 	t := template.Must(template.New("index").Funcs(functions).Parse(indexTemplate + storyTemplate))
 	out := bufio.NewWriterSize(w, 1<<16)

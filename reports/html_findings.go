@@ -158,7 +158,7 @@ func (p *page) anomaly(w witness) pageAnomaly {
 		x.When = "at " + clock(at) + " of the run"
 	}
 	for _, s := range w.spans {
-		who := w.who.name(s.Process)
+		who := w.who.Name(s.Process)
 		if s.name != "" {
 			who = s.name + " by " + who
 		}

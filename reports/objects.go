@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/facts/actors"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -142,7 +143,7 @@ func draw(of map[int][]hold, h *history.History, r rundir.Results, length time.D
 }
 
 // drawObject returns the chart of one key. If bars overlap, it draws them below each other.
-func drawObject(key string, holds []hold, length time.Duration, who actors) objectChart {
+func drawObject(key string, holds []hold, length time.Duration, who actors.Names) objectChart {
 	c := objectChart{Name: key}
 	var lanes []time.Duration
 	clashes := 0
@@ -176,7 +177,7 @@ func drawObject(key string, holds []hold, length time.Duration, who actors) obje
 	return c
 }
 
-func (x hold) bar(lane int, length time.Duration, who actors) objectBar {
+func (x hold) bar(lane int, length time.Duration, who actors.Names) objectBar {
 	class := "hold"
 	switch {
 	case x.get:
@@ -191,6 +192,6 @@ func (x hold) bar(lane int, length time.Duration, who actors) objectBar {
 		X: px(float64(x.from) / float64(length) * chartWidth),
 		W: px(max(1.5, float64(to-x.from)/float64(length)*chartWidth)),
 		Y: strconv.Itoa(3 + 14*lane), Class: class,
-		Title: fmt.Sprintf("%s: %s, %s – %s", who.name(x.process), x.words, clock(x.from), clock(x.to)),
+		Title: fmt.Sprintf("%s: %s, %s – %s", who.Name(x.process), x.words, clock(x.from), clock(x.to)),
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/actors"
 	"github.com/faultline-dev/faultline/reports/internal/story"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -23,16 +24,20 @@ func forReaders(r rundir.Results, h *history.History) rundir.Results {
 	return withStoryTimes(r, h)
 }
 
-func withClientNames(anomalies []rundir.Anomaly, who actors) []rundir.Anomaly {
+func actorsOf(r rundir.Results) actors.Names {
+	return actors.Names{Clients: max(0, r.Concurrency), Letters: len(r.Exchanges) > 0}
+}
+
+func withClientNames(anomalies []rundir.Anomaly, who actors.Names) []rundir.Anomaly {
 	anomalies = slices.Clone(anomalies)
 	for i := range anomalies {
 		a := &anomalies[i]
 		if len(a.Ops) == 0 { // it may quote a log, in which a process is one of the operating system
 			continue
 		}
-		a.Explain, a.Edges = who.rename(a.Explain), slices.Clone(a.Edges)
+		a.Explain, a.Edges = who.Rename(a.Explain), slices.Clone(a.Edges)
 		for j := range a.Edges {
-			a.Edges[j].Explain = who.rename(a.Edges[j].Explain)
+			a.Edges[j].Explain = who.Rename(a.Edges[j].Explain)
 		}
 	}
 	return anomalies

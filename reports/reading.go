@@ -170,7 +170,7 @@ func rungAnomalies(r rundir.Results) map[string]checker.Anomaly {
 		for name, rung := range outcomes {
 			if rung.Anomaly != nil {
 				a := *rung.Anomaly
-				a.Explain = actorsOf(r).rename(a.Explain)
+				a.Explain = actorsOf(r).Rename(a.Explain)
 				broken[name] = a
 			}
 		}

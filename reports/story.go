@@ -47,7 +47,7 @@ func tell(s Source, w witness) *story.Story {
 	}
 	formats := logFormats()
 	in := story.Input{
-		History: s.History, Anomaly: w.anomaly.Anomaly, Raw: raw, ClientName: w.who.numbered,
+		History: s.History, Anomaly: w.anomaly.Anomaly, Raw: raw, ClientName: w.who.Numbered,
 		Versions: strings.HasPrefix(w.anomaly.Name, "version-"),
 		WallTime: func(line string) (time.Time, bool) { return logTime(formats, line) },
 	}
@@ -62,7 +62,7 @@ func tell(s Source, w witness) *story.Story {
 	for _, o := range w.spans {
 		op := story.Op{
 			Operation: o.Operation, Asked: inputWords(o.Operation), Came: outcomeWords(o.Operation),
-			Name: o.name, Client: w.who.number(o.Process), Culprit: o.culprit, Held: o.held,
+			Name: o.name, Client: w.who.Number(o.Process), Culprit: o.culprit, Held: o.held,
 		}
 		if edges := w.anomaly.Edges; len(edges) > 0 {
 			op.Asked = strings.Join(relevantWords(o.Operation, edges), ", ")

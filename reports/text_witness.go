@@ -56,7 +56,7 @@ func witnessRows(w *witness, scale int) []witnessRow {
 	var rows []witnessRow
 	for _, s := range w.spans {
 		row := witnessRow{times: s.invoked + " – " + s.returned, culprit: s.culprit}
-		row.who = fmt.Sprintf("%s [%d] %s%s", s.name, s.Index, w.who.name(s.Process), at(plain.Clean(s.At())))
+		row.who = fmt.Sprintf("%s [%d] %s%s", s.name, s.Index, w.who.Name(s.Process), at(plain.Clean(s.At())))
 		row.who = strings.TrimSpace(row.who)
 		input := inputWords(s.Operation)
 		if edges := w.anomaly.Edges; len(edges) > 0 {

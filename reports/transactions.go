@@ -170,7 +170,7 @@ func (w *witness) drawCycle() *cycle {
 		}
 		o := w.spans[s].Operation
 		lines := relevantWords(o, edges)
-		b := cycleBox{X: px(x), Y: px(cycleTop), TextX: px(x + cyclePad), Name: fmt.Sprintf("T%d", i+1), Who: w.who.name(o.Process) + at(o.At()), NameY: px(cycleTop + 20), Index: o.Index}
+		b := cycleBox{X: px(x), Y: px(cycleTop), TextX: px(x + cyclePad), Name: fmt.Sprintf("T%d", i+1), Who: w.who.Name(o.Process) + at(o.At()), NameY: px(cycleTop + 20), Index: o.Index}
 		width := drawChar * float64(utf8.RuneCountInString(b.Name+"  "+b.Who))
 		for j, text := range lines {
 			b.Lines = append(b.Lines, cycleText{px(cycleTop + 20 + cycleLine*float64(j+1)), text})

@@ -8,6 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/actors"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -17,7 +18,7 @@ const maxWitness = 40
 // witness is an anomaly with the operations that prove it, prepared for drawing.
 type witness struct {
 	anomaly rundir.Anomaly
-	who     actors
+	who     actors.Names
 	number  int // starts at 1
 	spans   []span
 	arrows  [][2]int // pairs of spans: the first must come before the second
@@ -44,7 +45,7 @@ type span struct {
 
 // newWitness returns the witness of an anomaly with its operations from the history. It skips
 // operations that the history does not contain.
-func newWitness(who actors, h *history.History, a rundir.Anomaly, number int) witness {
+func newWitness(who actors.Names, h *history.History, a rundir.Anomaly, number int) witness {
 	a.Edges = a.Edges[:min(len(a.Edges), maxWitness+1)] // longer cycles are not drawn
 	w := witness{anomaly: a, who: who, number: number, untimed: h != nil && !h.HasTimes()}
 	at, held := map[int]int{}, map[int]time.Duration{}

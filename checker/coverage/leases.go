@@ -59,7 +59,7 @@ func (m *measure) expired() {
 		"no lease ever expired during %s, because holders were paused for at most %v and a lease lasts %v: use --opt pause.for=%v, or omit --time and --interval",
 		name, longest, lease, 2*lease))
 	if m.since(rivals) && taken == 0 && longest >= lease*3/2 {
-		m.rule(tried > 0, "a rival asks for a paused holder's lock after its lease", strconv.Itoa(tried),
+		m.rule(tried > 0, "another client asks for a paused holder's lock after its lease", strconv.Itoa(tried),
 			"no client asked for a paused holder's lock after its lease: use more clients (--concurrency) than --keys")
 	}
 }

@@ -112,7 +112,7 @@ func (r Reader) parse(content []byte, path string, alone bool) ([]nemesis.Fault,
 		})
 	})
 	if err == nil && alone && len(all) == 0 {
-		err = file.Errorf(doc, "the file has no faults; add at least one, for example faults: {cut: {start: [./cut.sh], revert: [./mend.sh], probe: [./is-cut.sh]}}")
+		err = file.Errorf(doc, "the file has no faults; add at least one, for example faults: {cut: {start: [./cut.sh], revert: [./heal.sh], probe: [./is-cut.sh]}}")
 	}
 	return all, err
 }

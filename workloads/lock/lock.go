@@ -123,7 +123,7 @@ func Workload() workloads.Workload {
 				Name: "acquire", Kind: options.String, Default: "try", Values: []string{"try", "wait"}, Vary: []string{"wait"},
 				Doc: "what a client does if another client holds the lock: with try, the operation fails; with wait, it waits until its time limit (--opt timeout)",
 			},
-			{Name: "contention", Kind: options.Int, Default: "0", Min: "0", Max: "10000", Vary: []string{"1", "10"}, Doc: "number of workers that compete for each lock; 0 means that --keys determines this number"},
+			{Name: "contention", Kind: options.Int, Default: "0", Min: "0", Max: "10000", Vary: []string{"1", "10"}, Doc: "number of clients that compete for each lock; 0 means that --keys determines this number"},
 			{Name: "updates", Kind: options.Int, Default: "1", Min: "0", Max: "1000", Vary: []string{"0", "10"}, Doc: "how often a client updates the guarded data while it holds the lock"},
 		},
 		New: build,

@@ -32,7 +32,7 @@ func mainFlags(command string) string {
 	case "run":
 		return "system client workload nemesis time level opt"
 	case "hunt":
-		return "system client version for against known resume"
+		return "system client version for against known ignore-known-bugs resume"
 	case "check":
 		return "level model ladder html"
 	case "suite":
@@ -46,7 +46,7 @@ func flagGroups() []helpGroup {
 	return []helpGroup{
 		{"Flags for the system:", "on nodes version image target bug opt"},
 		{"Flags for the load and the faults:", "workload concurrency keys rate time nemesis interval plan faults seed"},
-		{"Flags for many runs:", "seeds for findings replays shrink keep-going fail-fast keep-clusters parallel shard"},
+		{"Flags for many runs:", "seeds for stage findings replays shrink keep-going fail-fast keep-clusters parallel shard"},
 		{"Flags for reading a history:", "format field op outcome reply ignore-op initial clients order time-unit join"},
 		{"Flags for the checks:", "online engine ignore timeout memory check-timeout check-memory"},
 		{"Flags for the output:", "verbose quiet json runs keep-data junit figures annotations edn"},

@@ -82,7 +82,7 @@ crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be
 	f.add(flags)
 	chosen := map[string]string{
 		"workload": "use only this workload", "nemesis": "use only these faults, separated by commas", "time": "duration of each run",
-		"nodes": "number of nodes in each run", "concurrency": "number of workers in each run", "keys": "number of keys in each run",
+		"nodes": "number of nodes in each run", "concurrency": "number of clients in each run", "keys": "number of keys in each run",
 		"rate": "operations per second in each run", "on": "where the nodes run: docker, kubernetes or local (default: docker if the system runs there)",
 	}
 	for _, x := range f.test.Fields() {

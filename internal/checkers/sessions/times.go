@@ -148,7 +148,7 @@ func (c *check) coverage() {
 	}
 	nodes := slices.DeleteFunc(slices.Clone(c.h.Nodes()), func(n string) bool { return n == "" })
 	if moves == 0 && len(nodes) > 1 {
-		missing = append(missing, "no session read after it had moved to another node: "+advice.Longer(c.h, "use a worker for each node"))
+		missing = append(missing, "no session read after it had moved to another node: "+advice.Longer(c.h, "use a client for each node"))
 	}
 	if left := c.leftover(nodes); left != "" {
 		missing = append(missing, left)

@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/facts/actors"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -81,7 +82,11 @@ func OneLine(text string) string {
 // documents is left out, unless a client program is tested. Then it is a design limitation of that.
 func occurrences(r rundir.Results, folder string) (all []Occurrence) {
 	plan := Executed(folder)
+	names := actors.Names{Clients: max(0, r.Concurrency), Letters: plan.Scenario != ""}
 	add := func(a rundir.Anomaly, allowed bool) {
+		if len(a.Ops) > 0 { // otherwise it may quote a log, in which a process is one of the operating system
+			a.Explain = names.Rename(a.Explain)
+		}
 		o := Occurrence{
 			Anomaly: a.Name, Form: a.Form, Message: Message(a.LogLine), Bug: a.Reference, Limitation: a.Cause,
 			Guarantee: a.Guarantee, Allowed: allowed, Example: a,

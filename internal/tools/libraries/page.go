@@ -4,65 +4,61 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/faultline-dev/faultline/internal/engine/search/requests"
+	"github.com/faultline-dev/faultline/internal/verdict"
 )
 
-const introduction = `# What lock and cache libraries guarantee
+const introduction = `# In which situations lock and cache libraries are safe
 
-Each row is one hunt on two cores, which other work mostly shared. "Yes" means that no point violated the guarantee. A hunt ends soon after
-its first mistake; "so far" marks what it had not finished by then. A *limit* is shared by all locks or caches of that design.
-A *mistake* belongs to the library together with its adapter. "Unclear" was seen in one run, but in none of its replays.
-[libraries.md](../libraries.md) describes the adapters. ` + "`make libraries`" + ` writes this page.
+Each row is one hunt on two idle cores. A bug belongs to the library together with its adapter.
+[The guide](../own-lock-or-cache.md#read-the-table) explains the answers. ` + "`make libraries`" + ` writes this page.
 `
 
-// page returns a table for each kind of library, and then their mistakes.
+// page returns a table for each kind of library, and then their bugs.
 func page(all []*library) []byte {
 	b := bytes.NewBufferString(introduction)
 	head := ""
 	for _, l := range all {
-		p := l.hunt.Program
-		if p == nil {
+		if l.hunt.Program == nil {
 			continue
 		}
-		var names, cells []string
-		for _, g := range p.Guarantees {
-			names, cells = append(names, g.Name), append(cells, cell(g))
+		var situations, answers []string
+		for _, row := range l.hunt.Conclusion.Rows {
+			if row.Table == requests.Situations {
+				situations = append(situations, row.Name)
+				answers = append(answers, cell(row.Answer))
+			}
 		}
-		if own := strings.Join(names, " | "); own != head {
-			head = own
-			fmt.Fprintf(b, "\n| library | %s | points | time |\n|---|%s--:|--:|\n", head, strings.Repeat("---|", len(names)))
+		ownHead := strings.Join(situations, " | ")
+		if ownHead != head {
+			head = ownHead
+			rule := strings.Repeat("---|", len(situations))
+			fmt.Fprintf(b, "\n| library | %s | single faults tried |\n|---|%s--:|\n", head, rule)
 		}
-		fmt.Fprintf(b, "| %s | %s | %d of %d | %v |\n", l.Name, strings.Join(cells, " | "), p.Points.Tried, p.Points.Of, p.Took.Round(time.Second))
+		faults := l.hunt.Program.Points
+		fmt.Fprintf(b, "| %s | %s | %d of %d |\n", l.Name, strings.Join(answers, " | "), faults.Tried, faults.Of)
 	}
-	b.WriteString("\n## Mistakes\n\n| library | where | seen |\n|---|---|---|\n")
+	b.WriteString("\n## Bugs\n\n| library | anomaly | where | replays that showed it |\n|---|---|---|--:|\n")
 	for _, l := range all {
-		l.writeMistakes(b)
+		l.writeBugs(b)
 	}
 	return b.Bytes()
 }
 
-func cell(g requests.Guarantee) string {
-	if g.Answer == requests.Mistake {
-		return "**mistake**"
+func cell(a verdict.Answer) string {
+	if a == verdict.Bug {
+		return "**bug**"
 	}
-	if g.Detail == requests.Partly {
-		return "so far"
-	}
-	return string(g.Answer)
+	return string(a)
 }
 
-func (l *library) writeMistakes(b *bytes.Buffer) {
-	for _, f := range l.hunt.OfRuns() {
-		fmt.Fprintf(b, "| %s | random runs | %s %s |\n", l.Name, f.Anomaly, f.Evidence())
-	}
-	if l.hunt.Program == nil {
-		return
-	}
-	for _, g := range l.hunt.Program.Violated() {
-		if g.Answer == requests.Mistake {
-			fmt.Fprintf(b, "| %s | %s | %s |\n", l.Name, g.Proof.Point, g.Proof.Evidence())
+func (l *library) writeBugs(b *bytes.Buffer) {
+	for _, f := range l.hunt.Findings {
+		where := "a random run"
+		if f.Scenario != nil {
+			where = f.Scenario.Text
 		}
+		fmt.Fprintf(b, "| %s | `%s` | %s | %d of %d |\n", l.Name, f.Anomaly, where, f.Replays.Shown, f.Replays.Tries)
 	}
 }

@@ -4,19 +4,25 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests"
+	"github.com/faultline-dev/faultline/internal/verdict"
 )
 
-func TestPageListsMistakesButNoLimits(t *testing.T) {
+func TestPageListsBugsButNoLimitations(t *testing.T) {
 	l := &library{Name: "mine"}
-	l.hunt.Program = &requests.Report{Points: requests.Count{Tried: 3, Of: 4}, Guarantees: []requests.Guarantee{
-		{Name: "a", Answer: requests.Mistake, Proof: &requests.Proof{Point: "DEL is held"}},
-		{Name: "b", Answer: requests.Limit, Proof: &requests.Proof{Point: "A is paused"}},
-		{Name: "c", Answer: requests.Unclear, Proof: &requests.Proof{Point: "A is paused once"}},
-		{Name: "d", Answer: requests.Yes, Detail: requests.Partly},
-	}}
+	l.hunt.Program = &requests.Report{Points: requests.Count{Tried: 3, Of: 4}}
+	l.hunt.Conclusion.Rows = []verdict.RowAnswer{
+		{Table: requests.Situations, Name: "a", Answer: verdict.Bug},
+		{Table: requests.Situations, Name: "b", Answer: verdict.Limitation},
+		{Table: requests.Guarantees, Name: "c", Answer: verdict.Safe},
+	}
+	l.hunt.Findings = []search.Finding{{Scenario: &search.Scenario{Text: "DEL is held"}}}
+	l.hunt.Limitations = []search.Finding{{Scenario: &search.Scenario{Text: "A is paused"}}}
 	got := string(page([]*library{l, l, {Name: "without scenarios"}}))
-	for text, times := range map[string]int{"| a | b |": 1, "| mine | **mistake** | limit | unclear | so far | 3 of 4 |": 2, "DEL is held": 2, "paused": 0} {
+	for text, times := range map[string]int{
+		"| a | b | single": 1, "| mine | **bug** | design limitation | 3 of 4 |": 2, "DEL is held": 2, "paused": 0,
+	} {
 		if strings.Count(got, text) != times {
 			t.Errorf("want %q %d times in\n%s", text, times, got)
 		}

@@ -94,7 +94,7 @@ func (s *Tests) candidate(rng *rand.Rand, c choice, k *Knowledge) (job.Job, erro
 		return j, err
 	}
 	if p.t.Nodes < x.nodes[0] {
-		return j, fmt.Errorf("the shape %s needs %d nodes", x.name, x.nodes[0])
+		return j, fmt.Errorf("the fault pattern %s needs %d nodes", x.name, x.nodes[0])
 	}
 	switch share := oneOf(rng, maintenanceShares()...); {
 	case x.sprint:

@@ -79,8 +79,9 @@ func (s *scheduleSearch) report(began time.Duration) *Report {
 	if s.besideBugs > 0 {
 		notTried("%s beyond one switch or one fault, for operations that have a bug", phrase.Plural(s.besideBugs, Name))
 	}
-	for _, why := range s.undecided {
-		r.Notes = append(r.Notes, "No verdict: "+why+".")
+	if s.undecided > 0 {
+		count := phrase.Plural(s.undecided, Name)
+		r.Notes = append(r.Notes, count+" beyond one switch or one fault had no verdict.")
 	}
 	return r
 }

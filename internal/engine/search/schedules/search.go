@@ -61,8 +61,8 @@ type scheduleSearch struct {
 	proofs []proof
 	// inLoops and besideBugs count the cases that are left out.
 	inLoops, besideBugs int
-	// undecided says why the first cases that are not required have no verdict.
-	undecided []string
+	// undecided counts the cases without a verdict that are not required.
+	undecided int
 	progress  time.Time
 	// requiredEnded is the time of the hunt at which the last required bound was complete.
 	requiredEnded time.Duration

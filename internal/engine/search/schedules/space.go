@@ -21,8 +21,6 @@ const (
 	progressEvery = 5 * time.Second
 	// hangsMax is how often an operation may hang within one bound. Each time costs the whole timeout.
 	hangsMax = 2
-	// undecidedNamed is the number of cases without a verdict that a report names.
-	undecidedNamed = 3
 )
 
 // A trial is a case on its way through the search.
@@ -210,8 +208,8 @@ func (s *scheduleSearch) Learn(t *trial, r search.Result, found []search.Finding
 	switch {
 	case r.Case.Outcome.Decided():
 		s.counts[s.current].Tried++
-	case len(s.undecided) < undecidedNamed && !r.Case.Required:
-		s.undecided = append(s.undecided, r.Case.Why)
+	case !r.Case.Required:
+		s.undecided++
 	}
 	if t.Hangs {
 		s.hangs[operations.Operation(t.Case)]++
