@@ -20,9 +20,10 @@ const (
 	// other up, so some wait even on an idle machine. If all processors are always busy, the share is almost 1.
 	maxWaiting = 0.8
 	// After a test that has kept all processors busy, a sample of restLength shows whether other programs do too.
-	// Tests under shortestSampled get none, because searches perform thousands of those.
-	restLength      = 250 * time.Millisecond
-	shortestSampled = 5 * time.Second
+	restLength = 250 * time.Millisecond
+	// In a test under shortestJudged, waiting tasks prove nothing: servers that have just started keep the
+	// processors busy by themselves, for example while a JVM compiles.
+	shortestJudged = 5 * time.Second
 )
 
 // pressureFile is where Linux reports for how long tasks have waited for a processor.
@@ -62,10 +63,10 @@ func (m machine) measure(rateLimited bool) (end func() Delays) {
 		switch {
 		case d.Stalled >= maxStalled:
 			d.Overloaded = true
-		case d.Waiting < maxWaiting:
+		case d.Waiting < maxWaiting || length < shortestJudged:
 		case rateLimited:
 			d.Overloaded = true
-		case length >= shortestSampled:
+		default:
 			atRest := m.waitingShare()
 			time.Sleep(restLength)
 			d.Overloaded = atRest() >= maxWaiting

@@ -44,6 +44,19 @@ func TestOverloadIsDetected(t *testing.T) {
 	}
 }
 
+func TestAShortTestIsNotOverloadedByItsOwnStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		begun := time.Now()
+		alwaysWaiting := machine{waited: func() time.Duration { return time.Since(begun) }, after: time.After}
+		end := alwaysWaiting.measure(true)
+		time.Sleep(time.Second)
+		got := end()
+		if got.Overloaded || got.Waiting < maxWaiting {
+			t.Errorf("measured %+v", got)
+		}
+	})
+}
+
 func TestPressureFile(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "cpu")
