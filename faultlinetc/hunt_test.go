@@ -71,7 +71,7 @@ func TestIntegrationHuntOperations(t *testing.T) {
 	log := &errorLog{TB: t}
 	faultlinetc.Hunt(log, vouchers, store)
 	for _, want := range []string{
-		"redeem: race condition", "3 of 3", "DEL k  [the request is held]", "A, then B", `the request "DEL k"`,
+		"redeem: race condition", "3 of 3", "DEL k  [the request is held]", "A, then B", "this request: DEL k",
 		"repeat: go test -count=1 -run '^TestIntegrationHuntOperations$'\n",
 	} {
 		if !strings.Contains(log.text, want) {

@@ -106,7 +106,7 @@ func (a application) hunt(t *testing.T, python string) {
 		return
 	}
 	f := s.Findings[0]
-	_, damage, _ := strings.Cut(f.Scenario.Damage, `"`)
+	_, damage, _ := strings.Cut(f.Scenario.Damage, ": ")
 	if f.Anomaly != a.anomaly || !strings.HasPrefix(damage, a.damage) || (damage == "") != (a.damage == "") {
 		t.Errorf("got %s by %q, want %s by %q", f.Anomaly, damage, a.anomaly, a.damage)
 	}

@@ -152,5 +152,5 @@ func DamageBy(request string) string {
 	if request == "" {
 		return ""
 	}
-	return `The damage was done by the request "` + request + `".`
+	return "The damage was done by this request: " + request
 }
