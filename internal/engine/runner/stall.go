@@ -163,7 +163,11 @@ func (r *run) notePause(client int) (ended func()) {
 // to be paused is about to write, since that does the most harm. Simulated seeds keep their meaning.
 func (r *run) worthPausing(f, key string, paused []string) bool {
 	switch {
-	case r.simulated() || r.Workload.Model != "lock":
+	case r.simulated():
+		return true
+	case r.Workload.Name == "cache-aside": // a late fill does harm only if other clients have written meanwhile
+		return len(paused) < max(1, r.Record.Concurrency/2)
+	case r.Workload.Model != "lock":
 		return true
 	case len(paused) == 0:
 		return f == locks.Update || !slices.Contains(r.Workload.Sometimes, locks.Update)
