@@ -1,4 +1,4 @@
-# Checks what etcd documents. docs/suites.md explains the cases.
+# Checks what etcd documents.
 name: etcd
 description: etcd's registers, locks and caches under partitions, kills and pauses, checked against what it promises.
 defaults:

@@ -1,4 +1,4 @@
-# Checks what Redis documents. docs/suites.md explains the cases.
+# Checks what Redis documents.
 name: redis
 description: Redis's registers, locks and caches under partitions, kills and pauses, checked against what it promises.
 defaults:

@@ -1,4 +1,4 @@
-# Checks what ZooKeeper documents. docs/suites.md explains the cases.
+# Checks what ZooKeeper documents.
 name: zookeeper
 description: >-
   ZooKeeper's registers, locks and caches under partitions, kills and pauses, checked against what it promises.
@@ -24,7 +24,13 @@ runs:
     workload: register
     opts: {reads: local, level: promised}
   - name: a lock has one holder
-    <<: *faults
+    plan:
+      time: 31s
+      steps:
+        - {fault: "partition:leader", at: 2s, for: 4s}
+        - {fault: "pause:leader", at: 10s, for: 4s}
+        # The dead leader's clients keep their locks until their sessions end. Only then can others get a lock.
+        - {fault: "kill:leader", at: 18s, for: 9s}
     workload: lock
     keys: 3
     opts: {recipe: sequential, hold: 500ms} # no holder outlives its session, which lasts 4 s
