@@ -316,7 +316,7 @@ known-results: build ## reproduce the known anomalies of SYSTEMS, 5 runs each, a
 		--runs bin/known-results/$$s --figures docs/scores/known/$$s.md || exit; done
 
 .PHONY: models
-models: build ## on an idle machine, run the suite models (11 minutes), and write docs/models.png and docs/scores/models.md; needs Chromium
+models: build ## on an idle machine, run the suite models (10 minutes), and write docs/models.png and docs/scores/models.md; needs Chromium
 	rm -rf bin/models && mkdir -p bin/models
 	bin/faultline suite models --runs bin/models --figures bin/models/models.md
 	$(STATIC) $(GO) run ./internal/tools/modelspicture bin/models/suite-*/index.html docs/models.png
