@@ -270,16 +270,16 @@ hunt: build ## search for bugs for HUNT=10m; ARGS are flags of `faultline hunt`,
 	bin/faultline hunt --for $(HUNT) --runs bin/hunt $(ARGS)
 
 .PHONY: libraries tutorial examples-lint examples-run
-libraries: build ## hunt lock and cache libraries, and write docs/scores/libraries.md; resumable
+libraries: build ## hunt lock and cache libraries, and write bin/libraries/table.md; resumable
 	examples/build.sh libraries
 	$(STATIC) timeout -s INT $(PIECE) $(GO) run ./internal/tools/libraries
 
 STEPS ?= ends.yaml middle.yaml
-tutorial: build ## run every step of docs/your-lock.md, and compare the verdicts with the expected ones
+tutorial: build ## run every step of docs/repair-a-lock.md, and compare the verdicts with the expected ones
 	examples/build.sh tutorial
 	cd examples/tutorial && ../../bin/faultline suite $(STEPS) --runs ../../bin/tutorial
 
-examples-run: build ## run the first and last steps of docs/your-lock.md, and an example of `init --client`
+examples-run: build ## run the first and last steps of docs/repair-a-lock.md, and an example of `init --client`
 	$(MAKE) -o build tutorial STEPS=ends.yaml
 	examples/try-init.sh $(CURDIR)/bin/faultline etcd python
 
@@ -287,7 +287,7 @@ examples-lint: ## lint and type-check the examples in Python, Java and JavaScrip
 	examples/lint.sh
 
 .PHONY: examples-testcontainers workflows
-examples-testcontainers: build ## run the example of docs/go-test.md with correct and with stale reads
+examples-testcontainers: build ## run the example of docs/go-tests.md with correct and with stale reads
 	$(STATIC) examples/try-testcontainers.sh $(CURDIR)/bin/faultline
 
 # With the action as a local one, actionlint also checks action.yml and the inputs that the examples give it.
@@ -347,7 +347,7 @@ pictures: ## compare screenshots of the HTML pages with reference images; depend
 	FAULTLINE_PICTURES=1 FAULTLINE_REQUIRE_CHROMIUM=1 $(TEST) -run TestPictures -count=1 ./reports
 
 BENCH ?= .
-bench: build ## run the benchmarks, which fail if they miss a target in docs/speed.md; BENCH=NAME selects some
+bench: build ## run the benchmarks, which fail if they miss a target in docs/design/speed.md; BENCH=NAME selects some
 	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^$$' -bench '$(BENCH)' -skip 'API$$' -timeout 3h ./internal/tests/bench ./history ./generator ./reports ./checker/... ./internal/checkers/...
 
 bench-api: build ## compare the requests a second of the workload api with redis-benchmark; needs Docker

@@ -1,6 +1,6 @@
 package clients
 
-// Compose says that Compose files describe the nodes of a system. See docs/compose.md.
+// Compose says that Compose files describe the nodes of a system. See docs/reference/system-files.md#compose-files.
 type Compose struct {
 	// Files are the paths of the Compose files. Later ones override earlier ones.
 	Files    []string

@@ -7,7 +7,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
 )
 
-// Program is a client program of the user. docs/client-protocol.md describes what it reads and writes.
+// Program is a client program of the user. docs/reference/client-protocol.md describes what it reads and writes.
 type Program struct {
 	// Command may contain the placeholder {{.Options.NAME}}.
 	Command []string

@@ -20,9 +20,9 @@ import (
 	"github.com/faultline-dev/faultline/sim"
 )
 
-var update = flag.Bool("update", false, "write docs/catalogue.md again")
+var update = flag.Bool("update", false, "write docs/reference/catalogue.md again")
 
-// TestCatalogue generates docs/catalogue.md from what systems, workloads and faults declare.
+// TestCatalogue generates docs/reference/catalogue.md from what systems, workloads and faults declare.
 func TestCatalogue(t *testing.T) {
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
 		t.Skip("the page describes linux/amd64")
@@ -78,17 +78,17 @@ func TestCatalogue(t *testing.T) {
 		row(a.Fault, yes[a.Environments[onLocal] == ""], yes[a.Environments[onDocker] == ""], yes[a.Environments[onSim] == ""])
 	}
 
-	page.WriteString("\n`--on kubernetes` has [the faults of containers](kubernetes.md#nodes-and-faults). Nodes that are already running have " +
-		"[network faults and your own](existing.md#faults). With `--target`, they have [`pod`, `drain` and faults of processes and links](kubernetes.md#existing-workloads).\n")
+	page.WriteString("\n`--on kubernetes` has [the faults of containers](../kubernetes.md#rights-that-faults-need). Nodes that are already running have " +
+		"[network faults and your own](../running-cluster.md#add-faults). With `--target`, they have [`pod`, `drain` and faults of processes and links](../kubernetes.md#test-your-statefulset).\n")
 
-	const path = "../docs/catalogue.md"
+	const path = "../docs/reference/catalogue.md"
 	if *update {
 		if err := os.WriteFile(path, []byte(page.String()), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if old, err := os.ReadFile(path); err != nil || string(old) != page.String() {
-		t.Errorf("docs/catalogue.md is outdated: run make docs (%v)", err)
+		t.Errorf("docs/reference/catalogue.md is outdated: run make docs (%v)", err)
 	}
 }
 

@@ -9,7 +9,7 @@
 // One that cannot be injected or reverted ends the test with Fatal, so call them in the test's goroutine.
 //
 // [Cluster.Check] runs a workload under random faults. [faultlinetest.Linearizable] checks the operations
-// of your own goroutines. [Hunt] searches your own operations or your lock for bugs. See docs/go-test.md.
+// of your own goroutines. [Hunt] searches your own operations or your lock for bugs. See docs/go-tests.md.
 package faultlinetc
 
 import (

@@ -13,9 +13,9 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// TestFormatIsDocumented compares docs/history-format.md with the events that are written.
+// TestFormatIsDocumented compares docs/reference/history-format.md with the events that are written.
 func TestFormatIsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../docs/history-format.md")
+	page, err := os.ReadFile("../docs/reference/history-format.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -368,7 +368,7 @@ func TestLimits(t *testing.T) {
 
 func TestLimitsAreDocumented(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../docs/history-format.md")
+	page, err := os.ReadFile("../docs/reference/history-format.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,7 @@ package history
 import "github.com/faultline-dev/faultline/history/internal/guess"
 
 // Names tells Load what the names and words in a file mean. It overrides what Load would guess.
-// docs/history-format.md describes the meanings.
+// docs/reference/history-format.md describes the meanings.
 type Names struct {
 	// Fields maps names of fields to meanings such as "key", "applied" or "ignore".
 	Fields map[string]string

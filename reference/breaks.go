@@ -104,7 +104,7 @@ func violate(workload, promise string, bugs ...Break) []Break {
 	return bugs
 }
 
-// Breaks returns all bugs that can be planted. docs/verification.md explains why some of them cause
+// Breaks returns all bugs that can be planted. docs/design/testing-faultline.md explains why some of them cause
 // more than one anomaly.
 func Breaks() []Break {
 	return slices.Concat(

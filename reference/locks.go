@@ -11,7 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// The modes of the lock. docs/verification.md lists the recipes of real systems for each mode.
+// The modes of the lock. docs/design/testing-faultline.md lists the recipes of real systems for each mode.
 const (
 	sessions = "session" // the lock ends with the client's session, which heartbeats keep alive
 	queued   = "queue"   // like session, but clients wait in a queue, and can write without a session

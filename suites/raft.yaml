@@ -1,4 +1,4 @@
-# Checks the bundled Raft store. It needs no Docker. docs/suites.md explains the cases.
+# Checks the bundled Raft store. It needs no Docker.
 name: raft
 description: >-
   The bundled Raft store's registers, locks and caches under partitions, kills and pauses, on real processes and in

@@ -191,7 +191,7 @@ func (d *Driver) chooseNetwork(ctx context.Context, g greeting, c clients.Connec
 		return relayNetwork, nil
 	}
 	return "", fmt.Errorf("the client must reach names such as n1, which the nodes of %s advertise, but %w. "+
-		"docs/client-protocol.md#networks has the other ways", d.system.Name, err)
+		"docs/reference/client-protocol.md#networks has the other ways", d.system.Name, err)
 }
 
 // addresses are the nodes as one program reaches them: node → port → address.

@@ -111,7 +111,7 @@ func TestValues(t *testing.T) {
 	}
 }
 
-// TestQuestions checks what programs are asked, in the form that docs/any-store.md shows.
+// TestQuestions checks what programs are asked, in the form that docs/reference/system-files.md shows.
 func TestQuestions(t *testing.T) {
 	ctx := t.Context()
 	for want, ask := range map[string]func(c *Client) error{

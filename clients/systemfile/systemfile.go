@@ -1,6 +1,6 @@
 // Package systemfile defines a system under test with a YAML file. The file describes how to start
 // nodes, and how clients access them: with a built-in client, a program, or by HTTP requests. See
-// docs/any-store.md.
+// docs/reference/system-files.md.
 package systemfile
 
 import (

@@ -13,11 +13,12 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/docker/dockertest"
+	quoting "github.com/faultline-dev/faultline/internal/base/shell"
 )
 
 // TestIntegrationCommandsInDocs runs the commands of the README and the guides, in a copy of the
-// repository. Each page starts with a clean copy and a built binary. A comment after a command names
-// its exit code unless that is 0.
+// repository. Each page starts with a clean copy and a built binary. Each command must have
+// the exit code that the page names, and print what the page shows.
 func TestIntegrationCommandsInDocs(t *testing.T) {
 	dockertest.Need(t)
 	root := t.TempDir()
@@ -29,7 +30,7 @@ func TestIntegrationCommandsInDocs(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, page := range guides(t) {
-		t.Run(filepath.Base(page), func(t *testing.T) {
+		t.Run(strings.TrimPrefix(page, "docs/"), func(t *testing.T) {
 			dir := root
 			for _, d := range commandsIn(t, page) {
 				if folder, ok := strings.CutPrefix(d.command, "cd "); ok {
@@ -37,7 +38,7 @@ func TestIntegrationCommandsInDocs(t *testing.T) {
 				} else if d.isRun() {
 					runDocumented(t, dir, d)
 				} else if strings.Contains(d.command, "faultline suite ") {
-					runDocumented(t, root, documented{command: d.command + " --dry-run"})
+					runDocumented(t, dir, documented{command: d.command + " --dry-run"})
 				}
 			}
 			now, _ := filepath.Glob(filepath.Join(root, "*"))
@@ -65,29 +66,35 @@ func runDocumented(t *testing.T, dir string, d documented) {
 	if command == "make test" { // CI has just run it
 		return
 	}
-	if strings.Contains(command, "faultline hunt ") && !strings.Contains(command, "--client") { // one short run on the default version, whose image exists
-		command = "faultline hunt --system etcd --for 1s --time 8s --rate 200 --nodes 1 --workload set --nemesis kill --seed 1"
-		if err := validate(t, d); err != nil {
-			t.Errorf("%s: %v", d.command, err)
-		}
-	}
 	limit := 10 * time.Minute
-	if strings.Contains(d.comment, "until Ctrl-C") {
+	if d.mark == interruptMark {
 		limit = 3 * time.Second
+	}
+	if len(d.shown) > 0 {
+		command = throughScript(t, command)
 	}
 	for try := 1; ; try++ {
 		began := time.Now()
 		code, out := shell(t, dir, command, limit)
-		t.Logf("%.1f s, exit %d: %s", time.Since(began).Seconds(), code, command)
-		if code == want {
+		t.Logf("%.1f s, exit %d: %s", time.Since(began).Seconds(), code, d.command)
+		missing := d.notPrinted(out)
+		if code == want && len(missing) == 0 {
 			return
 		}
 		// Chance and a busy machine may hide a bug, or make a run unknown. Nothing excuses a false alarm.
-		if try == 2 || code == 1 {
-			t.Errorf("%s\nexit code %d, want %d\n%s", command, code, want, out)
+		if try == 2 || code == 1 && want != 1 {
+			t.Errorf("%s\nexit code %d, want %d; shown but not printed: %q\n%s", d.command, code, want, missing, out)
 			return
 		}
 	}
+}
+
+// throughScript returns a command that runs another one on a terminal of 100 columns, and then prints its progress.
+func throughScript(t *testing.T, command string) string {
+	t.Helper()
+	progress := filepath.Join(t.TempDir(), "progress")
+	inner := quoting.Quote("stty cols 100; " + command + " 2>" + progress)
+	return "NO_COLOR=1 TERM=xterm script -qec " + inner + " /dev/null; code=$?; cat " + progress + "; exit $code"
 }
 
 // shell runs a command and returns its exit code and output. The command gets SIGINT after the

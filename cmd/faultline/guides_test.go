@@ -1,10 +1,12 @@
 package main
 
 import (
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -18,37 +20,46 @@ import (
 
 const repository = "../.."
 
-// documented is a command in a page. Those in ```sh blocks are run by TestIntegrationCommandsInDocs,
-// unless their comment gives a reason that begins with "needs" or "takes". Indented commands are
-// references for reproducing a result, and are not run. TestDocumentedCommandsAreValid checks all.
+// documented is a command in a page. CONTRIBUTING.md says how a page marks its commands.
 type documented struct {
-	command, comment string
-	indented         bool
+	command string
+	// mark is what the comment above the command's block says about it: "exit 1", "skip" or "interrupt".
+	mark string
+	// shown is the output that the page shows for it.
+	shown []string
 }
 
-func (d documented) isRun() bool {
-	return !d.indented && !regexp.MustCompile(`\b(needs|takes) \S`).MatchString(d.comment)
-}
+const (
+	skipMark      = "skip"
+	interruptMark = "interrupt"
+)
 
-// exitCode returns the code that the comment names, or 0.
-func (d documented) exitCode() (code int) {
-	if m := regexp.MustCompile(`exit (\d+)`).FindStringSubmatch(d.comment); m != nil {
-		code, _ = strconv.Atoi(m[1])
-	}
+var (
+	marksComment = regexp.MustCompile(`^<!-- test: (.*) -->$`)
+	validMark    = regexp.MustCompile(`^(exit \d+|` + skipMark + `|` + interruptMark + `)$`)
+	ownCommand   = regexp.MustCompile(`^(\$ )?(bin/)?faultline [a-z]`)
+)
+
+func (d documented) isRun() bool { return d.mark != skipMark }
+
+// exitCode returns the code that the mark names, or 0.
+func (d documented) exitCode() int {
+	code, _ := strconv.Atoi(strings.TrimPrefix(d.mark, "exit "))
 	return code
 }
 
 // guides returns the README and the written pages, relative to the repository.
 func guides(t *testing.T) []string {
 	t.Helper()
-	pages, err := filepath.Glob(filepath.Join(repository, "docs", "*.md"))
-	if err != nil || len(pages) == 0 {
-		t.Fatalf("no pages: %v", err)
+	pages := []string{"README.md"}
+	for _, folder := range []string{"docs", "docs/reference", "docs/design"} {
+		found, err := fs.Glob(os.DirFS(repository), folder+"/*.md")
+		if err != nil || len(found) == 0 {
+			t.Fatalf("%s has no pages: %v", folder, err)
+		}
+		pages = append(pages, found...)
 	}
-	for i, p := range pages {
-		pages[i] = "docs/" + filepath.Base(p)
-	}
-	return append([]string{"README.md"}, pages...)
+	return pages
 }
 
 // commandsIn returns the commands of a page. It fails for a command of faultline in any other kind of
@@ -59,27 +70,53 @@ func commandsIn(t *testing.T, page string) (found []documented) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	fence := ""
+	var fence string
+	var marks []string
+	var block []documented
 	for line := range strings.Lines(strings.ReplaceAll(string(text), "\\\n", " ")) {
+		line = strings.TrimRight(line, "\n")
 		trimmed := strings.TrimSpace(line)
-		c, comment, _ := strings.Cut(" "+trimmed, " #")
-		d := documented{command: strings.TrimSpace(c), comment: comment}
-		ours := regexp.MustCompile(`^(\$ )?(bin/)?faultline [a-z]`).MatchString(trimmed)
+		command, _, _ := strings.Cut(" "+trimmed, " #")
+		command = strings.TrimSpace(command)
 		switch {
 		case strings.HasPrefix(trimmed, "```") && fence == "":
 			fence = trimmed
 		case trimmed == "```":
-			fence = ""
-		case fence == "```sh" && d.command != "":
-			found = append(found, d)
-		case ours && fence != "":
+			found = append(found, marked(t, page, block, marks)...)
+			fence, marks, block = "", nil, nil
+		case fence == "```sh" && command != "":
+			block = append(block, documented{command: command})
+		case fence == "```text" && len(found) > 0:
+			last := &found[len(found)-1]
+			last.shown = append(last.shown, line)
+		case marksComment.MatchString(trimmed):
+			marks = strings.Split(marksComment.FindStringSubmatch(trimmed)[1], ", ")
+		case ownCommand.MatchString(trimmed) && fence != "":
 			t.Errorf("%s: put this command into a ```sh block: %s", page, trimmed)
-		case ours && strings.HasPrefix(line, "    "):
-			d.indented = true
-			found = append(found, d)
+		case ownCommand.MatchString(trimmed) && strings.HasPrefix(line, "    "):
+			found = append(found, documented{command: command, mark: skipMark})
 		}
 	}
 	return found
+}
+
+// marked gives each command of a block its mark. A single mark applies to all of them.
+func marked(t *testing.T, page string, block []documented, marks []string) []documented {
+	t.Helper()
+	if len(marks) == 0 {
+		return block
+	}
+	if len(marks) == 1 {
+		marks = slices.Repeat(marks, len(block))
+	}
+	isWrong := func(mark string) bool { return !validMark.MatchString(mark) }
+	if len(marks) != len(block) || slices.ContainsFunc(marks, isWrong) {
+		t.Fatalf("%s: the marks %q do not fit the commands %v", page, marks, block)
+	}
+	for i := range block {
+		block[i].mark = marks[i]
+	}
+	return block
 }
 
 // TestDocumentedCommandsAreValid gives each command that CI does not run to the shell's parser, and to

@@ -1,5 +1,5 @@
 # This file tells faultline how to test a store: faultline run --system ./store.yaml
-# docs/any-store.md in faultline's repository explains all fields.
+# docs/reference/system-files.md in faultline's repository explains all fields.
 name: mystore
 
 nodes:

@@ -1,4 +1,4 @@
-# The first and last steps of docs/your-lock.md. `make tutorial` builds the programs and runs this suite.
+# The first and last steps of docs/repair-a-lock.md. `make tutorial` builds the programs and runs this suite.
 name: tutorial-ends
 description: A lock and a cache, repaired step by step
 defaults: {on: docker, concurrency: 3, rate: 50, retries-unknown: 2}

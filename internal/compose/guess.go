@@ -150,7 +150,7 @@ func (g *Guess) Settings(file string) clients.Compose {
 // file as the system file must give it.
 func (g *Guess) SystemFile(name, file string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "# Check each guess. docs/compose.md explains all fields.\nname: %q\ncompose:\n  file: %q\n", name, file)
+	fmt.Fprintf(&b, "# Check each guess. docs/reference/system-files.md#compose-files explains all fields.\nname: %q\ncompose:\n  file: %q\n", name, file)
 	list := func(key string, reasons map[string]string) {
 		if len(reasons) > 0 {
 			fmt.Fprintf(&b, "  %s:\n", key)
@@ -176,7 +176,7 @@ func (g *Guess) SystemFile(name, file string) string {
 }
 
 const httpGuess = `  # No service seems to speak a protocol with a built-in client. Adapt these requests,
-  # or replace them by a program; see docs/any-store.md.
+  # or replace them by a program; see docs/reference/system-files.md.
   http:
     read: {request: "GET /{{.Key}}", absent: [404]}
     write: {request: "PUT /{{.Key}}", body: "{{.Value}}"}

@@ -129,7 +129,7 @@ func startRedis(t *testing.T) {
 
 func TestKubernetesCommandInGuide(t *testing.T) {
 	startRedis(t)
-	m := regexp.MustCompile(`(?m)^faultline (run .*--target .*)# .*exit 1$`).FindStringSubmatch(read(t, "../../docs/kubernetes.md"))
+	m := regexp.MustCompile(`(?m)^faultline (run .*--target .*)$`).FindStringSubmatch(read(t, "../../docs/kubernetes.md"))
 	if m == nil {
 		t.Fatal("docs/kubernetes.md has no command with --target")
 	}

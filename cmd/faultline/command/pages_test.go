@@ -13,20 +13,20 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-var updatePages = flag.Bool("update-pages", false, "write docs/options.md and docs/anomalies.md again")
+var updatePages = flag.Bool("update-pages", false, "write options.md and anomalies.md in docs/reference again")
 
 // TestGeneratedPages compares the pages with what `faultline list` shows.
 func TestGeneratedPages(t *testing.T) {
 	env, _ := quiet()
 	for name, want := range map[string]string{"options.md": optionsPage(&env), "anomalies.md": anomaliesPage()} {
-		path := "../../../docs/" + name
+		path := "../../../docs/reference/" + name
 		if *updatePages {
 			if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if got, err := os.ReadFile(path); err != nil || string(got) != want {
-			t.Errorf("docs/%s is outdated: run make docs (%v)", name, err)
+			t.Errorf("docs/reference/%s is outdated: run make docs (%v)", name, err)
 		}
 	}
 }

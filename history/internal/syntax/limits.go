@@ -2,7 +2,7 @@ package syntax
 
 import "fmt"
 
-// These are all limits on the size and nesting of a history. docs/history-format.md lists them.
+// These are all limits on the size and nesting of a history. docs/reference/history-format.md lists them.
 const (
 	// MaxRecord is the length of a record or line in bytes, and of the gap between two records.
 	MaxRecord = 16 << 20

@@ -1,6 +1,6 @@
 // Package fileformat refuses the files of a newer faultline. Each stored file has a format number, which rises when
 // the file gets new fields or a field changes its meaning. An older faultline would misread such a file.
-// docs/run-folder.md lists the files and their numbers.
+// docs/design/file-formats.md lists the files and their numbers.
 package fileformat
 
 import (

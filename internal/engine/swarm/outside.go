@@ -28,7 +28,7 @@ type outsider struct {
 	leased []string
 }
 
-// outsiders returns all faults that stores need not tolerate. docs/simulator.md describes them.
+// outsiders returns all faults that stores need not tolerate. docs/design/simulator.md describes them.
 func (s Subject) outsiders() []outsider {
 	clocks := s.Workload.ClockAnomalies
 	stale := []string{"stale-read", "nonlinearizable", "resurrected"} // resurrected occurs only in caches

@@ -203,7 +203,7 @@ func flipsBits(faults string) bool {
 	return slices.ContainsFunc(strings.Split(faults, ","), func(f string) bool { return f == flipFault || f == "disk" })
 }
 
-// insideModel reports whether a correct store must tolerate the fault. docs/simulator.md
+// insideModel reports whether a correct store must tolerate the fault. docs/design/simulator.md
 // explains the model.
 func (s Subject) insideModel(fault string, nodes int, reads, recipe string) bool {
 	switch fault {

@@ -64,17 +64,27 @@ func hasAnchor(page, anchor string) bool {
 	return false
 }
 
-// TestReadmeListsAllPages also keeps the README short.
-func TestReadmeListsAllPages(t *testing.T) {
-	t.Chdir("../../..")
-	readme, err := os.ReadFile("README.md")
-	if lines := strings.Count(string(readme), "\n"); err != nil || lines > 150 {
-		t.Errorf("README.md has %d lines; at most 150 are allowed (%v)", lines, err)
+func TestReadmeIsShort(t *testing.T) {
+	const maxLines = 120
+	readme, err := os.ReadFile("../../../README.md")
+	lines := strings.Count(string(readme), "\n")
+	if err != nil || lines > maxLines {
+		t.Errorf("README.md has %d lines; at most %d are allowed (%v)", lines, maxLines, err)
 	}
-	pages, _ := filepath.Glob("docs/*.md")
-	for _, page := range pages {
-		if !strings.Contains(string(readme), "("+page+")") {
-			t.Errorf("README.md has no link to %s", page)
+}
+
+func TestIndexListsAllPages(t *testing.T) {
+	t.Chdir("../../../docs")
+	index, err := os.ReadFile("README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, pattern := range []string{"*.md", "reference/*.md", "design/*.md"} {
+		pages, _ := filepath.Glob(pattern)
+		for _, page := range pages {
+			if page != "README.md" && !strings.Contains(string(index), "("+page+")") {
+				t.Errorf("docs/README.md has no link to %s", page)
+			}
 		}
 	}
 }

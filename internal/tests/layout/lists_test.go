@@ -81,7 +81,8 @@ func TestCitedTestsExist(t *testing.T) {
 	}
 	const protections = "internal/tests/layout/protections.md"
 	pages, _ := filepath.Glob("docs/*.md")
-	for _, name := range append(pages, protections) {
+	designPages, _ := filepath.Glob("docs/design/*.md")
+	for _, name := range slices.Concat(pages, designPages, []string{protections}) {
 		page, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)

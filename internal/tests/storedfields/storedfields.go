@@ -105,7 +105,7 @@ func (l layout) follows(old layout) error {
 	added := without(l.fields, slices.Concat(old.fields, formatFields))
 	if len(added) > 0 && l.format == old.format {
 		problems = append(problems, fmt.Errorf(
-			"these fields are new since the last release; raise the format to %d, here and in docs/run-folder.md:\n%s",
+			"these fields are new since the last release; raise the format to %d, here and in docs/design/file-formats.md:\n%s",
 			old.format+1, strings.Join(added, "\n")))
 	}
 	return errors.Join(problems...)

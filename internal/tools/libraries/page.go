@@ -11,8 +11,8 @@ import (
 
 const introduction = `# In which situations lock and cache libraries are safe
 
-Each row is one hunt on two idle cores. A bug belongs to the library together with its adapter.
-[The guide](../own-lock-or-cache.md#read-the-table) explains the answers. ` + "`make libraries`" + ` writes this page.
+Each row is one hunt. A bug belongs to the library together with its adapter.
+docs/own-lock-or-cache.md explains the answers.
 `
 
 // page returns a table for each kind of library, and then their bugs.

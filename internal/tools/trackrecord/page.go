@@ -109,7 +109,7 @@ The four current releases at the end got 30 minutes, and all four shared the two
 - The search was developed with these bugs in view, so it may do worse on others.
 - The bugs' names are model-labelled, from the findings' witnesses, schedules, file operations or logs; many without a control only from their anomaly.
 - The control of a live run is two replays. That of a crash state is the hunt of a fixed release in this table. Both are
-  [too little](../hunt.md#findings) to rule a bug out, so the answer is "undecided".
+  [too little](../design/hunts.md#findings) to rule a bug out, so the answer is "undecided".
 - The table marks the findings that were false alarms of that commit.
 - One cause often has several findings, and only the first is listed. [findings.md](../findings.md) describes most causes without a number.
 
