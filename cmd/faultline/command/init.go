@@ -72,6 +72,9 @@ Git repository. If the lock, the store or the system file exists already, it wri
 			case cmd.Flags().Changed("language"):
 				return exit.Usagef("--language needs --client, such as: faultline init --client redis --language python")
 			}
+			if ci && folder == "" && t.kind != initCompose && t.existsIn(".") {
+				t.folder = "."
+			}
 			if ci {
 				return t.writeCI(env, write)
 			}

@@ -44,6 +44,19 @@ func (t initTarget) systemFile() string {
 	return "store.yaml"
 }
 
+// existsIn reports whether a folder already has the target's lock or system file.
+func (t initTarget) existsIn(folder string) bool {
+	tested := t.systemFile()
+	if t.kind == initLock {
+		lock, err := client.New(t.system, t.language)
+		if err != nil {
+			return false
+		}
+		tested = lock.Lock
+	}
+	return !missing(filepath.Join(folder, tested))
+}
+
 // ciFiles describes a suite and the GitHub workflow that runs it. The templates read its exported fields.
 type ciFiles struct {
 	Name string
