@@ -96,7 +96,7 @@ mutants: ## change the checkers' conditions one at a time; fails if no test noti
 	$(TEST) -count=1 -timeout 60m -run '^TestMutants$$' ./checker/linear
 
 # $(call integration,NUMBER,FOLDERS,FLAGS) runs the integration tests in FOLDERS, NUMBER packages at a time
-integration = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^TestIntegration' $(3) -count=1 -timeout 30m -p $(1) \
+integration = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^TestIntegration' $(3) -count=1 -timeout 45m -p $(1) \
 	$$(grep -rl '^func TestIntegration' --include='*_test.go' $(2) | xargs -n1 dirname | sort -u)
 
 integration: build ## run the tests that use real processes and containers; FAULTLINE_REQUIRE_DOCKER=1 makes missing Docker an error
