@@ -130,7 +130,7 @@ func (t *texter) aboutUnknown(r rundir.Results, h *history.History) []passage {
 	}
 	for _, m := range missing(r) {
 		if !strings.Contains(r.Why(), m) { // the verdict's sentence has the first reasons
-			all = append(all, t.passage(optional, "Also missing: "+m))
+			all = append(all, t.passage(optional, "Missing: "+m))
 		}
 	}
 	all = append(all, t.remarks(useful, r)...)
