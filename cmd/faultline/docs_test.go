@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -29,7 +30,7 @@ func TestIntegrationCommandsInDocs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, page := range guides(t) {
+	for _, page := range inTurn(guides(t)) {
 		t.Run(strings.TrimPrefix(page, "docs/"), func(t *testing.T) {
 			dir := root
 			for _, d := range commandsIn(t, page) {
@@ -49,6 +50,23 @@ func TestIntegrationCommandsInDocs(t *testing.T) {
 			}
 		})
 	}
+}
+
+// inTurn returns the README, which comes first, and a third of the other pages if CI has chosen a turn.
+// All pages together would take a quarter of CI's hour.
+func inTurn(pages []string) []string {
+	const parts = 3
+	turn, err := strconv.Atoi(os.Getenv("FAULTLINE_TURN"))
+	if err != nil {
+		return pages
+	}
+	chosen := []string{pages[0]}
+	for i, page := range pages[1:] {
+		if i%parts == turn%parts {
+			chosen = append(chosen, page)
+		}
+	}
+	return chosen
 }
 
 // copyRepository copies the files that are not ignored by git.
