@@ -87,7 +87,7 @@ func Hunt(tb testing.TB, p Program, stores ...Store) faultline.Hunt {
 // systemOf describes some containers as a system with one node.
 func systemOf(ctx context.Context, stores []Store) (s clients.System, n oneNode, _ error) {
 	if len(stores) == 0 {
-		return s, n, errors.New("Hunt needs at least one store") //nolint:staticcheck // it begins with a name
+		return s, n, errors.New("Hunt needs at least one store")
 	}
 	n = oneNode{Name: "n1", Ports: map[string]string{}}
 	var names []string

@@ -46,7 +46,8 @@ func TestALockMustWorkWithoutFaults(t *testing.T) {
 		"a holder that waits for itself": {nesting(history.OK, 90), renews, locks.AcquireError},
 		"a loss beside another of 2 permits": {
 			append(losing(50), heldBy(1, 40, 60, fields{})...),
-			locks.WorkOptions{Renews: true, Permits: 2}, locks.FalseLoss,
+			locks.WorkOptions{Renews: true, Permits: 2},
+			locks.FalseLoss,
 		},
 	} {
 		h := checkertest.History(c.rows)

@@ -24,8 +24,9 @@ type Role string
 const (
 	// Prepare brings the stores into the state in which the test begins.
 	Prepare Role = "prepare"
-	// Test is a tested operation, and TestObserver one that the program has declared as an observer.
-	Test         Role = "test"
+	// Test is a tested operation.
+	Test Role = "test"
+	// TestObserver is a tested operation that the program has declared as an observer.
 	TestObserver Role = "test-observer"
 	// Retry repeats a tested operation whose outcome was unknown.
 	Retry Role = "retry"
@@ -33,8 +34,9 @@ const (
 	Expire Role = "expire"
 	// ListKeys returns an object that says for each key of the stores whether it has an expiry.
 	ListKeys Role = "list-keys"
-	// Observe and Invariant look at the final state. The invariant returns whether it holds.
-	Observe   Role = "observe"
+	// Observe looks at the final state.
+	Observe Role = "observe"
+	// Invariant returns whether the program's invariant holds in the final state.
 	Invariant Role = "invariant"
 )
 

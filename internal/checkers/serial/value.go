@@ -43,20 +43,19 @@ func resultOf(op Op) value {
 	case Raised:
 		return value{text: "raised " + errorClass(op.Text)}
 	default:
-		v, _ := parse(op.Text)
-		return v
+		return parse(op.Text)
 	}
 }
 
-// parse reads JSON. Anything else is a text, and ok is false.
-func parse(encoded string) (_ value, ok bool) {
+// parse reads JSON. Anything else is a text.
+func parse(encoded string) value {
 	d := json.NewDecoder(strings.NewReader(encoded))
 	d.UseNumber()
 	var decoded any
 	if d.Decode(&decoded) != nil || d.More() {
-		return value{kind: text, text: encoded}, false
+		return value{kind: text, text: encoded}
 	}
-	return valueOf(decoded), true
+	return valueOf(decoded)
 }
 
 // floatDigits is how many digits of a fraction are compared. The last ones depend on the order of additions.
@@ -72,8 +71,7 @@ func valueOf(decoded any) (v value) {
 		return value{kind: number, text: x.String()}
 	case string:
 		if strings.HasPrefix(x, "{") || strings.HasPrefix(x, "[") { // one timestamp must not mask a stored document
-			v, _ = parse(x)
-			return v
+			return parse(x)
 		}
 		return value{kind: text, text: x}
 	case bool:

@@ -29,9 +29,10 @@ const (
 	Deliver Action = "deliver"
 	// Switch keeps the request back, and lets the other client run.
 	Switch Action = "switch"
-	// LoseRequest breaks the connection before the store gets the request, and LoseReply after it has executed it.
+	// LoseRequest breaks the connection before the store gets the request.
 	LoseRequest Action = "lose-request"
-	LoseReply   Action = "lose-reply"
+	// LoseReply breaks the connection after the store has executed the request.
+	LoseReply Action = "lose-reply"
 	// Kill ends the client before the store gets the request.
 	Kill Action = "kill"
 	// Expire lets a key expire just before the request arrives.

@@ -92,6 +92,7 @@ func TestIntegrationOperations(t *testing.T) {
 }
 
 func (a application) hunt(t *testing.T, python string) {
+	t.Helper()
 	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	test := faultline.Test{System: a.system, Client: python + " -B testdata/operations/" + a.program}

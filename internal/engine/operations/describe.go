@@ -34,10 +34,11 @@ func Describe(c Case) string {
 	if prepare != nil {
 		text = "After " + phrase.List(prepare) + ", " + text
 	}
+	parts := []string{text}
 	for _, d := range c.Schedule {
-		text += "; " + describeDecision(d)
+		parts = append(parts, describeDecision(d))
 	}
-	return text
+	return strings.Join(parts, "; ")
 }
 
 // shapeHash matches the end of a shape that only tells statements and scripts apart.

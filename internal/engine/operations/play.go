@@ -3,6 +3,7 @@ package operations
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
@@ -124,11 +125,11 @@ func writes(steps []gate.Step) []gate.Step {
 
 // signature is the same for runs of one operation whose requests and results are alike.
 func (p *playback) signature() string {
-	text := sketch(p.ops)
+	lines := []string{sketch(p.ops)}
 	for _, s := range p.Steps[explore.A] {
 		if s.At.Count <= 2 { // further rounds of a loop add nothing
-			text += s.At.Shape + "\n"
+			lines = append(lines, s.At.Shape)
 		}
 	}
-	return text
+	return strings.Join(lines, "\n") + "\n"
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
@@ -127,17 +128,18 @@ func (t *Tester) changes(prepare []string, f string) bool {
 }
 
 // studyState runs each operation in a state, and returns a text that is the same for states that are alike.
-func (t *Tester) studyState(ctx context.Context, prepare []string) (signature string, _ error) {
+func (t *Tester) studyState(ctx context.Context, prepare []string) (string, error) {
+	var signature strings.Builder
 	for _, f := range t.Program.Operations {
 		p, err := t.study(ctx, prepare, f)
 		if err != nil {
 			return "", err
 		}
 		if p != nil {
-			signature += p.signature()
+			signature.WriteString(p.signature())
 		}
 	}
-	return signature, nil
+	return signature.String(), nil
 }
 
 // findStates searches breadth first for short sequences of operations after which the operations behave differently.
