@@ -164,7 +164,8 @@ class Persistent(Renewing):
         while not released.wait(pause):
             try:
                 if not self.send("EVAL", EXTEND, 1, key, owner, self.ms):
-                    return self.cluster.lost()
+                    self.cluster.lost()
+                    return
                 pause = self.cluster.ttl * self.period
             except OSError:
                 pause = 0.05
