@@ -461,7 +461,7 @@ func TestExampleWorkflowIsWellFormed(t *testing.T) {
 // TestDocumentedSuiteIsRead reads the example in the docs.
 func TestDocumentedSuiteIsRead(t *testing.T) {
 	t.Parallel()
-	b, err := os.ReadFile(filepath.Join("..", "docs", "suites.md"))
+	b, err := os.ReadFile("../docs/reference/suite-files.md")
 	if err != nil {
 		t.Fatal(err)
 	}

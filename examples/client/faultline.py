@@ -128,7 +128,7 @@ class Operations(Client):
         roles: dict[str, str] = {}
         for base in reversed(type(self).__mro__):
             methods = {name: m for name, m in vars(base).items() if inspect.isfunction(m)}
-            roles.update({name: m._faultline for name, m in methods.items() if "_faultline" in vars(m)})
+            roles.update({name: vars(m)["_faultline"] for name, m in methods.items() if "_faultline" in vars(m)})
         return {
             "operations": list(roles),
             "observers": [name for name, role in roles.items() if role == "observer"],

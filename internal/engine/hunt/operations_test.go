@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
+	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
@@ -20,7 +21,7 @@ import (
 type application struct {
 	system, program string
 	verdict         checker.Verdict
-	// anomaly is that of its first bug, and damage the start of the request that does the damage.
+	// anomaly is that of one of its bugs, and damage the start of the request that does the damage.
 	anomaly, damage string
 }
 
@@ -96,7 +97,7 @@ func (a application) hunt(t *testing.T, python string) {
 	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	test := faultline.Test{System: a.system, Client: python + " -B testdata/operations/" + a.program}
-	s, err := lab.Hunt(t.Context(), test, faultline.Hunting{Findings: 1, Replays: 2, Stage: hunt.StageRequests})
+	s, err := lab.Hunt(t.Context(), test, faultline.Hunting{Replays: 2, Stage: hunt.StageRequests})
 	if err != nil || s.WriteText(t.Output()) != nil {
 		t.Fatal(err)
 	}
@@ -106,11 +107,15 @@ func (a application) hunt(t *testing.T, python string) {
 	if a.anomaly == "" {
 		return
 	}
-	f := s.Findings[0]
-	_, damage, _ := strings.Cut(f.Scenario.Damage, ": ")
-	if f.Anomaly != a.anomaly || !strings.HasPrefix(damage, a.damage) || (damage == "") != (a.damage == "") {
-		t.Errorf("got %s by %q, want %s by %q", f.Anomaly, damage, a.anomaly, a.damage)
+	// Code that can be interrupted halfway can often also be seen halfway, so it may have a race as well.
+	i := slices.IndexFunc(s.Findings, func(f search.Finding) bool {
+		_, damage, _ := strings.Cut(f.Scenario.Damage, ": ")
+		return f.Anomaly == a.anomaly && strings.HasPrefix(damage, a.damage) && (damage == "") == (a.damage == "")
+	})
+	if i < 0 {
+		t.Fatalf("no finding is %s by %q", a.anomaly, a.damage)
 	}
+	f := s.Findings[i]
 	if f.Replays.Shown != 2 {
 		t.Errorf("its replays gave %+v", f.Replays)
 	}
