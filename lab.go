@@ -75,7 +75,7 @@ func procedureOf(j job.Job, w *workloads.Instance) (runner.Procedure, error) {
 	case w.Name == appdata.Workload && j.Driver() != nil:
 		return operations.ProcedureOf(j)
 	case plan.Scenario != "":
-		return scenariorun.Procedure(w, plan.Scenario)
+		return scenariorun.Procedure(w, plan)
 	}
 	return nil, nil //nolint:nilnil // nil is the default procedure
 }

@@ -22,6 +22,10 @@ const entriesMax = 5000
 
 // A Gate serves the clients of one set of stores, for one run after the other.
 type Gate struct {
+	// OnDecision, if set, is told of each switch and each step. origin is the Note that the passage of the request had
+	// when the gate got it. The gate's lock is held, and the request still waits.
+	OnDecision func(origin any, action explore.Action)
+
 	// stores has the name of the store at each address.
 	stores map[string]string
 	// changed wakes the goroutine that waits for the clients.
@@ -62,6 +66,7 @@ type batch struct {
 	at       explore.Position
 	requests []*Entry
 	catch    *gateway.Catch
+	origin   any
 	// action is "" while it is held.
 	action  explore.Action
 	decided time.Time
@@ -191,6 +196,7 @@ func (g *Gate) wake() {
 
 func (g *Gate) seeRequest(number int, p *gateway.Passage) *gateway.Catch {
 	e := &Entry{Client: number, Store: g.stores[p.To], Request: p.Text, Access: p.Access}
+	origin := p.Note
 	p.Note, g.lastTraffic = e, time.Now()
 	if leader, follows := p.Leader.(*Entry); follows {
 		e.batch, e.Tested = leader.batch, true
@@ -210,6 +216,7 @@ func (g *Gate) seeRequest(number int, p *gateway.Passage) *gateway.Catch {
 	c.counts[shape]++
 	at := explore.Position{Client: number, Shape: shape, Count: c.counts[shape]}
 	e.batch, e.Tested = &batch{owner: c, at: at, requests: []*Entry{e}, catch: gateway.NewBatchCatch()}, true
+	e.batch.origin = origin
 	c.held = append(c.held, e.batch)
 	return e.batch.catch
 }
@@ -242,15 +249,8 @@ func (g *Gate) decide(b *batch, action explore.Action) {
 	c.sent, c.active = append(c.sent, b), time.Now()
 	first := b.requests[0]
 	first.Late = b.overtaken
-	switch action {
-	case explore.LoseRequest:
-		first.Note = "the request is lost in a reset"
-	case explore.LoseReply:
-		first.Note = "the reply is lost in a reset"
-	case explore.Kill:
-		first.Note = string(rune('A'+b.at.Client)) + " is killed"
-	default:
-	}
+	first.Note = action.Remark(b.at.Client)
+	g.announce(b, action)
 	for _, e := range b.requests {
 		g.record(e)
 	}
@@ -260,5 +260,11 @@ func (g *Gate) decide(b *batch, action explore.Action) {
 	case explore.Kill: // the request ends with its client
 	default:
 		b.catch.Deliver()
+	}
+}
+
+func (g *Gate) announce(b *batch, action explore.Action) {
+	if g.OnDecision != nil {
+		g.OnDecision(b.origin, action)
 	}
 }

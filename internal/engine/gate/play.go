@@ -13,8 +13,10 @@ import (
 type Setup struct {
 	// Clients has an entry for A, and one for B unless A runs alone.
 	Clients []Client
-	// Stores acts on the stores.
+	// Stores acts on the stores. If it is nil, no key expires, and only silence shows that a client is blocked.
 	Stores Stores
+	// KillsAnywhere also offers a kill before a client has written anything.
+	KillsAnywhere bool
 	// Pause is the time before each step.
 	Pause time.Duration
 }
@@ -34,7 +36,12 @@ type Habits struct {
 	Duration time.Duration
 	// Counts has the most requests of each shape.
 	Counts map[string]int
+	// AnyCount is the most requests of a shape that Counts lacks.
+	AnyCount int
 }
+
+// most returns how many requests of a shape are no sign of a loop.
+func (h Habits) most(shape string) int { return max(1, h.AnyCount, h.Counts[shape]) }
 
 // Stores is what a Play needs to know about the stores, and to do to them.
 type Stores interface {
@@ -88,6 +95,8 @@ type client struct {
 	Client
 
 	begun, ended bool
+	// canAsk is set if PostgreSQL can be asked whether the client is blocked.
+	canAsk bool
 	// reported is set once Stores.Rested has heard of its end.
 	reported   bool
 	held, sent []*batch
@@ -119,6 +128,7 @@ func (g *Gate) Play(ctx context.Context, s Setup, schedule explore.Schedule) Pla
 		p.clients[i] = &client{begun: true, ended: true, reported: true}
 		if i < len(s.Clients) {
 			p.clients[i] = &client{Client: s.Clients[i], counts: map[string]int{}, repeats: map[string]int{}}
+			p.clients[i].canAsk = s.Stores != nil
 		}
 	}
 	played := Played{Trace: explore.Play(p, schedule)}
@@ -183,10 +193,10 @@ func (p *play) Faults(at explore.Position) []explore.Decision {
 	if writes {
 		all = append(all, explore.Decision{Action: explore.LoseReply, At: at})
 	}
-	if hasWritten {
+	if hasWritten || p.KillsAnywhere {
 		all = append(all, explore.Decision{Action: explore.Kill, At: at})
 	}
-	if last != nil {
+	if last != nil && p.Stores != nil {
 		for _, key := range p.Stores.Expirable() {
 			all = append(all, explore.Decision{Action: explore.Expire, At: at, Key: key})
 		}
@@ -238,8 +248,9 @@ func (p *play) step(c *client, d explore.Decision) bool {
 		first := b.requests[0]
 		p.record(&Entry{
 			Client: first.Client, Store: first.Store, Request: first.Request,
-			Tested: true, Note: "the request is held",
+			Tested: true, Note: d.Action.Remark(d.At.Client),
 		})
+		p.announce(b, d.Action)
 		b.overtaken = true
 		return true
 	}

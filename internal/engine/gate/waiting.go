@@ -41,6 +41,7 @@ const (
 func (c *client) state() (_ state, recheck time.Duration) {
 	last := c.last()
 	inFlight := last != nil && last.inFlight()
+	mayBeBlocked := inFlight && c.canAsk && last.requests[0].Access.Backend != 0
 	switch {
 	case c.ended:
 		return ended, 0
@@ -50,9 +51,9 @@ func (c *client) state() (_ state, recheck time.Duration) {
 		return polling, 0
 	case len(c.held) > 0:
 		return ready, 0
-	case inFlight && last.requests[0].Access.Backend != 0 && time.Since(last.decided) < askAfter:
+	case mayBeBlocked && time.Since(last.decided) < askAfter:
 		return working, askAfter - time.Since(last.decided)
-	case inFlight && last.requests[0].Access.Backend != 0:
+	case mayBeBlocked:
 		return asking, askAfter
 	}
 	if last == nil { // it cannot know of the other client yet
@@ -74,7 +75,7 @@ func (b *batch) canWait() bool { return b.requests[0].Access.Waits }
 // hasCauseToWait reports whether the client has sent a request that can wait, has repeated one, or has had a fault.
 func (c *client) hasCauseToWait() bool {
 	return c.faulted() || slices.ContainsFunc(c.sent, func(b *batch) bool {
-		return b.canWait() || b.at.Count > max(1, c.Usual.Counts[b.at.Shape])
+		return b.canWait() || b.at.Count > c.Usual.most(b.at.Shape)
 	})
 }
 
@@ -82,7 +83,7 @@ func (c *client) hasCauseToWait() bool {
 // no sign of that, since code often reads again after a conflict.
 func (c *client) polls() bool {
 	shape := c.held[0].at.Shape
-	return c.repeats[shape] > max(1, c.Usual.Counts[shape])
+	return c.repeats[shape] > c.Usual.most(shape)
 }
 
 // sleep waits until a client has done something, but at most for the given time.
@@ -138,7 +139,9 @@ func (p *play) rest(number int, now state) {
 	c.wasSilent = c.wasSilent || now == waiting
 	c.waited = c.waited || now != ready && now != ended
 	p.mu.Unlock()
-	p.Stores.Rested(number, s)
+	if p.Stores != nil {
+		p.Stores.Rested(number, s)
+	}
 }
 
 // Await implements explore.Clients.

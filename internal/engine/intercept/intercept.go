@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 	"github.com/faultline-dev/faultline/internal/network/gateway"
 	"github.com/faultline-dev/faultline/internal/network/wire"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -55,6 +56,11 @@ type Interceptor struct {
 	counts   map[[2]string]int  // the victim's watched messages, by operation and name
 	entries  []*Entry
 	answered []rundir.AnsweredRequest
+
+	// NewGate sets these.
+	gate        *gate.Gate
+	recordFault func(history.Event)
+	decided     []*Entry
 }
 
 type operation struct {
@@ -119,7 +125,15 @@ func (x *Interceptor) End(worker int, done history.Event) {
 // See is the gateway.Tap of a worker.
 func (x *Interceptor) See(worker int, p *gateway.Passage) *gateway.Catch {
 	x.mu.Lock()
-	defer x.mu.Unlock()
+	catch, g := x.see(worker, p), x.gate
+	x.mu.Unlock()
+	if g == nil {
+		return catch
+	}
+	return x.passGate(g, worker, p) // the gate calls the interceptor with its own lock held
+}
+
+func (x *Interceptor) see(worker int, p *gateway.Passage) *gateway.Catch {
 	if p.Kind == wire.Reply {
 		return x.seeReply(p)
 	}

@@ -46,6 +46,8 @@ type Entry struct {
 	matched   []*trap // they have counted it
 	late      bool    // it is the arrival of a held request
 	arrival   *Entry  // of a held request; it gets the reply
+	heldBy    string  // the ID of the decision that holds it now
+	gateNote  any
 }
 
 // record adds an entry to the transcript. Only scenarios have one.
@@ -66,7 +68,7 @@ func (x *Interceptor) Note(worker int, text string) {
 
 // detached returns a copy of an entry that does not keep the whole run in memory.
 func (e Entry) detached() Entry {
-	e.owner, e.awaited, e.arrival, e.matched = nil, nil, nil, nil
+	e.owner, e.awaited, e.arrival, e.matched, e.gateNote = nil, nil, nil, nil, nil
 	return e
 }
 

@@ -2,7 +2,6 @@ package operations
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -36,32 +35,9 @@ func Describe(c Case) string {
 	}
 	parts := []string{text}
 	for _, d := range c.Schedule {
-		parts = append(parts, describeDecision(d))
+		parts = append(parts, d.Words())
 	}
 	return strings.Join(parts, "; ")
-}
-
-// shapeHash matches the end of a shape that only tells statements and scripts apart.
-var shapeHash = regexp.MustCompile(`-[[:xdigit:]]{4}$`)
-
-func describeDecision(d explore.Decision) string {
-	client, other := 'A'+d.At.Client, 'B'-d.At.Client
-	request := fmt.Sprintf("%c's %s", client, shapeHash.ReplaceAllString(d.At.Shape, ""))
-	if d.At.Count > 1 {
-		request += fmt.Sprint(" no. ", d.At.Count)
-	}
-	switch d.Action {
-	case explore.Switch:
-		return fmt.Sprintf("%s is held while %c runs", request, other)
-	case explore.LoseRequest:
-		return request + " is lost"
-	case explore.LoseReply:
-		return "the reply to " + request + " is lost"
-	case explore.Kill:
-		return fmt.Sprintf("%c is killed before %s arrives", client, request)
-	default:
-		return fmt.Sprintf("%s expires just before %s", d.Key, request)
-	}
 }
 
 // Operation returns the operation in which the anomaly of a case lies: the one with the fault, or else the one that
@@ -78,9 +54,6 @@ func Operation(c Case) string {
 	return c.Scenario.A
 }
 
-// sqlWrite matches the statements that change rows, even if a later one commits them.
-var sqlWrite = regexp.MustCompile(`(?i)^(INSERT|UPDATE|DELETE|MERGE)\b`)
-
 // Damage returns the request that has done the damage, or "" if no single one has. The case must come from Simplify.
 func (a Attempt) Damage() string {
 	if a.Anomaly == serial.RepeatedRequest {
@@ -92,19 +65,11 @@ func (a Attempt) Damage() string {
 		return ""
 	}
 	d := a.Schedule[0]
-	steps := a.played.Steps[d.At.Client]
-	at := stepAt(steps, d.At)
-	isWrite := func(s gate.Step) bool { return !s.ReadOnly || sqlWrite.MatchString(s.Request) }
-	if at < 0 || !isWrite(steps[at]) {
-		return ""
+	step, _, found := a.played.StepAt(d.At)
+	if found && step.Writes() && d.Action == explore.Expire && a.Anomaly == serial.MissingExpiry {
+		return step.Request
 	}
-	// A late write does damage if it rests on what the client had read before the other one wrote.
-	hasRead := slices.ContainsFunc(steps[:at], func(s gate.Step) bool { return !isWrite(s) && s.At.Shape != "BEGIN" })
-	overwrites := d.Action == explore.Switch && hasRead && len(writes(a.played.Steps[explore.B])) > 0
-	if overwrites && !a.played.Waited[explore.B] || d.Action == explore.Expire && a.Anomaly == serial.MissingExpiry {
-		return steps[at].Request
-	}
-	return ""
+	return a.played.LateWrite(a.Schedule)
 }
 
 // Fix says how to avoid the bug of an attempt.

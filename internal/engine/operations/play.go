@@ -118,9 +118,7 @@ func resentIn(steps []gate.Step) (_ gate.Step, found bool) {
 
 // writes returns the steps that can have made a lasting change.
 func writes(steps []gate.Step) []gate.Step {
-	return slices.DeleteFunc(slices.Clone(steps), func(s gate.Step) bool {
-		return s.ReadOnly || s.Action == explore.LoseRequest || s.Action == explore.Kill
-	})
+	return slices.DeleteFunc(slices.Clone(steps), func(s gate.Step) bool { return !s.Lasts() })
 }
 
 // signature is the same for runs of one operation whose requests and results are alike.

@@ -3,6 +3,7 @@ package scenario_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
@@ -215,6 +217,67 @@ func TestBrokenStoresAreFound(t *testing.T) {
 	}
 }
 
+// explored plays a scenario with every schedule of up to two switches, and returns those that go wrong.
+func explored(t *testing.T, w workloads.Workload, bug, name string) (wrong []string, played int) {
+	t.Helper()
+	e := explore.New(func(c explore.Case[string]) (int, bool) {
+		return 0, c.Schedule.Faults() == 0 && len(c.Schedule) <= 2
+	})
+	e.Add(explore.Case[string]{Scenario: name})
+	for c, ok := e.Take(0, nil); ok; c, ok = e.Take(0, nil) {
+		got := playData(w, bug, scenario.Text(name, c.Schedule)).run(t)
+		if got.err != nil || got.faulted != (len(c.Schedule) > 0) {
+			t.Fatalf("%v: error %v, faults recorded: %t", c, got.err, got.faulted)
+		}
+		played++
+		if got.verdict == checker.Valid {
+			e.Extend(c, got.Explored.Trace)
+		} else {
+			wrong = append(wrong, c.Schedule.String()+" "+got.Explored.LateWrite(c.Schedule))
+		}
+	}
+	return wrong, played
+}
+
+func TestTheExplorerFindsRacesAndTheirRequests(t *testing.T) {
+	for _, c := range []struct {
+		workload            workloads.Workload
+		bug, scenario, want string
+	}{
+		{cacheaside.Workload(), fillsLate, "miss", "switch at A FILL 1 FILL"},
+		{counter.Workload(), readThenAdd, "write-write", "switch at A SET 1 SET"},
+	} {
+		wrong, _ := explored(t, c.workload, c.bug, c.scenario)
+		if !slices.Contains(wrong, c.want) {
+			t.Errorf("a store that %s: %q, want %q", c.bug, wrong, c.want)
+		}
+		wrong, played := explored(t, c.workload, "", c.scenario)
+		if wrong != nil || played < 3 {
+			t.Errorf("a correct %s: %q in %d schedules", c.workload.Name, wrong, played)
+		}
+	}
+}
+
+func TestADecisionThatIsNeverReachedProvesNothing(t *testing.T) {
+	got := playData(counter.Workload(), "", "write-write; switch at A DEL 1").run(t)
+	if got.err == nil || !got.Missed {
+		t.Errorf("error %v, %+v", got.err, got.Outcome)
+	}
+}
+
+func TestDecisionsThatDoNotFitAreRefused(t *testing.T) {
+	w := playData(counter.Workload(), "", "").instance(t)
+	for want, plan := range map[string]nemesis.Plan{
+		"is no decision": {Scenario: "read; switch A"},
+		"not both":       {Scenario: "read; kill at A GET 1", Steps: []nemesis.Step{{}}},
+		"own operations": {Scenario: "read; expire k at A GET 1"},
+	} {
+		if _, err := scenario.Find(w, plan); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", plan.Scenario, err, want)
+		}
+	}
+}
+
 func TestShortTimeoutsGiveUpEarlierOnAStaleCache(t *testing.T) {
 	for short, want := range map[bool]time.Duration{false: 5 * time.Second, true: time.Second} {
 		p := playData(cacheaside.Workload(), keepsCopies, "write-read")
@@ -238,7 +301,7 @@ func TestAnUnknownScenarioIsRefused(t *testing.T) {
 		"register": "expected one of write-write, first-write, read",
 		"queue":    "the workload queue has none",
 	} {
-		_, err := scenario.Find(&workloads.Instance{Workload: workloads.Workload{Name: workload}}, "free")
+		_, err := scenario.Find(&workloads.Instance{Workload: workloads.Workload{Name: workload}}, nemesis.Plan{Scenario: "free"})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", workload, err, want)
 		}

@@ -40,6 +40,8 @@ type testRun struct {
 	leaks    int         // see play
 	overtake atomic.Bool // the requests of the other clients are slow
 
+	faultEvents atomic.Int64
+
 	mu       sync.Mutex
 	sessions map[int]session // by worker
 	opened   int             // number of sessions so far
@@ -69,8 +71,18 @@ func (r *testRun) send(worker int, request string) {
 		time.Sleep(time.Second / 4)
 	}
 	message := &gateway.Passage{Message: wire.Message{Kind: wire.Request, Name: request, Text: request}}
-	if r.requests != nil && r.requests.See(worker, message) != nil {
+	message.Access = wire.Access{Shape: request, ReadOnly: request == "GET"}
+	if r.requests == nil {
+		return
+	}
+	catch := r.requests.See(worker, message)
+	switch {
+	case catch == nil:
+	case len(r.plan.Steps) > 0:
 		<-r.reverted
+	default:
+		<-catch.Decided()
+		r.requests.See(worker, &gateway.Passage{Message: wire.Message{Kind: wire.Reply}, Note: message.Note})
 	}
 }
 
@@ -173,6 +185,8 @@ func (r *testRun) Detain(int) (resume func()) {
 	}
 }
 
+func (r *testRun) RecordFault(history.Event) { r.faultEvents.Add(1) }
+
 func (*testRun) Settle(context.Context) error { return nil }
 
 func (r *testRun) Unique() int64 { return r.unique.Add(1) }
@@ -204,6 +218,7 @@ type played struct {
 
 	err     error
 	events  []history.Event
+	faulted bool // the gate has recorded a fault
 	verdict checker.Verdict
 	// anomalies has the sorted names of the anomalies, separated by spaces.
 	anomalies string
@@ -228,7 +243,7 @@ func (p play) instance(t *testing.T) *workloads.Instance {
 func (p play) run(t *testing.T) (got played) {
 	t.Helper()
 	w := p.instance(t)
-	s, err := scenario.Find(w, p.scenario)
+	s, err := scenario.Find(w, nemesis.Plan{Scenario: p.scenario})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -252,7 +267,7 @@ func (p play) run(t *testing.T) (got played) {
 	if p.fault != nil && !r.requests.Faults()[0].Fired {
 		t.Errorf("%s: the fault was never injected", p.scenario)
 	}
-	got.events = r.events
+	got.events, got.faulted = r.events, r.faultEvents.Load() > 0
 	got.verdict, got.anomalies = check(t, w, r.events, p.fault == nil)
 	return got
 }

@@ -1,6 +1,8 @@
-// Package scenario has short scripts for a few clients on one key. A run plays one instead of random
-// operations. Faults are injected into the requests of client A. The other clients, its rivals, act while a fault has
-// stopped A.
+// Package scenario says what a few clients do on one key. A run plays a scenario instead of random operations.
+//
+// A scenario of a cache, a counter or a register lists the operations of two clients, and package explore interleaves
+// their requests. A lock depends on real time, so its scenarios are scripts: faults are injected into the requests of
+// client A, and the other clients act while a fault has stopped A.
 package scenario
 
 import (
@@ -14,7 +16,10 @@ import (
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/wait"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 	"github.com/faultline-dev/faultline/internal/engine/intercept"
+	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -36,7 +41,7 @@ const (
 	reserves = 2
 )
 
-// A Scenario is a script for one workload.
+// A Scenario says what the clients of one workload do.
 type Scenario struct {
 	Name, Doc string
 	// Like names similar scenarios. If an operation sends the same requests in one of them, a search need not inject
@@ -50,6 +55,8 @@ type Scenario struct {
 	Again bool
 	// Alone is set if only A writes.
 	Alone bool
+	// Explored is set if a schedule of decisions can interleave its requests.
+	Explored bool
 	// Nests is set if A takes its lock again while it holds it.
 	Nests bool
 	// Lengthy is set if it lasts for more than half a minute. It gets no faults, and can play beside the others.
@@ -57,7 +64,8 @@ type Scenario struct {
 	// Delay, if not 0, is how long a request of A's acquire can be delayed while the other clients keep the lock.
 	Delay time.Duration
 
-	play func(context.Context, *play) error
+	play     func(context.Context, *play) error
+	schedule explore.Schedule
 }
 
 // All returns the scenarios of a workload, the most basic first. Most workloads have none.
@@ -68,12 +76,16 @@ func All(w *workloads.Instance) []Scenario {
 	return dataScenarios(w.Name)
 }
 
-// Find returns the scenario with this name.
-func Find(w *workloads.Instance, name string) (Scenario, error) {
+// Text returns the field "scenario" of a plan that has decisions, such as "miss; switch at A SET 1".
+func Text(name string, s explore.Schedule) string { return fmt.Sprintf("%s; %v", name, s) }
+
+// Find returns the scenario that a plan names, with its decisions.
+func Find(w *workloads.Instance, plan nemesis.Plan) (Scenario, error) {
+	name, decisions, _ := strings.Cut(plan.Scenario, ";")
 	var names []string
 	for _, s := range All(w) {
 		if s.Name == name {
-			return s, nil
+			return s.with(decisions, plan)
 		}
 		names = append(names, s.Name)
 	}
@@ -81,6 +93,21 @@ func Find(w *workloads.Instance, name string) (Scenario, error) {
 		return Scenario{}, fmt.Errorf("scenario %q: the workload %s has none; check --workload", name, w.Name)
 	}
 	return Scenario{}, fmt.Errorf("unknown scenario %q; with this workload and client, expected one of %s", name, strings.Join(names, ", "))
+}
+
+func (s Scenario) with(decisions string, plan nemesis.Plan) (_ Scenario, err error) {
+	s.schedule, err = explore.ParseSchedule(decisions)
+	switch {
+	case err != nil || len(s.schedule) == 0:
+		return s, err
+	case !s.Explored:
+		return s, fmt.Errorf("the scenario %s takes no decisions; give its faults as steps", s.Name)
+	case len(plan.Steps) > 0:
+		return s, errors.New("a scenario can have decisions or steps, but not both")
+	case s.schedule.Count(explore.Expire) > 0:
+		return s, errors.New(`only a program's own operations have the decision "expire"`)
+	}
+	return s, nil
 }
 
 // Workers returns the number of clients that each scenario uses, and the number that it may use.
@@ -100,6 +127,8 @@ type Run interface {
 	Detain(worker int) (resume func())
 	// Start starts the schedule of faults.
 	Start(ctx context.Context) *intercept.Interceptor
+	// RecordFault adds an event of a fault to the history.
+	RecordFault(history.Event)
 	// Settle waits until all nodes respond.
 	Settle(ctx context.Context) error
 	// Unique returns a number that these clients have not seen before.
@@ -128,6 +157,9 @@ type Outcome struct {
 	WaitCutShort bool
 	// Delays lists when the machine or a server was slow. Only the scenarios of locks without faults measure that.
 	Delays []rundir.Delay
+	// Explored is what the gate has seen. Missed is set if the clients did not reach all decisions.
+	Explored gate.Played
+	Missed   bool
 	// Stale is how long reads disagreed after the last write and fault. StillStale is set if that never ended.
 	Stale      time.Duration
 	StillStale bool
@@ -140,7 +172,7 @@ var ErrBroken = errors.New("the client does not work")
 // not tested what it should.
 func (s Scenario) Play(ctx context.Context, setup Setup) (Outcome, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	p := &play{Setup: setup, now: func() time.Duration { return workloads.Now(ctx) }}
+	p := &play{Setup: setup, schedule: s.schedule, now: func() time.Duration { return workloads.Now(ctx) }}
 	_, most := Workers(setup.Workload)
 	for worker := range most {
 		p.clients = append(p.clients, &client{worker: worker, tasks: &p.tasks})
@@ -158,6 +190,7 @@ func (s Scenario) Play(ctx context.Context, setup Setup) (Outcome, error) {
 type play struct {
 	Setup
 
+	schedule explore.Schedule
 	now      func() time.Duration
 	requests *intercept.Interceptor // from begin on
 	clients  []*client

@@ -3,6 +3,7 @@ package scenariorun
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/engine/job"
@@ -36,7 +37,8 @@ type Played struct {
 func Play(ctx context.Context, c *runner.SharedCluster, j job.Job, runs string, o RunOptions) (Played, error) {
 	number := c.NextRunNumber()
 	plan, _ := j.Plan()
-	folder, err := rundir.CreateNamed(runs, fmt.Sprintf("scenario-%d-%s", number, plan.Scenario))
+	name, _, _ := strings.Cut(plan.Scenario, ";")
+	folder, err := rundir.CreateNamed(runs, fmt.Sprintf("scenario-%d-%s", number, name))
 	if err != nil {
 		return Played{}, err
 	}

@@ -9,11 +9,13 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/engine/culprit"
 	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
+	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -24,6 +26,8 @@ type Observations struct {
 
 	// Messages are the requests of client A, and the pushes to it, at which a fault could have been injected.
 	Messages []intercept.Entry
+	// Decided has the request of each decision.
+	Decided []intercept.Entry
 	// Executed has the requests of all clients of a lock that the servers have answered.
 	Executed []intercept.Entry
 	// Broken is set if a client did not work even before the first fault.
@@ -36,10 +40,10 @@ type procedure struct {
 	observed Observations
 }
 
-// Procedure returns the procedure that plays the named scenario. It returns an error if the workload has no such
+// Procedure returns the procedure that plays the plan's scenario. It returns an error if the workload has no such
 // scenario.
-func Procedure(w *workloads.Instance, name string) (runner.Procedure, error) {
-	if _, err := scenario.Find(w, name); err != nil {
+func Procedure(w *workloads.Instance, plan nemesis.Plan) (runner.Procedure, error) {
+	if _, err := scenario.Find(w, plan); err != nil {
 		return nil, badinput.Errorf("--plan: %w", err)
 	}
 	return &procedure{}, nil
@@ -53,14 +57,14 @@ func (*procedure) Requirements(w *workloads.Instance) runner.Requirements {
 
 // Perform implements runner.Procedure.
 func (p *procedure) Perform(_, ctx context.Context, r *runner.Handle) error {
-	s, err := scenario.Find(r.Workload, r.Plan.Scenario)
+	s, err := scenario.Find(r.Workload, r.Plan)
 	if err != nil {
 		return err
 	}
 	r.Begin(r.Record.Concurrency)
 	ctx, cancel := r.Runtime.WithTimeout(ctx, r.Plan.Time)
 	defer cancel()
-	run := &scriptedRun{Handle: r, sharedFault: p.options.SharedFault}
+	run := &scriptedRun{Handle: r, faults: r.Lane(), sharedFault: p.options.SharedFault}
 	setup := scenario.Setup{Run: run, Workload: r.Workload, ShortTimeouts: p.options.ShortTimeouts}
 	p.observed.Outcome, err = s.Play(ctx, setup)
 	if errors.Is(err, scenario.ErrBroken) {
@@ -120,6 +124,15 @@ func (p *procedure) keepTranscript(r *runner.Handle, requests *intercept.Interce
 		m.Text = clean(m.Text)
 		p.observed.Messages = append(p.observed.Messages, m)
 	}
+	for _, m := range requests.Decided() {
+		m.Text = clean(m.Text)
+		p.observed.Decided = append(p.observed.Decided, m)
+	}
+	for _, steps := range p.observed.Explored.Steps {
+		for i := range steps {
+			steps[i].Request = clean(steps[i].Request)
+		}
+	}
 	return r.Folder.WriteExchanges(requests.Exchanges(scenario.Key, clean))
 }
 
@@ -127,6 +140,7 @@ func (p *procedure) keepTranscript(r *runner.Handle, requests *intercept.Interce
 type scriptedRun struct {
 	*runner.Handle
 
+	faults      *history.Lane
 	sharedFault *SharedFault           // may be nil
 	requests    *intercept.Interceptor // nil before Start
 }
@@ -138,6 +152,12 @@ func (r *scriptedRun) Start(ctx context.Context) *intercept.Interceptor {
 	}
 	r.requests = r.StartFaults(ctx)
 	return r.requests
+}
+
+// RecordFault implements scenario.Run.
+func (r *scriptedRun) RecordFault(e history.Event) {
+	r.NoteFault()
+	r.faults.Record(e)
 }
 
 // Settle implements scenario.Run.

@@ -70,5 +70,8 @@ func (c *Catch) Reset() {
 // Mute stops the other direction too, for good. Only Reset may follow.
 func (c *Catch) Mute() { c.mute() }
 
+// Decided is closed by Deliver and Reset.
+func (c *Catch) Decided() <-chan struct{} { return c.decided }
+
 // Done is closed when the message was delivered or dropped. A request has had time for its reply by then.
 func (c *Catch) Done() <-chan struct{} { return c.done }

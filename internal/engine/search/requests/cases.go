@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
 	"github.com/faultline-dev/faultline/internal/network/wire"
@@ -28,10 +29,16 @@ const (
 type faultCase struct {
 	scenario   scenario.Scenario
 	injections []injection
-	servers    serverFault
+	// schedule replaces the injections in a case of the explorer, which extends baseline.
+	schedule explore.Schedule
+	baseline *attempt
+	servers  serverFault
 	// primaryCutOff is how long the primary is cut off from the start on, or 0.
 	primaryCutOff time.Duration
 }
+
+// faultless reports whether the case is a baseline.
+func (c faultCase) faultless() bool { return len(c.injections) == 0 && len(c.schedule) == 0 }
 
 // An injection is a fault at a message. The zero message stands for a holder that is about to write.
 type injection struct {
@@ -116,6 +123,13 @@ func (s *programSearch) delays(baseline faultCase) []faultCase {
 	return baseline.with(variants, messages)
 }
 
+// explored reports whether a decision of the explorer has the effect of this variant at a message.
+func (v variant) explored(s scenario.Scenario, m intercept.Entry) bool {
+	switches := v.side == atRequest && v.until == untilDone
+	takesNoTime := v.until == "" && strings.HasPrefix(v.fault, "request:")
+	return s.Explored && m.Op != nemesis.InBackground && (switches || takesNoTime)
+}
+
 // fits reports whether a variant can be injected at a message of a scenario.
 func (v variant) fits(s scenario.Scenario, m intercept.Entry) bool {
 	switch {
@@ -135,7 +149,8 @@ func (v variant) fits(s scenario.Scenario, m intercept.Entry) bool {
 func (c faultCase) with(variants []variant, messages []intercept.Entry) (all []faultCase) {
 	for _, v := range variants {
 		for _, m := range messages {
-			if v.fits(c.scenario, m) {
+			left := c.faultless() && v.explored(c.scenario, m)
+			if v.fits(c.scenario, m) && !left {
 				next := c
 				next.injections = append(slices.Clone(c.injections), injection{v, m})
 				all = append(all, next)
@@ -157,6 +172,9 @@ func (c faultCase) waits() (n int) {
 
 // plan returns the case's schedule, as a user would write it.
 func (c faultCase) plan() string {
+	if len(c.schedule) > 0 {
+		return fmt.Sprintf("{scenario: %s}", strconv.QuoteToASCII(scenario.Text(c.scenario.Name, c.schedule)))
+	}
 	var steps []string
 	if c.primaryCutOff > 0 {
 		steps = append(steps, fmt.Sprintf(`{fault: "partition:leader", for: %v}`, c.primaryCutOff))
@@ -214,7 +232,10 @@ func (c faultCase) String() string {
 		}
 		parts = append(parts, fmt.Sprintf(words, name))
 	}
-	if len(c.injections) == 0 {
+	for _, d := range c.schedule {
+		parts = append(parts, d.Words())
+	}
+	if c.faultless() {
 		parts = append(parts, "no fault")
 	}
 	return strings.Join(parts, "; ")

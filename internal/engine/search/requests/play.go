@@ -64,7 +64,7 @@ func (a *attempt) basic() bool {
 // unreached reports whether a run lacks a verdict only because the program did not send the request in time.
 func (a *attempt) unreached() bool {
 	remains := func(f rundir.Fault) bool { return !f.Healed }
-	return a.Reason == "" && !a.Power.Enough && !slices.ContainsFunc(a.Faults, remains)
+	return a.Missed || a.Reason == "" && !a.Power.Enough && !slices.ContainsFunc(a.Faults, remains)
 }
 
 // workers returns the number of scenarios at the same time, if one's programs take this long to start.
@@ -200,7 +200,7 @@ func (b *batch) play(ctx context.Context, worker int, a *attempt) (search.Result
 	}
 	r, err := b.resultOf(a)
 	a.Executed = nil // it is large, and has served its purpose
-	if r.Case.Outcome == verdict.Violated || a.Reason != "" {
+	if r.Case.Outcome == verdict.Violated || a.Reason != "" && !a.Missed {
 		err = errors.Join(err, b.replacePool(worker))
 	}
 	return r, err

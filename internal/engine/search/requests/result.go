@@ -96,7 +96,7 @@ func (s *programSearch) describe(a *attempt, folder *rundir.Folder, shown []sear
 		}
 		if o.Guarantee != "" && o.Limitation == "" {
 			o.Operation = a.operationOf(o, t.ScenarioOutcome)
-			o.Scenario.Damage = search.DamageBy(damage(o, o.Scenario.Exchanges))
+			o.Scenario.Damage = search.DamageBy(a.Explored.LateWrite(a.schedule))
 			o.Scenario.Fix = fixFor(o.Guarantee, o.Anomaly, o.Operation)
 		}
 		if s.isLock() {
@@ -111,6 +111,9 @@ func (s *programSearch) describe(a *attempt, folder *rundir.Folder, shown []sear
 
 // suspect returns the request at which the last fault was injected, or else A's last one before a time.
 func (a *attempt) suspect(before time.Duration) (suspect intercept.Entry) {
+	if len(a.Decided) > 0 {
+		return a.Decided[len(a.Decided)-1]
+	}
 	for _, m := range a.Messages {
 		if len(a.injections) > 0 && placeOf(m) == placeOf(a.injections[len(a.injections)-1].message) {
 			return m
@@ -129,6 +132,9 @@ const inRenewal, inHold = "a renewal", "a hold"
 // bugs with the same symptom apart. For two holders it is that of A's last request that a server executed before
 // the second grant. Otherwise it is the one that met the fault.
 func (a *attempt) operationOf(o search.Occurrence, outcome *rundir.ScenarioOutcome) string {
+	if len(a.Decided) > 0 {
+		return a.Decided[len(a.Decided)-1].Op
+	}
 	if len(a.injections) == 0 {
 		return ""
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/engine/classify"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/internal/verdict"
@@ -134,8 +135,12 @@ func (c faultCase) situation(p program) string {
 		return serversRestart
 	case c.servers == failover:
 		return serversFail
-	case len(c.injections) == 0:
+	case c.faultless():
 		return withoutFaults
+	case len(c.schedule) > 0 && c.schedule[len(c.schedule)-1].Action == explore.Kill:
+		return clientDies
+	case len(c.schedule) > 0:
+		return requestsLost
 	}
 	switch strings.TrimPrefix(c.injections[len(c.injections)-1].fault, "request:") {
 	case nemesis.KillSender:
@@ -165,7 +170,7 @@ func (p program) tests(a *attempt) []string {
 		case guarantee.InFailover:
 			tested = a.servers == failover
 		case guarantee.WithoutFaults, guarantee.AcquireWorks, guarantee.KeepsLock:
-			tested = len(a.injections) == 0
+			tested = a.faultless()
 		case guarantee.OwnWrites:
 			tested = a.servers == "" && a.scenario.Alone
 		case guarantee.LearnsOfLoss:
@@ -173,7 +178,7 @@ func (p program) tests(a *attempt) []string {
 		case guarantee.PausedHolder:
 			tested = a.pausesHolder() && a.Ousted
 		default:
-			tested = a.servers == "" && len(a.injections) > 0
+			tested = a.servers == "" && !a.faultless()
 		}
 		if tested {
 			rows = append(rows, name)

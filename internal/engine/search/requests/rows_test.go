@@ -25,6 +25,7 @@ func request(op, name string) intercept.Entry {
 // lockSearch has recorded a lock that sends SET, GET and DEL, and returns all its single faults.
 func lockSearch() (*programSearch, []*attempt) {
 	s := &programSearch{program: "lock", timeout: time.Second, workload: &workloads.Instance{Lease: 2 * time.Second}}
+	s.schedules = newSchedules()
 	s.usual = map[string][]intercept.Entry{"free": {request("acquire", "SET"), request("release", "GET"), request("release", "DEL")}}
 	baseline := s.add(noFaults, []faultCase{{scenario: scenario.Scenario{Name: "free", Holds: true}}})
 	return s, s.add(singleFaults, s.singles(baseline))

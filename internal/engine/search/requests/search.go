@@ -49,6 +49,8 @@ type programSearch struct {
 	pools    []*runner.ClientPool // by worker
 	// usual has the messages of each scenario without faults.
 	usual map[string][]intercept.Entry
+	// schedules lists the decisions that interleave two clients.
+	schedules *schedules
 	// attempts has all cases but the replays, the clearest first.
 	attempts []*attempt
 	omitted  []string // what was not tried, and need not be
@@ -69,6 +71,7 @@ type programSearch struct {
 // is nil if the program could not be tried at all.
 func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Report, err error) {
 	s := &programSearch{Options: o, core: core, job: j, usual: map[string][]intercept.Entry{}}
+	s.schedules = newSchedules()
 	s.timeout = spec.Subset(spec.RunOptions(), j.Test().Options).Duration("timeout")
 	if s.cluster, err = core.Session.StartCluster(ctx, j); err != nil {
 		return nil, err
@@ -219,6 +222,7 @@ func (s *programSearch) messages(x scenario.Scenario) []intercept.Entry {
 
 // singles returns each fault at each request.
 func (s *programSearch) singles(baselines []*attempt) (all []faultCase) {
+	all = s.schedules.singles(baselines)
 	var again []faultCase // their diagrams are the longest, so they come last
 	for _, v := range s.variants() {
 		for _, b := range baselines {
@@ -261,6 +265,7 @@ func (s *programSearch) trySecondFaults(ctx context.Context, singles []*attempt)
 // seconds returns the cases with a second fault, after a first one that did no harm. retries are those at
 // requests that appear only after a fault; each such request counts once. Both are in a random order.
 func (s *programSearch) seconds(singles []*attempt) (retries, pairs []faultCase) {
+	retries, pairs = s.schedules.seconds(singles)
 	known := map[string][]place{}
 	for name, messages := range s.usual {
 		for _, m := range messages {
@@ -268,7 +273,7 @@ func (s *programSearch) seconds(singles []*attempt) (retries, pairs []faultCase)
 		}
 	}
 	for _, a := range singles {
-		if a.outcome() != verdict.Passed || a.scenario.Again {
+		if a.outcome() != verdict.Passed || a.scenario.Again || len(a.schedule) > 0 {
 			continue
 		}
 		messages, _ := targets(a.scenario, a.Messages)

@@ -1,0 +1,40 @@
+package explore
+
+import (
+	"fmt"
+	"regexp"
+)
+
+// shapeHash matches the end of a shape that only tells statements and scripts apart.
+var shapeHash = regexp.MustCompile(`-[[:xdigit:]]{4}$`)
+
+// Words returns a text such as "A's SET is held while B runs".
+func (d Decision) Words() string {
+	client, other := 'A'+d.At.Client, 'B'-d.At.Client
+	request := fmt.Sprintf("%c's %s", client, shapeHash.ReplaceAllString(d.At.Shape, ""))
+	if d.At.Count > 1 {
+		request += fmt.Sprint(" no. ", d.At.Count)
+	}
+	switch d.Action {
+	case Switch:
+		return fmt.Sprintf("%s is held while %c runs", request, other)
+	case LoseRequest:
+		return request + " is lost"
+	case LoseReply:
+		return "the reply to " + request + " is lost"
+	case Kill:
+		return fmt.Sprintf("%c is killed before %s arrives", client, request)
+	default:
+		return fmt.Sprintf("%s expires just before %s", d.Key, request)
+	}
+}
+
+// Remark returns what a diagram says at a client's request that has got the action.
+func (a Action) Remark(client int) string {
+	return map[Action]string{
+		Switch:      "the request is held",
+		LoseRequest: "the request is lost in a reset",
+		LoseReply:   "the reply is lost in a reset",
+		Kill:        fmt.Sprintf("%c is killed", 'A'+client),
+	}[a]
+}
