@@ -53,7 +53,7 @@ bin/faultline-linux-amd64 bin/faultline-linux-arm64: bin/faultline-linux-%:
 # Tests that try many seeds, histories or screens, or wait for whole runs. CI runs all of them.
 SERIES := Exhaustive AgreesWithSearch LongForms LargeResultsCanBeRead \
 	SameSeedSameBytes ShrinkAndReplay ShrinkNeedsTheBug StoredRunsReplay \
-	EachWorkloadBeginsWithTheStrongestPromise EveryFixedChoiceLeavesTestsThatCanRun EveryPromiseGetsItsTurn \
+	EveryFixedChoiceLeavesTestsThatCanRun EveryPromiseGetsItsTurn \
 	APrimaryWithoutSuccessorIsNeverAwayForLong AShortHuntHasEveryPattern AllOutputsAgree \
 	PageStaysFluent VerdictComesFirst BaselineOfUnchangedRuns \
 	RunsWithAProgram VerdictsOfHTTPStores FaultsOfUnusedLinksDoNotCount \

@@ -169,6 +169,10 @@ func (l Lab) Shrink(ctx context.Context, run Run) (Run, error) {
 	if len(run.Anomalies) == 0 {
 		return Run{}, badinput.Errorf("%s has no anomaly, so there is nothing to shrink", filepath.Base(run.Folder))
 	}
+	run, err := run.ofFirstAnomaly()
+	if err != nil {
+		return Run{}, err
+	}
 	j, err := job.Replay(l.parts(), run.Test, run.Folder, l.Warn)
 	if err != nil {
 		return Run{}, err
@@ -187,13 +191,34 @@ func (l Lab) Shrink(ctx context.Context, run Run) (Run, error) {
 	return run, err
 }
 
-// Check checks the folder of a run again. The limits apply to each checker. Check writes nothing.
+// Check checks the folder of a run again. The limits apply to each checker. Check writes nothing. A run with
+// several workloads has no history of its own, so that result is empty.
 func (l Lab) Check(ctx context.Context, folder *rundir.Folder, limits rundir.CheckBudget) (rundir.Results, *history.History, error) {
+	if t, err := folder.Test(); err == nil && t.Several() {
+		results, err := l.checkSeveral(ctx, folder, t, limits)
+		return results, &history.History{}, err
+	}
 	w, err := l.workloadOf(folder)
 	if err != nil {
 		return rundir.Results{}, nil, err
 	}
 	return judge.CheckFolder(ctx, w, folder, limits, l.Systems...)
+}
+
+func (l Lab) checkSeveral(
+	ctx context.Context, folder *rundir.Folder, t rundir.Test, limits rundir.CheckBudget,
+) (rundir.Results, error) {
+	parts, err := folder.Workloads()
+	if err != nil {
+		return rundir.Results{}, badinput.Mark(err)
+	}
+	all := make([]rundir.Results, len(parts))
+	for i, part := range parts {
+		if all[i], _, err = l.Check(ctx, part, limits); err != nil {
+			return rundir.Results{}, err
+		}
+	}
+	return judge.Combine(t, all), nil
 }
 
 // CheckAt is like Check, but the given value of the option "level" decides the verdict. The run's
@@ -216,6 +241,11 @@ func (l Lab) Finish(ctx context.Context, folder *rundir.Folder, failed error) (r
 	t, err := folder.Test()
 	if err != nil {
 		return rundir.Results{}, err
+	}
+	if t.Several() {
+		return runner.FinishSeveral(folder, func(own *rundir.Folder) (rundir.Results, error) {
+			return l.Finish(ctx, own, failed)
+		})
 	}
 	w, err := l.workloadOf(folder)
 	err = errors.Join(err, folder.WriteResults(judge.Unchecked(t, failed))) // written first, since the check could crash too

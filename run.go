@@ -3,6 +3,7 @@ package faultline
 import (
 	"errors"
 	"io/fs"
+	"path/filepath"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -65,4 +66,19 @@ func Open(path string) (Run, error) {
 		return run, badinput.Mark(err)
 	}
 	return run, nil
+}
+
+// ofFirstAnomaly returns the run itself, or of several workloads the one with the worst anomaly. That keeps what the
+// user has confirmed about the programs and the nodes.
+func (r Run) ofFirstAnomaly() (Run, error) {
+	if len(r.Workloads) == 0 {
+		return r, nil
+	}
+	workload := r.Anomalies[0].Workload
+	own, err := Open(filepath.Join(r.Folder, rundir.WorkloadDir(workload)))
+	if err != nil {
+		return r, err
+	}
+	own.Test, err = spec.OneOf(r.Test, workload, own.Test.Rate)
+	return own, badinput.Mark(err)
 }

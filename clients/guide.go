@@ -51,6 +51,9 @@ type Risk struct {
 	// "..3.4.34 3.5.0..3.5.16 3.7.0..". Each begins with the first release that has the bug, and ends with
 	// the first that lacks it. A missing end means no limit. An unknown version is in no range.
 	Affected string
+	// Workaround has settings that avoid a known bug, as name=value and separated by spaces. A hunt uses them once the
+	// bug has shown. The option of a workload is written as in "watch:without=previous", and gets one more item.
+	Workaround string
 	// Forms lists values of checker.Anomaly.Form, separated by "|". The anomaly must have one of them.
 	Forms string
 	// Command is a text that the anomaly's commands must contain.

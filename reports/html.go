@@ -185,6 +185,9 @@ type pageCheck struct {
 func WriteHTML(w io.Writer, s Source) error { return guard(func() error { return writeHTML(w, s) }) }
 
 func writeHTML(w io.Writer, s Source) error {
+	if len(s.Results.Workloads) > 0 {
+		return writeSeveralHTML(w, s)
+	}
 	p := newPage(s)
 	functions := template.FuncMap{
 		"timeline": func() bool { return p.HasOps },

@@ -59,6 +59,10 @@ func junitRun(r rundir.Results) junit.Suite {
 		s.Add(junit.Case{Name: "run", Class: name, Time: s.Time, Error: &junit.Problem{Message: plain.Clean(Sentence(r)), Type: "not-tested", Text: plain.Clean(r.Error)}})
 		return s
 	}
+	if len(r.Workloads) > 0 {
+		severalCases(&s, r)
+		return s
+	}
 	r.Checks = r.Checks[:min(len(r.Checks), junitChecks)] // junitRest returns a case for the others
 	for _, c := range r.Checks {
 		s.Add(junitCheck(r, c, name))

@@ -22,6 +22,7 @@ func writeSummary(w io.Writer, run Source) error {
 	r := forReaders(run.Results, run.History)
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "## %s %s\n\n%s\n", mark(r), plain.Markdown(r.System+" · "+r.Workload), plain.Markdown(Sentence(r)))
+	summaryWorkloads(&b, r)
 	if len(r.Anomalies) > 0 {
 		f := FailureOf(run)
 		fmt.Fprintf(&b, "\n%s\n", f.storyMarkdown())

@@ -57,9 +57,12 @@ func Text(w io.Writer, r rundir.Results, h *history.History, o TextOptions) erro
 	}
 	t := &texter{o: o}
 	r = forReaders(r, h)
-	if o.Brief {
+	switch {
+	case len(r.Workloads) > 0 && r.Error == "":
+		t.several(r)
+	case o.Brief:
 		t.brief(r, h)
-	} else {
+	default:
 		t.full(r, h)
 	}
 	if o.Color {

@@ -28,12 +28,15 @@ func (t *texter) end(r rundir.Results) {
 
 // headline writes the verdict and its sentence, followed by more.
 func (t *texter) headline(r rundir.Results, more string) {
-	color := map[checker.Verdict]string{checker.Valid: green, checker.Invalid: red, checker.Unknown: yellow}[r.Verdict]
 	word := strings.ToUpper(r.Verdict.String())
 	if r.Error != "" {
 		word = "NOT TESTED"
 	}
-	t.hang(t.paint(color, word)+"  ", len(word)+2, join(Sentence(r), more))
+	t.hang(t.paint(colorOf(r.Verdict), word)+"  ", len(word)+2, join(Sentence(r), more))
+}
+
+func colorOf(v checker.Verdict) string {
+	return map[checker.Verdict]string{checker.Valid: green, checker.Invalid: red, checker.Unknown: yellow}[v]
 }
 
 // labelled writes a text after a label. If the text is "", it writes nothing.

@@ -35,6 +35,8 @@ func sentence(r rundir.Results) string {
 	case r.Error != "":
 		lines := strings.NewReplacer(":\n  ", ": ", "\n  ", "; ", "\n", "; ")
 		return "Could not test " + subject(r) + ": " + strings.TrimSuffix(lines.Replace(r.Error), ".") + "."
+	case len(r.Workloads) > 0:
+		return severalSentence(r)
 	case r.Verdict == checker.Invalid && len(r.Count()) == 1 && r.Count()["no-recovery"].Count > 0:
 		return subject(r) + " did not recover after the last fault."
 	case r.Verdict == checker.Invalid:

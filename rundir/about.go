@@ -14,6 +14,9 @@ type About struct {
 	Faults map[string]string `json:"faults,omitempty"`
 	// Risks are the documented weaknesses of these settings.
 	Risks []Risk `json:"risks,omitempty"`
+	// Elsewhere says when the clients of other workloads first did something that triggers a known bug, such as a
+	// compaction.
+	Elsewhere map[string]time.Duration `json:"elsewhere_ns,omitempty"`
 	// Failover is how long the other nodes need to take over from a node that is cut off. It is 0 if that is
 	// not known, or if they never do.
 	Failover time.Duration `json:"failover_ns,omitempty"`

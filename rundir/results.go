@@ -55,6 +55,8 @@ type Results struct {
 	BugDoc   string   `json:"bug_doc,omitempty"`
 	Workload string   `json:"workload"`
 	Nemesis  []string `json:"nemesis"`
+	// Workloads is set if the run has several. Workload then lists their names, and the counts are their sums.
+	Workloads []WorkloadResult `json:"workloads,omitempty"`
 	// Drawn lists the names of the options that were chosen at random rather than by the user. It
 	// includes DrawnFaults if the faults were random too.
 	Drawn []string `json:"drawn,omitempty"`
@@ -134,6 +136,8 @@ type Check struct {
 type Anomaly struct {
 	checker.Anomaly
 	Checker string `json:"checker,omitempty"`
+	// Workload is set in the results of a run with several. Ops then refers to the history of that workload.
+	Workload string `json:"workload,omitempty"`
 	// Documented is set if a weakness that the system documents has occurred, and explains the anomaly.
 	Documented bool `json:"documented,omitempty"`
 	// Class is "bug", "known bug" or "documented". It is "" in a history from another tool.

@@ -70,6 +70,8 @@ type Workload struct {
 	// Brief lists faults, such as "kill" or "disk:torn", of which only the beginning matters to this
 	// workload. By default they last only a moment, which leaves clients more time.
 	Brief []string
+	// Alone says why the workload cannot share a cluster with others, as a clause. It is "" for most.
+	Alone string
 
 	// The remaining fields are optional. They guide tests whose settings faultline chooses itself:
 	// simulated runs, hunts and the conformance suite.

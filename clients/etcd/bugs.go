@@ -20,7 +20,8 @@ func transactionBugs() []clients.Risk {
 	// The members' revisions differ from then on, so any later request can show a difference.
 	refused := clients.Risk{
 		Reference: "etcd-io/etcd#18667", Affected: "..3.7.0", Needs: cause.RefusedRevision,
-		Anomalies: "aborted-read revision-conflict diverged digest-mismatch replica-mismatch changed-state",
+		Anomalies:  divergence + " aborted-read changed-state",
+		Workaround: "watch:without=mixed-transactions api:skip=Txn " + dataapi.BesideOption + "=false",
 		Text: "A transaction that writes, and reads at a compacted or future revision, fails at its client's " +
 			"member, but the other members apply its writes (etcd-io/etcd#18667). The workload watch avoids this " +
 			"with --opt without=mixed-transactions, and the workload api with --opt skip=Txn.",
@@ -114,6 +115,7 @@ func watchBugs() []clients.Risk {
 		},
 		{
 			Reference: "etcd-late-prev-kv", Anomalies: "wrong-event", Quote: "without the previous value",
+			Workaround: "watch:without=previous",
 			Text: "etcd can send a new watcher's first events before it has noted the request for prev_kv. " +
 				"--opt without=previous avoids this.",
 		},
@@ -125,6 +127,7 @@ func leaseBugs() []clients.Risk {
 		{
 			// The bug is in the Go client, so the version of the servers does not matter.
 			Reference: "etcd-io/etcd#22387", Anomalies: "dead-leader", Options: "campaign=plain",
+			Workaround: "campaign=checked",
 			Text: "Campaign can elect a candidate whose lease has ended (etcd-io/etcd#22387). " +
 				"--opt campaign=checked avoids this.",
 		},

@@ -79,6 +79,7 @@ func lossBugs() []clients.Risk {
 			Anomalies: losses, Options: fmt.Sprint("fsync=always io-threads=", threads), Needs: cause.Crash,
 			Text: "With io-threads, Redis acknowledges some writes before they are in the append-only file, " +
 				"even with appendfsync always. io-threads=1 avoids this.",
+			Workaround: "io-threads=1",
 		})
 	}
 	return all

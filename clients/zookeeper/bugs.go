@@ -60,7 +60,7 @@ func dataBugs() []clients.Risk {
 	gapInQuorumRead.Options = "reads=quorum"
 	return []clients.Risk{
 		{
-			Reference: "ZOOKEEPER-1675", Anomalies: "stale-read",
+			Reference: "ZOOKEEPER-1675", Workaround: "reads=quorum", Anomalies: "stale-read",
 			Options: "reads=sync", Needs: cause.OtherServer + " " + cause.RecentValue,
 			Text: "At the leader, sync does not wait for the writes that followers have already applied. " +
 				"So a read after it can miss a write of the last milliseconds (ZOOKEEPER-1675). " +
@@ -79,6 +79,7 @@ func dataBugs() []clients.Risk {
 			Quote: "to live, so it had to last", // a value without a TTL is in no such znode
 			Text: "The leader lists the expired znodes, and then deletes them without looking at their times again. " +
 				"So it can delete a znode that a client has just modified. --opt ttl-znode=fresh avoids this.",
+			Workaround: "ttl-znode=fresh",
 		},
 	}
 }

@@ -148,6 +148,25 @@ func served() []string {
 
 // files lists the files of a run that may be served, relative to the run's folder.
 func (s *Server) files(run string) ([]string, error) {
+	files, err := s.filesIn(run)
+	workloads, _ := fs.ReadDir(rundir.FS(s.root), path.Join(run, rundir.WorkloadsDir)) // most runs have only one
+	for _, w := range workloads[:min(len(workloads), maxWorkloads)] {
+		dir := path.Join(rundir.WorkloadsDir, w.Name())
+		own, _ := s.filesIn(path.Join(run, dir)) // a folder that cannot be read has none
+		for _, name := range own {
+			if name = path.Join(dir, name); allowed(name) {
+				files = append(files, name)
+			}
+		}
+	}
+	return files, err
+}
+
+// maxWorkloads is more than faultline has.
+const maxWorkloads = 50
+
+// filesIn is like files for a run with one workload.
+func (s *Server) filesIn(run string) ([]string, error) {
 	var files []string
 	for _, name := range served() {
 		if _, err := s.root.Stat(path.Join(run, name)); err == nil {
@@ -168,9 +187,12 @@ func allowed(file string) bool {
 		return false
 	}
 	parts := strings.Split(file, "/")
+	if len(parts) > 2 && parts[0] == rundir.WorkloadsDir && plainName(parts[1]) { // one workload of a run with several
+		parts = parts[2:]
+	}
 	switch len(parts) {
 	case 1:
-		return slices.Contains(served(), file)
+		return slices.Contains(served(), parts[0])
 	case 3:
 		return parts[0] == rundir.NodesDir && plainName(parts[1]) && plainName(parts[2]) && strings.HasSuffix(parts[2], ".log")
 	}

@@ -47,6 +47,7 @@ func Workload() workloads.Workload {
 			return []checker.Checker{check.New()}
 		},
 		Ignores: []string{"reads"},
+		Alone:   "its requests can crash a server, and some of its steps reload all data",
 	}
 }
 

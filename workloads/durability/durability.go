@@ -51,6 +51,7 @@ func Workload() workloads.Workload {
 		Check:       func(checker.Promise, checker.Budget) []checker.Checker { return []checker.Checker{check.New()} },
 		Nemesis:     powerCut,
 		Brief:       []string{powerCut, "disk:torn", "kill"},
+		Alone:       "it needs a single node, and cuts its power so often that other clients could not work",
 		Ignores:     []string{"reads"},
 		Conformance: map[string]string{"nemesis": powerCut, "time": "8s"},
 

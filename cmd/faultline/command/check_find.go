@@ -32,7 +32,9 @@ func findHistories(args []string, join bool) (paths []string, err error) {
 		case err != nil:
 		case fi.Mode()&fs.ModeNamedPipe != 0:
 			err = fmt.Errorf("%s is a pipe, not a regular file; send it to standard input and give - instead", arg)
-		case !fi.IsDir() || isRunFolder(arg):
+		case !fi.IsDir():
+		case isRunFolder(arg):
+			found, err = runsIn(arg)
 		case join:
 			found, err = filesIn(arg)
 		default:
@@ -51,6 +53,22 @@ func findHistories(args []string, join bool) (paths []string, err error) {
 func isRunFolder(dir string) bool {
 	_, err := rundir.Open(dir)
 	return err == nil
+}
+
+// runsIn returns a run's folder, or those of its workloads if it has several.
+func runsIn(dir string) (paths []string, _ error) {
+	folder, err := rundir.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	if t, unread := folder.Test(); unread != nil || !t.Several() {
+		return []string{dir}, nil //nolint:nilerr // the check reports an unreadable run
+	}
+	all, err := folder.Workloads()
+	for _, own := range all {
+		paths = append(paths, own.Path)
+	}
+	return paths, err
 }
 
 // filesIn returns the files of a folder, except hidden ones.

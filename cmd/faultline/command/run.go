@@ -72,6 +72,7 @@ under partitions and kills; that needs neither Docker nor root.`,
   faultline run --bug stale-read
   faultline run --system etcd --on docker --nemesis partition,kill,pause --time 30s
   faultline run --system etcd --on docker --nemesis partition --opt reads=serializable
+  faultline run --system etcd --workload register,lock,cache --opt lock:ttl=2s
   faultline run --system ./mystore.yaml         your own store, see 'faultline init'
   faultline run --on sim --seeds 1..1000 --keep-going --shard 2/4 --json    see 'faultline merge'
   faultline run --on sim --seeds 1.. --for 8h

@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/checker/model"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/reports/serve"
 	"github.com/faultline-dev/faultline/rundir"
@@ -68,7 +70,23 @@ func recheck(ctx context.Context, run *rundir.Folder, modelName, engine string) 
 	if err != nil {
 		return rundir.Results{}, err
 	}
+	if t, err := run.Test(); err == nil && t.Several() {
+		return combine(t, out)
+	}
 	return rundir.DecodeResults(out)
+}
+
+// combine returns the results of a run with several workloads. out has those of each, one after the other.
+func combine(t rundir.Test, out []byte) (rundir.Results, error) {
+	var all []rundir.Results
+	for d := json.NewDecoder(bytes.NewReader(out)); len(all) == 0 || d.More(); {
+		var own rundir.Results
+		if err := d.Decode(&own); err != nil {
+			return own, err
+		}
+		all = append(all, own)
+	}
+	return judge.Combine(t, all), nil
 }
 
 // rewrite writes a run's reports with `faultline report`.

@@ -20,6 +20,8 @@ type Run struct {
 	Nodes   int
 	// Failovers has the times of the fail-overs. It is nil, rather than empty, if the logs cannot tell.
 	Failovers []time.Duration
+	// Elsewhere has the FirstEvents of the other workloads on the cluster.
+	Elsewhere map[string]time.Duration
 
 	index *index
 }

@@ -79,10 +79,13 @@ func (c Case) event(name string) string {
 // firstOperation says when an operation first showed an event. It returns "" if none did before the case ended.
 func (c Case) firstOperation(event, what string) string {
 	op, found := c.index.firstEvent()[event]
-	if !found || c.History.Invoke(op) > c.to {
-		return ""
+	if found && c.History.Invoke(op) <= c.to {
+		return what + " at " + checker.At(c.History.Invoke(op))
 	}
-	return what + " at " + checker.At(c.History.Invoke(op))
+	if at, elsewhere := c.Elsewhere[event]; elsewhere && at <= c.to {
+		return what + " at " + checker.At(at) + ", in another workload"
+	}
+	return ""
 }
 
 // secondRestart describes a fault during the case that restarted nodes after an earlier one had done so.

@@ -110,6 +110,15 @@ func indexEvents(h *history.History) map[string]int {
 	return first
 }
 
+// FirstEvents returns when an operation has first shown each event that only operations show.
+func FirstEvents(h *history.History) map[string]time.Duration {
+	times := map[string]time.Duration{}
+	for event, op := range indexEvents(h) {
+		times[event] = h.Invoke(op)
+	}
+	return times
+}
+
 // eventsOf returns the events that an operation shows.
 func eventsOf(h *history.History, op int) (events []string) {
 	failed := h.Type(op) == history.Fail

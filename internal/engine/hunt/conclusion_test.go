@@ -72,7 +72,7 @@ func TestAHuntBeginsWithTheMainFaults(t *testing.T) {
 	for _, system := range []string{"etcd", "zookeeper", "redis"} {
 		s := examined(t, spec.Test{System: system, Seed: 1}, hunt.Options{}, 1, func(j job.Job) string {
 			for _, fault := range []string{"partition", "kill", "pause"} {
-				if !hasFault(j, fault) || j.Test().Time > 45*time.Second {
+				if !hasFault(j, fault) || j.Test().Time > time.Minute {
 					t.Errorf("%s: the first run lacks %s, or is long: %v", system, fault, j.Given().Args())
 				}
 			}

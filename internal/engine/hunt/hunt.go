@@ -61,7 +61,7 @@ const (
 	StageRequests = "requests"
 )
 
-// crashShare is the part of a hunt's time for crash states. Live runs look for more kinds of bugs.
+// crashShare is the greatest part of a hunt's time for crash states. Live runs look for more kinds of bugs.
 const crashShare = 4
 
 // hunt is the state of Run.
@@ -206,7 +206,7 @@ func (h *hunt) stages(ctx context.Context) error {
 		if err := runs.Run(ctx, h.core.For-crashesLeft); err != nil {
 			return err
 		}
-		if err := h.searchCrashes(ctx, crashesLeft); err != nil {
+		if err := h.searchCrashesInHalves(ctx, crashesLeft); err != nil {
 			return err
 		}
 	}
@@ -232,6 +232,15 @@ func (h *hunt) skipsCrashes() string {
 		return "they test the server rather than the client program"
 	}
 	return ""
+}
+
+// searchCrashesInHalves tries crash states for half of their time, and for the rest only if they have shown a new bug.
+func (h *hunt) searchCrashesInHalves(ctx context.Context, lasts time.Duration) error {
+	before := len(h.record.All())
+	if err := h.searchCrashes(ctx, lasts/2); err != nil || len(h.record.All()) == before || h.noCrashes != "" {
+		return err
+	}
+	return h.searchCrashes(ctx, lasts/2)
 }
 
 // searchCrashes tries crash states for some time.

@@ -34,6 +34,9 @@ const markup = "<script>alert(1)</script>"
 // noVerdict stands for the anomalies of a run that is unknown.
 const noVerdict = "?"
 
+// nothingSucceeds stands for those of a run in which all operations fail.
+const nothingSucceeds = "!"
+
 // unprivileged is an image with which runs with disk faults are refused.
 const unprivileged = "unprivileged"
 
@@ -43,7 +46,8 @@ func onDisk(s nemesis.Step) bool {
 }
 
 // pretend hunts for a number of runs without nodes. anomaly says what the run of a job shows: "", names, or
-// names and a line of the log, separated by a colon. A name may end with a slash and a form.
+// names and a line of the log, separated by a colon. A name may end with a slash and a form. After a workload
+// and "=", only that workload shows them.
 func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs int, anomaly func(job.Job) string) (hunt.Summary, error) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
@@ -61,38 +65,25 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 		if err != nil {
 			return runner.Outcome{}, err
 		}
-		record, results := j.Record(), judge.Unchecked(j.Record(), errors.New("pretended"))
-		record.Calls = []rundir.Calls{{Op: "write", Path: "log", Count: 900}, {Op: "rename", Path: "snap.*", Count: 3}, {Op: "delete", Path: markup, Count: 30}}
-		if !j.Environment().Images || j.Test().Image == unprivileged {
-			record.Calls = nil
+		shown := anomaly(j)
+		if !j.Several() {
+			return store(f, j, shown, runs)
 		}
-		results.Verdict, results.Error, results.Ops.OK = checker.Valid, "", 100
-		names, explain, _ := strings.Cut(anomaly(j), ":")
-		if names == noVerdict {
-			results.Verdict, names = checker.Unknown, ""
-		}
-		for name := range strings.FieldsSeq(names) {
-			a := checker.Anomaly{Explain: explain + markup}
-			if a.Name, a.Form, _ = strings.Cut(name, "/"); name == "no-recovery" {
-				a.LogLine = explain[strings.LastIndex(explain, "\n")+1:]
+		var all []rundir.Results
+		for _, m := range j.Members() {
+			own, err := f.CreateFor(m.Test().Workload)
+			if err != nil {
+				return runner.Outcome{}, err
 			}
-			results.Verdict, results.Anomalies = checker.Invalid, append(results.Anomalies, rundir.Anomaly{Anomaly: a})
+			o, err := store(own, m, shown, runs)
+			if err != nil {
+				return o, err
+			}
+			all = append(all, o.Results)
 		}
-		plan, _ := j.Plan()
-		j.About().Explain(&results, injected(j), []time.Duration{time.Second}) // each run has a fail-over
-		for i, s := range plan.Steps {
-			trap, _ := s.When.Trap()
-			plan.Steps[i].Done = &nemesis.Report{Bit: true, Event: trap.Path}
-		}
-		log, err := f.NodeLog("n1", "server.log")
-		if err != nil {
-			return runner.Outcome{}, err
-		}
-		fmt.Fprintf(log, "run %d has started\n%s\n", runs, explain)
-		if err := log.Close(); err != nil {
-			return runner.Outcome{}, err
-		}
-		return runner.Outcome{Results: results, Folder: f.Path}, errors.Join(f.WriteTest(record), f.WritePlan(plan), f.WriteResults(results))
+		o, err := store(f, j, "", runs)
+		o.Results = judge.Combine(j.Record(), all)
+		return o, err
 	}
 	parts := spec.Parts{Systems: lab.Systems, Workloads: lab.Workloads, Faults: lab.Faults, Environments: lab.Environments}
 	shrink := func(context.Context, string, runner.Outcome, job.Job, time.Duration) (string, error) {
@@ -101,6 +92,48 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 	o.Shrink = cmp.Or(o.Shrink, -1)
 	o.Stage = hunt.StageRuns // crash states would start real nodes
 	return hunt.Run(ctx, search.Lab{Parts: parts, Session: runner.Session{Folder: folder}, Perform: perform, Shrink: shrink}, test, o)
+}
+
+// store writes the folder of a pretended run.
+func store(f *rundir.Folder, j job.Job, shown string, runs int) (runner.Outcome, error) {
+	record, results := j.Record(), judge.Unchecked(j.Record(), errors.New("pretended"))
+	record.Calls = []rundir.Calls{{Op: "write", Path: "log", Count: 900}, {Op: "rename", Path: "snap.*", Count: 3}, {Op: "delete", Path: markup, Count: 30}}
+	if !j.Environment().Images || j.Test().Image == unprivileged {
+		record.Calls = nil
+	}
+	results.Verdict, results.Error, results.Ops.OK = checker.Valid, "", 100
+	names, explain, _ := strings.Cut(shown, ":")
+	if workload, own, limited := strings.Cut(names, "="); limited {
+		names = map[string]string{workload: own}[j.Test().Workload]
+	}
+	if names == nothingSucceeds {
+		results.Ops.Total, results.Ops.OK, names = 100, 0, noVerdict
+	}
+	if names == noVerdict {
+		results.Verdict, names = checker.Unknown, ""
+	}
+	for name := range strings.FieldsSeq(names) {
+		a := checker.Anomaly{Explain: explain + markup}
+		if a.Name, a.Form, _ = strings.Cut(name, "/"); name == "no-recovery" {
+			a.LogLine = explain[strings.LastIndex(explain, "\n")+1:]
+		}
+		results.Verdict, results.Anomalies = checker.Invalid, append(results.Anomalies, rundir.Anomaly{Anomaly: a})
+	}
+	plan, _ := j.Plan()
+	j.About().Explain(&results, injected(j), []time.Duration{time.Second}) // each run has a fail-over
+	for i, s := range plan.Steps {
+		trap, _ := s.When.Trap()
+		plan.Steps[i].Done = &nemesis.Report{Bit: true, Event: trap.Path}
+	}
+	log, err := f.NodeLog("n1", "server.log")
+	if err != nil {
+		return runner.Outcome{}, err
+	}
+	fmt.Fprintf(log, "run %d has started\n%s\n", runs, explain)
+	if err := log.Close(); err != nil {
+		return runner.Outcome{}, err
+	}
+	return runner.Outcome{Results: results, Folder: f.Path}, errors.Join(f.WriteTest(record), f.WritePlan(plan), f.WriteResults(results))
 }
 
 // injected returns a history in which all faults of a job take effect. Its operations are the triggers
@@ -133,10 +166,11 @@ func TestKeepsToThePromise(t *testing.T) {
 	t.Parallel()
 	s := examined(t, spec.Test{System: "zookeeper", Seed: 1}, hunt.Options{}, 30, func(j job.Job) string {
 		_, values := j.System()
-		w := j.Test().Workload
-		stale := w == "register" && values["reads"] != "sync" && j.Test().Options["level"] != "promised"
+		register, registers := memberOf(j, "register")
+		stale := registers && values["reads"] == "local" && register.Test().Options["level"] != "promised"
+		_, fragile := memberOf(j, "cache-aside")
 		outside := has(j, func(s nemesis.Step) bool { return s.Fault == "clock" || s.Arg == "bitflip" })
-		if w == "cache-aside" || stale || outside {
+		if fragile || stale || outside {
 			t.Errorf("ZooKeeper promises nothing for %v", j.Given().Args())
 		}
 		return ""

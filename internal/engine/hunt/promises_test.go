@@ -29,7 +29,7 @@ func planned(t *testing.T, test spec.Test, runs int) (jobs []job.Job, s hunt.Sum
 
 func faultless(j job.Job) bool { return !has(j, func(nemesis.Step) bool { return true }) }
 
-func TestEachWorkloadBeginsWithTheStrongestPromise(t *testing.T) {
+func TestAHuntBeginsWithTheStrongestPromise(t *testing.T) {
 	t.Parallel()
 	for system, strongest := range map[string]map[string]string{
 		"postgres":  {"synchronous-commit": "on", "reads": "primary"},
@@ -37,47 +37,28 @@ func TestEachWorkloadBeginsWithTheStrongestPromise(t *testing.T) {
 		"cassandra": {"sync": "batch"},
 		"nats":      {"sync": "always"},
 	} {
-		jobs, s := planned(t, spec.Test{System: system, Seed: 1}, 28)
-		introduced := map[string]bool{}
-		for i := 0; i < len(jobs) && !introduced[jobs[i].Test().Workload]; i += 2 {
-			test := jobs[i].Test()
-			_, values := jobs[i].System()
-			introduced[test.Workload] = true
+		_, err := pretend(t, t.TempDir(), spec.Test{System: system, Seed: 1}, hunt.Options{}, 1, func(j job.Job) string {
+			_, values := j.System()
 			for name, want := range strongest {
 				if values[name] != want {
-					t.Errorf("%s: expected %s=%s in %v", system, name, want, test.Args())
+					t.Errorf("%s: expected %s=%s in %v", system, name, want, j.Test().Args())
 				}
 			}
-			if !faultless(jobs[i]) || test.Rate != spec.NoLimit || values["mode"] == "patroni" && !values.Bool("synchronous") {
-				t.Errorf("%s: expected full speed, durability and no faults in %v", system, test.Args())
-			}
-			if !slices.ContainsFunc(s.Promises, func(p random.Promise) bool { return p.Workload != "" && !introduced[p.Workload] }) {
-				introduced = nil
-				break
-			}
-		}
-		if introduced != nil {
-			t.Errorf("%s: every other run should introduce a workload, but only %v were", system, introduced)
+			return ""
+		})
+		if err != nil {
+			t.Error(err)
 		}
 	}
 }
 
-func TestFreshRegistersLastUntilACompareAndSet(t *testing.T) {
+func TestRunsWithoutFaultsComeLaterAndUseFreshKeys(t *testing.T) {
 	t.Parallel()
-	jobs, _ := planned(t, spec.Test{System: "postgres", Workload: "register", Seed: 1}, 1)
-	if o := jobs[0].Test().Options; o["ops-per-key"] != "30" {
-		t.Errorf("got %v", o)
-	}
-}
-
-func TestIntroductionsTakeTheTurnsOfFreshRuns(t *testing.T) {
-	t.Parallel()
-	jobs, _ := planned(t, spec.Test{System: "postgres", Seed: 1}, 16)
-	for i := 1; i < len(jobs); i += 2 { // those between the introductions
-		const freshKeys, introduced = 5, 2
-		if test := jobs[i].Test(); i > 2*introduced && faultless(jobs[i]) && test.Keys == freshKeys {
-			t.Errorf("run %d repeats the shape of the introductions: %v", i+1, test.Args())
-		}
+	jobs, _ := planned(t, spec.Test{System: "postgres", Workload: "register", Seed: 1}, 24)
+	first := slices.IndexFunc(jobs, faultless)
+	fresh := slices.ContainsFunc(jobs, func(j job.Job) bool { return j.Test().Options["ops-per-key"] == "30" })
+	if first < 4 || !fresh {
+		t.Errorf("the first run without faults is number %d; one has fresh keys: %t", first+1, fresh)
 	}
 }
 
@@ -89,8 +70,11 @@ func TestEveryPromiseGetsItsTurn(t *testing.T) {
 			t.Errorf("not tested: %+v", p)
 		}
 	}
-	if o := jobs[0].Test().Options; o["isolation"] != "serializable" || o["writes-per-key"] != "4" {
-		t.Errorf("the first run is not serializable on fresh keys: %v", o)
+	if !slices.ContainsFunc(jobs, func(j job.Job) bool {
+		o := j.Test().Options
+		return o["isolation"] == "serializable" && o["writes-per-key"] == "4"
+	}) {
+		t.Error("no run is serializable on fresh keys")
 	}
 	for what, fits := range map[string]func(job.Job) bool{
 		"hot keys":        func(j job.Job) bool { return faultless(j) && j.Test().Keys == 2 && j.Test().Rate == spec.NoLimit },
@@ -165,12 +149,13 @@ func TestSlotsMoveInRedisCluster(t *testing.T) {
 	}
 }
 
-func TestTheWorkloadAPIComesFirstWithReplicas(t *testing.T) {
+func TestTheWorkloadAPIBeginsWithReplicasAndWithoutFaults(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(3) {
-		jobs, _ := planned(t, spec.Test{System: "redis", Seed: seed}, 1)
-		if test := jobs[0].Test(); test.Workload != "api" || test.Nodes < 3 || !faultless(jobs[0]) {
-			t.Errorf("the first run is %v", test.Args())
+		jobs, _ := planned(t, spec.Test{System: "redis", Seed: seed}, 6)
+		first := slices.IndexFunc(jobs, func(j job.Job) bool { return j.Test().Workload == "api" })
+		if first < 0 || jobs[first].Test().Nodes < 3 || !faultless(jobs[first]) {
+			t.Errorf("the first run of api is number %d: %v", first+1, jobs[max(0, first)].Test().Args())
 		}
 	}
 }

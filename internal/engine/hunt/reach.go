@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/engine/search/crash"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
@@ -100,12 +99,12 @@ func (s Summary) untested() (lines []string) {
 	}
 	var gaps []string
 	var workloads []string
-	for _, p := range s.Promises {
-		tested := func(r random.Tried) bool { return r.Workload == p.Workload && r.Outcome != checker.Unknown.String() }
-		if p.Workload != "" && !slices.ContainsFunc(s.Runs, tested) && !slices.Contains(workloads, p.Workload) {
-			workloads = append(workloads, p.Workload)
+	for _, c := range s.Coverage {
+		if c.Runs == 0 && c.Dropped == "" {
+			workloads = append(workloads, c.Workload)
 		}
 	}
+	lines = append(lines, s.droppedWorkloads()...)
 	if len(workloads) > 0 {
 		gaps = append(gaps, "the workloads "+phrase.List(workloads))
 	}

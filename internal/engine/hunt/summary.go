@@ -55,6 +55,8 @@ type Summary struct {
 	Excused []random.Excuse `json:"excused,omitempty"`
 	// Spared lists the services of a Compose file on which no fault took effect.
 	Spared []string `json:"spared,omitempty"`
+	// Coverage says under which faults each workload has had a verdict.
+	Coverage []random.Coverage `json:"coverage,omitempty"`
 	// Promises lists what the system promises, whether it was tested or not.
 	Promises []random.Promise `json:"promises,omitempty"`
 
@@ -83,6 +85,9 @@ func (st *state) summary(dir string) Summary {
 		Promises: st.runs.Promises(), Paths: st.runs.Paths(), Points: st.runs.Points(), Operations: st.operations,
 	}
 	s.Verdict = s.Conclusion.Verdict
+	if st.program == nil { // its table of situations says more
+		s.Coverage = st.runs.Coverage(r.Required())
+	}
 	s.Runs, s.Outcomes = st.runs.Runs(dir)
 	s.Working = st.runs.Worked().Seconds() / max(1, s.Searched.Seconds())
 	for _, f := range findings {

@@ -17,6 +17,9 @@ import (
 // textWidth is the width of paragraphs, as in the report of a run.
 const textWidth = 92
 
+// commandsShown is more than a finding has once its requests are shrunk.
+const commandsShown = 12
+
 // WriteText writes the summary for a terminal.
 func (s Summary) WriteText(w io.Writer) error {
 	v := s.view()
@@ -26,6 +29,7 @@ func (s Summary) WriteText(w io.Writer) error {
 		blocks = append(blocks, f.lines())
 	}
 	blocks = append(blocks, v.documented()...)
+	blocks = append(blocks, s.CoverageTable().lines())
 	var end []string
 	for _, sentence := range v.Untested {
 		end = append(end, phrase.Wrap(sentence, textWidth)...)
@@ -133,7 +137,11 @@ func (f shownFinding) NeverRepeated() bool {
 
 func (f shownFinding) runLines() []string {
 	lines := paragraph(f.Sentence())
-	for _, command := range f.Commands {
+	for i, command := range f.Commands {
+		if i == commandsShown {
+			lines = append(lines, fmt.Sprintf("       … and %d more lines in the report", len(f.Commands)-i))
+			break
+		}
 		lines = append(lines, "       "+plain.Clip(command, textWidth))
 	}
 	var texts []string

@@ -27,6 +27,10 @@ type Job struct {
 	setting
 	schedule
 
+	// beside has the workloads that run at the same time. listed is nil unless they get verdicts too.
+	beside []setting
+	listed *several
+
 	parts  spec.Parts
 	given  spec.Test // the test before defaults and random choices were added
 	bugDoc string
@@ -50,7 +54,7 @@ type Job struct {
 
 // Test returns the test with all random choices and defaults.
 func (j Job) Test() spec.Test {
-	t := j.test.Clone()
+	t := j.asListed()
 	t.System, t.Time = cmp.Or(j.file, t.System), j.time
 	t.Concurrency, t.CheckMemory = strconv.Itoa(j.workers), strconv.FormatInt(j.budget.Memory, 10)
 	if t.Nemesis = cmp.Or(strings.Join(j.nemesis, ","), "none"); t.Plan != "" {
@@ -64,7 +68,7 @@ func (j Job) Given() spec.Test { return j.given.Clone() }
 
 // Record returns the settings as test.json stores them. The runner adds what it observes.
 func (j Job) Record() rundir.Test {
-	t := j.test
+	t := j.asListed()
 	r := rundir.Test{
 		System: t.System, SystemFile: j.file, Version: t.Version, Image: t.Image, Bug: t.Bug, BugDoc: j.bugDoc, Workload: t.Workload,
 		Nemesis: slices.Clone(j.nemesis), Drawn: slices.Clone(j.drawn), On: t.On, Seed: t.Seed, Time: j.time, Interval: t.Interval,
@@ -185,9 +189,14 @@ func (j Job) Setup(w *workloads.Instance) clients.Setup {
 	s := clients.Setup{
 		System: j.system, Options: maps.Clone(j.sysOpts), Version: t.Version, Image: t.Image, Bug: t.Bug, Nodes: slices.Clone(j.nodes), Seed: t.Seed,
 		Addresses: t.Addresses, Access: spec.Subset(j.on.Options, t.Options), Params: map[string]string{}, Target: t.Target, Faults: j.plan.Faults(),
-		// The clocks must stay within the difference that the workload allows until the end of the run.
-		Drift: float64(w.Promise.Clocks) / float64(2*(j.time+aroundTime)),
 	}
+	clocks := w.Promise.Clocks
+	if j.beside != nil {
+		demands, _ := j.Demands() // Resolve has checked them
+		clocks = demands.Clocks
+	}
+	// The clocks must stay within the difference that the workloads allow until the end of the run.
+	s.Drift = float64(clocks) / float64(2*(j.time+aroundTime))
 	for _, o := range j.on.Params {
 		if v, given := t.Options[o.Name]; given {
 			s.Params[o.Name] = v

@@ -3,6 +3,7 @@ package job
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -52,15 +53,18 @@ func resolve(parts spec.Parts, given spec.Test, bugSettings bool) (Job, error) {
 			t = exposing(bug, t, swarm.Varies(parts, t))
 		}
 	}
+	if t, j.listed, err = split(parts, t); err != nil {
+		return Job{}, err
+	}
 	if swarm.Varies(parts, t) {
 		t = swarm.Shape(parts, withClientDefaults(t))
 	}
-	s, t, err := choose(parts, spec.WithDefaults(withClientDefaults(t)), given.Nodes)
+	s, t, err := choose(parts, unqualified(spec.WithDefaults(withClientDefaults(t))), given.Nodes)
 	if err != nil {
 		return Job{}, err
 	}
 	s.file = file
-	random := swarm.Subject{System: s.system, Workload: s.workload, Params: s.on.Params, Faults: drawable(parts.Faults)}
+	random := swarm.Subject{System: s.system, Workload: s.forSeeds(), Params: s.on.Params, Faults: drawable(parts.Faults)}
 	if swarm.IsOutside(t) {
 		if !s.on.Simulated {
 			return Job{}, fmt.Errorf("--opt model=%s needs --on sim", spec.ModelOutside)
@@ -68,7 +72,10 @@ func resolve(parts spec.Parts, given spec.Test, bugSettings bool) (Job, error) {
 		t, j.explained = random.Outside(t, given.Nemesis == "")
 	}
 	if !s.on.Simulated && t.Options[spec.VaryOption] == "true" {
+		var ofOthers []string
 		t, j.drawn = random.Tunings(t, s.has)
+		t, ofOthers = s.tuneOthers(t)
+		j.drawn = append(j.drawn, ofOthers...)
 	}
 	t = s.withFittingRecipe(s.withDefaults(t))
 	if s.found != nil {
@@ -86,12 +93,18 @@ func resolve(parts spec.Parts, given spec.Test, bugSettings bool) (Job, error) {
 		return Job{}, err
 	}
 	j.faults = j.fittedFaults()
-	w, err := j.Workload()
+	if j.beside, err = j.otherSettings(parts.Environments); err != nil {
+		return Job{}, err
+	}
+	demands, err := j.Demands()
 	if err != nil {
 		return Job{}, err
 	}
-	if j.schedule, err = j.planFaults(given, w.Lease, w.Behind); err != nil {
+	if j.schedule, err = j.planFaults(given, demands.Lease, demands.Behind); err != nil {
 		return Job{}, err
+	}
+	if j.beside != nil && j.plan.NeedsRequests() {
+		return Job{}, errors.New("--plan: scenarios and faults at requests need a run with one workload")
 	}
 	if _, err := j.Upgrades(); err != nil {
 		return Job{}, err
@@ -156,8 +169,9 @@ func newSetting(sub subject, t spec.Test, environments []clients.Environment) (s
 	if s.workers, err = spec.Workers(t.Concurrency, len(s.serving())); err != nil {
 		return s, fmt.Errorf("--concurrency %s: %w", t.Concurrency, err)
 	}
-	s.budget.Memory, _ = options.ParseSize(t.CheckMemory) // validated above
-	_, others := nemesis.Split(t.Options)                 // the options of faults are resolved together with the faults
+	s.budget.Memory, _ = options.ParseSize(t.CheckMemory)                                     // validated above
+	_, others := nemesis.Split(t.Options)                                                     // the options of faults are resolved together with the faults
+	maps.DeleteFunc(others, func(name, _ string) bool { return strings.Contains(name, ":") }) // see otherSettings
 	hasLevels := s.workload.Data != "" || s.workload.Name == "cache-aside"
 	isLevel := func(o options.Option) bool { return o.Name == "level" }
 	if hasLevels && slices.ContainsFunc(s.system.Options, isLevel) {
@@ -181,6 +195,9 @@ func newSetting(sub subject, t spec.Test, environments []clients.Environment) (s
 	for _, o := range s.system.Options {
 		if err := s.has(t, o); err != nil && t.Options[o.Name] != "" {
 			return s, fmt.Errorf("--opt %s: %w", o.Name, err)
+		}
+		if o.Name == options.ValueSize && !o.Affects(s.workload.Name) { // it is meant for another workload of the run
+			s.sysOpts[o.Name] = o.Default
 		}
 	}
 	if s.own.Bool("reuse") && !s.on.Images {

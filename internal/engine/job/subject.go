@@ -23,6 +23,7 @@ type subject struct {
 	system   clients.System
 	file     string // path of the system file as the user gave it, if any
 	workload workloads.Workload
+	others   []workloads.Workload // they run at the same time
 	on       clients.Environment
 	found    []string // names of the nodes of --target, or of a Compose file
 	faults   []nemesis.Fault
@@ -66,6 +67,9 @@ func choose(p spec.Parts, t spec.Test, nodes int) (s subject, _ spec.Test, err e
 		return s, t, err
 	}
 	if s.workload, err = p.Workload(t.Workload); err != nil {
+		return s, t, err
+	}
+	if s, err = s.withOthers(p, t); err != nil {
 		return s, t, err
 	}
 	if s.on, err = environment(p, t, s.system); err != nil {
@@ -164,12 +168,14 @@ func (s subject) accepts(t spec.Test) error {
 
 // has returns an error if the nodes of t cannot be given a value for the option o.
 func (s subject) has(t spec.Test, o options.Option) error {
+	all := s.workloads()
+	spared := slices.DeleteFunc(slices.Clone(all), func(w workloads.Workload) bool { return o.Affects(w.Name) })
 	switch {
 	case o.Server && (s.on.Addressed || t.Target != ""):
 		return errors.New("the nodes are already running; omit the option, and change their configuration yourself")
-	case o.Name == dataapi.BesideOption && !o.Affects(s.workload.Name):
-		return fmt.Errorf("its requests could disturb the workload %s; omit the option", s.workload.Name)
-	case o.Name == options.ValueSize && !o.Affects(s.workload.Name):
+	case o.Name == dataapi.BesideOption && len(spared) > 0:
+		return fmt.Errorf("its requests could disturb the workload %s; omit the option", spared[0].Name)
+	case o.Name == options.ValueSize && len(spared) == len(all):
 		return fmt.Errorf("%s does not pad the values of the workload %s; omit the option, or use one of %s", s.system.Name, s.workload.Name, strings.Join(o.Only, ", "))
 	case release.Before(t.Version, o.Since):
 		return fmt.Errorf("%s has this setting only since version %s; omit the option", s.system.Name, o.Since)
@@ -177,14 +183,17 @@ func (s subject) has(t spec.Test, o options.Option) error {
 	return nil
 }
 
-// withDefaults returns t with the values that the system's options have for its workload. It leaves out
+// withDefaults returns t with the values that the system's options have for its workloads. It leaves out
 // those that the version in a user's image may lack.
 func (s subject) withDefaults(t spec.Test) spec.Test {
-	for _, o := range s.system.Options {
-		value, special := o.For[s.workload.Name]
-		if _, given := t.Options[o.Name]; special && !given && s.has(t, o) == nil && (o.Since == "" || t.Version != "") {
-			t = t.Clone()
-			t.Options[o.Name] = value
+	t = t.Clone()
+	for _, w := range s.workloads() {
+		for _, o := range s.system.Options {
+			value, special := o.For[w.Name]
+			_, given := t.Options[o.Name]
+			if special && !given && s.has(t, o) == nil && (o.Since == "" || t.Version != "") {
+				t.Options[o.Name] = value
+			}
 		}
 	}
 	return t

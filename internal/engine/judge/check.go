@@ -98,14 +98,20 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 		problems = append(problems, fmt.Sprintf("the logs of %s are missing or incomplete, so this run could have missed a panic or corruption", strings.Join(missing, ", ")))
 	}
 	if b := e.Test.Replays; b != nil && len(res.Anomalies) == 0 {
-		problems = append(problems, fmt.Sprintf("the recorded run was invalid, but another build of faultline (%s, commit %s) recorded it, and the same seed gives another history here; "+
-			"replay it with that build, or look at it with `faultline check` and `faultline report`", b.Version, b.Commit))
+		problems = append(problems, notRepeated(*b))
 	}
 	if len(problems) > 0 {
 		res.Verdict = checker.Merge(res.Verdict, checker.Unknown)
 		res.Reason = strings.Join(problems, "; ")
 	}
 	return res, err
+}
+
+// notRepeated says why the replay of an invalid simulated run of another build proves nothing.
+func notRepeated(by rundir.Build) string {
+	return fmt.Sprintf("the recorded run was invalid, but another build of faultline (%s, commit %s) recorded it, "+
+		"and the same seed gives another history here; replay it with that build, "+
+		"or look at it with `faultline check` and `faultline report`", by.Version, by.Commit)
 }
 
 // classified returns what is needed to give the anomalies of a run their classes.

@@ -19,23 +19,29 @@ func (r *run) startFaults(ctx context.Context, zero time.Duration, served func()
 	if len(r.Plan.Steps) == 0 && r.pool == nil {
 		return func() error { return nil }
 	}
-	lane := r.lane()
+	members := r.members()
+	lanes := make([]*history.Lane, len(members))
+	for i, m := range members {
+		lanes[i] = m.lane()
+	}
 	env := nemesis.Env{
 		Faults:  r.Faults,
 		Cluster: r.Cluster,
 		Leader:  r.leader,
 		Record: func(op history.Event) {
 			op.Process = history.Nemesis
-			r.active.see(op)
-			op = lane.Record(op)
-			r.clocks.see(op)
-			r.source.fault(op.Time)
+			for i, m := range members {
+				m.active.see(op)
+				op = lanes[i].Record(op)
+				m.clocks.see(op)
+				m.source.fault(op.Time)
+			}
 			r.programs.fault(op.Time)
 			if x := r.pool.interceptor(); x != nil {
 				x.Follow(op)
 			}
 		},
-		Workers:  &r.stall,
+		Workers:  stalls(members),
 		Served:   served,
 		Responds: r.responds,
 		Began:    zero,
@@ -66,8 +72,10 @@ func (r *run) startFaults(ctx context.Context, zero time.Duration, served func()
 	wait := r.Runtime.Go(func() {
 		executed, err := nemesis.Run(ctx, r.Runtime, r.Plan, env)
 		r.executed = executed
-		if r.Folder != nil {
-			err = errors.Join(err, r.Folder.WritePlan(executed))
+		for _, m := range members {
+			if m.Folder != nil {
+				err = errors.Join(err, m.Folder.WritePlan(executed))
+			}
 		}
 		failed = err
 	})

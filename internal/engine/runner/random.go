@@ -20,16 +20,18 @@ func (randomOperations) Requirements(*workloads.Instance) Requirements { return 
 // Perform implements Procedure. It runs the main phase, waits for the nodes to recover, and runs the final phase.
 func (randomOperations) Perform(ctx, mainCtx context.Context, h *Handle) error {
 	r := h.run
-	r.source.restart(r.paced())
-	r.addWorkers(r.Record.Concurrency)
+	for _, m := range r.members() {
+		m.source.restart(m.paced())
+		m.addWorkers(m.Record.Concurrency)
+	}
 	r.takeCalls(ctx) // those of the first start
 	r.enter(StageRun)
 	awaitFaults := r.startFaults(mainCtx, r.Runtime.Now()-r.now(), r.succeeded)
 	stopBeside := r.startBeside(mainCtx)
-	r.work(mainCtx)
+	r.each(func(m *run) { m.work(mainCtx) })
 	stopBeside()
 	if err := awaitFaults(); err != nil {
-		r.problems.add("a fault could not be injected or reverted: " + err.Error())
+		r.clusterProblems.add("a fault could not be injected or reverted: " + err.Error())
 	}
 	if err := context.Cause(ctx); err != nil {
 		if e := r.recorder.Err(); e != nil {
@@ -41,11 +43,13 @@ func (randomOperations) Perform(ctx, mainCtx context.Context, h *Handle) error {
 	r.reverted = r.Runtime.Now()
 	late, err := r.ready(ctx, r.settle(), false)
 	if err != nil && ctx.Err() == nil {
-		r.problems.add(fmt.Sprintf("not all nodes recovered after the last fault was reverted: %v", err))
+		r.clusterProblems.add(fmt.Sprintf("not all nodes recovered after the last fault was reverted: %v", err))
 	}
 	r.Record.Calls = r.takeCalls(ctx)
-	r.recover(mainCtx)
-	r.final(ctx)
+	r.each(func(m *run) {
+		m.recover(mainCtx)
+		m.final(ctx)
+	})
 	r.compareDigests(ctx)
 	if len(late) == 0 {
 		return nil
@@ -61,10 +65,13 @@ func (r *run) paced() generator.Generator {
 	return generator.MainInGroups(r.Record.Time, r.Record.Rate, together, r.Workload.Main)
 }
 
-// succeeded returns the number of successful operations so far.
-func (r *run) succeeded() int {
-	ok, _, _ := r.source.counts()
-	return ok
+// succeeded returns the number of successful operations so far, in all workloads.
+func (r *run) succeeded() (sum int) {
+	for _, m := range r.members() {
+		ok, _, _ := m.source.counts()
+		sum += ok
+	}
+	return sum
 }
 
 const (

@@ -38,14 +38,13 @@ func (r *run) restartLate(ctx context.Context, late []cluster.Node, since time.D
 	if ctx.Err() != nil {
 		return // the run was interrupted, so nothing is known about these nodes
 	}
-	lane := r.lane()
 	for _, f := range found {
 		f.Waited = r.Runtime.Now() - since
 		if !f.Back {
 			f.Closed = r.closed(ctx, f.Node)
 			f.Log = r.lastLines(ctx, f.Node)
 		}
-		lane.Record(f.Event())
+		r.recordForAll(f.Event())
 	}
 }
 

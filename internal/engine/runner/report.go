@@ -93,8 +93,10 @@ func Finish(ctx context.Context, w workloads.Workload, f *rundir.Folder, runErr 
 	}
 	r := run{Test: Test{
 		Record:   t,
-		Workload: &workloads.Instance{Workload: w}, Folder: f, Reproduce: shell.Join("faultline", "replay", f.Path),
+		Workload: &workloads.Instance{Workload: w}, Folder: f, Reproduce: replayCommand(f),
 		Warn: func(string) {},
 	}}
 	return r.report(ctx, runErr)
 }
+
+func replayCommand(f *rundir.Folder) string { return shell.Join("faultline", "replay", f.Path) }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime/debug"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -45,12 +46,21 @@ type run struct {
 	active    activeFaults
 	clocks    clocks
 	problems  problems
-	executed  nemesis.Plan    // the faults as executed, with their actual times
-	start     time.Duration   // Runtime.Now() at the start of the history
-	reached   bool            // the nodes could be reached
-	boot      atomic.Int64    // how long the nodes took to respond after the cluster was started
-	reverted  time.Duration   // when the last fault was reverted
-	kept      history.Builder // the history, if the run has no folder
+	// clusterProblems also concern the runs that this one leads.
+	clusterProblems problems
+	executed        nemesis.Plan    // the faults as executed, with their actual times
+	start           time.Duration   // Runtime.Now() at the start of the history
+	reached         bool            // the nodes could be reached
+	boot            atomic.Int64    // how long the nodes took to respond after the cluster was started
+	reverted        time.Duration   // when the last fault was reverted
+	kept            history.Builder // the history, if the run has no folder
+
+	// others are the runs of further workloads that this one leads. Each of them has it as leading.
+	others  []*run
+	leading *run
+	// shownSource is source, for the progress of the leading run.
+	shownSource atomic.Pointer[source]
+	inMemory    *history.History // what kept has built
 
 	sharesCluster bool           // the run uses a SharedCluster
 	earlierTime   *time.Duration // the time of the event that recordEarlierEvents is recording, or nil
@@ -88,6 +98,7 @@ func (r *run) progress() {
 	if r.source != nil {
 		r.source.watch(&s)
 	}
+	r.watchOthers(&s)
 	switch s.Stage {
 	case StageUp:
 		s.Milestone = live.Began
@@ -109,12 +120,8 @@ func (r *run) perform(ctx context.Context) (err error) {
 		down, cancel := r.Runtime.WithTimeout(context.WithoutCancel(ctx), r.Limits.Down)
 		defer cancel()
 		r.enter("down")
-		if r.reached && r.Folder != nil {
-			r.describeNodes(ctx)
-		}
+		r.storeNodes(ctx, down)
 		r.clean(down)
-		r.collectLogs(down)
-		r.keepData(down)
 		remove := r.Cluster.Down
 		if r.Kept != nil {
 			remove = r.verifyHealthy
@@ -127,6 +134,9 @@ func (r *run) perform(ctx context.Context) (err error) {
 		if lost := context.Cause(ctx); lost != nil && !errors.Is(err, lost) {
 			err = fmt.Errorf("%w: %w", lost, err)
 		}
+		return err
+	}
+	if err := r.prepareOthers(ctx); err != nil {
 		return err
 	}
 	end, err := r.startPrograms(ctx)
@@ -148,7 +158,7 @@ func (r *run) watch(ctx context.Context) (context.Context, func()) {
 	ctx, lose := context.WithCancelCause(ctx)
 	wait := r.Runtime.Go(func() {
 		if err := w.Watch(watching); err != nil {
-			r.problems.add("stopped early: " + err.Error())
+			r.clusterProblems.add("stopped early: " + err.Error())
 			lose(err)
 		}
 	})
@@ -160,7 +170,16 @@ func (r *run) watch(ctx context.Context) (context.Context, func()) {
 }
 
 // record performs the procedure, and writes the history. When it returns, all faults are reverted.
-func (r *run) record(ctx context.Context) (err error) {
+func (r *run) record(ctx context.Context) error {
+	return r.recording(ctx, func(ctx, mainCtx context.Context) error {
+		return whileRecording(ctx, r.others, func() error {
+			return r.Procedure.Perform(ctx, mainCtx, &Handle{Test: &r.Test, run: r})
+		})
+	})
+}
+
+// recording calls perform while the run records its history. Procedure.Perform explains the contexts.
+func (r *run) recording(ctx context.Context, perform func(ctx, mainCtx context.Context) error) (err error) {
 	file, closeFile, err := r.journal()
 	if err != nil {
 		return err
@@ -168,6 +187,9 @@ func (r *run) record(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, closeFile()) }()
 	r.markLogs(ctx)
 	start := r.Runtime.Now() - endOf(r.required.History)
+	if r.leading != nil { // all histories have one clock
+		start = r.leading.start
+	}
 	r.start = start
 	if r.Began != nil {
 		r.Began(start)
@@ -195,6 +217,7 @@ func (r *run) record(ctx context.Context) (err error) {
 	}
 	r.source = newSource(generator.Concat(), r.rng) // the procedure chooses the operations
 	r.source.observe, r.source.tally.unseen = r.Workload.Observe, r.Progress == nil
+	r.shownSource.Store(r.source)
 	r.processes = make([]atomic.Int64, r.Record.Concurrency)
 	r.recordEarlierEvents()
 	defer r.measureLoad()()
@@ -209,7 +232,7 @@ func (r *run) record(ctx context.Context) (err error) {
 		r.observe()
 		err = errors.Join(err, r.recorder.Close())
 	}()
-	err = r.Procedure.Perform(ctx, mainCtx, &Handle{Test: &r.Test, run: r})
+	err = perform(ctx, mainCtx)
 	if ctx.Err() != nil {
 		r.problems.add(faults.Interrupted)
 	}
@@ -236,7 +259,11 @@ func (r *run) lane() *history.Lane {
 // observe appends the run's problems and any invariant violations to the history.
 func (r *run) observe() {
 	lane := r.lane()
-	for _, reason := range r.problems.all() {
+	reasons := r.problems.all()
+	if r.leading != nil {
+		reasons = slices.Concat(r.leading.clusterProblems.all(), reasons)
+	}
+	for _, reason := range slices.Concat(r.clusterProblems.all(), reasons) {
 		lane.Record(faults.Problem(reason))
 	}
 	if a, ok := r.Cluster.(cluster.Auditor); ok {

@@ -78,6 +78,8 @@ type Test struct {
 	Remake func() (*workloads.Instance, error)
 	// Procedure is what the run does once the nodes respond; default: random operations under the faults of Plan.
 	Procedure Procedure
+	// Unchecked is set for a test of RunTogether that only keeps the cluster busy.
+	Unchecked bool
 	// Clients, if set, are used instead of new clients. The run does not close them.
 	Clients *ClientPool
 }
@@ -240,12 +242,14 @@ func (r *run) performWithDeadline(ctx context.Context) error {
 			cancel()
 			deadline = now + r.Limits.Down
 		default:
-			return fmt.Errorf("the run did not end within its time limits; it hangs in stage %q%s", r.stage.Load(), r.dumped())
+			return fmt.Errorf("%w; it hangs in stage %q%s", errHangs, r.stage.Load(), r.dumped())
 		}
 	}
 	wait()
 	return err
 }
+
+var errHangs = errors.New("the run did not end within its time limits")
 
 const goroutinesFile = "goroutines.txt"
 

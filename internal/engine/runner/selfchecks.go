@@ -45,7 +45,7 @@ func (r *run) compareDigests(ctx context.Context) {
 	defer cancel()
 	difference, err := r.System.CompareDigests(limited, targets)
 	if difference != "" {
-		r.lane().Record(faults.Violation(digestMismatch, names, difference))
+		r.recordForAll(faults.Violation(digestMismatch, names, difference))
 	} else if err != nil && ctx.Err() == nil {
 		r.Warn("not all digests of the nodes were compared: " + clients.Without(r.secrets, err.Error()))
 	}

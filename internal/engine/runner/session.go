@@ -54,7 +54,7 @@ func (s Session) Run(ctx context.Context, j job.Job) (Outcome, error) {
 		RemoveLeftovers(s.Folder)
 		t := j.Test()
 		system, _ := j.System()
-		folder, err = rundir.Create(s.Folder, system.Name, t.Workload, time.Now(), t.Seed)
+		folder, err = rundir.Create(s.Folder, system.Name, workloadLabel(j), time.Now(), t.Seed)
 		return badinput.Mark(err)
 	}
 	dir, undo := "", func() {}
@@ -91,7 +91,11 @@ func (s Session) Run(ctx context.Context, j job.Job) (Outcome, error) {
 	if err := j.WriteFiles(folder); err != nil {
 		return Outcome{Folder: folder.Path}, errors.Join(err, t.Cluster.Down(ctx))
 	}
-	o, err := s.perform(ctx, t, Run)
+	run := Run
+	if len(j.Members()) > 1 {
+		run = s.together(j, folder)
+	}
+	o, err := s.perform(ctx, t, run)
 	o.Folder = folder.Path
 	return o, err
 }
@@ -118,6 +122,9 @@ func (s Session) Try(ctx context.Context, j job.Job) (_ Outcome, err error) {
 	if err != nil {
 		return Outcome{}, err
 	}
+	if len(j.Members()) > 1 {
+		return s.perform(ctx, t, s.together(j, nil))
+	}
 	return s.perform(ctx, t, func(ctx context.Context, t Test) (rundir.Results, error) {
 		tried, err := Try(ctx, t)
 		return tried.Results, err
@@ -129,8 +136,9 @@ func (s Session) Try(ctx context.Context, j job.Job) (_ Outcome, err error) {
 const runningReady = 10 * time.Second
 
 // prepare creates the workload and the cluster of a job, but starts nothing. The nodes store their data
-// in dir. stored is true if the run will have a folder.
+// in dir. stored is true if the run will have a folder. Of several workloads, the test has the first.
 func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool) (t Test, err error) {
+	j = j.Members()[0]
 	test, on := j.Test(), j.Environment()
 	t = Test{Record: j.Record(), Warn: s.Warn, KeepData: test.KeepData}
 	t.System, t.Options = j.System()

@@ -78,7 +78,7 @@ func session(t *testing.T) runner.Session {
 	t.Helper()
 	procedureOf := func(j job.Job, w *workloads.Instance) (runner.Procedure, error) {
 		plan, _ := j.Plan()
-		return Procedure(w, plan.Scenario)
+		return Procedure(w, plan)
 	}
 	return runner.Session{Folder: t.TempDir(), ProcedureOf: procedureOf}
 }

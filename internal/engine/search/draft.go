@@ -45,7 +45,7 @@ func draft(subject string, f Finding, s stored, command string) []byte {
 	}
 	block("What happened", append(storyLines(s.Folder, shown), explain)...)
 	block("Commands that show it without faultline", f.Commands...)
-	if len(f.Commands) > 0 && f.Signature.Symptom == "disagreement" {
+	if len(f.Commands) > 0 && f.Signature.Symptom == disagreement {
 		b.WriteString("\nThey need a server with at least one replica. Send them to the primary or leader, then ask each server.\n")
 	}
 	block("Requests", sequence.Lines(s.Exchanges)...)

@@ -25,14 +25,18 @@ func (c *Core) keepFindings(r Result) (all []Finding, _ error) {
 	}
 	novel, companions := c.Record.novel(r.Case)
 	for i, o := range novel {
-		f := newFinding(o, r)
+		own := r
+		if o.run != nil {
+			own.Run, own.KeepFolder = *o.run, true
+		}
+		f := newFinding(o, own)
 		f.Companions, f.After = companions[i], c.Elapsed()
 		f.Folder = filepath.Join(findingsDir, fmt.Sprintf("%d-%s", len(c.Record.findings)+1, o.Anomaly))
 		store := c.copyRun
-		if i == len(novel)-1 && !r.KeepFolder {
+		if i == len(novel)-1 && !own.KeepFolder {
 			store = c.move
 		}
-		if err := store(r.Run.Folder, f.Best()); err != nil {
+		if err := store(own.Run.Folder, f.Best()); err != nil {
 			return nil, err
 		}
 		c.Record.learnFinding(f) // a draft depends on the finding's group

@@ -89,6 +89,9 @@ func (r *Record) sortWorstFirst(findings []Finding, dir string) {
 // failedServer is the symptom of a server that crashes or does not start again.
 const failedServer = "failed-server"
 
+// disagreement is the symptom of nodes with different data or versions.
+const disagreement = "disagreement"
+
 // onRealDisks reports whether the finding needs no crash state that neither ext4 nor XFS can leave.
 func (f Finding) onRealDisks() bool { return !slices.Contains(f.Present, POSIXKind) }
 

@@ -40,6 +40,9 @@ type Occurrence struct {
 	// Example and Scenario describe it for a finding. They are not in the journal.
 	Example  rundir.Anomaly `json:"-"`
 	Scenario *Scenario      `json:"-"`
+
+	// run is that of the workload which has shown it, if the case has several.
+	run *runner.Outcome
 }
 
 // CaseOf returns the case of a stored or an unstored run. failed is the error of the run.
@@ -97,13 +100,7 @@ func occurrences(r rundir.Results, folder string) (all []Occurrence) {
 		if a.Guarantee == "" { // the faults of a scenario are chosen one by one, and need no further examination
 			o.Faults = KindsOf(stepsBefore(plan, r, a.Time))
 		}
-		i := slices.IndexFunc(all, o.sameForm)
-		switch {
-		case i < 0:
-			all = append(all, o)
-		case 0 < a.Time && a.Time < all[i].Example.Time:
-			all[i] = o
-		}
+		all = withEarliest(all, o)
 	}
 	for _, a := range r.Anomalies {
 		if !a.Follows && (!a.Documented || r.Client != "") {
@@ -119,10 +116,26 @@ func occurrences(r rundir.Results, folder string) (all []Occurrence) {
 	for _, a := range r.Limitations {
 		add(a, true)
 	}
+	sortWorstFirst(all)
+	return all
+}
+
+// withEarliest adds an occurrence to a list, unless that has an earlier one in the same form.
+func withEarliest(all []Occurrence, o Occurrence) []Occurrence {
+	i := slices.IndexFunc(all, o.sameForm)
+	switch {
+	case i < 0:
+		return append(all, o)
+	case 0 < o.Example.Time && o.Example.Time < all[i].Example.Time:
+		all[i] = o
+	}
+	return all
+}
+
+func sortWorstFirst(all []Occurrence) {
 	slices.SortStableFunc(all, func(a, b Occurrence) int {
 		return cmp.Or(anomaly.CompareClasses(a.class(), b.class()), anomaly.Compare(a.Anomaly, b.Anomaly))
 	})
-	return all
 }
 
 // Undocumented returns the names of a run's anomalies that are bugs, known or not, the worst first.

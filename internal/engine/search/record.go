@@ -186,6 +186,9 @@ func (r *Record) Searched() time.Duration { return r.searched }
 // All returns every run that was kept as a finding or a variant. The caller must not change them.
 func (r *Record) All() []*Finding { return r.findings }
 
+// Required returns the faults that must take effect for a valid verdict.
+func (r *Record) Required() []string { return slices.Clone(r.required) }
+
 // Missing returns the required faults that have not yet taken effect in a decided case.
 func (r *Record) Missing() []string {
 	l := verdict.Ledger{Faults: r.required}

@@ -55,6 +55,19 @@ func (s *shrinker) reduceSimulated(ctx context.Context) {
 	s.shorten(ctx)
 }
 
+// removeWorkloads removes half of the other workloads, then a quarter, and so on.
+func (s *shrinker) removeWorkloads(ctx context.Context) {
+	for part := (len(s.best.others) + 1) / 2; part >= 1; part /= 2 {
+		for from := 0; from < len(s.best.others) && !s.spent(ctx); {
+			c, to := s.best, min(from+part, len(s.best.others))
+			c.others = slices.Concat(c.others[:from], c.others[to:])
+			if !s.keeps(ctx, "fewer workloads", c) {
+				from = to
+			}
+		}
+	}
+}
+
 // listOps replaces the workload by the list of its operations, so that single operations can be
 // removed. It returns false if the anomaly then disappears.
 func (s *shrinker) listOps(ctx context.Context) bool {

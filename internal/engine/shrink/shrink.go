@@ -61,6 +61,7 @@ func Search(ctx context.Context, session runner.Session, j job.Job, from runner.
 		runs: limits.Tries, share: limits.Share, limit: cmp.Or(limits.Limit, 10*time.Minute),
 		best: candidate{nodes: t.Nodes, workers: j.Record().Concurrency, keys: t.Keys, time: t.Time, seed: t.Seed, ops: j.Script()},
 	}
+	s.best.others = t.Others()
 	s.best.plan, _ = j.Plan()
 	s.original = s.best.String()
 	s.try = s.tryOnce
@@ -88,6 +89,7 @@ type candidate struct {
 	seed                 uint64
 	plan                 nemesis.Plan
 	ops                  []job.Op // operations of a simulated run; nil if the workload generates them
+	others               []string // the workloads that run beside the tested one
 	correct              bool     // run without the planted bug
 	defaults             []string // simulator parameters that were reset to their defaults
 }
@@ -102,6 +104,9 @@ func (c candidate) String() string {
 		text += " (" + strings.Join(faults, ", ") + ")"
 	}
 	text += fmt.Sprintf(", %v, ", c.time.Round(time.Millisecond))
+	if len(c.others) > 0 {
+		text += "beside " + phrase.List(c.others) + ", "
+	}
 	if c.ops != nil {
 		return text + phrase.Plural(c.nodes, "node") + ", " + phrase.Plural(len(c.ops), "operation")
 	}
@@ -177,7 +182,8 @@ func (s *shrinker) shrink(ctx context.Context) (Result, error) {
 			s.say("this run also has an anomaly without the bug %s, so the smaller run may not need the bug", s.test.Bug)
 		}
 	}
-	shown := !s.simulated && s.trySingleFaults(ctx) || s.begin(ctx)
+	shown := s.tryAlone(ctx)
+	shown = !s.simulated && s.trySingleFaults(ctx) || shown || s.begin(ctx)
 	if shown {
 		if !s.simulated {
 			s.say("%s", s.estimate())
@@ -198,6 +204,13 @@ func (s *shrinker) shrink(ctx context.Context) (Result, error) {
 		return Result{}, fmt.Errorf("repeated runs of %s do not show %s often enough: %s; use a smaller --keep or more --tries",
 			filepath.Base(s.from.Folder), s.target, s.rate())
 	}
+}
+
+// tryAlone tries the run without the other workloads, because few anomalies need them.
+func (s *shrinker) tryAlone(ctx context.Context) bool {
+	c := s.best
+	c.others = nil
+	return len(s.best.others) > 0 && s.keeps(ctx, "one workload", c)
 }
 
 // trySingleFaults tries short runs with a single fault, because most anomalies need only one.
@@ -246,6 +259,7 @@ func (s *shrinker) estimate() string {
 func (s *shrinker) reduceAll(ctx context.Context) {
 	for before := -1; before != len(s.kept) && !s.spent(ctx); {
 		before = len(s.kept)
+		s.removeWorkloads(ctx)
 		if s.simulated {
 			s.reduceSimulated(ctx)
 			s.say("%5s  %s still occurs with %s", time.Since(s.start).Round(time.Second), s.target, s.best)
@@ -314,10 +328,11 @@ func (s *shrinker) needsBug(ctx context.Context, c candidate) bool {
 }
 
 // pointless reports whether an equal candidate was already rejected. All candidates without faults
-// count as equal.
+// count as equal if they have the same workloads.
 func (s *shrinker) pointless(c candidate) bool {
 	return slices.ContainsFunc(s.trials, func(t trial) bool {
-		return !t.Kept && (t.Left == c.String() || len(t.candidate.plan.Steps)+len(c.plan.Steps) == 0)
+		faultless := len(t.candidate.plan.Steps)+len(c.plan.Steps) == 0 && slices.Equal(t.candidate.others, c.others)
+		return !t.Kept && (t.Left == c.String() || faultless)
 	})
 }
 
@@ -337,7 +352,7 @@ func (s *shrinker) rate() string {
 
 // jobOf returns the job that runs a candidate.
 func (s *shrinker) jobOf(c candidate) (job.Job, error) {
-	t := s.test.Clone()
+	t := s.test.WithOthers(c.others)
 	t.Nodes, t.Concurrency, t.Keys, t.Time, t.Seed = c.nodes, strconv.Itoa(c.workers), c.keys, c.time, c.seed
 	if s.simulated {
 		t.Options[spec.VaryOption] = "false" // the settings stay the same with other seeds, and without the bug

@@ -46,7 +46,7 @@ func (t *Test) Fields() []Field {
 	return []Field{
 		text("system", &t.System, DefaultSystem, "system to test: a name from 'faultline list systems', or the path of your system file, like ./mystore.yaml"),
 		text("client", &t.Client, "", "test your own client: the command that starts it, like \"python3 my_lock.py\" (then the defaults are --concurrency 4 and --rate 200)"),
-		text("workload", &t.Workload, "register", "workload; see 'faultline list workloads'"),
+		text("workload", &t.Workload, "register", "workload, or several with commas, or all; see 'faultline list workloads'"),
 		text("on", &t.On, "", "environment: sim, local, docker, kubernetes, or existing for nodes that are already running (default: local for bundled systems, else docker)"),
 		text("bug", &t.Bug, "", "plant a bug in a bundled store; see 'faultline list bugs'"),
 		text("nemesis", &t.Nemesis, "partition,kill", "comma-separated faults; see 'faultline list faults'"),

@@ -39,6 +39,10 @@ func RunOptions() []options.Option {
 			Name: IdleOption, Kind: options.Duration, Default: "0s", Min: "0s",
 			Doc: "how long the clients start no operations in the middle of the run; at most half of --time",
 		},
+		{
+			Name: OthersOption, Kind: options.String,
+			Doc: "workloads that run beside the tested one, separated by commas; they get the same --rate, but no verdict",
+		},
 		{Name: "min-ok", Kind: options.Int, Default: "20", Min: "0", Doc: "minimum number of successful operations of each kind; with fewer, the verdict is unknown"},
 		{Name: "min-share", Kind: options.Float, Default: "0.05", Min: "0", Max: "1", Doc: "minimum share of successful operations of each kind, 0 to 1; below it, the verdict is unknown"},
 		{Name: "min-overlap", Kind: options.Int, Default: "10", Min: "0", Doc: "minimum number of operations that run at the same time as an operation of another client; with fewer, the verdict is unknown (does not apply to locks)"},

@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
@@ -17,6 +18,7 @@ const drawsMax = 20
 type drawn struct {
 	job    job.Job
 	shape  string
+	group  string // see group.key
 	number int
 	faults []string // those that an opening run is to try
 }
@@ -24,11 +26,11 @@ type drawn struct {
 // A choice is what a hunt decides about a run before its details.
 type choice struct {
 	shape shape
-	use   use
+	group group
 	weak  bool // it also gives weaker promises their turns
 }
 
-// draw returns a random job. It first chooses a shape and a workload, and then among several tests with them.
+// draw returns a random job. It first chooses a shape and the workloads, and then among several tests with them.
 func (s *Tests) draw(rng *rand.Rand, k *Knowledge) (_ drawn, err error) {
 	for try := range drawsMax {
 		c := s.choose(rng, k)
@@ -36,7 +38,7 @@ func (s *Tests) draw(rng *rand.Rand, k *Knowledge) (_ drawn, err error) {
 		if try >= drawsMax/2 { // the user's settings may rule that shape out
 			c.shape = shapeNamed(scattered)
 		}
-		c.weak = name != introduction && !c.shape.stored && rng.IntN(weakOneIn) == 0
+		c.weak = !c.shape.stored && rng.IntN(weakOneIn) == 0
 		var jobs []job.Job
 		for range candidates {
 			var j job.Job
@@ -47,19 +49,19 @@ func (s *Tests) draw(rng *rand.Rand, k *Knowledge) (_ drawn, err error) {
 		if jobs == nil {
 			continue
 		}
-		j := k.pick(rng, jobs, c.use)
+		j := k.pick(rng, jobs, c.group)
 		if k.counted > 0 && (c.shape.away || c.shape.stored) { // it costs some time, but relays need the crash points
 			j = j.Counting()
 		}
-		return drawn{job: j, shape: name}, nil
+		return drawn{job: j, shape: name, group: c.group.key()}, nil
 	}
 	return drawn{}, fmt.Errorf("found no test that can run: %w", err)
 }
 
 // pick returns one of the candidates. It has enough operations for a verdict, if any of them has.
-func (k *Knowledge) pick(rng *rand.Rand, jobs []job.Job, u use) job.Job {
+func (k *Knowledge) pick(rng *rand.Rand, jobs []job.Job, g group) job.Job {
 	for {
-		j := weighted(rng, jobs, func(j job.Job) float64 { return k.appeal(j, u) })
+		j := weighted(rng, jobs, func(j job.Job) float64 { return k.appeal(j, g) })
 		jobs = slices.DeleteFunc(jobs, func(o job.Job) bool { return o.Test().Seed == j.Test().Seed })
 		if len(jobs) == 0 || !sparse(j) {
 			return j
@@ -69,10 +71,10 @@ func (k *Knowledge) pick(rng *rand.Rand, jobs []job.Job, u use) job.Job {
 
 // appeal returns the weight of a candidate. It is low for the causes of what was found already, for choices
 // with which runs were unknown, and for settings that do not withstand its faults.
-func (k *Knowledge) appeal(j job.Job, u use) float64 {
+func (k *Knowledge) appeal(j job.Job, g group) float64 {
 	own := features(j)
 	penalty := unknownPenalty*k.doubt(j.Given(), own) + k.suspicion(own)
-	if u.workload.Nemesis == "" && fragile(j) { // a workload with its own faults checks what still holds under them
+	if g.faults() == "" && fragile(j) { // a workload with its own faults checks what still holds under them
 		penalty += fragilePenalty
 	}
 	return math.Exp(-penalty)
@@ -80,8 +82,7 @@ func (k *Knowledge) appeal(j job.Job, u use) float64 {
 
 // candidate returns a job with a random size, settings and schedule.
 func (s *Tests) candidate(rng *rand.Rand, c choice, k *Knowledge) (job.Job, error) {
-	w := c.use.workload
-	if w.Nemesis == powerCut && s.faults == nil && (c.shape.logged || !c.shape.stored) { // only crashes test it
+	if c.group.faults() == powerCut && s.faults == nil && (c.shape.logged || !c.shape.stored) { // only crashes test it
 		c.shape = shapeNamed(crashes)
 	}
 	j, err := s.withoutFaults(rng, c, k)
@@ -89,7 +90,7 @@ func (s *Tests) candidate(rng *rand.Rand, c choice, k *Knowledge) (job.Job, erro
 		return j, err
 	}
 	x := c.shape
-	p, err := s.planner(rng, j, w, x, k)
+	p, err := s.planner(rng, j, c.group, x, k)
 	if err != nil {
 		return j, err
 	}
@@ -121,16 +122,30 @@ func (s *Tests) candidate(rng *rand.Rand, c choice, k *Knowledge) (job.Job, erro
 // withoutFaults returns a job with a mode, settings and a size.
 func (s *Tests) withoutFaults(rng *rand.Rand, c choice, k *Knowledge) (job.Job, error) {
 	least := c.shape.nodes[0]
-	if c.use.workload.Name == apiWorkload && len(c.use.modesFor(replicated)) > 0 { // it compares replicas
+	if c.group[0].workload.Name == apiWorkload && c.group.allowing(replicated) != nil {
 		least = max(least, replicated)
 	}
-	t := s.test(c.use, s.mode(rng, c, least, k.turns))
+	c.group = c.group.preferring(func(_ use, m mode) bool { return m.most >= least })
+	rate, _ := strconv.ParseFloat(oneOf(rng, c.shape.rates...), 64) // all are numbers
+	if slow := c.shape.logged || rng.IntN(slowOneIn) == 0; slow && rate > 0 && s.base.Rate == 0 {
+		c.group = c.group.within(rng, rate, c.shape.stored, k.turns)
+	}
+	t, g := s.testOf(rng, c.group, c.weak, k.turns)
+	c.group = g
+	if rate > 0 && len(g) > 1 {
+		rate = max(rate, float64(len(g)*rateEach))
+	}
 	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
 	s.settings(rng, c, k, t.Options)
+	s.workAround(g, k, t.Options)
 	if t.Nodes == 0 {
 		t.Nodes = spec.FitNodes(s.system, t.Options, max(least, oneOf(rng, c.shape.nodes...)))
 	}
 	sizes := c.shape.sizes()
+	sizes["rate"] = []string{fmt.Sprint(rate)}
+	if len(g) > 1 {
+		sizes["concurrency"] = []string{clientsFor(t.Nodes)}
+	}
 	for _, f := range t.Fields() {
 		if f.String() == "" && sizes[f.Name] != nil && t.Client == "" {
 			_ = f.Set(oneOf(rng, sizes[f.Name]...)) // all are valid

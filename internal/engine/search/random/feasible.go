@@ -34,7 +34,7 @@ func sparse(j job.Job) bool {
 		sample = 1000 // events, from which the rest of the run is estimated
 	)
 	w, err := j.Workload()
-	if err != nil || w.Data == "" || j.Test().Client != "" {
+	if err != nil || w.Data == "" || j.Several() || j.Test().Client != "" {
 		return false
 	}
 	r := j.Record()

@@ -18,7 +18,10 @@ const restarts, losesPower, losesSetup = "restarts", "loses power", "loses power
 
 // features returns what a job has in common with others.
 func features(j job.Job) []string {
-	all := append(settingFeatures(j), faultFeatures(j.Plan())...)
+	all := faultFeatures(j.Plan())
+	for _, m := range j.Members() {
+		all = append(all, settingFeatures(m)...)
+	}
 	slices.Sort(all)
 	return slices.Compact(all)
 }

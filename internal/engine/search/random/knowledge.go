@@ -52,9 +52,9 @@ func (k *Knowledge) Learn(e Entry) {
 	k.learnPaths(t)
 	k.learnPoints(t)
 	k.census.add(t.Features)
-	k.aim(t.Test, t.Shape, 1)
+	k.aim(t.Test, t.Shape, t.Group, 1)
 	if t.outcome() == unknown {
-		k.turns.charge(t.Test, t.Shape, wastedTurns)
+		k.turns.charge(t.Test, wastedTurns)
 	}
 	for _, name := range traits(t.Test, t.Features) {
 		n := k.traits[name]
@@ -93,7 +93,7 @@ func (k *Knowledge) learnAvoided(t Trial) {
 		if i < 0 || o.Limitation != "" {
 			continue
 		}
-		workload := t.Test.Workload
+		workload := k.record.All()[i].Workload
 		if k.record.All()[i].Anywhere {
 			workload = ""
 		}
@@ -110,7 +110,7 @@ func (k *Knowledge) learnAvoided(t Trial) {
 	}
 	for _, x := range hit {
 		if x.hit(t); x.workload == "" && x.hits > 1 { // the shape may not be able to avoid it
-			k.turns[t.Shape]++
+			k.turns[t.Shape+" "+t.Group]++
 		}
 	}
 }
@@ -145,6 +145,16 @@ func (k *Knowledge) suspicion(features []string) (sum float64) {
 		}
 	}
 	return min(sum, 100) // weights must stay above 0
+}
+
+// fruitful counts the runs of a shape that have added a finding.
+func (k *Knowledge) fruitful(shape string) (n int) {
+	for _, t := range k.runs {
+		if t.Shape == shape && t.outcome() == invalid && t.Folder != "" {
+			n++
+		}
+	}
+	return n
 }
 
 func (k *Knowledge) count(outcome string) (n int) {

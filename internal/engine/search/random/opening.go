@@ -13,7 +13,7 @@ import (
 )
 
 // A hunt is valid only if each main kind of fault has taken effect. So it opens with one plain run that has all
-// of them, and even a short hunt gets a verdict.
+// of them and all workloads that can share a cluster, and even a short hunt gets a verdict.
 const (
 	// opening is the name of that run's shape.
 	opening = "opening"
@@ -23,7 +23,7 @@ const (
 	openingRate = 400
 	// openingShare is the part of a hunt's time that its first run may take in order to let each fault cause a
 	// fail-over. A shorter hunt gets shorter faults, and leaves fail-overs to later runs.
-	openingShare = 5
+	openingShare = 2
 	// timePerFault is enough for a fault to take effect, and for a killed node to return.
 	timePerFault = 3 * time.Second
 	// quietTime is the time without faults at the start and the end of a default schedule.
@@ -46,8 +46,7 @@ func MainFaults(named string, nodes int) []string {
 
 // RequireMainFaults records which faults must take effect. The first runs then have these.
 func (s *Search) RequireMainFaults() error {
-	u := s.Tests.openingUses()[0]
-	nodes := s.Tests.openingTest(rand.New(rand.NewPCG(0, 0)), u, turns{}).Nodes
+	nodes := s.Tests.openingTest(rand.New(rand.NewPCG(0, 0)), s.Tests.openingGroups(s.Known)[0], s.Known).Nodes
 	required := MainFaults(strings.Join(s.Tests.faults, ","), nodes)
 	if s.Tests.faults == nil {
 		required = slices.DeleteFunc(required, func(name string) bool { return !s.Tests.hasFault(name) })
@@ -64,15 +63,18 @@ func (s *Tests) hasFault(name string) bool {
 // drawOpening returns a run with the main faults that are still missing, or false if there is none to try.
 func (s *Search) drawOpening(rng *rand.Rand) (_ drawn, ok bool, _ error) {
 	for !s.opening && s.openings < openingsMax {
-		missing := s.Core.Record.Missing()
+		missing, groups := s.Core.Record.Missing(), s.Tests.openingGroups(s.Known)
+		g := groups[s.openings%len(groups)]
 		if len(missing) == 0 {
+			missing, g = s.Core.Record.Required(), s.lacking(groups[0])
+		}
+		if len(missing) == 0 || g == nil {
 			break
 		}
 		if s.singly {
 			missing = missing[:1]
 		}
-		uses := s.Tests.openingUses()
-		t := s.Tests.openingTest(rng, uses[s.openings%len(uses)], s.Known.turns)
+		t := s.Tests.openingTest(rng, g, s.Known)
 		j, err := s.Tests.withFaults(t, missing, s.Core.For/openingShare)
 		s.openings++
 		if err == nil {
@@ -103,37 +105,74 @@ func (s *Search) refuseOpening(faults []string, refusal error) error {
 	return s.Core.Add(search.Entry{Waives: faults})
 }
 
-// openingUses returns the workloads, those that most surely get a verdict first.
-func (s *Tests) openingUses() []use {
-	rank := func(u use) int {
-		switch {
-		case u.workload.Name == "register":
-			return 0
-		case u.workload.Data != "" && u.workload.Nemesis == "":
-			return 1
-		}
-		return 2
+// lacking returns the workloads that have had no verdict under some main fault, although others have. With fewer beside
+// them, they have a better chance in one more run.
+func (s *Search) lacking(shared group) group {
+	if len(shared) == 1 || s.openings != 1 || s.singly {
+		return nil
 	}
-	uses := slices.Clone(s.uses)
-	slices.SortStableFunc(uses, func(a, b use) int { return rank(a) - rank(b) })
-	return uses
+	coverage := s.Known.Coverage(s.Core.Record.Required())
+	return shared.where(func(u use, _ mode) bool {
+		return slices.ContainsFunc(coverage, func(c Coverage) bool { return c.Workload == u.workload.Name && c.lacks() })
+	})
 }
 
-// openingTest returns a test on a cluster, with the strongest promise and otherwise the default settings.
-func (s *Tests) openingTest(rng *rand.Rand, u use, n turns) spec.Test {
-	needsMore := func(m mode) bool {
-		return spec.FitNodes(s.system, s.test(u, m.values).Options, replicated) > replicated
+// openingGroups returns the workloads for the first run, and then single ones in case that has no verdict. Those that
+// most surely get one come first.
+func (s *Tests) openingGroups(k *Knowledge) []group {
+	rank := func(g group) int {
+		switch w := g[0].workload; {
+		case len(g) > 1:
+			return 0
+		case w.Name == "register":
+			return 1
+		case w.Data != "" && w.Nemesis == "":
+			return 2
+		}
+		return 3
 	}
-	if small := slices.DeleteFunc(u.modesFor(replicated), needsMore); len(small) > 0 { // they start sooner
-		u.modes = small
+	all := s.groups(k)
+	if shared := all[0]; len(shared) > 1 {
+		for _, u := range shared {
+			all = append(all, group{u})
+		}
 	}
-	t := s.test(u, s.mode(rng, choice{use: u}, replicated, n))
+	slices.SortStableFunc(all, func(a, b group) int { return rank(a) - rank(b) })
+	return all
+}
+
+// sized returns a group with the modes that work with exactly this many nodes, if it has any. Larger clusters start
+// more slowly.
+func (s *Tests) sized(g group, nodes int) group {
+	g = g.preferring(func(_ use, m mode) bool { return m.most >= nodes })
+	return g.preferring(func(u use, m mode) bool {
+		return spec.FitNodes(s.system, s.test(u, m.values).Options, nodes) == nodes
+	})
+}
+
+// openingTest returns a test on a cluster, with the strongest promise and otherwise the default settings. Its mode is
+// one that the most workloads allow, and in which the nodes replace their leader.
+func (s *Tests) openingTest(rng *rand.Rand, g group, k *Knowledge) spec.Test {
+	g = s.sized(g, replicated).preferring(func(u use, m mode) bool {
+		values := spec.Subset(s.system.Options, s.test(u, m.values).Options)
+		return s.system.Failover == nil || s.system.Failover(values) > 0
+	})
+	t, allowed := s.testOf(rng, g, false, k.turns)
+	for range candidates {
+		if other, more := s.testOf(rng, g, false, k.turns); len(more) > len(allowed) {
+			t, allowed = other, more
+		}
+	}
+	s.workAround(allowed, k, t.Options)
 	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
 	if t.Nodes == 0 {
 		t.Nodes = spec.FitNodes(s.system, t.Options, replicated)
 	}
 	if t.Rate == 0 && t.Client == "" {
-		t.Rate = openingRate
+		t.Rate = max(openingRate, float64(len(allowed)*rateEach))
+	}
+	if t.Concurrency == "" && len(allowed) > 1 {
+		t.Concurrency = clientsFor(t.Nodes)
 	}
 	if t.Rate > 0 && t.Client == "" {
 		setDefault(t.Options, spec.TogetherOption, together)
@@ -166,10 +205,12 @@ func (s *Tests) withFaults(t spec.Test, faults []string, most time.Duration) (jo
 }
 
 // shortened returns the job of a test with one round of its faults: a whole one, or else a brief one. The faults
-// of a workload with leases must outlast these, so they are never brief. j is returned if the test is refused.
+// of a workload with leases must outlast these, so they are never brief if it runs alone.
+// j is returned if the test is refused.
 func (s *Tests) shortened(j job.Job, t spec.Test, whole, brief, most time.Duration) job.Job {
 	round := max(whole, brief)
-	if w, err := j.Workload(); err == nil && w.Lease == 0 && round+quietTime > most {
+	demands, _ := j.Demands() // Resolve has checked them
+	if (demands.Lease == 0 || j.Several()) && round+quietTime > most {
 		round, t.Interval = brief, brief
 	}
 	t.Time = (round + quietTime + time.Second/2).Round(time.Second)

@@ -58,8 +58,8 @@ const (
 )
 
 // planner begins a schedule that is long enough for a shape.
-func (s *Tests) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape shape, k *Knowledge) (*planner, error) {
-	instance, err := j.Workload()
+func (s *Tests) planner(rng *rand.Rand, j job.Job, g group, shape shape, k *Knowledge) (*planner, error) {
+	demands, err := j.Demands()
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (s *Tests) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 	} else if system.Failover != nil && system.Failover(values) == 0 { // no operation would succeed without the first node
 		p.names = append(slices.DeleteFunc(p.names, func(name string) bool { return name == "n1" }), "n1")
 	}
-	p.victim, p.crash, p.lease = p.names[0], s.crash(rng, w), instance.Lease
+	p.victim, p.crash, p.lease = p.names[0], s.crash(rng, g), demands.Lease
 	if p.roles != nil && !p.roleOf(p.victim).Data {
 		p.crash = kill
 	}
@@ -85,25 +85,25 @@ func (s *Tests) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 		p.stop = stop
 	}
 	if !p.named {
-		p.menu = p.withData(tolerated(s.on.Images, w, p.stop))
+		p.menu = p.withData(tolerated(s.on.Images, g, p.stop))
 		if s.trustsServers() {
 			p.menu = slices.DeleteFunc(p.menu, func(fault string) bool { return strings.HasPrefix(fault, "disk:") })
 		}
 		if s.base.Client != "" {
 			p.menu = append(p.menu, "client:cut", "client:cut", "client:kill", "partition:clients")
 		}
-		p.own = strings.FieldsFunc(w.Nemesis, func(r rune) bool { return r == ',' })
+		p.own = spec.Names(g.faults())
 		for range len(p.menu) * min(1, len(p.own)) {
 			p.menu = append(p.menu, oneOf(rng, p.own...))
 		}
 	}
-	lasts := max(shape.lasts, calm+time.Duration(shape.cycles)*p.cycle(), 4*instance.Lease)
+	lasts := max(shape.lasts, calm+time.Duration(shape.cycles)*p.cycle(), 4*demands.Lease)
 	lasts = max(lasts, 2*k.usual(Trial.startup)) // the next run starts its nodes in the second half of this one
 	if system.Failover != nil && p.t.Nodes > 1 {
 		lasts = max(lasts, 3*system.Failover(values))
 	}
 	if shape.sprint {
-		lasts = k.sprintTime(instance)
+		lasts = k.sprintTime(g, demands.Lease)
 	}
 	if p.t.Time = s.base.Time; p.t.Time == 0 {
 		p.t.Time = min(longest, lasts+time.Duration(rng.Int64N(int64(lasts/5)))).Round(time.Second)
@@ -113,17 +113,18 @@ func (s *Tests) planner(rng *rand.Rand, j job.Job, w workloads.Workload, shape s
 }
 
 // sprintTime returns how long a sprint lasts. A slow system or machine gets more time.
-func (k *Knowledge) sprintTime(w *workloads.Instance) time.Duration {
-	if w.Lease > 0 || broad(w.Workload) { // each kind of operation must succeed often enough
-		return max(usualRun, 4*w.Lease)
+func (k *Knowledge) sprintTime(g group, lease time.Duration) time.Duration {
+	manyKinds := g.any(func(w workloads.Workload) bool { return w.Name == apiWorkload || w.Name == "watch" })
+	if lease > 0 || manyKinds { // each kind of operation must succeed often enough
+		return max(usualRun, 4*lease)
 	}
 	return min(slowSprint, max(sprintRun, k.usual(Trial.sprintTime)))
 }
 
-// crash returns a kind of crash for a run of a workload.
-func (s *Tests) crash(rng *rand.Rand, w workloads.Workload) string {
+// crash returns a kind of crash for a run.
+func (s *Tests) crash(rng *rand.Rand, g group) string {
 	switch {
-	case w.Nemesis == powerCut:
+	case g.faults() == powerCut:
 		return powerCut
 	case !s.on.Images:
 		return kill

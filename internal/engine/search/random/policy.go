@@ -1,20 +1,23 @@
 package random
 
 import (
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/workloads"
 )
 
-// Shapes, workloads and modes take turns. This table has the exceptions, and the other weights of the
+// Shapes and modes take turns. This table has the exceptions, and the other weights of the
 // search. The times within a schedule are in its shape.
 const (
-	// favored is how many turns a workload gets for each turn of the others; see shape.share.
-	favored = 4
-	// sprintTurns is the same for a shape without faults, whose runs are short.
-	sprintTurns = 2
-	// wastedTurns are charged to the workload and mode of an unknown run, which may be unable to get a verdict.
+	// sharedTurns is how many runs the workloads that share a cluster get for each run of one that cannot.
+	sharedTurns = 4
+	// rateEach is the rate with which a workload gets a verdict in a short run with faults.
+	rateEach = 50
+	// slowOneIn says how rarely a run keeps a rate that is too low for all workloads. Some bugs need a quiet moment.
+	slowOneIn = 4
+	// wastedTurns are charged to the mode of an unknown run, which may be unable to get a verdict.
 	wastedTurns = 2
 	// weakOneIn says how rarely a run tests weaker promises. The strongest ones forbid most.
 	weakOneIn = 4
@@ -51,23 +54,12 @@ const (
 	replicated, nodesMax = 3, 5
 )
 
-// apiWorkload finds most without faults, so it gets the first run.
+// apiWorkload compares replicas, so it prefers several nodes.
 const apiWorkload = "api"
 
-// broad reports whether a workload has many kinds of requests, where the others have a few.
-func broad(w workloads.Workload) bool { return w.Name == apiWorkload || w.Name == "watch" }
-
-// share returns a workload's share of the runs of a shape.
-func (x shape) share(w workloads.Workload) float64 {
-	switch {
-	case w.Nemesis != "", // no other workload checks its promise
-		x.stored && w.Accumulates,      // a lost write stays visible
-		x.sprint && w.Name == "append", // it can show each anomaly of transactions
-		!x.stored && broad(w):
-		return favored
-	}
-	return 1
-}
+// clientsFor returns the number of clients for each of several workloads. Six reach each of three nodes twice, and leave
+// the servers enough connections for all workloads.
+func clientsFor(nodes int) string { return strconv.Itoa(max(6, nodes)) }
 
 // variety returns the share of runs with random settings. Small limits make rare code run, but they also
 // leave less unsaved data for a crash to hit than the defaults do.
@@ -92,18 +84,18 @@ func (x shape) sizes() map[string][]string {
 	case x.away: // few operations must still meet on a key, and the victim needs clients of each kind
 		concurrency, keys = "10 10 20", "2 10"
 	}
-	return map[string][]string{"rate": x.rates, "concurrency": strings.Fields(concurrency), "keys": strings.Fields(keys)}
+	return map[string][]string{"concurrency": strings.Fields(concurrency), "keys": strings.Fields(keys)}
 }
 
 // tolerated returns the faults that every system must survive: nodes stop or lose power, and links fail.
 // Wrong clocks and damaged data are not among them. A repeated fault is more likely.
-func tolerated(containers bool, w workloads.Workload, stop string) []string {
+func tolerated(containers bool, g group, stop string) []string {
 	menu := strings.Fields("kill kill kill kill partition partition partition partition pause restart rolling delay")
 	menu = append(menu, stop, stop)
 	if containers {
 		menu = append(menu, powerCut, powerCut, powerCut, torn, slowDisk, "loss")
 	}
-	if w.PauseClients {
+	if g.any(func(w workloads.Workload) bool { return w.PauseClients }) {
 		menu = append(menu, "pause:clients", "pause:clients", "pause:clients")
 	}
 	return menu

@@ -26,6 +26,13 @@ type Promise struct {
 
 // promisesOf returns the promises that a job tests.
 func promisesOf(j job.Job) (all []Promise) {
+	for _, m := range j.Members() {
+		all = union(all, promisesOfOne(m))
+	}
+	return all
+}
+
+func promisesOfOne(j job.Job) (all []Promise) {
 	if w, err := j.Workload(); err == nil {
 		all = append(all, Promise{Model: modelOf(w), Workload: w.Name})
 	}
@@ -104,7 +111,7 @@ func (k *Knowledge) Promises() []Promise {
 		}
 		crashed := slices.Contains(search.WithImplied(search.KindsOf(schedule(t.Test).Steps)...), search.CrashKind)
 		for i, p := range k.offered {
-			if !slices.Contains(t.Promises, p) {
+			if !slices.Contains(t.Promises, p) || p.Workload != "" && !t.decided(p.Workload) {
 				continue
 			}
 			if all[i].Runs++; crashed {

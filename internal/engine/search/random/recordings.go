@@ -24,6 +24,8 @@ const (
 	// Then clusters get one in coveredClusterShare parts.
 	coveredShare        = 0.5
 	coveredClusterShare = 2
+	// basicTurns is how many recordings a basic workload gets for each recording of another one.
+	basicTurns = 4
 	// recordedKeys keeps the data small, and lets writes replace each other.
 	recordedKeys = 2
 	// recordedClients is enough for writes to share a sync.
@@ -119,7 +121,7 @@ func (r *Recordings) Next() (j job.Job, number int, err error) {
 // between them: inserts and deletes, overwrites, and transactions.
 func recordedShare(workload string) float64 {
 	if slices.Contains([]string{"set", "register", "append"}, workload) {
-		return favored
+		return basicTurns
 	}
 	return 1
 }
@@ -127,11 +129,7 @@ func recordedShare(workload string) float64 {
 // recording returns a job with few keys and random settings, and with the given number of nodes if a mode
 // allows that.
 func (s *Tests) recording(rng *rand.Rand, u use, nodes int, n turns) (job.Job, error) {
-	needsMore := func(m mode) bool { return spec.FitNodes(s.system, s.test(u, m.values).Options, 1) > 1 }
-	if alone := slices.DeleteFunc(slices.Clone(u.modes), needsMore); nodes == 1 && len(alone) > 0 {
-		u.modes = alone
-	}
-	t := s.test(u, s.mode(rng, choice{use: u}, nodes, n))
+	t, _ := s.testOf(rng, s.sized(group{u}, nodes), false, n)
 	t.Seed, t.Nemesis, t.Time = 1+rng.Uint64N(spec.SeedLimit-1), "none", recordedTime
 	if t.Nodes == 0 {
 		t.Nodes = spec.FitNodes(s.system, t.Options, nodes)

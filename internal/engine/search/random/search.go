@@ -1,5 +1,5 @@
 // Package random is the search with live runs. It draws tests under which the system promises to be correct, and
-// learns from each run which faults, settings and workloads to try next.
+// learns from each run which faults and settings to try next.
 package random
 
 import (
@@ -68,6 +68,8 @@ type Search struct {
 type attempt struct {
 	drawn
 	*stages
+
+	runs []runner.Outcome // one for each workload, once it has ended
 }
 
 // Run performs runs until the hunt has searched for the time `until`.
@@ -91,7 +93,7 @@ func (s *Search) Next(ctx context.Context, _ int) (*attempt, bool, error) { //no
 	if err != nil {
 		return nil, false, err
 	}
-	s.Known.aim(d.job.Given(), d.shape, 1)
+	s.Known.aim(d.job.Given(), d.shape, d.group, 1)
 	s.latest = &attempt{drawn: d, stages: newStages()}
 	return s.latest, true, nil
 }
@@ -120,14 +122,15 @@ func (s *Search) Try(ctx context.Context, _ int, a *attempt) (search.Result, err
 		s.Core.Unlock()
 		return search.Result{}, errors.Join(err, os.RemoveAll(run.Folder))
 	}
-	r := search.Result{Case: search.CaseOf(Name, run, failed), Run: run}
+	a.runs = search.RunsOf(run)
+	r := search.Result{Case: search.CaseOfAll(Name, a.runs, failed), Run: run}
 	for i, o := range r.Case.Shown {
 		if s.Rows != nil {
 			r.Case.Shown[i].Rows = s.Rows(o, run.Results)
 		}
 	}
-	if r.Case.Outcome == verdict.Passed {
-		err = s.Core.LearnLogs(context.WithoutCancel(ctx), run.Folder)
+	if r.Case.Outcome == verdict.Passed { // all workloads have the same logs
+		err = s.Core.LearnLogs(context.WithoutCancel(ctx), a.runs[0].Folder)
 	}
 	return r, err
 }
@@ -142,7 +145,7 @@ func (s *Search) end(a *attempt) {
 func (s *Search) counts(ctx context.Context, a *attempt, run runner.Outcome, failed error) (bool, error) {
 	s.Core.Lock()
 	defer s.Core.Unlock()
-	s.Known.aim(a.job.Given(), a.shape, -1)
+	s.Known.aim(a.job.Given(), a.shape, a.group, -1)
 	lack, lacks := errors.AsType[*clients.LackError](failed)
 	switch {
 	case ctx.Err() != nil && run.Verdict != checker.Invalid: // an interrupted run shows nothing
@@ -161,7 +164,7 @@ func (s *Search) counts(ctx context.Context, a *attempt, run runner.Outcome, fai
 }
 
 func (s *Search) refuse(a *attempt, refusal error) error {
-	s.Known.aim(a.job.Given(), a.shape, 1) // or else such a test would stay next for ever
+	s.Known.aim(a.job.Given(), a.shape, a.group, 1) // or else such a test would stay next for ever
 	s.refusals++
 	switch {
 	case s.refusals >= refusalsMax:
@@ -179,7 +182,8 @@ func (s *Search) cannotTest(why string) error {
 // Learn implements search.Space. It keeps the run's folder only if somebody may want to read it.
 func (s *Search) Learn(a *attempt, r search.Result, found []search.Finding) (err error) {
 	defer s.end(a)
-	t := observe(a.job, r)
+	t := observe(a.job, r, a.runs)
+	t.Group = a.group
 	t.Number, t.Shape, t.Took, t.Ended = a.number, a.shape, time.Since(a.launched), s.Core.Elapsed()
 	t.Startup, t.Boot = a.before(runner.StageUp), a.before(runner.StageReady)
 	if t.Working > 0 {
@@ -189,6 +193,7 @@ func (s *Search) Learn(a *attempt, r search.Result, found []search.Finding) (err
 	switch {
 	case len(found) > 0:
 		t.Folder = found[0].Folder
+		err = os.RemoveAll(r.Run.Folder) // unless a finding has moved it, the findings have copies
 	case unknownToKeep, s.Known.newExcuse(t):
 		t.Folder = filepath.Join("runs", filepath.Base(r.Run.Folder))
 	default:
@@ -214,12 +219,17 @@ func (s *Search) Learn(a *attempt, r search.Result, found []search.Finding) (err
 // progress returns the lines for a run that has just ended. found are the findings that it has added.
 func (s *Search) progress(t Trial, found []search.Finding) string {
 	r := t.tried("")
-	lines := []string{fmt.Sprintf("%-10s  %s, %s: %s", r.Outcome, r.Workload, phrase.Plural(r.Nodes, "node"), r.Faults)}
+	lines := []string{fmt.Sprintf("%-10s  %s, %s: %s", r.Outcome, r.Workloads(), phrase.Plural(r.Nodes, "node"), r.Faults)}
 	for _, f := range found {
 		lines = append(lines, s.Core.Record.Announce(f))
 	}
 	if len(found) == 0 && r.Why != "" {
 		lines = append(lines, r.Why)
+	}
+	for _, w := range t.Workloads {
+		if why := s.Known.dropped(w.Workload); why != "" {
+			lines = append(lines, fmt.Sprintf("dropping the workload %s, in which nothing succeeds: %s", w.Workload, why))
+		}
 	}
 	return strings.Join(lines, "\n    ")
 }

@@ -1,6 +1,7 @@
 package random
 
 import (
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/release"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/dataapi"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -21,29 +23,6 @@ func ranked(o options.Option) []string {
 		return o.Promises
 	}
 	return o.Values
-}
-
-// mode returns the values of a mode that allows a number of nodes. It decides one option after the
-// other. Each gets its strongest value that is still possible; values of equal strength take turns.
-func (s *Tests) mode(rng *rand.Rand, c choice, nodes int, n turns) map[string]string {
-	modes := c.use.modesFor(nodes)
-	if len(modes) == 0 {
-		modes = slices.Clone(c.use.modes)
-	}
-	for _, o := range slices.Concat(s.system.Options, c.use.workload.Options) {
-		values := slices.DeleteFunc(slices.Clone(ranked(o)), func(v string) bool {
-			return !slices.ContainsFunc(modes, func(m mode) bool { return m.values[o.Name] == v })
-		})
-		if len(values) == 0 {
-			continue
-		}
-		if !c.weak {
-			values = strongest(o, values)
-		}
-		value := inTurn(rng, values, func(v string) (int, float64) { return n[o.Name+"="+v], 1 })
-		modes = slices.DeleteFunc(modes, func(m mode) bool { return m.values[o.Name] != value })
-	}
-	return modes[0].values
 }
 
 // strongest returns those of an option's ranked values that promise most.
@@ -60,19 +39,43 @@ func strongest(o options.Option, values []string) []string {
 
 // settings adds values for the options that leave the promise as it is.
 func (s *Tests) settings(rng *rand.Rand, c choice, k *Knowledge, values map[string]string) {
-	open := s.open(c.use.workload)
+	_, given := values[spec.VaryOption]
+	varies := !given && rng.Float64() < c.shape.variety()
+	ofSystem := s.openOfSystem(c.group)
 	if c.shape.sprint {
-		sprinting(c, open, values)
+		sprinting(c.shape, workloads.Workload{}, ofSystem, values)
 	}
-	if _, given := values[spec.VaryOption]; given || c.shape.name == introduction || rng.Float64() >= c.shape.variety() {
-		return
+	if varies {
+		values[spec.VaryOption] = "true"
+		if rng.IntN(tightOneIn) == 0 {
+			s.tighten(rng, ofSystem, values)
+		}
+		s.addHunted(rng, ofSystem, values)
 	}
-	values[spec.VaryOption] = "true"
-	k.subsets(rng, c.use.workload, values)
-	if rng.IntN(tightOneIn) == 0 {
-		s.tighten(rng, open, values)
+	for _, u := range c.group {
+		w, own := u.workload, maps.Clone(s.base.Options)
+		if c.shape.sprint {
+			sprinting(c.shape, w, w.Options, own)
+		}
+		if varies {
+			k.subsets(rng, w, own)
+			s.addHunted(rng, w.Options, own)
+		}
+		for name, value := range own {
+			if _, given := s.base.Options[name]; !given && s.base.Options[spec.Qualified(w.Name, name)] == "" {
+				setDefault(values, c.group.option(w, name), value)
+			}
+		}
 	}
-	s.addHunted(rng, open, values)
+}
+
+// openOfSystem returns the system's options that affect some workload of a group, and disturb none.
+func (s *Tests) openOfSystem(g group) []options.Option {
+	return slices.DeleteFunc(slices.Clone(s.system.Options), func(o options.Option) bool {
+		affects := func(w workloads.Workload) bool { return spec.HasOption(s.open(w), o.Name) }
+		spares := func(w workloads.Workload) bool { return !affects(w) }
+		return !g.any(affects) || o.Name == dataapi.BesideOption && g.any(spares)
+	})
 }
 
 // open returns the options that affect a workload, and that the system's version surely has.
@@ -83,19 +86,19 @@ func (s *Tests) open(w workloads.Workload) []options.Option {
 	})
 }
 
-// sprinting sets the options of a run at full speed. An introduction has all forms of requests at once,
+// sprinting sets the options of a run at full speed. One on fresh keys has all forms of requests at once,
 // but no explicit locks. These would prevent the anomalies that the isolation level must prevent by itself.
-func sprinting(c choice, open []options.Option, values map[string]string) {
+func sprinting(x shape, w workloads.Workload, open []options.Option, values map[string]string) {
 	const allForms, locks = "mixed", "row-lock"
 	for _, o := range open {
 		varied := slices.Concat(o.Vary, o.Hunt)
 		switch {
 		case o.Name == options.ValueSize: // large values would fill the disk
 			setDefault(values, o.Name, o.Default)
-		case c.shape.name == introduction && o.Name != locks && slices.Contains(varied, allForms):
+		case x.young && o.Name != locks && slices.Contains(varied, allForms):
 			setDefault(values, o.Name, allForms)
 		case !limitsKeys(o) || len(varied) == 0:
-		case c.shape.young && c.use.workload.Data != consistency.Cache: // a cache's keys last for a fixed time
+		case x.young && w.Data != consistency.Cache: // a cache's keys last for a fixed time
 			least, _ := strconv.Atoi(varied[0]) // it is a number
 			limit := freshWrites
 			if o.Name == opsPerKey {

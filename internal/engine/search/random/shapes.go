@@ -29,11 +29,11 @@ type shape struct {
 
 // The names of the shapes that stand in for others, or need special treatment.
 const (
-	introduction = "introduction" // the first run of a workload
-	scattered    = "scattered"
-	crashes      = "crashes"
-	idle         = "idle"
-	members      = "members"
+	fresh     = "fresh"
+	scattered = "scattered"
+	crashes   = "crashes"
+	idle      = "idle"
+	members   = "members"
 )
 
 // shapes returns all shapes.
@@ -43,8 +43,7 @@ func shapes() []shape {
 	few, many := []string{"30", "40", "40", "100"}, []string{"200", "400", "1000"}
 	small, mostly3 := []int{1, 3, 3}, []int{1, 3, 3, 3, 3}
 	return []shape{
-		{name: introduction, nodes: small, rates: full, sprint: true, young: true},
-		{name: "fresh", nodes: small, rates: full, sprint: true, young: true},
+		{name: fresh, nodes: small, rates: full, sprint: true, young: true},
 		{name: "hot", nodes: small, rates: full, sprint: true},
 		{name: "maintained", plan: (*planner).maintained, nodes: small, rates: many, lasts: usualRun},
 		{name: scattered, plan: (*planner).scattered, nodes: append(mostly3, 5), rates: some, lasts: usualRun, cycles: 3},
@@ -77,50 +76,43 @@ func shapeNamed(name string) shape {
 	return shape{}
 }
 
-// choose returns the shape and the workload whose turn it is. Every other run introduces a workload, until
-// each has had a run with its strongest promise. If the user has named the faults, they are only scattered.
+// choose returns the workloads and the shape whose turn it is. If the user has named the faults, they are only
+// scattered.
 func (s *Tests) choose(rng *rand.Rand, k *Knowledge) choice {
-	if s.faults != nil {
-		x := shapeNamed(scattered)
-		return choice{shape: x, use: k.turns.workload(rng, x, s.uses)}
+	groups := s.groups(k)
+	g := inTurn(rng, groups, func(g group) (int, float64) {
+		return k.turns[g.key()], min(float64(len(g)), sharedTurns)
+	})
+	switch {
+	case s.faults != nil:
+		return choice{shape: shapeNamed(scattered), group: g}
+	case len(groups) > 1 && g[0].alone && k.turns[g.key()] == 0 && g.faults() == "":
+		return choice{shape: shapeNamed(fresh), group: g} // the opening run has not had it
 	}
-	if waiting := s.unintroduced(k); len(waiting) > 0 && k.turns[anyShape]%2 == 0 {
-		x := shapeNamed(introduction)
-		return choice{shape: x, use: k.turns.workload(rng, x, waiting)}
-	}
-	possible := slices.DeleteFunc(shapes(), func(x shape) bool { return !s.allows(x, k) })
+	possible := slices.DeleteFunc(shapes(), func(x shape) bool { return !s.allows(x, k) || g.in(x) == nil })
 	x := inTurn(rng, possible, func(x shape) (int, float64) {
-		had := k.turns[x.name]
-		if x.young { // an introduction has this shape too
-			had += k.turns[introduction]
-		}
-		if x.sprint {
-			return had, sprintTurns
+		had := k.turns[x.name+" "+g.key()]
+		if x.sprint { // it comes after the shapes with faults, and half as often while it finds nothing
+			return 1 + 2*(had-k.fruitful(x.name)), 1
 		}
 		return had, 1
 	})
-	return choice{shape: x, use: k.turns.workload(rng, x, s.usesOf(x))}
+	return choice{shape: x, group: g.in(x)}
 }
 
-// unintroduced returns the workloads that may have their introduction next.
-func (s *Tests) unintroduced(k *Knowledge) (waiting []use) {
-	for _, u := range s.uses {
-		switch {
-		case s.base.Client != "" || k.turns[introduction+" "+u.workload.Name] > 0:
-		case u.workload.Name == apiWorkload:
-			return []use{u}
-		default:
-			waiting = append(waiting, u)
-		}
-	}
-	return waiting
+// in returns the workloads that a run of a shape can test.
+func (g group) in(x shape) group {
+	return g.allowing(x.nodes[0]).where(func(u use, _ mode) bool {
+		needsFaults := x.sprint && u.workload.Nemesis != ""
+		pausesHolder := x.name == idle && u.leases
+		return !needsFaults && !pausesHolder
+	})
 }
 
 // allows reports whether a run of the shape is possible now.
 func (s *Tests) allows(x shape, k *Knowledge) bool {
 	switch {
-	case x.name == introduction,
-		x.away && len(k.runs) == 0, // the first run shows how long a node takes to start
+	case x.away && len(k.runs) == 0, // the first run shows how long a node takes to start
 		x.disks && !s.on.Images,
 		s.base.Nodes != 0 && s.base.Nodes < x.nodes[0],
 		s.base.Client != "" && (x.sprint || x.name == idle), // a program keeps its own pace
@@ -129,27 +121,12 @@ func (s *Tests) allows(x shape, k *Knowledge) bool {
 		x.name == relayed && len(k.usualPoints(k.catchingUp)) == 0:
 		return false
 	}
-	return len(s.usesOf(x)) > 0
+	return true
 }
 
 // trustsServers reports whether the subject is a client program of a built-in system. A bug in how its servers
 // store their data would then be a finding that the program's author cannot fix.
 func (s *Tests) trustsServers() bool { return s.base.Client != "" && s.system.File == "" }
-
-// usesOf returns the workloads whose runs in a shape can get a verdict.
-func (s *Tests) usesOf(x shape) []use {
-	several := len(s.uses) > 1 // otherwise the user wants this one
-	return slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool {
-		switch w := u.workload; {
-		case x.sprint && w.Nemesis != "", // it tests nothing without its faults
-			x.name == idle && u.leases,                            // a holder would pause with its lease
-			several && x.stored && u.leases,                       // its clients would mostly wait
-			several && x.logged && w.Data == "" && !w.Accumulates: // some kinds of operations would be too rare
-			return true
-		}
-		return len(u.modesFor(x.nodes[0])) == 0
-	})
-}
 
 // maintained leaves the nodes running, so that the maintenance meets all operations.
 func (p *planner) maintained(k *Knowledge) {

@@ -33,6 +33,7 @@ type Tests struct {
 type use struct {
 	workload workloads.Workload
 	modes    []mode
+	alone    bool // it cannot share a cluster
 	leases   bool // its clients hold locks or sessions that expire
 }
 
@@ -42,9 +43,9 @@ type mode struct {
 	most   int // the nodes that it allows
 }
 
-// modesFor returns the modes that allow a number of nodes, or more.
-func (u use) modesFor(nodes int) []mode {
-	return slices.DeleteFunc(slices.Clone(u.modes), func(m mode) bool { return m.most < nodes })
+// allowing returns the workloads and modes that allow a number of nodes, or more.
+func (g group) allowing(nodes int) group {
+	return g.where(func(_ use, m mode) bool { return m.most >= nodes })
 }
 
 // NewTests returns an error if no test is possible.
@@ -60,19 +61,31 @@ func NewTests(parts spec.Parts, base spec.Test) (s *Tests, err error) {
 			s.base.On = parts.Environments[i].Name
 		}
 	}
+	named := spec.Names(base.Workload)
+	if _, unknown := parts.Workload(base.Workload); base.Workload == spec.AllWorkloads && unknown != nil {
+		named, base.Workload = nil, ""
+	}
+	for _, name := range named {
+		if _, err := parts.Workload(name); err != nil {
+			return s, badinput.Mark(err)
+		}
+	}
 	var refused error
 	for _, w := range parts.Workloads {
-		if base.Workload != "" && base.Workload != w.Name {
+		if named != nil && !slices.Contains(named, w.Name) {
 			continue
 		}
 		u, err := s.useOf(w)
+		if u.modes == nil && named != nil {
+			return s, badinput.Mark(err)
+		}
 		if u.modes != nil {
 			s.uses = append(s.uses, u)
 		} else if refused == nil || w.Name == spec.WithDefaults(base).Workload {
 			refused = err
 		}
 	}
-	if sound := slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool { return u.workload.Fragile }); len(sound) > 0 {
+	if sound := slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool { return u.workload.Fragile }); len(sound) > 0 && named == nil {
 		s.uses = sound
 	}
 	if s.uses == nil {
@@ -123,6 +136,7 @@ func (s *Tests) useOf(w workloads.Workload) (u use, refused error) {
 		s.system, _ = j.System()
 		s.on, s.version = j.Environment(), j.Test().Version
 		u.modes = append(u.modes, mode{values, spec.FitNodes(s.system, j.Test().Options, nodesMax)})
+		u.alone = w.Alone != "" || w.Nemesis != "" || j.Driver() != nil
 		s.offered = union(s.offered, promisesOf(j))
 		if instance, err := j.Workload(); err == nil && instance.Lease > 0 {
 			u.leases = true
@@ -179,8 +193,9 @@ func (s *Tests) lower(system clients.System, w workloads.Workload, mode map[stri
 }
 
 func (s *Tests) test(u use, mode map[string]string) spec.Test {
-	t := s.base.Clone()
+	t := s.base
 	t.Workload = u.workload.Name
+	t = t.WithOthers(nil)
 	maps.Copy(t.Options, mode)
 	return t
 }

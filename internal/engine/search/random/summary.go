@@ -2,23 +2,42 @@ package random
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
 // Tried describes one run of a hunt.
 type Tried struct {
-	Number   int    `json:"number"`
-	Outcome  string `json:"outcome"`
-	Why      string `json:"why,omitempty"` // the anomalies, or the reason for unknown
-	Workload string `json:"workload"`
-	Nodes    int    `json:"nodes"`
-	Faults   string `json:"faults"`
-	Folder   string `json:"folder,omitempty"`
+	Number  int    `json:"number"`
+	Outcome string `json:"outcome"`
+	Why     string `json:"why,omitempty"` // the anomalies, or the reason for unknown
+	// Workload has names that are separated by commas. Undecided lists those without a verdict, if others have one.
+	Workload  string   `json:"workload"`
+	Undecided []string `json:"undecided,omitempty"`
+	Nodes     int      `json:"nodes"`
+	Faults    string   `json:"faults"`
+	Folder    string   `json:"folder,omitempty"`
+}
+
+// Workloads names the run's workloads, or counts them if they are many.
+func (r Tried) Workloads() string {
+	const namedMax = 3
+	names := spec.Names(r.Workload)
+	text := strings.Join(names, ", ")
+	if len(names) > namedMax {
+		text = phrase.Plural(len(names), "workload")
+	}
+	if len(r.Undecided) > 0 {
+		text += fmt.Sprintf(" (%d unknown)", len(r.Undecided))
+	}
+	return text
 }
 
 // A Point is a crash point: one kind of file operation. Struck counts the faults that have hit it.
@@ -67,6 +86,11 @@ func (k *Knowledge) Worked() (sum time.Duration) {
 func (t Trial) tried(dir string) Tried {
 	r := Tried{Number: t.Number, Outcome: t.outcome(), Why: cmp.Or(strings.Join(t.Anomalies, ", "), t.Why), Workload: t.Test.Workload, Nodes: t.Test.Nodes}
 	r.Folder = t.run(dir)
+	for _, w := range t.Workloads {
+		if !w.Decided && t.outcome() != unknown {
+			r.Undecided = append(r.Undecided, w.Workload)
+		}
+	}
 	if t.outcome() == documented && t.Excuses != nil {
 		r.Why = strings.TrimSuffix(t.Excuses[0].Anomaly+": "+t.Excuses[0].Evidence, ": ")
 	}

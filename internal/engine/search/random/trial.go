@@ -8,6 +8,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/verdict"
@@ -17,9 +18,11 @@ import (
 
 // A Trial is what one run has shown.
 type Trial struct {
-	Number   int             `json:"number"`
-	Test     spec.Test       `json:"test"`
-	Shape    string          `json:"shape,omitempty"`
+	Number int       `json:"number"`
+	Test   spec.Test `json:"test"`
+	Shape  string    `json:"shape,omitempty"`
+	// Group says with which runs it takes turns.
+	Group    string          `json:"group,omitempty"`
 	Features []string        `json:"features"`
 	Verdict  checker.Verdict `json:"verdict"`
 	Why      string          `json:"why,omitempty"`
@@ -41,6 +44,9 @@ type Trial struct {
 	// Startup is the time from the creation of the nodes until the operations, and Boot that from their start.
 	Startup time.Duration `json:"startup_ns,omitempty"`
 	Boot    time.Duration `json:"boot_ns,omitempty"`
+	// Workloads says what each workload has shown. Faults names those that have taken effect.
+	Workloads []Worked `json:"workloads,omitempty"`
+	Faults    []string `json:"faults,omitempty"`
 	// Succeeded counts the operations that were ok.
 	Succeeded int `json:"succeeded"`
 	// Spared lists the services on which no fault took effect.
@@ -91,17 +97,26 @@ func (t Trial) sprintTime() time.Duration {
 // bootOfThree scales Boot down to three nodes, since those of a large cluster slow each other down.
 func (t Trial) bootOfThree() time.Duration { return t.Boot * 3 / time.Duration(max(3, t.Test.Nodes)) }
 
-// observe returns what the run of j has shown.
-func observe(j job.Job, r search.Result) Trial {
+// observe returns what the run of j has shown. runs has one for each workload.
+func observe(j job.Job, r search.Result, runs []runner.Outcome) Trial {
 	o := r.Run
 	t := Trial{
 		Test: j.Given(), Features: features(j), Promises: promisesOf(j), Verdict: o.Verdict, Why: r.Case.Why,
-		Anomalies: search.Undocumented(o.Results), Excuses: excuses(o.Results), Shown: r.Case.Shown,
-		Succeeded: o.Ops.OK, Working: min(o.Duration, j.Test().Time), Operations: slices.Sorted(maps.Keys(o.Ops.ByF)),
+		Anomalies: search.Undocumented(o.Results), Shown: r.Case.Shown, Faults: r.Case.Faults,
+		Succeeded: o.Ops.OK, Working: min(o.Duration, j.Test().Time),
 		Paths: o.Paths, Calls: recordedCalls(o.Folder),
 	}
+	for _, run := range runs {
+		t.Workloads = append(t.Workloads, workedIn(run))
+		t.Excuses = append(t.Excuses, excuses(run.Results)...)
+		t.Operations = slices.AppendSeq(t.Operations, maps.Keys(run.Ops.ByF))
+	}
+	slices.Sort(t.Operations)
+	t.Operations = slices.Compact(t.Operations)
 	if r.Case.Outcome == verdict.Undecided {
 		t.Verdict = checker.Unknown
+	} else if r.Case.Outcome == verdict.Passed { // some of its workloads may have no verdict
+		t.Verdict = checker.Valid
 	}
 	t.Spared = sparedIn(j, o.Results)
 	for _, s := range search.Executed(o.Folder).Steps {

@@ -8,7 +8,6 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
-	"github.com/faultline-dev/faultline/workloads"
 )
 
 func TestAnUnknownRunTestsNoPromiseAndCostsTurns(t *testing.T) {
@@ -34,7 +33,7 @@ func TestASlowSystemGetsLongerSprints(t *testing.T) {
 	for perSecond, want := range map[int]time.Duration{50_000: sprintRun, 1000: 10 * time.Second, 10: slowSprint} {
 		k := NewKnowledge(&search.Record{})
 		k.Learn(Entry{Run: &Trial{Test: spec.Test{Rate: spec.NoLimit}, Working: time.Second, Succeeded: perSecond}})
-		if got := k.sprintTime(&workloads.Instance{}); got != want {
+		if got := k.sprintTime(nil, 0); got != want {
 			t.Errorf("%d operations a second: got %v, want %v", perSecond, got, want)
 		}
 	}

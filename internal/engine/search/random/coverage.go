@@ -1,0 +1,134 @@
+package random
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/verdict"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// Worked is what one workload of a run has shown.
+type Worked struct {
+	Workload string `json:"workload"`
+	// Decided is set if it has a verdict.
+	Decided bool `json:"decided,omitempty"`
+	// Error is its most frequent error if none of its operations has succeeded, and otherwise "".
+	Error string `json:"error,omitempty"`
+}
+
+// workedIn returns what the run of one workload has shown.
+func workedIn(run runner.Outcome) Worked {
+	outcome, _ := verdict.OutcomeOf(run.Results)
+	w := Worked{Workload: run.Workload, Decided: outcome != verdict.Undecided}
+	if run.Ops.Total > 0 && run.Ops.OK == 0 {
+		w.Error = search.OneLine(frequentError(run.Folder))
+	}
+	return w
+}
+
+// frequentError returns the error that most operations of a stored run have got.
+func frequentError(folder string) string {
+	const unreadable = "no operation succeeded"
+	f, err := rundir.Open(folder)
+	if err != nil {
+		return unreadable
+	}
+	h, err := f.History()
+	if err != nil {
+		return unreadable
+	}
+	counts := map[string]int{unreadable: 0}
+	for op := range h.Len() {
+		if text := h.Error(op); text != "" {
+			counts[text]++
+		}
+	}
+	return slices.MaxFunc(slices.Sorted(maps.Keys(counts)), func(a, b string) int { return counts[a] - counts[b] })
+}
+
+// worked returns what each workload has shown. Older releases have stored only the verdict of the run.
+func (t Trial) worked() (all []Worked) {
+	if t.Workloads != nil {
+		return t.Workloads
+	}
+	for _, name := range spec.Names(t.Test.Workload) {
+		all = append(all, Worked{Workload: name, Decided: t.Verdict != checker.Unknown})
+	}
+	return all
+}
+
+// decided reports whether a workload has got a verdict in the run.
+func (t Trial) decided(workload string) bool {
+	return slices.ContainsFunc(t.worked(), func(w Worked) bool { return w.Workload == workload && w.Decided })
+}
+
+// dropped returns the most frequent error of a workload in which nothing succeeds, or "" if it is worth more runs. The
+// faults of one run can be to blame, unless another workload has worked in it.
+func (k *Knowledge) dropped(workload string) (why string) {
+	failures := 0
+	for _, t := range k.runs {
+		i := slices.IndexFunc(t.Workloads, func(w Worked) bool { return w.Workload == workload })
+		switch {
+		case i < 0:
+		case t.Workloads[i].Error == "" && t.Succeeded > 0:
+			return ""
+		case t.Workloads[i].Error == "":
+		case t.Succeeded > 0:
+			failures, why = failures+2, t.Workloads[i].Error
+		default:
+			failures, why = failures+1, t.Workloads[i].Error
+		}
+	}
+	if failures < 2 {
+		return ""
+	}
+	return why
+}
+
+// Coverage says under which faults a workload has had a verdict.
+type Coverage struct {
+	Workload string `json:"workload"`
+	// Runs counts its runs with a verdict. Faults counts those in which each main fault has taken effect.
+	Runs   int            `json:"runs"`
+	Faults map[string]int `json:"faults"`
+	// Dropped is its most frequent error if the hunt has given it up, because none of its operations succeeds.
+	Dropped string `json:"dropped,omitempty"`
+}
+
+// Coverage returns a row for each workload that the hunt could test.
+func (k *Knowledge) Coverage(faults []string) (all []Coverage) {
+	for _, p := range k.offered {
+		if p.Workload == "" || slices.ContainsFunc(all, func(c Coverage) bool { return c.Workload == p.Workload }) {
+			continue
+		}
+		c := Coverage{Workload: p.Workload, Faults: map[string]int{}, Dropped: k.dropped(p.Workload)}
+		for _, fault := range faults {
+			c.Faults[fault] = 0
+		}
+		for _, t := range k.runs {
+			c.add(t)
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+func (c *Coverage) add(t Trial) {
+	if !t.decided(c.Workload) {
+		return
+	}
+	c.Runs++
+	for _, fault := range t.Faults {
+		if _, main := c.Faults[fault]; main {
+			c.Faults[fault]++
+		}
+	}
+}
+
+// lacks reports whether the workload has had no verdict under one of the faults.
+func (c Coverage) lacks() bool { return slices.Contains(slices.Collect(maps.Values(c.Faults)), 0) }

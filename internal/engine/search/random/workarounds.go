@@ -1,0 +1,47 @@
+package random
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
+)
+
+// workarounds returns the settings, as name=value, that avoid the known bugs which the hunt has shown. Otherwise these
+// would spoil every later run, and mask other bugs.
+func (s *Tests) workarounds(k *Knowledge) (all []string) {
+	for _, risk := range s.system.Guide.Risks {
+		shown := func(f *search.Finding) bool { return f.Signature.Bug == risk.Reference }
+		if risk.Workaround != "" && slices.ContainsFunc(k.record.All(), shown) {
+			all = append(all, strings.Fields(risk.Workaround)...)
+		}
+	}
+	return all
+}
+
+// workAround applies the workarounds to the options of a run, except to those that the user has set.
+func (s *Tests) workAround(g group, k *Knowledge, values map[string]string) {
+	for _, setting := range s.workarounds(k) {
+		name, value, _ := strings.Cut(setting, "=")
+		workload, option, qualified := strings.Cut(name, ":")
+		i := slices.Index(g.names(), workload)
+		switch {
+		case s.base.Options[name] != "" || qualified && (i < 0 || s.base.Options[option] != ""):
+		case qualified:
+			name = g.option(g[i].workload, option)
+			values[name] = withItem(values[name], value)
+		case spec.HasOption(s.openOfSystem(g), name):
+			values[name] = value
+		}
+	}
+}
+
+// withItem adds an item to a list that is separated by commas, unless the list has it.
+func withItem(list, item string) string {
+	items := spec.Names(list)
+	if !slices.Contains(items, item) {
+		items = append(items, item)
+	}
+	return strings.Join(items, ",")
+}

@@ -1,0 +1,143 @@
+package reports
+
+import (
+	"bytes"
+	_ "embed" // the page's template
+	"fmt"
+	"html/template"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/verdict"
+	"github.com/faultline-dev/faultline/reports/junit"
+	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// This file shows a run with several workloads. Each has its own reports, so these only list the verdicts.
+
+//go:embed assets/several.html.tmpl
+var severalTemplate string
+
+// workloadsMax limits the rows for a results.json from elsewhere.
+const workloadsMax = 100
+
+// A workloadRow is the verdict of one workload, with its reason.
+type workloadRow struct {
+	Workload, Detail string
+	Verdict          checker.Verdict
+	// Report is the path of its page, relative to the run's folder.
+	Report string
+}
+
+func workloadRows(r rundir.Results) (rows []workloadRow) {
+	for _, w := range r.Workloads[:min(len(r.Workloads), workloadsMax)] {
+		own := rundir.Results{Verdict: w.Verdict, Totals: w.Totals, Classes: w.Classes, Bug: r.Bug}
+		row := workloadRow{Workload: plain.Clean(w.Workload), Verdict: w.Verdict}
+		row.Report = rundir.WorkloadDir(w.Workload) + "/" + rundir.IndexFile
+		switch w.Verdict {
+		case checker.Valid:
+			row.Detail = "No anomaly in " + phrase.Plural(w.Ops.Total, "operation") + "."
+		case checker.Invalid:
+			row.Detail = join(upper(anomalyWords(own))+".", verdict.Blame(own))
+		case checker.Unknown:
+			row.Detail = upper(strings.TrimSuffix(w.Reason, ".")) + "."
+		}
+		row.Detail = plain.Clean(row.Detail)
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// severalSentence says which workloads have decided the verdict.
+func severalSentence(r rundir.Results) string {
+	var deciding []string
+	for _, row := range workloadRows(r) {
+		if row.Verdict == r.Verdict {
+			deciding = append(deciding, row.Workload)
+		}
+	}
+	all := phrase.Plural(len(r.Workloads), "workload")
+	which := fmt.Sprintf("%d of %s: %s", len(deciding), all, phrase.List(deciding))
+	switch {
+	case deciding == nil:
+		return fmt.Sprintf("%s has no verdict: %s.", subject(r), r.Reason)
+	case r.Verdict == checker.Valid:
+		return fmt.Sprintf("%s showed no anomaly in %s with %s.", subject(r), all, phrase.Plural(r.Ops.Total, "operation"))
+	case r.Verdict == checker.Invalid:
+		return fmt.Sprintf("%s showed anomalies in %s.", subject(r), which)
+	default:
+		return fmt.Sprintf("%s showed no anomaly, but there is no verdict for %s.", subject(r), which)
+	}
+}
+
+// several writes a line for each workload, and then the verdict.
+func (t *texter) several(r rundir.Results) {
+	rows := workloadRows(r)
+	var names []string
+	for _, row := range rows {
+		names = append(names, row.Workload)
+	}
+	width := widest(names)
+	for _, row := range rows {
+		word := pad(strings.ToUpper(row.Verdict.String()), len("UNKNOWN"))
+		head := fmt.Sprintf("  %s  %s  ", pad(row.Workload, width), t.paint(colorOf(row.Verdict), word))
+		t.hang(head, width+len(word)+len("      "), row.Detail)
+	}
+	t.printf("\n")
+	t.paragraph("", "", faultCounts(r))
+	if r.Overloaded() {
+		t.paragraph("", "", overloadWords(r.Load))
+	}
+	t.headline(r, "")
+	t.reportPath()
+	t.command(r.Reproduce)
+	worst := slices.IndexFunc(rows, func(row workloadRow) bool { return row.Verdict == r.Verdict })
+	if r.Verdict != checker.Valid && worst >= 0 && t.o.Folder != "" {
+		folder := filepath.Join(t.o.Folder, filepath.Dir(rows[worst].Report))
+		t.printf("%sfaultline report %s\n", pad("details:", endIndent), plain.Clean(folder))
+	}
+}
+
+func writeSeveralHTML(w io.Writer, s Source) error {
+	r := s.Results
+	word := r.Verdict.String()
+	if r.Error != "" {
+		word = "not tested"
+	}
+	return template.Must(template.New("several").Parse(severalTemplate)).Execute(w, map[string]any{
+		"Style":   template.CSS(indexStyle), //nolint:gosec // our own file
+		"Verdict": r.Verdict.String(), "Word": word, "Sentence": Sentence(r), "Subject": subject(r),
+		"Rows": workloadRows(r), "Faults": faultCounts(r), "Reproduce": r.Reproduce, "Footer": footer(s),
+	})
+}
+
+// severalCases adds a test case for each workload.
+func severalCases(s *junit.Suite, r rundir.Results) {
+	for _, row := range workloadRows(r) {
+		c := junit.Case{Name: row.Workload, Class: plain.Clean("faultline." + r.System), Time: s.Time}
+		text := fmt.Sprintf("report: %s\nreproduce: %s\n", row.Report, plain.Clean(r.Reproduce))
+		switch row.Verdict {
+		case checker.Invalid:
+			c.Failure = &junit.Problem{Message: row.Detail, Type: "anomaly", Text: text}
+		case checker.Unknown:
+			c.Error = &junit.Problem{Message: row.Detail, Type: "unknown", Text: text}
+		case checker.Valid:
+		}
+		s.Add(c)
+	}
+}
+
+// summaryWorkloads writes a table with the verdict of each workload, if the run has several.
+func summaryWorkloads(b *bytes.Buffer, r rundir.Results) {
+	if len(r.Workloads) > 0 {
+		b.WriteString("\n| workload | verdict | remarks |\n|---|---|---|\n")
+	}
+	for _, row := range workloadRows(r) {
+		fmt.Fprintf(b, "| %s | %s | %s |\n", plain.Markdown(row.Workload), row.Verdict, plain.Markdown(row.Detail))
+	}
+}
