@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/engine/swarm"
+	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -132,6 +133,16 @@ func (s subject) workloads() []workloads.Workload {
 
 func (s subject) runs(name string) bool {
 	return slices.ContainsFunc(s.workloads(), func(w workloads.Workload) bool { return w.Name == name })
+}
+
+// spared returns the workloads that an option does not affect.
+func (s subject) spared(o options.Option) (names []string) {
+	for _, w := range s.workloads() {
+		if !o.Affects(w.Name) {
+			names = append(names, w.Name)
+		}
+	}
+	return names
 }
 
 // forSeeds returns the workload by which a seed chooses faults. Its needs are those of all workloads.

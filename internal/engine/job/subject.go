@@ -168,14 +168,12 @@ func (s subject) accepts(t spec.Test) error {
 
 // has returns an error if the nodes of t cannot be given a value for the option o.
 func (s subject) has(t spec.Test, o options.Option) error {
-	all := s.workloads()
-	spared := slices.DeleteFunc(slices.Clone(all), func(w workloads.Workload) bool { return o.Affects(w.Name) })
 	switch {
 	case o.Server && (s.on.Addressed || t.Target != ""):
 		return errors.New("the nodes are already running; omit the option, and change their configuration yourself")
-	case o.Name == dataapi.BesideOption && len(spared) > 0:
-		return fmt.Errorf("its requests could disturb the workload %s; omit the option", spared[0].Name)
-	case o.Name == options.ValueSize && len(spared) == len(all):
+	case o.Name == dataapi.BesideOption && s.spared(o) != nil:
+		return fmt.Errorf("its requests could disturb the workload %s; omit the option", s.spared(o)[0])
+	case o.Name == options.ValueSize && len(s.spared(o)) > len(s.others):
 		return fmt.Errorf("%s does not pad the values of the workload %s; omit the option, or use one of %s", s.system.Name, s.workload.Name, strings.Join(o.Only, ", "))
 	case release.Before(t.Version, o.Since):
 		return fmt.Errorf("%s has this setting only since version %s; omit the option", s.system.Name, o.Since)
