@@ -41,6 +41,8 @@ type Params struct {
 	Simulated bool
 	// Scripted is set if a scenario chooses the operations.
 	Scripted bool
+	// Shared is set if other workloads use the cluster at the same time, so that this one must leave their keys alone.
+	Shared bool
 	// Existing is set if faultline has not started the nodes.
 	Existing bool
 	// Version is the version of the system, or "" if it is unknown.

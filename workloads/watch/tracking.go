@@ -48,7 +48,7 @@ func buildTracking(p workloads.Params) (*workloads.Instance, error) {
 	mode := p.Options.String("tracking")
 	return &workloads.Instance{
 		Main: resting{generator.Keys(p.Keys, func(key int) generator.Generator {
-			return generator.Limit(notifiedOpsPerKey, trackedKey{expires: key%2 == 1})
+			return generator.Limit(notifiedOpsPerKey, trackedKey{expires: key%2 == 1, flushes: !p.Shared})
 		})},
 		Final: func(keys []string) generator.Generator { return finalPings(keys[max(0, len(keys)-p.Keys):]) },
 		Perform: func(ctx context.Context, client any, op history.Event) (history.Reply, error) {
@@ -62,6 +62,7 @@ func buildTracking(p workloads.Params) (*workloads.Instance, error) {
 // trackedKey generates the operations on one key.
 type trackedKey struct {
 	expires bool  // some of its values expire
+	flushes bool  // some operations remove all keys of the server
 	value   int64 // of the last write
 	// expiry is when the last value will have expired, or 0. Until then clients only read the key. After
 	// that one deletes it, which proves that the server has removed the value.
@@ -90,7 +91,7 @@ func (k trackedKey) Next(c generator.Context) (generator.Step, generator.Generat
 		op = trackedOp(c, tracking.Cache, notify.Plain, notify.Plain, notify.Several, notify.Transaction, notify.Script)
 	case n < 142:
 		op = trackedOp(c, tracking.Delete, notify.Plain, notify.Async, notify.Transaction, notify.Script)
-	case n < 144:
+	case n < 144 && k.flushes:
 		op = trackedOp(c, tracking.Flush, notify.Plain, notify.Async, notify.Transaction)
 	default:
 		k.value++

@@ -146,7 +146,7 @@ func (j Job) Workload() (*workloads.Instance, error) {
 	}
 	w, err := j.workload.Make(workloads.Params{
 		Documented: documented, Simulated: j.on.Simulated, Rate: max(0, j.test.Rate), Scripted: j.plan.Scenario != "",
-		Existing: j.on.Addressed || j.test.Target != "", Version: j.test.Version,
+		Existing: j.on.Addressed || j.test.Target != "", Version: j.test.Version, Shared: j.others != nil,
 		Options: j.workOpts, System: j.sysOpts, Keys: j.test.Keys, Concurrency: j.workers, Nodes: j.serving(),
 		Opened: j.system.Methods(), Budget: j.budget, Versions: j.system.Sequence(j.workload.Name, j.sysOpts),
 	})

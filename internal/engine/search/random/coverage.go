@@ -17,7 +17,8 @@ type Worked struct {
 	Workload string `json:"workload"`
 	// Decided is set if it has a verdict.
 	Decided bool `json:"decided,omitempty"`
-	// Error is its most frequent error if none of its operations has succeeded, and otherwise "".
+	// Works is set if some operation has succeeded. Otherwise Error is the most frequent one of its operations.
+	Works bool   `json:"works,omitempty"`
 	Error string `json:"error,omitempty"`
 }
 
@@ -25,7 +26,8 @@ type Worked struct {
 func workedIn(run runner.Outcome) Worked {
 	outcome, _ := verdict.OutcomeOf(run.Results)
 	w := Worked{Workload: run.Workload, Decided: outcome != verdict.Undecided}
-	if run.Ops.Total > 0 && run.Ops.OK == 0 {
+	w.Works = run.Ops.OK > 0
+	if run.Ops.Total > 0 && !w.Works {
 		w.Error = search.OneLine(frequentError(run.Folder))
 	}
 	return w
@@ -67,24 +69,28 @@ func (t Trial) decided(workload string) bool {
 	return slices.ContainsFunc(t.worked(), func(w Worked) bool { return w.Workload == workload && w.Decided })
 }
 
-// dropped returns the most frequent error of a workload in which nothing succeeds, or "" if it is worth more runs. The
-// faults of one run can be to blame, unless another workload has worked in it.
+// failuresAlone is how many runs without any verdict it takes to drop a workload. Their faults or a busy machine can be
+// to blame.
+const failuresAlone = 3
+
+// dropped returns the most frequent error of a workload in which nothing succeeds, or "" if it is worth more runs. One
+// run proves that if other workloads have got a verdict in it.
 func (k *Knowledge) dropped(workload string) (why string) {
 	failures := 0
 	for _, t := range k.runs {
 		i := slices.IndexFunc(t.Workloads, func(w Worked) bool { return w.Workload == workload })
 		switch {
 		case i < 0:
-		case t.Workloads[i].Error == "" && t.Succeeded > 0:
+		case t.Workloads[i].Works:
 			return ""
 		case t.Workloads[i].Error == "":
-		case t.Succeeded > 0:
-			failures, why = failures+2, t.Workloads[i].Error
-		default:
+		case t.outcome() == unknown:
 			failures, why = failures+1, t.Workloads[i].Error
+		default:
+			failures, why = failures+failuresAlone, t.Workloads[i].Error
 		}
 	}
-	if failures < 2 {
+	if failures < failuresAlone {
 		return ""
 	}
 	return why
