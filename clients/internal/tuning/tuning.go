@@ -25,6 +25,16 @@ type Setting struct {
 	// Unit is the unit in which the server expects a duration. Suffix follows the value.
 	Unit   time.Duration
 	Suffix string
+	// Quoted is set if the server needs the value in double quotes.
+	Quoted bool
+}
+
+// written returns a value as it stands in the server's configuration.
+func (s Setting) written(value string) string {
+	if s.Quoted {
+		return strconv.Quote(value)
+	}
+	return value
 }
 
 // A Table describes the configuration of a server.
@@ -63,7 +73,7 @@ func (t Table) Apply(o options.Values, base ...string) []string {
 		if s.Unit != 0 {
 			value = strconv.FormatInt(int64(o.Duration(s.Name)/s.Unit), 10)
 		}
-		chosen = append(chosen, s.Key+t.Separator+value+s.Suffix)
+		chosen = append(chosen, s.Key+t.Separator+s.written(value+s.Suffix))
 	}
 	return t.replace(t.replace(base, chosen), t.own(o[options.Config]))
 }
@@ -72,7 +82,7 @@ func (t Table) Apply(o options.Values, base ...string) []string {
 func (t Table) Defaults(others changed.Defaults) changed.Defaults {
 	all := changed.Defaults{}
 	for _, s := range t.Settings {
-		all[s.Key] = s.Usual
+		all[s.Key] = s.written(s.Usual)
 	}
 	maps.Copy(all, others)
 	return all
