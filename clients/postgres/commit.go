@@ -1,9 +1,11 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -27,6 +29,20 @@ func stateOf(err error) string {
 		return refused.Code
 	}
 	return ""
+}
+
+// refusesStatement reports whether err is the server's answer to a statement. An error that ends the session may
+// come from a pooler instead: PgBouncer sends 08P01 when it loses its server, even if that server has committed.
+func refusesStatement(err error) bool {
+	const connectionException, operatorIntervention = "08", "57" // classes of SQLSTATE
+	refused, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok {
+		return false
+	}
+	if strings.HasPrefix(refused.Code, connectionException) || strings.HasPrefix(refused.Code, operatorIntervention) {
+		return false
+	}
+	return cmp.Or(refused.SeverityUnlocalized, refused.Severity) == "ERROR"
 }
 
 // classify marks an error of COMMIT with history.Definite if the transaction was certainly rolled
@@ -159,7 +175,7 @@ func (c *conn) pipeline(ctx context.Context, script []relational.Statement) erro
 	}
 	all.Queue("commit").Exec(func(tag pgconn.CommandTag) error { return unlessRolledBack(tag, nil) })
 	sent, err := c.committing(func() error { return c.db.SendBatch(ctx, &all).Close() })
-	if succeeded < len(script) && stateOf(err) != "" {
+	if succeeded < len(script) && refusesStatement(err) {
 		return history.Definite(err)
 	}
 	return classify(err, sent)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/faultline-dev/faultline/clients"
@@ -64,12 +65,26 @@ func TestIntegrationOperations(t *testing.T) {
 	opts["index"], opts["commit"] = "primary", "usual"
 	s := server{t, c, opts}
 	clienttest.SQLForms(t, postgres.System(), func(given ...string) clients.Client { return s.open(0, given...) })
+	t.Run("time zones", s.timeZones)
 	t.Run("orphan", s.orphan)
 	t.Run("register", func(t *testing.T) { clienttest.Register(t, s.open(0)) })
 	t.Run("objects", s.objects)
 	t.Run("lock", s.lock)
 	t.Run("lists", s.lists)
 	t.Run("isolation", s.isolation)
+}
+
+// timeZones expects that the image has the zones that drivers choose when they connect: Django sets UTC, and JDBC
+// sends the zone of its machine.
+func (s server) timeZones(t *testing.T) {
+	address := s.c.Nodes()[0].Ports[postgres.System().Ports[0].Name]
+	for _, zone := range []string{"UTC", "Etc/UTC", "Europe/Berlin"} {
+		c, err := pgx.Connect(t.Context(), "postgres://postgres@"+address+"/postgres?sslmode=disable&TimeZone="+zone)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = c.Close(t.Context())
+	}
 }
 
 // orphan expects that a new session rolls back a prepared transaction whose session has ended.

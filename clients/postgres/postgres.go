@@ -16,7 +16,8 @@
 //
 //   - autocommit: the statement itself. A conflict, a duplicate key or a standby's refusal is definite.
 //   - pipelined: all statements and COMMIT are sent together. An error reply to a statement is definite,
-//     since the server then skips COMMIT.
+//     since the server then skips COMMIT. Fatal errors and those of the classes 08 and 57 are not, since a
+//     pooler may send them after the server has committed.
 //   - two-phase: COMMIT PREPARED. Every error before it is definite, since nobody else commits the
 //     prepared transaction. No error of it is.
 //
