@@ -142,7 +142,7 @@ func (*Client) Isolation(o options.Values) string {
 	switch level := levelOf(o); {
 	case level == serializable:
 		return "serializable"
-	case level == repeatableRead && o.Bool("snapshot"):
+	case level == repeatableRead && (o.Bool("snapshot") || o.Bool(anySnapshot)):
 		return "snapshot-isolation"
 	}
 	return "read-committed"

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,6 +22,10 @@ import (
 // Numbers of the server's errors.
 const unknownDatabase, unknownTable = 1049, 1146
 
+// anySnapshot is the option "snapshot" for the servers of system files. It has another name, because these files may
+// have an option "snapshot" of their own.
+const anySnapshot = "innodb-snapshot"
+
 // protocol returns the client for any server that speaks MySQL's protocol and dialect.
 func protocol() *clients.Protocol {
 	return &clients.Protocol{
@@ -32,6 +37,11 @@ func protocol() *clients.Protocol {
 
 func anyClient() clients.System {
 	s := anyserver.ClientOf(System(), "isolation")
+	s.Options = append(s.Options, options.Option{
+		Name: anySnapshot, Kind: options.Bool,
+		Doc:   "MariaDB's innodb_snapshot_isolation, which makes repeatable-read prevent lost updates (default: the server's)",
+		Fixed: "MySQL lacks the variable",
+	})
 	s.Init, s.Ready, s.Configured = initializeAny, readyAny, isolationOfAny
 	s.Open = func(ctx context.Context, t clients.Target) (clients.Client, error) { return openWritable(ctx, t) }
 	return s
@@ -46,21 +56,34 @@ func databaseOf(c cluster.Cluster) string {
 // openAny opens a session with the target's node. It sets the isolation level with a statement, since
 // MySQL and MariaDB have different names for the variable. The database is missing until Init has run.
 func openAny(ctx context.Context, t clients.Target) (*Client, error) {
-	level := t.Options.String("isolation")
+	statements := sessionSettings(t.Options)
 	t.Options = nil
 	c, err := open(ctx, t, databaseOf(t.Cluster))
 	if numberOf(err) == unknownDatabase {
 		c, err = open(ctx, t, "")
 	}
-	if err != nil || level == "" {
-		return c, err
+	if err != nil {
+		return nil, err
 	}
-	level = strings.ToUpper(strings.ReplaceAll(level, "-", " "))
-	if _, err := c.conn.ExecContext(ctx, "SET SESSION TRANSACTION ISOLATION LEVEL "+level); err != nil {
-		_ = c.Close()
-		return nil, history.Definite(fmt.Errorf("mysql: %s: %w", t.Node.Name, err))
+	for _, statement := range statements {
+		if _, err := c.conn.ExecContext(ctx, statement); err != nil {
+			_ = c.Close()
+			return nil, history.Definite(fmt.Errorf("mysql: %s: %w", t.Node.Name, err))
+		}
 	}
 	return c, nil
+}
+
+// sessionSettings returns the statements that apply the options which the user has chosen.
+func sessionSettings(o options.Values) (statements []string) {
+	if level := o.String("isolation"); level != "" {
+		words := strings.ToUpper(strings.ReplaceAll(level, "-", " "))
+		statements = append(statements, "SET SESSION TRANSACTION ISOLATION LEVEL "+words)
+	}
+	if o[anySnapshot] != "" {
+		statements = append(statements, "SET SESSION innodb_snapshot_isolation = "+strconv.FormatBool(o.Bool(anySnapshot)))
+	}
+	return statements
 }
 
 func numberOf(err error) uint16 {
@@ -78,6 +101,9 @@ func (c *Client) variable(ctx context.Context, name string) (value string, err e
 	}
 	return value, err
 }
+
+// isOn reports whether the value of a variable means true.
+func isOn(value string) bool { return value != "" && value != "0" && value != "OFF" }
 
 // openWritable opens a session with a node that is not read-only. It must ask, because replicas accept
 // the writes of privileged users.
@@ -102,16 +128,15 @@ func openWritable(ctx context.Context, t clients.Target) (*Client, error) {
 
 // learnRole returns anyserver.ErrReplica for a read-only node, and notes a node of Galera.
 func (c *Client) learnRole(ctx context.Context) error {
-	on := func(value string) bool { return value != "" && value != "0" && value != "OFF" }
 	readOnly, err := c.variable(ctx, "read_only")
 	if err != nil {
 		return err
 	}
-	if on(readOnly) {
+	if isOn(readOnly) {
 		return anyserver.ErrReplica
 	}
 	galera, err := c.variable(ctx, "wsrep_on")
-	if on(galera) {
+	if isOn(galera) {
 		c.reads = readLocal
 	}
 	return err
@@ -161,16 +186,20 @@ func readyAny(ctx context.Context, t clients.Target) error {
 	return c.Close()
 }
 
-// isolationOfAny returns the isolation level of sessions at the node.
+// isolationOfAny returns the isolation level of sessions at the node, and whether they use snapshot isolation.
 func isolationOfAny(ctx context.Context, t clients.Target) (options.Values, error) {
 	c, err := openAny(ctx, t)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = c.Close() }()
+	snapshot, err := c.variable(ctx, "innodb_snapshot_isolation")
+	if err != nil {
+		return nil, err
+	}
 	for _, name := range []string{"transaction_isolation", "tx_isolation"} {
 		if level, err := c.variable(ctx, name); err != nil || level != "" {
-			return options.Values{"isolation": strings.ToLower(level)}, err
+			return options.Values{"isolation": strings.ToLower(level), anySnapshot: strconv.FormatBool(isOn(snapshot))}, err
 		}
 	}
 	return nil, errors.New("mysql: the server does not report its isolation level")

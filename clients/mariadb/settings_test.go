@@ -7,6 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/clienttest"
+	"github.com/faultline-dev/faultline/options"
 )
 
 func TestSessionsSetOnlyWhatTheUserChose(t *testing.T) {
@@ -44,6 +45,31 @@ func TestConfigured(t *testing.T) {
 		o, err := System().Configured(t.Context(), to)
 		if got := new(Client).Isolation(o); err != nil || got != want {
 			t.Errorf("%s: got %s, %v; want %s", variables, got, err, want)
+		}
+	}
+}
+
+func TestAnyServerIsAskedForSnapshotIsolation(t *testing.T) {
+	const unknownVariable = "\xff\xa9\x04#HY000Unknown system variable" // as MySQL answers
+	for _, c := range []struct {
+		level    string
+		snapshot []string
+		want     string
+	}{
+		{"REPEATABLE-READ", oneCell("1"), "snapshot-isolation"},
+		{"REPEATABLE-READ", oneCell("0"), "read-committed"},
+		{"REPEATABLE-READ", []string{unknownVariable}, "read-committed"},
+		{"READ-COMMITTED", oneCell("1"), "read-committed"},
+	} {
+		answers := map[string][]string{"@@transaction_isolation": oneCell(c.level), "@@innodb_snapshot": c.snapshot}
+		to, _ := scripted(t, anyClient(), nil, answers)
+		found, err := anyClient().Configured(t.Context(), to)
+		if err != nil {
+			t.Fatal(err)
+		}
+		values, err := options.Resolve(anyClient().Options, found)
+		if got := new(Client).Isolation(values); err != nil || got != c.want {
+			t.Errorf("%s, %q: got %s, %v; want %s", c.level, c.snapshot, got, err, c.want)
 		}
 	}
 }
