@@ -36,10 +36,11 @@ func methodAt(path string) method {
 }
 
 // describe returns a message and its topic; see question. A response is described as if nobody had asked.
-func (m method) describe(from Side, p proto, compressed bool) (_ Message, topic string) {
+// unreadable is set if p is not its content, as with compression.
+func (m method) describe(from Side, p proto, unreadable bool) (_ Message, topic string) {
 	text := hidden
 	switch {
-	case !m.shown || compressed:
+	case !m.shown || unreadable:
 	case m.name == "Watch" && from == Client:
 		return watchRequest(p)
 	case m.name == "Watch":
@@ -50,7 +51,7 @@ func (m method) describe(from Side, p proto, compressed bool) (_ Message, topic 
 		text = etcdResult(m.name, p)
 	}
 	var granted Lease
-	if !compressed {
+	if !unreadable {
 		granted = etcdLease(m.name, from, p)
 	}
 	if from == Server {

@@ -18,6 +18,8 @@ type redis struct {
 	confirmations int
 	// advertises is true if the latest message may contain the addresses of nodes.
 	advertises bool
+	// CLIENT REPLY turns off all replies, or that to the next command. silenced is set once the client has used it.
+	repliesOff, skipsNext, silenced bool
 }
 
 // transaction has the commands since MULTI.
@@ -42,6 +44,8 @@ func (r *redis) next(from Side, b []byte) (m Message, err error) {
 		return m, err
 	case from == Client:
 		m, err = r.request(v)
+	case r.silenced && len(r.waiting) == 0 && v.kind == '-':
+		return m, errLost // the server has refused CLIENT REPLY, so it answers commands that are not in r.waiting
 	default:
 		m = r.reply(v)
 	}
@@ -54,9 +58,10 @@ func (r *redis) request(v resp) (Message, error) {
 		return Message{}, errLost
 	}
 	c := readCommand(v)
+	answered := r.willAnswer(c.name, v.keyword(2))
 	switch {
-	case c.name == "CLIENT REPLY" && v.keyword(2) != "ON":
-		return Message{}, errLost // some commands will get no reply
+	case c.name == "CLIENT REPLY" && r.multi != nil, !answered && isSubscription(c.name):
+		return Message{}, errLost // the versions of Redis differ in what they answer
 	case c.name == "MULTI" && r.multi == nil:
 		r.multi, c.plumbing = &transaction{}, true
 	case c.name == "DISCARD" || c.name == "RESET":
@@ -79,8 +84,29 @@ func (r *redis) request(v resp) (Message, error) {
 		m = Message{Kind: Request, ID: c.id, Name: c.name, Text: c.text, Heartbeat: c.name == "PING", Lease: c.lease}
 		m.Access = redisAccess(v)
 	}
-	r.waiting = append(r.waiting, c)
+	if answered {
+		r.waiting = append(r.waiting, c)
+	}
 	return m, nil
+}
+
+// willAnswer follows CLIENT REPLY, and reports whether the server will answer a command. mode is its third word.
+func (r *redis) willAnswer(name, mode string) bool {
+	skipped := r.skipsNext
+	r.skipsNext = false
+	switch {
+	case name == "RESET":
+		r.repliesOff = false
+	case name != "CLIENT REPLY":
+	case mode == "ON":
+		r.repliesOff, skipped = false, false
+	case mode == "OFF":
+		r.repliesOff, r.silenced = true, true
+	case mode == "SKIP":
+		r.skipsNext, r.silenced = !r.repliesOff, true
+		return false
+	}
+	return !r.repliesOff && !skipped
 }
 
 func (r *redis) reply(v resp) Message {

@@ -40,6 +40,13 @@ func TestRedisPipelines(t *testing.T) {
 		"← invalidate [k0]", "EXEC [INCR k, PEXPIRE k 5] → [7, 1]")
 }
 
+func TestRedisCommandsWithoutReplies(t *testing.T) {
+	expect(t, []turn{
+		commands("CLIENT REPLY SKIP", "SET a 1", "GET a"), replies("+1"),
+		commands("CLIENT REPLY OFF", "SET a 2", "CLIENT REPLY SKIP", "SET a 3", "CLIENT REPLY ON", "GET a"), replies("+OK +3"),
+	}, "SET a 1", "GET a → 1", "SET a 2", "SET a 3", "GET a → 3")
+}
+
 func TestRedisScriptsAreKnownOnOtherConnections(t *testing.T) {
 	const script = `redis.call('GET',KEYS[1]);redis.pcall("del",KEYS[1]);redis.call('get',1)`
 	expect(t, []turn{commands("EVAL " + script + " 1 k0 123e4567-e89b-12d3-a456-426614174000")},

@@ -24,7 +24,7 @@ const (
 )
 
 var (
-	sqlSecret = regexp.MustCompile(`(?i)passw|conninfo|crypt\s*\(|pg_authid|pg_shadow|://\S*@`)
+	sqlSecret = regexp.MustCompile(`(?i)passw|conninfo|crypt\w*\s*\(|hmac\s*\(|pg_authid|pg_shadow|://\S*@`)
 	// sqlToken matches strings, comments and placeholders.
 	sqlToken   = regexp.MustCompile(`'(?:[^']|'')*'|--.*|(?s:/\*.*?\*/)|\$\d+`)
 	sqlKeyword = regexp.MustCompile(`[A-Za-z]+`)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5/pgproto3"
+
 	"github.com/faultline-dev/faultline/internal/network/wire"
 )
 
@@ -20,7 +22,7 @@ func check(tb testing.TB, err error) {
 	}
 }
 
-var drivers = []string{"redis-py-resp2", "redis-py-resp3", "kazoo", "etcd-go", "pgx", "psql"}
+var drivers = []string{"redis-py-resp2", "redis-py-resp3", "kazoo", "etcd-go", "etcd3gw", "pgx", "psql"}
 
 // recorded returns a connection between a real driver and a real server. All passwords were "secret".
 func recorded(tb testing.TB, driver string) (turns []turn) {
@@ -52,6 +54,14 @@ func TestRealDrivers(t *testing.T) {
 				t.Error("the diagram has a password")
 			}
 		})
+	}
+}
+
+func TestKeysOfPgcryptoAreHidden(t *testing.T) {
+	for _, function := range []string{"pgp_sym_encrypt", "pgp_sym_decrypt_bytea", "encrypt_iv", "hmac"} {
+		start := encoded(t, &pgproto3.StartupMessage{ProtocolVersion: 3 << 16, Parameters: map[string]string{"user": "u"}})
+		query := encoded(t, &pgproto3.Query{String: "SELECT " + function + "(v, 'secret') FROM t"})
+		expect(t, []turn{client(start, query)}, "SELECT …")
 	}
 }
 
