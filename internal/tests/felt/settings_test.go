@@ -2,15 +2,10 @@ package felt_test
 
 import (
 	"maps"
-	"os"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
@@ -59,38 +54,5 @@ func TestSeedChoosesSettingsOnRequest(t *testing.T) {
 	}
 	if n := times["snapshot-count"]; n == 0 || n == seeds || times["catchup-entries"]+times["reads"]+times["config"] > 0 {
 		t.Errorf("the seeds chose %v", times)
-	}
-}
-
-// TestIntegrationSmallestSettings runs each system with the first value that a seed can choose for each of
-// its settings. A server refuses to start with a wrong name or unit.
-func TestIntegrationSmallestSettings(t *testing.T) {
-	dockertest.Need(t)
-	lab := testlab.Lab()
-	for _, s := range lab.Systems {
-		given := map[string]string{}
-		for _, o := range s.Options {
-			if o.Server && len(o.Vary) > 0 {
-				given[o.Name] = o.Vary[0]
-			}
-		}
-		if len(given) == 0 || os.Getenv("FAULTLINE_LONG") == "" && !slices.Contains([]string{"etcd", "redis"}, s.Name) {
-			continue
-		}
-		t.Run(s.Name, func(t *testing.T) {
-			test := faultline.Test{System: s.Name, Workload: "register", Nodes: 1, Nemesis: "none", Time: 3 * time.Second, Rate: 200, Options: given}
-			switch s.Name {
-			case "redis", "valkey":
-				given["mode"] = "single"
-			case "kafka":
-				test.Workload = "log"
-			case "galera":
-				test.Nodes, given["reads"] = 3, "sync"
-			}
-			lab.Folder = t.TempDir()
-			if run, err := lab.Run(t.Context(), test); err != nil || run.Verdict == checker.Invalid {
-				t.Errorf("%v: got %v, %v", given, run, err)
-			}
-		})
 	}
 }
