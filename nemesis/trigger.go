@@ -173,17 +173,20 @@ func (p Plan) CheckTriggers() error {
 	for _, s := range p.Steps {
 		waits[s.ID] = s.When.step()
 	}
+	reachedFrom := map[string]string{} // the first step whose chain of triggers has led to a step
 	for _, s := range p.Steps {
-		id := waits[s.ID]
-		for _, other := range []string{id, s.Until.step()} {
+		for _, other := range []string{waits[s.ID], s.Until.step()} {
 			if _, exists := waits[other]; other != "" && !exists {
 				return fmt.Errorf("step %s waits for %s, but no step has this id", s.ID, other)
 			}
 		}
-		for i := 0; id != "" && i < len(waits); i, id = i+1, waits[id] {
-			if id == s.ID {
-				return fmt.Errorf("step %s waits for itself", s.ID)
-			}
+		id := s.ID
+		for id != "" && reachedFrom[id] == "" {
+			reachedFrom[id] = s.ID
+			id = waits[id]
+		}
+		if id != "" && reachedFrom[id] == s.ID {
+			return fmt.Errorf("step %s waits for itself", id)
 		}
 	}
 	return nil

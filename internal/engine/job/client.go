@@ -139,18 +139,20 @@ func (j Job) checkClientFaults() error {
 			return err
 		}
 	}
+	atRequests := false
 	for _, s := range j.specs {
 		switch f, _ := nemesis.Find(j.faults, s.Fault); {
 		case f.Requests:
-			if err := j.plan.Check(j.faults, j.nodes); err != nil {
-				return err
-			}
+			atRequests = true
 		case !f.Programs:
 		case j.driver == nil:
 			return fmt.Errorf("the fault %s needs a client program; add --client", s)
 		case j.test.Options["tls"] == "true" && s.Arg != "kill":
 			return errors.New("client:cut is not possible with TLS, since it changes the nodes' addresses; use client:kill")
 		}
+	}
+	if atRequests {
+		return j.plan.Check(j.faults, j.nodes)
 	}
 	return nil
 }
