@@ -85,6 +85,9 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 		r := check(ctx, c, e.History, e.Test.Check.Timeout)
 		found[r.Checker] = r.Detail
 		res.Warnings = append(res.Warnings, r.Notes...)
+		if slices.Contains(faults.Problems(e.History), faults.Interrupted) {
+			r = blamingInterruption(r)
+		}
 		err = errors.Join(err, res.Add(r))
 	}
 	res.Warnings = append(res.Warnings, sparedRoles(e.Test, res)...)

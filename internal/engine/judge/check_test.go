@@ -1,12 +1,15 @@
 package judge_test
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/rundir"
@@ -50,5 +53,25 @@ func TestCheckersThatIgnoreTheTimeLimit(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestAnInterruptedRunGetsNoAdvice(t *testing.T) {
+	w := workloads.Workload{Check: func(checker.Promise, checker.Budget) []checker.Checker { return nil }}
+	test := rundir.Test{}
+	test.Coverage.Kinds = []string{"read"}
+	for _, interrupted := range []bool{false, true} {
+		h := &history.History{Ended: true}
+		if interrupted {
+			h.Faults = []history.Event{faults.Problem(faults.Interrupted)}
+		}
+		res, err := judge.Check(t.Context(), w, judge.Evidence{Test: test, History: h})
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, err := json.Marshal(res)
+		if err != nil || res.Verdict != checker.Unknown || bytes.Contains(text, []byte("run longer")) == interrupted {
+			t.Errorf("interrupted: %t; got %s, %v", interrupted, text, err)
+		}
 	}
 }
