@@ -2,7 +2,9 @@ package nemesis
 
 import (
 	"cmp"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -10,15 +12,16 @@ import (
 
 // WithRoles returns the fault for a cluster whose nodes have these roles (cluster.Node.Role). A
 // role is then a variant, as in kill:main, or a value of the option "on". It selects one node of
-// the role. Without a variant, the roles take turns.
+// the role. Without a variant, the roles take turns. Numbered roles, such as db1 and db2, also share the variant db.
 func (f Fault) WithRoles(roles []string) Fault {
 	if len(roles) == 0 {
 		return f
 	}
+	shared := sharedNames(roles)
 	f.Options = slices.Clone(f.Options)
 	for i, o := range f.Options {
 		if o.Name == "on" {
-			f.Options[i].Values = slices.Concat(o.Values, roles)
+			f.Options[i].Values = slices.Concat(o.Values, roles, shared)
 		}
 	}
 	if !f.Names {
@@ -28,6 +31,9 @@ func (f Fault) WithRoles(roles []string) Fault {
 	for _, role := range roles {
 		f.Args = append(f.Args, Arg{Name: role, Doc: "a node of the service " + role})
 	}
+	for _, name := range shared {
+		f.Args = append(f.Args, Arg{Name: name, Doc: "a node of one of the numbered services " + name})
+	}
 	if deck := f.Deck; deck != nil && len(roles) > 1 {
 		f.roles = roles
 		f.Deck = func(nodes int, leader bool) []string {
@@ -36,6 +42,41 @@ func (f Fault) WithRoles(roles []string) Fault {
 		}
 	}
 	return f
+}
+
+// unnumbered returns the name of a role without the number at its end: db for db1, db-1 and db_1.
+func unnumbered(role string) string {
+	name := strings.TrimRight(role, "0123456789")
+	if name == role {
+		return role
+	}
+	return strings.TrimRight(name, "-_.")
+}
+
+// sharedNames returns the names that several roles have before their numbers, unless they have another meaning.
+func sharedNames(roles []string) (names []string) {
+	taken := slices.Concat(roles, TargetNames(), strings.Fields("halves bridge one-way majorities-ring"))
+	taken = append(taken, "", cluster.Clients)
+	seen := map[string]int{}
+	for _, role := range roles {
+		name := unnumbered(role)
+		seen[name]++
+		if seen[name] == 2 && !slices.Contains(taken, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// SelectedRoles returns those of a cluster's roles among which a variant chooses. It returns nil for other variants.
+func SelectedRoles(variant string, roles []string) []string {
+	if slices.Contains(roles, variant) {
+		return []string{variant}
+	}
+	if !slices.Contains(sharedNames(roles), variant) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(roles), func(role string) bool { return unnumbered(role) != variant })
 }
 
 // rolesTime returns how long a schedule must be for every role to get its turn.
@@ -53,11 +94,15 @@ func (r Request) rolesTime() (longest time.Duration) {
 	return longest
 }
 
-// firstOfRole returns the first of the candidates that has the role, if there is one.
-func (e *Env) firstOfRole(role string, candidates []string) (name string, found bool) {
-	nodes := e.Cluster.Nodes()
+// firstOfRole returns the first of the candidates whose role a variant selects, if there is one.
+func (e *Env) firstOfRole(variant string, candidates []string) (name string, found bool) {
+	roleOf := map[string]string{}
+	for _, n := range e.Cluster.Nodes() {
+		roleOf[n.Name] = n.Role
+	}
+	selected := SelectedRoles(variant, slices.Compact(slices.Sorted(maps.Values(roleOf))))
 	for _, name := range candidates {
-		if slices.ContainsFunc(nodes, func(n cluster.Node) bool { return n.Name == name && n.Role == role }) {
+		if slices.Contains(selected, roleOf[name]) {
 			return name, true
 		}
 	}

@@ -43,3 +43,17 @@ func TestFaultsNameServices(t *testing.T) {
 		t.Error("an unknown service was accepted")
 	}
 }
+
+func TestNumberedServicesShareAVariant(t *testing.T) {
+	roles := []string{"etcd-1", "etcd-2", "patroni1", "patroni2", "proxy", "proxy1", "proxy2", "web1"}
+	faults := []nemesis.Fault{kill.Fault().WithRoles(roles), disk.Fault().WithRoles(roles)}
+	given := map[string]string{"disk.on": "etcd"}
+	if _, err := nemesis.Parse(faults, "kill:patroni,kill:patroni2,disk:torn", roles, given); err != nil {
+		t.Error(err)
+	}
+	for variant, want := range map[string][]string{"patroni": {"patroni1", "patroni2"}, "proxy": {"proxy"}, "web": nil} {
+		if got := nemesis.SelectedRoles(variant, roles); !slices.Equal(got, want) {
+			t.Errorf("%s selects %v, want %v", variant, got, want)
+		}
+	}
+}

@@ -40,7 +40,11 @@ func (k *Knowledge) victims(role string) (runs int) {
 // fitRoles makes a step consistent with the roles. It cannot both name a service and have other
 // targets, and a disk fault at nodes without data would take no effect.
 func (p *planner) fitRoles(s nemesis.Step) nemesis.Step {
-	named := slices.ContainsFunc(p.roles, func(r clients.Service) bool { return r.Name == s.Arg })
+	var roles []string
+	for _, r := range p.roles {
+		roles = append(roles, r.Name)
+	}
+	named := nemesis.SelectedRoles(s.Arg, roles) != nil
 	f, _ := nemesis.Find(p.faults, s.Fault)
 	hasData := func(node string) bool { return p.roleOf(node).Data }
 	switch {
