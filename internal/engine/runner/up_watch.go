@@ -87,7 +87,7 @@ func (r *run) watchNode(ctx context.Context, n cluster.Node, warned *atomic.Bool
 
 // look probes a node that is starting. A user's own check may rely on the setup, so it is not called before.
 func (r *run) look(ctx context.Context, n cluster.Node) error {
-	if r.stage.Load() == StageReady || r.System.Probe != nil {
+	if r.stage.Load() == StageReady || r.System.Probe != nil || n.Backend {
 		return r.tryReady(ctx, n, 1)
 	}
 	ctx, cancel := r.Runtime.WithTimeout(ctx, readyTry)
@@ -131,12 +131,12 @@ func (r *run) advised(err error) error {
 	return fmt.Errorf("%w\nWhat to try: %s", err, advice)
 }
 
-// initFailed adds the first node's log to an error of System.Init, and advice if the nodes never answered.
+// initFailed adds the log of the clients' first node to an error of System.Init, and advice if the nodes never answered.
 func (r *run) initFailed(ctx context.Context, err error) error {
 	if !r.declared() || errors.Is(ctx.Err(), context.Canceled) {
 		return err
 	}
-	first := r.Cluster.Nodes()[0].Name
+	first := cluster.Serving(r.Cluster)[0].Name
 	if lines := r.lastLines(ctx, first); lines != nil {
 		err = fmt.Errorf("%w; the log of %s ends with:\n  %s", err, first, strings.Join(lines, "\n  "))
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -78,6 +79,27 @@ func TestAStartEndsAsSoonAsItIsHopeless(t *testing.T) {
 				t.Error("the user was not told once what the start waits for")
 			}
 		})
+	}
+}
+
+// behindCache is a store whose first node is a service to which clients do not connect.
+type behindCache struct{ logging }
+
+func (b behindCache) Nodes() []cluster.Node {
+	nodes := slices.Clone(b.logging.Nodes())
+	nodes[0].Backend = true
+	return nodes
+}
+
+func TestARefusedLoginShowsTheLogOfTheClientsNode(t *testing.T) {
+	m := &memory{}
+	_, _, err := inVirtualTime(t, m, func(x *runner.Test) {
+		x.Cluster = behindCache{logging{m, "no such user\n"}}
+		x.System.File, x.System.Ports = "x.yaml", []cluster.Port{{Number: 7000}}
+		x.System.Init = func(context.Context, cluster.Cluster, options.Values) error { return clients.ErrDenied }
+	})
+	if !strings.Contains(fmt.Sprint(err), "the log of n2 ends with") {
+		t.Errorf("got %v", err)
 	}
 }
 
