@@ -73,7 +73,7 @@ func (c Context) pack(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	ignored, err := ignoredIn(root)
+	ignored, err := c.ignored(root)
 	if err != nil {
 		return err
 	}
@@ -104,8 +104,15 @@ func (c Context) pack(w io.Writer) error {
 	})
 }
 
-func ignoredIn(folder string) (*patternmatcher.PatternMatcher, error) {
-	f, err := os.Open(filepath.Join(folder, ".dockerignore"))
+// ignored reads the patterns of excluded files. As in Docker, those of the Dockerfile, such as Dockerfile.dockerignore,
+// replace those of the folder.
+func (c Context) ignored(folder string) (*patternmatcher.PatternMatcher, error) {
+	path := c.Dockerfile + ".dockerignore"
+	_, err := os.Stat(path)
+	if c.Inline != "" || errors.Is(err, fs.ErrNotExist) {
+		path = filepath.Join(folder, ".dockerignore")
+	}
+	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return patternmatcher.New(nil)
 	}
