@@ -15,14 +15,26 @@ inputs:
 runs:
   using: composite
   steps:
+    # setup-go changes PATH and GOTOOLCHAIN for the rest of the job, whose own code may need another version of Go.
+    - name: Remember the job's Go
+      shell: bash
+      run: |
+        printf '%s\n' "$PATH" >"$RUNNER_TEMP/faultline-path"
+        printf 'GOTOOLCHAIN=%s\n' "${GOTOOLCHAIN:-}" >"$RUNNER_TEMP/faultline-env"
     - uses: actions/setup-go@v7
       with:
         go-version-file: ${{ github.action_path }}/go.mod
         cache: false
     - name: Build faultline
       shell: bash
+      run: make -C "$GITHUB_ACTION_PATH" build
+    # Each line of GITHUB_PATH moves its folder to the front. The new Go stays at the end, for jobs that had none.
+    - name: Restore the job's Go
+      shell: bash
       run: |
-        make -C "$GITHUB_ACTION_PATH" build
+        cat "$RUNNER_TEMP/faultline-env" >>"$GITHUB_ENV"
+        IFS=: read -r -a folders <"$RUNNER_TEMP/faultline-path"
+        for ((i = ${#folders[@]} - 1; i >= 0; i--)); do printf '%s\n' "${folders[i]}"; done >>"$GITHUB_PATH"
         echo "$GITHUB_ACTION_PATH/bin" >>"$GITHUB_PATH"
     - name: Run faultline
       if: inputs.args != ''
