@@ -13,6 +13,11 @@ type Compose struct {
 	// Data names the data folders of services, if their volumes do not tell: service → paths.
 	Data map[string][]string
 
+	// PasswordEnv is the variable with the clients' password, if this process lacks it. Environment.Compose then looks
+	// for it in the project, and passes its value to SetPassword.
+	PasswordEnv string
+	SetPassword func(string)
+
 	// Services is set by Environment.Compose.
 	Services []Service
 }

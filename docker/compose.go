@@ -39,6 +39,10 @@ func withRoles(s clients.System, o options.Values) (clients.System, error) {
 	loaded := *s.Compose
 	loaded.Services = project.Roles()
 	s.Compose, s.Passwords = &loaded, slices.Concat(s.Passwords, project.Secrets)
+	if project.Password != "" {
+		loaded.SetPassword(project.Password)
+		s.Passwords = append(s.Passwords, project.Password)
+	}
 	return s, nil
 }
 
@@ -96,13 +100,14 @@ func (c *Cluster) identify(p *pod, agent *container.Config) []string {
 	if s.Hostname != "" {
 		agent.Hostname = s.Hostname
 	}
-	return slices.Compact(slices.Sorted(slices.Values(append([]string{p.Name}, s.Aliases...))))
+	return slices.Compact(slices.Sorted(slices.Values(append([]string{p.Name}, s.NamesOf(p.Name)...))))
 }
 
-// Locate implements cluster.Locator for the other names of a service with one node.
+// Locate implements cluster.Locator for the other names of a node. The aliases of a service with replicas name no single node.
 func (c *Cluster) Locate(host string) string {
 	for _, node := range c.cfg.Nodes {
-		if s := c.cfg.project.Of(node); s != nil && len(s.Nodes) == 1 && slices.Contains(s.Aliases, host) {
+		s := c.cfg.project.Of(node)
+		if s != nil && slices.Contains(s.NamesOf(node), host) && (len(s.Nodes) == 1 || !slices.Contains(s.Aliases, host)) {
 			return node
 		}
 	}

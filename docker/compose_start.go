@@ -69,6 +69,7 @@ func (c *Cluster) startServices(ctx context.Context) error {
 			return fmt.Errorf("docker: the service %s was not started: %w", s.Name, context.Cause(ctx))
 		}
 	}
+	c.startUnawaitedChecks(ctx)
 	return c.endedJob(context.WithoutCancel(ctx), c.engine)
 }
 
@@ -135,8 +136,7 @@ func (c *Cluster) endedJob(ctx context.Context, engine *client.Client) error {
 // awaitHealth waits until all nodes of a service are healthy, if some service waits for that. Like
 // Compose, it gives up when the check has had the time for all its retries.
 func (c *Cluster) awaitHealth(ctx context.Context, s *compose.Service) error {
-	awaits := func(other *compose.Service) bool { return other.Needs[s.Name] }
-	if s.Job || !slices.ContainsFunc(c.cfg.project.Services, awaits) {
+	if s.Job || !c.cfg.project.AwaitsHealth(s) {
 		return nil
 	}
 	check, err := c.healthCheck(ctx, s)

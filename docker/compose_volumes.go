@@ -37,9 +37,15 @@ func (c *Cluster) runService(ctx context.Context, p *pod, s *compose.Service, na
 	var mounts []mount.Mount
 	for _, v := range s.Volumes {
 		mounts = append(mounts, mount.Mount{
-			Type: mount.TypeVolume, Source: c.volumeName(name, v), Target: v.Target,
+			Type: mount.TypeVolume, Source: c.volumeName(name, v), Target: v.Target, ReadOnly: v.ReadOnly,
 			VolumeOptions: &mount.VolumeOptions{NoCopy: v.Bind},
 		})
+		if v.ReadOnly {
+			mounts = append(mounts, mount.Mount{
+				Type: mount.TypeVolume, Source: c.volumeName(name, v), Target: writablePath(v),
+				VolumeOptions: &mount.VolumeOptions{NoCopy: true},
+			})
+		}
 	}
 	if supervised {
 		if err := c.underDisk(ctx, p, &spec); err != nil {
@@ -79,6 +85,15 @@ func (c *Cluster) runService(ctx context.Context, p *pod, s *compose.Service, na
 	})
 }
 
+// writablePath returns the folder through which faultline fills a volume. The engine copies nothing into a read-only
+// mount, so such a volume is mounted a second time, at a path that the service does not know.
+func writablePath(v compose.Volume) string {
+	if !v.ReadOnly {
+		return v.Target
+	}
+	return fmt.Sprintf("/.faultline-copy-%.6x", sha256.Sum256([]byte(v.Target)))
+}
+
 func dataFolders(s *compose.Service) (folders []string) {
 	for _, v := range s.DataVolumes() {
 		folders = append(folders, v.Target)
@@ -102,9 +117,9 @@ func (c *Cluster) fill(ctx context.Context, id string, s *compose.Service, name 
 		first := sync.OnceValue(func() error {
 			switch {
 			case v.Seed != "":
-				return c.copyInto(ctx, id, compose.Copy{Target: v.Target, Path: v.Seed})
+				return c.copyInto(ctx, id, compose.Copy{Target: writablePath(v), Path: v.Seed})
 			case v.Bind || !c.ownedByUser(ctx, id, v.Target) && c.isUnprivileged(ctx, s):
-				return c.copyInto(ctx, id, compose.Copy{Target: v.Target + "/", Mode: 0o777})
+				return c.copyInto(ctx, id, compose.Copy{Target: writablePath(v) + "/", Mode: 0o777})
 			}
 			return nil
 		})

@@ -110,6 +110,8 @@ type Cluster struct {
 	janitor *containers.Attached
 	clients int       // number of client programs that were started
 	since   time.Time // Logs returns lines from this time on; zero means from the nodes' first start
+	// stopChecks ends the health checks that run in the background. It is nil if there are none.
+	stopChecks func()
 
 	filling sync.Mutex              // guards filled
 	filled  map[string]func() error // by the volume of a service: fills it, but only once
@@ -384,6 +386,9 @@ func (c *Cluster) down(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), downTimeout)
 	defer cancel()
 	c.up = false
+	if c.stopChecks != nil {
+		c.stopChecks()
+	}
 	for _, p := range c.pods {
 		p.Close()
 	}

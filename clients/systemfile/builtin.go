@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"sync/atomic"
 
 	"go.yaml.in/yaml/v3"
 
@@ -148,16 +149,46 @@ func (d *declaration) withBuiltin(s clients.System, known []clients.System) (cli
 		return s, nil
 	}
 	if c.passwordEnv != "" {
-		if c.login.Password = os.Getenv(c.passwordEnv); c.login.Password == "" {
-			return s, fmt.Errorf("%s: password-env: the environment variable %s is not set, or is empty", d.path, c.passwordEnv)
-		}
+		c.login.Password = os.Getenv(c.passwordEnv)
 	}
+	var login atomic.Pointer[clients.Access]
+	login.Store(&c.login)
 	if d.ready.command == nil && d.ready.http == "" {
 		s.Ready = nil // the client's own check is stricter
 	}
-	s, err := anyserver.Bind(s, *known[i].Protocol, c.login)
+	s, err := anyserver.Bind(s, *known[i].Protocol, func() clients.Access { return *login.Load() })
 	if err != nil {
 		return s, fmt.Errorf("%s: %w", d.path, err)
+	}
+	if c.passwordEnv != "" && c.login.Password == "" {
+		return d.withComposePassword(s, &login)
+	}
+	return s, nil
+}
+
+// withComposePassword lets a Compose project supply the variable of password-env, which this process lacks. The
+// system cannot run before that.
+func (d *declaration) withComposePassword(s clients.System, login *atomic.Pointer[clients.Access]) (clients.System, error) {
+	name := d.client.passwordEnv
+	missing := fmt.Errorf("%s: password-env: the environment variable %s is not set, or is empty", d.path, name)
+	if s.Compose == nil {
+		return s, missing
+	}
+	s.Compose.PasswordEnv = name
+	s.Compose.SetPassword = func(password string) {
+		access := d.client.login
+		access.Password = password
+		login.Store(&access)
+	}
+	checkClient := s.Check
+	s.Check = func(o options.Values) error {
+		if login.Load().Password == "" {
+			return missing
+		}
+		if checkClient == nil {
+			return nil
+		}
+		return checkClient(o)
 	}
 	return s, nil
 }

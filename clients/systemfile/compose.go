@@ -11,6 +11,16 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/strictyaml"
 )
 
+// isComposeFile reports whether a document has the services of a Compose file, and not the client of a system file.
+func isComposeFile(doc *yaml.Node) bool {
+	doc = strictyaml.Resolve(doc)
+	keys := map[string]bool{}
+	for i := 0; doc.Kind == yaml.MappingNode && i < len(doc.Content); i += 2 {
+		keys[doc.Content[i].Value] = true
+	}
+	return keys["services"] && !keys["client"]
+}
+
 // compose reads the field "compose": the path of a Compose file, or the long form.
 func (r *reader) compose(n *yaml.Node) (err error) {
 	c := &clients.Compose{}

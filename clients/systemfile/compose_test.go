@@ -37,3 +37,10 @@ client: {protocol: redis, services: [main_db]}
 		}
 	}
 }
+
+func TestAComposeFileIsNoSystemFile(t *testing.T) {
+	_, err := Parse([]byte("name: shop\nservices: {db: {image: db}}\n"), "compose.yaml", "/")
+	if !strings.Contains(fmt.Sprint(err), "faultline init --compose compose.yaml") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	"github.com/faultline-dev/faultline/internal/base/placeholder"
+	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/base/strictyaml"
 )
 
@@ -67,6 +68,10 @@ func (r *reader) file(content []byte) error {
 	_, err = r.Format(doc, fileformat.SystemFile)
 	if err != nil {
 		return err
+	}
+	if isComposeFile(doc) {
+		return fmt.Errorf("%s is a Compose file, not a system file; write a system file for it with: "+
+			"faultline init --compose %s", r.File, shell.Quote(string(r.File)))
 	}
 	return r.system(doc)
 }

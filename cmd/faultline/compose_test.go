@@ -37,10 +37,10 @@ func TestIntegrationCompose(t *testing.T) {
 }
 
 // guardedProject is a user's project. Its server writes to all that it mounts, and starts only
-// with the files of the job, the configuration and the secret.
+// with the files of the job, the configuration and the secret, and if a mount with :ro is read-only.
 func guardedProject() map[string]string {
 	return map[string]string{
-		"faultline.yaml":       "name: guarded\ncompose: compose.yaml\nclient: redis\n",
+		"faultline.yaml":       "name: guarded\ncompose: compose.yaml\nclient: {protocol: redis, password-env: DB_PASSWORD}\n",
 		".env":                 "DB_PASSWORD=correct-horse\n",
 		"data/appendonly.aof":  "the user's real data, which Redis would refuse\n",
 		"settings/redis.conf":  "protected-mode no\ndir /data\nappendonly yes\nappendfsync always\n",
@@ -48,6 +48,7 @@ func guardedProject() map[string]string {
 		"start.sh":             "set -e\ncat /state/prepared /run/secrets/password\necho\necho \"$1\"\n" + scribble,
 		"settings/more/x.conf": "",
 		"compose.yaml": `
+name: guarded
 services:
   prepare:
     image: faultline/packages:redis-server
@@ -60,7 +61,9 @@ services:
     restart: always
     ports: ["6379:6379"]
     secrets: [password]
-    volumes: [./data:/data, ./settings:/settings, ./start.sh:/start.sh, state:/state]
+    volumes: [./data:/data, ./settings:/settings, ./start.sh:/start.sh, state:/state, ./settings/more:/fixed:ro]
+    healthcheck:
+      test: [CMD-SHELL, "redis-cli -h guarded-db-1 -a ${DB_PASSWORD} bgsave"]
     depends_on:
       prepare: {condition: service_completed_successfully}
 volumes: {state: }
@@ -70,7 +73,12 @@ secrets:
 	}
 }
 
-const scribble = "touch /settings/new\necho >> /start.sh\nexec redis-server /settings/redis.conf\n"
+const scribble = `touch /settings/new
+echo >> /start.sh
+cat /fixed/x.conf
+if touch /fixed/new; then exit 1; fi
+exec redis-server /settings/redis.conf --requirepass "$1"
+`
 
 // TestIntegrationComposeSparesProject checks that power cuts reach the data, but neither the mounted
 // folders nor the secrets of the user.
@@ -103,6 +111,12 @@ func TestIntegrationComposeSparesProject(t *testing.T) {
 	stored := fmt.Sprint(filesIn(t, results), o)
 	if strings.Contains(stored, "correct-horse") || !strings.Contains(stored, "[removed]") || !strings.Contains(stored, "${DB_PASSWORD}") {
 		t.Error("expected results in which the password is replaced")
+	}
+	if !strings.Contains(stored, "Background saving started") {
+		t.Error("the health check has not reached the server by its container's name")
+	}
+	if strings.Contains(stored, "ports is ignored") {
+		t.Error("the run warns of a difference that cannot affect its result")
 	}
 }
 

@@ -3,6 +3,7 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,8 +26,11 @@ const maxNodes = 9
 type Project struct {
 	// Services are sorted by name.
 	Services []*Service
-	// Notes has one line for each thing that a run ignores or changes.
-	Notes []string
+	// Notes has one line for each thing that a run ignores or changes. Warnings has those that can affect any result,
+	// and DiskWarnings those that matter only for disk faults.
+	Notes, Warnings, DiskWarnings []string
+	// Password is the value of the variable Compose.PasswordEnv, or "".
+	Password string
 	// Secrets are the values that must not appear in logs and errors, the longest first.
 	Secrets []string
 
@@ -60,6 +64,8 @@ type Service struct {
 	Hostname string
 	Aliases  []string
 	Ports    []int // the TCP ports that the file lists
+	// containerNames has the name that Compose would give the container of each node.
+	containerNames map[string]string
 
 	Volumes []Volume
 	Copies  []Copy
@@ -110,15 +116,39 @@ func Load(ctx context.Context, c clients.Compose, values map[string]string, port
 		return nil, clients.Conceal(p.Secrets, errors.Join(refused...))
 	}
 	p.link(src)
-	p.assignVolumes(&src.notes)
+	p.assignVolumes(&src.diskNotes)
+	p.protectReadOnly(&src.notes)
 	if err = p.checkNodes(); err == nil && port != 0 {
 		err = p.chooseClients(c.Clients, port)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", src.name, err)
 	}
-	p.Notes = src.notes.lines(src.name)
+	p.Password = src.variable(c.PasswordEnv, p.clientServices())
+	src.noteUnused(c.Clients)
+	p.Warnings, p.DiskWarnings = src.notes.lines(src.name), src.diskNotes.lines(src.name)
+	p.Notes = slices.Concat(p.Warnings, p.DiskWarnings, src.routineNotes.lines(src.name))
 	return p, nil
+}
+
+// NamesOf returns the further host names of one of the service's nodes.
+func (s *Service) NamesOf(node string) []string {
+	return append(slices.Clone(s.Aliases), s.containerNames[node])
+}
+
+// AwaitsHealth reports whether some service starts only when s is healthy.
+func (p *Project) AwaitsHealth(s *Service) bool {
+	return slices.ContainsFunc(p.Services, func(other *Service) bool { return other.Needs[s.Name] })
+}
+
+// clientServices returns the names of the services to which clients connect.
+func (p *Project) clientServices() (names []string) {
+	for _, s := range p.Services {
+		if !s.Job && !s.Backend {
+			names = append(names, s.Name)
+		}
+	}
+	return names
 }
 
 // Roles returns the services that keep running.
@@ -254,6 +284,7 @@ func (src *source) service(in types.ServiceConfig, c clients.Compose) (*Service,
 	}
 	if !s.Job {
 		s.Nodes = replicas(s.Role, in.GetScale())
+		s.containerNames = src.containerNames(in, s.Nodes)
 		s.MayBeJob = s.Ports == nil && s.Health.Test == nil
 	}
 	if s.Role != s.Name && !s.Job {
@@ -303,6 +334,15 @@ func replicas(role string, count int) (nodes []string) {
 	return nodes
 }
 
+// containerNames returns the names PROJECT-SERVICE-1 and so on, by which other containers can reach a service's nodes.
+func (src *source) containerNames(in types.ServiceConfig, nodes []string) map[string]string {
+	names := map[string]string{}
+	for i, node := range nodes {
+		names[node] = cmp.Or(in.ContainerName, fmt.Sprintf("%s-%s-%d", src.Name, in.Name, i+1))
+	}
+	return names
+}
+
 func aliasesOf(in types.ServiceConfig) []string {
 	names := []string{in.Name, in.ContainerName, in.Hostname}
 	for _, name := range slices.Sorted(maps.Keys(in.Networks)) {
@@ -320,9 +360,24 @@ func portsOf(in types.ServiceConfig) (ports []int) {
 		}
 	}
 	for _, text := range in.Expose {
-		if number, err := strconv.Atoi(strings.TrimSuffix(text, "/tcp")); err == nil {
-			ports = append(ports, number)
-		}
+		ports = append(ports, exposedPorts(text)...)
+	}
+	return ports
+}
+
+// exposedPorts returns the TCP ports in an entry of expose, such as 6379 or 7000-7005/tcp.
+func exposedPorts(text string) (ports []int) {
+	from, to, isRange := strings.Cut(strings.TrimSuffix(text, "/tcp"), "-")
+	if !isRange {
+		to = from
+	}
+	first, badFirst := strconv.ParseUint(from, 10, 16)
+	last, badLast := strconv.ParseUint(to, 10, 16)
+	if badFirst != nil || badLast != nil {
+		return nil
+	}
+	for port := first; port <= last; port++ {
+		ports = append(ports, int(port))
 	}
 	return ports
 }

@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,9 @@ type Guess struct {
 	Reason  string
 	// Jobs and Omit map services to the reasons for the guess.
 	Jobs, Omit map[string]string
+	Login      Login
+	// Application is true if the file also seems to have the user's application, which the test leaves out.
+	Application bool
 }
 
 // protocol is a protocol with the signs by which its servers are recognized.
@@ -78,7 +82,30 @@ func GuessFrom(ctx context.Context, file string) (Guess, error) {
 		return g, errors.New(file + ": no service looks like a server")
 	}
 	g.chooseClient(servers)
+	if g.Protocol != "" {
+		first := src.Services[g.Clients[0]]
+		src.environment(&Service{}, first) // this notes the variables that the service inherits
+		g.Login = src.guessLogin(g.Protocol, first)
+		g.omitUnused(src)
+	}
 	return g, nil
+}
+
+// omitUnused leaves out the user's application. The jobs for which only it has waited remain jobs.
+func (g *Guess) omitUnused(src *source) {
+	unused := src.unused(g.Clients)
+	g.Application = len(unused) > 0
+	awaited := slices.DeleteFunc(src.ServiceNames(), func(name string) bool { return !src.awaited(name) })
+	for name, reason := range unused {
+		g.Omit[name] = cmp.Or(g.Omit[name], reason)
+		delete(g.Jobs, name)
+		delete(src.Services, name)
+	}
+	for _, name := range awaited {
+		if unused[name] == "" && !src.awaited(name) {
+			g.Jobs[name] = "the application waits for its end"
+		}
+	}
 }
 
 // chooseClient guesses the protocol from the ports, or else from the images.
@@ -166,6 +193,10 @@ func (g *Guess) SystemFile(name, file string) string {
 		b.WriteString("  port: 8080 # guess: no service lists a port\n")
 	} else {
 		fmt.Fprintf(&b, "  port: %d # guess; the port inside the containers\n", g.Port)
+	}
+	if g.Login != (Login{}) {
+		fmt.Fprintf(&b, "  protocol: %s # guess\n%s", g.Protocol, g.Login.fields())
+		return b.String()
 	}
 	if g.Protocol != "" {
 		fmt.Fprintf(&b, "  protocol: %s # guess; add user and password-env if the servers need a login\n", g.Protocol)

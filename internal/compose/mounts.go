@@ -27,7 +27,8 @@ type Volume struct {
 	// Bind is true if the volume replaces a folder of this machine, and so hides the image's files.
 	Bind bool
 	// Data is true if disk faults reach the volume.
-	Data bool
+	Data     bool
+	ReadOnly bool
 }
 
 // Copy is a file or folder that a container gets before its first start.
@@ -39,6 +40,8 @@ type Copy struct {
 	// Mode, UID and GID apply to Content.
 	Mode     int64
 	UID, GID int
+
+	readOnly bool // in the Compose file; a copy is always writable
 }
 
 // DataVolumes returns the volumes that disk faults reach.
@@ -83,9 +86,8 @@ func (src *source) mounts(s *Service, in types.ServiceConfig, data []string) err
 	return s.checkTargets()
 }
 
-// checkTargets returns an error if a mount would cover the kernel's files or faultline's.
-func (s *Service) checkTargets() error {
-	var targets []string
+// targets returns the paths of all mounts and copies.
+func (s *Service) targets() (targets []string) {
 	for _, v := range s.Volumes {
 		targets = append(targets, v.Target)
 	}
@@ -95,7 +97,12 @@ func (s *Service) checkTargets() error {
 	for target := range s.Tmpfs {
 		targets = append(targets, target)
 	}
-	for _, t := range targets {
+	return targets
+}
+
+// checkTargets returns an error if a mount would cover the kernel's files or faultline's.
+func (s *Service) checkTargets() error {
+	for _, t := range s.targets() {
 		if t == "/" || within(t, "/proc") || within(t, "/sys") || strings.HasPrefix(t, "/.faultline") {
 			return fmt.Errorf("nothing can be mounted at %s", t)
 		}
@@ -117,7 +124,7 @@ func (src *source) mount(s *Service, v types.ServiceVolumeConfig, data []string)
 		if known := src.Volumes[v.Source]; bool(known.External) || known.Driver != "" && known.Driver != "local" || known.DriverOpts != nil {
 			src.notes.add("an empty local volume replaces the volume "+v.Source, s.Name)
 		}
-		s.Volumes = append(s.Volumes, Volume{Target: v.Target, Source: v.Source, Data: isData})
+		s.Volumes = append(s.Volumes, Volume{Target: v.Target, Source: v.Source, Data: isData, ReadOnly: v.ReadOnly})
 	default:
 		return fmt.Errorf("the type %s is not supported; use a volume, a folder or tmpfs", v.Type)
 	}
@@ -134,7 +141,7 @@ var (
 // bind replaces a mounted file or folder of this machine. A data folder begins empty, since the
 // user's real data would spoil the checks. All else is copied.
 func (src *source) bind(s *Service, v types.ServiceVolumeConfig, data []string) error {
-	volume := Volume{Target: v.Target, Source: filepath.Clean(v.Source), Bind: true}
+	volume := Volume{Target: v.Target, Source: filepath.Clean(v.Source), Bind: true, ReadOnly: v.ReadOnly}
 	info, err := os.Stat(v.Source)
 	switch missing := errors.Is(err, fs.ErrNotExist); {
 	case slices.Contains(data, v.Target):
@@ -146,7 +153,7 @@ func (src *source) bind(s *Service, v types.ServiceVolumeConfig, data []string) 
 	case err != nil:
 		return err
 	case info.Mode().IsRegular():
-		s.Copies = append(s.Copies, Copy{Target: v.Target, Path: v.Source})
+		s.Copies = append(s.Copies, Copy{Target: v.Target, Path: v.Source, readOnly: v.ReadOnly})
 		return nil
 	case !info.IsDir():
 		return fmt.Errorf("%s is a socket, a pipe or a device of this machine", v.Source)
@@ -160,7 +167,7 @@ func (src *source) bind(s *Service, v types.ServiceVolumeConfig, data []string) 
 			"name the data folders under compose.data", s.Name)
 	default:
 		volume.Seed = v.Source
-		src.notes.add(v.Target+" is a copy of the mounted folder; if it holds data, name it under compose.data", s.Name)
+		src.diskNotes.add(v.Target+" is a copy of the mounted folder; if it holds data, name it under compose.data", s.Name)
 	}
 	s.Volumes = append(s.Volumes, volume)
 	return nil
@@ -237,13 +244,31 @@ func (p *Project) assignVolumes(n *notes) {
 			case !nested || shared && v.Seed == "" || len(users) > 1 && v.Seed == "":
 				kept = append(kept, v)
 			case v.Seed != "": // it becomes a part of the data folder around it
-				s.Copies = append(s.Copies, Copy{Target: v.Target, Path: v.Seed})
+				s.Copies = append(s.Copies, Copy{Target: v.Target, Path: v.Seed, readOnly: v.ReadOnly})
 			default:
-				s.Copies = append(s.Copies, Copy{Target: v.Target + "/", Mode: 0o777})
+				s.Copies = append(s.Copies, Copy{Target: v.Target + "/", Mode: 0o777, readOnly: v.ReadOnly})
 			}
 		}
 		if s.Volumes = kept; !s.Job && s.DataVolumes() == nil {
 			n.add("disk faults reach no data, since it has no volume of its own; name its data folder under compose.data", s.Name)
+		}
+	}
+}
+
+// protectReadOnly decides which mounts with :ro stay read-only, and warns of the others. Only a whole volume can be
+// read-only, and only if nothing else must be created in it.
+func (p *Project) protectReadOnly(n *notes) {
+	const note = "the service can change its copies of files with :ro; only a whole folder without mounts below it stays read-only"
+	for _, s := range p.Services {
+		writable := slices.ContainsFunc(s.Copies, func(c Copy) bool { return c.readOnly })
+		for i, v := range s.Volumes {
+			below := func(target string) bool { return strings.HasPrefix(target, v.Target+"/") }
+			if v.ReadOnly && (v.Data || slices.ContainsFunc(s.targets(), below)) {
+				s.Volumes[i].ReadOnly, writable = false, true
+			}
+		}
+		if writable {
+			n.add(note, s.Name)
 		}
 	}
 }

@@ -25,6 +25,9 @@ import (
 // maxFileSize is the size of the largest Compose file, in bytes.
 const maxFileSize = 1 << 20
 
+// maxServices limits the services of one file, including omitted ones. The time to read them grows faster than their number.
+const maxServices = 500
+
 // source is what compose-go has read, without the services that a run does not start.
 type source struct {
 	*types.Project
@@ -37,7 +40,8 @@ type source struct {
 	variables map[string]string
 	hidden    []string
 	options   map[string]string
-	notes     notes
+	// These become Project.Warnings, Project.DiskWarnings, and the rest of Project.Notes.
+	notes, diskNotes, routineNotes notes
 }
 
 func read(ctx context.Context, c clients.Compose, values map[string]string) (*source, error) {
@@ -78,6 +82,10 @@ func readFile(path string) (types.ConfigFile, error) {
 		return failed(err)
 	}
 	content = bytes.TrimPrefix(content, []byte("\ufeff"))
+	if count := len(servicesIn(content)); count > maxServices {
+		return failed(fmt.Errorf("it has %d services, but faultline reads at most %d, and a cluster has at most %d nodes; "+
+			"copy the services that the test needs into a file of their own", count, maxServices, maxNodes))
+	}
 	content = obsoleteVersion.ReplaceAll(content, []byte("x-obsolete-version:"))
 	return types.ConfigFile{Filename: path, Content: content}, nil
 }
@@ -93,6 +101,9 @@ func (src *source) load(ctx context.Context, c clients.Compose) (err error) {
 	maps.Copy(details.Environment, src.options)
 	src.Project, err = loader.LoadWithContext(ctx, details, func(o *loader.Options) {
 		o.SetProjectName(cmp.Or(loader.NormalizeProjectName(filepath.Base(details.WorkingDir)), "project"), false)
+		if name := loader.NormalizeProjectName(details.Environment["COMPOSE_PROJECT_NAME"]); name != "" {
+			o.SetProjectName(name, true)
+		}
 		o.Profiles, o.Interpolate.Substitute = c.Profiles, src.substitute
 		o.SkipResolveEnvironment, o.SkipResolveLabels = true, true // omitted services need no files
 	})
@@ -142,7 +153,7 @@ func (src *source) omit(c clients.Compose) error {
 	}
 	for _, name := range src.DisabledServiceNames() {
 		if !slices.Contains(c.Omit, name) {
-			src.notes.add("not started, since compose.profiles lacks its profile", name)
+			src.routineNotes.add("not started, since compose.profiles lacks its profile", name)
 		}
 	}
 	maps.DeleteFunc(src.Services, func(name string, s types.ServiceConfig) bool {
@@ -154,17 +165,24 @@ func (src *source) omit(c clients.Compose) error {
 // position returns the file and line at which a service is first defined.
 func (src *source) position(service string) string {
 	for _, f := range src.files {
-		var doc struct{ Services yaml.Node }
-		if yaml.Unmarshal(f.Content, &doc) != nil {
-			continue
-		}
-		for pair := range slices.Chunk(doc.Services.Content, 2) {
-			if pair[0].Value == service {
-				return fmt.Sprintf("%s:%d", f.Filename, pair[0].Line)
-			}
+		if line, defined := servicesIn(f.Content)[service]; defined {
+			return fmt.Sprintf("%s:%d", f.Filename, line)
 		}
 	}
 	return src.name // an included file defines it
+}
+
+// servicesIn returns the line of each service in a file. It leaves the errors of the file to compose-go.
+func servicesIn(content []byte) map[string]int {
+	var doc struct{ Services yaml.Node }
+	if yaml.Unmarshal(content, &doc) != nil {
+		return nil
+	}
+	lines := map[string]int{}
+	for pair := range slices.Chunk(doc.Services.Content, 2) {
+		lines[pair[0].Value] = pair[0].Line
+	}
+	return lines
 }
 
 func buildOf(in *types.BuildConfig) *Build {

@@ -131,7 +131,7 @@ func (src *source) fixedAddress(s types.ServiceConfig) string {
 					name, n.Ipv4Address)
 			}
 		}
-		src.notes.add("the fixed address is ignored, since each run has its own subnet", s.Name)
+		src.routineNotes.add("the fixed address is ignored, since each run has its own subnet", s.Name)
 	}
 	return ""
 }
@@ -160,15 +160,15 @@ func (src *source) noteIgnored(s types.ServiceConfig) error {
 		switch {
 		case slices.Contains(strings.Fields(honored), key), key == "deploy.replicas":
 		case key == "ports":
-			src.notes.add("ports is ignored, since a run publishes no fixed ports", s.Name)
+			src.routineNotes.add("ports is ignored, since a run publishes no fixed ports", s.Name)
 		case key == "restart":
-			src.notes.add("restart is ignored, since only faultline restarts nodes", s.Name)
+			src.routineNotes.add("restart is ignored, since only faultline restarts nodes", s.Name)
 		default:
 			src.notes.add(key+" is ignored", s.Name)
 		}
 	}
 	if len(src.Networks) > 1 {
-		src.notes.add("all services share one network of the run", "")
+		src.routineNotes.add("all services share one network of the run", "")
 	}
 	return nil
 }

@@ -25,14 +25,14 @@ type binding struct {
 	client   clients.System
 	system   string // the name
 	port     string // the system's name for the port of clients
-	login    clients.Access
+	login    func() clients.Access
 	// withoutCAS is set once the server has shown that it lacks compare-and-set.
 	withoutCAS atomic.Bool
 }
 
 // Bind returns s with the protocol's client, which connects to the first port of s. s.Init and
-// s.Ready, if set, are called before those of the client.
-func Bind(s clients.System, p clients.Protocol, login clients.Access) (clients.System, error) {
+// s.Ready, if set, are called before those of the client. login is asked for each session.
+func Bind(s clients.System, p clients.Protocol, login func() clients.Access) (clients.System, error) {
 	b := &binding{protocol: p, client: p.Client(), system: s.Name, port: s.Ports[0].Name, login: login}
 	for _, o := range b.client.Options {
 		if slices.ContainsFunc(s.Options, func(own options.Option) bool { return own.Name == o.Name }) {
@@ -59,7 +59,7 @@ func Bind(s clients.System, p clients.Protocol, login clients.Access) (clients.S
 			return b.client.Connection(func(string) []string { return at(b.port) }, o)
 		}
 	}
-	s.Passwords = append(s.Passwords, login.Secrets()...)
+	s.Passwords = append(s.Passwords, login().Secrets()...)
 	return s, nil
 }
 

@@ -37,7 +37,8 @@ func (b *binding) target(t clients.Target) clients.Target {
 }
 
 func (b *binding) view(c cluster.Cluster) cluster.Cluster {
-	v := view{Cluster: c, login: b.login}
+	login := b.login()
+	v := view{Cluster: c, login: login}
 	for _, n := range c.Nodes() {
 		if b.serves(n) {
 			v.nodes = append(v.nodes, b.node(n))
@@ -48,9 +49,9 @@ func (b *binding) view(c cluster.Cluster) cluster.Cluster {
 		return v
 	}
 	v.login = running.Access() // the options of the run replace the credentials in the file
-	v.login.User = cmp.Or(v.login.User, b.login.User)
-	v.login.Password = cmp.Or(v.login.Password, b.login.Password)
-	v.login.Database = cmp.Or(v.login.Database, b.login.Database)
+	v.login.User = cmp.Or(v.login.User, login.User)
+	v.login.Password = cmp.Or(v.login.Password, login.Password)
+	v.login.Database = cmp.Or(v.login.Database, login.Database)
 	return runningView{v}
 }
 

@@ -5,6 +5,10 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/base/shell"
@@ -44,6 +48,10 @@ func writeComposeSystem(ctx context.Context, env *Env, file, folder string) erro
 	env.warn(project.Notes...)
 	path := shell.Quote(filepath.Join(folder, composeSystemFile))
 	fmt.Fprintf(env.Stdout, "Check the guesses in it. Then test it with: faultline run --system %s\n", path)
+	if guess.Application {
+		fmt.Fprintf(env.Stdout, "That tests only %s, with faultline's own client for %s. It runs none of your application's code.\n"+
+			"To test that code, run it with --client; see docs/own-operations.md.\n", strings.Join(guess.Clients, ", "), guess.Protocol)
+	}
 	return nil
 }
 
@@ -54,9 +62,9 @@ func systemNameFor(file string) string {
 	return fmt.Sprintf("%.50s-compose", unsafeInName.ReplaceAllString(filepath.Base(filepath.Dir(file)), "-"))
 }
 
-// composeNotes returns what a run ignores in the Compose files of a system. Their errors are
-// reported when the test is resolved.
-func composeNotes(s clients.System) []string {
+// composeWarnings returns the differences from a system's Compose files that can affect a result. disks says whether
+// the test may have disk faults. The errors of the files are reported when the test is resolved.
+func composeWarnings(s clients.System, disks bool) []string {
 	if s.Compose == nil {
 		return nil
 	}
@@ -68,5 +76,17 @@ func composeNotes(s clients.System) []string {
 	if err != nil {
 		return nil
 	}
-	return project.Notes
+	if disks {
+		return slices.Concat(project.Warnings, project.DiskWarnings)
+	}
+	return project.Warnings
+}
+
+// mayFailDisks reports whether a command may inject disk faults. Only the flags of a single run can rule them out.
+func mayFailDisks(cmd *cobra.Command) bool {
+	if cmd.Name() != "run" {
+		return true
+	}
+	flag := func(name string) string { return cmd.Flags().Lookup(name).Value.String() }
+	return flag("plan") != "" || strings.Contains(flag("nemesis"), "disk") || strings.Contains(flag("workload"), "durability")
 }

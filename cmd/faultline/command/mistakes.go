@@ -146,7 +146,7 @@ func (env *Env) warnOfMistakes(cmd *cobra.Command, _ []string) {
 		case "memory", "check-memory":
 			env.warn(sizeWarnings("--"+f.Name, f.Value.String())...)
 		case "system":
-			env.warn(systemWarnings(f.Value.String())...)
+			env.warn(systemWarnings(f.Value.String(), mayFailDisks(cmd))...)
 		}
 	})
 }
@@ -167,8 +167,8 @@ func sizeWarnings(name, size string) []string {
 }
 
 // systemWarnings returns the likely mistakes in a system file. Its errors are reported when the test
-// is resolved.
-func systemWarnings(name string) []string {
+// is resolved. disks says whether the test may have disk faults.
+func systemWarnings(name string, disks bool) []string {
 	if !systemfile.Is(name) {
 		return nil
 	}
@@ -176,7 +176,7 @@ func systemWarnings(name string) []string {
 	if err != nil {
 		return nil
 	}
-	return append(systemfile.Warnings([]byte(s.Source), name), composeNotes(s)...)
+	return append(systemfile.Warnings([]byte(s.Source), name), composeWarnings(s, disks)...)
 }
 
 // extraArgument returns an error for an unexpected argument. In `--nemesis kill pause`, it explains

@@ -134,7 +134,7 @@ func suiteWarnings(s suites.Suite) []string {
 	systems, sizes := map[string]bool{}, map[string]bool{}
 	for _, c := range s.Cases {
 		if t := c.Test; !systems[t.System] {
-			systems[t.System], all = true, append(all, systemWarnings(t.System)...)
+			systems[t.System], all = true, append(all, systemWarnings(t.System, true)...)
 		}
 		if t := c.Test; !sizes[t.CheckMemory] {
 			sizes[t.CheckMemory], all = true, append(all, sizeWarnings(c.Pos+": check-memory", t.CheckMemory)...)

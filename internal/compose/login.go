@@ -1,0 +1,107 @@
+package compose
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+)
+
+// A Login has the credentials that the settings of a server's container suggest.
+type Login struct {
+	User, Database string
+	// PasswordEnv names a variable with the password. Password is set instead if the Compose file has the password
+	// itself, and in no variable.
+	PasswordEnv, Password string
+}
+
+// variable returns a variable of this process or of .env, or else of one of the services. It returns "" if none has it.
+func (src *source) variable(name string, services []string) string {
+	value := src.Environment[name]
+	for _, service := range services {
+		value = cmp.Or(value, src.Services[service].Environment.ToMapping()[name])
+	}
+	return value
+}
+
+// requirePass matches the password in a command that starts Redis.
+var requirePass = regexp.MustCompile(`--requirepass\s+['"]?([^\s'"]+)`)
+
+// guessLogin reads the variables from which the usual images of a protocol's servers create their first user.
+func (src *source) guessLogin(protocol string, s types.ServiceConfig) (login Login) {
+	env := s.Environment.ToMapping()
+	firstSet := func(names ...string) string {
+		for _, name := range names {
+			if env[name] != "" {
+				return name
+			}
+		}
+		return ""
+	}
+	switch protocol {
+	case "postgres":
+		login.User = env[firstSet("POSTGRES_USER", "POSTGRESQL_USERNAME")]
+		login.Database = cmp.Or(env[firstSet("POSTGRES_DB", "POSTGRESQL_DATABASE")], env["POSTGRES_USER"])
+		login.PasswordEnv = firstSet("POSTGRES_PASSWORD", "POSTGRESQL_PASSWORD")
+	case "mysql":
+		login.User, login.PasswordEnv = "root", firstSet("MARIADB_ROOT_PASSWORD", "MYSQL_ROOT_PASSWORD")
+		if user := env[firstSet("MARIADB_USER", "MYSQL_USER")]; user != "" && login.PasswordEnv == "" {
+			login.User, login.Database = user, env[firstSet("MARIADB_DATABASE", "MYSQL_DATABASE")]
+			login.PasswordEnv = firstSet("MARIADB_PASSWORD", "MYSQL_PASSWORD")
+		}
+	case "redis":
+		login.PasswordEnv = firstSet("REDIS_PASSWORD", "VALKEY_PASSWORD")
+		given := requirePass.FindStringSubmatch(strings.Join(s.Command, " "))
+		if given != nil && !strings.HasPrefix(given[1], "$") { // the container's shell expands $REDIS_PASSWORD
+			return src.loginWith(given[1])
+		}
+	}
+	if outer := src.outerName(env[login.PasswordEnv]); outer != "" {
+		login.PasswordEnv = outer
+	}
+	return login
+}
+
+// loginWith returns the login for a password in a command. It repeats no password that came from outside the file.
+func (src *source) loginWith(password string) Login {
+	if name := src.outerName(password); name != "" {
+		return Login{PasswordEnv: name}
+	}
+	for _, value := range src.variables {
+		if value != "" && (strings.Contains(password, value) || strings.Contains(value, password)) {
+			return Login{}
+		}
+	}
+	return Login{Password: password}
+}
+
+// outerName returns the variable of this process or of .env that has given the Compose files a password, or "".
+func (src *source) outerName(password string) string {
+	var names []string
+	for _, name := range slices.Sorted(maps.Keys(src.variables)) {
+		if password != "" && src.variables[name] == password {
+			names = append(names, name)
+		}
+	}
+	if i := slices.IndexFunc(names, secretName.MatchString); i >= 0 { // the user may have the same name as the password
+		return names[i]
+	}
+	return cmp.Or(names...)
+}
+
+// fields returns the lines of the login below the field "client" of a system file.
+func (l Login) fields() string {
+	var b strings.Builder
+	for _, field := range [][2]string{
+		{"user", l.User}, {"database", l.Database}, {"password-env", l.PasswordEnv}, {"password", l.Password},
+	} {
+		if field[1] != "" {
+			fmt.Fprintf(&b, "  %s: %q # guess: from the service's settings\n", field[0], field[1])
+		}
+	}
+	return b.String()
+}
