@@ -70,6 +70,7 @@ func (c *Client) Close() error {
 
 // JetStream's error codes that the driver has no names for.
 const (
+	codeNoPeers     jetstream.ErrorCode = 10005
 	codeUnavailable jetstream.ErrorCode = 10008
 	// codeInFlight is the "wrong last sequence" error that JetStream returns while another write to
 	// the key is still being replicated.

@@ -80,6 +80,7 @@ func create(ctx context.Context, nodes cluster.Cluster, o options.Values) error 
 	ctx, cancel := context.WithTimeout(ctx, createTimeout)
 	defer cancel()
 	t := clients.Target{Node: nodes.Nodes()[0], Cluster: nodes, Timeout: createTry}
+	hopeful := time.Now() // the last time at which waiting could still help
 	for {
 		err := eachStream(ctx, t, func(c *Client, stream string) error {
 			ctx, cancel := context.WithTimeout(ctx, createTry)
@@ -96,6 +97,15 @@ func create(ctx context.Context, nodes cluster.Cluster, o options.Values) error 
 		})
 		if err == nil {
 			return nil
+		}
+		if code(err) != codeNoPeers {
+			hopeful = time.Now()
+		}
+		if time.Since(hopeful) > joinTime {
+			if failed := restartLeftOut(ctx, nodes); failed != nil {
+				return fmt.Errorf("nats: cannot create the streams: %w; %w", err, failed)
+			}
+			hopeful = time.Now()
 		}
 		if wait.BackOff(ctx); ctx.Err() != nil || clients.AccessTo(nodes).Space != "" {
 			return fmt.Errorf("nats: cannot create the streams: %w", err)
