@@ -72,7 +72,7 @@ var (
 		buggy("postgres", "on_postgres.py Shop no-retry", serial.UnexpectedError, ""),
 		buggy("redis+postgres", "two_stores.py Operations swallows", serial.WrongOutcome, ""),
 		buggy("redis+postgres", "django_shop.py no-lock", serial.RaceCondition, "UPDATE"),
-		buggy("etcd", "on_coordinators.py Etcd blind", serial.RaceCondition, ""),
+		buggy("etcd", "on_coordinators.py Etcd blind", serial.RaceCondition, "Put"),
 		buggy("zookeeper", "on_coordinators.py ZooKeeper blind", serial.RaceCondition, "setData"),
 	}
 )
