@@ -2,7 +2,6 @@ package docker
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
@@ -42,9 +41,8 @@ func (c *Cluster) checkUntilHealthy(ctx context.Context, s *compose.Service, p *
 	}
 	ctx, cancel := context.WithTimeout(ctx, check.StartPeriod+time.Duration(check.Retries)*check.Interval+check.Timeout)
 	defer cancel()
-	for {
-		err := c.probe(ctx, p, check)
-		if err == nil || errors.Is(err, errNotRunning) || wait.Sleep(ctx, unawaitedPause) != nil {
+	for c.probe(ctx, p, check) != nil {
+		if wait.Sleep(ctx, unawaitedPause) != nil {
 			return
 		}
 	}
