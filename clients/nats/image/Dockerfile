@@ -3,7 +3,7 @@
 FROM golang:1.26-bookworm AS build
 ARG MODULE=github.com/nats-io/nats-server/v2
 ARG QUERY=v2.15.3
-ENV CGO_ENABLED=0
+ENV CGO_ENABLED=0 GOTOOLCHAIN=auto
 RUN GOBIN=/root-fs go install -trimpath -ldflags "-s -w" ${MODULE}@${QUERY}
 FROM scratch
 COPY --from=build /root-fs/ /
