@@ -103,7 +103,8 @@ func (c *Cluster) identify(p *pod, agent *container.Config) []string {
 	return slices.Compact(slices.Sorted(slices.Values(append([]string{p.Name}, s.NamesOf(p.Name)...))))
 }
 
-// Locate implements cluster.Locator for the other names of a node. The aliases of a service with replicas name no single node.
+// Locate implements cluster.Locator for the other names of a node. The aliases of a service with replicas name no
+// single node.
 func (c *Cluster) Locate(host string) string {
 	for _, node := range c.cfg.Nodes {
 		s := c.cfg.project.Of(node)

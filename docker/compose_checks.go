@@ -13,8 +13,8 @@ import (
 const unawaitedPause = time.Second
 
 // startUnawaitedChecks runs the health checks of the clients' services in the background, unless the start has waited
-// for them already. Such a check may also set the system up, for example by joining the nodes. As in Compose, its failure
-// stops nothing. The caller holds c.mu.
+// for them already. Such a check may also set the system up, for example by joining the nodes. As in Compose, its
+// failure stops nothing. The caller holds c.mu.
 func (c *Cluster) startUnawaitedChecks(ctx context.Context) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var running sync.WaitGroup

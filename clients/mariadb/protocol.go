@@ -39,7 +39,7 @@ func anyClient() clients.System {
 	s := anyserver.ClientOf(System(), "isolation")
 	s.Options = append(s.Options, options.Option{
 		Name: anySnapshot, Kind: options.Bool,
-		Doc:   "MariaDB's innodb_snapshot_isolation, which makes repeatable-read prevent lost updates (default: the server's)",
+		Doc:   "MariaDB's innodb_snapshot_isolation, which prevents lost updates (default: the server's)",
 		Fixed: "MySQL lacks the variable",
 	})
 	s.Init, s.Ready, s.Configured = initializeAny, readyAny, isolationOfAny

@@ -9,15 +9,15 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 )
 
-// When a new cluster starts, a server of NATS 2.10.25 sometimes follows the leader of the metadata, but never becomes one
-// of its peers. Streams with a replica on each server are then refused with "no suitable peers for placement". Waiting does
-// not help, but a restart of that server does.
+// When a new cluster starts, a server of NATS 2.10.25 sometimes follows the leader of the metadata, but never becomes
+// one of its peers. Streams with a replica on each server are then refused with "no suitable peers for placement".
+// Waiting does not help, but a restart of that server does.
 
 // joinTime is how long servers get to join once there is a leader. They usually need one heartbeat, which is a second.
 const joinTime = 5 * time.Second
 
-// restartLeftOut restarts the servers that the leader of the metadata does not list. It leaves alone servers that do not
-// answer, so that a crash is still reported.
+// restartLeftOut restarts the servers that the leader of the metadata does not list. It leaves alone servers that do
+// not answer, so that a crash is still reported.
 func restartLeftOut(ctx context.Context, nodes cluster.Cluster) error {
 	killer, ok := nodes.(cluster.Killer)
 	if !ok {

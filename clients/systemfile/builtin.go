@@ -168,7 +168,9 @@ func (d *declaration) withBuiltin(s clients.System, known []clients.System) (cli
 
 // withComposePassword lets a Compose project supply the variable of password-env, which this process lacks. The
 // system cannot run before that.
-func (d *declaration) withComposePassword(s clients.System, login *atomic.Pointer[clients.Access]) (clients.System, error) {
+func (d *declaration) withComposePassword(
+	s clients.System, login *atomic.Pointer[clients.Access],
+) (clients.System, error) {
 	name := d.client.passwordEnv
 	missing := fmt.Errorf("%s: password-env: the environment variable %s is not set, or is empty", d.path, name)
 	if s.Compose == nil {

@@ -40,7 +40,8 @@ func TestIntegrationCompose(t *testing.T) {
 // with the files of the job, the configuration and the secret, and if a mount with :ro is read-only.
 func guardedProject() map[string]string {
 	return map[string]string{
-		"faultline.yaml":       "name: guarded\ncompose: compose.yaml\nclient: {protocol: redis, password-env: DB_PASSWORD}\n",
+		"faultline.yaml": "name: guarded\ncompose: compose.yaml\n" +
+			"client: {protocol: redis, password-env: DB_PASSWORD}\n",
 		".env":                 "DB_PASSWORD=correct-horse\n",
 		"data/appendonly.aof":  "the user's real data, which Redis would refuse\n",
 		"settings/redis.conf":  "protected-mode no\ndir /data\nappendonly yes\nappendfsync always\n",

@@ -104,8 +104,8 @@ func (c Context) pack(w io.Writer) error {
 	})
 }
 
-// ignored reads the patterns of excluded files. As in Docker, those of the Dockerfile, such as Dockerfile.dockerignore,
-// replace those of the folder.
+// ignored reads the patterns of excluded files. As in Docker, those of the Dockerfile, such as
+// Dockerfile.dockerignore, replace those of the folder.
 func (c Context) ignored(folder string) (*patternmatcher.PatternMatcher, error) {
 	path := c.Dockerfile + ".dockerignore"
 	_, err := os.Stat(path)

@@ -21,7 +21,9 @@ import (
 // goEnv returns the environment to build a static binary for the engine's architecture. A server may need a newer Go
 // than this machine's, which Go then downloads. GitHub's setup-go and the image golang turn that off by default.
 func (j *job) goEnv() []string {
-	return []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + j.arch, "GOWORK=off", "GOFLAGS=-mod=mod", "GOTOOLCHAIN=auto"}
+	return []string{
+		"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + j.arch, "GOWORK=off", "GOFLAGS=-mod=mod", "GOTOOLCHAIN=auto",
+	}
 }
 
 // goBuild builds a program of another Go module. For this, it creates a temporary module that

@@ -54,7 +54,9 @@ func TestGuessLogin(t *testing.T) {
 		"image: postgres": {},
 		"image: postgres, environment: {POSTGRES_USER: a, POSTGRES_PASSWORD: $OUTER}": {"a", "a", "OUTER", ""},
 		"image: postgres, environment: {POSTGRES_DB: b, POSTGRES_PASSWORD: plain}":    {"", "b", "POSTGRES_PASSWORD", ""},
-		"image: mysql, env_file: db.env":                                              {"root", "", "MYSQL_ROOT_PASSWORD", ""},
+		"image: mysql, env_file: db.env": {
+			"root", "", "MYSQL_ROOT_PASSWORD", "",
+		},
 		"image: mariadb, environment: [MARIADB_USER=a, MARIADB_PASSWORD=p, MARIADB_DATABASE=b]": {
 			"a", "b", "MARIADB_PASSWORD", "",
 		},
@@ -86,7 +88,8 @@ func TestRunsWarnOnlyOfWhatCanAffectThem(t *testing.T) {
 }
 
 func TestExposedRanges(t *testing.T) {
-	p := load(t, clients.Compose{}, `services: {db: {image: db, expose: [6378-6380/tcp, 53/udp, 70-71/udp, 80]}, b: {image: b}}`)
+	const text = "services: {db: {image: db, expose: [6378-6380/tcp, 53/udp, 70-71/udp, 80]}, b: {image: b}}"
+	p := load(t, clients.Compose{}, text)
 	same(t, "ports", p.Named("db").Ports, []int{6378, 6379, 6380, 80})
 }
 

@@ -19,7 +19,8 @@ type Login struct {
 	PasswordEnv, Password string
 }
 
-// variable returns a variable of this process or of .env, or else of one of the services. It returns "" if none has it.
+// variable returns a variable of this process or of .env, or else of one of the services. It returns "" if none has
+// it.
 func (src *source) variable(name string, services []string) string {
 	value := src.Environment[name]
 	for _, service := range services {

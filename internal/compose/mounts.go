@@ -258,7 +258,8 @@ func (p *Project) assignVolumes(n *notes) {
 // protectReadOnly decides which mounts with :ro stay read-only, and warns of the others. Only a whole volume can be
 // read-only, and only if nothing else must be created in it.
 func (p *Project) protectReadOnly(n *notes) {
-	const note = "the service can change its copies of files with :ro; only a whole folder without mounts below it stays read-only"
+	const note = "the service can change its copies of files with :ro; " +
+		"only a whole folder without mounts below it stays read-only"
 	for _, s := range p.Services {
 		writable := slices.ContainsFunc(s.Copies, func(c Copy) bool { return c.readOnly })
 		for i, v := range s.Volumes {

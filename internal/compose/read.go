@@ -25,7 +25,8 @@ import (
 // maxFileSize is the size of the largest Compose file, in bytes.
 const maxFileSize = 1 << 20
 
-// maxServices limits the services of one file, including omitted ones. The time to read them grows faster than their number.
+// maxServices limits the services of one file, including omitted ones. The time to read them grows faster than their
+// number.
 const maxServices = 500
 
 // source is what compose-go has read, without the services that a run does not start.

@@ -50,7 +50,8 @@ func (src *source) unused(clientServices []string) map[string]string {
 // noteUnused warns of the services that a run starts in vain.
 func (src *source) noteUnused(clientServices []string) {
 	for _, name := range slices.Sorted(maps.Keys(src.unused(clientServices))) {
-		src.notes.add("no client seems to use the service, so faults that hit it test nothing; list it under compose.omit", name)
+		src.notes.add("no client seems to use the service, so faults that hit it test nothing; "+
+			"list it under compose.omit", name)
 	}
 }
 

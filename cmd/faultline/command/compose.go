@@ -49,8 +49,10 @@ func writeComposeSystem(ctx context.Context, env *Env, file, folder string) erro
 	path := shell.Quote(filepath.Join(folder, composeSystemFile))
 	fmt.Fprintf(env.Stdout, "Check the guesses in it. Then test it with: faultline run --system %s\n", path)
 	if guess.Application {
-		fmt.Fprintf(env.Stdout, "That tests only %s, with faultline's own client for %s. It runs none of your application's code.\n"+
-			"To test that code, run it with --client; see docs/own-operations.md.\n", strings.Join(guess.Clients, ", "), guess.Protocol)
+		fmt.Fprintf(env.Stdout, "That tests only %s, with faultline's own client for %s. "+
+			"It runs none of your application's code.\n"+
+			"To test that code, run it with --client; see docs/own-operations.md.\n",
+			strings.Join(guess.Clients, ", "), guess.Protocol)
 	}
 	return nil
 }
@@ -88,5 +90,6 @@ func mayFailDisks(cmd *cobra.Command) bool {
 		return true
 	}
 	flag := func(name string) string { return cmd.Flags().Lookup(name).Value.String() }
-	return flag("plan") != "" || strings.Contains(flag("nemesis"), "disk") || strings.Contains(flag("workload"), "durability")
+	named := strings.Contains(flag("nemesis"), "disk") || strings.Contains(flag("workload"), "durability")
+	return named || flag("plan") != ""
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 )
 
-// blamingInterruption returns a checker's result for a run that was interrupted. If the result is unknown, the checker's
-// advice, such as to run longer, would be about operations and faults that the run never got to.
+// blamingInterruption returns a checker's result for a run that was interrupted. If the result is unknown, the
+// checker's advice, such as to run longer, would be about operations and faults that the run never got to.
 func blamingInterruption(r checker.Result) checker.Result {
 	if r.Verdict != checker.Unknown || r.Reason == checker.TimeLimit {
 		return r

@@ -131,7 +131,8 @@ func (r *run) advised(err error) error {
 	return fmt.Errorf("%w\nWhat to try: %s", err, advice)
 }
 
-// initFailed adds the log of the clients' first node to an error of System.Init, and advice if the nodes never answered.
+// initFailed adds the log of the clients' first node to an error of System.Init, and advice if the nodes never
+// answered.
 func (r *run) initFailed(ctx context.Context, err error) error {
 	if !r.declared() || errors.Is(ctx.Err(), context.Canceled) {
 		return err

@@ -60,7 +60,8 @@ func (e *etcdHTTP) request(b []byte) (Message, error) {
 	}
 	called, known := gatewayMethod(head.words[1])
 	// With Expect, or with a stream of requests, the client may wait for an answer before its body ends.
-	open := head.header.Get("Expect") != "" || head.chunked() && (called.name == "Watch" || called.name == "LeaseKeepAlive")
+	streams := called.name == "Watch" || called.name == "LeaseKeepAlive"
+	open := head.header.Get("Expect") != "" || head.chunked() && streams
 	if !known || open || len(e.calls) >= maxRemembered {
 		return Message{}, errLost
 	}
@@ -87,7 +88,8 @@ func (e *etcdHTTP) response(b []byte) (Message, error) {
 		return Message{}, err
 	}
 	call, status := e.calls[0], head.words[1]
-	if endless := call.method.name == "Watch" || call.method.name == "Observe"; endless && status == "200" && head.chunked() {
+	endless := call.method.name == "Watch" || call.method.name == "Observe"
+	if endless && status == "200" && head.chunked() {
 		e.streaming = true
 		return Message{Size: head.size}, nil
 	}

@@ -42,8 +42,12 @@ func jsonFields(message string) []jsonField {
 	proclaimed := []jsonField{{2, "kv", "KeyValue"}}
 	return map[string][]jsonField{
 		"RangeRequest": {
-			key, rangeEnd, {3, "limit", jsonNumber}, {4, "revision", jsonNumber},
-			{7, "serializable", jsonNumber}, {13, "maxcreaterevision", jsonNumber},
+			key,
+			rangeEnd,
+			{3, "limit", jsonNumber},
+			{4, "revision", jsonNumber},
+			{7, "serializable", jsonNumber},
+			{13, "maxcreaterevision", jsonNumber},
 		},
 		"RangeResponse":       {{2, "kvs", "KeyValue"}, {4, "count", jsonNumber}},
 		"KeyValue":            {key, {5, "value", jsonBytes}},
@@ -59,7 +63,8 @@ func jsonFields(message string) []jsonField {
 			{5, "createrevision", jsonNumber}, {6, "modrevision", jsonNumber}, {7, "value", jsonBytes}, {8, "lease", jsonNumber},
 		},
 		"RequestOp": {
-			{1, "requestrange", "RangeRequest"}, {2, "requestput", "PutRequest"}, {3, "requestdeleterange", "DeleteRangeRequest"},
+			{1, "requestrange", "RangeRequest"}, {2, "requestput", "PutRequest"},
+			{3, "requestdeleterange", "DeleteRangeRequest"},
 		},
 
 		"LeaseGrantRequest":  {{1, "ttl", jsonNumber}},

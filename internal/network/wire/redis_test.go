@@ -43,7 +43,8 @@ func TestRedisPipelines(t *testing.T) {
 func TestRedisCommandsWithoutReplies(t *testing.T) {
 	expect(t, []turn{
 		commands("CLIENT REPLY SKIP", "SET a 1", "GET a"), replies("+1"),
-		commands("CLIENT REPLY OFF", "SET a 2", "CLIENT REPLY SKIP", "SET a 3", "CLIENT REPLY ON", "GET a"), replies("+OK +3"),
+		commands("CLIENT REPLY OFF", "SET a 2", "CLIENT REPLY SKIP", "SET a 3", "CLIENT REPLY ON", "GET a"),
+		replies("+OK +3"),
 	}, "SET a 1", "GET a → 1", "SET a 2", "SET a 3", "GET a → 3")
 }
 

@@ -22,7 +22,8 @@ import (
 // TestIntegrationHuntedSettings starts the built-in systems with each value that a hunt can give a setting. A server
 // refuses to start with a wrong name, unit or form of a value.
 //
-// Without FAULTLINE_LONG, it performs one start of a system whose image other tests need too. FAULTLINE_TURN chooses it.
+// Without FAULTLINE_LONG, it performs one start of a system whose image other tests need too. FAULTLINE_TURN chooses
+// it.
 func TestIntegrationHuntedSettings(t *testing.T) {
 	dockertest.Need(t)
 	long := os.Getenv("FAULTLINE_LONG") != ""
@@ -58,8 +59,8 @@ func mustServe(t *testing.T, start faultline.Test) {
 	}
 }
 
-// huntedValues returns the values of an option that a hunt can draw. Of a range it returns both ends and a value between
-// them, which often has a fraction. It leaves out what Vary has for the options of clients.
+// huntedValues returns the values of an option that a hunt can draw. Of a range it returns both ends and a value
+// between them, which often has a fraction. It leaves out what Vary has for the options of clients.
 func huntedValues(o options.Option) []string {
 	if o.Hunt != nil || !o.Server {
 		o.Vary = o.Hunt
@@ -140,8 +141,11 @@ func plainRuns(s clients.System) (runs []faultline.Test) {
 	return runs
 }
 
-// withMissingValues gives as many options as possible one of their missing values, and returns the names of these options.
-func withMissingValues(run faultline.Test, s clients.System, missing map[string][]string) (_ faultline.Test, names []string) {
+// withMissingValues gives as many options as possible one of their missing values, and returns the names of these
+// options.
+func withMissingValues(
+	run faultline.Test, s clients.System, missing map[string][]string,
+) (_ faultline.Test, names []string) {
 	for _, o := range s.Options {
 		for _, value := range missing[o.Name] {
 			changed := run.Clone()

@@ -11,7 +11,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// TestTheActionKeepsTheJobsGo runs the action's scripts that remember and restore the variables which setup-go changes.
+// TestTheActionKeepsTheJobsGo runs the action's scripts that remember and restore the variables which setup-go
+// changes.
 func TestTheActionKeepsTheJobsGo(t *testing.T) {
 	text, err := os.ReadFile("../../../action.yml")
 	if err != nil {
@@ -25,7 +26,9 @@ func TestTheActionKeepsTheJobsGo(t *testing.T) {
 	}
 	folder := t.TempDir()
 	envFile, pathFile := filepath.Join(folder, "env"), filepath.Join(folder, "path")
-	files := []string{"RUNNER_TEMP=" + folder, "GITHUB_ENV=" + envFile, "GITHUB_PATH=" + pathFile, "GITHUB_ACTION_PATH=/action"}
+	files := []string{
+		"RUNNER_TEMP=" + folder, "GITHUB_ENV=" + envFile, "GITHUB_PATH=" + pathFile, "GITHUB_ACTION_PATH=/action",
+	}
 	variables := map[string][]string{
 		"Remember the job's Go": {"PATH=/own go:/usr/bin:/bin"},
 		"Restore the job's Go":  {"PATH=/new-go:/own go:/usr/bin:/bin", "GOTOOLCHAIN=local"},
