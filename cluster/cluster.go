@@ -230,6 +230,8 @@ type Disk struct {
 	Fault DiskFault
 	P     float64
 	Delay time.Duration
+	// Sectors lets TornWrites end an append between any two sectors. ext4 and XFS end it only between pages.
+	Sectors bool
 }
 
 // Damage counts the effects of faults on a node's disk since Up.
@@ -242,16 +244,30 @@ type Damage struct {
 	// Cut counts the simulated power failures that hit the node while it was writing, whether or
 	// not data was lost.
 	Cut int `json:"cut,omitempty"`
+	// These count the power failures that lost data, by the mildest file system that can leave the same files:
+	// default ext4, XFS, or one that keeps only what POSIX promises. The simulator's disks set none of them.
+	NeedExt4  int `json:"need_ext4,omitempty"`
+	NeedXFS   int `json:"need_xfs,omitempty"`
+	NeedPOSIX int `json:"need_posix,omitempty"`
 }
 
 // Plus returns the sum of d and o.
-func (d Damage) Plus(o Damage) Damage {
-	return Damage{d.Lost + o.Lost, d.Torn + o.Torn, d.Flipped + o.Flipped, d.Failed + o.Failed, d.Slowed + o.Slowed, d.Cut + o.Cut}
-}
+func (d Damage) Plus(o Damage) Damage { return d.add(1, o) }
 
 // Minus returns the difference of d and the earlier value o.
-func (d Damage) Minus(o Damage) Damage {
-	return d.Plus(Damage{-o.Lost, -o.Torn, -o.Flipped, -o.Failed, -o.Slowed, -o.Cut})
+func (d Damage) Minus(o Damage) Damage { return d.add(-1, o) }
+
+func (d Damage) add(sign int, o Damage) Damage {
+	d.Lost += sign * o.Lost
+	d.Torn += sign * o.Torn
+	d.Flipped += sign * o.Flipped
+	d.Failed += sign * o.Failed
+	d.Slowed += sign * o.Slowed
+	d.Cut += sign * o.Cut
+	d.NeedExt4 += sign * o.NeedExt4
+	d.NeedXFS += sign * o.NeedXFS
+	d.NeedPOSIX += sign * o.NeedPOSIX
+	return d
 }
 
 // InUse is how long a node still counts as writing after its last write. See Damage.Cut.

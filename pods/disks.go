@@ -113,7 +113,7 @@ func (n *Node) powerRequest() disk.Request {
 		case cluster.LoseUnsynced:
 			return disk.Request{Op: disk.OpPower}
 		case cluster.TornWrites:
-			q = disk.Request{Op: disk.OpPower, Torn: true}
+			q = disk.Request{Op: disk.OpPower, Torn: true, Sectors: d.Sectors}
 		case cluster.FailIO, cluster.Full, cluster.FlipBits, cluster.SlowSync:
 		}
 	}

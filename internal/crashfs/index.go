@@ -41,10 +41,11 @@ type lazyIndex struct {
 
 // point has the positions before which changes are durable at one crash point.
 type point struct {
-	aged      int // all changes, because of their age
-	ext4, xfs int // the journal
-	allocated int // the end of the last write that needs the journal
-	all       Key // the key of all operations so far
+	aged       int // all changes, because of their age
+	agedOnExt4 int // ext4's journal, because of its age
+	ext4, xfs  int // the journal
+	allocated  int // the end of the last write that needs the journal
+	all        Key // the key of all operations so far
 }
 
 // committed returns the position before which a file system's journal is durable.
@@ -61,10 +62,12 @@ type file struct {
 	writes  series
 	changes []int // writes, and the other changes of content or size
 	syncs   []syncMark
-	// flushes are the operations at which ext4 writes the file's data, ahead of its journal (auto_da_alloc).
-	flushes  []int
-	delayed  delayed
-	failures []failure
+	// flushes are the operations at which ext4 starts to write the file's data, and sized those at which it
+	// journals the file's size ahead of the data.
+	flushes, sized []int
+	truncations    []int
+	delayed        delayed
+	failures       []failure
 	// logged has the operations that put the inode into the journal, and vital those of them that even
 	// fdatasync must wait for.
 	logged, vital []int
@@ -74,13 +77,6 @@ type file struct {
 	removed       int   // the position at which it lost its only name
 
 	versions []version
-}
-
-// delayed describes the writes for which ext4 has not chosen blocks yet.
-type delayed struct {
-	end      int   // the position after the last of them, or 0
-	from     int64 // the offset of their first page
-	reserved bool  // whether fallocate has given the file blocks, which its writes then use
 }
 
 // syncMark says that from the position `at` on, the writes before `covers` are durable.
@@ -133,8 +129,11 @@ func newIndex(ops []Op, end time.Duration) *index {
 		for p.aged <= i && ops[p.aged].Time <= now-WrittenBack {
 			p.aged++
 		}
+		for p.agedOnExt4 <= i && ops[p.agedOnExt4].Time <= now-commitInterval {
+			p.agedOnExt4++
+		}
 		p.xfs = max(p.xfs, p.aged)
-		p.ext4 = max(p.ext4, p.xfs)
+		p.ext4 = max(p.ext4, p.xfs, p.agedOnExt4)
 		x.points = append(x.points, p)
 	}
 	return x
@@ -150,6 +149,9 @@ func (x *index) file(id ID) *file {
 func (x *index) addWrite(i int, p *point) {
 	f := x.file(x.ops[i].File)
 	p.all = p.all.plus(keyOf(i))
+	if x.growsLastPage(f, i) {
+		f.sized = append(f.sized, i)
+	}
 	f.writes.add(i, keyOf(i))
 	f.changes = append(f.changes, i)
 	// An overwrite changes only the inode's times, and not even those within one tick of the kernel's clock.
@@ -164,32 +166,10 @@ func (x *index) addWrite(i int, p *point) {
 	}
 }
 
-// delay takes account of a write that extends the file or fills a hole.
-func (f *file) delay(i int, op *Op) {
-	end, from := op.Off+op.Size, op.Off/PageSize*PageSize
-	if end > op.Was {
-		from = max(from, (op.Was+PageSize-1)/PageSize*PageSize)
-	}
-	if from >= end || end <= op.Was && f.delayed.reserved {
-		return
-	}
-	if f.delayed.end <= f.synced(i) || from < f.delayed.from {
-		f.delayed.from = from
-	}
-	f.delayed.end = i + 1
-}
-
-// flush takes account of an operation at which ext4 writes a file, if that has delayed blocks.
-func (f *file) flush(i int) {
-	if f.delayed.end > f.synced(i) {
-		f.flushes, f.delayed.end = append(f.flushes, i), 0
-	}
-}
-
 func (x *index) addJournaled(i int, p *point) {
 	op := &x.ops[i]
 	f := x.file(op.File)
-	if op.Kind == Close { // it changes nothing, but orders the data before the rest of ext4's journal
+	if op.Kind == Close { // it changes nothing, but ext4 starts to write the file
 		x.journal.add(i, Key{})
 		f.flush(i)
 		return
@@ -202,6 +182,9 @@ func (x *index) addJournaled(i int, p *point) {
 		f.vital, f.names = append(f.vital, i), append(f.names, i)
 	case Truncate, Allocate, Zero:
 		f.vital, f.changes = append(f.vital, i), append(f.changes, i)
+		if op.Kind == Truncate {
+			f.truncations = append(f.truncations, i)
+		}
 		if op.Kind == Allocate || op.Kind == Truncate && op.Size <= f.delayed.from {
 			f.delayed = delayed{reserved: op.Kind == Allocate}
 		}
@@ -291,7 +274,7 @@ func (f *file) synced(at int) int {
 func (x *index) durable(f *file, at int, fs Need, journal int) int {
 	upTo := max(x.points[at].aged, f.synced(at))
 	if fs == Ext4 {
-		upTo = max(upTo, lastBefore(f.flushes, journal))
+		upTo = max(upTo, x.flushed(f, at, journal))
 	}
 	return upTo
 }

@@ -14,6 +14,8 @@ type Cut struct {
 	// Files has the files that lose something.
 	Files []Loss
 	Stale map[ID][]Stale
+	// Need is the mildest file system that can leave this cut.
+	Need Need
 }
 
 // LoseUnsynced returns the cut that loses the most on a real file system, which is XFS.
@@ -27,18 +29,18 @@ const otherTears = 1.0 / 3
 
 // Torn returns a cut that keeps a part of what is unsynced. Usually it is TearLastWrites, and otherwise
 // one of the states of ext4 and XFS at the last crash point.
-func (r *Recording) Torn(rng *rand.Rand) Cut {
+func (r *Recording) Torn(rng *rand.Rand, worst Need) Cut {
 	if rng.Float64() < otherTears {
 		if plans := r.partialPlans(); len(plans) > 0 {
 			return r.index().cut(plans[rng.IntN(len(plans))])
 		}
 	}
-	return r.TearLastWrites(rng)
+	return r.TearLastWrites(rng, worst)
 }
 
-// TearLastWrites returns a cut that ends each file's last unsynced write between two sectors, or loses it
-// if it lies within one.
-func (r *Recording) TearLastWrites(rng *rand.Rand) Cut {
+// TearLastWrites returns a cut that tears each file's last unsynced write, or loses it if it cannot tear.
+// An overwrite tears between two sectors. Other writes tear between two pages, unless worst is POSIX.
+func (r *Recording) TearLastWrites(rng *rand.Rand, worst Need) Cut {
 	x, at := r.index(), len(r.Ops)
 	c := x.cut(plan{rules: XFS, journal: at, data: at})
 	for _, id := range slices.Sorted(maps.Keys(x.files)) {
@@ -47,13 +49,31 @@ func (r *Recording) TearLastWrites(rng *rand.Rand) Cut {
 		if last < x.durable(f, at, XFS, at) {
 			continue
 		}
-		l := Loss{File: id, Kept: last}
-		if first, n := x.span([]int{last}, x.sizeAt(f, at)).boundaries(SectorSize); n > 0 {
-			l = x.sectorTear(last, (first+rng.Int64N(n))*SectorSize).Loss
+		chosen := tear{Loss: Loss{File: id, Kept: last}}
+		if tears := x.sectorTears(f, last, worst); len(tears) > 0 {
+			chosen = tears[rng.IntN(len(tears))]
 		}
-		c.Files = append(c.Files, l)
+		c.Files = append(c.Files, chosen.Loss)
+		if chosen.onlyPOSIX && f.removed == never {
+			c.Need = POSIX
+		}
+	}
+	if !x.ext4Leaves(c) {
+		c.Need = max(c.Need, XFS)
 	}
 	return c
+}
+
+// sectorTears returns all tears of the write at position i that need at most `worst`.
+func (x *index) sectorTears(f *file, i int, worst Need) (tears []tear) {
+	first, n := x.span([]int{i}, x.sizeAt(f, len(x.ops))).boundaries(SectorSize)
+	for sector := first; sector < first+n; sector++ {
+		t := x.sectorTear(i, sector*SectorSize)
+		if !t.onlyPOSIX || worst == POSIX {
+			tears = append(tears, t)
+		}
+	}
+	return tears
 }
 
 // partialPlans returns the plans of the last crash point that keep some unsynced changes and lose others.
@@ -73,7 +93,7 @@ func (r *Recording) partialPlans() (plans []plan) {
 
 func (x *index) cut(p plan) Cut {
 	at := len(x.ops)
-	c := Cut{Journal: p.journal, Stale: map[ID][]Stale{}}
+	c := Cut{Journal: p.journal, Stale: map[ID][]Stale{}, Need: Ext4}
 	for _, id := range slices.Sorted(maps.Keys(x.files)) {
 		f := x.files[id]
 		if l := x.loss(f, at, p); lastBefore(f.changes, at) >= l.Kept {
@@ -82,6 +102,9 @@ func (x *index) cut(p plan) Cut {
 		if pages := x.stale(f, at); len(pages) > 0 {
 			c.Stale[id] = pages
 		}
+	}
+	if !x.ext4Leaves(c) {
+		c.Need = XFS
 	}
 	return c
 }

@@ -4,7 +4,8 @@
 //
 // The model follows how Linux writes. Data reach the disk page by page, at any time and in any order,
 // until their file is synced. All other changes go through a journal, of which ext4 and XFS keep a
-// prefix. index.go has the rules for what is durable, and states.go chooses among the remaining states.
+// prefix. index.go and ext4.go have the rules for what is durable, and states.go chooses among the
+// remaining states.
 package crashfs
 
 import (
@@ -80,7 +81,8 @@ type Op struct {
 	Was int64
 	// Covers is the number of operations that preceded the start of a sync.
 	Covers int
-	// Overwrite marks a write that neither extends the file nor fills a hole, and so needs no journal.
+	// Overwrite marks a write that changes only pages that were written before, and not the size. It needs
+	// no journal.
 	Overwrite bool
 	// DataOnly marks fdatasync, and Failed a sync that returned an error.
 	DataOnly, Failed bool

@@ -12,7 +12,12 @@ type State struct {
 	Key   Key
 
 	plan
+
+	torn bool
 }
+
+// Torn reports whether only a part of some write survives, or only the size that it has given its file.
+func (s State) Torn() bool { return s.torn }
 
 // plan says what survives.
 type plan struct {
@@ -52,13 +57,16 @@ func (l Loss) partial() bool { return l.From < l.To || l.Size > 0 }
 
 // loss returns what survives of a file.
 func (x *index) loss(f *file, at int, p plan) Loss {
+	l := Loss{File: f.id, Kept: at}
 	if p.except.File == f.id {
-		return p.except
+		l = p.except
+	} else if p.data < at {
+		l.Kept = max(p.data, x.durable(f, at, p.rules, p.journal))
 	}
-	if p.data >= at {
-		return Loss{File: f.id, Kept: at}
+	if p.rules == Ext4 {
+		l.Size = max(l.Size, x.sizeAhead(f, at, l.Kept, p.journal))
 	}
-	return Loss{File: f.id, Kept: max(p.data, x.durable(f, at, p.rules, p.journal))}
+	return l
 }
 
 // dropped returns the positions of the changes of folders that are lost although they precede p.journal.

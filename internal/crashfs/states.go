@@ -40,20 +40,22 @@ type sweep struct {
 	*index
 	mildest    Need // of the states that lose no recorded operation
 	at         int
-	last, next string  // the shapes of the operations around the point
-	dirty      []*file // the files with writes that are not durable; the last was used last
-	pending    []int   // the changes of folders that POSIX allows to be lost
-	floor      [2]Key  // the keys after the loss of all that is unsynced, on ext4 and on XFS
+	last, next string     // the shapes of the operations around the point
+	dirty      []*file    // the files with writes that are not durable; the last was used last
+	pending    []int      // the changes of folders that POSIX allows to be lost
+	floor      [2]outcome // after the loss of all that is unsynced, on ext4 and on XFS
 
 	states   []State
-	first    int          // the index of the point's first state
-	lostData map[plan]Key // for this point
+	first    int              // the index of the point's first state
+	lostData map[plan]outcome // for this point
 	patterns map[string]string
 	groups   map[group][]int // the indexes of each group's states
 }
 
 func (r *Recording) sweep() *sweep {
-	s := &sweep{index: r.index(), patterns: map[string]string{}, groups: map[group][]int{}, lostData: map[plan]Key{}}
+	s := &sweep{
+		index: r.index(), patterns: map[string]string{}, groups: map[group][]int{}, lostData: map[plan]outcome{},
+	}
 	if r.Mapped {
 		s.mildest = Ext4
 	}
@@ -91,10 +93,11 @@ func (s *sweep) advance() {
 	if op.Kind.changesFolder() {
 		s.pending = append(s.pending, s.at-1)
 	}
-	if op.Kind == Sync || op.Kind == SyncFolder || s.points[s.at].aged != s.points[s.at-1].aged {
+	now, before := &s.points[s.at], &s.points[s.at-1]
+	if op.Kind == Sync || op.Kind == SyncFolder || now.aged != before.aged || now.agedOnExt4 != before.agedOnExt4 {
 		s.dirty = slices.DeleteFunc(s.dirty, func(f *file) bool { return !s.isDirty(f) })
 		s.pending = slices.DeleteFunc(s.pending, func(i int) bool { return !s.pendingEntry(i, s.at) })
-		s.floor = [2]Key{s.key(s.allLost(s.at, Ext4)), s.key(s.allLost(s.at, XFS))}
+		s.floor = [2]outcome{s.outcome(s.allLost(s.at, Ext4)), s.outcome(s.allLost(s.at, XFS))}
 	}
 }
 
@@ -112,7 +115,7 @@ func (x *index) allLost(at int, fs Need) plan {
 func (s *sweep) list(dense bool) {
 	s.add(s.mildest, "kill", "", plan{rules: Kill, journal: s.at, data: s.at})
 	for i, fs := range []Need{Ext4, XFS} {
-		s.addKeyed(fs, "all unsynced lost", "", s.allLost(s.at, fs), s.floor[i])
+		s.addWith(fs, "all unsynced lost", "", s.allLost(s.at, fs), s.floor[i])
 		if dense {
 			s.listData(fs)
 			s.listJournal(fs)
@@ -139,7 +142,7 @@ func (s *sweep) listData(fs Need) {
 		lost, kept := Loss{File: f.id, Kept: s.durable(f, s.at, fs, s.at)}, Loss{File: f.id, Kept: s.at}
 		s.add(fs, "data lost", name, plan{rules: fs, journal: s.at, data: s.at, except: lost})
 		s.add(fs, "only data kept", name, plan{rules: fs, journal: s.at, except: kept})
-		if zeros, ok := s.zeroTail(f, s.at, lost.Kept); ok {
+		if zeros, ok := s.zeroTail(f, s.at, lost.Kept); ok && fs == Ext4 {
 			s.add(fs, zeros.name, name, plan{rules: fs, journal: s.at, data: s.at, except: zeros.Loss})
 		}
 		// Overwrites need no journal, so they can overtake it.
@@ -196,24 +199,37 @@ func (s *sweep) needToDrop(i int) Need {
 }
 
 func (s *sweep) add(need Need, loss, subject string, p plan) {
-	s.addKeyed(need, loss, subject, p, s.key(p))
+	s.addWith(need, loss, subject, p, s.outcome(p))
 }
 
-func (s *sweep) addKeyed(need Need, loss, subject string, p plan, key Key) {
+func (s *sweep) addWith(need Need, loss, subject string, p plan, o outcome) {
 	here := s.states[s.first:]
-	if len(here) == StatesPerPoint || slices.ContainsFunc(here, func(o State) bool { return o.Key == key }) {
+	if len(here) == StatesPerPoint || slices.ContainsFunc(here, func(other State) bool { return other.Key == o.key }) {
 		return
 	}
 	g := s.group(need, loss, subject)
 	s.groups[g] = append(s.groups[g], len(s.states))
-	s.states = append(s.states, State{At: s.at, Need: need, Key: key, plan: p})
+	s.states = append(s.states, State{At: s.at, Need: need, Key: o.key, plan: p, torn: o.torn > 0})
 }
 
-// key returns the key of all operations so far, without those that the plan loses.
-func (s *sweep) key(p plan) Key {
+// outcome sums up what a plan leaves, or how that differs from the folder that the program sees.
+type outcome struct {
+	key  Key
+	torn int // the number of files that keep only a part of a write
+}
+
+func (o outcome) plus(other outcome) outcome {
+	return outcome{o.key.plus(other.key), o.torn + other.torn}
+}
+func (o outcome) minus(other outcome) outcome {
+	return outcome{o.key.minus(other.key), o.torn - other.torn}
+}
+
+// outcome returns the sum of all operations so far, without those that the plan loses.
+func (s *sweep) outcome(p plan) outcome {
 	k := s.points[s.at].all
 	if p.rules == Kill {
-		return k
+		return outcome{key: k}
 	}
 	k = k.minus(s.journal.key(p.journal, s.at))
 	if p.drops == dropsAll { // as below, but faster
@@ -225,36 +241,46 @@ func (s *sweep) key(p plan) Key {
 			k = k.minus(keyOf(i))
 		}
 	}
-	common := plan{rules: p.rules, journal: p.journal, data: p.data}
-	k = k.minus(s.lostWrites(common))
-	if l := p.except; l.File != 0 {
-		f := s.files[l.File]
-		k = k.plus(f.writes.key(s.loss(f, s.at, common).Kept, s.at)).minus(f.writes.key(l.Kept, s.at))
-		if l.partial() {
-			k = k.plus(keyOf(lastBefore(f.changes, s.at), l.From, l.To, l.Size))
-		}
-	}
 	for _, f := range s.failed {
 		for _, page := range s.stale(f, s.at) {
 			k = k.plus(keyOf(page.Since, int64(f.id), page.Off))
 		}
 	}
-	return k
+	common := plan{rules: p.rules, journal: p.journal, data: p.data}
+	o := outcome{key: k}.plus(s.lostWrites(common))
+	if f := s.files[p.except.File]; f != nil {
+		o = o.minus(s.lostIn(f, common)).plus(s.lostIn(f, p))
+	}
+	return o
 }
 
-// lostWrites returns the sum of the keys of the writes that a plan loses.
-func (s *sweep) lostWrites(p plan) Key {
-	k, known := s.lostData[p]
+// lostWrites returns the difference that the lost writes of all files make.
+func (s *sweep) lostWrites(p plan) outcome {
+	o, known := s.lostData[p]
 	if known || p.data >= s.at {
-		return k
+		return o
 	}
 	for _, f := range s.dirty {
 		if f.writes.at[len(f.writes.at)-1] >= p.data {
-			k = k.plus(f.writes.key(s.loss(f, s.at, p).Kept, s.at))
+			o = o.plus(s.lostIn(f, p))
 		}
 	}
-	s.lostData[p] = k
-	return k
+	s.lostData[p] = o
+	return o
+}
+
+// lostIn returns the difference that the lost writes of one file make.
+func (s *sweep) lostIn(f *file, p plan) outcome {
+	l := s.loss(f, s.at, p)
+	o := outcome{key: Key{}.minus(f.writes.key(l.Kept, s.at))}
+	if !l.partial() {
+		return o
+	}
+	source := 0 // zeros are the same whatever was written
+	if l.From < l.To {
+		source = lastBefore(f.changes, s.at)
+	}
+	return o.plus(outcome{keyOf(source, int64(f.id), l.From, l.To, l.Size), 1})
 }
 
 // nameOf returns the path of a file at a crash point, as far as the operations on it tell.

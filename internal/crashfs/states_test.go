@@ -82,7 +82,7 @@ func TestWhatACrashLeaves(t *testing.T) {
 		},
 		"no sync before a rename over a file": {
 			old().Create("t").Append("t", "new").Rename("t", "a").Sync("."),
-			map[string]Need{"a=new": Kill, "a=": XFS, "a=000": XFS},
+			map[string]Need{"a=new": Kill, "a=000": Ext4, "a=": XFS},
 		},
 		"no sync before a rename to a new name": {
 			NewScript(nil).Create("t").Append("t", "new").Rename("t", "a").Sync("."),
@@ -108,9 +108,13 @@ func TestWhatACrashLeaves(t *testing.T) {
 			old().Truncate("a", 0).Append("a", "new"),
 			map[string]Need{"a=new": Kill, "a=old": Ext4, "a=": Ext4, "a=000": Ext4},
 		},
-		"ext4 writes a rewritten file when it is closed": {
+		"ext4 journals the size of a rewritten file when it is closed": {
 			old().Truncate("a", 0).Append("a", "new").Do(Op{Kind: Close, Path: "a"}).Create("b").Sync("."),
-			map[string]Need{"a=new b=": Kill, "a= b=": XFS, "a=000 b=": XFS},
+			map[string]Need{"a=new b=": Kill, "a=000 b=": Ext4, "a= b=": XFS},
+		},
+		"ext4 journals the size of an append within a page at once": {
+			old().Append("a", "new").Create("b").Sync("."),
+			map[string]Need{"a=oldnew b=": Kill, "a=old000 b=": Ext4, "a=old b=": XFS},
 		},
 		"a commit record without its data": {
 			NewScript(folder(t, "a", pageOf("o")+"o")).Write("a", 0, "d").Write("a", PageSize, "c"),
@@ -145,6 +149,27 @@ func TestOldChangesAreDurable(t *testing.T) {
 	s.Now += WrittenBack
 	want := map[string]Need{"b=x": Kill, "a=x": Ext4}
 	if got := endings(s.Rename("a", "b").Recording()); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestExt4CommitsItsJournalSoonerThanXFS(t *testing.T) {
+	t.Parallel()
+	for age, want := range map[time.Duration]Need{4 * time.Second: Ext4, 7 * time.Second: XFS, 25 * time.Second: XFS} {
+		r := NewScript(folder(t, "a", "x")).Rename("a", "b").Recording()
+		r.End = age
+		if got := endings(r)["a=x"]; got != want || r.LoseUnsynced().Need != want {
+			t.Errorf("after %v, the loss needs %v, and %v in a live cut; want %v", age, got, r.LoseUnsynced().Need, want)
+		}
+	}
+}
+
+func TestALaterCommitOfExt4HasTheDataOfAReplacedFile(t *testing.T) {
+	t.Parallel()
+	s := NewScript(folder(t, "a", "old")).Create("t").Append("t", "new").Rename("t", "a")
+	s.Now += flushTime
+	want := map[string]Need{"a=new b=": Kill, "a= b=": XFS}
+	if got := endings(s.Create("b").Sync(".").Recording()); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

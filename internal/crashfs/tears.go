@@ -9,6 +9,9 @@ type tear struct {
 	onlyPOSIX bool
 }
 
+// zerosAtTheEnd names the tears that keep a size without its data. Only ext4 leaves them.
+const zerosAtTheEnd = "zeros at the end of"
+
 // listTears lists the states in which a file keeps a part of its unsynced writes, and all else survives.
 // The file is the one that was just written or renamed, or is about to be synced.
 func (s *sweep) listTears(fs Need) {
@@ -25,6 +28,9 @@ func (s *sweep) listTears(fs Need) {
 		return
 	}
 	for _, t := range s.tears(f, s.at, fs) {
+		if t.name == zerosAtTheEnd && fs != Ext4 {
+			continue
+		}
 		need := fs
 		if t.onlyPOSIX {
 			need = POSIX
@@ -112,19 +118,20 @@ func (x *index) zeroTail(f *file, at, kept int) (t tear, ok bool) {
 		return t, false
 	}
 	size := x.sizeAt(f, at)
-	t = tear{Loss: Loss{File: f.id, Kept: writes[0], Size: size}, name: "zeros at the end of"}
+	t = tear{Loss: Loss{File: f.id, Kept: writes[0], Size: size}, name: zerosAtTheEnd}
 	resized := len(between(f.changes, writes[0], at)) > len(writes) // the journal then has a size of its own
 	return t, size > x.ops[writes[0]].Was && !resized
 }
 
-// sectorTear returns the tear of the write at position i between two sectors of a page. A drive with sectors
+// sectorTear returns the tear of the write at position i between two sectors. A drive with sectors
 // of 512 bytes does that to an overwrite on any file system. But ext4 and XFS show a new page, and the size
 // that includes it, only as a whole.
 func (x *index) sectorTear(i int, cut int64) tear {
 	op := &x.ops[i]
 	l := Loss{File: op.File, Kept: i, From: op.Off, To: cut, Size: cut}
 	rewrites := cut < op.Was && op.Off+op.Size > op.Was // it begins as an overwrite, and then extends the file
-	return tear{Loss: l, name: "first sectors kept of", onlyPOSIX: !op.Overwrite && !rewrites}
+	withinNewPage := !op.Overwrite && !rewrites && cut%PageSize != 0
+	return tear{Loss: l, name: "first sectors kept of", onlyPOSIX: withinNewPage}
 }
 
 // WithinWrite reports whether a crash point lies between two parts of one call of write. The kernel passes on

@@ -13,12 +13,6 @@ import (
 // randomRecording performs random operations on a few names in two folders.
 func randomRecording(t *testing.T, seed uint64) *Recording {
 	t.Helper()
-	return randomWithTruncations(t, seed, 1)
-}
-
-// randomWithTruncations truncates files only to multiples of a unit.
-func randomWithTruncations(t *testing.T, seed uint64, unit int64) *Recording {
-	t.Helper()
 	rng := rand.New(rand.NewPCG(seed, 0))
 	s := NewScript(folder(t, "a", strings.Repeat("o", 6000))).Mkdir("d")
 	names := []string{"a", "b", "d/a", "d/b"}
@@ -34,7 +28,7 @@ func randomWithTruncations(t *testing.T, seed uint64, unit int64) *Recording {
 		case choice < 6:
 			s.Write(name, rng.Int64N(6000), data)
 		case choice == 6:
-			s.Truncate(name, rng.Int64N(2)*rng.Int64N(9000)/unit*unit)
+			s.Truncate(name, rng.Int64N(2)*rng.Int64N(9000))
 		case choice == 7:
 			s.Do(Op{Kind: Zero, Path: name, Off: rng.Int64N(3) * PageSize, Size: PageSize})
 		case choice == 8:
@@ -117,7 +111,11 @@ func survivors(r *Recording, s State) func(int) bool {
 // plainBuild is the simple twin of Build.
 func plainBuild(r *Recording, s State) map[string][]byte {
 	d := replay(r, survivors(r, s))
-	if l := s.except; l.partial() {
+	for _, f := range r.index().files {
+		l := r.index().loss(f, s.At, s.plan)
+		if !l.partial() {
+			continue
+		}
 		newest := replay(r, func(i int) bool { return i < s.At }).data[l.File]
 		d.data[l.File] = grown(d.data[l.File], l.Size)
 		copy(d.data[l.File][l.From:l.To], newest[l.From:l.To])

@@ -22,17 +22,31 @@ type lab struct {
 	*supervisor
 }
 
-func newLab(t *testing.T, faults ...cluster.Disk) *lab {
+// cannotMount ends a test that this machine cannot run. It fails the test where all tests must run, as in CI.
+func cannotMount(t *testing.T, why any) {
+	t.Helper()
+	if os.Getenv("FAULTLINE_REQUIRE_DOCKER") == "1" {
+		t.Fatalf("FAULTLINE_REQUIRE_DOCKER=1, but this test cannot mount its file system: %v", why)
+	}
+	t.Skipf("this test cannot mount its file system: %v", why)
+}
+
+func needFUSE(t *testing.T) {
 	t.Helper()
 	if _, err := os.Stat("/dev/fuse"); err != nil || os.Getuid() != 0 {
-		t.Skip("needs /dev/fuse, and to be root")
+		cannotMount(t, "it needs /dev/fuse, and to be root")
 	}
+}
+
+func newLab(t *testing.T, faults ...cluster.Disk) *lab {
+	t.Helper()
+	needFUSE(t)
 	s := &supervisor{Config: Config{Folder: t.TempDir(), Mount: t.TempDir()}}
 	if err := s.prepare(); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.mount(); err != nil {
-		t.Skip(err)
+		cannotMount(t, err)
 	}
 	l := &lab{t: t, supervisor: s}
 	l.poll()
@@ -61,9 +75,7 @@ func (l *lab) poll() {
 // TestMountOpensNoFile: a supervisor that was killed while it had a file of its own file system
 // open would never end.
 func TestMountOpensNoFile(t *testing.T) {
-	if _, err := os.Stat("/dev/fuse"); err != nil || os.Getuid() != 0 {
-		t.Skip("needs /dev/fuse, and to be root")
-	}
+	needFUSE(t)
 	requests, err := os.Create(filepath.Join(t.TempDir(), "requests"))
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +86,7 @@ func TestMountOpensNoFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.mount(); err != nil {
-		t.Skip(err)
+		cannotMount(t, err)
 	}
 	s.unmount()
 	text, err := os.ReadFile(requests.Name())
@@ -87,7 +99,7 @@ func TestMountOpensNoFile(t *testing.T) {
 func (l *lab) power(torn bool) map[string]string {
 	l.t.Helper()
 	l.j.freeze()
-	l.j.lose(torn, false)
+	l.j.lose(Request{Torn: torn}, false)
 	out := map[string]string{}
 	root := filepath.Join(l.Folder, filesDir)
 	err := filepath.WalkDir(root, func(path string, d os.DirEntry, err error) error {

@@ -22,8 +22,7 @@ type inode struct {
 	open    int   // number of open handles
 	pending []int // sequence numbers of the changes that can be undone
 	failed  int   // sequence number of the last failed sync
-	// emptied is set by a truncation to nothing, and refilled by a write after it; see crashfs.Close.
-	emptied, refilled bool
+	written writtenPages
 }
 
 // enter sets the inode of a new handle.
@@ -39,7 +38,11 @@ func (j *journal) enter(h *handle) error {
 		if err != nil {
 			return err
 		}
-		h.in = &inode{id: j.id(st.Ino), number: st.Ino, fd: rw}
+		id := j.id(st.Ino)
+		if j.written[id] == nil {
+			j.written[id] = writtenPages{}
+		}
+		h.in = &inode{id: id, number: st.Ino, fd: rw, written: j.written[id]}
 		j.files[st.Ino] = h.in
 	}
 	h.in.open++
@@ -94,15 +97,6 @@ func (in *inode) prepare(op crashfs.Op, end int64, st *syscall.Stat_t) (change, 
 	return c, err
 }
 
-// overwrites reports whether the file has data, and no hole, in a range.
-func (in *inode) overwrites(off, end int64, st *syscall.Stat_t) bool {
-	if end > st.Size {
-		return false
-	}
-	hole, err := unix.Seek(in.fd, off, unix.SEEK_HOLE)
-	return err == nil && hole >= end
-}
-
 // statBlock is the unit of Stat_t.Blocks.
 const statBlock = 512
 
@@ -114,7 +108,7 @@ func (j *journal) write(in *inode, name string, data []byte, off int64) (int, sy
 		return 0, errnoOf(err)
 	}
 	end := off + int64(len(data))
-	op := crashfs.Op{Kind: crashfs.Write, Path: name, Off: off, Overwrite: in.overwrites(off, end, &st)}
+	op := crashfs.Op{Kind: crashfs.Write, Path: name, Off: off, Overwrite: in.overwrites(off, end, st.Size)}
 	reserved := end <= st.Size && st.Blocks*statBlock >= st.Size // by fallocate, whose blocks look like holes
 	if errno := j.check(!op.Overwrite && !reserved); errno != 0 {
 		return 0, errno
@@ -135,19 +129,18 @@ func (j *journal) put(in *inode, op crashfs.Op, data []byte, st *syscall.Stat_t)
 	}
 	n, err := syscall.Pwrite(in.fd, data, op.Off)
 	if n > 0 {
-		c.Data, c.Size, in.refilled = data[:n], int64(n), in.emptied
+		c.Data, c.Size = data[:n], int64(n)
 		j.add(c)
 	}
 	return n, errnoOf(err)
 }
 
-// closed is called whenever a program closes a descriptor of the file.
-func (j *journal) closed(in *inode, name func() string) {
+// closed is called when a program closes a file that it has truncated to nothing, and then written.
+func (j *journal) closed(in *inode, name string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if in.refilled && !j.off {
-		in.emptied, in.refilled = false, false
-		j.add(change{Op: crashfs.Op{Kind: crashfs.Close, Path: name(), File: in.id}})
+	if !j.off {
+		j.add(change{Op: crashfs.Op{Kind: crashfs.Close, Path: name, File: in.id}})
 	}
 }
 
@@ -157,7 +150,6 @@ func (j *journal) truncate(in *inode, name string, size int64) syscall.Errno {
 	if errno := j.check(false); errno != 0 {
 		return errno
 	}
-	in.emptied = in.emptied || size == 0
 	return j.reshape(in, crashfs.Op{Kind: crashfs.Truncate, Path: name, Off: size, Size: size})
 }
 
@@ -193,7 +185,7 @@ func (j *journal) zero(in *inode, name string, from, to int64) syscall.Errno {
 		if err := syscall.Fstat(in.fd, &st); err != nil {
 			return errnoOf(err)
 		}
-		if end := min(edge[1], st.Size); edge[0] < end && in.overwrites(edge[0], end, &st) {
+		if end := min(edge[1], st.Size); edge[0] < end && in.overwrites(edge[0], end, st.Size) {
 			op := crashfs.Op{Kind: crashfs.Write, Path: name, Off: edge[0], Overwrite: true}
 			if _, errno := j.put(in, op, make([]byte, end-edge[0]), &st); errno != 0 {
 				return errno

@@ -88,6 +88,7 @@ func (j *journal) changeFolder(dir string, op crashfs.Op, needsSpace bool, apply
 	}
 	c := change{Op: op, forget: gone.kept, back: undoOf(op.Kind, path, to, gone)}
 	if gone.last {
+		delete(j.written, j.ids[gone.number])
 		delete(j.ids, gone.number)
 		c.held = gone.bytes
 	}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/hanwen/go-fuse/v2/fs"
@@ -29,6 +30,8 @@ type handle struct {
 	in   *inode
 	fd   int // for reads; opened with the caller's flags
 	file *fs.Inode
+	// emptied is set by a truncation to nothing, and refilled by a write after it; see crashfs.Close.
+	emptied, refilled atomic.Bool
 }
 
 var (
@@ -123,7 +126,7 @@ func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, s
 		return nil, 0, errno
 	}
 	if flags&syscall.O_TRUNC != 0 {
-		if errno := n.j.truncate(h.in, h.name(), 0); errno != 0 {
+		if errno := h.truncate(0); errno != 0 {
 			_ = h.Release(ctx)
 			return nil, 0, errno
 		}
@@ -184,7 +187,7 @@ func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn,
 
 func (n *node) resize(ctx context.Context, h *handle, size int64) syscall.Errno {
 	if h != nil {
-		return n.j.truncate(h.in, h.name(), size)
+		return h.truncate(size)
 	}
 	fd, err := syscall.Open(n.path(""), syscall.O_RDWR|syscall.O_CLOEXEC, 0)
 	if err != nil {
@@ -195,7 +198,15 @@ func (n *node) resize(ctx context.Context, h *handle, size int64) syscall.Errno 
 		return errno
 	}
 	defer func() { _ = h.Release(ctx) }()
-	return n.j.truncate(h.in, h.name(), size)
+	return h.truncate(size)
+}
+
+func (h *handle) truncate(size int64) syscall.Errno {
+	errno := h.j.truncate(h.in, h.name(), size)
+	if errno == 0 && size == 0 {
+		h.emptied.Store(true)
+	}
+	return errno
 }
 
 // Fsync syncs a file or a folder.
@@ -338,6 +349,9 @@ func (h *handle) Write(ctx context.Context, data []byte, off int64) (uint32, sys
 	}
 	write := func() (errno syscall.Errno) {
 		n, errno = h.j.write(h.in, name, data, off)
+		if n > 0 && h.emptied.Swap(false) {
+			h.refilled.Store(true)
+		}
 		return errno
 	}
 	if !h.j.survivesKill(ctx) {
@@ -357,7 +371,9 @@ func (h *handle) Allocate(_ context.Context, off, size uint64, mode uint32) sysc
 
 // Flush is called when a program closes a file. That makes no data durable.
 func (h *handle) Flush(context.Context) syscall.Errno {
-	h.j.closed(h.in, h.name)
+	if h.refilled.Swap(false) {
+		h.j.closed(h.in, h.name())
+	}
 	return 0
 }
 

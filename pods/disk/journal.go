@@ -32,6 +32,7 @@ type journal struct {
 	handles map[*handle]bool
 	ids     map[uint64]crashfs.ID // by inode number
 	lastID  crashfs.ID
+	written map[crashfs.ID]writtenPages
 	recent  []change // in the order of the operations
 	first   int      // sequence number of recent[0]
 	held    int64    // the sum of change.held
@@ -66,7 +67,8 @@ func newJournal(trash string, damage cluster.Damage) *journal {
 	return &journal{
 		traps: loadTraps(filepath.Join(filepath.Dir(trash), trapsName)),
 		files: map[uint64]*inode{}, handles: map[*handle]bool{}, ids: map[uint64]crashfs.ID{},
-		trash: trash, damage: damage, frozen: make(chan struct{}),
+		written: map[crashfs.ID]writtenPages{},
+		trash:   trash, damage: damage, frozen: make(chan struct{}),
 		rng: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), //nolint:gosec // not a secret
 	}
 }
@@ -89,6 +91,7 @@ func (j *journal) add(c change) {
 	}
 	if c.in != nil {
 		c.in.pending = append(c.in.pending, j.next())
+		c.in.written.note(c.Op)
 	}
 	c.Data = nil
 	j.recent = append(j.recent, c)

@@ -9,10 +9,10 @@ import (
 	"github.com/faultline-dev/faultline/internal/crashfs"
 )
 
-// lose undoes the changes that a power cut loses: all that are not durable, or a part of them if torn is
-// true. writing is true if the system was writing data when the power failed. All programs that use the
+// lose undoes the changes that a power cut loses: all that are not durable, or a part of them if q.Torn
+// is true. writing is true if the system was writing data when the power failed. All programs that use the
 // files must have ended.
-func (j *journal) lose(torn, writing bool) {
+func (j *journal) lose(q Request, writing bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if writing {
@@ -23,13 +23,34 @@ func (j *journal) lose(torn, writing bool) {
 		recent.Ops[i] = c.Op
 		recent.Ops[i].Covers = max(0, c.Covers-j.first)
 	}
-	switch {
-	case !torn:
-		j.undo(recent.LoseUnsynced())
-	case j.traps.holdsWrite(): // the schedule aims at this write
-		j.undo(recent.TearLastWrites(j.rng))
+	cut := j.chooseCut(recent, q)
+	before := j.damage
+	j.undo(cut)
+	if j.damage == before {
+		return
+	}
+	switch cut.Need {
+	case crashfs.POSIX:
+		j.damage.NeedPOSIX++
+	case crashfs.XFS:
+		j.damage.NeedXFS++
 	default:
-		j.undo(recent.Torn(j.rng))
+		j.damage.NeedExt4++
+	}
+}
+
+func (j *journal) chooseCut(recent *crashfs.Recording, q Request) crashfs.Cut {
+	worst := crashfs.XFS
+	if q.Sectors {
+		worst = crashfs.POSIX
+	}
+	switch {
+	case !q.Torn:
+		return recent.LoseUnsynced()
+	case j.traps.holdsWrite(): // the schedule aims at this write
+		return recent.TearLastWrites(j.rng, worst)
+	default:
+		return recent.Torn(j.rng, worst)
 	}
 }
 

@@ -137,21 +137,25 @@ func TestTheFolderIsWhatTheModelBuilds(t *testing.T) {
 		}
 		l.j.rng = rand.New(&rareDraws{Source: rand.NewPCG(seed, 1)})
 		l.j.freeze()
-		l.j.lose(torn, false)
-		if need, ok := needs[l.stored().Hash()]; !ok || need == crashfs.POSIX {
+		l.j.lose(Request{Torn: torn}, false)
+		need, ok := needs[l.stored().Hash()]
+		if !ok || need == crashfs.POSIX {
 			t.Errorf("seed %d: the power cut left no state of ext4 or XFS (torn: %v):\n%v", seed, torn, r.Ops)
+		}
+		if d := l.damage(); d.NeedExt4+d.NeedXFS != 1 || d.NeedExt4 == 1 && need > crashfs.Ext4 {
+			t.Errorf("seed %d: the state needs %v, but the damage is %+v:\n%v", seed, need, d, r.Ops)
 		}
 	}
 }
 
-func TestTornWritesUsuallyEndAtSectors(t *testing.T) {
+func TestAnOverwriteTearsBetweenSectors(t *testing.T) {
 	l := newLab(t)
-	l.put("f", strings.Repeat("a", 1000), true)
+	l.put("f", strings.Repeat("a", 4000), true)
 	l.writeAt("f", 100, strings.Repeat("b", 3000))
 	l.j.rng = rand.New(rand.NewPCG(1, 2))
 	got := l.power(true)["f"]
 	kept := strings.Count(got, "b")
-	if d := l.damage(); d.Torn != 1 || kept == 0 || (100+kept)%crashfs.SectorSize != 0 || len(got) != max(1000, 100+kept) {
+	if d := l.damage(); d.Torn != 1 || kept == 0 || (100+kept)%crashfs.SectorSize != 0 || len(got) != 4000 {
 		t.Errorf("%d bytes of the write are left in a file of %d; %+v", kept, len(got), d)
 	}
 }
@@ -162,15 +166,52 @@ func TestACutAtATrappedWriteTearsThatWrite(t *testing.T) {
 	trap := cluster.Trap{FileCall: cluster.FileCall{Op: cluster.CallWrite}, After: true}
 	l.j.traps.update(map[string]cluster.Trap{"x": trap}, "")
 	written := make(chan error)
-	go func() { written <- os.WriteFile(l.path("f"), bytes.Repeat([]byte("b"), 600), 0o600) }()
+	go func() { written <- os.WriteFile(l.path("f"), bytes.Repeat([]byte("b"), 5000), 0o600) }()
 	for l.j.traps.sprung(t.Context(), "x") == "" {
 		t.Log("the write has not arrived yet")
 	}
 	l.j.rng = rand.New(&rareDraws{Source: rand.NewPCG(1, 2)})
-	same(t, l.power(true), map[string]string{"f": strings.Repeat("b", crashfs.SectorSize)})
+	same(t, l.power(true), map[string]string{"f": strings.Repeat("b", crashfs.PageSize)})
 	l.j.traps.kill()
 	if err := <-written; err == nil {
 		t.Error("the write succeeded after the power was cut")
+	}
+}
+
+func TestAnAppendTearsWithinAPageOnlyOnRequest(t *testing.T) {
+	for sectors, want := range map[bool]cluster.Damage{false: {Lost: 1, NeedExt4: 1}, true: {Torn: 1, NeedPOSIX: 1}} {
+		l := newLab(t)
+		l.put("f", "", true)
+		l.writeAt("f", 0, strings.Repeat("b", 900))
+		l.j.rng = rand.New(rand.NewPCG(1, 2))
+		l.j.freeze()
+		l.j.lose(Request{Torn: true, Sectors: sectors}, false)
+		f, _ := l.stored().Find("f")
+		if l.damage() != want || f.Content.Size() != int64(want.Torn*crashfs.SectorSize) {
+			t.Errorf("sectors=%v: %d bytes are left; %+v", sectors, f.Content.Size(), l.damage())
+		}
+	}
+}
+
+func TestOnlyTheFirstWriteToAReservedPageIsNoOverwrite(t *testing.T) {
+	const writes, size = 400, 128
+	l := recordingLab(t)
+	l.with("log", unix.O_RDWR|unix.O_CREAT, func(fd int) error { return unix.Fallocate(fd, 0, 0, 1<<20) })
+	for i := range int64(writes) {
+		l.writeAt("log", i*size, strings.Repeat("\x00", size))
+	}
+	seen := 0
+	for _, op := range l.j.endRecording().Ops {
+		if op.Kind != crashfs.Write {
+			continue
+		}
+		seen++
+		if first := op.Off%crashfs.PageSize == 0; op.Overwrite == first {
+			t.Errorf("%v: Overwrite is %v", op, op.Overwrite)
+		}
+	}
+	if seen != writes {
+		t.Errorf("%d of %d writes were recorded", seen, writes)
 	}
 }
 

@@ -95,12 +95,13 @@ type Outcome struct {
 type Request struct {
 	Op     string         `json:"op"`
 	Faults []cluster.Disk `json:"faults,omitempty"`
-	// Torn makes OpPower keep a part of the unsynced changes.
-	Torn   bool                    `json:"torn,omitempty"`
-	Traps  map[string]cluster.Trap `json:"traps,omitempty"`
-	ID     string                  `json:"id,omitempty"`
-	Data   []byte                  `json:"data,omitempty"`
-	Offset int                     `json:"offset,omitempty"`
+	// Torn makes OpPower keep a part of the unsynced changes. Sectors is that of cluster.Disk.
+	Torn    bool                    `json:"torn,omitempty"`
+	Sectors bool                    `json:"sectors,omitempty"`
+	Traps   map[string]cluster.Trap `json:"traps,omitempty"`
+	ID      string                  `json:"id,omitempty"`
+	Data    []byte                  `json:"data,omitempty"`
+	Offset  int                     `json:"offset,omitempty"`
 	// Record makes OpLaunch begin a new recording.
 	Record bool `json:"record,omitempty"`
 }

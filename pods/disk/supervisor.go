@@ -454,7 +454,7 @@ func (s *supervisor) answer(ctx context.Context, body json.RawMessage) (any, err
 		if err := s.end(); err != nil {
 			return nil, err
 		}
-		s.j.lose(q.Torn, writing)
+		s.j.lose(q, writing)
 	default:
 		return nil, fmt.Errorf("disk: unknown operation %q", q.Op)
 	}
