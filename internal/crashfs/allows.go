@@ -66,20 +66,26 @@ func (x *index) allowsContent(f *file, base, got *Content, fs Need, journal int)
 		return false
 	}
 	return slices.ContainsFunc(versions, func(v *Content) bool {
+		if fs == Ext4 { // fallocate can journal any size ahead of the data
+			return size <= v.Size()
+		}
 		endsBetweenPages := size < v.Size() && size%PageSize == 0
 		hasLastPage := size == 0 || samePage(got, v, (size-1)/PageSize*PageSize)
-		return (size == v.Size() || endsBetweenPages) && (fs == Ext4 || hasLastPage)
+		return (size == v.Size() || endsBetweenPages) && hasLastPage
 	})
 }
 
-// withWritesBefore returns a file with its writes before the position `kept`, and its other changes before
-// the position `journal`.
+// withWritesBefore returns a file with its writes before the position `kept`, and its other changes that are
+// synced or precede the position `journal`.
 func (x *index) withWritesBefore(f *file, base *Content, kept, journal int) *Content {
 	e := edit(base)
 	for _, i := range f.changes {
 		isWrite := x.ops[i].Kind == Write
-		if isWrite && i < kept || !isWrite && i < journal {
+		if isWrite && i < kept || !isWrite && i < max(journal, f.synced(len(x.ops))) {
 			e.apply(&x.ops[i])
+		} else if x.ops[i].Kind == Truncate && i < kept {
+			rest := clearedRest(&x.ops[i])
+			e.zero(rest.from, rest.to)
 		}
 	}
 	return e.done()

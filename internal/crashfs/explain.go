@@ -74,6 +74,9 @@ func (x *index) explainData(s State) (sentences []string) {
 		goesWithItsName := s.drops == dropsOne && s.except.File == f.id
 		if writes := between(f.writes.at, l.Kept, s.At); len(writes) > 0 && !goesWithItsName {
 			sentences = append(sentences, x.explainCause(f, writes, s)+": "+x.explainLoss(l, writes))
+		} else if l.From < l.To {
+			sentences = append(sentences, fmt.Sprintf("%s keeps its old size, but its truncation has cleared the bytes "+
+				"from %d up to %d", x.nameOf(f, s.At), l.From, l.To))
 		}
 	}
 	return sentences

@@ -65,6 +65,28 @@ func (x *index) growsLastPage(f *file, i int) bool {
 	return grewToo || previous < f.synced(i)
 }
 
+// withoutDiscarded returns the position up to which the fdatasync at position i needs the journal. That is
+// `covers`, unless a truncation has discarded all that the file has gained since its last sync. On disk, ext4
+// then has nothing to change.
+func (x *index) withoutDiscarded(f *file, i, covers int) int {
+	changes := between(f.changes, f.synced(i), covers)
+	if len(changes) == 0 || lastBefore(f.sized, covers) >= changes[0] {
+		return covers
+	}
+	size := x.ops[changes[0]].Was
+	if x.sizeAt(f, covers) != size {
+		return covers
+	}
+	for _, change := range changes {
+		op := &x.ops[change]
+		discarded := op.Kind == Write && op.Off >= size || op.Kind == Truncate && op.Size == size
+		if !discarded && !op.Overwrite {
+			return covers
+		}
+	}
+	return changes[0]
+}
+
 // flushed returns the position before which a flush has made the file's writes durable, if ext4 has kept its
 // journal up to the position `journal`. The commit must have come after the end of these writes.
 func (x *index) flushed(f *file, at, journal int) int {

@@ -242,7 +242,7 @@ func (x *index) addSync(i int, p *point) {
 	}
 	needed := f.logged
 	if op.DataOnly && op.Kind == Sync {
-		needed = f.vital
+		needed = f.vital[:countBefore(f.vital, x.withoutDiscarded(f, i, covers))]
 	}
 	p.xfs = max(p.xfs, lastBefore(needed, covers)+1)
 	if op.Kind == Sync {

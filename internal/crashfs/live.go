@@ -84,7 +84,9 @@ func (r *Recording) partialPlans() (plans []plan) {
 	}
 	s.list(true)
 	for _, state := range s.states {
-		if state.rules != Kill && state.Need != POSIX && state.drops == dropsNone && state.data > 0 {
+		// A running file system can only undo changes, so it cannot keep the zeros of a lost truncation.
+		undoable := state.drops == dropsNone && state.except.To <= state.except.Size
+		if state.rules != Kill && state.Need != POSIX && undoable && state.data > 0 {
 			plans = append(plans, state.plan)
 		}
 	}

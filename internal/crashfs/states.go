@@ -120,6 +120,7 @@ func (s *sweep) list(dense bool) {
 			s.listData(fs)
 			s.listJournal(fs)
 			s.listTears(fs)
+			s.listClearedRest(fs)
 		}
 	}
 	if dense {

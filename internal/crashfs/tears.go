@@ -40,6 +40,24 @@ func (s *sweep) listTears(fs Need) {
 	}
 }
 
+// listClearedRest lists the state in which the last operation, a truncation within a page, has cleared the rest
+// of that page on disk, but the journal has lost the new size.
+func (s *sweep) listClearedRest(fs Need) {
+	i := s.at - 1
+	if i < s.points[s.at].committed(fs) || s.ops[i].Kind != Truncate {
+		return
+	}
+	if rest := clearedRest(&s.ops[i]); rest.from < rest.to {
+		l := Loss{File: s.ops[i].File, Kept: i, From: rest.from, To: rest.to}
+		s.add(fs, "zeros after the cut in", s.pattern(s.ops[i].Path), plan{rules: fs, journal: i, data: i, except: l})
+	}
+}
+
+// clearedRest returns the bytes of the new last page that a truncation clears.
+func clearedRest(op *Op) span {
+	return span{op.Size, min(op.Was, (op.Size+PageSize-1)/PageSize*PageSize)}
+}
+
 // tears returns ways to keep a part of a file's last write, and a part of all its unsynced writes.
 func (x *index) tears(f *file, at int, fs Need) []tear {
 	writes := between(f.writes.at, x.durable(f, at, fs, at), at)

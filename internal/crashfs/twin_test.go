@@ -104,8 +104,14 @@ func survivors(r *Recording, s State) func(int) bool {
 		if op := r.Ops[i]; op.Kind == Write {
 			return i < x.loss(x.files[op.File], s.At, s.plan).Kept
 		}
-		return i < s.journal && !dropped[i]
+		return i < s.journal && !dropped[i] || discarded(r, i, s)
 	}
+}
+
+// discarded reports whether a synced truncation has made an operation irrelevant without the journal.
+func discarded(r *Recording, i int, s State) bool {
+	f, kind := r.index().files[r.Ops[i].File], r.Ops[i].Kind
+	return (kind == Write || kind == Truncate) && i >= s.journal && lastBefore(f.truncations, f.synced(s.At)) >= i
 }
 
 // plainBuild is the simple twin of Build.
@@ -118,7 +124,7 @@ func plainBuild(r *Recording, s State) map[string][]byte {
 		}
 		newest := replay(r, func(i int) bool { return i < s.At }).data[l.File]
 		d.data[l.File] = grown(d.data[l.File], l.Size)
-		copy(d.data[l.File][l.From:l.To], newest[l.From:l.To])
+		copy(d.data[l.File][l.From:l.To], grown(newest, l.To)[l.From:l.To])
 	}
 	files := map[string][]byte{}
 	for name, id := range d.names {
@@ -178,7 +184,7 @@ func TestStatesKeepWhatWasSyncedAndTheJournalInOrder(t *testing.T) {
 			survives, journalEnded := survivors(r, s), false
 			for i, op := range r.Ops[:s.At] {
 				unnamed := s.drops == dropsOne && op.File == s.except.File
-				if op.Kind == Sync || op.Kind == SyncFolder || unnamed && op.Kind == Write {
+				if op.Kind == Sync || op.Kind == SyncFolder || unnamed && op.Kind == Write || discarded(r, i, s) {
 					continue
 				}
 				if !survives(i) && promised(r, i, s.At) {

@@ -217,10 +217,15 @@ func (j *journal) reshape(in *inode, op crashfs.Op) syscall.Errno {
 	if err == nil {
 		err = in.reshape(op)
 	}
-	if err == nil {
+	if err != nil {
+		return errnoOf(err)
+	}
+	if op.Kind == crashfs.Zero && c.held <= heldMost && !hasData(c.old) { // no sync has to wait for it
+		in.written.note(op)
+	} else {
 		j.add(c)
 	}
-	return errnoOf(err)
+	return 0
 }
 
 func (in *inode) reshape(op crashfs.Op) error {

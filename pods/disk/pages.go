@@ -37,11 +37,14 @@ func (in *inode) overwrites(off, end, size int64) bool {
 	if end > size {
 		return false
 	}
-	isData := func(b byte) bool { return b != 0 }
 	for n := off / page; n*page < end; n++ {
-		if !in.written[n] && !slices.ContainsFunc(in.get(n*page, (n+1)*page).data, isData) {
+		if !in.written[n] && !hasData(in.get(n*page, (n+1)*page).data) {
 			return false
 		}
 	}
 	return true
+}
+
+func hasData(content []byte) bool {
+	return slices.ContainsFunc(content, func(b byte) bool { return b != 0 })
 }

@@ -67,6 +67,8 @@ func dataLosses() []experiment {
 	twoPages := strings.Repeat("n", 8000)
 	return []experiment{
 		onBoth("a truncation without its rewrite", "a="+log, truncate("a", 0), appendTo("a", "new"), commit()),
+		onBoth("a truncation within a page", "a=old log=(x×3000)(0×1096)(x×904)",
+			truncate("log", 3000), writeBack("log", 0)),
 		onBoth("a rename to a new name", "a=old b="+log, appendTo("t", "new"), rename("t", "b"), fsync(".")),
 		onBoth("the first page of an append", "a=old b=(n×4096)"+log,
 			appendTo("b", twoPages), writeBack("b", 0), commit()),
@@ -162,7 +164,6 @@ func (e *experiment) check(t *testing.T, d *loopDisk, kind crashfs.Need) {
 		}
 		seen[show(got)]++
 		if show(got) == want {
-			t.Logf("%s: %v", e.name, seen)
 			e.checkLabel(t, want, kind)
 			return
 		}
