@@ -56,6 +56,20 @@ func everything(t *testing.T, s Source) map[string]string {
 	return all
 }
 
+func TestEachOutputSaysWhatThePowerCutsNeed(t *testing.T) {
+	t.Parallel()
+	s := readSynth(t, func(s *synth, r *rundir.Results) {
+		staleRead(s, r)
+		s.fault(91, "disk", 0.01, 0.02, []any{"n1"}, map[string]any{"disk": "torn", "needs": "xfs"})
+		s.fault(92, "disk", 0.03, 0.04, []any{"n1"}, map[string]any{"disk": "torn", "needs": "ext4"})
+	})
+	for name, text := range everything(t, s) {
+		if !strings.Contains(text, "needs a power cut on XFS; default ext4 prevents it.") {
+			t.Errorf("the %s does not name the file system:\n%s", name, text)
+		}
+	}
+}
+
 // documented turns the stale read of a run into documented behaviour of a system that promises less.
 func documented(r *rundir.Results) {
 	r.Anomalies[0].Class = anomaly.Documented

@@ -4,12 +4,28 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	measured "github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
 // crashWidth is the width of the paragraph on a crash state.
 const crashWidth = 92
+
+// powerCutWords says which file system the live power cuts of a run with an anomaly need. Otherwise it returns "".
+func powerCutWords(r rundir.Results) string {
+	if len(r.Anomalies) == 0 {
+		return ""
+	}
+	return measured.PowerCutSentence(r.PowerCutsNeed())
+}
+
+// powerCuts prints powerCutWords.
+func (t *texter) powerCuts(r rundir.Results) {
+	if words := powerCutWords(r); words != "" {
+		t.printf("\n%s\n  %s\n", t.paint(bold, "power cuts"), strings.Join(phrase.Wrap(words, crashWidth), "\n  "))
+	}
+}
 
 // crashState says on which data folders the nodes were started. c may be nil.
 func (t *texter) crashState(c *rundir.CrashState) {

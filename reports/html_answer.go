@@ -33,6 +33,7 @@ func (p *page) answer() {
 	if r.Verdict == checker.Invalid {
 		add("Cause", causeWords(r), false)
 	}
+	add("Power cuts", powerCutWords(r), false)
 	add("Planted bug", bugWords(r), false)
 	add("Promise", promiseWords(r), verdict.PromiseClaim([]rundir.Results{r}).Verdict == checker.Valid)
 	if r.Overloaded() && r.Error == "" {

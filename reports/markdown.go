@@ -42,6 +42,9 @@ func writeSummary(w io.Writer, run Source) error {
 	if never := notExercised(r); never != "" {
 		fmt.Fprintf(&b, "\nNot exercised: %s\n", plain.Markdown(never))
 	}
+	if words := powerCutWords(r); words != "" {
+		fmt.Fprintf(&b, "\n%s\n", words)
+	}
 	if causeWords(r) != "" {
 		fmt.Fprintf(&b, "\nPossible cause: %s\n", plain.Markdown(causeWords(r)))
 	}

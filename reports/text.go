@@ -77,6 +77,7 @@ func (t *texter) full(r rundir.Results, h *history.History) {
 	t.story(r, h)
 	t.requests(r)
 	t.crashState(r.CrashState)
+	t.powerCuts(r)
 	t.anomalies(r, h)
 	t.faults(r)
 	t.paths(r)

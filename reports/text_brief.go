@@ -165,6 +165,7 @@ func (t *texter) aboutInvalid(r rundir.Results, h *history.History) []passage {
 	if c := r.CrashState; c != nil {
 		all = append(all, t.passage(important, "Crash state: "+plain.Clip(strings.Join(c.Story, " "), briefRunes)))
 	}
+	all = append(all, t.passage(essential, powerCutWords(r)))
 	all = append(all, t.passage(important, labelled("Cause: ", plain.Clip(causeWords(r), 2*briefRunes))))
 	all = append(all, t.passage(important, labelled("Planted bug ", bugWords(r))))
 	all = append(all, t.passage(useful, requiredLevel(r)))

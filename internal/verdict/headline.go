@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,12 +12,16 @@ import (
 )
 
 // headline returns a text such as "etcd 3.5.17: 1 bug and 2 known bugs in 14 runs and 2m5s".
+// It counts only the findings that ext4 or XFS can show. It mentions others only to explain an invalid verdict.
 func (l Ledger) headline(v checker.Verdict, findings []Finding) string {
 	if l.Suite {
 		return l.suiteHeadline()
 	}
-	found := l.countFindings(findings)
-	if len(found) == 0 {
+	counted := slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return f.OnlyPOSIX })
+	found := l.countFindings(counted)
+	if len(found) == 0 && len(findings) > 0 {
+		found = []string{"no findings on ext4 or XFS"}
+	} else if len(found) == 0 {
 		found = []string{"no findings"}
 	}
 	text := fmt.Sprintf("%s: %s", l.Subject, phrase.List(found))
@@ -25,6 +30,9 @@ func (l Ledger) headline(v checker.Verdict, findings []Finding) string {
 	}
 	if v == checker.Unknown {
 		text += ", but too little was tested"
+	}
+	if v == checker.Invalid && !slices.ContainsFunc(counted, Finding.Fails) {
+		text += ", but it relies on more than POSIX promises"
 	}
 	return text
 }

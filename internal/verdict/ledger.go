@@ -89,6 +89,8 @@ type Finding struct {
 	Forbidden bool
 	// Accepted is set if the user has said that this cause must not fail the test.
 	Accepted bool
+	// OnlyPOSIX is set if it needs a crash that neither ext4 nor XFS can produce.
+	OnlyPOSIX bool
 }
 
 // Fails reports whether the finding makes the verdict invalid.

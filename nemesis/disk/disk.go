@@ -21,13 +21,17 @@ const (
 	crashMax = 4 * time.Second
 )
 
+// tearSectors is the value of the option "tear" that sets cluster.Disk.Sectors.
+const tearSectors = "sectors"
+
 // Fault returns the fault "disk".
 func Fault() nemesis.Fault {
 	return nemesis.Fault{
 		Name: "disk",
 		Doc:  "nodes' disks fail until the fault is reverted; nodes that died are started again",
 		Method: "The data folder is on a file system of faultline, which records each write and each sync. A power failure kills the node, " +
-			"and then undoes the changes that were not synced. In the evidence, cut counts the nodes that were writing, and lost counts the undone changes.",
+			"and then undoes the changes that were not synced. In the evidence, cut counts the nodes that were writing, and lost counts the undone changes. " +
+			"The field needs names the mildest file system that can lose them.",
 		Args: []nemesis.Arg{
 			{Name: string(cluster.LoseUnsynced), Doc: "a power failure: nodes die, and data that they had not synced is lost"},
 			{Name: string(cluster.TornWrites), Doc: "a power failure that leaves only a part of the unsynced writes"},
@@ -41,6 +45,10 @@ func Fault() nemesis.Fault {
 			options.Option{Name: "on", Doc: "which nodes are affected (default: all for power failures, otherwise one)", Kind: options.String, Values: append(nemesis.TargetNames(), ""), Vary: nemesis.TargetNames()},
 			options.Option{Name: "p", Doc: "probability that an operation fails", Kind: options.Float, Default: "1", Min: "0.0001", Max: "1", Vary: []string{"0.01", "0.9"}},
 			options.Option{Name: "by", Doc: "slow: how much longer a sync takes", Kind: options.Duration, Default: "200ms", Min: "1ms", Vary: []string{"5ms", "1s"}},
+			options.Option{
+				Name: "tear", Kind: options.String, Values: []string{"", tearSectors},
+				Doc: "torn: with tear=sectors, an append can end within a page, which neither ext4 nor XFS allows",
+			},
 		),
 		Color: "#bab0ac", Disks: true,
 		Needs: needs,
@@ -76,6 +84,7 @@ type diskFault struct {
 func start(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Active, error) {
 	o := options.Values(step.Opts)
 	f := &diskFault{env: env, id: step.ID, exact: step.When != nil, disk: cluster.Disk{Fault: cluster.DiskFault(step.Arg), P: o.Float("p"), Delay: o.Duration("by")}}
+	f.disk.Sectors = o["tear"] == tearSectors
 	if step.Arg == "" {
 		f.disk.Fault = cluster.LoseUnsynced
 	}
@@ -176,7 +185,16 @@ func (f *diskFault) Probe(ctx context.Context) (bool, any, error) {
 }
 
 func (f *diskFault) evidence(d cluster.Damage) map[string]any {
-	return f.choice.Evidence(evidence.Facts{Disk: string(f.disk.Fault)}.Into(map[string]any{"damage": d}))
+	facts := evidence.Facts{Disk: string(f.disk.Fault)}
+	switch {
+	case d.NeedPOSIX > 0:
+		facts.Needs = evidence.NeedsPOSIX
+	case d.NeedXFS > 0:
+		facts.Needs = evidence.NeedsXFS
+	case d.NeedExt4 > 0:
+		facts.Needs = evidence.NeedsExt4
+	}
+	return f.choice.Evidence(facts.Into(map[string]any{"damage": d}))
 }
 
 // Heal repairs the disks and starts nodes that have exited because of a disk error.

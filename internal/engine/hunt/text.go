@@ -154,6 +154,7 @@ func (f shownFinding) runLines() []string {
 	if f.Crash == nil && len(f.Needs) > 0 {
 		texts = append(texts, f.Necessities()...)
 	}
+	texts = append(texts, f.PowerCutLines()...)
 	if len(f.Against) > 0 {
 		texts = append(texts, "Other versions: "+strings.Join(search.OnOthers(f.Against), "; ")+".")
 	}

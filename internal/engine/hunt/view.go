@@ -53,12 +53,9 @@ type situation struct {
 func (s Summary) view() view {
 	v := view{Summary: s, Untested: s.untested()}
 	all := slices.Concat(s.Findings, s.Limitations)
-	for _, fails := range []bool{true, false} {
-		for _, f := range all {
-			if f.Fails() == fails {
-				v.All = append(v.All, s.show(f))
-			}
-		}
+	slices.SortStableFunc(all, func(a, b search.Finding) int { return cmp.Compare(listRank(a), listRank(b)) })
+	for _, f := range all {
+		v.All = append(v.All, s.show(f))
 	}
 	numberByFolders(v.All)
 	for _, row := range s.Conclusion.Rows {
@@ -68,6 +65,17 @@ func (s Summary) view() view {
 	}
 	v.Next = v.next()
 	return v
+}
+
+// listRank puts the findings that fail first, and those that neither ext4 nor XFS can show last.
+func listRank(f search.Finding) int {
+	switch {
+	case !f.OnRealDisks():
+		return 2
+	case !f.Fails():
+		return 1
+	}
+	return 0
 }
 
 // numberByFolders gives each finding the number of its folder. Those of merged hunts may be equal, and those of old

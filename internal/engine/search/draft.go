@@ -61,14 +61,14 @@ func draft(subject string, f Finding, s stored, command string) []byte {
 		variants = append(variants, v.Folder+", "+f.Describe(v))
 	}
 	block(f.LogHeading(), f.LogTexts()...)
-	block("What replays have shown", f.Facts()...)
+	block("What replays have shown", f.replayFacts()...)
 	block("Other runs that the same cause can explain", variants...)
 	settings := []string{fmt.Sprintf("%s, workload %s, %s, %v", phrase.Plural(t.Nodes, "node"), t.Workload, phrase.Plural(s.Concurrency, "client"), t.Time)}
 	for _, name := range slices.Sorted(maps.Keys(t.Options)) {
 		settings = append(settings, name+"="+t.Options[name])
 	}
 	block("Settings", settings...)
-	block("Faults", faultLines(s.Folder)...)
+	block("Faults", append(faultLines(s.Folder), f.PowerCutLines()...)...)
 	block("How to repeat it, in this folder", command)
 	b.WriteString("\n")
 	version, _ := build.Version()

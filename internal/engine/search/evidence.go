@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
+	"github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 )
 
@@ -90,8 +91,18 @@ func (f Finding) Evidence() string {
 	return fmt.Sprintf("first after %v, in %s", f.After.Round(time.Second), phrase.Plural(f.Runs, noun))
 }
 
-// Facts returns sentences on the finding's signature, rate and needs, and on other versions.
-func (f Finding) Facts() []string {
+// Facts returns sentences on the finding's signature, rate and needs, on other versions, and on its power cuts.
+func (f Finding) Facts() []string { return append(f.replayFacts(), f.PowerCutLines()...) }
+
+// PowerCutLines returns a sentence on the file system that the finding's live power cuts need, or nil.
+func (f Finding) PowerCutLines() []string {
+	if f.PowerCutsNeed == "" {
+		return nil
+	}
+	return []string{evidence.PowerCutSentence(f.PowerCutsNeed)}
+}
+
+func (f Finding) replayFacts() []string {
 	lines := []string{"Signature: " + f.Signature.String() + ".", "Rate: " + f.rates() + "."}
 	if f.Signature.Bug != "" { // the result has named it
 		lines = lines[1:]

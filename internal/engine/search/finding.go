@@ -40,6 +40,8 @@ type Finding struct { //nolint:recvcheck // examining it changes it
 	Guarantee string    `json:"guarantee,omitempty"`
 	// Crash is set if the nodes showed the anomaly when they were started on a crash state.
 	Crash *rundir.CrashState `json:"crash,omitempty"`
+	// PowerCutsNeed is the file system that the live power cuts of its best run need: ext4, xfs, posix or "".
+	PowerCutsNeed string `json:"power_cuts_need,omitempty"`
 	// Known has what the system's guide says about the known bug, and Fixed the first later release without it.
 	// Hunts of format 1 set KnownWith if the bugs fit only the anomalies of With.
 	Known     []string `json:"known,omitempty"`

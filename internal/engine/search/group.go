@@ -49,6 +49,7 @@ func (r *Record) groups() (all []group) {
 	slices.SortStableFunc(sorted, func(a, b *Finding) int {
 		return cmp.Or(
 			trueFirst(!a.Allowed, !b.Allowed),
+			trueFirst(a.OnRealDisks(), b.OnRealDisks()),
 			trueFirst(a.Guarantee != "", b.Guarantee != ""),
 			trueFirst(a.Signature.Operation == "", b.Signature.Operation == ""),
 			trueFirst(a.shrunkInRun(), b.shrunkInRun()),

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
@@ -111,5 +112,24 @@ func TestTheKnownFileAcceptsItsHunt(t *testing.T) {
 		if c := verdict.Conclude(ledger); err != nil || c.ExitCode != 0 {
 			t.Fatalf("seed %d: %s, %v\n%s\n%+v", seed, c.Headline, err, r.KnownEntries(), r.cases)
 		}
+	}
+}
+
+func TestWhatNeitherFileSystemLeavesIsLastAndNotInTheHeadline(t *testing.T) {
+	var r Record
+	r.show(Occurrence{Anomaly: "no-recovery", Message: "no manifest", Faults: WithImplied(POSIXKind)})
+	l, _ := r.Ledger("")
+	if c := verdict.Conclude(l); c.ExitCode != 1 || !strings.Contains(c.Headline, "no findings on ext4 or XFS") {
+		t.Errorf("got %+v", c)
+	}
+	r.show(Occurrence{Anomaly: "no-recovery", Message: "half a record", Faults: WithImplied(tornKind)})
+	r.findings[1].PowerCutsNeed = "posix"
+	r.show(Occurrence{Anomaly: "lost-write", Faults: WithImplied(XFSKind)})
+	l, findings := r.Ledger("")
+	if len(findings) != 3 || findings[0].Anomaly != "lost-write" {
+		t.Errorf("got %+v", findings)
+	}
+	if c := verdict.Conclude(l); !strings.Contains(c.Headline, ": 1 bug in") || strings.Contains(c.Headline, "POSIX") {
+		t.Errorf("got %q", c.Headline)
 	}
 }

@@ -131,7 +131,7 @@ func (c *Core) describe(f *Finding) error {
 	if err != nil {
 		return err
 	}
-	f.Crash = s.CrashState
+	f.Crash, f.PowerCutsNeed = s.CrashState, s.PowerCutsNeed()
 	program := cmp.Or(c.Session.Program, "faultline")
 	f.Command = s.job.Reproduce(program, s.Folder)
 	if err := f.headReport(s); err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/internal/verdict"
 )
 
@@ -50,7 +51,10 @@ func (r *Record) Ledger(dir string) (verdict.Ledger, []Finding) {
 
 // entry returns the finding as the ledger has it.
 func (f Finding) entry() verdict.Finding {
-	return verdict.Finding{ID: f.Folder, Class: f.Class, Forbidden: !f.Allowed, Accepted: f.Status == StatusAccepted}
+	return verdict.Finding{
+		ID: f.Folder, Class: f.Class, Forbidden: !f.Allowed, Accepted: f.Status == StatusAccepted,
+		OnlyPOSIX: !f.OnRealDisks(),
+	}
 }
 
 // Fails reports whether a finding of a summary makes its hunt invalid.
@@ -70,16 +74,17 @@ func (r *Record) causeOf(groups []group, o Occurrence, c Case) int {
 	})
 }
 
-// sortWorstFirst orders findings by whether they fail the hunt, by their class, and by their damage.
+// sortWorstFirst orders findings by whether ext4 or XFS can show them, by whether they fail the hunt, by their
+// class, and by their damage.
 func (r *Record) sortWorstFirst(findings []Finding, dir string) {
 	position := func(f Finding) int {
 		return slices.IndexFunc(r.findings, func(o *Finding) bool { return filepath.Join(dir, o.Folder) == f.Folder })
 	}
 	slices.SortFunc(findings, func(a, b Finding) int {
 		return cmp.Or(
+			trueFirst(a.OnRealDisks(), b.OnRealDisks()),
 			trueFirst(a.Fails(), b.Fails()),
 			anomaly.CompareClasses(a.Class, b.Class),
-			trueFirst(a.onRealDisks(), b.onRealDisks()),
 			trueFirst(a.Signature.Symptom == failedServer, b.Signature.Symptom == failedServer),
 			cmp.Compare(position(a), position(b)),
 		)
@@ -92,8 +97,10 @@ const failedServer = "failed-server"
 // disagreement is the symptom of nodes with different data or versions.
 const disagreement = "disagreement"
 
-// onRealDisks reports whether the finding needs no crash state that neither ext4 nor XFS can leave.
-func (f Finding) onRealDisks() bool { return !slices.Contains(f.Present, POSIXKind) }
+// OnRealDisks is false if the finding's crash has left files that neither ext4 nor XFS can leave.
+func (f Finding) OnRealDisks() bool {
+	return !slices.Contains(f.Present, POSIXKind) && f.PowerCutsNeed != evidence.NeedsPOSIX
+}
 
 // Tested names what a hunt is about. With a client program, that is rarely the system.
 func Tested(client, system string) string {

@@ -101,7 +101,7 @@ func (f Finding) explains(other Finding) bool {
 	if f.Guarantee != "" || other.Guarantee != "" {
 		return f.explainsInProgram(other)
 	}
-	if !f.onRealDisks() { // a lost file shows as another symptom in each workload
+	if !f.OnRealDisks() { // a lost file shows as another symptom in each workload
 		others.Symptom = own.Symptom
 	}
 	if own.Symptom != others.Symptom || own.Message != others.Message {

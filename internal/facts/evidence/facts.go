@@ -14,8 +14,11 @@ type Facts struct {
 	// States maps each target to the state of its processes.
 	States map[string]any
 	Disk   string // the variant of a disk fault
-	Form   string // the variant of a clock fault
-	Lasts  bool   // the system's clock stays wrong after the fault
+	// Needs is the file system that the losses of a power cut need, such as NeedsXFS. It is "" if nothing was
+	// lost, and in the simulator.
+	Needs string
+	Form  string // the variant of a clock fault
+	Lasts bool   // the system's clock stays wrong after the fault
 	// Killed lists the targets of a graceful stop that did not end by themselves. Clean is set if all
 	// targets have ended with exit code 0.
 	Killed []string
@@ -41,6 +44,7 @@ func (f Facts) Into(m map[string]any) map[string]any {
 	put(m, "masked", f.Masked)
 	put(m, "unused", f.Unused)
 	put(m, "disk", f.Disk)
+	put(m, "needs", f.Needs)
 	put(m, "form", f.Form)
 	put(m, "lasts", f.Lasts)
 	put(m, "clean", f.Clean)
@@ -70,6 +74,7 @@ func FactsOf(evidence any) Facts {
 		Offsets: durations(m["offset_ms"]), LastOffsets: durations(m["offset_ms_before_heal"]),
 	}
 	f.States, _ = m["states"].(map[string]any)
+	f.Needs = text(m["needs"])
 	f.Clean = m["clean"] == true
 	if killed := text(m["killed"]); killed != "" {
 		f.Killed = strings.Split(killed, "+")

@@ -238,13 +238,3 @@ func sameSymptoms(c, other search.Case) bool {
 	}
 	return c.Outcome == other.Outcome && !slices.ContainsFunc(c.Shown, differs)
 }
-
-// Needs says in words which crash a state needs.
-func Needs(n crashfs.Need) string {
-	return [...]string{
-		crashfs.Kill:  "only a kill",
-		crashfs.Ext4:  "a power cut on default ext4",
-		crashfs.XFS:   "a power cut on XFS; default ext4 prevents it",
-		crashfs.POSIX: "a power cut on a file system that keeps only what POSIX promises; ext4 and XFS prevent it",
-	}[n]
-}

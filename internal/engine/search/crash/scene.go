@@ -186,10 +186,13 @@ func (c candidate) need() crashfs.Need { return max(c.state.Need, c.first().stat
 
 // fault returns the live fault that is most like the crash. Documented weaknesses name these.
 func (c candidate) fault() string {
-	fault := "kill"
-	for _, s := range []*crashfs.State{c.first().state, c.state} {
+	fault, states := "kill", []crashfs.State{*c.first().state}
+	for folder := range c.scene.folders {
+		states = append(states, c.stateOf(folder))
+	}
+	for _, s := range states {
 		switch {
-		case s.Need == crashfs.Kill:
+		case s.Need == crashfs.Kill || c.need() == crashfs.Kill:
 		case s.Torn():
 			return "disk:torn"
 		default:

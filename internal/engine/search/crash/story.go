@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/facts/evidence"
 )
 
 // around is the number of file operations that are listed on each side of a crash.
@@ -13,7 +14,7 @@ const around = 8
 
 // story returns sentences on when the crash came and what it has lost. w is zero if it is unknown.
 func (c candidate) story(w window) []string {
-	lines := []string{"This state needs " + Needs(c.need()) + "."}
+	lines := []string{"This state needs " + evidence.NeedInWords(c.need().String()) + "."}
 	if c.inSetup() {
 		lines = append(lines, "The crash comes in the first start, before any client has written.")
 	}
