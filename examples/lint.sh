@@ -7,7 +7,8 @@ export MAVEN_OPTS="${MAVEN_OPTS:--XX:TieredStopAtLevel=1}"
 [ -x .venv/bin/pip ] || python3 -m venv .venv
 .venv/bin/pip install -q -r requirements-lint.txt
 .venv/bin/ruff check --no-cache .
-.venv/bin/ruff check --no-cache --config ruff.toml ../internal/engine/hunt/testdata ../internal/tests/compat/testdata
+.venv/bin/ruff check --no-cache --config ruff.toml ../internal/engine/hunt/testdata ../internal/tests/compat/testdata \
+	../internal/tools/confirm
 # Files with the same name need separate calls.
 .venv/bin/mypy client/redis/*.py client/testdata/*.py libraries/python/[krs]*.py tutorial/*_cache.py mongodb/*.py
 .venv/bin/mypy client/zookeeper/*.py

@@ -55,7 +55,8 @@ func crashBugs() []clients.Risk {
 			Reference: "etcd-unsynced-snapshot-rename", Anomalies: divergence,
 			Fault: "disk", Variants: clients.PowerCuts, FileLeft: "db:etcd/member/snap/*.snap.db",
 			Text: "A member does not sync the rename with which it adopts the leader's snapshot. " +
-				"After a power failure it can start with its old data, and skip the writes of the snapshot.",
+				"After a power failure it can start with its old data, and skip the writes of the snapshot. " +
+				"Real ext4 shows this until the member syncs a new page of its log, for at most 5 s.",
 		},
 		{
 			Reference: "etcd-io/etcd#14370", Affected: "..3.4.21 3.5.0..3.5.5",

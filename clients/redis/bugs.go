@@ -21,15 +21,17 @@ func startBugs() []clients.Risk {
 		{
 			Reference: "redis-aof-with-zeros",
 			Anomalies: "no-recovery", Quote: "Bad file format", Fault: "disk", Variants: "torn",
-			Text: "A power failure can leave zeros in place of unsynced writes, at the end of the append-only file " +
-				"or in its middle. Redis then refuses the file. redis-check-aof --fix cuts it off before the zeros.",
+			Text: "A power failure can leave zeros in place of unsynced writes, in the middle of the append-only " +
+				"file or, on ext4, at its end. Redis then refuses the file. " +
+				"redis-check-aof --fix cuts it off before the zeros.",
 		},
 		{
 			Reference: "redis-early-aof-manifest", Affected: "7.0.0..",
 			Anomalies: "no-recovery", Quote: "Unable to obtain the AOF file",
 			Fault: "disk", Variants: clients.PowerCuts,
 			Text: "Redis renames the manifest before it syncs the folder with the new append-only file. On a file " +
-				"system that keeps only what POSIX promises, a power failure can keep the manifest and lose the file.",
+				"system that keeps only what POSIX promises, a power failure can keep the manifest and lose the file. " +
+				"No real file system has shown this.",
 		},
 		{
 			Reference: "redis/redis#10924", Affected: "..7.2.0", Anomalies: "no-recovery fatal", Quote: "cluster",
@@ -41,7 +43,8 @@ func startBugs() []clients.Risk {
 			Anomalies: "no-recovery fatal", Quote: "cluster",
 			Options: "mode=cluster", Fault: "disk", Variants: clients.PowerCuts,
 			Text: "Redis does not always sync nodes.conf. " +
-				"After a power failure, a node can refuse the damaged file, or start without its identity.",
+				"After a power failure on XFS, the file can be empty, and the node starts with a new ID. " +
+				"On ext4 it can rarely have only zeros, which the node refuses.",
 		},
 	}
 }
@@ -54,7 +57,8 @@ func lossBugs() []clients.Risk {
 			Reference: "redis-unsynced-aof-folder", Affected: "7.0.0..",
 			Anomalies: losses, Fault: "disk", Variants: clients.PowerCuts, FileLost: "db:appendonlydir",
 			Text: "Redis creates appendonlydir, but syncs the folder above only with its first snapshot. On a file " +
-				"system that keeps only what POSIX promises, a power failure until then loses all writes.",
+				"system that keeps only what POSIX promises, a power failure until then loses all writes. " +
+				"No real file system has shown this.",
 		},
 		{
 			Reference: "redis/redis#11004", Affected: "7.0.0..7.0.5",

@@ -31,7 +31,8 @@ func startBugs() []clients.Risk {
 			Reference: "zookeeper-log-without-header",
 			Anomalies: "no-recovery", Quote: "invalid magic number 0", Fault: "disk", Variants: "torn",
 			Text: "ZooKeeper extends a new log before its header is on disk. " +
-				"If a power failure keeps only the size, the server exits at every start.",
+				"If a power failure keeps only the size, the server exits at every start. " +
+				"ext4 can keep a size without its data, but no real file system has shown it for this log.",
 		},
 		staleEpoch("currentEpoch.tmp"),
 		staleEpoch("is older than the last zxid"),
