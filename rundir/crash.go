@@ -28,6 +28,9 @@ type CrashedFolder struct {
 // PowerCutsNeed returns the file system that the harshest of the run's live power cuts needs: ext4, xfs or posix.
 // It returns "" if no cut has lost data, or if the run has not recorded that.
 func (r *Results) PowerCutsNeed() string {
+	if r.CrashState != nil { // it has a need of its own, and no live cuts
+		return ""
+	}
 	var needs []string
 	for _, f := range r.Faults { // a kill during the fault cuts the power again, which only Gone shows
 		needs = append(needs, evidence.FactsOf(f.Evidence).Needs, evidence.FactsOf(f.Gone).Needs)
