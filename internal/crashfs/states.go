@@ -222,6 +222,7 @@ type outcome struct {
 func (o outcome) plus(other outcome) outcome {
 	return outcome{o.key.plus(other.key), o.torn + other.torn}
 }
+
 func (o outcome) minus(other outcome) outcome {
 	return outcome{o.key.minus(other.key), o.torn - other.torn}
 }

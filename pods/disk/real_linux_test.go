@@ -110,7 +110,7 @@ func (e *experiment) record(t *testing.T) {
 	l := newLab(t)
 	l.must(baseTree(t).WriteDir(filepath.Join(l.Folder, filesDir)))
 	l.j.mu.Lock()
-	l.supervisor.record(nil)
+	l.record(nil)
 	l.j.mu.Unlock()
 	l.must(l.recordErr)
 	l.must(perform(l.Mount, e.steps))
