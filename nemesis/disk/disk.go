@@ -30,7 +30,8 @@ func Fault() nemesis.Fault {
 		Name: "disk",
 		Doc:  "nodes' disks fail until the fault is reverted; nodes that died are started again",
 		Method: "The data folder is on a file system of faultline, which records each write and each sync. A power failure kills the node, " +
-			"and then undoes the changes that were not synced. In the evidence, cut counts the nodes that were writing, and lost counts the undone changes. " +
+			"and then undoes the changes that were not synced. " +
+			"In the evidence, cut counts the nodes that were writing, and lost counts the undone changes. " +
 			"The field needs names the mildest file system that can lose them.",
 		Args: []nemesis.Arg{
 			{Name: string(cluster.LoseUnsynced), Doc: "a power failure: nodes die, and data that they had not synced is lost"},

@@ -86,7 +86,9 @@ func truncate(name string, size int64) step {
 
 func fallocate(name string, mode uint32, off, size int64) step {
 	text := fmt.Sprintf("fallocate(%d) %d at %d", mode, size, off)
-	return onFile(text, name, unix.O_RDWR|unix.O_CREAT, func(fd int) error { return unix.Fallocate(fd, mode, off, size) })
+	return onFile(text, name, unix.O_RDWR|unix.O_CREAT, func(fd int) error {
+		return unix.Fallocate(fd, mode, off, size)
+	})
 }
 
 // writeBack writes one page, as the kernel may do at any time. Faultline's file system does not notice it.
