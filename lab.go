@@ -116,9 +116,34 @@ func (l Lab) Run(ctx context.Context, t Test) (Run, error) {
 // stops the cluster, checks the history and writes the reports. A test on Kubernetes is sent to a pod,
 // and its folder is copied back.
 //
+// If the faults of a user's system must outlast a fail-over of unknown duration, Perform first measures that
+// duration. Run.Test then has it as the option failover-time.
+//
 // If ctx is canceled, Perform ends the main phase and checks the history so far. If Perform returns an
 // error, the verdict is never valid.
 func (l Lab) Perform(ctx context.Context, j Job) (Run, error) {
+	j, err := l.withMeasuredFailover(ctx, j)
+	if err != nil {
+		return Run{}, err
+	}
+	return l.perform(ctx, j)
+}
+
+// withMeasuredFailover returns the job with faults that outlast a fail-over, if that had to be measured.
+func (l Lab) withMeasuredFailover(ctx context.Context, j Job) (Job, error) {
+	takes := l.session().MeasureFailover(ctx, j.job)
+	if takes == 0 {
+		return j, nil
+	}
+	longer, err := j.job.WithFailover(takes)
+	if err == nil && l.Log != nil && longer.Test().Time != j.Test().Time {
+		l.Log(fmt.Sprintf("with faults that outlast a fail-over, the run lasts %v", longer.Test().Time))
+	}
+	return Job{longer}, err
+}
+
+// perform is like Perform, but keeps the schedule of the job.
+func (l Lab) perform(ctx context.Context, j Job) (Run, error) {
 	if j.job.Environment().Remote != nil {
 		return l.delegate(ctx, j.job, "", j.job.Given().Args())
 	}

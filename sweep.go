@@ -21,6 +21,9 @@ func (l Lab) Sweep(ctx context.Context, t Test, seeds SeedRange) iter.Seq2[Run, 
 	return func(yield func(Run, error) bool) {
 		t.Seed = seeds.First
 		first, err := l.Prepare(t)
+		if err == nil {
+			first, err = l.withMeasuredFailover(ctx, first)
+		}
 		if err != nil {
 			yield(Run{}, err) // the error does not depend on the seed
 			return
@@ -29,7 +32,7 @@ func (l Lab) Sweep(ctx context.Context, t Test, seeds SeedRange) iter.Seq2[Run, 
 			if seed == seeds.First {
 				return first, nil
 			}
-			t := t
+			t := first.job.Given() // it has the measured fail-over
 			t.Seed = seed
 			return l.Prepare(t)
 		}
@@ -48,7 +51,7 @@ func (l Lab) Sweep(ctx context.Context, t Test, seeds SeedRange) iter.Seq2[Run, 
 			var run Run
 			j, err := prepare(seed)
 			if err == nil {
-				run, err = l.Perform(ctx, j)
+				run, err = l.perform(ctx, j)
 			}
 			if !yield(run, err) {
 				return

@@ -185,6 +185,9 @@ type System struct {
 	// Leader returns the name of the current leader, according to the nodes. It asks all nodes
 	// concurrently (AtOnce) and with a timeout, since some may not answer.
 	Leader func(context.Context, cluster.Cluster, cluster.Runtime, options.Values) (string, error)
+	// Leads asks one node whether it leads. Faultline uses it to measure and count the fail-overs of servers that
+	// it has not configured itself. Without it, faultline uses Leader for that.
+	Leads func(context.Context, Target) (Leadership, error)
 	// Leaderless reports whether the system has no leader with these options. It may be nil.
 	Leaderless func(options.Values) bool
 	// Guide explains the client and the settings in reports.

@@ -31,6 +31,9 @@ type Environment struct {
 	Images bool
 	// Addressed is true if the nodes are already running, and users specify their addresses or a target.
 	Addressed bool
+	// Adopted is true if the running nodes are containers that a Go test has started only for itself. Faultline
+	// may then cut their leader off before a run, to measure how long a fail-over takes.
+	Adopted bool
 	// Targets, if set, is the environment to use instead of this one when the user passes --target.
 	Targets *Environment
 	// Find resolves a --target, such as statefulset/redis, to node names. It is set only in the

@@ -13,7 +13,7 @@ type Protocol struct {
 	// Name is the value of the field "client" in a system file.
 	Name string
 	// Client returns what concerns clients: Options, Check, Init, Ready, Formed, Configured, Clean,
-	// Methods, Open, Ordered, Connection and Guide. Ports has the one port that they use. None of
+	// Methods, Open, Ordered, Connection, Leads and Guide. Ports has the one port that they use. None of
 	// them may need the administrative commands of the original server.
 	Client func() System
 	// Unsupported lists texts in errors which mean that the server lacks a command. Denied lists

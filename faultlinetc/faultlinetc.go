@@ -30,6 +30,7 @@ import (
 	"github.com/faultline-dev/faultline/nemesis"
 	faults "github.com/faultline-dev/faultline/nemesis/all"
 	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -39,6 +40,8 @@ type Cluster struct {
 	ids     []string
 	adopted *adopted.Cluster
 	env     *nemesis.Env // knows which faults overlap
+	// failover is the duration of a fail-over that an earlier Check has measured, or "".
+	failover string
 
 	injected, active atomic.Int64 // numbers of faults
 }
@@ -92,6 +95,9 @@ func (c *Cluster) Addr(node tc.Container, port int) string {
 //
 // All fields of test are optional. The default faults are partition, kill and pause. Besides the options
 // of the command, test.Options may have a "password".
+//
+// So that faults outlast a fail-over, the first Check cuts the leader off and measures how long one takes. The
+// option "failover-time" replaces that measurement.
 func (c *Cluster) Check(tb testing.TB, s clients.System, w workloads.Workload, test faultline.Test) faultline.Run {
 	tb.Helper()
 	defer c.active.Add(-1)
@@ -108,10 +114,18 @@ func (c *Cluster) Check(tb testing.TB, s clients.System, w workloads.Workload, t
 			test.Nemesis = "partition:clients,kill,pause"
 		}
 	}
-	return faultlinetest.Check(tb, faultline.Lab{
+	if c.failover != "" && test.Options[rundir.FailoverOption] == "" {
+		test = test.Clone()
+		test.Options[rundir.FailoverOption] = c.failover
+	}
+	run := faultlinetest.Check(tb, faultline.Lab{
 		Systems: []clients.System{s}, Workloads: []workloads.Workload{w}, Faults: faults.All(),
 		Environments: []clients.Environment{c.adopted.Environment()},
 	}, test)
+	if test.Options[rundir.FailoverOption] == "" {
+		c.failover = run.Test.Options[rundir.FailoverOption]
+	}
+	return run
 }
 
 // withPasswordFile moves the option "password" into a file, since a run stores its options and reports print them.

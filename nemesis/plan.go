@@ -172,14 +172,17 @@ func (r Request) takingTurns() Request {
 
 const defaultInterval = 5 * time.Second
 
+// CausesFailover reports whether a fault can make other nodes take over from the node that it affects.
+func CausesFailover(known []Fault, s Spec) bool {
+	f, err := Find(known, s.Fault)
+	return err == nil && (f.Effect != "" || f.Disks) && s.Arg != cluster.Clients
+}
+
 // failoverRound returns the length of one cycle through all faults. Each fault gets 3 × r.Failover:
 // half to be active, and half for recovery. The result is 0 if the user has set an interval, or if
 // no fault causes a fail-over.
 func (r Request) failoverRound() time.Duration {
-	causesFailover := func(s Spec) bool {
-		f, err := Find(r.Faults, s.Fault)
-		return err == nil && (f.Effect != "" || f.Disks) && s.Arg != cluster.Clients
-	}
+	causesFailover := func(s Spec) bool { return CausesFailover(r.Faults, s) }
 	if r.Failover == 0 || r.Interval > 0 || !slices.ContainsFunc(r.Specs, causesFailover) {
 		return 0
 	}

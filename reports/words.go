@@ -27,7 +27,7 @@ func Sentence(r rundir.Results) string {
 	if r.System == "" { // no name begins the sentence
 		return join(upper(sentence(r)), heldWords(r))
 	}
-	return join(sentence(r), cmp.Or(verdict.Blame(r), heldWords(r)))
+	return join(join(sentence(r), verdict.Caveat(r)), cmp.Or(verdict.Blame(r), heldWords(r)))
 }
 
 func sentence(r rundir.Results) string {

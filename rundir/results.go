@@ -110,6 +110,8 @@ type Results struct {
 	Load *Load `json:"load,omitempty"`
 	// Failover is About.Failover of the test.
 	Failover time.Duration `json:"failover_ns,omitempty"`
+	// Failovers is that of the test.
+	Failovers *int `json:"failovers,omitempty"`
 	// Reproduce is the command that repeats the run.
 	Reproduce string `json:"reproduce"`
 	// LeftOut is the number of list entries that were omitted to limit the size of results.json.
@@ -118,6 +120,10 @@ type Results struct {
 
 // DrawnFaults in Results.Drawn means that the faults were chosen at random.
 const DrawnFaults = "nemesis"
+
+// FailoverOption is the option with the duration of a fail-over. It is usually measured, and so differs between
+// runs of the same configuration.
+const FailoverOption = "failover-time"
 
 // Check is the result of one checker, without its anomalies.
 type Check struct {
@@ -297,7 +303,7 @@ func (r *Results) Kind() string {
 	}
 	words := []string{system, r.Workload, faults, "on " + r.On}
 	for _, k := range slices.Sorted(maps.Keys(r.Options)) {
-		if !slices.Contains(r.Drawn, k) {
+		if !slices.Contains(r.Drawn, k) && k != FailoverOption {
 			words = append(words, k+"="+r.Options[k])
 		}
 	}

@@ -81,6 +81,9 @@ type Test struct {
 	Calls []Calls `json:"calls,omitempty"`
 	// Load is nil for simulated runs, and until the history has ended.
 	Load *Load `json:"load,omitempty"`
+	// Failovers counts how often a follower of a user's system has become a leader. It is nil if the run has not
+	// watched the leaders, or could not see them.
+	Failovers *int `json:"failovers,omitempty"`
 	// Argv contains the arguments of the command line.
 	Argv []string `json:"argv"`
 	// Started is the wall-clock time at the beginning of the history.

@@ -104,6 +104,7 @@ func System() clients.System {
 		Methods:    func() any { return &Client{} },
 		Promise:    promise,
 		Leader:     leader,
+		Leads:      leads,
 		Ordered:    clients.PerStore, // the revision; each operation is one transaction
 		Members:    newMembers,
 
@@ -260,6 +261,15 @@ func leader(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, _ option
 		return "", errors.Join(errors.New("etcd: no member reports that it is the leader"), errs)
 	}
 	return who, nil
+}
+
+// leads reports whether a member considers itself the leader.
+func leads(ctx context.Context, t clients.Target) (clients.Leadership, error) {
+	s, err := statusOf(ctx, t)
+	if err != nil {
+		return clients.Leadership{}, err
+	}
+	return clients.Leading(s.Leader != 0 && s.Leader == s.GetHeader().GetMemberId()), nil
 }
 
 func statusOf(ctx context.Context, t clients.Target) (*pb.StatusResponse, error) {

@@ -149,6 +149,19 @@ func leader(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, o option
 	return "", errors.Join(errors.New("kafka: the newest partition has no leader"), errors.Join(errs...))
 }
 
+// leads returns the topics whose partition a broker leads.
+func leads(ctx context.Context, t clients.Target) (own clients.Leadership, _ error) {
+	err := look(ctx, t, func(_ context.Context, v view) error {
+		for _, p := range v.topics {
+			if p.leader != nil && p.leader.node.Name == t.Node.Name {
+				own.Groups = append(own.Groups, p.topic)
+			}
+		}
+		return nil
+	})
+	return own, err
+}
+
 // maxStatus is the maximum number of partitions in a status.
 const maxStatus = 50
 

@@ -71,6 +71,7 @@ func System() clients.System {
 		Open:       func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
 		Methods:    func() any { return &Client{} },
 		Leader:     leader,
+		Leads:      leads,
 	}
 }
 

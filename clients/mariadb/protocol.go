@@ -44,6 +44,7 @@ func anyClient() clients.System {
 	})
 	s.Init, s.Ready, s.Configured = initializeAny, readyAny, isolationOfAny
 	s.Open = func(ctx context.Context, t clients.Target) (clients.Client, error) { return openWritable(ctx, t) }
+	s.Leads = leadsAny
 	return s
 }
 
@@ -140,6 +141,20 @@ func (c *Client) learnRole(ctx context.Context) error {
 		c.reads = readLocal
 	}
 	return err
+}
+
+// leadsAny reports whether a node accepts writes.
+func leadsAny(ctx context.Context, t clients.Target) (clients.Leadership, error) {
+	c, err := openAny(ctx, t)
+	if err != nil {
+		return clients.Leadership{}, err
+	}
+	defer func() { _ = c.Close() }()
+	err = c.learnRole(ctx)
+	if errors.Is(err, anyserver.ErrReplica) {
+		return clients.Leading(false), nil
+	}
+	return clients.Leading(true), err
 }
 
 // createTimeout limits the login of the session that creates the tables.

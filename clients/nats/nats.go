@@ -95,6 +95,7 @@ func System() clients.System {
 		Methods:    func() any { return &Client{} },
 		Promise:    promise,
 		Leader:     leader,
+		Leads:      leads,
 		LogFailure: streamStopped,
 
 		Conformance: conformance,

@@ -152,6 +152,33 @@ func version(ctx context.Context, t clients.Target) (string, error) {
 	return c.conn.ConnectedServerVersion(), nil
 }
 
+// leads returns the streams that a server leads. Once a workload has written to a stream, the unused stream does
+// not count.
+func leads(ctx context.Context, t clients.Target) (clients.Leadership, error) {
+	var led, ledAndUsed []string
+	anyUsed := false
+	err := eachStream(ctx, t, func(c *Client, stream string) error {
+		info, err := c.info(ctx, stream, nil)
+		if err != nil {
+			return err
+		}
+		used := info.State.Last > 0
+		anyUsed = anyUsed || used
+		if info.Cluster.Leader != c.conn.ConnectedServerName() {
+			return nil
+		}
+		led = append(led, stream)
+		if used {
+			ledAndUsed = append(ledAndUsed, stream)
+		}
+		return nil
+	})
+	if anyUsed {
+		return clients.Leadership{Groups: ledAndUsed}, err
+	}
+	return clients.Leadership{Groups: led}, err
+}
+
 // leader returns the stream leader with the most recent write. That rules out both the unused
 // stream and a stale leader behind a partition.
 func leader(ctx context.Context, nodes cluster.Cluster, rt cluster.Runtime, _ options.Values) (string, error) {

@@ -118,6 +118,7 @@ func System() clients.System {
 		Methods:    func() any { return &Client{} },
 		Promise:    promise,
 		Leader:     leader,
+		Leads:      leads,
 		Decisions:  decisions,
 
 		Maintenance: maintenance(),
@@ -354,4 +355,10 @@ func leader(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, o option
 		return "", errors.Join(errors.New("postgres: no node reports that it is the primary"), errors.Join(errs...))
 	}
 	return nodes[slices.Index(logs, newest)].Name, nil
+}
+
+// leads reports whether a server is a primary.
+func leads(ctx context.Context, t clients.Target) (clients.Leadership, error) {
+	standby, err := ask(ctx, t, "SELECT pg_is_in_recovery()::text")
+	return clients.Leading(standby == "false"), err
 }

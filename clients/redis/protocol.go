@@ -38,7 +38,7 @@ func anyClient() clients.System {
 		Options: append([]options.Option{reads}, anyserver.Options(System().Options, "form", options.ValueSize, "wait")...),
 		Ports:   []cluster.Port{{Name: redisPort}},
 		Check:   offer().Check,
-		Ready:   f.ready, Clean: clean, Guide: g, Connection: connection,
+		Ready:   f.ready, Clean: clean, Guide: g, Connection: connection, Leads: leads,
 		Open:    func(ctx context.Context, t clients.Target) (clients.Client, error) { return f.open(ctx, t) },
 		Methods: func() any { return &Client{} },
 	}

@@ -141,6 +141,7 @@ func System() clients.System {
 		Methods:    func() any { return &Client{} },
 		Promise:    promise,
 		Leader:     leader,
+		Leads:      leads,
 		Leaderless: func(o options.Values) bool { return o.String("mode") == independent },
 		Decisions:  decisions,
 
@@ -379,6 +380,32 @@ func leader(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, o option
 		return "", errors.Join(errors.New("redis: no node reports that it is the primary"), errors.Join(errs...))
 	}
 	return who, nil
+}
+
+// sentinelChannel is the channel to which sentinels subscribe at each server that they watch.
+const sentinelChannel = "__sentinel__:hello"
+
+// leads reports whether a server is a primary, and whether sentinels or a cluster can change that.
+func leads(ctx context.Context, t clients.Target) (clients.Leadership, error) {
+	c, err := dial(ctx, t, t.Node, redisPort)
+	if err != nil {
+		return clients.Leadership{}, err
+	}
+	defer c.close()
+	info, err := c.rdb.Info(ctx).Result()
+	if err != nil {
+		return clients.Leadership{}, err
+	}
+	role := infoField(info, "role")
+	if role == "" {
+		return clients.Leadership{}, fmt.Errorf("redis: %s does not report its role", t.Node.Name)
+	}
+	own := clients.Leading(role == "master")
+	if infoField(info, "cluster_enabled") != "1" {
+		subscribers, err := c.rdb.PubSubNumSub(ctx, sentinelChannel).Result()
+		own.Unwatched = err == nil && subscribers[sentinelChannel] == 0
+	}
+	return own, nil
 }
 
 // errReplica means that the node is a replica, not a primary.

@@ -81,7 +81,7 @@ func (r *reader) system(n *yaml.Node) error {
 	given := map[string]bool{}
 	known := []string{
 		"name", "description", "nodes", "compose", "client", "setup", "ready", "leader", "promise", "options", "faults",
-		"maintenance", "paths", "logs", "versions", "format",
+		"maintenance", "paths", "logs", "versions", "format", "failover",
 	}
 	err := r.Fields(n, "a system", known, func(key string, v *yaml.Node) (err error) {
 		if strictyaml.Empty(v) && key != "name" && key != "nodes" && key != "compose" && key != "client" {
@@ -110,6 +110,8 @@ func (r *reader) system(n *yaml.Node) error {
 				d.leader, err = r.outsideCommand(v)
 				return err
 			})
+		case "failover":
+			err = r.failover(v)
 		case "options":
 			err = r.options(v)
 		case "maintenance":

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
@@ -102,8 +103,9 @@ type declaration struct {
 	compose      *clients.Compose // replaces nodes if it is set
 	client       client
 	ready        ready
-	setup        task     // runs once; its command is nil for none
-	leader       []string // a command with placeholders; nil for none
+	setup        task           // runs once; its command is nil for none
+	leader       []string       // a command with placeholders; nil for none
+	failover     *time.Duration // 0 for never; nil if faultline is to measure it
 	tasks        []task
 	paths        []clients.Path
 	versions     versions
@@ -172,6 +174,9 @@ func (d *declaration) system(source string) clients.System {
 	}
 	if d.leader != nil {
 		s.Leader = d.findLeader
+	}
+	if d.failover != nil {
+		s.Failover = clients.Takes(*d.failover)
 	}
 	s.Maintenance, s.Paths = d.maintenance(), func(clients.Setup) []clients.Path { return d.paths }
 	if d.versions.known != nil {

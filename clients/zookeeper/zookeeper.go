@@ -88,6 +88,7 @@ func System() clients.System {
 		Methods:   func() any { return &Client{} },
 		Promise:   promise,
 		Leader:    leader,
+		Leads:     leads,
 		Ordered:   clients.PerStore, // the zxid
 		Members:   newMembers,
 		Decisions: decisions,
@@ -174,6 +175,12 @@ func leader(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, _ option
 		}
 	}
 	return "", errors.Join(errors.New("zookeeper: no server reports that it is the leader"), errors.Join(errs...))
+}
+
+// leads reports whether a server considers itself the leader.
+func leads(ctx context.Context, t clients.Target) (clients.Leadership, error) {
+	mode, err := srvrField(ctx, t.Cluster, t.Node, "Mode: ")
+	return clients.Leading(mode == "leader" || mode == "standalone"), err
 }
 
 // srvrField returns one field of the "srvr" output, or "" if it is missing. `word` is the field's

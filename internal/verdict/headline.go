@@ -34,7 +34,24 @@ func (l Ledger) headline(v checker.Verdict, findings []Finding) string {
 	if v == checker.Invalid && !slices.ContainsFunc(counted, Finding.Fails) {
 		text += ", but it relies on more than POSIX promises"
 	}
+	if v == checker.Valid && l.lacksFailover() {
+		text += ", but no fail-over happened"
+	}
 	return text
+}
+
+// lacksFailover reports whether fail-overs were watched, and no decided case had one.
+func (l Ledger) lacksFailover() (watched bool) {
+	for _, c := range l.Cases {
+		if c.Failovers == nil || !c.Outcome.Decided() {
+			continue
+		}
+		if *c.Failovers > 0 {
+			return false
+		}
+		watched = true
+	}
+	return watched
 }
 
 // countFindings returns texts such as "2 bugs" and "1 accepted known bug", those that fail first.

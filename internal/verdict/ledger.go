@@ -64,6 +64,8 @@ type Case struct {
 	Why string `json:"why,omitempty"`
 	// Faults lists the kinds of faults that have taken effect in it.
 	Faults []string `json:"faults,omitempty"`
+	// Failovers counts its fail-overs. It is nil if they were not watched.
+	Failovers *int `json:"failovers,omitempty"`
 	// Tests names the rows that it puts to the test.
 	Tests []string `json:"tests,omitempty"`
 	// Violations depend on how anomalies are grouped into findings, so they are not stored.

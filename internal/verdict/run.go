@@ -32,7 +32,7 @@ func OutcomeOf(r rundir.Results) (_ Outcome, why string) {
 // anomalies make it invalid too.
 func OfRun(r rundir.Results) Conclusion {
 	l := Ledger{Subject: r.System, Program: r.Client != "", Failure: r.Error}
-	c := Case{Search: "run", Required: true}
+	c := Case{Search: "run", Required: true, Failovers: r.Failovers}
 	c.Outcome, c.Why = OutcomeOf(r)
 	classes := r.Classes
 	if r.Verdict == checker.Invalid && len(classes) == 0 { // a history from another tool
@@ -47,6 +47,14 @@ func OfRun(r rundir.Results) Conclusion {
 	}
 	l.Cases = []Case{c}
 	return Conclude(l)
+}
+
+// Caveat returns what a reader must know in order not to misread the verdict of a run, or "".
+func Caveat(r rundir.Results) string {
+	if r.Verdict == checker.Valid && r.Failovers != nil && *r.Failovers == 0 {
+		return "No fail-over happened, so the run does not show that one is safe."
+	}
+	return ""
 }
 
 // Blame says in one or two sentences whether the anomalies of a run are bugs, known bugs or documented. It

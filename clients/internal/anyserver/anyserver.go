@@ -54,6 +54,9 @@ func Bind(s clients.System, p clients.Protocol, login func() clients.Access) (cl
 			return b.client.Configured(ctx, b.target(t))
 		}
 	}
+	if b.client.Leads != nil && s.Leader == nil { // the system's own command may see nodes that clients do not
+		s.Leads = b.leads
+	}
 	if b.client.Connection != nil {
 		s.Connection = func(at func(string) []string, o options.Values) clients.Connection {
 			return b.client.Connection(func(string) []string { return at(b.port) }, o)
@@ -70,6 +73,13 @@ func (b *binding) guide() clients.Guide {
 
 func (b *binding) open(ctx context.Context, t clients.Target) (clients.Client, error) {
 	return b.client.Open(ctx, b.target(t))
+}
+
+func (b *binding) leads(ctx context.Context, t clients.Target) (clients.Leadership, error) {
+	if !b.serves(t.Node) {
+		return clients.Leadership{}, fmt.Errorf("%s lacks the port of the client %s", t.Node.Name, b.protocol.Name)
+	}
+	return b.client.Leads(ctx, b.target(t))
 }
 
 func (b *binding) methods() any {
@@ -266,6 +276,7 @@ func ClientOf(s clients.System, names ...string) clients.System {
 	return clients.System{
 		Options: Options(s.Options, names...), Ports: s.Ports[:1], Guide: s.Guide, Connection: s.Connection,
 		Init: s.Init, Ready: s.Ready, Clean: s.Clean, Open: s.Open, Methods: s.Methods, Ordered: s.Ordered,
+		Leads: s.Leads,
 	}
 }
 

@@ -43,6 +43,7 @@ func (c *Cluster) Addresses(s clients.System) (string, error) {
 func (c *Cluster) Environment() clients.Environment {
 	e := existing.Environment()
 	e.Options = existing.AccessOptions()
+	e.Adopted = true
 	e.New = func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {
 		reached, err := existing.New(s)
 		if err != nil {

@@ -93,6 +93,12 @@ func Run(ctx context.Context, lab search.Lab, base spec.Test, o Options) (_ Summ
 	if err != nil {
 		return Summary{}, err
 	}
+	if takes := h.measureFailover(ctx, lab, subject.Test, base.Nemesis); takes > 0 {
+		// The header keeps the user's test, by which --resume and merge recognize the hunt.
+		if subject, err = h.prepare(ctx, lab.Parts, base.WithFailover(takes)); err != nil {
+			return Summary{}, err
+		}
+	}
 	h.core = &search.Core{Lab: lab, Limits: o.limits(), Subject: subject}
 	header := search.Header{Format: search.Format, System: subject.System.Name, Version: subject.Version, Test: base, Shard: o.Shard}
 	if h.core.Journal, h.state, err = open(lab.Session.Folder, header, o.Resume); err != nil {

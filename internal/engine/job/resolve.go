@@ -208,6 +208,7 @@ func newSetting(sub subject, t spec.Test, environments []clients.Environment) (s
 			return s, err
 		}
 	}
+	s.system = s.withFailover()
 	if s.system.Leaderless != nil && s.system.Leaderless(s.sysOpts) {
 		s.system.Leader = nil
 	}

@@ -144,6 +144,7 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 	t.System, t.Options = j.System()
 	t.Plan, t.Faults = j.Plan()
 	t.Driver, t.Remake = j.Driver(), j.Workload
+	t.WatchLeaders = j.WatchesLeaders()
 	contained := t.Driver != nil && t.Driver.InContainer()
 	if t.System.Learn != nil && !contained { // finds out which operations the clients support
 		if err := t.System.Learn(ctx, t.Options); err != nil {

@@ -55,7 +55,7 @@ func CaseOf(search string, run runner.Outcome, failed error) Case {
 	if c.Outcome == verdict.Passed && len(c.Shown) > 0 { // design limitations that the promise allows
 		c.Outcome = verdict.Documented
 	}
-	c.Why = OneLine(c.Why)
+	c.Why, c.Failovers = OneLine(c.Why), run.Failovers
 	for _, s := range Executed(run.Folder).Steps {
 		relevant := faultOf(run.Results, s.ID).Relevant
 		if s.Done == nil || !s.Done.Bit || relevant != nil && !*relevant {

@@ -3,6 +3,7 @@ package spec
 import (
 	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 // Values of the run's options "plan" and "model".
@@ -16,6 +17,10 @@ const (
 
 // VaryOption names the option that turns randomized settings on or off in simulated runs.
 const VaryOption = "vary"
+
+// FailoverOption names the option that says how long a fail-over takes. A test with a measured time gets this
+// option, so that its command and its replay have the same schedule without another measurement.
+const FailoverOption = rundir.FailoverOption
 
 // The options that say when clients start their operations.
 const (
@@ -42,6 +47,11 @@ func RunOptions() []options.Option {
 		{
 			Name: OthersOption, Kind: options.String,
 			Doc: "workloads that run beside the tested one, separated by commas; they get the same --rate, but no verdict",
+		},
+		{
+			Name: FailoverOption, Kind: options.Duration, Min: "0s", Max: "10m",
+			Doc: "how long a fail-over takes, or 0s if there is none; faults last 1.5 times as long " +
+				"(default: known for built-in systems, and measured for your own)",
 		},
 		{Name: "min-ok", Kind: options.Int, Default: "20", Min: "0", Doc: "minimum number of successful operations of each kind; with fewer, the verdict is unknown"},
 		{Name: "min-share", Kind: options.Float, Default: "0.05", Min: "0", Max: "1", Doc: "minimum share of successful operations of each kind, 0 to 1; below it, the verdict is unknown"},

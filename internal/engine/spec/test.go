@@ -63,6 +63,13 @@ func (t Test) Clone() Test {
 	return t
 }
 
+// WithFailover returns a copy of the test that says how long a fail-over takes.
+func (t Test) WithFailover(takes time.Duration) Test {
+	t = t.Clone()
+	t.Options[FailoverOption] = takes.String()
+	return t
+}
+
 // String describes the test in one line.
 func (t Test) String() string {
 	system := []string{t.System}

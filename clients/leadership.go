@@ -1,0 +1,21 @@
+package clients
+
+// WholeStore is the only group of a system whose leader leads all the data of its nodes.
+const WholeStore = "store"
+
+// Leadership is what a node says about its own role.
+type Leadership struct {
+	// Groups names the replicated groups that the node leads, such as streams. A follower has none.
+	Groups []string
+	// Unwatched is set if the node knows that nothing would promote or replace it. A Redis without sentinels
+	// and outside a cluster is such a node.
+	Unwatched bool
+}
+
+// Leading returns the Leadership of a node in a system with one group.
+func Leading(leads bool) Leadership {
+	if !leads {
+		return Leadership{}
+	}
+	return Leadership{Groups: []string{WholeStore}}
+}
