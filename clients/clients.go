@@ -112,6 +112,10 @@ type System struct {
 	// means that clients leave the setting as the server has it. Configured is called once all nodes
 	// respond, and the run then checks the isolation level that these values promise.
 	Configured func(context.Context, Target) (options.Values, error)
+	// ServerSettings reads the options with options.Option.Describes from a node that faultline has not started. It
+	// leaves out those that it cannot read, returns "" for those that do not apply, and may add other settings on
+	// which Guide.Risks or Promise depend.
+	ServerSettings func(context.Context, Target) (options.Values, error)
 	// Clean deletes a run's data from a cluster that faultline did not start. It removes everything
 	// whose name has the prefix `space` (see Access.Space). The caller tries the nodes in turn
 	// until one call succeeds.

@@ -283,6 +283,13 @@ type Disks interface {
 	Damage(ctx context.Context, node string) (Damage, error)
 }
 
+// DiskSyncer is a cluster whose disks can lose what was not synced.
+type DiskSyncer interface {
+	// SyncDisks makes all that the nodes have written so far durable, as the command sync does. It ignores nodes
+	// whose disks cannot fail.
+	SyncDisks(ctx context.Context) error
+}
+
 // Members changes the membership of a running system with the system's own protocol.
 // clients.System.Members creates it.
 //

@@ -74,7 +74,8 @@ func Adopt(tb testing.TB, nodes ...tc.Container) *Cluster {
 
 // WithDisk is an option for starting a container whose disk can fail. folder is the absolute path of its
 // data, and starts empty. The container gets /dev/fuse and the capability SYS_ADMIN, so its image must be
-// one that you trust.
+// one that you trust. [Adopt] and [Cluster.Check] first make all files durable, so that a power failure does not
+// lose those that the image's entry point has written.
 func WithDisk(folder string) tc.ContainerCustomizer {
 	return tc.CustomizeRequestOption(func(req *tc.GenericContainerRequest) error {
 		return adopted.WithDisk(req, folder)

@@ -154,6 +154,26 @@ func TestIntegrationDisk(t *testing.T) {
 	if run.Verdict != checker.Invalid || !strings.Contains(failing.said, "lost") {
 		t.Errorf("got %v and %q, want lost writes", run, failing.said)
 	}
+	if run.Settings["fsync"] != "no" || strings.Contains(failing.said, "everysec") {
+		t.Errorf("got the settings %v and %q, want the server's fsync=no", run.Settings, failing.said)
+	}
+}
+
+func TestIntegrationUnsyncedSetupSurvivesAPowerFailure(t *testing.T) {
+	t.Parallel()
+	server := startRedis(t, faultlinetc.WithDisk("/data"))
+	_, _, err := server.Exec(t.Context(), []string{"sh", "-c", "echo ready > /data/setup"})
+	must(t, err)
+	c := faultlinetc.Adopt(t, server)
+	await(t, c.Addr(server, port), "PING", "+PONG")
+	repair := c.BreakDisk(cluster.Disk{Fault: cluster.LoseUnsynced}, server)
+	c.Kill(server)()
+	repair()
+	await(t, c.Addr(server, port), "PING", "+PONG")
+	code, _, err := server.Exec(t.Context(), []string{"sh", "-c", "test -s /data/setup"})
+	if err != nil || code != 0 {
+		t.Errorf("the file from before Adopt is lost: exit code %d, %v", code, err)
+	}
 }
 
 func TestIntegrationPassword(t *testing.T) {

@@ -73,6 +73,9 @@ type Option struct {
 	// Server is set if the option configures the server. It is refused for nodes that are already
 	// running.
 	Server bool `json:"-"`
+	// Describes is set if the option configures the servers that faultline starts, but can also describe nodes that
+	// are already running. For such nodes its default is only an assumption.
+	Describes bool `json:"-"`
 	// Since is the oldest version of the system that has the option, or "" if all have it.
 	Since string `json:"since,omitempty"`
 }

@@ -58,6 +58,20 @@ func (g *Group) Damage(ctx context.Context, node string) (sum cluster.Damage, er
 	return sum, err
 }
 
+// SyncDisks implements cluster.DiskSyncer.
+func (g *Group) SyncDisks(ctx context.Context) error {
+	for _, n := range g.all() {
+		err := g.locked(n.Name, func(n *Node) error {
+			_, err := n.askDisks(ctx, disk.Request{Op: disk.OpSync})
+			return err
+		})
+		if err != nil {
+			return fmt.Errorf("cannot make the files of the first start durable: %w", err)
+		}
+	}
+	return nil
+}
+
 // applyDisks sends the active faults to the running containers.
 func (n *Node) applyDisks(ctx context.Context) error {
 	q := disk.Request{Op: disk.OpFaults}

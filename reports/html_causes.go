@@ -161,7 +161,7 @@ func (p *page) about(a rundir.About) {
 		p.Client = append(p.Client, plain.Clip(text, aboutRunes))
 	}
 	for _, s := range a.Settings[:min(len(a.Settings), pageAbout)] {
-		p.Settings = append(p.Settings, fact{plain.Clip(s.Name+"="+s.Value, aboutRunes), plain.Clip(s.Doc, aboutRunes)})
+		p.Settings = append(p.Settings, fact{plain.Clip(settingText(s.Name, s.Value, a.Assumed), aboutRunes), plain.Clip(s.Doc, aboutRunes)})
 	}
 	for _, name := range slices.Sorted(maps.Keys(a.Faults))[:min(len(a.Faults), pageAbout)] {
 		p.FaultDocs = append(p.FaultDocs, fact{plain.Clip(name, aboutRunes), plain.Clip(a.Faults[name], aboutRunes)})

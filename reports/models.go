@@ -33,19 +33,27 @@ func settingWords(r rundir.Results) string {
 		if all == nil {
 			all = map[string]string{}
 		}
-		if !slices.Contains(r.Drawn, name) {
+		if !slices.Contains(r.Drawn, name) && all[name] == "" { // a value that the servers have reported stays
 			all[name] = value
 		}
 	}
 	var own, others []string
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if _, ok := r.Settings[name]; ok {
-			own = append(own, name+"="+all[name])
+			own = append(own, settingText(name, all[name], r.Assumed))
 		} else {
 			others = append(others, name+"="+all[name])
 		}
 	}
 	return plain.Clip(strings.Join(append(own, others...), ", "), maxSettings)
+}
+
+// settingText returns a text such as "fsync=always", or "fsync=everysec (assumed)".
+func settingText(name, value string, assumed []string) string {
+	if slices.Contains(assumed, name) {
+		return name + "=" + value + " (assumed)"
+	}
+	return name + "=" + value
 }
 
 // headLines returns the sentences that follow the verdict: whether the machine was overloaded, whether

@@ -10,6 +10,8 @@ type About struct {
 	Settings []Setting `json:"settings,omitempty"`
 	// Modes contains those of them that choose among named values, such as reads=local.
 	Modes map[string]string `json:"modes,omitempty"`
+	// Assumed names the settings of running nodes that were neither read from them nor given by the user.
+	Assumed []string `json:"assumed,omitempty"`
 	// Faults describes the planned faults, by name.
 	Faults map[string]string `json:"faults,omitempty"`
 	// Risks are the documented weaknesses of these settings.

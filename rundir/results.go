@@ -64,7 +64,9 @@ type Results struct {
 	Options map[string]string `json:"options,omitempty"`
 	// Settings contains the system's modes, such as reads=local, including the defaults.
 	Settings map[string]string `json:"settings,omitempty"`
-	On       string            `json:"on"`
+	// Assumed is About.Assumed of the test.
+	Assumed []string `json:"assumed,omitempty"`
+	On      string   `json:"on"`
 	// Seed has at most 53 bits, since many JSON readers cannot represent greater integers exactly.
 	Seed        uint64        `json:"seed"`
 	Nodes       int           `json:"nodes"`
@@ -106,6 +108,8 @@ type Results struct {
 	Exchanges []Exchange `json:"exchanges,omitempty"`
 	// CrashState is that of the test.
 	CrashState *CrashState `json:"crash_state,omitempty"`
+	// FirstStart is that of the test.
+	FirstStart bool `json:"first_start,omitempty"`
 	// Load is nil for simulated runs, and in format 1.
 	Load *Load `json:"load,omitempty"`
 	// Failover is About.Failover of the test.

@@ -48,6 +48,9 @@ type Test struct {
 	ScenarioOutcome *ScenarioOutcome `json:"scenario_outcome,omitempty"`
 	// CrashState is nil if the nodes were started without data.
 	CrashState *CrashState `json:"crash_state,omitempty"`
+	// FirstStart is set if a crash could hit what the first start of a user's system had written. In other runs of
+	// such a system, faultline makes these files durable before the first fault.
+	FirstStart bool `json:"first_start,omitempty"`
 	// Model is the name of the model with which `faultline check --model` can check the history.
 	Model string `json:"model,omitempty"`
 	// Promise is what the system guarantees with these options. Coverage contains requirements such

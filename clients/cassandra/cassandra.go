@@ -108,18 +108,21 @@ func serverOptions() []options.Option {
 	return []options.Option{
 		{
 			Name: "sync", Kind: options.String, Default: "periodic", Values: []string{"periodic", "batch"},
-			Doc:      "commitlog_sync: periodic acknowledges a write before it is synced, batch after",
-			Promises: []string{"batch", "periodic"},
+			Doc:       "commitlog_sync: periodic acknowledges a write before it is synced, batch after",
+			Promises:  []string{"batch", "periodic"},
+			Describes: true,
 		},
 		{
 			Name: "sync-period", Kind: options.Duration, Default: "10s", Min: "1ms", Max: "1h",
-			Doc:  "commitlog_sync_period, for sync=periodic",
-			Hunt: []string{"100ms", "10s"},
+			Doc:       "commitlog_sync_period, for sync=periodic",
+			Hunt:      []string{"100ms", "10s"},
+			Describes: true,
 		},
 		{
 			Name: "compression", Kind: options.Bool, Default: "false",
-			Doc:  "whether the commit log is compressed with LZ4; a node then keeps writes in its own memory until it syncs",
-			Hunt: []string{"true"},
+			Doc:       "whether the commit log is compressed with LZ4; a node then keeps writes in its own memory until it syncs",
+			Hunt:      []string{"true"},
+			Describes: true,
 		},
 		{
 			Name: "gc-grace", Kind: options.Duration, Default: "240h", Min: "1s", Max: "8760h",
@@ -128,13 +131,15 @@ func serverOptions() []options.Option {
 		},
 		{
 			Name: "hints", Kind: options.Bool, Default: "false",
-			Doc:  "hinted_handoff_enabled: whether a node later delivers the writes that another node has missed",
-			Hunt: []string{"true"},
+			Doc:       "hinted_handoff_enabled: whether a node later delivers the writes that another node has missed",
+			Hunt:      []string{"true"},
+			Describes: true,
 		},
 		{
 			Name: "paxos", Kind: options.String, Default: "v1", Values: []string{"v1", "v2", "v1_without_linearizable_reads_or_rejected_writes"},
-			Doc:  "paxos_variant, the protocol of lightweight transactions",
-			Hunt: []string{"v2"},
+			Doc:       "paxos_variant, the protocol of lightweight transactions",
+			Hunt:      []string{"v2"},
+			Describes: true,
 		},
 	}
 }

@@ -68,18 +68,21 @@ func System() clients.System {
 			campaignOption(), besideOption(),
 			{
 				Name: "strict-reconfig", Kind: options.Bool, Default: "false",
-				Doc:   "etcd's --strict-reconfig-check: change the membership only if all members were connected for the last 5 s",
-				Fixed: "with true, etcd would refuse most changes of members in a short run",
+				Doc:       "etcd's --strict-reconfig-check: change the membership only if all members were connected for the last 5 s",
+				Fixed:     "with true, etcd would refuse most changes of members in a short run",
+				Describes: true,
 			},
 			{
 				Name: "heartbeat", Kind: options.Duration, Default: "50ms", Min: "10ms", Max: "1s",
 				Doc:  "etcd's --heartbeat-interval",
 				Hunt: []string{"20ms", "100ms"}, Alone: "10ms",
+				Describes: true,
 			},
 			{
 				Name: "election", Kind: options.Duration, Default: "500ms", Min: "50ms", Max: "50s",
 				Doc:  "etcd's --election-timeout",
 				Hunt: []string{"500ms", "1s"}, Alone: "50ms",
+				Describes: true,
 			},
 		}, tunings().Options()...),
 		Ports: []cluster.Port{

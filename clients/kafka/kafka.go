@@ -87,13 +87,16 @@ func settings() []options.Option {
 		o.Promises = o.Values
 		return o
 	}
+	transactions := promise(choice("transaction-version",
+		"the feature transaction.version; with 2, each transaction has its own epoch (KIP-890)", "2", "1", "0"))
+	transactions.Describes = true
 	sasl := choice("sasl", "how clients log in to existing nodes with --opt user", "plain", "scram-sha-256", "scram-sha-512")
 	sasl.Fixed = "it applies only to existing nodes"
 	return []options.Option{
 		mode(choice("producer", "idempotent producers number their messages, raw ones do not; transactional ones send only in transactions", idempotent, raw, transactional)),
 		mode(choice("consumer", "how consumers get partitions: assign picks them directly; subscribe uses a consumer group half of the time", "assign", "subscribe")),
 		promise(choice("acks", "who must have a message before it is acknowledged: all in-sync replicas, or only the leader (needs producer=raw)", "all", "1")),
-		promise(choice("transaction-version", "the feature transaction.version; with 2, each transaction has its own epoch (KIP-890)", "2", "1", "0")),
+		transactions,
 		sasl,
 		{
 			Name: "retry", Kind: options.Duration, Default: "0s", Min: "0s",
@@ -132,8 +135,9 @@ func settings() []options.Option {
 		},
 		{
 			Name: "session", Kind: options.Duration, Default: "2s", Min: "2s", Max: "60s",
-			Doc:   "broker.session.timeout.ms; the other timeouts of a fail-over are proportional to it",
-			Fixed: "a longer one only slows fail-overs",
+			Doc:       "broker.session.timeout.ms; the other timeouts of a fail-over are proportional to it",
+			Fixed:     "a longer one only slows fail-overs",
+			Describes: true,
 		},
 	}
 }

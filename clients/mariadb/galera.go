@@ -32,8 +32,9 @@ func Galera() clients.System {
 		"local reads return the server's own data, which may be stale; sync reads first wait for earlier commits of other nodes (wsrep_sync_wait)",
 		[]string{readLocal}, readLocal, readSync), options.Option{
 		Name: "fsync", Kind: options.String, Default: "always", Values: []string{"always", "everysec"},
-		Doc:      "when InnoDB writes its log to disk: at each commit, or once a second (innodb_flush_log_at_trx_commit=1 or 0)",
-		Promises: []string{"always", "everysec"},
+		Doc:       "when InnoDB writes its log to disk: at each commit, or once a second (innodb_flush_log_at_trx_commit=1 or 0)",
+		Promises:  []string{"always", "everysec"},
+		Describes: true,
 	})
 	s.Options = slices.Concat(s.Options, formOptions(false), tunings().Options())
 	s.Ports = append(s.Ports,
@@ -53,13 +54,28 @@ func Galera() clients.System {
 		})
 	}
 	s.Nodes = func(options.Values) (least, most int) { return 3, 9 }
-	s.Ready = synced
+	s.Ready, s.ServerSettings = synced, galeraSettings
 	s.Formed = func(ctx context.Context, nodes []clients.Target) error { return formed.ByViews(ctx, nodes, view) }
 	s.Failover = clients.Takes(4 * time.Second) // evs.inactive_timeout
 	s.Decisions = func(workload string, o options.Values) []cluster.Decision {
 		return append(decisions(workload, o), cluster.Decision{Clock: cluster.Monotonic, What: "exclusion of nodes that do not respond"})
 	}
 	return s
+}
+
+// galeraSettings reads when a node syncs its log. The option fsync has no word for the other values of the variable.
+func galeraSettings(ctx context.Context, t clients.Target) (options.Values, error) {
+	flush, err := ask(ctx, t, "SELECT @@innodb_flush_log_at_trx_commit")
+	if err != nil {
+		return nil, err
+	}
+	switch flush {
+	case "1":
+		return options.Values{"fsync": "always"}, nil
+	case "0":
+		return options.Values{"fsync": "everysec"}, nil
+	}
+	return options.Values{"fsync": "", "innodb_flush_log_at_trx_commit": flush}, nil
 }
 
 // serveGalera is the shell script that starts the server and restarts it whenever it exits. On

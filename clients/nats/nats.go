@@ -64,8 +64,9 @@ func System() clients.System {
 			},
 			{
 				Name: "sync", Kind: options.String, Default: "2m", Values: []string{"2m", "always"},
-				Doc:      "JetStream's sync_interval: when a server syncs its files",
-				Promises: []string{"always", "2m"},
+				Doc:       "JetStream's sync_interval: when a server syncs its files",
+				Promises:  []string{"always", "2m"},
+				Describes: true,
 			},
 			{
 				Name: "replicas", Kind: options.Int, Default: "0", Min: "0", Max: strconv.Itoa(maxReplicas),

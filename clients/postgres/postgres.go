@@ -76,8 +76,9 @@ func System() clients.System {
 			offer().Form(),
 			{
 				Name: "synchronous", Kind: options.Bool, Default: "false",
-				Doc:      "whether a commit waits for a standby; if so, only that standby may replace the primary (Patroni's synchronous_mode; needs mode=patroni)",
-				Promises: []string{"true", "false"},
+				Doc:       "whether a commit waits for a standby; if so, only that standby may replace the primary (Patroni's synchronous_mode; needs mode=patroni)",
+				Promises:  []string{"true", "false"},
+				Describes: true,
 			},
 			{
 				Name: "isolation", Kind: options.String, Values: []string{readCommitted, repeatableRead, serializable},
@@ -119,7 +120,9 @@ func System() clients.System {
 		Promise:    promise,
 		Leader:     leader,
 		Leads:      leads,
-		Decisions:  decisions,
+
+		ServerSettings: serverSettings,
+		Decisions:      decisions,
 
 		Maintenance: maintenance(),
 		Paths:       paths,
@@ -303,6 +306,21 @@ func configured(ctx context.Context, t clients.Target) (options.Values, error) {
 	}
 	values["synchronous-commit"] = commit
 	return values, nil
+}
+
+// serverSettings reads whether the primary's commits can wait for a standby.
+func serverSettings(ctx context.Context, t clients.Target) (options.Values, error) {
+	c, err := dialPrimary(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	defer c.close()
+	var synchronous string
+	err = c.db.QueryRow(ctx, "SELECT (current_setting('synchronous_standby_names') <> '')::text").Scan(&synchronous)
+	if err != nil {
+		return nil, fmt.Errorf("postgres: %s: %w", c.Node, err)
+	}
+	return options.Values{"synchronous": synchronous}, nil
 }
 
 // version returns the server's version, for example "15.8" for "15.8 (Debian 15.8-0+deb12u1)".

@@ -40,6 +40,11 @@ func guide() clients.Guide {
 			{Options: "fsync=everysec", Needs: cause.Crash, Anomalies: losses, Text: "With appendfsync everysec, Redis postpones its writes to the file " +
 				"for up to 2 s while an fsync is slow, and acknowledges them anyway. A killed server loses them. The value always prevents this."},
 			{Options: "fsync=no", Fault: "disk", Variants: clients.PowerCuts, Anomalies: losses, Text: unsynced},
+			{
+				Options: appendOnly + "=no", Needs: cause.Crash, Anomalies: losses,
+				Text: "With appendonly no, a crash loses all writes since the last snapshot. Redis documents this. " +
+					"To prevent it, set appendonly yes and appendfsync always.",
+			},
 			{Options: "reads=replica", Needs: cause.OtherServer, Anomalies: "stale-read", Text: "Replicas lag behind the primary. Redis documents this."},
 			{Needs: cause.LeaseEnd, Anomalies: "double-hold lost-update-under-lock", Text: "A lock expires even if its holder is paused, or if a server's clock jumps. " +
 				"The documentation of Redis recommends fencing tokens for this reason."},

@@ -17,6 +17,9 @@ func promise(_ string, o options.Values) (level, note string) {
 	if o.String("reads") == replicaReads {
 		level, note = "eventual:durable", "Replication is asynchronous, so replicas can be behind."
 	}
+	if o[appendOnly] == "no" {
+		return level + ":until-crash", note + " With appendonly no, a crash loses the writes since the last snapshot."
+	}
 	switch o.String("fsync") {
 	case "always":
 		return level, note + " Redis syncs each write before it replies."

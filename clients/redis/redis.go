@@ -98,8 +98,9 @@ func System() clients.System {
 			},
 			{
 				Name: "fsync", Kind: options.String, Default: "everysec", Values: []string{"always", "everysec", "no"}, Vary: []string{"always"},
-				Doc:      "when Redis syncs its append-only file to disk (appendfsync)",
-				Promises: []string{"always", "everysec", "no"},
+				Doc:       "when Redis syncs its append-only file to disk (appendfsync)",
+				Promises:  []string{"always", "everysec", "no"},
+				Describes: true,
 			},
 			{
 				Name: "primary", Kind: options.String, Default: "faultline",
@@ -108,13 +109,15 @@ func System() clients.System {
 			},
 			{
 				Name: "down-after", Kind: options.Duration, Default: "1s", Min: "100ms", Max: "60s",
-				Doc:  "a sentinel considers the primary down if it does not respond for this long",
-				Hunt: []string{"500ms", "2s"},
+				Doc:       "a sentinel considers the primary down if it does not respond for this long",
+				Hunt:      []string{"500ms", "2s"},
+				Describes: true,
 			},
 			{
 				Name: "sentinel-timers", Kind: options.String, Default: "short", Values: []string{"short", "default"},
-				Doc:   "short makes sentinels exchange their views more often, and enter TILT mode after a pause of 5 s instead of 2 s (SENTINEL DEBUG)",
-				Fixed: "with default, a short pause keeps a sentinel in TILT mode for longer than a run",
+				Doc:       "short makes sentinels exchange their views more often, and enter TILT mode after a pause of 5 s instead of 2 s (SENTINEL DEBUG)",
+				Fixed:     "with default, a short pause keeps a sentinel in TILT mode for longer than a run",
+				Describes: true,
 			},
 		}, tunings().Options()...),
 		Ports: []cluster.Port{
@@ -144,6 +147,8 @@ func System() clients.System {
 		Leads:      leads,
 		Leaderless: func(o options.Values) bool { return o.String("mode") == independent },
 		Decisions:  decisions,
+
+		ServerSettings: serverSettings,
 
 		Maintenance: maintenance(),
 		Paths:       paths,

@@ -1,15 +1,40 @@
 package redis
 
 import (
+	"context"
 	"strconv"
 	"time"
 
+	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/internal/tuning"
 	"github.com/faultline-dev/faultline/options"
 )
 
 // threadsMax is the highest value of the option io-threads.
 const threadsMax = 16
+
+// appendOnly is the setting that turns the append-only file on. It is no option, since faultline's own servers
+// always have that file.
+const appendOnly = "appendonly"
+
+// serverSettings reads whether a server has an append-only file, and when it syncs it.
+func serverSettings(ctx context.Context, t clients.Target) (options.Values, error) {
+	c, err := dial(ctx, t, t.Node, redisPort)
+	if err != nil {
+		return nil, err
+	}
+	defer c.close()
+	config, err := c.rdb.ConfigGet(ctx, "append*").Result()
+	switch {
+	case err != nil:
+		return nil, err
+	case config[appendOnly] == "no":
+		return options.Values{appendOnly: "no", "fsync": ""}, nil
+	case config[appendOnly] == "yes" && config["appendfsync"] != "":
+		return options.Values{appendOnly: "yes", "fsync": config["appendfsync"]}, nil
+	}
+	return options.Values{}, nil
+}
 
 // tunings returns the settings that decide how often rare code runs.
 func tunings() tuning.Table {

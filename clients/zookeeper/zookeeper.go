@@ -62,8 +62,9 @@ func System() clients.System {
 			},
 			{
 				Name: "tick", Kind: options.Duration, Default: "500ms", Min: "100ms", Max: "10s",
-				Doc:   "ZooKeeper's tickTime",
-				Fixed: "a shorter tick fails on a busy machine, and a longer one only slows fail-overs",
+				Doc:       "ZooKeeper's tickTime",
+				Fixed:     "a shorter tick fails on a busy machine, and a longer one only slows fail-overs",
+				Describes: true,
 			},
 		}, tunings().Options()...),
 		Ports: []cluster.Port{

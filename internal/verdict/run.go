@@ -51,8 +51,14 @@ func OfRun(r rundir.Results) Conclusion {
 
 // Caveat returns what a reader must know in order not to misread the verdict of a run, or "".
 func Caveat(r rundir.Results) string {
-	if r.Verdict == checker.Valid && r.Failovers != nil && *r.Failovers == 0 {
+	switch {
+	case r.Verdict == checker.Invalid && r.FirstStart:
+		return "This run tests the first start, so the cause may be the setup, such as an entry point that " +
+			"does not sync its files."
+	case r.Verdict == checker.Valid && r.Failovers != nil && *r.Failovers == 0:
 		return "No fail-over happened, so the run does not show that one is safe."
+	case r.Verdict == checker.Valid && r.FirstStart:
+		return "This run tests the first start."
 	}
 	return ""
 }

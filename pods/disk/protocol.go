@@ -55,6 +55,7 @@ func Subfolder(folder string) string {
 const (
 	OpFaults = "faults" // set the active faults to Faults
 	OpDamage = "damage" // return the damage so far
+	OpSync   = "sync"   // make all changes so far durable
 	OpKill   = "kill"   // kill the program and exit
 	OpPower  = "power"  // simulate a power failure: kill the program, lose unsynced data, and exit
 	OpPause  = "pause"  // stop the program, and answer with the number of its threads that still wait in a call

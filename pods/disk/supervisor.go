@@ -442,6 +442,8 @@ func (s *supervisor) answer(ctx context.Context, body json.RawMessage) (any, err
 	case OpResume:
 		threads.Continue()
 	case OpDamage:
+	case OpSync:
+		s.j.syncAll(filepath.Join(s.Folder, filesDir))
 	case OpKill:
 		s.release()
 		if err := s.end(); err != nil {

@@ -57,6 +57,7 @@ type Cluster struct {
 type processes interface {
 	cluster.Pauser
 	cluster.Observer
+	cluster.DiskSyncer
 	Break(ctx context.Context, id, node string, d cluster.Disk) error
 	Repair(ctx context.Context, id, node string) error
 	Damage(ctx context.Context, node string) (cluster.Damage, error)
@@ -90,7 +91,11 @@ func Adopt(ctx context.Context, engine *client.Client, ids []string, log func(st
 	if err != nil {
 		return nil, fmt.Errorf("cannot start the tunnel to the containers: %w", err)
 	}
-	if err := c.Refresh(ctx); err != nil {
+	err = c.Refresh(ctx)
+	if err == nil {
+		err = c.SyncDisks(ctx) // the test has waited for its containers, so their setup has ended
+	}
+	if err != nil {
 		c.Release()
 		return nil, err
 	}

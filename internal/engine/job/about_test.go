@@ -73,6 +73,9 @@ func TestRisksNameRealOptions(t *testing.T) {
 				name, value, _ := strings.Cut(setting, "=")
 				given[name] = value
 			}
+			if s.ServerSettings != nil {
+				delete(given, "appendonly") // only running servers of Redis report it
+			}
 			if _, err := options.Resolve(s.Options, given); err != nil && s.Name != "mariadb" { // it shares its guide with Galera
 				t.Errorf("%s: %v", s.Name, err)
 			}

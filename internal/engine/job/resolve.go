@@ -203,6 +203,9 @@ func newSetting(sub subject, t spec.Test, environments []clients.Environment) (s
 	if s.own.Bool("reuse") && !s.on.Images {
 		return s, errors.New("--opt reuse=true needs containers; use --on docker with --seeds")
 	}
+	if err := s.checkFirstStart(); err != nil {
+		return s, err
+	}
 	if s.system.Check != nil {
 		if err := s.system.Check(s.sysOpts); err != nil {
 			return s, err

@@ -228,6 +228,7 @@ func describe(t rundir.Test) rundir.Results {
 		System: t.System, Version: t.Version, Client: t.Client, Bug: t.Bug, BugDoc: t.BugDoc, Workload: t.Workload, Nemesis: t.Nemesis, Drawn: t.Drawn, Options: t.Options,
 		On: t.On, Seed: t.Seed, Nodes: len(t.Nodes), Concurrency: t.Concurrency, Started: t.Started, Settings: t.About.Modes,
 		CrashState: t.CrashState, Load: t.Load, Failover: t.About.Failover, Failovers: t.Failovers,
+		Assumed: t.About.Assumed, FirstStart: t.FirstStart,
 	}
 }
 

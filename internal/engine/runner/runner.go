@@ -64,6 +64,10 @@ type Test struct {
 	Prefix string
 	// KeepData copies the data folders of the nodes into Folder at the end of the run.
 	KeepData bool
+	// Running is set if somebody else has started and configured the nodes.
+	Running bool
+	// SyncSetup makes the nodes' data folders durable once all nodes are ready.
+	SyncSetup bool
 	// WatchLeaders counts the fail-overs during random operations. The system must be able to tell its leaders.
 	WatchLeaders bool
 	// Kept is a cluster that several runs share. If it is not nil, the run uses it instead of

@@ -144,7 +144,8 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 	t.System, t.Options = j.System()
 	t.Plan, t.Faults = j.Plan()
 	t.Driver, t.Remake = j.Driver(), j.Workload
-	t.WatchLeaders = j.WatchesLeaders()
+	t.Running = on.Addressed || on.Shared
+	t.WatchLeaders, t.SyncSetup = j.WatchesLeaders(), j.SyncsSetup()
 	contained := t.Driver != nil && t.Driver.InContainer()
 	if t.System.Learn != nil && !contained { // finds out which operations the clients support
 		if err := t.System.Learn(ctx, t.Options); err != nil {

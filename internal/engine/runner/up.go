@@ -25,6 +25,7 @@ func (r *run) settle() time.Duration {
 func (r *run) up(ctx context.Context) error {
 	r.enter(StageUp)
 	r.listChanges()
+	r.markAssumed(nil) // in case the nodes never respond
 	reused := r.Kept != nil && r.Kept.up
 	if r.reached = reused; !reused {
 		if err := r.create(ctx); err != nil {
@@ -61,7 +62,22 @@ func (r *run) up(ctx context.Context) error {
 		return err
 	}
 	r.askVersion(ctx)
-	return r.askSettings(ctx)
+	if err := r.askSettings(ctx); err != nil || reused {
+		return err
+	}
+	return r.syncSetup(ctx)
+}
+
+// syncSetup makes all that the nodes have written so far durable. The entry points of images rarely sync the files
+// that they create, and a power cut in the first seconds would blame the store for their loss.
+func (r *run) syncSetup(ctx context.Context) error {
+	disks, ok := r.Cluster.(cluster.DiskSyncer)
+	if !ok || !r.SyncSetup {
+		return nil
+	}
+	ctx, cancel := r.Runtime.WithTimeout(ctx, r.Limits.Ready)
+	defer cancel()
+	return disks.SyncDisks(ctx)
 }
 
 // create starts the nodes and lets them form a cluster.

@@ -22,6 +22,9 @@ const VaryOption = "vary"
 // option, so that its command and its replay have the same schedule without another measurement.
 const FailoverOption = rundir.FailoverOption
 
+// FirstStartOption names the option that keeps faultline from making the setup of a user's system durable.
+const FirstStartOption = "first-start"
+
 // The options that say when clients start their operations.
 const (
 	TogetherOption = "ops-together"
@@ -52,6 +55,10 @@ func RunOptions() []options.Option {
 			Name: FailoverOption, Kind: options.Duration, Min: "0s", Max: "10m",
 			Doc: "how long a fail-over takes, or 0s if there is none; faults last 1.5 times as long " +
 				"(default: known for built-in systems, and measured for your own)",
+		},
+		{
+			Name: FirstStartOption, Kind: options.Bool, Default: "false",
+			Doc: "test the first start of a system file's nodes: let a power cut lose what their setup has not synced",
 		},
 		{Name: "min-ok", Kind: options.Int, Default: "20", Min: "0", Doc: "minimum number of successful operations of each kind; with fewer, the verdict is unknown"},
 		{Name: "min-share", Kind: options.Float, Default: "0.05", Min: "0", Max: "1", Doc: "minimum share of successful operations of each kind, 0 to 1; below it, the verdict is unknown"},
