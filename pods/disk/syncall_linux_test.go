@@ -18,7 +18,8 @@ func TestAPowerCutKeepsAllThatCameBeforeSyncAll(t *testing.T) {
 			t.Errorf("seed %d: a crash after the sync can leave %d states; want only the whole folder", seed, len(states))
 		}
 		l.put("later", "unsynced", false)
-		l.power(false)
+		l.j.freeze()
+		l.j.lose(false, false)
 		if l.stored().Hash() != want {
 			t.Errorf("seed %d: a power cut has not led back to the folder at the sync", seed)
 		}
