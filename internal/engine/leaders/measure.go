@@ -38,6 +38,13 @@ type Measurement struct {
 	leaders int // how many nodes led before
 }
 
+// Longest returns how long other fail-overs of the system may take. Raft draws its timeout between one and two times
+// a setting, so the next fail-over can take twice as long as this one. Faults last 1.5 times the result, which
+// makes them twice as long as this fail-over.
+func (m Measurement) Longest() time.Duration { return roundUp(m.Took * 4 / 3) }
+
+func roundUp(d time.Duration) time.Duration { return (d + precision - 1).Truncate(precision) }
+
 // Measure cuts a leader off from all other nodes until another node takes over, but at most for `limit`.
 func (s Source) Measure(ctx context.Context, limit time.Duration) (m Measurement, err error) {
 	network, ok := s.Cluster.(cluster.Network)
@@ -65,7 +72,7 @@ func (s Source) Measure(ctx context.Context, limit time.Duration) (m Measurement
 	for s.Runtime.Sleep(ctx, pollPause) == nil {
 		tracker.See(s.Ask(ctx, leader))
 		if tracker.failovers > 0 {
-			m.Took = (s.Runtime.Now() - began).Truncate(precision) + precision
+			m.Took = roundUp(s.Runtime.Now() - began)
 			return m, nil
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 )
 
-// MeasureFailover starts the nodes of a job, and measures how long a fail-over takes. It returns 0 if the job needs
+// MeasureFailover starts the nodes of a job, and finds how long a fail-over may take. It returns 0 if the job needs
 // no measurement, and if there was no fail-over. The job can run either way, so failures are only logged.
 func (s Session) MeasureFailover(ctx context.Context, j job.Job) time.Duration {
 	limit := j.FailoverLimit()
@@ -33,8 +33,9 @@ func (s Session) MeasureFailover(ctx context.Context, j job.Job) time.Duration {
 	case ctx.Err() != nil:
 		return 0
 	case err == nil:
-		s.log("a fail-over from %s took %v; to skip this measurement, %s", m.Leader, m.Took, advice(m.Took.String()))
-		return m.Took
+		s.log("a fail-over from %s took %v, and others may take %v", m.Leader, m.Took, m.Longest())
+		s.log("to skip this measurement, %s", advice(m.Longest().String()))
+		return m.Longest()
 	}
 	reason, _, _ := strings.Cut(err.Error(), "\n") // if the nodes do not start, the run reports the details
 	s.log("saw no fail-over, so faults keep their default length: %s", reason)

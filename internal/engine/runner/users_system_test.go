@@ -145,13 +145,13 @@ func TestSeedsShareOneMeasuredFailoverAndReplaysNeedNone(t *testing.T) {
 			if err != nil || run.Verdict != checker.Valid || run.Failovers == nil || *run.Failovers == 0 {
 				t.Fatalf("got %v, %v, and the fail-overs %v", run, err, run.Failovers)
 			}
-			if run.Failover != 4*time.Second || !strings.Contains(run.Reproduce, "failover-time=4s") {
+			if run.Failover != 5500*time.Millisecond || !strings.Contains(run.Reproduce, "failover-time=5.5s") {
 				t.Errorf("the fail-over is %v, and the command is %s", run.Failover, run.Reproduce)
 			}
 			last = run
 		}
 		again, err := lab.Replay(t.Context(), last)
-		if err != nil || again.Faults[0].End-again.Faults[0].Start < 6*time.Second {
+		if err != nil || again.Faults[0].End-again.Faults[0].Start < 8*time.Second {
 			t.Errorf("the replay has the faults %v, %v", again.Faults, err)
 		}
 		if store.clusters != 4 {
