@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/base/shell"
+	"github.com/faultline-dev/faultline/internal/verdict"
 )
 
 // goTestCommand returns the command that runs only this test.
@@ -45,8 +46,12 @@ func passLine(run faultline.Run) string {
 	if effective > 0 {
 		faults = fmt.Sprintf("%s (%s)", phrase.Plural(effective, "fault"), phrase.List(kinds))
 	}
-	return fmt.Sprintf("PASS %s %s: %s, %s, seed %d",
+	line := fmt.Sprintf("PASS %s %s: %s, %s, seed %d",
 		run.System, run.Workload, phrase.Plural(run.Ops.Total, "operation"), faults, run.Seed)
+	if caveat := verdict.Caveat(run.Results); caveat != "" {
+		return line + ". " + caveat
+	}
+	return line
 }
 
 var (
