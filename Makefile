@@ -394,8 +394,10 @@ ci-systems:
 ci-command:
 	$(MAKE) -o build -j1 integration-command integration-searches
 
+# Each of these takes minutes of processor time, and few commits can break it.
+CODE_IN_TURN = $$(echo platforms sim-explore workflows | cut -d " " -f $(THIRD))
 ci-code:
-	FAULTLINE_THIRD=$(THIRD) nice -n 19 $(MAKE) -j1 verify platforms lint workflows examples-lint sim mutants
+	FAULTLINE_THIRD=$(THIRD) nice -n 19 $(MAKE) -j1 verify lint examples-lint sim-bugs mutants $(CODE_IN_TURN)
 
 clean: ## remove build output and runs
 	rm -rf bin dist runs cover.out

@@ -37,6 +37,7 @@ var (
 		0: requests.Yes, 2: requests.Yes, 4: requests.Limit, 7: requests.Yes, 8: requests.Yes,
 	}
 
+	// CI runs either the locks or the caches of these.
 	pairs = []planted{
 		{"Lock check-then-delete", inLease, "DEL", nil},
 		{"Lock late-expiry", freeAgain, "SETNX", nil},
@@ -93,11 +94,13 @@ func TestIntegrationProgramsAndTheirTwins(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", filepath.Dir(string(python))+":"+os.Getenv("PATH")) // a version manager would slow each start
-	more := morePrograms
+	chosen := slices.Concat(pairs, morePrograms)
 	if turn, err := strconv.Atoi(os.Getenv("FAULTLINE_TURN")); err == nil {
-		more = more[turn%len(more):][:1]
+		kind := []string{"Lock", "Cache"}[turn%2]
+		chosen = slices.DeleteFunc(slices.Clone(pairs), func(c planted) bool { return !strings.HasPrefix(c.program, kind) })
+		chosen = append(chosen, morePrograms[turn%len(morePrograms)])
 	}
-	for _, c := range slices.Concat(pairs, more) {
+	for _, c := range chosen {
 		t.Run(c.program, c.hunt)
 	}
 }

@@ -80,7 +80,9 @@ func (t *trap) counts(e *Entry) bool {
 	if e.Kind == wire.Push {
 		name = when.Reply
 	}
-	named := name == nemesis.AnyRequest || name != "" && strings.EqualFold(commonName(name), commonName(e.Name))
+	// Older schedules name the requests of etcd's JSON gateway like those of an unknown protocol.
+	matchesAll := name == nemesis.AnyRequest || name == wire.Unnamed
+	named := matchesAll || name != "" && strings.EqualFold(commonName(name), commonName(e.Name))
 	if !named || cmp.Or(when.Op, e.Op) != e.Op {
 		return false
 	}

@@ -21,7 +21,8 @@ func Combine(t rundir.Test, all []rundir.Results) rundir.Results {
 		return slices.Index(listed, a.Workload) - slices.Index(listed, b.Workload)
 	})
 	res.Verdict, res.Faults, res.Paths, res.Load = checker.Valid, first.Faults, first.Paths, first.Load
-	res.Failover, res.Totals = first.Failover, map[string]checker.Total{}
+	res.Failover, res.Failovers, res.Assumed = first.Failover, first.Failovers, first.Assumed
+	res.Totals = map[string]checker.Total{}
 	for _, r := range all {
 		own := rundir.WorkloadResult{
 			Workload: r.Workload, Verdict: r.Verdict, Ops: r.Ops.Count, Totals: r.Totals, Classes: r.Classes,

@@ -64,7 +64,7 @@ func (s Session) testsOf(j job.Job, first Test, folder *rundir.Folder) (tests []
 		t := Test{Record: m.Record(), KeepData: first.KeepData, Remake: m.Workload, SecondOpinion: first.SecondOpinion}
 		t.System, t.Options = m.System()
 		t.Record.Paths, t.Record.Roles, t.Record.Space = first.Record.Paths, first.Record.Roles, first.Record.Space
-		t.Limits = first.Limits
+		t.Limits, t.Running = first.Limits, first.Running
 		if i == 0 {
 			t = first
 			t.Folder, t.Progress = nil, showingFolder(first.Progress, folder)

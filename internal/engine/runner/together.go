@@ -124,7 +124,7 @@ func (r *run) recordForAll(e history.Event) {
 func (r *run) storeNodes(ctx, down context.Context) {
 	var first *run
 	for _, m := range r.members() {
-		m.Record.Calls = r.Record.Calls
+		m.Record.Calls, m.Record.Failovers = r.Record.Calls, r.Record.Failovers
 		switch {
 		case m.Folder == nil:
 		case first == nil:

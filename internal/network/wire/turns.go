@@ -2,6 +2,9 @@ package wire
 
 import "fmt"
 
+// Unnamed is the name of each request in an unknown protocol.
+const Unnamed = "request"
+
 // turns parses unknown protocols and TLS: a change of direction begins a message. Their bytes are never
 // shown, since they may contain a password.
 type turns struct {
@@ -18,7 +21,7 @@ func (t *turns) next(from Side, b []byte) (Message, error) {
 	m.Kind, m.Text = Reply, fmt.Sprintf("%d bytes", len(b))
 	if t.asking {
 		t.requests++
-		m.Kind, m.Name, m.Text = Request, "request", "request of "+m.Text
+		m.Kind, m.Name, m.Text = Request, Unnamed, "request of "+m.Text
 	}
 	m.ID = t.requests
 	return m, nil
