@@ -183,7 +183,7 @@ func (s *Tests) openingTest(rng *rand.Rand, g group, k *Knowledge) spec.Test {
 // withFaults returns the job of a test with the default schedule of some faults. That has two rounds, each long
 // enough for a fail-over. If they take long, one must do. If that takes longer than `most`, its faults are brief.
 func (s *Tests) withFaults(t spec.Test, faults []string, most time.Duration) (job.Job, error) {
-	t.Nemesis = strings.Join(faults, ",")
+	t.Nemesis = strings.Join(s.atLeader(faults), ",")
 	j, err := job.Resolve(s.parts, t)
 	if err != nil && s.base.Nodes == 0 { // the workload's own defaults may limit the nodes
 		t.Nodes = 0
@@ -202,6 +202,19 @@ func (s *Tests) withFaults(t spec.Test, faults []string, most time.Duration) (jo
 		return j, err
 	}
 	return job.Resolve(s.parts, t)
+}
+
+// atLeader aims the main faults at the leader of a Compose file's services. By default they would begin with the
+// services in turn, and the fault of a follower causes no fail-over.
+func (s *Tests) atLeader(faults []string) []string {
+	if s.faults != nil || s.system.Leader == nil || s.system.Services() == nil {
+		return faults
+	}
+	aimed := make([]string, len(faults))
+	for i, name := range faults {
+		aimed[i] = name + ":leader"
+	}
+	return aimed
 }
 
 // shortened returns the job of a test with one round of its faults: a whole one, or else a brief one. The faults
