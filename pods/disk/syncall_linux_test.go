@@ -19,7 +19,7 @@ func TestAPowerCutKeepsAllThatCameBeforeSyncAll(t *testing.T) {
 		}
 		l.put("later", "unsynced", false)
 		l.j.freeze()
-		l.j.lose(false, false)
+		l.j.lose(Request{}, false)
 		if l.stored().Hash() != want {
 			t.Errorf("seed %d: a power cut has not led back to the folder at the sync", seed)
 		}

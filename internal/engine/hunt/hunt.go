@@ -95,7 +95,7 @@ func Run(ctx context.Context, lab search.Lab, base spec.Test, o Options) (_ Summ
 	}
 	if takes := h.measureFailover(ctx, lab, subject.Test, base.Nemesis); takes > 0 {
 		// The header keeps the user's test, by which --resume and merge recognize the hunt.
-		if subject, err = h.prepare(ctx, lab.Parts, base.WithFailover(takes)); err != nil {
+		if subject, err = h.prepare(ctx, lab.Parts, spec.WithFailover(base, takes)); err != nil {
 			return Summary{}, err
 		}
 	}
@@ -216,7 +216,10 @@ func (h *hunt) stages(ctx context.Context) error {
 			return err
 		}
 	}
-	return runs.Run(ctx, h.core.For)
+	if err := runs.Run(ctx, h.core.For); err != nil {
+		return err
+	}
+	return h.makeUpForUnknownRuns(ctx, runs)
 }
 
 // refresh stores the summary of a hunt in progress.

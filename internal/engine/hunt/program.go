@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
+	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
@@ -120,4 +121,22 @@ func (h *hunt) tryRequests(ctx context.Context, j job.Job) error {
 	}
 	h.program = report
 	return errors.Join(err, h.core.Journal.Append(requests.Entry{Program: report}))
+}
+
+// extraRunsMax lets the runs with a verdict outnumber two without.
+const extraRunsMax = 4
+
+// makeUpForUnknownRuns adds runs to the brief hunt of a program. It may have had only one, and a random schedule does
+// not always get a verdict.
+func (h *hunt) makeUpForUnknownRuns(ctx context.Context, runs *random.Search) error {
+	for range extraRunsMax {
+		if !h.brief || h.program == nil || h.record.Bugs() > 0 || !h.runs.MostlyUnknown() {
+			break
+		}
+		h.core.For = h.core.Elapsed() + oneRun
+		if err := runs.Run(ctx, h.core.For); err != nil {
+			return err
+		}
+	}
+	return nil
 }

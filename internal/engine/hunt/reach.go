@@ -105,7 +105,9 @@ func (s Summary) untested() (lines []string) {
 		}
 	}
 	lines = append(lines, s.droppedWorkloads()...)
-	if len(workloads) > 0 {
+	if len(workloads) == 1 {
+		gaps = append(gaps, "the workload "+workloads[0])
+	} else if len(workloads) > 1 {
 		gaps = append(gaps, "the workloads "+phrase.List(workloads))
 	}
 	if c := s.Crashes; c != nil && c.Tried < c.States {

@@ -83,5 +83,5 @@ func (j Job) longestFault() (longest time.Duration) {
 
 // WithFailover returns the job with a schedule for fail-overs of this duration.
 func (j Job) WithFailover(takes time.Duration) (Job, error) {
-	return Resolve(j.parts, j.given.WithFailover(takes))
+	return Resolve(j.parts, spec.WithFailover(j.given, takes))
 }

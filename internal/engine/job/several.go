@@ -40,7 +40,7 @@ func split(p spec.Parts, t spec.Test) (_ spec.Test, listed *several, _ error) {
 	if len(names) == 0 || unknown == nil {
 		return t, nil, nil
 	}
-	if len(t.Others()) > 0 {
+	if len(spec.Others(t)) > 0 {
 		return t, nil, fmt.Errorf("--workload %s lists the workloads; omit --opt %s", t.Workload, spec.OthersOption)
 	}
 	t = t.Clone()
@@ -90,7 +90,7 @@ func qualify(system clients.System, w workloads.Workload, given, into map[string
 // unqualified returns t with the plain names for the options of its own workload.
 func unqualified(t spec.Test) spec.Test {
 	t = t.Clone()
-	for name, value := range t.OptionsOf(t.Workload) {
+	for name, value := range spec.OptionsOf(t, t.Workload) {
 		delete(t.Options, spec.Qualified(t.Workload, name))
 		t.Options[name] = value
 	}
@@ -99,7 +99,7 @@ func unqualified(t spec.Test) spec.Test {
 
 // withOthers returns s with the workloads that t has beside its own, or an error if they cannot share a cluster.
 func (s subject) withOthers(p spec.Parts, t spec.Test) (subject, error) {
-	for _, name := range t.Others() {
+	for _, name := range spec.Others(t) {
 		w, err := p.Workload(name)
 		if err != nil {
 			return s, fmt.Errorf("--opt %s: %w", spec.OthersOption, err)
@@ -158,7 +158,7 @@ func (s subject) forSeeds() workloads.Workload {
 func (s subject) tuneOthers(t spec.Test) (_ spec.Test, drawn []string) {
 	t = t.Clone()
 	for _, w := range s.others {
-		own := spec.Test{Seed: t.Seed, Version: t.Version, Options: t.OptionsOf(w.Name)}
+		own := spec.Test{Seed: t.Seed, Version: t.Version, Options: spec.OptionsOf(t, w.Name)}
 		own, names := swarm.Subject{Workload: w}.Tunings(own, s.has)
 		for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == spec.VaryOption }) {
 			t.Options[spec.Qualified(w.Name, name)] = own.Options[name]
@@ -184,7 +184,7 @@ func (s setting) otherSettings(environments []clients.Environment) (all []settin
 		}
 		t := shared
 		t.Workload = w.Name
-		own, err := newSetting(sub, unqualified(t.WithOthers(rest)), environments)
+		own, err := newSetting(sub, unqualified(spec.WithOthers(t, rest)), environments)
 		if err != nil {
 			return nil, fmt.Errorf("the workload %s: %w", w.Name, err)
 		}

@@ -32,7 +32,7 @@ func TestEachWorkloadGetsItsOptionsAndItsShareOfTheRate(t *testing.T) {
 	for _, m := range j.Members() {
 		own := m.Test()
 		ttl[own.Workload] = own.Options["ttl"]
-		if own.Rate != 100 || len(own.Others()) != 2 {
+		if own.Rate != 100 || len(spec.Others(own)) != 2 {
 			t.Errorf("got %v", own.Args())
 		}
 		again, err := job.Resolve(parts(all.Lab()), own)
@@ -53,7 +53,7 @@ func TestEachWorkloadGetsItsOptionsAndItsShareOfTheRate(t *testing.T) {
 func testsOf(j job.Job) (all [][]string) {
 	for _, m := range j.Members() {
 		t := m.Test()
-		all = append(all, t.WithOthers(slices.Sorted(slices.Values(t.Others()))).Args())
+		all = append(all, spec.WithOthers(t, slices.Sorted(slices.Values(spec.Others(t)))).Args())
 	}
 	return all
 }
@@ -110,7 +110,7 @@ func TestARunWithSeveralWorkloadsIsCheckedReplayedAndShrunk(t *testing.T) {
 		}
 	}
 	small, err := lab.Shrink(t.Context(), run)
-	if err != nil || small.Workload != "register" || small.Test.Others() != nil || small.Verdict != checker.Invalid {
+	if err != nil || small.Workload != "register" || spec.Others(small.Test) != nil || small.Verdict != checker.Invalid {
 		t.Errorf("shrunk to %v: %v", small.Test.Args(), err)
 	}
 }

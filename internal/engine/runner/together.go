@@ -191,7 +191,7 @@ func (r *run) conclude(ctx context.Context, runErr error) (rundir.Results, error
 		results, err := r.report(ctx, runErr)
 		return results, errors.Join(stored, err)
 	case runErr != nil || r.Unchecked:
-		return rundir.Results{Workload: r.Workload.Name}, nil
+		return rundir.Results{Workload: r.Workload.Name}, nil //nolint:nilerr // the caller returns runErr
 	}
 	h, _ := r.recorded() // only a file can fail
 	return judge.Check(ctx, r.Workload.Workload, judge.Evidence{Test: r.Record, History: h})

@@ -27,7 +27,7 @@ const (
 
 // usual tells the gate when a client waits for the other one. No operation of a cache needs more than a few requests
 // of one kind, or a tenth of a second. The habits are not measured, so that a replay decides as its search has.
-var usual = gate.Habits{Duration: 100 * time.Millisecond, AnyCount: 6}
+func usual() gate.Habits { return gate.Habits{Duration: 100 * time.Millisecond, AnyCount: 6} }
 
 // errMissed says why a scenario has not tested its schedule.
 var errMissed = errors.New("the clients did not send the request at which the schedule has a decision")
@@ -84,7 +84,7 @@ func (d *dataPlay) interleave(ctx context.Context) error {
 		setup.Clients = append(setup.Clients, gate.Client{
 			Perform: func() bool { return !d.do(limited, d.clients[worker], words) },
 			Kill:    func() { killErr = errors.Join(killErr, d.requests.Kill(worker)) },
-			Usual:   usual,
+			Usual:   usual(),
 		})
 	}
 	d.outcome.Explored = g.Play(limited, setup, d.schedule)

@@ -61,7 +61,7 @@ func Search(ctx context.Context, session runner.Session, j job.Job, from runner.
 		runs: limits.Tries, share: limits.Share, limit: cmp.Or(limits.Limit, 10*time.Minute),
 		best: candidate{nodes: t.Nodes, workers: j.Record().Concurrency, keys: t.Keys, time: t.Time, seed: t.Seed, ops: j.Script()},
 	}
-	s.best.others = t.Others()
+	s.best.others = spec.Others(t)
 	s.best.plan, _ = j.Plan()
 	s.original = s.best.String()
 	s.try = s.tryOnce
@@ -352,7 +352,7 @@ func (s *shrinker) rate() string {
 
 // jobOf returns the job that runs a candidate.
 func (s *shrinker) jobOf(c candidate) (job.Job, error) {
-	t := s.test.WithOthers(c.others)
+	t := spec.WithOthers(s.test, c.others)
 	t.Nodes, t.Concurrency, t.Keys, t.Time, t.Seed = c.nodes, strconv.Itoa(c.workers), c.keys, c.time, c.seed
 	if s.simulated {
 		t.Options[spec.VaryOption] = "false" // the settings stay the same with other seeds, and without the bug

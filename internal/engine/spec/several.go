@@ -33,7 +33,7 @@ func Names(list string) (names []string) {
 func Qualified(workload, option string) string { return workload + ":" + option }
 
 // OptionsOf returns the options that apply to only one workload, without its name.
-func (t Test) OptionsOf(workload string) map[string]string {
+func OptionsOf(t Test, workload string) map[string]string {
 	own := map[string]string{}
 	for name, value := range t.Options {
 		if option, applies := strings.CutPrefix(name, Qualified(workload, "")); applies {
@@ -44,10 +44,10 @@ func (t Test) OptionsOf(workload string) map[string]string {
 }
 
 // Others returns the workloads that run beside that of the test.
-func (t Test) Others() []string { return Names(t.Options[OthersOption]) }
+func Others(t Test) []string { return Names(t.Options[OthersOption]) }
 
 // WithOthers returns t with these workloads beside its own. It drops the options of all further workloads.
-func (t Test) WithOthers(names []string) Test {
+func WithOthers(t Test, names []string) Test {
 	t = t.Clone()
 	kept := slices.Concat(Names(t.Workload), names)
 	maps.DeleteFunc(t.Options, func(name, _ string) bool {
@@ -69,7 +69,7 @@ func OneOf(t Test, workload string, rate float64) (Test, error) {
 		return t, fmt.Errorf("the run has no workload %q", workload)
 	}
 	t.Workload, t.Rate = workload, rate
-	return t.WithOthers(slices.Delete(names, i, i+1)), nil
+	return WithOthers(t, slices.Delete(names, i, i+1)), nil
 }
 
 // HasOption reports whether a list has an option with this name.

@@ -64,7 +64,7 @@ func (t Test) Clone() Test {
 }
 
 // WithFailover returns a copy of the test that says how long a fail-over takes.
-func (t Test) WithFailover(takes time.Duration) Test {
+func WithFailover(t Test, takes time.Duration) Test {
 	t = t.Clone()
 	t.Options[FailoverOption] = takes.String()
 	return t

@@ -96,6 +96,21 @@ func (k *Knowledge) dropped(workload string) (why string) {
 	return why
 }
 
+// swamped reports whether most workloads of the latest run with several had no verdict. The machine or the servers may
+// be too slow for so many.
+func (k *Knowledge) swamped() bool {
+	for _, t := range slices.Backward(k.runs) {
+		if len(t.Workloads) > 1 {
+			decided := slices.DeleteFunc(slices.Clone(t.Workloads), func(w Worked) bool { return !w.Decided })
+			return 2*len(decided) < len(t.Workloads)
+		}
+	}
+	return false
+}
+
+// MostlyUnknown reports whether the runs without a verdict keep the hunt from being valid.
+func (k *Knowledge) MostlyUnknown() bool { return len(k.runs) > 0 && 2*k.count(unknown) >= len(k.runs) }
+
 // Coverage says under which faults a workload has had a verdict.
 type Coverage struct {
 	Workload string `json:"workload"`
@@ -137,4 +152,4 @@ func (c *Coverage) add(t Trial) {
 }
 
 // lacks reports whether the workload has had no verdict under one of the faults.
-func (c Coverage) lacks() bool { return slices.Contains(slices.Collect(maps.Values(c.Faults)), 0) }
+func (c *Coverage) lacks() bool { return slices.Contains(slices.Collect(maps.Values(c.Faults)), 0) }

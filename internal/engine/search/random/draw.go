@@ -127,7 +127,8 @@ func (s *Tests) withoutFaults(rng *rand.Rand, c choice, k *Knowledge) (job.Job, 
 	}
 	c.group = c.group.preferring(func(_ use, m mode) bool { return m.most >= least })
 	rate, _ := strconv.ParseFloat(oneOf(rng, c.shape.rates...), 64) // all are numbers
-	if slow := c.shape.logged || rng.IntN(slowOneIn) == 0; slow && rate > 0 && s.base.Rate == 0 {
+	slow := c.shape.logged || rng.IntN(slowOneIn) == 0 || k.swamped()
+	if slow && rate > 0 && s.base.Rate == 0 {
 		c.group = c.group.within(rng, rate, c.shape.stored, k.turns)
 	}
 	t, g := s.testOf(rng, c.group, c.weak, k.turns)

@@ -21,9 +21,9 @@ const (
 	openingsMax = 3
 	// openingRate gives enough operations for a verdict in a few seconds, and leaves the nodes most of the machine.
 	openingRate = 400
-	// openingShare is the part of a hunt's time that its first run may take in order to let each fault cause a
+	// openingPercent is the part of a hunt's time that its first run may take in order to let each fault cause a
 	// fail-over. A shorter hunt gets shorter faults, and leaves fail-overs to later runs.
-	openingShare = 2
+	openingPercent = 65
 	// timePerFault is enough for a fault to take effect, and for a killed node to return.
 	timePerFault = 3 * time.Second
 	// quietTime is the time without faults at the start and the end of a default schedule.
@@ -75,7 +75,7 @@ func (s *Search) drawOpening(rng *rand.Rand) (_ drawn, ok bool, _ error) {
 			missing = missing[:1]
 		}
 		t := s.Tests.openingTest(rng, g, s.Known)
-		j, err := s.Tests.withFaults(t, missing, s.Core.For/openingShare)
+		j, err := s.Tests.withFaults(t, missing, s.Core.For*openingPercent/100)
 		s.openings++
 		if err == nil {
 			s.opening = true

@@ -195,7 +195,7 @@ func (s *Tests) lower(system clients.System, w workloads.Workload, mode map[stri
 func (s *Tests) test(u use, mode map[string]string) spec.Test {
 	t := s.base
 	t.Workload = u.workload.Name
-	t = t.WithOthers(nil)
+	t = spec.WithOthers(t, nil)
 	maps.Copy(t.Options, mode)
 	return t
 }

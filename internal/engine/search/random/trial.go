@@ -115,7 +115,8 @@ func observe(j job.Job, r search.Result, runs []runner.Outcome) Trial {
 	t.Operations = slices.Compact(t.Operations)
 	if r.Case.Outcome == verdict.Undecided {
 		t.Verdict = checker.Unknown
-	} else if r.Case.Outcome == verdict.Passed { // some of its workloads may have no verdict
+	}
+	if r.Case.Outcome == verdict.Passed { // some of its workloads may have no verdict
 		t.Verdict = checker.Valid
 	}
 	t.Spared = sparedIn(j, o.Results)

@@ -144,7 +144,7 @@ func (s *Tests) testOf(rng *rand.Rand, g group, weak bool, n turns) (spec.Test, 
 	}
 	t := s.base
 	t.Workload = strings.Join(g.names(), ",")
-	t = t.WithOthers(nil)
+	t = spec.WithOthers(t, nil)
 	maps.Copy(t.Options, values)
 	return t, g
 }
