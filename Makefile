@@ -270,7 +270,7 @@ hunt: build ## search for bugs for HUNT=10m; ARGS are flags of `faultline hunt`,
 	bin/faultline hunt --for $(HUNT) --runs bin/hunt $(ARGS)
 
 .PHONY: libraries tutorial examples-lint examples-run
-libraries: build ## hunt lock and cache libraries, and write bin/libraries/table.md; resumable
+libraries: build ## hunt lock and cache libraries, and write docs/scores/libraries.md; resumable
 	examples/build.sh libraries
 	$(STATIC) timeout -s INT $(PIECE) $(GO) run ./internal/tools/libraries
 

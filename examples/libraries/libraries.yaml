@@ -1,4 +1,4 @@
-# `make libraries` builds these adapters, hunts each, and writes bin/libraries/table.md.
+# `make libraries` builds these adapters, hunts each, and writes docs/scores/libraries.md.
 - {name: redis-py Lock, system: redis, client: python/.venv/bin/python python/redis_lock.py}
 - {name: sherlock 0.4.0, system: redis, mode: single, client: env PYTHONPATH=python/lib/sherlock-0.4.0 python/.venv/bin/python python/sherlock_lock.py}
 - {name: sherlock 0.4.1, system: redis, mode: single, client: env PYTHONPATH=python/lib/sherlock-0.4.1 python/.venv/bin/python python/sherlock_lock.py}

@@ -70,7 +70,11 @@ func BenchmarkOperations(b *testing.B) {
 // the observers. It is connected straight to its stores, and nothing is reset or compared.
 func bareRounds(b *testing.B, system clients.System, command []string) float64 {
 	b.Helper()
-	c, _ := dockertest.Up(b, system, 1, map[string]string{"mode": "single"}, system.Versions[0])
+	settings, version := map[string]string{}, ""
+	if len(system.Versions) > 0 { // a system of two stores has neither versions nor modes
+		settings["mode"], version = "single", system.Versions[0]
+	}
+	c, _ := dockertest.Up(b, system, 1, settings, version)
 	hello, stores := map[string]any{"timeout": 10}, map[string]any{}
 	for _, s := range system.Stores {
 		address := c.Nodes()[0].Ports[s.Port]

@@ -1,4 +1,4 @@
-// Libraries hunts each adapter in examples/libraries with bin/faultline, and writes bin/libraries/table.md.
+// Libraries hunts each adapter in examples/libraries with bin/faultline, and writes docs/scores/libraries.md.
 // It runs in the repository's root. It keeps each summary in bin/libraries, and repeats no hunt that has one.
 package main
 
@@ -19,7 +19,7 @@ import (
 const (
 	adapters = "examples/libraries"
 	results  = "bin/libraries"
-	pageFile = "bin/libraries/table.md"
+	pageFile = "docs/scores/libraries.md"
 )
 
 // A library is an entry of libraries.yaml, with the outcome of its hunt.
