@@ -27,20 +27,26 @@ func (r *Recording) LoseUnsynced() Cut {
 // otherTears is the share of torn cuts that tear more than the last writes.
 const otherTears = 1.0 / 3
 
-// Torn returns a cut that keeps a part of what is unsynced. Usually it is TearLastWrites, and otherwise
+// Torn is TornOn with tears between any two sectors.
+func (r *Recording) Torn(rng *rand.Rand) Cut { return r.TornOn(rng, POSIX) }
+
+// TearLastWrites is TearLastWritesOn with tears between any two sectors.
+func (r *Recording) TearLastWrites(rng *rand.Rand) Cut { return r.TearLastWritesOn(rng, POSIX) }
+
+// TornOn returns a cut that keeps a part of what is unsynced. Usually it is TearLastWritesOn, and otherwise
 // one of the states of ext4 and XFS at the last crash point.
-func (r *Recording) Torn(rng *rand.Rand, worst Need) Cut {
+func (r *Recording) TornOn(rng *rand.Rand, worst Need) Cut {
 	if rng.Float64() < otherTears {
 		if plans := r.partialPlans(); len(plans) > 0 {
 			return r.index().cut(plans[rng.IntN(len(plans))])
 		}
 	}
-	return r.TearLastWrites(rng, worst)
+	return r.TearLastWritesOn(rng, worst)
 }
 
-// TearLastWrites returns a cut that tears each file's last unsynced write, or loses it if it cannot tear.
+// TearLastWritesOn returns a cut that tears each file's last unsynced write, or loses it if it cannot tear.
 // An overwrite tears between two sectors. Other writes tear between two pages, unless worst is POSIX.
-func (r *Recording) TearLastWrites(rng *rand.Rand, worst Need) Cut {
+func (r *Recording) TearLastWritesOn(rng *rand.Rand, worst Need) Cut {
 	x, at := r.index(), len(r.Ops)
 	c := x.cut(plan{rules: XFS, journal: at, data: at})
 	for _, id := range slices.Sorted(maps.Keys(x.files)) {

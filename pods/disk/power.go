@@ -48,9 +48,9 @@ func (j *journal) chooseCut(recent *crashfs.Recording, q Request) crashfs.Cut {
 	case !q.Torn:
 		return recent.LoseUnsynced()
 	case j.traps.holdsWrite(): // the schedule aims at this write
-		return recent.TearLastWrites(j.rng, worst)
+		return recent.TearLastWritesOn(j.rng, worst)
 	default:
-		return recent.Torn(j.rng, worst)
+		return recent.TornOn(j.rng, worst)
 	}
 }
 

@@ -18,12 +18,12 @@ type Tried struct {
 	Number  int    `json:"number"`
 	Outcome string `json:"outcome"`
 	Why     string `json:"why,omitempty"` // the anomalies, or the reason for unknown
-	// Workload has names that are separated by commas. Undecided lists those without a verdict, if others have one.
-	Workload  string   `json:"workload"`
-	Undecided []string `json:"undecided,omitempty"`
-	Nodes     int      `json:"nodes"`
-	Faults    string   `json:"faults"`
-	Folder    string   `json:"folder,omitempty"`
+	// Both have names that are separated by commas. Undecided has those without a verdict, if others have one.
+	Workload  string `json:"workload"`
+	Undecided string `json:"undecided,omitempty"`
+	Nodes     int    `json:"nodes"`
+	Faults    string `json:"faults"`
+	Folder    string `json:"folder,omitempty"`
 }
 
 // Workloads names the run's workloads, or counts them if they are many.
@@ -34,8 +34,8 @@ func (r Tried) Workloads() string {
 	if len(names) > namedMax {
 		text = phrase.Plural(len(names), "workload")
 	}
-	if len(r.Undecided) > 0 {
-		text += fmt.Sprintf(" (%d unknown)", len(r.Undecided))
+	if r.Undecided != "" {
+		text += fmt.Sprintf(" (%d unknown)", len(spec.Names(r.Undecided)))
 	}
 	return text
 }
@@ -86,11 +86,13 @@ func (k *Knowledge) Worked() (sum time.Duration) {
 func (t Trial) tried(dir string) Tried {
 	r := Tried{Number: t.Number, Outcome: t.outcome(), Why: cmp.Or(strings.Join(t.Anomalies, ", "), t.Why), Workload: t.Test.Workload, Nodes: t.Test.Nodes}
 	r.Folder = t.run(dir)
+	var undecided []string
 	for _, w := range t.Workloads {
 		if !w.Decided && t.outcome() != unknown {
-			r.Undecided = append(r.Undecided, w.Workload)
+			undecided = append(undecided, w.Workload)
 		}
 	}
+	r.Undecided = strings.Join(undecided, ",")
 	if t.outcome() == documented && t.Excuses != nil {
 		r.Why = strings.TrimSuffix(t.Excuses[0].Anomaly+": "+t.Excuses[0].Evidence, ": ")
 	}
