@@ -101,7 +101,7 @@ func TestIntegrationCrashStatesOfACorrectStore(t *testing.T) {
 	limits := faultline.Hunting{Resume: true}
 	var found faultline.Hunt
 	for recordings := 0; found.Crashes == nil || found.Crashes.Tried < 150 || recordings < 2; recordings++ {
-		limits.For = found.Searched + 15*time.Second
+		limits.For = found.Searched + 45*time.Second // on a busy machine, the recording alone takes 15 s
 		if found = huntCrashes(t, test, limits, runs); len(found.Crashes.Recordings) <= recordings {
 			t.Fatalf("--resume has forgotten recordings: %s", found.Headline())
 		}

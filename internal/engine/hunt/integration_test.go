@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
@@ -49,7 +50,16 @@ func TestIntegrationHuntFindsTheCrashPoint(t *testing.T) {
 	t.Parallel()
 	lab, test := logstore(t)
 	test.Time = 0 // the hunt chooses
-	found, err := lab.Hunt(t.Context(), test, faultline.Hunting{For: 10 * time.Minute, Findings: 1, Replays: 2, Shrink: -1})
+	limits := faultline.Hunting{For: 40 * time.Second, Findings: 1, Replays: 2, Shrink: -1}
+	found, err := lab.Hunt(t.Context(), test, limits)
+	if err == nil && len(found.Findings) == 0 {
+		if len(found.Runs) == 0 || found.Crashes == nil && found.NoCrashes == "" {
+			t.Fatalf("it must have runs, and crash states or a reason against them: %s", found.Headline())
+		}
+		// A busy machine needs more time, and a long hunt would spend most of that on runs first.
+		limits.For, limits.Stage, limits.Resume = 10*time.Minute, hunt.StageCrashes, true
+		found, err = lab.Hunt(t.Context(), test, limits)
+	}
 	if err != nil || len(found.Findings) == 0 {
 		t.Fatalf("%s: %v", found.Headline(), err)
 	}
