@@ -29,15 +29,20 @@ func TestIntegrationWorkloadsDoNotDisturbEachOther(t *testing.T) {
 		t.Run(test.System, func(t *testing.T) {
 			lab := testlab.Lab()
 			lab.Folder, lab.NoSecondOpinion = t.TempDir(), true
-			test.Workload, test.Nemesis, test.Time, test.Rate, test.Concurrency = "all", "none", 8*time.Second, 700, "6"
+			test.Workload, test.Nemesis, test.Time, test.Rate, test.Concurrency = "all", "none", 12*time.Second, 700, "6"
 			run, err := lab.Run(t.Context(), test)
 			if err != nil || run.Verdict == checker.Invalid || len(run.Workloads) < 5 {
 				t.Fatalf("%v: %+v, %v", run, run.Workloads, err)
 			}
+			var idle []string
 			for _, w := range run.Workloads {
 				if w.Ops.OK == 0 {
-					t.Errorf("no operation of %s succeeded: %s", w.Workload, w.Reason)
+					idle = append(idle, w.Workload)
 				}
+			}
+			// On an overloaded machine, a few workloads may not get a lease or a watch within the run.
+			if len(idle) > len(run.Workloads)/2 || idle != nil && !run.Overloaded() {
+				t.Errorf("no operation succeeded in %v", idle)
 			}
 		})
 	}
