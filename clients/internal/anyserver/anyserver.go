@@ -31,7 +31,7 @@ type binding struct {
 }
 
 // Bind returns s with the protocol's client, which connects to the first port of s. s.Init and
-// s.Ready, if set, are called before those of the client. login is asked for each session.
+// s.Ready, if set, are called before those of the client. login is called for each session.
 func Bind(s clients.System, p clients.Protocol, login func() clients.Access) (clients.System, error) {
 	b := &binding{protocol: p, client: p.Client(), system: s.Name, port: s.Ports[0].Name, login: login}
 	for _, o := range b.client.Options {

@@ -22,7 +22,7 @@ const entriesMax = 5000
 
 // A Gate serves the clients of one set of stores, for one run after the other.
 type Gate struct {
-	// OnDecision, if set, is told of each switch and each step. origin is the Note that the passage of the request had
+	// OnDecision, if set, is called at each switch and each step. origin is the Note that the passage of the request had
 	// when the gate got it. The gate's lock is held, and the request still waits.
 	OnDecision func(origin any, action explore.Action)
 

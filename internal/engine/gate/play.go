@@ -95,7 +95,7 @@ type client struct {
 	Client
 
 	begun, ended bool
-	// canAsk is set if PostgreSQL can be asked whether the client is blocked.
+	// canAsk is set if a query to PostgreSQL can show whether the client is blocked.
 	canAsk bool
 	// reported is set once Stores.Rested has heard of its end.
 	reported   bool
