@@ -167,7 +167,7 @@ func sizeWarnings(name, size string) []string {
 }
 
 // systemWarnings returns the likely mistakes in a system file. Its errors are reported when the test
-// is resolved. disks says whether the test may have disk faults.
+// is resolved. disks is true if the test may have disk faults.
 func systemWarnings(name string, disks bool) []string {
 	if !systemfile.Is(name) {
 		return nil

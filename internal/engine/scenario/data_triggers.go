@@ -8,7 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/nemesis"
 )
 
-// This file gives the triggers "rival" and "returned" their meaning for a cache, a counter or a register. Schedules use
+// This file implements the triggers "rival" and "returned" for a cache, a counter or a register. Schedules use
 // triggers for the faults that take real time, and for those of servers and of traffic in the background.
 
 // followTriggers lets B act while a fault has stopped A, or else after A.
