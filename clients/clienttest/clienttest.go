@@ -88,6 +88,7 @@ func Run(t *testing.T, k Kit) {
 	if _, ok := k.System.Methods().(log); ok {
 		t.Run("log", func(t *testing.T) { Log(t, open) })
 	}
+	t.Run("running nodes", w.running)
 	// The tests with faults come last, since a system may still elect leaders after them.
 	t.Run("deadline", w.testDeadline)
 	t.Run("lost session", w.lostSession)

@@ -31,6 +31,9 @@ func TestIntegrationGalera(t *testing.T) {
 	if _, err := open(1).Write(t.Context(), "k", int64(1)); err != nil {
 		t.Fatal(err)
 	}
+	if settings, err := mariadb.Galera().ServerSettings(t.Context(), at(0)); err != nil || settings["fsync"] != "always" {
+		t.Errorf("the server's settings are %v: %v", settings, err)
+	}
 	read := func() {
 		for i, n := range c.Nodes() {
 			if r, err := open(i).Read(t.Context(), "k"); err != nil || r.Node != n.Name || r.Value != int64(1) {

@@ -3,6 +3,7 @@ package mariadb_test
 import (
 	"database/sql"
 	"errors"
+	"fmt"
 	"maps"
 	"testing"
 	"time"
@@ -57,6 +58,27 @@ func TestIntegrationOperations(t *testing.T) {
 	t.Run("register", func(t *testing.T) { clienttest.Register(t, s.open()) })
 	t.Run("lock", s.lock)
 	t.Run("isolation", s.isolation)
+	t.Run("read-only", s.readOnly)
+}
+
+// readOnly expects that the client for any MySQL server takes a read-only server for a replica.
+func (s server) readOnly(t *testing.T) {
+	node := s.c.Nodes()[0]
+	db, err := sql.Open("mysql", "root@tcp("+node.Ports["sql"]+")/test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = db.Close() }()
+	leads := mariadb.System().Protocol.Client().Leads
+	for _, readOnly := range []bool{true, false} {
+		if _, err := db.Exec(fmt.Sprint("SET GLOBAL read_only = ", readOnly)); err != nil {
+			t.Fatal(err)
+		}
+		own, err := leads(t.Context(), clients.Target{Node: node, Cluster: s.c, Timeout: time.Minute})
+		if isReplica := len(own.Groups) == 0; err != nil || isReplica != readOnly {
+			t.Errorf("with read_only=%v, the server leads %v: %v", readOnly, own.Groups, err)
+		}
+	}
 }
 
 // orphan expects that new sessions roll back a prepared transaction whose session has ended.

@@ -215,6 +215,12 @@ func TestIntegrationStandby(t *testing.T) {
 	if who, err := postgres.System().Leader(t.Context(), c, cluster.Real(), opts); err != nil || who != "n1" {
 		t.Errorf("the leader is %q, %v", who, err)
 	}
+	for i, n := range c.Nodes() {
+		own, err := postgres.System().Leads(t.Context(), clients.Target{Node: n, Cluster: c, Options: opts, Timeout: time.Minute})
+		if leads := len(own.Groups) > 0; err != nil || leads != (i == 0) {
+			t.Errorf("%s leads %v: %v", n.Name, own.Groups, err)
+		}
+	}
 	if _, err := s.open(1).Write(t.Context(), "k", int64(1)); err != nil {
 		t.Fatal(err)
 	}
@@ -253,6 +259,10 @@ func TestIntegrationPatroni(t *testing.T) {
 	r, err := s.open(i).Write(t.Context(), "k", int64(1))
 	if err != nil || r.Node != first {
 		t.Fatalf("a write, although %s is the primary: %+v, %v", first, r, err)
+	}
+	standby := clients.Target{Node: c.Nodes()[i], Cluster: c, Options: opts, Timeout: time.Minute}
+	if read, err := postgres.System().ServerSettings(t.Context(), standby); err != nil || read["synchronous"] != "true" {
+		t.Errorf("the server's settings are %v: %v", read, err)
 	}
 	if err := c.Kill(t.Context(), first); err != nil {
 		t.Fatal(err)

@@ -1,0 +1,65 @@
+package clienttest
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
+)
+
+// running tests the questions that faultline asks servers which it has not configured itself.
+func (w *fixture) running(t *testing.T) {
+	first := w.target(0)
+	first.Timeout = time.Minute
+	if w.System.ServerSettings != nil {
+		w.serverSettings(t, first)
+	}
+	hasLeader := w.System.Leader != nil && (w.System.Leaderless == nil || !w.System.Leaderless(w.opts))
+	if w.System.Leads == nil || !hasLeader {
+		return
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	// A busy machine can cause an election between two questions.
+	if _, err := retry(func() (string, error) { return w.agreedLeader(ctx) }); err != nil {
+		t.Error(err)
+	}
+}
+
+// serverSettings expects that a node reports the values with which it was started.
+func (w *fixture) serverSettings(t *testing.T, node clients.Target) {
+	t.Helper()
+	read, err := w.System.ServerSettings(t.Context(), node)
+	if err != nil || len(read) == 0 {
+		t.Fatalf("the server's settings are %v: %v", read, err)
+	}
+	for name, value := range read {
+		if given := w.opts[name]; given != "" && value != given {
+			t.Errorf("the server reports %s=%s, but was started with %s", name, value, given)
+		}
+	}
+}
+
+// agreedLeader returns the system's leader, or an error if the nodes' own answers contradict it.
+func (w *fixture) agreedLeader(ctx context.Context) (string, error) {
+	leader, err := w.System.Leader(ctx, w.cluster, cluster.Real(), w.opts)
+	if err != nil {
+		return "", err
+	}
+	for i, node := range w.cluster.Nodes() {
+		own, err := w.System.Leads(ctx, w.target(i))
+		switch {
+		case err != nil:
+			return "", err
+		case node.Name == leader && len(own.Groups) == 0:
+			return "", fmt.Errorf("the leader %s says that it leads nothing", leader)
+		case node.Name != leader && slices.Contains(own.Groups, clients.WholeStore):
+			return "", fmt.Errorf("%s says that it leads, but the leader is %s", node.Name, leader)
+		}
+	}
+	return leader, nil
+}
