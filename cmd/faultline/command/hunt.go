@@ -39,7 +39,7 @@ func newHuntCmd(env *Env) *cobra.Command {
 		Use:   "hunt",
 		Short: "Search a system or your own lock or cache for bugs, with tests that faultline chooses",
 		Long: `Hunt performs random tests under which the system promises to be correct. It begins with a
-partition, a kill and a pause. Then each run chooses a workload, settings and faults; flags
+partition, a kill and a pause. Each run has many workloads, and random settings and faults; flags
 fix some of these choices. In Docker, it also starts the servers on the data folders that a
 kill or a power cut could leave.
 

@@ -61,8 +61,13 @@ const (
 	StageRequests = "requests"
 )
 
-// crashShare is the greatest part of a hunt's time for crash states. Live runs look for more kinds of bugs.
-const crashShare = 4
+const (
+	// crashShare is the greatest part of a hunt's time for crash states. Live runs look for more kinds of bugs.
+	crashShare = 3
+	// runsBeforeCrashes is enough for the broadest run and for a second one with the workloads that got no verdict.
+	// Crash states follow at once, because they show most of their bugs within a minute or two.
+	runsBeforeCrashes = 2 * time.Minute
+)
 
 // hunt is the state of Run.
 type hunt struct {
@@ -209,7 +214,7 @@ func (h *hunt) stages(ctx context.Context) error {
 	}
 	if h.noCrashes = h.skipsCrashes(); h.noCrashes == "" {
 		crashesLeft := max(0, h.core.For/crashShare-h.crashes.Spent())
-		if err := runs.Run(ctx, h.core.For-crashesLeft); err != nil {
+		if err := runs.Run(ctx, min(runsBeforeCrashes, h.core.For-crashesLeft)); err != nil {
 			return err
 		}
 		if err := h.searchCrashesInHalves(ctx, crashesLeft); err != nil {
