@@ -156,7 +156,8 @@ type Client struct {
 	tracker  *tracker
 	links    *links
 	follower *follower
-	router   *router // nil unless the servers can redirect: in a cluster, and for a system file
+	replica  *ownReplica // nil unless the session's node is a replica at which it does not read
+	router   *router     // nil unless the servers can redirect: in a cluster, and for a system file
 }
 
 // Open connects to the servers that the clients of t.Node use.
@@ -181,11 +182,15 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 		return nil, err
 	}
 	c.read = c.write
-	if t.Options.String("reads") == replicaReads && primary.Name != t.Node.Name {
+	switch {
+	case primary.Name == t.Node.Name:
+	case t.Options.String("reads") == replicaReads:
 		if c.read, err = dial(ctx, t, t.Node, redisPort); err != nil {
 			c.write.close()
 			return nil, err
 		}
+	default:
+		c.replica = &ownReplica{target: t}
 	}
 	c.follower = followSentinel(ctx, t, primary.Name)
 	return c, nil
@@ -251,6 +256,7 @@ func (c *Client) Close() error {
 		c.tracker.close()
 		c.links.close()
 		c.router.close()
+		c.replica.close()
 		if c.masters != nil {
 			c.masters.close()
 			return
@@ -287,7 +293,7 @@ func (c *Client) perform(ctx context.Context, own *conn, key string, f command) 
 
 // Read implements register.Store.
 func (c *Client) Read(ctx context.Context, key string) (history.Reply, error) {
-	return c.get(ctx, c.read, key)
+	return c.get(ctx, c.reader(ctx), key)
 }
 
 // get reads a key over the given connection.

@@ -44,6 +44,42 @@ func TestIntegrationReplyNamesTheServer(t *testing.T) {
 	if r, err := s.Write(t.Context(), "k", int64(1)); err != nil || r.Node != "n1" {
 		t.Errorf("got the node %q, %v; want the primary n1", r.Node, err)
 	}
+	if r, err := s.Read(t.Context(), "k"); err != nil || r.Node != "n1" {
+		t.Errorf("got the node %q, %v; want the primary n1", r.Node, err)
+	}
+}
+
+// The session's own replica answers a final read, but only if it has the latest write.
+func TestIntegrationFinalReadsAtReplicas(t *testing.T) {
+	c, opts := dockertest.Up(t, redis.System(), 2, map[string]string{"mode": "replicated"}, "")
+	s, err := redis.Open(t.Context(), clients.Target{Node: c.Nodes()[1], Cluster: c, Options: opts})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = s.Close() }()
+	written := int64(0)
+	answering := func() (node string) {
+		written++
+		if _, err := s.Write(t.Context(), "k", written); err != nil {
+			t.Fatal(err)
+		}
+		r, err := s.Read(clients.WithFinal(t.Context()), "k")
+		if err != nil || r.Value != written {
+			t.Fatalf("after the write of %d, the final read returned %+v, %v", written, r, err)
+		}
+		return r.Node
+	}
+	for answering() != "n2" { // a busy replica may be too slow at times
+		if written == 50 {
+			t.Fatal("the replica never answers")
+		}
+	}
+	if err := c.Cut(t.Context(), "partition", []cluster.Link{{From: "n1", To: "n2"}}); err != nil {
+		t.Fatal(err)
+	}
+	if node := answering(); node != "n1" {
+		t.Errorf("%s has answered, although it is cut off", node)
+	}
 }
 
 // Every mode starts, and registers work in it.
