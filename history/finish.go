@@ -264,7 +264,7 @@ func (l *loader) finishResults() {
 	if slices.ContainsFunc(h.in, func(v Value) bool { return v == word || v.IsPair() && h.pairs[v>>2][1] == word }) {
 		return
 	}
-	l.note("the result %s is an outcome, so a read without a value found nothing, as in %s",
+	l.note("the result %s is taken as a status; a read that has no value counts as \"not found\", as in %s",
 		syntax.Spell(h.Go(word)), l.where(h.Index(int(first))))
 	for _, i := range f.BareReads {
 		h.out[i] = Nil

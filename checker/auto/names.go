@@ -223,9 +223,9 @@ func (j *job) sortOps(h *history.History, all []usage) (names map[string]string,
 				"if it is only a name, pass --op or --ignore-op",
 				when.Event(h, h.Index(u.first)), u.f)
 		case j.guessed:
-			return nil, nil, fmt.Errorf("%s: no model supports all of these operations: %s; if %s changes no data, pass --ignore-op %[3]s; "+
-				"if it is another name of an operation, --op %[3]s=NAME; "+
-				"`faultline list models` shows the supported models", when.Event(h, h.Index(u.first)), strings.Join(h.Fs(), ", "), u.f)
+			return nil, nil, fmt.Errorf("%s: no model supports all of these operations: %s; "+
+				"say what %s does, as in --op %[3]s=write or --op %[3]s=read; `faultline list models` shows all operations; "+
+				"if it changes no data, pass --ignore-op %[3]s", when.Event(h, h.Index(u.first)), strings.Join(h.Fs(), ", "), u.f)
 		default:
 			j.doubts = append(j.doubts, fmt.Sprintf("the %s model has no operation %q (%s); if it changes no data, pass --ignore-op %[2]s; "+
 				"if it is another name of an operation, --op %[2]s=NAME",

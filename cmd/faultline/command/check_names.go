@@ -39,7 +39,7 @@ func (m meanings) Set(text string) error {
 		(*m.of)[name], pair = meaning, ""
 	}
 	if pair != "" {
-		return errors.New("expected NAME=MEANING; `faultline help check` has examples")
+		return errors.New("expected NAME=MEANING; if the name has a space, put both in quotes")
 	}
 	return nil
 }
@@ -65,8 +65,8 @@ func (m meanings) GetSlice() (pairs []string) {
 
 // addNames adds the flags that say what the names and words in a history mean.
 func (f *checkFlags) addNames(c *cobra.Command) {
-	c.Flags().Var(meanings{&f.names.Fields}, "field", "what a field means: process, type, f, key, value, input, "+
-		"output, expected, new, time, call, return, id, status, error, ok, found, applied, failed, unknown, version, "+
+	c.Flags().Var(meanings{&f.names.Fields}, "field", "what a field means: client, type, op, key, value, input, "+
+		"output, expected, new, time, start, end, id, status, error, ok, found, applied, failed, unknown, version, "+
 		"if-version, token, owner or ignore")
 	c.Flags().Var(meanings{&f.names.Operations}, "op", "the operation for which a name or code stands, as in 0=get,1=put")
 	c.Flags().Var(meanings{&f.names.Outcomes}, "outcome", "what a type, status or error means: "+

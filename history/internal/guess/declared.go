@@ -74,7 +74,7 @@ func (n Names) Validate() error {
 	for r := RoleIndex; r < roles; r++ {
 		known = append(known, r.String())
 	}
-	known = append(append(known, "return", "op"), Signals()...)
+	known = append(append(known, "return", "op", "client", "start"), Signals()...)
 	for name, meaning := range n.Fields {
 		if strings.LastIndex(name, ":") > 0 && !slices.Contains(Signals(), meaning) {
 			return fmt.Errorf("--field %s=%s: only these meanings can be limited to one operation: %s",

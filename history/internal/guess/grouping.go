@@ -187,5 +187,5 @@ func (f *Fields) UnreadableTime(t *syntax.Tape, r Role) error {
 			"write the times without them, and with a point before a fraction", f.Describe(at), name)
 	}
 	return fmt.Errorf("the time %s is neither a number nor a date like 2006-01-02T15:04:05.999Z, "+
-		"or does not fit the other times in %q", f.Describe(at), name)
+		"or does not fit the other times in %q; in a spreadsheet, format the column as yyyy-mm-dd hh:mm:ss.000", f.Describe(at), name)
 }

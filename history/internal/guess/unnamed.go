@@ -27,6 +27,11 @@ func (f *Fields) MissingOperation(t *syntax.Tape) error {
 	if f.Structs && len(f.Extra) == 0 {
 		return fmt.Errorf("%w; if Go wrote the file, export the fields of the input's struct", f.Missing("f"))
 	}
+	if len(f.Extra) > 0 {
+		return fmt.Errorf("no field names the operation, such as read or write; the unknown fields are %s; "+
+			"say what they mean, as in --field 'NAME=op'; other meanings are client, key, value, start, end and status",
+			Enumerate(names(f.Extra)))
+	}
 	return fmt.Errorf("%w; expected the operation in a field of its own, as in %s", f.Missing("f"), f.Example())
 }
 
