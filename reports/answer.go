@@ -3,10 +3,12 @@ package reports
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/internal/facts/advice"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/internal/verdict"
@@ -25,7 +27,7 @@ func heldWords(r rundir.Results) string {
 	linear := slices.ContainsFunc(r.Checks, func(c rundir.Check) bool { return c.Checker == "linear" })
 	switch claim := verdict.ModelClaim([]rundir.Results{r}, consistency.Linearizable, checker.PerConnection); {
 	case linear && claim.Why != "":
-		return "No operation violated linearizability, but " + checker.Short(claim.Why) + "."
+		return "The run could have missed a violation of linearizability, because " + checker.Short(claim.Why) + "."
 	case claim.Verdict == checker.Valid, linear && !claim.Checked():
 		return "Linearizability held."
 	}
@@ -44,9 +46,12 @@ func promiseWords(r rundir.Results) string {
 	return promiseSentence(r)
 }
 
-// nextStep says what to do about the first anomaly, which is of the worst class. It returns "" if there is none.
-// Commands stand between backticks.
+// nextStep says how to get a verdict, or what to do about the first anomaly, which is of the worst class. It returns
+// "" if there is nothing to do. Commands stand between backticks.
 func nextStep(r rundir.Results) string {
+	if r.Verdict == checker.Unknown && r.Error == "" && r.Reason == "" {
+		return towardsVerdict(r)
+	}
 	if r.Verdict != checker.Invalid || len(r.Anomalies) == 0 {
 		return ""
 	}
@@ -73,6 +78,15 @@ func nextStep(r rundir.Results) string {
 		return join("`faultline hunt --client` looks for the request at which your program fails.", causes)
 	}
 	return join("Fix the bug or report it; `faultline shrink` makes the run smaller.", causes)
+}
+
+// towardsVerdict returns the next step if the rate has kept a run from testing enough, or "".
+func towardsVerdict(r rundir.Results) string {
+	needsRate := func(missing string) bool { return strings.Contains(missing, advice.HigherRate) }
+	if !slices.ContainsFunc(r.Power.Missing, needsRate) {
+		return ""
+	}
+	return "Repeat the run with more operations, for example with ten times the `--rate`."
 }
 
 func afterDocumented(r rundir.Results, a rundir.Anomaly) string {

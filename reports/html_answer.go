@@ -37,7 +37,7 @@ func (p *page) answer() {
 	add("Planted bug", bugWords(r), false)
 	add("Promise", promiseWords(r), verdict.PromiseClaim([]rundir.Results{r}).Verdict == checker.Valid)
 	if r.Overloaded() && r.Error == "" {
-		add("Machine", overloadWords(r.Load), false)
+		add("Machine", overloadWords(r), false)
 	}
 	if r.Porcupine != nil && len(r.Porcupine.Disagreed) > 0 {
 		add("Warning", r.Porcupine.String(), false)

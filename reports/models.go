@@ -63,7 +63,7 @@ func headLines(r rundir.Results) (lines []string) {
 		return nil
 	}
 	if r.Overloaded() {
-		lines = append(lines, overloadWords(r.Load))
+		lines = append(lines, overloadWords(r))
 	}
 	promise := promiseWords(r)
 	if promise != "" {
@@ -75,10 +75,14 @@ func headLines(r rundir.Results) (lines []string) {
 	return lines
 }
 
-func overloadWords(l *rundir.Load) string {
-	return fmt.Sprintf("The machine was overloaded: tasks waited for a processor %d %% of the time. "+
-		"Anomalies are real, but latencies are distorted, and comparisons use nothing else from this run.",
-		max(l.WaitingPercent, l.StalledPercent))
+// overloadWords says what an overloaded machine means for the verdict of a run.
+func overloadWords(r rundir.Results) string {
+	meaning := "A slow run can miss anomalies, so repeat it with fewer other programs, or with a lower --rate."
+	if r.Verdict == checker.Invalid {
+		meaning = "The anomalies are still real, but the latencies are too high."
+	}
+	waiting := max(r.Load.WaitingPercent, r.Load.StalledPercent)
+	return fmt.Sprintf("The machine was overloaded: tasks waited for a processor %d %% of the time. %s", waiting, meaning)
 }
 
 // promiseSentence is like Consistency.PromiseSentence, but says that the promise held only if it was tested.
@@ -89,7 +93,7 @@ func promiseSentence(r rundir.Results) string {
 	if text == "" || claim.Why == "" || r.Consistency.Held.Verdict != checker.Valid {
 		return text
 	}
-	return fmt.Sprintf("With these settings, %s promises %v. The run did not violate that, but has not tested it, "+
+	return fmt.Sprintf("With these settings, %s promises %v. This run could have missed a violation of that, "+
 		"because %s.", system, r.Consistency.Promised, claim.Why)
 }
 

@@ -93,7 +93,7 @@ func TestReportSaysWhatWasNotTested(t *testing.T) {
 	}{
 		{followers, "not tested, because n1 and n3 did not answer all final reads", 2}, // the check, and the fact
 		{busy, "tasks waited for a processor 97 % of the time", 1},
-		{busy, "has not tested it, because the machine was overloaded", 1},
+		{busy, "could have missed a violation of that, because the machine was overloaded", 1},
 	} {
 		var text, markdown, page strings.Builder
 		source := Source{Results: c.results}

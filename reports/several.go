@@ -91,7 +91,7 @@ func (t *texter) several(r rundir.Results) {
 	t.printf("\n")
 	t.paragraph("", "", faultCounts(r))
 	if r.Overloaded() {
-		t.paragraph("", "", overloadWords(r.Load))
+		t.paragraph("", "", overloadWords(r))
 	}
 	t.headline(r, "")
 	t.reportPath()

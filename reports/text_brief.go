@@ -49,7 +49,7 @@ func (t *texter) brief(r rundir.Results, h *history.History) {
 		passages = t.aboutUnknown(r, h)
 	}
 	if r.Overloaded() && r.Error == "" {
-		passages = append(passages, t.passage(important, overloadWords(r.Load)))
+		passages = append(passages, t.passage(important, overloadWords(r)))
 	}
 	if r.Porcupine != nil && len(r.Porcupine.Disagreed) > 0 {
 		passages = append(passages, t.passage(essential, r.Porcupine.String()))
@@ -130,7 +130,7 @@ func (t *texter) aboutUnknown(r rundir.Results, h *history.History) []passage {
 	}
 	for _, m := range missing(r) {
 		if !strings.Contains(r.Why(), m) { // the verdict's sentence has the first reasons
-			all = append(all, t.passage(optional, "Missing: "+m))
+			all = append(all, t.passage(optional, "Not enough for a verdict: "+m))
 		}
 	}
 	all = append(all, t.remarks(useful, r)...)

@@ -29,6 +29,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/internal/base/fileformat"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
 
 // The formats that this package writes. It also reads all earlier ones. A format rises when a field
@@ -337,7 +338,7 @@ func (r *Results) Why() string {
 	case r.Ops.Total > 0 && r.Ops.OK == 0:
 		return "no operation succeeded"
 	case len(missing) > maxMissing:
-		return strings.Join(missing[:maxMissing], "; ") + fmt.Sprintf("; and %d more", len(missing)-maxMissing)
+		return strings.Join(missing[:maxMissing], "; ") + "; and " + phrase.Plural(len(missing)-maxMissing, "more reason")
 	case len(missing) > 0:
 		return strings.Join(missing, "; ")
 	}

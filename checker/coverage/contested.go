@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/facts/advice"
 )
 
 // contention requires that some client asked for a lock while another client held it. Otherwise,
@@ -67,8 +69,8 @@ func (m *measure) overlap() {
 	}
 	remedy := "use more clients (--concurrency)"
 	if m.o.RateLimited {
-		remedy += " or a higher --rate"
+		remedy = advice.HigherRate + " or more clients (--concurrency)"
 	}
 	m.rule(n >= m.o.MinOverlap, fmt.Sprintf("at least %d operations overlap with an operation of another client", m.o.MinOverlap), strconv.Itoa(n), fmt.Sprintf(
-		"%d operations overlapped with an operation of another client, %d are required: %s, or set --opt min-overlap=%d", n, m.o.MinOverlap, remedy, n))
+		"%s overlapped with an operation of another client, %d are required: %s", phrase.Plural(n, "operation"), m.o.MinOverlap, remedy))
 }

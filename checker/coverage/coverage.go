@@ -168,7 +168,8 @@ func New(o Options) checker.Checker {
 			r.Verdict, r.Reason = checker.Unknown, strings.Join(m.d.Missing, "; ")
 		} else if m.d.Uncompared != nil {
 			nodes := strings.Join(m.d.Uncompared, ", ")
-			r.Notes = []string{"convergence was not tested: other nodes answered final reads in place of " + nodes}
+			r.Notes = []string{"convergence was not tested: the run has not seen the final data of " + nodes +
+				", since other nodes answered the reads"}
 		}
 		if ctx.Err() != nil {
 			return checker.Result{Reason: checker.TimeLimit}
@@ -192,6 +193,14 @@ func (m *measure) longer(alternatives ...string) string {
 		return ""
 	}
 	return advice.Longer(m.h, alternatives...)
+}
+
+// more returns the remedy for a run in which too few operations were invoked.
+func (m *measure) more() string {
+	if m.o.RateLimited {
+		return advice.HigherRate + " or a longer --time"
+	}
+	return "use a longer --time"
 }
 
 // since reports whether the rules of a version apply.
@@ -323,7 +332,7 @@ func (m *measure) successes(kind string) {
 	got := fmt.Sprintf("%d of %d", ok, tried)
 	stalled := advice.Stalled(m.h, kind, func(i int) bool { return m.uses.Kind(i) == kind })
 	if m.o.MinOK > 0 {
-		remedy := cmp.Or(stalled, fmt.Sprintf("run longer, or set --opt min-ok=%d", ok))
+		remedy := cmp.Or(stalled, m.more())
 		missing := fmt.Sprintf("%d %s operations succeeded, %d are required: %s", ok, kind, m.o.MinOK, remedy)
 		if ok == 1 {
 			missing = strings.Replace(missing, "operations", "operation", 1)
@@ -346,6 +355,6 @@ func (m *measure) successes(kind string) {
 			remedy = advice.SeeErrors
 		}
 		m.rule(ok > 0, kind+" operations succeed again after the last fault", fmt.Sprintf("%d of %d", ok, tried), fmt.Sprintf(
-			"no %s operation succeeded after the last fault was reverted (%d were invoked): %s", kind, tried, remedy))
+			"no %s operation succeeded after the last fault was reverted (of %d invoked): %s", kind, tried, remedy))
 	}
 }

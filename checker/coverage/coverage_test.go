@@ -129,7 +129,7 @@ func TestCoverage(t *testing.T) {
 		"not reverted":                     {"partition", []fault{not("healed")}, always, "partition was verifiably reverted only 0 of 1 times"},
 		"no result depends on it":          {"partition", []fault{not("relevant")}, always, "no result depends on it, and nothing else was tested"},
 		"nor on it, but on another":        {"partition,kill", []fault{not("relevant"), kill}, always, ""},
-		"refused although a majority left": {"partition", []fault{partition}, during(200*ms, 400*ms, ""), "no write operation succeeded while faults were active (20 were invoked), although a majority"},
+		"refused although a majority left": {"partition", []fault{partition}, during(200*ms, 400*ms, ""), "no write operation succeeded while faults were active (of 20 invoked), although a majority"},
 		"one kind refused":                 {"partition", []fault{partition}, during(200*ms, 400*ms, "write"), "no write operation succeeded while faults were active"},
 		"refused without a majority": {
 			"kill", []fault{{name: "kill", arg: "majority", targets: two, from: 200 * ms, to: 400 * ms}}, during(200*ms, 400*ms, ""), "",
@@ -137,7 +137,7 @@ func TestCoverage(t *testing.T) {
 		"two faults that overlap leave no majority": {
 			"partition,kill", []fault{partition, {name: "kill", targets: []any{"n2"}, from: 200 * ms, to: 400 * ms}}, during(200*ms, 400*ms, ""), "",
 		},
-		"never again after the fault": {"partition", []fault{partition}, during(400*ms, time.Second, "write"), "no write operation succeeded after the last fault was reverted (60 were invoked)"},
+		"never again after the fault": {"partition", []fault{partition}, during(400*ms, time.Second, "write"), "no write operation succeeded after the last fault was reverted (of 60 invoked)"},
 		"early writes alone":          {"partition", []fault{partition}, during(200*ms, time.Second, "write"), "no write operation succeeded after the last fault was reverted"},
 		"too few":                     {"none", nil, during(150*ms, time.Second, "write"), "15 write operations succeeded, 20 are required: see the errors returned to clients"},
 		"a node without a final read": {
@@ -274,7 +274,7 @@ func TestOverlap(t *testing.T) {
 	}{
 		"two clients at once":    {alternate, alternately("write", "read"), 12 * ms, 0, ""},
 		"two clients that wait":  {alternate, alternately("write", "read"), 8 * ms, 0, "0 operations overlapped with an operation of another client, 10 are required"},
-		"reads alone":            {alternate, alternately("read", "read"), 12 * ms, 0, "use more clients (--concurrency), or set --opt min-overlap=0"},
+		"reads alone":            {alternate, alternately("read", "read"), 12 * ms, 0, "use more clients (--concurrency)"},
 		"one client":             {one, alternately("write", "read"), 8 * ms, 0, "0 operations overlapped"},
 		"more than there are":    {alternate, alternately("cas", "txn"), 12 * ms, 1000, "192 operations overlapped"},
 		"one client, on purpose": {one, alternately("enqueue", "dequeue"), 8 * ms, -1, ""},

@@ -8,6 +8,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/internal/facts/advice"
 )
 
 // This file has the rules on faults, and on what succeeded during them.
@@ -144,13 +145,23 @@ func (m *measure) duringFaults(kinds ...string) {
 		outages = outages && (s.Outage || m.stopsHalf(s))
 	}
 	kind := strings.Join(kinds, " or ")
-	missing := fmt.Sprintf("no %s operation succeeded while faults were active (%d were invoked), although a majority of the nodes was unaffected: give the system more time between faults (--interval), or see the errors returned to clients", kind, tried)
+	remedy := "give the system more time between faults (--interval), or " + advice.SeeErrors
+	if m.o.RateLimited && tried < fewAttempts {
+		remedy = advice.HigherRate
+	} else if tried == 0 {
+		remedy = m.longer("with more faults (--interval)")
+	}
+	missing := fmt.Sprintf("no %s operation succeeded while faults were active (of %d invoked), "+
+		"although a majority of the nodes was unaffected: %s", kind, tried, remedy)
 	if tried == 0 {
-		missing = fmt.Sprintf("no %s operation was invoked while faults were active: %s", kind, m.longer("with more faults (--interval)"))
+		missing = fmt.Sprintf("no %s operation was invoked while faults were active: %s", kind, remedy)
 	}
 	m.rule(ok > 0 || outages && worked, kind+" operations succeed during faults, unless no majority is left",
 		fmt.Sprintf("%d of %d during %d faults", ok, tried, spans), missing)
 }
+
+// fewAttempts is the number of operations during faults below which all may have gone to a faulty node by chance.
+const fewAttempts = 10
 
 // stopsHalf reports whether a fault left no majority of the nodes, or of a service behind them.
 // Exactly half is not a majority.

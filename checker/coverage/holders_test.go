@@ -31,7 +31,7 @@ func TestHolders(t *testing.T) {
 		"no holder succeeds": {
 			one,
 			[]op{{"acquire", 210, 220, history.OK}, {"update", 230, 240, history.Fail}, {"release", 250, 260, history.Fail}},
-			"no update or release operation succeeded while faults were active (2 were invoked)",
+			"no update or release operation succeeded while faults were active (of 2 invoked)",
 		},
 		"no lock granted":            {one, []op{{"acquire", 210, 220, history.Fail}, {"update", 230, 240, history.OK}}, "no acquire operation succeeded while faults were active"},
 		"no holder without majority": {two, []op{{"acquire", 210, 220, history.Fail}}, ""},

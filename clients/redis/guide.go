@@ -9,7 +9,7 @@ import (
 func guide() clients.Guide {
 	const (
 		losses    = symptoms.Rollback + " duplicated"
-		failover  = "Replication is asynchronous, so a fail-over loses the writes that only the old primary has. Redis documents this. WAIT (option wait) makes it rarer."
+		failover  = "replication is asynchronous, so a fail-over loses the writes that only the old primary has. Redis documents this. Sending WAIT after each write (--opt wait=1) makes it rarer."
 		unsynced  = "Unless appendfsync is always, a power failure loses the latest writes. Redis documents this."
 		halfMoved = "A slot moves key by key, and replicas follow asynchronously. After a fail-over during the move, the two primaries can disagree on who has a key."
 		twoCopies = "A MIGRATE that times out can leave a key at both servers. Redis documents this. If a client then removes the key, the other copy appears."
@@ -18,7 +18,8 @@ func guide() clients.Guide {
 		Driver:  "github.com/redis/go-redis/v9",
 		Changed: changes,
 		Requests: map[string]string{
-			"":           "A client looks up the primary when its session begins. It follows MOVED and ASK, and makes no other second attempt.",
+			"": "A client looks up the primary when its session begins. It follows MOVED and ASK, and makes no other second attempt. " +
+				"At the end of a run, it reads at its own replica if that has caught up.",
 			"register":   "Read: GET. Write: SET. Compare-and-set: a Lua script with GET and SET.",
 			"set":        "Add: SADD. Read: SISMEMBER or SMEMBERS.",
 			"durability": "Append: RPUSH. Sync: WAITAOF 1 0. Read: LRANGE. The boot is the beginning of run_id in INFO.",
@@ -32,8 +33,8 @@ func guide() clients.Guide {
 				Options: "mode=sentinel", Fault: "admin", Variants: "failover", Needs: cause.Failover, Anomalies: losses,
 				Text: "SENTINEL FAILOVER promotes a replica while the old primary still accepts writes. These writes are lost.",
 			},
-			{Options: "mode=sentinel", Needs: cause.Failover, Anomalies: losses, Text: failover},
-			{Options: "mode=cluster", Needs: cause.UnplannedFailover, Anomalies: losses, Text: failover},
+			{Options: "mode=sentinel", Needs: cause.Failover, Anomalies: losses, Text: "With Sentinel, " + failover},
+			{Options: "mode=cluster", Needs: cause.UnplannedFailover, Anomalies: losses, Text: "In Redis Cluster, " + failover},
 			{Options: "mode=cluster", Fault: "admin", Variants: "reshard", Needs: cause.Failover, Anomalies: losses, Text: halfMoved},
 			{Options: "mode=cluster", Fault: "admin", Variants: "reshard", Needs: cause.Disruption, Anomalies: "resurrected duplicated", Text: twoCopies},
 			{Options: "fsync=everysec", Fault: "disk", Variants: clients.PowerCuts, Anomalies: losses, Text: unsynced},

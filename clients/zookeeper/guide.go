@@ -23,7 +23,7 @@ func guide() clients.Guide {
 		},
 		Risks: append(bugs(), []clients.Risk{
 			{Options: "reads=local", Needs: cause.OtherServer, Anomalies: "stale-read", Text: "A server answers reads from its own data. ZooKeeper documents that this may be stale. " +
-				"A sync before each read makes it rare, and a write (reads=quorum) prevents it."},
+				"Calling sync before each read (--opt reads=sync) makes it rare, and writing before each read (--opt reads=quorum) prevents it."},
 			{Needs: cause.LeaseEnd, Anomalies: "double-hold lost-update-under-lock", Text: "A session can expire before its client notices, and the client's ephemeral znodes are then deleted. " +
 				"So the lock alone does not protect a resource."},
 		}...),

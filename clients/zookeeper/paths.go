@@ -27,15 +27,15 @@ func paths(s clients.Setup) []clients.Path {
 			Did: "wins an election",
 		},
 		{
-			Name: "diff", Never: "no follower got a DIFF", Log: `Getting a diff from the leader`,
+			Name: "diff", Never: "no follower caught up from the leader's log (DIFF)", Log: `Getting a diff from the leader`,
 			Did: "begins to get a DIFF from the leader",
 		},
 		{
-			Name: "snap", Never: "no follower got a SNAP", Log: `Getting a snapshot from leader`,
+			Name: "snap", Never: "no follower got a snapshot (SNAP)", Log: `Getting a snapshot from leader`,
 			Did: "begins to get a snapshot from the leader (SNAP)", Discards: true,
 		},
 		{
-			Name: "trunc", Never: "no follower got a TRUNC", Log: `Truncating log to get in sync with the leader`,
+			Name: "trunc", Never: "no follower discarded uncommitted writes (TRUNC)", Log: `Truncating log to get in sync with the leader`,
 			Did: "truncates its log (TRUNC)", Discards: true,
 		},
 	}, all...)

@@ -132,9 +132,9 @@ func lagGap(r *rundir.Results) string {
 	case r.Nodes <= 1, r.System == "": // no node can lag, or the history of another tool does not tell
 	case counts == nil && slices.ContainsFunc(r.Faults, func(f rundir.Fault) bool { return f.Bit }):
 	case counts == nil || counts.LaggingReads == 0:
-		return "no read went to a node that a fault had left behind"
+		return "no read reached a node that had missed writes"
 	case counts.LaggingReads < minLaggingReads:
-		return "only " + phrase.Plural(counts.LaggingReads, "read") + " went to a node that a fault had left behind"
+		return "only " + phrase.Plural(counts.LaggingReads, "read") + " reached a node that had missed writes"
 	}
 	return ""
 }

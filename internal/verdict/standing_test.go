@@ -60,7 +60,7 @@ func TestPlacement(t *testing.T) {
 	}{
 		"a thorough run":            {runs{keeping(linear)}, linear, ""},
 		"too few operations":        {runs{keeping(linear, few)}, "", "only 7 operations succeeded"},
-		"no read at a lagging node": {runs{keeping(linear, noLag)}, "", "no read went to a node"},
+		"no read at a lagging node": {runs{keeping(linear, noLag)}, "", "no read reached a node"},
 		"one node cannot lag":       {runs{keeping(linear, noLag, single)}, linear, ""},
 		"a stale read shows a lag":  {runs{keeping(sequential, noLag)}, sequential, ""},
 		"too little coverage":       {runs{keeping(linear, coverage)}, "", "a fault never took effect"},
@@ -70,11 +70,11 @@ func TestPlacement(t *testing.T) {
 		"overloaded":                {runs{keeping(linear, busy)}, "", Overloaded},
 		"one good run is enough":    {runs{keeping(linear, busy), keeping(linear, few), keeping(linear)}, linear, ""},
 		"an overloaded violation":   {runs{keeping(linear), keeping(pram, busy)}, "pram eventual", ""},
-		"the lasting reason":        {runs{keeping(linear, busy), keeping(linear, noLag)}, "", "no read went to a node"},
+		"the lasting reason":        {runs{keeping(linear, busy), keeping(linear, noLag)}, "", "no read reached a node"},
 		"a check gave up":           {runs{keeping(linear), keeping(sequential, gaveUp)}, "causal eventual", "time"},
 		"one run ends unsettled":    {runs{keeping("eventual"), keeping("eventual", unsettled)}, "eventual", ""},
 		"an older run":              {runs{keeping(linear, older, faulted)}, linear, ""},
-		"an older run, no fault":    {runs{keeping(linear, older)}, "", "no read went to a node"},
+		"an older run, no fault":    {runs{keeping(linear, older)}, "", "no read reached a node"},
 	} {
 		s, why := StandingOf(c.runs, checker.PerClient), ""
 		if len(s.Untested) > 0 {

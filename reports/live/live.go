@@ -56,6 +56,8 @@ type View struct {
 	lines int // number of lines now on the terminal
 	past  []time.Duration
 	rate  float64
+	// stageBegan is the elapsed time at which the current stage began.
+	stageBegan time.Duration
 }
 
 // New returns a View that writes to w. The parameter tty tells whether w is a terminal.
@@ -75,6 +77,9 @@ func (v *View) Update(s Snapshot) {
 	}
 	if !fresh && since < every {
 		return
+	}
+	if fresh && v.seen {
+		v.stageBegan = s.Elapsed
 	}
 	v.measure(s, since, fresh)
 	if v.tty {
@@ -122,7 +127,7 @@ func (v *View) plain(s Snapshot) string {
 		if v.rate > 0 {
 			line += fmt.Sprintf("  %7.0f ops/s", v.rate)
 		}
-		line += fmt.Sprintf("  ok %d  fail %d  info %d", s.OK, s.Fail, s.Info)
+		line += fmt.Sprintf("  ok %d  failed %d  unknown %d", s.OK, s.Fail, s.Info)
 	}
 	if len(s.Faults) > 0 {
 		line += "  active faults: " + strings.Join(s.Faults, ", ")
@@ -137,7 +142,7 @@ func (v *View) plain(s Snapshot) string {
 func (v *View) draw(s Snapshot) {
 	lines := []string{v.headline(s)}
 	if s.OK+s.Fail+s.Info > 0 {
-		lines = append(lines, fmt.Sprintf("  ok %d  fail %d  info %d  %s", s.OK, s.Fail, s.Info, errorWords(s.Errors)))
+		lines = append(lines, fmt.Sprintf("  ok %d  failed %d  unknown %d  %s", s.OK, s.Fail, s.Info, errorWords(s.Errors)))
 	}
 	if len(v.past) > 1 && s.OK > 0 {
 		text := "  latency " + spark(v.past)
@@ -167,6 +172,9 @@ func (v *View) draw(s Snapshot) {
 }
 
 func (v *View) headline(s Snapshot) string {
+	if s.Total > 0 { // the bar shows the stage, without the time in which the nodes have started
+		s.Elapsed -= v.stageBegan
+	}
 	text := fmt.Sprintf("%-6s %6.1fs", s.Stage, s.Elapsed.Seconds())
 	if s.Total > 0 {
 		const width = 24

@@ -17,7 +17,7 @@ func TestPlainLinesAreFew(t *testing.T) {
 	v.Update(Snapshot{Stage: "check"})
 	v.Close()
 	want := `run       0.0s  active faults: partition of n1  refused�[2J × 3
-run       5.0s    10000 ops/s  ok 50000  fail 0  info 0  active faults: partition of n1  refused�[2J × 3
+run       5.0s    10000 ops/s  ok 50000  failed 0  unknown 0  active faults: partition of n1  refused�[2J × 3
 check     0.0s
 `
 	if b.String() != want {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/base/strictyaml"
 	"github.com/faultline-dev/faultline/rundir"
@@ -78,8 +79,9 @@ func (t Test) String() string {
 			system = append(system, part.word+part.value)
 		}
 	}
-	return fmt.Sprintf("%s, %s, faults %s, %d nodes on %s, %s clients, %v",
-		strings.Join(system, " "), t.Workload, cmp.Or(strings.ReplaceAll(t.Nemesis, ",", "+"), "of "+t.Plan), t.Nodes, t.On, t.Concurrency, t.Time)
+	return fmt.Sprintf("%s, %s, faults %s, %s on %s, %s clients, %v",
+		strings.Join(system, " "), t.Workload, cmp.Or(strings.ReplaceAll(t.Nemesis, ",", "+"), "of "+t.Plan),
+		phrase.Plural(t.Nodes, "node"), t.On, t.Concurrency, t.Time)
 }
 
 // Args returns the faultline command-line arguments that run the test.

@@ -13,6 +13,9 @@ import (
 // SeeErrors is the remedy for operations that do not succeed.
 const SeeErrors = "see the errors returned to clients"
 
+// HigherRate is the remedy for a run whose rate has kept the clients from working faster.
+const HigherRate = "use a higher --rate"
+
 const (
 	// minAttempts is the number of unsuccessful attempts in a row from which they are no accident.
 	minAttempts = 3
