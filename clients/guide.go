@@ -37,9 +37,9 @@ type Risk struct {
 	Quote     string // the anomaly's explanation must contain this text, such as a message of the server
 	// Needs lists events that must all have occurred, separated by spaces: crash, disruption (any fault of
 	// nodes), failover (the Path of this name), unplanned-failover, lease-end, retry (a reply with this
-	// form), other-server, unknown-write, no-survivor, node-pause, second-restart, recent-value (a read
-	// just after a write), one-node, several-nodes, compaction, progress-request or refused-revision (a
-	// transaction with writes has failed for the revision of a read).
+	// form), other-server, unknown-write, no-survivor, node-pause, second-restart, crash-in-defragmentation,
+	// recent-value (a read just after a write), one-node, several-nodes, compaction, progress-request or
+	// refused-revision (a transaction with writes has failed for the revision of a read).
 	Needs string
 	// After names an option with a duration. The witness must span at least this time.
 	After string

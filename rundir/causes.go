@@ -77,7 +77,10 @@ const (
 // the times of the fail-overs; nil means that they are unknown.
 func (a About) Explain(r *Results, h *history.History, failovers []time.Duration) {
 	if r.Verdict != checker.Valid {
-		run := causes.Run{History: h, Faults: faults.Spans(h), Nodes: r.Nodes, Failovers: failovers, Elsewhere: a.Elsewhere}
+		run := causes.Run{
+			History: h, Faults: faults.Spans(h), Nodes: r.Nodes, Failovers: failovers, Program: r.Client != "",
+			Elsewhere: a.Elsewhere,
+		}
 		a.explain(r, run.Indexed())
 	}
 }

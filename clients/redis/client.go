@@ -293,7 +293,7 @@ func (c *Client) perform(ctx context.Context, own *conn, key string, f command) 
 
 // Read implements register.Store.
 func (c *Client) Read(ctx context.Context, key string) (history.Reply, error) {
-	return c.get(ctx, c.reader(ctx), key)
+	return c.fetch(ctx, func(server *conn) (history.Reply, error) { return c.get(ctx, server, key) })
 }
 
 // get reads a key over the given connection.

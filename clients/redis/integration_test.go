@@ -67,6 +67,9 @@ func TestIntegrationFinalReadsAtReplicas(t *testing.T) {
 		if err != nil || r.Value != written {
 			t.Fatalf("after the write of %d, the final read returned %+v, %v", written, r, err)
 		}
+		if (r.Node == "n2") != (r.Form == "copy of n1") {
+			t.Errorf("%s has answered with the form %q", r.Node, r.Form)
+		}
 		return r.Node
 	}
 	for answering() != "n2" { // a busy replica may be too slow at times

@@ -112,7 +112,7 @@ func (c *Client) HasElement(ctx context.Context, key string, e any) (history.Rep
 	if err != nil {
 		return history.Reply{}, err
 	}
-	return c.perform(ctx, c.reader(ctx), key, func(ctx context.Context, rdb *driver.Client, r *history.Reply) error {
+	return c.perform(ctx, c.read, key, func(ctx context.Context, rdb *driver.Client, r *history.Reply) error {
 		result, err := c.send(ctx, rdb, r, "SISMEMBER", key, text)
 		if _, isInt := result.(int64); err == nil && !isInt {
 			err = fmt.Errorf("SISMEMBER returned an unexpected %T", result)
@@ -124,7 +124,7 @@ func (c *Client) HasElement(ctx context.Context, key string, e any) (history.Rep
 
 // Elements returns all elements of a set.
 func (c *Client) Elements(ctx context.Context, key string) (history.Reply, error) {
-	return c.query(ctx, c.reader(ctx), "SMEMBERS", key)
+	return c.fetch(ctx, func(server *conn) (history.Reply, error) { return c.query(ctx, server, "SMEMBERS", key) })
 }
 
 // Increment adds n to a counter.

@@ -9,7 +9,9 @@ import (
 	driver "github.com/redis/go-redis/v9"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/wait"
+	"github.com/faultline-dev/faultline/internal/facts/cause"
 )
 
 const (
@@ -27,6 +29,16 @@ type ownReplica struct {
 	mu     sync.Mutex
 	conn   *conn // nil until the first final read
 	closed bool
+}
+
+// fetch performs a read, and notes if the session's own replica has answered in place of the primary.
+func (c *Client) fetch(ctx context.Context, read func(*conn) (history.Reply, error)) (history.Reply, error) {
+	server := c.reader(ctx)
+	r, err := read(server)
+	if server != c.read {
+		r.Form = cause.CopyOf + c.read.node
+	}
+	return r, err
 }
 
 // reader returns the connection for a read. A final read goes to the session's own replica if that has received all

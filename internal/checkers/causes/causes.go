@@ -20,6 +20,9 @@ type Run struct {
 	Nodes   int
 	// Failovers has the times of the fail-overs. It is nil, rather than empty, if the logs cannot tell.
 	Failovers []time.Duration
+	// Program is set if a user's program was the client. The history then has each client's own node, which need not
+	// be the server that has answered.
+	Program bool
 	// Elsewhere has the FirstEvents of the other workloads on the cluster.
 	Elsewhere map[string]time.Duration
 

@@ -103,11 +103,50 @@ func TestWhichFaultsCount(t *testing.T) {
 		"one restart in time": {
 			lasting(cause.SecondRestart), []faults.Span{at(before, "disk", "torn"), at(after, "kill", "")}, false,
 		},
+		"a kill in a defragmentation": {
+			lasting(cause.CrashInDefragmentation),
+			[]faults.Span{at(before, "admin", "defragment"), at(before, "kill", "")}, true,
+		},
+		"a kill after a defragmentation": {
+			lasting(cause.CrashInDefragmentation),
+			[]faults.Span{at(before, "admin", "defragment"), at(during, "kill", "")}, false,
+		},
 		"an unknown event": {needs("eclipse"), []faults.Span{at(during, "kill", "")}, false},
 	} {
 		if got := evidence(causes.Run{History: h, Faults: c.faults}, c.want, "k", 2, 3); (got != "") != c.met {
 			t.Errorf("%s: got the evidence %q", name, got)
 		}
+	}
+}
+
+func TestAReplicasCopyCountsAsItsPrimary(t *testing.T) {
+	for writer, explained := range map[string]bool{"n1": true, "n3": false} {
+		read := ok("read", "n1")
+		read.Form = cause.CopyOf + "n3"
+		h := historyOf(t, ok("write", "n1"), ok("write", "n1"), ok("write", "n1"), ok("write", writer), read)
+		run := causes.Run{History: h, Failovers: []time.Duration{time.Second}}
+		if got := evidence(run, needs(cause.Failover), "k", 3, 4); (got != "") != explained {
+			t.Errorf("%s has acknowledged the lost write, and the evidence is %q", writer, got)
+		}
+	}
+}
+
+// A program's two holders can both be clients of n1, although one of them still talks to the old primary.
+func TestAProgramMayStillUseTheOldPrimary(t *testing.T) {
+	var ops []history.Event
+	for range 30 {
+		ops = append(ops, ok("acquire", "n1"))
+	}
+	run := causes.Run{History: historyOf(t, ops...), Failovers: []time.Duration{time.Second}}
+	if got := evidence(run, needs(cause.Failover), "k", 4, 5); got != "" {
+		t.Errorf("one server has answered a built-in client, but the evidence is %q", got)
+	}
+	run.Program = true
+	if evidence(run, needs(cause.Failover), "k", 4, 5) == "" {
+		t.Error("a fail-over does not explain two holders 3 s after it")
+	}
+	if got := evidence(run, needs(cause.Failover), "k", 28, 29); got != "" {
+		t.Errorf("the old primary is long gone, but the evidence is %q", got)
 	}
 }
 

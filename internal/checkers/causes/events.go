@@ -55,6 +55,8 @@ func (c Case) event(name string) string {
 		return c.fault(0, func(s faults.Span) bool { return s.Is("pause") && !s.Is("pause:clients") })
 	case cause.SecondRestart:
 		return c.secondRestart()
+	case cause.CrashInDefragmentation:
+		return c.fault(0, func(s faults.Span) bool { return crashes(s) && c.defragmenting(s.Start) })
 	case cause.OneNode:
 		if c.Nodes == 1 {
 			return "the cluster has one node"
@@ -97,6 +99,13 @@ func (c Case) secondRestart() string {
 	}
 	c.Faults = c.Faults[first+1:]
 	return c.fault(0, restarts)
+}
+
+// defragmenting reports whether a defragmentation was in progress at a time. Its effects last until the server's next
+// commit, which follows a moment after its reply.
+func (c Case) defragmenting(at time.Duration) bool {
+	c.from, c.to = at, at
+	return c.fault(recently, func(s faults.Span) bool { return s.Is("admin:defragment") }) != ""
 }
 
 // recentValue says how soon after the rest of the witness its last operation began. It returns "" if
@@ -153,7 +162,7 @@ func (c Case) otherServer() string {
 // servers names two servers that have answered some operations, or returns "".
 func (c Case) servers(ops []int) string {
 	for _, op := range ops {
-		if first, other := c.History.Server(ops[0]), c.History.Server(op); first != other {
+		if first, other := sourceOf(c.History, ops[0]), sourceOf(c.History, op); first != other {
 			return fmt.Sprintf("%s and %s answered", first, other)
 		}
 	}
@@ -194,7 +203,8 @@ func (c Case) failover(unplanned bool) string {
 		if at-logLag > c.to || unplanned && c.planned(at) {
 			continue
 		}
-		if at+logLag >= c.from || servers != "" && c.calm(at)+demotion >= c.from {
+		mayHaveTwoPrimaries := (servers != "" || c.Program) && c.calm(at)+demotion >= c.from
+		if at+logLag >= c.from || mayHaveTwoPrimaries {
 			return "a replica became the primary at " + checker.At(at)
 		}
 	}

@@ -3,6 +3,7 @@ package causes
 import (
 	"slices"
 	"sort"
+	"strings"
 	"sync"
 	"time"
 
@@ -72,10 +73,18 @@ func (u *usage) add(h *history.History, op int) {
 	if u.firstRetry == none && h.Form(op) == cause.Retry {
 		u.firstRetry = op
 	}
-	if len(u.ops) > 0 && h.ServerID(op) != h.ServerID(u.ops[len(u.ops)-1]) {
+	if len(u.ops) > 0 && sourceOf(h, op) != sourceOf(h, u.ops[len(u.ops)-1]) {
 		u.switches = append(u.switches, len(u.ops))
 	}
 	u.ops = append(u.ops, op)
+}
+
+// sourceOf returns the server whose data an operation has used.
+func sourceOf(h *history.History, op int) string {
+	if primary, copied := strings.CutPrefix(h.Form(op), cause.CopyOf); copied {
+		return primary
+	}
+	return h.Server(op)
 }
 
 // concerning returns the operations that may concern a key. Transactions have the key "", and may

@@ -26,9 +26,15 @@ const (
 	NodePause = "node-pause"
 	// SecondRestart means that a fault restarted nodes after an earlier fault had done so.
 	SecondRestart = "second-restart"
+	// CrashInDefragmentation means that a node crashed while a defragmentation was in progress.
+	CrashInDefragmentation = "crash-in-defragmentation"
 	// RecentValue means that the witness's last operation began only a moment after the others had ended.
 	RecentValue = "recent-value"
 )
+
+// CopyOf begins the form of a read that a replica has answered in place of its primary, whose name follows. Such a
+// replica has all that the primary has, so the read counts as the primary's when faultline looks for a fail-over.
+const CopyOf = "copy of "
 
 // These describe the whole run.
 const (
