@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/internal/symptoms"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/dataapi"
 )
@@ -60,12 +61,13 @@ func crashBugs() []clients.Risk {
 		},
 		{
 			Reference: "etcd-io/etcd#14370", Affected: "..3.4.21 3.5.0..3.5.5",
-			Anomalies: "lost lost-write version-conflict version-regression", Needs: cause.OneNode + " " + cause.Crash,
-			Text: "A cluster of one member acknowledges a write before it is in the log on disk (etcd-io/etcd#14370).",
+			Anomalies: symptoms.Rollback + " version-conflict version-regression",
+			Needs:     cause.OneNode + " " + cause.Crash,
+			Text:      "A cluster of one member acknowledges a write before it is in the log on disk (etcd-io/etcd#14370).",
 		},
 		{
 			Reference: "etcd-io/etcd#14685", Affected: "3.5.0..3.5.6",
-			Anomalies: divergence, Fault: "admin", Variants: "defragment", Needs: cause.Crash,
+			Anomalies: divergence + " incompatible-order", Needs: cause.CrashInDefragmentation,
 			Text: "A member that is killed in a defragmentation applies entries twice (etcd-io/etcd#14685).",
 		},
 		{

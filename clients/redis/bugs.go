@@ -72,7 +72,7 @@ func lossBugs() []clients.Risk {
 		},
 		{
 			Reference: "valkey-io/valkey#4342", Fault: "disk", Variants: "torn", Needs: cause.SecondRestart,
-			Anomalies: "G1b G-single-process fractured-read incompatible-order lost-write lost-synced-write",
+			Anomalies: "G1b G-single G-single-process fractured-read incompatible-order lost-write lost-synced-write",
 			Text: "If the append-only file ends within a command of a transaction, Redis leaves its MULTI there. " +
 				"The next start loses later writes, or applies half of the transaction (valkey-io/valkey#4342).",
 		},

@@ -35,7 +35,10 @@ func guide() clients.Guide {
 			},
 			{Options: "mode=sentinel", Needs: cause.Failover, Anomalies: losses, Text: "With Sentinel, " + failover},
 			{Options: "mode=cluster", Needs: cause.UnplannedFailover, Anomalies: losses, Text: "In Redis Cluster, " + failover},
-			{Options: "mode=cluster", Fault: "admin", Variants: "reshard", Needs: cause.Failover, Anomalies: losses, Text: halfMoved},
+			{
+				Options: "mode=cluster", Fault: "admin", Variants: "reshard", Needs: cause.Failover, Text: halfMoved,
+				Anomalies: losses + " nil-balance wrong-total", // the accounts of a bank are keys in one slot
+			},
 			{Options: "mode=cluster", Fault: "admin", Variants: "reshard", Needs: cause.Disruption, Anomalies: "resurrected duplicated", Text: twoCopies},
 			{Options: "fsync=everysec", Fault: "disk", Variants: clients.PowerCuts, Anomalies: losses, Text: unsynced},
 			{Options: "fsync=everysec", Needs: cause.Crash, Anomalies: losses, Text: "With appendfsync everysec, Redis postpones its writes to the file " +
