@@ -1,6 +1,7 @@
 package classify
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -100,10 +101,53 @@ func (s scenarioRun) twoHolders(a rundir.Anomaly) blame {
 		return blame{guarantee: guarantee.WithinLease}
 	case servers.limitation == guarantee.Crash && !s.lossy && own >= 0 && s.grantedAfterFaults(holders[own], a.Time):
 		return blame{guarantee: servers.guarantee}
+	case servers.limitation == guarantee.Crash && s.lossy && !s.Renews:
+		return s.afterLossyRestart(a, holders)
 	case s.serversLost(a), s.Renews: // a server may end a session when it dies
 		return servers
 	}
 	return blame{guarantee: servers.guarantee}
+}
+
+// afterLossyRestart classifies a double hold after a restart of servers whose fail-overs can lose a lock. Such a
+// restart can itself cause a fail-over.
+func (s scenarioRun) afterLossyRestart(a rundir.Anomaly, holders []int) blame {
+	var servers []string
+	afterRestart := 0
+	for _, acquire := range holders {
+		grant, found := s.lastRequestOf(acquire)
+		if found && !slices.Contains(servers, grant.Node) {
+			servers = append(servers, grant.Node)
+		}
+		if found && grant.At > s.lastFaultEnd() {
+			afterRestart++
+		}
+	}
+	switch {
+	case len(servers) > 1:
+		return blame{guarantee.InFailover, guarantee.Failover}
+	case afterRestart > 1: // the restart cannot have lost a lock that the same server granted afterwards
+		return blame{guarantee: guarantee.WithinLease}
+	case s.serversLost(a):
+		return s.serverFault()
+	}
+	return blame{guarantee: guarantee.InRestart}
+}
+
+// lastRequestOf returns the last request of an operation that a server has answered.
+func (s scenarioRun) lastRequestOf(op int) (_ rundir.Exchange, found bool) {
+	client := string(rune('A' + int(s.h.Process(op))%s.clients))
+	for _, e := range slices.Backward(s.exchanges) {
+		during := s.h.Invoke(op) <= e.At && e.At <= s.h.Done(op)
+		if during && e.Client == client && e.Request != "" && e.Reply != "" {
+			return e, true
+		}
+	}
+	return rundir.Exchange{}, false
+}
+
+func (s scenarioRun) lastFaultEnd() time.Duration {
+	return slices.MaxFunc(s.faults, func(a, b faults.Span) int { return cmp.Compare(a.End, b.End) }).End
 }
 
 // renewingHolder classifies a double hold at a time, after faults of a client A that renews its lease.
@@ -133,7 +177,7 @@ func (s scenarioRun) grantedAfterFaults(acquire int, at time.Duration) bool {
 	if !s.Renews || at < granted+s.ttl(acquire)/2 {
 		return false
 	}
-	lastFaultEnd := slices.MaxFunc(s.faults, func(a, b faults.Span) int { return int(a.End - b.End) }).End
+	lastFaultEnd := s.lastFaultEnd()
 	return slices.ContainsFunc(s.Answered, func(r rundir.AnsweredRequest) bool {
 		return r.Op == locks.Acquire && lastFaultEnd < r.Sent && r.Sent < granted
 	})

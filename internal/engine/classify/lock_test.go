@@ -32,6 +32,9 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 	refused.Granted = false
 	cut := span("request", nemesis.CutSender, 1500*ms, 2100*ms)
 	restart := span("kill", "all", 1000*ms, 2000*ms)
+	set := func(client, node string, at time.Duration) rundir.Exchange {
+		return rundir.Exchange{At: at, Client: client, Node: node, Request: "SET k NX", Reply: "OK"}
+	}
 	type requests = []rundir.AnsweredRequest
 	for name, c := range map[string]struct {
 		renews, lossy  bool
@@ -39,6 +42,8 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 		faults         []faults.Span
 		answered       requests
 		delays         []rundir.Delay
+		exchanges      []rundir.Exchange
+		cause          string
 		want           blame
 	}{
 		"no fault": {taken: 500 * ms, want: blame{guarantee: guarantee.WithoutFaults}},
@@ -101,6 +106,24 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 			taken: 200 * ms, faults: span("kill", "leader", 100*ms, 900*ms), answered: requests{first},
 			want: blame{guarantee: guarantee.InFailover},
 		},
+		"a restart has caused a fail-over": {
+			lossy: true, granted: 3010 * ms, taken: 3200 * ms, faults: restart, cause: guarantee.Failover,
+			answered:  requests{granted(locks.Acquire, "n1", 3000*ms)},
+			exchanges: []rundir.Exchange{set("A", "n1", 3000*ms), set("B", "n2", 3199*ms)},
+			want:      blame{guarantee.InFailover, guarantee.Failover},
+		},
+		"one server has granted it twice after its restart": {
+			lossy: true, granted: 3010 * ms, taken: 3200 * ms, faults: restart, cause: guarantee.Failover,
+			answered:  requests{granted(locks.Acquire, "n1", 3000*ms)},
+			exchanges: []rundir.Exchange{set("A", "n1", 3000*ms), set("B", "n1", 3199*ms)},
+			want:      blame{guarantee: guarantee.WithinLease},
+		},
+		"a restart has lost the lock": {
+			lossy: true, granted: 910 * ms, taken: 2200 * ms, faults: restart, cause: guarantee.Crash,
+			answered:  requests{granted(locks.Acquire, "n1", 900*ms)},
+			exchanges: []rundir.Exchange{set("A", "n1", 900*ms), set("B", "n1", 2199*ms)},
+			want:      blame{guarantee.InRestart, guarantee.Crash},
+		},
 		"granted after a restart": {
 			renews: true, granted: 4000 * ms, taken: 6000 * ms, faults: restart,
 			answered: requests{granted(locks.Acquire, "n1", 3000*ms)}, want: blame{guarantee: guarantee.InRestart},
@@ -127,9 +150,10 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := scenarioRun{h: h, faults: c.faults, clients: 3, lossy: c.lossy}
+		s := scenarioRun{h: h, faults: c.faults, exchanges: c.exchanges, clients: 3, lossy: c.lossy}
 		s.Renews, s.Answered, s.Delays = c.renews, c.answered, c.delays
-		if got := s.twoHolders(rundir.Anomaly{Anomaly: checker.Anomaly{Ops: []int{0, 2}, Time: c.taken}}); got != c.want {
+		a := rundir.Anomaly{Anomaly: checker.Anomaly{Ops: []int{0, 2}, Time: c.taken}, Cause: c.cause}
+		if got := s.twoHolders(a); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
 	}

@@ -22,9 +22,10 @@ const exclusionCheck = "exclusion"
 type scenarioRun struct {
 	rundir.ScenarioOutcome
 
-	h       *history.History
-	faults  []faults.Span
-	clients int
+	h         *history.History
+	faults    []faults.Span
+	exchanges []rundir.Exchange
+	clients   int
 	// lossy is set if the system documents that a fail-over loses writes.
 	lossy bool
 }
@@ -36,7 +37,7 @@ type blame struct{ guarantee, limitation string }
 func (r Run) scenario(ctx context.Context, res *rundir.Results) (err error) {
 	s := scenarioRun{
 		ScenarioOutcome: *r.Test.ScenarioOutcome, h: r.History, faults: faults.Spans(r.History),
-		clients: max(1, r.Test.Concurrency), lossy: LossyFailover(r.Test.About),
+		exchanges: res.Exchanges, clients: max(1, r.Test.Concurrency), lossy: LossyFailover(r.Test.About),
 	}
 	if r.Test.Workload == "lock" {
 		s.blameLock(res.Anomalies)
