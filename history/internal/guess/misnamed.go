@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/history/internal/syntax"
+	"github.com/faultline-dev/faultline/internal/base/shell"
 )
 
 // slip reports whether one letter too many, too few or wrong, or two swapped, make a from b.
@@ -24,7 +25,7 @@ func (f *Fields) CheckSpelling() error {
 	for _, c := range f.Extra {
 		if c.misspelt != RoleNone && f.At[c.misspelt] == 0 && (c.misspelt == RoleValue || c.Name != "keys") {
 			want, _, _ := strings.Cut(roleNames[c.misspelt], " ")
-			return fmt.Errorf("the event has %q, but no %q; correct the name, or pass --field %[1]s=ignore", c.Name, want)
+			return fmt.Errorf("the event has %q, but no %q; correct the name, or pass %s", c.Name, want, c.flag(Ignore))
 		}
 	}
 	return nil
@@ -94,10 +95,10 @@ func (f *Fields) CheckForKeys(operations int) error {
 		name := fold(c.Name)
 		if strings.HasSuffix(name, "key") || strings.HasPrefix(name, "key") || slices.Contains(strings.Fields(likely), strings.TrimSuffix(name, "id")) {
 			return fmt.Errorf("no event has the field \"key\", but %q looks like one; "+
-				"pass --field %[1]s=key, or --field %[1]s=ignore if all operations use one object", c.Name)
+				"pass %s, or %s if all operations use one object", c.Name, c.flag("key"), c.flag(Ignore))
 		}
 		if len(c.seen) < min(fewKeys, c.invocations) {
-			f.Note("no event has a key, so all operations use one object; if %q is the key, pass --field %[1]s=key", c.Name)
+			f.Note("no event has a key, so all operations use one object; if %q is the key, pass %s", c.Name, c.flag("key"))
 		}
 	}
 	return nil
@@ -113,3 +114,6 @@ func (f *Fields) MissingValues() error {
 	}
 	return nil
 }
+
+// flag returns the flag that gives the column a meaning, as a user can paste it into a shell.
+func (c *Column) flag(meaning string) string { return "--field " + shell.Quote(c.Name+"="+meaning) }

@@ -58,7 +58,7 @@ func HasArguments(text string) bool {
 func (f *Fields) wholeOperation(t *syntax.Tape, p Placed) error {
 	found := fmt.Sprintf("%q has the operation together with its arguments: %.80s", p.Column.Name, f.Describe(p.At))
 	if IsMap(t, p.At) && f.rolesIn(t, p.At)&naming != 0 {
-		return fmt.Errorf("%s; pass --field %s=input to read the fields inside it", found, p.Column.Name)
+		return fmt.Errorf("%s; pass %s to read the fields inside it", found, p.Column.flag("input"))
 	}
 	return fmt.Errorf("%s; give each part its own field, as in %s", found, f.Example())
 }

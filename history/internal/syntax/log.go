@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 )
 
 // logState is the state of a Reader of Jepsen's logs.
@@ -113,15 +114,27 @@ func (r *Reader) nextLine() error {
 			return r.At(fmt.Errorf("expected an operation like \"0 :invoke :read nil\", found %s", Excerpt(line)))
 		default:
 			if r.others++; r.first == nil {
-				r.first = bytes.Clone(line[:min(len(line), 16)])
+				r.first = bytes.Clone(line[:min(len(line), firstLineBytes)])
 			}
 		}
 	}
 }
 
+// Of a first line that is no operation, the reader keeps enough for the first columns of a header, and shows less.
+const firstLineBytes, shownBytes = 200, 16
+
+// threeNames matches the start of a CSV header with at least three columns.
+var threeNames = regexp.MustCompile(`^("?\pL[\pL\pN _.()/-]*"?[,;\t] ?){2}"?\pL`)
+
 func (r *Reader) endOfLog() error {
-	if r.records == 0 && r.syntax == Unknown {
-		return Error{1, 1, fmt.Errorf("expected %s, Jepsen's EDN or log, or CSV with a header; found %s", r.example(), Excerpt(r.first))}
+	switch {
+	case r.records > 0 || r.syntax != Unknown:
+	case threeNames.Match(r.first):
+		return Error{1, 1, errors.New("this looks like the header of a CSV file, but too few columns have a known name; " +
+			"say what they mean, as in --field 'NAME=op'; other meanings are client, key, value, start, end and status")}
+	default:
+		found := Excerpt(r.first[:min(len(r.first), shownBytes)])
+		return Error{1, 1, fmt.Errorf("expected %s, Jepsen's EDN or log, or CSV with a header; found %s", r.example(), found)}
 	}
 	if r.others > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("ignored lines that are no operations: %d", r.others))
