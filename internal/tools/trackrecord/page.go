@@ -102,12 +102,13 @@ func verdicts(b bug, runs []run) string {
 const seriesHead = `
 ## The blind search
 
-Each hunt is ` + "`faultline hunt --system S --version V --for 20m --replays 0 --seed SEED`" + ` at commit %s. Two hunts shared two cores.
-One that lasted less than 20 minutes was stopped after it had shown its release's bug. The last run may end after these 20 minutes.
-The four current releases at the end got 30 minutes, and all four shared the two cores.
+Each hunt is ` + "`faultline hunt --system S --version V --for 10m --replays 0 --seed SEED`" + ` at commit %s, alone on two idle cores.
+One that lasted less than 10 minutes was stopped after it had shown its release's bugs. The last run may end after these 10 minutes.
 
 - The search was developed with these bugs in view, so it may do worse on others.
-- The bugs' names are model-labelled, from the findings' witnesses, schedules, file operations or logs; many without a control only from their anomaly.
+- The bugs' names are those that the hunts gave from [the catalogue](../design/hunts.md#known-bugs). Where that had no name, or one that the witness or
+  the file operations contradict, they are model-labelled. One counted bug is among these: the hunt of etcd 3.5.2 took etcd#13766 for etcd#14685.
+  That of etcd 3.5.5 was stopped for such a wrong name, and then resumed.
 - The control of a live run is two replays. That of a crash state is the hunt of a fixed release in this table. Both are
   [too little](../design/hunts.md#findings) to rule a bug out, so the answer is "undecided".
 - The table marks the findings that were false alarms of that commit.
