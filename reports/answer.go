@@ -27,7 +27,8 @@ func heldWords(r rundir.Results) string {
 	linear := slices.ContainsFunc(r.Checks, func(c rundir.Check) bool { return c.Checker == "linear" })
 	switch claim := verdict.ModelClaim([]rundir.Results{r}, consistency.Linearizable, checker.PerConnection); {
 	case linear && claim.Why != "":
-		return "The run could have missed a violation of linearizability, because " + checker.Short(claim.Why) + "."
+		return "The run could have missed a violation of linearizability, because " + checker.Short(claim.Why) +
+			". Repeat it before you rely on it."
 	case claim.Verdict == checker.Valid, linear && !claim.Checked():
 		return "Linearizability held."
 	}

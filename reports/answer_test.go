@@ -179,7 +179,7 @@ func TestNextStep(t *testing.T) {
 	for want, change := range map[string]func(*rundir.Results){
 		"use `--level promised`": func(*rundir.Results) {},
 		"test other settings":    func(r *rundir.Results) { r.Consistency.Held.Verdict = checker.Invalid },
-		"let the data check a fencing token": func(r *rundir.Results) {
+		"refuse writes with an old fencing token": func(r *rundir.Results) {
 			r.Client, r.Anomalies[0].Cause = "./lock", guarantee.LeaseEnd
 		},
 		"Upgrade to 3.7.0.": func(r *rundir.Results) {

@@ -62,11 +62,11 @@ func sentence(r rundir.Results) string {
 		}
 		return fmt.Sprintf("%s violated %s: %s.", subject(r), what, anomalyWords(r))
 	case r.Verdict == checker.Valid:
-		what := "anomaly"
+		what := "No anomaly found"
 		if level := weakLevel(r); level != "" {
-			what = "violation of " + level
+			what = "Found no violation of " + level
 		}
-		return fmt.Sprintf("No %s found in %s of %s%s%s.",
+		return fmt.Sprintf("%s in %s of %s%s%s.",
 			what, phrase.Plural(r.Ops.Total, "operation"), subject(r), underFaults(r), proven(r))
 	}
 	return fmt.Sprintf("Inconclusive for %s: %s.", subject(r), strings.TrimSuffix(r.Why(), "."))
@@ -168,7 +168,7 @@ func underFaults(r rundir.Results) string {
 }
 
 func proven(r rundir.Results) string {
-	if len(r.Faults) == 0 && r.On != "" {
+	if len(r.Faults) == 0 && r.On != "" && len(r.Exchanges) == 0 { // a transcript has its faults in its requests
 		return "; no fault was tested"
 	}
 	if len(r.Faults) == 0 {

@@ -342,10 +342,22 @@ func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values,
 	cmd.Dir = dir
 	p, err := spawn(ctx, cmd, io.MultiWriter(stderr, log), g, hosts)
 	switch {
+	case errors.Is(err, os.ErrNotExist) && strings.Contains(args[0], "/"):
+		return nil, fmt.Errorf("the client of %s needs the program %s, but there is no file %s: "+
+			"run faultline in your program's folder, or correct the path", d.system.Name, args[0], absolute(path))
 	case errors.Is(err, exec.ErrNotFound) || errors.Is(err, os.ErrNotExist):
 		return nil, fmt.Errorf("the client of %s needs the program %s, which is missing on this machine: install it", d.system.Name, args[0])
 	case err != nil:
 		return nil, err
 	}
 	return newProgram(p, stderr), nil
+}
+
+// absolute returns a path from the root, or the path itself if the current folder is unknown.
+func absolute(path string) string {
+	whole, err := filepath.Abs(path)
+	if err != nil {
+		return path
+	}
+	return whole
 }

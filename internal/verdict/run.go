@@ -6,6 +6,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -55,6 +56,9 @@ func Caveat(r rundir.Results) string {
 	case r.Verdict == checker.Invalid && r.FirstStart:
 		return "This run tests the first start, so the cause may be the setup, such as an entry point that " +
 			"does not sync its files."
+	case r.Verdict == checker.Valid && len(r.Limitations) > 0:
+		return "The run shows a design limitation, which does not fail a test. " +
+			guarantee.LimitationNamed(r.Limitations[0].Cause).Why
 	case r.Verdict == checker.Valid && r.Failovers != nil && *r.Failovers == 0:
 		return "No fail-over happened, so the run does not show that one is safe."
 	case r.Verdict == checker.Valid && r.FirstStart:

@@ -46,7 +46,7 @@ func (s Summary) reachOfProgram() []string {
 
 func (s Summary) reminders() (lines []string) {
 	for _, a := range s.Unseen {
-		lines = append(lines, "Accepted, but not seen: "+a.String()+".")
+		lines = append(lines, "The file of --known also accepts a finding that this hunt has not seen: "+a.String()+".")
 	}
 	if s.Interrupted && s.Folder != "" {
 		lines = append(lines, "--resume continues the hunt.")

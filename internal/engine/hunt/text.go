@@ -87,7 +87,7 @@ func (v view) situationTable() []string {
 	if v.Program == nil {
 		return table(rows)
 	}
-	return append([]string{"The program promises " + v.Program.Promise + "."}, table(rows)...)
+	return append([]string{"The checked promise is " + v.Program.Promise + "."}, table(rows)...)
 }
 
 // lines describes a finding. One that does not fail the hunt gets only its cause and its run. The page and the

@@ -166,15 +166,16 @@ func (v view) next() (steps []step) {
 	known := "--known " + shell.Join(filepath.Join(cmp.Or(v.Folder, "HUNT"), search.KnownFile))
 	switch {
 	case failing[anomaly.Bug] > 0 && v.Client != "":
-		steps = append(steps, step{Text: "Fix the bugs, and hunt again. Each has a command that repeats it."})
+		steps = append(steps, step{Text: "Each bug has a command that repeats it. To check a fix, hunt again."})
 	case failing[anomaly.Bug] > 0:
 		steps = append(steps,
 			step{Text: "Each bug comes with the draft of a report for the maintainers."},
 			step{"To fail only for other bugs, add", known})
 	case failing[anomaly.Documented] > 0:
 		steps = append(steps,
-			step{Text: "No code of this design can avoid the design limitations, but they break what the program promises."},
-			step{"To accept them in CI, add", known})
+			step{Text: "The hunt found no bug in your code. But all code of this design fails in these situations."},
+			step{"To accept that, add", known},
+			step{Text: "For CI, commit a copy of that file beside your code."})
 	}
 	if failing[anomaly.KnownBug] > 0 {
 		if slices.ContainsFunc(v.All, func(f shownFinding) bool { return f.Fails() && f.Fixed != "" }) {

@@ -17,7 +17,7 @@ func stepAt(steps []gate.Step, at explore.Position) int {
 	return slices.IndexFunc(steps, func(s gate.Step) bool { return s.At == at })
 }
 
-// Describe returns a text such as "After login, A performs visit and B performs logout; A's SET is held while B runs".
+// Describe returns a text such as "After login, A calls visit and B calls logout; A's SET is held while B runs".
 func Describe(c Case) string {
 	var prepare []string
 	for _, s := range streaks(c.Scenario.Prepare) {
@@ -26,9 +26,9 @@ func Describe(c Case) string {
 		}
 		prepare = append(prepare, s.f)
 	}
-	text := "A performs " + c.Scenario.A
+	text := "A calls " + c.Scenario.A
 	if c.Scenario.B != "" {
-		text += " and B performs " + c.Scenario.B
+		text += " and B calls " + c.Scenario.B
 	}
 	if prepare != nil {
 		text = "After " + phrase.List(prepare) + ", " + text

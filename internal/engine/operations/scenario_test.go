@@ -13,10 +13,10 @@ var program = appdata.Declaration{Operations: []string{"login", "visit", "logout
 
 func TestACaseSurvivesItsText(t *testing.T) {
 	for text, want := range map[string]string{
-		"; visit;": "A performs visit",
+		"; visit;": "A calls visit",
 		"login visit*3; visit | logout; switch at A SET 1": "After login and visit (3 times), " +
-			"A performs visit and B performs logout; A's SET is held while B runs",
-		"; visit; lose-reply at A EVAL-63b6 2": "A performs visit; the reply to A's EVAL no. 2 is lost",
+			"A calls visit and B calls logout; A's SET is held while B runs",
+		"; visit; lose-reply at A EVAL-63b6 2": "A calls visit; the reply to A's EVAL no. 2 is lost",
 	} {
 		c, err := operations.Parse(text, program)
 		if err != nil || operations.Text(c) != text || operations.Describe(c) != want {

@@ -144,7 +144,8 @@ func (t *Tester) attempt(ctx context.Context, c Case, pace pace) (a Attempt, _ e
 			a.Undecided = "a client gave up on a request that was held while the other client ran; " +
 				"give the drivers timeouts that are longer than an operation"
 		case !p.Followed:
-			a.Undecided = "the program has not sent a request at which the schedule has a decision"
+			a.Undecided = "the program has not sent the request that this schedule holds back or interrupts; " +
+				"if you have changed its code, check it with a new hunt"
 		case p.Hasty && play < playsMax: // the machine may have been busy
 			for i := range habits {
 				habits[i].Duration += morePatience

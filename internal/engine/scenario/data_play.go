@@ -30,7 +30,7 @@ const (
 func usual() gate.Habits { return gate.Habits{Duration: 100 * time.Millisecond, AnyCount: 6} }
 
 // errMissed says why a scenario has not tested its schedule.
-var errMissed = errors.New("the clients did not send the request at which the schedule has a decision")
+var errMissed = errors.New("the clients did not send the request that this schedule holds back or interrupts")
 
 // dataPlay is the state of a dataScenario.
 type dataPlay struct {

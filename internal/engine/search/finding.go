@@ -154,5 +154,5 @@ func DamageBy(request string) string {
 	if request == "" {
 		return ""
 	}
-	return "The damage was done by this request: " + request
+	return "The bug shows at this request: " + request
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 )
 
 // KnownFile has an entry for each finding of a hunt, in the format that ReadAccepted reads.
@@ -40,6 +41,9 @@ func (r *Record) entriesFor(g group) (all []Accepted) {
 	lead := g.lead
 	a := Accepted{Format: KnownFormat, Signature: lead.Signature, Guarantee: lead.Guarantee}
 	a.Note = lead.Title() + " in " + r.Subject()
+	if needs := guarantee.LimitationNamed(lead.Signature.Limitation).Needs; needs != "" {
+		a.Note += ", after " + needs
+	}
 	if old := r.acceptingGroup(g); old != nil && old.Note != ignoredNote {
 		a.Note = cmp.Or(old.Note, a.Note)
 	}

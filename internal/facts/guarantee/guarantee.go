@@ -66,7 +66,7 @@ func Limitations() []Limitation {
 		{
 			LeaseEnd, "a holder that is slower than its lease",
 			"No lock with a lease can stop a holder that was paused or delayed beyond its lease.",
-			"let the data check a fencing token, and promise fenced-data",
+			"let your data refuse writes with an old fencing token, and set the lock's promise to fenced-data",
 		},
 		{
 			LateNotice, "a holder that cannot renew its lease",
@@ -97,8 +97,8 @@ func Limitations() []Limitation {
 			TwoStores, "writes to two stores",
 			"No transaction spans two stores. So others can see only the first of two writes, and a client " +
 				"that fails in between never makes the second.",
-			"give cached entries a time to live, or record the second write in the first store and let a " +
-				"worker repeat it",
+			"keep the time to live of cached entries as short as they may be stale, or record the second write " +
+				"in the first store and let a worker repeat it",
 		},
 		{
 			Contention, "two operations at the same time",

@@ -174,8 +174,9 @@ func fixFor(broken, anomaly, operation string) string {
 	}
 	const afterBreak = "Do not assume that a request has failed, or that a session still exists, when a connection breaks."
 	return map[string]string{
-		guarantee.FreeAgain: "Give the lock its lease in the request that takes it. After an error, find and remove what the request " +
-			"may have created, and stop its renewals or end its session. Let waiters wait only for those ahead of them.",
+		guarantee.FreeAgain: "Take the lock and its lease in one request, such as SET with NX and PX. " +
+			"If the lock has renewals or a session, end them after an error, and remove what the request may have created. " +
+			"If it has waiters, let them wait only for those ahead of them.",
 		guarantee.LearnsOfLoss: "Let each renewal check the owner, and tell the holder (lost) if the lock is gone or cannot be renewed.",
 		guarantee.PausedHolder: "Take a rising fencing token in the step that grants the lock, and check it in the step that writes the data.",
 		guarantee.AcquireWorks: "Let acquire return false if the lock is taken, or wait on. An error is for a failure " +

@@ -174,7 +174,7 @@ func (s *programSearch) record(ctx context.Context) (sound []*attempt, _ error) 
 		sends := s.noteRequests(a)
 		switch {
 		case a.outcome() == verdict.Violated && !a.onlyFails():
-			untestable = append(untestable, s.untestable("faults were left out where the program goes wrong without them"))
+			untestable = append(untestable, s.untestable("the program already goes wrong there without a fault"))
 		case a == first && a.outcome().Decided() && !sends:
 			untestable = append(untestable, s.untestable("the program sent no request to the nodes; it must use the addresses that it is given"))
 		case a.outcome().Decided():

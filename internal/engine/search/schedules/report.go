@@ -124,7 +124,8 @@ func (r Report) Reach() (lines []string) {
 		}
 	}
 	if renamed != nil {
-		lines = append(lines, "Generated ids, compared only with each other: "+phrase.List(renamed)+".")
+		lines = append(lines, "The results of "+phrase.List(renamed)+" have generated ids. "+
+			"Faultline checks only which of them are equal.")
 	}
 	if ignored != nil {
 		lines = append(lines, "Not compared, because they differ between equal serial runs: "+phrase.List(ignored)+".")
