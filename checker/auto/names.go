@@ -224,7 +224,7 @@ func (j *job) sortOps(h *history.History, all []usage) (names map[string]string,
 				when.Event(h, h.Index(u.first)), u.f)
 		case j.guessed:
 			return nil, nil, fmt.Errorf("%s: no model supports all of these operations: %s; "+
-				"say what %s does, as in --op %[3]s=write or --op %[3]s=read; `faultline list models` shows all operations; "+
+				"say what %s does, for example with --op %[3]s=write; `faultline list models` shows all operations; "+
 				"if it changes no data, pass --ignore-op %[3]s", when.Event(h, h.Index(u.first)), strings.Join(h.Fs(), ", "), u.f)
 		default:
 			j.doubts = append(j.doubts, fmt.Sprintf("the %s model has no operation %q (%s); if it changes no data, pass --ignore-op %[2]s; "+

@@ -105,11 +105,13 @@ func TestWhichFaultsCount(t *testing.T) {
 		},
 		"a kill in a defragmentation": {
 			lasting(cause.CrashInDefragmentation),
-			[]faults.Span{at(before, "admin", "defragment"), at(before, "kill", "")}, true,
+			[]faults.Span{at(before, "admin", "defragment"), at(before, "kill", "")},
+			true,
 		},
 		"a kill after a defragmentation": {
 			lasting(cause.CrashInDefragmentation),
-			[]faults.Span{at(before, "admin", "defragment"), at(during, "kill", "")}, false,
+			[]faults.Span{at(before, "admin", "defragment"), at(during, "kill", "")},
+			false,
 		},
 		"an unknown event": {needs("eclipse"), []faults.Span{at(during, "kill", "")}, false},
 	} {
