@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/sets"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/actors"
+	"github.com/faultline-dev/faultline/internal/facts/advice"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/rundir"
@@ -184,6 +185,9 @@ func TestNextStep(t *testing.T) {
 		},
 		"Upgrade to 3.7.0.": func(r *rundir.Results) {
 			r.Anomalies[0].Class, r.Explanations[0].Bug, r.Explanations[0].Fixed = anomaly.KnownBug, true, "3.7.0"
+		},
+		"ten times the `--rate`": func(r *rundir.Results) {
+			r.Verdict, r.Power.Missing = checker.Unknown, []string{"3 reads succeeded: " + advice.HigherRate}
 		},
 		"no release that fixes":     func(r *rundir.Results) { r.Anomalies[0].Class = anomaly.KnownBug },
 		"list anomalies stale-read": func(r *rundir.Results) { r.Anomalies[0].Class = anomaly.Bug },

@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 func TestConclusion(t *testing.T) {
@@ -120,4 +121,14 @@ func timeOfPlan(t *testing.T, plan string) time.Duration {
 		t.Fatalf("%s has no time: %v", plan, err)
 	}
 	return fields.Time
+}
+
+func TestTheSummarySaysIfValidRunsWereOverloaded(t *testing.T) {
+	for _, overloaded := range []bool{true, false} {
+		run := Outcome{Results: rundir.Results{Verdict: checker.Valid, Load: &rundir.Load{Overloaded: overloaded}}}
+		m := Summary{Cases: []CaseSummary{{Runs: []Outcome{run}}}}
+		if note := m.overloadNote(); strings.Contains(note, "overloaded in 1 valid run") != overloaded {
+			t.Errorf("overloaded is %v, and the note is %q", overloaded, note)
+		}
+	}
 }

@@ -34,6 +34,7 @@ func TestCaveatsOfARun(t *testing.T) {
 	}{
 		{rundir.Results{Verdict: checker.Valid, Failovers: new(0)}, "No fail-over happened"},
 		{rundir.Results{Verdict: checker.Valid, Failovers: new(1)}, ""},
+		{rundir.Results{Verdict: checker.Valid, Limitations: []rundir.Anomaly{{Cause: "two-stores"}}}, "spans two stores"},
 		{rundir.Results{Verdict: checker.Invalid, Failovers: new(0)}, ""},
 		{rundir.Results{Verdict: checker.Invalid, FirstStart: true}, "tests the first start"},
 		{rundir.Results{Verdict: checker.Valid, FirstStart: true}, "tests the first start"},

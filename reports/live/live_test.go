@@ -52,3 +52,14 @@ func TestErrorsGiveNoCommands(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestTheBarLeavesOutTheStartOfTheNodes(t *testing.T) {
+	var out strings.Builder
+	v := New(&out, true)
+	v.Update(Snapshot{Stage: "up"})
+	v.Update(Snapshot{Stage: "run", Elapsed: 13 * time.Second, Total: 20 * time.Second})
+	v.Update(Snapshot{Stage: "run", Elapsed: 18 * time.Second, Total: 20 * time.Second})
+	if want := "5.0s ━━━━━━──"; !strings.Contains(out.String(), want) {
+		t.Errorf("%q lacks %q", out.String(), want)
+	}
+}
