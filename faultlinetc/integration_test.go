@@ -15,6 +15,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	tc "github.com/testcontainers/testcontainers-go"
 	"github.com/testcontainers/testcontainers-go/network"
+	"github.com/testcontainers/testcontainers-go/wait"
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
@@ -161,7 +162,8 @@ func TestIntegrationDisk(t *testing.T) {
 
 func TestIntegrationUnsyncedSetupSurvivesAPowerFailure(t *testing.T) {
 	t.Parallel()
-	server := startRedis(t, faultlinetc.WithDisk("/data"))
+	started := tc.WithWaitStrategy(wait.ForLog("Ready to accept connections")) // until then, /data may not be mounted
+	server := startRedis(t, faultlinetc.WithDisk("/data"), started)
 	_, _, err := server.Exec(t.Context(), []string{"sh", "-c", "echo ready > /data/setup"})
 	must(t, err)
 	c := faultlinetc.Adopt(t, server)
