@@ -19,7 +19,7 @@ func guide() clients.Guide {
 		Changed: changes,
 		Requests: map[string]string{
 			"": "A client looks up the primary when its session begins. It follows MOVED and ASK, and makes no other second attempt. " +
-				"At the end of a run, it reads at its own replica if that has caught up.",
+				"With Sentinel or a fixed primary, its final reads go to its own replica if that has caught up.",
 			"register":   "Read: GET. Write: SET. Compare-and-set: a Lua script with GET and SET.",
 			"set":        "Add: SADD. Read: SISMEMBER or SMEMBERS.",
 			"durability": "Append: RPUSH. Sync: WAITAOF 1 0. Read: LRANGE. The boot is the beginning of run_id in INFO.",

@@ -341,8 +341,9 @@ func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values,
 	cmd := exec.Command(path, args[1:]...) //nolint:noctx // ends with its session
 	cmd.Dir = dir
 	p, err := spawn(ctx, cmd, io.MultiWriter(stderr, log), g, hosts)
+	_, noFile := os.Stat(path) // a script that exists fails in the same way if its interpreter is missing
 	switch {
-	case errors.Is(err, os.ErrNotExist) && strings.Contains(args[0], "/"):
+	case err != nil && strings.Contains(args[0], "/") && errors.Is(noFile, os.ErrNotExist):
 		return nil, fmt.Errorf("the client of %s needs the program %s, but there is no file %s: "+
 			"run faultline in your program's folder, or correct the path", d.system.Name, args[0], absolute(path))
 	case errors.Is(err, exec.ErrNotFound) || errors.Is(err, os.ErrNotExist):

@@ -173,7 +173,7 @@ func (v view) next() (steps []step) {
 			step{"To fail only for other bugs, add", known})
 	case failing[anomaly.Documented] > 0:
 		steps = append(steps,
-			step{Text: "The hunt found no bug in your code. But all code of this design fails in these situations."},
+			step{Text: "A design limitation is no bug in your code: all code of this design fails in that situation."},
 			step{"To accept that, add", known},
 			step{Text: "For CI, commit a copy of that file beside your code."})
 	}
