@@ -250,7 +250,10 @@ func TestIntegrationFaultsFromOutside(t *testing.T) {
 		return time.Since(start)
 	}
 	var before int
-	again := func(e eyes) bool { return e.pid("n1") > 0 && e.pid("n1") != before }
+	again := func(e eyes) bool {
+		now := e.pid("n1")
+		return now > 0 && now != before
+	}
 	for _, tc := range []struct {
 		spec string
 		opts map[string]string
@@ -281,7 +284,7 @@ func TestIntegrationFaultsFromOutside(t *testing.T) {
 		}},
 		{"member:remove", nil, func(e eyes) bool { return e.members() == 2 && e.state("n1") == "" }, func(e eyes) bool { return e.members() == 3 && serve(e) }},
 	} {
-		t.Run(tc.spec, func(t *testing.T) {
+		passed := t.Run(tc.spec, func(t *testing.T) {
 			e := e
 			e.T = t
 			before = e.pid("n1")
@@ -289,7 +292,13 @@ func TestIntegrationFaultsFromOutside(t *testing.T) {
 			if !e.until(func() bool { return tc.gone(e) }) {
 				t.Errorf("after healing it still shows from outside")
 			}
+			if !e.until(func() bool { return serve(e) }) {
+				t.Errorf("not all nodes answer; their states are %q, %q and %q", e.state("n1"), e.state("n2"), e.state("n3"))
+			}
 		})
+		if !passed {
+			return // later faults would fail too, and replace the logs that show why
+		}
 	}
 }
 

@@ -27,9 +27,26 @@ func (n *Node) each(ctx context.Context, what string, f func(container, context.
 	})
 }
 
+// requestGrace is how long a kill or a pause goes on after its context has ended. A busy engine needs a second or two
+// for either, and one that hangs must not delay Ctrl-C for long.
+const requestGrace = 5 * time.Second
+
+// withGrace returns a context that ends requestGrace later than ctx. The engine carries out a request even if its
+// sender gives up. If the fault were reverted before that, the node would seem to run, and then stay dead or paused.
+func withGrace(ctx context.Context) (context.Context, context.CancelFunc) {
+	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(requestGrace, cancel) })
+	return longer, func() {
+		stop()
+		cancel()
+	}
+}
+
 // Kill ends the node's processes with SIGKILL, even if they are paused. If a disk fault that loses
 // unsynced data is active, Kill simulates a power failure.
 func (g *Group) Kill(ctx context.Context, node string) error {
+	ctx, cancel := withGrace(ctx)
+	defer cancel()
 	return g.locked(node, func(n *Node) error {
 		n.want = cluster.Dead
 		return n.kill(ctx, n.powerRequest())
@@ -100,6 +117,8 @@ func (n *Node) restore(ctx context.Context) (err error) {
 // Pause pauses the node's processes until Resume is called. It ignores containers that are not
 // running.
 func (g *Group) Pause(ctx context.Context, node string) error {
+	ctx, cancel := withGrace(ctx)
+	defer cancel()
 	return g.locked(node, func(n *Node) error {
 		if n.want != cluster.Dead {
 			n.want = cluster.Paused

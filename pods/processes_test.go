@@ -7,6 +7,7 @@ import (
 	"net"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -97,5 +98,55 @@ func TestRepairDuringPause(t *testing.T) {
 	}
 	if err := errors.Join(g.Pause(ctx, "n1"), g.Repair(ctx, "a", "n1"), g.Resume(ctx, "n1")); err != nil || len(f.faults) > 0 {
 		t.Errorf("the disk still has the faults %v; %v", f.faults, err)
+	}
+}
+
+// slow is a container whose engine needs a second for a kill or a pause, and does not notice if the caller gives up.
+type slow struct{ *fake }
+
+func (s slow) Kill(ctx context.Context) error  { return s.setLater(ctx, cluster.Dead) }
+func (s slow) Pause(ctx context.Context) error { return s.setLater(ctx, cluster.Paused) }
+func (s slow) Start(context.Context) error     { return s.set(cluster.Running) }
+
+func (s slow) Signal(ctx context.Context, _ string) error { return s.Kill(ctx) }
+func (slow) ExitCode(context.Context) (int, error)        { return 0, nil }
+
+func (s slow) setLater(ctx context.Context, state cluster.State) error {
+	done := make(chan error, 1)
+	time.AfterFunc(time.Second, func() { done <- s.set(state) })
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func TestAnInterruptedFaultIsReverted(t *testing.T) {
+	type action func(*Group, context.Context, string) error
+	stop := func(g *Group, ctx context.Context, node string) error { //nolint:revive // like the methods below
+		_, err := g.Stop(ctx, node, time.Minute)
+		return err
+	}
+	for name, fault := range map[string]struct{ inject, revert action }{
+		"stop":  {stop, (*Group).Start},
+		"kill":  {(*Group).Kill, (*Group).Start},
+		"pause": {(*Group).Pause, (*Group).Resume},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := NewNode("n1")
+			n.Add(slow{&fake{state: cluster.Running}}, cluster.Container{Name: "db"}, false)
+			g := &Group{nodes: []*Node{n}}
+			interrupted, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+			defer cancel()
+			_ = fault.inject(g, interrupted, "n1")
+			if err := fault.revert(g, t.Context(), "n1"); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Minute)
+			if state, _ := g.State(t.Context(), "n1"); state != cluster.Running {
+				t.Errorf("after the %s was reverted, the node is %s", name, state)
+			}
+		})
 	}
 }

@@ -2,6 +2,7 @@ package pods
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -27,6 +28,9 @@ func (g *Group) Stop(ctx context.Context, node string, grace time.Duration) (exi
 	deadline := time.Now().Add(grace)
 	for i, c := range n.containers {
 		own, err := n.stop(ctx, c, deadline)
+		if err != nil && ctx.Err() != nil { // a node that is still shutting down would not be started again
+			err = errors.Join(err, g.Kill(ctx, node))
+		}
 		if err != nil {
 			return exit, fmt.Errorf("pods: cannot stop %s of %s: %w", c.spec.Name, n.Name, err)
 		}
