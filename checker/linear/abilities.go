@@ -29,24 +29,36 @@ type abilities struct {
 	frees     bool // a witness can begin when the lock was last free
 	sums      bool // a counter; see counter.go
 	elements  bool // each element of a set is checked on its own
-	searched  bool // all keys need the search, so they are decoded together
+	streams   bool // its model can take a step before all operations are decoded; see sparse.go
 	late      bool // the search may blame an operation before the first violation
 	keyed     bool // operations influence each other only through their values; see problem.weaken
 }
 
 // abilitiesOf describes a model for the operations of h. most limits the anomalies that rules explains.
 func abilitiesOf(model string, h *history.History, most int) abilities {
-	a := map[string]abilities{
-		"register":           {zones: true, keyed: true},
-		"cas-register":       {zones: true, keyed: true},
-		"excluding-register": {zones: true, excluding: true},
-		"kv":                 {searched: true, keyed: !slices.Contains(h.Fs(), "append")},
-		"mutex":              {searched: true, frees: true},
-		"owner-mutex":        {holds: true},
-		"set":                {rules: sets.New(sets.Options{MaxAnomalies: most}), incomplete: sets.Incomplete, elements: !slices.Contains(h.Fs(), "read")},
-		"queue":              {rules: queues.New(queues.Options{MaxAnomalies: most}), incomplete: queues.Incomplete, late: true, anomaly: queues.Reordered},
-		"counter":            {rules: counters.New(counters.Options{MaxAnomalies: most}), incomplete: counters.Incomplete, sums: true, anomaly: counters.OutOfBounds},
-	}[model]
+	var a abilities
+	switch model {
+	case "register", "cas-register":
+		a = abilities{zones: true, keyed: true, streams: true}
+	case "excluding-register":
+		a = abilities{zones: true, excluding: true, streams: true}
+	case "kv":
+		whole := !slices.Contains(h.Fs(), "append")
+		a = abilities{keyed: whole, streams: whole}
+	case "mutex":
+		a = abilities{frees: true, streams: true}
+	case "owner-mutex":
+		a = abilities{holds: true, streams: true}
+	case "set":
+		a = abilities{incomplete: sets.Incomplete, elements: !slices.Contains(h.Fs(), "read")}
+		a.rules = sets.New(sets.Options{MaxAnomalies: most})
+	case "queue":
+		a = abilities{incomplete: queues.Incomplete, late: true, anomaly: queues.Reordered}
+		a.rules = queues.New(queues.Options{MaxAnomalies: most})
+	case "counter":
+		a = abilities{incomplete: counters.Incomplete, sums: true, anomaly: counters.OutOfBounds}
+		a.rules = counters.New(counters.Options{MaxAnomalies: most})
+	}
 	if strings.HasSuffix(model, "mutex") { // also a user's own model
 		a.anomaly = doubleHold
 	}

@@ -103,3 +103,23 @@ func checkWitness(t *testing.T, h *history.History, a checker.Anomaly) {
 		}
 	}
 }
+
+// TestAppendsAgreeWithPorcupine needs more operations than brute force can check, so that appends meet values that
+// nobody reads.
+func TestAppendsAgreeWithPorcupine(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(2000) {
+		r := rand.New(rand.NewPCG(seed, 3))
+		rows := checkertest.Random(r, checkertest.Config{
+			Model: "kv", Ops: 24, Processes: 5, Values: 3 * r.IntN(2), Info: 0.1 * float64(r.IntN(2)),
+		})
+		for range r.IntN(2) {
+			checkertest.Mutate(r, rows)
+		}
+		h := checkertest.History(rows)
+		want, err := RunPorcupine(h, nil, model.KV(), 0)
+		if got := engine(h, model.KV(), Search); err != nil || got.Verdict != want {
+			t.Fatalf("seed %d: the search says %v, Porcupine %v (%v):\n%s", seed, got, want, err, text(h))
+		}
+	}
+}

@@ -119,6 +119,17 @@ func (t *table) bytes() int64 {
 	return slots + entries + more + max(slots, entries, more)
 }
 
+// maxReusedEntries keeps the table of a hard search from counting against the budget of the next one.
+const maxReusedEntries = 1 << 13
+
+// emptied returns an empty table, which uses the memory of t unless that is large.
+func (t *table) emptied() table {
+	if cap(t.entries)+cap(t.more) > maxReusedEntries {
+		return table{}
+	}
+	return table{slots: t.slots[:0], entries: t.entries[:0], more: t.more[:0]}
+}
+
 func (t *table) find(k key) int32 {
 	if len(t.slots) == 0 {
 		return -1
@@ -141,7 +152,13 @@ func (t *table) add(k key, used, invoked int32) {
 	}
 	t.entries = append(t.entries, deadEntry{k, used, -1})
 	if 2*len(t.entries) > len(t.slots) {
-		t.slots = make([]int32, max(64, 2*len(t.slots)))
+		size := max(256, 2*len(t.slots))
+		if size <= cap(t.slots) {
+			t.slots = t.slots[:size]
+			clear(t.slots)
+		} else {
+			t.slots = make([]int32, size)
+		}
 		for e := range t.entries {
 			t.put(e)
 		}

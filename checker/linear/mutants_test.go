@@ -71,6 +71,12 @@ func mutants() []mutant {
 		{"operations with an unknown outcome may take effect before their invocation", "indeterminate.go", "u.may[c.items[c.taken]].inv <= at", "at >= 0"},
 		{"the search never tries a write that only an operation with an unknown outcome needs", "indeterminate.go", "s.want(c.op)", ""},
 		{"a return comes before an invocation at the same time", "search.go", "must[k].inv <= deadline", "must[k].inv < deadline"},
+		{"the search uses up an append that a read needs", "../model/kv.go", "return t.unread", "return true"},
+		// Keys whose operations rarely overlap.
+		{"a burst ignores the order in real time", "sparse.go", "if e.inv > deadline {", "if false {"},
+		{"a burst uses an unknown operation before its invocation", "sparse.go", " || e.inv > deadline", ""},
+		{"bursts use an unknown operation twice", "sparse.go", "from.used | 1<<i", "from.used"},
+		{"the last burst is not checked", "sparse_pass.go", "followed[i].endBurst()", ""},
 		// The dead ends of queues that the search sees early.
 		{"the search places a dequeue at once, although another one may have returned the same element", "line.go", "return x.times == 1 && x.taken == 1", "return x.taken > 0"},
 		{"a dequeue with an unknown result never takes an element", "line.go", "len(l.held) > 0 && l.spans[l.held[0]].by != forever", "len(l.held) > 0"},
@@ -127,7 +133,7 @@ func TestMutants(t *testing.T) {
 				if slices.Contains(others, m) {
 					m.run(t, bent, filepath.Dir(m.file), ".*")
 				} else { // the fastest first
-					m.run(t, bent, ".", "TestHistories", "TestWorkersAgreeOnManyKeys", "TestAgreeWithBrute", "TestCounterAgreesWithSearch", "TestExhaustive")
+					m.run(t, bent, ".", "TestHistories", "TestSparse.*", "TestAppendsAgreeWithPorcupine", "TestWorkersAgreeOnManyKeys", "TestAgreeWithBrute", "TestCounterAgreesWithSearch", "TestExhaustive")
 				}
 			})
 		}

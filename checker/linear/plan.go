@@ -58,8 +58,6 @@ type plan struct {
 	once       sync.Once
 	exhausted  atomic.Int64
 	beside     chan struct{} // semaphore: only one Porcupine runs at a time
-
-	problems []*problem // by key; nil if decodeAll decoded nothing
 }
 
 func (p *plan) prepare() error {
@@ -89,6 +87,12 @@ func (p *plan) prepare() error {
 			return err
 		}
 	}
+	if p.settleSparseKeys() { // only the names of the keys are still needed
+		for _, name := range p.h.Keys() {
+			p.parts = append(p.parts, part{name: name})
+		}
+		return nil
+	}
 	return p.split()
 }
 
@@ -114,11 +118,16 @@ func (p *plan) processors() int {
 // workers returns the number of parts checked in parallel.
 func (p *plan) workers() int { return max(1, min(p.processors(), len(p.parts))) }
 
-// run checks all parts.
+// run checks all parts that are not settled yet.
 func (p *plan) run() {
-	p.got = make([]decision, len(p.parts))
-	p.decodeAll()
-	inParallel(p.workers(), len(p.parts), func(i int) { p.got[i] = p.check(p.parts[i]) })
+	if p.got == nil {
+		p.got = make([]decision, len(p.parts))
+	}
+	inParallel(p.workers(), len(p.parts), func(i int) {
+		if p.got[i].verdict != checker.Valid {
+			p.got[i] = p.check(p.parts[i])
+		}
+	})
 }
 
 // inParallel performs the jobs 0 to jobs-1 with a number of goroutines, of which the caller is one.
@@ -215,51 +224,14 @@ func (p *plan) byFast(pt part) (decision, error) {
 	return d, nil
 }
 
-// problem returns the decoded operations of a part.
-func (p *plan) problem(pt part) (*problem, error) {
-	if p.problems == nil {
-		return newProblem(pt.v, p.o.Model)
-	}
-	k := p.h.KeyID(pt.v.at(0))
-	pr := p.problems[k]
-	p.problems[k] = nil
-	pr.shrink()
-	return pr, nil
-}
-
-// decodeAll decodes all keys at once, which is faster than key by key. It does so only if the
-// search engine will need all of them and there is enough memory.
-func (p *plan) decodeAll() {
-	if p.o.Engine != Search && !p.can.searched || p.o.Engine == Porcupine || p.o.Engine == Fast {
-		return
-	}
-	bytes := int64(p.h.Len()) * entryBytes
-	if len(p.parts) < 2 || len(p.parts) != len(p.h.Keys()) || p.o.Memory > 0 && bytes > p.o.Memory/4 || p.b.grow(bytes) != nil {
-		return
-	}
-	n := p.workers()
-	ps, errs := make([]*problem, len(p.parts)), make([]error, n)
-	inParallel(n, n, func(w int) {
-		from, to := len(ps)*w/n, len(ps)*(w+1)/n
-		for k := from; k < to; k++ {
-			ps[k] = emptyProblem(p.parts[k].v, p.o.Model)
-		}
-		errs[w] = decodeKeys(p.h, from, ps[from:to])
-	})
-	if errors.Join(errs...) != nil {
-		_ = p.b.grow(-bytes) // the error resurfaces when the key is decoded on its own
-		return
-	}
-	p.problems = ps
-}
-
 // bySearch checks a part of the history with the search engine, or with Porcupine if that answers
 // first.
 func (p *plan) bySearch(pt part, why []string) decision {
-	pr, err := p.problem(pt)
+	pr, err := newProblem(pt.v, p.o.Model)
 	if err != nil {
 		return decision{engine: Search, reason: err.Error(), why: why}
 	}
+	defer pr.release()
 	out, by, err := p.decide(pr)
 	p.exhausted.Add(int64(out.exhausted))
 	if err != nil {

@@ -61,6 +61,7 @@ type search struct {
 	dead  table
 
 	growing  model.Growing
+	absorber absorber
 	line     *line
 	steps    int
 	reserved int64
@@ -96,8 +97,14 @@ func (s *search) bytes() int64 {
 	return int64(own+entries) + s.dead.bytes() + s.m.Bytes()
 }
 
-// stacks pools the searches' frames. With many keys, that saves a third of the garbage.
-var stacks = sync.Pool{New: func() any { return new([]frame) }} //nolint:gochecknoglobals // holds no state
+// scratch is the memory that one search leaves to the next.
+type scratch struct {
+	stack []frame
+	dead  table
+}
+
+// scratches pools that memory, since many keys or the search for a small witness need thousands of short searches.
+var scratches = sync.Pool{New: func() any { return new(scratch) }} //nolint:gochecknoglobals // holds no state
 
 func runSearch(p *problem, b *budget) (outcome, error) {
 	s := &search{window: window{must: p.must}, p: p, m: p.m, b: b, furthest: -1}
@@ -105,9 +112,12 @@ func runSearch(p *problem, b *budget) (outcome, error) {
 	if err := s.reserve(s.bytes()); err != nil {
 		return outcome{}, err
 	}
-	stack, _ := stacks.Get().(*[]frame)
-	defer stacks.Put(stack)
-	s.init(stack)
+	memory, _ := scratches.Get().(*scratch)
+	defer func() {
+		memory.dead = s.dead.emptied()
+		scratches.Put(memory)
+	}()
+	s.init(memory)
 	ok, err := s.run()
 	out := outcome{exhausted: len(s.dead.entries)}
 	if ok {
@@ -126,13 +136,15 @@ func (s *search) reserve(n int64) error {
 	return s.b.grow(n)
 }
 
-func (s *search) init(stack *[]frame) {
+func (s *search) init(memory *scratch) {
 	n := len(s.p.must) + len(s.p.may)
-	*stack = slices.Grow(*stack, n)
-	s.order, s.stack = make([]int32, 0, n), *stack
+	memory.stack = slices.Grow(memory.stack, n)
+	s.order, s.stack = make([]int32, 0, n), memory.stack
+	s.dead = memory.dead
 	s.state = s.m.Init()
 	if _, whole := s.m.(model.Keyed); !whole {
 		s.growing, _ = s.m.(model.Growing)
+		s.absorber, _ = s.m.(absorber)
 	}
 	if m, ok := s.m.(model.Lined); ok {
 		s.line = newLine(s.p, m)
@@ -148,7 +160,7 @@ func (s *search) run() (bool, error) {
 			return false, err
 		}
 		s.placeReads()
-		for s.line != nil && s.placeSure() {
+		for s.line != nil && s.placeSure() || s.absorber != nil && s.placeAbsorbed() {
 			s.placeReads()
 		}
 		if s.done() {
@@ -235,6 +247,24 @@ func (s *search) placeRead(k int32, op *model.Op) bool {
 		s.order = append(s.order, k)
 	}
 	return ok
+}
+
+// An absorber is a model in which some updates need no alternatives, like legal reads.
+type absorber interface {
+	// Absorbs reports whether op leaves the state s as it is, and no other place for op can be better.
+	Absorbs(s model.State, op model.Op) bool
+}
+
+// placeAbsorbed linearizes one such update, and reports whether there was any.
+func (s *search) placeAbsorbed() bool {
+	for _, k := range s.open {
+		if s.absorber.Absorbs(s.state, s.must[k].op) {
+			s.order = append(s.order, k)
+			s.remove(k)
+			return true
+		}
+	}
+	return false
 }
 
 // try linearizes one of the operations that can come next. The alternatives are numbered from 0:

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"sync"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/model"
@@ -102,6 +103,8 @@ type problem struct {
 	m    model.Machine
 	must []entry // operations that certainly took effect, in invocation order
 	may  []entry // operations with an unknown outcome, in invocation order
+
+	memory *[]entry // from spareEntries
 }
 
 // effect corrects the effect that a model gave operation i, if it returned after event v.cut. Then a
@@ -120,7 +123,9 @@ const entryBytes = 48
 
 // newProblem decodes the operations of v for a model. O(n).
 func newProblem(v view, spec model.Spec) (*problem, error) {
-	p := emptyProblem(v, spec)
+	memory, _ := spareEntries.Get().(*[]entry)
+	*memory = slices.Grow(*memory, v.len())
+	p := &problem{v: v, m: spec.New(v.h), must: (*memory)[:0:v.len()], memory: memory}
 	for k := range v.len() {
 		if err := p.add(v.at(k)); err != nil {
 			return nil, err
@@ -130,8 +135,13 @@ func newProblem(v view, spec model.Spec) (*problem, error) {
 	return p, nil
 }
 
-func emptyProblem(v view, spec model.Spec) *problem {
-	return &problem{v: v, m: spec.New(v.h), must: make([]entry, 0, v.len())}
+// spareEntries pools the memory of problem.must. Each key and each attempt at a smaller witness needs a new problem.
+var spareEntries = sync.Pool{New: func() any { return new([]entry) }} //nolint:gochecknoglobals // holds no state
+
+// release lets other problems use the memory of p, which must not be used afterwards. Calling it is optional.
+func (p *problem) release() {
+	p.must = nil
+	spareEntries.Put(p.memory)
 }
 
 // add decodes operation i and appends it to p.must or p.may.
@@ -153,30 +163,6 @@ func (p *problem) add(i int) error {
 	case model.May:
 		p.may = append(p.may, entry{inv, forever, op, id})
 	case model.Drop:
-	}
-	return nil
-}
-
-// decodeKeys decodes the keys of h from the given one on, one into each problem. It reads h in
-// order: the operations of one key lie far apart, and fetching them one by one from main memory
-// would take longer than the search. The caller must call shrink on each problem.
-func decodeKeys(h *history.History, first int, ps []*problem) error {
-	const batch = 512 // operations that are selected at once, without a branch for each
-	var own [batch]int
-	keys := h.Columns().Key
-	for from := 0; from < len(keys); from += batch {
-		n := 0
-		for i := from; i < min(from+batch, len(keys)); i++ {
-			own[n] = i
-			if uint(int(keys[i])-first) < uint(len(ps)) { //nolint:gosec // earlier keys wrap around
-				n++
-			}
-		}
-		for _, i := range own[:n] {
-			if err := ps[int(keys[i])-first].add(i); err != nil {
-				return err
-			}
-		}
 	}
 	return nil
 }
@@ -207,15 +193,17 @@ func (p *problem) shrink() {
 		}
 	}
 	unwanted := map[history.Value][]model.Op{} // the operations that give each value
+	var filter uint64                          // has the bit of each such value, which saves most lookups
 	for _, e := range p.may {
 		if v, ok := k.Gives(e.op); ok {
+			filter |= filterBit(v)
 			unwanted[v] = append(unwanted[v], e.op)
 		}
 	}
 	var needed []model.Op
 	initial := p.m.Init()
 	want := func(op model.Op) {
-		if v, some, _ := k.Wants(initial, op); some && unwanted[v] != nil {
+		if v, some, _ := k.Wants(initial, op); some && filter&filterBit(v) != 0 && unwanted[v] != nil {
 			needed = append(needed, unwanted[v]...)
 			delete(unwanted, v)
 		}
@@ -231,3 +219,6 @@ func (p *problem) shrink() {
 		return gives && unwanted[v] != nil
 	})
 }
+
+// filterBit returns one of 64 bits for a value. It ignores the two lowest bits, which give the value's type.
+func filterBit(v history.Value) uint64 { return 1 << (v >> 2 & 63) }

@@ -56,6 +56,7 @@ func violates(w view, spec model.Spec, all writeCount) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	defer pr.release()
 	pr.weaken(all)
 	limit := 200 * time.Millisecond
 	if w.len() <= 64 {

@@ -33,7 +33,7 @@ type kv struct {
 	h     *history.History
 	canon *canon
 	ids   map[string]history.Value
-	texts []string
+	texts []kvText
 	steps map[[2]history.Value]history.Value // results of appends
 	bytes int64
 	// reads holds every string that an operation read or compared against. A value that is not a
@@ -41,6 +41,8 @@ type kv struct {
 	// unseen.
 	reads  []string
 	sorted bool
+	// readBytes is the size of reads.
+	readBytes int
 }
 
 // wholeKV is a kv whose history has no appends. Like a register, it is Keyed.
@@ -77,7 +79,7 @@ func internedValue(i int) history.Value { return history.Value(-i-1)<<2 | 2 }
 
 func (m *kv) text(v history.Value) (string, bool) {
 	if v < 0 && v&3 == 2 {
-		return m.texts[-(v>>2)-1], true
+		return m.texts[-(v>>2)-1].text, true
 	}
 	return "", v == history.Nil
 }
@@ -87,7 +89,7 @@ func (m *kv) intern(t string) history.Value {
 		return v
 	}
 	v := internedValue(len(m.texts))
-	m.texts = append(m.texts, t)
+	m.texts = append(m.texts, kvText{text: t})
 	m.ids[t] = v
 	m.bytes += int64(len(t)) + 64
 	return v
@@ -111,6 +113,7 @@ func (m *kv) seenValue(v history.Value) history.Value {
 	v = m.value(v)
 	if t, ok := m.text(v); ok {
 		m.reads, m.sorted = append(m.reads, t), false
+		m.readBytes += len(t) + 16
 	}
 	return v
 }
@@ -199,4 +202,32 @@ func (m *kv) Leads(s State, op Op) bool {
 type Growing interface {
 	Resets(op Op) bool
 	Leads(s State, op Op) bool
+}
+
+// kvText is an interned string.
+type kvText struct {
+	text string
+	// unread is true if no read contains the text. It is valid once searched is set.
+	searched, unread bool
+}
+
+// maxSearchedBytes is the length of all reads up to which Absorbs searches them. It does so once for each append, which
+// must stay cheaper than the orders that it saves.
+const maxSearchedBytes = 256 << 10
+
+// Absorbs reports whether op can take effect in state s without any loss. That holds if nobody has read the current
+// value, and op appends a text that is part of no read. In any other place, op would only spoil a value.
+func (m *kv) Absorbs(s State, op Op) bool {
+	if s != State(unseen) || op.Code != codeAppend || m.readBytes > maxSearchedBytes {
+		return false
+	}
+	if op.A == history.Nil { // the empty text is part of every read
+		return false
+	}
+	t := &m.texts[-(op.A>>2)-1]
+	if !t.searched {
+		t.searched = true
+		t.unread = !slices.ContainsFunc(m.reads, func(read string) bool { return strings.Contains(read, t.text) })
+	}
+	return t.unread
 }
