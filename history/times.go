@@ -71,11 +71,11 @@ func (l *loader) parseTime(text []byte, unit time.Duration) time.Duration {
 	if whole, nanos, ok := guess.DecimalTime(text); ok {
 		return l.stamp(whole, nanos, unit)
 	}
-	s := string(text)
-	if date, ok := l.times.parser.Parse(s); ok {
+	if date, ok := l.times.parser.ParseBytes(text); ok {
 		l.times.dates = true
 		return l.stamp(date.UnixNano(), 0, time.Nanosecond)
 	}
+	s := string(text)
 	if d, err := time.ParseDuration(strings.ReplaceAll(s, " ", "")); err == nil {
 		return l.stamp(int64(d), 0, time.Nanosecond)
 	}

@@ -18,7 +18,7 @@ func (k kind) own(f string) string {
 	f = fold(f)
 	for _, op := range k.ops {
 		for name := range strings.SplitSeq(op, " ") {
-			if name == f || strings.ReplaceAll(name, "-", "") == f {
+			if name == f || sameEnds(name, f) && strings.ReplaceAll(name, "-", "") == f {
 				own, _, _ := strings.Cut(op, " ")
 				return own
 			}
@@ -319,4 +319,9 @@ func amount(f string, value any) any {
 		return -n
 	}
 	return value
+}
+
+// sameEnds reports whether two names have the same first and last letter. It spares most comparisons a new string.
+func sameEnds(a, b string) bool {
+	return a != "" && b != "" && a[0] == b[0] && a[len(a)-1] == b[len(b)-1]
 }

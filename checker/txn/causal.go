@@ -1,6 +1,7 @@
 package txn
 
 import (
+	"math/bits"
 	"slices"
 
 	"github.com/faultline-dev/faultline/history"
@@ -215,10 +216,8 @@ func (c *clocks) key(k int32, all []access) error {
 			if n := c.own(a.column); n != none {
 				visible[n] = a.txn
 			}
-			for _, n := range used {
-				if visible[n] <= known[n] {
-					continue
-				}
+			for newer := newerSessions(used, visible, known); newer != 0; newer &= newer - 1 {
+				n := used[bits.TrailingZeros32(newer)]
 				w := &c.writers[n]
 				switch at := w.before(visible[n]); {
 				case at < 0 || w.txns[at] < known[n]:
@@ -286,4 +285,13 @@ func (s *visibility) causes(w, i int32) []link {
 		way = append(way, toward[j])
 	}
 	return joined(way, false)
+}
+
+// newerSessions returns a bit for each element of used in whose session more is visible than known. The processor could
+// not predict a branch for each.
+func newerSessions(used []int32, visible, known *[width]int32) (set uint32) {
+	for _, n := range slices.Backward(used) {
+		set = set<<1 | uint32(known[n]-visible[n])>>31
+	}
+	return set
 }

@@ -302,6 +302,9 @@ func (s *visibility) cycles() error {
 	if s.clean[s.level] = !found && err == nil; !found || err != nil {
 		return err
 	}
+	if len(inner) == 1 { // a single component usually has most of the edges
+		inner[0] = make([]late, 0, len(s.all))
+	}
 	for _, l := range s.all {
 		if id := f.in[l.from]; id != 0 && id == f.in[l.to] {
 			inner[id-1] = append(inner[id-1], l)

@@ -49,6 +49,32 @@ func DecimalTime(text []byte) (whole, nanos int64, ok bool) {
 // DateParser reads dates in several layouts.
 type DateParser struct {
 	layout int // of the last date
+	// second is the last date in RFC 3339 without its fraction. Its text has head before the fraction, and zone after it.
+	second     time.Time
+	head, zone string
+}
+
+// ParseBytes is like Parse. It is faster if a date differs from the last one only in its fraction of a second.
+func (t *DateParser) ParseBytes(text []byte) (time.Time, bool) {
+	const headLength = len("2006-01-02T15:04:05.")
+	if len(text) <= headLength || text[headLength-1] != '.' {
+		return t.Parse(string(text))
+	}
+	head, zone := text[:headLength], text[headLength:]
+	var fraction time.Duration
+	for weight := time.Second / 10; len(zone) > 0 && zone[0]-'0' <= 9; weight /= 10 {
+		fraction += weight * time.Duration(zone[0]-'0')
+		zone = zone[1:]
+	}
+	hasDigits := len(head)+len(zone) < len(text)
+	if hasDigits && string(head) == t.head && string(zone) == t.zone {
+		return t.second.Add(fraction), true
+	}
+	date, ok := t.Parse(string(text))
+	if ok && t.layout == 0 && date.Nanosecond() == int(fraction) {
+		t.second, t.head, t.zone = date.Add(-fraction), string(head), string(zone)
+	}
+	return date, ok
 }
 
 // Parse parses a date and time. Without a zone, it is in UTC.
