@@ -1,4 +1,4 @@
-package shrink_test
+package endtoend_test
 
 import (
 	"math/rand/v2"

@@ -1,4 +1,4 @@
-package job_test
+package endtoend_test
 
 import (
 	"os"
