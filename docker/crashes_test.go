@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/tests/mounttest"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -49,7 +50,7 @@ func newRecorder(t *testing.T) *recorder {
 	r := &recorder{t: t, Cluster: c}
 	t.Cleanup(func() { r.must(c.Down(context.Background())) })
 	if err := c.DiskFaults(cluster.LoseUnsynced); err != nil {
-		t.Skip(err)
+		mounttest.Impossible(t, err)
 	}
 	r.must(c.Up(t.Context()))
 	r.disk = c.DataFolders()[0]

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/internal/tests/mounttest"
 )
 
 // TestIntegrationCompose checks both verdicts for the example with a primary and a replica of Redis.
@@ -87,7 +88,7 @@ func TestIntegrationComposeSparesProject(t *testing.T) {
 	bin, project, results := binary(t), t.TempDir(), t.TempDir()
 	dockertest.Need(t)
 	if _, err := os.Stat("/dev/fuse"); err != nil {
-		t.Skipf("this machine does not support disk faults: %v", err)
+		mounttest.Impossible(t, err)
 	}
 	for name, content := range guardedProject() {
 		path := filepath.Join(project, name)

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker"
+	"github.com/faultline-dev/faultline/internal/tests/mounttest"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -50,7 +51,7 @@ func UpDisks(tb testing.TB, s clients.System, nodes int, given map[string]string
 	tb.Helper()
 	Need(tb)
 	if _, err := os.Stat("/dev/fuse"); err != nil {
-		tb.Skipf("this machine does not support disk faults: %v", err)
+		mounttest.Impossible(tb, err)
 	}
 	return bringUp(tb, s, nodes, given, version, true)
 }

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/tests/mounttest"
 )
 
 // lab is a mounted file system, used from this process.
@@ -22,19 +23,10 @@ type lab struct {
 	*supervisor
 }
 
-// cannotMount ends a test that this machine cannot run. It fails the test where all tests must run, as in CI.
-func cannotMount(t *testing.T, why any) {
-	t.Helper()
-	if os.Getenv("FAULTLINE_REQUIRE_DOCKER") == "1" {
-		t.Fatalf("FAULTLINE_REQUIRE_DOCKER=1, but this test cannot mount its file system: %v", why)
-	}
-	t.Skipf("this test cannot mount its file system: %v", why)
-}
-
 func needFUSE(t *testing.T) {
 	t.Helper()
 	if _, err := os.Stat("/dev/fuse"); err != nil || os.Getuid() != 0 {
-		cannotMount(t, "it needs /dev/fuse, and to be root")
+		mounttest.Impossible(t, "it needs /dev/fuse, and to be root")
 	}
 }
 
@@ -46,7 +38,7 @@ func newLab(t *testing.T, faults ...cluster.Disk) *lab {
 		t.Fatal(err)
 	}
 	if err := s.mount(); err != nil {
-		cannotMount(t, err)
+		mounttest.Impossible(t, err)
 	}
 	l := &lab{t: t, supervisor: s}
 	l.poll()
@@ -86,7 +78,7 @@ func TestMountOpensNoFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.mount(); err != nil {
-		cannotMount(t, err)
+		mounttest.Impossible(t, err)
 	}
 	s.unmount()
 	text, err := os.ReadFile(requests.Name())

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/tests/mounttest"
 )
 
 // loopDisk is a real file system in an image, with its default options.
@@ -31,7 +32,7 @@ func newLoopDisk(t *testing.T, kind crashfs.Need) *loopDisk {
 		err = unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, "")
 	}
 	if err != nil {
-		cannotMount(t, err)
+		mounttest.Impossible(t, err)
 	}
 	d := &loopDisk{t: t, image: filepath.Join(t.TempDir(), "image"), dir: t.TempDir()}
 	const size = 320 << 20 // mkfs.xfs refuses less than 300 MB
@@ -41,7 +42,7 @@ func newLoopDisk(t *testing.T, kind crashfs.Need) *loopDisk {
 		mkfs = []string{"mkfs.ext4", "-q", "-T", "default", "-b", "4096", d.image} // as for a disk of a usual size
 	}
 	if err := errors.Join(d.command(mkfs...), d.mount()); err != nil {
-		cannotMount(t, err)
+		mounttest.Impossible(t, err)
 	}
 	t.Cleanup(func() { _ = unix.Unmount(d.dir, unix.MNT_DETACH) }) // that also frees the loop device
 	return d

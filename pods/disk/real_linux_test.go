@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/crashfs"
+	"github.com/faultline-dev/faultline/internal/tests/mounttest"
 )
 
 // An experiment is performed on faultline's file system, which records it for the model, and on real ones.
@@ -131,7 +132,7 @@ func TestIntegrationRealFileSystems(t *testing.T) {
 	for i := range all {
 		t.Run("record "+all[i].name, all[i].record)
 		if all[i].recording == nil {
-			cannotMount(t, "an experiment was not recorded")
+			mounttest.Impossible(t, "an experiment was not recorded")
 		}
 	}
 	for _, kind := range []crashfs.Need{crashfs.Ext4, crashfs.XFS} {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/tests/mounttest"
 	"github.com/faultline-dev/faultline/pods"
 	"github.com/faultline-dev/faultline/pods/agent"
 	"github.com/faultline-dev/faultline/pods/links"
@@ -38,7 +39,7 @@ func contained(t *testing.T) bool {
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.timeout=5m", "-test.run=^"+t.Name()+"$")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNET, Unshareflags: syscall.CLONE_NEWNS}
 	if out, err := cmd.CombinedOutput(); errors.Is(err, syscall.EPERM) {
-		t.Skip("needs to be root, for namespaces")
+		mounttest.Impossible(t, "needs to be root, for namespaces")
 	} else if err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/docker/images"
 	"github.com/faultline-dev/faultline/docker/internal/testregistry"
+	"github.com/faultline-dev/faultline/internal/tests/mounttest"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
@@ -104,7 +105,7 @@ func run(t *testing.T, test faultline.Test) faultline.Run {
 	t.Helper()
 	dockertest.Need(t)
 	if _, err := os.Stat("/dev/fuse"); err != nil && strings.Contains(test.Nemesis, "disk") {
-		t.Skipf("this machine does not support disk faults: %v", err)
+		mounttest.Impossible(t, err)
 	}
 	lab := testlab.Lab()
 	lab.Folder, test.On, test.Rate, test.Keys, test.Seed = t.TempDir(), "docker", cmp.Or(test.Rate, 100), 2, 1
