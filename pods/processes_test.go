@@ -124,7 +124,7 @@ func (s slow) setLater(ctx context.Context, state cluster.State) error {
 
 func TestAnInterruptedFaultIsReverted(t *testing.T) {
 	type action func(*Group, context.Context, string) error
-	stop := func(g *Group, ctx context.Context, node string) error { //nolint:revive // like the methods below
+	stop := func(g *Group, ctx context.Context, node string) error {
 		_, err := g.Stop(ctx, node, time.Minute)
 		return err
 	}
