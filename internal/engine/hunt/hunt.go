@@ -16,7 +16,6 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/crash"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
@@ -201,16 +200,16 @@ func (h *hunt) stages(ctx context.Context) error {
 		return h.searchCrashes(ctx, h.core.For-h.core.Elapsed())
 	}
 	if h.options.Stage == StageRequests {
-		return h.searchProgram(ctx)
+		return h.searchProgram(ctx, nil)
 	}
 	runs := &random.Search{Core: h.core, Tests: h.tests, Known: h.runs, Parallel: max(0, h.options.Parallel), Changed: h.refresh}
-	if err := errors.Join(runs.Offer(), h.searchProgram(ctx)); err != nil {
+	if err := errors.Join(runs.Offer(), h.searchProgramWithRun(ctx, runs)); err != nil {
 		return err
 	}
-	if h.program != nil {
-		runs.Rows = requests.RowsOfRun
-	} else if err := runs.RequireMainFaults(); err != nil {
-		return err
+	if h.program == nil {
+		if err := runs.RequireMainFaults(); err != nil {
+			return err
+		}
 	}
 	if h.noCrashes = h.skipsCrashes(); h.noCrashes == "" {
 		crashesLeft := max(0, h.core.For/crashShare-h.crashes.Spent())

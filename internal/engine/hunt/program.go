@@ -17,10 +17,10 @@ import (
 )
 
 // Without Options.For, the hunt of a client program is short. It tries all single faults, and second faults
-// for briefDeeper. Random runs begin until it has lasted briefHunt. After a bug it leaves out both.
+// for briefDeeper. Random runs begin until both searches together have had briefHunt. After a bug it leaves out both.
 const (
 	briefDeeper = 10 * time.Second
-	briefHunt   = time.Minute
+	briefHunt   = 50 * time.Second
 	// oneRun is enough to begin one random run. Only that has programs that work for long on a fresh cluster.
 	oneRun = time.Second
 )
@@ -81,36 +81,54 @@ func (h *hunt) programJob(ctx context.Context) (_ job.Job, why string, err error
 	return j, why, err
 }
 
-// searchProgram tries each fault at each request of a client program, unless an earlier part of the hunt has.
-func (h *hunt) searchProgram(ctx context.Context) error {
-	if h.record.Test.Client == "" {
-		return nil
+// searchProgramWithRun is searchProgram with the first random run beside it. It also decides how much time a brief
+// hunt has for further runs.
+func (h *hunt) searchProgramWithRun(ctx context.Context, runs *random.Search) error {
+	var beside func() error
+	if h.brief && h.options.Parallel <= 0 {
+		beside = func() error { return runs.StartEarly(ctx) }
 	}
-	timeLeft := h.core.For > h.core.Elapsed()
-	if h.program == nil || !h.program.Ended && h.record.Bugs() == 0 && timeLeft {
-		j, why, err := h.programJob(ctx)
-		if err != nil {
-			return err
-		}
-		if why != "" {
-			h.untried = why
-			h.core.Say("not trying the program's requests one by one: %s", why)
-			return nil
-		}
-		if err := h.tryRequests(ctx, j); err != nil {
-			return err
-		}
+	err := h.searchProgram(ctx, beside)
+	if h.program == nil {
+		return err
 	}
-	if h.brief && h.record.Bugs() > 0 {
+	runs.Rows = requests.RowsOfRun
+	needed, interrupt := context.WithCancel(ctx)
+	defer interrupt()
+	if err != nil || h.record.Bugs() > 0 {
+		interrupt()
+	}
+	overlap, failed := runs.FinishEarly(needed)
+	switch {
+	case !h.brief:
+	case h.record.Bugs() > 0:
 		h.core.For = 0
-	} else if h.brief {
+	case overlap > 0: // that time has served both searches
+		h.core.For = briefHunt - overlap
+	default:
 		h.core.For = max(briefHunt, h.core.Elapsed()+oneRun)
 	}
-	return nil
+	return errors.Join(err, failed)
 }
 
-func (h *hunt) tryRequests(ctx context.Context, j job.Job) error {
-	o := requests.Options{Until: h.core.For, SecondFaults: h.core.For / 2, Parallel: max(0, h.options.Parallel)}
+// searchProgram tries each fault at each request of a client program, unless an earlier part of the hunt has.
+// requests.Options explains beside.
+func (h *hunt) searchProgram(ctx context.Context, beside func() error) error {
+	timeLeft := h.core.For > h.core.Elapsed()
+	unfinished := h.program == nil || !h.program.Ended && h.record.Bugs() == 0 && timeLeft
+	if h.record.Test.Client == "" || !unfinished {
+		return nil
+	}
+	j, why, err := h.programJob(ctx)
+	if err != nil {
+		return err
+	}
+	if why != "" {
+		h.untried = why
+		h.core.Say("not trying the program's requests one by one: %s", why)
+		return nil
+	}
+	o := requests.Options{Until: h.core.For, SecondFaults: h.core.For / 2, Parallel: max(0, h.options.Parallel), Beside: beside}
 	if h.brief {
 		o.SecondFaults, o.Brief = briefDeeper, true
 	}

@@ -133,6 +133,9 @@ func (c planted) hunt(t *testing.T) {
 		if s.Verdict != want || len(s.Findings) > 0 || len(s.Conclusion.Missing) > 0 {
 			t.Errorf("got %+v, want %v", s.Conclusion, want)
 		}
+		if len(s.Runs) == 0 {
+			t.Error("the hunt has no random run")
+		}
 		return
 	}
 	g := rows[found]

@@ -20,6 +20,8 @@ type ClientPool struct {
 	programs *systemfile.Pool                      // nil for built-in clients
 	requests atomic.Pointer[intercept.Interceptor] // of the current run, once its faults have begun
 	unique   atomic.Int64
+	// queued is set while the programs wait for SharedCluster.StartPools. running is set from their start until one is killed.
+	queued, running atomic.Bool
 
 	mu       sync.Mutex
 	gateways map[int]*gateway.Gateway
@@ -57,6 +59,9 @@ func (p *ClientPool) interceptor() *intercept.Interceptor {
 	return p.requests.Load()
 }
 
+// Starting reports whether SharedCluster.StartPools has yet to start the programs.
+func (p *ClientPool) Starting() bool { return p.queued.Load() }
+
 // Unique returns a number that no earlier run has used with these clients.
 func (p *ClientPool) Unique() int64 { return p.unique.Add(1) }
 
@@ -80,6 +85,7 @@ func (p *ClientPool) Pause(ctx context.Context, worker int) (resume func() error
 // Kill implements intercept.Clients. A built-in client loses its connections for good.
 func (p *ClientPool) Kill(worker int) error {
 	if p.programs != nil {
+		p.running.Store(false)
 		return p.programs.Kill(worker)
 	}
 	p.mu.Lock()

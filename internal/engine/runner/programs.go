@@ -59,11 +59,7 @@ func (r *run) startPrograms(ctx context.Context) (end func(), err error) {
 	}
 	r.programs = p
 	started := r.Record.Concurrency - r.required.Reserves
-	nodes, targets := cluster.Serving(r.Cluster), make([]clients.Target, started)
-	for i := range targets {
-		targets[i] = r.target(nodes[i%len(nodes)])
-	}
-	if err = p.Start(ctx, targets); err != nil {
+	if err = p.Start(ctx, r.targets(started)); err != nil {
 		err = clients.Conceal(r.secrets, fmt.Errorf("cannot start the clients: %w", err))
 	}
 	return func() {
@@ -76,6 +72,15 @@ func (r *run) startPrograms(ctx context.Context) (end func(), err error) {
 			r.Warn(fmt.Sprintf("%d operations ended because of a bug in the client program; the last time: %v", p.errors, p.last))
 		}
 	}, err
+}
+
+// targets returns the node of each of the first workers.
+func (r *run) targets(workers int) []clients.Target {
+	nodes, targets := cluster.Serving(r.Cluster), make([]clients.Target, workers)
+	for i := range targets {
+		targets[i] = r.target(nodes[i%len(nodes)])
+	}
+	return targets
 }
 
 // endClients ends the programs and gateways, unless they belong to the caller of the run.

@@ -144,6 +144,7 @@ func (r *run) perform(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	awaitTurn(ctx)
 	return r.record(ctx)
 }
 

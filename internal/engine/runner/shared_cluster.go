@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"runtime"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -76,6 +77,48 @@ func (c *SharedCluster) FaultEnv() *nemesis.Env {
 // NewClientPool returns a pool whose clients start with its first run. The caller must close it.
 func (c *SharedCluster) NewClientPool() *ClientPool { return newClientPool(c.owner.Driver) }
 
+// StartPools starts the first programs of each pool in the background, in the order of the pools. stop waits for the
+// starts in progress, and leaves the other pools to their first runs. It may be called more than once.
+func (c *SharedCluster) StartPools(ctx context.Context, pools []*ClientPool, programs int) (stop func()) {
+	queue := make(chan *ClientPool, len(pools))
+	for _, pool := range pools {
+		pool.queued.Store(true)
+		queue <- pool
+	}
+	close(queue)
+	var stopped atomic.Bool
+	var starters sync.WaitGroup
+	for range cap(c.startSlots) {
+		starters.Go(func() {
+			for pool := range queue {
+				if pool.programs != nil && !stopped.Load() && ctx.Err() == nil {
+					release := c.awaitStartSlot(pool)
+					_ = pool.programs.Start(ctx, c.owner.targets(programs)) // the pool's first run gets the same error
+					release()
+				}
+				pool.queued.Store(false)
+			}
+		})
+	}
+	return func() {
+		stopped.Store(true)
+		starters.Wait()
+	}
+}
+
+// awaitStartSlot waits until the programs of a pool may start, unless they all run. The wait ends when a hunt is
+// canceled, because the starts of the other pools do.
+func (c *SharedCluster) awaitStartSlot(pool *ClientPool) (release func()) {
+	if pool.running.Load() {
+		return func() {}
+	}
+	c.startSlots <- struct{}{}
+	return func() {
+		pool.running.Store(true)
+		<-c.startSlots
+	}
+}
+
 // StartPrograms starts the client programs, if the system has any, for all runs without Test.Clients. Only one such
 // run can use them at a time.
 func (c *SharedCluster) StartPrograms(ctx context.Context) (err error) {
@@ -139,11 +182,11 @@ func (c *SharedCluster) perform(ctx context.Context, t Test) (r *run, startup ti
 	if t.Clients == nil {
 		r.programs = c.owner.programs
 	} else {
-		c.startSlots <- struct{}{} // this wait ends with ctx too, because the starts of the other runs do
+		release := c.awaitStartSlot(t.Clients)
 		began := time.Now()
 		endPrograms, err = r.startPrograms(ctx)
 		startup = time.Since(began)
-		<-c.startSlots
+		release()
 	}
 	defer endPrograms()
 	if err == nil {

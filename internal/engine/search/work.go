@@ -83,7 +83,7 @@ func work[C any](ctx context.Context, c *Core, s Space[C], b Budget, worker int)
 		}
 		result, err := s.Try(ctx, worker, next)
 		if result.Case.Outcome != "" { // even a case that ends the search has its evidence recorded
-			err = errors.Join(err, record(c, s, next, result))
+			err = errors.Join(err, RecordResult(c, s, next, result))
 		}
 		if err != nil {
 			return err
@@ -92,8 +92,8 @@ func work[C any](ctx context.Context, c *Core, s Space[C], b Budget, worker int)
 	return nil
 }
 
-// record puts a result into the ledger, keeps its run if that shows a new cause, and lets the space learn.
-func record[C any](c *Core, s Space[C], tried C, r Result) error {
+// RecordResult puts a result into the ledger, keeps its run if that shows a new cause, and lets the space learn.
+func RecordResult[C any](c *Core, s Space[C], tried C, r Result) error {
 	c.Lock()
 	defer c.Unlock()
 	found, err := c.keepFindings(r)

@@ -51,6 +51,7 @@ func (s *Search) RequireMainFaults() error {
 	if s.Tests.faults == nil {
 		required = slices.DeleteFunc(required, func(name string) bool { return !s.Tests.hasFault(name) })
 	}
+	s.opens = true
 	return s.Core.Add(search.Entry{Requires: required})
 }
 
@@ -62,7 +63,7 @@ func (s *Tests) hasFault(name string) bool {
 
 // drawOpening returns a run with the main faults that are still missing, or false if there is none to try.
 func (s *Search) drawOpening(rng *rand.Rand) (_ drawn, ok bool, _ error) {
-	for !s.opening && s.openings < openingsMax {
+	for s.opens && !s.opening && s.openings < openingsMax {
 		missing, groups := s.Core.Record.Missing(), s.Tests.openingGroups(s.Known)
 		g := groups[s.openings%len(groups)]
 		if len(missing) == 0 {

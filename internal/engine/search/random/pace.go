@@ -1,28 +1,48 @@
 package random
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 )
 
-// awaitTurn waits until the next run may start its nodes.
-func (s *Search) awaitTurn(ctx context.Context) {
+// startupReserve is how many usual starts lie between the start of a run's nodes and its turn. A start takes up to twice
+// as long as usual with more nodes, or beside a run at full speed.
+const startupReserve = 2
+
+// awaitStart waits until the next run may start its nodes. It returns when its clients may begin.
+func (s *Search) awaitStart(ctx context.Context) (turn time.Time) {
 	switch previous := s.latest; {
 	case previous == nil:
 	case s.Parallel == 0:
+		previous.await(ctx, 0)
 		s.Core.Lock()
-		lead := s.Known.usual(Trial.startup)
+		startup := cmp.Or(s.Known.usual(Trial.startup), previous.before(runner.StageUp))
 		s.Core.Unlock()
 		lasts := previous.job.Test().Time
-		previous.await(ctx, lasts-min(lasts/2, lead)) // more overlap would only slow a busy machine down further
+		lead := min(lasts/2, startupReserve*startup) // more overlap would only slow a busy machine down further
+		if worked, goesOn := previous.await(ctx, lasts-lead); goesOn {
+			return time.Now().Add(lasts - worked)
+		}
 	case previous.number == 1: // it may have to build an image, and later runs need what it shows
 		previous.await(ctx, math.MaxInt64)
 	}
+	return time.Time{}
+}
+
+// awaitTurn lets a run whose nodes are ready wait until its clients may begin.
+func (a *attempt) awaitTurn(ctx context.Context) {
+	began := time.Now()
+	_ = wait.Sleep(ctx, time.Until(a.turn)) // the run notices the end of ctx itself
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.waited = time.Since(began)
 }
 
 // usual returns the median of a duration in the latest runs that have one, or 0.
@@ -48,6 +68,7 @@ type stages struct {
 
 	mu      sync.Mutex
 	entered map[string]time.Time
+	waited  time.Duration // for its turn
 }
 
 func newStages() *stages {
@@ -69,31 +90,34 @@ func (s *stages) enter(stage string) {
 	}
 }
 
-// before returns how long before its operations the run has entered a stage, or 0.
+// before returns how long before its operations the run has entered a stage, or 0. The wait for its turn does not count.
 func (s *stages) before(stage string) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.entered[stage].IsZero() {
 		return 0
 	}
-	return max(0, s.entered[runner.StageRun].Sub(s.entered[stage]))
+	return max(0, s.entered[runner.StageRun].Sub(s.entered[stage])-s.waited)
 }
 
-// await waits until the clients have worked for the time d, or the run has ended.
-func (s *stages) await(ctx context.Context, d time.Duration) {
+// await waits until the clients have worked for at least the time d, and returns for how long. It returns false if the
+// run or ctx ends before that.
+func (s *stages) await(ctx context.Context, d time.Duration) (worked time.Duration, goesOn bool) {
 	select {
 	case <-ctx.Done():
-		return
+		return 0, false
 	case <-s.ended:
-		return
+		return 0, false
 	case <-s.working:
 	}
 	s.mu.Lock()
-	worked := time.Since(s.entered[runner.StageRun])
+	began := s.entered[runner.StageRun]
 	s.mu.Unlock()
 	select {
 	case <-ctx.Done():
 	case <-s.ended:
-	case <-time.After(d - worked):
+	case <-time.After(d - time.Since(began)):
+		return time.Since(began), true
 	}
+	return 0, false
 }

@@ -53,9 +53,12 @@ type Search struct {
 	Changed func() error
 
 	budget search.Budget
+	// opens is set by RequireMainFaults. Without it, the required faults belong to the search of requests.
+	opens bool
 	// drawing is held by the worker that waits for its turn, and protects latest.
 	drawing sync.Mutex
 	latest  *attempt
+	early   *earlyRun // nil unless StartEarly has begun a run
 
 	// The core's lock protects these.
 	opening            bool // a run with the main faults is in progress
@@ -69,7 +72,14 @@ type attempt struct {
 	drawn
 	*stages
 
-	runs []runner.Outcome // one for each workload, once it has ended
+	// turn is when the clients of the run before it stop, or zero if it need not wait for that.
+	turn time.Time
+
+	// These are set once it has ended.
+	run    runner.Outcome
+	runs   []runner.Outcome // one for each workload
+	failed error
+	took   time.Duration
 }
 
 // Run performs runs until the hunt has searched for the time `until`.
@@ -83,19 +93,27 @@ func (s *Search) Run(ctx context.Context, until time.Duration) error {
 func (s *Search) Next(ctx context.Context, _ int) (*attempt, bool, error) { //nolint:revive // only the core gets it
 	s.drawing.Lock()
 	defer s.drawing.Unlock()
-	s.awaitTurn(ctx)
+	turn := s.awaitStart(ctx)
 	if ctx.Err() != nil || s.Core.Over(s.budget) {
 		return nil, false, nil
 	}
+	a, err := s.nextAttempt()
+	if err != nil {
+		return nil, false, err
+	}
+	a.turn, s.latest = turn, a
+	return a, true, nil
+}
+
+func (s *Search) nextAttempt() (*attempt, error) {
 	s.Core.Lock()
 	defer s.Core.Unlock()
 	d, err := s.draw()
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	s.Known.aim(d.job.Given(), d.shape, d.group, 1)
-	s.latest = &attempt{drawn: d, stages: newStages()}
-	return s.latest, true, nil
+	return &attempt{drawn: d, stages: newStages()}, nil
 }
 
 // draw returns the next job. It depends on the seed and on what earlier runs have shown.
@@ -114,7 +132,18 @@ func (s *Search) draw() (drawn, error) {
 
 // Try implements search.Space.
 func (s *Search) Try(ctx context.Context, _ int, a *attempt) (search.Result, error) {
-	run, failed := s.Core.Perform(ctx, s.Core.Runs(), a.job, a.enter)
+	s.perform(ctx, a)
+	return s.resultOf(ctx, a)
+}
+
+func (s *Search) perform(ctx context.Context, a *attempt) {
+	a.run, a.failed = s.Core.Perform(runner.WithTurn(ctx, a.awaitTurn), s.Core.Runs(), a.job, a.enter)
+	a.took = time.Since(a.launched)
+}
+
+// resultOf returns what a run has shown. The result has no outcome if the run does not count.
+func (s *Search) resultOf(ctx context.Context, a *attempt) (search.Result, error) {
+	run, failed := a.run, a.failed
 	counts, err := s.counts(ctx, a, run, failed)
 	if !counts {
 		s.Core.Lock()
@@ -184,7 +213,7 @@ func (s *Search) Learn(a *attempt, r search.Result, found []search.Finding) (err
 	defer s.end(a)
 	t := observe(a.job, r, a.runs)
 	t.Group = a.group
-	t.Number, t.Shape, t.Took, t.Ended = a.number, a.shape, time.Since(a.launched), s.Core.Elapsed()
+	t.Number, t.Shape, t.Took, t.Ended = a.number, a.shape, a.took, s.Core.Elapsed()
 	t.Startup, t.Boot = a.before(runner.StageUp), a.before(runner.StageReady)
 	if t.Working > 0 {
 		t.Began = max(0, t.Ended-time.Since(r.Run.Started))

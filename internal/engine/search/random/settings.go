@@ -71,8 +71,12 @@ func (s *Tests) settings(rng *rand.Rand, c choice, k *Knowledge, values map[stri
 
 // openOfSystem returns the system's options that affect some workload of a group, and disturb none.
 func (s *Tests) openOfSystem(g group) []options.Option {
+	open := map[string][]options.Option{}
+	for _, u := range g {
+		open[u.workload.Name] = s.open(u.workload)
+	}
 	return slices.DeleteFunc(slices.Clone(s.system.Options), func(o options.Option) bool {
-		affects := func(w workloads.Workload) bool { return spec.HasOption(s.open(w), o.Name) }
+		affects := func(w workloads.Workload) bool { return spec.HasOption(open[w.Name], o.Name) }
 		spares := func(w workloads.Workload) bool { return !affects(w) }
 		return !g.any(affects) || o.Name == dataapi.BesideOption && g.any(spares)
 	})

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
 	"github.com/faultline-dev/faultline/internal/engine/scenariorun"
 	"github.com/faultline-dev/faultline/internal/engine/search"
@@ -22,6 +23,12 @@ const (
 	startupBudget = 20 * time.Second
 	maxPrograms   = 48
 	minWorkers    = 3
+	// startPoll is far shorter than the start of a program.
+	startPoll = 20 * time.Millisecond
+	// lightStartup is the longest start of one scenario's programs with which other work may go on beside the search.
+	// Three programs in Python need half of it. A longer start means heavy programs or a busy machine, where more load
+	// would make holders miss their leases.
+	lightStartup = 1200 * time.Millisecond
 	// clientPercent is the part of the time that the faults of clients may use once a bug is found.
 	clientPercent = 60
 	// progressEvery is the time between two lines of progress.
@@ -74,10 +81,13 @@ func (s *programSearch) workers(startup time.Duration) int {
 	return cmp.Or(s.Parallel, max(minWorkers, min(affordable, maxPrograms/programs)))
 }
 
-func (s *programSearch) addWorkers(workers int) {
+// addWorkers adds the workers beyond the first. Their programs start in the background.
+func (s *programSearch) addWorkers(ctx context.Context, workers int) {
 	for len(s.pools) < workers {
 		s.pools = append(s.pools, s.cluster.NewClientPool())
 	}
+	programs, _ := scenario.Workers(s.workload)
+	s.stopStarting = s.cluster.StartPools(ctx, s.pools[1:], programs)
 }
 
 // replacePool gives a worker new programs.
@@ -105,12 +115,13 @@ func (s *programSearch) budget(until time.Duration) search.Budget {
 func (s *programSearch) trySingles(ctx context.Context, all []*attempt) error {
 	b := s.budget(s.Until)
 	b.Over = func() bool { return s.core.Elapsed() >= s.Until*clientPercent/100 && s.core.Record.Bugs() > 0 }
-	return search.Run(ctx, s.core, &batch{programSearch: s, all: s.quickFirst(all)}, b)
+	return search.Run(ctx, s.core, &batch{programSearch: s, all: s.quickFirst(all), limits: b}, b)
 }
 
-// try plays cases without faults of the servers.
+// try plays cases without faults of the servers, in the given order.
 func (s *programSearch) try(ctx context.Context, all []*attempt, until time.Duration) error {
-	return search.Run(ctx, s.core, &batch{programSearch: s, all: s.quickFirst(all)}, s.budget(until))
+	b := s.budget(until)
+	return search.Run(ctx, s.core, &batch{programSearch: s, all: all, limits: b}, b)
 }
 
 // quickFirst orders cases by their duration, so that a short search has reached every request. A kill costs the
@@ -156,11 +167,19 @@ type batch struct {
 
 	all    []*attempt
 	taken  atomic.Int64
+	limits search.Budget            // ends the wait of a worker whose programs are starting
 	shared *scenariorun.SharedFault // nil without a fault of the servers
 }
 
-// Next implements search.Space.
-func (b *batch) Next(context.Context, int) (*attempt, bool, error) {
+// Next implements search.Space. A worker whose programs have not started leaves the cases to the others.
+func (b *batch) Next(ctx context.Context, worker int) (*attempt, bool, error) {
+	for b.pools[worker].Starting() {
+		interrupted := wait.Sleep(ctx, startPoll) != nil
+		allTaken := int(b.taken.Load()) >= len(b.all)
+		if allTaken || interrupted || b.core.Over(b.limits) {
+			return nil, false, nil
+		}
+	}
 	i := int(b.taken.Add(1)) - 1
 	if i >= len(b.all) {
 		return nil, false, nil

@@ -33,6 +33,9 @@ type Options struct {
 	Brief bool
 	// Parallel is the number of scenarios at the same time; 0 lets the programs' start-up time decide.
 	Parallel int
+	// Beside, if not nil, is called when the single faults have shown no bug. The rest of the search mostly waits, so other
+	// work can begin. It is not called if the programs are slow to start.
+	Beside func() error
 }
 
 // programSearch is the state of Search.
@@ -47,6 +50,8 @@ type programSearch struct {
 	timeout  time.Duration // of an operation
 	renews   bool
 	pools    []*runner.ClientPool // by worker
+	// stopStarting ends the start of the pools' programs in the background.
+	stopStarting func()
 	// usual has the messages of each scenario without faults.
 	usual map[string][]intercept.Entry
 	// schedules lists the decisions that interleave two clients.
@@ -72,6 +77,7 @@ type programSearch struct {
 func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Report, err error) {
 	s := &programSearch{Options: o, core: core, job: j, usual: map[string][]intercept.Entry{}}
 	s.schedules = newSchedules()
+	s.stopStarting = func() {}
 	s.timeout = spec.Subset(spec.RunOptions(), j.Test().Options).Duration("timeout")
 	if s.cluster, err = core.Session.StartCluster(ctx, j); err != nil {
 		return nil, err
@@ -85,11 +91,13 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 	}
 	baselines, err := s.record(ctx)
 	if errors.Is(err, badinput.Err) {
+		s.stopStarting()
 		return nil, err
 	}
 	if err == nil {
 		err = s.tryFaults(ctx, baselines)
 	}
+	s.stopStarting()
 	s.lengthy.stop()
 	report := s.report(core.Elapsed() - began)
 	return report, errors.Join(err, core.Add(search.Entry{Rows: s.rows(), At: core.Elapsed()}), s.removeRuns())
@@ -106,9 +114,15 @@ func (s *programSearch) tryFaults(ctx context.Context, baselines []*attempt) err
 	if err := s.trySingles(ctx, singles); err != nil {
 		return err
 	}
+	if s.Beside != nil && s.startup <= lightStartup && s.core.Record.Bugs() == 0 {
+		if err := s.Beside(); err != nil {
+			return err
+		}
+	}
 	if err := s.trySecondFaults(ctx, singles); err != nil {
 		return err
 	}
+	s.stopStarting() // a program could not connect while the servers restart
 	if err := s.finishLengthy(ctx); err != nil {
 		return err
 	}
@@ -155,7 +169,7 @@ func (s *programSearch) record(ctx context.Context) (sound []*attempt, _ error) 
 	}
 	baselines := s.add(noFaults, cases)
 	first := baselines[0]
-	s.addWorkers(1)
+	s.pools = []*runner.ClientPool{s.cluster.NewClientPool()}
 	if err := errors.Join(s.require(baselines), s.try(ctx, baselines[:1], s.Until)); err != nil {
 		return nil, err
 	}
@@ -165,7 +179,7 @@ func (s *programSearch) record(ctx context.Context) (sound []*attempt, _ error) 
 	}
 	s.renews, s.startup = first.Renews, first.Startup
 	baselines = s.startLengthy(ctx, baselines)
-	s.addWorkers(s.workers(first.Startup))
+	s.addWorkers(ctx, s.workers(first.Startup))
 	if err := s.try(ctx, baselines[1:], s.Until); err != nil {
 		return nil, err
 	}
@@ -248,15 +262,15 @@ func (s *programSearch) trySecondFaults(ctx context.Context, singles []*attempt)
 	if s.Brief && s.core.Record.Bugs() > 0 {
 		until = 0
 	}
+	attempts := s.quickFirst(s.add(afterFaults, retries))
+	attempts = append(attempts, s.quickFirst(s.add(pairsOfFaults, pairs))...)
+	if err := s.try(ctx, attempts, until); err != nil {
+		return err
+	}
 	untried := 0
-	for _, attempts := range [][]*attempt{s.add(afterFaults, retries), s.add(pairsOfFaults, pairs)} {
-		if err := s.try(ctx, attempts, until); err != nil {
-			return err
-		}
-		for _, a := range attempts {
-			if a.outcome() == verdict.Pending {
-				untried++
-			}
+	for _, a := range attempts {
+		if a.outcome() == verdict.Pending {
+			untried++
 		}
 	}
 	return s.core.Note(search.Pending(Name, untried)...)
