@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"runtime/debug"
 	"syscall"
 	"testing"
@@ -13,30 +12,10 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/synth"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/speed"
 )
 
-// processorTime returns the processor time that work takes.
-func processorTime(work func()) time.Duration {
-	now := func() time.Duration {
-		var u syscall.Rusage
-		_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u)
-		return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-	}
-	runtime.GC()
-	began := now()
-	work()
-	return now() - began
-}
-
-func atMost(b *testing.B, promised, got float64, unit string) {
-	b.Helper()
-	b.ReportMetric(0, "ns/op")
-	if b.ReportMetric(got, unit); got > promised {
-		b.Errorf("%.2f %s, but at most %v are promised", got, unit, promised)
-	}
-}
-
-// cost returns the least processor time and peak memory of three runs of `faultline check`.
+// cost returns the processor time and peak memory of `faultline check`.
 func cost(b *testing.B, path string) (seconds, kilobytes float64) {
 	b.Helper()
 	// Linux counts the peak memory of this process toward that of its child, so reset it.
@@ -44,16 +23,12 @@ func cost(b *testing.B, path string) (seconds, kilobytes float64) {
 	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil {
 		b.Fatal(err)
 	}
-	seconds, kilobytes = 1e9, 1e9
-	for range 3 {
-		c := exec.CommandContext(b.Context(), os.Getenv("FAULTLINE_BIN"), "check", path)
-		if out, err := c.CombinedOutput(); err != nil {
-			b.Fatalf("%v: %s", err, out)
-		}
-		u, _ := c.ProcessState.SysUsage().(*syscall.Rusage)
-		seconds, kilobytes = min(seconds, (c.ProcessState.UserTime()+c.ProcessState.SystemTime()).Seconds()), min(kilobytes, float64(u.Maxrss))
+	c := exec.CommandContext(b.Context(), os.Getenv("FAULTLINE_BIN"), "check", path)
+	if out, err := c.CombinedOutput(); err != nil {
+		b.Fatalf("%v: %s", err, out)
 	}
-	return seconds, kilobytes
+	u, _ := c.ProcessState.SysUsage().(*syscall.Rusage)
+	return (c.ProcessState.UserTime() + c.ProcessState.SystemTime()).Seconds(), float64(u.Maxrss)
 }
 
 var subjects = []synth.Options{
@@ -66,6 +41,7 @@ func BenchmarkFormats(b *testing.B) {
 	if os.Getenv("FAULTLINE_BIN") == "" {
 		b.Skip("FAULTLINE_BIN must name the command, as in make bench")
 	}
+	hardest := map[string]string{"register": "dates", "append": "indented"}
 	for _, o := range subjects {
 		b.Run(o.Model, func(b *testing.B) {
 			dir := b.TempDir()
@@ -78,13 +54,19 @@ func BenchmarkFormats(b *testing.B) {
 			}
 			base := write(forms()[0])
 			for _, f := range forms()[1:] {
+				if !speed.Full() && f.name != hardest[o.Model] {
+					continue
+				}
 				b.Run(f.name, func(b *testing.B) {
 					path := write(f)
 					b.Cleanup(func() { _ = os.Remove(path) })
-					ownSeconds, ownMemory := cost(b, base)
-					seconds, memory := cost(b, path)
-					atMost(b, 3, seconds/ownSeconds, "x-cpu")
-					atMost(b, 2, memory/ownMemory, "x-memory")
+					var ownSeconds, ownMemory, seconds, memory [3]float64
+					for i := range seconds {
+						ownSeconds[i], ownMemory[i] = cost(b, base)
+						seconds[i], memory[i] = cost(b, path)
+					}
+					speed.AtMost(b, "other text formats", 3, speed.MedianRatio(seconds[:], ownSeconds[:]), "x-cpu")
+					speed.AtMost(b, "other text formats", 2, speed.MedianRatio(memory[:], ownMemory[:]), "x-memory")
 				})
 			}
 		})
@@ -101,12 +83,12 @@ func BenchmarkLoad(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			strict, lenient := history.Forever, history.Forever
+			var strict, lenient []time.Duration
 			for range 7 { // in turns, so that other load on the machine slows both
-				strict = min(strict, processorTime(func() { must(history.Read(bytes.NewReader(text), "h")) }))
-				lenient = min(lenient, processorTime(func() { must(load(history.LoadOptions{Memory: 2 << 30}, text)) }))
+				strict = append(strict, speed.ProcessorTime(func() { must(history.Read(bytes.NewReader(text), "h")) }))
+				lenient = append(lenient, speed.ProcessorTime(func() { must(load(history.LoadOptions{Memory: 2 << 30}, text)) }))
 			}
-			atMost(b, 1.25, lenient.Seconds()/strict.Seconds(), "x-read")
+			speed.AtMost(b, "the reader of all formats", 1.25, speed.MedianRatio(lenient, strict), "x-read")
 		})
 	}
 }
@@ -116,18 +98,18 @@ func BenchmarkLoad(b *testing.B) {
 func BenchmarkRefusal(b *testing.B) {
 	var slowest time.Duration
 	for name, open := range endlessInputs() {
-		slowest = max(slowest, processorTime(func() {
+		slowest = max(slowest, speed.ProcessorTime(func() {
 			if refusal(open()) == nil {
 				b.Fatalf("%s: accepted", name)
 			}
 		}))
 	}
 	text := own(clean(b, subjects[0]))
-	loading := processorTime(func() {
+	loading := speed.ProcessorTime(func() {
 		if _, err := load(history.LoadOptions{}, text); err != nil {
 			b.Fatal(err)
 		}
 	})
 	b.ReportMetric(slowest.Seconds(), "s")
-	atMost(b, 3, slowest.Seconds()/loading.Seconds(), "x-load")
+	speed.AtMost(b, "refusing a file that exceeds a limit", 3, slowest.Seconds()/loading.Seconds(), "x-load")
 }

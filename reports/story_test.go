@@ -17,6 +17,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/sets"
+	"github.com/faultline-dev/faultline/internal/tests/speed"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -249,7 +250,7 @@ const storyProblems = `(() => {
 // BenchmarkStory compares the time for the story and the incidents with that for the rest of a page.
 // The run has a million operations, and 30,000 lines in its logs. Reading the history is not counted.
 func BenchmarkStory(b *testing.B) {
-	const rounds, limit = 5, 0.1
+	const rounds, limit = 3, 0.1
 	lines := map[int]string{}
 	for ms := range 10_000 {
 		lines[ms] = `{"level":"warn","caller":"etcdserver/util.go:170","msg":"apply request took too long",` +
@@ -273,8 +274,5 @@ func BenchmarkStory(b *testing.B) {
 		ratios = append(ratios, float64(story)/float64(rest))
 	}
 	slices.Sort(ratios)
-	b.ReportMetric(ratios[rounds/2], "x-page")
-	if ratios[rounds/2] > limit {
-		b.Errorf("the story adds %.3f of the page's time, but at most %g are promised", ratios[rounds/2], limit)
-	}
+	speed.AtMost(b, "the story of a million operations", limit, ratios[rounds/2], "x-page")
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/checkertest"
 	"github.com/faultline-dev/faultline/checker/partitions"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/speed"
 )
 
 func check(t *testing.T, l literal) checker.Result {
@@ -243,10 +244,7 @@ func BenchmarkMillion(b *testing.B) {
 	}
 	ratio := float64(checking) / float64(building)
 	b.ReportMetric(checking.Seconds()/float64(b.N), "s/check")
-	b.ReportMetric(ratio, "x-building")
-	if ratio > limit {
-		b.Errorf("%.2f times as long as building the history, but at most %v are promised", ratio, limit)
-	}
+	speed.AtMost(b, "a million sends and polls of a log", limit, ratio, "x-building")
 }
 
 // soon is a context that expires after it has been polled a given number of times.

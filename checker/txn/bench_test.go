@@ -5,29 +5,15 @@ package txn
 import (
 	"bytes"
 	"fmt"
-	"runtime"
 	"slices"
 	"strconv"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/speed"
 )
-
-// processorTime returns the processor time that work takes, including that of the garbage collector.
-func processorTime(work func()) float64 {
-	now := func() float64 {
-		var u syscall.Rusage
-		_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u)
-		return time.Duration(u.Utime.Nano() + u.Stime.Nano()).Seconds()
-	}
-	runtime.GC()
-	start := now()
-	work()
-	return now() - start
-}
 
 // file returns the history of a store without unknown outcomes, in faultline's own format.
 func (s store) file() (text []byte) {
@@ -59,19 +45,19 @@ func (s store) file() (text []byte) {
 // the file. The stores differ in which of the levels they violate.
 func BenchmarkBlindWrites(b *testing.B) {
 	const promised = 3
-	for _, keys := range []int{100, 10_000} {
-		for _, l := range []level{strict, causal, sessionAtomic, readCommitted} {
+	for _, keys := range speed.Variants(100, 10_000) {
+		for _, l := range speed.Variants(sessionAtomic, strict, causal, readCommitted) {
 			b.Run(fmt.Sprintf("keys=%d/%v", keys, l), func(b *testing.B) {
 				text := store{level: l, txns: 200_000, steps: 8, sessions: 20, keys: keys, seed: 1}.file()
-				var reads, checks []float64
-				for b.Loop() {
+				var reads, checks []time.Duration
+				for range 5 {
 					var h *history.History
 					var r checker.Result
 					var err error
-					if reads = append(reads, processorTime(func() { h, err = history.Read(bytes.NewReader(text), "blind") })); err != nil {
+					if reads = append(reads, speed.ProcessorTime(func() { h, err = history.Read(bytes.NewReader(text), "blind") })); err != nil {
 						b.Fatal(err)
 					}
-					checks = append(checks, processorTime(func() { r = New(Options{Level: TransactionalCausal}).Check(b.Context(), h) }))
+					checks = append(checks, speed.ProcessorTime(func() { r = New(Options{Level: TransactionalCausal}).Check(b.Context(), h) }))
 					for _, m := range []level{readCommitted, readAtomic, monotonic, sessionAtomic, causal} {
 						if got := r.Detail.(Results).Verdicts[m.String()]; got == checker.Unknown || l.implies(m) && got != checker.Valid {
 							b.Fatalf("%v is %v", m, got)
@@ -81,13 +67,8 @@ func BenchmarkBlindWrites(b *testing.B) {
 						b.Fatal(r)
 					}
 				}
-				read, check := slices.Min(reads), slices.Min(checks)
-				b.ReportMetric(0, "ns/op")
-				b.ReportMetric(read, "s-reading")
-				b.ReportMetric(check/read, "x-reading")
-				if check > promised*read {
-					b.Errorf("the check takes %.2f times as long as reading, but at most %d are promised", check/read, promised)
-				}
+				ratio := speed.MedianRatio(checks, reads)
+				speed.AtMost(b, "weak levels with blind writes", promised, ratio, "x-reading")
 			})
 		}
 	}

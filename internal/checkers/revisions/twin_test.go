@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"syscall"
 	"testing"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/revision"
 	"github.com/faultline-dev/faultline/internal/checkers/revisions"
+	"github.com/faultline-dev/faultline/internal/tests/speed"
 )
 
 const keys = 4
@@ -197,14 +197,6 @@ func TestAgreesWithItsTwin(t *testing.T) {
 	}
 }
 
-func processorTime(work func()) time.Duration {
-	var before, after syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &before)
-	work()
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &after)
-	return time.Duration(after.Utime.Nano() + after.Stime.Nano() - before.Utime.Nano() - before.Stime.Nano())
-}
-
 // BenchmarkMillionEvents checks a history in which 10 watchers get a million events. The baseline only
 // decodes the same events with encoding/json.
 func BenchmarkMillionEvents(b *testing.B) {
@@ -233,12 +225,12 @@ func BenchmarkMillionEvents(b *testing.B) {
 	s = nil
 	var ours, baseline time.Duration
 	for b.Loop() {
-		ours += processorTime(func() {
+		ours += speed.ProcessorTime(func() {
 			if r := revisions.New().Check(b.Context(), h); r.Verdict == checker.Invalid || r.Figures["events"] < want {
 				b.Fatal(r, r.Figures)
 			}
 		})
-		baseline += watchers * processorTime(func() { // all watchers have the same events
+		baseline += watchers * speed.ProcessorTime(func() { // all watchers have the same events
 			for _, text := range encoded {
 				if err := json.Unmarshal(text, new([]revisions.Response)); err != nil {
 					b.Fatal(err)
@@ -249,10 +241,5 @@ func BenchmarkMillionEvents(b *testing.B) {
 	seconds := ours.Seconds() / float64(b.N)
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(seconds, "s/million-events")
-	const limit = 0.2
-	ratio := float64(ours) / float64(baseline)
-	b.ReportMetric(ratio, "x-json")
-	if ratio > limit {
-		b.Errorf("%.2f of the time of encoding/json, but at most %v are promised", ratio, limit)
-	}
+	speed.AtMost(b, "a million events of watches", 0.2, float64(ours)/float64(baseline), "x-json")
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients/redis"
 	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/internal/tests/speed"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -27,6 +28,7 @@ const (
 // BenchmarkAPI compares the requests a second of a whole run of the workload api, with its
 // comparisons, steps and shrinking, to those of redis-benchmark.
 func BenchmarkAPI(b *testing.B) {
+	dockertest.Need(b)
 	if os.Getenv("FAULTLINE_BIN") == "" {
 		b.Skip("FAULTLINE_BIN is not set to the path of the faultline command")
 	}
@@ -35,7 +37,7 @@ func BenchmarkAPI(b *testing.B) {
 	b.Logf("api: %.0f requests/s; redis-benchmark: %.0f requests/s", ours, theirs)
 	b.ReportMetric(ours, "api-requests/s")
 	b.ReportMetric(theirs, "redis-benchmark-requests/s")
-	atLeast(b, 0.25, ours/theirs, "x-redis-benchmark")
+	speed.AtLeast(b, "requests a second of the workload api", 0.25, ours/theirs, "x-redis-benchmark")
 }
 
 func apiRate(b *testing.B) float64 {

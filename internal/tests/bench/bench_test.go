@@ -4,9 +4,10 @@ import (
 	"os"
 	"runtime"
 	"slices"
-	"syscall"
 	"testing"
 	"time"
+
+	"github.com/faultline-dev/faultline/internal/tests/speed"
 )
 
 var (
@@ -19,13 +20,7 @@ func now() time.Duration {
 	if !cpuTime {
 		return time.Duration(time.Now().UnixNano())
 	}
-	total := int64(0)
-	for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
-		var u syscall.Rusage
-		_ = syscall.Getrusage(who, &u)
-		total += u.Utime.Nano() + u.Stime.Nano()
-	}
-	return time.Duration(total)
+	return speed.ProcessorClock()
 }
 
 // timed returns the duration of work, which is repeated until it has taken 40 ms.
@@ -40,12 +35,27 @@ func timed(work func()) time.Duration {
 	}
 }
 
+const (
+	// A comparison has up to maxRounds rounds while it has taken less than a second. It has minRounds, so that the
+	// median can drop a disturbed round, unless that takes more than slowRounds.
+	minRounds, maxRounds = 3, 15
+	slowRounds           = 2 * time.Second
+)
+
+// enough reports whether a comparison can end. The number of rounds must be odd, so that there is a middle one.
+func enough(rounds int, took time.Duration) bool {
+	if rounds%2 == 0 {
+		return false
+	}
+	return rounds == maxRounds || rounds >= minRounds && took > time.Second || took > slowRounds
+}
+
 // compare runs both functions alternately, and returns our median time and the median speedup.
 func compare(b *testing.B, ours, theirs func()) (took time.Duration, ratio float64) {
 	b.Helper()
 	var times []time.Duration
 	var ratios []float64
-	for b.Loop() {
+	for began := time.Now(); !enough(len(times), time.Since(began)); {
 		them, us := timed(theirs), timed(ours)
 		times, ratios = append(times, us), append(ratios, float64(them)/float64(us))
 	}
@@ -63,22 +73,4 @@ func allocated(work func()) float64 {
 	work()
 	runtime.ReadMemStats(&after)
 	return float64(after.TotalAlloc - before.TotalAlloc)
-}
-
-// atMost reports a figure and fails if it is above the promised one.
-func atMost(b *testing.B, promised, got float64, unit string) {
-	b.Helper()
-	b.ReportMetric(got, unit)
-	if got > promised {
-		b.Errorf("%.4g %s, but at most %g are promised", got, unit, promised)
-	}
-}
-
-// atLeast reports a figure and fails if it is below the promised one.
-func atLeast(b *testing.B, promised, got float64, unit string) {
-	b.Helper()
-	b.ReportMetric(got, unit)
-	if got < promised {
-		b.Errorf("%.4g %s, but at least %g are promised", got, unit, promised)
-	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/synth"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/speed"
 )
 
 // These benchmarks must run early, because Linux counts the parent's memory towards a child's peak
@@ -25,13 +26,18 @@ func BenchmarkCheckJSON(b *testing.B) {
 		b.Run(s.String(), func(b *testing.B) {
 			c := newCommand(b, s, 1, args...)
 			_, ratio := compare(b, c.run, c.unmarshal)
-			atMost(b, 0.2, 1/ratio, "x-json")
-			atMost(b, 500, c.megabytes, "MB")
+			row := "check of a million operations"
+			if s.model == "append" {
+				row = "check of 100,000 transactions"
+			}
+			speed.AtMost(b, row, 0.2, 1/ratio, "x-json")
+			speed.AtMost(b, row, 500, c.megabytes, "MB")
 		})
 	}
-	for _, r := range registers {
-		run(about(r.model, 1_000_000, 8, 1, 0, ""), "--model", r.model)
-		run(about(r.model, 1_000_000, 8, 1, 0.01, ""), "--model", r.model)
+	for _, model := range speed.Variants("excluding-register", "register", "cas-register") {
+		for _, unknown := range speed.Variants(0, 0.01) {
+			run(about(model, 1_000_000, 8, 1, unknown, ""), "--model", model)
+		}
 	}
 	run(about("append", 100_000, 8, 1, 0, ""))
 }
@@ -39,16 +45,16 @@ func BenchmarkCheckJSON(b *testing.B) {
 // BenchmarkCheckLadder does the same for `faultline check --ladder`, which finds the consistency models
 // that a history violates.
 func BenchmarkCheckLadder(b *testing.B) {
-	for _, model := range []string{"register", "cas-register"} {
-		for _, unknown := range []float64{0, 0.01} {
-			for _, anomaly := range []string{"", "stale-read"} {
+	for _, model := range speed.Variants("cas-register", "register") {
+		for _, unknown := range speed.Variants(0, 0.01) {
+			for _, anomaly := range speed.Variants("stale-read", "") {
 				s := about(model, 1_000_000, 8, 100, unknown, anomaly)
 				b.Run(s.String(), func(b *testing.B) {
 					c := newCommand(b, s, 1, "--ladder")
 					took, ratio := compare(b, c.run, c.unmarshal)
 					b.ReportMetric(took.Seconds(), "s")
-					atMost(b, 2, 1/ratio, "x-json")
-					atMost(b, 2000, c.megabytes, "MB")
+					speed.AtMost(b, "check --ladder", 2, 1/ratio, "x-json")
+					speed.AtMost(b, "check --ladder", 2000, c.megabytes, "MB")
 				})
 			}
 		}
@@ -57,13 +63,13 @@ func BenchmarkCheckLadder(b *testing.B) {
 
 // BenchmarkCheckFiles does the same for 10,000 small files.
 func BenchmarkCheckFiles(b *testing.B) {
-	for _, model := range []string{"register", "cas-register", "kv"} {
+	for _, model := range speed.Variants("cas-register", "register", "kv") {
 		s := about(model, 50, 5, 1, 0, "")
 		b.Run(s.String(), func(b *testing.B) {
 			c := newCommand(b, s, 10_000)
 			took, ratio := compare(b, c.run, c.unmarshal)
 			b.ReportMetric(float64(c.files)/took.Seconds(), "files/s")
-			atMost(b, 0.35, 1/ratio, "x-json")
+			speed.AtMost(b, "check of 10,000 files", 0.35, 1/ratio, "x-json")
 		})
 	}
 }

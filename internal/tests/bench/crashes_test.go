@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/etcd"
 	"github.com/faultline-dev/faultline/clients/redis"
+	"github.com/faultline-dev/faultline/internal/tests/speed"
 	"github.com/faultline-dev/faultline/nemesis"
 )
 
@@ -59,8 +60,8 @@ func BenchmarkCrashStates(b *testing.B) {
 			b.ReportMetric(states, "states/min")
 			b.ReportMetric(bare, "double-starts/min")
 			b.ReportMetric(live, "live-crashes/min")
-			atLeast(b, 0.25, states/bare, "x-bare")
-			atLeast(b, server.overLive, states/live, "x-live")
+			speed.AtLeast(b, b.Name(), 0.25, states/bare, "x-bare")
+			speed.AtLeast(b, b.Name(), server.overLive, states/live, "x-live")
 		})
 	}
 }

@@ -18,6 +18,8 @@ import (
 	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/checker/synth"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/tests/speed"
 )
 
 // subject describes a history and the model to check it against.
@@ -40,6 +42,21 @@ func about(model string, ops, processes, keys int, unknown float64, anomaly stri
 
 func (s subject) String() string {
 	return fmt.Sprintf("%s/%s/ops=%d/processes=%d/keys=%d/unknown=%g%%", s.model, cmp.Or(s.Anomaly, "correct"), s.Ops, s.Processes, s.Keys, 100*s.Info)
+}
+
+// row returns the row of the subject in the table of `make bench`.
+func (s subject) row(kind string) string {
+	row := fmt.Sprintf("%s, %s operations", kind, phrase.Thousands(s.Ops))
+	if s.Keys > 1 {
+		row += fmt.Sprintf(", %d keys", s.Keys)
+	}
+	if s.Info > 0 {
+		row += ", unknown outcomes"
+	}
+	if s.Anomaly != "" {
+		row += ", " + s.Anomaly
+	}
+	return row
 }
 
 func (s subject) verdict() checker.Verdict {
@@ -81,7 +98,7 @@ type register struct {
 var registers = []register{
 	{model: "register", sorting: 0.5, bytes: 65, short: 1000, mid: 300, keys: 30, stale: 400},
 	{model: "cas-register", sorting: 1.5, bytes: 65, short: 150, mid: 100, keys: 15, stale: 80},
-	{model: "excluding-register", sorting: 5, bytes: 220, short: 100, mid: 30, keys: 14, stale: 150},
+	{model: "excluding-register", sorting: 5, bytes: 220, short: 100, mid: 30, keys: 15, stale: 150},
 }
 
 // BenchmarkSorting compares checks of registers with sorting as many integers.
@@ -102,11 +119,11 @@ func BenchmarkSorting(b *testing.B) {
 				n := float64(ops)
 				b.ReportMetric(float64(took)/n, "ns/operation")
 				if anomaly == "" {
-					atMost(b, r.sorting, 1/ratio, "x-sorting")
-					atMost(b, r.bytes, bytes/n, "B/operation")
+					speed.AtMost(b, r.model, r.sorting, 1/ratio, "x-sorting")
+					speed.AtMost(b, r.model, r.bytes, bytes/n, "B/operation")
 				} else { // it also counts and explains all wrong reads
-					atMost(b, 8, 1/ratio, "x-sorting")
-					atMost(b, 220, bytes/n, "B/operation")
+					speed.AtMost(b, "registers, stale read", 8, 1/ratio, "x-sorting")
+					speed.AtMost(b, "registers, stale read", 220, bytes/n, "B/operation")
 				}
 				if unknown == 0 {
 					times[r.model+" "+anomaly] = append(times[r.model+" "+anomaly], float64(took)/n)
@@ -115,11 +132,14 @@ func BenchmarkSorting(b *testing.B) {
 		}
 	}
 	for _, r := range registers {
-		for _, processes := range []int{8, 64} {
+		for _, processes := range speed.Variants(8, 64) {
 			run(r, 100_000, processes, 0)
 			run(r, 1_000_000, processes, 0)
 			if long {
 				run(r, 10_000_000, processes, 0)
+			}
+			if !speed.Full() {
+				continue
 			}
 			for _, unknown := range []float64{0.001, 0.01, 0.2} {
 				run(r, 1_000_000, processes, unknown)
@@ -127,14 +147,14 @@ func BenchmarkSorting(b *testing.B) {
 		}
 	}
 	for name, ns := range times {
-		if least, most := slices.Min(ns), slices.Max(ns); most > 2*least {
-			b.Errorf("%s: %.1f to %.1f ns an operation, but the longest and the shortest differ by a factor of 2 at most", name, least, most)
-		}
+		b.Run("spread/"+name, func(b *testing.B) {
+			speed.AtMost(b, "registers, slowest size for each operation", 2, slices.Max(ns)/slices.Min(ns), "x-fastest")
+		})
 	}
 }
 
 // porcupine compares an engine with Porcupine, which gives up after a limit.
-func porcupine(b *testing.B, s subject, engine string, promised, bytes float64, limit time.Duration) {
+func porcupine(b *testing.B, row string, s subject, engine string, promised, bytes float64, limit time.Duration) {
 	b.Helper()
 	b.Run(s.String(), func(b *testing.B) {
 		h := generate(b, s.Options)
@@ -146,16 +166,15 @@ func porcupine(b *testing.B, s subject, engine string, promised, bytes float64, 
 		if r.Verdict != s.verdict() || other.Verdict != s.verdict() && other.Verdict != checker.Unknown {
 			b.Fatalf("we say %v, Porcupine says %v", r, other)
 		}
-		unit := "x-porcupine"
 		if other.Verdict == checker.Unknown {
-			unit = "x-porcupine-unfinished" // the ratio is higher
+			b.Log("Porcupine has not finished, so the true ratio is higher")
 		}
 		b.ReportMetric(float64(took)/float64(s.Ops), "ns/operation")
-		atLeast(b, promised, ratio, unit)
+		speed.AtLeast(b, row, promised, ratio, "x-porcupine")
 		if d, ok := r.Detail.(*linear.Detail); bytes == 0 || ok && d.Exhausted > 0 { // after backtracking it also stores positions
 			b.ReportMetric(used, "B/operation")
 		} else {
-			atMost(b, bytes, used, "B/operation")
+			speed.AtMost(b, "search without backtracking", bytes, used, "B/operation")
 		}
 	})
 }
@@ -171,16 +190,24 @@ func limit(short time.Duration) time.Duration {
 // BenchmarkPorcupine compares checks of registers with Porcupine.
 func BenchmarkPorcupine(b *testing.B) {
 	for _, r := range registers {
-		porcupine(b, about(r.model, 10_000, 8, 1, 0, ""), linear.Auto, r.short, 0, limit(20*time.Second))
-		porcupine(b, about(r.model, 100_000, 4, 1, 0, ""), linear.Auto, r.mid, 0, limit(20*time.Second))
-		porcupine(b, about(r.model, 1_000_000, 8, 100, 0, ""), linear.Auto, r.keys, 0, limit(20*time.Second))
-		porcupine(b, about(r.model, 10_000, 8, 1, 0, "stale-read"), linear.Auto, r.stale, 0, limit(20*time.Second))
-		// Porcupine finds no answer for the others.
-		porcupine(b, about(r.model, 10_000, 16, 1, 0, ""), linear.Auto, 1, 0, limit(3*time.Second))
-		porcupine(b, about(r.model, 1_000, 32, 1, 0, ""), linear.Auto, 1, 0, limit(3*time.Second))
-		porcupine(b, about(r.model, 1_000_000, 8, 1, 0, ""), linear.Auto, 1, 0, time.Second) // its sets of operations take 125 kB each
-		porcupine(b, about(r.model, 10_000, 8, 1, 0.01, "stale-read"), linear.Auto, 1, 0, limit(3*time.Second))
-		porcupine(b, about(r.model, 1_000, 16, 1, 0.01, "stale-read"), linear.Auto, 1, 0, limit(3*time.Second))
+		run := func(s subject, promised float64) {
+			porcupine(b, s.row(r.model), s, linear.Auto, promised, 0, limit(20*time.Second))
+		}
+		run(about(r.model, 10_000, 8, 1, 0, ""), r.short)
+		run(about(r.model, 100_000, 4, 1, 0, ""), r.mid)
+		run(about(r.model, 1_000_000, 8, 100, 0, ""), r.keys)
+		run(about(r.model, 10_000, 8, 1, 0, "stale-read"), r.stale)
+		if !speed.Full() {
+			continue
+		}
+		undecided := func(s subject, limit time.Duration) {
+			porcupine(b, "registers for which Porcupine finds no answer", s, linear.Auto, 1, 0, limit)
+		}
+		undecided(about(r.model, 10_000, 16, 1, 0, ""), limit(3*time.Second))
+		undecided(about(r.model, 1_000, 32, 1, 0, ""), limit(3*time.Second))
+		undecided(about(r.model, 1_000_000, 8, 1, 0, ""), time.Second) // its sets of operations take 125 kB each
+		undecided(about(r.model, 10_000, 8, 1, 0.01, "stale-read"), limit(3*time.Second))
+		undecided(about(r.model, 1_000, 16, 1, 0.01, "stale-read"), limit(3*time.Second))
 	}
 }
 
@@ -193,17 +220,20 @@ func BenchmarkSearch(b *testing.B) {
 			if model == "cas-register" {
 				s.Values = 5
 			}
-			porcupine(b, s, linear.Search, promised, 300, limit(20*time.Second))
+			porcupine(b, s.row("search"), s, linear.Search, promised, 300, limit(20*time.Second))
 		}
 		run(10, 1_000, 8, 1, 0)
 		run(20, 10_000, 8, 1, 0)
-		run(30, 100_000, 4, 1, 0)
-		run(30, 100_000, 8, 1, 0)
-		run(10, 1_000_000, 8, 100, 0)
-		for _, unknown := range []float64{0.001, 0.01} {
+		if speed.Full() || model == "kv" { // Porcupine needs seconds for each of these
+			for _, processes := range speed.Variants(4, 8) {
+				run(30, 100_000, processes, 1, 0)
+			}
+			run(15, 1_000_000, 8, 100, 0)
+		}
+		for _, unknown := range speed.Variants(0.01, 0.001) {
 			run(8, 1_000, 4, 1, unknown)
 			run(10, 10_000, 4, 1, unknown)
-			run(7, 100_000, 8, 100, unknown)
+			run(10, 100_000, 8, 100, unknown)
 		}
 	}
 }
@@ -250,5 +280,5 @@ func BenchmarkLogs(b *testing.B) {
 		}
 	}
 	_, ratio := compare(b, all(ours), all(theirs))
-	atLeast(b, 8, ratio, "x-porcupine")
+	speed.AtLeast(b, "the logs in Porcupine's module", 8, ratio, "x-porcupine")
 }

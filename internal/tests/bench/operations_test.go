@@ -16,6 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/internal/tests/speed"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
@@ -61,7 +62,7 @@ func BenchmarkOperations(b *testing.B) {
 			b.ReportMetric(float64(schedules), "schedules")
 			b.ReportMetric(float64(schedules)/took.Seconds(), "schedules/s")
 			b.ReportMetric(bare, "bare-serial-runs/s")
-			atMost(b, a.limit.Seconds(), took.Seconds(), "s")
+			speed.AtMost(b, "hunt of own operations, "+a.name, a.limit.Seconds(), took.Seconds(), "s")
 		})
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+
+	"github.com/faultline-dev/faultline/internal/tests/speed"
 )
 
 // BenchmarkStartup compares how long two builds take to start three members of etcd in containers:
@@ -31,7 +33,7 @@ func BenchmarkStartup(b *testing.B) {
 		b.Logf("%s: %v s", program, seconds[i])
 	}
 	b.ReportMetric(medians[0], "s")
-	atMost(b, 1.25, medians[0]/medians[1], "x-base")
+	speed.AtMost(b, "starting three containers", 1.25, medians[0]/medians[1], "x-base")
 }
 
 // startup returns the seconds from the first request for a container until all of them run.

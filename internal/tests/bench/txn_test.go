@@ -2,6 +2,7 @@ package bench
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/synth"
 	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/speed"
 )
 
 // BenchmarkTransactions measures checks of all isolation levels. The baseline is a plain cycle
@@ -25,11 +27,13 @@ func BenchmarkTransactions(b *testing.B) {
 			used := allocated(check)
 			took, ratio := compare(b, check, func() { components(h) })
 			b.ReportMetric(float64(took)/n, "ns/txn")
-			atMost(b, bytes, used/n, "B/txn")
-			atMost(b, cycles, 1/ratio, "x-cycles")
+			kind, _, _ := strings.Cut(name, "/")
+			row := "all isolation levels, " + kind
+			speed.AtMost(b, row, bytes, used/n, "B/txn")
+			speed.AtMost(b, row, cycles, 1/ratio, "x-cycles")
 		})
 	}
-	sizes := []int{100_000, 1_000_000}
+	sizes := speed.Variants(100_000, 1_000_000)
 	if long {
 		sizes = append(sizes, 10_000_000)
 	}
@@ -72,7 +76,7 @@ func BenchmarkGrowing(b *testing.B) {
 	}
 	took, ratio := compare(b, growing, once)
 	b.ReportMetric(n/took.Seconds(), "txns/s")
-	atMost(b, 5, 1/ratio, "x-once")
+	speed.AtMost(b, "isolation levels during a run", 5, 1/ratio, "x-once")
 }
 
 // circular returns n transactions that form a cycle: each one misses the next one's append.
