@@ -2,6 +2,8 @@
 GO      ?= go
 # Time limit for resumable targets. The next invocation continues with the remaining work.
 PIECE   ?= 3h
+# The folder in which they keep their runs.
+RESULTS ?= bin
 CELLS   ?= all
 # Number of clusters that `make conformance` tests at the same time.
 PARTS   ?= 2
@@ -10,16 +12,23 @@ SHARDS  ?= $(shell seq $(PARTS))
 FUZZTIME ?= 2m
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 COMMIT  ?= $(shell git rev-parse --short=12 HEAD 2>/dev/null || echo unknown)
-PKG     := github.com/faultline-dev/faultline/internal/base/build
+MODULE  := github.com/faultline-dev/faultline
+PKG     := $(MODULE)/internal/base/build
 LDFLAGS := -s -w -X $(PKG).version=$(VERSION) -X $(PKG).commit=$(COMMIT)
-# With the settings of `make build`, tests and linters reuse the packages that it has compiled.
-STATIC  := CGO_ENABLED=0 GOFLAGS='$(strip -trimpath $(GOFLAGS))'
+# With the settings of `make build`, tests and linters reuse the packages that it has compiled. The compiler writes no
+# debugging data, since the linker would drop it.
+STATIC  := CGO_ENABLED=0 GOFLAGS='$(strip -trimpath -gcflags=all=-dwarf=false $(GOFLAGS))'
+# Fewer garbage collections save the compiler and the tests a fifth of their time.
+RARE_GC := GOGC=400
+BUILD   := $(RARE_GC) $(STATIC) $(GO) build -ldflags '$(LDFLAGS)'
 # `make lint` runs vet. In go test it would analyze all dependencies a second time.
 TEST    := $(STATIC) $(GO) test -vet=off
-TEST_RACE := $(GO) test -vet=off -race
+TEST_RACE := $(RARE_GC) $(GO) test -vet=off -race -gcflags=all=-dwarf=false
+TOOLS   := $(CURDIR)/bin/tools
+INSTALL := $(RARE_GC) $(STATIC) GOBIN='$(TOOLS)' $(GO) install
 LINT    := linter=$$($(GO) tool -n -modfile=tools/go.mod golangci-lint) && $(STATIC) "$$linter"
 
-.PHONY: help build test test-long race mutants integration suites lint fmt verify bugs conformance known-results controls sim soak-sim soak pages bench bench-api budget exhaustive agree fuzz cover ci clean
+.PHONY: help build test test-long race mutants integration suites lint fmt verify conformance controls sim soak-sim soak exhaustive agree fuzz cover ci clean
 
 # The ten targets that a contributor needs first.
 FIRST := build test integration lint fmt verify docs sim bench ci
@@ -33,12 +42,17 @@ help-all:
 	@$(call describe,[a-z-]+)
 
 build: ## build a static binary, bin/faultline
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/faultline ./cmd/faultline
+	$(BUILD) -o bin/faultline ./cmd/faultline
 	@test "$$($(GO) env GOOS)" = linux || $(MAKE) --no-print-directory bin/faultline-linux-$$($(GO) env GOARCH)
 
 .PHONY: demo install
-demo: build ## build, and test the bundled Raft store under faults for 10 s
-	bin/faultline run
+# The drivers of other systems take a third of the first build, so the demo does not wait for them.
+demo: ## test the bundled Raft store under faults for 10 s, and build bin/faultline
+	@echo "Building faultline. The first build takes a minute or two."
+	@$(BUILD) -tags faultline_demo -o bin/demo/faultline ./cmd/faultline
+	@bin/demo/faultline run; code=$$?; rm -r bin/demo; \
+	echo; echo "Now building the drivers of ZooKeeper, Redis, etcd and the other systems."; \
+	$(MAKE) -s build && echo "bin/faultline is ready." && exit $$code
 
 PREFIX ?= $(HOME)/.local
 install: build ## copy the binary to PREFIX/bin, by default ~/.local/bin
@@ -48,7 +62,7 @@ install: build ## copy the binary to PREFIX/bin, by default ~/.local/bin
 # Containers run this binary if bin/faultline is for another system or architecture.
 .PHONY: bin/faultline-linux-amd64 bin/faultline-linux-arm64
 bin/faultline-linux-amd64 bin/faultline-linux-arm64: bin/faultline-linux-%:
-	CGO_ENABLED=0 GOOS=linux GOARCH=$* $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $@ ./cmd/faultline
+	GOOS=linux GOARCH=$* $(BUILD) -o $@ ./cmd/faultline
 
 # Tests that try many seeds, histories or screens, or wait for whole runs. CI runs all of them.
 SERIES := Exhaustive AgreesWithSearch LongForms LargeResultsCanBeRead \
@@ -65,9 +79,8 @@ series: ## run the long series that `make test` leaves out
 	$(TEST) -short -timeout 60m -run '$(series)' $$(for t in $(SERIES); do \
 		grep -rl --include='*_test.go' "^func Test$${t%/*}(" .; done | xargs -n1 dirname | sort -u)
 
-# Fewer garbage collections save the compiler and the tests a fifth of their time.
 test: ## run the fast tests, which do not need Docker
-	GOGC=400 $(TEST) -short -timeout 60m -skip '$(series)' ./...
+	$(RARE_GC) $(TEST) -short -timeout 60m -skip '$(series)' ./...
 	@docker version >/dev/null 2>&1 || echo "skipping the container tests: Docker is not available"
 
 test-long: ## run all tests without -short, with the race detector
@@ -96,7 +109,7 @@ mutants: ## change the checkers' conditions one at a time; fails if no test noti
 	$(TEST) -count=1 -timeout 60m -run '^TestMutants$$' ./checker/linear
 
 # $(call integration,NUMBER,FOLDERS,FLAGS) runs the integration tests in FOLDERS, NUMBER packages at a time
-integration = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^TestIntegration' $(3) -count=1 -timeout 45m -p $(1) \
+integration = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^TestIntegration' $(3) -count=1 -timeout 90m -p $(1) \
 	$$(grep -rl '^func TestIntegration' --include='*_test.go' $(2) | xargs -n1 dirname | sort -u)
 
 integration: build ## run the tests that use real processes and containers; FAULTLINE_REQUIRE_DOCKER=1 makes missing Docker an error
@@ -139,8 +152,7 @@ fmt: ## format the code
 	$(LINT) fmt ./...
 
 .PHONY: platforms
-platforms: ## build the release for linux/amd64, type-check it for the other platforms, and test the non-Linux code for local nodes
-	$(MAKE) dist PLATFORMS=linux/amd64
+platforms: ## type-check the code for the other platforms, and test the non-Linux code for local nodes
 	$(STATIC) $(GO) -C tools test -vet=off -count=1 -run TestOtherPlatforms .
 	$(TEST) -short -tags portable ./cluster/local
 
@@ -177,24 +189,6 @@ docs: ## regenerate the pages that list systems, workloads, faults, options and 
 	$(TEST) ./cmd/faultline/command -run TestGeneratedPages -update-pages
 	$(TEST) ./internal/tools/bugscore -run TestPageHasTheCatalogue -update
 
-.PHONY: dist notice
-dist: ## build reproducible release files in dist/: archives, SBOMs, an image and checksums; PLATFORMS=linux/amd64,… selects some
-	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct 2>/dev/null) $(STATIC) $(GO) run ./internal/tools/dist -version '$(VERSION)' -ldflags '$(LDFLAGS)' $(if $(PLATFORMS),-platforms $(PLATFORMS))
-
-notice: ## regenerate NOTICE, the list of dependencies and their licences
-	$(GO) run ./internal/tools/notice > NOTICE.new && mv NOTICE.new NOTICE
-
-bugs: ## measure how fast the simulator finds each planted bug, and write docs/scores/bugs.md; fails if a bug is missed
-	$(GO) run ./internal/tools/bugscore -markdown docs/scores/bugs.md
-
-.PHONY: mistakes bugs-local sim-outside kills
-mistakes: ## patch independently written bugs into the stores, count how many the simulator finds in 2,000 seeds, and write docs/scores/bugs.md
-	$(GO) run ./internal/tools/bugscore -mistakes -markdown docs/scores/bugs.md
-
-bugs-local: ## search for each planted bug with real processes for a minute; fails if fewer than 8 are found
-	$(GO) build -o bin/bugscore ./internal/tools/bugscore
-	bin/bugscore -local -markdown docs/scores/bugs.md
-
 # Workloads for simulated runs, in addition to register. cache-aside is excluded, because
 # none of its strategies is correct when a write cannot reach the cache.
 LOADS := lock cache set counter queue
@@ -215,12 +209,7 @@ sim-bugs:
 	$(TEST) -timeout 30m -run 'TestBugs|TestSameSeed|TestShrink|TestRareSeeds' ./internal/tests/endtoend
 	$(TEST) -timeout 30m -run TestSeedsKeepTheirMeaning ./internal/engine/swarm
 
-.PHONY: sim-speed
-BASE ?= 5c06ade
-sim-speed: build ## compare the simulator's seeds per second with those of the commit BASE (8 minutes); ARGS are flags of `faultline run`
-	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && git archive $(BASE) | tar -x -C "$$dir" && $(MAKE) -C "$$dir" build && \
-	$(GO) run ./internal/tools/simspeed "$$dir/bin/faultline" bin/faultline $(ARGS)
-
+.PHONY: sim-outside kills
 sim-outside: ## simulate each store with faults outside its failure model (300 seeds); fails on anomalies that these faults do not explain
 	for s in raft paxos; do for w in register lock cache; do \
 		$(GO) run ./cmd/faultline run --on sim --system $$s --workload $$w --opt model=outside --seeds 1..100 --quiet || exit 1; done; done
@@ -245,35 +234,22 @@ power-cuts: ## simulate 20 power cuts per system; Redis with fsync=everysec and 
 
 .PHONY: kubernetes
 kubernetes: build ## run tests in a temporary two-node Kubernetes cluster; needs root, and builds Kubernetes the first time
-	internal/tools/kubernetes/cluster.sh test -run '^TestKubernetes' -v -count=1 -p 1 -timeout 90m ./kubernetes/...
+	$(RARE_GC) $(STATIC) internal/tools/kubernetes/cluster.sh test -run '^TestKubernetes' -v -count=1 -p 1 -timeout 90m ./kubernetes/...
 
 .PHONY: netem
 netem: ## test packet faults with and without netem, on a Debian kernel in an emulator (2 minutes)
 	GO=$(GO) internal/tools/netem/run.sh
 
-.PHONY: engines start-speed
+.PHONY: engines
 engines: build ## run the container tests with a newer engine on cgroup v2; needs root; see internal/tools/engines/run.sh
 	$(STATIC) GO=$(GO) internal/tools/engines/run.sh
-
-start-speed: build ## compare the time to start three containers with that of the commit RELEASE
-	$(released) && $(MAKE) -C "$$dir" build && FAULTLINE_BASE="$$dir/bin/faultline" FAULTLINE_BIN=$(CURDIR)/bin/faultline \
-	$(TEST) -run '^$$' -bench Startup -benchtime 1x -timeout 30m ./internal/tests/bench
-
-.PHONY: crash-speed
-crash-speed: build ## compare crash states a minute with bare starts, and with the live crashes of the commit RELEASE
-	$(released) && $(MAKE) -C "$$dir" build && FAULTLINE_BASE="$$dir/bin/faultline" FAULTLINE_BIN=$(CURDIR)/bin/faultline \
-	$(TEST) -run '^$$' -bench CrashStates -benchtime 1x -timeout 30m ./internal/tests/bench
 
 .PHONY: hunt
 HUNT ?= 10m
 hunt: build ## search for bugs for HUNT=10m; ARGS are flags of `faultline hunt`, such as --system etcd
 	bin/faultline hunt --for $(HUNT) --runs bin/hunt $(ARGS)
 
-.PHONY: libraries tutorial examples-lint examples-run
-libraries: build ## hunt lock and cache libraries, and write docs/scores/libraries.md; resumable
-	examples/build.sh libraries
-	$(STATIC) timeout -s INT $(PIECE) $(GO) run ./internal/tools/libraries
-
+.PHONY: tutorial examples-lint examples-run
 STEPS ?= ends.yaml middle.yaml
 tutorial: build ## run every step of docs/repair-a-lock.md, and compare the verdicts with the expected ones
 	examples/build.sh tutorial
@@ -292,46 +268,23 @@ examples-testcontainers: build ## run the example of docs/go-tests.md with corre
 
 # With the action as a local one, actionlint also checks action.yml and the inputs that the examples give it.
 workflows: ## check the workflows for GitHub with actionlint
-	$(STATIC) GOBIN=$(CURDIR)/bin $(GO) install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+	$(INSTALL) github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 	for f in $$(grep -l runs-on: .github/workflows/* examples/ci/*); do \
-	sed 's|OWNER/faultline@main|./|' $$f | bin/actionlint -stdin-filename $$f - || exit; done
+	sed 's|OWNER/faultline@main|./|' $$f | '$(TOOLS)/actionlint' -stdin-filename $$f - || exit; done
 
-.PHONY: reference sensitivity
+.PHONY: reference
 SEEDS ?= 10000
 SEED ?= 1
 reference: ## check for false alarms: run each workload SEEDS=10000 times against a correct store, starting at SEED=1
 	$(GO) run ./internal/tools/reference -seed $(SEED) -seeds $(SEEDS)
 
-sensitivity: ## run each planted bug of the reference store 20 times, and write the detection rates to docs/scores/sensitivity.md
-	$(GO) run ./internal/tools/reference -seeds 20 -table docs/scores/sensitivity.md
-
 conformance: build ## run every combination of system, mode and workload in containers for 5 s without faults; CELLS=one runs only one mode each
 	bin/faultline list matrix --suite $(CELLS) > bin/conformance-$(CELLS).yaml
 	printf '%s\n' $(SHARDS) | xargs -P $(PARTS) -I {} timeout $(PIECE) bin/faultline suite bin/conformance-$(CELLS).yaml \
-		--shard {}/$(PARTS) --keep-clusters --resume --runs bin/conformance/{}
-
-SYSTEMS ?= $(basename $(notdir $(wildcard suites/known-results/*.yaml)))
-known-results: build ## reproduce the known anomalies of SYSTEMS, 5 runs each, and write docs/scores/known; resumable
-	for s in $(SYSTEMS); do timeout $(PIECE) bin/faultline suite known-results/$$s --resume \
-		--runs bin/known-results/$$s --figures docs/scores/known/$$s.md || exit; done
-
-.PHONY: models
-models: build ## on an idle machine, run the suite models (10 minutes), and write docs/models.png and docs/scores/models.md; needs Chromium
-	rm -rf bin/models && mkdir -p bin/models
-	bin/faultline suite models --runs bin/models --figures bin/models/models.md
-	$(STATIC) $(GO) run ./internal/tools/modelspicture bin/models/suite-*/index.html docs/models.png
-	cp bin/models/models.md docs/scores/models.md
-
-.PHONY: track-record track-record-runs
-track-record: ## write docs/scores/track-record.md from the recorded runs and hunts
-	$(STATIC) $(GO) run ./internal/tools/trackrecord
-
-track-record-runs: build ## run the scenarios of real bugs and their controls, 5 runs each, and record them; resumable
-	-timeout -s INT $(PIECE) bin/faultline suite track-record --resume --runs bin/track-record
-	$(STATIC) $(GO) run ./internal/tools/trackrecord bin/track-record/suite-*/suite.json
+		--shard {}/$(PARTS) --keep-clusters --resume --runs $(RESULTS)/conformance/{}
 
 controls: build ## check for false alarms: run correct configurations under faults, 5 runs each; resumable
-	timeout $(PIECE) bin/faultline suite controls --resume --runs bin/controls
+	timeout $(PIECE) bin/faultline suite controls --resume --runs $(RESULTS)/controls
 
 soak-sim: ## simulate 10,000 seeds per store and workload, with all faults in the failure model
 	$(call seeds,1..10000,register $(LOADS),--keep-going)
@@ -339,22 +292,9 @@ soak-sim: ## simulate 10,000 seeds per store and workload, with all faults in th
 soak: build ## run the soak suite (4 h 15 min); resumable
 	timeout $(PIECE) bin/faultline suite soak --resume --runs bin/soak
 
-pages: ## measure how fast reports with 1,000, 100,000 and 1,000,000 operations respond in Chromium
-	FAULTLINE_REQUIRE_CHROMIUM=1 $(TEST) -run TestPageStaysFluent -v -count=1 ./reports
-
 .PHONY: pictures
 pictures: ## compare screenshots of the HTML pages with reference images; depends on the installed fonts
 	FAULTLINE_PICTURES=1 FAULTLINE_REQUIRE_CHROMIUM=1 $(TEST) -run TestPictures -count=1 ./reports
-
-BENCH ?= .
-bench: build ## run the benchmarks, which fail if they miss a target in docs/design/speed.md; BENCH=NAME selects some
-	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^$$' -bench '$(BENCH)' -skip 'API$$' -timeout 3h ./internal/tests/bench ./history ./generator ./reports ./checker/... ./internal/checkers/...
-
-bench-api: build ## compare the requests a second of the workload api with redis-benchmark; needs Docker
-	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^$$' -bench 'API$$' -benchtime 1x ./internal/tests/bench
-
-budget: build ## run 50 checks of pathologically hard histories, and report their time, memory and progress
-	FAULTLINE_LONG=1 FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run 'TestIntegrationBudget$$' -v -count=1 -timeout 30m ./cmd/faultline
 
 exhaustive: ## compare the checkers with brute force on all small histories (1 hour)
 	$(TEST) -run 'TestExhaustive|TestAgreeWithBrute|TestPlanted' -v -count=1 -timeout 3h ./checker/linear
@@ -394,10 +334,10 @@ ci-systems:
 ci-command:
 	$(MAKE) -o build -j1 integration-command integration-searches
 
-# Each of these takes minutes of processor time, and few commits can break it.
-CODE_IN_TURN = $$(echo platforms sim-explore workflows | cut -d " " -f $(THIRD))
 ci-code:
-	FAULTLINE_THIRD=$(THIRD) nice -n 19 $(MAKE) -j1 verify lint examples-lint sim-bugs mutants $(CODE_IN_TURN)
+	FAULTLINE_THIRD=$(THIRD) nice -n 19 $(MAKE) -j1 verify lint examples-lint sim-bugs mutants
 
 clean: ## remove build output and runs
 	rm -rf bin dist runs cover.out
+
+include tools/measurements.mk tools/nightly.mk tools/release.mk

@@ -1,4 +1,4 @@
-# Publishes a release when a version tag such as v0.1.0 is pushed.
+# Publishes a release when a version tag such as v0.1.0 is pushed, and the nightly checks pass.
 name: release
 on:
   push:
@@ -6,7 +6,10 @@ on:
 permissions:
   contents: write
 jobs:
+  nightly:
+    uses: ./.github/workflows/nightly.yml
   release:
+    needs: nightly
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
@@ -15,7 +18,6 @@ jobs:
       - uses: actions/setup-go@v7
         with: {go-version-file: go.mod}
       - run: make test
-      - uses: goreleaser/goreleaser-action@v7
-        with: {args: release --clean}
+      - run: make publish
         env:
           GITHUB_TOKEN: ${{ github.token }}

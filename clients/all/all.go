@@ -1,4 +1,5 @@
-// Package all lists all systems under test.
+//go:build !faultline_demo
+
 package all
 
 import (
@@ -23,18 +24,9 @@ import (
 // All returns all systems. The caller passes the planted bugs of the bundled stores, since this
 // package must not import the stores.
 func All(bugs []clients.Bug) []clients.System {
-	of := func(system string) []clients.Bug {
-		var own []clients.Bug
-		for _, b := range bugs {
-			if b.System == system {
-				own = append(own, b)
-			}
-		}
-		return own
-	}
 	return []clients.System{
-		raft.System(of("raft")),
-		paxos.System(of("paxos")),
+		raft.System(bugsOf("raft", bugs)),
+		paxos.System(bugsOf("paxos", bugs)),
 		etcd.System(),
 		zookeeper.System(),
 		postgres.System(),

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -85,54 +84,5 @@ func TestImage(t *testing.T) {
 	follow("index.json")
 	if !slices.Equal(platforms, []string{"amd64", "arm64"}) || seen != len(blobs)-2 { // oci-layout, manifest.json
 		t.Errorf("platforms %v; %d of %d files are referred to", platforms, seen, len(blobs))
-	}
-}
-
-func TestArchivesForMacOSHaveTheBinaryForContainers(t *testing.T) {
-	r := &release{binaries: map[string][]byte{"darwin/arm64": []byte("Mach-O"), "linux/arm64": []byte("ELF")}}
-	for system, want := range map[string][]string{"darwin": {"faultline Mach-O", "faultline-linux-arm64 ELF"}, "linux": {"faultline ELF"}} {
-		files, err := r.programs(t.Context(), system, "arm64")
-		var got []string
-		for _, f := range files {
-			got = append(got, f.name+" "+string(f.data))
-		}
-		if err != nil || !slices.Equal(got, want) {
-			t.Errorf("%s: %q, %v", system, got, err)
-		}
-	}
-}
-
-// TestDocuments checks that archives contain the licences, man pages and completions.
-func TestDocuments(t *testing.T) {
-	t.Chdir("../../..")
-	files, err := (&release{version: "1.2.3"}).documents()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, text := range map[string]string{
-		"LICENSE": "Apache License", "NOTICE": "Go's standard library", "man/faultline-run.1": "seed",
-		"completions/faultline.bash": "complete ", "completions/_faultline": "#compdef faultline", "completions/faultline.fish": "complete -c faultline",
-	} {
-		i := slices.IndexFunc(files, func(f file) bool { return f.name == name })
-		if i < 0 || !strings.Contains(string(files[i].data), text) {
-			t.Errorf("%s is missing or does not contain %q", name, text)
-		}
-	}
-}
-
-// TestSBOM lists the modules of this test's own binary.
-func TestSBOM(t *testing.T) {
-	t.Chdir("../../..")
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	binary, err := os.ReadFile(self)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, err = (&release{version: "1.2.3"}).sbom(binary, "linux/amd64")
-	if err == nil || !strings.Contains(err.Error(), "go-md2man") { // this program has it, faultline has not
-		t.Errorf("a module that NOTICE lacks: got the error %v", err)
 	}
 }

@@ -18,7 +18,7 @@ type image struct {
 
 // add adds the image of one architecture: the binary, and folders for temporary files and runs.
 func (i *image) add(r *release, arch string, binary []byte) error {
-	layer, err := r.archive("", []file{{"faultline", 0o755, binary}, {"tmp/", 0o1777, nil}, {"work/", 0o777, nil}})
+	layer, err := r.archive([]file{{"faultline", 0o755, binary}, {"tmp/", 0o1777, nil}, {"work/", 0o777, nil}})
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (i *image) pack(r *release) ([]byte, error) {
 		}
 		files = append(files, file{name, 0o644, b})
 	}
-	return r.archive("", files)
+	return r.archive(files)
 }
 
 func (i *image) json(mediaType string, content object) (object, error) {

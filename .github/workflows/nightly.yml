@@ -1,0 +1,31 @@
+# Runs `make nightly` each night, and before each release.
+name: nightly
+on:
+  schedule:
+    - cron: "17 1 * * *"
+  workflow_dispatch:
+  workflow_call:
+permissions:
+  contents: read
+jobs:
+  nightly:
+    strategy:
+      fail-fast: false
+      matrix:
+        group: [code, programs, systems, bugs, kubernetes]
+    # The test cluster of Kubernetes needs Debian with cgroup v1, which GitHub's own machines do not offer.
+    runs-on: ${{ matrix.group == 'kubernetes' && 'self-hosted' || 'ubuntu-latest' }}
+    timeout-minutes: 340
+    steps:
+      - uses: actions/checkout@v7
+        with: {fetch-depth: 0}
+      - uses: actions/setup-go@v7
+        with: {go-version-file: go.mod}
+      - run: sudo env PATH="$PATH" .ci/run nightly GROUPS=${{ matrix.group }}
+      - if: always()
+        run: sudo chown -R "$(id -u)" .
+      - if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: nightly-${{ matrix.group }}
+          path: bin/nightly

@@ -1,0 +1,40 @@
+# The checks that are too long for each commit, or of which CI runs only a part. The Makefile includes this file.
+
+# The workflow gives each of these groups a machine of its own.
+NIGHTLY_code       := platforms workflows sim-explore mutants race fuzz-briefly dist-test
+NIGHTLY_programs   := integration-searches race-requests guides
+NIGHTLY_systems    := integration-long dockerfiles conformance-one suites controls
+NIGHTLY_bugs       := track-record-check
+NIGHTLY_kubernetes := kubernetes
+GROUPS ?= code programs systems bugs kubernetes
+CHECKS ?= $(foreach group,$(GROUPS),$(or $(NIGHTLY_$(group)),$(error there is no group "$(group)" in tools/nightly.mk)))
+# A check that has passed is not repeated for the same commit.
+NIGHTLY_DIR ?= bin/nightly/$(VERSION)
+
+.PHONY: nightly fuzz-briefly race-requests guides integration-long dockerfiles conformance-one track-record-check
+nightly: build ## run what CI leaves out or rotates; takes hours, and is resumable; GROUPS=code or CHECKS=controls selects some
+	@FAULTLINE_REQUIRE_DOCKER=1 RESULTS='$(NIGHTLY_DIR)' tools/nightly.sh '$(NIGHTLY_DIR)' $(CHECKS)
+
+fuzz-briefly:
+	$(MAKE) fuzz FUZZTIME=10s
+
+# A lock with a bug, a correct one, a cache and an application reach all goroutines of these searches.
+race-requests: build
+	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST_RACE) -count=1 -timeout 45m ./internal/engine/hunt \
+		-run '^TestIntegration(ProgramsAndTheirTwins|Operations)$$/^(Lock_check-then-delete|Lock|Patient|Cache|on_redis.py_Cart.*)$$'
+
+guides: build
+	$(call integration,1,./cmd,-run '^TestIntegrationCommandsInDocs$$')
+
+integration-long: build
+	FAULTLINE_LONG=1 $(call integration,1,./clients/postgres ./internal/tests/endtoend,-run '^TestIntegration(Patroni|Upgrade)$$')
+	FAULTLINE_LONG=1 $(call integration,1,./internal/tests/felt,-run 'HuntedSettings/^(etcd|redis|zookeeper)$$')
+
+dockerfiles: build
+	FAULTLINE_LONG=1 $(call integration,1,./docker,-run '^TestIntegrationDockerfiles$$')
+
+conformance-one:
+	$(MAKE) conformance CELLS=one
+
+track-record-check: build
+	timeout -s INT 5h bin/faultline suite track-record --resume --runs $(RESULTS)/track-record
