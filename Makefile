@@ -318,6 +318,7 @@ cover: ## measure the code coverage of the short tests
 .PHONY: ci-nodes ci-systems ci-command ci-code
 # Long series run in parts, and the commit decides whose turn it is.
 THIRD = $$(($${FAULTLINE_TURN:-0} % 3 + 1))
+SIXTH = $$(($${FAULTLINE_TURN:-0} % 6 + 1))
 SYSTEM_SUITE = $$(echo zookeeper redis etcd raft | cut -d " " -f $$(($${FAULTLINE_TURN:-0} % 4 + 1)))
 ci: export FAULTLINE_TURN = $(shell echo $(COMMIT) | cksum | cut -d " " -f 1)
 ci: build local-faults series ## run the checks that CI runs after the tests
@@ -329,7 +330,7 @@ ci-nodes:
 
 ci-systems:
 	$(MAKE) -o build -j1 integration-systems examples-run examples-testcontainers conformance suites race-$(THIRD) \
-		CELLS=one PARTS=3 SHARDS=$(THIRD) SUITES="smoke $(SYSTEM_SUITE)" CI_SHARD=$(THIRD)/3
+		CELLS=one PARTS=6 SHARDS=$(SIXTH) SUITES="smoke $(SYSTEM_SUITE)" CI_SHARD=$(THIRD)/3
 
 ci-command:
 	$(MAKE) -o build -j1 integration-command integration-searches

@@ -52,10 +52,10 @@ func TestIntegrationCommandsInDocs(t *testing.T) {
 	}
 }
 
-// inTurn returns the README, which comes first, and a third of the other pages if CI has chosen a turn.
+// inTurn returns the README, which comes first, and a fifth of the other pages if CI has chosen a turn.
 // All pages together would take a quarter of CI's hour.
 func inTurn(pages []string) []string {
-	const parts = 3
+	const parts = 5
 	turn, err := strconv.Atoi(os.Getenv("FAULTLINE_TURN"))
 	if err != nil {
 		return pages

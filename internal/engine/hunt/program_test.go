@@ -31,6 +31,9 @@ const inLease, freeAgain, staleForEver = "exclusive within its lease", "free aga
 
 const noFaults, learns, keeps = "exclusive without faults", "a renewing holder learns", "a renewing holder keeps"
 
+// racesByItself has a race that can show before any request is held. The hunt then blames no request.
+const racesByItself = "Semaphore count-then-add"
+
 var (
 	leased  = map[int]requests.Answer{0: requests.Yes, 1: requests.Yes, 2: requests.Yes, 4: requests.Limit}
 	renewed = map[int]requests.Answer{
@@ -45,30 +48,33 @@ var (
 		{"Cache invalidates-first", staleForEver, "SET store:k", nil},
 		{"Cache", "", "", map[int]requests.Answer{0: requests.Yes, 2: requests.Limit}},
 	}
-	// CI runs a part of these.
-	morePrograms = []planted{
+	// Each of these takes about ten seconds or less, so CI runs all of them.
+	quickPrograms = []planted{
 		{"Lock check-then-set", inLease, "SET", nil},
 		{"Lock blind-cleanup", inLease, "DEL", nil},
 		{"Lock constant-owner", inLease, "EVAL", nil},
+		{"Fenced expiring-counter", "data safe", "", nil},
+		{racesByItself, "exclusive", "EVAL", nil},
+		{"ReadWrite frees-all-readers", "exclusive", "DEL", nil},
+		{"Waiting grants-at-timeout", noFaults, "", nil},
+		{"Patient gives-up", keeps, "", nil},
+		{"Reentrant inner-release-frees", noFaults, "EVAL", nil},
+	}
+	// CI runs one of these, and `make nightly` all.
+	slowPrograms = []planted{
 		{"Blocking check-then-delete", inLease, "DEL", nil},
 		{"Blocking late-expiry", freeAgain, "SETNX", nil},
 		{"Stamped blind-takeover", inLease, "DEL", nil},
-		{"Fenced expiring-counter", "data safe", "", nil},
 		{"Renewing silent-error", learns, "", nil},
 		{"Renewing renews-after-error", freeAgain, "SET", nil},
-		{"Semaphore count-then-add", "exclusive", "EVAL", nil}, // its race can also show without a fault
 		{"Semaphore no-lease", freeAgain, "EVAL", nil},
-		{"ReadWrite frees-all-readers", "exclusive", "DEL", nil},
 		{"Cache late-fill", staleForEver, "SET k", nil},
-		{"Waiting grants-at-timeout", noFaults, "", nil},
 		{"Renewing no-renewal-after-error", learns, "", nil},
 		{"Patient counts-from-call", keeps, "", nil},
-		{"Patient gives-up", keeps, "", nil},
 		{"Patient impatient", "acquire works", "", nil},
 		{"Patient tired", noFaults, "", nil},
 		{"Blocking tired", noFaults, "", nil},
 		{"Patient retakes", learns, "EVAL", nil},
-		{"Reentrant inner-release-frees", noFaults, "EVAL", nil},
 		{"Patient", "", "", renewed},
 		{"Reentrant", "", "", renewed},
 		{"CachedScripts", "", "", renewed},
@@ -94,13 +100,13 @@ func TestIntegrationProgramsAndTheirTwins(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", filepath.Dir(string(python))+":"+os.Getenv("PATH")) // a version manager would slow each start
-	chosen := slices.Concat(pairs, morePrograms)
+	chosen := slices.Concat(pairs, slowPrograms)
 	if turn, err := strconv.Atoi(os.Getenv("FAULTLINE_TURN")); err == nil {
 		kind := []string{"Lock", "Cache"}[turn%2]
 		chosen = slices.DeleteFunc(slices.Clone(pairs), func(c planted) bool { return !strings.HasPrefix(c.program, kind) })
-		chosen = append(chosen, morePrograms[turn%len(morePrograms)])
+		chosen = append(chosen, slowPrograms[turn%len(slowPrograms)])
 	}
-	for _, c := range chosen {
+	for _, c := range slices.Concat(quickPrograms, chosen) {
 		t.Run(c.program, c.hunt)
 	}
 }
@@ -139,8 +145,11 @@ func (c planted) hunt(t *testing.T) {
 		return
 	}
 	g := rows[found]
+	if c.program == racesByItself && strings.HasPrefix(g.Name, noFaults) && g.Proof.Request == "" {
+		c.request = ""
+	}
 	if !strings.HasPrefix(g.Name, c.mistake) || !strings.HasPrefix(g.Proof.Request, c.request) || s.Verdict != checker.Invalid {
-		t.Errorf("want %q at %q", c.mistake, c.request)
+		t.Errorf("got %q at %q, want %q at %q", g.Name, g.Proof.Request, c.mistake, c.request)
 	}
 	if s.Findings[0].Workload == "lock" && c.request == "" && g.Proof.Request != "" {
 		t.Errorf("%q is blamed, although it is correct", g.Proof.Request)
