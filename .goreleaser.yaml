@@ -14,6 +14,7 @@ builds:
     env: [CGO_ENABLED=0]
     flags: [-trimpath, -buildvcs=false]
     ldflags: ["{{ .Env.RELEASE_LDFLAGS }}"]
+    mod_timestamp: "{{ .Env.SOURCE_DATE_EPOCH }}" # archives ignore the mtime of builds_info
     hooks:
       post: 'cp "{{ .Path }}" bin/release/faultline-{{ .Os }}-{{ .Arch }}'
   - <<: *linux

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 var dist = flag.String("dist", "", "the folder that `make dist` has filled")
@@ -64,6 +65,18 @@ func checkArchive(t *testing.T, name string) {
 		}
 	}
 	checkModules(t, folder, contents(t, *dist, name+".cdx.json"))
+	if !modified(t, folder, "faultline").Equal(modified(t, folder, "LICENSE")) {
+		t.Error("the binary has the time of its build, so the archive is not reproducible")
+	}
+}
+
+func modified(t *testing.T, folder, name string) time.Time {
+	t.Helper()
+	info, err := os.Stat(filepath.Join(folder, name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return info.ModTime()
 }
 
 // checkModules requires that each module in the binary has its licence in the archive and an entry in the SBOM.
