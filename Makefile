@@ -307,7 +307,7 @@ agree: ## compare the checkers with Porcupine and the isolation-level definition
 	GOGC=800 $(TEST) -run 'TestBlind|TestIgnoreRandom|TestExactLevelsBetween' -v -count=1 -timeout 1h ./checker/txn
 
 fuzz: ## fuzz each parser of untrusted input for FUZZTIME
-	for f in $$(grep -rHo --include='*_test.go' '^func Fuzz[A-Za-z]*' . | sed 's|/[^/]*:func |:|'); do echo "$$f"; \
+	for f in $$(grep -rHo --exclude-dir=bin --include='*_test.go' '^func Fuzz[A-Za-z]*' . | sed 's|/[^/]*:func |:|'); do echo "$$f"; \
 	out=$$($(TEST) -run '^$$' -fuzz "^$${f#*:}\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s "$${f%:*}" 2>&1) || \
 	case "$$out" in *"Failing input"*) echo "$$out"; exit 1;; *"context deadline exceeded"*) ;; *) echo "$$out"; exit 1;; esac; done # FUZZTIME can expire in the middle of an input
 

@@ -63,7 +63,7 @@ var (
 		buggy("redis", "on_redis.py Limiter late-expiry", serial.MissingExpiry, ""),
 		buggy("redis", "on_redis.py Limiter driver-retries", serial.RepeatedRequest, "EVAL"),
 		buggy("redis", "on_redis.py Jobs pop-then-work", serial.PartialOperation, ""),
-		buggy("redis", "on_redis.py Cart unwatched", serial.RaceCondition, "MULTI"),
+		buggy("redis", "on_redis.py Cart unwatched", serial.RaceCondition, "EXEC"),
 		buggy("redis", "on_redis.py Wallet wrong-invariant", serial.BrokenInvariant, ""),
 		buggy("redis", "on_redis.py Payments mark-first", serial.PartialOperation, ""),
 		buggy("postgres", "on_postgres.py Accounts overdraft", serial.RaceCondition, "UPDATE"),
