@@ -38,37 +38,32 @@ func (z *zones) assignBlocks() error {
 
 // makeBlocks creates a block for the initial value and for each value that was written.
 func (z *zones) makeBlocks() error {
-	writers, fails, all := 0, 0, uint8(0)
-	for _, c := range z.col.code {
+	codes, all := z.col.code, uint8(0)
+	for _, c := range codes {
 		all |= c
-		writers += int(c>>1&1 | c>>2&1) // writing, swapping
-		fails += int(c >> 3 & 1)
 	}
 	if all&alien != 0 {
 		return inapplicable{"the history has operations other than read, write and cas [old,new]"}
 	}
-	z.swaps, z.mays, z.fails = all&swapping != 0, all&open != 0, fails
-	if err := z.reserve(int64(writers+2) * blockBytes); err != nil {
+	z.swaps, z.mays, z.fails = all&swapping != 0, all&open != 0, countCodes(codes, failing)
+	writers := countCodes(codes, writing|swapping)
+	if err := z.reserve(int64(writers+1) * blockBytes); err != nil {
 		return err
 	}
-	// To avoid a slow branch, the loop below writes a block for every operation, also for reads.
-	// This needs one extra block.
-	blocks := make([]block, writers+2)
-	n := int32(len(z.col.code))                                                              //nolint:gosec // fewer than 2^31 events
+	blocks := make([]block, writers+1)
+	n := int32(len(codes))                                                                   //nolint:gosec // fewer than 2^31 events
 	blocks[0] = block{writer: -1, minRet: -1, first: n, last: -1, prev: -1, flags: flagKept} // block of the initial value
 	i := 1
-	for k, c := range z.col.code {
-		blocks[i].writer = int32(k) //nolint:gosec // fewer than 2^31 events
-		i += int(c>>1&1 | c>>2&1)
-	}
-	z.blocks = blocks[:writers+1]
-	for i := 1; i < len(z.blocks); i++ {
-		b := &z.blocks[i]
-		b.minRet, b.first, b.last, b.prev, b.flags = z.col.ret[b.writer], b.writer, b.writer, -1, flagKept
-		if z.col.code[b.writer]&open != 0 {
+	for k := range withCode(codes, writing|swapping) {
+		b := &blocks[i]
+		b.writer, b.first, b.last = k, k, k
+		b.minRet, b.prev, b.flags = z.col.ret[k], -1, flagKept
+		if codes[k]&open != 0 {
 			b.flags = flagMay
 		}
+		i++
 	}
+	z.blocks = blocks
 	return nil
 }
 
@@ -105,35 +100,29 @@ func (z *zones) prefix(cut int) (*zones, conflict, error) {
 	return p, c, err
 }
 
-// fill adds every operation to the block of its value. It records impossible reads in z.found, such
+// fill adds every read to the block of its value. It records impossible reads in z.found, such
 // as reads of a value that was never written.
 func (z *zones) fill() {
 	blocks, table := z.blocks, z.table
-	inv, ret, read, written := z.col.inv, z.col.ret[:len(z.col.code)], z.col.read[:len(z.col.code)], z.col.written[:len(z.col.code)]
-	for k, c := range z.col.code {
-		if c&(reading|writing|swapping) == 0 {
-			continue
-		}
-		value, seen := written[k], read[k] // with both at hand, choosing needs no branch
-		if c == reading {
-			value = seen
-		}
+	inv, ret, read := z.col.inv, z.col.ret, z.col.read
+	for k := range withCode(z.col.code, reading) {
+		value := read[k]
 		i, near := table.near(value)
 		if !near {
 			i = table.sparse(value)
 		}
 		if i == 0 && value != history.Nil || int(i) >= len(blocks) { // the table may contain values that were written only later
-			z.found = append(z.found, conflict{kind: kindPhantom, a: int32(k)}) //nolint:gosec // fewer than 2^31 events
+			z.found = append(z.found, conflict{kind: kindPhantom, a: k})
 			continue
 		}
 		b, r := &blocks[i], ret[k]
 		if b.writer >= 0 && r < inv[b.writer] {
-			z.found = append(z.found, conflict{kind: kindFuture, a: int32(k), b: b.writer}) //nolint:gosec // fewer than 2^31 events
+			z.found = append(z.found, conflict{kind: kindFuture, a: k, b: b.writer})
 			continue
 		}
-		b.flags |= c & reading // flagRead
+		b.flags |= flagRead
 		b.minRet = min(b.minRet, r)
-		b.first, b.last = min(b.first, int32(k)), max(b.last, int32(k)) //nolint:gosec // fewer than 2^31 events
+		b.first, b.last = min(b.first, k), max(b.last, k)
 	}
 }
 

@@ -24,13 +24,13 @@ func mutants() []mutant {
 	return []mutant{
 		// The algorithm of register.go.
 		{"a read may come before the invocation of its write", "blocks.go", "if b.writer >= 0 && r < inv[b.writer] {", "if false && r < inv[b.writer] {"},
-		{"a read of a value that was never written is accepted", "blocks.go", "z.found = append(z.found, conflict{kind: kindPhantom, a: int32(k)})", ""},
+		{"a read of a value that was never written is accepted", "blocks.go", "z.found = append(z.found, conflict{kind: kindPhantom, a: k})", ""},
 		{"a compare-and-set may expect a value that was never written", "blocks.go", "if !ok {\n\t\t\treturn conflict{kind: kindPhantom", "if !ok {\n\t\t\tcontinue\n\t\t}\n\t\tif false {\n\t\t\treturn conflict{kind: kindPhantom"},
 		{"two compare-and-sets may replace the same value", "blocks.go", "if o := x.next; o != 0 {", "if o := x.next; o < 0 {"},
 		{"compare-and-sets may form a cycle", "register.go", "if seen < kept {", "if false {"},
 		{"rule 2 is not checked", "register.go", "if x.minRet < after && c.kind == kindNone {", "if false && x.minRet < after {"},
 		{"rule 2 compares an operation only with the block before it", "register.go", "if x.last > g {", "if true {"},
-		{"the returns of reads are ignored", "blocks.go", "b.minRet = min(b.minRet, r)", "if c&reading == 0 {\n\t\t\tb.minRet = min(b.minRet, r)\n\t\t}"},
+		{"the returns of reads are ignored", "blocks.go", "b.minRet = min(b.minRet, r)", ""},
 		{"rule 3 finds overlaps of chains that do not overlap", "register.go", "if o.f >= g {", "if o.f >= g+3 {"},
 		{"rule 3 misses chains that overlap only a little", "register.go", "if o.f >= g {", "if o.f >= g-3 {"},
 		{"rule 3 misses a chain whose operations were all concurrent", "register.go", "if f < o.g {", "if f < g && f < o.g {"},

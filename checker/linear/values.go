@@ -25,6 +25,7 @@ func (t *values) init(writers int, least, most int64, tags int, z *zones) error 
 			return err
 		}
 		t.dense = make([]int32, span+1)
+		clear(t.dense) // put reads before it writes, which would cost two page faults for each fresh page
 		return nil
 	}
 	n := 16
