@@ -83,10 +83,10 @@ type counterSearch struct {
 	recent  [recentLayers]layerOps
 
 	nodes    []counterNode
-	seen     []int32 // hash table of indexes in nodes, plus 1
-	queue    []int64 // max-heap; see push
-	furthest int32   // the highest layer that a search has reached
-	steps    int     // remaining
+	seen     []uint32 // hash table of the nodes; see indexMask
+	queue    []int64  // max-heap; see push
+	furthest int32    // the highest layer that a search has reached
+	steps    int      // remaining
 }
 
 // newCounterSearch returns a search for ops, which must be in the order of their invocations. It
@@ -210,7 +210,7 @@ const (
 // operations are placed. Once it has more than fewNodes, a node in the given layer suffices.
 func (s *counterSearch) run(start position, layer int32) int32 {
 	s.nodes, s.queue = s.nodes[:0], s.queue[:0]
-	s.seen = append(s.seen[:0], make([]int32, 64)...)
+	s.seen = append(s.seen[:0], make([]uint32, 64)...)
 	s.add(counterNode{position: start})
 	reserved := int64(0)
 	defer func() { _ = s.b.grow(-reserved) }()
@@ -262,7 +262,7 @@ func (s *counterSearch) expand(i int32, jumps bool) {
 		}
 		s.steps--
 		reads := s.settle(&child.position, nil)
-		if reads < 0 || *s.find(&child.position) != 0 {
+		if reads < 0 || s.visited(&child.position) {
 			continue
 		}
 		child.score += reads
@@ -283,23 +283,45 @@ func (s *counterSearch) expand(i int32, jumps bool) {
 	}
 }
 
-// find returns the entry of s.seen that has or should get the position.
-func (s *counterSearch) find(p *position) *int32 {
-	mask := uint64(len(s.seen) - 1)
+// An entry of counterSearch.seen has a node's index plus 1 in these bits. The others are from the hash of its position,
+// so that a collision rarely has to fetch the node from main memory.
+const indexMask = 2*maxNodes - 1
+
+func (p *position) hash() (slot uint64, tag uint32) {
 	h := mix(mix(p.placed[0]^uint64(p.layer)<<40) ^ p.placed[1]*31 ^ uint64(p.value)) //nolint:gosec // only the bit pattern matters
-	for ; s.seen[h&mask] != 0 && s.nodes[s.seen[h&mask]-1].position != *p; h++ {
+	return h, uint32(h>>32) &^ indexMask
+}
+
+// visited reports whether a node has the position.
+func (s *counterSearch) visited(p *position) bool {
+	mask := uint64(len(s.seen) - 1)
+	for slot, tag := p.hash(); s.seen[slot&mask] != 0; slot++ {
+		entry := s.seen[slot&mask]
+		if entry&^indexMask == tag && s.nodes[entry&indexMask-1].position == *p {
+			return true
+		}
 	}
-	return &s.seen[h&mask]
+	return false
+}
+
+// remember puts a node into s.seen.
+func (s *counterSearch) remember(node int) {
+	mask := uint64(len(s.seen) - 1)
+	slot, tag := s.nodes[node].hash()
+	for s.seen[slot&mask] != 0 {
+		slot++
+	}
+	s.seen[slot&mask] = tag | uint32(node+1) //nolint:gosec // at most indexMask
 }
 
 func (s *counterSearch) add(n counterNode) {
 	s.nodes = append(s.nodes, n)
 	from := len(s.nodes) - 1
 	if 2*len(s.nodes) > len(s.seen) {
-		s.seen, from = append(s.seen[:0], make([]int32, 4*len(s.seen))...), 0
+		s.seen, from = append(s.seen[:0], make([]uint32, 4*len(s.seen))...), 0
 	}
 	for i := from; i < len(s.nodes); i++ {
-		*s.find(&s.nodes[i].position) = int32(i) + 1 //nolint:gosec // at most maxNodes
+		s.remember(i)
 	}
 	s.push(int32(len(s.nodes)-1), false) //nolint:gosec // at most maxNodes
 }
