@@ -177,7 +177,7 @@ func (b *batch) Next(ctx context.Context, worker int) (*attempt, bool, error) {
 		interrupted := wait.Sleep(ctx, startPoll) != nil
 		allTaken := int(b.taken.Load()) >= len(b.all)
 		if allTaken || interrupted || b.core.Over(b.limits) {
-			return nil, false, nil
+			return nil, false, nil //nolint:nilerr // an interrupted search ends without an error
 		}
 	}
 	i := int(b.taken.Add(1)) - 1
