@@ -36,12 +36,12 @@ func BenchmarkAnswer(b *testing.B) {
 		measure func(t tree, b *testing.B, seed int) []float64
 		rows    []answerRow
 	}{
-		{"clone", 3, tree.demoAndTests, []answerRow{
+		{"demo", 3, tree.demo, []answerRow{
 			{"from a fresh clone to the verdict of make demo", 0.67},
 			{"from a fresh clone to the end of make demo", 1},
-			{"make test after that, in processor time", 0.8},
 		}},
-		{"lock", 7, tree.huntLock, []answerRow{{"the default hunt of a correct Redis lock", 0.5}}},
+		{"tests", 1, tree.tests, []answerRow{{"make test after make demo, in processor time", 0.8}}},
+		{"lock", 5, tree.huntLock, []answerRow{{"the default hunt of a correct Redis lock", 0.5}}},
 		{"etcd", 1, tree.huntEtcd, []answerRow{{"the share of a hunt of etcd in which no client works", 0.5}}},
 	} {
 		b.Run(m.name, func(b *testing.B) {
@@ -118,9 +118,8 @@ func (t tree) run(b *testing.B, script string, args ...string) {
 	}
 }
 
-// demoAndTests returns the seconds until the verdict of `make demo` and until its end, and the processor time of
-// `make test`. The modules are downloaded before.
-func (t tree) demoAndTests(b *testing.B, _ int) []float64 {
+// demo returns the seconds until the verdict of `make demo`, and until its end. The modules are downloaded before.
+func (t tree) demo(b *testing.B, _ int) []float64 {
 	b.Helper()
 	t.run(b, "go clean -cache && rm -rf bin runs")
 	demo := t.command(b, "make demo")
@@ -141,9 +140,15 @@ func (t tree) demoAndTests(b *testing.B, _ int) []float64 {
 	if err := demo.Wait(); err != nil || verdict == 0 {
 		b.Fatalf("make demo in %s was not valid: %v", t, err)
 	}
-	ended := time.Since(began)
-	tests := speed.ProcessorTime(func() { t.run(b, "make test") })
-	return []float64{verdict.Seconds(), ended.Seconds(), tests.Seconds()}
+	return []float64{verdict.Seconds(), time.Since(began).Seconds()}
+}
+
+// tests returns the seconds of processor time for `make test` after a first build.
+func (t tree) tests(b *testing.B, seed int) []float64 {
+	b.Helper()
+	t.demo(b, seed)
+	took := speed.ProcessorTime(func() { t.run(b, "make test") })
+	return []float64{took.Seconds()}
 }
 
 // huntLock returns the seconds for the hunt of the lock that `faultline init` writes.
