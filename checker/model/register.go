@@ -22,7 +22,7 @@ func Register() Spec {
 	return Spec{
 		Name: "register", Doc: "read, write and delete of one value per key",
 		Ops: []string{"read", "write", "delete"},
-		New: func(h *history.History) Machine { return &register{h: h, canon: newCanon(h)} },
+		New: func(h *history.History) Machine { return newRegister(h, false) },
 	}
 }
 
@@ -41,7 +41,7 @@ func CASRegister() Spec {
 func ExcludingRegister() Spec {
 	s := CASRegister()
 	s.Name, s.Doc = "excluding-register", "a register with compare-and-set; a failed cas proves that the value was not the expected one"
-	s.New = func(h *history.History) Machine { return &register{h: h, canon: newCanon(h), excluding: true} }
+	s.New = func(h *history.History) Machine { return newRegister(h, true) }
 	return s
 }
 
@@ -49,6 +49,28 @@ type register struct {
 	h         *history.History
 	canon     *canon
 	excluding bool
+	// codes has CodeRead or CodeWrite for the kinds "read" and "write", and otherKind for the rest.
+	codes []uint8
+}
+
+const otherKind = CodeNot + 1
+
+func newRegister(h *history.History, excluding bool) *register {
+	m := &register{h: h, canon: newCanon(h), excluding: excluding}
+	if h == nil { // Init and Step need no history
+		return m
+	}
+	for _, f := range h.Fs() {
+		code := otherKind
+		switch f {
+		case "read":
+			code = CodeRead
+		case "write":
+			code = CodeWrite
+		}
+		m.codes = append(m.codes, code)
+	}
+	return m
 }
 
 func (*register) Init() State    { return State(history.Nil) }
@@ -60,12 +82,14 @@ func (m *register) DescribeState(s State) string { return Text(m.h, history.Valu
 // returned nothing.
 func (m *register) Decode(i int) (Op, Effect, error) {
 	h := m.h
+	// The processor cannot predict whether a read or a write comes next, so these need no branch.
+	if code := m.codes[h.FID(i)]; code != otherKind && h.Type(i) == history.OK {
+		values := [2]history.Value{CodeRead: h.Out(i), CodeWrite: h.In(i)}
+		return Op{Code: code, Pure: code == CodeRead, A: m.canon.of(values[code])}, Must, nil
+	}
 	switch f := h.F(i); f {
 	case "read":
-		if h.Type(i) != history.OK {
-			return Op{Code: CodeRead, Pure: true, A: h.Out(i)}, Drop, nil
-		}
-		return Op{Code: CodeRead, Pure: true, A: m.canon.of(h.Out(i))}, Must, nil
+		return Op{Code: CodeRead, Pure: true, A: h.Out(i)}, Drop, nil
 	case "write":
 		return Op{Code: CodeWrite, A: m.canon.of(h.In(i))}, effectOf(h.Type(i)), nil
 	case "delete":
@@ -102,10 +126,11 @@ func (*register) Step(s State, op Op) (State, bool) { return stepRegister(s, op)
 
 func stepRegister(s State, op Op) (State, bool) {
 	switch op.Code {
-	case CodeRead:
+	case CodeRead, CodeWrite: // together, so that the compiler needs no branch
+		if op.Code == CodeWrite {
+			s = State(op.A)
+		}
 		return s, s == State(op.A)
-	case CodeWrite:
-		return State(op.A), true
 	case CodeCAS:
 		return State(op.B), s == State(op.A)
 	default:
