@@ -20,7 +20,7 @@ bench-full: bench ## the same with all variants of each row (20 minutes)
 
 answer-speed: export FAULTLINE_RELEASE = $(RELEASE)
 answer-speed: export FAULTLINE_ANSWERS = $(HOME)/.cache/faultline-tests/answers-$(COMMIT)-$(RELEASE)
-answer-speed: build ## compare the waits for the demo, the tests and two hunts with those of the commit RELEASE (an hour); resumable
+answer-speed: build ## compare the waits for the demo, the tests and two hunts with those of the commit RELEASE (70 minutes); resumable
 	@$(call bench,Answer/$(BENCH),./internal/tests/bench)
 
 bench-api: build ## compare the requests a second of the workload api with redis-benchmark; needs Docker

@@ -13,15 +13,15 @@ import (
 	"time"
 )
 
-// Full reports whether the benchmarks are to run all their variants. By default, each row has only its hardest ones.
+// Full reports whether the benchmarks are to run all their variants. By default, each row has only some.
 func Full() bool { return os.Getenv("FAULTLINE_GRID") == "full" || os.Getenv("FAULTLINE_LONG") != "" }
 
-// Variants returns the hardest variant of a benchmark, and in the full grid the others too.
-func Variants[T any](hardest T, others ...T) []T {
+// Variants returns the default variant of a benchmark, and in the full grid the others too.
+func Variants[T any](usual T, others ...T) []T {
 	if Full() {
-		return append(others, hardest)
+		return append(others, usual)
 	}
-	return []T{hardest}
+	return []T{usual}
 }
 
 // Marker precedes each Figure in the output of a benchmark. The rest of the line is JSON.
