@@ -122,7 +122,9 @@ func (c *counterCheck) decide() (order []int32, reads []counterOp) {
 		if retreats == maxRetreats || len(done) == 1 {
 			return nil, c.refute(stuck, c.steps)
 		}
-		if reads = c.refute(stuck, c.steps/64); reads != nil { // a brief attempt, since going back usually helps
+		// Going back usually helps, but costs more each time. So the proof gets as many steps as the search has just used.
+		used := c.steps - s.steps
+		if reads = c.refute(stuck, max(c.steps/64, used)); reads != nil {
 			return nil, reads
 		}
 		back := max(0, len(done)-2<<retreats)
