@@ -119,13 +119,14 @@ func (p *problem) writes() writeCount {
 func writesIn(v view, ops []int32) writeCount {
 	c := newCounts(v.h)
 	if ops != nil {
-		c.only = map[uint64]bool{}
+		c.only = []uint64{}
 	}
 	for _, i := range ops {
 		for _, x := range seenOrLeft(v.h, int(i)) {
-			c.only[reads.Identity(v.h, x)] = true
+			c.only = append(c.only, reads.Identity(v.h, x))
 		}
 	}
+	slices.Sort(c.only)
 	for k := range v.len() {
 		i := v.at(k)
 		c.add(i, int64(v.h.Invoke(i)), int64(v.ret(i)))
@@ -142,7 +143,7 @@ func seenOrLeft(h *history.History, i int) []history.Value {
 type counts struct {
 	h    *history.History
 	of   map[uint64]*written
-	only map[uint64]bool // nil for all values
+	only []uint64 // the values of a witness, ascending; nil for all values
 }
 
 type written struct {
@@ -160,7 +161,7 @@ func (c counts) add(i int, inv, ret int64) {
 		return
 	}
 	id := reads.Identity(c.h, left)
-	if c.only != nil && !c.only[id] {
+	if _, wanted := slices.BinarySearch(c.only, id); c.only != nil && !wanted {
 		return
 	}
 	w := c.of[id]

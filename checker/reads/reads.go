@@ -154,23 +154,13 @@ func Of(h *history.History, ops []int32) []Seen {
 }
 
 func (t *table) check(h *history.History) {
-	sure := make([]int32, len(t.writes)) // the writes, sorted by the time when they had certainly taken effect
-	for n := range t.writes {
-		w := &t.writes[n]
-		if w.sure = w.ret; t.values[w.value].singlePeriod() {
-			w.sure = t.values[w.value].f1
-		}
-		sure[n] = int32(n) //nolint:gosec // fewer than 2^31 events
-	}
-	slices.SortFunc(sure, func(a, b int32) int { return cmp.Compare(t.writes[a].sure, t.writes[b].sure) })
-	tree := newFenwick(len(sure))
-	next, newest := 0, int32(-1)
+	firstSure := t.markSure()
+	newest := int32(-1) // the last write that has certainly taken effect
 	for n := range t.seen {
 		s := &t.seen[n]
 		inv, ret := h.Invoke(int(s.Op)), h.Return(int(s.Op))
-		for ; next < len(sure) && t.writes[sure[next]].sure < inv; next++ {
-			tree.add(int(sure[next]), t.writes[sure[next]].sure)
-			newest = max(newest, sure[next])
+		for firstSure[newest+1] < inv {
+			newest++
 		}
 		since, ok := t.certainSince(t.saw[n], inv, ret)
 		switch {
@@ -179,12 +169,44 @@ func (t *table) check(h *history.History) {
 		case !ok:
 			s.verdict = phantom
 		default:
-			t.newer[n] = int32(sort.Search(len(t.writes), func(k int) bool { return t.writes[k].inv > since })) //nolint:gosec // fewer than 2^31 events
-			if missed, first := tree.countFrom(int(t.newer[n])); missed > 0 {
-				s.verdict, s.Versions, s.Behind, s.Newest = stale, missed, inv-first, newest
+			t.newer[n] = t.invokedAfter(since, max(0, newest))
+			if newest >= t.newer[n] {
+				s.verdict, s.Behind, s.Newest = stale, inv-firstSure[t.newer[n]], newest
 			}
 		}
 	}
+	t.countVersions(h)
+}
+
+// markSure sets write.sure. For each index in table.writes, it returns the earliest of these times from there on.
+// The result has one more element, which is Forever.
+func (t *table) markSure() []time.Duration {
+	firstSure := make([]time.Duration, len(t.writes)+1)
+	firstSure[len(t.writes)] = history.Forever
+	for n := range slices.Backward(t.writes) {
+		w := &t.writes[n]
+		w.sure = w.ret
+		if v := &t.values[w.value]; v.singlePeriod() {
+			w.sure = v.f1
+		}
+		firstSure[n] = min(w.sure, firstSure[n+1])
+	}
+	return firstSure
+}
+
+// invokedAfter returns the index of the first write that was invoked after a time. It is fast if that is close to near.
+func (t *table) invokedAfter(at time.Duration, near int32) int32 {
+	const reach = 8 // a correct read sees one of the few writes that are concurrent with the newest
+	from := max(0, int(near)-reach)
+	until := min(len(t.writes), int(near)+reach)
+	if from > 0 && t.writes[from-1].inv > at {
+		from = 0
+	}
+	if until < len(t.writes) && t.writes[until].inv <= at {
+		until = len(t.writes)
+	}
+	offset := sort.Search(until-from, func(k int) bool { return t.writes[from+k].inv > at })
+	return int32(from + offset) //nolint:gosec // fewer than 2^31 events
 }
 
 // table holds the operations on one key.
@@ -354,7 +376,9 @@ func (t *table) markLost(h *history.History) {
 			s.verdict = lost
 		}
 	}
-	t.doubleSwaps(h)
+	if slices.Contains(h.Fs(), "cas") {
+		t.doubleSwaps(h)
+	}
 }
 
 // doubleSwaps finds compare-and-sets that replaced the same value, although it was written only
@@ -391,25 +415,16 @@ func (t *table) doubleSwaps(h *history.History) {
 // forgotten finds the newest acknowledged write x that was lost, meaning that all nodes return only
 // older values in t.seen[first:]. If no write was lost, first is len(t.seen).
 func (t *table) forgotten(h *history.History) (first int, x int32) {
-	silent := map[int]bool{} // nodes that answered at some time, but not since read n
-	for _, s := range t.seen {
-		silent[h.ServerID(int(s.Op))] = true
-	}
-	for _, w := range t.writes {
-		if h.Type(int(w.op)) == history.OK {
-			silent[h.NodeID(int(w.op))] = true
-		}
-	}
+	allAnswerFrom := t.allAnswerFrom(h)
 	first, x = len(t.seen), -1
 	seen := int32(0) // the writes before this index may have been seen by read n or a later one
 	for n := len(t.seen) - 1; n >= 0; n-- {
 		s := &t.seen[n]
 		seen = max(seen, t.newer[n])
-		delete(silent, h.ServerID(int(s.Op)))
 		switch {
 		case x >= 0 && x < seen:
 			return first, x
-		case s.verdict != stale || s.Newest < seen || len(silent) > 0:
+		case s.verdict != stale || s.Newest < seen || n > allAnswerFrom:
 		case x < 0 && h.Type(int(t.writes[s.Newest].op)) == history.OK:
 			first, x = n, s.Newest
 		case s.Newest == x:
@@ -419,36 +434,21 @@ func (t *table) forgotten(h *history.History) (first int, x int32) {
 	return first, x
 }
 
-// fenwick is a Fenwick tree over the writes. For any suffix of the writes, it tracks how many have
-// taken effect and the earliest time one did.
-type fenwick struct {
-	count []int32
-	first []time.Duration
-}
-
-func newFenwick(n int) fenwick {
-	return fenwick{count: make([]int32, n+1), first: make([]time.Duration, n+1)}
-}
-
-// add records that the write with the given index had taken effect by the given time. Calls must be
-// in time order.
-func (f fenwick) add(place int, at time.Duration) {
-	for i := len(f.count) - 1 - place; i < len(f.count); i += i & -i {
-		if f.count[i]++; f.count[i] == 1 {
-			f.first[i] = at
+// allAnswerFrom returns the last index in table.seen from which on there is a read at every node that has ever answered
+// for the key. It returns -1 if there is no such index.
+func (t *table) allAnswerFrom(h *history.History) int {
+	lastRead := slices.Repeat([]int{len(t.seen)}, len(h.Nodes()))
+	for _, w := range t.writes {
+		if h.Type(int(w.op)) == history.OK {
+			lastRead[h.NodeID(int(w.op))] = -1
 		}
 	}
-}
-
-// countFrom returns how many writes were added at or after the given index, and the earliest of
-// their times.
-func (f fenwick) countFrom(place int) (n int32, first time.Duration) {
-	first = history.Forever
-	for i := len(f.count) - 1 - place; i > 0; i -= i & -i {
-		if f.count[i] > 0 {
-			n += f.count[i]
-			first = min(first, f.first[i])
-		}
+	for n, s := range t.seen {
+		lastRead[h.ServerID(int(s.Op))] = n
 	}
-	return n, first
+	from := len(t.seen)
+	for _, n := range lastRead {
+		from = min(from, n)
+	}
+	return from
 }
