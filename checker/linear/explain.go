@@ -169,7 +169,7 @@ func (p *plan) window(v view, bad int32, all writeCount) ([]int32, bool) {
 		}
 	}
 	if v.len() <= 2000 {
-		return p.dropPure(v), true
+		return p.dropPure(v, bad), true
 	}
 	return tail(v, 8, bad, false), false
 }
@@ -238,7 +238,7 @@ func tail(v view, w int, bad int32, closed bool) []int32 {
 
 // dropPure removes reads and other operations that do not change the state, as long as the rest
 // still contains a violation. It first tries to remove many operations at once.
-func (p *plan) dropPure(v view) []int32 {
+func (p *plan) dropPure(v view, bad int32) []int32 {
 	var ops, pure []int32
 	m := p.o.Model.New(v.h)
 	for k := range v.len() {
@@ -254,17 +254,32 @@ func (p *plan) dropPure(v view) []int32 {
 		}
 	}
 	until := time.Now().Add(500 * time.Millisecond)
+	// Most violations need only the offending operation and a few reads before it.
+	for keep := 0; keep < len(pure)/2 && time.Now().Before(until); keep = 4*keep + 3 {
+		drop := without(pure[:len(pure)-keep], []int32{bad})
+		if rest := without(ops, drop); p.impossible(v.subview(rest), nil) {
+			ops, pure = rest, without(pure, drop)
+			break
+		}
+	}
 	for size := (len(pure) + 1) / 2; size > 0; size /= 2 {
 		for to := len(pure); to > 0 && time.Now().Before(until); to -= size {
 			from := max(0, to-size)
-			drop := pure[from:to]
-			rest := slices.DeleteFunc(slices.Clone(ops), func(j int32) bool { return slices.Contains(drop, j) })
+			rest := without(ops, pure[from:to])
 			if p.impossible(v.subview(rest), nil) {
 				ops, pure = rest, slices.Delete(pure, from, to)
 			}
 		}
 	}
 	return ops
+}
+
+// without returns a copy of ops that lacks the operations in drop, which must be ascending.
+func without(ops, drop []int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(ops), func(i int32) bool {
+		_, found := slices.BinarySearch(drop, i)
+		return found
+	})
 }
 
 // confirmed checks the search's witness with Porcupine as well. It returns false only if Porcupine

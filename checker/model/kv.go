@@ -19,6 +19,7 @@ func KV() Spec {
 		Ops: []string{"get", "put", "append", "delete", "cas", "read", "write"},
 		New: func(h *history.History) Machine {
 			m := &kv{h: h, canon: newCanon(h), ids: map[string]history.Value{"": history.Nil}}
+			m.codes = plainCodes(h, []string{"get", "read"}, []string{"put", "write"})
 			if !slices.Contains(h.Fs(), "append") {
 				return wholeKV{m}
 			}
@@ -32,6 +33,7 @@ func KV() Spec {
 type kv struct {
 	h     *history.History
 	canon *canon
+	codes []uint8 // see plainCodes
 	ids   map[string]history.Value
 	texts []kvText
 	steps map[[2]history.Value]history.Value // results of appends
@@ -47,6 +49,17 @@ type kv struct {
 
 // wholeKV is a kv whose history has no appends. Like a register, it is Keyed.
 type wholeKV struct{ *kv }
+
+// Decode is that of kv, but needs no branch to tell reads from writes. Only appends need the texts that were read.
+func (m wholeKV) Decode(i int) (Op, Effect, error) {
+	h := m.h
+	code := m.codes[h.FID(i)]
+	if code == otherKind || h.Type(i) != history.OK {
+		return m.kv.Decode(i)
+	}
+	values := [2]history.Value{CodeRead: h.Out(i), CodeWrite: h.In(i)}
+	return Op{Code: code, Pure: code == CodeRead, A: m.value(values[code])}, Must, nil
+}
 
 func (wholeKV) Step(s State, op Op) (State, bool) { return stepRegister(s, op) }
 

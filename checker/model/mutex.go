@@ -41,6 +41,14 @@ type mutex struct {
 	owners map[string]State // ID of each owner; nil for a lock without owners
 	names  []string
 	seen   map[history.Value]State // caches the IDs of named owners by operation value
+	// recent saves looking into the same value again. Few owners compete for a lock at a time.
+	recent [32]ownerOfValue
+}
+
+// ownerOfValue is an entry of mutex.recent. It is unused if id is 0.
+type ownerOfValue struct {
+	value history.Value
+	id    State
 }
 
 // The lowest two bits of an owner's ID say what the other bits are. So the usual owners need no table.
@@ -91,8 +99,12 @@ func (m *mutex) owner(i int) State {
 		if v == history.None || v == history.Nil || v.IsPair() {
 			continue
 		}
-		if id := m.ownerIn(v); id != 0 {
-			return id
+		known := &m.recent[uint64(v>>2)%uint64(len(m.recent))] //nolint:gosec // only the bit pattern matters
+		if known.value != v || known.id == 0 {
+			known.value, known.id = v, m.ownerIn(v)
+		}
+		if known.id != 0 {
+			return known.id
 		}
 	}
 	return State(m.h.Process(i))<<2 | processOwner

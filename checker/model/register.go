@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/faultline-dev/faultline/checker/internal/when"
 	"github.com/faultline-dev/faultline/history"
@@ -49,28 +50,33 @@ type register struct {
 	h         *history.History
 	canon     *canon
 	excluding bool
-	// codes has CodeRead or CodeWrite for the kinds "read" and "write", and otherKind for the rest.
-	codes []uint8
+	codes     []uint8 // see plainCodes
 }
 
 const otherKind = CodeNot + 1
 
 func newRegister(h *history.History, excluding bool) *register {
-	m := &register{h: h, canon: newCanon(h), excluding: excluding}
+	codes := plainCodes(h, []string{"read"}, []string{"write"})
+	return &register{h: h, canon: newCanon(h), excluding: excluding, codes: codes}
+}
+
+// plainCodes returns CodeRead, CodeWrite or otherKind for each kind of operation in h.
+func plainCodes(h *history.History, reads, writes []string) []uint8 {
 	if h == nil { // Init and Step need no history
-		return m
+		return nil
 	}
-	for _, f := range h.Fs() {
-		code := otherKind
-		switch f {
-		case "read":
-			code = CodeRead
-		case "write":
-			code = CodeWrite
+	codes := make([]uint8, len(h.Fs()))
+	for i, f := range h.Fs() {
+		switch {
+		case slices.Contains(reads, f):
+			codes[i] = CodeRead
+		case slices.Contains(writes, f):
+			codes[i] = CodeWrite
+		default:
+			codes[i] = otherKind
 		}
-		m.codes = append(m.codes, code)
 	}
-	return m
+	return codes
 }
 
 func (*register) Init() State    { return State(history.Nil) }
