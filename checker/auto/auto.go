@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -280,5 +281,8 @@ func nothing(v any) bool {
 
 // customModel reports whether the caller brought a model that this package does not know.
 func customModel(s model.Spec) bool {
-	return s.New != nil && !slices.ContainsFunc(model.All(), func(known model.Spec) bool { return known.Name == s.Name })
+	return s.New != nil && !slices.ContainsFunc(builtInModels(), func(known model.Spec) bool { return known.Name == s.Name })
 }
+
+// builtInModels saves creating the models for each of thousands of small files.
+var builtInModels = sync.OnceValue(model.All) //nolint:gochecknoglobals // holds no state

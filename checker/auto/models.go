@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/model"
@@ -43,12 +44,17 @@ type kind struct {
 	levels []string
 }
 
+// sessionLevels returns the levels of registers and key-value stores. The caller must not change them.
+var sessionLevels = sync.OnceValue(func() []string { //nolint:gochecknoglobals // holds no state
+	return slices.DeleteFunc(consistency.Names(), func(n string) bool { return n == eventual })
+})
+
 // kinds returns all kinds of objects. If several fit a history equally well, the first one counts.
 func kinds() []kind {
 	const cas = "cas compare-and-set compare-and-swap compareandset compareandswap"
 	const answering = "add-and-get get-and-add fetch-add fetch-and-add increment-and-get get-and-increment " +
 		"decrement-and-get get-and-decrement"
-	sessions := slices.DeleteFunc(consistency.Names(), func(n string) bool { return n == eventual })
+	sessions := sessionLevels()
 	return []kind{
 		{register, []string{"read r load final-read", "write w store", "delete del", cas}, sessions},
 		{mutex, []string{"acquire lock", "release unlock"}, []string{linearizable}},

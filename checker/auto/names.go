@@ -17,6 +17,9 @@ import (
 func (k kind) own(f string) string {
 	f = fold(f)
 	for _, op := range k.ops {
+		if !strings.Contains(op, f) && !strings.Contains(op, "-") { // saves splitting most entries
+			continue
+		}
 		for name := range strings.SplitSeq(op, " ") {
 			if name == f || sameEnds(name, f) && strings.ReplaceAll(name, "-", "") == f {
 				own, _, _ := strings.Cut(op, " ")

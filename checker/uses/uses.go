@@ -61,6 +61,9 @@ func Of(h *history.History, isRead func(f string) bool) Table {
 	for _, f := range h.Fs() {
 		t.reads = append(t.reads, isRead(f))
 	}
+	if t.txn < 0 && !slices.Contains(h.Fs(), "send") && !slices.Contains(h.Fs(), "poll") {
+		return t
+	}
 	x, err := h.Txns()
 	if err == nil && slices.ContainsFunc(x.Kind, func(k history.MopKind) bool { return k > history.KindRead }) {
 		t.log = x

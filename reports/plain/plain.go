@@ -15,11 +15,16 @@ func Clean(s string) string {
 		s = anyCommand.ReplaceAllString(s, "# #$1")
 	}
 	return strings.Map(func(r rune) rune {
-		if r < ' ' || r >= 0x7f && r < 0xa0 || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 {
+		if isControl(r) {
 			return '�'
 		}
 		return r
 	}, s)
+}
+
+// isControl reports whether r is a control character, or changes the direction of text.
+func isControl(r rune) bool {
+	return r < ' ' || r >= 0x7f && r < 0xa0 || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069
 }
 
 // Lines is like Clean, but keeps line breaks and tabs. It also changes text that CI services would

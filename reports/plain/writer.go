@@ -77,7 +77,7 @@ func (w *Writer) harmful(r rune) bool {
 		w.colon = !w.inLine
 	}
 	w.inLine = w.inLine || !unicode.IsSpace(r)
-	return r != '\t' && Clean(string(r)) != string(r)
+	return r != '\t' && isControl(r)
 }
 
 // Without returns a writer to w that escapes the last character of an ASCII word, wherever the word

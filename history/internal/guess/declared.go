@@ -70,6 +70,9 @@ func (f *Fields) NoteUnusedNames() {
 
 // Validate returns an error if n has an unknown meaning.
 func (n Names) Validate() error {
+	if len(n.Fields)+len(n.Outcomes) == 0 {
+		return nil
+	}
 	var known []string
 	for r := RoleIndex; r < roles; r++ {
 		known = append(known, r.String())

@@ -1,6 +1,7 @@
 package syntax
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 )
@@ -89,21 +90,50 @@ func (t *Tape) space(i int) int {
 
 func (t *Tape) array(i, depth int, end byte) int {
 	at, s := t.open(List), t.text
+	previous := i // the end of the previous element
 	for n := 0; ; {
 		if i = t.space(i); i < len(s) && s[i] == end {
 			t.close(at, n)
 			return i + 1
 		}
+		separator := s[previous:i]
 		if i = t.json(i, depth); i == failed {
 			return failed
 		}
 		n++
+		if n > 1 && t.Nodes[len(t.Nodes)-1].Kind == Int {
+			before := len(t.Nodes)
+			i = t.integers(i, separator)
+			n += len(t.Nodes) - before
+		}
+		previous = i
 		if i = t.space(i); i < len(s) && s[i] == ',' {
 			i++
 		} else if i == len(s) || s[i] != end {
 			return t.expected(i, "a comma or "+string(end))
 		}
 	}
+}
+
+// integers parses the further elements of an array, as long as each is a natural number after the given separator.
+// Long lists of these make up most of a history of transactions, and their indentation most of its bytes.
+func (t *Tape) integers(i int, separator []byte) int {
+	s, room := t.text, MaxValues-t.values
+	nodes := t.Nodes
+	for len(nodes)-len(t.Nodes) < room && bytes.HasPrefix(s[i:], separator) {
+		from := i + len(separator)
+		to, n := from, int64(0)
+		for ; to < len(s) && s[to]-'0' <= 9; to++ {
+			n = n*10 + int64(s[to]-'0')
+		}
+		if to == from || to-from > maxDigits || to == len(s) || !jsonDelimiter[s[to]] {
+			break
+		}
+		nodes, i = append(nodes, Node{Kind: Int, N: n}), to
+	}
+	t.values += len(nodes) - len(t.Nodes)
+	t.Nodes = nodes
+	return i
 }
 
 func (t *Tape) object(i, depth int) int {

@@ -127,6 +127,9 @@ func (t *Tape) close(at, elements int) {
 	t.Nodes[at].size, t.Nodes[at].N = int32(len(t.Nodes)), int64(elements) //nolint:gosec // limited by MaxValues
 }
 
+// maxDigits is the length up to which every number fits into an Int.
+const maxDigits = 18
+
 // integer parses an Int at offset i, if a delimiter follows it.
 func (t *Tape) integer(i int, delimiter *[256]bool) (next int, ok bool) {
 	s, sign := t.text, int64(1)
@@ -137,7 +140,7 @@ func (t *Tape) integer(i int, delimiter *[256]bool) (next int, ok bool) {
 	for ; i < len(s) && s[i]-'0' <= 9; i++ {
 		n = n*10 + int64(s[i]-'0')
 	}
-	if i == from || i-from > 18 || i < len(s) && !delimiter[s[i]] {
+	if i == from || i-from > maxDigits || i < len(s) && !delimiter[s[i]] {
 		return 0, false
 	}
 	t.Nodes = append(t.Nodes, Node{Kind: Int, N: sign * n})
