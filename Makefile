@@ -95,14 +95,14 @@ race-1:
 	$(TEST_RACE) -short -timeout 30m -skip '$(series)' ./internal/engine/hunt ./internal/engine/search/...
 
 race-2:
-	$(TEST_RACE) -short -timeout 30m ./history ./suites ./reports/serve ./reports/live ./faultlinetest \
+	$(TEST_RACE) -short -timeout 30m ./history/... ./suites ./reports/serve ./reports/live ./faultlinetest \
 		./internal/engine/runner ./internal/engine/judge ./internal/engine/scenario ./internal/engine/scenariorun \
 		./internal/engine/intercept ./internal/network/gateway ./internal/network/tunnel
 	$(TEST_RACE) -short -run 'TestBeside|TestHistories|TestWorkersAgree|TestEveryKeyExplained|TestStops' ./checker/linear
 
 race-3:
 	$(TEST_RACE) -short -timeout 30m ./cluster/local ./nemesis/all ./nemesis/custom ./clients ./clients/bundled \
-		./clients/systemfile ./cmd/faultline/internal/watchdog ./stores/peer ./stores/raft/server \
+		./clients/systemfile ./internal/tests/usersystems ./cmd/faultline/internal/watchdog ./stores/peer ./stores/raft/server \
 		./pods/agent ./pods/links ./pods/disk ./pods/supervisor
 
 mutants: ## change the checkers' conditions one at a time; fails if no test notices a change

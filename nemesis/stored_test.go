@@ -1,12 +1,13 @@
-package nemesis
+package nemesis_test
 
 import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	"github.com/faultline-dev/faultline/internal/tests/storedfields"
+	"github.com/faultline-dev/faultline/nemesis"
 )
 
 func TestStoredFields(t *testing.T) {
-	storedfields.Check(t, "plan.json", fileformat.Schedule, Plan{})
+	storedfields.Check(t, "plan.json", fileformat.Schedule, nemesis.Plan{})
 }

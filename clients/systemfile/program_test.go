@@ -23,11 +23,7 @@ const behaviour = "SYSTEMFILE_TEST_CLIENT"
 
 func TestMain(m *testing.M) {
 	if how := os.Getenv(behaviour); how != "" {
-		if bug, ok := strings.CutPrefix(how, "relay:"); ok {
-			relay(bug)
-		} else {
-			clientProgram(how)
-		}
+		clientProgram(how)
 		return
 	}
 	goleak.VerifyTestMain(m)

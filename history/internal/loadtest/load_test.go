@@ -1,4 +1,6 @@
-package history_test
+// Package loadtest_test tests how history.Load reads the formats of other tools. These tests compare verdicts too, so in
+// package history they would make go test compile all checkers once more.
+package loadtest_test
 
 import (
 	"bytes"
@@ -368,7 +370,7 @@ func TestLimits(t *testing.T) {
 
 func TestLimitsAreDocumented(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../docs/reference/history-format.md")
+	page, err := os.ReadFile("../../../docs/reference/history-format.md")
 	if err != nil {
 		t.Fatal(err)
 	}

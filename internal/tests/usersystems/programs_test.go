@@ -1,6 +1,6 @@
 //go:build unix
 
-package systemfile_test
+package usersystems_test
 
 import (
 	"bufio"
@@ -145,7 +145,7 @@ func (n *node) lab(t *testing.T) faultline.Lab {
 }
 
 func relayed(bug, greeting string) string {
-	return "SYSTEMFILE_TEST_CLIENT=relay:" + bug + " GREETING=" + shell.Quote(greeting) + " exec " + shell.Quote(os.Args[0])
+	return relayBug + "=" + bug + " GREETING=" + shell.Quote(greeting) + " exec " + shell.Quote(os.Args[0])
 }
 
 func TestRunsWithAProgram(t *testing.T) {

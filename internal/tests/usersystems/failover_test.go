@@ -1,4 +1,4 @@
-package runner_test
+package usersystems_test
 
 import (
 	"context"

@@ -1,6 +1,8 @@
 //go:build unix
 
-package systemfile
+// Package usersystems_test performs whole runs with users' own systems and client programs. In the packages that they
+// test, they would make go test compile the engine once more.
+package usersystems_test
 
 import (
 	"bufio"
@@ -10,14 +12,30 @@ import (
 	"net"
 	"os"
 	"strings"
+	"testing"
+
+	"go.uber.org/goleak"
 )
+
+// relayBug is the variable that makes the test binary a client program.
+const relayBug = "RELAY_BUG"
+
+func TestMain(m *testing.M) {
+	if bug, isProgram := os.LookupEnv(relayBug); isProgram {
+		relay(bug)
+		return
+	}
+	goleak.VerifyTestMain(m)
+}
 
 // relay is a client program that leaves all answers to its node, which gets the same lines. It has the
 // given bug, if any. Its first answer is the variable GREETING.
 func relay(bug string) {
 	in := bufio.NewReader(os.Stdin)
 	first, _ := in.ReadBytes('\n')
-	var h hello
+	var h struct {
+		Address string `json:"address"`
+	}
 	_ = json.Unmarshal(first, &h)
 	fmt.Println(os.Getenv("GREETING"))
 	node, err := net.Dial("tcp", h.Address)

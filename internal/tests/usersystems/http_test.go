@@ -1,4 +1,4 @@
-package systemfile_test
+package usersystems_test
 
 import (
 	"cmp"
