@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -112,6 +113,34 @@ func TestIntegrationCrashStatesOfACorrectStore(t *testing.T) {
 	merged, err := hunt.Merge(found.Folder)
 	if err != nil || merged.Crashes == nil || merged.Crashes.Tried != found.Crashes.Tried {
 		t.Errorf("merged: %s, %v; want %s", merged.Headline(), err, found.Headline())
+	}
+}
+
+func TestIntegrationRunsGoOnBesideCrashStates(t *testing.T) {
+	if os.Getenv("FAULTLINE_LONG") == "" {
+		t.Skip("it takes six minutes; make nightly runs it with the race detector")
+	}
+	var mu sync.Mutex
+	var order strings.Builder // c for a line about crash states, r for a run
+	lab := testlab.Lab()
+	lab.Folder = t.TempDir()
+	lab.Log = func(text string) {
+		t.Log(text)
+		mu.Lock()
+		defer mu.Unlock()
+		switch outcome := strings.Fields(text + " -")[1]; outcome {
+		case "so", "states":
+			order.WriteByte('c')
+		case "valid", "unknown":
+			order.WriteByte('r')
+		}
+	}
+	found, err := lab.Hunt(t.Context(), faultline.Test{System: smallStore(t), Seed: 1}, faultline.Hunting{For: 6 * time.Minute})
+	if err != nil || len(found.Findings) > 0 || found.Crashes == nil || found.Crashes.Outcomes["valid"] == 0 {
+		t.Fatalf("%s: %v", found.Headline(), err)
+	}
+	if !strings.Contains(strings.Trim(order.String(), "r"), "r") {
+		t.Errorf("no run has ended between the first and the last crash state: %s", order.String())
 	}
 }
 

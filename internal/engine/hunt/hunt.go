@@ -11,10 +11,8 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
-	"github.com/faultline-dev/faultline/internal/engine/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/search"
-	"github.com/faultline-dev/faultline/internal/engine/search/crash"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/exit"
@@ -58,14 +56,6 @@ const (
 	StageCrashes  = "crashes"
 	StageRuns     = "runs"
 	StageRequests = "requests"
-)
-
-const (
-	// crashShare is the greatest part of a hunt's time for crash states. Live runs look for more kinds of bugs.
-	crashShare = 3
-	// runsBeforeCrashes is enough for the broadest run and for a second one with the workloads that got no verdict.
-	// Crash states follow at once, because they show most of their bugs within a minute or two.
-	runsBeforeCrashes = 2 * time.Minute
 )
 
 // hunt is the state of Run.
@@ -197,7 +187,8 @@ func (h *hunt) stages(ctx context.Context) error {
 		return h.searchOperations(ctx)
 	}
 	if h.options.Stage == StageCrashes {
-		return h.searchCrashes(ctx, h.core.For-h.core.Elapsed())
+		_, err := h.searchCrashes(ctx, h.core.For-h.core.Elapsed())
+		return err
 	}
 	if h.options.Stage == StageRequests {
 		return h.searchProgram(ctx, nil)
@@ -211,16 +202,7 @@ func (h *hunt) stages(ctx context.Context) error {
 			return err
 		}
 	}
-	if h.noCrashes = h.skipsCrashes(); h.noCrashes == "" {
-		crashesLeft := max(0, h.core.For/crashShare-h.crashes.Spent())
-		if err := runs.Run(ctx, min(runsBeforeCrashes, h.core.For-crashesLeft)); err != nil {
-			return err
-		}
-		if err := h.searchCrashesInHalves(ctx, crashesLeft); err != nil {
-			return err
-		}
-	}
-	if err := runs.Run(ctx, h.core.For); err != nil {
+	if err := h.searchRunsAndCrashes(ctx, runs); err != nil {
 		return err
 	}
 	return h.makeUpForUnknownRuns(ctx, runs)
@@ -230,50 +212,4 @@ func (h *hunt) stages(ctx context.Context) error {
 func (h *hunt) refresh() error {
 	_, err := h.store(h.core.Journal.Dir)
 	return err
-}
-
-// skipsCrashes returns why the hunt tries no crash states, or "".
-func (h *hunt) skipsCrashes() string {
-	switch why := h.tests.WhyNoRecordings(); {
-	case h.options.Stage == StageRuns:
-		return "--stage runs leaves them out"
-	case why != "", h.options.Stage == StageCrashes:
-		return why
-	case h.tests.NamesFaults():
-		return "--nemesis names the faults"
-	case h.tests.Base().Client != "":
-		return "they test the server rather than the client program"
-	}
-	return ""
-}
-
-// searchCrashesInHalves tries crash states for half of their time, and for the rest only if they have shown a new bug.
-func (h *hunt) searchCrashesInHalves(ctx context.Context, lasts time.Duration) error {
-	before := len(h.record.All())
-	if err := h.searchCrashes(ctx, lasts/2); err != nil || len(h.record.All()) == before || h.noCrashes != "" {
-		return err
-	}
-	return h.searchCrashes(ctx, lasts/2)
-}
-
-// searchCrashes tries crash states for some time.
-func (h *hunt) searchCrashes(ctx context.Context, lasts time.Duration) error {
-	alone := h.options.Stage == StageCrashes
-	lasts = min(lasts, h.core.For-h.core.Elapsed()+lasts/2) // the last runs may have taken some of it
-	if lasts <= 0 && h.crashes.Spent() == 0 {
-		h.noCrashes = "the runs have left no time for them"
-	}
-	s := &crash.Search{Core: h.core, Tests: h.tests, Known: h.crashes, Parallel: max(0, h.options.Parallel), Changed: h.refresh}
-	ended, err := s.Run(ctx, lasts)
-	switch {
-	case err != nil || ended == nil:
-		return err
-	case alone && errors.Is(ended, crashrun.ErrNoFolders):
-		return badinput.Errorf("--stage %s: %w", StageCrashes, ended)
-	case alone && h.crashes.Sum().Tried == 0:
-		return fmt.Errorf("cannot try the crash states of %s: %w", h.record.Subject(), ended)
-	}
-	h.noCrashes = search.OneLine(ended.Error())
-	h.core.Say("trying no more crash states: %s", h.noCrashes)
-	return nil
 }
