@@ -250,7 +250,11 @@ const storyProblems = `(() => {
 // BenchmarkStory compares the time for the story and the incidents with that for the rest of a page.
 // The run has a million operations, and 30,000 lines in its logs. Reading the history is not counted.
 func BenchmarkStory(b *testing.B) {
-	const rounds, limit = 3, 0.1
+	const limit = 0.1
+	rounds := 1 // the figure is far below the limit, and a round takes seconds
+	if speed.Full() {
+		rounds = 3
+	}
 	lines := map[int]string{}
 	for ms := range 10_000 {
 		lines[ms] = `{"level":"warn","caller":"etcdserver/util.go:170","msg":"apply request took too long",` +

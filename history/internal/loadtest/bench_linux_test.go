@@ -6,12 +6,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/synth"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/tests/speed"
 )
 
@@ -36,39 +38,53 @@ var subjects = []synth.Options{
 	{Model: "append", Ops: 100_000, Processes: 8, Keys: 10, Seed: 1},
 }
 
+// writeForms writes each subject in the forms that names has for it, into files such as register.dates. It keeps no
+// history in memory, since that would count toward the memory of the command.
+func writeForms(dir string, names map[string][]string) error {
+	return wait.All(len(subjects), func(i int) error {
+		model := subjects[i].Model
+		h, err := cleanHistory(subjects[i])
+		for _, f := range forms() {
+			if err == nil && slices.Contains(names[model], f.name) {
+				err = os.WriteFile(filepath.Join(dir, model+"."+f.name), f.write(h), 0o600)
+			}
+		}
+		return err
+	})
+}
+
 // BenchmarkFormats compares `faultline check` of each text format with that of faultline's own.
 func BenchmarkFormats(b *testing.B) {
 	if os.Getenv("FAULTLINE_BIN") == "" {
 		b.Skip("FAULTLINE_BIN must name the command, as in make bench")
 	}
-	hardest := map[string]string{"register": "dates", "append": "indented"}
+	if !speed.Full() {
+		compareForms(b, map[string][]string{"register": {"own", "dates"}, "append": {"own", "indented"}}) // the hardest
+		return
+	}
+	for _, f := range forms()[1:] {
+		pair := []string{"own", f.name}
+		b.Run(f.name, func(b *testing.B) { compareForms(b, map[string][]string{"register": pair, "append": pair}) })
+	}
+}
+
+// compareForms compares the second form of each subject with the first.
+func compareForms(b *testing.B, names map[string][]string) {
+	b.Helper()
+	dir := b.TempDir()
+	if err := writeForms(dir, names); err != nil {
+		b.Fatal(err)
+	}
 	for _, o := range subjects {
-		b.Run(o.Model, func(b *testing.B) {
-			dir := b.TempDir()
-			write := func(f form) string {
-				path := filepath.Join(dir, f.name)
-				if err := os.WriteFile(path, f.write(clean(b, o)), 0o600); err != nil {
-					b.Fatal(err)
-				}
-				return path
+		base, other := o.Model+"."+names[o.Model][0], o.Model+"."+names[o.Model][1]
+		b.Run(other, func(b *testing.B) {
+			var ownSeconds, ownMemory, seconds, memory [3]float64
+			for i := range seconds {
+				ownSeconds[i], ownMemory[i] = cost(b, filepath.Join(dir, base))
+				seconds[i], memory[i] = cost(b, filepath.Join(dir, other))
 			}
-			base := write(forms()[0])
-			for _, f := range forms()[1:] {
-				if !speed.Full() && f.name != hardest[o.Model] {
-					continue
-				}
-				b.Run(f.name, func(b *testing.B) {
-					path := write(f)
-					b.Cleanup(func() { _ = os.Remove(path) })
-					var ownSeconds, ownMemory, seconds, memory [3]float64
-					for i := range seconds {
-						ownSeconds[i], ownMemory[i] = cost(b, base)
-						seconds[i], memory[i] = cost(b, path)
-					}
-					speed.AtMost(b, "other text formats", 3, speed.MedianRatio(seconds[:], ownSeconds[:]), "x-cpu")
-					speed.AtMost(b, "other text formats", 2, speed.MedianRatio(memory[:], ownMemory[:]), "x-memory")
-				})
-			}
+			speed.AtMost(b, "other text formats", 3, speed.MedianRatio(seconds[:], ownSeconds[:]), "x-cpu")
+			speed.AtMost(b, "other text formats", 2, speed.MedianRatio(memory[:], ownMemory[:]), "x-memory")
 		})
 	}
 }

@@ -69,11 +69,12 @@ func tuple(e history.Event) string {
 // lines returns a form with one line for each event.
 func lines(head string, line func(e history.Event) string) func(*history.History) []byte {
 	return func(h *history.History) []byte {
-		text := []byte(head)
+		text := bytes.NewBufferString(head) // it grows faster than a slice, which matters in the benchmarks
 		for e := range h.Events() {
-			text = append(append(text, line(e)...), '\n')
+			text.WriteString(line(e))
+			text.WriteByte('\n')
 		}
-		return text
+		return text.Bytes()
 	}
 }
 
@@ -256,18 +257,26 @@ func load(o history.LoadOptions, files ...[]byte) (*history.History, error) {
 // clean returns a synthetic history whose events have different times from 0 on.
 func clean(tb testing.TB, o synth.Options) *history.History {
 	tb.Helper()
-	events, err := synth.Events(o)
+	h, err := cleanHistory(o)
 	if err != nil {
 		tb.Fatal(err)
+	}
+	return h
+}
+
+func cleanHistory(o synth.Options) (*history.History, error) {
+	events, err := synth.Events(o)
+	if err != nil {
+		return nil, err
 	}
 	var b history.Builder
 	for e := range events {
 		e.Time, e.Node, e.Error = time.Duration(e.Index)*123_457, "", ""
 		if err := b.Add(e); err != nil {
-			tb.Fatal(err)
+			return nil, err
 		}
 	}
-	return b.History(true)
+	return b.History(true), nil
 }
 
 // essence returns what a checker can see of a history.

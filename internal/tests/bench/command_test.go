@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker/synth"
 	"github.com/faultline-dev/faultline/history"
@@ -25,7 +26,7 @@ func BenchmarkCheckJSON(b *testing.B) {
 	run := func(s subject, args ...string) {
 		b.Run(s.String(), func(b *testing.B) {
 			c := newCommand(b, s, 1, args...)
-			_, ratio := compare(b, c.run, c.unmarshal)
+			_, ratio := c.compareWithJSON()
 			row := "check of a million operations"
 			if s.model == "append" {
 				row = "check of 100,000 transactions"
@@ -51,7 +52,7 @@ func BenchmarkCheckLadder(b *testing.B) {
 				s := about(model, 1_000_000, 8, 100, unknown, anomaly)
 				b.Run(s.String(), func(b *testing.B) {
 					c := newCommand(b, s, 1, "--ladder")
-					took, ratio := compare(b, c.run, c.unmarshal)
+					took, ratio := c.compareWithJSON()
 					b.ReportMetric(took.Seconds(), "s")
 					speed.AtMost(b, "check --ladder", 2, 1/ratio, "x-json")
 					speed.AtMost(b, "check --ladder", 2000, c.megabytes, "MB")
@@ -67,7 +68,7 @@ func BenchmarkCheckFiles(b *testing.B) {
 		s := about(model, 50, 5, 1, 0, "")
 		b.Run(s.String(), func(b *testing.B) {
 			c := newCommand(b, s, 10_000)
-			took, ratio := compare(b, c.run, c.unmarshal)
+			took, ratio := c.compareWithJSON()
 			b.ReportMetric(float64(c.files)/took.Seconds(), "files/s")
 			speed.AtMost(b, "check of 10,000 files", 0.35, 1/ratio, "x-json")
 		})
@@ -81,6 +82,7 @@ type command struct {
 	args      []string
 	found     string  // expected verdict of each file
 	files     int     // number of files
+	lines     int     // number of events in each file
 	megabytes float64 // maximum memory of all runs
 }
 
@@ -90,6 +92,7 @@ func newCommand(b *testing.B, s subject, files int, args ...string) *command {
 		b.Skip("FAULTLINE_BIN is not set to the path of the faultline command")
 	}
 	c := &command{B: b, dir: b.TempDir(), args: append([]string{"check"}, args...), found: fmt.Sprintf("\t%v\t", s.verdict()), files: files}
+	c.lines = 2 * s.Ops
 	for i := range files {
 		s.Seed = uint64(i + 1)
 		name := fmt.Sprintf("%d.jsonl", i)
@@ -131,14 +134,24 @@ func (c *command) run() {
 	}
 }
 
-// unmarshal reads the lines of all files with encoding/json.
-func (c *command) unmarshal() {
-	for _, name := range c.args[len(c.args)-c.files:] {
-		unmarshal(c.B, filepath.Join(c.dir, name))
+// compareWithJSON returns the command's time, and how many times as long encoding/json needs for the lines of its files.
+// That takes ten seconds for a large file. So by default it decodes only a sample of such a file, and its time is scaled.
+func (c *command) compareWithJSON() (took time.Duration, ratio float64) {
+	const sampleLines = 100_000
+	files, lines, scale := c.args[len(c.args)-c.files:], c.lines, 1.0
+	if !speed.Full() && lines > sampleLines {
+		lines, scale = sampleLines, float64(lines)/sampleLines
 	}
+	took, ratio = compare(c.B, c.run, func() {
+		for _, name := range files {
+			unmarshal(c.B, filepath.Join(c.dir, name), lines)
+		}
+	})
+	return took, scale * ratio
 }
 
-func unmarshal(b *testing.B, path string) {
+// unmarshal reads the first lines of a file with encoding/json.
+func unmarshal(b *testing.B, path string, most int) {
 	b.Helper()
 	f, err := os.Open(path)
 	if err != nil {
@@ -146,7 +159,7 @@ func unmarshal(b *testing.B, path string) {
 	}
 	defer f.Close()
 	lines := bufio.NewScanner(f)
-	for lines.Scan() {
+	for n := 0; n < most && lines.Scan(); n++ {
 		var e struct {
 			Index, Time, Process, Version     int
 			Type, F, Key, Node, Server, Error string
