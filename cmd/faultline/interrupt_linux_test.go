@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -23,6 +24,9 @@ import (
 // begin starts faultline and waits until its nodes have processed operations.
 func begin(t *testing.T, cmd *exec.Cmd) {
 	t.Helper()
+	if signal.Ignored(syscall.SIGHUP) { // as under nohup. The command would inherit that, but it inherits no handler
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+	}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
