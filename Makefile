@@ -113,22 +113,28 @@ integration = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^TestIntegrati
 	$$(grep -rl '^func TestIntegration' --include='*_test.go' $(2) | xargs -n1 dirname | sort -u)
 
 integration: build ## run the tests that use real processes and containers; FAULTLINE_REQUIRE_DOCKER=1 makes missing Docker an error
-	$(MAKE) -j1 integration-systems integration-command integration-searches integration-alone
+	$(MAKE) -j1 integration-systems integration-command integration-searches integration-containers integration-alone
 
-.PHONY: integration-systems integration-command integration-searches integration-alone
+# These tests measure times, rename faultline's image, or look for what ended runs have left. Any other run would
+# remove that when it starts.
+ALONE := ^TestIntegration(Throughput|Shapes|FaultsFromOutside|Clock.*|Images|OwnImageIsVerified|HarnessThatIsKilled|DoctorCleans)$$
+
+.PHONY: integration-systems integration-command integration-searches integration-containers integration-alone
+# LEFT_OUT names folders of clients that it does not test.
 integration-systems: build
-	$(call integration,2,./clients ./existing ./faultlinetc)
+	$(call integration,2,$(LEFT_OUT:%=--exclude-dir=%) ./clients ./existing ./faultlinetc)
 
 integration-command: build
-	$(call integration,1,./cmd,-skip '^TestIntegrationDoctorCleans$$')
+	$(call integration,1,./cmd,-skip '$(ALONE)')
 
 integration-searches: build
 	$(call integration,1,./internal)
 
-# These measure times, or look for what ended runs have left. Any other run would remove that when it starts.
+integration-containers: build
+	$(call integration,1,./docker ./pods,-skip '$(ALONE)')
+
 integration-alone: build
-	$(call integration,1,./docker ./pods)
-	$(call integration,1,./cmd,-run '^TestIntegrationDoctorCleans$$')
+	$(call integration,1,./cmd ./docker ./pods,-run '$(ALONE)')
 
 .PHONY: local-faults
 local-faults: ## measure each fault on real processes from outside; needs an idle machine
@@ -315,25 +321,30 @@ cover: ## measure the code coverage of the short tests
 	$(TEST) -short -timeout 60m -coverprofile=cover.out ./... && $(GO) tool cover -func=cover.out | tail -1
 
 # The tests with real nodes mostly wait, so the other checks use the idle processor time.
-.PHONY: ci-nodes ci-systems ci-command ci-code
+.PHONY: ci-nodes ci-systems ci-command ci-searches ci-code
 # Long series run in parts, and the commit decides whose turn it is.
 THIRD = $$(($${FAULTLINE_TURN:-0} % 3 + 1))
 SIXTH = $$(($${FAULTLINE_TURN:-0} % 6 + 1))
 SYSTEM_SUITE = $$(echo zookeeper redis etcd raft | cut -d " " -f $$(($${FAULTLINE_TURN:-0} % 4 + 1)))
+# The servers of these three systems are slow to start, so CI leaves out two of them.
+TWO_SLOW_SYSTEMS = $$(echo cassandra kafka mariadb | cut -d " " --complement -f $(THIRD))
 ci: export FAULTLINE_TURN = $(shell echo $(COMMIT) | cksum | cut -d " " -f 1)
 ci: build local-faults series ## run the checks that CI runs after the tests
 	$(MAKE) -j2 ci-nodes ci-code
 
 ci-nodes:
-	$(MAKE) -j2 ci-systems ci-command
+	$(MAKE) -j3 ci-systems ci-command ci-searches
 	$(MAKE) -o build integration-alone
 
 ci-systems:
-	$(MAKE) -o build -j1 integration-systems examples-run examples-testcontainers conformance suites race-$(THIRD) \
-		CELLS=one PARTS=6 SHARDS=$(SIXTH) SUITES="smoke $(SYSTEM_SUITE)" CI_SHARD=$(THIRD)/3
+	$(MAKE) -o build -j1 integration-systems examples-run examples-testcontainers conformance suites \
+		CELLS=one PARTS=6 SHARDS=$(SIXTH) SUITES="smoke $(SYSTEM_SUITE)" CI_SHARD=$(THIRD)/3 LEFT_OUT="$(TWO_SLOW_SYSTEMS)"
 
 ci-command:
-	$(MAKE) -o build -j1 integration-command integration-searches
+	$(MAKE) -o build -j1 integration-command integration-containers
+
+ci-searches:
+	$(MAKE) -o build -j1 integration-searches race-$(THIRD)
 
 ci-code:
 	FAULTLINE_THIRD=$(THIRD) nice -n 19 $(MAKE) -j1 verify lint examples-lint sim-bugs mutants

@@ -3,7 +3,7 @@
 # The workflow gives each of these groups a machine of its own.
 NIGHTLY_code       := platforms workflows sim-explore mutants race fuzz-briefly dist-test
 NIGHTLY_programs   := integration-searches race-requests race-crashes guides
-NIGHTLY_systems    := integration-long dockerfiles conformance-one suites controls
+NIGHTLY_systems    := integration-systems integration-long dockerfiles conformance-one suites controls
 NIGHTLY_bugs       := track-record-check
 NIGHTLY_kubernetes := kubernetes
 GROUPS ?= code programs systems bugs kubernetes
