@@ -11,5 +11,5 @@ func TestKubernetesHunt(t *testing.T) {
 	begin(t)
 	o := kubetest.Faultline(t, "hunt", "--on", "kubernetes", "--parallel", "2", "--bug", "stale-read", "--workload", "register",
 		"--nemesis", "partition:leader", "--nodes", "3", "--findings", "1", "--replays", "6", "--shrink", "0", "--for", "5m", "--seed", "1")
-	expect(t, o, 1, `stale-read \(register\).*again in [1-6] of 6 replays`)
+	expect(t, o, 1, `stale read .* bug +[1-6] of 6\n`, `stale-read \(register\): bug`)
 }
