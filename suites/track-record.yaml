@@ -53,7 +53,8 @@ runs:
     time: 30s
     repeat: 5 of 5
     expect: valid
-  # The controls for etcd leave out the operations that hit bugs which were fixed later.
+  # The controls for etcd leave out the operations that hit bugs which were fixed later. Now and then, each release sends
+  # an event without its previous value (etcd-late-prev-kv).
   - name: "etcd#18667: a failed transaction writes at the other members"
     system: etcd
     version: 3.6.16
@@ -68,6 +69,7 @@ runs:
     workload: watch
     nemesis: admin:compact
     time: 5s
+    opts: {without: previous}
     repeat: 5 of 5
     expect: valid
   - name: "etcd#18089: a compaction drops the event of a delete"
@@ -84,7 +86,7 @@ runs:
     workload: watch
     nemesis: admin:compact
     time: 10s
-    opts: {without: mixed-transactions}
+    opts: {without: "mixed-transactions,previous"}
     repeat: 5 of 5
     expect: valid
   - name: "etcd#15220: a progress notification overtakes events"
@@ -101,6 +103,7 @@ runs:
     workload: watch
     nemesis: none
     time: 6s
+    opts: {without: previous}
     repeat: 5 of 5
     expect: valid
   - name: "etcd#17529: a slow stream skips compacted events"
@@ -118,7 +121,7 @@ runs:
     workload: watch
     nemesis: admin:compact
     time: 10s
-    opts: {without: "mixed-transactions,deletes"}
+    opts: {without: "mixed-transactions,deletes,previous"}
     repeat: 5 of 5
     expect: valid
   - name: "etcd#15271: a watcher repeats events after a snapshot"
@@ -134,6 +137,7 @@ runs:
     version: 3.5.22
     workload: watch
     nemesis: partition:one
+    opts: {without: previous}
     repeat: 5 of 5
     expect: valid
   # A commit between the two halves of an apply stores the entry's index without its data. Compactions in
