@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -234,8 +235,14 @@ func TestIntegrationShrink(t *testing.T) {
 	if len(o.results.Faults) < 3 {
 		t.Errorf("it began with %d faults", len(o.results.Faults))
 	}
+	original := o.results.AnomalyCounts()
 	o = faultline(t, bin, dir, "shrink", "runs/latest", "--tries", "3", "--limit", "60s").want(t, 1)
-	for _, text := range []string{"occurred in", "stale-read was reduced to", "at least 2 of 3 are required"} {
+	// The bug causes several anomalies, and chance decides which of them is the most frequent.
+	reduced := regexp.MustCompile(`(\S+) was reduced to`).FindStringSubmatch(o.out)
+	if reduced == nil || original[reduced[1]] == 0 {
+		t.Fatalf("none of the anomalies %v was reduced:\n%s", original, o.out)
+	}
+	for _, text := range []string{"occurred in", "at least 2 of 3 are required"} {
 		if !strings.Contains(o.out, text) {
 			t.Errorf("the output lacks %q:\n%s", text, o.out)
 		}
@@ -245,7 +252,7 @@ func TestIntegrationShrink(t *testing.T) {
 		t.Fatal(err)
 	}
 	res, err := folder.Results()
-	if err != nil || len(res.Faults) > 2 || res.AnomalyCounts()["stale-read"] == 0 {
+	if err != nil || len(res.Faults) > 2 || res.AnomalyCounts()[reduced[1]] == 0 {
 		t.Errorf("%d faults are left, anomalies %v, %v", len(res.Faults), res.AnomalyCounts(), err)
 	}
 	if _, err := os.Stat(filepath.Join(folder.Path, "shrink.json")); err != nil {
