@@ -117,7 +117,7 @@ integration: build ## run the tests that use real processes and containers; FAUL
 
 # These tests measure times, rename faultline's image, or look for what ended runs have left. Any other run would
 # remove that when it starts.
-ALONE := ^TestIntegration(Throughput|Shapes|FaultsFromOutside|Clock.*|Images|OwnImageIsVerified|HarnessThatIsKilled|DoctorCleans)$$
+ALONE := ^TestIntegration(Throughput|Cluster|Shapes|FaultsFromOutside|Clock.*|Images|OwnImageIsVerified|HarnessThatIsKilled|DoctorCleans)$$
 
 .PHONY: integration-systems integration-command integration-searches integration-containers integration-alone
 # LEFT_OUT names folders of clients that it does not test.

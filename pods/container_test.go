@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/redis"
@@ -86,7 +87,10 @@ func must(t *testing.T, errs ...error) {
 // logged waits until the log of n1 contains all texts.
 func logged(t *testing.T, c pods.Cluster, texts ...string) {
 	t.Helper()
-	eventually(t, func(ctx context.Context) (any, error) {
+	eventually(t, func(context.Context) (any, error) {
+		// On a busy machine, reading 24 MB takes longer than the deadline of one attempt.
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		defer cancel()
 		logs, err := c.Logs(ctx, "n1")
 		must(t, err)
 		b, err := io.ReadAll(logs["db.log"])
