@@ -103,8 +103,7 @@ type clocks struct {
 	entries      []int32
 	writers      [width]writes
 	reads        []access // of the current key
-	// batch has the clocks of some reads and of their sources. What a source knows comes before it anyway.
-	batch [32]struct{ visible, known [width]int32 }
+	fetched      int32    // keeps the compiler from removing the loads in prefetch
 }
 
 // writes lists the transactions of one session that wrote the current key, and their last writes.
@@ -202,24 +201,24 @@ func (c *clocks) key(k int32, all []access) error {
 	}
 	c.reads = reads
 	open := c.t.fork[k] && c.t.regs[k]
-	for ; len(reads) > 0 && len(used) > 0; reads = reads[min(len(reads), len(c.batch)):] {
-		batch := reads[:min(len(reads), len(c.batch))]
-		for r, a := range batch { // in a loop of its own, the processor fetches many clocks at once
-			if copy(c.batch[r].visible[:], c.of(a.txn)); a.source == first {
-				clear(c.batch[r].known[:])
-			} else {
-				copy(c.batch[r].known[:], c.of(a.source))
+	var nothing [width]int32
+	for ; len(reads) > 0 && len(used) > 0; reads = reads[min(len(reads), batchSize):] {
+		batch := reads[:min(len(reads), batchSize)]
+		c.prefetch(batch)
+		for _, a := range batch {
+			// What the source of a read knows comes before that source anyway.
+			visible, known := c.of(a.txn), nothing[:c.width]
+			if a.source != first {
+				known = c.of(a.source)
 			}
-		}
-		for r, a := range batch {
-			visible, known := &c.batch[r].visible, &c.batch[r].known
-			if n := c.own(a.column); n != none {
-				visible[n] = a.txn
-			}
+			own := c.own(a.column)
 			for newer := newerSessions(used, visible, known); newer != 0; newer &= newer - 1 {
 				n := used[bits.TrailingZeros32(newer)]
-				w := &c.writers[n]
-				switch at := w.before(visible[n]); {
+				w, end := &c.writers[n], visible[n]
+				if n == own {
+					end = a.txn
+				}
+				switch at := w.before(end); {
 				case at < 0 || w.txns[at] < known[n]:
 				case open && a.source != first:
 					c.add(late{w.txns[at], a.source, a.m})
@@ -237,6 +236,20 @@ func (c *clocks) key(k int32, all []access) error {
 		*w = writes{txns: w.txns[:0], mops: w.mops[:0]}
 	}
 	return c.step(len(all))
+}
+
+// batchSize is the number of reads whose clocks are fetched at once. They fit into the processor's first cache.
+const batchSize = 32
+
+// prefetch brings the clocks of some reads and of their sources into the cache. They are far apart, and the processor
+// waits for many of them at once only in a loop that does little else.
+func (c *clocks) prefetch(reads []access) {
+	entries, size, sum := c.entries, int(c.width), int32(0)
+	for _, a := range reads {
+		reader, source := int(a.txn)*size, int(max(a.source, 0))*size
+		sum += entries[reader] + entries[reader+size-1] + entries[source] + entries[source+size-1]
+	}
+	c.fetched = sum
 }
 
 // before returns the position of the last write by a transaction below end, or -1. Consecutive
@@ -289,7 +302,7 @@ func (s *visibility) causes(w, i int32) []link {
 
 // newerSessions returns a bit for each element of used in whose session more is visible than known. The processor could
 // not predict a branch for each.
-func newerSessions(used []int32, visible, known *[width]int32) (set uint32) {
+func newerSessions(used, visible, known []int32) (set uint32) {
 	for _, n := range slices.Backward(used) {
 		set = set<<1 | uint32(known[n]-visible[n])>>31
 	}

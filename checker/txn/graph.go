@@ -203,30 +203,35 @@ type extra struct {
 
 // extended returns a copy of the graph with the dependencies of the given kinds, and n more.
 func (g *graph) extended(kinds uint8, n int, more func(int) extra) *graph {
+	// The processor cannot predict which edges stay, so kept returns a number for use in place of a branch.
+	kept := func(edge int32) int32 { return int32(kinds >> (edge & (1<<kindBits - 1)) & 1) }
 	h := *g
 	h.from = make([]int32, g.n+2)
-	each := func(add func(from, to int32)) {
-		for i := range g.n {
-			for _, to := range g.to[g.from[i]:g.from[i+1]] {
-				if kinds>>(to&(1<<kindBits-1))&1 == 1 {
-					add(i, to)
-				}
-			}
-		}
-		for i := range n {
-			x := more(i)
-			add(x.from, x.to<<kindBits|int32(x.kind))
-		}
+	for i := range n {
+		h.from[more(i).from+2]++
 	}
-	each(func(from, _ int32) { h.from[from+2]++ })
 	for i := range g.n {
-		h.from[i+2] += h.from[i+1]
+		size := h.from[i+2]
+		for _, edge := range g.to[g.from[i]:g.from[i+1]] {
+			size += kept(edge)
+		}
+		h.from[i+2] = h.from[i+1] + size
 	}
-	h.to = make([]int32, h.from[g.n+1])
-	each(func(from, to int32) {
-		h.to[h.from[from+1]] = to
-		h.from[from+1]++
-	})
+	h.to = make([]int32, h.from[g.n+1]+1) // the last edge that is written may be one that does not stay
+	for i := range g.n {
+		at := h.from[i+1]
+		for _, edge := range g.to[g.from[i]:g.from[i+1]] {
+			h.to[at] = edge
+			at += kept(edge)
+		}
+		h.from[i+1] = at
+	}
+	for i := range n {
+		x := more(i)
+		h.to[h.from[x.from+1]] = x.to<<kindBits | int32(x.kind)
+		h.from[x.from+1]++
+	}
+	h.to = h.to[:len(h.to)-1]
 	return &h
 }
 
@@ -336,6 +341,24 @@ func (v *view) enter(i int32) int32 {
 	return i
 }
 
+// passVisited moves f past the dependencies that lead to no new transaction, and lowers f.low as components would. Most
+// edges are of this kind, and this loop takes half the time of calling edge for each.
+func (v *view) passVisited(f *frame, number []int32) {
+	edges := v.to[v.from[f.vertex]:v.from[f.vertex+1]]
+	e, low := int(f.edge), uint32(f.low)
+	for ; e < len(edges); e++ {
+		k, to := edges[e]&(1<<kindBits-1), edges[e]>>kindBits
+		if v.kinds>>k&1 == 0 || v.only != nil && !v.only[to] {
+			continue
+		}
+		if number[to] == 0 {
+			break
+		}
+		low = min(low, uint32(number[to])) // a negative number becomes too large to count
+	}
+	f.edge, f.low = int32(e), int32(low)
+}
+
 // components finds all strongly connected components (Tarjan's algorithm without recursion) and
 // calls the given function for each of them. If an edge leads from component A to component B, the
 // call for B comes first. The given function must not call components for the same graph.
@@ -363,6 +386,9 @@ func (v *view) components(stop func() error, each func([]int32)) error {
 				}
 			}
 			f := &frames[len(frames)-1]
+			if !v.double && f.vertex < v.n {
+				v.passVisited(f, number)
+			}
 			to := v.edge(f.vertex, f.edge)
 			f.edge++
 			switch {

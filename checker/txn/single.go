@@ -228,8 +228,10 @@ func (s *scan) compare(i, w, k int32) {
 		return
 	}
 	s.steps += int(s.size(w))
-	for j := s.x.From[w]; j < s.x.From[w+1]; j++ {
-		if s.x.Kind[j] != history.KindRead && s.next[s.at[j]] == 0 && s.mine[s.x.Key[j]] >= s.x.From[i] {
+	begin, mine := s.x.From[i], s.mine
+	for j, end := s.x.From[w], s.x.From[w+1]; j < end; j++ {
+		// The rarest condition comes first, since the processor can predict it.
+		if mine[s.x.Key[j]] >= begin && s.x.Kind[j] != history.KindRead && s.next[s.at[j]] == 0 {
 			s.fractured(i, j, k)
 		}
 	}

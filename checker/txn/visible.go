@@ -287,12 +287,12 @@ func (s *visibility) cycles() error {
 	v := &view{kinds: certain, session: s.level.session()}
 	v.graph = s.g.extended(certain, len(s.all), func(n int) extra { return extra{s.all[n].from, s.all[n].to, ww} })
 	var f *finder
-	var inner [][]late
+	components := 0
 	found, err := s.components(v, func(members []int32, id int32) {
 		if f == nil {
 			f = v.finder()
 		}
-		inner = append(inner, nil)
+		components++
 		if !s.reported(v, members, s.level) {
 			for _, i := range members {
 				f.in[i] = id
@@ -302,15 +302,7 @@ func (s *visibility) cycles() error {
 	if s.clean[s.level] = !found && err == nil; !found || err != nil {
 		return err
 	}
-	if len(inner) == 1 { // a single component usually has most of the edges
-		inner[0] = make([]late, 0, len(s.all))
-	}
-	for _, l := range s.all {
-		if id := f.in[l.from]; id != 0 && id == f.in[l.to] {
-			inner[id-1] = append(inner[id-1], l)
-		}
-	}
-	for n, all := range inner {
+	for n, all := range f.within(components, s.all) {
 		if cycle := f.through(all, int32(n+1)); cycle != nil {
 			s.impossible(v, cycle, all)
 		}
@@ -319,6 +311,27 @@ func (s *visibility) cycles() error {
 		}
 	}
 	return nil
+}
+
+// within returns for each of n components the orderings between two of its members.
+func (f *finder) within(n int, all []late) [][]late {
+	sizes, total := make([]int, n), 0
+	for _, l := range all {
+		if id := f.in[l.from]; id != 0 && id == f.in[l.to] {
+			sizes[id-1]++
+			total++
+		}
+	}
+	inner, room := make([][]late, n), make([]late, total)
+	for i, size := range sizes {
+		inner[i], room = room[:0:size], room[size:]
+	}
+	for _, l := range all {
+		if id := f.in[l.from]; id != 0 && id == f.in[l.to] {
+			inner[id-1] = append(inner[id-1], l)
+		}
+	}
+	return inner
 }
 
 // through returns a short cycle that contains one of the orderings of a component, or nil. In a large
