@@ -14,15 +14,15 @@ const maxPremises = 64
 // premise says that a write precedes a read, by edges that were known before a round of view.check.
 type premise struct {
 	write, read int32
-	round       int
+	round       int32
 }
 
 // premisesOf returns the premises of those edges of a path that follow from reads.
 func (v *view) premisesOf(path []int32) (all []premise) {
 	for k := 1; k < len(path); k++ {
 		edge := [2]int32{path[k-1], path[k]}
-		if read, ok := v.causes[edge]; ok {
-			all = append(all, premise{edge[0], read, v.rounds[edge]})
+		if by, ok := v.causes[edge]; ok {
+			all = append(all, premise{edge[0], by.read, by.round})
 		}
 	}
 	return all
@@ -56,7 +56,7 @@ func (v *view) path(p premise) []int32 {
 			return path
 		}
 		v.g.each(to, func(from int32) {
-			if _, seen := next[from]; !seen && v.rounds[[2]int32{from, to}] < p.round {
+			if _, seen := next[from]; !seen && v.causes[[2]int32{from, to}].round < p.round {
 				next[from], queue = to, append(queue, from)
 			}
 		})
@@ -73,7 +73,7 @@ func (v *view) turns(path []int32) (ops []int) {
 		if v.name != Causal && v.name != PRAM && (t.kind[a] != t.kind[b] || t.kind[a] == both) {
 			return false // the other models do not order all operations of a session
 		}
-		return a < b && t.session[a] == t.session[b] && v.rounds[[2]int32{path[k], path[k+1]}] == 0
+		return a < b && t.session[a] == t.session[b] && v.causes[[2]int32{path[k], path[k+1]}].round == 0
 	}
 	for k := range path {
 		if k == 0 || k == len(path)-1 || !passes(k-1) || !passes(k) {

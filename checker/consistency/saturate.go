@@ -119,8 +119,13 @@ func (g *graph) shortened(c []int32) []int32 {
 	return best
 }
 
-// causes has, for each edge that follows from a read, this read.
-type causes map[[2]int32]int32
+// causes has an entry for each edge that follows from a read.
+type causes map[[2]int32]cause
+
+type cause struct {
+	read  int32
+	round int32 // of view.check, in which the edge was added
+}
 
 // base returns the graph of the named model's ordering constraints that all processes share.
 func (t *table) base(name string) *graph {
@@ -202,7 +207,7 @@ func (t *table) saturate(ctx context.Context, name string) Outcome {
 		if t.fitsCausal(ops) {
 			continue
 		}
-		v := view{t: t, g: g, enter: enter, name: name, causes: causes{}, rounds: map[[2]int32]int{}}
+		v := view{t: t, g: g, enter: enter, name: name, causes: causes{}}
 		if r := v.check(ctx, ops); r.Verdict != checker.Valid {
 			return r
 		}
@@ -220,8 +225,7 @@ type view struct {
 	enter   []int32 // per node: 1-based index of the first read that must follow it, or 0
 	visited []int32
 	causes  causes
-	round   int              // of check, from 1
-	rounds  map[[2]int32]int // when each edge of causes was added
+	round   int32 // of check, from 1
 }
 
 func (v *view) check(ctx context.Context, ops []int32) Outcome {
@@ -312,8 +316,7 @@ func (v *view) add() (bool, Outcome) {
 	edge := func(a, b, read int32) {
 		if a != b && !slices.Contains(v.g.extra[b], a) && !v.known(a, b) {
 			v.g.extra[b] = append(v.g.extra[b], a)
-			v.causes[[2]int32{a, b}], added = read, true
-			v.rounds[[2]int32{a, b}] = v.round
+			v.causes[[2]int32{a, b}], added = cause{read, v.round}, true
 		}
 	}
 	for n, r := range v.reads {
@@ -370,8 +373,8 @@ func (t *table) cyclic(name string, c []int32, viewer int, why causes, chains ..
 	for k := range c {
 		i, before := op(k), op(k+len(c)-1)
 		ops = append(ops, i)
-		if r, ok := why[[2]int32{c[k], c[(k+1)%len(c)]}]; ok && !slices.Contains(c, r) {
-			shown = append(shown, int(r))
+		if by, ok := why[[2]int32{c[k], c[(k+1)%len(c)]}]; ok && !slices.Contains(c, by.read) {
+			shown = append(shown, int(by.read))
 		}
 		switch {
 		case k > 0 && (i == before || i == op(0)), inOrder(before, i) && inOrder(i, op(k+1)):

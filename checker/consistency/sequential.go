@@ -111,10 +111,24 @@ func (t *table) chained(sure, late []int64) []int32 {
 	for _, w := range writes {
 		first[head[w]], last[head[w]] = min(first[head[w]], sure[w]), max(last[head[w]], late[w])
 	}
-	slices.SortFunc(writes, func(a, b int32) int {
-		x, y := head[a], head[b]
-		return cmp.Or(cmp.Compare(min(first[x], last[x]), min(first[y], last[y])), cmp.Compare(x, y), cmp.Compare(place[a], place[b]), cmp.Compare(a, b))
+	// The columns are large, so sorting is faster with a copy of what it compares.
+	type entry struct {
+		time               int64
+		head, place, write int32
+	}
+	entries := make([]entry, len(writes))
+	for i, w := range writes {
+		entries[i] = entry{min(first[head[w]], last[head[w]]), head[w], place[w], w}
+	}
+	slices.SortFunc(entries, func(a, b entry) int {
+		if a.time != b.time {
+			return cmp.Compare(a.time, b.time)
+		}
+		return cmp.Or(cmp.Compare(a.head, b.head), cmp.Compare(a.place, b.place), cmp.Compare(a.write, b.write))
 	})
+	for i, e := range entries {
+		writes[i] = e.write
+	}
 	return writes
 }
 

@@ -142,7 +142,7 @@ func (t *table) ownGraph(ops []int32) Outcome {
 			return t.anomaly(ReadYourWrites, fmt.Sprintf("%s, although %s before.", t.say(int(i)), t.say(int(last))), int(last), int(i), int(t.from[i]))
 		}
 		for _, e := range o.edges[before:] {
-			o.causes[e] = i
+			o.causes[e] = cause{read: i}
 		}
 		if t.kind[i] == both && t.from[i] >= 0 {
 			o.edges = append(o.edges, [2]int32{t.from[i], i})
