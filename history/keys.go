@@ -13,11 +13,13 @@ import (
 type keyNames struct {
 	owners map[string]owner  // by name
 	others map[string]string // the names of the keys that are in no owner, by their JSON
-	recent [1 << 10]struct {
-		n    int64
-		name string
-	}
-	text []byte
+	recent []integerKey      // a cache, which only files with integer keys need
+	text   []byte
+}
+
+type integerKey struct {
+	n    int64
+	name string
 }
 
 // owner is the key that has a name. A string or an integer is spelled like the name.
@@ -50,7 +52,11 @@ func (l *loader) stepKey(t *syntax.Tape, at int, group string) string {
 }
 
 func (k *keyNames) ofInt(l *loader, n int64) string {
-	slot := &k.recent[n&int64(len(k.recent)-1)]
+	const slots = 1 << 10
+	if k.recent == nil {
+		k.recent = make([]integerKey, slots)
+	}
+	slot := &k.recent[n&(slots-1)]
 	if slot.n != n || slot.name == "" {
 		k.text = strconv.AppendInt(k.text[:0], n, 10)
 		o := k.owners[string(k.text)]

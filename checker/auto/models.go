@@ -50,7 +50,10 @@ var sessionLevels = sync.OnceValue(func() []string { //nolint:gochecknoglobals /
 })
 
 // kinds returns all kinds of objects. If several fit a history equally well, the first one counts.
-func kinds() []kind {
+// The caller must not change them.
+var kinds = sync.OnceValue(allKinds) //nolint:gochecknoglobals // holds no state
+
+func allKinds() []kind {
 	const cas = "cas compare-and-set compare-and-swap compareandset compareandswap"
 	const answering = "add-and-get get-and-add fetch-add fetch-and-add increment-and-get get-and-increment " +
 		"decrement-and-get get-and-decrement"

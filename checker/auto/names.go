@@ -175,6 +175,7 @@ func (j *job) chooseModel(ctx context.Context, v view) (view, error) {
 		j.note("the reads return lists of the written values, so the object is a set")
 	}
 	if j.kind.name == set {
+		j.kind.ops = slices.Clone(j.kind.ops) // all checks share the original
 		j.kind.ops[0] += " write w put"
 	}
 	names, drop, err := j.sortOps(v.h, all)

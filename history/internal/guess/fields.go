@@ -101,7 +101,7 @@ type Fields struct {
 
 	names    [61]*OperationName // the recent ones of allNames
 	allNames map[string]*OperationName
-	types    [syntax.Slots]typeWord // the recent ones
+	types    *[syntax.Slots]typeWord // the recent ones; faultline's own lines need none
 
 	At    [roles]int     // the node of each role in the current record, or 0
 	From  [roles]*Column // valid where At is not 0

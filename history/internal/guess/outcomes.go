@@ -78,6 +78,9 @@ func (f *Fields) typeAt(t *syntax.Tape, at int) Type {
 	if len(word) == 0 || len(word) > MaxName {
 		return Untyped
 	}
+	if f.types == nil {
+		f.types = new([syntax.Slots]typeWord)
+	}
 	seen := &f.types[syntax.SlotOf(word)]
 	if seen.word != string(word) {
 		seen.word, seen.typ = string(word), typeNamed(word)
