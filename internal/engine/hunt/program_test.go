@@ -31,7 +31,7 @@ const inLease, freeAgain, staleForEver = "exclusive within its lease", "free aga
 
 const noFaults, learns, keeps = "exclusive without faults", "a renewing holder learns", "a renewing holder keeps"
 
-// racesByItself has a race that can show before any request is held. The hunt then blames no request.
+// racesByItself has a race that can show between A's two rivals, in any scenario. The hunt then blames no request of A.
 const racesByItself = "Semaphore count-then-add"
 
 var (
@@ -145,7 +145,7 @@ func (c planted) hunt(t *testing.T) {
 		return
 	}
 	g := rows[found]
-	if c.program == racesByItself && strings.HasPrefix(g.Name, noFaults) && g.Proof.Request == "" {
+	if c.program == racesByItself && g.Proof.Request == "" {
 		c.request = ""
 	}
 	if !strings.HasPrefix(g.Name, c.mistake) || !strings.HasPrefix(g.Proof.Request, c.request) || s.Verdict != checker.Invalid {
