@@ -45,7 +45,8 @@ func (s *visibility) causal() error {
 			return err
 		}
 		for k := range int32(len(t.x.Keys)) {
-			if err := c.key(k, all[from[k]:from[k+1]]); err != nil {
+			reads, written := all[from[2*k]:from[2*k+1]], all[from[2*k+1]:from[2*k+2]]
+			if err := c.key(k, reads, written); err != nil {
 				return err
 			}
 		}
@@ -102,8 +103,7 @@ type clocks struct {
 	first, width int32
 	entries      []int32
 	writers      [width]writes
-	reads        []access // of the current key
-	fetched      int32    // keeps the compiler from removing the loads in prefetch
+	fetched      int32 // keeps the compiler from removing the loads in prefetch
 }
 
 // writes lists the transactions of one session that wrote the current key, and their last writes.
@@ -157,27 +157,27 @@ func (c *clocks) advance(order []int32) error {
 // a write.
 type access struct{ m, txn, column, source int32 }
 
-// accesses returns the accesses to each key in one place, since they are far apart in the history. Those
-// of key k are all[from[k]:from[k+1]].
+// accesses returns the accesses to each key in one place, since they are far apart in the history. The reads
+// of key k are all[from[2k]:from[2k+1]], and its writes follow up to from[2k+2].
 func (c *clocks) accesses() (all []access, from []int32) {
-	t := c.t
-	each := func(f func(i, m int32)) {
+	x := c.t.x
+	each := func(f func(i, m, group int32)) {
 		for i, in := range c.in {
-			for m := t.x.From[i]; in && m < t.x.From[i+1]; m++ {
-				if c.src[m] != none || t.x.Kind[m] != history.KindRead {
-					f(int32(i), m)
+			for m := x.From[i]; in && m < x.From[i+1]; m++ {
+				if write := oneIf(x.Kind[m] != history.KindRead); write|oneIf(c.src[m] != none) == 1 {
+					f(int32(i), m, 2*x.Key[m]+write)
 				}
 			}
 		}
 	}
-	from = make([]int32, len(t.x.Keys)+2)
-	each(func(_, m int32) { from[t.x.Key[m]+2]++ })
-	for k := range t.x.Keys {
-		from[k+2] += from[k+1]
+	from = make([]int32, 2*len(x.Keys)+2)
+	each(func(_, _, group int32) { from[group+2]++ })
+	for group := range 2 * len(x.Keys) {
+		from[group+2] += from[group+1]
 	}
 	all = make([]access, from[len(from)-1])
-	each(func(i, m int32) {
-		at := &from[t.x.Key[m]+1]
+	each(func(i, m, group int32) {
+		at := &from[group+1]
 		all[*at] = access{m, i, c.column[i], c.src[m]}
 		*at++
 	})
@@ -185,13 +185,10 @@ func (c *clocks) accesses() (all []access, from []int32) {
 }
 
 // key applies the rule to the reads of key k.
-func (c *clocks) key(k int32, all []access) error {
-	used := make([]int32, 0, width)
-	reads := c.reads[:0]
-	for _, a := range all {
-		if a.source != none {
-			reads = append(reads, a)
-		} else if n := c.own(a.column); n != none {
+func (c *clocks) key(k int32, reads, written []access) error {
+	used, steps := make([]int32, 0, width), len(reads)+len(written)
+	for _, a := range written {
+		if n := c.own(a.column); n != none {
 			w := &c.writers[n]
 			if len(w.txns) == 0 {
 				used = append(used, n)
@@ -199,7 +196,6 @@ func (c *clocks) key(k int32, all []access) error {
 			w.txns, w.mops = append(w.txns, a.txn), append(w.mops, a.m)
 		}
 	}
-	c.reads = reads
 	open := c.t.fork[k] && c.t.regs[k]
 	var nothing [width]int32
 	for ; len(reads) > 0 && len(used) > 0; reads = reads[min(len(reads), batchSize):] {
@@ -235,7 +231,7 @@ func (c *clocks) key(k int32, all []access) error {
 		w := &c.writers[n]
 		*w = writes{txns: w.txns[:0], mops: w.mops[:0]}
 	}
-	return c.step(len(all))
+	return c.step(steps)
 }
 
 // batchSize is the number of reads whose clocks are fetched at once. They fit into the processor's first cache.

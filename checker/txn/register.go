@@ -26,7 +26,7 @@ func (t *table) fill() {
 	next := slices.Clone(t.from)
 	for m, k := range t.x.Key {
 		c := cell{value: t.x.Value[m], op: t.op[m], child: none, write: t.x.Kind[m] != history.KindRead}
-		if !c.write && !t.reads(int32(m)) {
+		if t.h.Type(int(c.op)) != history.OK && !c.write {
 			c.value = history.None
 		}
 		t.cells[next[k]] = c

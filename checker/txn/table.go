@@ -144,9 +144,7 @@ func (t *table) byKey() {
 			last[k] = m
 			t.from[k+1]++
 			t.kinds[k] |= 1 << t.x.Kind[m]
-			if t.x.Kind[m] != history.KindRead {
-				t.base[k+1]++
-			}
+			t.base[k+1] += oneIf(t.x.Kind[m] != history.KindRead)
 		}
 	}
 	for k := range last {
@@ -164,6 +162,14 @@ func (t *table) byKey() {
 	for k := range last {
 		t.order[t.base[k]] = none
 	}
+}
+
+// oneIf replaces a branch in the loops over all micro-operations, where the processor cannot predict the next one's kind.
+func oneIf(condition bool) int32 {
+	if condition {
+		return 1
+	}
+	return 0
 }
 
 func (t *table) of(k int32) []int32 { return t.group[t.from[k]:t.from[k+1]] }
