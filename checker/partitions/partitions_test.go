@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -228,23 +229,26 @@ func events(n int) []history.Event {
 func BenchmarkMillion(b *testing.B) {
 	const limit = 0.5
 	all := events(1_000_000)
-	var building, checking time.Duration
-	for b.Loop() {
+	timed := func(work func()) time.Duration {
+		runtime.GC() // or else the check could pay for the garbage of building
 		began := time.Now()
-		h, err := history.Of(all...)
-		if err != nil {
+		work()
+		return time.Since(began)
+	}
+	var building, checking []time.Duration
+	for range 5 {
+		var h *history.History
+		var err error
+		if building = append(building, timed(func() { h, err = history.Of(all...) })); err != nil {
 			b.Fatal(err)
 		}
-		building += time.Since(began)
-		began = time.Now()
-		if r := partitions.New(0).Check(b.Context(), h); r.Verdict == checker.Invalid {
+		var r checker.Result
+		checking = append(checking, timed(func() { r = partitions.New(0).Check(b.Context(), h) }))
+		if r.Verdict == checker.Invalid {
 			b.Fatal(r)
 		}
-		checking += time.Since(began)
 	}
-	ratio := float64(checking) / float64(building)
-	b.ReportMetric(checking.Seconds()/float64(b.N), "s/check")
-	speed.AtMost(b, "a million sends and polls of a log", limit, ratio, "x-building")
+	speed.AtMost(b, "a million sends and polls of a log", limit, speed.MedianRatio(checking, building), "x-building")
 }
 
 // soon is a context that expires after it has been polled a given number of times.
