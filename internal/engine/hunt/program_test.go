@@ -31,7 +31,7 @@ const inLease, freeAgain, staleForEver = "exclusive within its lease", "free aga
 
 const noFaults, learns, keeps = "exclusive without faults", "a renewing holder learns", "a renewing holder keeps"
 
-// racesByItself has a race that can show between A's two rivals, in any scenario. The hunt then blames no request of A.
+// racesByItself has a race that can show between the two other clients, in any scenario. The hunt then blames no request.
 const racesByItself = "Semaphore count-then-add"
 
 var (
