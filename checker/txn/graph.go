@@ -221,7 +221,7 @@ func (g *graph) extended(kinds uint8, n int, more func(int) extra) *graph {
 	for i := range g.n {
 		at := h.from[i+1]
 		for _, edge := range g.to[g.from[i]:g.from[i+1]] {
-			h.to[at] = edge
+			h.to[at] = edge // unless it is kept, a later edge overwrites it
 			at += kept(edge)
 		}
 		h.from[i+1] = at
@@ -342,7 +342,7 @@ func (v *view) enter(i int32) int32 {
 }
 
 // passVisited moves f past the dependencies that lead to no new transaction, and lowers f.low as components would. Most
-// edges are of this kind, and this loop takes half the time of calling edge for each.
+// edges are of this kind, and this loop is faster than a call of edge for each.
 func (v *view) passVisited(f *frame, number []int32) {
 	edges := v.to[v.from[f.vertex]:v.from[f.vertex+1]]
 	e, low := int(f.edge), uint32(f.low)
