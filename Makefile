@@ -172,7 +172,7 @@ verify: api ## check formatting, go.mod and the Go API
 api: ## fail if the Go API changed incompatibly since the release
 	$(STATIC) $(GO) -C tools test -vet=off -count=1 -run TestAPI .
 
-RELEASE ?= f712f8e6
+RELEASE ?= 7fdadb27
 # $(released) begins a command that has the source of RELEASE in $$dir.
 released = dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && git archive $(RELEASE) | tar -x -C "$$dir"
 record-api: ## store the Go API of the commit RELEASE as the one that `make api` guards
