@@ -20,16 +20,20 @@ type Conclusion struct {
 	Rows []RowAnswer `json:"rows,omitempty"`
 	// Missing has a sentence for each reason why too little was tested. With one of them, the verdict is not valid.
 	Missing []string `json:"missing,omitempty"`
+	// Sightings has a sentence for each anomaly without a finding, unless Missing has it.
+	Sightings []string `json:"sightings,omitempty"`
 }
 
 // Conclude derives the conclusion from a ledger. It depends on nothing else.
 //
 // The verdict is invalid if some finding fails. Otherwise it is valid only if nothing is missing: the work has
-// ended, every required case and most of the tried cases of each search are decided, and each required kind of
-// fault has taken effect.
+// ended, every required case and most of the tried cases of each search are decided, no gap is open, no anomaly
+// awaits its confirmation, and each required kind of fault has taken effect.
 func Conclude(l Ledger) Conclusion {
 	findings := l.findings()
-	c := Conclusion{Verdict: checker.Valid, Missing: l.missing(), Rows: l.answers(findings)}
+	c := Conclusion{Verdict: checker.Valid, Rows: l.answers(findings)}
+	c.Missing, c.Sightings = l.sightings()
+	c.Missing = append(c.Missing, l.missing()...)
 	switch {
 	case slices.ContainsFunc(findings, Finding.Fails):
 		c.Verdict = checker.Invalid
@@ -50,7 +54,7 @@ const unexplained = "unexplained"
 // findings returns those of the ledger, and one more if some violation has none. So no violation can get lost
 // on its way to a finding.
 func (l Ledger) findings() []Finding {
-	lacksFinding := func(v Violation) bool { return indexOf(l.Findings, v.Finding) < 0 }
+	lacksFinding := func(v Violation) bool { return v.certain() && indexOf(l.Findings, v.Finding) < 0 }
 	for _, c := range l.Cases {
 		if slices.ContainsFunc(c.Violations, lacksFinding) || c.Outcome == Violated && len(c.Violations) == 0 {
 			return append(slices.Clone(l.Findings), Finding{ID: unexplained, Class: anomaly.Bug})
@@ -95,12 +99,6 @@ func (t *tally) tried() int { return t.decided + t.undecided }
 
 // gaps returns why the cases prove too little, as sentences without a full stop. noun names one case.
 func (t *tally) gaps(noun string) (all []string) {
-	because := func(text, why string) string {
-		if why == "" {
-			return text
-		}
-		return text + ": " + why
-	}
 	if t.requiredPending > 0 {
 		all = append(all, because(phrase.Plural(t.requiredPending, noun)+" remained untried", t.whyPending))
 	}
@@ -136,6 +134,7 @@ func (l Ledger) missing() (all []string) {
 	for _, search := range searches {
 		all = append(all, of[search].gaps(search)...)
 	}
+	all = append(all, l.openGaps(l.Cases)...)
 	if absent := l.AbsentFaults(); len(absent) > 0 {
 		all = append(all, "These faults never took effect in a test with a verdict: "+phrase.List(absent))
 	}

@@ -19,6 +19,9 @@ func (l Ledger) headline(v checker.Verdict, findings []Finding) string {
 	}
 	counted := slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return f.OnlyPOSIX })
 	found := l.countFindings(counted)
+	if suspicious, _ := l.sightings(); len(suspicious) > 0 {
+		found = append(found, phrase.Plural(len(suspicious), "suspected bug"))
+	}
 	if len(found) == 0 && len(findings) > 0 {
 		found = []string{"no findings on ext4 or XFS"}
 	} else if len(found) == 0 {

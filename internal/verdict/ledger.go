@@ -68,6 +68,10 @@ type Case struct {
 	Failovers *int `json:"failovers,omitempty"`
 	// Tests names the rows that it puts to the test.
 	Tests []string `json:"tests,omitempty"`
+	// Gaps has the parts of the test that it should have decided, and has not. Covers names those that it
+	// has decided. The verdict is not valid as long as no case covers a gap.
+	Gaps   []Gap    `json:"gaps,omitempty"`
+	Covers []string `json:"covers,omitempty"`
 	// Violations depend on how anomalies are grouped into findings, so they are not stored.
 	Violations []Violation `json:"-"`
 }
@@ -77,8 +81,9 @@ func (c Case) count() int { return 1 + max(0, c.More) }
 
 // A Violation is an anomaly in a case.
 type Violation struct {
-	// Finding is the ID of its cause. A violation without a finding counts as a bug.
-	Finding string
+	// Finding is the ID of its cause. Without one, Sighting describes it. Without both, it counts as a bug.
+	Finding  string
+	Sighting *Sighting
 	// Rows names the rows that it violates.
 	Rows []string
 }

@@ -56,12 +56,15 @@ func (l Ledger) answers(findings []Finding) (all []RowAnswer) {
 func (l Ledger) answer(row Row, findings []Finding) RowAnswer {
 	var cases tally
 	var causes []Finding
+	var testing []Case
+	var doubts []string
 	noun := ""
 	for _, c := range l.Cases {
 		if slices.Contains(c.Tests, row.Name) {
 			cases.add(c)
-			noun = c.Search
+			noun, testing = c.Search, append(testing, c)
 		}
+		doubts = append(doubts, c.doubtsAbout(row.Name)...)
 		for _, f := range c.causesIn(row.Name, findings) {
 			if !slices.Contains(causes, f) {
 				causes = append(causes, f)
@@ -74,7 +77,7 @@ func (l Ledger) answer(row Row, findings []Finding) RowAnswer {
 	for _, f := range causes {
 		a.Findings = append(a.Findings, f.ID)
 	}
-	gaps := cases.gaps(noun)
+	gaps := slices.Concat(doubts, cases.gaps(noun), l.openGaps(testing))
 	switch {
 	case len(causes) > 0 && causes[0].Class == anomaly.Documented:
 		a.Answer = Limitation
@@ -95,7 +98,7 @@ func (c Case) causesIn(row string, findings []Finding) (causes []Finding) {
 		violations = []Violation{{Rows: c.Tests}}
 	}
 	for _, v := range violations {
-		if !slices.Contains(v.Rows, row) {
+		if !v.certain() || !slices.Contains(v.Rows, row) {
 			continue
 		}
 		i := indexOf(findings, v.Finding)

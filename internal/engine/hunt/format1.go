@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests"
@@ -126,7 +127,7 @@ func (m *migration) addLimitation(t *random.Trial, c *search.Case) {
 	}
 	f := o.Observed()
 	f.Explain, f.Workload, f.After, f.Examined = explain, t.Test.Workload, t.Ended, true
-	f.Folder, f.Run = "runs", search.OwnFolder
+	f.Folder, f.Run = "runs", findings.OwnFolder
 	if filepath.IsLocal(t.Folder) {
 		f.Folder = t.Folder
 	}

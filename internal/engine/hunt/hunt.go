@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
@@ -131,7 +132,7 @@ func (o Options) limits() search.Limits {
 }
 
 // checkOptions returns the accepted findings, or an error if an option does not fit the test.
-func (h *hunt) checkOptions(parts spec.Parts, base spec.Test) ([]search.Accepted, error) {
+func (h *hunt) checkOptions(parts spec.Parts, base spec.Test) ([]findings.Accepted, error) {
 	o := h.options
 	if stages := []string{StageCrashes, StageRuns, StageRequests}; o.Stage != "" && !slices.Contains(stages, o.Stage) {
 		return nil, badinput.Mark(options.Unknown("stage", o.Stage, stages))

@@ -365,7 +365,7 @@ func TestAVariantTellsTwoBugsApart(t *testing.T) {
 		t.Errorf("the finding: %s\nits variant: %s", f.Facts(), v.Evidence())
 	}
 	page, err := os.ReadFile(filepath.Join(s.Folder, "index.html"))
-	if _, errOpen := rundir.Open(f.Of(v)); errors.Join(err, errOpen) != nil || !bytes.Contains(page, []byte("2-lost-event/run/index.html")) {
+	if _, errOpen := rundir.Open(f.Of(v)); errors.Join(err, errOpen) != nil || !bytes.Contains(page, []byte("1.2-lost-event/run/index.html")) {
 		t.Errorf("%v, %v\n%s", err, errOpen, page)
 	}
 }

@@ -53,6 +53,6 @@ func (h *hunt) searchOperations(ctx context.Context) error {
 	if report == nil {
 		return err
 	}
-	h.operations = report
+	h.learnReports(nil, report)
 	return errors.Join(err, h.core.Journal.Append(schedules.Entry{Operations: report}))
 }

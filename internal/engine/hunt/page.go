@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/sequence"
 	"github.com/faultline-dev/faultline/reports"
 )
@@ -20,7 +20,7 @@ const pageFile = "index.html"
 // WriteHTML writes a page that is to be stored in the folder dir.
 func (s Summary) WriteHTML(w io.Writer, dir string) error {
 	link := func(folder, file string) string {
-		return "./" + filepath.ToSlash(search.Relative(dir, filepath.Join(folder, file)))
+		return "./" + filepath.ToSlash(findings.Relative(dir, filepath.Join(folder, file)))
 	}
 	functions := template.FuncMap{"link": link, "diagram": sequence.HTML, "spans": spans}
 	t, err := template.New("hunt").Funcs(functions).Parse(pageTemplate)

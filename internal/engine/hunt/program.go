@@ -137,7 +137,7 @@ func (h *hunt) searchProgram(ctx context.Context, beside func() error) error {
 	if report == nil {
 		return err
 	}
-	h.program = report
+	h.learnReports(report, nil)
 	return errors.Join(err, h.core.Journal.Append(requests.Entry{Program: report}))
 }
 

@@ -14,7 +14,7 @@ import (
 
 // Reach returns sentences on what the hunt has tested, and what not.
 func (s Summary) Reach() (lines []string) {
-	lines = slices.Concat(s.Conclusion.Missing, s.reachOfProgram())
+	lines = slices.Concat(s.Conclusion.Sightings, s.Conclusion.Missing, s.reachOfProgram())
 	if s.Crashes != nil {
 		lines = append(lines, crash.Describe(s.Crashes)...)
 	}
@@ -45,6 +45,7 @@ func (s Summary) reachOfProgram() []string {
 }
 
 func (s Summary) reminders() (lines []string) {
+	lines = slices.Clone(s.Warnings)
 	for _, a := range s.Unseen {
 		lines = append(lines, "The file of --known also accepts a finding that this hunt has not seen: "+a.String()+".")
 	}
@@ -93,7 +94,7 @@ func (s Summary) neverReached() (never []string) {
 
 // untested says in a few sentences what the hunt has not tested. Reach has the details.
 func (s Summary) untested() (lines []string) {
-	lines = slices.Concat(s.Conclusion.Missing, s.reachOfProgram())
+	lines = slices.Concat(s.Conclusion.Sightings, s.Conclusion.Missing, s.reachOfProgram())
 	if s.Program != nil || s.Operations != nil {
 		return append(lines, s.reminders()...)
 	}

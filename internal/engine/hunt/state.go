@@ -55,10 +55,19 @@ func replay(entries ...entry) *state {
 		s.record.Learn(e.coreEntry)
 		s.runs.Learn(e.runEntry)
 		s.crashes.Learn(e.crashEntry)
-		s.program = cmp.Or(e.Program, s.program)
-		s.operations = cmp.Or(e.Operations, s.operations)
+		s.learnReports(e.Program, e.Operations)
 	}
 	return s
+}
+
+// learnReports keeps the reports of the passes that have got furthest. Either may be nil.
+func (st *state) learnReports(program *requests.Report, operations *schedules.Report) {
+	if program != nil && (st.program == nil || !st.record.KeepsEarlierPass(requests.Name)) {
+		st.program = program
+	}
+	if operations != nil && (st.operations == nil || !st.record.KeepsEarlierPass(schedules.Name)) {
+		st.operations = operations
+	}
 }
 
 // read returns the header of the hunt in dir as it is stored, and its entries in the newest format.
@@ -115,6 +124,7 @@ func reopen(dir string, stored search.Header, entries []entry) (*search.Journal,
 		return nil, nil, err
 	}
 	if stored.Format < search.Format {
+		entries[0].Start.Format = search.Format
 		var lines []any
 		for _, e := range entries {
 			lines = append(lines, e)

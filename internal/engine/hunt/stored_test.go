@@ -3,6 +3,7 @@ package hunt
 import (
 	"testing"
 
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/tests/storedfields"
 )
@@ -10,5 +11,5 @@ import (
 func TestStoredFields(t *testing.T) {
 	storedfields.Check(t, "hunt.jsonl", search.Format, entry{})
 	storedfields.Check(t, "hunt.json", search.Format, Summary{})
-	storedfields.Check(t, "known.yaml", search.KnownFormat, []search.Accepted{})
+	storedfields.Check(t, "known.yaml", findings.KnownFormat, []findings.Accepted{})
 }

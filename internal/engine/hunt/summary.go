@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/crash"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
@@ -40,9 +41,11 @@ type Summary struct {
 
 	// Findings has the bugs, known or not, and Limitations the design limitations of a client program. Those that
 	// fail the hunt come first. Unseen lists the accepted findings that have not shown.
-	Findings    []search.Finding  `json:"findings"`
-	Limitations []search.Finding  `json:"limitations,omitempty"`
-	Unseen      []search.Accepted `json:"unseen,omitempty"`
+	Findings    []search.Finding    `json:"findings"`
+	Limitations []search.Finding    `json:"limitations,omitempty"`
+	Unseen      []findings.Accepted `json:"unseen,omitempty"`
+	// Warnings has a sentence for each accepted finding that is too wide.
+	Warnings []string `json:"warnings,omitempty"`
 	// Program says what a client program guarantees. If it is nil, Untried may say why.
 	Program *requests.Report `json:"program,omitempty"`
 	Untried string           `json:"untried,omitempty"`
@@ -71,12 +74,15 @@ type Summary struct {
 	Runs     []random.Tried     `json:"runs"`
 	Paths    []rundir.PathCount `json:"paths"`
 	Points   []random.Point     `json:"points"`
+
+	// entries accept all its findings.
+	entries []findings.Accepted
 }
 
 // summary returns the summary of the hunt in the folder dir.
 func (st *state) summary(dir string) Summary {
 	r := st.record
-	ledger, findings := r.Ledger(dir)
+	ledger, found := r.Ledger(dir)
 	s := Summary{
 		Format: search.Format, Subject: r.Subject(), Client: r.Test.Client, Seed: r.Test.Seed, Folder: dir,
 		Conclusion: verdict.Conclude(ledger), Interrupted: ledger.Interrupted, Searched: r.Searched(), Took: ledger.Took,
@@ -85,12 +91,13 @@ func (st *state) summary(dir string) Summary {
 		Promises: st.runs.Promises(), Paths: st.runs.Paths(), Points: st.runs.Points(), Operations: st.operations,
 	}
 	s.Verdict = s.Conclusion.Verdict
+	s.Warnings, s.entries = r.Warnings(), r.Entries(r.Subject())
 	if st.program == nil { // its table of situations says more
 		s.Coverage = st.runs.Coverage(r.Required())
 	}
 	s.Runs, s.Outcomes = st.runs.Runs(dir)
 	s.Working = st.runs.Worked().Seconds() / max(1, s.Searched.Seconds())
-	for _, f := range findings {
+	for _, f := range found {
 		if f.Class == anomaly.Documented {
 			s.Limitations = append(s.Limitations, f)
 		} else {
@@ -98,7 +105,7 @@ func (st *state) summary(dir string) Summary {
 		}
 	}
 	if st.program != nil {
-		s.Program = requests.Concluded(*st.program, s.Conclusion, findings)
+		s.Program = requests.Concluded(*st.program, s.Conclusion, found)
 	}
 	return s
 }
@@ -111,7 +118,7 @@ func (st *state) store(dir string) (Summary, error) {
 	if err := errors.Join(err, s.WriteHTML(&page, dir)); err != nil {
 		return s, err
 	}
-	files := map[string][]byte{pageFile: page.Bytes(), summaryFile: text, search.KnownFile: st.record.KnownEntries()}
+	files := map[string][]byte{pageFile: page.Bytes(), summaryFile: text, findings.KnownFile: findings.KnownText(s.entries)}
 	for name, content := range files {
 		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), content, 0o644))
 	}
@@ -130,7 +137,7 @@ func (s Summary) OfRuns() []search.Finding {
 func (s Summary) Against(guarantee string) string {
 	for _, f := range s.Findings {
 		if f.Guarantee == guarantee {
-			return strings.Join(search.OnOthers(f.Against), "; ")
+			return strings.Join(findings.OnOthers(f.Against), "; ")
 		}
 	}
 	return ""

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/sequence"
@@ -125,7 +126,7 @@ func (f shownFinding) scenarioLines() []string {
 		lines = append(lines, paragraph(f.Scenario.Damage)...)
 	}
 	if len(f.Against) > 0 {
-		lines = append(lines, paragraph("Other versions: "+strings.Join(search.OnOthers(f.Against), "; ")+".")...)
+		lines = append(lines, paragraph("Other versions: "+strings.Join(findings.OnOthers(f.Against), "; ")+".")...)
 	}
 	return append(lines, paragraph(f.Fix())...)
 }
@@ -156,7 +157,7 @@ func (f shownFinding) runLines() []string {
 	}
 	texts = append(texts, f.PowerCutLines()...)
 	if len(f.Against) > 0 {
-		texts = append(texts, "Other versions: "+strings.Join(search.OnOthers(f.Against), "; ")+".")
+		texts = append(texts, "Other versions: "+strings.Join(findings.OnOthers(f.Against), "; ")+".")
 	}
 	for _, v := range f.Variants {
 		if len(v.Against) > 0 || len(v.Untested) > 0 && f.Class == anomaly.Bug { // it may have a cause of its own

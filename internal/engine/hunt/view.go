@@ -10,6 +10,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/shell"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
@@ -78,14 +79,15 @@ func listRank(f search.Finding) int {
 	return 0
 }
 
-// numberByFolders gives each finding the number of its folder. Those of merged hunts may be equal, and those of old
-// hunts may be missing. Then all are numbered by position.
+// numberByFolders gives each finding the number of its folder. These may repeat or have gaps if hunts were
+// merged, or if replays have changed the groups. Then all are numbered by position.
 func numberByFolders(all []shownFinding) {
-	numbers := map[string]bool{}
+	numbers := map[int]bool{}
 	for i, f := range all {
-		all[i].Number, _, _ = strings.Cut(filepath.Base(f.Folder), "-")
-		if f.Run != search.OwnFolder {
-			numbers[all[i].Number] = true
+		number := findings.NumberOf(f.Finding)
+		all[i].Number = strconv.Itoa(number)
+		if 1 <= number && number <= len(all) {
+			numbers[number] = true
 		}
 	}
 	if len(numbers) == len(all) {
@@ -103,7 +105,7 @@ func (s Summary) show(f search.Finding) shownFinding {
 		shown.Noun += " of the servers"
 	}
 	switch {
-	case f.Status == search.StatusAccepted:
+	case f.Status == findings.StatusAccepted:
 		shown.Noun += ", accepted"
 	case !f.Fails():
 		shown.Noun += ", allowed"
@@ -163,7 +165,7 @@ func (v view) next() (steps []step) {
 			failing[f.Class]++
 		}
 	}
-	known := "--known " + shell.Join(filepath.Join(cmp.Or(v.Folder, "HUNT"), search.KnownFile))
+	known := "--known " + shell.Join(filepath.Join(cmp.Or(v.Folder, "HUNT"), findings.KnownFile))
 	switch {
 	case failing[anomaly.Bug] > 0 && v.Client != "":
 		steps = append(steps, step{Text: "Each bug has a command that repeats it. To check a fix, hunt again."})
@@ -188,9 +190,9 @@ func (v view) next() (steps []step) {
 
 // Word returns the verdict for a reader. With accepted findings, the system is not correct.
 func (v view) Word() string {
-	accepted := func(f shownFinding) bool { return f.Status == search.StatusAccepted }
+	accepted := func(f shownFinding) bool { return f.Status == findings.StatusAccepted }
 	if v.Verdict == checker.Valid && slices.ContainsFunc(v.All, accepted) {
-		return search.StatusAccepted
+		return findings.StatusAccepted
 	}
 	return v.Verdict.String()
 }

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/job"
-	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -88,7 +88,7 @@ func TestTheLogLinesIncludeTheFatalOne(t *testing.T) {
 		}
 		return "no-recovery:" + log.String() + fatal
 	})
-	isFatal := func(l search.LogLine) bool { return l.Text == fatal }
+	isFatal := func(l findings.LogLine) bool { return l.Text == fatal }
 	if len(s.Findings) != 1 || !slices.ContainsFunc(s.Findings[0].LogLines, isFatal) {
 		t.Errorf("%+v", s.Findings)
 	}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 )
 
@@ -19,24 +20,23 @@ const candidatesMax = 3
 // in all its replays, or else the one that repeats most often. A bug that never repeats stays a finding, as it
 // does in every search. No worker may run.
 func (c *Core) Confirm(ctx context.Context, tried []Result, replay func(i, times int) ([]Result, error)) error {
-	groups := c.Record.groups()
-	for number, g := range groups {
-		if g.lead.Scenario == nil || g.lead.Examined {
+	for _, lead := range c.Record.Leads() {
+		if lead.Scenario == nil || lead.Examined {
 			continue
 		}
 		shownIn := func(r Result) int {
 			return slices.IndexFunc(r.Case.Shown, func(o Occurrence) bool {
-				return c.Record.explaining(groups, o.Observed()) == number && o.Allowed == g.lead.Allowed
+				return c.Record.FindingOf(o) == lead && o.Allowed == lead.Allowed
 			})
 		}
-		best, rate, err := c.mostReliable(g.lead, tried, shownIn, replay)
+		best, rate, err := c.mostReliable(lead, tried, shownIn, replay)
 		if err != nil || ctx.Err() != nil {
 			return err
 		}
-		if best < 0 { // an earlier part of the hunt has found it
+		if best < 0 { // an earlier part of the hunt has found it, so Examine replays it
 			continue
 		}
-		if err := c.replaceRun(*g.lead, tried[best], tried[best].Case.Shown[shownIn(tried[best])], rate); err != nil {
+		if err := c.replaceRun(*lead, tried[best], tried[best].Case.Shown[shownIn(tried[best])], rate); err != nil {
 			return err
 		}
 	}
@@ -46,7 +46,7 @@ func (c *Core) Confirm(ctx context.Context, tried []Result, replay func(i, times
 // mostReliable returns the position of the run that shows a finding best, or -1, and its replays.
 func (c *Core) mostReliable(
 	f *Finding, tried []Result, shownIn func(Result) int, replay func(i, times int) ([]Result, error),
-) (best int, rate Recurrence, _ error) {
+) (best int, rate findings.Recurrence, _ error) {
 	best, candidates := -1, 0
 	for i, r := range tried {
 		if shownIn(r) < 0 {
@@ -59,7 +59,7 @@ func (c *Core) mostReliable(
 		if err != nil {
 			return -1, rate, err
 		}
-		own := Recurrence{Tries: len(again)}
+		own := findings.Recurrence{Tries: len(again)}
 		for _, r := range again {
 			if shownIn(r) >= 0 {
 				own.Shown++
@@ -80,9 +80,10 @@ func (c *Core) mostReliable(
 }
 
 // replaceRun lets another run stand for a finding. The finding keeps what identifies its cause.
-func (c *Core) replaceRun(old Finding, r Result, o Occurrence, rate Recurrence) error {
+func (c *Core) replaceRun(old Finding, r Result, o Occurrence, rate findings.Recurrence) error {
 	f := newFinding(o, r)
 	f.Folder, f.After, f.Signature.Operation = old.Folder, old.After, old.Signature.Operation
+	f.Signature.Site = old.Signature.Site
 	f.Replays, f.Examined = rate, true
 	if err := c.copyRun(r.Run.Folder, f.Best()); err != nil {
 		return err

@@ -1,6 +1,6 @@
-// Package search is the core that the searches of a hunt share: the workers, the time budget, the journal, the
-// ledger of cases, and the grouping and confirmation of findings. A search only offers cases and learns from their
-// results; see Space. The searches are the packages random, crash and requests.
+// Package search is the core that the searches of a hunt share: the workers, the time budget, the journal, and
+// the folders and replays of findings. A search only offers cases and reports what they show; see Space. Package
+// findings decides what that amounts to.
 package search
 
 import (
@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
@@ -57,9 +58,9 @@ type Core struct {
 }
 
 // Begin starts or resumes the work. accepted and ignoreKnownBugs replace those of earlier parts of the hunt.
-func (c *Core) Begin(accepted []Accepted, ignoreKnownBugs bool) error {
+func (c *Core) Begin(accepted []findings.Accepted, ignoreKnownBugs bool) error {
 	c.began, c.searched, c.took = time.Now(), c.Record.searched, c.Record.took
-	return c.Add(Entry{Accepted: append([]Accepted{}, accepted...), Begin: &Begin{IgnoreKnownBugs: ignoreKnownBugs}})
+	return c.Add(Entry{Accepted: append([]findings.Accepted{}, accepted...), Begin: &Begin{IgnoreKnownBugs: ignoreKnownBugs}})
 }
 
 // End records how the work has ended, so that merging the hunt later gives the same conclusion.

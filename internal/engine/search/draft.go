@@ -10,6 +10,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/build"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/sequence"
 	"github.com/faultline-dev/faultline/internal/verdict"
@@ -40,12 +41,12 @@ func draft(subject string, f Finding, s stored, command string) []byte {
 	fmt.Fprintf(&b, "# %s: %s\n\nExpected: %s\n", plain.Clean(subject), kind.One, kind.Promise)
 	explain := f.Explain
 	var shown *rundir.Anomaly
-	if i := slices.IndexFunc(s.Anomalies, f.shownBy); i >= 0 {
+	if i := s.indexOf(f); i >= 0 {
 		explain, shown = s.Anomalies[i].Explain, &s.Anomalies[i]
 	}
 	block("What happened", append(storyLines(s.Folder, shown), explain)...)
 	block("Commands that show it without faultline", f.Commands...)
-	if len(f.Commands) > 0 && f.Signature.Symptom == disagreement {
+	if len(f.Commands) > 0 && f.Signature.Symptom == findings.Disagreement {
 		b.WriteString("\nThey need a server with at least one replica. Send them to the primary or leader, then ask each server.\n")
 	}
 	block("Requests", sequence.Lines(s.Exchanges)...)
@@ -61,7 +62,7 @@ func draft(subject string, f Finding, s stored, command string) []byte {
 		variants = append(variants, v.Folder+", "+f.Describe(v))
 	}
 	block(f.LogHeading(), f.LogTexts()...)
-	block("What replays have shown", f.replayFacts()...)
+	block("What replays have shown", f.ReplayFacts()...)
 	block("Other runs that the same cause can explain", variants...)
 	settings := []string{fmt.Sprintf("%s, workload %s, %s, %v", phrase.Plural(t.Nodes, "node"), t.Workload, phrase.Plural(s.Concurrency, "client"), t.Time)}
 	for _, name := range slices.Sorted(maps.Keys(t.Options)) {

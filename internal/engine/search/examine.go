@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/faultline-dev/faultline/internal/base/lists"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -21,7 +23,7 @@ func (c *Core) Examine(ctx context.Context) (err error) {
 		c.Say("examining %s (%d of %d): %s", filepath.Base(f.Folder), len(visited), total, f.Title())
 		err = errors.Join(c.examineOne(ctx, &f), c.update(&f))
 	}
-	for _, known := range c.Record.findings {
+	for _, known := range c.Record.All() {
 		f := *known
 		if err == nil {
 			err = c.tryAgainst(ctx, &f)
@@ -30,12 +32,12 @@ func (c *Core) Examine(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	for _, known := range c.Record.findings { // a draft has the replays of all variants
+	for _, known := range c.Record.All() { // a draft has the replays of all variants
 		f := *known
-		if f.Run == OwnFolder {
+		if f.Run == findings.OwnFolder {
 			continue
 		}
-		if !f.shrunkInRun() && f.Scenario == nil { // their commands and requests say more
+		if !f.ShrunkInRun() && f.Scenario == nil { // their commands and requests say more
 			f.LogLines = c.unusualLines(context.WithoutCancel(ctx), f)
 		}
 		if err := errors.Join(c.describe(&f), c.update(&f)); err != nil {
@@ -56,22 +58,16 @@ type visit struct {
 
 // pending returns the findings that remain to be examined. The leads come first, since what they need
 // decides which findings are only variants.
-func (c *Core) pending(visited map[visit]bool) []visit {
-	var leads, variants []visit
-	for _, g := range c.Record.groups() {
-		if g.lead.Class == anomaly.Documented {
-			continue
-		}
-		if g.lead.Scenario == nil { // its own search has replayed it
-			leads = append(leads, visit{g.lead, true})
-		}
-		for _, f := range g.variants {
-			if !g.lead.hasCertainCause() && !f.shrunkInRun() {
-				variants = append(variants, visit{f, false})
-			}
+func (c *Core) pending(visited map[visit]bool) (all []visit) {
+	for _, f := range c.Record.Leads() {
+		if f.Class != anomaly.Documented {
+			all = append(all, visit{f, true})
 		}
 	}
-	return slices.DeleteFunc(slices.Concat(leads, variants), func(v visit) bool {
+	for _, f := range c.Record.Doubtful() {
+		all = append(all, visit{f, false})
+	}
+	return slices.DeleteFunc(all, func(v visit) bool {
 		return visited[v] || v.finding.Examined || c.Replays <= 0
 	})
 }
@@ -85,7 +81,8 @@ func (c *Core) examineOne(ctx context.Context, f *Finding) error {
 	if err := c.measureFirst(ctx, f); err != nil {
 		return err
 	}
-	if c.Limits.Shrink > 0 && !f.shrunkInRun() && f.Crash == nil { // a crash state has no schedule
+	hasRandomFaults := f.Crash == nil && f.Scenario == nil
+	if c.Limits.Shrink > 0 && !f.ShrunkInRun() && hasRandomFaults {
 		for _, stage := range []func(context.Context, *Finding) error{c.shrink, c.raise, c.findNeeds} {
 			if err := stage(ctx, f); err != nil {
 				return err
@@ -99,47 +96,45 @@ func (c *Core) examineOne(ctx context.Context, f *Finding) error {
 // hasOwnCause reports whether neither another finding nor an accepted one explains f. If one does,
 // it tests whether f needs the faults that the other one lacks.
 func (c *Core) hasOwnCause(ctx context.Context, f *Finding) (bool, error) {
-	var extra []string
-	if f.Signature.Bug != "" && c.Record.accepting(*f) != nil {
-		return false, nil
-	}
-	if lead := c.Record.leadOf(*f); lead != nil && c.Record.accepting(*lead) == nil && lead.rate().hits() == 0 {
-		err := c.measureFirst(ctx, f) // if it recurs, it shows the cause better
-		return f.Replays.hits() > 0, err
-	} else if lead != nil {
-		extra = lacking(lead.Present, f.Present)
-	} else if a := c.Record.accepting(*f); a != nil {
-		extra = lacking(a.suffice(*f), f.Present)
-	} else {
+	extra, accepted := c.Record.Acceptance(*f)
+	lead := c.Record.LeadOf(*f)
+	if lead == nil && !accepted {
 		return true, nil
 	}
-	if len(extra) == 0 || f.need(extra) != nil || f.Crash != nil {
+	if lead != nil {
+		if _, accepted := c.Record.Acceptance(*lead); !accepted && lead.BestRate().Hits() == 0 {
+			err := c.measureFirst(ctx, f) // if it recurs, it shows the cause better
+			return f.Replays.Hits() > 0, err
+		}
+		extra = lists.Lacking(lead.Present, f.Present)
+	}
+	if len(extra) == 0 || needOf(f, extra) != nil || f.Crash != nil {
 		return false, nil
 	}
-	if err := c.measureFirst(ctx, f); err != nil || f.rate().hits() == 0 {
+	if err := c.measureFirst(ctx, f); err != nil || f.BestRate().Hits() == 0 {
 		return false, err
 	}
 	s, err := c.open(f.Best(), "")
 	if err != nil {
 		return false, err
 	}
-	answer, err := c.tryWithout(ctx, f, s.recipe(), Need{Faults: extra}, never)
-	return answer == Necessary, err
+	answer, err := c.tryWithout(ctx, f, s.recipe(), findings.Need{Faults: extra}, never)
+	return answer == findings.Necessary, err
 }
 
 // measure replays a run of a finding as often as the user has asked for.
-func (c *Core) measure(ctx context.Context, f *Finding, run string) (Recurrence, error) {
+func (c *Core) measure(ctx context.Context, f *Finding, run string) (findings.Recurrence, error) {
 	from, err := c.open(filepath.Join(f.Folder, run), "")
 	if err != nil {
-		return Recurrence{}, err
+		return findings.Recurrence{}, err
 	}
 	s := series{label: "in " + filepath.Join(filepath.Base(f.Folder), run)}
-	s.done = func(r Recurrence) bool { return r.Tries >= c.Replays }
+	s.done = func(r findings.Recurrence) bool { return r.Tries >= c.Replays }
 	if err := c.prepare(&s, from.recipe()); err != nil {
-		return Recurrence{}, err
+		return findings.Recurrence{}, err
 	}
 	if err := c.replay(ctx, f, &s); err != nil {
-		return Recurrence{}, err
+		return findings.Recurrence{}, err
 	}
 	return s.Recurrence, nil
 }
@@ -147,17 +142,17 @@ func (c *Core) measure(ctx context.Context, f *Finding, run string) (Recurrence,
 // measureFirst sets f.Replays, unless that has been done.
 func (c *Core) measureFirst(ctx context.Context, f *Finding) (err error) {
 	if f.Replays.Tries == 0 && c.Replays > 0 {
-		f.Replays, err = c.measure(ctx, f, firstRun)
+		f.Replays, err = c.measure(ctx, f, findings.FirstRun)
 	}
 	return err
 }
 
 // shrink searches for a smaller run, and measures its rate. The finding stays as it is if there is none.
 func (c *Core) shrink(ctx context.Context, f *Finding) error {
-	if f.Replays.hits() == 0 || f.Rate.Tries > 0 {
+	if f.Replays.Hits() == 0 || f.Rate.Tries > 0 {
 		return nil
 	}
-	s, err := c.open(filepath.Join(f.Folder, firstRun), "")
+	s, err := c.open(filepath.Join(f.Folder, findings.FirstRun), "")
 	if err != nil {
 		return err
 	}
@@ -170,25 +165,25 @@ func (c *Core) shrink(ctx context.Context, f *Finding) error {
 		c.Say("found no smaller run with %s: %v", f.Anomaly, err)
 		return ctx.Err()
 	}
-	o, found := f.occurrenceIn(folder)
+	o, found := occurrenceIn(*f, folder)
 	if !found {
 		c.Say("the smaller run with %s has a documented cause or another form, so the first run stays", f.Anomaly)
 		return os.RemoveAll(folder)
 	}
-	if err := c.move(folder, filepath.Join(f.Folder, smallerRun)); err != nil {
+	if err := c.move(folder, filepath.Join(f.Folder, findings.SmallerRun)); err != nil {
 		return err
 	}
 	f.Shrunk = true
-	f.narrow(o.Faults)
-	rate, err := c.measure(ctx, f, smallerRun)
+	f.Narrow(o.Faults)
+	rate, err := c.measure(ctx, f, findings.SmallerRun)
 	if err == nil {
-		f.prefer(smallerRun, rate)
+		prefer(f, findings.SmallerRun, rate)
 	}
 	return err
 }
 
 // occurrenceIn returns how a stored run shows the finding.
-func (f Finding) occurrenceIn(folder string) (_ Occurrence, found bool) {
+func occurrenceIn(f Finding, folder string) (_ Occurrence, found bool) {
 	run, err := rundir.Open(folder)
 	if err != nil {
 		return Occurrence{}, false
@@ -207,7 +202,7 @@ func (f Finding) occurrenceIn(folder string) (_ Occurrence, found bool) {
 }
 
 // prefer makes a run with a measured rate the one that repeats the finding.
-func (f *Finding) prefer(run string, rate Recurrence) {
+func prefer(f *Finding, run string, rate findings.Recurrence) {
 	f.Run, f.Rate = run, rate
 	f.Against = nil // those were replays of another run
 }
@@ -225,12 +220,12 @@ func (c *Core) tryAgainst(ctx context.Context, f *Finding) (err error) {
 	if err := c.measureFirst(ctx, f); err != nil {
 		return err
 	}
-	if f.Against, err = c.against(ctx, f, f.measured(), f.rate(), f.Against); err != nil {
+	if f.Against, err = c.against(ctx, f, f.Measured(), f.BestRate(), f.Against); err != nil {
 		return err
 	}
 	f.Variants = slices.Clone(f.Variants)
 	for i, v := range f.Variants { // older releases have stored these
-		if f.Variants[i].Against, err = c.against(ctx, f, f.Of(v), Recurrence{}, v.Against); err != nil {
+		if f.Variants[i].Against, err = c.against(ctx, f, f.Of(v), findings.Recurrence{}, v.Against); err != nil {
 			return err
 		}
 	}
@@ -239,18 +234,18 @@ func (c *Core) tryAgainst(ctx context.Context, f *Finding) (err error) {
 
 // against adds replays of a run on the version Options.Against to the earlier ones.
 func (c *Core) against(
-	ctx context.Context, f *Finding, run string, rate Recurrence, earlier map[string]Recurrence,
-) (map[string]Recurrence, error) {
+	ctx context.Context, f *Finding, run string, rate findings.Recurrence, earlier map[string]findings.Recurrence,
+) (map[string]findings.Recurrence, error) {
 	from, err := c.open(run, c.Against)
 	if err != nil {
 		return earlier, err
 	}
 	s := series{Recurrence: earlier[c.Against], label: "on " + c.Against}
-	s.done = func(r Recurrence) bool { return r.Tries >= max(1, c.Replays) && r.settled(rate) }
+	s.done = func(r findings.Recurrence) bool { return r.Tries >= max(1, c.Replays) && r.Settled(rate) }
 	s.With = maps.Clone(s.With)
 	if s.Tries == 0 {
 		s.With = map[string]int{}
-		for _, name := range lacking([]string{f.Anomaly}, Undocumented(from.Results)) {
+		for _, name := range lists.Lacking([]string{f.Anomaly}, Undocumented(from.Results)) {
 			s.With[name] = 0
 		}
 	}
@@ -258,7 +253,7 @@ func (c *Core) against(
 		return earlier, err
 	}
 	err = c.replay(ctx, f, &s)
-	all := map[string]Recurrence{}
+	all := map[string]findings.Recurrence{}
 	maps.Copy(all, earlier)
 	if s.Tries > 0 {
 		all[c.Against] = s.Recurrence

@@ -10,6 +10,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	lines "github.com/faultline-dev/faultline/internal/base/journal"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -18,6 +19,7 @@ const (
 	// JournalFile has one entry on each line.
 	JournalFile = "hunt.jsonl"
 	// Format is that of the journal and the summary. Format 1 has no cases and no classes.
+	// Format 2 has no gaps, no sightings and no sites.
 	Format = fileformat.Hunt
 	// journalMax limits the size of a journal that is read.
 	journalMax = 1 << 30
@@ -117,7 +119,7 @@ func (e *Entry) Confine() error {
 	if !filepath.IsLocal(f.Folder) {
 		return fmt.Errorf("the folder %q is outside of the hunt", f.Folder)
 	}
-	if !slices.Contains([]string{firstRun, smallerRun, repeatedRun, OwnFolder}, f.Run) {
+	if !slices.Contains([]string{findings.FirstRun, findings.SmallerRun, findings.RepeatedRun, findings.OwnFolder}, f.Run) {
 		f.Run = ""
 	}
 	for i, v := range f.Variants {

@@ -3,13 +3,13 @@ package search
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/faultline-dev/faultline/internal/base/release"
 	"github.com/faultline-dev/faultline/internal/base/shell"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
@@ -23,15 +23,12 @@ func (c *Core) keepFindings(r Result) (all []Finding, _ error) {
 	if r.Run.Folder == "" {
 		return nil, nil
 	}
-	novel, companions := c.Record.novel(r.Case)
-	for i, o := range novel {
-		own := r
-		if o.run != nil {
-			own.Run, own.KeepFolder = *o.run, true
-		}
-		f := newFinding(o, own)
-		f.Companions, f.After = companions[i], c.Elapsed()
-		f.Folder = filepath.Join(findingsDir, fmt.Sprintf("%d-%s", len(c.Record.findings)+1, o.Anomaly))
+	novel := c.Record.Discoveries(r.Case)
+	for i, d := range novel {
+		own := r.partWith(d.Occurrence)
+		f := newFinding(d.Occurrence, own)
+		f.Companions, f.After = d.Companions, c.Elapsed()
+		f.Folder = filepath.Join(findingsDir, c.Record.NameFor(d.Occurrence))
 		store := c.copyRun
 		if i == len(novel)-1 && !own.KeepFolder {
 			store = c.move
@@ -39,7 +36,7 @@ func (c *Core) keepFindings(r Result) (all []Finding, _ error) {
 		if err := store(own.Run.Folder, f.Best()); err != nil {
 			return nil, err
 		}
-		c.Record.learnFinding(f) // a draft depends on the finding's group
+		c.Record.Keep(f) // a draft depends on the finding's group
 		if err := errors.Join(c.describe(&f), c.update(&f)); err != nil {
 			return nil, err
 		}
@@ -134,26 +131,26 @@ func (c *Core) describe(f *Finding) error {
 	f.Crash, f.PowerCutsNeed = s.CrashState, s.PowerCutsNeed()
 	program := cmp.Or(c.Session.Program, "faultline")
 	f.Command = s.job.Reproduce(program, s.Folder)
-	if err := f.headReport(s); err != nil {
+	if err := headReport(*f, s); err != nil {
 		return err
 	}
 	if f.Class == anomaly.Documented { // nobody reports a design limitation
 		return nil
 	}
 	var text []byte
-	if lead := c.Record.leadOf(*f); lead != nil {
+	if lead := c.Record.LeadOf(*f); lead != nil {
 		text = referral(*lead)
 	} else {
 		local := program + " replay " + shell.Join(append(s.job.Confirmed(), filepath.Base(s.Folder))...)
-		text = draft(c.Record.Subject(), c.Record.present(group{f, c.Record.variantsOf(*f)}, ""), s, local)
+		text = draft(c.Record.Subject(), c.Record.baseline.annotate(c.Record.Presented(f)), s, local)
 	}
 	return os.WriteFile(filepath.Join(c.Journal.Dir, f.Folder, DraftFile), text, 0o644)
 }
 
 // headReport lets the report of the finding's run begin with the finding, since one run can show several. It also
 // gives a crash state the finding's command, since its own names the folder in which the run was first stored.
-func (f Finding) headReport(s stored) error {
-	first := slices.IndexFunc(s.Anomalies, f.shownBy)
+func headReport(f Finding, s stored) error {
+	first := s.indexOf(f)
 	moved := s.CrashState != nil && s.Reproduce != f.Command
 	if first <= 0 && !moved {
 		return nil
@@ -174,9 +171,20 @@ func (f Finding) headReport(s stored) error {
 	return reports.Render(folder)
 }
 
-// shownBy reports whether an anomaly of the finding's run is the finding.
-func (f Finding) shownBy(a rundir.Anomaly) bool {
-	sameCause := a.Reference == f.Signature.Bug && a.Cause == f.Signature.Limitation
-	sameClass := a.Documented == (f.Class == anomaly.Documented)
-	return a.Name == f.Anomaly && sameCause && sameClass && (f.Signature.Trigger == "" || a.Form == f.Form)
+// indexOf returns the position of a finding among the anomalies of its run, or -1.
+func (s stored) indexOf(f Finding) int {
+	return slices.IndexFunc(s.Anomalies, func(a rundir.Anomaly) bool {
+		return a.Documented == (f.Class == anomaly.Documented) && f.Is(occurrenceOf(a))
+	})
+}
+
+// findingsDir has a folder for each finding.
+const findingsDir = "findings"
+
+// RunIn returns the run in the folder of a case, which may be that of a finding.
+func RunIn(folder string) string {
+	if filepath.Base(filepath.Dir(folder)) == findingsDir {
+		return filepath.Join(folder, findings.FirstRun)
+	}
+	return folder
 }

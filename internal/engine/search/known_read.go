@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/faultline-dev/faultline/internal/base/strictyaml"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -24,10 +25,10 @@ const (
 )
 
 // ReadAccepted reads a file of accepted findings. faults are those that it may name.
-func ReadAccepted(path string, faults []nemesis.Fault) (all []Accepted, _ error) {
+func ReadAccepted(path string, faults []nemesis.Fault) (all []findings.Accepted, _ error) {
 	in, err := rundir.OpenFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("--known: %w; each hunt writes a %s to start from", err, KnownFile)
+		return nil, fmt.Errorf("--known: %w; each hunt writes a %s to start from", err, findings.KnownFile)
 	}
 	defer in.Close()
 	text, err := io.ReadAll(io.LimitReader(in, knownBytesMax+1))
@@ -56,14 +57,15 @@ func ReadAccepted(path string, faults []nemesis.Fault) (all []Accepted, _ error)
 	return all, nil
 }
 
-func parseAccepted(file strictyaml.File, item *yaml.Node, faults []nemesis.Fault) (a Accepted, err error) {
+func parseAccepted(file strictyaml.File, item *yaml.Node, faults []nemesis.Fault) (a findings.Accepted, err error) {
 	texts := map[string]*string{
 		"symptom": &a.Symptom, "message": &a.Message, "trigger": &a.Trigger, "bug": &a.Bug, "limitation": &a.Limitation,
 		"guarantee": &a.Guarantee, "operation": &a.Operation, "note": &a.Note,
+		"partner": &a.Site.Partner, "request": &a.Site.Request, "error": &a.Site.Error, "affects": &a.Site.Affects,
 	}
 	fields := append([]string{"format", "faults", "anomalies", "with"}, slices.Sorted(maps.Keys(texts))...)
 	asItIs := func(name string) (string, error) { return name, nil }
-	if a.Format, err = file.Format(item, KnownFormat); err != nil {
+	if a.Format, err = file.Format(item, findings.KnownFormat); err != nil {
 		return a, err
 	}
 	err = file.Fields(item, "a finding", fields, func(name string, value *yaml.Node) (err error) {
@@ -83,16 +85,16 @@ func parseAccepted(file strictyaml.File, item *yaml.Node, faults []nemesis.Fault
 	if err != nil {
 		return a, err
 	}
-	if err := a.check(); err != nil {
+	if err := checkAccepted(a); err != nil {
 		return a, file.Errorf(item, "%w", err)
 	}
-	a.Faults = WithoutImplied(a.Faults)
+	a.Faults = findings.WithoutImplied(a.Faults)
 	a.Message = strings.Join(strings.Fields(particulars.ReplaceAllString(a.Message, " ")), " ")
 	return a, nil
 }
 
-// check returns an error if the entry could accept nothing, or more than the user may expect.
-func (a Accepted) check() error {
+// checkAccepted returns an error if the entry could accept nothing, or more than the user may expect.
+func checkAccepted(a findings.Accepted) error {
 	if a.Limitation != "" && guarantee.LimitationNamed(a.Limitation).Name == "" {
 		var names []string
 		for _, l := range guarantee.Limitations() {
@@ -104,7 +106,7 @@ func (a Accepted) check() error {
 		return nil
 	}
 	if a.Symptom == "" || a.Faults == nil && a.Guarantee == "" {
-		return fmt.Errorf("expected the fields symptom and faults, as in a hunt's %s; faults may be []", KnownFile)
+		return fmt.Errorf("expected the fields symptom and faults, as in a hunt's %s; faults may be []", findings.KnownFile)
 	}
 	if own := anomaly.Symptom(a.Symptom); own != a.Symptom {
 		return fmt.Errorf("%s is an anomaly; its symptom is %s", a.Symptom, own)
@@ -148,7 +150,7 @@ func parseNames(file strictyaml.File, list *yaml.Node, what string, parse func(s
 
 // parseKind returns the kind for the name of a kind or of a fault.
 func parseKind(name string, faults []nemesis.Fault) (string, error) {
-	known := []string{CrashKind, powerCutKind, tornKind, XFSKind, POSIXKind, silenceKind}
+	known := []string{findings.CrashKind, findings.PowerCutKind, findings.TornKind, findings.XFSKind, findings.POSIXKind, findings.SilenceKind}
 	for _, f := range faults {
 		known = append(known, f.Name)
 	}
@@ -157,7 +159,7 @@ func parseKind(name string, faults []nemesis.Fault) (string, error) {
 		return "", options.Unknown("fault", fault, known)
 	}
 	if variant == "" && KindOf(fault+":any") == fault+":any" {
-		return "", fmt.Errorf("expected %s with its variant, as in a hunt's %s", fault, KnownFile)
+		return "", fmt.Errorf("expected %s with its variant, as in a hunt's %s", fault, findings.KnownFile)
 	}
 	return KindOf(name), nil
 }

@@ -5,17 +5,17 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"hash/fnv"
 	"io"
 	"maps"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
 
+	"github.com/faultline-dev/faultline/internal/base/lists"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -31,19 +31,12 @@ const (
 	linesShown = 5
 )
 
-// A LogLine is a line in the log of a finding's run.
-type LogLine struct {
-	File   string `json:"file"` // within the folder Finding.Best
-	Number int    `json:"number"`
-	Text   string `json:"text"`
-	// Pattern is a hash of the line's words without digits.
-	Pattern uint32 `json:"pattern"`
+// A logLine is a line with its time, which is zero if the log has no time stamps.
+type logLine struct {
+	findings.LogLine
 
-	at time.Time // zero if the log has no time stamps
+	at time.Time
 }
-
-// Place returns the node and the number of the line.
-func (l LogLine) Place() string { return fmt.Sprintf("%s:%d", path.Base(path.Dir(l.File)), l.Number) }
 
 // logWords returns the words that a line has in common with others from the same statement.
 func logWords(line string) (words []string) {
@@ -63,12 +56,12 @@ func logWords(line string) (words []string) {
 
 // firstLines returns the first line with each pattern in the logs of a run. It stops after more
 // than patternsMax.
-func firstLines(ctx context.Context, folder string) (map[uint32]LogLine, error) {
+func firstLines(ctx context.Context, folder string) (map[uint32]logLine, error) {
 	run, err := rundir.Open(folder)
 	if err != nil {
 		return nil, err
 	}
-	lines := map[uint32]LogLine{}
+	lines := map[uint32]logLine{}
 	for _, name := range run.Logs() {
 		file, err := run.Open(name)
 		if err != nil {
@@ -82,7 +75,7 @@ func firstLines(ctx context.Context, folder string) (map[uint32]LogLine, error) 
 }
 
 // readLines adds the lines of a log whose patterns are new, or occur earlier than in other logs.
-func readLines(ctx context.Context, log io.Reader, name string, lines map[uint32]LogLine) error {
+func readLines(ctx context.Context, log io.Reader, name string, lines map[uint32]logLine) error {
 	in := bufio.NewReaderSize(log, lineBytesMax)
 	for number, continued := 0, false; len(lines) <= patternsMax && ctx.Err() == nil; {
 		text, more, err := in.ReadLine()
@@ -105,8 +98,8 @@ func readLines(ctx context.Context, log io.Reader, name string, lines map[uint32
 
 // parseLine returns a line without a container's time stamp. Its Text is "" if it says nothing
 // about the server: a line of faultline's supervisor, or the indented frame of a stack trace.
-func parseLine(file string, number int, text string) LogLine {
-	l := LogLine{File: file, Number: number}
+func parseLine(file string, number int, text string) logLine {
+	l := logLine{LogLine: findings.LogLine{File: file, Number: number}}
 	stamp, rest, _ := strings.Cut(text, " ")
 	if at, err := time.Parse(time.RFC3339Nano, stamp); err == nil {
 		l.at, text = at, rest
@@ -145,9 +138,11 @@ func (b *baseline) add(runs int, patterns []uint32) {
 // usable reports whether the baseline has all patterns of at least one run.
 func (b *baseline) usable() bool { return b.runs > 0 && len(b.patterns) <= patternsMax }
 
-// unseen returns the lines whose patterns occur in no valid run.
-func (b *baseline) unseen(lines []LogLine) []LogLine {
-	return slices.DeleteFunc(slices.Clone(lines), func(l LogLine) bool { return !b.usable() || b.patterns[l.Pattern] })
+// annotate returns a finding with only those log lines whose patterns occur in no valid run.
+func (b *baseline) annotate(f Finding) Finding {
+	usual := func(l findings.LogLine) bool { return !b.usable() || b.patterns[l.Pattern] }
+	f.LogLines, f.ValidRuns = slices.DeleteFunc(slices.Clone(f.LogLines), usual), b.runs
+	return f
 }
 
 // LearnLogs adds the logs of a valid run to the baseline, if they can be read. The caller must not
@@ -168,70 +163,62 @@ func (c *Core) LearnLogs(ctx context.Context, folder string) error {
 // unusualLines returns a few lines in the logs of a finding's best run whose patterns occur in no
 // valid run. It prefers the line with which a server has failed, then patterns that the finding's other runs have
 // too, then lines before the anomaly, then warnings, and then those nearest to the anomaly.
-func (c *Core) unusualLines(ctx context.Context, f Finding) []LogLine {
+func (c *Core) unusualLines(ctx context.Context, f Finding) (shown []findings.LogLine) {
 	if !c.Record.baseline.usable() {
 		return nil
 	}
 	folder := filepath.Join(c.Journal.Dir, f.Best())
 	own, _ := firstLines(ctx, folder) // a run without logs has no such lines
-	lines := c.Record.baseline.unseen(slices.Collect(maps.Values(own)))
+	maps.DeleteFunc(own, func(pattern uint32, _ logLine) bool { return c.Record.baseline.patterns[pattern] })
+	lines := slices.Collect(maps.Values(own))
 	recurs := map[uint32]int{}
-	for _, run := range []string{firstRun, smallerRun, repeatedRun} {
+	for _, run := range []string{findings.FirstRun, findings.SmallerRun, findings.RepeatedRun} {
 		others, _ := firstLines(ctx, filepath.Join(c.Journal.Dir, f.Folder, run))
 		for pattern := range others {
 			recurs[pattern]++
 		}
 	}
-	at := f.timeIn(folder)
-	inOrder := func(a, b LogLine) int {
+	at := timeIn(f, folder)
+	inOrder := func(a, b logLine) int {
 		return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.File, b.File), cmp.Compare(a.Number, b.Number))
 	}
-	fatal := func(l LogLine) bool { return f.Signature.Message != "" && Message(l.Text) == f.Signature.Message }
-	slices.SortFunc(lines, func(a, b LogLine) int {
+	fatal := func(l logLine) bool { return f.Signature.Message != "" && Message(l.Text) == f.Signature.Message }
+	slices.SortFunc(lines, func(a, b logLine) int {
 		return cmp.Or(
-			trueFirst(fatal(a), fatal(b)),
+			lists.TrueFirst(fatal(a), fatal(b)),
 			cmp.Compare(recurs[b.Pattern], recurs[a.Pattern]),
-			trueFirst(!a.at.After(at), !b.at.After(at)),
-			trueFirst(a.warns(), b.warns()),
+			lists.TrueFirst(!a.at.After(at), !b.at.After(at)),
+			lists.TrueFirst(a.warns(), b.warns()),
 			cmp.Compare(at.Sub(a.at).Abs(), at.Sub(b.at).Abs()),
 			inOrder(a, b),
 		)
 	})
 	lines = lines[:min(linesShown, len(lines))]
 	slices.SortFunc(lines, inOrder)
-	for i, l := range lines {
+	for _, l := range lines {
 		if text := []rune(l.Text); len(text) > lineRunesMax {
-			lines[i].Text = string(text[:lineRunesMax]) + "…"
+			l.Text = string(text[:lineRunesMax]) + "…"
 		}
+		shown = append(shown, l.LogLine)
 	}
-	return lines
+	return shown
 }
 
 // timeIn returns when the finding became provable in a run, or else when the run's operations ended.
-func (f Finding) timeIn(folder string) time.Time {
+func timeIn(f Finding, folder string) time.Time {
 	run, err := rundir.Open(folder)
 	if err != nil {
 		return time.Time{}
 	}
 	t, _ := run.Test() // without it, all lines are equally near
-	o, _ := f.occurrenceIn(folder)
+	o, _ := occurrenceIn(f, folder)
 	return t.Started.Add(cmp.Or(o.Example.Time, t.Time))
 }
 
 // warns reports whether a line has one of the usual levels above info.
-func (l LogLine) warns() bool {
+func (l logLine) warns() bool {
 	levels := []string{"warn", "warning", "error", "fatal", "panic", "critical", "severe"}
 	return slices.ContainsFunc(logWords(l.Text), func(word string) bool {
 		return slices.Contains(levels, strings.ToLower(word))
 	})
-}
-
-func trueFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
 }

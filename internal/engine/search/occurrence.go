@@ -1,7 +1,6 @@
 package search
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/facts/actors"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
@@ -17,33 +17,6 @@ import (
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
-
-// An Occurrence is one form of an anomaly in a case.
-type Occurrence struct {
-	Anomaly string `json:"anomaly"`
-	Form    string `json:"form,omitempty"`
-	// Message, Trigger, Bug, Limitation and Operation are explained at Signature.
-	Message    string `json:"message,omitempty"`
-	Trigger    string `json:"trigger,omitempty"`
-	Bug        string `json:"bug,omitempty"`
-	Limitation string `json:"limitation,omitempty"`
-	Operation  string `json:"operation,omitempty"`
-	// Guarantee and Allowed are explained at Finding.
-	Guarantee string `json:"guarantee,omitempty"`
-	Allowed   bool   `json:"allowed,omitempty"`
-	// Faults are the kinds of the faults that came before it. Needs is what is known about them without replays.
-	Faults []string `json:"faults,omitempty"`
-	Needs  []Need   `json:"needs,omitempty"`
-	// Rows names the rows of the tables that it violates.
-	Rows []string `json:"rows,omitempty"`
-
-	// Example and Scenario describe it for a finding. They are not in the journal.
-	Example  rundir.Anomaly `json:"-"`
-	Scenario *Scenario      `json:"-"`
-
-	// run is that of the workload which has shown it, if the case has several.
-	run *runner.Outcome
-}
 
 // CaseOf returns the case of a stored or an unstored run. failed is the error of the run.
 func CaseOf(search string, run runner.Outcome, failed error) Case {
@@ -90,17 +63,12 @@ func occurrences(r rundir.Results, folder string) (all []Occurrence) {
 		if len(a.Ops) > 0 { // otherwise it may quote a log, in which a process is one of the operating system
 			a.Explain = names.Rename(a.Explain)
 		}
-		o := Occurrence{
-			Anomaly: a.Name, Form: a.Form, Message: Message(a.LogLine), Bug: a.Reference, Limitation: a.Cause,
-			Guarantee: a.Guarantee, Allowed: allowed, Example: a,
-		}
-		if len(a.Commands) > 0 {
-			o.Trigger = a.Form
-		}
+		o := occurrenceOf(a)
+		o.Allowed = allowed
 		if a.Guarantee == "" { // the faults of a scenario are chosen one by one, and need no further examination
 			o.Faults = KindsOf(stepsBefore(plan, r, a.Time))
 		}
-		all = withEarliest(all, o)
+		all = append(all, o)
 	}
 	for _, a := range r.Anomalies {
 		if !a.Follows && (!a.Documented || r.Client != "") {
@@ -116,26 +84,18 @@ func occurrences(r rundir.Results, folder string) (all []Occurrence) {
 	for _, a := range r.Limitations {
 		add(a, true)
 	}
-	sortWorstFirst(all)
-	return all
+	return findings.Distinct(all)
 }
 
-// withEarliest adds an occurrence to a list, unless that has an earlier one in the same form.
-func withEarliest(all []Occurrence, o Occurrence) []Occurrence {
-	i := slices.IndexFunc(all, o.sameForm)
-	switch {
-	case i < 0:
-		return append(all, o)
-	case 0 < o.Example.Time && o.Example.Time < all[i].Example.Time:
-		all[i] = o
+func occurrenceOf(a rundir.Anomaly) Occurrence {
+	o := Occurrence{
+		Anomaly: a.Name, Form: a.Form, Message: Message(a.LogLine), Bug: a.Reference, Limitation: a.Cause,
+		Guarantee: a.Guarantee, Example: a,
 	}
-	return all
-}
-
-func sortWorstFirst(all []Occurrence) {
-	slices.SortStableFunc(all, func(a, b Occurrence) int {
-		return cmp.Or(anomaly.CompareClasses(a.class(), b.class()), anomaly.Compare(a.Anomaly, b.Anomaly))
-	})
+	if len(a.Commands) > 0 {
+		o.Trigger = a.Form
+	}
+	return o
 }
 
 // Undocumented returns the names of a run's anomalies that are bugs, known or not, the worst first.
@@ -147,32 +107,6 @@ func Undocumented(r rundir.Results) (names []string) {
 		}
 	}
 	return names
-}
-
-func (o Occurrence) sameForm(other Occurrence) bool {
-	sameCause := o.Bug == other.Bug && o.Limitation == other.Limitation && o.Guarantee == other.Guarantee
-	return sameCause && o.Anomaly == other.Anomaly && o.Form == other.Form && o.Allowed == other.Allowed
-}
-
-func (o Occurrence) class() anomaly.Class {
-	switch {
-	case o.Limitation != "":
-		return anomaly.Documented
-	case o.Bug != "":
-		return anomaly.KnownBug
-	}
-	return anomaly.Bug
-}
-
-// Observed returns a finding that consists of one occurrence.
-func (o Occurrence) Observed() Finding {
-	f := Finding{
-		Anomaly: o.Anomaly, Form: o.Form, Class: o.class(), Guarantee: o.Guarantee, Allowed: o.Allowed, Needs: o.Needs,
-	}
-	f.Signature = Signature{Symptom: anomaly.Symptom(o.Anomaly), Message: o.Message, Trigger: o.Trigger}
-	f.Signature.Bug, f.Signature.Limitation, f.Signature.Operation = o.Bug, o.Limitation, o.Operation
-	f.narrow(o.Faults)
-	return f
 }
 
 // Executed returns the schedule that a run has stored, with the results of its steps.
@@ -225,4 +159,12 @@ func Message(line string) string {
 	line = strings.ReplaceAll(line, `","`, " ") // JSON has no spaces between its fields
 	words := strings.Fields(particulars.ReplaceAllString(line, " "))
 	return strings.Join(words[:min(messageWords, len(words))], " ")
+}
+
+// DamageBy returns the Damage of a scenario in which a request is to blame. It returns "" for no request.
+func DamageBy(request string) string {
+	if request == "" {
+		return ""
+	}
+	return "The bug shows at this request: " + request
 }

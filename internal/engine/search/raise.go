@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -26,14 +27,14 @@ const (
 // raise tries to make a finding recur more often, with a run that repeats its critical steps.
 // Then it goes back to the first run if that is still the more reliable one.
 func (c *Core) raise(ctx context.Context, f *Finding) error {
-	if f.rate().share() >= reliable || f.Rounds > 0 {
+	if f.BestRate().Share() >= reliable || f.Rounds > 0 {
 		return nil
 	}
 	if err := c.tryRounds(ctx, f); err != nil {
 		return err
 	}
-	if f.Replays.share() > 2*f.rate().share() { // a smaller run is worth half of the rate
-		f.prefer(firstRun, f.Replays)
+	if f.Replays.Share() > 2*f.BestRate().Share() { // a smaller run is worth half of the rate
+		prefer(f, findings.FirstRun, f.Replays)
 	}
 	return nil
 }
@@ -43,15 +44,15 @@ func (c *Core) tryRounds(ctx context.Context, f *Finding) error {
 	if err != nil {
 		return err
 	}
-	o, _ := f.occurrenceIn(from.Folder) // without one, all steps that have acted are critical
+	o, _ := occurrenceIn(*f, from.Folder) // without one, all steps that have acted are critical
 	r := from.recipe()
 	round := critical(r.plan, r.from, stepsBefore(Executed(from.Folder), r.from, o.Example.Time))
 	rounds := max(2, min(roundsMax, int(roundsTime/round.Time)))
 	r.plan = repeated(round, rounds)
 	r.test.Time = r.plan.Time
 	late := after(c.Limits.Shrink)
-	s := series{label: fmt.Sprintf("in %d rounds", rounds), keep: filepath.Join(f.Folder, repeatedRun)}
-	s.done = func(r Recurrence) bool { return r.Tries >= c.Replays || r.Tries > 0 && late() }
+	s := series{label: fmt.Sprintf("in %d rounds", rounds), keep: filepath.Join(f.Folder, findings.RepeatedRun)}
+	s.done = func(r findings.Recurrence) bool { return r.Tries >= c.Replays || r.Tries > 0 && late() }
 	if err := c.prepare(&s, r); err != nil {
 		c.Say("cannot repeat the steps before %s: %v", f.Anomaly, err)
 		return nil
@@ -60,10 +61,10 @@ func (c *Core) tryRounds(ctx context.Context, f *Finding) error {
 		return err
 	}
 	f.Rounds, f.Repeated = rounds, s.Recurrence
-	if s.share() <= f.rate().share() {
+	if s.Share() <= f.BestRate().Share() {
 		return os.RemoveAll(filepath.Join(c.Journal.Dir, s.keep))
 	}
-	f.prefer(repeatedRun, s.Recurrence)
+	prefer(f, findings.RepeatedRun, s.Recurrence)
 	return nil
 }
 

@@ -1,13 +1,15 @@
 package search
 
 import (
+	"fmt"
 	"maps"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/lists"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/verdict"
 )
 
@@ -15,13 +17,13 @@ import (
 type Entry struct {
 	Start *Header `json:"start,omitempty"`
 	// Begin and End enclose each part of a hunt that was resumed. Accepted replaces all accepted findings.
-	Begin    *Begin     `json:"begin,omitempty"`
-	Accepted []Accepted `json:"accepted,omitzero"`
-	End      *End       `json:"end,omitempty"`
+	Begin    *Begin              `json:"begin,omitempty"`
+	Accepted []findings.Accepted `json:"accepted,omitzero"`
+	End      *End                `json:"end,omitempty"`
 	// Cases were recorded at the time At of the hunt.
 	Cases []Case        `json:"cases,omitempty"`
 	At    time.Duration `json:"at_ns,omitempty"`
-	// Repeat names a search that begins anew. Its earlier cases no longer count, apart from those with anomalies.
+	// Repeat names a search that begins anew; see findings.Book.BeginPass.
 	Repeat string `json:"repeat,omitempty"`
 	// Requires lists faults that must take effect, and Waives those that have proved impossible.
 	Requires []string `json:"requires,omitempty"`
@@ -46,27 +48,14 @@ type End struct {
 	Took        time.Duration `json:"took_ns"`
 }
 
-// A Case is a case of the ledger, with the anomalies that it has shown.
-type Case struct {
-	verdict.Case
-
-	// ID, if not "", lets a later case with the same ID replace this one.
-	ID    string       `json:"id,omitempty"`
-	Shown []Occurrence `json:"shown,omitempty"`
-}
-
 // A Record is all that the core knows about a hunt. It follows from the entries of the journal alone.
 type Record struct {
 	Header
+	findings.Book
 
-	cases    []Case
 	required []string
 	rows     []verdict.Row
-	findings []*Finding // with their variants; see groups
 	baseline baseline
-
-	accepted        []Accepted
-	ignoreKnownBugs bool
 
 	end            End
 	searched, took time.Duration
@@ -78,28 +67,29 @@ func (r *Record) Learn(e Entry) {
 		r.Header = *e.Start
 	}
 	if e.Begin != nil { // without an End, the hunt is in progress or was killed
-		r.ignoreKnownBugs, r.end = e.Begin.IgnoreKnownBugs, End{Interrupted: true}
+		r.IgnoreKnownBugs(e.Begin.IgnoreKnownBugs)
+		r.end = End{Interrupted: true}
 	}
 	if e.Accepted != nil {
-		r.accepted = e.Accepted
+		r.Accept(e.Accepted)
 	}
 	if e.End != nil {
 		r.end, r.took = *e.End, e.End.Took
 	}
 	if e.Repeat != "" {
-		r.forget(e.Repeat)
+		r.BeginPass(e.Repeat)
 	}
 	for _, c := range e.Cases {
-		r.learnCase(c)
+		r.AddCase(c)
 	}
 	r.searched = max(r.searched, e.At)
 	r.took = max(r.took, r.searched)
-	r.required = lacking(e.Waives, append(r.required, lacking(r.required, e.Requires)...))
+	r.required = lists.Lacking(e.Waives, append(r.required, lists.Lacking(r.required, e.Requires)...))
 	for _, row := range e.Rows {
 		r.rows = replaced(r.rows, row, func(old verdict.Row) bool { return old.Name == row.Name })
 	}
 	if f := e.Finding; f != nil {
-		r.learnFinding(*f)
+		r.Keep(*f)
 	}
 	if e.Logs != nil {
 		r.baseline.add(1, e.Logs.Patterns)
@@ -116,60 +106,11 @@ func replaced[T any](all []T, element T, fits func(T) bool) []T {
 	return all
 }
 
-func (r *Record) learnCase(c Case) {
-	if c.ID != "" {
-		r.cases = replaced(r.cases, c, func(old Case) bool { return old.ID == c.ID })
-		return
-	}
-	if len(r.cases) > 0 { // a hunt has thousands of equal crash states
-		last := &r.cases[len(r.cases)-1]
-		count := last.More + 1 + c.More
-		alike := c
-		alike.More = last.More
-		if reflect.DeepEqual(*last, alike) {
-			last.More = count
-			return
-		}
-	}
-	r.cases = append(r.cases, c)
-}
-
-func (r *Record) forget(search string) {
-	r.cases = slices.DeleteFunc(r.cases, func(c Case) bool { return c.Search == search && len(c.Shown) == 0 })
-	for i := range r.cases {
-		if r.cases[i].Search == search {
-			r.cases[i].ID = ""
-		}
-	}
-}
-
-// learnFinding keeps the address of a finding, by which its examination knows it.
-func (r *Record) learnFinding(f Finding) {
-	i := slices.IndexFunc(r.findings, func(old *Finding) bool { return old.Folder == f.Folder })
-	if i < 0 {
-		r.findings = append(r.findings, &f)
-		return
-	}
-	*r.findings[i] = f
-}
-
 // Adopt adds the record of another hunt of the same subject, which is in the folder dir.
 func (r *Record) Adopt(other *Record, dir string) {
-	for _, c := range other.cases {
-		c.ID = ""
-		r.learnCase(c)
-	}
-	for _, f := range other.findings {
-		moved := *f
-		moved.Folder = filepath.Join(dir, f.Folder)
-		r.learnFinding(moved)
-	}
-	for _, a := range other.accepted {
-		r.accepted = replaced(r.accepted, a, func(old Accepted) bool { return reflect.DeepEqual(a, old) })
-	}
+	r.Merge(&other.Book, dir)
 	r.Learn(Entry{Requires: other.required, Rows: other.rows})
 	r.baseline.add(other.baseline.runs, slices.Collect(maps.Keys(other.baseline.patterns)))
-	r.ignoreKnownBugs = r.ignoreKnownBugs || other.ignoreKnownBugs
 	r.searched, r.took = r.searched+other.searched, r.took+other.took
 	r.end.Interrupted = r.end.Interrupted || other.end.Interrupted
 	if r.end.Failure == "" {
@@ -183,17 +124,51 @@ func (h Header) Subject() string { return strings.TrimSpace(h.System + " " + h.V
 // Searched returns how long the searches have taken, without the examination of the findings.
 func (r *Record) Searched() time.Duration { return r.searched }
 
-// All returns every run that was kept as a finding or a variant. The caller must not change them.
-func (r *Record) All() []*Finding { return r.findings }
-
 // Required returns the faults that must take effect for a valid verdict.
 func (r *Record) Required() []string { return slices.Clone(r.required) }
 
 // Missing returns the required faults that have not yet taken effect in a decided case.
 func (r *Record) Missing() []string {
 	l := verdict.Ledger{Faults: r.required}
-	for _, c := range r.cases {
+	for _, c := range r.Cases() {
 		l.Cases = append(l.Cases, c.Case)
 	}
 	return l.AbsentFaults()
+}
+
+// Tested names what a hunt is about. With a client program, that is rarely the system.
+func Tested(client, system string) string {
+	if client == "" {
+		return system
+	}
+	return client + " on " + system
+}
+
+// Announce returns the line of progress for a finding that a case has just added.
+func (r *Record) Announce(f Finding) string {
+	what := verdict.ClassNoun(f.Class, r.Test.Client != "")
+	if lead := r.LeadOf(f); lead != nil {
+		what = "variant of " + filepath.Base(lead.Folder)
+	} else if variants := r.VariantsOf(f); len(variants) > 0 {
+		what = "simpler run of " + filepath.Base(variants[0].Folder)
+	} else if _, accepted := r.Acceptance(f); accepted {
+		what = "accepted " + what
+	}
+	text := f.Explain
+	if f.Scenario != nil {
+		text = f.Scenario.Text
+	}
+	return fmt.Sprintf("%s, %s: %s", what, filepath.Base(f.Folder), text)
+}
+
+// Ledger completes that of the book with the subject, the required faults, the rows and the end of the hunt.
+func (r *Record) Ledger(dir string) (verdict.Ledger, []Finding) {
+	l, found := r.Book.Ledger(dir)
+	l.Subject, l.Program = Tested(r.Test.Client, r.Subject()), r.Test.Client != ""
+	l.Faults, l.Rows, l.Took = r.required, r.rows, r.took
+	l.Interrupted, l.Failure, l.FailureCode = r.end.Interrupted, r.end.Failure, r.end.FailureCode
+	for i, f := range found {
+		found[i] = r.baseline.annotate(f)
+	}
+	return l, found
 }

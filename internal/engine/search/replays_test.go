@@ -1,7 +1,6 @@
 package search
 
 import (
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -11,44 +10,6 @@ import (
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
-
-// Whatever was measured first, few of the bugs that both versions have are called absent.
-func TestABugIsRarelyCalledAbsent(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 2))
-	bugs, wrong := map[int]int{}, map[int]int{} // by the hits of the first three replays
-	for range 40_000 {
-		chance := rng.Float64()
-		try := func(r *Recurrence) {
-			if r.Tries++; rng.Float64() < chance {
-				r.Shown++
-			}
-		}
-		var own, other Recurrence
-		for range 3 {
-			try(&own)
-		}
-		for !other.settled(own) {
-			try(&other)
-		}
-		if bugs[own.Shown]++; other.absent(own) {
-			wrong[own.Shown]++
-		}
-	}
-	for hits, n := range bugs {
-		if share := float64(wrong[hits]) / float64(n); share > 1.15*missChance {
-			t.Errorf("after %d of 3 replays, %.1f %% are called absent", hits, 100*share)
-		}
-	}
-}
-
-func TestUnknownReplaysProveNoAbsence(t *testing.T) {
-	rate := Recurrence{Tries: 3, Shown: 3}
-	for _, r := range []Recurrence{{Tries: 5, Unknown: 3}, {Tries: 4, Shown: 1, Unlike: 1}} {
-		if got := decide(map[string]Recurrence{"v": r}, rate)["v"]; got.Answer != Undecided || !r.settled(rate) {
-			t.Errorf("%+v", got)
-		}
-	}
-}
 
 func TestAReplayOfAShortRunNeedsNoMoreCoverageThanThatRun(t *testing.T) {
 	run := func(ok int, unknown ...string) (r rundir.Results) {
@@ -73,7 +34,7 @@ func TestAReplayOfAShortRunNeedsNoMoreCoverageThanThatRun(t *testing.T) {
 		{run(80), short, 0},
 	} {
 		s := series{from: c.from}
-		if s.count(&Finding{Anomaly: "lost"}, runner.Outcome{Results: c.replay}, nil); s.misses() != c.misses {
+		if s.count(&Finding{Anomaly: "lost"}, runner.Outcome{Results: c.replay}, nil); s.Misses() != c.misses {
 			t.Errorf("case %d: %v", i, s.Recurrence)
 		}
 	}

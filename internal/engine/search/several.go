@@ -1,10 +1,8 @@
 package search
 
 import (
-	"slices"
-
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
-	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -30,43 +28,28 @@ func RunsOf(run runner.Outcome) (all []runner.Outcome) {
 	return all
 }
 
-// CaseOfAll returns one case for the runs of several workloads on one cluster. So one cause that damages them all can
-// be one finding. The case is undecided only if all runs are.
+// CaseOfAll returns one case for the runs of several workloads on one cluster. So one cause that damages
+// them all can be one finding.
 func CaseOfAll(search string, runs []runner.Outcome, failed error) Case {
-	if len(runs) == 1 {
-		return CaseOf(search, runs[0], failed)
-	}
-	rank := func(c Case) int {
-		return slices.Index([]verdict.Outcome{verdict.Undecided, verdict.Passed, verdict.Documented, verdict.Violated}, c.Outcome)
-	}
-	var whole Case
-	var shown []Occurrence
-	for i, run := range runs {
+	var parts []verdict.Part
+	var shown [][]Occurrence
+	for _, run := range runs {
 		c := CaseOf(search, run, failed)
-		if i == 0 || rank(c) > rank(whole) {
-			whole = c
+		for i := range c.Shown {
+			c.Shown[i].Part = run.Folder
 		}
-		for _, o := range c.Shown {
-			o.run = &runs[i]
-			shown = withEarliest(shown, o)
-		}
+		parts = append(parts, verdict.Part{Name: "the workload " + run.Workload, Case: c.Case})
+		shown = append(shown, c.Shown)
 	}
-	sortWorstFirst(shown)
-	whole.Shown = withoutConsequences(shown)
-	return whole
+	return Case{Case: verdict.Whole(parts), Shown: findings.Together(shown)}
 }
 
-// withoutConsequences removes the wrong answers that other workloads got in a run in which a known bug made the nodes
-// disagree. They prove no further bug. If there is one, a run without the known bug can show it.
-func withoutConsequences(all []Occurrence) []Occurrence {
-	cause := slices.IndexFunc(all, func(o Occurrence) bool {
-		return o.Bug != "" && anomaly.Symptom(o.Anomaly) == disagreement
-	})
-	if cause < 0 {
-		return all
+// partWith returns the result of the workload that has shown an occurrence.
+func (r Result) partWith(o Occurrence) Result {
+	for _, run := range RunsOf(r.Run) {
+		if o.Part != "" && run.Folder == o.Part && run.Folder != r.Run.Folder {
+			return Result{Case: r.Case, Run: run, KeepFolder: true}
+		}
 	}
-	spoiled := all[cause].run
-	return slices.DeleteFunc(all, func(o Occurrence) bool {
-		return o.class() == anomaly.Bug && len(o.Example.Ops) > 0 && o.run != spoiled
-	})
+	return r
 }

@@ -24,10 +24,11 @@ func TestSeveralWorkloadsAreOneCase(t *testing.T) {
 		shown   int
 	}{
 		"no verdict":         {[]runner.Outcome{unknown, unknown}, verdict.Undecided, 0},
-		"one verdict":        {[]runner.Outcome{unknown, valid}, verdict.Passed, 0},
+		"one verdict":        {[]runner.Outcome{unknown, valid}, verdict.Undecided, 0},
+		"mostly verdicts":    {[]runner.Outcome{unknown, valid, valid}, verdict.Passed, 0},
 		"one anomaly twice":  {[]runner.Outcome{showing("lost", ""), valid, showing("lost", "")}, verdict.Violated, 1},
 		"a known bug":        {[]runner.Outcome{showing("lost-event", "s#1"), showing("lost", "")}, verdict.Violated, 2},
-		"known to diverge":   {[]runner.Outcome{showing("diverged", "s#1"), showing("lost", "")}, verdict.Violated, 1},
+		"known to diverge":   {[]runner.Outcome{showing("diverged", "s#1"), showing("lost", "")}, verdict.Violated, 2},
 		"a new disagreement": {[]runner.Outcome{showing("diverged", ""), showing("lost", "")}, verdict.Violated, 2},
 	} {
 		got := CaseOfAll("run", c.runs, nil)

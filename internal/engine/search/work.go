@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/verdict"
 )
@@ -22,9 +23,25 @@ type Space[C any] interface {
 	Learn(c C, r Result, found []Finding) error
 }
 
+// The types in which a space reports. Package findings explains them.
+type (
+	// A Case is one thing that a space has tried, or has left out.
+	Case = findings.Case
+	// An Occurrence is an anomaly in a case.
+	Occurrence = findings.Occurrence
+	// A Scenario describes the case of a client program.
+	Scenario = findings.Scenario
+	// A Finding is a run that the core has kept.
+	Finding = findings.Finding
+)
+
+// Familiar is the novelty of a case whose run a space need not store.
+const Familiar = findings.Familiar
+
 // A Result is what one case has shown.
 type Result struct {
-	// Case has no outcome if the attempt does not count, for example because it was interrupted.
+	// Case has no outcome if the attempt does not count, for example because it was interrupted. One that
+	// has shown an anomaly always counts.
 	Case Case
 	// Run has no folder if it was not stored. Then it cannot become a finding.
 	Run runner.Outcome
@@ -82,7 +99,7 @@ func work[C any](ctx context.Context, c *Core, s Space[C], b Budget, worker int)
 			return err
 		}
 		result, err := s.Try(ctx, worker, next)
-		if result.Case.Outcome != "" { // even a case that ends the search has its evidence recorded
+		if result.Case.Outcome != "" || len(result.Case.Shown) > 0 { // even a case that ends the search has its evidence recorded
 			err = errors.Join(err, RecordResult(c, s, next, result))
 		}
 		if err != nil {

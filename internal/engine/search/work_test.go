@@ -99,7 +99,7 @@ func TestARepeatedSearchKeepsOnlyItsEvidence(t *testing.T) {
 	r.Learn(Entry{Repeat: "scenario"})
 	first.Outcome, first.Shown = verdict.Passed, nil
 	r.Learn(Entry{Cases: []Case{first}})
-	if len(r.cases) != 2 || r.cases[0].Outcome != verdict.Violated || r.cases[1].Outcome != verdict.Passed {
-		t.Errorf("%+v", r.cases)
+	if len(r.Cases()) != 2 || r.Cases()[0].Outcome != verdict.Violated || r.Cases()[1].Outcome != verdict.Passed {
+		t.Errorf("%+v", r.Cases())
 	}
 }

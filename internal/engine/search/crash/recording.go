@@ -10,6 +10,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/crashfs"
 	"github.com/faultline-dev/faultline/internal/engine/crashrun"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
@@ -40,7 +41,7 @@ type recordingSearch struct {
 	tally  *Tally
 	// folder gets the runs that are stored. wanted says what the run of a state would add to the hunt.
 	folder   string
-	wanted   func(search.Case) search.Novelty
+	wanted   func(search.Case) findings.Novelty
 	examples []Example
 	// lastTook is the time of the latest state.
 	lastTook time.Duration
@@ -150,7 +151,7 @@ func (s *recordingSearch) learnFromStart(c candidate, a crashrun.Attempt) {
 // lose more than it needs. A state that neither ext4 nor XFS can leave is stored only for a new cause.
 func (s *recordingSearch) worthStoring(c candidate, shown search.Case) bool {
 	novelty := s.wanted(shown)
-	return novelty == search.NewCause || novelty == search.NewForm && c.need() != crashfs.POSIX
+	return novelty == findings.NewCause || novelty == findings.NewForm && c.need() != crashfs.POSIX
 }
 
 // store stores a run of a state that has not passed, or of a milder one that is as bad.
@@ -171,7 +172,7 @@ func (s *recordingSearch) store(ctx context.Context, c candidate, first rundir.R
 			s.explained[group] = suspected
 			return search.Result{Case: suspected}, nil
 		}
-		if novelty == search.NewCause {
+		if novelty == findings.NewCause {
 			if window, err = s.locate(ctx, c, first); err != nil {
 				return r, err
 			}
@@ -211,14 +212,14 @@ func undecidedCase(why string) search.Case {
 // the same symptom, unless a server's message does.
 func caseOf(c *job.Crash, run runner.Outcome) search.Case {
 	shown := search.CaseOf(Name, runner.Outcome{Results: run.Results}, nil)
-	fileSystem := map[crashfs.Need]string{crashfs.XFS: search.XFSKind, crashfs.POSIX: search.POSIXKind}[c.Need]
-	kinds := search.WithImplied(search.KindOf(c.Fault), fileSystem)
+	fileSystem := map[crashfs.Need]string{crashfs.XFS: findings.XFSKind, crashfs.POSIX: findings.POSIXKind}[c.Need]
+	kinds := findings.WithImplied(search.KindOf(c.Fault), fileSystem)
 	for i := range shown.Shown {
 		o := &shown.Shown[i]
 		o.Faults = kinds
-		for _, needed := range search.WithoutImplied(kinds) {
-			if o.Message == "" && needed != search.CrashKind {
-				o.Needs = append(o.Needs, search.Need{Faults: []string{needed}, Answer: search.Necessary})
+		for _, needed := range findings.WithoutImplied(kinds) {
+			if o.Message == "" && needed != findings.CrashKind {
+				o.Needs = append(o.Needs, findings.Need{Faults: []string{needed}, Answer: findings.Necessary})
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/crashfs"
 	"github.com/faultline-dev/faultline/internal/engine/crashrun"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
@@ -93,7 +94,7 @@ const valid, unknown, invalid = "valid", "unknown", "invalid"
 func newTestSearch(nodes cluster, turns *Turns, count int) *recordingSearch {
 	tally := &Tally{Nodes: count, Outcomes: map[string]int{}, Groups: map[string]Group{}}
 	s := newRecordingSearch(nodes, turns, tally, rand.New(rand.NewPCG(1, 1)))
-	s.wanted = func(search.Case) search.Novelty { return search.NewCause }
+	s.wanted = func(search.Case) findings.Novelty { return findings.NewCause }
 	return s
 }
 
@@ -127,7 +128,7 @@ func searchAll(t *testing.T, nodes server, scene *scene) (tally Tally, kept []*j
 		}
 		if stored.last != nil && r.Case.Outcome == verdict.Violated {
 			kept = append(kept, stored.last)
-			s.wanted = func(search.Case) search.Novelty { return search.Familiar }
+			s.wanted = func(search.Case) findings.Novelty { return search.Familiar }
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/engine/crashrun"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
@@ -191,14 +192,14 @@ func (s *Search) Try(ctx context.Context, number int, next state) (search.Result
 
 // wanted says what the stored run of a state would add. Of the states that are no findings, a few with different
 // reasons are kept as examples.
-func (s *Search) wanted(c search.Case) search.Novelty {
+func (s *Search) wanted(c search.Case) findings.Novelty {
 	s.Core.Lock()
 	defer s.Core.Unlock()
 	if c.Outcome == verdict.Violated {
 		return s.Core.Record.Novelty(c)
 	}
 	if len(s.examples) < examplesKept && !s.examples[search.Message(c.Why)] {
-		return search.NewForm
+		return findings.NewForm
 	}
 	return search.Familiar
 }

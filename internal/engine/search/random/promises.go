@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/options"
@@ -109,7 +110,7 @@ func (k *Knowledge) Promises() []Promise {
 		if t.outcome() != valid && t.outcome() != invalid {
 			continue
 		}
-		crashed := slices.Contains(search.WithImplied(search.KindsOf(schedule(t.Test).Steps)...), search.CrashKind)
+		crashed := slices.Contains(findings.WithImplied(search.KindsOf(schedule(t.Test).Steps)...), findings.CrashKind)
 		for i, p := range k.offered {
 			if !slices.Contains(t.Promises, p) || p.Workload != "" && !t.decided(p.Workload) {
 				continue

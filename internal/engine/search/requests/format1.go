@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
@@ -52,9 +53,9 @@ func findingOfFormat1(g Guarantee, workload string, proved []*search.Finding) (s
 	o := search.Occurrence{Anomaly: cmp.Or(proof.Anomaly, "diverged"), Guarantee: g.Name}
 	f := search.Finding{
 		Class: anomaly.Bug, Anomaly: o.Anomaly, Explain: proof.Explain, Workload: workload, Guarantee: g.Name,
-		Signature: search.Signature{Symptom: anomaly.Symptom(o.Anomaly), Faults: []string{}},
-		Folder:    proof.Folder, Run: search.OwnFolder, Command: proof.Command, Examined: true,
-		Replays: search.Recurrence{Tries: proof.Replays, Shown: proof.Repeated},
+		Signature: findings.Signature{Symptom: anomaly.Symptom(o.Anomaly), Faults: []string{}},
+		Folder:    proof.Folder, Run: findings.OwnFolder, Command: proof.Command, Examined: true,
+		Replays: findings.Recurrence{Tries: proof.Replays, Shown: proof.Repeated},
 	}
 	f.Rate = f.Replays
 	if i := slices.IndexFunc(proved, func(f *search.Finding) bool { return f.Guarantee == g.Name }); i >= 0 {

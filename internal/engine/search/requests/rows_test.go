@@ -7,6 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
 	"github.com/faultline-dev/faultline/internal/engine/search"
@@ -105,7 +106,7 @@ func TestTwoHoldersAreBlamedOnTheLastExecutedRequest(t *testing.T) {
 func TestTheGuaranteesFollowTheConclusion(t *testing.T) {
 	proved := search.Finding{Folder: "1", Class: anomaly.Bug, Guarantee: guarantee.FreeAgain, Scenario: &search.Scenario{}}
 	once := proved
-	once.Folder, once.Guarantee, once.Replays = "2", guarantee.WithinLease, search.Recurrence{Tries: 3}
+	once.Folder, once.Guarantee, once.Replays = "2", guarantee.WithinLease, findings.Recurrence{Tries: 3}
 	r := Concluded(Report{}, verdict.Conclusion{Rows: []verdict.RowAnswer{
 		{Table: Situations, Name: withoutFaults, Answer: verdict.Safe},
 		{Table: Guarantees, Name: guarantee.WithoutFaults, Answer: verdict.Safe},

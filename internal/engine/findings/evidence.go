@@ -1,4 +1,4 @@
-package search
+package findings
 
 import (
 	"cmp"
@@ -35,7 +35,7 @@ func (f Finding) Title() string {
 	}
 	otherRequest := func(form string) bool { return !strings.Contains(form, "("+f.Signature.request()+": ") }
 	anyRequest := f.Class == anomaly.KnownBug && slices.ContainsFunc(f.Forms, otherRequest)
-	if f.shrunkInRun() && !anyRequest {
+	if f.ShrunkInRun() && !anyRequest {
 		title += " after " + f.Signature.request()
 	}
 	return title
@@ -50,7 +50,7 @@ func (f Finding) Requires() string {
 		return f.Scenario.Needs
 	case s.Operation != "":
 		return "a fault in " + s.Operation
-	case len(s.Faults) == 0 || f.shrunkInRun() && len(f.Commands) > 0:
+	case len(s.Faults) == 0 || f.ShrunkInRun() && len(f.Commands) > 0:
 		return "no fault"
 	case f.Crash == nil && len(f.Needs) == 0: // no replay has tested that
 		return "seen after " + kindsInWords(s.Faults)
@@ -71,10 +71,10 @@ func (f Finding) Fix() string {
 
 // Repeats returns a text such as "3 of 3", or "" if the finding was not replayed.
 func (f Finding) Repeats() string {
-	if f.rate().Tries == 0 {
+	if f.BestRate().Tries == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d of %d", f.rate().hits(), f.rate().Tries)
+	return fmt.Sprintf("%d of %d", f.BestRate().Hits(), f.BestRate().Tries)
 }
 
 // Evidence says when and how often the search has seen a finding.
@@ -92,7 +92,7 @@ func (f Finding) Evidence() string {
 }
 
 // Facts returns sentences on the finding's signature, rate and needs, on other versions, and on its power cuts.
-func (f Finding) Facts() []string { return append(f.replayFacts(), f.PowerCutLines()...) }
+func (f Finding) Facts() []string { return append(f.ReplayFacts(), f.PowerCutLines()...) }
 
 // PowerCutLines returns a sentence on the file system that the finding's live power cuts need, or nil.
 func (f Finding) PowerCutLines() []string {
@@ -102,7 +102,8 @@ func (f Finding) PowerCutLines() []string {
 	return []string{evidence.PowerCutSentence(f.PowerCutsNeed)}
 }
 
-func (f Finding) replayFacts() []string {
+// ReplayFacts is like Facts, without the power cuts.
+func (f Finding) ReplayFacts() []string {
 	lines := []string{"Signature: " + f.Signature.String() + ".", "Rate: " + f.rates() + "."}
 	if f.Signature.Bug != "" { // the result has named it
 		lines = lines[1:]
@@ -118,16 +119,16 @@ func (f Finding) replayFacts() []string {
 
 // rates describes the replays of the best run, and then those of the others.
 func (f Finding) rates() string {
-	if f.rate().Tries == 0 {
+	if f.BestRate().Tries == 0 {
 		return "not replayed"
 	}
 	first := fmt.Sprintf("%v of the first run", f.Replays)
 	repeated := fmt.Sprintf("%v with the critical steps %d times in one run", f.Repeated, f.Rounds)
 	parts := []string{first}
 	switch f.Run {
-	case smallerRun:
+	case SmallerRun:
 		parts = []string{fmt.Sprintf("%v of the smaller run", f.Rate), first}
-	case repeatedRun:
+	case RepeatedRun:
 		return repeated + "; " + first
 	}
 	if f.Rounds > 0 {

@@ -1,7 +1,9 @@
-package search
+package findings
 
 import (
 	"cmp"
+	"fmt"
+	"path"
 	"path/filepath"
 	"slices"
 	"time"
@@ -99,29 +101,26 @@ const (
 	StatusAccepted = "accepted"
 )
 
-// findingsDir has a folder for each finding.
-const findingsDir = "findings"
-
 // OwnFolder is the value of Finding.Run if the finding's folder is that of its run, as in hunts of format 1.
 const OwnFolder = "."
 
 // The folders of a finding.
-const firstRun, smallerRun, repeatedRun = "run", "smaller", "repeated"
+const FirstRun, SmallerRun, RepeatedRun = "run", "smaller", "repeated"
 
 // Best returns the folder of the run that repeats the finding best.
 func (f Finding) Best() string {
 	if f.Run == "" && f.Shrunk {
-		return filepath.Join(f.Folder, smallerRun)
+		return filepath.Join(f.Folder, SmallerRun)
 	}
-	return f.measured()
+	return f.Measured()
 }
 
-// measured returns the folder of the run whose rate is known. Older releases have not replayed the
+// Measured returns the folder of the run whose rate is known. Older releases have not replayed the
 // smaller run.
-func (f Finding) measured() string { return filepath.Join(f.Folder, cmp.Or(f.Run, firstRun)) }
+func (f Finding) Measured() string { return filepath.Join(f.Folder, cmp.Or(f.Run, FirstRun)) }
 
-// rate returns the replays of that run.
-func (f Finding) rate() Recurrence {
+// BestRate returns the replays of that run.
+func (f Finding) BestRate() Recurrence {
 	if f.Run == "" {
 		return f.Replays
 	}
@@ -133,26 +132,22 @@ const formsMax = 20
 
 func (f *Finding) addForm(o Occurrence) {
 	form := o.Anomaly
-	if o.Form != "" {
-		form += " (" + o.Form + ")"
+	if detail := cmp.Or(o.Form, o.Site.String()); detail != "" {
+		form += " (" + detail + ")"
 	}
 	if len(f.Forms) < formsMax && !slices.Contains(f.Forms, form) {
 		f.Forms = append(f.Forms, form)
 	}
 }
 
-// RunIn returns the run in the folder of a case, which may be that of a finding.
-func RunIn(folder string) string {
-	if filepath.Base(filepath.Dir(folder)) == findingsDir {
-		return filepath.Join(folder, firstRun)
-	}
-	return folder
+// A LogLine is a line in the log of a finding's run.
+type LogLine struct {
+	File   string `json:"file"` // within the folder Finding.Best
+	Number int    `json:"number"`
+	Text   string `json:"text"`
+	// Pattern is a hash of the line's words without digits.
+	Pattern uint32 `json:"pattern"`
 }
 
-// DamageBy returns the Damage of a scenario in which a request is to blame. It returns "" for no request.
-func DamageBy(request string) string {
-	if request == "" {
-		return ""
-	}
-	return "The bug shows at this request: " + request
-}
+// Place returns the node and the number of the line.
+func (l LogLine) Place() string { return fmt.Sprintf("%s:%d", path.Base(path.Dir(l.File)), l.Number) }

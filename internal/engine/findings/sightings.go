@@ -1,0 +1,78 @@
+package findings
+
+import (
+	"github.com/faultline-dev/faultline/internal/verdict"
+)
+
+// This file has the one rule by which an anomaly counts.
+//
+// Most anomalies are proved by the history of their run. But a clock, a short timeout or a busy machine
+// can fake others, so their search repeats the case and reports the counts.
+
+const (
+	// hitsNeeded is how often such an anomaly must show. An accident rarely hits the same case twice.
+	hitsNeeded = 2
+	// triesMax confirms 97 % of the bugs that show in every second try.
+	triesMax = 6
+)
+
+// Sightings counts the tries of one case, and those of them that have shown an anomaly.
+type Sightings struct { //nolint:recvcheck // only Add changes it
+	Hits  int `json:"hits"`
+	Tries int `json:"tries"`
+}
+
+// Once returns the sightings of an anomaly whose case was not repeated yet.
+func Once() Sightings { return Sightings{Hits: 1, Tries: 1} }
+
+// Add counts a repetition.
+func (s *Sightings) Add(hit bool) {
+	s.Tries++
+	if hit {
+		s.Hits++
+	}
+}
+
+// Confirmed reports whether the anomaly is certain. The zero value stands for a proof.
+func (s Sightings) Confirmed() bool { return s.Tries == 0 || s.Hits >= hitsNeeded }
+
+// Settled reports whether the case needs no further repetition.
+func (s Sightings) Settled() bool { return s.Confirmed() || s.Tries >= triesMax }
+
+// excused reports whether the occurrence has an excuse, and all repetitions support that.
+func (o Occurrence) excused() bool {
+	return o.Excuse != "" && o.Sightings.Settled() && !o.Sightings.Confirmed()
+}
+
+// OutcomeOf returns the outcome of a case, which is not violated as long as no bug in it is confirmed.
+func OutcomeOf(c Case) verdict.Outcome {
+	if c.Outcome != verdict.Violated || len(c.Shown) == 0 {
+		return c.Outcome
+	}
+	outcome := verdict.Passed
+	for _, o := range c.Shown {
+		if o.Sightings.Confirmed() {
+			return verdict.Violated
+		}
+		if !o.excused() {
+			outcome = verdict.Undecided
+		}
+	}
+	return outcome
+}
+
+// sighting returns what the ledger says about an occurrence that belongs to no finding.
+func (b *Book) sighting(o Occurrence) *verdict.Sighting {
+	f := o.attributed()
+	s := &verdict.Sighting{What: f.Signature.String(), Where: o.Where, Confirmed: o.Sightings.Confirmed()}
+	s.Hits, s.Tries = o.Sightings.Hits, o.Sightings.Tries
+	switch {
+	case f.Allowed:
+		s.Excuse = "it is a design limitation"
+	case b.accepting(f) != nil:
+		s.Excuse = "its cause is accepted"
+	case o.excused():
+		s.Excuse, s.Faked = o.Excuse, true
+	}
+	return s
+}
