@@ -64,13 +64,25 @@ faultline "${redis[@]}" --workload durability --opt fsync=always \
 cp "$here/lock.py" "$examples/client/faultline.py" .
 lock_hunt=(hunt --system redis --opt mode=single --seed 1 --findings 1 --replays 1 --shrink 0)
 expect 1 "${lock_hunt[@]}" --client "python3 -BS lock.py get-then-del" --runs hunt-bug
-expect 1 "${lock_hunt[@]}" --client "python3 -BS lock.py get-then-del" --runs hunt-accepted-bug \
+expect 0 "${lock_hunt[@]}" --client "python3 -BS lock.py get-then-del" --runs hunt-accepted-bug \
 	--known hunt-bug/hunt-*/known.yaml
 expect 1 "${lock_hunt[@]}" --client "python3 -BS lock.py" --runs hunt-limitation
 expect 1 run --system redis --opt mode=single --seed 1 --workload lock --client "python3 -BS lock.py get-then-del" \
 	--plan '{scenario: free, steps: [
   {fault: "request:hold", when: {request: DEL, op: release}, until: {rival: holds}, for: 4s}]}'
+
+# Operations with a race, the same hunt with the race accepted, and correct operations.
+cp "$here/vouchers.py" .
+operations_hunt=(hunt --system redis --seed 1 --parallel 1)
+expect 1 "${operations_hunt[@]}" --client "python3 -BS vouchers.py" --runs hunt-race
+expect 0 "${operations_hunt[@]}" --client "python3 -BS vouchers.py" --runs hunt-accepted-race \
+	--known hunt-race/hunt-*/known.yaml
+expect 0 "${operations_hunt[@]}" --client "python3 -BS vouchers.py atomic" --runs hunt-atomic
 rm faultline.py
+
+# Several workloads on one cluster. The bug concerns only the cache.
+expect 1 run --on local --bug lost-delete --workload counter,cache --nemesis none --nodes 3 --time 4s --rate 200 \
+	--seed 1 --runs together
 
 cp "$examples/crashes/store.yaml" .
 CGO_ENABLED=0 GOOS=linux go -C "$examples/crashes" build -trimpath -o "$dir/crashes" .
