@@ -25,6 +25,7 @@ type postgres struct {
 	unsynced    bool // something was executed that the next Sync may commit
 	requests    int64
 	waiting     []step
+	large       [2]largeMessage // of each side
 
 	paused  bool   // the client has sent nothing for a moment
 	backend uint32 // the server's process
@@ -69,12 +70,16 @@ func (p *postgres) next(from Side, b []byte) (Message, error) {
 	case from == Server && p.negotiating:
 		p.negotiating, p.encrypted = false, b[0] != 'N'
 		return Message{Size: 1}, nil
+	case p.large[from].left > 0:
+		return p.continueLarge(from, b)
+	case p.started && startsLarge(b):
+		return p.beginLarge(from, b)
 	case from == Server:
-		return p.reply(b)
+		return p.reply(b, len(b) == MaxMessage)
 	case !p.started:
 		return p.start(b)
 	}
-	return p.request(b)
+	return p.request(b, len(b) == MaxMessage)
 }
 
 // start reads one of the first messages, which have no type.
@@ -100,11 +105,12 @@ func (p *postgres) start(b []byte) (Message, error) {
 	return Message{Size: size}, new(pgproto3.StartupMessage).Decode(b[4:size])
 }
 
-// pgMessages reads messages up to the one for which last is true. It returns none if that is missing.
-func pgMessages(b []byte, last func(index int, kind byte) bool) (all []pgMessage, size int, _ error) {
+// pgMessages reads messages up to the one for which last is true. If that is missing, it returns none, unless
+// full says that b cannot grow.
+func pgMessages(b []byte, full bool, last func(index int, kind byte) bool) (all []pgMessage, size int, _ error) {
 	for len(b) >= size+pgHeaderSize {
 		kind, length := b[size], binary.BigEndian.Uint32(b[size+1:])
-		if length < pgHeaderSize-1 || length > MaxMessage {
+		if length < pgHeaderSize-1 || length > pgLongest {
 			return nil, 0, errLost
 		}
 		end := size + 1 + int(length)
@@ -116,6 +122,9 @@ func pgMessages(b []byte, last func(index int, kind byte) bool) (all []pgMessage
 			return all, size, nil
 		}
 	}
+	if full {
+		return all, size, nil
+	}
 	return nil, 0, nil
 }
 
@@ -123,7 +132,7 @@ func pgMessages(b []byte, last func(index int, kind byte) bool) (all []pgMessage
 // may send its Sync only much later.
 func pgPipeline(b []byte) (all []pgMessage, size int) {
 	for size < len(b) {
-		more, n, _ := pgMessages(b[size:], func(_ int, kind byte) bool { return kind == 'E' })
+		more, n, _ := pgMessages(b[size:], false, func(_ int, kind byte) bool { return kind == 'E' })
 		if n == 0 {
 			return nil, 0
 		}
@@ -133,12 +142,12 @@ func pgPipeline(b []byte) (all []pgMessage, size int) {
 }
 
 // request reads a batch. One that only prepares statements is plumbing, since drivers cache these.
-func (p *postgres) request(b []byte) (Message, error) {
+func (p *postgres) request(b []byte, full bool) (Message, error) {
 	const (
 		extended = "PBDEC"          // Parse, Bind, Describe, Execute, Close
 		answered = extended + "QFS" // Query, FunctionCall, Sync
 	)
-	messages, size, err := pgMessages(b, func(_ int, kind byte) bool { return !oneOf(kind, extended) })
+	messages, size, err := pgMessages(b, full, func(_ int, kind byte) bool { return !oneOf(kind, extended) })
 	if size == 0 && err == nil && p.paused {
 		messages, size = pgPipeline(b)
 	}

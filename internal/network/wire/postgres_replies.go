@@ -19,7 +19,7 @@ const (
 
 // reply reads messages of the server. A Reply begins with the first result of its batch, so that a client
 // learns nothing if it is lost.
-func (p *postgres) reply(b []byte) (m Message, _ error) {
+func (p *postgres) reply(b []byte, full bool) (m Message, _ error) {
 	if b[0] == 'Z' { // after an error the server has skipped all steps before it
 		p.waiting = p.waiting[max(0, slices.IndexFunc(p.waiting, awaitsReady)):]
 	}
@@ -28,7 +28,7 @@ func (p *postgres) reply(b []byte) (m Message, _ error) {
 	if len(p.waiting) > 0 && p.waiting[0].batch.id != 0 && oneOf(b[0], pgResults) {
 		current, last = p.waiting[0].batch, p.endOfReply()
 	}
-	messages, size, err := pgMessages(b, last)
+	messages, size, err := pgMessages(b, full, last)
 	if size == 0 {
 		return m, err
 	}
