@@ -3,8 +3,10 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -22,6 +24,7 @@ func stores() []clients.Store {
 			user := cmp.Or(a.User, "postgres")
 			database := cmp.Or(a.Database, "postgres")
 			u := url.URL{Scheme: "postgresql", User: url.User(user), Host: address, Path: database}
+			u.RawQuery = "sslmode=disable" // the relay speaks no TLS, which lib/pq requires by default
 			if a.Password != "" {
 				u.User = url.UserPassword(user, a.Password)
 			}
@@ -35,6 +38,10 @@ type appStore struct {
 	target clients.Target
 	// databases begins with the one to which clients connect by default.
 	databases []*appDatabase
+	// savedIDs has the ids of all databases at the latest Save.
+	savedIDs []uint32
+	// roles is nil unless the latest Save has succeeded.
+	roles *savedSchema
 }
 
 func openAppStore(ctx context.Context, t clients.Target) (appdata.Store, error) {
@@ -94,23 +101,80 @@ func (s *appStore) connectAll(ctx context.Context) error {
 }
 
 func (s *appStore) each(do func(*appDatabase) error) error {
+	var errs []error
 	for _, d := range s.databases {
 		if err := do(d); err != nil {
-			return fmt.Errorf("postgres: database %s: %w", d.db.Config().Database, err)
+			errs = append(errs, fmt.Errorf("postgres: database %s: %w", d.db.Config().Database, err))
 		}
 	}
-	return nil
+	return errors.Join(errs...)
+}
+
+// disconnect closes the connections to those further databases for which drop returns true.
+func (s *appStore) disconnect(drop func(*appDatabase) bool) {
+	first := s.databases[0]
+	s.databases = slices.DeleteFunc(s.databases, func(d *appDatabase) bool {
+		if d == first || !drop(d) {
+			return false
+		}
+		d.close()
+		return true
+	})
 }
 
 func (s *appStore) Save(ctx context.Context) error {
+	s.roles = nil
+	s.disconnect(func(d *appDatabase) bool { return d.db.Ping(ctx) != nil }) // it was dropped
 	if err := s.connectAll(ctx); err != nil {
 		return err
 	}
-	return s.each(func(d *appDatabase) error { return d.save(ctx) })
+	db := s.databases[0].db
+	if err := db.QueryRow(ctx, "SELECT array_agg(oid) FROM pg_database").Scan(&s.savedIDs); err != nil {
+		return err
+	}
+	err := s.each(func(d *appDatabase) error { return d.save(ctx) })
+	if err == nil {
+		s.roles, err = saveSchema(ctx, db, listRoles)
+	}
+	return err
 }
 
 func (s *appStore) Restore(ctx context.Context) error {
-	return s.each(func(d *appDatabase) error { return d.restore(ctx) })
+	if s.roles == nil {
+		return appdata.ErrNotSaved
+	}
+	s.disconnect(func(d *appDatabase) bool { return d.schema == nil })
+	if err := s.dropNewDatabases(ctx); err != nil {
+		return err
+	}
+	// A role must exist before its tables, and can be dropped only after them.
+	roles, err := s.roles.newRepair(ctx)
+	if err != nil {
+		return err
+	}
+	if err := roles.advance(ctx, true); err != nil {
+		return err
+	}
+	err = s.each(func(d *appDatabase) error { return d.restore(ctx) })
+	return errors.Join(err, roles.finish(ctx))
+}
+
+func (s *appStore) dropNewDatabases(ctx context.Context) error {
+	const (
+		list        = "SELECT datname::text FROM pg_database WHERE oid <> ALL($1)"
+		endSessions = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = $1"
+	)
+	db := s.databases[0].db
+	added, err := collect[struct{ Name string }](ctx, db, list, s.savedIDs)
+	for _, d := range added {
+		if _, err := db.Exec(ctx, endSessions, d.Name); err != nil {
+			return err
+		}
+		if err := executeAll(ctx, db, "DROP DATABASE "+pgx.Identifier{d.Name}.Sanitize()); err != nil {
+			return err
+		}
+	}
+	return err
 }
 
 func (s *appStore) Schema(ctx context.Context) (string, error) {
@@ -119,8 +183,9 @@ func (s *appStore) Schema(ctx context.Context) (string, error) {
 	}
 	var schema strings.Builder
 	err := s.each(func(d *appDatabase) error {
-		tables, err := d.tables(ctx)
-		fmt.Fprintln(&schema, tables)
+		parts, err := collect[part](ctx, d.db, listSchema)
+		slices.SortFunc(parts, func(a, b part) int { return cmp.Compare(a.Name, b.Name) })
+		fmt.Fprintln(&schema, parts)
 		return err
 	})
 	return schema.String(), err
@@ -132,8 +197,8 @@ func (s *appStore) Blocked(ctx context.Context, backend uint32) (blocked bool, _
 	return blocked, err
 }
 
-func (s *appStore) AdvanceSequences(ctx context.Context, run int) error {
-	return s.each(func(d *appDatabase) error { return d.advanceSequences(ctx, run) })
+func (s *appStore) AdvanceSequences(ctx context.Context, gap func(sequence int) int64) error {
+	return s.each(func(d *appDatabase) error { return d.advanceSequences(ctx, gap) })
 }
 
 func (s *appStore) Close() error {

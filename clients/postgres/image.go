@@ -19,5 +19,7 @@ func image() clients.Image {
 		Name: "postgres", Versions: []string{debianVersion, "18.6"}, Files: files,
 		Release: release.Source{Conda: "postgresql", Official: "postgres", Oldest: "10", Debian: debianVersion}.Of,
 		Copy:    map[string]string{"passwd": "etc/passwd"}, // the server refuses to run as root
+		// pg_timezone_names follows a link to this file.
+		Links: map[string]string{"etc/localtime": "/usr/share/zoneinfo/Etc/UTC"},
 	}
 }

@@ -26,6 +26,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,6 +42,7 @@ import (
 	"github.com/faultline-dev/faultline/clients/internal/relational"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -92,6 +94,12 @@ func System() clients.System {
 				// With reads at the primary, remote_apply promises no more than on.
 				Promises: []string{"on", "remote_apply", "remote_write", "local", mixed, "off"},
 			},
+			{
+				Name: "locale", Kind: options.String, Values: []string{"C", "en_US"},
+				For:   map[string]string{appdata.Workload: "en_US"},
+				Doc:   "how a new server without Patroni sorts text and changes its case; the official image has en_US (default: C)",
+				Fixed: "the workloads use only ASCII keys",
+			},
 		}, slices.Concat(listOptions(), sqlForms().Options(), tunings().Options())...),
 		Ports: []cluster.Port{
 			{Name: sqlPort, Number: 5432},
@@ -135,12 +143,19 @@ func System() clients.System {
 // and pg_basebackup sync their files, and the script syncs its own changes. It syncs the rename at
 // each start, since a kill may have come between the two. It removes the file postmaster.pid, which a
 // crashed server leaves behind, and the settings that servers before version 14 do not know. Before
-// version 13, wal_keep_segments keeps the log for the standbys.
+// version 13, wal_keep_segments keeps the log for the standbys. An image without the locale en_US
+// takes it from ICU, which needs version 15.
 const serve = `set -e; cd "$PGROOT"
 if [ ! -d db ]; then
   rm -rf new
   if [ -z "$PRIMARY" ]; then
-    initdb -D new -U postgres -A trust --locale=C -E UTF8
+    init() { initdb -D new -U postgres -A trust -E UTF8 "$@"; }
+    if [ "$LOCALE" = en_US ]; then
+      init --locale=en_US.utf8 2>/dev/null ||
+        init --locale=C --locale-provider=icu --icu-locale=en-US || init --locale=C
+    else
+      init --locale=C
+    fi
     printf "host all all all trust\nhost replication all all trust\n" >> new/pg_hba.conf
     sync new/pg_hba.conf
   else
@@ -174,7 +189,8 @@ func settings(o options.Values) []string {
 }
 
 func changes(o options.Values, _ int) []clients.Setting {
-	lines, keepSize := append(settings(o), "initdb=--locale=C --encoding=UTF8", "pg_hba.conf=trust for all hosts"), "0"
+	initdb := "initdb=--locale=" + cmp.Or(o["locale"], "C") + " --encoding=UTF8"
+	lines, keepSize := append(settings(o), initdb, "pg_hba.conf=trust for all hosts"), "0"
 	if o.String("mode") == patroni {
 		for _, name := range slices.Sorted(maps.Keys(patroniSettings(o))) {
 			lines = append(lines, fmt.Sprintf("patroni.%s=%v", name, patroniSettings(o)[name]))
@@ -212,7 +228,10 @@ func pod(l cluster.Launch) (cluster.Pod, error) {
 	return cluster.Pod{Containers: []cluster.Container{{
 		Name: "db", Image: ref, Entrypoint: nonroot.Entrypoint("postgres", "PGROOT"), Data: l.Dir,
 		StopSignal: "SIGINT", // after SIGTERM, the server would wait for its clients to leave
-		Env:        map[string]string{"PGROOT": l.Dir, "PRIMARY": primary, "RUN": serve, "FLAGS": "--" + strings.Join(settings(l.Options), "\n--")},
+		Env: map[string]string{
+			"PGROOT": l.Dir, "PRIMARY": primary, "RUN": serve, "LOCALE": l.Options["locale"],
+			"FLAGS": "--" + strings.Join(settings(l.Options), "\n--"),
+		},
 	}}}, nil
 }
 

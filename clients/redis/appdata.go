@@ -2,9 +2,11 @@ package redis
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
-	"time"
+	"slices"
+	"strings"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
@@ -21,95 +23,71 @@ func stores() []clients.Store {
 			}
 			return u.String()
 		},
-		Control: func(ctx context.Context, t clients.Target) (appdata.Store, error) {
-			c, err := dial(ctx, t, t.Node, redisPort)
-			if err != nil {
-				return nil, err
-			}
-			return &appStore{conn: c}, nil
-		},
+		Control: openAppStore,
 	}}
 }
 
-// These scripts cover all databases, since applications choose their own.
-const (
-	// listKeys returns the database, name, time to live and deadline of each key. With an argument, the key's dump
-	// replaces the deadline.
-	listKeys = `local all, db = {}, 0
-while redis.pcall('select', db).ok do
-  for _, key in ipairs(redis.call('keys', '*')) do
-    local now, ttl = redis.call('time'), redis.call('pttl', key)
-    local last = ARGV[1] and redis.call('dump', key) or now[1] * 1000 + math.floor(now[2] / 1000) + ttl
-    if ttl ~= -2 then table.insert(all, {db, key, ttl, last}) end
-  end
-  db = db + 1
-end
-return all`
-	// restoreKeys gets the database, name, time to live and dump of each key.
-	restoreKeys = `local db = 0
-while redis.pcall('select', db).ok do
-  if redis.call('dbsize') > 0 then redis.call('flushdb') end
-  db = db + 1
-end
-for i = 1, #ARGV, 4 do
-  redis.call('select', ARGV[i])
-  redis.call('restore', ARGV[i + 1], ARGV[i + 2], ARGV[i + 3])
-end
-return 0`
-	inDatabase = `redis.call('select', ARGV[1]) return redis.call(unpack(ARGV, 2))`
-)
-
 // An appStore implements appdata.Store, Keys and Counters.
 type appStore struct {
-	conn  *conn
-	saved []any // the arguments of restoreKeys
+	conn *conn
+	// keys is nil unless the latest Save has succeeded.
+	keys   map[keyID]appKey
+	server serverState
 }
 
-// list returns the rows of listKeys.
-func (s *appStore) list(ctx context.Context, args ...any) (rows [][4]any, _ error) {
-	replies, err := s.conn.rdb.Eval(ctx, listKeys, nil, args...).Slice()
-	for _, reply := range replies {
-		row, _ := reply.([]any)
-		if len(row) != len([4]any{}) {
-			return nil, fmt.Errorf("redis: the list of keys contains %.80v", reply)
-		}
-		rows = append(rows, [4]any(row))
+func openAppStore(ctx context.Context, t clients.Target) (appdata.Store, error) {
+	c, err := dial(ctx, t, t.Node, redisPort)
+	if err != nil {
+		return nil, err
 	}
-	return rows, err
+	// A server that allows RESTORE complains only about the empty dump.
+	err = c.rdb.Eval(ctx, inDatabase, nil, 0, "restore", "faultline", 0, "", "replace").Err()
+	if err != nil && !strings.Contains(err.Error(), "payload") {
+		c.close()
+		return nil, fmt.Errorf("redis: resetting the data needs the commands EVAL and RESTORE: %w", err)
+	}
+	return &appStore{conn: c}, nil
 }
 
-func (s *appStore) Save(ctx context.Context) error {
-	rows, err := s.list(ctx, "with dumps")
-	s.saved = nil
-	for _, row := range rows {
-		ttl, _ := row[2].(int64)
-		if ttl != 0 { // for RESTORE, 0 means no expiry
-			s.saved = append(s.saved, row[0], row[1], max(0, ttl), row[3])
-		}
+// inDatabase gets the number of a database, and a command.
+const inDatabase = `redis.call('select', ARGV[1]) return redis.call(unpack(ARGV, 2))`
+
+func (s *appStore) Save(ctx context.Context) (err error) {
+	s.keys = nil
+	if s.server, err = s.readServer(ctx); err != nil {
+		return err
 	}
+	s.keys, err = s.readKeys(ctx, true)
 	return err
 }
 
+// Restore touches only what has changed. FLUSHDB would also drop the search indexes.
 func (s *appStore) Restore(ctx context.Context) error {
-	return s.conn.rdb.Eval(ctx, restoreKeys, nil, s.saved...).Err()
+	if s.keys == nil {
+		return appdata.ErrNotSaved
+	}
+	return errors.Join(s.restoreServer(ctx), s.restoreKeys(ctx))
 }
 
 func (s *appStore) Keys(ctx context.Context) (all []appdata.Key, _ error) {
-	rows, err := s.list(ctx)
-	for _, row := range rows {
-		database, _ := row[0].(int64)
-		ttl, _ := row[2].(int64)
-		deadline, _ := row[3].(int64)
-		k := appdata.Key{Name: fmt.Sprint(row[1]), Database: int(database), Expires: ttl >= 0}
-		if k.Expires {
-			k.TTL, k.Deadline = time.Duration(ttl)*time.Millisecond, time.Duration(deadline)*time.Millisecond
+	keys, err := s.readKeys(ctx, false)
+	for id, k := range keys {
+		all = append(all, k.describe(appdata.Key{Name: id.name, Database: id.database}))
+		for _, f := range k.fields {
+			field := appdata.Key{Name: id.name + " " + f.name, Hash: id.name, Field: f.name, Database: id.database}
+			if f.expires() || !k.expires() { // otherwise it just ends with its key
+				all = append(all, f.describe(field))
+			}
 		}
-		all = append(all, k)
 	}
+	slices.SortFunc(all, func(a, b appdata.Key) int { return a.Database - b.Database })
 	return all, err
 }
 
 func (s *appStore) Expire(ctx context.Context, k appdata.Key) error {
+	if k.Hash != "" {
+		return s.conn.rdb.Eval(ctx, inDatabase, nil, k.Database, "hdel", k.Hash, k.Field).Err()
+	}
 	return s.conn.rdb.Eval(ctx, inDatabase, nil, k.Database, "del", k.Name).Err()
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -18,57 +17,83 @@ import (
 func stores() []clients.Store {
 	return []clients.Store{{
 		Name: "zookeeper", Port: clientPort,
-		URL: func(address string, _ clients.Access) string { return address },
-		Control: func(ctx context.Context, t clients.Target) (appdata.Store, error) {
-			t.Options = nil // those of the built-in client
-			c, err := Open(ctx, t)
-			if err != nil {
-				return nil, err
-			}
-			return &appStore{client: c}, nil
-		},
+		URL:     func(address string, _ clients.Access) string { return address },
+		Control: openAppStore,
 	}}
 }
 
 // An appStore implements appdata.Store and Keys.
 type appStore struct {
 	client *Client
-	saved  map[string]appZnode
+	// saved is nil unless the latest Save has succeeded.
+	saved appTree
+	// original has the znodes that a user's own server had before any program started.
+	original appTree
 }
+
+// An appTree has znodes by their paths.
+type appTree map[string]appZnode
 
 type appZnode struct {
+	zk.Stat
+
 	data []byte
-	// changed is the zxid of the last change of its data.
-	changed   int64
-	ephemeral bool
+	// acl is only read for saved znodes.
+	acl []zk.ACL
+	// written is its Stat after the latest save or restore.
+	written zk.Stat
+	// unreadable is set if its ACL hides all of the above.
+	unreadable bool
 }
 
-// walk adds the descendants of a znode to all, apart from the server's own.
-func (s *appStore) walk(parent string, all map[string]appZnode) error {
-	names, _, err := s.client.driver.Children(parent)
+func (z appZnode) ephemeral() bool { return z.EphemeralOwner != 0 }
+
+func openAppStore(ctx context.Context, t clients.Target) (appdata.Store, error) {
+	t.Options = nil // those of the built-in client
+	c, err := Open(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	s := &appStore{client: c}
+	if _, existing := t.Cluster.(clients.Existing); existing {
+		s.original, err = s.all(ctx)
+	} else {
+		login := []byte(superUser + ":" + superPassword)
+		err = c.do(ctx, func() error { return c.driver.AddAuth("digest", login) })
+	}
+	if err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	return s, nil
+}
+
+// walk adds a znode and its descendants to all, apart from the server's own.
+func (s *appStore) walk(node string, all appTree) error {
+	if node == "/zookeeper" {
+		return nil
+	}
+	if len(all) == maxZnodes {
+		return fmt.Errorf("there are more than %d znodes", maxZnodes)
+	}
+	data, stat, err := s.client.driver.Get(node)
+	if errors.Is(err, zk.ErrNoAuth) {
+		all[node] = appZnode{unreadable: true}
+		return nil
+	}
 	if err != nil {
 		return unlessGone(err)
 	}
+	all[node] = appZnode{Stat: *stat, written: *stat, data: data}
+	if stat.NumChildren == 0 {
+		return nil
+	}
+	names, _, err := s.client.driver.Children(node)
 	for _, name := range names {
-		node := strings.TrimSuffix(parent, "/") + "/" + name
-		if node == "/zookeeper" {
-			continue
-		}
-		if len(all) == maxZnodes {
-			return fmt.Errorf("zookeeper: there are more than %d znodes", maxZnodes)
-		}
-		data, stat, err := s.client.driver.Get(node)
-		if err == nil {
-			all[node] = appZnode{data: data, changed: stat.Mzxid, ephemeral: stat.EphemeralOwner != 0}
-		}
-		if err == nil && stat.NumChildren > 0 {
-			err = s.walk(node, all)
-		}
-		if unlessGone(err) != nil {
+		if err := s.walk(strings.TrimSuffix(node, "/")+"/"+name, all); err != nil {
 			return err
 		}
 	}
-	return nil
+	return unlessGone(err)
 }
 
 // unlessGone ignores that a znode has just ended with its session.
@@ -79,67 +104,75 @@ func unlessGone(err error) error {
 	return err
 }
 
-func (s *appStore) all(ctx context.Context) (map[string]appZnode, error) {
-	all := map[string]appZnode{}
+// atZnode adds the path of a znode to an error, which may be nil.
+func atZnode(node string, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, zk.ErrNoAuth):
+		return fmt.Errorf("%s: %w; pass a user and password with all permissions for this znode", node, err)
+	}
+	return fmt.Errorf("%s: %w", node, err)
+}
+
+func (s *appStore) all(ctx context.Context) (appTree, error) {
+	all := appTree{}
 	if err := s.client.do(ctx, func() error { return s.walk("/", all) }); err != nil {
 		return nil, err
 	}
 	return all, nil
 }
 
-func (s *appStore) Save(ctx context.Context) (err error) {
-	s.saved, err = s.all(ctx)
-	return err
+func (s *appStore) Save(ctx context.Context) error {
+	s.saved = nil
+	all, err := s.all(ctx)
+	if err != nil {
+		return err
+	}
+	if err := s.client.do(ctx, func() error { return s.readACLs(all) }); err != nil {
+		return err
+	}
+	s.saved = all
+	return nil
 }
 
-// Restore cannot bring back an ephemeral znode, or an earlier version number.
+func (s *appStore) readACLs(all appTree) (err error) {
+	for node, z := range all {
+		z.acl, _, err = s.client.driver.GetACL(node)
+		// Without the permission ADMIN, the server replaces the hash of each password.
+		masked := func(a zk.ACL) bool { return a.Scheme == "digest" && strings.HasSuffix(a.ID, ":x") }
+		switch {
+		case errors.Is(err, zk.ErrNoNode):
+			delete(all, node)
+		case err != nil:
+			return atZnode(node, err)
+		case z.unreadable || slices.ContainsFunc(z.acl, masked):
+			return atZnode(node, zk.ErrNoAuth)
+		default:
+			all[node] = z
+		}
+	}
+	return nil
+}
+
 func (s *appStore) Restore(ctx context.Context) error {
+	if s.saved == nil {
+		return appdata.ErrNotSaved
+	}
 	now, err := s.all(ctx)
 	if err != nil {
 		return err
 	}
-	return s.client.do(ctx, func() error {
-		for _, node := range slices.Backward(slices.Sorted(maps.Keys(now))) { // children first
-			if _, isSaved := s.saved[node]; isSaved {
-				continue
-			}
-			if err := unlessGone(s.client.driver.Delete(node, anyVersion)); err != nil {
-				return err
-			}
-		}
-		for _, node := range slices.Sorted(maps.Keys(s.saved)) {
-			if err := s.restore(node, now); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	return s.client.do(ctx, func() error { return s.restoreTree(now) })
 }
 
-func (s *appStore) restore(node string, now map[string]appZnode) error {
-	saved := s.saved[node]
-	current, exists := now[node]
-	if saved.ephemeral || exists && current.changed == saved.changed {
-		return nil
-	}
-	if !exists {
-		if _, err := s.client.driver.Create(node, nil, 0, zk.WorldACL(zk.PermAll)); err != nil {
-			return err
-		}
-	}
-	stat, err := s.client.driver.Set(node, saved.data, anyVersion)
-	if err != nil {
-		return err
-	}
-	saved.changed = stat.Mzxid
-	s.saved[node] = saved
-	return nil
-}
-
+// Keys leaves out the ephemeral znodes of a user's other sessions, which must never be expired.
 func (s *appStore) Keys(ctx context.Context) (keys []appdata.Key, _ error) {
 	all, err := s.all(ctx)
 	for node, z := range all {
-		keys = append(keys, appdata.Key{Name: node, Expires: z.ephemeral})
+		if node != "/" && !s.original[node].ephemeral() {
+			keys = append(keys, appdata.Key{Name: node, Expires: z.ephemeral()})
+		}
 	}
 	return keys, err
 }

@@ -6,7 +6,8 @@ COPY packages /packages
 RUN apt-get update && mkdir /debs && cd /debs && apt-get download $(cat /packages) \
  && for f in *.deb; do dpkg-deb -x "$f" /root-fs; done \
  && cd /root-fs && rm -rf usr/share/doc usr/share/man usr/share/locale usr/share/maven-repo \
- && mkdir -p tmp data && chmod 1777 tmp && ln -sf busybox bin/sh
+ && mkdir -p tmp data && chmod 1777 tmp && ln -sf busybox bin/sh \
+ && ln -s /usr/share/zoneinfo/Etc/UTC etc/localtime
 # The server refuses to run as root.
 COPY passwd /root-fs/etc/passwd
 FROM scratch

@@ -96,7 +96,7 @@ const firstCounter = 800
 // advanceSequences makes the ids of a run differ from those of all others. counters are keys that serve as sequences.
 func (all stores) advanceSequences(ctx context.Context, run int, counters []appdata.Key) error {
 	err := each(ctx, all, "advance the sequences", func(ctx context.Context, d appdata.Database) error {
-		return d.AdvanceSequences(ctx, run)
+		return d.AdvanceSequences(ctx, func(i int) int64 { return appdata.Gap(i, run) })
 	})
 	if err != nil {
 		return err

@@ -4,13 +4,25 @@ package appdata
 
 import (
 	"context"
+	"errors"
 	"time"
 )
 
 // Workload is the name of the workload whose operations a program declares by itself.
 const Workload = "operations"
 
-// A Store can be reset. It is not safe for concurrent use.
+// MaxVersion is the highest version of a key or znode that a reset brings back. Each version costs
+// a write in each reset.
+const MaxVersion = 100
+
+// Errors of Store.Restore.
+var (
+	ErrNotSaved     = errors.New("the data were not saved")
+	ErrIrreversible = errors.New("the program has made a change that faultline cannot undo")
+)
+
+// A Store can be reset; docs/reference/reset.md says what that covers. Several can be open for one
+// server, each with its own saved data. A Store is not safe for concurrent use.
 type Store interface {
 	// Save remembers all data. Restore returns to the data of the latest Save.
 	Save(ctx context.Context) error
@@ -20,12 +32,12 @@ type Store interface {
 
 // A Database is a store with tables and transactions.
 type Database interface {
-	// Schema describes the tables. Restore only empties those that were created after Save.
+	// Schema describes the tables and all other objects, without their rows.
 	Schema(ctx context.Context) (string, error)
 	// Blocked reports whether the session of a server process waits for a lock.
 	Blocked(ctx context.Context, backend uint32) (bool, error)
-	// AdvanceSequences adds Gap to each sequence.
-	AdvanceSequences(ctx context.Context, run int) error
+	// AdvanceSequences adds to each sequence what gap returns for its number.
+	AdvanceSequences(ctx context.Context, gap func(sequence int) int64) error
 }
 
 // Keys is a store whose keys can expire.
@@ -43,6 +55,9 @@ type Counters interface {
 // A Key is a key of a store.
 type Key struct {
 	Name string
+	// Hash and Field are set for a field of a hash in Redis, which can expire like a key. Name then
+	// consists of both.
+	Hash, Field string
 	// Database is the number of Redis' database.
 	Database int
 	// Expires is set if the key has a time to live, or ends with a lease or a session.
