@@ -77,6 +77,10 @@ func TestWhichReleasesHaveABug(t *testing.T) {
 		"valkey redis/redis#14963": {"9.1.0": unfixed},
 		"valkey redis/redis#14224": {"8.0.1": unaffected},
 
+		"redis redis/redis#6744":  {"7.0.15": unaffected, "7.2.0": unfixed},
+		"redis redis/redis#15599": {"8.8.0": "8.12.0", "8.12.0": unaffected},
+		"etcd etcd-io/etcd#14899": {"3.4.22": "3.4.23", "3.4.23": unaffected, "3.5.6": "3.5.7"},
+
 		"valkey valkey-io/valkey#4342": {"9.1.0": "9.1.2", "9.1.2": unaffected},
 		"redis valkey-io/valkey#4342":  {"8.8.0": unfixed},
 	} {
@@ -207,6 +211,16 @@ func TestTriggersOfEtcd(t *testing.T) {
 			{release: "etcd 3.5.13", anomaly: named("version-regression"), faults: []string{"admin:compact", "kill"}},
 		},
 
+		"etcd-io/etcd#19179": {{release: "etcd 3.5.17", anomaly: lost("delete"), faults: compaction}},
+		"etcd-io/etcd#18055": {{release: "etcd 3.6.16", anomaly: saying("panic", "failed to open snapshot backend")}},
+		"etcd-io/etcd#20271": {{
+			release: "etcd 3.6.0", anomaly: saying("panic", "Page expected to be: 5"), faults: []string{"admin:defragment"},
+		}},
+		"etcd-io/etcd#20418": {{
+			release: "etcd 3.5.17", anomaly: named("stale-read"),
+			settings: options.Values{"reads": "linearizable"}, faults: []string{"pause:leader"},
+		}},
+
 		"etcd-paused-leader-revokes-leases": {
 			{release: "etcd 3.7.3", anomaly: named("early-expiry"), faults: []string{"pause:leader"}},
 		},
@@ -240,6 +254,11 @@ func TestTriggersOfRedis(t *testing.T) {
 		},
 		"redis/redis#6744":  {{release: "redis 8.8.0", anomaly: mismatch("XAUTOCLAIM: consumer")}},
 		"redis/redis#15599": {{release: "redis 7.0.15", anomaly: mismatch("BITFIELD: type", overflow)}},
+		"redis/redis#15569": {{release: "redis 8.8.0", anomaly: mismatch("XDELEX: pending entry", "XDELEX a DELREF IDS 1 1-0")}},
+		"redis/redis#15489": {
+			{release: "redis 8.10.0", anomaly: saying("no-recovery", "entries_read inconsistent with entries_added")},
+		},
+		"redis/redis#15815": {{release: "redis 8.8.0", anomaly: saying("no-recovery", "Stream listpack bad entry count")}},
 		"redis-sort-store-order": {
 			{release: "redis 7.2.4", anomaly: mismatch("SORT: list", "SORT b BY * ALPHA STORE b")},
 		},

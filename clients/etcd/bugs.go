@@ -14,7 +14,7 @@ const divergence = "version-conflict version-regression revision-conflict diverg
 
 // bugs returns the known bugs. docs/findings.md describes those without an entry in etcd's tracker.
 func bugs() []clients.Risk {
-	return slices.Concat(transactionBugs(), crashBugs(), watchBugs(), leaseBugs())
+	return slices.Concat(transactionBugs(), crashBugs(), snapshotBugs(), readBugs(), watchBugs(), leaseBugs())
 }
 
 func transactionBugs() []clients.Risk {
@@ -31,7 +31,7 @@ func transactionBugs() []clients.Risk {
 	beside.Options, beside.Needs = dataapi.BesideOption+"=true", ""
 	beside.Anomalies = "version-conflict digest-mismatch"
 	return []clients.Risk{refused, beside, {
-		Reference: "etcd-io/etcd#14899", Affected: "3.5.5..3.5.7",
+		Reference: "etcd-io/etcd#14899", Affected: "..3.4.23 3.5.5..3.5.7",
 		Anomalies: "panic", Quote: "nil pointer dereference",
 		Text: "If a read-only transaction is canceled, the member panics while it logs the missing response " +
 			"(etcd-io/etcd#14899).",
@@ -87,6 +87,33 @@ func crashBugs() []clients.Risk {
 	}
 }
 
+func snapshotBugs() []clients.Risk {
+	return []clients.Risk{
+		{
+			Reference: "etcd-io/etcd#18055", Anomalies: "panic fatal",
+			Quote: "failed to open snapshot backend",
+			Text: "A member that receives two snapshots in a short time can remove the file of one " +
+				"before it has opened it, and then panics (etcd-io/etcd#18055).",
+		},
+		{
+			Reference: "etcd-io/etcd#20271", Affected: "..3.4.38 3.5.0..3.5.23 3.6.0..3.6.5",
+			Anomalies: "panic fatal no-recovery", Quote: "Page expected to be",
+			Fault: "admin", Variants: "defragment", Needs: cause.SeveralNodes,
+			Text: "A member that applies a snapshot during a defragmentation can corrupt its " +
+				"database (etcd-io/etcd#20271).",
+		},
+	}
+}
+
+func readBugs() []clients.Risk {
+	return []clients.Risk{{
+		Reference: "etcd-io/etcd#20418", Affected: "3.4.20..3.4.42 3.5.0..3.5.28 3.6.0..3.6.9",
+		Anomalies: "stale-read", Options: "reads=linearizable",
+		Needs: cause.SeveralNodes + " " + cause.NodePause,
+		Text:  "After a member was paused, a linearizable read can return stale data (etcd-io/etcd#20418).",
+	}}
+}
+
 func watchBugs() []clients.Risk {
 	const snapshot = cause.SeveralNodes + " " + cause.Disruption // only a member that has fallen behind gets one
 	return []clients.Risk{
@@ -94,6 +121,12 @@ func watchBugs() []clients.Risk {
 			Reference: "etcd-io/etcd#18089", Affected: "..3.4.34 3.5.0..3.5.16",
 			Anomalies: "lost-event", Forms: "delete", Needs: cause.Compaction,
 			Text: "A compaction at the revision of a delete drops its event (etcd-io/etcd#18089).",
+		},
+		{
+			Reference: "etcd-io/etcd#19179", Affected: "..3.4.36 3.5.0..3.5.18",
+			Anomalies: "lost-event", Forms: "delete", Needs: cause.Compaction,
+			Text: "A watch that starts at the revision of a compaction misses a delete at that " +
+				"revision (etcd-io/etcd#19179).",
 		},
 		{
 			Reference: "etcd-io/etcd#17529", Affected: "..3.4.31 3.5.0..3.5.13",
@@ -114,7 +147,7 @@ func watchBugs() []clients.Risk {
 			Reference: "etcd-io/etcd#20221", Affected: "..3.4.38 3.5.0..3.5.22 3.6.0..3.6.2",
 			Anomalies: "unexpected-event", Quote: "although it starts at revision", Needs: snapshot,
 			Text: "A member that gets a snapshot sends old events to the watchers of a future " +
-				"revision (etcd-io/etcd#20221).",
+				"revision. They can also get notifications of progress before that revision (etcd-io/etcd#20221).",
 		},
 		{
 			Reference: "etcd-late-prev-kv", Anomalies: "wrong-event", Quote: "without the previous value",

@@ -31,7 +31,7 @@ func streamBugs() []clients.Risk {
 	}
 	return []clients.Risk{
 		{
-			Reference: "redis/redis#6744",
+			Reference: "redis/redis#6744", Affected: "7.2.0..", // 5.0.8 had fixed it
 			Anomalies: unpropagated,
 			Forms:     differences("XCLAIM", "consumer") + "|" + differences("XAUTOCLAIM", "consumer"),
 			Text: "If XCLAIM or XAUTOCLAIM claims nothing, " +
@@ -55,13 +55,32 @@ func streamBugs() []clients.Risk {
 			Text: "If XREADGROUP reads a consumer's pending entries again, only the primary counts this delivery.",
 		},
 		approximateTrim("DELREF"), approximateTrim("ACKED"),
+		{
+			Reference: "redis/redis#15569", Affected: "8.2.0..8.12.0",
+			Anomalies: unpropagated, Forms: differences("XDELEX", "pending entry"), Command: "DELREF",
+			Text: "If XDELEX with DELREF names only deleted entries, " +
+				"they stay pending at the replicas (redis/redis#15569).",
+		},
+		// Only the releases whose loader has these checks print these messages.
+		{
+			Reference: "redis/redis#15489", Affected: "..8.12.0",
+			Anomalies: "fatal no-recovery", Quote: "entries_read inconsistent with entries_added",
+			Text: "After XSETID has lowered entries-added below a group's entries-read, " +
+				"the server cannot load its own snapshot (redis/redis#15489).",
+		},
+		{
+			Reference: "redis/redis#15815", Affected: "..8.12.0",
+			Anomalies: "fatal no-recovery", Quote: "Stream listpack bad entry count",
+			Text: "After XDEL, a trim with MINID can leave an empty node in a stream. " +
+				"The server then cannot load its own snapshot (redis/redis#15815).",
+		},
 	}
 }
 
 func commandBugs() []clients.Risk {
 	return []clients.Risk{
 		{
-			Reference: "redis/redis#15599",
+			Reference: "redis/redis#15599", Affected: "..8.12.0",
 			Anomalies: unpropagated, Forms: differences("BITFIELD", "type", "value"), Command: "FAIL",
 			Text: "A BITFIELD whose writes all overflow creates or extends its key, " +
 				"but is not replicated (redis/redis#15599).",
