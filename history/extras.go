@@ -31,6 +31,9 @@ const (
 	// ExtraAside is a field that stands where its name has no meaning: a token inside an unknown object,
 	// or a value beside the argument and the result. The Name of a nested field is its path, "meta.token".
 	ExtraAside
+	// ExtraFlag is a field such as "ok" or "swapped", with the values True and False. It shows which
+	// operations lack the field. It is Declared only with the meaning "applied".
+	ExtraFlag
 	extraKinds
 )
 
@@ -240,6 +243,8 @@ func (l *loader) keepReply(t *syntax.Tape, i int32, name *guess.OperationName) {
 		text, _ := l.b.other(l.fields.Label(f.Problem.At)) // any string can be stored
 		l.keep(f.Problem.Column, ExtraError, i, text)
 	}
+	l.keepFlag(i, f.Effect)
+	l.keepFlag(i, f.Success)
 	if f.Contrary != nil {
 		l.keepUnknown(t, guess.Placed{Column: f.Contrary, At: f.Contrary.Node}, i, name)
 	}
@@ -273,6 +278,19 @@ func (l *loader) keepReply(t *syntax.Tape, i int32, name *guess.OperationName) {
 		v = None
 	}
 	l.keep(c, ExtraReply, i, v)
+}
+
+// keepFlag stores a flag that has told the outcome of operation i.
+func (l *loader) keepFlag(i int32, flag guess.Flag) {
+	c, v := flag.Column, False
+	if c == nil {
+		return
+	}
+	if flag.Set {
+		v = True
+	}
+	l.keep(c, ExtraFlag, i, v)
+	l.extraOf(c, ExtraFlag).Declared = c.Declared && c.Signal == guess.Applied
 }
 
 // repeatsArgument reports whether a node has the same pair or text as an argument.

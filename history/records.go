@@ -56,6 +56,9 @@ func (l *loader) record(t *syntax.Tape) error {
 		f.WatchValues(&l.values.grouping, t)
 	}
 	switch {
+	case f.Shape == guess.Completions && typ != guess.Invoke && f.Has(t, guess.RoleCall):
+		err = fmt.Errorf("this operation has a start time, but the one in line %d lacks the field %q",
+			l.firstLine(), f.From[guess.RoleCall].Name)
 	case l.fields.Shape != guess.Pairs:
 		err = l.operationRecord(t, c, e)
 	case typ == guess.Untyped:
@@ -78,6 +81,8 @@ func (l *loader) decideShape(t *syntax.Tape, typ guess.Type) error {
 		l.fields.Shape = guess.Pairs
 	case f.Has(t, guess.RoleCall) || f.Has(t, guess.RoleTime) && f.At[guess.RoleReturn] != 0:
 		l.fields.Shape = guess.Intervals
+	case typ == guess.Untyped && f.Has(t, guess.RoleReturn):
+		return f.Missing("call")
 	case typ == guess.Untyped:
 		return f.Missing("type")
 	case l.literal:

@@ -76,6 +76,7 @@ func (j *job) checker(h *history.History, level string) (c checker.Checker, comp
 	if o.Timeout = j.left(); j.kind.name == broadcast {
 		o.Model = model.Set()
 	}
+	o.AllCounters = true
 	return linear.New(o), false
 }
 

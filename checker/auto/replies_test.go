@@ -62,6 +62,35 @@ func TestNothingIsDropped(t *testing.T) {
 		"harmless, valid":  {"op:put value:2 host:a box:x gc:7 tls:true; op:put value:1 host:b box:y gc:9 tls:true retried:true" + get + " box:x gc:3 tls:true", "> valid"},
 		"harmless, stale":  {"op:put value:1 box:x ro:false; op:put value:2 box:x ro:false latency_ms:9" + get + " box:y ro:true" + get + " box:y ro:true", "> invalid"},
 
+		"an omitted false, yet seen": {
+			put + "op:cas old:1 new:2 swapped:true; op:cas old:2 new:3; op:get value:3",
+			`> unknown: line 3 lacks the field "swapped"`, "field cas:swapped=applied > invalid", "field swapped=ignore > valid",
+		},
+		"an omitted false": {
+			put + "op:cas old:7 new:3; op:cas old:1 new:2 swapped:true; op:get value:2",
+			"> unknown: --field swapped=", "field swapped=applied > valid: had no effect",
+		},
+		"an omitted false beside ok": {
+			put + "op:cas old:7 new:3 ok:true; op:cas old:1 new:2 ok:true swapped:true; op:get value:2",
+			"> unknown: swapped", "field swapped=applied > valid",
+		},
+		"neither true nor false": {
+			put + "op:cas old:7 new:8 won:false; op:cas old:1 new:2 won:true; op:cas old:2 new:3; op:get value:3",
+			"field won=applied > valid: unknown outcome",
+		},
+		"an omitted ok":   {"op:put value:1 ok:true; op:put value:2 ok:null" + get, "> unknown: lacks", "field ok=applied > valid"},
+		"no swap with ok": {"op:put value:1 ok:true; op:cas old:7 new:2" + get, "> unknown: lacks", "field ok=applied > valid"},
+		"ignored replies of swaps": {
+			"op:put input:a; op:cas old:a new:b output:b; op:cas old:a new:c output:c; op:get output:c",
+			"> unknown: --reply cas=", "reply cas=ignore > invalid",
+		},
+		"an observed zero": {
+			"op:put value:5; op:get observed:5; op:put value:0; op:get observed:0",
+			"> unknown: --field observed=output", "field observed=output > valid",
+		},
+		"only an observed zero": {"op:put value:0; op:get observed:0", "> unknown: observed=output"},
+		"an unused observed":    {"op:put value:0; op:put value:1" + get + " observed:0; op:get observed:0", "> invalid"},
+
 		"previous sums":    {"op:incr output:0; op:incr output:1; op:get output:2", "> valid: incr=previous", "reply incr=new > invalid"},
 		"only increments":  {"op:getAndAdd input:2 output:0; op:addAndGet input:3 output:5", "> valid"},
 		"echoes or sums":   {"op:add input:1 output:1; op:add input:1 output:1; op:get output:2", "> unknown: --reply add=", "reply add=ignore > valid"},
@@ -149,4 +178,25 @@ func TestRepliesInJepsensHistories(t *testing.T) {
 		"not committed":       {ops: crashed + "2 poll [[:poll]] > [[:poll {8 [[1 2]]}]]", want: "valid log"},
 		"committed":           {ops: crashed + "2 poll [[:poll]] > [[:poll {7 [[0 1]], 8 [[1 2]]}]]", want: "invalid log lost-write"},
 	})
+}
+
+func TestFirstRecordWithoutAStart(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"op,value,start_ms,end_ms,status\nwrite,1,,10,ok\nread,1,50,60,ok\n": `line 2 lacks the field "start_ms"`,
+		"op,value,start_ms,end_ms\nwrite,1,,10\nread,1,50,60\n":              `the field "call" is missing`,
+	} {
+		expectResult(t, text, text, "> error: "+want)
+	}
+}
+
+func TestEachInvalidCounterIsCounted(t *testing.T) {
+	t.Parallel()
+	// The read of a is out of bounds. That of b lies between its bounds 0 and 2, but is wrong too.
+	text := records("op:incr key:a value:2; op:get key:a value:3; op:incr key:b value:2 status:info; " +
+		"op:get key:b value:1; op:incr key:c value:2; op:get key:c value:2")
+	r, err := checkText(t, text, history.Names{}, auto.Options{})
+	if got := r.Totals["out-of-bounds"]; err != nil || got.Keys != 2 || got.Count != 2 {
+		t.Errorf("got %+v, %v; expected two keys", got, err)
+	}
 }

@@ -62,6 +62,22 @@ func (p *plan) byCounter(pt part) (decision, bool) {
 	return d, true
 }
 
+// countOtherCounters adds the invalid counters that their bounds have not revealed to the totals of r.
+func (p *plan) countOtherCounters(r *checker.Result) {
+	p.ruled = &ruled{Result: checker.Result{Verdict: checker.Valid}, open: p.can.incomplete(p.h)}
+	p.o.MaxAnomalies = -1 // r has enough explanations
+	p.run()
+	invalid := 0
+	for i, d := range p.got {
+		if d.verdict == checker.Invalid && p.parts[i].name != "" {
+			invalid++
+		}
+	}
+	total := r.Totals[counters.OutOfBounds]
+	more := max(0, invalid-total.Keys)
+	r.Totals[counters.OutOfBounds] = checker.Total{Count: total.Count + more, Keys: total.Keys + more}
+}
+
 // newCounterCheck returns nil if the numbers are so large that sums could overflow.
 func newCounterCheck(pr *problem, b *budget, steps int) *counterCheck {
 	const largest = 1 << 60

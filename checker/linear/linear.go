@@ -56,6 +56,9 @@ type Options struct {
 	// MaxAnomalies is the maximum number of keys for which the result explains a violation; 16 by
 	// default.
 	MaxAnomalies int
+	// AllCounters makes the totals include each invalid counter. Otherwise, once a read is outside the
+	// bounds of its counter, the counters whose reads are all within their bounds are not searched.
+	AllCounters bool
 }
 
 // Job is the input of Options.Porcupine: the operations to check, and limits.
@@ -118,6 +121,9 @@ func check(ctx context.Context, h *history.History, o Options) checker.Result {
 	if p.byRules(ctx) {
 		r = p.ruled.Result
 		r.Engine = Fast
+		if o.AllCounters && p.can.sums && len(p.parts) > 1 {
+			p.countOtherCounters(&r)
+		}
 		return r
 	}
 	p.run() // witnesses are verified with their own time limit

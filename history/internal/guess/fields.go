@@ -45,12 +45,20 @@ type Placed struct {
 	At     int
 }
 
+// Flag is a field that has told the outcome of the current record. Its Column is nil if there is none.
+type Flag struct {
+	Column *Column
+	Set    bool
+}
+
 // remarks are what the current record says beside the fields of an Event.
 type remarks struct {
 	Condition Placed  // a version in the input
 	Problem   Placed  // an error that came without an outcome
 	Contrary  *Column // a field that contradicts the type ok
 	Displaced Placed  // an output whose place a flag such as "swapped" took
+	Effect    Flag    // a field such as "swapped"
+	Success   Flag    // a field such as "ok"
 	absent    bool    // a read found nothing
 	applied   bool    // a flag says that the update took effect
 	Answered  bool    // a compare-and-set returned something other than its outcome

@@ -210,6 +210,9 @@ func (f *Fields) flaggedOutcome(t *syntax.Tape, name *OperationName) Type {
 			continue // a number such as a time
 		}
 		c.Used = true
+		if c.Signal == Applied && name.Class != Reads {
+			f.Effect = Flag{c, set}
+		}
 		switch {
 		case c.Signal == Unknown && set:
 			return Info
@@ -299,6 +302,9 @@ func (f *Fields) impliedOutcome(t *syntax.Tape, name *OperationName) (Type, erro
 		}
 	}
 	ok := f.Take(t, RoleOK)
+	if ok != 0 && !f.OKIsData(t) {
+		f.Success = Flag{f.From[RoleOK], !Zero(t, ok)}
+	}
 	switch {
 	case f.hasError(t):
 		conditional := name.Class == Swaps || name.Class == Writes && (f.Conditional || f.Condition.Column != nil)
@@ -313,6 +319,7 @@ func (f *Fields) impliedOutcome(t *syntax.Tape, name *OperationName) (Type, erro
 		f.Problem = Placed{f.From[RoleOK], ok}
 	case name.Class == Swaps && ok == 0 && !f.applied && !acknowledgesSwap(t, f.At[RoleOutput]):
 		f.Answered = true // it may have returned the value that it found
+		return Info, nil
 	case name.Class == Reads || name.Class == Unclassed || name.asksPresence || name.adds:
 		return OK, nil
 	case f.Denies(t, RoleOutput):

@@ -125,15 +125,25 @@ func (s *Subject) otherResults(c column) (ops []int) {
 		return nil
 	}
 	isData := s.mayBeData()
+	var zeros []int // reads without a result, whose field has what a struct has in an unused field
+	someResult, zeroIsData := false, false
 	for i := range s.H.Len() {
-		v := s.Source.Go(s.value(c, i))
-		if v == nil || s.H.Type(i) != history.OK || s.updates(i) || reflect.DeepEqual(v, s.H.Go(s.H.Out(i))) {
+		if s.H.Type(i) != history.OK || s.updates(i) {
 			continue
 		}
-		placeholder := v == int64(0) || v == "" || v == false
-		if !placeholder && (c.Kind == history.ExtraObserved || isData(v)) {
+		v, result := s.Source.Go(s.value(c, i)), s.H.Go(s.H.Out(i))
+		someResult = someResult || result != nil
+		switch zero := v == int64(0) || v == "" || v == false; {
+		case v == nil || reflect.DeepEqual(v, result):
+		case zero && result == nil:
+			zeros, zeroIsData = append(zeros, i), zeroIsData || isData(v)
+		case !zero && (c.Kind == history.ExtraObserved || isData(v)):
 			ops = append(ops, i)
 		}
+	}
+	if len(ops) > 0 || zeroIsData && !someResult { // the field is in use, so its zeros are results too
+		ops = append(ops, zeros...)
+		slices.Sort(ops)
 	}
 	return ops
 }

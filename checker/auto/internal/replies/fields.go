@@ -32,6 +32,10 @@ const fewValues = 16
 // harmless unless it looks like an outcome, or is part of their input or output.
 func (s *Subject) suspects() (all []suspect) {
 	for _, x := range s.Source.Extras() {
+		if x.Kind == history.ExtraFlag && !x.Declared {
+			ops, _ := s.lackingFlag(x)
+			all = append(all, suspect{Extra: x, ops: ops})
+		}
 		if x.Kind != history.ExtraField && x.Kind != history.ExtraInner && x.Kind != history.ExtraAside {
 			continue
 		}

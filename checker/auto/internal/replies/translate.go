@@ -12,7 +12,7 @@ import (
 // Translate returns the edits that put replies and errors with a clear meaning into the model's terms.
 func (s *Subject) Translate() []Edit {
 	if s.Data == Other {
-		return nil
+		return s.omittedFlags()
 	}
 	edits := []Edit{s.misses(), s.owners()}
 	if s.Data == Set || slices.ContainsFunc(s.Source.Fs(), func(f string) bool { return s.Declared(f) != "" }) {
@@ -21,6 +21,7 @@ func (s *Subject) Translate() []Edit {
 		}
 	}
 	edits = append(edits, s.refusals())
+	edits = append(edits, s.omittedFlags()...)
 	return slices.DeleteFunc(edits, func(e Edit) bool { return e == nil })
 }
 
@@ -153,11 +154,11 @@ func (s *Subject) withoutReplies(g *group) Edit {
 			return
 		}
 		e.Value = s.H.Go(s.H.In(i))
+		e.Type = history.OK // if the outcome was unknown, then only because of the reply
 		pair, _ := e.Value.([]any)
 		if g.f != "cas" || declared != Previous || len(pair) != 2 {
 			return
 		}
-		e.Type = history.OK
 		if !reflect.DeepEqual(pair[0], g.replies[n]) {
 			e.Type, e.Observed = history.Fail, &history.Seen{Value: g.replies[n]}
 		}
