@@ -3,6 +3,7 @@
 package porcupine
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -56,9 +57,35 @@ type Children struct{ mu sync.Mutex }
 
 // Run implements linear.Options.Porcupine.
 func (c *Children) Run(ctx context.Context, job linear.Job) (checker.Verdict, int64, error) {
+	if v := tryHere(ctx, job); v != checker.Unknown {
+		return v, 0, nil
+	}
 	c.lend(job.Memory)
 	defer c.lend(-job.Memory)
 	return runChild(ctx, job)
+}
+
+// Within these limits, Porcupine takes about as long as the start of a process, and cannot exhaust
+// the memory of this one.
+const (
+	smallOps    = 2000
+	smallMemory = 4 << 20
+)
+
+// tryHere decides a small job in this process, since a history can have thousands of small keys.
+// It returns Unknown if the job needs a child.
+func tryHere(ctx context.Context, job linear.Job) checker.Verdict {
+	ops := len(job.Ops)
+	if job.Ops == nil {
+		ops = job.History.Len()
+	}
+	spec, err := model.Named(job.Model)
+	if err != nil || ops > smallOps || job.Cut < job.History.EventCount() {
+		return checker.Unknown
+	}
+	memory := min(cmp.Or(job.Memory, smallMemory), smallMemory)
+	v, _ := linear.RunPorcupineWithin(ctx, job.History, job.Ops, spec, memory) // the child reports an error
+	return v
 }
 
 func (c *Children) lend(bytes int64) {
