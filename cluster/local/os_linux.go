@@ -18,8 +18,10 @@ import (
 )
 
 // spawner starts all processes from one thread. The kernel kills the processes when this thread
-// ends, for example because faultline died (option Pdeathsig).
+// ends, for example because faultline died (option Pdeathsig). That misses their children, and a
+// process in which another thread has called exec. The guard kills those.
 type spawner struct {
+	guard    guard
 	requests chan request
 	done     chan struct{}
 	waiters  sync.WaitGroup
@@ -47,11 +49,20 @@ func (s *spawner) run() {
 				r.cmd.SysProcAttr = &syscall.SysProcAttr{}
 			}
 			r.cmd.SysProcAttr.Setpgid, r.cmd.SysProcAttr.Pdeathsig = true, syscall.SIGKILL
-			r.reply <- r.cmd.Start()
+			r.reply <- s.startGuarded(r.cmd)
 		case <-s.done:
 			return
 		}
 	}
+}
+
+func (s *spawner) startGuarded(cmd *exec.Cmd) error {
+	orders, noShell := s.guard.input() // without a shell, as in faultline's own image, Pdeathsig must do
+	err := cmd.Start()
+	if err == nil && noShell == nil {
+		_, _ = fmt.Fprintln(orders, cmd.Process.Pid) // fails only if the guard has ended
+	}
+	return err
 }
 
 func (s *spawner) start(cmd *exec.Cmd) error {
@@ -68,13 +79,15 @@ func (s *spawner) start(cmd *exec.Cmd) error {
 func (s *spawner) close() {
 	s.once.Do(func() { close(s.done) })
 	s.waiters.Wait()
+	s.guard.close()
 }
 
 // wait waits until the process has ended, and kills the rest of its process group. It reaps the
 // process only after the kill, so that the process ID cannot have been reused.
-func (*spawner) wait(cmd *exec.Cmd) error {
+func (s *spawner) wait(cmd *exec.Cmd) error {
 	awaitEnd(cmd.Process.Pid)
 	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+	s.guard.forget(cmd.Process.Pid)
 	return cmd.Wait()
 }
 

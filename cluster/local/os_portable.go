@@ -18,21 +18,6 @@ import (
 // This file needs only POSIX. On Linux, the faster os_linux.go is used instead, except in tests
 // with the build tag portable.
 
-// guardScript reads IDs of process groups, one per line. When its input ends, for example because
-// the harness died, it kills these groups. A line such as "-123" removes the group 123 from the
-// list.
-const guardScript = `trap '' HUP INT TERM
-all=
-while read -r pid; do
-	case $pid in
-	-*) kept=
-		for p in $all; do [ "$p" = "${pid#-}" ] || kept="$kept $p"; done
-		all=$kept ;;
-	*) all="$all $pid" ;;
-	esac
-done
-for pid in $all; do kill -9 -"$pid" 2>/dev/null; done`
-
 // startScript registers its process ID with guardScript, then execs the node's command.
 const startScript = `echo $$ >&3; exec "$0" "$@" 3>&-`
 
@@ -40,21 +25,15 @@ const startScript = `echo $$ >&3; exec "$0" "$@" 3>&-`
 // if faultline dies.
 type spawner struct {
 	waiters sync.WaitGroup
-
-	mu     sync.Mutex
-	guard  *exec.Cmd
-	orders *os.File // the guard's input
+	guard   guard
 }
 
 func newSpawner() *spawner { return &spawner{} }
 
 func (s *spawner) start(cmd *exec.Cmd) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.guard == nil {
-		if err := s.watch(); err != nil {
-			return fmt.Errorf("cannot start the watchdog process for the nodes: %w", err)
-		}
+	orders, err := s.guard.input()
+	if err != nil {
+		return fmt.Errorf("cannot start the watchdog process for the nodes: %w", err)
 	}
 	shell, err := exec.LookPath("sh")
 	if err != nil {
@@ -62,51 +41,23 @@ func (s *spawner) start(cmd *exec.Cmd) error {
 	}
 	cmd.Args = append([]string{"sh", "-c", startScript, cmd.Path}, cmd.Args[1:]...)
 	cmd.Path = shell
-	cmd.ExtraFiles = []*os.File{s.orders}
+	cmd.ExtraFiles = []*os.File{orders}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	return cmd.Start()
-}
-
-// watch starts the watchdog shell that runs guardScript.
-func (s *spawner) watch() error {
-	in, out, err := os.Pipe()
-	if err != nil {
-		return err
-	}
-	defer in.Close()
-	guard := exec.Command("sh", "-c", guardScript) //nolint:noctx // runs until close
-	guard.Stdin = in
-	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	if err := guard.Start(); err != nil {
-		_ = out.Close()
-		return err
-	}
-	s.guard, s.orders = guard, out
-	return nil
 }
 
 // wait waits until the process has ended, and kills the rest of its process group.
 func (s *spawner) wait(cmd *exec.Cmd) error {
 	err := cmd.Wait()
 	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.orders != nil {
-		_, _ = fmt.Fprintf(s.orders, "-%d\n", cmd.Process.Pid) // fails only if the guard has ended
-	}
+	s.guard.forget(cmd.Process.Pid)
 	return err
 }
 
 // close waits until all processes have ended, and then stops the guard.
 func (s *spawner) close() {
 	s.waiters.Wait()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.guard != nil {
-		_ = s.orders.Close()
-		_ = s.guard.Wait()
-		s.guard, s.orders = nil, nil
-	}
+	s.guard.close()
 }
 
 // stat returns the state of a process according to ps. birth is always empty.

@@ -109,15 +109,21 @@ func (s Session) describe(t *Test, j job.Job, folder *rundir.Folder) {
 	r.Faultline.Go, r.Host = runtime.Version(), rundir.Host{OS: runtime.GOOS, Arch: runtime.GOARCH, CPUs: runtime.NumCPU()}
 }
 
+// scratchFolder creates a temporary folder for the data of a job's nodes. It returns "" if they need none.
+func scratchFolder(j job.Job) (string, error) {
+	if !j.Environment().Data {
+		return "", nil
+	}
+	return os.MkdirTemp("", "faultline-try-*")
+}
+
 // Try performs a job without storing the run.
 func (s Session) Try(ctx context.Context, j job.Job) (_ Outcome, err error) {
-	dir := ""
-	if j.Environment().Data {
-		if dir, err = os.MkdirTemp("", "faultline-try-*"); err != nil {
-			return Outcome{}, err
-		}
-		defer func() { _ = os.RemoveAll(dir) }()
+	dir, err := scratchFolder(j)
+	if err != nil {
+		return Outcome{}, err
 	}
+	defer func() { _ = os.RemoveAll(dir) }()
 	t, err := s.prepare(ctx, j, dir, false)
 	if err != nil {
 		return Outcome{}, err

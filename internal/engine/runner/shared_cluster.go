@@ -32,7 +32,7 @@ type SharedCluster struct {
 
 // StartCluster starts the cluster of a job. The caller must close it.
 func (s Session) StartCluster(ctx context.Context, j job.Job) (*SharedCluster, error) {
-	dir, err := os.MkdirTemp("", "faultline-try-*")
+	dir, err := scratchFolder(j)
 	if err != nil {
 		return nil, err
 	}
