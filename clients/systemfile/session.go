@@ -207,6 +207,9 @@ func parseAnswer(line []byte, id int64) (a answer, err error) {
 	switch err := json.Unmarshal(line, &a); {
 	case err != nil:
 		return a, fmt.Errorf("the client program printed %s, which is not an answer; messages belong on standard error (%w)", excerpt(line), err)
+	case a.ID != id && a.ID == 0:
+		return a, fmt.Errorf("the client program printed %s, which lacks the id %d of its operation; "+
+			"messages belong on standard error", excerpt(line), id)
 	case a.ID != id:
 		return a, fmt.Errorf("the client program answered operation %d instead of %d", a.ID, id)
 	case a.Type != "ok" && a.Type != "fail" && a.Type != "info":
