@@ -24,7 +24,7 @@ func image() clients.Image {
 }
 
 func module(version string) (*clients.Module, error) {
-	m := &clients.Module{Path: "go.etcd.io/etcd/server/v3", Query: "v" + version, Go: "1.26", File: "usr/local/bin/etcd"}
+	m := &clients.Module{Path: "go.etcd.io/etcd/server/v3", Query: "v" + version, Go: "1.26.0", File: "usr/local/bin/etcd"}
 	var major, minor, patch int
 	switch _, err := fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch); {
 	case err != nil || major != 3 || minor < 4:

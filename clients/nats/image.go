@@ -21,5 +21,5 @@ func module(version string) (*clients.Module, error) {
 	if _, err := fmt.Sscanf(version, "2.%d.%d", &minor, &patch); err != nil || minor < 10 {
 		return nil, errors.New("expected NATS 2.10 or newer")
 	}
-	return &clients.Module{Path: "github.com/nats-io/nats-server/v2", Query: "v" + version, Go: "1.26", File: "nats-server"}, nil
+	return &clients.Module{Path: "github.com/nats-io/nats-server/v2", Query: "v" + version, Go: "1.26.0", File: "nats-server"}, nil
 }

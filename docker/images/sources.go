@@ -49,12 +49,18 @@ func (j *job) goBuild(ctx context.Context, m clients.Module) error {
 // noVersion returns ErrVersion if err means that the version does not exist. It returns other
 // errors, such as network errors, unchanged.
 func (j *job) noVersion(err error) error {
+	if strings.Contains(err.Error(), "go: download go1") { // Go's toolchain is missing, not the server
+		return err
+	}
 	for _, sign := range []string{
 		"unknown revision", "invalid version", "not available", "404 Not Found", "410 Gone", "403 Forbidden", "no matching versions",
 		"Could not find artifact", "was not found in",
 	} {
-		if strings.Contains(err.Error(), sign) {
-			return fmt.Errorf("%w; available: %s (%s)", ErrVersion, strings.Join(j.recipe.Versions, ", "), sign)
+		for line := range strings.Lines(err.Error()) {
+			if strings.Contains(line, sign) {
+				available := strings.Join(j.recipe.Versions, ", ")
+				return fmt.Errorf("%w; available: %s (%s)", ErrVersion, available, strings.TrimSpace(line))
+			}
 		}
 	}
 	return err

@@ -78,7 +78,7 @@ func assemble(language, program, module string, systems ...string) (Example, err
 	case "go":
 		x.Needs, x.Command = []string{"go"}, "./"+module
 		x.Build = []string{"go mod tidy", "go build"}
-		x.Files["go.mod"] = []byte("module " + module + "\n\ngo 1.24\n\nrequire " + driver(systems[0]) + "\n")
+		x.Files["go.mod"] = []byte("module " + module + "\n\ngo 1.24.0\n\nrequire " + driver(systems[0]) + "\n")
 		helper = "faultline/faultline.go"
 	case "node":
 		x.Needs, x.Command = []string{"node", "npm"}, "node "+x.Lock

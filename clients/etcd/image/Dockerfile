@@ -3,7 +3,7 @@
 FROM golang:1.26-bookworm AS build
 ARG MODULE=go.etcd.io/etcd/server/v3
 ARG QUERY=v3.6.16
-ARG GOVERSION=1.26
+ARG GOVERSION=1.26.0
 ENV CGO_ENABLED=0 GOTOOLCHAIN=auto GOFLAGS=-mod=mod
 WORKDIR /src
 # An empty module of our own: `go install` refuses modules with replace directives.
