@@ -24,6 +24,7 @@ type Hunt = hunt.Summary
 //
 // If ctx is canceled, Hunt returns what it has found so far.
 func (l Lab) Hunt(ctx context.Context, t Test, limits Hunting) (Hunt, error) {
+	l = l.knowingImage(ctx, t)
 	in := func(runs string) Lab {
 		own := l
 		own.Folder, own.Keep, own.NoSecondOpinion = runs, nil, true

@@ -53,10 +53,25 @@ type Lab struct {
 	// Log receives messages about steps that take long. Warn receives problems that do not affect
 	// the verdict. Both may be nil.
 	Log, Warn func(text string)
+
+	// imageVersion is set by knowingImage.
+	imageVersion string
 }
 
 func (l Lab) parts() spec.Parts {
-	return spec.Parts{Systems: l.Systems, Workloads: l.Workloads, Faults: l.Faults, Environments: l.Environments}
+	return spec.Parts{
+		Systems: l.Systems, Workloads: l.Workloads, Faults: l.Faults, Environments: l.Environments,
+		ImageVersion: l.imageVersion,
+	}
+}
+
+// knowingImage returns a lab for one test and its variants. If the test names an image, the jobs of
+// that lab have the image's version.
+func (l Lab) knowingImage(ctx context.Context, t Test) Lab {
+	if l.imageVersion == "" {
+		l.imageVersion = l.session().ImageVersion(ctx, l.parts(), t)
+	}
+	return l
 }
 
 func (l Lab) session() runner.Session {
@@ -117,11 +132,20 @@ func (l Lab) Run(ctx context.Context, t Test) (Run, error) {
 // and its folder is copied back.
 //
 // If the faults of a user's system must outlast a fail-over of unknown duration, Perform first measures that
-// duration. Run.Test then has it as the option failover-time.
+// duration. Run.Test then has it as the option failover-time. Likewise, it first asks an image for its version.
 //
 // If ctx is canceled, Perform ends the main phase and checks the history so far. If Perform returns an
 // error, the verdict is never valid.
-func (l Lab) Perform(ctx context.Context, j Job) (Run, error) {
+func (l Lab) Perform(ctx context.Context, j Job) (_ Run, err error) {
+	if l = l.knowingImage(ctx, j.Test()); l.imageVersion != "" && j.Test().Version == "" {
+		if j, err = l.Prepare(j.job.Given()); err != nil {
+			return Run{}, err
+		}
+	}
+	return l.measureAndPerform(ctx, j)
+}
+
+func (l Lab) measureAndPerform(ctx context.Context, j Job) (Run, error) {
 	j, err := l.withMeasuredFailover(ctx, j)
 	if err != nil {
 		return Run{}, err
@@ -173,14 +197,14 @@ func (l Lab) delegate(ctx context.Context, j job.Job, from string, args []string
 // Replay starts the programs that run.Test names, so run must come from a trusted source or from
 // OpenUntrusted.
 func (l Lab) Replay(ctx context.Context, run Run) (Run, error) {
-	j, err := job.Replay(l.parts(), run.Test, run.Folder, l.Warn)
+	j, err := job.Replay(l.knowingImage(ctx, run.Test).parts(), run.Test, run.Folder, l.Warn)
 	if err != nil {
 		return Run{}, err
 	}
 	if j.Environment().Remote != nil {
 		return l.delegate(ctx, j, run.Folder, append([]string{"replay", run.Folder}, j.Confirmed()...))
 	}
-	return l.Perform(ctx, Job{j})
+	return l.measureAndPerform(ctx, Job{j})
 }
 
 // Shrink searches for a minimal run that shows the same anomaly as the given run. The smaller runs
@@ -198,7 +222,7 @@ func (l Lab) Shrink(ctx context.Context, run Run) (Run, error) {
 	if err != nil {
 		return Run{}, err
 	}
-	j, err := job.Replay(l.parts(), run.Test, run.Folder, l.Warn)
+	j, err := job.Replay(l.knowingImage(ctx, run.Test).parts(), run.Test, run.Folder, l.Warn)
 	if err != nil {
 		return Run{}, err
 	}

@@ -9,6 +9,8 @@ type Image struct {
 	Name string
 	// Versions are versions that work, beginning with the default.
 	Versions []string
+	// Maintained is set if the default version is outdated. It is a version to use instead.
+	Maintained string
 	// Files contains image/packages and image/Dockerfile. The file image/packages lists all Debian
 	// packages of the image, including dependencies. The Dockerfile builds the same image on
 	// machines without Debian's tools. The image's environment variables and entry point always
@@ -54,6 +56,6 @@ func (i Image) Ref(version string) string {
 type Module struct {
 	Path  string // import path
 	Query string // its version, or a pseudo-version
-	Go    string // the Go version for which it is compiled
+	Go    string // the Go version for which it is compiled; an older Go can download "1.26.0", but not "1.26"
 	File  string // where the program is in the image
 }

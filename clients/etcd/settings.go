@@ -54,7 +54,8 @@ func tunings() tuning.Table {
 			Key: "--watch-progress-notify-interval", Usual: "10m",
 			Option: options.Option{
 				Name: "progress-interval", Kind: options.Duration, Min: "100ms", Max: "1h", Vary: []string{"100ms", "2s"},
-				Doc: "time between progress notifications of a watch",
+				Since: "3.4.11",
+				Doc:   "time between progress notifications of a watch",
 			},
 		},
 		{

@@ -17,6 +17,7 @@ const debianVersion = "7.0.15"
 func image() clients.Image {
 	return clients.Image{
 		Name: "redis", Versions: []string{debianVersion, "8.8.0", "7.4.7", "7.4.0", "7.0.10", "7.0.4"}, Files: files,
-		Release: release.Source{Conda: "redis-server", Official: "redis", Oldest: "6.2", Debian: debianVersion}.Of,
+		Maintained: "8.8.0",
+		Release:    release.Source{Conda: "redis-server", Official: "redis", Oldest: "6.2", Debian: debianVersion}.Of,
 	}
 }

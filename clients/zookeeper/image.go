@@ -18,7 +18,8 @@ const debianVersion = "3.8.0"
 func image() clients.Image {
 	return clients.Image{
 		Name: "zookeeper", Versions: []string{debianVersion, "3.9.6", "3.5.10"}, Files: files, Maven: artifacts,
-		Copy: map[string]string{"start": "usr/local/bin/faultline-zookeeper"},
+		Maintained: "3.9.6",
+		Copy:       map[string]string{"start": "usr/local/bin/faultline-zookeeper"},
 	}
 }
 

@@ -132,6 +132,7 @@ func (f *huntFlags) run(ctx context.Context, env *Env) error {
 	defer end()
 	if !f.silent() {
 		l.Log = func(text string) { fmt.Fprintln(env.Stderr, plain.Lines(text)) }
+		env.noteOutdated(f.test)
 	}
 	s, err := l.Hunt(ctx, f.test, f.limits)
 	if s.Folder == "" {

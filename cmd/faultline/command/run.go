@@ -109,6 +109,9 @@ under partitions and kills; that needs neither Docker nor root.`,
 			if err != nil {
 				return err
 			}
+			if !v.silent() {
+				env.noteOutdated(t)
+			}
 			return env.show(v, new(job.Test()), func(l faultline.Lab) (faultline.Run, error) { return l.Perform(cmd.Context(), job) })
 		},
 	}

@@ -90,7 +90,7 @@ func choose(p spec.Parts, t spec.Test, nodes int) (s subject, _ spec.Test, err e
 		return s, t, err
 	}
 	if t.Image != "" || s.on.Addressed {
-		t.Version = "" // the nodes will report their version
+		t.Version = p.ImageVersion // if it is empty, the nodes will report their version
 	} else if t.Version == "" && len(s.system.Versions) > 0 {
 		t.Version = s.system.Versions[0]
 	}

@@ -37,7 +37,8 @@ type Header struct {
 // Continues reports whether both are hunts of the same test, apart from the seed.
 func (h Header) Continues(old Header) bool {
 	h.Test.Seed = old.Test.Seed
-	return h.Shard == old.Shard && h.Version == old.Version && slices.Equal(h.Test.Args(), old.Test.Args())
+	sameVersion := h.Version == old.Version || old.Version == "" // older hunts did not know that of an image
+	return h.Shard == old.Shard && sameVersion && slices.Equal(h.Test.Args(), old.Test.Args())
 }
 
 // A Journal is the file from which a hunt can be resumed and merged.

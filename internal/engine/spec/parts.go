@@ -16,6 +16,8 @@ type Parts struct {
 	Workloads    []workloads.Workload
 	Faults       []nemesis.Fault
 	Environments []clients.Environment
+	// ImageVersion is the version in the image that the test names, or "" if that is not known.
+	ImageVersion string
 }
 
 // System returns the system with this name.

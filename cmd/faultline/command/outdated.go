@@ -1,0 +1,29 @@
+package command
+
+import (
+	"fmt"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/clients"
+)
+
+// noteOutdated prints a line if a test leaves the version open, and the default one is outdated.
+func (env *Env) noteOutdated(t faultline.Test) {
+	if t.Version != "" || t.Image != "" || t.Addresses != "" || t.Target != "" {
+		return
+	}
+	for _, s := range env.Systems {
+		if newer := newerVersion(s); s.Name == t.System && newer != "" {
+			fmt.Fprintf(env.Stderr, "%s %s is the default version, but it is outdated; try --version %s\n",
+				s.Name, s.Versions[0], newer)
+		}
+	}
+}
+
+// newerVersion returns the version that should replace a system's default, or "".
+func newerVersion(s clients.System) string {
+	if len(s.Versions) == 0 || len(s.Images) == 0 {
+		return ""
+	}
+	return s.Images[0].Maintained
+}
