@@ -16,7 +16,11 @@ func TestStoredRunWithSeveralWorkloads(t *testing.T) {
 	forEachBuild(t, func(u user, _ string) {
 		run := u.glob("together/*")[0]
 		stored := parse[several](u, u.read(run+"/results.json"))
-		checked := parse[several](u, u.run(1, "check --json "+run))
+		var checked several
+		for line := range strings.Lines(u.run(1, "check --json "+run)) {
+			r := parse[results](u, line)
+			checked.Workloads = append(checked.Workloads, results{Workload: r.Workload, Verdict: r.Verdict, Ops: r.Ops})
+		}
 		if len(stored.Workloads) != 2 || !reflect.DeepEqual(checked, stored) {
 			u.Errorf("check gives %+v, but the run has %+v", checked, stored)
 		}
