@@ -36,6 +36,8 @@ type Store struct {
 	Name, Port string
 	// URL returns the connection string for one address.
 	URL func(address string, a Access) string
+	// Env has defaults for the environment of a program, if faultline has started the server.
+	Env map[string]string
 	// Control connects to the store in order to reset all its data. Only the search of a program's own operations
 	// calls it.
 	Control func(context.Context, Target) (appdata.Store, error)

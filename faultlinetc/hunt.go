@@ -70,6 +70,10 @@ func Hunt(tb testing.TB, p Program, stores ...Store) faultline.Hunt {
 	}
 	hunted := faultline.Test{System: system.Name, Client: tb.Name(), Workload: described.workload}
 	result, err := lab.Hunt(tb.Context(), hunted, limits)
+	if err != nil && strings.Contains(err.Error(), needsTLS) {
+		lab.Systems[0].Stores = withoutTLS(system.Stores)
+		result, err = lab.Hunt(tb.Context(), hunted, limits)
+	}
 	must(tb, err)
 	for i := range result.Findings {
 		result.Findings[i].Command = repeat
@@ -82,6 +86,23 @@ func Hunt(tb testing.TB, p Program, stores ...Store) faultline.Hunt {
 		tb.Log(strings.Join(append([]string{result.Headline() + "."}, result.Reach()...), "\n"))
 	}
 	return result
+}
+
+// needsTLS is the error of lib/pq for a URL without sslmode.
+const needsTLS = "SSL is not enabled on the server"
+
+// withoutTLS adds sslmode to the URL of PostgreSQL. That cannot be the default, since programs append
+// their own parameters. Nor can Hunt set Store.Env, which would affect the other tests of the process.
+func withoutTLS(stores []clients.Store) []clients.Store {
+	stores = slices.Clone(stores)
+	for i, s := range stores {
+		if s.Name == "postgres" {
+			stores[i].URL = func(address string, a clients.Access) string {
+				return s.URL(address, a) + "?sslmode=disable"
+			}
+		}
+	}
+	return stores
 }
 
 // systemOf describes some containers as a system with one node.

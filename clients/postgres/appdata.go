@@ -20,11 +20,13 @@ import (
 func stores() []clients.Store {
 	return []clients.Store{{
 		Name: "postgres", Port: sqlPort, Control: openAppStore,
+		// lib/pq requires TLS by default. The URL cannot say otherwise: programs append their own
+		// parameters to it, and SQLAlchemy's asyncpg rejects this one.
+		Env: map[string]string{"PGSSLMODE": "disable"},
 		URL: func(address string, a clients.Access) string {
 			user := cmp.Or(a.User, "postgres")
 			database := cmp.Or(a.Database, "postgres")
 			u := url.URL{Scheme: "postgresql", User: url.User(user), Host: address, Path: database}
-			u.RawQuery = "sslmode=disable" // the relay speaks no TLS, which lib/pq requires by default
 			if a.Password != "" {
 				u.User = url.UserPassword(user, a.Password)
 			}

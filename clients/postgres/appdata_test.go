@@ -31,9 +31,6 @@ func (a application) connect(database string) *pgx.Conn {
 	db, err := pgx.Connect(a.Context(), url)
 	resettest.Must(a, err)
 	a.Cleanup(func() { _ = db.Close(context.Background()) })
-	if db.Config().TLSConfig != nil {
-		a.Errorf("%s lets drivers ask for TLS", url)
-	}
 	return db
 }
 

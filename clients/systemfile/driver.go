@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
@@ -328,7 +329,8 @@ func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values,
 		d.mu.Lock()
 		image := d.image
 		d.mu.Unlock()
-		p, err := host.StartClient(ctx, cluster.Container{Image: image, Entrypoint: args[:1], Args: args[1:], Files: dir}, io.MultiWriter(stderr, log))
+		container := cluster.Container{Image: image, Entrypoint: args[:1], Args: args[1:], Files: dir, Env: d.storeEnv(c)}
+		p, err := host.StartClient(ctx, container, io.MultiWriter(stderr, log))
 		if err != nil {
 			return nil, err
 		}
@@ -340,6 +342,9 @@ func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values,
 	}
 	cmd := exec.Command(path, args[1:]...) //nolint:noctx // ends with its session
 	cmd.Dir = dir
+	for name, value := range d.storeEnv(c) {
+		cmd.Env = append([]string{name + "=" + value}, cmd.Environ()...) // the user's later value counts
+	}
 	p, err := spawn(ctx, cmd, io.MultiWriter(stderr, log), g, hosts)
 	_, noFile := os.Stat(path) // a script that exists fails in the same way if its interpreter is missing
 	switch {
@@ -352,6 +357,18 @@ func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values,
 		return nil, err
 	}
 	return newProgram(p, stderr), nil
+}
+
+// storeEnv returns the environment variables with which drivers can connect to the stores.
+func (d *Driver) storeEnv(c cluster.Cluster) map[string]string {
+	if _, running := c.(clients.Existing); running {
+		return nil
+	}
+	env := map[string]string{}
+	for _, s := range d.system.Stores {
+		maps.Copy(env, s.Env)
+	}
+	return env
 }
 
 // absolute returns a path from the root, or the path itself if the current folder is unknown.
