@@ -135,7 +135,7 @@ func Tail(r io.Reader, n int) []string {
 			continue
 		}
 		if lines = append(lines, strings.ToValidUTF8(line[:min(len(line), lineMost)], "")); len(lines) > n {
-			lines = lines[1:]
+			lines = crashlog.Shorten(lines)
 		}
 		switch {
 		case crashlog.Begins(line):

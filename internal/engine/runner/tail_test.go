@@ -1,0 +1,20 @@
+package runner
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestWarningsDoNotDisplaceTheCauseOfAnExit(t *testing.T) {
+	const cause = "java.io.IOException: No snapshot found, but there are log entries"
+	warnings := strings.Repeat("WARN Cannot open channel\njava.net.ConnectException: refused\n\tat connect\n", 30)
+	log := "INFO Starting\nERROR Unable to load database\n" + cause + "\n" + warnings + "ERROR Exiting JVM with code 1\n"
+	if got := Tail(strings.NewReader(log), 12); len(got) > 12 || !slices.Contains(got, cause) {
+		t.Errorf("got %q", got)
+	}
+	log += strings.Repeat("INFO Serving\n", 12)
+	if got := Tail(strings.NewReader(log), 12); slices.Contains(got, cause) {
+		t.Errorf("an error of an earlier start has stayed: %q", got)
+	}
+}
