@@ -49,4 +49,6 @@ type AnsweredRequest struct {
 	// or 0 if the request and the reply do not show it.
 	Granted bool          `json:"granted,omitempty"`
 	Lease   time.Duration `json:"lease_ns,omitempty"`
+	// Refused is set if it has asked for a lease, and has not got one.
+	Refused bool `json:"refused,omitempty"`
 }

@@ -137,9 +137,15 @@ func (c Case) failure(text string) string {
 // It returns "" if there is none.
 func (c Case) fault(lag time.Duration, fits func(faults.Span) bool) string {
 	for _, s := range slices.Backward(c.Faults) {
-		if s.TookEffect && !s.Irrelevant && s.Start <= c.to && s.End >= c.from-lag && fits(s) {
+		if CanExplain(s, c.from-lag, c.to) && fits(s) {
 			return fmt.Sprintf("%s took effect at %s", s.Spec(), checker.At(s.Start))
 		}
 	}
 	return ""
+}
+
+// CanExplain reports whether a fault can be the cause of an anomaly that arose between two times.
+// The system must have felt the fault, and must have done so in that period.
+func CanExplain(s faults.Span, from, to time.Duration) bool {
+	return s.TookEffect && !s.Irrelevant && s.Start <= to && s.End >= from
 }

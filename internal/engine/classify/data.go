@@ -27,7 +27,7 @@ func (s scenarioRun) blameData(workload string, res *rundir.Results) {
 	pushed := slices.ContainsFunc(res.Exchanges, func(e rundir.Exchange) bool { return e.Request == "" && e.Reply != "" })
 	for i, a := range res.Anomalies {
 		if !ofServers(a) {
-			assign(&res.Anomalies[i], s.dataBlame(workload, a, pushed))
+			assign(&res.Anomalies[i], s.before(a).dataBlame(workload, a, pushed))
 		}
 	}
 }

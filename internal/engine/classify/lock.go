@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/causes"
 	"github.com/faultline-dev/faultline/internal/engine/culprit"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -24,7 +25,7 @@ func (s scenarioRun) blameLock(anomalies []rundir.Anomaly) {
 		if a.Name != locks.DoubleHold {
 			continue
 		}
-		b := s.twoHolders(a)
+		b := s.before(a).twoHolders(a)
 		assign(&anomalies[i], b)
 		if doubleHold == nil || b.limitation == "" {
 			doubleHold = &b
@@ -45,7 +46,7 @@ func (s scenarioRun) blameLock(anomalies []rundir.Anomaly) {
 		case a.Name == locks.UnnoticedLoss:
 			assign(a, blame{guarantee: guarantee.LearnsOfLoss})
 		case slices.Contains([]string{locks.LostUpdate, locks.FenceRegression, locks.AbortedRead, locks.PhantomRead}, a.Name):
-			assign(a, s.damagedData(*a))
+			assign(a, s.before(*a).damagedData(*a))
 		}
 	}
 }
@@ -95,6 +96,8 @@ func (s scenarioRun) twoHolders(a rundir.Anomaly) blame {
 		return blame{guarantee.PausedHolder, guarantee.LeaseEnd}
 	case len(s.faults) == 0:
 		return blame{guarantee: guarantee.WithoutFaults}
+	case own >= 0 && s.ignoredRefusal(holders[own]):
+		return blame{guarantee: cmp.Or(servers.guarantee, guarantee.WithinLease)}
 	case servers.guarantee == "" && s.Renews && own >= 0:
 		return s.renewingHolder(holders[own], a.Time)
 	case servers.guarantee == "":
@@ -103,10 +106,54 @@ func (s scenarioRun) twoHolders(a rundir.Anomaly) blame {
 		return blame{guarantee: servers.guarantee}
 	case servers.limitation == guarantee.Crash && s.lossy && !s.Renews:
 		return s.afterLossyRestart(a, holders)
-	case s.serversLost(a), s.Renews: // a server may end a session when it dies
+	case s.serversLost(a):
 		return servers
+	case s.Renews:
+		return s.renewedAcrossOutage(holders, a.Time)
 	}
 	return blame{guarantee: servers.guarantee}
+}
+
+// renewedAcrossOutage classifies a double hold of a renewing lock at a time, after a fault of the servers
+// that has lost no write. The fault explains it only if it can have ended a session or a lease.
+func (s scenarioRun) renewedAcrossOutage(holders []int, at time.Duration) blame {
+	servers := s.serverFault()
+	if !slices.ContainsFunc(s.Answered, func(r rundir.AnsweredRequest) bool { return r.Granted }) {
+		return servers // a lock without a lease ends with its connection
+	}
+	for _, acquire := range holders {
+		end := s.leaseOf(acquire, at).end
+		if !s.isA(acquire) && s.h.Invoke(acquire) >= s.lastFaultStart() {
+			end += s.h.Done(acquire) - s.h.Invoke(acquire) // no fault came between its grant and its return
+		}
+		if end <= at {
+			return blame{servers.guarantee, guarantee.LeaseEnd}
+		}
+	}
+	return blame{guarantee: servers.guarantee}
+}
+
+// ignoredRefusal reports whether A's acquire has succeeded although its last attempt to extend its lease
+// was refused. A was then not slow: it knew that the lease had ended.
+func (s scenarioRun) ignoredRefusal(acquire int) bool {
+	ends := map[string]time.Duration{} // when each server's lease has certainly ended
+	ignored := false
+	for _, r := range s.Answered {
+		switch {
+		case r.Op != locks.Acquire, r.Sent < s.h.Invoke(acquire), r.Answered > s.h.Done(acquire):
+		case r.Granted:
+			ends[r.Node], ignored = r.Answered+cmp.Or(r.Lease, s.ttl(acquire)), false
+		case r.Refused:
+			// Within the lease, a repeated request may meet A's own lock. A later fault may lose the reply.
+			end, granted := ends[r.Node]
+			ignored = granted && r.Answered >= max(end, s.lastFaultStart())
+		}
+	}
+	return ignored
+}
+
+func (s scenarioRun) lastFaultStart() time.Duration {
+	return slices.MaxFunc(s.faults, func(a, b faults.Span) int { return cmp.Compare(a.Start, b.Start) }).Start
 }
 
 // afterLossyRestart classifies a double hold after a restart of servers whose fail-overs can lose a lock. Such a
@@ -154,7 +201,7 @@ func (s scenarioRun) lastFaultEnd() time.Duration {
 func (s scenarioRun) renewingHolder(acquire int, at time.Duration) blame {
 	lease, granted := s.leaseOf(acquire, at), s.h.Done(acquire)
 	for _, f := range s.faults {
-		if !f.TookEffect || f.End < s.h.Invoke(acquire) || f.Start > at {
+		if !causes.CanExplain(f, s.h.Invoke(acquire), at) {
 			continue
 		}
 		// Some locks have no lease, and end with their connection.

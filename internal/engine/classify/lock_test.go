@@ -35,6 +35,10 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 	set := func(client, node string, at time.Duration) rundir.Exchange {
 		return rundir.Exchange{At: at, Client: client, Node: node, Request: "SET k NX", Reply: "OK"}
 	}
+	pause := span("request", nemesis.PauseSender, 60*ms, 2100*ms)
+	refusal := func(sent time.Duration) rundir.AnsweredRequest {
+		return rundir.AnsweredRequest{Op: locks.Acquire, Node: "n1", Sent: sent, Answered: sent + ms, Refused: true}
+	}
 	type requests = []rundir.AnsweredRequest
 	for name, c := range map[string]struct {
 		renews, lossy  bool
@@ -129,15 +133,43 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 			answered: requests{granted(locks.Acquire, "n1", 3000*ms)}, want: blame{guarantee: guarantee.InRestart},
 		},
 		"granted before a restart": {
-			renews: true, taken: 6000 * ms, faults: restart, answered: requests{first}, want: blame{guarantee.InRestart, guarantee.Crash},
+			renews: true, taken: 6000 * ms, faults: restart, answered: requests{first},
+			want: blame{guarantee.InRestart, guarantee.LeaseEnd},
 		},
 		"only the reply came after the restart": {
 			renews: true, granted: 4000 * ms, taken: 6000 * ms, faults: restart, answered: requests{first},
-			want: blame{guarantee.InRestart, guarantee.Crash},
+			want: blame{guarantee.InRestart, guarantee.LeaseEnd},
 		},
 		"taken before a renewal was due": {
 			renews: true, granted: 4000 * ms, taken: 4500 * ms, faults: restart,
-			answered: requests{granted(locks.Acquire, "n1", 3000*ms)}, want: blame{guarantee.InRestart, guarantee.Crash},
+			answered: requests{granted(locks.Acquire, "n1", 3000*ms)}, want: blame{guarantee: guarantee.InRestart},
+		},
+		"the lease has outlasted a restart that lost nothing": {
+			renews: true, taken: 400 * ms, faults: span("kill", "all", 100*ms, 200*ms), answered: requests{first},
+			want: blame{guarantee: guarantee.InRestart},
+		},
+		"a restart ends a lock without a lease": {
+			renews: true, taken: 400 * ms, faults: span("kill", "all", 100*ms, 200*ms),
+			want: blame{guarantee.InRestart, guarantee.Crash},
+		},
+		"the restart came later": {
+			renews: true, taken: 100 * ms, faults: restart, want: blame{guarantee: guarantee.WithoutFaults},
+		},
+		"the restart had no effect": {
+			renews: true, taken: 100 * ms, faults: []faults.Span{{Fault: "kill", Start: 50 * ms, End: 60 * ms}},
+			want: blame{guarantee: guarantee.WithoutFaults},
+		},
+		"a waiter was told that its place has expired": {
+			renews: true, granted: 2200 * ms, taken: 2300 * ms, faults: pause,
+			answered: requests{first, refusal(2150 * ms)}, want: blame{guarantee: guarantee.WithinLease},
+		},
+		"a waiter was not told": {
+			renews: true, granted: 2200 * ms, taken: 2300 * ms, faults: pause,
+			answered: requests{first}, want: blame{guarantee.PausedHolder, guarantee.LeaseEnd},
+		},
+		"a repeated request has met its own lock": {
+			renews: true, granted: 1950 * ms, taken: 2300 * ms, faults: span("request", nemesis.LoseMessage, 2*ms, 1900*ms),
+			answered: requests{first, refusal(1900 * ms)}, want: blame{guarantee.PausedHolder, guarantee.LeaseEnd},
 		},
 	} {
 		lease := map[string]any{"ttl_ns": int64(2000 * ms)}
@@ -152,8 +184,10 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 		}
 		s := scenarioRun{h: h, faults: c.faults, exchanges: c.exchanges, clients: 3, lossy: c.lossy}
 		s.Renews, s.Answered, s.Delays = c.renews, c.answered, c.delays
-		a := rundir.Anomaly{Anomaly: checker.Anomaly{Ops: []int{0, 2}, Time: c.taken}, Cause: c.cause}
-		if got := s.twoHolders(a); got != c.want {
+		a := rundir.Anomaly{Anomaly: checker.Anomaly{Name: locks.DoubleHold, Ops: []int{0, 2}, Time: c.taken}, Cause: c.cause}
+		all := []rundir.Anomaly{a}
+		s.blameLock(all)
+		if got := (blame{all[0].Guarantee, all[0].Cause}); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
 	}

@@ -1,6 +1,7 @@
 package classify
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/causes"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
@@ -126,6 +128,14 @@ func recount(res *rundir.Results) {
 			res.Explanations = append(res.Explanations, e)
 		}
 	}
+}
+
+// before returns the scenario with only those faults that can explain an anomaly.
+func (s scenarioRun) before(a rundir.Anomaly) scenarioRun {
+	s.faults = slices.DeleteFunc(slices.Clone(s.faults), func(f faults.Span) bool {
+		return !causes.CanExplain(f, 0, cmp.Or(a.Time, history.Forever))
+	})
+	return s
 }
 
 // serverFault returns the guarantee that the scenario's faults of servers test, with the limitation that they

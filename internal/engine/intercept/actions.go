@@ -20,6 +20,9 @@ func (x *Interceptor) Strike(ctx context.Context, id, action string) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	t.undo = undo
+	if undo == nil && err == nil { // a client without a connection feels no reset, however long a scenario waits
+		t.Over, t.To = true, x.config.Now()
+	}
 	t.taken = action == nemesis.HoldMessage || action == nemesis.LoseMessage
 	return err
 }

@@ -17,6 +17,7 @@ func (x *Interceptor) noteAnswer(e *Entry, reply wire.Lease) {
 		return
 	}
 	r := rundir.AnsweredRequest{Op: e.Op, Node: e.Node, Sent: e.At, Answered: e.AnsweredAt, Granted: e.Granted}
+	r.Refused = reply.Refuses
 	if e.Granted {
 		r.Lease = cmp.Or(reply.For, e.Lease.For)
 	}

@@ -100,3 +100,25 @@ func TestTheDiagramCountsRepetitions(t *testing.T) {
 		t.Errorf("a request has not stayed text:\n%s", page)
 	}
 }
+
+// unconnected is a client that has no connection at the moment.
+type unconnected struct{ intercept.Clients }
+
+func (unconnected) Gateway(int) *gateway.Gateway { return gateway.New() }
+
+func TestNoScenarioWaitsForAResetWithoutConnections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		when := nemesis.Trigger{Holder: true}
+		plan := nemesis.Plan{Scenario: "free", Steps: []nemesis.Step{{ID: "s", When: &when}}}
+		x := intercept.New(intercept.Config{Plan: plan, Clients: unconnected{}, Now: func() time.Duration { return 1 }})
+		x.Watch(true)
+		go func() { _, _, _ = x.Await(t.Context(), "s", when) }()
+		synctest.Wait()
+		go x.Holding(t.Context(), intercept.Victim)
+		synctest.Wait()
+		err := x.Strike(t.Context(), "s", nemesis.ResetConnection)
+		if felt, _ := x.Struck("s"); err != nil || felt || x.Faults()[0].Active() {
+			t.Errorf("%+v, felt: %t, %v", x.Faults(), felt, err)
+		}
+	})
+}

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -11,6 +12,8 @@ import (
 type Lease struct {
 	// Grants is set for a request that can start or extend a lease, and for a reply that does not refuse that.
 	Grants bool
+	// Refuses is set for a reply of Redis which says that it has not granted the lease. An error says nothing.
+	Refuses bool
 	// For is its duration, or 0 if the message does not show that.
 	For time.Duration
 }
@@ -35,7 +38,8 @@ func redisLease(v resp) Lease {
 	case "EVAL":
 		return Lease{Grants: luaLease.Match(v.at(1))}
 	case "EVALSHA":
-		return Lease{Grants: scripts.grantsLease(v.at(1))}
+		_, sets := scripts.lease(v.at(1))
+		return Lease{Grants: sets}
 	case "SET":
 		for i := 3; i < len(v.items); i++ { // the options follow the key and the value
 			switch v.keyword(i) {
@@ -51,7 +55,60 @@ func redisLease(v resp) Lease {
 	return Lease{}
 }
 
-// refuses reports whether a reply says that its command had no effect. Scripts say so as commands do: with an
+var (
+	luaComment = regexp.MustCompile(`--.*`)
+	// luaBranch matches the words that end a sequence of plain statements.
+	luaBranch = regexp.MustCompile(`\b(return|if|then|else|elseif|end|do|until)\b`)
+	// luaStatus matches a statement that returns a constant.
+	luaStatus = regexp.MustCompile(`^return\s+(-?\d+|nil)\s*(;|end\b|else|$)`)
+)
+
+// grantingReplies returns the constants that a script returns right after it has set an expiry. Some
+// scripts report a success with 0 or nil, and a refusal with a positive number. The result is nil unless
+// each expiry in the source is followed by such a constant.
+func grantingReplies(source []byte) (replies []string) {
+	source = luaComment.ReplaceAll(source, nil)
+	for _, call := range luaLease.FindAllIndex(source, maxListed) {
+		rest := source[call[1]:]
+		branch := luaBranch.FindIndex(rest)
+		if branch == nil {
+			return nil
+		}
+		status := luaStatus.FindSubmatch(rest[branch[0]:])
+		if status == nil {
+			return nil
+		}
+		replies = append(replies, string(status[1]))
+	}
+	return replies
+}
+
+// grantingRepliesTo is like grantingReplies for a command, which need not be a script.
+func grantingRepliesTo(v resp) []string {
+	switch v.keyword(0) {
+	case "EVAL":
+		return grantingReplies(v.at(1))
+	case "EVALSHA":
+		replies, _ := scripts.lease(v.at(1))
+		return replies
+	}
+	return nil
+}
+
+// leaseIn returns what the reply to a command says about the lease for which that has asked.
+func (c command) leaseIn(reply resp) Lease {
+	if !c.lease.Grants || reply.kind == '-' || reply.kind == '!' {
+		return Lease{}
+	}
+	granted := !reply.refuses()
+	if c.granting != nil {
+		granted = slices.Contains(c.granting, reply.show(false))
+	}
+	// The parts of a list may concern other things than the lease.
+	return Lease{Grants: granted, Refuses: !granted && len(reply.items) == 0}
+}
+
+// refuses reports whether a reply says that its command had no effect. Most scripts say so as commands do: with an
 // error, nil, false, 0 or a negative number. A transaction refuses if one of its commands does.
 func (v *resp) refuses() bool {
 	switch v.kind {

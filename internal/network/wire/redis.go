@@ -134,7 +134,7 @@ func (r *redis) reply(v resp) Message {
 	if c.plumbing {
 		return Message{}
 	}
-	return Message{Kind: Reply, ID: c.id, Text: v.show(c.secret), Lease: Lease{Grants: c.lease.Grants && !v.refuses()}}
+	return Message{Kind: Reply, ID: c.id, Text: v.show(c.secret), Lease: c.leaseIn(v)}
 }
 
 // count notes whether a confirmation leaves any subscriptions in RESP2.

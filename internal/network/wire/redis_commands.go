@@ -27,7 +27,8 @@ type command struct {
 	plumbing  bool
 	discovery bool
 	lease     Lease
-	secret    bool // it or its reply may contain a password
+	granting  []string // see grantingReplies
+	secret    bool     // it or its reply may contain a password
 }
 
 func readCommand(v resp) command {
@@ -37,7 +38,7 @@ func readCommand(v resp) command {
 		c.name, args = first+" "+v.keyword(1), args[1:]
 	}
 	c.arguments, c.plumbing = len(args), isSetUp(v) || c.discovery
-	c.lease = redisLease(v)
+	c.lease, c.granting = redisLease(v), grantingRepliesTo(v)
 	head, keys := c.name, 1
 	switch first {
 	case "AUTH", "HELLO", "ACL", "SENTINEL", "CONFIG", "MIGRATE", "DEBUG", "MODULE", "SLOWLOG":
@@ -116,8 +117,8 @@ var scripts scriptCache //nolint:gochecknoglobals // an entry depends only on it
 type scriptCache struct {
 	mu    sync.Mutex
 	calls map[string]string
-	// leases has the scripts that can set an expiry.
-	leases map[string]bool
+	// leases has the scripts that can set an expiry, each with its grantingReplies.
+	leases map[string][]string
 }
 
 // learn abbreviates a script to the commands that it calls.
@@ -138,18 +139,22 @@ func (s *scriptCache) learn(source []byte) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.calls == nil || len(s.calls) >= maxRemembered {
-		s.calls, s.leases = map[string]string{}, map[string]bool{}
+		s.calls, s.leases = map[string]string{}, map[string][]string{}
 	}
 	sha := fmt.Sprintf("%x", sha1.Sum(source))
-	s.calls[sha], s.leases[sha] = text, luaLease.Match(source)
+	s.calls[sha] = text
+	if luaLease.Match(source) {
+		s.leases[sha] = grantingReplies(source)
+	}
 	return text
 }
 
-// grantsLease reports whether a known script can set an expiry.
-func (s *scriptCache) grantsLease(sha []byte) bool {
+// lease reports whether a known script can set an expiry, and returns its grantingReplies.
+func (s *scriptCache) lease(sha []byte) (granting []string, sets bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.leases[string(sha)]
+	granting, sets = s.leases[string(sha)]
+	return granting, sets
 }
 
 // recall returns the abbreviation of a known script, or else its short hash or name.
