@@ -18,6 +18,8 @@ type Part struct {
 	Case
 
 	Name string
+	// Unchecked says why it could have missed another bug than those that it has shown.
+	Unchecked string
 }
 
 // Whole returns the case that consists of some parts. Like a search, it needs a verdict in most of them.
@@ -26,9 +28,12 @@ func Whole(parts []Part) Case {
 	var covers []string
 	var gaps []Gap
 	for _, p := range parts {
-		if p.Outcome.Decided() {
+		switch {
+		case p.Outcome == Violated && p.Unchecked != "":
+			gaps = append(gaps, Gap{p.Name, p.Unchecked})
+		case p.Outcome.Decided():
 			covers = append(covers, p.Name)
-		} else if len(parts) > 1 {
+		case len(parts) > 1:
 			gaps = append(gaps, Gap{p.Name, p.Why})
 		}
 	}

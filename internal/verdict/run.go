@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
@@ -25,8 +26,25 @@ func OutcomeOf(r rundir.Results) (_ Outcome, why string) {
 		return Violated, ""
 	case has(anomaly.Unexamined):
 		return Undecided, "it has too many anomalies to look for the cause of each"
+	case Unchecked(r) != "":
+		return Undecided, Unchecked(r)
+	case len(r.Power.Missing) > 0 && r.CrashState == nil: // a server may document that it refuses a crash state
+		return Undecided, strings.Join(r.Power.Missing, "; ")
 	}
 	return Documented, ""
+}
+
+// Unchecked returns why one of the checkers that look for anomalies has no verdict on a run, or "". The
+// anomalies that the others have found say nothing about what it would have.
+func Unchecked(r rundir.Results) string {
+	for _, c := range r.Checks {
+		onlyMeasures := slices.Contains([]string{"power", "stats", "ladder"}, c.Checker)
+		refusedState := r.CrashState != nil && c.Reason != checker.TimeLimit
+		if c.Verdict == checker.Unknown && !onlyMeasures && !refusedState {
+			return because("the check "+c.Checker+" has no verdict", c.Reason)
+		}
+	}
+	return ""
 }
 
 // OfRun returns the conclusion for one run. The user has chosen the model that it checks, so documented

@@ -6,9 +6,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/crashfs"
@@ -76,6 +78,8 @@ type Attempt struct {
 	Recoveries []*crashfs.Recording
 	// Start is how long the nodes took to respond the last time.
 	Start time.Duration
+	// Hurried is set if a short timeout has ended the wait for a node, or for the nodes to agree.
+	Hurried bool
 }
 
 // Try starts the nodes on a crash state, and checks them without storing the run. With recoveries, it
@@ -102,7 +106,10 @@ func (c *Cluster) Try(ctx context.Context, crash *job.Crash, recoveries bool) (A
 	if valid && (c.quickestStart == 0 || check.startTook < c.quickestStart) {
 		c.quickestStart = check.startTook
 	}
-	return Attempt{Results: results, Recoveries: check.recoveries, Start: check.startTook}, errors.Join(err, ctx.Err())
+	a := Attempt{Results: results, Recoveries: check.recoveries, Start: check.startTook}
+	silent := func(n faults.Recovery) bool { return n.Ended == 0 }
+	a.Hurried = check.readsCutShort || check.shortTimeouts && slices.ContainsFunc(faults.Recoveries(e.History), silent)
+	return a, errors.Join(err, ctx.Err())
 }
 
 // Exits starts one program alone on a folder, and reports whether it has exited by itself after some time.

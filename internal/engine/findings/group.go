@@ -123,7 +123,7 @@ func (g group) hasEnoughRuns(o Occurrence) bool {
 // accompaniedBy reports whether an anomaly has come with a run of the group, and does so again in a case.
 func (g group) accompaniedBy(o Occurrence, c Case) bool {
 	return o.class() == anomaly.Bug && slices.ContainsFunc(g.members(), func(f *Finding) bool {
-		return slices.Contains(f.Companions, o.Anomaly) && slices.ContainsFunc(c.Shown, f.Is)
+		return slices.Contains(f.Companions, o.Anomaly) && f.canBring(o) && slices.ContainsFunc(c.Shown, f.Is)
 	})
 }
 
@@ -179,7 +179,13 @@ func (b *Book) Discoveries(c Case) []Discovery {
 // tolerates reports whether a new finding can have a companion, and still be accepted if it is without it.
 func (b *Book) tolerates(host, companion Occurrence) bool {
 	entry := b.accepting(host.Observed())
-	return entry == nil || entry.lists(companion.Anomaly)
+	return host.Observed().canBring(companion) && (entry == nil || entry.lists(companion.Anomaly))
+}
+
+// canBring reports whether an anomaly in the finding's run may be its consequence. Within one symptom,
+// their signatures can tell.
+func (f Finding) canBring(o Occurrence) bool {
+	return anomaly.Symptom(o.Anomaly) != f.Signature.Symptom || f.cause().compare(o.Observed()) == Same
 }
 
 // A Novelty says what the run of a case would add to the findings.

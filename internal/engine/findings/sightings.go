@@ -1,6 +1,8 @@
 package findings
 
 import (
+	"slices"
+
 	"github.com/faultline-dev/faultline/internal/verdict"
 )
 
@@ -44,21 +46,23 @@ func (o Occurrence) excused() bool {
 	return o.Excuse != "" && o.Sightings.Settled() && !o.Sightings.Confirmed()
 }
 
-// OutcomeOf returns the outcome of a case, which is not violated as long as no bug in it is confirmed.
-func OutcomeOf(c Case) verdict.Outcome {
-	if c.Outcome != verdict.Violated || len(c.Shown) == 0 {
-		return c.Outcome
+// WithUnrepeated adds to a case an anomaly that only an earlier try of it has shown.
+func WithUnrepeated(c Case, o Occurrence) Case {
+	if !c.Outcome.Decided() { // this try could have missed it, so it supports no excuse
+		o.Excuse = ""
 	}
-	outcome := verdict.Passed
-	for _, o := range c.Shown {
-		if o.Sightings.Confirmed() {
-			return verdict.Violated
-		}
-		if !o.excused() {
-			outcome = verdict.Undecided
-		}
+	if c.Outcome == verdict.Passed && !o.excused() {
+		c.Outcome, c.Why = verdict.Undecided, o.Anomaly+" has shown once, but not again"
 	}
-	return outcome
+	c.Shown = append(slices.Clone(c.Shown), o)
+	return c
+}
+
+// Beyond returns the occurrences of one try of a case whose causes another try has not shown.
+func Beyond(shown, other []Occurrence) []Occurrence {
+	return slices.DeleteFunc(slices.Clone(shown), func(o Occurrence) bool {
+		return slices.ContainsFunc(other, func(x Occurrence) bool { return Compare(x.Observed(), o) != Different })
+	})
 }
 
 // sighting returns what the ledger says about an occurrence that belongs to no finding.
@@ -67,12 +71,12 @@ func (b *Book) sighting(o Occurrence) *verdict.Sighting {
 	s := &verdict.Sighting{What: f.Signature.String(), Where: o.Where, Confirmed: o.Sightings.Confirmed()}
 	s.Hits, s.Tries = o.Sightings.Hits, o.Sightings.Tries
 	switch {
+	case o.excused():
+		s.Excuse, s.Faked = o.Excuse, true
 	case f.Allowed:
 		s.Excuse = "it is a design limitation"
 	case b.accepting(f) != nil:
 		s.Excuse = "its cause is accepted"
-	case o.excused():
-		s.Excuse, s.Faked = o.Excuse, true
 	}
 	return s
 }

@@ -1,10 +1,16 @@
 package hunt
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
+	"os"
 	"path/filepath"
+	"slices"
 
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -42,8 +48,36 @@ func storedReasons(dir string) (untried, noCrashes string) {
 	return stored.Untried, stored.NoCrashes
 }
 
-// WritePage replaces the page in the hunt's folder.
+// WritePage replaces the page in the hunt's folder, and completes the file of findings that the page names.
 func (s Summary) WritePage() error {
 	folder := &rundir.Folder{Path: s.Folder}
-	return folder.WriteFile(pageFile, func(w io.Writer) error { return s.WriteHTML(w, s.Folder) })
+	err := folder.WriteFile(pageFile, func(w io.Writer) error { return s.WriteHTML(w, s.Folder) })
+	if err != nil || !s.byGuarantees {
+		return err
+	}
+	return s.addLimitations(folder)
+}
+
+// addLimitations adds the design limitations to the known.yaml of format 1, which has only bugs. The user
+// may have edited that file, so its entries stay.
+func (s Summary) addLimitations(folder *rundir.Folder) error {
+	var text []byte
+	file, err := folder.Open(findings.KnownFile)
+	if err == nil {
+		text, err = io.ReadAll(io.LimitReader(file, maxSummary))
+		err = errors.Join(err, file.Close())
+	}
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	missing := slices.DeleteFunc(slices.Clone(s.entries), func(a findings.Accepted) bool { return a.Limitation == "" })
+	if len(missing) == 0 || bytes.Contains(text, []byte("limitation:")) {
+		return nil
+	}
+	text = bytes.TrimSuffix(bytes.TrimSpace(text), []byte("\n[]"))
+	_, entries, _ := bytes.Cut(findings.KnownText(missing), []byte("\n")) // the file has the heading already
+	return folder.WriteFile(findings.KnownFile, func(w io.Writer) error {
+		_, err := fmt.Fprintf(w, "%s\n%s", text, entries)
+		return err
+	})
 }

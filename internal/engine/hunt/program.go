@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
+	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
@@ -114,8 +115,7 @@ func (h *hunt) searchProgramWithRun(ctx context.Context, runs *random.Search) er
 // searchProgram tries each fault at each request of a client program, unless an earlier part of the hunt has.
 // requests.Options explains beside.
 func (h *hunt) searchProgram(ctx context.Context, beside func() error) error {
-	timeLeft := h.core.For > h.core.Elapsed()
-	unfinished := h.program == nil || !h.program.Ended && h.record.Bugs() == 0 && timeLeft
+	unfinished := h.program == nil || !h.program.Ended && !h.core.Over(search.Budget{Until: h.core.For})
 	if h.record.Test.Client == "" || !unfinished {
 		return nil
 	}

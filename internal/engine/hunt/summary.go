@@ -77,6 +77,8 @@ type Summary struct {
 
 	// entries accept all its findings.
 	entries []findings.Accepted
+	// byGuarantees is set if the results of its program are of format 1, which knows no situations.
+	byGuarantees bool
 }
 
 // summary returns the summary of the hunt in the folder dir.
@@ -105,6 +107,7 @@ func (st *state) summary(dir string) Summary {
 		}
 	}
 	if st.program != nil {
+		s.byGuarantees = len(st.program.Guarantees) > 0
 		s.Program = requests.Concluded(*st.program, s.Conclusion, found)
 	}
 	return s

@@ -125,6 +125,9 @@ func (f shownFinding) scenarioLines() []string {
 	case f.Scenario.Damage != "":
 		lines = append(lines, paragraph(f.Scenario.Damage)...)
 	}
+	if len(f.Forms) > 1 && f.Signature.Site != (findings.Site{}) {
+		lines = append(lines, paragraph("It has shown as: "+strings.Join(f.Forms, "; ")+".")...)
+	}
 	if len(f.Against) > 0 {
 		lines = append(lines, paragraph("Other versions: "+strings.Join(findings.OnOthers(f.Against), "; ")+".")...)
 	}

@@ -60,7 +60,7 @@ func (s Summary) view() view {
 	}
 	numberByFolders(v.All)
 	for _, row := range s.Conclusion.Rows {
-		if row.Table != requests.Guarantees {
+		if (row.Table == requests.Guarantees) == s.byGuarantees {
 			v.Situations = append(v.Situations, v.situation(row))
 		}
 	}

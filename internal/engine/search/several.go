@@ -38,7 +38,8 @@ func CaseOfAll(search string, runs []runner.Outcome, failed error) Case {
 		for i := range c.Shown {
 			c.Shown[i].Part = run.Folder
 		}
-		parts = append(parts, verdict.Part{Name: "the workload " + run.Workload, Case: c.Case})
+		unchecked := OneLine(verdict.Unchecked(run.Results))
+		parts = append(parts, verdict.Part{Name: "the workload " + run.Workload, Case: c.Case, Unchecked: unchecked})
 		shown = append(shown, c.Shown)
 	}
 	return Case{Case: verdict.Whole(parts), Shown: findings.Together(shown)}

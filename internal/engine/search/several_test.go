@@ -1,10 +1,14 @@
 package search
 
 import (
+	"fmt"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -35,5 +39,69 @@ func TestSeveralWorkloadsAreOneCase(t *testing.T) {
 		if got.Outcome != c.outcome || len(got.Shown) != c.shown {
 			t.Errorf("%s: %s with %+v", name, got.Outcome, got.Shown)
 		}
+	}
+}
+
+// conclude returns the verdict of a hunt that accepts known bugs. Each of its runs has several workloads.
+func conclude(runs ...[]runner.Outcome) verdict.Conclusion {
+	var r Record
+	r.IgnoreKnownBugs(true)
+	for _, workloads := range runs {
+		r.Observe(CaseOfAll("run", workloads, nil))
+	}
+	ledger, _ := r.Ledger("")
+	return verdict.Conclude(ledger)
+}
+
+func TestAKnownBugExplainsOnlyLaterDamage(t *testing.T) {
+	for at, want := range map[time.Duration]checker.Verdict{time.Second: checker.Invalid, time.Hour: checker.Valid} {
+		known, loss := showing("aborted-read", "store#1"), showing("lost", "")
+		known.Anomalies[0].Time, loss.Anomalies[0].Time = time.Minute, at
+		if c := conclude([]runner.Outcome{known, loss}); c.Verdict != want {
+			t.Errorf("a loss at %v: %+v", at, c)
+		}
+	}
+}
+
+// Each word is a run, with a letter for each workload: valid or unknown.
+func TestEachWorkloadNeedsAVerdictInSomeRun(t *testing.T) {
+	for hunt, want := range map[string]checker.Verdict{
+		"vuuuuuuuuu vuuuuuuuuu": checker.Unknown,
+		"vvu vvu vvu":           checker.Unknown,
+		"vvu uvv":               checker.Valid,
+	} {
+		var runs [][]runner.Outcome
+		for word := range strings.FieldsSeq(hunt) {
+			workloads := make([]runner.Outcome, len(word))
+			for i, letter := range word {
+				workloads[i].Workload = fmt.Sprint("w", i)
+				if letter == 'v' {
+					workloads[i].Verdict = checker.Valid
+				}
+			}
+			runs = append(runs, workloads)
+		}
+		if c := conclude(runs...); c.Verdict != want {
+			t.Errorf("%s: %+v", hunt, c)
+		}
+	}
+}
+
+func TestAHarmlessAnomalyDoesNotDecideARun(t *testing.T) {
+	documented := showing("fatal", "")
+	documented.Anomalies[0].Documented = true
+	documented.Classes = []rundir.ClassCount{{Anomaly: "fatal", Class: anomaly.Documented, Count: 1}}
+	for _, run := range []runner.Outcome{documented, showing("fatal", "store#1")} {
+		if c := conclude([]runner.Outcome{run}); c.Verdict != checker.Valid {
+			t.Errorf("with all checks: %+v", c)
+		}
+		run.Checks = []rundir.Check{{Checker: "linear", Verdict: checker.Unknown, Reason: checker.TimeLimit}}
+		if c := conclude([]runner.Outcome{run}); c.Verdict != checker.Unknown {
+			t.Errorf("after a timeout: %+v", c)
+		}
+	}
+	documented.Power.Missing = []string{"no final read succeeded"}
+	if c := conclude([]runner.Outcome{documented}); c.Verdict != checker.Unknown {
+		t.Errorf("without coverage: %+v", c)
 	}
 }

@@ -42,7 +42,7 @@ func (s *recordingSearch) probe(ctx context.Context, c candidate) (crashrun.Atte
 
 // mildest returns the mildest state at the point of c that is as bad, with its results. That may be c. Of
 // two with the same need, one that is not torn is milder.
-func (s *recordingSearch) mildest(ctx context.Context, c candidate, bad rundir.Results) (candidate, rundir.Results, error) {
+func (s *recordingSearch) mildest(ctx context.Context, c candidate, bad crashrun.Attempt) (candidate, crashrun.Attempt, error) {
 	harshness := func(s crashfs.State) int {
 		if s.Torn() {
 			return 2*int(s.Need) + 1
@@ -57,8 +57,8 @@ func (s *recordingSearch) mildest(ctx context.Context, c candidate, bad rundir.R
 			continue
 		}
 		a, err := s.probe(ctx, other)
-		if err != nil || like(a.Results, bad) {
-			return other, a.Results, err
+		if err != nil || like(a.Results, bad.Results) {
+			return other, a, err
 		}
 	}
 	return c, bad, nil

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math/rand/v2"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/crashfs"
@@ -14,17 +13,11 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
-	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/verdict"
-	"github.com/faultline-dev/faultline/rundir"
 )
 
-const (
-	// storeTries is how often a bad state is tried again in order to store a run that shows its anomaly.
-	storeTries = 3
-	// skippedMax is the most recoveries in a row that are not recorded.
-	skippedMax = 7
-)
+// skippedMax is the most recoveries in a row that are not recorded.
+const skippedMax = 7
 
 // A cluster checks crash states; see crashrun.Cluster.
 type cluster interface {
@@ -114,19 +107,20 @@ func (s *recordingSearch) try(ctx context.Context, next state) (r search.Result,
 	if err != nil {
 		return r, err
 	}
-	r.Case = caseOf(crash, runner.Outcome{Results: a.Results})
+	r.Case = suspicionOf(crash, a)
 	milder, explained := s.explained[c.group(1)]
 	switch {
 	case r.Case.Outcome == verdict.Passed:
 		s.learnFromStart(c, a)
-	case explained && sameSymptoms(r.Case, milder):
+	case explained && r.Case.Outcome == milder.Outcome && len(findings.Beyond(r.Case.Shown, milder.Shown)) == 0:
 		r.Case = milder
 	case s.worthStoring(c, r.Case):
-		r, err = s.store(ctx, c, a.Results)
+		r, err = s.store(ctx, c, a)
 	}
 	if err != nil {
-		why := "the state looked bad, but its check was cut short: " + search.OneLine(err.Error())
-		r = search.Result{Case: undecidedCase(why)}
+		r = search.Result{Case: suspicionOf(crash, a)}
+		r.Case.Outcome = verdict.Undecided
+		r.Case.Why = "the state looked bad, but its check was cut short: " + search.OneLine(err.Error())
 	}
 	s.tally.count(c, r.Case.Outcome)
 	return r, err
@@ -155,32 +149,36 @@ func (s *recordingSearch) worthStoring(c candidate, shown search.Case) bool {
 }
 
 // store stores a run of a state that has not passed, or of a milder one that is as bad.
-//
-// The first check of a state has short timeouts, so its anomaly is only a suspicion. If no run with normal
-// timeouts shows it, the state is undecided, and the last of these runs stays.
-func (s *recordingSearch) store(ctx context.Context, c candidate, first rundir.Results) (r search.Result, err error) {
+func (s *recordingSearch) store(ctx context.Context, c candidate, first crashrun.Attempt) (r search.Result, err error) {
 	var window window
-	suspected := caseOf(c.crash(), runner.Outcome{Results: first})
+	suspected := suspicionOf(c.crash(), first)
 	if suspected.Outcome == verdict.Violated {
 		group := c.group(1)
 		if c, first, err = s.mildest(ctx, c, first); err != nil {
 			return r, err
 		}
-		suspected = caseOf(c.crash(), runner.Outcome{Results: first})
+		suspected = suspicionOf(c.crash(), first)
 		novelty := s.wanted(suspected)
 		if novelty == search.Familiar {
 			s.explained[group] = suspected
 			return search.Result{Case: suspected}, nil
 		}
 		if novelty == findings.NewCause {
-			if window, err = s.locate(ctx, c, first); err != nil {
+			if window, err = s.locate(ctx, c, first.Results); err != nil {
 				return r, err
 			}
 		}
 	}
 	crash := c.crash()
 	crash.Story, crash.Operations = c.story(window), c.operations(window)
-	for range storeTries {
+	return s.repeat(ctx, crash, suspected)
+}
+
+// repeat checks a state again with normal timeouts, in stored runs. A bug in one of them is proved. The
+// result has the last run, and all that the first check has shown besides.
+func (s *recordingSearch) repeat(ctx context.Context, crash *job.Crash, suspected search.Case) (r search.Result, err error) {
+	sightings := findings.Once()
+	for !sightings.Settled() {
 		if err := os.RemoveAll(r.Run.Folder); err != nil {
 			return r, err
 		}
@@ -188,22 +186,32 @@ func (s *recordingSearch) store(ctx context.Context, c candidate, first rundir.R
 			return r, errors.Join(err, os.RemoveAll(r.Run.Folder))
 		}
 		r.Case = caseOf(crash, r.Run)
-		if r.Case.Outcome == suspected.Outcome || r.Case.Outcome == verdict.Violated {
-			return r, nil
-		}
-		if r.Case.Outcome == verdict.Passed && suspected.Outcome == verdict.Undecided { // it has only needed more time
-			return search.Result{Case: r.Case}, os.RemoveAll(r.Run.Folder)
+		sightings.Add(r.Case.Outcome == verdict.Violated)
+		if suspected.Outcome != verdict.Violated { // the run is only an example
+			break
 		}
 	}
-	if suspected.Outcome != verdict.Violated {
-		return search.Result{Case: suspected}, os.RemoveAll(r.Run.Folder)
+	for _, o := range findings.Beyond(suspected.Shown, r.Case.Shown) {
+		o.Sightings.Tries = sightings.Tries
+		r.Case = findings.WithUnrepeated(r.Case, o)
 	}
-	r.Case = undecidedCase("the state showed " + suspected.Shown[0].Anomaly + " with short timeouts, but not in further starts")
+	if r.Case.Outcome == verdict.Passed {
+		return search.Result{Case: r.Case}, os.RemoveAll(r.Run.Folder)
+	}
 	return r, nil
 }
 
-func undecidedCase(why string) search.Case {
-	return search.Case{Case: verdict.Case{Search: Name, Outcome: verdict.Undecided, Why: why}}
+// suspicionOf returns the case for the first check of a state. That is not stored, and has short timeouts.
+func suspicionOf(c *job.Crash, a crashrun.Attempt) search.Case {
+	suspected := caseOf(c, runner.Outcome{Results: a.Results})
+	for i := range suspected.Shown {
+		o := &suspected.Shown[i]
+		o.Sightings, o.Where = findings.Once(), "a "+Name
+		if a.Hurried {
+			o.Excuse = "a short timeout had ended that check"
+		}
+	}
+	return suspected
 }
 
 // caseOf returns the case for the run of a state. Its anomalies can be grouped with those of live runs.
@@ -228,14 +236,4 @@ func caseOf(c *job.Crash, run runner.Outcome) search.Case {
 		shown.Why = search.OneLine(a.Name + ": " + run.ExplanationOf(a).Text)
 	}
 	return shown
-}
-
-// sameSymptoms reports whether a case shows nothing but what another one does.
-func sameSymptoms(c, other search.Case) bool {
-	differs := func(o search.Occurrence) bool {
-		return !slices.ContainsFunc(other.Shown, func(x search.Occurrence) bool {
-			return anomaly.Symptom(o.Anomaly) == anomaly.Symptom(x.Anomaly) && o.Message == x.Message && o.Bug == x.Bug
-		})
-	}
-	return c.Outcome == other.Outcome && !slices.ContainsFunc(c.Shown, differs)
 }

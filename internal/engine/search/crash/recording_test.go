@@ -2,6 +2,7 @@ package crash
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -65,12 +66,12 @@ func sceneOf(files ...*crashfs.Recording) *scene {
 }
 
 // server cannot start with an empty file `conf`.
-type server struct{ flaky bool }
+type server struct{ flaky, hurried bool }
 
-func (server) Try(_ context.Context, c *job.Crash, _ bool) (a crashrun.Attempt, _ error) {
+func (s server) Try(_ context.Context, c *job.Crash, _ bool) (a crashrun.Attempt, _ error) {
 	a.Verdict = checker.Valid
 	if e, ok := c.Folders[0].Tree.Find("conf"); ok && e.Content.Size() == 0 {
-		a.Verdict = checker.Invalid
+		a.Verdict, a.Hurried = checker.Invalid, s.hurried
 		a.Anomalies = []rundir.Anomaly{{Anomaly: checker.Anomaly{Name: "no-recovery"}}}
 	}
 	return a, nil
@@ -160,6 +161,26 @@ func TestAStateThatIsBadOnlyOnceIsUnknown(t *testing.T) {
 	tally, kept := searchAll(t, server{flaky: true}, sceneOf(replacing(10, false)))
 	if tally.Outcomes[invalid] > 0 || tally.Outcomes[unknown] == 0 || kept != nil {
 		t.Fatalf("%s; kept %d", Counts(tally), len(kept))
+	}
+}
+
+func TestABadStateThatDoesNotRepeatIsAlwaysShown(t *testing.T) {
+	for nodes, want := range map[cluster]checker.Verdict{
+		server{flaky: true}:                checker.Unknown,
+		server{flaky: true, hurried: true}: checker.Valid,
+		stuck{server{hurried: true}}:       checker.Unknown,
+	} {
+		var book findings.Book
+		s := newTestSearch(nodes, new(Turns), 1)
+		s.add(sceneOf(replacing(10, false)))
+		for next, found, _ := s.next(t.Context()); found; next, found, _ = s.next(t.Context()) {
+			r, _ := s.try(t.Context(), next) // a check that is cut short has a result too
+			book.Observe(r.Case)
+		}
+		l, _ := book.Ledger("")
+		if c := verdict.Conclude(l); c.Verdict != want || !strings.Contains(fmt.Sprint(c), "not confirmed: failed-server") {
+			t.Errorf("%+v: %+v", nodes, c)
+		}
 	}
 }
 

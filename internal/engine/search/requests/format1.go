@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
@@ -28,7 +29,10 @@ func EntriesOfFormat1(r Report, workload string, proved []*search.Finding) []sea
 			e.Rows[0].Untestable = g.Detail
 		default:
 			f, o := findingOfFormat1(g, workload, proved)
-			o.Rows = p.violated(o, "")[1:] // the format does not say in which situation
+			situation := map[string]string{ // the format does not name the others
+				guarantee.WithoutFaults: withoutFaults, guarantee.InRestart: serversRestart, guarantee.InFailover: serversFail,
+			}[g.Name]
+			o.Rows = lists.Lacking([]string{""}, p.violated(o, situation))
 			c := verdict.Case{Search: Name, Outcome: verdict.Violated, More: g.Proof.Points - 1}
 			if o.Limitation != "" {
 				c.Outcome = verdict.Documented

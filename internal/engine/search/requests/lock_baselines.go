@@ -1,13 +1,16 @@
 package requests
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
 	"slices"
+	"sync/atomic"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/scenariorun"
 	"github.com/faultline-dev/faultline/internal/engine/search"
@@ -15,42 +18,75 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// baselinePlays is how often a lock's scenario without faults is played if its results stay unclear.
-const baselinePlays = 3
+const (
+	// spoiledPlays is how often a lock's scenario without faults is played if delays keep spoiling it.
+	spoiledPlays = 3
+	// busyPercent is the share of a run in which tasks must wait for a processor if the machine is to
+	// count as busy. On an idle machine it stays far below that, since scenarios mostly sleep.
+	busyPercent = 50
+)
+
+// A performance is the run that counts for a case.
+type performance struct {
+	scenariorun.Played
+
+	// unrepeated has the anomalies that only an earlier run of the case has shown.
+	unrepeated []search.Occurrence
+}
 
 // playUntilClear plays a lock's scenario without faults. A busy machine can make a correct lock run out of time,
-// and the run does not measure every such delay. So a lock that only gives up or fails must do so twice, and a run
-// that a measured delay may have spoiled is repeated.
+// and the run does not measure every such delay. So a run in which a lock only gives up or fails is repeated,
+// and so is one that a measured delay may have spoiled.
 func (s *programSearch) playUntilClear(
 	ctx context.Context, j job.Job, o scenariorun.RunOptions,
-) (scenariorun.Played, error) {
+) (performance, error) {
 	return untilClear(func() (scenariorun.Played, error) {
-		return scenariorun.Play(ctx, s.cluster, j, s.core.Runs(), o)
+		played, err := scenariorun.Play(ctx, s.cluster, j, s.core.Runs(), o)
+		return played, cmp.Or(ctx.Err(), err)
 	})
 }
 
-// untilClear repeats a scenario until its result is clear, and returns the run that counts. It removes the others.
-func untilClear(play func() (scenariorun.Played, error)) (scenariorun.Played, error) {
-	failedBefore := false
+// untilClear repeats a scenario until its result is clear. It removes all runs but the last.
+func untilClear(play func() (scenariorun.Played, error)) (p performance, err error) {
+	var failures findings.Sightings
 	for plays := 1; ; plays++ {
-		played, err := play()
-		if err != nil || played.Broken != nil || slices.ContainsFunc(played.Anomalies, isCertainBug) {
-			return played, err
+		p.Played, err = play()
+		if err != nil || p.Broken != nil || slices.ContainsFunc(p.Anomalies, isCertainBug) {
+			return p, err
 		}
-		failed := slices.ContainsFunc(played.Anomalies, needsRepetition)
-		spoiled := len(played.Delays) > 0 && (played.Verdict != checker.Valid || len(played.Limitations) > 0)
-		spoiled = spoiled || plays == 1 && played.Verdict == checker.Unknown // a program may have been slow to start
-		unclear := failed != failedBefore || !failed && spoiled
-		// A first failure in the last play gets one more, so that it never counts alone.
-		last := plays >= baselinePlays && (!failed || failedBefore)
-		if !unclear || last {
-			return played, nil
+		failed := slices.ContainsFunc(p.Anomalies, needsRepetition)
+		if failed || failures.Hits > 0 {
+			failures.Add(failed)
 		}
-		failedBefore = failedBefore || failed
-		if err := os.RemoveAll(played.Folder); err != nil {
-			return played, err
+		if failed && failures.Confirmed() {
+			return performance{Played: p.Played}, nil
+		}
+		if failed {
+			p.unrepeated = failuresIn(p.Played)
+		}
+		for i := range p.unrepeated {
+			p.unrepeated[i].Sightings = failures
+		}
+		spoiled := len(p.Delays) > 0 && (p.Verdict != checker.Valid || len(p.Limitations) > 0)
+		spoiled = spoiled || plays == 1 && p.Verdict == checker.Unknown // a program may have been slow to start
+		if failures.Settled() && (!spoiled || plays >= spoiledPlays) {
+			return p, nil
+		}
+		if err := os.RemoveAll(p.Folder); err != nil {
+			return p, err
 		}
 	}
+}
+
+// failuresIn returns the anomalies of a run in which a lock has given up or failed.
+func failuresIn(p scenariorun.Played) []search.Occurrence {
+	shown := search.CaseOf(Name, p.Outcome, nil).Shown
+	if p.Load != nil && (p.Load.Overloaded || p.Load.WaitingPercent >= busyPercent) {
+		for i := range shown {
+			shown[i].Excuse = "the machine was busy in that run"
+		}
+	}
+	return shown
 }
 
 // needsRepetition reports whether an anomaly could also come from a program that did not get to run.
@@ -73,10 +109,10 @@ type sideRun struct {
 	cancel  context.CancelFunc
 	done    chan struct{}
 	// These are valid when done is closed.
-	played scenariorun.Played
+	played performance
 	err    error
-	// taken is set once the search has the result.
-	taken bool
+	// taken is set once a worker has the task of recording the result.
+	taken atomic.Bool
 }
 
 // startLengthy starts the lengthy scenario among the baselines, and returns the others.
@@ -101,46 +137,44 @@ func (s *programSearch) startLengthy(ctx context.Context, baselines []*attempt) 
 	return slices.Delete(slices.Clone(baselines), i, i+1)
 }
 
-// finishLengthy waits for the lengthy scenario, and records its result. It is left out if the search is over before
-// the scenario is. The wait takes no time from the faults of the servers.
+// finishLengthy waits for the lengthy scenario, unless the search is over, and records its result. The wait
+// takes no time from the faults of the servers. The time limit of the scenario ends it.
 func (s *programSearch) finishLengthy(ctx context.Context) error {
-	if s.lengthy == nil {
+	side := s.lengthy
+	if side != nil && !side.ended() && !s.core.Over(s.budget(s.Until)) {
+		s.core.Progress("waiting for a scenario: %v", side.attempt.scenario.Doc)
+		began := s.core.Elapsed()
+		<-side.done
+		s.Until += s.core.Elapsed() - began
+	}
+	return s.stopLengthy(ctx)
+}
+
+// stopLengthy ends the lengthy scenario, and records what it has shown, even if the hunt was interrupted.
+func (s *programSearch) stopLengthy(ctx context.Context) error {
+	side := s.lengthy
+	if side == nil {
 		return nil
 	}
-	defer s.lengthy.stop()
-	budget := search.Budget{Workers: 1, Until: s.Until}
-	select {
-	case <-s.lengthy.done:
-		budget.Unlimited = true
-	default:
-		if !s.core.Over(budget) {
-			s.core.Progress("waiting for a scenario: %v", s.lengthy.attempt.scenario.Doc)
-		}
-	}
-	began := s.core.Elapsed()
-	err := search.Run(ctx, s.core, &batch{programSearch: s, all: []*attempt{s.lengthy.attempt}}, budget)
-	if s.lengthy.attempt.WaitCutShort {
+	side.cancel()
+	<-side.done
+	budget := search.Budget{Workers: 1, Unlimited: true}
+	err := search.Run(context.WithoutCancel(ctx), s.core, &batch{programSearch: s}, budget)
+	if side.attempt.WaitCutShort {
 		s.omitted = append(s.omitted, "a long wait, since the waiting client always got the lock earlier")
 	}
-	s.Until += s.core.Elapsed() - began
+	s.lengthy = nil
 	return err
 }
 
-// await returns the result. The time limit of the scenario ends this wait.
-func (r *sideRun) await() (scenariorun.Played, error) {
-	<-r.done
-	r.taken = true
-	return r.played, r.err
+func (r *sideRun) ended() bool {
+	select {
+	case <-r.done:
+		return true
+	default:
+		return false
+	}
 }
 
-// stop ends the scenario, and removes its run unless the search has taken it. r may be nil.
-func (r *sideRun) stop() {
-	if r == nil {
-		return
-	}
-	r.cancel()
-	<-r.done
-	if !r.taken {
-		_ = os.RemoveAll(r.played.Folder) // a folder that remains only takes some space
-	}
-}
+// take reports, to one caller only, that the result is ready. r may be nil.
+func (r *sideRun) take() bool { return r != nil && r.ended() && !r.taken.Swap(true) }

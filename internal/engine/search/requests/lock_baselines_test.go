@@ -1,15 +1,20 @@
 package requests
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
 	"github.com/faultline-dev/faultline/internal/engine/scenariorun"
+	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -30,7 +35,7 @@ func playedAs(letter byte) (p scenariorun.Played) {
 
 // Each series has all plays that are needed. Its last one counts.
 func TestALockMustFailTwiceToBeBlamed(t *testing.T) {
-	for _, series := range []string{"p", "b", "ff", "fpp", "fpf", "dp", "ddd", "dff", "ddff", "ddfp", "fb"} {
+	for _, series := range []string{"p", "b", "ff", "fppppp", "fpf", "dp", "ddd", "dff", "ddff", "ddfppppp", "fb"} {
 		plays := 0
 		got, err := untilClear(func() (scenariorun.Played, error) {
 			plays++
@@ -61,6 +66,26 @@ func TestSlowProgramsAreKilledLast(t *testing.T) {
 		order := s.quickFirst(singles)
 		if got := order[len(order)-1].situation(s.program) == clientDies; got != last {
 			t.Errorf("with a start of %v, the last case is %v", startup, order[len(order)-1].faultCase)
+		}
+	}
+}
+
+func TestALockThatFailsOncePassesOnlyOnABusyMachine(t *testing.T) {
+	for busy, want := range map[bool]checker.Verdict{false: checker.Unknown, true: checker.Valid} {
+		next := playedAs('f')
+		next.Load = &rundir.Load{Overloaded: busy}
+		p, err := untilClear(func() (played scenariorun.Played, _ error) {
+			played, next = next, playedAs('p')
+			return played, nil
+		})
+		if err != nil || len(p.unrepeated) != 1 {
+			t.Fatalf("%+v, %v", p.unrepeated, err)
+		}
+		var b findings.Book
+		b.Observe(findings.WithUnrepeated(search.CaseOf(Name, p.Outcome, nil), p.unrepeated[0]))
+		l, _ := b.Ledger("")
+		if c := verdict.Conclude(l); c.Verdict != want || !strings.Contains(fmt.Sprint(c), "in 1 of 6 attempts") {
+			t.Errorf("busy=%t: %+v", busy, c)
 		}
 	}
 }

@@ -52,7 +52,7 @@ const (
 // An attempt is a case, and what its run has shown.
 type attempt struct {
 	faultCase
-	scenariorun.Played
+	performance
 
 	stage stage
 	id    string // in the ledger
@@ -62,6 +62,11 @@ type attempt struct {
 }
 
 func (a *attempt) outcome() verdict.Outcome { return cmp.Or(a.result.Case.Outcome, verdict.Pending) }
+
+// untried returns the attempts that no earlier part of the hunt has decided.
+func untried(all []*attempt) []*attempt {
+	return slices.DeleteFunc(slices.Clone(all), func(a *attempt) bool { return a.outcome() != verdict.Pending })
+}
 
 // basic reports whether the case has at most one fault. The search is complete only with all of these.
 func (a *attempt) basic() bool {
@@ -114,8 +119,9 @@ func (s *programSearch) budget(until time.Duration) search.Budget {
 // still reaches the faults of the servers.
 func (s *programSearch) trySingles(ctx context.Context, all []*attempt) error {
 	b := s.budget(s.Until)
-	b.Over = func() bool { return s.core.Elapsed() >= s.Until*clientPercent/100 && s.core.Record.Bugs() > 0 }
-	return search.Run(ctx, s.core, &batch{programSearch: s, all: s.quickFirst(all), limits: b}, b)
+	share := s.began + (s.Until-s.began)*clientPercent/100
+	b.Over = func() bool { return s.core.Elapsed() >= share && s.core.Record.Bugs() > 0 }
+	return search.Run(ctx, s.core, &batch{programSearch: s, all: s.quickFirst(untried(all)), limits: b}, b)
 }
 
 // try plays cases without faults of the servers, in the given order.
@@ -142,7 +148,7 @@ func (s *programSearch) quickFirst(all []*attempt) []*attempt {
 // tryTogether plays cases with the same fault of the servers, as many at a time as there are workers. Replays
 // are not limited by the budget.
 func (s *programSearch) tryTogether(ctx context.Context, all []*attempt) error {
-	for together := range slices.Chunk(all, len(s.pools)) {
+	for together := range slices.Chunk(untried(all), len(s.pools)) {
 		if ctx.Err() != nil || together[0].stage != replayed && s.core.Over(s.budget(s.Until)) {
 			break
 		}
@@ -180,6 +186,9 @@ func (b *batch) Next(ctx context.Context, worker int) (*attempt, bool, error) {
 			return nil, false, nil //nolint:nilerr // an interrupted search ends without an error
 		}
 	}
+	if b.lengthy.take() {
+		return b.lengthy.attempt, true, nil
+	}
 	i := int(b.taken.Add(1)) - 1
 	if i >= len(b.all) {
 		return nil, false, nil
@@ -190,7 +199,7 @@ func (b *batch) Next(ctx context.Context, worker int) (*attempt, bool, error) {
 // Try implements search.Space. A program's requests can vary, so a single fault without a verdict gets a second try.
 func (b *batch) Try(ctx context.Context, worker int, a *attempt) (search.Result, error) {
 	r, err := b.play(ctx, worker, a)
-	if err == nil && r.Case.Outcome == verdict.Undecided && a.stage == singleFaults {
+	if err == nil && r.Case.Outcome == verdict.Undecided && len(r.Case.Shown) == 0 && a.stage == singleFaults {
 		if err := os.RemoveAll(a.Folder); err != nil {
 			return r, err
 		}
@@ -206,13 +215,13 @@ func (b *batch) Try(ctx context.Context, worker int, a *attempt) (search.Result,
 // play plays one case. Programs that may be confused afterwards are replaced.
 func (b *batch) play(ctx context.Context, worker int, a *attempt) (search.Result, error) {
 	b.core.Lock()
-	a.shortTimeouts = b.endless && a.stage != replayed
+	a.shortTimeouts = b.endless && a.stage != replayed && !a.scenario.Lengthy
 	b.core.Unlock()
 	options := scenariorun.RunOptions{Clients: b.pools[worker], SharedFault: b.shared, ShortTimeouts: a.shortTimeouts}
 	var err error
-	a.Played, err = b.perform(ctx, a, options)
-	if ctx.Err() != nil { // an interrupted run shows nothing
-		return search.Result{}, os.RemoveAll(a.Folder)
+	a.performance, err = b.perform(ctx, a, options)
+	if ctx.Err() != nil || errors.Is(err, context.Canceled) {
+		return b.interrupted(a), os.RemoveAll(a.Folder)
 	}
 	if err != nil {
 		return search.Result{}, err
@@ -226,18 +235,19 @@ func (b *batch) play(ctx context.Context, worker int, a *attempt) (search.Result
 }
 
 // perform returns the run of a case.
-func (s *programSearch) perform(ctx context.Context, a *attempt, o scenariorun.RunOptions) (scenariorun.Played, error) {
+func (s *programSearch) perform(ctx context.Context, a *attempt, o scenariorun.RunOptions) (performance, error) {
 	if s.lengthy != nil && s.lengthy.attempt == a {
-		return s.lengthy.await()
+		return s.lengthy.played, s.lengthy.err
 	}
 	j, err := s.job.WithPlan(a.plan())
 	if err != nil {
-		return scenariorun.Played{}, err
+		return performance{}, err
 	}
 	if a.stage == noFaults && s.isLock() {
 		return s.playUntilClear(ctx, j, o)
 	}
-	return scenariorun.Play(ctx, s.cluster, j, s.core.Runs(), o)
+	played, err := scenariorun.Play(ctx, s.cluster, j, s.core.Runs(), o)
+	return performance{Played: played}, err
 }
 
 // Learn implements search.Space.
@@ -266,7 +276,7 @@ func (s *programSearch) confirm(ctx context.Context) error {
 	var showing []*attempt
 	var results []search.Result
 	for _, a := range s.attempts {
-		if len(a.result.Case.Shown) > 0 && a.result.Run.Folder != "" {
+		if len(a.result.Case.Shown) > 0 && len(a.unrepeated) == 0 && a.result.Run.Folder != "" {
 			showing, results = append(showing, a), append(results, a.result)
 		}
 	}

@@ -7,10 +7,12 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/internal/sequence"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -23,7 +25,6 @@ func (s *programSearch) resultOf(a *attempt) (search.Result, error) {
 	}
 	c := search.CaseOf(Name, a.Outcome, nil)
 	c.ID, c.Faults = a.id, nil
-	c.Required = a.basic() && (c.Outcome.Decided() || !a.unreached())
 	if fault := a.mainFault(); fault != "" {
 		c.Faults = []string{fault}
 	}
@@ -33,7 +34,13 @@ func (s *programSearch) resultOf(a *attempt) (search.Result, error) {
 	if c.Shown, err = s.describe(a, folder, c.Shown); err != nil {
 		return search.Result{}, err
 	}
+	for _, o := range a.unrepeated {
+		c = findings.WithUnrepeated(c, s.placed(o, a))
+	}
 	c.Tests = s.tests(a)
+	if a.basic() {
+		a.account(&c.Case)
+	}
 	if slices.ContainsFunc(c.Shown, outlastsLease) { // whatever its fault was, it was in that situation too
 		c.Tests = append(c.Tests, s.stalled())
 	}
@@ -49,6 +56,61 @@ func (s *programSearch) resultOf(a *attempt) (search.Result, error) {
 		r = s.unproven(r)
 	}
 	return r, nil
+}
+
+// account says what the verdict needs of a basic case. The requests of a waiting client vary from run to
+// run. So if the request of a fault does not come, the same fault at another request of that operation can
+// stand in for it.
+func (a *attempt) account(c *verdict.Case) {
+	parts := a.parts()
+	switch {
+	case c.Outcome.Decided():
+		c.Required, c.Covers = true, parts
+	case a.unreached() && len(parts) > 0:
+		c.Gaps = []verdict.Gap{{Part: parts[0], Why: c.Why}}
+	default:
+		c.Required = true
+	}
+}
+
+// parts names what the single fault of a case tests, the most specific first.
+func (c faultCase) parts() []string {
+	if c.faultless() {
+		return nil
+	}
+	if len(c.injections) == 0 || c.servers != "" {
+		return []string{c.mainFault()}
+	}
+	fault, op := "the fault "+c.injections[0].fault, c.injections[0].message.Op
+	if op == "" || op == nemesis.InBackground {
+		return []string{fault, c.mainFault()}
+	}
+	return []string{fault + " in " + op, fault, c.mainFault()}
+}
+
+// placed returns an occurrence with its case and its rows.
+func (s *programSearch) placed(o search.Occurrence, a *attempt) search.Occurrence {
+	o.Rows, o.Where = s.violated(o, a.situation(s.program)), a.String()
+	return o
+}
+
+// interrupted returns the bugs that a case had shown when it was stopped. The case itself stays pending.
+// Operations that fail or stay unfinished are no bugs here, since the interruption itself causes that.
+func (s *programSearch) interrupted(a *attempt) (r search.Result) {
+	shown := a.unrepeated
+	for _, o := range search.CaseOf(Name, a.Outcome, nil).Shown {
+		if isCertainBug(o.Example) && !needsLongWait(o) {
+			o.Sightings = findings.Once()
+			shown = append(shown, o)
+		}
+	}
+	for _, o := range shown {
+		o = s.placed(o, a)
+		o.Guarantee = "" // half a run does not show where the bug lies
+		r.Case.Search, r.Case.Outcome = Name, verdict.Pending
+		r.Case.Shown = append(r.Case.Shown, o)
+	}
+	return r
 }
 
 // unproven handles a run with short timeouts that looks like one more stuck lock or stale cache. It counts for
@@ -89,7 +151,7 @@ func (s *programSearch) describe(a *attempt, folder *rundir.Folder, shown []sear
 		if slices.ContainsFunc(all, same) {
 			continue
 		}
-		o.Rows = s.violated(o, a.situation(s.program))
+		o = s.placed(o, a)
 		o.Scenario = &search.Scenario{
 			Text: a.String(), Request: a.suspect(o.Example.Time).Text,
 			Exchanges: sequence.Fold(sequence.Until(a.Exchanges, o.Example.Time)),

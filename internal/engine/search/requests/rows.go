@@ -123,9 +123,10 @@ func (s *programSearch) untestableRow(row string) string {
 	return ""
 }
 
+func (i injection) pausesHolder() bool { return i.side == atHolder && i.until == untilHolds }
+
 func (a *attempt) pausesHolder() bool {
-	pauses := func(i injection) bool { return i.side == atHolder && i.until == untilHolds }
-	return a.Folder != "" && slices.ContainsFunc(a.injections, pauses)
+	return a.Folder != "" && slices.ContainsFunc(a.injections, injection.pausesHolder)
 }
 
 // situation returns that of the case's last fault. A second fault follows only a first one that did no harm.

@@ -48,6 +48,7 @@ type programSearch struct {
 	cluster  *runner.SharedCluster
 	workload *workloads.Instance
 	timeout  time.Duration // of an operation
+	began    time.Duration // in the time of the hunt
 	renews   bool
 	pools    []*runner.ClientPool // by worker
 	// stopStarting ends the start of the pools' programs in the background.
@@ -85,7 +86,7 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 	defer func() { err = errors.Join(err, s.replacePrograms(), s.cluster.Close(ctx)) }()
 	s.workload = s.cluster.Workload()
 	s.program = program(s.workload.Name)
-	began := core.Elapsed()
+	s.began = core.Elapsed()
 	if err := core.Add(search.Entry{Repeat: Name}); err != nil {
 		return nil, err
 	}
@@ -98,8 +99,8 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 		err = s.tryFaults(ctx, baselines)
 	}
 	s.stopStarting()
-	s.lengthy.stop()
-	report := s.report(core.Elapsed() - began)
+	err = errors.Join(err, s.stopLengthy(ctx))
+	report := s.report(core.Elapsed() - s.began)
 	return report, errors.Join(err, core.Add(search.Entry{Rows: s.rows(), At: core.Elapsed()}), s.removeRuns())
 }
 
@@ -108,7 +109,8 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 func (s *programSearch) tryFaults(ctx context.Context, baselines []*attempt) error {
 	singles := s.add(singleFaults, s.singles(baselines))
 	ofServers := s.serverFaults(baselines)
-	if err := s.require(slices.Concat(singles, slices.Concat(ofServers...))); err != nil {
+	basic := slices.Concat(singles, slices.Concat(ofServers...))
+	if err := errors.Join(s.require(basic), s.adopt(basic)); err != nil {
 		return err
 	}
 	if err := s.trySingles(ctx, singles); err != nil {
@@ -140,7 +142,7 @@ func (s *programSearch) tryFaults(ctx context.Context, baselines []*attempt) err
 // add returns an attempt for each case.
 func (s *programSearch) add(stage stage, cases []faultCase) (added []*attempt) {
 	for _, c := range cases {
-		a := &attempt{faultCase: c, stage: stage, id: fmt.Sprint(Name, " ", len(s.attempts)+1)}
+		a := &attempt{faultCase: c, stage: stage, id: c.plan()}
 		s.attempts, added = append(s.attempts, a), append(added, a)
 	}
 	return added
@@ -159,6 +161,21 @@ func (s *programSearch) require(all []*attempt) error {
 		}
 	}
 	return s.core.Add(e)
+}
+
+// adopt takes over the results that earlier parts of a resumed hunt have for some cases.
+func (s *programSearch) adopt(all []*attempt) error {
+	var proved []search.Case
+	for _, a := range all {
+		c, found := s.core.Record.Proved(a.id)
+		if found && !slices.ContainsFunc(a.injections, injection.pausesHolder) { // the rows need these runs
+			a.result.Case, proved = c, append(proved, c)
+		}
+	}
+	if len(proved) > 0 {
+		s.omitted = append(s.omitted, "second faults after the single faults of earlier parts of this hunt")
+	}
+	return s.core.Note(proved...)
 }
 
 // record plays each scenario without faults, and returns those in which nothing went wrong.
@@ -267,13 +284,7 @@ func (s *programSearch) trySecondFaults(ctx context.Context, singles []*attempt)
 	if err := s.try(ctx, attempts, until); err != nil {
 		return err
 	}
-	untried := 0
-	for _, a := range attempts {
-		if a.outcome() == verdict.Pending {
-			untried++
-		}
-	}
-	return s.core.Note(search.Pending(Name, untried)...)
+	return s.core.Note(search.Pending(Name, len(untried(attempts)))...)
 }
 
 // seconds returns the cases with a second fault, after a first one that did no harm. retries are those at
