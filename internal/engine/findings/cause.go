@@ -88,7 +88,7 @@ func (c cause) compareInProgram(f Finding) Likeness {
 		return Related
 	case c.guarantee == f.Guarantee && (onlySituation || c.guarantee == guarantee.LearnsOfLoss):
 		return Related // the bug lies in the reaction to the fault, whichever operation has met that
-	case c.Operation != other.Operation, c.Site.Error != other.Site.Error, c.Site.Affects != other.Site.Affects:
+	case c.Operation != other.Operation, c.Site.Error != other.Site.Error:
 		return Different
 	case other.Site.Request == "", other.Site.Request == c.Site.Request:
 		return Related
