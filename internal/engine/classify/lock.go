@@ -108,6 +108,8 @@ func (s scenarioRun) twoHolders(a rundir.Anomaly) blame {
 		return s.afterLossyRestart(a, holders)
 	case s.serversLost(a):
 		return servers
+	case s.Renews && s.lossy && s.afterLossyRestart(a, holders).limitation != "":
+		return blame{guarantee.InFailover, guarantee.Failover}
 	case s.Renews:
 		return s.renewedAcrossOutage(holders, a.Time)
 	}

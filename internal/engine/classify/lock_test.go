@@ -152,6 +152,11 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 			renews: true, taken: 400 * ms, faults: span("kill", "all", 100*ms, 200*ms),
 			want: blame{guarantee.InRestart, guarantee.Crash},
 		},
+		"a restart has moved a renewed lock to another primary": {
+			renews: true, lossy: true, taken: 400 * ms, faults: span("kill", "all", 100*ms, 200*ms), answered: requests{first},
+			exchanges: []rundir.Exchange{set("A", "n1", ms), set("B", "n2", 399*ms)},
+			want:      blame{guarantee.InFailover, guarantee.Failover},
+		},
 		"the restart came later": {
 			renews: true, taken: 100 * ms, faults: restart, want: blame{guarantee: guarantee.WithoutFaults},
 		},
