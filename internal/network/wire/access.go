@@ -56,10 +56,48 @@ var (
 	sqlValuesAndNames = regexp.MustCompile(`'(?:[^']|'')*'|[-$]?[\w.]*\d[\w.]*`)
 	sqlValueList      = regexp.MustCompile(`\?(, ?\?)+`)
 	sqlCommit         = regexp.MustCompile(`(?i)(^|;) ?(COMMIT|END)\b`)
-	// sqlCall matches a SELECT of only a function, which can change data unless sqlBuiltIn matches it too.
-	sqlCall    = regexp.MustCompile(`(?i)^SELECT (\* FROM )?[\w.]+\([^()]*\)( AS \S+)?;?$`)
-	sqlBuiltIn = regexp.MustCompile(`(?i)\b(pg_\w+|set_config|now|version|nextval|currval|lastval|txid_\w+)\(`)
+	sqlString         = regexp.MustCompile(`'(?:[^']|'')*'`)
+	// sqlCall matches each name before a parenthesis, and sqlInto a SELECT that creates a table.
+	sqlCall = regexp.MustCompile(`((?:[\pL\w.$]|"[^"]*")+) ?\(`)
+	sqlInto = regexp.MustCompile(`(?i)\bINTO\b`)
+	// sqlSessionCall matches the functions whose effect ends with their session.
+	sqlSessionCall = regexp.MustCompile(`^(pg_(try_)?advisory_\w+|set_config)$`)
 )
+
+// sqlReads are the usual keywords, types and built-in functions that a parenthesis follows, and that
+// change no data.
+const sqlReads = " abs all and any array array_agg array_length as avg between bool_and bool_or by case cast " +
+	"ceil char clock_timestamp coalesce concat count current_database current_schema current_setting currval " +
+	"date_part date_trunc decimal distinct else except exists extract filter floor from gen_random_uuid " +
+	"generate_series greatest having ilike in intersect join json_agg json_build_array json_build_object " +
+	"jsonb_agg jsonb_build_array jsonb_build_object lastval lateral least length like limit lower max min not " +
+	"now nullif numeric offset on or over pg_backend_pid pg_sleep random rank round row row_number row_to_json " +
+	"select statement_timestamp string_agg substring sum then to_char to_json to_jsonb to_regclass " +
+	"to_timestamp trim txid_current union unnest upper using values varchar version when where "
+
+// hidesWrite reports whether a SELECT may change data. Any function that is not known can do so.
+func (s *statement) hidesWrite() bool {
+	code := sqlString.ReplaceAllString(s.sql, "?")
+	if len(s.sql) >= maxShown || sqlInto.MatchString(code) { // the end of a long statement is not kept
+		return true
+	}
+	return slices.ContainsFunc(sqlCall.FindAllStringSubmatch(code, -1), func(call []string) bool {
+		name := strings.TrimPrefix(strings.ToLower(call[1]), "pg_catalog.")
+		return !strings.Contains(sqlReads, " "+name+" ") && !sqlSessionCall.MatchString(name)
+	})
+}
+
+// plainWrite matches the usual writes of SQL, Redis, etcd and ZooKeeper, also within a transaction.
+var plainWrite = regexp.MustCompile(`(?i)(^|; |^EXEC \[(.*, )?)(INSERT|UPDATE|DELETE|MERGE|` +
+	`H?M?SETNX|H?MSET|HSET|P?SETEX|GETSET|GETDEL|APPEND|[HX]?DEL|UNLINK|RENAME|[HZ]?(IN|DE)CR\w*|` +
+	`[LR]PUSHX?|[LRS]POP|[LS]MOVE|LSET|LTRIM|[SXZ]ADD|[LSZ]REM|Put|DeleteRange|setData|create\w* /\S*)( |$)`)
+
+// PlainWrite reports whether the text of a request shows that its purpose is to change data. A script
+// or a function is neither a plain write nor ReadOnly.
+func PlainWrite(text string, a Access) bool {
+	sets := strings.HasPrefix(text, "SET ") || a.Shape == "EXEC" && strings.Contains(text, "SET ")
+	return plainWrite.MatchString(text) || sets && a.Backend == 0 // in SQL, SET changes only a setting
+}
 
 // shape returns the statement's keyword with a hash of the rest.
 func (s *statement) shape() string {
@@ -75,7 +113,7 @@ func (p *postgres) commits(s *statement) bool {
 	harmless := []string{"SELECT", "SHOW", "SET", "BEGIN", "START", "COMMIT", "END", "ROLLBACK", "SAVEPOINT", "RELEASE"}
 	harmless = append(harmless, "DEALLOCATE", "LISTEN", "Sync", emptyStatement)
 	several := strings.Contains(strings.TrimSuffix(s.sql, ";"), ";")
-	calls := sqlCall.MatchString(s.sql) && !sqlBuiltIn.MatchString(s.sql)
+	calls := s.name == "SELECT" && s.hidesWrite()
 	p.uncommitted = p.uncommitted || several || calls || !slices.Contains(harmless, s.name)
 	switch {
 	case sqlCommit.MatchString(s.sql):

@@ -68,6 +68,14 @@ func TestAccessOfSQL(t *testing.T) {
 		{"BEGIN", 'T', false},
 		{"SELECT n FROM t", 'T', false},
 		{"COMMIT", 'I', false},
+		{"SELECT debit('a', now())", 'I', true},
+		{"SELECT total FROM add_to('a', 1)", 'I', true},
+		{"SELECT add_to('a', CAST(1 AS int))", 'I', true},
+		{`SELECT "add to" (1)`, 'I', true},
+		{"SELECT app.count(1)", 'I', true},
+		{"SELECT * INTO copy FROM t", 'I', true},
+		{"SELECT " + strings.Repeat("n, ", 9000) + "debit(1) FROM t", 'I', true},
+		{`SELECT COALESCE(max("n"), 0) FROM t WHERE (k IN ('f(x)') AND (at < now()))`, 'I', false},
 	}
 	turns := postgresLogin(t)
 	for _, s := range statements {
@@ -133,5 +141,16 @@ func TestPipelineIsPassedOnAfterAPause(t *testing.T) {
 	}
 	if m := c.Next(wire.Client, []byte(encoded(t, &pgproto3.Sync{}))); m.Name != "Sync" {
 		t.Errorf("the Sync gives %+v", m)
+	}
+}
+
+func TestPlainWrite(t *testing.T) {
+	for text, want := range map[string]bool{
+		"SET k 1": true, "EXEC [GET k, RPUSH k 1]": true, "BEGIN; update t SET n = 1": true, "create /a": true,
+		"GET del": false, "EVAL x": false, "SELECT n FROM t FOR UPDATE": false, "CREATE TABLE t (n int)": false,
+	} {
+		if wire.PlainWrite(text, wire.Access{}) != want {
+			t.Errorf("%s: want %v", text, want)
+		}
 	}
 }
