@@ -22,12 +22,15 @@ type Trace struct {
 	Followed bool
 	// Options has each decision that was possible after the last one of the schedule.
 	Options []Decision
+	// Taken has the decisions that were reached, with the positions that their requests had in this run.
+	Taken Schedule
 }
 
 // Play lets the clients run to their end under a schedule. A client keeps running until it ends, waits or is
 // preempted by a switch.
 func Play(c Clients, s Schedule) Trace {
-	var options []Decision
+	var t Trace
+	sent := map[Position]int{} // by the client and AnyText
 	current := A
 	// Switching back before a client has made a step would only undo the last switch.
 	mayPreempt := true
@@ -36,21 +39,23 @@ func Play(c Clients, s Schedule) Trace {
 		if !ready {
 			next, ok := successor(c, current)
 			if !ok {
-				return Trace{Followed: len(s) == 0, Options: options}
+				t.Followed = len(s) == 0
+				return t
 			}
 			current, mayPreempt = next, false
 			continue
 		}
 		decision := Decision{Action: Deliver, At: at}
+		kind := Position{Client: at.Client, Shape: AnyText(at.Shape)}
+		byPlace := Position{Client: at.Client, Shape: kind.Shape, Count: sent[kind] + 1}
 		canSwitch := mayPreempt && c.CanRun(1-current)
 		switch {
 		case len(s) == 0:
-			if canSwitch {
-				options = append(options, Decision{Action: Switch, At: at})
-			}
-			options = append(options, c.Faults(at)...)
-		case s[0].At == at && (s[0].Action != Switch || canSwitch):
+			t.Options = append(t.Options, optionsAt(c, at, byPlace, canSwitch)...)
+		case (s[0].At == at || s[0].At == byPlace) && (s[0].Action != Switch || canSwitch):
 			decision, s = s[0], s[1:]
+			decision.At = at
+			t.Taken = append(t.Taken, decision)
 		}
 		c.Apply(decision)
 		switch decision.Action {
@@ -59,8 +64,23 @@ func Play(c Clients, s Schedule) Trace {
 		case Expire: // the client has made no step
 		default:
 			mayPreempt = true
+			sent[kind]++
 		}
 	}
+}
+
+// optionsAt returns the decisions that are possible at a request.
+func optionsAt(c Clients, at, byPlace Position, canSwitch bool) (all []Decision) {
+	if canSwitch {
+		all = append(all, Decision{Action: Switch, At: at})
+	}
+	all = append(all, c.Faults(at)...)
+	if byPlace.Shape != at.Shape {
+		for i := range all {
+			all[i].Place = byPlace.Count
+		}
+	}
+	return all
 }
 
 // successor returns the client that runs when the current one cannot. This switch is free, since there is no choice.

@@ -49,16 +49,47 @@ type Position struct {
 	Count int
 }
 
+// Command returns a shape without the hash that tells statements and scripts apart, such as "UPDATE".
+func Command(shape string) string {
+	command, _, _ := strings.Cut(shape, "-")
+	return command
+}
+
+// AnyText returns the shape that stands for all statements or scripts with the same command, such as
+// "UPDATE-*". It finds a request whose text differs in each run.
+func AnyText(shape string) string {
+	if command := Command(shape); command != shape {
+		return command + "-*"
+	}
+	return shape
+}
+
 // A Decision is an action at a request.
 type Decision struct {
 	Action Action
 	At     Position
 	// Key is the key that expires. It is "" for the other actions.
 	Key string
+	// Place counts the request among all with the shape AnyText. It is 0 if that is not known, or if the
+	// shape has no hash.
+	Place int
+	// Incidental is set if the request certainly only reads, or belongs to work in the background.
+	Incidental bool
 }
 
 // A Schedule lists decisions in the order in which they happen.
 type Schedule []Decision
+
+// ByPlace returns the same schedule for requests whose texts vary.
+func (s Schedule) ByPlace() Schedule {
+	s = slices.Clone(s)
+	for i, d := range s {
+		if d.Place > 0 {
+			s[i].At.Shape, s[i].At.Count = AnyText(d.At.Shape), d.Place
+		}
+	}
+	return s
+}
 
 // Count returns the number of decisions with one of the actions.
 func (s Schedule) Count(actions ...Action) (n int) {
@@ -89,8 +120,10 @@ func (s Schedule) String() string {
 
 // Escape turns a name into one word without separators. url.PathUnescape reverses it.
 func Escape(name string) string {
-	return strings.NewReplacer("%", "%25", " ", "%20", ",", "%2C", ";", "%3B", "|", "%7C").Replace(name)
+	return escaper.Replace(name)
 }
+
+var escaper = strings.NewReplacer("%", "%25", " ", "%20", ",", "%2C", ";", "%3B", "|", "%7C")
 
 // ParseSchedule reads what Schedule.String returns.
 func ParseSchedule(text string) (s Schedule, _ error) {

@@ -1,17 +1,11 @@
 package explore
 
-import (
-	"fmt"
-	"regexp"
-)
-
-// shapeHash matches the end of a shape that only tells statements and scripts apart.
-var shapeHash = regexp.MustCompile(`-[[:xdigit:]]{4}$`)
+import "fmt"
 
 // Words returns a text such as "A's SET is held while B runs".
 func (d Decision) Words() string {
 	client, other := 'A'+d.At.Client, 'B'-d.At.Client
-	request := fmt.Sprintf("%c's %s", client, shapeHash.ReplaceAllString(d.At.Shape, ""))
+	request := fmt.Sprintf("%c's %s", client, Command(d.At.Shape))
 	if d.At.Count > 1 {
 		request += fmt.Sprint(" no. ", d.At.Count)
 	}

@@ -39,6 +39,8 @@ type Gate struct {
 	// background is set once a client has had traffic between its operations. lastTraffic is that of any client.
 	background  bool
 	lastTraffic time.Time
+	// outside has one request of each shape that a client has sent between its operations.
+	outside []Entry
 }
 
 // An Entry of a transcript is a request with its reply, the end of an operation, or a remark.
@@ -56,6 +58,9 @@ type Entry struct {
 
 	batch *batch
 }
+
+// PlainWrite reports whether the entry is a request whose purpose is certainly to change data.
+func (e Entry) PlainWrite() bool { return wire.PlainWrite(e.Request, e.Access) }
 
 // NoClient is the client of remarks about the stores.
 const NoClient = -1
@@ -144,6 +149,26 @@ func (g *Gate) Background() bool {
 	return g.background
 }
 
+// Outside returns one request of each shape that a client has sent between its operations.
+func (g *Gate) Outside() []Entry {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.Clone(g.outside)
+}
+
+// outsideMax limits Gate.outside, since a script can have another shape each time.
+const outsideMax = 200
+
+func (g *Gate) noteOutside(e Entry) {
+	g.background = true
+	alike := func(other Entry) bool {
+		return other.Access.Shape == e.Access.Shape && other.Access.ReadOnly == e.Access.ReadOnly
+	}
+	if len(g.outside) < outsideMax && !slices.ContainsFunc(g.outside, alike) {
+		g.outside = append(g.outside, e)
+	}
+}
+
 const (
 	// quietFor is the silence after which background work counts as done. A client that polls is never silent, so
 	// the wait ends after quietMax.
@@ -208,7 +233,9 @@ func (g *Gate) seeRequest(number int, p *gateway.Passage) *gateway.Catch {
 	}
 	c := g.gated[number]
 	if c == nil {
-		g.background = g.background || !g.calling[number]
+		if !g.calling[number] {
+			g.noteOutside(*e)
+		}
 		g.record(e)
 		return nil
 	}

@@ -34,7 +34,7 @@ type Client struct {
 // Habits are what tells an operation that waits from one that is only long.
 type Habits struct {
 	Duration time.Duration
-	// Counts has the most requests of each shape.
+	// Counts has the most requests of each shape, also of those that explore.AnyText returns.
 	Counts map[string]int
 	// AnyCount is the most requests of a shape that Counts lacks.
 	AnyCount int
@@ -101,7 +101,8 @@ type client struct {
 	reported   bool
 	held, sent []*batch
 	counts     map[string]int
-	// repeats counts its steps by their shapes, since the other client's latest step.
+	// repeats counts its steps by their shapes, since the other client's latest step. Those with an
+	// unusual text also count under explore.AnyText.
 	repeats map[string]int
 	// mayPoll lets it send one more request although it seems to poll.
 	mayPoll bool
@@ -260,6 +261,9 @@ func (p *play) step(c *client, d explore.Decision) bool {
 	}
 	clear(other.repeats)
 	c.repeats[d.At.Shape]++
+	if anyText := explore.AnyText(d.At.Shape); anyText != d.At.Shape && c.Usual.Counts[d.At.Shape] == 0 {
+		c.repeats[anyText]++
+	}
 	c.mayPoll = false
 	p.decide(b, d.Action)
 	return true

@@ -83,8 +83,13 @@ func (c *client) hasCauseToWait() bool {
 // no sign of that, since code often reads again after a conflict.
 func (c *client) polls() bool {
 	shape := c.held[0].at.Shape
-	return c.repeats[shape] > c.Usual.most(shape)
+	anyText := explore.AnyText(shape)
+	return c.repeats[shape] > c.Usual.most(shape) || c.repeats[anyText] > c.Usual.most(anyText)+newTextsMax
 }
+
+// newTextsMax is how many unusual statements the handling of a conflict may need. More are the rounds
+// of a loop whose text varies.
+const newTextsMax = 8
 
 // sleep waits until a client has done something, but at most for the given time.
 func (p *play) sleep(most time.Duration) {
