@@ -61,6 +61,8 @@ type Operations[T any] struct {
 	Operations, Observers map[string]Operation[T]
 	// Retried names the operations that their caller repeats after an unknown outcome.
 	Retried []string
+	// Ordered names the operations and observers in whose results the order of a list matters.
+	Ordered []string
 	// Invariant, if set, reports at the end of each run whether the state is right.
 	Invariant func(ctx context.Context, instance T, c Call) (bool, error)
 	// Limits are optional, such as For and Known.
@@ -78,7 +80,7 @@ func (o Operations[T]) describe() (program, error) {
 	p.Declares = map[string]any{
 		"operations": slices.Sorted(maps.Keys(all)),
 		"observers":  append([]string{}, slices.Sorted(maps.Keys(o.Observers))...),
-		"retried":    o.Retried, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
+		"retried":    o.Retried, "ordered": o.Ordered, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
 	}
 	p.Connect = connecting(o.Connect, func(ctx context.Context, instance T, r served.Request) (any, error) {
 		c := Call{Key: r.Key, Value: r.Value, Fixture: r.Fixture}

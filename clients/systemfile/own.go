@@ -39,9 +39,10 @@ func (g greeting) checkOwn() error {
 				f, f)
 		}
 	}
-	for _, f := range slices.Concat(g.Observers, g.Retried) {
+	for _, f := range slices.Concat(g.Observers, g.Retried, g.Ordered) {
 		if !slices.Contains(g.Operations, f) {
-			return fmt.Errorf(`the client program lists %.80q in "observers" or "retried", but not in "operations"`, f)
+			return fmt.Errorf(`the client program lists %.80q in "observers", "retried" or "ordered", `+
+				`but not in "operations"`, f)
 		}
 	}
 	switch {
@@ -72,7 +73,7 @@ func (d *Driver) Declaration() appdata.Declaration {
 	defer d.mu.Unlock()
 	g := d.found
 	return appdata.Declaration{
-		Operations: g.Operations, Observers: g.Observers, Retried: g.Retried,
+		Operations: g.Operations, Observers: g.Observers, Retried: g.Retried, Ordered: g.Ordered,
 		HasSetup: g.Setup, HasInvariant: g.Invariant,
 	}
 }

@@ -14,7 +14,7 @@ func TestWrongDeclarationsOfOwnOperationsAreRefused(t *testing.T) {
 		`{"operations": ["pay"], "observers": [], "invariant": true}`:         "<nil>",
 		`{"operations": ["pay"], "observers": []}`:                            "no observer",
 		`{"operations": ["pay"], "observers": ["show"]}`:                      `"show" in "observers"`,
-		`{"operations": ["show"], "observers": ["show"], "retried": ["pay"]}`: `"pay" in "observers" or "retried"`,
+		`{"operations": ["show"], "observers": ["show"], "retried": ["pay"]}`: `"pay" in "observers", "retried"`,
 		`{"operations": ["show", "show"], "observers": ["show"]}`:             "twice",
 		`{"operations": ["a\nb", "show"], "observers": ["show"]}`:             "printable",
 		`{"operations": ["setup"], "observers": ["setup"], "setup": true}`:    "rename",

@@ -67,6 +67,7 @@ type greeting struct {
 	// These are explained at appdata.Declaration.
 	Observers []string `json:"observers"`
 	Retried   []string `json:"retried"`
+	Ordered   []string `json:"ordered"`
 	Setup     bool     `json:"setup"`
 	Invariant bool     `json:"invariant"`
 }

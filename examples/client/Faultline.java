@@ -120,6 +120,7 @@ public final class Faultline {
     private final Map<String, Operation> declared = new LinkedHashMap<>();
     private final List<String> observers = new ArrayList<>();
     private final List<String> retried = new ArrayList<>();
+    private final List<String> ordered = new ArrayList<>();
     private Operation setup;
     private Operation invariant;
 
@@ -138,6 +139,9 @@ public final class Faultline {
       observers.add(name);
     }
 
+    /** Declares that the order of lists matters in the results of an operation or an observer. */
+    protected final void orderMatters(String name) { ordered.add(name); }
+
     /** Declares what creates the data with which each run begins. */
     protected final void setup(Operation operation) { setup = operation; }
 
@@ -150,7 +154,7 @@ public final class Faultline {
     @Override
     final Map<String, Object> describe() {
       return Map.of("operations", declared.keySet(), "observers", observers, "retried", retried,
-          "setup", setup != null, "invariant", invariant != null);
+          "ordered", ordered, "setup", setup != null, "invariant", invariant != null);
     }
 
     @Override

@@ -55,16 +55,17 @@ export class Refused extends Error {}
  * @property {Record<string, Operation>} [observers] Operations that show the state. They are also called at the end of
  *   each run.
  * @property {string[]} [retried] The operations that their caller repeats after an unknown outcome.
+ * @property {string[]} [ordered] The operations and observers in whose results the order of a list matters.
  * @property {Operation} [invariant] Checks the state at the end of each run. It fails by returning false, or by an
  *   assertion.
  */
 
 /** @param {Client & Application} application */
 export function serveOperations(application) {
-  const { setup, invariant, observers = {}, retried = [] } = application;
+  const { setup, invariant, observers = {}, retried = [], ordered = [] } = application;
   const declared = { ...application.operations, ...observers };
   const first = {
-    operations: Object.keys(declared), observers: Object.keys(observers), retried,
+    operations: Object.keys(declared), observers: Object.keys(observers), retried, ordered,
     setup: Boolean(setup), invariant: Boolean(invariant),
   };
   /** @type {Operations} */

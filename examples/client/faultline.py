@@ -85,22 +85,34 @@ def operation(method: _Method) -> _Method: ...
 
 
 @overload
-def operation(*, retried: bool) -> Callable[[_Method], _Method]: ...
+def operation(*, retried: bool = False, ordered: bool = False) -> Callable[[_Method], _Method]: ...
 
 
-def operation(method: Any = None, *, retried: bool = False) -> Any:
-    """Marks a method of Operations. With retried=True, its caller repeats it after an unknown outcome."""
-    if method is None:
-        return lambda later: _marked(later, "retried" if retried else "operation")
-    return _marked(method, "operation")
+def operation(method: Any = None, *, retried: bool = False, ordered: bool = False) -> Any:
+    """Marks a method of Operations.
+
+    With retried=True, its caller repeats it after an unknown outcome. With ordered=True, the order of the lists in
+    its result matters.
+    """
+    return _marked(method, {"retried": retried, "ordered": ordered})
 
 
-def observer(method: _Method) -> _Method:
+@overload
+def observer(method: _Method) -> _Method: ...
+
+
+@overload
+def observer(*, ordered: bool) -> Callable[[_Method], _Method]: ...
+
+
+def observer(method: Any = None, *, ordered: bool = False) -> Any:
     """Marks an operation that shows the state. All observers are also called at the end of each run."""
-    return _marked(method, "observer")
+    return _marked(method, {"observer": True, "ordered": ordered})
 
 
-def _marked(method: _Method, role: str) -> _Method:
+def _marked(method: Any, role: dict[str, bool]) -> Any:
+    if method is None:
+        return lambda later: _marked(later, role)
     method.__dict__["_faultline"] = role
     return method
 
@@ -125,14 +137,15 @@ class Operations(Client):
         raise NotImplementedError
 
     def _describe(self) -> dict[str, Any]:
-        roles: dict[str, str] = {}
+        roles: dict[str, dict[str, bool]] = {}
         for base in reversed(type(self).__mro__):
             methods = {name: m for name, m in vars(base).items() if inspect.isfunction(m)}
             roles.update({name: vars(m)["_faultline"] for name, m in methods.items() if "_faultline" in vars(m)})
         return {
             "operations": list(roles),
-            "observers": [name for name, role in roles.items() if role == "observer"],
-            "retried": [name for name, role in roles.items() if role == "retried"],
+            "observers": [name for name, role in roles.items() if role.get("observer")],
+            "retried": [name for name, role in roles.items() if role.get("retried")],
+            "ordered": [name for name, role in roles.items() if role.get("ordered")],
             "setup": type(self).setup is not Operations.setup and "setup" not in roles,
             "invariant": type(self).invariant is not Operations.invariant and "invariant" not in roles,
         }
@@ -149,7 +162,7 @@ class Operations(Client):
             raise
         if f == "invariant":
             return result is None or bool(result)
-        return _jsonable(result)
+        return _jsonable(result, rows=f != "setup")
 
     def _finish(self, result: Any) -> Any:
         """Awaits the result of an async method. All of them share one event loop."""
@@ -166,8 +179,11 @@ class Operations(Client):
         return asyncio.run_coroutine_threadsafe(wait(), self._loop).result()
 
 
-def _jsonable(value: Any) -> Any:
-    """Converts what drivers and ORMs usually return. Other objects become text."""
+def _jsonable(value: Any, *, rows: bool = False) -> Any:
+    """Converts what drivers and ORMs usually return. Other objects become text.
+
+    With rows, a tuple becomes an object with its positions as names, so that the order of its columns is compared.
+    """
     if value is None or isinstance(value, (bool, int, str)):
         return value
     if isinstance(value, float):
@@ -175,11 +191,14 @@ def _jsonable(value: Any) -> Any:
     if isinstance(value, (bytes, bytearray, memoryview)):
         return bytes(value).decode(errors="backslashreplace")
     if hasattr(value, "__dataclass_fields__"):
-        return _jsonable({name: getattr(value, name) for name in value.__dataclass_fields__})
+        return _jsonable({name: getattr(value, name) for name in value.__dataclass_fields__}, rows=rows)
     if isinstance(value, Mapping):
-        return {str(_jsonable(name)): _jsonable(item) for name, item in value.items()}
+        return {str(_jsonable(name)): _jsonable(item, rows=rows) for name, item in value.items()}
     if isinstance(value, Iterable):
-        return [_jsonable(item) for item in value]
+        items = [_jsonable(item, rows=rows) for item in value]
+        if rows and len(items) > 1 and (isinstance(value, tuple) or hasattr(value, "_fields")):
+            return dict(enumerate(items))
+        return sorted(items, key=json.dumps) if isinstance(value, (set, frozenset)) else items
     return str(value)
 
 

@@ -61,7 +61,7 @@ var dialogues = map[string]string{
 > {"id":7,"f":"release","key":"k","value":{"owner":"d"}}
 < "type":"ok"`,
 	"operations": `< "operations":["acquire","pay","show"] "observers":["show"] ` +
-		`"retried":["pay"] "setup":true "invariant":true
+		`"retried":["pay"] "ordered":["show"] "setup":true "invariant":true
 < "ready":true
 > {"id":1,"f":"setup","key":"k","value":0}
 < "type":"ok" "value":"redis://n1:6379"
@@ -240,7 +240,7 @@ func fakes() map[string]interface{ Serve() } {
 			Held:          func(context.Context, request) (bool, error) { c.Lost(); return true, nil },
 		},
 		"operations": faultline.Operations{
-			Connect: connect, Retried: []string{"pay"},
+			Connect: connect, Retried: []string{"pay"}, Ordered: []string{"show"},
 			Setup: func(context.Context, request) (any, error) { return c.Stores["redis"].URL, nil },
 			Operations: map[string]faultline.Operation{
 				"acquire": func(context.Context, request) (any, error) { return false, nil },

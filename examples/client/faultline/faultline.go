@@ -75,6 +75,8 @@ type Operations struct {
 	Operations, Observers map[string]Operation
 	// Retried names the operations that their caller repeats after an unknown outcome.
 	Retried []string
+	// Ordered names the operations and observers in whose results the order of a list matters.
+	Ordered []string
 	// Invariant, if set, reports at the end of each run whether the state is right.
 	Invariant func(context.Context, Request) (bool, error)
 	Library   string
@@ -88,7 +90,7 @@ func (o Operations) Serve() {
 	first := message{
 		"operations": slices.Sorted(maps.Keys(all)),
 		"observers":  append([]string{}, slices.Sorted(maps.Keys(o.Observers))...),
-		"retried":    o.Retried, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
+		"retried":    o.Retried, "ordered": o.Ordered, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
 	}
 	serve(first, o.Library, o.Connect, func(ctx context.Context, f string, r Request) (any, error) {
 		switch {

@@ -127,6 +127,7 @@ public final class Fake {
     Operations() {
       setup((key, value) -> cluster.stores().get("redis").url());
       operation("acquire", (key, value) -> false);
+      orderMatters("show");
       retried("pay", (key, value) -> { throw new Faultline.Refused("busy"); });
       observer("show", (key, value) -> new Shown(fixture(), new Long[] {value}));
       invariant((key, value) -> false);

@@ -49,7 +49,7 @@ const clients = {
     },
   }),
   operations: () => faultline.serveOperations({
-    connect, retried: ["pay"],
+    connect, retried: ["pay"], ordered: ["show"],
     setup: () => Buffer.from(cluster.stores.redis.url),
     operations: {
       acquire: () => false,

@@ -129,7 +129,7 @@ class Operations(Memory, faultline.Operations):
     def pay(self, key: str) -> None:
         raise faultline.Refused("busy")
 
-    @faultline.observer
+    @faultline.observer(ordered=True)
     def show(self, key: str, value: int) -> object:
         return {"fixture": self.fixture, b"values": {value}}
 

@@ -17,6 +17,8 @@ type Declaration struct {
 	// repeats after an unknown outcome.
 	Operations, Observers, Retried []string
 	HasSetup, HasInvariant         bool
+	// Ordered lists the operations in whose results the order of a list matters.
+	Ordered []string
 }
 
 // Observes reports whether an operation is an observer.
