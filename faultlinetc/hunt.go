@@ -40,8 +40,8 @@ type Store struct {
 // its requests to the stores. A bug fails the test with a diagram of the requests. So does a search that has tested
 // too little.
 //
-// For [Operations], Hunt resets all data in the containers many times, to what they were once the instances had
-// connected. So no other test may use the containers meanwhile. It needs no [Adopt], and never stops a container.
+// For [Operations], Hunt resets all data in the containers many times, and leaves them as it has found
+// them. No other test may use the containers meanwhile. It needs no [Adopt], and never stops a container.
 func Hunt(tb testing.TB, p Program, stores ...Store) faultline.Hunt {
 	tb.Helper()
 	described, err := p.describe()

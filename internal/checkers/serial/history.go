@@ -17,7 +17,7 @@ const (
 )
 
 // Repetitions is how often a schedule must go wrong in the same way to prove an anomaly.
-const Repetitions = 3
+const Repetitions = 2
 
 // Invocation returns the event with which a call begins. generation counts the calls of its client that have had an
 // unknown outcome, since a process of a history ends with such a call.
@@ -25,6 +25,12 @@ func Invocation(key string, op Op, generation int) history.Event {
 	argument := map[string]any{"role": string(op.Role), "value": op.Value}
 	if op.TwoStores {
 		argument["two_stores"] = true
+	}
+	if op.Ordered {
+		argument["ordered"] = true
+	}
+	if op.Writes {
+		argument["writes"] = true
 	}
 	process := history.Process(op.Client + generation*clientCount)
 	return history.Event{Process: process, Type: history.Invoke, F: op.F, Key: key, Value: argument}
@@ -52,6 +58,7 @@ func opAt(h *history.History, i int) Op {
 	op.Role, op.Client, op.F = Role(fmt.Sprint(argument["role"])), int(h.Process(i))%clientCount, h.F(i)
 	op.Value, _ = argument["value"].(int64)
 	op.TwoStores = argument["two_stores"] == true
+	op.Ordered, op.Writes = argument["ordered"] == true, argument["writes"] == true
 	switch h.Type(i) {
 	case history.OK:
 		op.Text = fmt.Sprint(h.Go(h.Out(i)))
@@ -71,7 +78,7 @@ func Judge(h *history.History) (Judgement, checker.Anomaly) {
 	}
 	var spec Spec
 	var tested []Run
-	var key string
+	var keys []string
 	for id, name := range h.Keys() {
 		switch {
 		case len(runs[id]) == 0:
@@ -80,18 +87,17 @@ func Judge(h *history.History) (Judgement, checker.Anomaly) {
 			return Judgement{Undecided: why}, checker.Anomaly{}
 		case strings.HasPrefix(name, SerialKey):
 			spec.Learn(runs[id])
-		case tested == nil:
-			tested, key = []Run{runs[id]}, name
 		default:
-			tested = append(tested, runs[id])
+			tested, keys = append(tested, runs[id]), append(keys, name)
 		}
 	}
-	j := spec.CheckRepetitions(tested)
+	j, hits := spec.CheckRepetitions(tested)
 	if j.Anomaly == "" {
 		return j, checker.Anomaly{}
 	}
-	a := checker.Anomaly{Name: j.Anomaly, Key: key, Ops: []int{}, Explain: Explain(tested[0], j)}
-	for _, op := range tested[0] {
+	first := tested[hits[0]]
+	a := checker.Anomaly{Name: j.Anomaly, Key: keys[hits[0]], Ops: []int{}, Explain: spec.explain(first, j)}
+	for _, op := range first {
 		if isShown(op) {
 			a.Ops = append(a.Ops, int(op.Begin))
 		}
@@ -102,25 +108,27 @@ func Judge(h *history.History) (Judgement, checker.Anomaly) {
 // testedMax limits the tested calls of a stored run, since the number of their orders grows with its factorial.
 const testedMax = 5
 
-// CheckRepetitions judges the repetitions of one schedule. An anomaly counts only if each of them shows it.
-func (s *Spec) CheckRepetitions(runs []Run) Judgement {
+// CheckRepetitions judges the repetitions of one schedule. hits has the positions of the runs that
+// show its most frequent anomaly. Runs that have passed do not outweigh them, since a bug may need luck.
+func (s *Spec) CheckRepetitions(runs []Run) (j Judgement, hits []int) {
 	if len(runs) == 0 {
-		return Judgement{Undecided: "the schedule was not played"}
+		return Judgement{Undecided: "the schedule was not played"}, nil
 	}
-	first := s.Check(runs[0])
-	for _, r := range runs[1:] {
-		j := s.Check(r)
-		if j.Undecided != "" {
-			return j
+	alike := map[Judgement][]int{}
+	for i, r := range runs {
+		own := s.Check(r)
+		alike[own] = append(alike[own], i)
+		switch {
+		case own.Anomaly != "" && len(alike[own]) > len(hits):
+			j, hits = own, alike[own]
+		case j.Passed():
+			j = own
 		}
-		if j != first && first.Undecided == "" {
-			return Judgement{Undecided: "the schedule went wrong in some of its repetitions, but not in all"}
-		}
 	}
-	if first.Anomaly != "" && len(runs) < Repetitions {
-		return Judgement{Undecided: "the schedule went wrong, but was not repeated often enough"}
+	if j.Anomaly != "" && len(hits) < Repetitions {
+		j = Judgement{Undecided: "the schedule went wrong once, but not again"}
 	}
-	return first
+	return j, hits
 }
 
 // Checker returns the checker of stored histories. A design limitation leaves the verdict valid; Judge returns it.

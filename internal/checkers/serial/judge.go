@@ -17,6 +17,7 @@ const (
 	BrokenInvariant  = "broken-invariant"
 	MissingExpiry    = "missing-expiry"
 	UnexpectedError  = "unexpected-error"
+	HangingOperation = "hanging-operation"
 )
 
 // Guarantee returns the guarantee that an anomaly breaks.
@@ -25,8 +26,9 @@ func Guarantee(anomaly string) string {
 		RaceCondition: guarantee.LikeSerial, BrokenInvariant: guarantee.LikeSerial,
 		PartialOperation: guarantee.AllOrNothing,
 		WrongOutcome:     guarantee.TrueOutcome, RepeatedRequest: guarantee.ExecutedOnce,
-		MissingExpiry:   guarantee.KeepsExpiry,
-		UnexpectedError: guarantee.NoErrors,
+		MissingExpiry:    guarantee.KeepsExpiry,
+		UnexpectedError:  guarantee.NoErrors,
+		HangingOperation: guarantee.Returns,
 	}[anomaly]
 }
 
@@ -46,6 +48,9 @@ func (j Judgement) Passed() bool { return j == Judgement{} }
 // Check compares a run with the serial runs. It reports an anomaly only if all orders that could explain the run
 // were learned, and if the repetitions of each agree.
 func (s *Spec) Check(r Run) Judgement {
+	if _, hangs := r.Hanging(); hangs {
+		return Judgement{Anomaly: HangingOperation}
+	}
 	run := newSample(r)
 	j := s.firstAnomaly(run)
 	if j.Anomaly == "" {
@@ -69,11 +74,17 @@ func (s *Spec) Check(r Run) Judgement {
 	return j
 }
 
-// firstAnomaly returns the worst that a run shows: wrong data, then a missing expiry, an error, and a limitation.
+// firstAnomaly returns the worst that a run shows: wrong data, then a broken invariant, a missing expiry, an
+// error, and a limitation.
 func (s *Spec) firstAnomaly(run *sample) Judgement {
 	j := s.checkResults(run)
 	if j.Anomaly != "" && j.Anomaly != UnexpectedError && j.Limitation == "" {
 		return j
+	}
+	// Only one key expires in a run. If others have an expiry too, they might really have ended with it.
+	aloneExpired := run.ops.has(Expire) && slices.Contains(slices.Collect(maps.Values(run.expiries)), true)
+	if run.ops.BreaksInvariant() && (!aloneExpired || !j.Passed()) {
+		return Judgement{Anomaly: BrokenInvariant}
 	}
 	if key := s.keyWithoutExpiry(run); key != "" {
 		return Judgement{Anomaly: MissingExpiry, Key: key}
@@ -83,13 +94,9 @@ func (s *Spec) firstAnomaly(run *sample) Judgement {
 
 func (s *Spec) checkResults(run *sample) Judgement {
 	faulted, hasFault := run.ops.Faulted()
-	if faulted.Role == TestObserver && faulted.Outcome == Raised { // it need not be atomic, as in freedoms
-		return Judgement{}
-	}
 	if s.explains(run, s.freedoms(run.ops, hasFault)) {
-		// After an expiry or a fault, the invariant may fail as it does in the serial run which explains that.
-		if !hasFault && !run.ops.has(Expire) && run.breaksInvariant() {
-			return Judgement{Anomaly: BrokenInvariant}
+		if s.tookEffectTwice(run) {
+			return Judgement{Anomaly: RepeatedRequest}
 		}
 		return Judgement{}
 	}
@@ -114,26 +121,43 @@ func (s *Spec) checkResults(run *sample) Judgement {
 		return Judgement{Anomaly: PartialOperation}
 	case hasFault:
 		return Judgement{Anomaly: WrongOutcome}
-	case run.breaksInvariant():
+	case run.ops.BreaksInvariant():
 		return Judgement{Anomaly: BrokenInvariant}
 	}
 	return Judgement{Anomaly: RaceCondition}
 }
 
-func (s *sample) breaksInvariant() bool {
-	return slices.ContainsFunc(s.ops, func(op Op) bool {
-		return op.Role == Invariant && (op.Outcome == Refused || op.Outcome == Returned && op.Text == "false")
-	})
+// tookEffectTwice reports whether a call and its retry have left a state that no single call leaves.
+// Beside another operation, even a retry that only sets the same value again can do that.
+func (s *Spec) tookEffectTwice(run *sample) bool {
+	if !run.ops.has(Retry) || len(run.ops.Tested()) > 2 {
+		return false
+	}
+	return !slices.ContainsFunc(s.orders, func(o *order) bool { return len(o.tested) <= 1 && o.endsLike(run) })
+}
+
+// UnexpectedError returns the call of a run that has raised an error without a fault, and the error's class.
+func (s *Spec) UnexpectedError(r Run) (culprit Call, class string) {
+	for _, op := range r.Tested() {
+		if op.Outcome == Raised && (class == "" || !s.someSerialRunGives(op.Call, resultOf(op))) {
+			culprit, class = op.Call, errorClass(op.Text)
+		}
+	}
+	return culprit, class
 }
 
 // freedoms returns how each call may differ from its serial runs. With errorsAllowed, any tested call may end with an
 // error, as it may after a fault of either client.
 //
-// An observer need not be atomic, since it is often written only for the test. So if something has happened in the
-// middle of an observer, only the final state counts. That still shows a cache which the observer has filled too late.
+// An observer that only reads need not be atomic, since it is often written only for the test. An observer that
+// writes must return what it returns serially. But it may work off pending jobs one by one, so the result of an
+// operation that finds it halfway is not compared. The final state always counts.
 func (s *Spec) freedoms(r Run, errorsAllowed bool) func(Op) freedom {
-	onlyFinalState := r.overtakesObserver()
+	halfway := slices.ContainsFunc(r, func(op Op) bool {
+		return r.overtaken(op) || op.Role == TestObserver && op.Fault != ""
+	})
 	return func(op Op) freedom {
+		onlyFinalState := halfway && !op.Writes && (op.Role != TestObserver || r.overtaken(op))
 		switch {
 		case !op.Role.Tested():
 			return exact
@@ -175,8 +199,8 @@ func (s *Spec) someSerialRunGives(c Call, result value) bool {
 
 func (o *order) gives(c Call, result value) bool {
 	return slices.ContainsFunc(o.samples, func(one *sample) bool {
-		i := slices.Index(one.ops.Calls(), c)
-		return i >= 0 && o.pattern.fits(one.results[i], result)
+		i := one.ops.index(c)
+		return i >= 0 && o.matcherFor(c).fits(one.results[i], result)
 	})
 }
 
@@ -212,7 +236,7 @@ func (s *Spec) looksRefused(op Op) (changesState bool) {
 // endsLike reports whether the observers see the same state after the order as after a run.
 func (o *order) endsLike(run *sample) bool {
 	for i, op := range run.ops {
-		if (op.Role == Observe || op.Role == Invariant) && !o.gives(op.Call, run.results[i]) {
+		if op.Role.Final() && !o.gives(op.Call, run.results[i]) {
 			return false
 		}
 	}

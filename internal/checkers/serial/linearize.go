@@ -28,6 +28,7 @@ type step struct {
 	call    Call
 	result  value
 	freedom freedom
+	strict  bool // see sample.strict
 }
 
 // A candidate is a serial run that explains the calls so far. matched has the step for each of its first calls.
@@ -77,7 +78,11 @@ func (c candidate) after(next *step) (all []any) {
 	if at == len(c.ops) || c.ops[at].Call != next.call {
 		return all
 	}
-	if next.freedom.ignoresResult() || c.pattern.fits(c.results[at], next.result) {
+	m := c.matcherFor(next.call)
+	if next.strict {
+		m = c.matchers[next.call]
+	}
+	if next.freedom.ignoresResult() || m.fits(c.results[at], next.result) {
 		all = append(all, candidate{c.sample, append(slices.Clip(c.matched), next)})
 	}
 	return all
@@ -111,7 +116,7 @@ func (s *Spec) explains(r *sample, freedomOf func(Op) freedom) bool {
 		if r.ops.staysOpen(op) {
 			end = testEnd
 		}
-		input := &step{op.Call, r.results[i], freedomOf(op)}
+		input := &step{op.Call, r.results[i], freedomOf(op), op.F == r.strict}
 		calls = append(calls, porcupine.Operation{Input: input, Call: op.Begin, Return: end})
 	}
 	calls = append(calls, porcupine.Operation{Input: (*step)(nil), Call: runEnd + 1, Return: runEnd + 2})

@@ -43,12 +43,17 @@ const (
 // Tested reports whether calls with this role can overlap.
 func (r Role) Tested() bool { return r == Test || r == TestObserver || r == Retry || r == Expire }
 
+// Final reports whether calls with this role show the final state.
+func (r Role) Final() bool { return r == Observe || r == Invariant }
+
 // A Call is an operation with its argument.
 type Call struct {
 	Role   Role
 	Client int
 	F      string
 	Value  int64
+	// Ordered is set if the program has declared that the order of the lists in the result matters.
+	Ordered bool
 }
 
 // String returns a text such as "A's redeem".
@@ -99,6 +104,8 @@ type Op struct {
 	Fault Fault
 	// TwoStores is set for a tested call that writes to more than one store.
 	TwoStores bool
+	// Writes is set for a tested observer that is known to change data, for example to fill a cache.
+	Writes bool
 	// Begin and End order the calls of one run.
 	Begin, End int64
 }
@@ -128,18 +135,42 @@ func (r Run) Faulted() (_ Op, found bool) {
 	return r[i], true
 }
 
+// NoAnswer is the error of a call that has not returned in time. Its run ends with it.
+const NoAnswer = "no answer within the time limit"
+
+func (op Op) hangs() bool { return op.Outcome == Raised && op.Text == NoAnswer }
+
+// Hanging returns the first call that has not returned.
+func (r Run) Hanging() (_ Op, found bool) {
+	i := slices.IndexFunc(r, Op.hangs)
+	if i < 0 {
+		return Op{}, false
+	}
+	return r[i], true
+}
+
+// BreaksInvariant reports whether the program's invariant has returned false, or has ended with an error.
+func (r Run) BreaksInvariant() bool {
+	return slices.ContainsFunc(r, func(op Op) bool {
+		return op.Role == Invariant && (op.Outcome != Returned || op.Text == "false")
+	})
+}
+
+// index returns the position of a call, or -1.
+func (r Run) index(c Call) int {
+	return slices.IndexFunc(r, func(op Op) bool { return op.Call == c })
+}
+
 // has reports whether some call has this role.
 func (r Run) has(role Role) bool {
 	return slices.ContainsFunc(r, func(op Op) bool { return op.Role == role })
 }
 
-// overtakesObserver reports whether a call has begun or ended in the middle of an observer.
-func (r Run) overtakesObserver() bool {
-	return slices.ContainsFunc(r, func(observer Op) bool {
-		within := func(at int64) bool { return observer.Begin < at && at < observer.End }
-		return observer.Role == TestObserver &&
-			slices.ContainsFunc(r, func(op Op) bool { return within(op.Begin) || within(op.End) })
-	})
+// overtaken reports whether another call has begun or ended in the middle of a tested observer.
+func (r Run) overtaken(observer Op) bool {
+	within := func(at int64) bool { return observer.Begin < at && at < observer.End }
+	return observer.Role == TestObserver &&
+		slices.ContainsFunc(r, func(op Op) bool { return within(op.Begin) || within(op.End) })
 }
 
 // staysOpen reports whether a call may take effect after it has ended, as long as nobody has observed the final

@@ -14,7 +14,8 @@ import (
 )
 
 // run reads calls such as `A=true; B=!; O=-1`. A and B are tested, V is a tested observer, R is a retry, E an expiry,
-// P a preparation, O an observer, I the invariant and K the keys. "!" is a refusal, and "?" begins an error. A suffix
+// P a preparation, O an observer, S one whose order matters, I the invariant and K the keys.
+// "!" is a refusal, and "?" begins an error. A suffix
 // such as "A/resent" is a fault. With overlap, A lasts as long as the other tested calls but the retry.
 func run(text string, overlap bool) (r serial.Run) {
 	calls := map[string]serial.Call{
@@ -23,6 +24,7 @@ func run(text string, overlap bool) (r serial.Run) {
 		"E": {Role: serial.Expire, Client: serial.Stores, F: "k"},
 		"P": {Role: serial.Prepare, Client: serial.B, F: "f"},
 		"O": {Role: serial.Observe, Client: serial.C, F: "o"},
+		"S": {Role: serial.Observe, Client: serial.C, F: "sorted", Ordered: true},
 		"I": {Role: serial.Invariant, Client: serial.C, F: "holds"},
 		"K": {Role: serial.ListKeys, Client: serial.Stores, F: "keys"},
 	}
@@ -43,6 +45,9 @@ func run(text string, overlap bool) (r serial.Run) {
 		})
 		if fault == "two-stores" {
 			op.Fault, op.TwoStores = "", true
+		}
+		if fault == "writes" {
+			op.Fault, op.Writes = "", true
 		}
 		if overlap && first >= 0 && op.Role.Tested() && op.Role != serial.Retry {
 			r[first].End = op.End + 1
@@ -105,7 +110,9 @@ func TestCheck(t *testing.T) {
 		{"two stores excuse no final state", transfer, "A/two-stores=null; V=9; O=9", serial.RaceCondition},
 		{"an observer need not be atomic", transfer, "V=9; A=null; O=10", ""},
 		{"an observer fills a cache too late", cached, "V=1; A=null; O=1", serial.RaceCondition},
-		{"an observer fails halfway", transfer, "V/interrupted=?reset; O=9", ""},
+		{"an observer fails halfway", transfer, "V/interrupted=?reset; O=9", serial.PartialOperation},
+		{"an observer that writes must be atomic", transfer, "V/writes=9; A=null; O=10", serial.RaceCondition},
+		{"an operation finds an observer halfway", transfer, "V/interrupted=?reset; A=7; O=10", ""},
 		{"an observer caches an error", cached, "V/interrupted=null; O=null", serial.PartialOperation},
 		{"error", deposit, "A=true; B=?Deadlock(7); O=1", serial.UnexpectedError},
 		{"wrong data comes before an error", deposit, "A=true; B=?Deadlock; O=2", serial.RaceCondition},
@@ -142,6 +149,13 @@ func TestCheck(t *testing.T) {
 		{"expiry came too late", expiry, `A=2; E=null; K={"n":true}; O=2`, ""},
 		{"expiry between two requests", expiry, `A=1; E=null; K={"n":false}; O=1`, serial.MissingExpiry},
 		{"invariant", []string{"A=1; I=false", "I=true"}, "A=1; I=false", serial.BrokenInvariant},
+		{"the invariant raises", []string{"A=1; I=?KeyError", "I=true"}, "A=1; I=?KeyError", serial.BrokenInvariant},
+		{"invariant after a fault", []string{"A=1; I=true", "I=true"}, "A/between-stores=?reset; I=false", serial.BrokenInvariant},
+		{
+			"a retry without deduplication", []string{"A=1; R=1; O=2", "A=1; O=1", "R=1; O=1", "O=0"},
+			"A/interrupted=?reset; R=1; O=2", serial.RepeatedRequest,
+		},
+		{"hang", nil, "A=true; B=?" + serial.NoAnswer, serial.HangingOperation},
 
 		{"an order is missing", deposit[1:], "A=true; B=true; O=1", undecided},
 		{"chance", append([]string{"A=false; O=0"}, deposit...), "A=true; B=true; O=1", undecided},
@@ -218,9 +232,9 @@ B, then A   false   true    0`
 func TestStoredHistory(t *testing.T) {
 	const wrong, right = "A/interrupted=?reset; O=7", "A/interrupted=?reset; O=1"
 	for want, tested := range map[checker.Verdict][][]string{
-		checker.Invalid: {{wrong, wrong, wrong}},
+		checker.Invalid: {{wrong, wrong, wrong}, {wrong, wrong, right}, {right, wrong, wrong}},
 		checker.Valid:   {{right}, slices.Repeat([]string{"A/between-stores=?reset; O=7"}, 3)},
-		checker.Unknown: {nil, {wrong}, {wrong, wrong, right}, {right, wrong, wrong}},
+		checker.Unknown: {nil, {wrong}, {wrong, right, right}, {right, wrong}},
 	} {
 		for _, runs := range tested {
 			var b history.Builder
@@ -244,6 +258,58 @@ func TestStoredHistory(t *testing.T) {
 			if got := serial.Checker().Check(t.Context(), b.History(true)); got.Verdict != want {
 				t.Errorf("%q: got %v, want %v", runs, got, want)
 			}
+		}
+	}
+}
+
+func TestOnlyWhatVariesIsMasked(t *testing.T) {
+	for _, c := range []struct{ name, first, second, right, wrong string }{
+		{"date", `"2026-03-01 10:00:01.5"`, `"2026-03-01 10:00:02"`, `"2026-03-01 10:00:09.1"`, `"2026-01-30 10:00:02"`},
+		{"Unix time", "1767000000.5", "1767000001.5", "1767000009", "1767000600.5"},
+		{"time to live", "5183999998", "5183999991", "5183999001", "2591999998"},
+		{"count beside an id", `"2 by x7Gh-ka"`, `"2 by pq81Lzz"`, `"2 by a-b_c9d"`, `"1 by pq81Lzy"`},
+		{"count in a name", `"v2-8f3a9c21e"`, `"v2-77c0d1b2a"`, `"v2-123456789"`, `"v1-77c0d1b2b"`},
+		{"ids in a text", `"a1b2c3d e1f2g3h"`, `"b1b2c3d f1f2g3h"`, `"c1b2c3d g1f2g3h"`, `"d1b2c3d d1b2c3d"`},
+		{"order in a text", `"[1, 2]"`, `"[1, 2]"`, `"[1, 2]"`, `"[2, 1]"`},
+		{"order that varies", `"[1, 2, 3]"`, `"[2, 1, 3]"`, `"[3, 2, 1]"`, `"[1, 2, 2]"`},
+		{"columns", `[["a",1,2],["b",3,4]]`, `[["b",3,4],["a",1,2]]`, `[["b",3,4],["a",1,2]]`, `[["a",2,1],["b",3,4]]`},
+		{"random bytes", `["x;y",1]`, `["q",1]`, `["a b c",1]`, `["q",2]`},
+	} {
+		spec := learn("O="+c.first, "O="+c.second)
+		if j := spec.Check(run("O="+c.right, false)); !j.Passed() {
+			t.Errorf("%s: %s gives %+v", c.name, c.right, j)
+		}
+		if j := spec.Check(run("O="+c.wrong, false)); j.Anomaly == "" {
+			t.Errorf("%s: %s gives %+v", c.name, c.wrong, j)
+		}
+	}
+}
+
+func TestOrderOfLists(t *testing.T) {
+	spec := learn("O=[1,2]; S=[1,2]")
+	reordered := run("O=[2,1]; S=[1,2]", false)
+	if got := spec.Reordered(reordered); !spec.Check(reordered).Passed() || !slices.Equal(got, []string{"o"}) {
+		t.Errorf("got %+v, with the reordered lists %v", spec.Check(reordered), got)
+	}
+	if j := spec.Check(run("O=[1,2]; S=[2,1]", false)); j.Anomaly != serial.RaceCondition {
+		t.Errorf("a declared order gives %+v", j)
+	}
+}
+
+func TestTableShowsTheDifference(t *testing.T) {
+	filler := strings.Repeat("long ", 30)
+	for format, affected := range map[string]string{
+		`O={"address":"%s","total":%d}`:   "o.total",
+		`O=[{"address":"%s","total":%d}]`: "o",
+		`O="%s total: %d %[1]s"`:          "o",
+	} {
+		spec, r := learn(fmt.Sprintf(format, filler, 20)), run(fmt.Sprintf(format, filler, 10), false)
+		table := spec.Table(r, spec.Check(r))
+		if !strings.Contains(table[1], "10") || !strings.Contains(table[2], "20") {
+			t.Errorf("got %q", table)
+		}
+		if got := spec.Affected(r); !slices.Equal(got, []string{affected}) {
+			t.Errorf("%s affects %q", format, got)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package serial
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 )
 
@@ -21,6 +20,8 @@ type order struct {
 	tested  []Call
 	samples []*sample
 	pattern pattern
+	// matchers has for each call the strictest matcher for which the repetitions agree.
+	matchers map[Call]matcher
 	// comparesIDs is false if even the repetitions differ in which of their ids are equal.
 	comparesIDs bool
 	// unstable names a call whose results differ by more than masks can hide, or is "".
@@ -31,14 +32,18 @@ type order struct {
 type sample struct {
 	*order
 
+	run Run
 	// ops are its calls without ListKeys, and results has a value for each.
 	ops      Run
 	results  []value
 	expiries map[string]bool
+	scalars  map[scalar]bool
+	// strict names an operation whose lists are compared in their order, although it has not asked for that.
+	strict string
 }
 
 func newSample(r Run) *sample {
-	s := &sample{expiries: map[string]bool{}}
+	s := &sample{run: r, expiries: map[string]bool{}}
 	for _, op := range r {
 		if op.Role != ListKeys {
 			s.ops, s.results = append(s.ops, op), append(s.results, resultOf(op))
@@ -73,9 +78,22 @@ func (s *Spec) Learn(r Run) {
 		o.samples = slices.Delete(o.samples, 1, 2)
 	}
 	added := newSample(r)
-	added.order = o
+	added.order, added.scalars = o, map[scalar]bool{}
+	for _, result := range added.results {
+		o.pattern.walk(result, "", func(_ string, leaf value) { added.scalars[scalar{leaf.kind, leaf.text}] = true })
+	}
 	o.samples = append(o.samples, added)
 	o.compare()
+}
+
+// Runs returns the serial runs on which its judgements rest.
+func (s *Spec) Runs() (all []Run) {
+	for _, o := range s.orders {
+		for _, one := range o.samples {
+			all = append(all, one.run)
+		}
+	}
+	return all
 }
 
 // Repetitions returns how many serial runs with this order of the tested calls are known.
@@ -89,46 +107,55 @@ func (s *Spec) Repetitions(tested []Call) int {
 
 // compare finds out what the repetitions have in common.
 func (o *order) compare() {
-	o.pattern = o.samples[0].scalars()
-	for _, other := range o.samples[1:] {
-		own := other.scalars()
-		maps.DeleteFunc(o.pattern, func(x scalar, _ bool) bool { return !own[x] })
-	}
+	o.pattern = patternOf(o.samples)
 	ids := o.pattern.idPlaces(o.samples[0].results)
 	o.comparesIDs = !slices.ContainsFunc(o.samples, func(other *sample) bool {
 		return !slices.Equal(ids, o.pattern.idPlaces(other.results))
 	})
-	// A masked value can by chance equal a constant of its run. So it is enough if one repetition stands for all.
-	for _, template := range o.samples {
-		o.unstable = template.firstDifference()
-		if o.unstable == "" {
-			return
+	o.matchers, o.unstable = map[Call]matcher{}, ""
+	first := o.samples[0]
+	if slices.ContainsFunc(o.samples, func(other *sample) bool { return len(other.ops) != len(first.ops) }) {
+		o.unstable = "the serial runs have different calls"
+		return
+	}
+	for i, op := range first.ops {
+		m, agree := o.strictestMatcher(i)
+		o.matchers[op.Call] = m
+		if !agree && o.unstable == "" {
+			o.unstable = fmt.Sprintf("%v gave %s in one serial run, and %s in its repetition",
+				op.Call, cell(op), cell(first.misfit(m, i).ops[i]))
 		}
 	}
 }
 
-func (s *sample) scalars() pattern {
-	all := pattern{}
-	for _, result := range s.results {
-		all.walk(result, "", func(_ string, leaf value) { all[scalar{leaf.kind, leaf.text}] = true })
+// strictestMatcher returns the matcher for the i-th call, and whether the repetitions agree with it.
+func (o *order) strictestMatcher(i int) (m matcher, agree bool) {
+	for _, m = range o.pattern.matchers() {
+		// A masked value can by chance equal a constant of its run. So it is enough if one repetition stands for all.
+		if slices.ContainsFunc(o.samples, func(template *sample) bool { return template.misfit(m, i) == nil }) {
+			return m, true
+		}
 	}
-	return all
+	return m, false
 }
 
-// firstDifference describes the first result of another repetition that does not fit this one, or returns "".
-func (s *sample) firstDifference() string {
+// misfit returns a repetition whose i-th result does not fit that of this one, or nil.
+func (s *sample) misfit(m matcher, i int) *sample {
 	for _, other := range s.samples {
-		if len(other.ops) != len(s.ops) {
-			return "the serial runs have different calls"
-		}
-		for i, op := range s.ops {
-			if !s.pattern.fits(s.results[i], other.results[i]) {
-				return fmt.Sprintf("%v gave %s in one serial run, and %s in its repetition",
-					op.Call, cell(op), cell(other.ops[i]))
-			}
+		if other != s && !m.fits(s.results[i], other.results[i]) {
+			return other
 		}
 	}
-	return ""
+	return nil
+}
+
+// matcherFor returns the matcher that judges the results of a call.
+func (o *order) matcherFor(c Call) matcher {
+	m := o.matchers[c]
+	if !c.Ordered {
+		m.ordering = max(m.ordering, anyListOrder)
+	}
+	return m
 }
 
 // Unstable describes a result that differs between repetitions by more than masks can hide, or returns "".
@@ -145,12 +172,17 @@ func (s *Spec) Unstable() string {
 type Mask struct {
 	// Path names it, such as "orders[].id" for the field id in the list that the operation orders returns.
 	Path string `json:"path"`
-	// Renamed is set for generated ids, of which only equality is compared. Other masked values are ignored.
+	// Renamed is set for generated ids, of which only equality is compared. Otherwise the parts that vary are ignored.
 	Renamed bool `json:"renamed,omitempty"`
 }
 
 // Masks returns what is not compared exactly.
 func (s *Spec) Masks() (all []Mask) {
+	add := func(m Mask) {
+		if !slices.Contains(all, m) {
+			all = append(all, m)
+		}
+	}
 	for _, o := range s.orders {
 		if o.unstable != "" {
 			continue
@@ -158,11 +190,13 @@ func (s *Spec) Masks() (all []Mask) {
 		last := o.samples[len(o.samples)-1]
 		for i, op := range last.ops {
 			o.pattern.walk(last.results[i], op.F, func(path string, leaf value) {
-				m := Mask{Path: path, Renamed: o.comparesIDs && isID(leaf.text)}
-				if o.pattern.masks(leaf) && !slices.Contains(all, m) {
-					all = append(all, m)
+				if o.pattern.masks(leaf) {
+					add(Mask{Path: path, Renamed: o.comparesIDs && isID(leaf.text)})
 				}
 			})
+			if varied := o.matchers[op.Call].ordering; varied == anyOrder || op.Ordered && varied != sameOrder {
+				add(Mask{Path: "the order of " + op.F})
+			}
 		}
 	}
 	return all
@@ -173,8 +207,7 @@ func (s *Spec) Blind() bool {
 	for _, o := range s.orders {
 		for _, one := range o.samples {
 			for i, op := range one.ops {
-				final := op.Role == Observe || op.Role == Invariant
-				if final && !o.ignoresAllOf(one.results[i]) {
+				if op.Role.Final() && !o.ignoresAllOf(one.results[i]) {
 					return false
 				}
 			}
@@ -191,6 +224,7 @@ func (o *order) ignoresAllOf(v value) bool {
 		return len(v.items) > 0 &&
 			!slices.ContainsFunc(v.items, func(f value) bool { return !o.ignoresAllOf(f.items[1]) })
 	default:
-		return o.pattern.masks(v) && (!o.comparesIDs || !isID(v.text))
+		compared := slices.ContainsFunc(wordsOf(v.text), o.pattern.compares)
+		return o.pattern.masks(v) && !compared && (!o.comparesIDs || !isID(v.text))
 	}
 }

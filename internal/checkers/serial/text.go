@@ -14,7 +14,21 @@ import (
 const cellWidth = 48
 
 // cell shows the outcome of a call.
-func cell(op Op) string {
+func cell(op Op) string { return excerpt(outcomeText(op), 0) }
+
+// excerpt returns as much of a text as fits in a cell, with the character at the given position.
+func excerpt(text string, position int) string {
+	runes := []rune(text)
+	if start := position - cellWidth/2; len(runes) > cellWidth && start > 0 && start < len(runes) {
+		runes = append([]rune("…"), runes[start:]...)
+	}
+	if len(runes) > cellWidth {
+		return string(runes[:cellWidth-1]) + "…"
+	}
+	return string(runes)
+}
+
+func outcomeText(op Op) string {
 	shown := op.Text
 	switch {
 	case op.Role == Invariant && op.Outcome == Refused:
@@ -26,16 +40,14 @@ func cell(op Op) string {
 	case op.Outcome == Raised:
 		shown = errorClass(op.Text)
 	}
-	shown = strings.Join(strings.Fields(shown), " ")
-	if utf8.RuneCountInString(shown) > cellWidth {
-		return string([]rune(shown)[:cellWidth-1]) + "…"
-	}
-	return shown
+	return strings.Join(strings.Fields(shown), " ")
 }
 
 // Ending describes how a call has ended, such as "returns 2".
 func Ending(op Op) string {
 	switch {
+	case op.hangs():
+		return "does not return"
 	case op.Outcome == Refused && op.Role == Invariant:
 		return strings.TrimSuffix(fmt.Sprintf("fails: %.100s", op.Text), ": ")
 	case op.Outcome == Refused:
@@ -48,8 +60,8 @@ func Ending(op Op) string {
 	return fmt.Sprintf("returns %.100s", op.Text)
 }
 
-// Explain says in two sentences what has gone wrong in a run.
-func Explain(r Run, j Judgement) string {
+// explain says what has gone wrong in a run.
+func (s *Spec) explain(r Run, j Judgement) string {
 	if j.Anomaly == MissingExpiry {
 		return fmt.Sprintf("The key %s is left without an expiry. It has one in every serial run.", j.Key)
 	}
@@ -61,39 +73,53 @@ func Explain(r Run, j Judgement) string {
 	}
 	what := phrase.List(endings)
 	what = strings.ToUpper(what[:1]) + what[1:]
-	if j.Anomaly == BrokenInvariant {
+	switch {
+	case j.Anomaly == HangingOperation:
+		return what + "."
+	case j.Anomaly == BrokenInvariant:
 		return what + ". The invariant must always hold."
+	case j.Anomaly == RepeatedRequest && r.has(Retry):
+		return what + ". An operation and its retry must take effect once."
 	}
-	return what + ". No serial order of these operations gives that."
+	what += ". No serial order of these operations gives that."
+	if affected := s.Affected(r); affected != nil && slices.ContainsFunc(r, isLong) {
+		what += " The difference is in " + phrase.List(affected) + "."
+	}
+	return what
+}
+
+func isLong(op Op) bool {
+	return isShown(op) && op.Outcome == Returned && utf8.RuneCountInString(op.Text) > cellWidth
 }
 
 func isShown(op Op) bool { return op.Role != Prepare && op.Role != ListKeys }
 
 // Table returns the results of a run above those of the serial orders that could have explained it.
 func (s *Spec) Table(r Run, j Judgement) []string {
-	columns := slices.DeleteFunc(slices.Clone(r), func(op Op) bool { return !isShown(op) || op.Role == Expire })
+	if j.Anomaly == HangingOperation {
+		return nil
+	}
+	rows, names := []*sample{newSample(r)}, []string{"", "this run"}
+	for _, o := range s.explanations(r) {
+		rows, names = append(rows, o.samples[0]), append(names, orderName(o.tested))
+	}
+	columns := [][]string{names}
+	for _, op := range r {
+		if isShown(op) && op.Role != Expire {
+			columns = append(columns, column(op, rows))
+		}
+	}
+	expiries := []string{j.Key}
+	for _, row := range rows {
+		expiries = append(expiries, row.expiryCell(j.Key))
+	}
 	var text strings.Builder
 	w := tabwriter.NewWriter(&text, 0, 0, 3, ' ', 0)
-	for _, op := range columns {
-		fmt.Fprint(w, "\t", op.Call)
-	}
-	fmt.Fprintln(w, "\t"+j.Key)
-	row := func(name string, one *sample) {
-		fmt.Fprint(w, name)
-		for _, column := range columns {
-			shown := "-"
-			if i := slices.Index(one.ops.Calls(), column.Call); i >= 0 {
-				shown = cell(one.ops[i])
-			}
-			fmt.Fprint(w, "\t", shown)
+	for line := range names {
+		for _, cells := range columns {
+			fmt.Fprint(w, cells[line], "\t")
 		}
-		fmt.Fprintln(w, "\t"+one.expiryCell(j.Key))
-	}
-	row("this run", newSample(r))
-	for _, tested := range Orders(r) {
-		if o := s.find(tested); o != nil && s.couldExplain(tested, r) {
-			row(orderName(tested), o.samples[0])
-		}
+		fmt.Fprintln(w, expiries[line])
 	}
 	_ = w.Flush() // a strings.Builder never fails
 	var lines []string
@@ -103,12 +129,42 @@ func (s *Spec) Table(r Run, j Judgement) []string {
 	return lines
 }
 
-// couldExplain reports whether an order has all calls of a run that must have taken effect.
-func (s *Spec) couldExplain(tested []Call, r Run) bool {
-	freedomOf := s.freedoms(r, true)
-	return !slices.ContainsFunc(r.Tested(), func(op Op) bool {
-		return !freedomOf(op).mayBeAbsent() && !slices.Contains(tested, op.Call)
-	})
+// column returns the heading of a call, and its result in each row. Of a long result it shows the
+// part in which the first row differs from the serial runs below it.
+func column(op Op, rows []*sample) []string {
+	var focus path
+	for _, row := range rows[1:] {
+		if differences := row.differences(op); isLong(op) && differences != nil {
+			focus = differences[0]
+			break
+		}
+	}
+	cells := slices.Repeat([]string{"-"}, len(rows))
+	position := 0
+	for line, row := range rows {
+		i := row.ops.index(op.Call)
+		if i < 0 {
+			continue
+		}
+		cells[line] = outcomeText(row.ops[i])
+		if part, found := row.results[i].at(focus); found && focus != nil {
+			cells[line] = part.String()
+		}
+		if position == 0 && cells[line] != cells[0] {
+			position = commonPrefix([]rune(cells[0]), []rune(cells[line]))
+		}
+	}
+	for line := range cells {
+		cells[line] = excerpt(cells[line], position)
+	}
+	return slices.Insert(cells, 0, op.String()+strings.Join(focus, ""))
+}
+
+func commonPrefix(a, b []rune) (length int) {
+	for length < min(len(a), len(b)) && a[length] == b[length] {
+		length++
+	}
+	return length
 }
 
 func (s *sample) expiryCell(key string) string {

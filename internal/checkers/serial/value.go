@@ -15,6 +15,9 @@ type value struct {
 	text string // of a scalar
 	// items are the elements of a list, the fields of an object, or the name and the content of a field.
 	items []value
+	// isRow is set for a list whose order always counts: it is part of a text, or it mixes numbers
+	// and texts, as the columns of a table do.
+	isRow bool
 }
 
 type kind uint8
@@ -49,12 +52,13 @@ func resultOf(op Op) value {
 
 // parse reads JSON. Anything else is a text.
 func parse(encoded string) value {
+	if !json.Valid([]byte(encoded)) {
+		return value{kind: text, text: encoded}
+	}
 	d := json.NewDecoder(strings.NewReader(encoded))
 	d.UseNumber()
 	var decoded any
-	if d.Decode(&decoded) != nil || d.More() {
-		return value{kind: text, text: encoded}
-	}
+	_ = d.Decode(&decoded) // it is valid
 	return valueOf(decoded)
 }
 
@@ -70,8 +74,8 @@ func valueOf(decoded any) (v value) {
 		}
 		return value{kind: number, text: x.String()}
 	case string:
-		if strings.HasPrefix(x, "{") || strings.HasPrefix(x, "[") { // one timestamp must not mask a stored document
-			return parse(x)
+		if strings.HasPrefix(x, "{") || strings.HasPrefix(x, "[") { // a stored document
+			return parse(x).asRows()
 		}
 		return value{kind: text, text: x}
 	case bool:
@@ -81,6 +85,7 @@ func valueOf(decoded any) (v value) {
 		for _, item := range x {
 			v.items = append(v.items, valueOf(item))
 		}
+		v.isRow = v.contains(number) && v.contains(text)
 		return v
 	case map[string]any:
 		v.kind = object
@@ -92,107 +97,37 @@ func valueOf(decoded any) (v value) {
 	return value{text: "null"}
 }
 
-// A pattern says which scalars were the same in all repetitions of a serial run. All others are masked.
-type pattern map[scalar]bool
-
-func (p pattern) masks(v value) bool {
-	return (v.kind == number || v.kind == text) && !p[scalar{v.kind, v.text}]
+// asRows marks all lists in a value as rows.
+func (v value) asRows() value {
+	v.isRow = v.kind == list
+	for i, item := range v.items {
+		v.items[i] = item.asRows()
+	}
+	return v
 }
 
-// walk visits the scalars and literals of a value, each with a path such as ".orders[].id".
-func (p pattern) walk(v value, path string, visit func(path string, leaf value)) {
+func (v value) contains(k kind) bool {
+	return slices.ContainsFunc(v.items, func(item value) bool { return item.kind == k })
+}
+
+// String returns the value like JSON.
+func (v value) String() string {
+	var items []string
+	for _, item := range v.items {
+		items = append(items, item.String())
+	}
 	switch v.kind {
+	case text:
+		return strconv.Quote(v.text)
 	case list:
-		for _, item := range v.items {
-			p.walk(item, path+"[]", visit)
-		}
+		return "[" + strings.Join(items, ",") + "]"
 	case object:
-		for _, f := range v.items {
-			name, content := f.items[0], f.items[1]
-			visit(path+".(name)", name)
-			if p.masks(name) {
-				name.text = "*"
-			}
-			p.walk(content, path+"."+name.text, visit)
-		}
+		return "{" + strings.Join(items, ",") + "}"
+	case field:
+		return strings.Join(items, ":")
 	default:
-		visit(path, v)
+		return v.text
 	}
-}
-
-// fits reports whether a value is like that of a serial run, apart from what is masked. The order of a list does not
-// count, because sets and queries without ORDER BY return their elements in any order.
-func (p pattern) fits(serial, actual value) bool {
-	switch {
-	case serial.kind != actual.kind || len(serial.items) != len(actual.items):
-		return false
-	case serial.kind == field:
-		return p.fits(serial.items[0], actual.items[0]) && p.fits(serial.items[1], actual.items[1])
-	case serial.kind == list || serial.kind == object:
-		return p.fitInAnyOrder(serial.items, actual.items)
-	}
-	return p.masks(serial) || serial.text == actual.text
-}
-
-// fitInAnyOrder searches a perfect matching by augmenting paths.
-func (p pattern) fitInAnyOrder(serial, actual []value) bool {
-	partners := slices.Repeat([]int{-1}, len(actual)) // for each actual value, the position of its serial one
-	var place func(s int, visited []bool) bool
-	place = func(s int, visited []bool) bool {
-		for offset := range actual {
-			a := (s + offset) % len(actual) // most lists have the same order
-			if visited[a] || !p.fits(serial[s], actual[a]) {
-				continue
-			}
-			visited[a] = true
-			if partners[a] < 0 || place(partners[a], visited) {
-				partners[a] = s
-				return true
-			}
-		}
-		return false
-	}
-	for s := range serial {
-		if !place(s, make([]bool, len(actual))) {
-			return false
-		}
-	}
-	return true
-}
-
-// idPlaces renames the generated ids in some results: it returns for each id all places where it occurs. So two runs
-// can be compared although their ids differ, and an id that was handed out twice stays visible.
-func (p pattern) idPlaces(results []value) []string {
-	places := map[string][]string{}
-	for i, result := range results {
-		p.walk(result, strconv.Itoa(i), func(path string, leaf value) {
-			if p.masks(leaf) && isID(leaf.text) {
-				places[leaf.text] = append(places[leaf.text], path)
-			}
-		})
-	}
-	var all []string
-	for _, paths := range places {
-		slices.Sort(paths)
-		all = append(all, strings.Join(paths, " "))
-	}
-	slices.Sort(all)
-	return all
-}
-
-var (
-	// clockTime matches dates, times of day, and Unix times in seconds or finer units.
-	clockTime = regexp.MustCompile(`\d{4}-\d\d-\d\d|\d\d:\d\d|\b[12]\d{9}(\d{3}){0,3}\b`)
-	fraction  = regexp.MustCompile(`^-?\d+\.\d+(e[-+]\d+)?$`)
-)
-
-// shortestID excludes counts and durations, which can be equal by chance.
-const shortestID = 7
-
-// isID reports whether a masked scalar is meant to be unique.
-func isID(text string) bool {
-	return len(text) >= shortestID && !strings.Contains(text, " ") &&
-		!fraction.MatchString(text) && !clockTime.MatchString(text)
 }
 
 // Sketch returns an outcome without its details: numbers have only their sign, and lists at most two elements.

@@ -40,36 +40,20 @@ func Describe(c Case) string {
 	return strings.Join(parts, "; ")
 }
 
-// Operation returns the operation in which the anomaly of a case lies: the one with the fault, or else the one that
-// was interrupted first.
-func Operation(c Case) string {
-	for _, d := range c.Schedule {
-		if d.Action != explore.Switch {
-			return c.Scenario.Operation(d.At.Client)
-		}
-	}
-	if len(c.Schedule) > 0 {
-		return c.Scenario.Operation(c.Schedule[0].At.Client)
-	}
-	return c.Scenario.A
-}
-
 // Damage returns the request that has done the damage, or "" if no single one has. The case must come from Simplify.
 func (a Attempt) Damage() string {
 	if a.Anomaly == serial.RepeatedRequest {
-		op, _ := a.played.ops.Faulted()
-		resent, _ := resentIn(a.played.Steps[op.Client])
-		return resent.Request
+		return a.played.resent
 	}
-	if len(a.Schedule) != 1 || a.Limitation != "" || a.Anomaly == serial.UnexpectedError {
+	if len(a.played.Taken) != 1 || a.Limitation != "" || a.Anomaly == serial.UnexpectedError || a.Hangs {
 		return ""
 	}
-	d := a.Schedule[0]
+	d := a.played.Taken[0]
 	step, _, found := a.played.StepAt(d.At)
 	if found && step.Writes() && d.Action == explore.Expire && a.Anomaly == serial.MissingExpiry {
 		return step.Request
 	}
-	return a.played.LateWrite(a.Schedule)
+	return a.played.LateWrite(a.played.Taken)
 }
 
 // Fix says how to avoid the bug of an attempt.
@@ -84,6 +68,12 @@ func (a Attempt) Fix() string {
 	case a.Anomaly == serial.WrongOutcome:
 		return "Pass the error on to the caller, or repeat the request until it succeeds. After a broken connection, " +
 			"do not assume that the request has had no effect."
+	case a.Anomaly == serial.HangingOperation:
+		return "Release each lock on every path, and give it an expiry. If the operation is meant to wait, " +
+			"limit the wait and raise Refused. If it is only slow, raise --opt timeout."
+	case a.Anomaly == serial.RepeatedRequest && a.played.resent == "":
+		return "The operation is declared as retried, but its retry takes effect again. Store an id of the call " +
+			"in the same atomic step as its effect, and skip a call whose id is known."
 	case a.Anomaly == serial.RepeatedRequest:
 		return "The store had executed the request, and your code or its driver has sent it again. Many drivers do " +
 			"that by default. Turn their retries off, or let the store recognize a repetition, for example by " +
@@ -93,6 +83,9 @@ func (a Attempt) Fix() string {
 	case a.Anomaly == serial.UnexpectedError:
 		return "Handle the conflict, for example by trying again. If the error is an honest refusal without any " +
 			"effect, such as a serialization failure or a lock that is taken, raise Refused for it."
+	case a.Schedule.Faults() > 0:
+		return "The invariant must also hold after a fault. Make the writes one atomic step, or order them " +
+			"so that each one keeps the invariant."
 	case len(a.Schedule) == 0:
 		return "The invariant fails although the operations ran one after the other. Check their logic, and the " +
 			"invariant."

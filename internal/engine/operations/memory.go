@@ -13,13 +13,7 @@ import (
 // scripts are loaded. blind is set if the observers show nothing that could be compared.
 func (t *Tester) checkMemory(ctx context.Context) (blind bool, _ error) {
 	idle := t.callsOf(Scenario{})
-	busy := idle
-	for _, client := range []int{serial.A, serial.B} {
-		for _, f := range t.Program.Operations {
-			call := serial.Call{Role: serial.Test, Client: client, F: f, Value: int64(len(busy.tested) + 1)}
-			busy.tested = append(busy.tested, call)
-		}
-	}
+	busy := t.busyCalls()
 	var mixed, fresh serial.Spec
 	// perform begins with new programs, and learns the first run as a fresh one.
 	perform := func(runs ...calls) error {
@@ -30,6 +24,9 @@ func (t *Tester) checkMemory(ctx context.Context) (blind bool, _ error) {
 			}
 			if err != nil {
 				return err
+			}
+			if t.firstRun == nil {
+				t.firstRun = &firstRun{calls: c, outline: r.outline()}
 			}
 			mixed.Learn(r.ops)
 			if i == 0 {
@@ -58,6 +55,18 @@ func (t *Tester) checkMemory(ctx context.Context) (blind bool, _ error) {
 	}
 	t.noteMasks(spec)
 	return len(spec.Masks()) > 0 && spec.Blind(), nil
+}
+
+// busyCalls lets both clients perform each operation.
+func (t *Tester) busyCalls() calls {
+	busy := t.callsOf(Scenario{})
+	for _, client := range []int{serial.A, serial.B} {
+		for _, f := range t.Program.Operations {
+			call := serial.Call{Role: serial.Test, Client: client, F: f, Value: int64(len(busy.tested) + 1)}
+			busy.tested = append(busy.tested, call)
+		}
+	}
+	return busy
 }
 
 // noise says how much the repetitions of serial runs differ. Generated ids do not count.

@@ -13,9 +13,13 @@ import (
 
 // A pace slows a run down. The zero value runs at full speed.
 type pace struct {
-	// step is the pause before each request, and settle the one before the observers.
+	// step is the pause before each request, and settle the one before and after the tested operations.
 	step, settle time.Duration
 }
+
+// heldFactor is how many times its usual duration an operation can make the other one wait: once
+// while it runs, and three times until the gate sees that it is blocked.
+const heldFactor = 4
 
 // A playback is a case that was played.
 type playback struct {
@@ -24,14 +28,18 @@ type playback struct {
 
 	key string
 	ops serial.Run
+	// resent is the request that has repeated one whose reply was lost, or "".
+	resent string
 	// transcript has what a diagram shows.
 	transcript []gate.Entry
 	// lasted is the time from the reset to the observers, and tested that of the tested operations.
 	lasted, tested time.Duration
+	// newMinute is set if a minute of the clock has begun during the run.
+	newMinute bool
 }
 
 // play resets the stores and plays a case. habits has an entry for each client, or is nil if the purpose is to learn
-// them.
+// them. With errHangs, it returns the run up to the call that hangs.
 func (t *Tester) play(ctx context.Context, c Case, habits []gate.Habits, pace pace) (*playback, error) {
 	r, err := t.begin(ctx)
 	if err != nil {
@@ -39,6 +47,7 @@ func (t *Tester) play(ctx context.Context, c Case, habits []gate.Habits, pace pa
 	}
 	all := t.callsOf(c.Scenario)
 	r.callInTurn(ctx, all.prepare)
+	r.pause(ctx, pace.settle)
 	setup := gate.Setup{Stores: r.newWatch(ctx, c.Schedule, habits == nil), Pause: pace.step}
 	for client, call := range all.tested {
 		setup.Clients = append(setup.Clients, gate.Client{
@@ -47,30 +56,33 @@ func (t *Tester) play(ctx context.Context, c Case, habits []gate.Habits, pace pa
 		})
 		if habits != nil {
 			setup.Clients[client].Usual = habits[client]
+			r.heldFor += heldFactor * habits[client].Duration
 		}
 	}
 	began := time.Now()
 	p := &playback{Case: c, Played: t.gate.Play(ctx, setup, c.Schedule)}
 	p.tested = time.Since(began)
 	t.gate.AwaitQuiet(ctx)
+	for _, steps := range p.Steps {
+		for i := range steps {
+			steps[i].Request = r.clean(steps[i].Request)
+		}
+	}
 
 	retryBegan := len(t.gate.Transcript())
-	r.markFault(ctx, p.Played)
+	r.markFault(ctx, p)
 	retryEnded := len(t.gate.Transcript())
 	r.pause(ctx, pace.settle)
 	p.lasted = time.Since(r.began)
 	r.callInTurn(ctx, all.observe)
 
 	p.key, p.ops = r.key, r.ops
+	p.newMinute = time.Now().Truncate(time.Minute).After(r.began)
+	p.markIncidental(t.gate.Outside())
 	for i, e := range t.gate.Transcript() {
 		if e.Tested || e.Request == "" || retryBegan <= i && i < retryEnded {
 			e.Request, e.Reply = r.clean(e.Request), r.clean(e.Reply)
 			p.transcript = append(p.transcript, e)
-		}
-	}
-	for _, steps := range p.Steps {
-		for i := range steps {
-			steps[i].Request = r.clean(steps[i].Request)
 		}
 	}
 	return p, r.err
@@ -78,21 +90,24 @@ func (t *Tester) play(ctx context.Context, c Case, habits []gate.Habits, pace pa
 
 // markFault notes in the run which call has had a fault. If its outcome is unknown and the program has declared that
 // its caller retries it, C repeats it, as another instance behind a load balancer would.
-func (r *run) markFault(ctx context.Context, played gate.Played) {
+func (r *run) markFault(ctx context.Context, played *playback) {
 	for i, op := range r.ops {
 		if op.Role != serial.Test && op.Role != serial.TestObserver {
 			continue
 		}
 		r.ops[i].TwoStores = r.twoStores[op.F]
+		r.ops[i].Writes = op.Role == serial.TestObserver && r.plainWriters[op.F]
 		if faultIn(played.Steps[op.Client]) < 0 {
 			continue
 		}
 		r.ops[i].Fault = serial.Interrupted
-		if _, resent := resentIn(played.Steps[op.Client]); resent {
-			r.ops[i].Fault = serial.Resent
+		if step, resent := resentIn(played.Steps[op.Client], r.studied(played.Scenario.Prepare, op.F)); resent {
+			r.ops[i].Fault, played.resent = serial.Resent, step.Request
 		}
 		if op.Outcome == serial.Raised && slices.Contains(r.Program.Retried, op.F) {
-			r.callInTurn(ctx, []serial.Call{{Role: serial.Retry, Client: serial.C, F: op.F, Value: op.Value}})
+			retry := op.Call
+			retry.Role, retry.Client = serial.Retry, serial.C
+			r.callInTurn(ctx, []serial.Call{retry})
 		}
 	}
 }
@@ -102,18 +117,69 @@ func faultIn(steps []gate.Step) int {
 	return slices.IndexFunc(steps, func(s gate.Step) bool { return s.Action != explore.Deliver })
 }
 
-// resentIn returns the step that repeats a write whose reply was lost.
-func resentIn(steps []gate.Step) (_ gate.Step, found bool) {
+// resentIn returns the step that repeats a write whose reply was lost. Its text can differ, for example by
+// a new version. It is then a repetition if the operation does not usually send such a write so often.
+func resentIn(steps []gate.Step, usual *playback) (_ gate.Step, found bool) {
 	fault := faultIn(steps)
 	if fault < 0 || steps[fault].Action != explore.LoseReply {
 		return gate.Step{}, false
 	}
+	lost := steps[fault]
+	var usualSteps []gate.Step
+	if usual != nil {
+		usualSteps = usual.Steps[explore.A]
+	}
+	textVaries := shapeCounts(usualSteps)[lost.At.Shape] == 0
+	alike := func(s gate.Step) bool {
+		return s.Lasts() && requestKind(s) == requestKind(lost) && (textVaries || s.At.Shape == lost.At.Shape)
+	}
+	extra := countSteps(steps, alike) > countSteps(usualSteps, alike)
 	for _, s := range steps[fault+1:] {
-		if s.Request == steps[fault].Request {
+		if s.Request == lost.Request || extra && alike(s) {
 			return s, true
 		}
 	}
 	return gate.Step{}, false
+}
+
+func countSteps(steps []gate.Step, counts func(gate.Step) bool) (n int) {
+	for _, s := range steps {
+		if counts(s) {
+			n++
+		}
+	}
+	return n
+}
+
+// shapeCounts counts steps by their shapes, and by explore.AnyText.
+func shapeCounts(steps []gate.Step) map[string]int {
+	counts := map[string]int{}
+	for _, s := range steps {
+		counts[s.At.Shape]++
+		if anyText := explore.AnyText(s.At.Shape); anyText != s.At.Shape {
+			counts[anyText]++
+		}
+	}
+	return counts
+}
+
+// decisionAt returns an action at one of the run's steps.
+func (p *playback) decisionAt(at explore.Position, action explore.Action) explore.Decision {
+	d := explore.Decision{Action: action, At: at}
+	if anyText := explore.AnyText(at.Shape); anyText != at.Shape {
+		_, before, _ := p.StepAt(at)
+		d.Place = shapeCounts(before)[anyText] + 1
+	}
+	return d
+}
+
+// markIncidental sets explore.Decision.Incidental in the options.
+func (p *playback) markIncidental(outside []gate.Entry) {
+	for i, d := range p.Options {
+		step, _, _ := p.StepAt(d.At)
+		sameShape := func(e gate.Entry) bool { return e.Access.Shape == d.At.Shape }
+		p.Options[i].Incidental = !step.Writes() || slices.ContainsFunc(outside, sameShape)
+	}
 }
 
 // writes returns the steps that can have made a lasting change.

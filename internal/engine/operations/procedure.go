@@ -20,9 +20,9 @@ type Procedure struct {
 	// Proof is set by Perform.
 	Proof Proof
 
-	job    job.Job
-	proved Case
-	tester *Tester // nil if the run has a cluster of its own
+	job     job.Job
+	suspect Attempt
+	tester  *Tester // nil if the run has a cluster of its own
 }
 
 // ProcedureOf returns the procedure for a job whose plan names a case.
@@ -39,11 +39,11 @@ func ProcedureOf(j job.Job) (*Procedure, error) {
 	if err != nil {
 		return nil, badinput.Errorf("--plan: %w", err)
 	}
-	return &Procedure{job: j, proved: c}, nil
+	return &Procedure{job: j, suspect: Attempt{Case: c}}, nil
 }
 
-// Procedure returns the procedure that proves a case on the tester's cluster.
-func (t *Tester) Procedure(c Case) *Procedure { return &Procedure{proved: c, tester: t} }
+// Procedure returns the procedure that proves the anomaly of an attempt on the tester's cluster.
+func (t *Tester) Procedure(a Attempt) *Procedure { return &Procedure{suspect: a, tester: t} }
 
 // Requirements implements runner.Procedure. The tester starts the programs by itself.
 func (*Procedure) Requirements(*workloads.Instance) runner.Requirements {
@@ -55,7 +55,7 @@ func (p *Procedure) Perform(_, ctx context.Context, h *runner.Handle) (err error
 	h.Begin(instances)
 	t := p.tester
 	if t == nil {
-		if t, err = Open(ctx, p.job, h.Cluster); err != nil {
+		if t, err = Open(ctx, TargetOf(p.job, h.Cluster)); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, t.Close(ctx)) }()
@@ -63,8 +63,8 @@ func (p *Procedure) Perform(_, ctx context.Context, h *runner.Handle) (err error
 			return err
 		}
 	}
-	t.pool.TakeStderr() // that of earlier runs
-	if p.Proof, err = t.ProveAfresh(ctx, p.proved); err != nil {
+	t.programs.TakeStderr() // that of earlier runs
+	if p.Proof, err = t.Prove(ctx, p.suspect); err != nil {
 		return err
 	}
 	if p.Proof.Undecided != "" {
@@ -75,7 +75,7 @@ func (p *Procedure) Perform(_, ctx context.Context, h *runner.Handle) (err error
 	if h.Folder == nil {
 		return nil
 	}
-	h.StoreStderr(t.pool.TakeStderr())
+	h.StoreStderr(t.programs.TakeStderr())
 	return errors.Join(h.Folder.WritePlan(h.Plan), h.Folder.WriteExchanges(p.Proof.Exchanges()))
 }
 

@@ -6,116 +6,172 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
-	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
 )
 
 const (
 	// replayStep separates the requests of a repetition, so that two clocks do not read the same millisecond in each.
 	replayStep = 2 * time.Millisecond
-	// The last repetition waits before its observers, so that what is only late does not count as wrong. A program that
+	// A repetition waits before its observers, so that what is only late does not count as wrong. A program that
 	// works in the background gets longer.
-	replaySettle     = 50 * time.Millisecond
-	backgroundSettle = 500 * time.Millisecond
+	replaySettle     = 25 * time.Millisecond
+	backgroundSettle = 250 * time.Millisecond
+
+	// An anomaly must withstand further rounds of serial runs, which show what varies by itself. It gets
+	// doubtRounds if it has not always repeated, or if some results vary.
+	steadyRounds = 2
+	doubtRounds  = 12
 )
 
 // A Proof is the evidence for the verdict on one case.
 type Proof struct {
-	// Attempt is its first repetition, with the judgement of all.
+	// Attempt is a play that shows the anomaly, if there is one. Sightings says how certain that is.
 	Attempt
 
-	// Serial and Tested are all runs on which the judgement rests. Table compares the first tested run with the serial
-	// ones.
+	Sightings findings.Sightings
+	// Excuse names a circumstance that can have faked an anomaly which does not repeat.
+	Excuse string
+	// Serial and Tested are all runs on which the judgement rests. Table compares the attempt with the serial ones.
 	Serial, Tested []serial.Run
 	Table          []string
-	// HasPassed is set if one of the repetitions has not gone wrong.
-	HasPassed bool
 }
 
-// Prove decides a case from runs that it performs now. It reports an anomaly only if each repetition shows it, and if
-// the serial runs before, between and after the repetitions do not explain it. The last serial runs are as slow as the
-// repetitions, so that results which depend on the time are noticed.
-func (t *Tester) Prove(ctx context.Context, c Case) (Proof, error) {
-	k := &knowledge{calls: t.callsOf(c.Scenario), keeps: true}
-	var p Proof
-	err := t.repeat(ctx, c, k, &p)
-	p.Serial = k.runs
-	if p.Attempt, err = p.unlessHanging(err); err != nil || p.Undecided != "" {
-		return p, err
-	}
-	t.noteMasks(&k.spec)
-	p.Judgement = k.spec.CheckRepetitions(p.Tested)
-	p.HasPassed = slices.ContainsFunc(p.Tested, func(r serial.Run) bool { return k.spec.Check(r).Passed() })
-	if p.Anomaly != "" {
-		p.Table = k.spec.Table(p.Tested[0], p.Judgement)
-	}
-	return p, nil
-}
+// Unproved returns the evidence of an attempt that was not repeated.
+func Unproved(a Attempt) Proof { return Proof{Attempt: a, Sightings: findings.Once()} }
 
-func (t *Tester) repeat(ctx context.Context, c Case, k *knowledge, p *Proof) error {
-	p.Case = c
-	settle := replaySettle
-	if t.gate.Background() {
-		settle = backgroundSettle
-	}
-	if err := t.learn(ctx, k, k.calls.tested, 0); err != nil {
-		return err
-	}
-	var durations []time.Duration
-	for i, pace := range [serial.Repetitions]pace{{}, {step: replayStep}, {step: replayStep, settle: settle}} {
-		a, err := t.attempt(ctx, c, pace)
-		if err == nil && a.Undecided == "" {
-			err = t.judge(ctx, &a, k)
-		}
-		if i == 0 || a.Undecided != "" {
-			p.Attempt = a
-		}
-		if err != nil || a.Undecided != "" {
-			return err
-		}
-		p.Tested, durations = append(p.Tested, a.played.ops), append(durations, a.played.lasted)
-		if a.Passed() {
-			return nil
-		}
-	}
-	return t.learnAll(ctx, k, p.Tested[0], slices.Min(durations))
-}
-
-// ProveAfresh is like Prove with new programs, which no earlier run can have confused.
-func (t *Tester) ProveAfresh(ctx context.Context, c Case) (Proof, error) {
+// Prove repeats the case of an attempt on new programs, which no earlier run can have confused. The attempt need
+// not have been played. If it was, its anomaly goes away only if further serial runs explain it.
+func (t *Tester) Prove(ctx context.Context, suspect Attempt) (Proof, error) {
 	if err := t.endPrograms(); err != nil {
 		return Proof{}, err
 	}
-	return t.Prove(ctx, c)
+	k := t.knowledgeOf(suspect.Scenario)
+	defer clear(k.simplified) // the new serial runs may explain them
+	plays, err := t.repeat(ctx, suspect, k)
+	if err == nil {
+		err = t.challenge(ctx, plays, k)
+	}
+	if _, err = suspect.unlessHanging(err); err != nil {
+		return Proof{}, err
+	}
+	t.noteMasks(&k.spec)
+	p := t.weigh(plays, &k.spec)
+	if p.Anomaly == "" || !p.Sightings.Confirmed() {
+		return p, nil
+	}
+	if needsGap, err := t.needsGap(ctx, p); err != nil || !needsGap {
+		return p, err
+	}
+	t.gap++
+	t.note("The program goes wrong with large ids, so its sequences were advanced less than usual.")
+	clear(t.scenarios)
+	return t.Prove(ctx, Attempt{Case: suspect.Case})
 }
 
-// Simplify returns the clearest attempt with the anomaly of an attempt: it has no needless decision, and a single
-// switch or expiry comes as late as possible, which is just before the request that does the damage.
-func (t *Tester) Simplify(ctx context.Context, a Attempt) (_ Attempt, err error) {
-	fails := func(s explore.Schedule) bool {
-		if err != nil {
-			return false
-		}
-		var other Attempt
-		other, err = t.Try(ctx, Case{Scenario: a.Scenario, Schedule: s})
-		// A client that waits for a lock has not run where the schedule says.
-		same := other.Anomaly != "" && other.Limitation == a.Limitation
-		same = same && (len(s) < len(a.Schedule) || other.Anomaly == a.Anomaly && !other.played.Waited[explore.B])
-		if same {
-			a = other
-		}
-		return same
+// repeat plays a case until it is settled whether the new programs go wrong. It returns the suspect last.
+func (t *Tester) repeat(ctx context.Context, suspect Attempt, k *knowledge) (plays []Attempt, err error) {
+	slowly := pace{step: replayStep, settle: replaySettle}
+	if t.gate.Background() {
+		slowly.settle = backgroundSettle
 	}
-	explore.Shrink(a.Schedule, fails)
-	if len(a.Schedule) != 1 || a.Schedule.Count(explore.Switch, explore.Expire) != 1 {
-		return a, err
+	if !suspect.Hangs { // the first requests of a program are often unusual
+		_, err = suspect.unlessHanging(t.learn(ctx, k, k.calls.tested, 0))
 	}
-	d := a.Schedule[0]
-	steps := a.played.Steps[d.At.Client]
-	for _, later := range steps[stepAt(steps, d.At)+1:] {
-		d.At = later.At
-		if !fails(explore.Schedule{d}) {
+	var seen findings.Sightings
+	for settled := false; !settled && err == nil; {
+		var a Attempt
+		if a, err = t.attempt(ctx, suspect.Case, slowly); err == nil && a.Undecided == "" {
+			err = t.judge(ctx, &a, k)
+			a, err = a.unlessHanging(err)
+		}
+		plays = append(plays, a)
+		seen.Add(a.Anomaly != "")
+		hadItsChance := seen.Tries >= playsPerChoice*t.choicesOf(a.Scenario)
+		settled = seen.Confirmed() || seen.Settled() && hadItsChance || a.Undecided != ""
+	}
+	if suspect.played != nil {
+		plays = append(plays, suspect)
+	}
+	return plays, err
+}
+
+// challenge performs further serial runs for as long as they leave an anomaly unexplained. The first ones are as
+// slow as the play with the anomaly, so that results which depend on the time are noticed.
+func (t *Tester) challenge(ctx context.Context, plays []Attempt, k *knowledge) error {
+	rounds := steadyRounds
+	if len(k.spec.Masks()) > 0 || slices.ContainsFunc(plays, Attempt.Passed) {
+		rounds = doubtRounds
+	}
+	for round := range rounds {
+		i := slices.IndexFunc(plays, func(a Attempt) bool {
+			return a.Anomaly != "" && !a.Hangs && !k.spec.Check(a.played.ops).Passed()
+		})
+		if i < 0 || k.spec.Unstable() != "" {
 			break
 		}
+		var pause time.Duration
+		if round == 0 {
+			pause = plays[i].played.lasted
+		}
+		if err := t.learnAll(ctx, k, plays[i].played.ops, pause); err != nil {
+			return err
+		}
 	}
-	return a, err
+	return nil
+}
+
+// weigh judges the plays of a case by all serial runs, as the checker of its stored history does.
+func (t *Tester) weigh(plays []Attempt, spec *serial.Spec) Proof {
+	p := Proof{Attempt: plays[0], Serial: spec.Runs()}
+	// A play that has passed stays right, even if the serial run that explained it is no longer kept.
+	decided := slices.DeleteFunc(slices.Clone(plays), func(a Attempt) bool { return a.Undecided != "" })
+	judged := slices.DeleteFunc(slices.Clone(decided), Attempt.Passed)
+	if len(decided) == 0 {
+		return p
+	}
+	if len(judged) == 0 {
+		judged = decided[len(decided)-1:]
+	}
+	for _, a := range judged {
+		p.Tested = append(p.Tested, a.played.ops)
+	}
+	var hits []int
+	if p.Judgement, hits = spec.CheckRepetitions(p.Tested); hits == nil {
+		return p
+	}
+	p.Attempt = judged[hits[0]]
+	p.Judgement = spec.Check(p.played.ops)
+	p.Cause = t.causeOf(p.Attempt, spec)
+	p.Table = spec.Table(p.played.ops, p.Judgement)
+	p.Sightings = findings.Sightings{Hits: len(hits), Tries: len(decided)}
+	switch {
+	case len(judged) > 1:
+	case p.played.newMinute:
+		p.Excuse = "a new minute began during the run, which can end a time window"
+	case t.gate.Background():
+		p.Excuse = "the program works in the background, and the observers may have come too early"
+	}
+	return p
+}
+
+// needsGap reports whether an anomaly shows only because the sequences are advanced, as when an id is cut to
+// six digits. It must show in every play with the gap, and in none without it.
+func (t *Tester) needsGap(ctx context.Context, p Proof) (bool, error) {
+	hasSequences := len(t.counters) > 0 || slices.ContainsFunc(t.stores, func(s store) bool {
+		_, isDatabase := s.Store.(appdata.Database)
+		return isDatabase
+	})
+	if t.gap == noGap || !hasSequences || p.Sightings.Hits < p.Sightings.Tries {
+		return false, nil
+	}
+	usual, known := t.gap, t.scenarios
+	defer func() { t.gap, t.scenarios = usual, known }()
+	t.gap, t.scenarios = noGap, map[string]*knowledge{}
+	for range doubtRounds {
+		if a, err := t.tryOnce(ctx, p.Case); err != nil || !a.Passed() {
+			return false, err
+		}
+	}
+	return true, nil
 }

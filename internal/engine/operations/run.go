@@ -25,7 +25,7 @@ import (
 // shownKey stands for the key of a run in results and requests, so that runs can be compared.
 const shownKey = "k"
 
-// errHangs marks a run that shows nothing, because an operation has not returned.
+// errHangs marks a run that has ended early, because an operation has not returned.
 var errHangs = errors.New("did not return")
 
 // A run is what follows one reset of the stores.
@@ -35,6 +35,8 @@ type run struct {
 	key     string
 	fixture json.RawMessage
 	began   time.Time
+	// heldFor is added to the time limit of calls, since the gate may hold them.
+	heldFor time.Duration
 
 	mu     sync.Mutex
 	clock  int64
@@ -76,27 +78,26 @@ func (r *run) ownCounters() []appdata.Key {
 
 // ask passes a call to its program. After an error, the next run has a new instance.
 func (r *run) ask(ctx context.Context, c serial.Call) (appdata.Answer, error) {
-	limit := r.target.Timeout
+	limit := r.timeout + r.heldFor
 	if c.F == appdata.Setup && c.Role == "" {
 		limit = max(limit, storeTimeout) // it may migrate a database
 	}
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	program := r.programs[c.Client]
-	if program == nil {
+	if !r.running[c.Client] {
 		return appdata.Answer{}, errors.New("the client program has ended in an earlier operation")
 	}
 	r.gate.Calling(c.Client, true)
 	defer r.gate.Calling(c.Client, false)
-	answer, err := program.CallOwn(limited, appdata.Call{F: c.F, Key: r.key, Value: c.Value, Fixture: r.fixture})
+	call := appdata.Call{F: c.F, Key: r.key, Value: c.Value, Fixture: r.fixture}
+	answer, err := r.programs.Call(limited, c.Client, call)
 	if err == nil {
 		return answer, nil
 	}
-	r.programs[c.Client] = nil
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-		err = fmt.Errorf("%s %w within %v (--opt timeout)", c.F, errHangs, limit)
+		err = fmt.Errorf("%s %w within %v (--opt timeout)", c.F, errHangs, limit-r.heldFor)
 	}
-	return answer, errors.Join(err, r.pool.Kill(c.Client))
+	return answer, errors.Join(err, r.endProgram(c.Client))
 }
 
 // call performs and records a call. Two clients may call at the same time.
@@ -148,8 +149,11 @@ func (r *run) callProgram(ctx context.Context, c serial.Call) (serial.Outcome, s
 	switch {
 	case isViolation && violation.Fatal:
 		r.fail(badinput.Mark(err))
-	case errors.Is(err, errHangs), ctx.Err() != nil:
-		r.fail(cmp.Or(ctx.Err(), err))
+	case ctx.Err() != nil:
+		r.fail(ctx.Err())
+	case errors.Is(err, errHangs):
+		r.fail(err)
+		return serial.Raised, serial.NoAnswer
 	case err != nil: // the program has died, which its caller sees as an error
 		answer.Error = err.Error()
 	case answer.Type == "ok":
@@ -171,7 +175,7 @@ func (r *run) kill(client int) {
 	r.mu.Lock()
 	r.killed[client] = true
 	r.mu.Unlock()
-	r.fail(r.pool.Kill(client))
+	r.fail(r.programs.Kill(client))
 }
 
 func (r *run) keys(ctx context.Context) []storedKey {

@@ -116,7 +116,8 @@ func (t *Tester) callsOf(s Scenario) (all calls) {
 	var value int64
 	next := func(role serial.Role, client int, f string) serial.Call {
 		value++
-		return serial.Call{Role: role, Client: client, F: f, Value: value}
+		ordered := slices.Contains(t.Program.Ordered, f)
+		return serial.Call{Role: role, Client: client, F: f, Value: value, Ordered: ordered}
 	}
 	for _, f := range s.Prepare {
 		all.prepare = append(all.prepare, next(serial.Prepare, serial.B, f))

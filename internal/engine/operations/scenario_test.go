@@ -47,16 +47,3 @@ func TestWrongScenariosAreRefused(t *testing.T) {
 		}
 	}
 }
-
-func TestTheOperationWithTheFaultIsBlamed(t *testing.T) {
-	for decisions, want := range map[string]string{
-		"switch at A SET 1":                    "visit",
-		"switch at A SET 1, switch at B DEL 1": "visit",
-		"switch at A SET 1, kill at B DEL 1":   "logout",
-	} {
-		c, err := operations.Parse("; visit | logout; "+decisions, program)
-		if err != nil || operations.Operation(c) != want {
-			t.Errorf("%s: got %s, %v", decisions, operations.Operation(c), err)
-		}
-	}
-}

@@ -70,8 +70,13 @@ func (all stores) save(ctx context.Context) error {
 	return each(ctx, all, "save the data", func(ctx context.Context, s appdata.Store) error { return s.Save(ctx) })
 }
 
-func (all stores) restore(ctx context.Context) error {
-	return each(ctx, all, "reset the data", func(ctx context.Context, s appdata.Store) error { return s.Restore(ctx) })
+// restore goes on after an error, so that as few data as possible stay changed.
+func (all stores) restore(ctx context.Context) (err error) {
+	restore := func(ctx context.Context, s appdata.Store) error { return s.Restore(ctx) }
+	for _, s := range all {
+		err = errors.Join(err, each(ctx, stores{s}, "reset the data", restore))
+	}
+	return err
 }
 
 func (all stores) schema(ctx context.Context) (text string, _ error) {
@@ -93,17 +98,39 @@ func (all stores) blocked(ctx context.Context, backend uint32) (blocked bool, _ 
 // firstCounter is the number of the first key that serves as a sequence. Those of a database come before it.
 const firstCounter = 800
 
+// A gap says how far the sequences are advanced before each run.
+type gap uint8
+
+const (
+	wideGap gap = iota
+	// narrowGap is for programs that cannot hold large ids.
+	narrowGap
+	noGap
+)
+
+func (g gap) of(sequence, run int) int64 {
+	// Narrow ids have three digits, and two runs in a row share none.
+	const lowest, runs, idsOfRun = 200, 23, 30
+	if g == narrowGap {
+		return int64(lowest + run%runs*idsOfRun)
+	}
+	return appdata.Gap(sequence, run)
+}
+
 // advanceSequences makes the ids of a run differ from those of all others. counters are keys that serve as sequences.
-func (all stores) advanceSequences(ctx context.Context, run int, counters []appdata.Key) error {
+func (all stores) advanceSequences(ctx context.Context, g gap, run int, counters []appdata.Key) error {
+	if g == noGap {
+		return nil
+	}
 	err := each(ctx, all, "advance the sequences", func(ctx context.Context, d appdata.Database) error {
-		return d.AdvanceSequences(ctx, func(i int) int64 { return appdata.Gap(i, run) })
+		return d.AdvanceSequences(ctx, func(i int) int64 { return g.of(i, run) })
 	})
 	if err != nil {
 		return err
 	}
 	return each(ctx, all, "advance the counters", func(ctx context.Context, c appdata.Counters) (err error) {
 		for i, k := range counters {
-			err = cmp.Or(err, c.Increment(ctx, k, appdata.Gap(firstCounter+i, run)))
+			err = cmp.Or(err, c.Increment(ctx, k, g.of(firstCounter+i, run)))
 		}
 		return err
 	})

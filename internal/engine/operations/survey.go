@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
 )
 
@@ -41,6 +42,19 @@ type facts struct {
 	counts    map[string]map[string]int
 	twoStores map[string]bool
 
+	// writers has the operations that may change data, and plainWriters those that certainly do.
+	writers, plainWriters map[string]bool
+	// waiters has the operations that are meant to wait for another one.
+	waiters map[string]bool
+	// choices has for each operation among how many requests it chooses at random, or 0.
+	choices  map[string]int
+	firstRun *firstRun
+	// reordered has the operations whose results have differed only in the order of a list.
+	reordered []string
+	notes     []string
+
+	// hanging has the scenarios with one operation in which a call hangs.
+	hanging   []Scenario
 	alone     map[string]*playback // by scenario
 	scenarios map[string]*knowledge
 	masks     []serial.Mask
@@ -50,15 +64,18 @@ func newFacts() facts {
 	return facts{
 		leases: map[string]bool{}, uses: keyUses{incremented: map[string]Scenario{}, others: map[string]bool{}},
 		counts: map[string]map[string]int{}, twoStores: map[string]bool{},
-		alone: map[string]*playback{}, scenarios: map[string]*knowledge{},
+		writers: map[string]bool{}, plainWriters: map[string]bool{}, waiters: map[string]bool{},
+		choices: map[string]int{},
+		alone:   map[string]*playback{}, scenarios: map[string]*knowledge{},
 	}
 }
 
 // A Survey says what is worth testing in a program.
 type Survey struct {
-	// Alone has the scenarios with one operation, and Pairs those with two.
-	Alone, Pairs []Scenario
-	// States is the number of different states from which they begin. MoreStates is set if there may be others nearby.
+	// Scenarios begin from states in which the operations behave differently. Those with one operation come
+	// first. Similar has the scenarios from the other states, which only look like one of these.
+	Scenarios, Similar []Scenario
+	// States is the number of the different states. MoreStates is set if even Similar lacks some nearby.
 	States     int
 	MoreStates bool
 	// Gaps says why some operations cannot be tested.
@@ -75,7 +92,7 @@ func (t *Tester) Survey(ctx context.Context) (s Survey, err error) {
 	if blind {
 		s.Gaps = append(s.Gaps, "the observers return only values that differ in each run, so nothing can be compared")
 	}
-	states, err := t.findStates(ctx, &s)
+	states, err := t.findStates(ctx)
 	if err != nil {
 		return s, err
 	}
@@ -86,7 +103,14 @@ func (t *Tester) Survey(ctx context.Context) (s Survey, err error) {
 		return s, err
 	}
 	s.States = len(states)
-	t.listScenarios(states, &s)
+	if err := t.checkWrites(ctx, states, &s); err != nil {
+		return s, err
+	}
+	if err := t.findChoices(ctx, states); err != nil {
+		return s, err
+	}
+	s.Scenarios = slices.Concat(t.hanging, t.scenariosFrom(states))
+	s.Similar = t.scenariosFrom(t.similarStates(states, &s))
 	return s, t.findCounters(ctx)
 }
 
@@ -97,8 +121,9 @@ func (t *Tester) study(ctx context.Context, prepare []string, f string) (*playba
 		return known, nil
 	}
 	p, err := t.play(ctx, Case{Scenario: s}, nil, pace{})
-	if errors.Is(err, errHangs) {
+	if errors.Is(err, errHangs) && p != nil {
 		t.alone[s.String()] = nil
+		t.noteHang(p)
 		return nil, nil //nolint:nilnil // see above
 	}
 	if err != nil {
@@ -109,11 +134,27 @@ func (t *Tester) study(ctx context.Context, prepare []string, f string) (*playba
 	if t.counts[f] == nil {
 		t.counts[f] = map[string]int{}
 	}
-	for _, step := range p.Steps[explore.A] {
-		t.counts[f][step.At.Shape] = max(t.counts[f][step.At.Shape], step.At.Count)
+	for shape, count := range shapeCounts(p.Steps[explore.A]) {
+		t.counts[f][shape] = max(t.counts[f][shape], count)
 	}
+	t.writers[f] = t.writers[f] || t.changes(prepare, f)
+	t.plainWriters[f] = t.plainWriters[f] || slices.ContainsFunc(p.transcript, gate.Entry.PlainWrite)
 	t.twoStores[f] = t.twoStores[f] || len(storeChanges(writes(p.Steps[explore.A]))) > 0
 	return p, nil
+}
+
+// noteHang decides whether a call that hangs in a serial run is meant to wait, like the consumer of an empty
+// queue. It is if it has asked the store to block, or if no earlier operation can have left it a lock.
+func (t *Tester) noteHang(p *playback) {
+	op, _ := p.ops.Hanging()
+	blocks := slices.ContainsFunc(p.transcript, func(e gate.Entry) bool { return e.Access.Waits && e.Reply == "" })
+	if op.Role.Tested() && (blocks || len(p.Scenario.Prepare) == 0) {
+		t.waiters[op.F] = true
+		t.note("Not tried: %s from the states in which it waits for another operation.", op.F)
+	}
+	if !t.waiters[op.F] {
+		t.hanging = append(t.hanging, p.Scenario)
+	}
 }
 
 // studied returns the run of one operation alone, or nil.
@@ -143,12 +184,11 @@ func (t *Tester) studyState(ctx context.Context, prepare []string) (string, erro
 }
 
 // findStates searches breadth first for short sequences of operations after which the operations behave differently.
-func (t *Tester) findStates(ctx context.Context, s *Survey) (states [][]string, _ error) {
+func (t *Tester) findStates(ctx context.Context) (states [][]string, _ error) {
 	seen := map[string]bool{}
 	candidates := [][]string{nil}
 	for next := 0; next < len(candidates); next++ {
 		if next == candidatesMax || len(states) == statesMax {
-			s.MoreStates = true
 			break
 		}
 		prepare := candidates[next]
@@ -215,7 +255,8 @@ func (t *Tester) turningPoints(ctx context.Context, prepare []string, f string) 
 			break
 		}
 	}
-	if errors.Is(r.err, errHangs) { // it waits at its limit
+	if errors.Is(r.err, errHangs) {
+		t.note("Not tested: %s does not return when it is repeated often. It may wait at a limit.", f)
 		return turns, nil
 	}
 	return turns, r.err
@@ -246,12 +287,12 @@ func (t *Tester) checkOperations(states [][]string, s *Survey) error {
 		if works[f] {
 			continue
 		}
-		why := cmp.Or(failures[f], fmt.Sprintf("it does not return within %v (--opt timeout)", t.target.Timeout))
+		why := cmp.Or(failures[f], fmt.Sprintf("it does not return within %v (--opt timeout)", t.timeout))
 		gap := fmt.Sprintf("%s fails in every serial run: %s", f, why)
 		if t.Program.Observes(f) || f == appdata.Invariant || !sends {
-			return t.driver.WithNetworkHint(badinput.Errorf("the client program does not work: %s", gap))
+			return t.programs.WithHint(badinput.Errorf("the client program does not work: %s", gap))
 		}
-		s.Gaps = append(s.Gaps, t.driver.WithNetworkHint(errors.New(gap)).Error())
+		s.Gaps = append(s.Gaps, t.programs.WithHint(errors.New(gap)).Error())
 	}
 	if !sends {
 		return badinput.Errorf("the client program sent no request to the stores; " +
@@ -260,31 +301,38 @@ func (t *Tester) checkOperations(states [][]string, s *Survey) error {
 	return nil
 }
 
-// listScenarios leaves out the pairs in which nothing can change.
-func (t *Tester) listScenarios(states [][]string, s *Survey) {
-	seen := map[string]bool{}
-	for _, prepare := range states {
-		for _, a := range t.Program.Operations {
-			alone := t.studied(prepare, a)
-			if alone == nil {
-				continue
+// checkWrites notes the operations that never write. If none does, a race had no chance to show.
+func (t *Tester) checkWrites(ctx context.Context, states [][]string, s *Survey) error {
+	someWrites := false
+	for _, f := range t.Program.Operations {
+		first := slices.IndexFunc(states, func(prepare []string) bool { return t.changes(prepare, f) })
+		wrote := first >= 0
+		if wrote && !someWrites && t.BackgroundWrite() != "" { // the write may have been that of an earlier call
+			c := Case{Scenario: Scenario{Prepare: states[first], A: f}}
+			p, err := t.play(ctx, c, nil, pace{settle: backgroundSettle})
+			if err != nil {
+				return err
 			}
-			// What a failed write leaves behind depends on the whole state, such as on what was cached.
-			if signature := alone.signature(); !seen[signature] || t.changes(prepare, a) {
-				seen[signature] = true
-				s.Alone = append(s.Alone, alone.Scenario)
-			}
-			for _, b := range t.Program.Operations {
-				// An observer is interrupted only to see whether that spoils what it writes, such as an entry of a
-				// cache.
-				worthwhile := t.changes(prepare, a) || t.changes(prepare, b)
-				if t.Program.Observes(a) {
-					worthwhile = t.changes(prepare, a) && t.changes(prepare, b) && !t.Program.Observes(b)
-				}
-				if worthwhile && t.studied(prepare, b) != nil {
-					s.Pairs = append(s.Pairs, Scenario{Prepare: prepare, A: a, B: b})
-				}
-			}
+			wrote = len(writes(p.Steps[explore.A])) > 0
+		}
+		if !wrote && !t.Program.Observes(f) {
+			t.note("%s wrote nothing in the serial runs. If it can write, that was not tested.", f)
+		}
+		someWrites = someWrites || wrote
+	}
+	if !someWrites {
+		s.Gaps = append(s.Gaps, "no operation wrote to the stores, so nothing was tested; "+
+			"let the setup create the data that the operations change, and call background work as an operation")
+	}
+	return nil
+}
+
+// BackgroundWrite returns the command of a request outside all operations that may have changed data, or "".
+func (t *Tester) BackgroundWrite() string {
+	for _, e := range t.gate.Outside() {
+		if !e.Access.ReadOnly {
+			return explore.Command(e.Access.Shape)
 		}
 	}
+	return ""
 }

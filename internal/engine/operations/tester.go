@@ -5,18 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
-	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/gate"
-	"github.com/faultline-dev/faultline/internal/engine/job"
-	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
-	"github.com/faultline-dev/faultline/internal/network/gateway"
 )
 
 // instances is the number of programs: A, B and C.
@@ -28,14 +24,17 @@ type Tester struct {
 	// Runs counts the serial runs and the schedules that it has performed.
 	Runs int
 
-	driver  *systemfile.Driver
-	target  clients.Target
-	secrets []string
-	stores  stores
-	gate    *gate.Gate
-	pool    *systemfile.Pool
-	// programs has nil for an instance that must be started.
-	programs [instances]*systemfile.Client
+	programs Instances
+	running  [instances]bool
+	gate     *gate.Gate
+	timeout  time.Duration
+	secrets  []string
+
+	// original has saved the data from before the programs connected, and stores those with which a run begins.
+	original, stores stores
+	// registers is set if each instance writes when it connects, for example to announce itself.
+	registers bool
+	gap       gap
 
 	// setup is nil if the program's setup is called before each run. Otherwise its effect was saved with the stores.
 	setup *savedSetup
@@ -48,87 +47,92 @@ type savedSetup struct {
 	fixture json.RawMessage
 }
 
-// Check returns an error if the operations of a job's program cannot be tested on its system.
-func Check(j job.Job) error {
-	system, _ := j.System()
-	switch {
-	case len(system.Stores) == 0:
-		return badinput.Errorf("faultline cannot reset the data of %s, "+
-			"which the test of a program's own operations needs; "+
-			"use --system redis, valkey, postgres, redis+postgres, etcd or zookeeper", system.Name)
-	case j.Test().Nodes != 1:
-		return badinput.Errorf("a program's own operations are tested on one node, not on %d; "+
-			"omit --nodes and --opt mode",
-			j.Test().Nodes)
+// Open starts the programs, and finds out how to reset their stores. The caller must close the tester.
+func Open(ctx context.Context, target Target) (_ *Tester, err error) {
+	t := &Tester{
+		Program: target.Program, programs: target.Instances, gate: target.Gate,
+		timeout: target.Server.Timeout, secrets: target.Secrets, facts: newFacts(),
 	}
-	return badinput.Mark(j.CanIntercept())
+	t.original, err = openStores(ctx, target.Stores, target.Server)
+	if err == nil {
+		t.stores, err = openStores(ctx, target.Stores, target.Server)
+	}
+	if err == nil {
+		err = t.original.save(ctx)
+	}
+	if err != nil { // nothing has changed yet
+		return nil, clients.Conceal(t.secrets, errors.Join(err, t.programs.Close(), t.closeStores()))
+	}
+	if err := t.connect(ctx); err != nil {
+		return nil, clients.Conceal(t.secrets, errors.Join(err, t.Close(ctx)))
+	}
+	return t, nil
 }
 
-// Open starts the programs of a job on a cluster that nothing else uses, and finds out how to reset it. The caller
-// must close the tester.
-func Open(ctx context.Context, j job.Job, c cluster.Cluster) (_ *Tester, err error) {
-	system, values := j.System()
-	t := &Tester{Program: j.Driver().Declaration(), driver: j.Driver(), facts: newFacts()}
-	t.target = clients.Target{Node: c.Nodes()[0], Cluster: c, Options: values}
-	t.target.Timeout = spec.Subset(spec.RunOptions(), j.Test().Options).Duration("timeout")
-	t.secrets = clients.AccessTo(c).Secrets()
-	names := map[string]string{}
-	for _, s := range system.Stores {
-		names[t.target.Node.Ports[s.Port]] = s.Name
-	}
-	t.gate, t.pool = gate.New(names), t.driver.NewPool(true)
-	t.pool.OnStart(func(client int, g *gateway.Gateway) { g.Tap = t.gate.Tap(client) })
-	defer func() {
-		if err != nil {
-			err = clients.Conceal(t.secrets, errors.Join(err, t.pool.Close(), t.stores.close()))
-		}
-	}()
-	if t.stores, err = openStores(ctx, system.Stores, t.target); err != nil {
-		return nil, err
-	}
-	if err := t.startPrograms(ctx); err != nil {
-		return nil, err
-	}
-	if err := t.stores.save(ctx); err != nil {
-		return nil, err
-	}
-	return t, t.chooseReset(ctx)
-}
-
-// Close ends the programs, and leaves the stores without the data of the last run.
+// Close ends the programs, and leaves the stores as Open has found them.
 func (t *Tester) Close(ctx context.Context) error {
-	return errors.Join(t.pool.Close(), t.stores.restore(context.WithoutCancel(ctx)), t.stores.close())
+	return errors.Join(t.programs.Close(), t.original.restore(context.WithoutCancel(ctx)), t.closeStores())
+}
+
+func (t *Tester) closeStores() error { return errors.Join(t.stores.close(), t.original.close()) }
+
+// connect starts all instances, and saves the state with which each run begins.
+func (t *Tester) connect(ctx context.Context) error {
+	if err := t.startPrograms(ctx); err != nil {
+		return err
+	}
+	// The last instance finds the tables and the data that are created only once.
+	t.registers = slices.ContainsFunc(t.gate.Transcript(), func(e gate.Entry) bool {
+		isSQL := e.Access.Backend != 0
+		return e.Client == instances-1 && (e.PlainWrite() || !isSQL && !e.Access.ReadOnly)
+	})
+	if err := t.stores.save(ctx); err != nil {
+		return err
+	}
+	t.setup = nil
+	return t.chooseReset(ctx)
 }
 
 // startPrograms starts the instances that are not running. They connect one after the other, since many applications
 // create their tables then.
 func (t *Tester) startPrograms(ctx context.Context) error {
-	var targets []clients.Target
-	for client := range instances {
-		targets = append(targets, t.target)
-		if t.programs[client] != nil {
+	for client, running := range t.running {
+		if running {
 			continue
 		}
+		t.gate.Begin()
 		t.gate.Calling(client, true)
-		err := t.pool.Start(ctx, targets)
+		err := t.programs.Start(ctx, client)
 		t.gate.Calling(client, false)
-		if err != nil && ctx.Err() == nil {
-			return badinput.Errorf("cannot start instance %d of the client program: %w", client+1, err)
-		}
-		opened, err := t.pool.Open(ctx, client, t.target)
 		if err != nil {
 			return err
 		}
-		t.programs[client], _ = opened.(*systemfile.Client)
+		t.running[client] = true
 	}
 	return nil
 }
 
-// endPrograms ends all instances, so that the next run has new ones.
+// replacePrograms starts the instances that have ended. The saved data would not know a new instance that
+// registers, so such programs all begin again with the original data.
+func (t *Tester) replacePrograms(ctx context.Context) error {
+	if !t.registers || !slices.Contains(t.running[:], false) {
+		return t.startPrograms(ctx)
+	}
+	if err := errors.Join(t.endPrograms(), t.original.restore(ctx)); err != nil {
+		return err
+	}
+	return t.connect(ctx)
+}
+
+// endProgram ends an instance, so that the next run has a new one.
+func (t *Tester) endProgram(client int) error {
+	t.running[client] = false
+	return t.programs.Kill(client)
+}
+
 func (t *Tester) endPrograms() (err error) {
 	for client := range instances {
-		t.programs[client] = nil
-		err = errors.Join(err, t.pool.Kill(client))
+		err = errors.Join(err, t.endProgram(client))
 	}
 	return err
 }
@@ -190,7 +194,7 @@ func (t *Tester) begin(ctx context.Context) (*run, error) {
 }
 
 func (t *Tester) reset(ctx context.Context) (*run, error) {
-	if err := t.startPrograms(ctx); err != nil {
+	if err := t.replacePrograms(ctx); err != nil {
 		return nil, err
 	}
 	if err := t.stores.restore(ctx); err != nil {
@@ -207,7 +211,7 @@ func (t *Tester) reset(ctx context.Context) (*run, error) {
 	}
 	t.gate.Begin()
 	r.began = time.Now()
-	return r, t.stores.advanceSequences(ctx, t.Runs, r.ownCounters())
+	return r, t.stores.advanceSequences(ctx, t.gap, t.Runs, r.ownCounters())
 }
 
 func (t *Tester) newRun() *run {
@@ -223,7 +227,7 @@ func (r *run) callSetup(ctx context.Context) error {
 		err = errors.New(answer.Error)
 	}
 	if err != nil && ctx.Err() == nil {
-		return r.driver.WithNetworkHint(badinput.Errorf("the setup of the client program fails: %w", err))
+		return r.programs.WithHint(badinput.Errorf("the setup of the client program fails: %w", err))
 	}
 	r.fixture = answer.Value
 	return err

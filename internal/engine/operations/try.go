@@ -12,9 +12,14 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/gate"
 )
 
-// playsMax is how often a case is played until its clients follow it. Their requests can vary, and so can the speed of
-// the machine.
-const playsMax = 3
+const (
+	// playsMax is how often a case is played until its clients follow it. Their requests can vary, and so can
+	// the speed of the machine.
+	playsMax = 3
+	// rarePlaysMax replaces playsMax for a single decision, which a valid verdict needs. It nearly always
+	// reaches a request that is sent in a quarter of the runs.
+	rarePlaysMax = 20
+)
 
 // morePatience is added to the usual duration of the operations if one of them was only slow, and seemed to wait.
 const morePatience = 200 * time.Millisecond
@@ -29,6 +34,9 @@ type Attempt struct {
 	// Hangs if an operation has not returned.
 	Unreached, Hangs bool
 
+	// Cause is set if there is an anomaly.
+	Cause Cause
+
 	played *playback
 }
 
@@ -36,9 +44,9 @@ type Attempt struct {
 type knowledge struct {
 	calls calls
 	spec  serial.Spec
-	// runs has all of them if keeps is set.
-	runs  []serial.Run
-	keeps bool
+	since time.Time
+	// simplified has the attempts that Simplify has made, by their schedules.
+	simplified map[string]Attempt
 	// killed has runs in which A has died before a request.
 	killed map[explore.Position][]serial.Run
 }
@@ -50,9 +58,6 @@ func (t *Tester) learn(ctx context.Context, k *knowledge, order []serial.Call, p
 		return err
 	}
 	k.spec.Learn(r.ops)
-	if k.keeps {
-		k.runs = append(k.runs, r.ops)
-	}
 	return nil
 }
 
@@ -74,8 +79,19 @@ func (t *Tester) noteMasks(s *serial.Spec) {
 	}
 }
 
-// Try plays a case once, and compares it with the serial runs. An anomaly is only a suspicion until Prove confirms it.
+// Try plays a case, and compares it with the serial runs. An anomaly is only a suspicion until Prove confirms it.
 func (t *Tester) Try(ctx context.Context, c Case) (Attempt, error) {
+	a, err := t.tryOnce(ctx, c)
+	options := a.Trace.Options
+	for play := 1; play < t.playsFor(c) && err == nil && a.Passed(); play++ {
+		a, err = t.tryOnce(ctx, a.Case)
+		options = withOptions(options, a.Trace.Options)
+	}
+	a.Trace.Options = options
+	return a, err
+}
+
+func (t *Tester) tryOnce(ctx context.Context, c Case) (Attempt, error) {
 	a, err := t.tryWith(ctx, c, t.knowledgeOf(c.Scenario))
 	if err == nil && a.Undecided != "" && !a.Unreached && !a.Hangs {
 		// One odd serial run, for example at the end of a time window, must not spoil all cases of its scenario.
@@ -87,8 +103,10 @@ func (t *Tester) Try(ctx context.Context, c Case) (Attempt, error) {
 
 func (t *Tester) knowledgeOf(s Scenario) *knowledge {
 	k := t.scenarios[s.String()]
-	if k == nil {
-		k = &knowledge{calls: t.callsOf(s), killed: map[explore.Position][]serial.Run{}}
+	// The times in old serial runs could explain a time that is wrong.
+	if k == nil || len(t.masks) > 0 && time.Since(k.since) > 2*serial.ClockSlack {
+		k = &knowledge{calls: t.callsOf(s), since: time.Now()}
+		k.simplified, k.killed = map[string]Attempt{}, map[explore.Position][]serial.Run{}
 		t.scenarios[s.String()] = k
 	}
 	return k
@@ -99,15 +117,17 @@ func (t *Tester) tryWith(ctx context.Context, c Case, k *knowledge) (Attempt, er
 	if err != nil || a.Undecided != "" {
 		return a, err
 	}
-	if len(c.Schedule) == 0 && !a.played.Waited[explore.A] { // it was a serial run
+	if len(c.Schedule) == 0 && !a.Hangs && !a.played.Waited[explore.A] { // it was a serial run
 		k.spec.Learn(a.played.ops)
 	}
 	err = t.judge(ctx, &a, k)
 	t.noteMasks(&k.spec)
+	a.Cause = t.causeOf(a, &k.spec)
 	return a.unlessHanging(err)
 }
 
-// unlessHanging turns the error of an operation that hangs into an attempt without a verdict.
+// unlessHanging turns the error of a serial run that hangs into an attempt without a verdict. That order
+// of the operations is a case of its own, which reports the hang.
 func (a Attempt) unlessHanging(err error) (Attempt, error) {
 	if errors.Is(err, errHangs) {
 		a.Judgement, a.Hangs = serial.Judgement{Undecided: err.Error()}, true
@@ -116,46 +136,80 @@ func (a Attempt) unlessHanging(err error) (Attempt, error) {
 	return a, err
 }
 
-// attempt plays a case until its clients follow it, and leaves them fit for the next run. It does not judge it.
-func (t *Tester) attempt(ctx context.Context, c Case, pace pace) (a Attempt, _ error) {
-	a.Case = c
-	var habits []gate.Habits
-	for _, call := range t.callsOf(c.Scenario).tested {
-		alone, err := t.study(ctx, c.Scenario.Prepare, call.F)
+// habitsIn returns what the operations of a scenario do when they run alone.
+func (t *Tester) habitsIn(ctx context.Context, s Scenario) (all []gate.Habits, _ error) {
+	for _, call := range t.callsOf(s).tested {
+		alone, err := t.study(ctx, s.Prepare, call.F)
 		if err != nil {
+			return nil, err
+		}
+		habits := gate.Habits{Counts: t.counts[call.F]}
+		if alone != nil {
+			habits.Duration = alone.tested
+		}
+		all = append(all, habits)
+	}
+	return all, nil
+}
+
+// attempt plays a case until its clients follow it, and leaves them fit for the next run. It does not judge it.
+func (t *Tester) attempt(ctx context.Context, c Case, pace pace) (Attempt, error) {
+	habits, err := t.habitsIn(ctx, c.Scenario)
+	if err != nil {
+		return Attempt{Case: c}, err
+	}
+	for play := 1; ; play++ {
+		a, err := t.playOnce(ctx, c, habits, pace)
+		if err != nil || a.Hangs {
 			return a, err
 		}
-		if alone == nil {
-			return a.unlessHanging(fmt.Errorf("%s %w even when it ran alone", call.F, errHangs))
-		}
-		habits = append(habits, gate.Habits{Duration: alone.tested, Counts: t.counts[call.F]})
-	}
-	for play := 1; play <= playsMax; play++ {
-		p, err := t.play(ctx, c, habits, pace)
-		if err == nil {
-			err = t.recover(ctx, p)
-		}
-		if err != nil {
-			return a.unlessHanging(err)
-		}
-		a.played, a.Trace, a.Unreached = p, p.Trace, !p.Followed && !p.TimedOut
+		single := len(c.Schedule) == 1
 		switch {
-		case p.TimedOut:
-			a.Undecided = "a client gave up on a request that was held while the other client ran; " +
-				"give the drivers timeouts that are longer than an operation"
-		case !p.Followed:
-			a.Undecided = "the program has not sent the request that this schedule holds back or interrupts; " +
-				"if you have changed its code, check it with a new hunt"
-		case p.Hasty && play < playsMax: // the machine may have been busy
+		case a.Unreached && (play < playsMax || single && play < rarePlaysMax):
+			c.Schedule = c.Schedule.ByPlace()
+		case a.Unreached && single && c.Schedule[0].Incidental:
+			// Drivers send such requests when they connect, or on a timer. The run is judged as it was.
+			t.note("Not tried: switches and faults at a read or a background request (%s) "+
+				"that did not come again in %d runs.",
+				explore.Command(c.Schedule[0].At.Shape), rarePlaysMax)
+			a.Undecided, a.Unreached = "", false
+			return a, nil
+		case play >= playsMax, !a.played.Hasty && !a.played.TimedOut:
+			return a, nil
+		case a.played.Hasty: // the machine may have been busy
 			for i := range habits {
 				habits[i].Duration += morePatience
 			}
-		default:
-			a.Undecided = ""
-			return a, nil
 		}
 	}
-	return a, nil
+}
+
+func (t *Tester) playOnce(ctx context.Context, c Case, habits []gate.Habits, pace pace) (Attempt, error) {
+	p, err := t.play(ctx, c, habits, pace)
+	if p == nil {
+		return Attempt{Case: c}, err
+	}
+	a := Attempt{Case: c, played: p}
+	if op, hangs := p.ops.Hanging(); hangs && errors.Is(err, errHangs) {
+		a.Hangs = true
+		if t.waiters[op.F] {
+			a.Undecided = err.Error() + "; if it is meant to wait, limit the wait and raise Refused"
+		}
+		return a, t.endPrograms()
+	}
+	if err != nil {
+		return a, err
+	}
+	a.Trace, a.Unreached = p.Trace, !p.Followed && !p.TimedOut
+	switch {
+	case p.TimedOut:
+		a.Undecided = "a client gave up on a request that was held while the other client ran; " +
+			"give the drivers timeouts that are longer than an operation"
+	case !p.Followed:
+		a.Undecided = "the program has not sent the request that this schedule holds back or interrupts; " +
+			"if you have changed its code, check it with a new hunt"
+	}
+	return a, t.recover(ctx, p)
 }
 
 // recover makes sure that a client which has met a fault or an error works as before. Many programs keep a broken
@@ -171,8 +225,7 @@ func (t *Tester) recover(ctx context.Context, p *playback) error {
 		}
 		works, err := t.worksAsBefore(ctx, p.Scenario.Prepare, op.Call)
 		if err == nil && !works {
-			t.programs[op.Client] = nil
-			if err = t.pool.Kill(op.Client); err == nil {
+			if err = t.endProgram(op.Client); err == nil {
 				_, err = t.worksAsBefore(ctx, p.Scenario.Prepare, op.Call)
 			}
 		}
@@ -187,6 +240,9 @@ func (t *Tester) recover(ctx context.Context, p *playback) error {
 // connection only when they use it. That also warms a new program up, whose first requests are often unusual.
 func (t *Tester) worksAsBefore(ctx context.Context, prepare []string, c serial.Call) (bool, error) {
 	usual := t.studied(prepare, c.F)
+	if usual == nil {
+		return false, nil
+	}
 	again := t.callsOf(usual.Scenario)
 	again.tested[0].Client = c.Client
 	for range 2 {
@@ -206,6 +262,11 @@ func (t *Tester) worksAsBefore(ctx context.Context, prepare []string, c serial.C
 // judge compares an attempt with as few serial runs as possible. Before it reports an anomaly, it repeats them all. A
 // clock that has moved since the earlier ones is then masked.
 func (t *Tester) judge(ctx context.Context, a *Attempt, k *knowledge) error {
+	if a.Hangs {
+		a.Judgement = k.spec.Check(a.played.ops)
+		return nil
+	}
+	explained := func() bool { return k.spec.Check(a.played.ops).Passed() && t.newlyReordered(a, k) == nil }
 	wanted := 1
 	if len(t.masks) > 0 {
 		wanted = 2
@@ -214,7 +275,7 @@ func (t *Tester) judge(ctx context.Context, a *Attempt, k *knowledge) error {
 		if k.spec.Repetitions(order) >= wanted {
 			continue
 		}
-		if k.spec.Check(a.played.ops).Passed() {
+		if explained() {
 			return nil
 		}
 		for k.spec.Repetitions(order) < wanted {
@@ -223,7 +284,7 @@ func (t *Tester) judge(ctx context.Context, a *Attempt, k *knowledge) error {
 			}
 		}
 	}
-	if k.spec.Check(a.played.ops).Passed() {
+	if explained() {
 		return nil
 	}
 	if err := t.learnAll(ctx, k, a.played.ops, 0); err != nil {
@@ -235,6 +296,9 @@ func (t *Tester) judge(ctx context.Context, a *Attempt, k *knowledge) error {
 		}
 	}
 	a.Judgement = k.spec.Check(a.played.ops)
+	if a.Passed() {
+		t.reordered = append(t.reordered, t.newlyReordered(a, k)...)
+	}
 	if a.Anomaly != "" && a.Scenario.B != "" && t.shortestLease > 0 && a.played.tested >= t.shortestLease {
 		why := fmt.Sprintf("the run took %v, so a lease of %v may have ended while its holder was held; "+
 			"use longer leases",
@@ -242,6 +306,23 @@ func (t *Tester) judge(ctx context.Context, a *Attempt, k *knowledge) error {
 		a.Judgement = serial.Judgement{Undecided: why}
 	}
 	return nil
+}
+
+// newlyReordered returns the operations of which an attempt is the first to show a list in another order.
+func (t *Tester) newlyReordered(a *Attempt, k *knowledge) (names []string) {
+	for _, f := range k.spec.Reordered(a.played.ops) {
+		if !slices.Contains(t.reordered, f) {
+			names = append(names, f)
+		}
+	}
+	return names
+}
+
+// note adds a sentence to the result, once.
+func (t *Tester) note(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(t.notes, text) {
+		t.notes = append(t.notes, text)
+	}
 }
 
 // Notes returns sentences on how the program's results were compared, and on what the tester had to do for that.
@@ -258,5 +339,9 @@ func (t *Tester) Notes() (masks []serial.Mask, notes []string) {
 		notes = append(notes, "The program has traffic between its operations. "+
 			"Faultline does not reorder that traffic.")
 	}
-	return t.masks, notes
+	for _, f := range t.reordered {
+		notes = append(notes, fmt.Sprintf("%s returned a list in an order that no serial run gave. "+
+			"If the order matters, declare %[1]s as ordered, and the hunt will fail for it.", f))
+	}
+	return t.masks, append(notes, t.notes...)
 }

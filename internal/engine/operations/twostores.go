@@ -14,7 +14,7 @@ import (
 // a design limitation. It is a bug if the operation could have joined two writes to its database.
 func (t *Tester) markTwoStores(ctx context.Context, p *playback) error {
 	i := slices.IndexFunc(p.ops, func(op serial.Op) bool { return op.Fault == serial.Interrupted })
-	if i < 0 {
+	if i < 0 || t.studied(p.Scenario.Prepare, p.ops[i].F) == nil {
 		return nil
 	}
 	op := &p.ops[i]
@@ -64,7 +64,8 @@ func storeChanges(writes []gate.Step) (all []gate.Step) {
 
 // endsLikeFaultAt reports whether the observers see the same after a run as when its client dies before a write.
 func (t *Tester) endsLikeFaultAt(ctx context.Context, p *playback, write gate.Step) (bool, error) {
-	c := Case{Scenario: p.Scenario, Schedule: explore.Schedule{{Action: explore.Kill, At: write.At}}}
+	kill := t.studied(p.Scenario.Prepare, p.Scenario.A).decisionAt(write.At, explore.Kill)
+	c := Case{Scenario: p.Scenario, Schedule: explore.Schedule{kill}}
 	known := t.knowledgeOf(p.Scenario)
 	for len(known.killed[write.At]) < 2 { // the second run shows what must be masked
 		a, err := t.attempt(ctx, c, pace{})

@@ -160,6 +160,10 @@ var kinds = []Kind{ //nolint:gochecknoglobals // a table
 		"unexpected-error", "unexpected error", "unexpected errors",
 		"Without a fault, an operation raises only the errors that it also raises serially.",
 	},
+	{
+		"hanging-operation", "operation that hangs", "operations that hang",
+		"An operation returns, whatever earlier operations have left behind.",
+	},
 	{"wrong-reply-count", "wrong number of replies", "wrong numbers of replies", "Each request gets exactly one reply."},
 	{"digest-mismatch", "digest mismatch", "digest mismatches", "After the same changes, all nodes compute the same digest of their data."},
 	{"failed-assertion", "failed assertion", "failed assertions", "A node's own assertions hold."},

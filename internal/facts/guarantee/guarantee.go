@@ -31,6 +31,7 @@ const (
 	ExecutedOnce = "a request that is sent again takes effect once"
 	KeepsExpiry  = "keys keep their expiry"
 	NoErrors     = "no errors without a fault"
+	Returns      = "every operation returns"
 )
 
 // The guarantees of all programs.

@@ -17,6 +17,8 @@ const (
 	oneLoss
 	oneExpiry
 	oneKill
+	// similarState has the schedules of the bounds above, from the states that look like one of theirs.
+	similarState
 	switchAndFault
 	twoSwitches
 	switchAndKill
@@ -30,11 +32,13 @@ func (b bound) required() bool { return b <= oneKill }
 func (b bound) String() string {
 	return [...]string{
 		"no switch", "one switch", "one lost request or reply", "one expiry", "one kill",
+		"one switch or fault from a similar state",
 		"one switch and a loss or an expiry", "two switches", "one switch and a kill",
 	}[b]
 }
 
-// roundsMax limits the requests of one shape in one operation that get decisions. More are the rounds of a loop.
+// roundsMax limits the requests of one shape in one operation that get decisions beyond the required
+// bounds. More are the rounds of a loop.
 const roundsMax = 8
 
 // boundOf returns the bound to which a case belongs.
@@ -75,6 +79,8 @@ const (
 	lossRow    = "a request or reply is lost"
 	expiryRow  = "a key expires between two requests"
 	killRow    = "a client dies"
+	// backgroundRow has no cases, and is shown only for programs that are in this situation.
+	backgroundRow = "writes outside of operations"
 )
 
 // row returns the situation of the cases of a required bound.

@@ -73,15 +73,15 @@ func (s *scheduleSearch) report(began time.Duration) *Report {
 		notTried("further states that up to three operations can reach")
 	}
 	if s.inLoops > 0 {
-		notTried("%s at requests that an operation repeats more than %d times",
+		notTried("%s beyond one switch or one fault, at requests that an operation repeats more than %d times",
 			phrase.Plural(s.inLoops, Name), roundsMax)
 	}
 	if s.besideBugs > 0 {
-		notTried("%s beyond one switch or one fault, for operations that have a bug", phrase.Plural(s.besideBugs, Name))
+		notTried("%s, which would mostly show the same bugs again", phrase.Plural(s.besideBugs, "further "+Name))
 	}
 	if s.undecided > 0 {
 		count := phrase.Plural(s.undecided, Name)
-		r.Notes = append(r.Notes, count+" beyond one switch or one fault had no verdict.")
+		r.Notes = append(r.Notes, count+" beyond the required ones had no verdict.")
 	}
 	return r
 }
@@ -128,9 +128,11 @@ func (r Report) Reach() (lines []string) {
 			"Faultline checks only which of them are equal.")
 	}
 	if ignored != nil {
-		lines = append(lines, "Not compared, because they differ between equal serial runs: "+phrase.List(ignored)+".")
+		lines = append(lines, "These differ between equal serial runs, and what varies in them is not compared: "+
+			phrase.List(ignored)+".")
 	}
 	const assumption = "Each client is an instance of its own, " +
-		"so races between the threads of one instance are not tested."
+		"so races between the threads of one instance are not tested. " +
+		"Neither are timers, or code that runs only for old rows."
 	return slices.Concat(lines, r.Notes, []string{assumption})
 }

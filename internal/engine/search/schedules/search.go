@@ -7,6 +7,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
@@ -37,6 +38,8 @@ type lane struct {
 	cluster *runner.SharedCluster
 	tester  *operations.Tester
 	survey  operations.Survey
+	// prove repeats the anomaly of an attempt, and stores the evidence.
+	prove func(context.Context, operations.Attempt) (search.Result, error)
 }
 
 // lanesMax limits the default number of lanes, since each must start its servers and learn the program first.
@@ -49,15 +52,19 @@ type scheduleSearch struct {
 	core  *search.Core
 	job   job.Job
 	lanes []lane
+	// last is the last bound to try, and similar has the scenarios of the bound similarState.
+	last    bound
+	similar map[string]bool
 
 	// The core's lock protects all further fields.
 	explorer *explore.Explorer[operations.Scenario]
 	current  bound
 	rng      *rand.Rand
 	counts   [boundCount]Bound
-	// bugs has the anomalies that were proved in each operation, and hangs counts its hangs within the current bound.
+	// bugs has the anomalies that were proved in each operation, and are not accepted. hangs counts the
+	// hangs of each pair of operations within the current bound.
 	bugs   map[string][]string
-	hangs  map[string]int
+	hangs  map[pair]int
 	proofs []proof
 	// inLoops and besideBugs count the cases that are left out.
 	inLoops, besideBugs int
@@ -74,8 +81,8 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 	if err := operations.Check(j); err != nil {
 		return nil, err
 	}
-	s := &scheduleSearch{Options: o, core: core, job: j, bugs: map[string][]string{}}
-	s.explorer, s.rng = explore.New(s.stageOf), rand.New(rand.NewPCG(j.Test().Seed, 0))
+	s := newSearch(core, o, j.Test().Seed)
+	s.job = j
 	began := core.Elapsed()
 	if err := errors.Join(core.Add(search.Entry{Repeat: Name}), s.notePending(noSwitch)); err != nil {
 		return nil, err
@@ -91,15 +98,25 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 	return s.report(began), errors.Join(err, s.removeRuns())
 }
 
+func newSearch(core *search.Core, o Options, seed uint64) *scheduleSearch {
+	s := &scheduleSearch{Options: o, core: core, last: boundCount - 1}
+	s.bugs, s.similar = map[string][]string{}, map[string]bool{}
+	s.explorer, s.rng = explore.New(s.stageOf), rand.New(rand.NewPCG(seed, 0))
+	return s
+}
+
 func (s *scheduleSearch) stageOf(c operations.Case) (stage int, wanted bool) {
 	b, wanted := boundOf(c)
-	if wanted && inLoop(c) {
-		if b.required() {
-			s.inLoops++
-		}
+	switch {
+	case !wanted || b > s.last:
+		return 0, false
+	case s.similar[c.Scenario.String()]:
+		return int(similarState), b.required()
+	case !b.required() && inLoop(c):
+		s.inLoops++
 		return 0, false
 	}
-	return int(b), wanted
+	return int(b), true
 }
 
 func (s *scheduleSearch) openLanes(ctx context.Context) error {
@@ -116,7 +133,7 @@ func (s *scheduleSearch) openLanes(ctx context.Context) error {
 	s.lanes = make([]lane, lanes)
 	failures := make([]error, lanes)
 	_ = wait.All(lanes, func(i int) error {
-		failures[i] = s.lanes[i].open(ctx, s.core.Session, j)
+		failures[i] = s.openLane(ctx, &s.lanes[i], j)
 		return nil
 	})
 	for _, err := range failures { // they all have the same cause
@@ -127,11 +144,16 @@ func (s *scheduleSearch) openLanes(ctx context.Context) error {
 	return nil
 }
 
-func (l *lane) open(ctx context.Context, session runner.Session, j job.Job) (err error) {
-	if l.cluster, err = session.StartCluster(ctx, j); err != nil {
+func (s *scheduleSearch) openLane(ctx context.Context, l *lane, j job.Job) (err error) {
+	if l.cluster, err = s.core.Session.StartCluster(ctx, j); err != nil {
 		return err
 	}
-	if l.tester, err = operations.Open(ctx, j, l.cluster.Cluster()); err != nil {
+	l.prove = func(ctx context.Context, a operations.Attempt) (search.Result, error) { return s.store(ctx, *l, a) }
+	return l.open(ctx, operations.TargetOf(j, l.cluster.Cluster()))
+}
+
+func (l *lane) open(ctx context.Context, target operations.Target) (err error) {
+	if l.tester, err = operations.Open(ctx, target); err != nil {
 		return err
 	}
 	l.survey, err = l.tester.Survey(ctx)
@@ -157,8 +179,8 @@ func (s *scheduleSearch) explore(ctx context.Context) error {
 		return err
 	}
 	until := s.Until
-	for s.current = range boundCount {
-		if s.current == switchAndFault && s.Deeper > 0 {
+	for s.current = range s.last + 1 {
+		if s.current == similarState && s.Deeper > 0 {
 			until = min(until, s.core.Elapsed()+s.Deeper)
 		}
 		budget := search.Budget{Workers: len(s.lanes), Until: until}
@@ -172,24 +194,47 @@ func (s *scheduleSearch) explore(ctx context.Context) error {
 			s.requiredEnded = s.core.Elapsed()
 		}
 	}
-	for s.current = switchAndFault; s.current < boundCount; s.current++ { // with the time that the others have left
+	for s.current = similarState; s.current <= s.last; s.current++ { // with the time that the others have left
 		if err := s.tryBound(ctx, search.Budget{Workers: len(s.lanes), Until: until}); err != nil {
 			return err
 		}
 	}
-	return nil
+	return s.noteUntested(ctx)
+}
+
+// noteUntested records what the schedules have left open, even if they have all passed.
+func (s *scheduleSearch) noteUntested(ctx context.Context) error {
+	tester := s.lanes[0].tester
+	if command := tester.BackgroundWrite(); command != "" {
+		row := verdict.Row{Table: Table, Name: backgroundRow}
+		row.Untestable = "the program sends " + command + " in the background; call that code as an operation"
+		if err := s.core.Add(search.Entry{Rows: []verdict.Row{row}}); err != nil {
+			return err
+		}
+	}
+	gap, err := tester.CheckReset(ctx)
+	if err != nil || gap == "" {
+		return err
+	}
+	return s.noteGaps(gap)
 }
 
 func (s *scheduleSearch) addScenarios() error {
 	survey := s.lanes[0].survey
-	for _, scenarios := range [][]operations.Scenario{survey.Alone, survey.Pairs} {
-		for _, scenario := range scenarios {
-			s.explorer.Add(operations.Case{Scenario: scenario})
-		}
+	for _, scenario := range survey.Similar {
+		s.similar[scenario.String()] = true
+	}
+	for _, scenario := range slices.Concat(survey.Scenarios, survey.Similar) {
+		s.explorer.Add(operations.Case{Scenario: scenario})
 	}
 	s.core.Progress("found %s in serial runs", phrase.Plural(survey.States, "different state"))
+	return s.noteGaps(survey.Gaps...)
+}
+
+// noteGaps records reasons why no situation counts as tested.
+func (s *scheduleSearch) noteGaps(reasons ...string) error {
 	var gaps []search.Case
-	for _, why := range survey.Gaps {
+	for _, why := range reasons {
 		gap := verdict.Case{Search: Name, Outcome: verdict.Undecided, Required: true, Why: why}
 		for b := noSwitch; b.required(); b++ {
 			gap.Tests = append(gap.Tests, b.row())
@@ -202,7 +247,7 @@ func (s *scheduleSearch) addScenarios() error {
 func (s *scheduleSearch) waiting(b bound) int { return len(s.explorer.Waiting(int(b))) }
 
 func (s *scheduleSearch) tryBound(ctx context.Context, budget search.Budget) error {
-	s.hangs = map[string]int{}
+	s.hangs = map[pair]int{}
 	// A worker ends when no case is waiting, but the case of another one may still add some.
 	for s.waiting(s.current) > 0 && ctx.Err() == nil && !s.core.Over(budget) {
 		if err := search.Run(ctx, s.core, s, budget); err != nil {

@@ -2,6 +2,7 @@ package schedules
 
 import (
 	"context"
+	"errors"
 	"os"
 	"slices"
 	"strconv"
@@ -19,9 +20,14 @@ import (
 const (
 	// progressEvery is the time between two lines of progress.
 	progressEvery = 5 * time.Second
-	// hangsMax is how often an operation may hang within one bound. Each time costs the whole timeout.
+	// hangsMax is how often two operations may hang within one bound. Each time costs the whole timeout.
 	hangsMax = 2
 )
+
+// A pair names the operations of A and B.
+type pair [2]string
+
+func pairOf(c operations.Case) pair { return pair{c.Scenario.A, c.Scenario.B} }
 
 // A trial is a case on its way through the search.
 type trial struct {
@@ -57,7 +63,7 @@ func (s *scheduleSearch) Next(context.Context, int) (*trial, bool, error) {
 			continue
 		}
 		s.counts[s.current].Of++
-		hopeless := s.hangs[operations.Operation(c)] >= hangsMax
+		hopeless := s.hangs[pairOf(c)] >= hangsMax
 		return &trial{Attempt: operations.Attempt{Case: c}, hopeless: hopeless}, true, nil
 	}
 }
@@ -65,6 +71,9 @@ func (s *scheduleSearch) Next(context.Context, int) (*trial, bool, error) {
 // repeatsBug reports whether a case beyond the required ones would probably only show a bug that a simpler one has
 // shown.
 func (s *scheduleSearch) repeatsBug(c operations.Case) bool {
+	if s.current == similarState {
+		return len(s.bugs) > 0
+	}
 	bugs := slices.Concat(s.bugs[c.Scenario.A], s.bugs[c.Scenario.B])
 	if s.current == twoSwitches {
 		return slices.Contains(bugs, serial.RaceCondition) || slices.Contains(bugs, serial.BrokenInvariant)
@@ -76,87 +85,66 @@ func (s *scheduleSearch) repeatsBug(c operations.Case) bool {
 func (s *scheduleSearch) Try(ctx context.Context, worker int, t *trial) (search.Result, error) {
 	if t.hopeless {
 		t.Undecided = "it was left out, since the operation keeps hanging"
-		return s.resultOf(t.Attempt), nil
+		return s.resultOf(operations.Unproved(t.Attempt)), nil
 	}
 	r, err := s.try(ctx, s.lanes[worker], t)
-	if ctx.Err() != nil { // an interrupted case shows nothing
-		return search.Result{}, os.RemoveAll(r.Run.Folder)
+	if ctx.Err() != nil {
+		return r, nil //nolint:nilerr // the hunt reports its interruption
 	}
 	return r, err
 }
 
-// try plays a case. A new anomaly must show again on the same programs, and then on new ones in a stored run.
+// try plays a case, and proves its anomaly if that is new. It returns the anomaly even if the proof fails.
 func (s *scheduleSearch) try(ctx context.Context, l lane, t *trial) (_ search.Result, err error) {
 	if t.Attempt, err = l.tester.Try(ctx, t.Case); err != nil {
 		return search.Result{}, err
 	}
-	if !s.isNew(t.Attempt) {
-		return s.resultOf(t.Attempt), nil
+	seen := s.resultOf(operations.Unproved(t.Attempt))
+	if t.Anomaly == "" || t.Limitation != "" && !s.isNew(seen) {
+		return seen, nil
 	}
 	simplest, err := l.tester.Simplify(ctx, t.Attempt)
-	if err != nil {
-		return search.Result{}, err
+	seen = s.resultOf(operations.Unproved(simplest))
+	if err != nil || !s.isNew(seen) {
+		return seen, err
 	}
-	if !s.isNew(simplest) {
-		return s.resultOf(simplest), nil
+	s.core.Progress("checking a suspicion: %s", operations.Describe(simplest.Case))
+	t.proved = simplest.Case
+	proved, err := l.prove(ctx, simplest)
+	if err != nil || ctx.Err() != nil {
+		return seen, errors.Join(err, os.RemoveAll(proved.Run.Folder))
 	}
-	p, err := l.tester.Prove(ctx, simplest.Case)
-	if err != nil {
-		return search.Result{}, err
-	}
-	if masks, _ := l.tester.Notes(); p.Passed() && len(masks) > 0 {
-		// A clock that shows whole seconds may have ticked between the run and its serial runs.
-		again, err := l.tester.Try(ctx, t.Case)
-		if err != nil || again.Passed() {
-			return s.resultOf(again), err
-		}
-	}
-	if !s.isNew(p.Attempt) {
-		return s.resultOfSuspicion(p), nil
-	}
-	t.proved = p.Case
-	return s.store(ctx, l, p.Case)
+	return proved, nil
 }
 
-// isNew reports whether an attempt shows an anomaly that no finding explains.
-func (s *scheduleSearch) isNew(a operations.Attempt) bool {
-	if a.Anomaly == "" {
-		return false
-	}
+// isNew reports whether a result shows an anomaly that no finding explains.
+func (s *scheduleSearch) isNew(r search.Result) bool {
 	s.core.Lock()
 	defer s.core.Unlock()
-	return s.core.Record.Novelty(s.resultOf(a).Case) != search.Familiar
+	return s.core.Record.Novelty(r.Case) != search.Familiar
 }
 
-// resultOf returns the result of an attempt that was not stored.
-func (s *scheduleSearch) resultOf(a operations.Attempt) search.Result {
-	row, _ := situation(a.Schedule)
+// resultOf returns what a case has shown, without a stored run.
+func (s *scheduleSearch) resultOf(p operations.Proof) search.Result {
+	row, _ := situation(p.Schedule)
 	c := search.Case{Case: verdict.Case{Search: Name, Outcome: verdict.Passed, Tests: []string{row}}}
-	c.Required = s.current.required() && !a.Unreached
+	c.Required = s.current.required()
 	switch {
-	case a.Undecided != "":
-		c.Outcome, c.Why = verdict.Undecided, search.OneLine(operations.Describe(a.Case)+": "+a.Undecided)
-	case a.Anomaly != "":
-		o := search.Occurrence{Anomaly: a.Anomaly, Guarantee: serial.Guarantee(a.Anomaly), Rows: c.Tests}
-		c.Outcome, o.Operation = verdict.Violated, operations.Operation(a.Case)
-		if a.Limitation != "" {
-			c.Outcome, o.Operation, o.Limitation, o.Allowed = verdict.Documented, "", a.Limitation, true
+	case p.Undecided != "":
+		c.Outcome, c.Why = verdict.Undecided, search.OneLine(operations.Describe(p.Case)+": "+p.Undecided)
+	case p.Anomaly != "":
+		o := search.Occurrence{
+			Anomaly: p.Anomaly, Guarantee: serial.Guarantee(p.Anomaly), Rows: c.Tests,
+			Sightings: p.Sightings, Excuse: p.Excuse, Where: operations.Describe(p.Case),
+		}
+		if p.Limitation != "" {
+			c.Outcome, o.Limitation, o.Allowed = verdict.Documented, p.Limitation, true
+		} else {
+			c.Outcome, o.Operation, o.Site = verdict.Violated, p.Cause.Operation, p.Cause.Site
 		}
 		c.Shown = []search.Occurrence{o}
 	}
 	return search.Result{Case: c}
-}
-
-// resultOfSuspicion returns the result of a case that has gone wrong once. If it has also passed, it has no verdict,
-// but does not keep the search from having one: that is how a clock or work in the background looks.
-func (s *scheduleSearch) resultOfSuspicion(p operations.Proof) search.Result {
-	if !p.HasPassed {
-		return s.resultOf(p.Attempt)
-	}
-	p.Judgement = serial.Judgement{Undecided: "it went wrong, but not in all repetitions"}
-	r := s.resultOf(p.Attempt)
-	r.Case.Required = false
-	return r
 }
 
 func (s *scheduleSearch) jobOf(c operations.Case) (job.Job, error) {
@@ -164,7 +152,8 @@ func (s *scheduleSearch) jobOf(c operations.Case) (job.Job, error) {
 }
 
 // store proves a case in a stored run, which `faultline replay` repeats.
-func (s *scheduleSearch) store(ctx context.Context, l lane, c operations.Case) (search.Result, error) {
+func (s *scheduleSearch) store(ctx context.Context, l lane, suspect operations.Attempt) (search.Result, error) {
+	c := suspect.Case
 	j, err := s.jobOf(c)
 	if err != nil {
 		return search.Result{}, err
@@ -174,7 +163,7 @@ func (s *scheduleSearch) store(ctx context.Context, l lane, c operations.Case) (
 		return search.Result{}, err
 	}
 	run := runner.Outcome{Folder: folder.Path}
-	procedure := l.tester.Procedure(c)
+	procedure := l.tester.Procedure(suspect)
 	test, err := l.cluster.NewTest(j, procedure, folder)
 	if err == nil {
 		run.Results, _, err = l.cluster.Run(ctx, test)
@@ -183,15 +172,15 @@ func (s *scheduleSearch) store(ctx context.Context, l lane, c operations.Case) (
 		return search.Result{Run: run}, err
 	}
 	p := procedure.Proof
+	if p.Scenario.A == "" { // the run has ended before its proof
+		p = operations.Unproved(suspect)
+	}
+	r := s.resultOf(p)
 	shown := slices.Concat(run.Anomalies, run.Limitations)
 	i := slices.IndexFunc(shown, func(a rundir.Anomaly) bool { return a.Name == p.Anomaly })
 	if i < 0 {
-		if p.Anomaly != "" { // only the stored history decides
-			p.Judgement = serial.Judgement{Undecided: "its stored run has no anomaly: " + run.Why()}
-		}
-		return s.resultOfSuspicion(p), os.RemoveAll(folder.Path)
+		return r, os.RemoveAll(folder.Path)
 	}
-	r := s.resultOf(p.Attempt)
 	r.Run, r.KeepFolder = run, true
 	o := &r.Case.Shown[0]
 	o.Example = shown[i]
@@ -212,7 +201,7 @@ func (s *scheduleSearch) Learn(t *trial, r search.Result, found []search.Finding
 		s.undecided++
 	}
 	if t.Hangs {
-		s.hangs[operations.Operation(t.Case)]++
+		s.hangs[pairOf(t.Case)]++
 	}
 	s.explorer.Extend(t.Case, t.Trace)
 	if r.Run.Folder != "" {
@@ -220,8 +209,11 @@ func (s *scheduleSearch) Learn(t *trial, r search.Result, found []search.Finding
 	}
 	for _, f := range found {
 		s.core.Progress("%s", s.core.Record.Announce(f))
-		if f.Signature.Limitation == "" {
-			s.bugs[f.Signature.Operation] = append(s.bugs[f.Signature.Operation], f.Anomaly)
+	}
+	for _, o := range r.Case.Shown {
+		isNew := !slices.Contains(s.bugs[o.Operation], o.Anomaly)
+		if isNew && !o.Allowed && o.Sightings.Confirmed() && !s.core.Record.Accepts(o) {
+			s.bugs[o.Operation] = append(s.bugs[o.Operation], o.Anomaly)
 		}
 	}
 	if time.Since(s.progress) >= progressEvery {
@@ -241,11 +233,11 @@ func (s *scheduleSearch) confirm(ctx context.Context) error {
 	return s.core.Confirm(ctx, results, func(i, times int) (again []search.Result, _ error) {
 		s.core.Progress("replaying: %s", operations.Describe(s.proofs[i].Case))
 		for range times {
-			p, err := s.lanes[0].tester.ProveAfresh(ctx, s.proofs[i].Case)
+			p, err := s.lanes[0].tester.Prove(ctx, operations.Attempt{Case: s.proofs[i].Case})
 			if err != nil {
 				return nil, err
 			}
-			again = append(again, s.resultOf(p.Attempt))
+			again = append(again, s.resultOf(p))
 		}
 		return again, nil
 	})

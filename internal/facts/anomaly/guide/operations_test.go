@@ -30,6 +30,8 @@ func operationSentences() sentences {
 
 		`deposits 10, and its driver sends the request again .*`: deposit(serial.Returned, "true", serial.Resent),
 
+		`deposits 10, and never gets an answer`: deposit(serial.Raised, serial.NoAnswer, ""),
+
 		`sees a balance of (\d+), and (\d) bookings?`: func(s *script, m []string) {
 			s.call(serial.Op{Call: serial.Call{Role: serial.Observe, F: "account"}, Text: account(m[1], m[2])})
 		},

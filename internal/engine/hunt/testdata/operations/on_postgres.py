@@ -98,4 +98,32 @@ class Shop(Application):
         return self.sql(query, key).fetchone()[0]
 
 
+class Slots(Application):
+    """With `no-lock`, one of two swaps is lost. Only the order of a row's columns shows that."""
+
+    def setup(self, key):
+        self.sql("CREATE TABLE slots AS SELECT 'blue' AS live, 'green' AS standby")
+
+    @faultline.operation
+    def swap(self, key):
+        with self.connection().transaction():
+            row = self.sql("SELECT standby, live FROM slots" + ("" if BUG == "no-lock" else " FOR UPDATE")).fetchone()
+            self.sql("UPDATE slots SET live = %s, standby = %s", *row)
+
+    @faultline.observer
+    def slots(self, key):
+        return self.sql("SELECT live, standby FROM slots").fetchone()
+
+
+class Invoices(Application):
+    """Its numbers have six digits, so they repeat if their sequence is advanced too far."""
+
+    @faultline.operation
+    def bill(self, key):
+        self.sql("INSERT INTO items DEFAULT VALUES")
+
+    def invariant(self, key):
+        return self.sql("SELECT count(*) = count(DISTINCT lpad(id::text, 6, '0')) FROM items").fetchone()[0]
+
+
 faultline.serve(globals()[KIND]())
