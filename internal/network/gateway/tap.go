@@ -73,5 +73,11 @@ func (c *Catch) Mute() { c.mute() }
 // Decided is closed by Deliver and Reset.
 func (c *Catch) Decided() <-chan struct{} { return c.decided }
 
+// Dropped waits for the decision, and reports whether it was Reset.
+func (c *Catch) Dropped() bool {
+	<-c.decided
+	return c.reset
+}
+
 // Done is closed when the message was delivered or dropped. A request has had time for its reply by then.
 func (c *Catch) Done() <-chan struct{} { return c.done }

@@ -1,0 +1,186 @@
+package schedules
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// The brute force tries every switch and every fault at every request, from every state. Its clock stands
+// still and all its ids are equal, so it compares results as plain texts.
+
+// firstBug describes a bug that one switch or one fault shows after up to depth operations, or returns "".
+func firstBug(p program, depth int) string {
+	return state{program: p, data: data{until: time.Unix(0, 0)}}.firstBug(depth)
+}
+
+type state struct {
+	program
+	data
+
+	// history has the operations that have led to it.
+	history []string
+}
+
+// A call is an operation with its argument and its random choice.
+type call struct {
+	name string
+	frame
+}
+
+// An ending has the results of a run's calls by their arguments, and what the observer has seen then.
+type ending struct {
+	results map[int]string
+	final   string
+	holds   bool
+}
+
+func (s state) firstBug(depth int) string {
+	for _, name := range s.names() {
+		a := call{name, frame{value: len(s.history) + 1}}
+		if bug := s.bugOf(a); bug != "" {
+			return fmt.Sprintf("after %v, %s %s", s.history, name, bug)
+		}
+		if depth == 0 {
+			continue
+		}
+		next := state{s.program, s.clone(), append(slices.Clip(s.history), name)}
+		s.alone(&next.data, a)
+		if bug := next.firstBug(depth - 1); bug != "" {
+			return bug
+		}
+	}
+	return ""
+}
+
+func (s state) bugOf(a call) string {
+	for at := range len(s.operation(a.name).requests) + 1 {
+		for _, f := range []fault{{errBroken, false}, {errBroken, true}, {errKilled, false}} {
+			if !s.survives(a, at, f) {
+				return fmt.Sprintf("fails at request %d: %v, executed: %v", at, f.err, f.executed)
+			}
+		}
+		for _, name := range s.names() {
+			for shard := range s.shards {
+				if !s.overlapsSafely(a, at, call{name, frame{value: a.value + 1, shard: shard}}) {
+					return fmt.Sprintf("is held at request %d while %s runs", at, name)
+				}
+			}
+		}
+	}
+	return ""
+}
+
+// view sorts the line if the program has not said that its order matters.
+func (s state) view(d data) string {
+	if v := s.program.view; v == asObject || v == asRow {
+		d.line = slices.SortedFunc(slices.Values(d.line), func(a, b entry) int { return a.value - b.value })
+	}
+	return s.show(d)
+}
+
+// disturbed performs a call, and lets disturb handle the request with the given number.
+func (s state) disturbed(d *data, c call, at int, disturb func(request, *frame) error) (string, error) {
+	sent := 0
+	send := func(_ int, r request, f *frame) error {
+		if sent++; sent == at+1 {
+			return disturb(r, f)
+		}
+		r.execute(d, f)
+		return nil
+	}
+	return s.call(c.name, c.frame, send, s.view)
+}
+
+func (s state) alone(d *data, c call) string {
+	result, _ := s.disturbed(d, c, -1, nil)
+	return result
+}
+
+// finish performs calls one after the other, and then the observer and the invariant.
+func (s state) finish(d data, calls ...call) ending {
+	e := ending{results: map[int]string{}}
+	for _, c := range calls {
+		e.results[c.value] = s.alone(&d, c)
+	}
+	e.final = s.alone(&d, call{name: observer})
+	e.holds = s.invariant == nil || s.invariant(d)
+	return e
+}
+
+func (s state) serially(calls ...call) ending { return s.finish(s.clone(), calls...) }
+
+type fault struct {
+	err error
+	// executed is set if only the reply is lost.
+	executed bool
+}
+
+func (s state) survives(a call, at int, fault fault) bool {
+	d, resent := s.clone(), false
+	result, err := s.disturbed(&d, a, at, func(r request, f *frame) error {
+		if fault.executed {
+			unseen := *f
+			r.execute(&d, &unseen)
+			resent = r.onError == resend
+		}
+		return fault.err
+	})
+	absent, whole := s.serially(), s.serially(a)
+	if err != nil && s.operation(a.name).retried {
+		got := s.finish(d, a)
+		like := func(e ending) bool { return got.final == e.final && got.results[a.value] == e.results[a.value] }
+		atMostOnce := got.final == whole.final || got.final == absent.final
+		return got.holds && atMostOnce && (like(whole) || like(s.serially(a, a)))
+	}
+	got := s.finish(d)
+	if err == nil && result == whole.results[a.value] {
+		return got.holds && got.final == whole.final
+	}
+	// An unusual result tells the caller of the fault, unless a repetition has caused it.
+	return got.holds && !resent && (got.final == whole.final || got.final == absent.final)
+}
+
+func (s state) overlapsSafely(a call, at int, b call) bool {
+	d, results := s.clone(), map[int]string{}
+	results[a.value], _ = s.disturbed(&d, a, at, func(r request, f *frame) error {
+		results[b.value] = s.alone(&d, b)
+		r.execute(&d, f)
+		return nil
+	})
+	if results[b.value] == "" { // A has fewer requests
+		return true
+	}
+	got := s.finish(d)
+	explains := func(order []call) bool {
+		want := s.serially(order...)
+		for _, pair := range [][2]call{{a, b}, {b, a}} {
+			c, other := pair[0], pair[1]
+			result, happened := want.results[c.value]
+			compared := a.name != observer || c.name == observer && s.fill != nil
+			if happened && compared && result != results[c.value] {
+				return false
+			}
+			if !happened && (!compared || !s.givesUp(c, other, results[c.value])) {
+				return false
+			}
+		}
+		return got.final == want.final
+	}
+	return got.holds && slices.ContainsFunc([][]call{{a, b}, {b, a}, {a}, {b}, {}}, explains)
+}
+
+// givesUp reports whether a result says that an operation has had no effect, which is a design limitation.
+func (s state) givesUp(c, other call, result string) (hasEffect bool) {
+	for _, order := range [][]call{{c}, {c, other}, {other, c}} {
+		with, without := s.serially(order...), s.serially([]call{other}[:len(order)-1]...)
+		if with.final == without.final {
+			continue
+		}
+		if with.results[c.value] == result {
+			return false
+		}
+		hasEffect = true
+	}
+	return hasEffect && c.name != observer
+}

@@ -1,0 +1,136 @@
+package schedules
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"reflect"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/engine/findings"
+	"github.com/faultline-dev/faultline/internal/engine/operations"
+	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/verdict"
+)
+
+var (
+	programCount = flag.Uint64("programs", 100, "how many generated programs are compared with brute force")
+	firstSeed    = flag.Uint64("first-seed", 0, "the seed of the first program")
+)
+
+// A hunt is a search in memory and in virtual time, with one switch or one fault.
+type hunt struct {
+	program  program
+	seed     uint64
+	limits   search.Limits
+	accepted []findings.Accepted
+	// deep also tries two switches, and a switch with a fault.
+	deep bool
+	// interrupts cancels the search when its first proof begins.
+	interrupts bool
+}
+
+type answer struct {
+	verdict.Conclusion
+
+	findings []search.Finding
+	report   *Report
+}
+
+func (h hunt) run(t *testing.T) (a answer) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)))
+		journal, err := search.OpenJournal(t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		core := &search.Core{Limits: h.limits, Record: &search.Record{}, Journal: journal}
+		w := newWorld(h.program, h.seed)
+		if err = core.Begin(h.accepted, false); err == nil {
+			a.report, err = h.search(t.Context(), core, w)
+		}
+		if h.interrupts && errors.Is(err, context.Canceled) {
+			err = nil
+		}
+		if err := errors.Join(err, core.End(search.End{Interrupted: h.interrupts}), journal.Close()); err != nil {
+			t.Fatalf("seed %d: %v\n%v", h.seed, err, h.program)
+		}
+		if !reflect.DeepEqual(w.data, data{}) {
+			t.Errorf("the search has left %+v in the store", w.data)
+		}
+		ledger, found := core.Record.Ledger("")
+		a.Conclusion, a.findings = verdict.Conclude(ledger), found
+	})
+	return a
+}
+
+// search is Search without a cluster. Its findings have no folders.
+func (h hunt) search(ctx context.Context, core *search.Core, w *world) (*Report, error) {
+	ctx, interrupt := context.WithCancel(ctx)
+	defer interrupt()
+	s := newSearch(core, Options{Until: 24 * time.Hour}, h.seed)
+	s.last, s.lanes = similarState, make([]lane, 1)
+	if h.deep {
+		s.last = boundCount - 1
+	}
+	l := &s.lanes[0]
+	l.prove = func(ctx context.Context, suspect operations.Attempt) (search.Result, error) {
+		if h.interrupts {
+			interrupt()
+		}
+		p, err := l.tester.Prove(ctx, suspect)
+		r := s.resultOf(p)
+		if p.Anomaly != "" {
+			core.Record.Observe(r.Case)
+		}
+		return r, err
+	}
+	if err := errors.Join(s.notePending(noSwitch), l.open(ctx, w.target())); err != nil {
+		return nil, err
+	}
+	err := s.explore(ctx)
+	return s.report(0), errors.Join(err, s.closeLanes(ctx))
+}
+
+func TestSearchAgreesWithBruteForce(t *testing.T) {
+	// The search must find what shows after three operations. It goes deeper to reach a limit.
+	const promisedDepth, limitDepth = 3, 6
+	counts := map[checker.Verdict]uint64{}
+	for seed := *firstSeed; seed < *firstSeed+*programCount; seed++ {
+		p := generate(seed)
+		got := hunt{program: p, seed: seed, limits: search.Limits{Findings: 1}}.run(t)
+		counts[got.Verdict]++
+		bug := firstBug(p, promisedDepth)
+		switch got.ExitCode {
+		case exit.Of(checker.Valid):
+			if bug != "" {
+				t.Errorf("seed %d is valid, but goes wrong if, %s\n%v", seed, bug, p)
+			}
+		case exit.Of(checker.Invalid):
+			if bug == "" && firstBug(p, limitDepth) == "" {
+				t.Errorf("seed %d is correct, but has %v\n%v", seed, got.causes(), p)
+			}
+		default:
+			t.Logf("seed %d is unknown: %v\n%v", seed, got.Missing, p)
+		}
+	}
+	t.Log(counts)
+	if counts[checker.Unknown] > *programCount/50 {
+		t.Error("more than 2 % are unknown")
+	}
+	if min(counts[checker.Valid], counts[checker.Invalid]) < *programCount/5 {
+		t.Error("the generator is one-sided")
+	}
+}
+
+func (a answer) causes() (all []string) {
+	for _, f := range a.findings {
+		all = append(all, f.Anomaly+" in "+f.Signature.Operation)
+	}
+	return all
+}
