@@ -147,8 +147,12 @@ func column(op Op, rows []*sample) []string {
 			continue
 		}
 		cells[line] = outcomeText(row.ops[i])
-		if part, found := row.results[i].at(focus); found && focus != nil {
+		part, found := row.results[i].at(focus)
+		if found && focus != nil {
 			cells[line] = part.String()
+		}
+		if found && part.kind == list && isLong(op) { // the cut may hide that an item is missing
+			cells[line] = phrase.Plural(len(part.items), "item") + ": " + cells[line]
 		}
 		if position == 0 && cells[line] != cells[0] {
 			position = commonPrefix([]rune(cells[0]), []rune(cells[line]))

@@ -42,7 +42,8 @@ func (t *Tester) causeOf(a Attempt, spec *serial.Spec) (c Cause) {
 	default:
 		c.Affects = strings.Join(spec.Affected(p.ops), ", ")
 	}
-	if a.Anomaly == serial.BrokenInvariant && c.Affects == "" && p.Taken.Faults() == 0 { // as in a serial run
+	if a.Anomaly == serial.BrokenInvariant && c.Affects == "" && p.Taken.Count(explore.Expire) == 0 {
+		// The run has ended like a serial one, so neither its switch nor its fault is to blame.
 		return Cause{Operation: t.firstToBreakInvariant(p)}
 	}
 	c.Operation = a.Scenario.Operation(client)

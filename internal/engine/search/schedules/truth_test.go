@@ -109,11 +109,11 @@ func TestSearchAgreesWithBruteForce(t *testing.T) {
 		switch got.ExitCode {
 		case exit.Of(checker.Valid):
 			if bug != "" {
-				t.Errorf("seed %d is valid, but goes wrong if, %s\n%v", seed, bug, p)
+				t.Fatalf("seed %d is valid, but goes wrong if, %s\n%v", seed, bug, p)
 			}
 		case exit.Of(checker.Invalid):
 			if bug == "" && firstBug(p, limitDepth) == "" {
-				t.Errorf("seed %d is correct, but has %v\n%v", seed, got.causes(), p)
+				t.Fatalf("seed %d is correct, but has %v\n%v", seed, got.causes(), p)
 			}
 		default:
 			t.Logf("seed %d is unknown: %v\n%v", seed, got.Missing, p)
