@@ -54,8 +54,9 @@ func TestIntegrationHuntLeavesPostgresAsItWas(t *testing.T) {
 			}
 			return s["postgres"].URL, nil
 		},
+		Setup:      query("INSERT INTO seen SELECT 'slow' FROM pg_sleep(0.1) RETURNING k"), // so its data are saved
 		Operations: operations{"visit": query("INSERT INTO seen VALUES ('a') RETURNING k")},
-		Observers:  operations{"visited": query("SELECT count(*) > 0 FROM seen")},
+		Observers:  operations{"visited": query("SELECT count(*) > 1 FROM seen")},
 	}, faultlinetc.Store{Container: &serverAt{address: address}, System: postgres.System()})
 	var next, rows int
 	must(t, own.QueryRow(t.Context(), "SELECT nextval('ids'), count(*) FROM seen").Scan(&next, &rows))

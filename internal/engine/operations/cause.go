@@ -61,6 +61,10 @@ func (p *playback) interrupted() int {
 			return d.At.Client
 		}
 	}
+	// If B has waited for A's lock, it has gone on with what it had read before it got the lock.
+	if len(p.Taken) == 1 && p.Waited[explore.B] {
+		return explore.B
+	}
 	for _, d := range p.Taken {
 		if stepAt(p.Steps[d.At.Client], d.At) > 0 {
 			return d.At.Client

@@ -19,8 +19,8 @@ const (
 	backgroundSettle = 250 * time.Millisecond
 
 	// An anomaly must withstand further rounds of serial runs, which show what varies by itself. It gets
-	// doubtRounds if it has not always repeated, or if some results vary.
-	steadyRounds = 2
+	// doubtRounds if it has not always repeated.
+	steadyRounds = 3
 	doubtRounds  = 12
 )
 
@@ -100,7 +100,7 @@ func (t *Tester) repeat(ctx context.Context, suspect Attempt, k *knowledge) (pla
 // slow as the play with the anomaly, so that results which depend on the time are noticed.
 func (t *Tester) challenge(ctx context.Context, plays []Attempt, k *knowledge) error {
 	rounds := steadyRounds
-	if len(k.spec.Masks()) > 0 || slices.ContainsFunc(plays, Attempt.Passed) {
+	if slices.ContainsFunc(plays, Attempt.Passed) {
 		rounds = doubtRounds
 	}
 	for round := range rounds {
