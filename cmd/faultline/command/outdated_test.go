@@ -10,8 +10,13 @@ import (
 func TestOnlyAnOutdatedDefaultIsNoted(t *testing.T) {
 	env, out := quiet()
 	for _, test := range []faultline.Test{
-		{System: "zookeeper"}, {System: "redis"}, {System: "redis", Version: "7.0.15"},
-		{System: "redis", Image: "mine"}, {System: "redis+postgres"}, {System: "valkey"}, {System: "etcd"},
+		{System: "zookeeper"},
+		{System: "redis"},
+		{System: "redis", Version: "7.0.15"},
+		{System: "redis", Image: "mine"},
+		{System: "redis+postgres"},
+		{System: "valkey"},
+		{System: "etcd"},
 	} {
 		env.noteOutdated(test)
 	}
