@@ -105,7 +105,11 @@ const (
 const OwnFolder = "."
 
 // The folders of a finding.
-const FirstRun, SmallerRun, RepeatedRun = "run", "smaller", "repeated"
+const (
+	FirstRun    = "run"
+	SmallerRun  = "smaller"
+	RepeatedRun = "repeated"
+)
 
 // Best returns the folder of the run that repeats the finding best.
 func (f Finding) Best() string {

@@ -1,8 +1,10 @@
 package findings
 
 import (
+	"path/filepath"
 	"slices"
 
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/verdict"
 )
 
@@ -79,4 +81,18 @@ func (b *Book) sighting(o Occurrence) *verdict.Sighting {
 		s.Excuse = "its cause is accepted"
 	}
 	return s
+}
+
+// Surprises returns a case for each other bug that a replay of a finding has shown, and that no finding
+// explains. Nothing repeats these.
+func (b *Book) Surprises(f Finding, shown []Occurrence) (all []Case) {
+	for _, o := range shown {
+		expected := anomaly.Symptom(o.Anomaly) == f.Signature.Symptom || slices.Contains(f.With, o.Anomaly)
+		if expected || o.Limitation != "" || b.FindingOf(o) != nil {
+			continue
+		}
+		o.Sightings, o.Where = Once(), "a replay of "+filepath.Base(f.Folder)
+		all = append(all, Case{Case: verdict.Case{Search: "replay", Outcome: verdict.Pending}, Shown: []Occurrence{o}})
+	}
+	return all
 }

@@ -176,3 +176,17 @@ func TestAHuntThatWasKilledIsUnknown(t *testing.T) {
 		}
 	}
 }
+
+func TestAnotherAnomalyInAReplayIsShown(t *testing.T) {
+	t.Parallel()
+	next := "lost"
+	test := spec.Test{System: "etcd", Workload: "set", Nemesis: "kill", Seed: 1}
+	s := examined(t, test, hunt.Options{}, 1, func(job.Job) (shown string) {
+		shown, next = next, "lost phantom"
+		return shown
+	})
+	var text strings.Builder
+	if err := s.WriteText(&text); err != nil || !strings.Contains(text.String(), "not confirmed: phantom") {
+		t.Errorf("%v\n%s", err, &text)
+	}
+}

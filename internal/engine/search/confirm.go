@@ -61,6 +61,9 @@ func (c *Core) mostReliable(
 		}
 		own := findings.Recurrence{Tries: len(again)}
 		for _, r := range again {
+			if err := c.noteSurprises(c.Record.Surprises(*f, r.Case.Shown)); err != nil {
+				return -1, rate, err
+			}
 			if shownIn(r) >= 0 {
 				own.Shown++
 			} else if !r.Case.Outcome.Decided() {

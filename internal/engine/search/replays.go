@@ -86,18 +86,30 @@ func (c *Core) replay(ctx context.Context, f *Finding, s *series) error {
 		if ctx.Err() != nil {
 			return errors.Join(ctx.Err(), os.RemoveAll(o.Folder))
 		}
+		var surprises []Case
+		if s.job.Test().Version == c.Subject.Version {
+			surprises = c.Record.Surprises(*f, occurrences(o.Results, o.Folder))
+		}
 		var err error
 		if s.count(f, o, failed) && s.Hits() == 1 && s.keep != "" {
 			err = c.move(o.Folder, s.keep)
 		} else if o.Verdict == checker.Valid && failed == nil && s.job.Test().Version == c.Subject.Version {
 			err = c.LearnLogs(ctx, o.Folder)
 		}
-		if err := errors.Join(err, os.RemoveAll(o.Folder)); err != nil {
+		if err := errors.Join(err, c.noteSurprises(surprises), os.RemoveAll(o.Folder)); err != nil {
 			return err
 		}
 		c.Say("%s %s: %v", f.Anomaly, s.label, s.Recurrence)
 	}
 	return nil
+}
+
+// noteSurprises is like Note, but the time of a replay is no time of the search.
+func (c *Core) noteSurprises(cases []Case) error {
+	if len(cases) == 0 {
+		return nil
+	}
+	return c.Add(Entry{Cases: cases})
 }
 
 // count adds a replay to the series, and reports whether it is a hit.

@@ -123,7 +123,7 @@ func (s *programSearch) untestableRow(row string) string {
 	return ""
 }
 
-func (i injection) pausesHolder() bool { return i.side == atHolder && i.until == untilHolds }
+func (s injection) pausesHolder() bool { return s.side == atHolder && s.until == untilHolds }
 
 func (a *attempt) pausesHolder() bool {
 	return a.Folder != "" && slices.ContainsFunc(a.injections, injection.pausesHolder)
