@@ -91,6 +91,9 @@ func (c faultCase) parts() []string {
 // placed returns an occurrence with its case and its rows.
 func (s *programSearch) placed(o search.Occurrence, a *attempt) search.Occurrence {
 	o.Rows, o.Where = s.violated(o, a.situation(s.program)), a.String()
+	if a.Renews && a.servers != "" && outlastsLease(o) { // the outage has stopped the renewals
+		o.Rows = append(o.Rows, a.situation(s.program))
+	}
 	return o
 }
 
