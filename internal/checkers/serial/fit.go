@@ -25,8 +25,12 @@ type matcher struct {
 // matchers returns all matchers, the strictest first.
 func (p pattern) matchers() []matcher {
 	return []matcher{
-		{p, sameOrder, false}, {p, anyListOrder, false}, {p, anyOrder, false},
-		{p, sameOrder, true}, {p, anyListOrder, true}, {p, anyOrder, true},
+		{p, sameOrder, false},
+		{p, anyListOrder, false},
+		{p, anyOrder, false},
+		{p, sameOrder, true},
+		{p, anyListOrder, true},
+		{p, anyOrder, true},
 	}
 }
 

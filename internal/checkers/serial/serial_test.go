@@ -150,9 +150,14 @@ func TestCheck(t *testing.T) {
 		{"expiry between two requests", expiry, `A=1; E=null; K={"n":false}; O=1`, serial.MissingExpiry},
 		{"invariant", []string{"A=1; I=false", "I=true"}, "A=1; I=false", serial.BrokenInvariant},
 		{"the invariant raises", []string{"A=1; I=?KeyError", "I=true"}, "A=1; I=?KeyError", serial.BrokenInvariant},
-		{"invariant after a fault", []string{"A=1; I=true", "I=true"}, "A/between-stores=?reset; I=false", serial.BrokenInvariant},
 		{
-			"a retry without deduplication", []string{"A=1; R=1; O=2", "A=1; O=1", "R=1; O=1", "O=0"},
+			"invariant after a fault",
+			[]string{"A=1; I=true", "I=true"},
+			"A/between-stores=?reset; I=false", serial.BrokenInvariant,
+		},
+		{
+			"a retry without deduplication",
+			[]string{"A=1; R=1; O=2", "A=1; O=1", "R=1; O=1", "O=0"},
 			"A/interrupted=?reset; R=1; O=2", serial.RepeatedRequest,
 		},
 		{"hang", nil, "A=true; B=?" + serial.NoAnswer, serial.HangingOperation},

@@ -120,10 +120,8 @@ func (s Schedule) String() string {
 
 // Escape turns a name into one word without separators. url.PathUnescape reverses it.
 func Escape(name string) string {
-	return escaper.Replace(name)
+	return strings.NewReplacer("%", "%25", " ", "%20", ",", "%2C", ";", "%3B", "|", "%7C").Replace(name)
 }
-
-var escaper = strings.NewReplacer("%", "%25", " ", "%20", ",", "%2C", ";", "%3B", "|", "%7C")
 
 // ParseSchedule reads what Schedule.String returns.
 func ParseSchedule(text string) (s Schedule, _ error) {
