@@ -66,6 +66,8 @@ type scheduleSearch struct {
 	bugs   map[string][]string
 	hangs  map[pair]int
 	proofs []proof
+	// harmful has the decisions that have shown a bug by themselves, even an accepted one.
+	harmful map[trigger]bool
 	// inLoops and besideBugs count the cases that are left out.
 	inLoops, besideBugs int
 	// undecided counts the cases without a verdict that are not required.
@@ -101,6 +103,7 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 func newSearch(core *search.Core, o Options, seed uint64) *scheduleSearch {
 	s := &scheduleSearch{Options: o, core: core, last: boundCount - 1}
 	s.bugs, s.similar = map[string][]string{}, map[string]bool{}
+	s.harmful = map[trigger]bool{}
 	s.explorer, s.rng = explore.New(s.stageOf), rand.New(rand.NewPCG(seed, 0))
 	return s
 }

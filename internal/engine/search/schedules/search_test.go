@@ -125,7 +125,7 @@ func TestResultSaysWhatWasNotTested(t *testing.T) {
 
 func TestAcceptedRaceHidesNoOther(t *testing.T) {
 	f := hunt{program: lostUpdate}.run(t).findings[0]
-	accepted := []findings.Accepted{{Signature: f.Signature, Guarantee: f.Guarantee, Format: findings.KnownFormat}}
+	accepted := []findings.Accepted{accept(f)}
 	got := hunt{program: lostUpdate, accepted: accepted}.run(t)
 	if got.ExitCode != 0 || !got.report.Bounds[similarState].Complete || got.report.Bounds[similarState].Of == 0 {
 		t.Errorf("the accepted race gives %+v after %+v", got.Conclusion, got.report.Bounds)
@@ -156,4 +156,18 @@ func TestWaitingWithAVaryingRequestIsNoHang(t *testing.T) {
 	if !strings.Contains(fmt.Sprint(got.Rows), overlapRow+" safe") {
 		t.Errorf("got %+v", got.Conclusion)
 	}
+}
+
+func TestAcceptedBugsDoNotReturnInDeeperSchedules(t *testing.T) {
+	h := hunt{program: only(atomically(stopAt(0, 1), add(0)), atomically(add(1))), deep: true}
+	for _, f := range h.run(t).findings {
+		h.accepted = append(h.accepted, accept(f))
+	}
+	if got := h.run(t); len(h.accepted) == 0 || got.ExitCode != 0 || got.report.Bounds[switchAndFault].Tried == 0 {
+		t.Errorf("got %+v after %+v", got.Conclusion, got.report.Bounds)
+	}
+}
+
+func accept(f findings.Finding) findings.Accepted {
+	return findings.Accepted{Signature: f.Signature, Guarantee: f.Guarantee, Format: findings.KnownFormat}
 }

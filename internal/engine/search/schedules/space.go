@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/operations"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
@@ -28,6 +29,25 @@ const (
 type pair [2]string
 
 func pairOf(c operations.Case) pair { return pair{c.Scenario.A, c.Scenario.B} }
+
+// A trigger is a decision without its state and its client. Only a switch has a partner.
+type trigger struct {
+	explore.Decision
+
+	operation, partner string
+}
+
+func triggersOf(c operations.Case) (all []trigger) {
+	for _, d := range c.Schedule.ByPlace() {
+		t := trigger{Decision: d, operation: c.Scenario.Operation(d.At.Client)}
+		if d.Action == explore.Switch {
+			t.partner = c.Scenario.Operation(1 - d.At.Client)
+		}
+		t.At.Client, t.Incidental = explore.A, false
+		all = append(all, t)
+	}
+	return all
+}
 
 // A trial is a case on its way through the search.
 type trial struct {
@@ -71,6 +91,13 @@ func (s *scheduleSearch) Next(context.Context, int) (*trial, bool, error) {
 // repeatsBug reports whether a case beyond the required ones would probably only show a bug that a simpler one has
 // shown.
 func (s *scheduleSearch) repeatsBug(c operations.Case) bool {
+	if s.current.required() {
+		return false
+	}
+	// With a further decision, an accepted bug would do other damage, and look like a new one.
+	if slices.ContainsFunc(triggersOf(c), func(t trigger) bool { return s.harmful[t] }) {
+		return true
+	}
 	if s.current == similarState {
 		return len(s.bugs) > 0
 	}
@@ -78,7 +105,7 @@ func (s *scheduleSearch) repeatsBug(c operations.Case) bool {
 	if s.current == twoSwitches {
 		return slices.Contains(bugs, serial.RaceCondition) || slices.Contains(bugs, serial.BrokenInvariant)
 	}
-	return !s.current.required() && len(bugs) > 0
+	return len(bugs) > 0
 }
 
 // Try implements search.Space.
@@ -199,6 +226,9 @@ func (s *scheduleSearch) Learn(t *trial, r search.Result, found []search.Finding
 		s.counts[s.current].Tried++
 	case !r.Case.Required:
 		s.undecided++
+	}
+	if r.Case.Outcome == verdict.Violated && len(t.Schedule) == 1 {
+		s.harmful[triggersOf(t.Case)[0]] = true
 	}
 	if t.Hangs {
 		s.hangs[pairOf(t.Case)]++
