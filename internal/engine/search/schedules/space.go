@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/engine/job"
@@ -256,6 +257,9 @@ func (s *scheduleSearch) Learn(t *trial, r search.Result, found []search.Finding
 
 // confirm lets the core replay each new finding.
 func (s *scheduleSearch) confirm(ctx context.Context) error {
+	// A finding that fails the hunt must not get the run of an accepted race at the same request.
+	isNew := func(p proof) bool { return !s.core.Record.Accepts(p.Result.Case.Shown[0]) }
+	slices.SortStableFunc(s.proofs, func(a, b proof) int { return lists.TrueFirst(isNew(a), isNew(b)) })
 	var results []search.Result
 	for _, p := range s.proofs {
 		results = append(results, p.Result)
