@@ -120,6 +120,7 @@ func (l *line) readConn(c net.Conn) {
 		if err != nil {
 			break
 		}
+		l.w.countMessage()
 		l.w.traffic.enter()
 		l.submit(item{kind: frame, session: session, data: b, first: first})
 		l.w.traffic.leave()

@@ -70,6 +70,7 @@ func pass(ctx context.Context, w *wire, size int) error {
 	w.traffic.enter()
 	defer w.traffic.leave()
 	if size > 0 {
+		w.countMessage()
 		awaitDelay(ctx, w, size)
 	}
 	return w.wait(ctx)

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -26,6 +27,7 @@ type wire struct {
 	mu     sync.Mutex
 	cuts   map[string]bool
 	shapes []*shape
+	trap   *messageTrap  // nil for none
 	open   chan struct{} // closed while the link is not cut
 	change chan struct{} // closed and replaced when the shapes change
 	epoch  int           // counts changes of the shapes
@@ -77,10 +79,7 @@ func (w *wire) put(id string, degrade *cluster.Shape) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if degrade == nil {
-		if len(w.cuts) == 0 {
-			w.open = make(chan struct{})
-		}
-		w.cuts[id] = true
+		w.cut(id)
 		w.unshape(id)
 		return
 	}
@@ -97,6 +96,16 @@ func (w *wire) mend(id string) {
 	defer w.mu.Unlock()
 	w.uncut(id)
 	w.unshape(id)
+	if w.trap != nil && w.trap.id == id {
+		w.trap = nil
+	}
+}
+
+func (w *wire) cut(id string) {
+	if len(w.cuts) == 0 {
+		w.open = make(chan struct{})
+	}
+	w.cuts[id] = true
 }
 
 func (w *wire) uncut(id string) {
@@ -125,7 +134,7 @@ func (w *wire) heal() {
 		clear(w.cuts)
 		close(w.open)
 	}
-	w.shapes = nil
+	w.shapes, w.trap = nil, nil
 	w.changed()
 }
 
@@ -293,3 +302,29 @@ func (w *wire) delay(s cluster.Shape) time.Duration {
 }
 
 func (w *wire) hit(p float64) bool { return p > 0 && w.rng.Float64() < p }
+
+// A messageTrap cuts a node off when it has exchanged some messages with the other nodes. The relays
+// keep their connections during a cut, so the trap counts on all connections and ports together.
+type messageTrap struct {
+	id    string
+	wires []*wire
+	count int64
+	seen  atomic.Int64
+}
+
+// countMessage is called before a message enters the wire. It may spring the wire's trap.
+func (w *wire) countMessage() {
+	w.mu.Lock()
+	trap, isCut := w.trap, len(w.cuts) > 0
+	w.mu.Unlock()
+	if trap == nil || isCut || trap.seen.Add(1) != trap.count+1 {
+		return
+	}
+	for _, other := range trap.wires {
+		other.mu.Lock()
+		if other.trap == trap { // it may have been removed just now
+			other.cut(trap.id)
+		}
+		other.mu.Unlock()
+	}
+}

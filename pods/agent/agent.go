@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -33,11 +34,14 @@ type filter struct {
 	shapeIn, shapeOut []shaped
 	// The filter counts the packets of all addresses that have a fault.
 	countIn, countOut []string
+	// refused lists those of `in` whose TCP packets get a reset.
+	refused []string
+	trap    *trap // the latest one, or nil
 }
 
 // empty reports whether no packets are affected.
 func (f filter) empty() bool {
-	return len(f.in)+len(f.out)+len(f.shapeIn)+len(f.shapeOut)+len(f.countIn)+len(f.countOut) == 0
+	return f.trap == nil && len(f.in)+len(f.out)+len(f.shapeIn)+len(f.shapeOut)+len(f.countIn)+len(f.countOut) == 0
 }
 
 type shaped struct {
@@ -49,6 +53,8 @@ type shaped struct {
 type fault struct {
 	in, out []string
 	shape   *Shape // nil if packets are dropped
+	resets  bool
+	trap    *trap // if set, the fault has no other fields
 }
 
 // Agent drops and degrades the packets of a node while faults are active.
@@ -206,6 +212,11 @@ func (a *Agent) do(q Request, r *Response) error {
 		r.Time = time.Now().UnixNano()
 		return nil
 	}
+	return a.doLocked(q, r)
+}
+
+// doLocked handles the requests that concern the faults and the rules.
+func (a *Agent) doLocked(q Request, r *Response) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch q.Op {
@@ -213,6 +224,16 @@ func (a *Agent) do(q Request, r *Response) error {
 		return a.setPeers(q)
 	case OpCut:
 		a.put(q.ID, fault{in: a.resolve(q.In), out: a.resolve(q.Out)})
+	case OpReset:
+		a.put(q.ID, fault{in: a.resolve(q.In), out: a.resolve(q.Out), resets: true})
+	case OpTrap:
+		if a.on != nil {
+			return errors.New("the agent does not trap the messages of a user's machine")
+		}
+		a.put(q.ID, fault{trap: newTrap(q.Trap, q.In)})
+	case OpTrapped:
+		r.Message = a.faults[q.ID].trap.message()
+		return nil
 	case OpShape:
 		a.put(q.ID, fault{in: a.resolve(q.In), out: a.resolve(q.Out), shape: &q.Shape})
 	case OpMend:
@@ -242,7 +263,11 @@ func (a *Agent) do(q Request, r *Response) error {
 	}
 	_ = a.traffic.note(a.rules) // new rules have new counters; without the old ones, links can only seem unused
 	a.traffic.packets = nil
-	return a.rules.apply(a.filter())
+	err := a.rules.apply(a.filter())
+	if err != nil || q.Op != OpReset {
+		return err
+	}
+	return resetConnections(q.In)
 }
 
 // setPeers handles OpPeers and OpNeighbors.
@@ -282,7 +307,7 @@ func (a *Agent) resolve(addrs []string) []string {
 func (a *Agent) features() map[string]string {
 	if a.rules == nil {
 		why := a.broken.Error()
-		return map[string]string{FeatureCut: why, FeatureLoss: why, FeatureQueue: why, FeatureCopy: why, FeatureNetem: why}
+		return map[string]string{FeatureCut: why, FeatureLoss: why, FeatureQueue: why, FeatureCopy: why, FeatureNetem: why, FeatureReset: why}
 	}
 	return a.rules.features()
 }
@@ -308,6 +333,10 @@ func (a *Agent) filter() filter {
 	for _, id := range a.ids {
 		h := a.faults[id]
 		f.countIn, f.countOut = union(f.countIn, h.in), union(f.countOut, h.out)
+		f.trap = cmp.Or(h.trap, f.trap)
+		if h.resets {
+			f.refused = union(f.refused, h.in)
+		}
 		if h.shape == nil {
 			f.in, f.out = union(f.in, h.in), union(f.out, h.out)
 			continue

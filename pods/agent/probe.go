@@ -14,7 +14,7 @@ import (
 
 const (
 	// maxTokens is the maximum number of measurements whose counts are kept.
-	maxTokens = 4
+	maxTokens = 32
 	// maxToken is the maximum length of a token, the name of a measurement.
 	maxToken = 64
 	// maxCount is the maximum number of datagrams per request. The agent ignores datagrams with

@@ -38,6 +38,10 @@ const (
 
 	OpNeighbors = "neighbors" // like OpPeers, but keep the routes, since the container belongs to the user
 	OpProcesses = "processes" // pass Body to Machine.Processes
+
+	OpReset   = "reset"   // like OpCut, but also reset the TCP connections with In, and refuse new ones
+	OpTrap    = "trap"    // start a fault with this ID: drop all TCP packets from and to In after the message Trap
+	OpTrapped = "trapped" // return the message at which the trap with this ID has sprung
 )
 
 // Request is one line to the agent. Its response has the same N.
@@ -52,8 +56,9 @@ type Request struct {
 	Names []string `json:"names,omitempty"`
 	Token string   `json:"token,omitempty"`
 	// Probes describes the datagrams that OpSend sends to each of Addrs.
-	Probes cluster.Probes `json:"probes,omitzero"`
-	Shape  Shape          `json:"shape,omitzero"`
+	Probes cluster.Probes      `json:"probes,omitzero"`
+	Shape  Shape               `json:"shape,omitzero"`
+	Trap   cluster.MessageTrap `json:"trap,omitzero"`
 	// Body is the request that OpForward forwards.
 	Body json.RawMessage `json:"body,omitempty"`
 	// Key authenticates the request to the helper process.
@@ -83,6 +88,8 @@ type Response struct {
 	Time int64 `json:"time,omitempty"`
 	// Idle is the answer to OpIdle.
 	Idle time.Duration `json:"idle,omitempty"`
+	// Message is the answer to OpTrapped.
+	Message string `json:"message,omitempty"`
 	// IDs is the answer to OpHeld.
 	IDs []string `json:"ids,omitempty"`
 	// Body is the answer of the process to which OpForward forwarded the request.
@@ -95,5 +102,6 @@ const (
 	FeatureLoss  = "loss"  // nf_tables with random numbers
 	FeatureQueue = "queue" // packets queued to user space: delay, jitter, reorder, rate
 	FeatureCopy  = "copy"  // complete packets queued to user space: duplicate, corrupt
+	FeatureReset = "reset" // nf_tables with reject, and sockets that can be aborted
 	FeatureNetem = "netem" // the kernel's network emulator, which implements every fault except corrupt
 )

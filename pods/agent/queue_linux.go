@@ -94,21 +94,14 @@ func openQueue(complete bool) (*queue, error) {
 		c.close()
 		return nil, err
 	}
-	const noENOBUFS = 5 // NETLINK_NO_ENOBUFS
-	_ = nf.SetOption(noENOBUFS, true)
-	_ = nf.Con.SetReadBuffer(readBuffer)
+
 	ctx, cancel := context.WithCancel(context.Background())
 	q := &queue{
 		nf: nf, copies: c, cancel: cancel, wake: make(chan struct{}, 1),
 		last: map[string]time.Time{}, free: map[string]time.Time{},
 	}
-	onError := func(error) int {
-		if ctx.Err() != nil {
-			return 1
-		}
-		return 0
-	}
-	if err := nf.RegisterWithErrorFunc(ctx, q.receive, onError); err != nil {
+
+	if err := listenTo(ctx, nf, q.receive); err != nil {
 		cancel()
 		_ = nf.Close()
 		c.close()
@@ -116,6 +109,20 @@ func openQueue(complete bool) (*queue, error) {
 	}
 	q.wg.Go(func() { q.release(ctx) })
 	return q, nil
+}
+
+// listenTo lets receive get the packets of a queue until ctx is done.
+func listenTo(ctx context.Context, nf *nfqueue.Nfqueue, receive nfqueue.HookFunc) error {
+	const noENOBUFS = 5 // NETLINK_NO_ENOBUFS
+	_ = nf.SetOption(noENOBUFS, true)
+	_ = nf.Con.SetReadBuffer(readBuffer)
+	onError := func(error) int {
+		if ctx.Err() != nil {
+			return 1
+		}
+		return 0
+	}
+	return nf.RegisterWithErrorFunc(ctx, receive, onError)
 }
 
 func (q *queue) close() {

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -34,11 +35,12 @@ type nftRules struct {
 	conn    *nftables.Conn
 	table   *nftables.Table
 	in, out *nftables.Chain
-	queue   *queue   // nil until a packet must be delayed
-	whole   *queue   // nil until a packet must be duplicated or corrupted
-	netem   *netem   // nil if the kernel does not support it
-	noNetem error    // why netem is not used
-	on      *Machine // nil in a container
+	queue   *queue     // nil until a packet must be delayed
+	whole   *queue     // nil until a packet must be duplicated or corrupted
+	traps   *trapQueue // nil until a trap is set
+	netem   *netem     // nil if the kernel does not support it
+	noNetem error      // why netem is not used
+	on      *Machine   // nil in a container
 }
 
 func newRules(on *Machine) (rules, error) {
@@ -88,7 +90,7 @@ func (r *nftRules) ensureTable() {
 // clearRules removes all rules. It keeps the table while a queue is open. Without the table, the
 // kernel would drop the packets in the queue.
 func (r *nftRules) clearRules() error {
-	if r.queue == nil && r.whole == nil || r.table == nil {
+	if r.queue == nil && r.whole == nil && r.traps == nil || r.table == nil {
 		return r.drop()
 	}
 	r.conn.FlushChain(r.in)
@@ -124,6 +126,9 @@ func (r *nftRules) close() error {
 			*q = nil
 		}
 	}
+	if r.traps != nil {
+		r.traps.close()
+	}
 	return errors.Join(err, r.conn.CloseLasting())
 }
 
@@ -140,6 +145,9 @@ func (r *nftRules) apply(f filter) error {
 	if err := setQueue(&r.whole, f, true, Shape.copied); err != nil {
 		return err
 	}
+	if err := r.setTrap(f.trap); err != nil {
+		return err
+	}
 	if f.empty() {
 		return r.clearRules()
 	}
@@ -147,8 +155,8 @@ func (r *nftRules) apply(f filter) error {
 	r.ensureTable()
 	r.conn.FlushChain(r.in)
 	r.conn.FlushChain(r.out)
-	r.fill(r.in, source, f.peers, f.countIn, f.in, f.shapeIn)
-	r.fill(r.out, destination, f.peers, f.countOut, f.out, f.shapeOut)
+	r.fill(r.in, source, f)
+	r.fill(r.out, destination, f)
 	if err := r.conn.Flush(); err != nil {
 		if fresh {
 			r.table, r.in, r.out = nil, nil, nil // the table was not created, since the whole transaction failed
@@ -181,7 +189,12 @@ const (
 	destination side = 16
 )
 
-func (r *nftRules) fill(c *nftables.Chain, s side, peers, count, drop []string, shapes []shaped) {
+func (r *nftRules) fill(c *nftables.Chain, s side, f filter) {
+	peers := f.peers
+	count, refused, drop, shapes := f.countIn, f.refused, f.in, f.shapeIn
+	if s == destination {
+		count, refused, drop, shapes = f.countOut, nil, f.out, f.shapeOut
+	}
 	add := func(exprs []expr.Any) {
 		r.conn.AddRule(&nftables.Rule{Table: r.table, Chain: c, Exprs: exprs})
 	}
@@ -189,8 +202,17 @@ func (r *nftRules) fill(c *nftables.Chain, s side, peers, count, drop []string, 
 		add(spare(r.on.SSH, s))
 	}
 	r.count(c, s, peers, count)
+	for _, addr := range refused {
+		add(append(match(addr, s, peers), acceptResets()...))
+		add(append(match(addr, s, peers), refuse()...))
+	}
 	for _, addr := range drop {
 		add(append(match(addr, s, peers), &expr.Counter{}, &expr.Verdict{Kind: expr.VerdictDrop}))
+	}
+	if f.trap != nil {
+		for _, addr := range f.trap.peers {
+			add(slices.Concat(match(addr, s, peers), isTCP(), []expr.Any{toQueue(trapNumber)}))
+		}
 	}
 	var queued, copied []string
 	for _, sh := range shapes {
@@ -322,6 +344,8 @@ func (r *nftRules) features() map[string]string {
 	// harmless, because they match no real traffic.
 	try(FeatureCut, &expr.Counter{}, &expr.Verdict{Kind: expr.VerdictDrop})
 	try(FeatureLoss, lose(0)...)
+	try(FeatureReset, refuse()...)
+	out[FeatureReset] = cmp.Or(r.whyNoAborts(), out[FeatureReset])
 	try(FeatureQueue, &expr.Counter{}, toQueue(queueNumber))
 	opens := func(q *queue, whole bool) string {
 		if out[FeatureQueue] != "" || q != nil {

@@ -15,3 +15,5 @@ func newRules(*Machine) (rules, error) {
 func enclose(netip.Addr, []string, bool) error { return errors.New(NoHarness) }
 
 func enlargeBuffer(*net.UDPConn) {}
+
+func resetConnections([]string) error { return errors.ErrUnsupported }

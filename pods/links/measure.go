@@ -19,6 +19,9 @@ const (
 	// faults inject.
 	lag  = 250 * time.Millisecond
 	poll = 5 * time.Millisecond
+	// pollGrowth lengthens each pause, since a question to the agents costs processor time, and most
+	// datagrams arrive at once or never.
+	pollGrowth = 4
 	// minProbe is the minimum size of a datagram.
 	minProbe = 16
 )
@@ -107,8 +110,9 @@ func (c *Network) measure(ctx context.Context, links []cluster.Link, p cluster.P
 			return nil, err
 		}
 	}
-	c.reach.Lock()
-	defer c.reach.Unlock()
+	turn := c.turn(links, enough)
+	turn.Lock()
+	defer turn.Unlock()
 	b := make([]byte, 8)
 	_, _ = rand.Read(b)
 	m := &measurement{
@@ -124,6 +128,16 @@ func (c *Network) measure(ctx context.Context, links []cluster.Link, p cluster.P
 		m.seen[l] = q
 	}
 	return m.seen, nil
+}
+
+// turn returns the lock for a measurement. Several can ask at once whether nodes reach each other. The
+// others would disturb each other's delays, or take each other's datagrams from the harness's socket.
+func (c *Network) turn(links []cluster.Link, enough int) sync.Locker {
+	withClients := func(l cluster.Link) bool { return l.From == cluster.Clients || l.To == cluster.Clients }
+	if enough > 1 || slices.ContainsFunc(links, withClients) {
+		return &c.reach
+	}
+	return c.reach.RLocker()
 }
 
 // measurement is one call of Reach or Measure.
@@ -158,23 +172,23 @@ func (m *measurement) run(ctx context.Context) error {
 	}
 	// Wait until all datagrams should have arrived. Extend the deadline while more keep arriving.
 	until, before := time.Now().Add(patience), -1
-	for time.Now().Before(until) {
+	for pause := poll; ; pause = min(pollGrowth*pause, lag) {
+		last := !time.Now().Before(until)
 		if err := m.askReceivers(ctx); err != nil {
 			return err
 		}
 		complete, received := m.progress()
-		if complete {
+		if complete || last && received == before {
 			return nil
 		}
 		if received > before && time.Until(until) < lag {
 			until = time.Now().Add(lag)
 		}
 		before = received
-		if wait.Sleep(ctx, poll) != nil {
+		if wait.Sleep(ctx, min(pause, time.Until(until))) != nil {
 			return ctx.Err()
 		}
 	}
-	return nil
 }
 
 // progress reports whether all links are done, and how many datagrams arrived.

@@ -53,7 +53,7 @@ type Config struct {
 // cluster.Meter.
 type Network struct {
 	cfg    Config
-	reach  sync.Mutex // allows only one measurement at a time
+	reach  sync.RWMutex // see turn
 	faults faults
 
 	mu     sync.Mutex
