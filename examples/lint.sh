@@ -13,6 +13,8 @@ export MAVEN_OPTS="${MAVEN_OPTS:--XX:TieredStopAtLevel=1}"
 .venv/bin/mypy client/redis/*.py client/testdata/*.py libraries/python/[krs]*.py tutorial/*_cache.py mongodb/*.py
 .venv/bin/mypy client/zookeeper/*.py
 .venv/bin/mypy client/etcd/*.py
+.venv/bin/mypy --follow-imports=silent --allow-untyped-calls ../internal/tools/confirm/zk_links.py \
+	../internal/tools/confirm/zookeeper_partitions.py
 .venv/bin/mypy client/postgres/*.py client/operations/*.py
 
 classes=$(mktemp -d)

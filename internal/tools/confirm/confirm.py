@@ -17,6 +17,7 @@ import nats
 import redis_commands
 import redis_crashes
 import zookeeper
+import zookeeper_partitions
 from machine import Machine, NotTested
 
 EXPERIMENTS = {
@@ -24,7 +25,7 @@ EXPERIMENTS = {
     "galera": galera.EXPERIMENTS,
     "nats": nats.EXPERIMENTS,
     "redis": redis_commands.EXPERIMENTS + redis_crashes.EXPERIMENTS,
-    "zookeeper": zookeeper.EXPERIMENTS,
+    "zookeeper": zookeeper.EXPERIMENTS + zookeeper_partitions.EXPERIMENTS,
 }
 
 
