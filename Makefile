@@ -66,7 +66,7 @@ bin/faultline-linux-amd64 bin/faultline-linux-arm64: bin/faultline-linux-%:
 
 # Tests that try many seeds, histories or screens, or wait for whole runs. CI runs all of them.
 SERIES := Exhaustive AgreesWithSearch LongForms LargeResultsCanBeRead \
-	SameSeedSameBytes ShrinkAndReplay ShrinkNeedsTheBug StoredRunsReplay \
+	TenThousandRoundsOfACorrectStore SameSeedSameBytes ShrinkAndReplay ShrinkNeedsTheBug StoredRunsReplay \
 	EveryFixedChoiceLeavesTestsThatCanRun EveryPromiseGetsItsTurn \
 	APrimaryWithoutSuccessorIsNeverAwayForLong AShortHuntHasEveryPattern AllOutputsAgree \
 	PageStaysFluent VerdictComesFirst BaselineOfUnchangedRuns \

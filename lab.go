@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/internal/engine/operations"
+	"github.com/faultline-dev/faultline/internal/engine/roundrun"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/scenariorun"
 	"github.com/faultline-dev/faultline/internal/engine/shrink"
@@ -81,7 +82,7 @@ func (l Lab) session() runner.Session {
 	}
 }
 
-// procedureOf returns the procedure of a job that has a crash state or a scenario, and nil for a random run.
+// procedureOf returns the procedure of a job that has a crash state, rounds or a scenario, and nil for a random run.
 func procedureOf(j job.Job, w *workloads.Instance) (runner.Procedure, error) {
 	plan, _ := j.Plan()
 	switch {
@@ -89,6 +90,8 @@ func procedureOf(j job.Job, w *workloads.Instance) (runner.Procedure, error) {
 		return crashrun.Procedure(j.Crash()), nil
 	case w.Name == appdata.Workload && j.Driver() != nil:
 		return operations.ProcedureOf(j)
+	case len(plan.Rounds) > 0:
+		return roundrun.Procedure(plan, j.RoundNodes()), nil
 	case plan.Scenario != "":
 		return scenariorun.Procedure(w, plan)
 	}

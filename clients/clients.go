@@ -104,6 +104,15 @@ type System struct {
 
 	// Ready returns nil if the node responds. It is called repeatedly until the node responds.
 	Ready func(context.Context, Target) error
+	// Serves is like Ready, but writes nothing. Rounds call it, since some bugs show only if a new leader gets no
+	// write. The default is Ready.
+	Serves func(context.Context, Target) error
+	// MajorityServes is set if the system promises to serve whenever a majority of its nodes is connected.
+	MajorityServes bool
+	// Tolerates returns how many of its nodes the system can do without. The default is a minority.
+	Tolerates func(o options.Values, nodes int) int
+	// CatchUpPort names the port over which a node gets the data that it lacks, if nodes also talk over others.
+	CatchUpPort string
 	// Formed returns nil if the nodes form one cluster. If faultline has started them, the cluster must
 	// also have no other members. If the answers show anything else, the error wraps ErrApart. Formed is
 	// called repeatedly before the first operation, but not for a single node or in the simulator.

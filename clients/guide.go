@@ -64,6 +64,9 @@ type Risk struct {
 	// or lacks it. Each has the name of a container, a colon, and a pattern for the path within its data
 	// folder, such as "db:snap/*.db".
 	FileLeft, FileLost string
+	// Trace is a regular expression for Paths that one node must have reached before the anomaly. It sees their names
+	// in the order of the node's log, separated by spaces. An example is "snap .*election".
+	Trace string
 }
 
 // IsBug reports whether the risk is a known bug, rather than behavior that the system documents.

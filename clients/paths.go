@@ -15,6 +15,8 @@ type Path struct {
 	Did string
 	// Discards is set if the node gives up data of its own. The story of a run prefers such paths.
 	Discards bool
+	// CatchUp is set if a node gets the data that it lacks in this way, or sends it. Rounds list such paths.
+	CatchUp bool
 }
 
 // Role says how a node's log shows that the node has taken a role. Reports draw the roles.

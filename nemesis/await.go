@@ -23,16 +23,16 @@ type event struct {
 }
 
 // triggered waits for the trigger of a step, and returns the step with the targets that follow from the
-// event. If a trap holds a call, release lets it continue.
-func (x *executor) triggered(ctx context.Context, s *Step) (_ Step, release func(), err error) {
+// event. If a trap holds a call, release lets it continue. armed is called when the traps are set.
+func (x *executor) triggered(waiting context.Context, s *Step, armed func()) (_ Step, release func(), err error) {
 	rt, step := x.env.Runtime, *s
-	waiting, cancel := rt.WithTimeout(ctx, x.latest-rt.Now())
-	defer cancel()
 	release = func() {}
 	var e event
 	switch trap, file := s.When.Trap(); {
 	case file:
-		e, release, err = x.awaitCall(waiting, step, trap)
+		e, release, err = x.awaitCall(waiting, step, trap, armed)
+	case s.When.Message > 0:
+		e, release, err = x.awaitMessage(waiting, step, armed)
 	case s.When.AtClient():
 		e, release, err = x.awaitRequest(waiting, step)
 	case s.When.Log != "":
@@ -92,7 +92,7 @@ func (x *executor) first(ctx context.Context, nodes []string, look func(ctx cont
 }
 
 // awaitCall sets a trap at each observed node, and waits until one springs. It clears the others.
-func (x *executor) awaitCall(ctx context.Context, s Step, trap cluster.Trap) (e event, release func(), err error) {
+func (x *executor) awaitCall(ctx context.Context, s Step, trap cluster.Trap, armed func()) (e event, release func(), err error) {
 	traps, ok := x.env.Cluster.(cluster.Traps)
 	if !ok {
 		return e, func() {}, cluster.Missing(x.env.Cluster, "see the file operations of nodes")
@@ -107,6 +107,7 @@ func (x *executor) awaitCall(ctx context.Context, s Step, trap cluster.Trap) (e 
 		err = x.env.Each(nodes, func(n string) error { return traps.SetTrap(ctx, s.ID, n, trap) })
 	}
 	if err == nil {
+		armed()
 		e, err = x.first(ctx, nodes, func(ctx context.Context, n string) (string, error) { return traps.Sprung(ctx, s.ID, n) })
 	}
 	remove(slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return slices.Contains(e.nodes, n) }))

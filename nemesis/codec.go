@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -18,6 +19,8 @@ type planJSON struct {
 	Time     duration `json:"time"`
 	Steps    []Step   `json:"steps"`
 	Scenario string   `json:"scenario,omitempty"`
+	Rounds   []Round  `json:"rounds,omitempty"`
+	Leader   string   `json:"leader,omitempty"`
 }
 
 type stepJSON struct {
@@ -54,8 +57,16 @@ func (p Plan) MarshalJSON() ([]byte, error) {
 	if steps == nil {
 		steps = []Step{}
 	}
-	return json.Marshal(planJSON{p.Format, p.Seed, duration(p.Time), steps, p.Scenario})
+	if len(p.Rounds) > 0 || slices.ContainsFunc(steps, atMessage) {
+		p.Format = max(p.Format, roundsFormat)
+	}
+	return json.Marshal(planJSON{p.Format, p.Seed, duration(p.Time), steps, p.Scenario, p.Rounds, p.Leader})
 }
+
+// roundsFormat has added rounds, and triggers at messages. A schedule without them keeps its format.
+const roundsFormat = 2
+
+func atMessage(s Step) bool { return s.When != nil && s.When.Message > 0 }
 
 // UnmarshalJSON implements json.Unmarshaler. Unknown fields are errors. For files that people
 // write, use package planfile, which has better error messages.
@@ -71,7 +82,7 @@ func (p *Plan) UnmarshalJSON(b []byte) error {
 	if j.Format < 1 {
 		return errors.New(`cannot read a schedule: it has no "format", so faultline did not write it`)
 	}
-	*p = Plan{j.Format, j.Seed, time.Duration(j.Time), j.Steps, j.Scenario}
+	*p = Plan{j.Format, j.Seed, time.Duration(j.Time), j.Steps, j.Scenario, j.Rounds, j.Leader}
 	return nil
 }
 

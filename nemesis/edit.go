@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -99,7 +100,7 @@ func (p Plan) Until(d time.Duration) Plan {
 func (p Plan) each(f func(*Step) bool) Plan {
 	steps := make([]Step, 0, len(p.Steps))
 	for _, s := range p.Steps {
-		if f(&s) {
+		if f(&s) && len(p.Rounds) == 0 { // rounds make their own steps
 			steps = append(steps, s)
 		}
 	}
@@ -134,7 +135,7 @@ func (p Plan) Check(faults []Fault, nodes []string) error {
 			return fmt.Errorf("step %s: %w", s.ID, err)
 		}
 	}
-	return p.CheckTriggers()
+	return cmp.Or(p.CheckTriggers(), p.checkRounds(faults, nodes))
 }
 
 // CheckLeader returns an error if some step needs to know the leader. It is called for systems that

@@ -22,6 +22,12 @@ type Plan struct {
 	Steps  []Step        // sorted by At
 	// Scenario names a script of operations that replaces the random ones. Time then limits its duration.
 	Scenario string
+	// Rounds replace the steps, and wait for the system instead of the clock. Steps then only records what
+	// a run has injected. If Time is not 0, no round begins after it.
+	Rounds []Round
+	// Leader is the node that should lead before the first round, or "". Some systems elect by the
+	// nodes' names, so a replay must begin with the same leader.
+	Leader string
 }
 
 // Step is one fault in a schedule.
@@ -80,7 +86,7 @@ type Report struct {
 // The result is never nil.
 func (p Plan) Faults() []string {
 	names := []string{}
-	for _, s := range p.Steps {
+	for _, s := range p.Possible() {
 		if name := s.Spec().String(); !slices.Contains(names, name) {
 			names = append(names, name)
 		}

@@ -49,14 +49,8 @@ const (
 func Run(ctx context.Context, rt cluster.Runtime, plan Plan, env Env) (Plan, error) {
 	done := plan
 	done.Steps = append([]Step(nil), plan.Steps...)
-	e := env.Prepare(rt)
-	x := &executor{env: e, base: cmp.Or(env.Began, rt.Now()), tested: map[string]bool{}, ended: map[string]bool{}, due: map[string]int{}, started: map[string][]string{}}
-	record := e.Record
-	e.Record = func(op history.Event) { // faults record events too
-		x.mu.Lock()
-		defer x.mu.Unlock()
-		record(op)
-	}
+	x := newExecutor(rt, env)
+	e := x.env
 	x.latest = x.base + plan.Time - quietEnd(plan.Time)/2
 	for _, s := range plan.Steps {
 		if _, err := Find(e.Faults, s.Fault); err != nil {
@@ -85,7 +79,7 @@ func Run(ctx context.Context, rt cluster.Runtime, plan Plan, env Env) (Plan, err
 	return done, errors.Join(x.errs...)
 }
 
-// executor is the state of one call of Run.
+// executor is the state of one call of Run, or of a Manual.
 type executor struct {
 	env    *Env
 	base   time.Duration
@@ -98,6 +92,18 @@ type executor struct {
 	started map[string][]string // by ID: the targets of steps that have started
 	ended   map[string]bool     // by ID: steps that have ended
 	due     map[string]int      // by fault: number of steps that wait for the end of an earlier step
+}
+
+func newExecutor(rt cluster.Runtime, env Env) *executor {
+	e := env.Prepare(rt)
+	x := &executor{env: e, base: cmp.Or(env.Began, rt.Now()), tested: map[string]bool{}, ended: map[string]bool{}, due: map[string]int{}, started: map[string][]string{}}
+	record := e.Record
+	e.Record = func(op history.Event) { // faults record events too
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		record(op)
+	}
+	return x
 }
 
 // awaitTurn waits until earlier steps of the same fault have ended. It returns false if no time is
@@ -225,31 +231,15 @@ func (x *executor) step(ctx context.Context, s *Step, earlier []Step) {
 	}
 	aimed, release, err := x.await(ctx, *s), func() {}, error(nil)
 	if s.When != nil {
-		aimed, release, err = x.triggered(ctx, s)
+		waiting, cancel := rt.WithTimeout(ctx, x.latest-rt.Now())
+		aimed, release, err = x.triggered(waiting, s, func() {})
+		cancel()
 		defer release()
 	}
-	x.acts(+1)
-	x.event(s, history.Invoke, evidence.Start, nil)
-	var active Active
-	if err == nil {
-		active, err = x.start(ctx, aimed)
-	}
-	s.Done.Start = rt.Now()
-	since := s.Done.Start
-	if err == nil && x.movable(aimed) {
-		active, since, err = x.aim(ctx, s, active)
-		s.Done.Start = rt.Now()
-	}
-	if f, _ := Find(x.env.Faults, s.Fault); !f.Calls {
-		release()
-	}
-	if err != nil {
-		x.cleanUp(ctx, s, err)
+	active, since := x.inject(ctx, s, aimed, release, err)
+	if active == nil {
 		return
 	}
-	s.Done.Targets = active.Targets()
-	x.begin(s)
-	x.event(s, history.OK, evidence.Start, nil)
 	end := rt.Now() + s.For
 	if planned := x.base + s.At + s.For; planned < x.latest {
 		end = min(end, x.latest) // the fault may have started late
@@ -260,6 +250,37 @@ func (x *executor) step(ctx context.Context, s *Step, earlier []Step) {
 	x.linger(ctx, s, served)
 	x.checkTraffic(context.WithoutCancel(ctx), s, since)
 	x.heal(context.WithoutCancel(ctx), s, active)
+	x.awaitGone(context.WithoutCancel(ctx), s, active)
+}
+
+// inject starts and records the fault of s, unless its trigger has failed with err. aimed is s with the
+// targets that its trigger has chosen. The result is nil if the fault has not started.
+func (x *executor) inject(
+	ctx context.Context, s *Step, aimed Step, release func(), err error,
+) (active Active, since time.Duration) {
+	rt := x.env.Runtime
+	x.acts(+1)
+	x.event(s, history.Invoke, evidence.Start, nil)
+	if err == nil {
+		active, err = x.start(ctx, aimed)
+	}
+	s.Done.Start = rt.Now()
+	since = s.Done.Start
+	if err == nil && x.movable(aimed) {
+		active, since, err = x.aim(ctx, s, active)
+		s.Done.Start = rt.Now()
+	}
+	if f, _ := Find(x.env.Faults, s.Fault); !f.Calls {
+		release()
+	}
+	if err != nil {
+		x.cleanUp(ctx, s, err)
+		return nil, since
+	}
+	s.Done.Targets = active.Targets()
+	x.begin(s)
+	x.event(s, history.OK, evidence.Start, nil)
+	return active, since
 }
 
 // await waits for the cluster event s.After. For a single-node fault, it then targets the node
@@ -391,7 +412,7 @@ func (x *executor) served() int {
 	return x.env.Served()
 }
 
-// heal reverts the fault, and checks that its effect has ended.
+// heal reverts the fault.
 func (x *executor) heal(ctx context.Context, s *Step, active Active) {
 	rt := x.env.Runtime
 	x.event(s, history.Invoke, evidence.Heal, nil)
@@ -406,7 +427,6 @@ func (x *executor) heal(ctx context.Context, s *Step, active Active) {
 	s.Done.End = rt.Now()
 	x.end(s)
 	x.event(s, outcome(err == nil, err), evidence.Heal, err)
-	x.awaitGone(ctx, s, active)
 }
 
 // retry calls f until it succeeds, at most healTries times.

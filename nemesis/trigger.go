@@ -14,13 +14,18 @@ import (
 )
 
 // A Trigger makes a step start at an event. The step waits for it from Step.At on. Exactly one of Before,
-// After, Log, Leader, Started, Ended, Recovered, Request, Reply, Holder, Rival and Returned is set.
+// After, Message, Log, Leader, Started, Ended, Recovered, Request, Reply, Holder, Rival and Returned is set.
 type Trigger struct {
 	// Before and After name a file operation, such as cluster.CallRename, on files that match Path (see
 	// cluster.FileCall). The node's thread waits there until the fault has started.
 	Before string `json:"before,omitempty"`
 	After  string `json:"after,omitempty"`
 	Path   string `json:"path,omitempty"`
+	// Message selects the n-th message on a new connection between Node and another node. Node is cut off
+	// from then until the fault has started. cluster.MessageTrap explains Half and Port.
+	Message int  `json:"message,omitempty"`
+	Half    bool `json:"half,omitempty"`
+	Port    int  `json:"port,omitempty"`
 	// Log is a regular expression for a new line in a node's log.
 	Log string `json:"log,omitempty"`
 	// Leader is set for a change of the leader.
@@ -69,6 +74,8 @@ func (t *Trigger) String() string {
 		text = fmt.Sprintf("%s %s %s", when, trap.Op, cmp.Or(t.Path, "*"))
 	case t.AtClient() || t.endsRequest():
 		text = t.requestWords()
+	case t.Message > 0:
+		text = t.messageWords()
 	case t.Log != "":
 		text = fmt.Sprintf("after the log line %q", t.Log)
 	case t.Leader:
@@ -104,7 +111,7 @@ func (t *Trigger) check(nodes []string) error {
 	events := 0
 	for _, set := range []bool{
 		t.Before != "", t.After != "", t.Log != "", t.Leader, t.Started != "", t.Ended != "", t.Recovered != "",
-		t.Request != "", t.Reply != "", t.Holder, t.Rival != "", t.Returned,
+		t.Request != "", t.Reply != "", t.Holder, t.Rival != "", t.Returned, t.Message != 0,
 	} {
 		if set {
 			events++
@@ -116,7 +123,7 @@ func (t *Trigger) check(nodes []string) error {
 	_, badLog := regexp.Compile(t.Log)
 	switch delay, badDelay := t.delay(); {
 	case events != 1:
-		return errors.New("expected exactly one of before, after, log, leader, started, ended, recovered, request, reply and holder")
+		return errors.New("expected exactly one of before, after, log, leader, started, ended, recovered, request, reply, holder and message")
 	case file && !slices.Contains(ops, trap.Op):
 		return fmt.Errorf("unknown file operation %q; expected one of %s", trap.Op, strings.Join(ops, ", "))
 	case badPath != nil || strings.HasPrefix(t.Path, "/") || t.Path != "" && !file:
@@ -127,10 +134,10 @@ func (t *Trigger) check(nodes []string) error {
 		return fmt.Errorf("delay %q: expected a duration like 50ms", t.Delay)
 	case t.Count < 0 || t.Count > 1 && t.step() != "":
 		return fmt.Errorf("count %d: expected a positive number, for an event that can happen several times", t.Count)
-	case t.Node != "" && (!file && t.Log == "" || !slices.Contains(append([]string{"leader", "followers"}, nodes...), t.Node)):
-		return fmt.Errorf("node %q: expected leader, followers or one of %s, together with before, after or log", t.Node, strings.Join(nodes, ", "))
+	case t.Node != "" && (!file && t.Log == "" && t.Message == 0 || !slices.Contains(append([]string{"leader", "followers"}, nodes...), t.Node)):
+		return fmt.Errorf("node %q: expected leader, followers or one of %s, together with before, after, message or log", t.Node, strings.Join(nodes, ", "))
 	}
-	return nil
+	return t.checkMessage()
 }
 
 // checkTrigger returns an error if the step's trigger is invalid, or does not fit its fault.
@@ -194,5 +201,5 @@ func (p Plan) CheckTriggers() error {
 
 // NeedsTraps reports whether a step starts at a file operation.
 func (p Plan) NeedsTraps() bool {
-	return slices.ContainsFunc(p.Steps, func(s Step) bool { _, file := s.When.Trap(); return file })
+	return slices.ContainsFunc(p.Possible(), func(s Step) bool { _, file := s.When.Trap(); return file })
 }

@@ -53,6 +53,8 @@ type Option struct {
 	// Alone is a value with which a single node starts sooner, such as a short election timeout. The
 	// search of crash states uses it.
 	Alone string `json:"-"`
+	// Rounds replaces the default of a system's option in a run with rounds. It shortens a wait.
+	Rounds string `json:"-"`
 	// Fixed says why hunts never change an option that has none of Vary, Hunt, Promises and Mode.
 	Fixed string `json:"-"`
 

@@ -96,6 +96,7 @@ type page struct {
 	SpaceTime, Requests                template.HTML
 	Crash                              *rundir.CrashState
 	SpaceTimeLeft                      string
+	Rounds                             *roundTables
 	Footer                             string
 
 	src    Source
@@ -235,6 +236,7 @@ func newPage(s Source) *page {
 	}
 	p.Paths = pathFacts(r)
 	p.Crash = r.CrashState
+	p.Rounds = newRoundTables(r)
 	p.Requests = sequence.HTML(shownExchanges(r))
 	p.facts()
 	p.describeNodes()

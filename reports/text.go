@@ -74,6 +74,7 @@ func Text(w io.Writer, r rundir.Results, h *history.History, o TextOptions) erro
 
 func (t *texter) full(r rundir.Results, h *history.History) {
 	t.verdict(r, h)
+	t.rounds(r)
 	t.story(r, h)
 	t.requests(r)
 	t.crashState(r.CrashState)

@@ -149,6 +149,9 @@ func (t *texter) aboutInvalid(r rundir.Results, h *history.History) []passage {
 	a.Explain = plain.Clip(a.Explain, briefRunes)
 	told := t.capture(func() { t.requests(r) })
 	if told == nil {
+		told = t.capture(func() { t.rounds(r) })
+	}
+	if told == nil {
 		told = t.capture(func() { t.story(r, h) })
 	}
 	explained := useful
@@ -227,5 +230,5 @@ func faultCounts(r rundir.Results) string {
 	if parts == nil {
 		return ""
 	}
-	return "Faults that took effect: " + strings.Join(parts, ", ") + "."
+	return strings.TrimSpace(roundCounts(r) + " Faults that took effect: " + strings.Join(parts, ", ") + ".")
 }

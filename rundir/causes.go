@@ -35,11 +35,17 @@ type Risk struct {
 	Reference string `json:"reference,omitempty"`
 	// Fixed names the first release after the tested one that lacks the bug. It is "" if there is none.
 	Fixed string `json:"fixed,omitempty"`
+	Trace string `json:"trace,omitempty"`
+	// Traced is when the logs show the Trace, or nil. Each check of the run sets it.
+	Traced *time.Duration `json:"-"`
 }
 
 // Explains reports whether the risk can cause an anomaly, if its conditions have occurred.
 func (r Risk) Explains(a Anomaly) bool {
 	if !slices.Contains(r.Anomalies, a.Name) || !strings.Contains(a.Explain, r.Quote) {
+		return false
+	}
+	if r.Trace != "" && (r.Traced == nil || a.Time > 0 && a.Time < *r.Traced) {
 		return false
 	}
 	hasForm := len(r.Forms) == 0 || slices.Contains(r.Forms, a.Form)

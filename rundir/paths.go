@@ -11,6 +11,7 @@ type Path struct {
 
 	Did      string `json:"did,omitempty"`
 	Discards bool   `json:"discards,omitempty"`
+	CatchUp  bool   `json:"catch_up,omitempty"`
 }
 
 // Role says how to recognize a node's role in its log; see clients.Role.

@@ -35,7 +35,7 @@ import (
 // The formats that this package writes. It also reads all earlier ones. A format rises when a field
 // or its absence changes its meaning, so that older builds refuse the file and do not misread it.
 const (
-	resultsFormat = 2
+	resultsFormat = 3
 	testFormat    = 4
 )
 
@@ -105,6 +105,8 @@ type Results struct {
 	// Paths counts how often rarely used parts of the system have run. It is empty if that is
 	// unknown, for example because the run has no logs.
 	Paths []PathCount `json:"paths,omitempty"`
+	// Rounds has the rounds that were played, if the schedule has rounds.
+	Rounds []Round `json:"rounds,omitempty"`
 	// Exchanges is the transcript of a scenario.
 	Exchanges []Exchange `json:"exchanges,omitempty"`
 	// CrashState is that of the test.

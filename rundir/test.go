@@ -46,6 +46,8 @@ type Test struct {
 	Scenario string `json:"scenario,omitempty"`
 	// ScenarioOutcome is nil without a scenario, and in format 2.
 	ScenarioOutcome *ScenarioOutcome `json:"scenario_outcome,omitempty"`
+	// Rounds has the rounds that were played, if the schedule has rounds.
+	Rounds []Round `json:"rounds,omitempty"`
 	// CrashState is nil if the nodes were started without data.
 	CrashState *CrashState `json:"crash_state,omitempty"`
 	// FirstStart is set if a crash could hit what the first start of a user's system had written. In other runs of

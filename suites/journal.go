@@ -57,8 +57,8 @@ type entryLine struct {
 }
 
 const (
-	// journalFormat is 3 since the results of runs have classes.
-	journalFormat = 3
+	// journalFormat is 4 since the results of runs have rounds.
+	journalFormat = 4
 	// oldestJournalFormat is the first format from which a suite can be resumed.
 	oldestJournalFormat = 2
 )

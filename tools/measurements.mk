@@ -1,6 +1,6 @@
 # The targets that measure speed, or write the pages in docs/scores. They need an idle machine. The Makefile includes this file.
 
-.PHONY: answer-speed bench-full bench bench-api budget pages sim-speed start-speed crash-speed
+.PHONY: answer-speed bench-full bench bench-api budget pages sim-speed start-speed crash-speed rounds-speed
 .PHONY: bugs mistakes bugs-local libraries sensitivity known-results models track-record track-record-runs
 
 # $(call bench,PATTERN,PACKAGES) runs benchmarks, and prints one table of their figures. Each one repeats its own rounds.
@@ -10,7 +10,7 @@ bench = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(STATIC) $(GO) run ./internal/too
 BENCH_PACKAGES = $$(grep -rl --include='*_test.go' 'speed\.At' . | xargs -n1 dirname | sort -u)
 BENCH ?= .
 # These need Docker or have no limit, so they run only if BENCH names them.
-ON_REQUEST := ^Benchmark(API|Answer|CrashStates|Operations|Startup|Reference|Record|Read|ReadTxns)$$
+ON_REQUEST := ^Benchmark(API|Answer|CrashStates|LeaderChanges|Operations|Startup|Reference|Record|Read|ReadTxns)$$
 
 bench: build ## compare the checkers with their limits in docs/design/speed.md (5 minutes); BENCH=NAME selects benchmarks
 	@$(call bench,$(BENCH),$(if $(filter .,$(BENCH)),-skip '$(ON_REQUEST)') $(BENCH_PACKAGES))
@@ -20,7 +20,7 @@ bench-full: bench ## the same with all variants of each row (20 minutes)
 
 answer-speed: export FAULTLINE_RELEASE = $(RELEASE)
 answer-speed: export FAULTLINE_ANSWERS = $(HOME)/.cache/faultline-tests/answers-$(COMMIT)-$(RELEASE)
-answer-speed: build ## compare the waits for the demo, the tests and two hunts with those of the commit RELEASE (70 minutes); resumable
+answer-speed: build ## compare the waits for the demo, the tests and a hunt with those of the commit RELEASE (50 minutes); resumable
 	@$(call bench,Answer/$(BENCH),./internal/tests/bench)
 
 bench-api: build ## compare the requests a second of the workload api with redis-benchmark; needs Docker
@@ -44,6 +44,9 @@ start-speed: build ## compare the time to start three containers with that of th
 crash-speed: build ## compare crash states a minute with bare starts, and with the live crashes of the commit RELEASE
 	$(released) && $(MAKE) -C "$$dir" build && FAULTLINE_BASE="$$dir/bin/faultline" FAULTLINE_BIN=$(CURDIR)/bin/faultline \
 	$(TEST) -run '^$$' -bench CrashStates -benchtime 1x -timeout 30m ./internal/tests/bench
+
+rounds-speed: build ## compare the changes of leader a minute in rounds and in random runs (10 minutes)
+	@$(call bench,LeaderChanges/$(BENCH),./internal/tests/bench)
 
 bugs: ## measure how fast the simulator finds each planted bug, and write docs/scores/bugs.md; fails if a bug is missed
 	$(GO) run ./internal/tools/bugscore -markdown docs/scores/bugs.md

@@ -2,7 +2,7 @@
 
 # The workflow gives each of these groups a machine of its own.
 NIGHTLY_code       := platforms workflows sim-explore mutants race fuzz-briefly dist-test
-NIGHTLY_programs   := integration-searches race-requests race-crashes guides
+NIGHTLY_programs   := integration-searches race-requests race-rounds guides
 NIGHTLY_systems    := integration-systems integration-long dockerfiles conformance-one suites controls
 NIGHTLY_bugs       := track-record-check
 NIGHTLY_kubernetes := kubernetes
@@ -11,7 +11,7 @@ CHECKS ?= $(foreach group,$(GROUPS),$(or $(NIGHTLY_$(group)),$(error there is no
 # A check that has passed is not repeated for the same commit.
 NIGHTLY_DIR ?= bin/nightly/$(VERSION)
 
-.PHONY: nightly fuzz-briefly race-requests race-crashes guides integration-long dockerfiles conformance-one track-record-check
+.PHONY: nightly fuzz-briefly race-requests race-rounds guides integration-long dockerfiles conformance-one track-record-check
 nightly: build ## run what CI leaves out or rotates; takes hours, and is resumable; GROUPS=code or CHECKS=controls selects some
 	@FAULTLINE_REQUIRE_DOCKER=1 RESULTS='$(NIGHTLY_DIR)' tools/nightly.sh '$(NIGHTLY_DIR)' $(CHECKS)
 
@@ -23,9 +23,8 @@ race-requests: build
 	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST_RACE) -count=1 -timeout 45m ./internal/engine/hunt \
 		-run '^TestIntegration(ProgramsAndTheirTwins|Operations)$$/^(Lock_check-then-delete|Lock|Patient|Cache|on_redis.py_Cart.*)$$'
 
-race-crashes: build
-	FAULTLINE_LONG=1 FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST_RACE) -count=1 -timeout 20m ./internal/engine/hunt \
-		-run '^TestIntegrationRunsGoOnBesideCrashStates$$'
+race-rounds: build
+	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST_RACE) -count=1 -timeout 20m ./internal/tests/endtoend -run 'Rounds'
 
 guides: build
 	$(call integration,1,./cmd,-run '^TestIntegrationCommandsInDocs$$')

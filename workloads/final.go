@@ -314,3 +314,8 @@ func (a *agreeing) Update(c generator.Context, ev history.Event) generator.Gener
 	}
 	return &b
 }
+
+// ReadKey implements Instance.ReadBack for a workload whose operation f reads one key.
+func ReadKey(f string) func(history.Event) history.Event {
+	return func(write history.Event) history.Event { return history.Event{F: f, Key: write.Key} }
+}

@@ -217,6 +217,9 @@ type Instance struct {
 	// Pure reports whether an operation only reads. If the outcome of such an operation is unknown,
 	// it is recorded as failed.
 	Pure func(op history.Event) bool
+	// ReadBack returns a read that shows whether a node has the effect of a write. Rounds compare the nodes with
+	// such reads. It is nil if the workload has none.
+	ReadBack func(write history.Event) history.Event
 	// Online, if set, checks the history during the run. It is called with each event, in order,
 	// and returns an error for the first violation.
 	Online func(history.Event) error

@@ -19,7 +19,7 @@ func paths(store string) func(clients.Setup) []clients.Path {
 		if len(s.Nodes) > 1 {
 			all = append(all, clients.Path{
 				Name: "snapshot-applied", Never: "no snapshot was sent and applied", Log: `snapshot installed`,
-				Did: "replaces its data by a snapshot", Discards: true,
+				Did: "replaces its data by a snapshot", Discards: true, CatchUp: true,
 			})
 		}
 		return all

@@ -75,13 +75,13 @@ func System() clients.System {
 			{
 				Name: "heartbeat", Kind: options.Duration, Default: "50ms", Min: "10ms", Max: "1s",
 				Doc:  "etcd's --heartbeat-interval",
-				Hunt: []string{"20ms", "100ms"}, Alone: "10ms",
+				Hunt: []string{"20ms", "100ms"}, Alone: "10ms", Rounds: "30ms",
 				Describes: true,
 			},
 			{
 				Name: "election", Kind: options.Duration, Default: "500ms", Min: "50ms", Max: "50s",
 				Doc:  "etcd's --election-timeout",
-				Hunt: []string{"500ms", "1s"}, Alone: "50ms",
+				Hunt: []string{"500ms", "1s"}, Alone: "50ms", Rounds: "300ms",
 				Describes: true,
 			},
 		}, tunings().Options()...),
@@ -112,6 +112,7 @@ func System() clients.System {
 		Members:    newMembers,
 
 		CompareDigests: compareDigests,
+		MajorityServes: true,
 		Conformance:    conformance,
 
 		Maintenance: maintenance(),

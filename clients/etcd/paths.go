@@ -35,11 +35,11 @@ func paths(s clients.Setup) []clients.Path {
 	return append(all,
 		clients.Path{
 			Name: "snapshot-sent", Never: "no snapshot was sent", Log: `"msg":"sent database snapshot"`,
-			Did: "sends a snapshot",
+			Did: "sends a snapshot", CatchUp: true,
 		},
 		clients.Path{
 			Name: "snapshot-applied", Never: "no snapshot was applied", Log: `"msg":"applied snapshot"`,
-			Did: "replaces its data by a snapshot", Discards: true,
+			Did: "replaces its data by a snapshot", Discards: true, CatchUp: true,
 		})
 }
 

@@ -29,7 +29,7 @@ func paths(s clients.Setup) []clients.Path {
 	if len(s.Nodes) > 1 {
 		all = append(all, clients.Path{
 			Name: "stream-resumed", Never: "no standby connected again", Log: `started streaming WAL from primary`,
-			Did: "starts streaming from the primary",
+			Did: "starts streaming from the primary", CatchUp: true,
 		})
 	}
 	if s.Options["mode"] == patroni {

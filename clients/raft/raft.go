@@ -21,6 +21,7 @@ func System(bugs []clients.Bug) clients.System {
 	}
 	s.Members = bundled.Members
 	s.Leader = bundled.Leader
+	s.MajorityServes = true
 	s.Maintenance = bundled.Maintenance()
 	s.Ordered = clients.PerStore // the version is the index in the log
 	return s

@@ -23,11 +23,11 @@ func paths(s clients.Setup) []clients.Path {
 		all = append(all,
 			clients.Path{
 				Name: "full-resync", Never: "no full resync happened", Log: ` <-> REPLICA sync: Finished with success`,
-				Did: "replaces its data by the primary's (full resync)", Discards: true,
+				Did: "replaces its data by the primary's (full resync)", Discards: true, CatchUp: true,
 			},
 			clients.Path{
 				Name: "partial-resync", Never: "no partial resync happened", Log: `Successful partial resynchronization with `,
-				Did: "resumes replication",
+				Did: "resumes replication", CatchUp: true,
 			})
 	}
 	return append(all,

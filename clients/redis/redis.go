@@ -149,13 +149,14 @@ func System() clients.System {
 		Decisions:  decisions,
 
 		ServerSettings: serverSettings,
-
-		Maintenance: maintenance(),
-		Paths:       paths,
-		Roles:       roles,
-		Upgrade:     upgradable,
-		Protocol:    protocol(),
-		Conformance: conformance,
+		Tolerates:      tolerates,
+		CatchUpPort:    redisPort,
+		Maintenance:    maintenance(),
+		Paths:          paths,
+		Roles:          roles,
+		Upgrade:        upgradable,
+		Protocol:       protocol(),
+		Conformance:    conformance,
 	}
 }
 
@@ -317,6 +318,14 @@ func failover(o options.Values) time.Duration {
 		return nodeTimeout + election
 	}
 	return 0
+}
+
+// tolerates implements clients.System.Tolerates. In a cluster, two nodes can be a whole shard.
+func tolerates(o options.Values, nodes int) int {
+	if o.String("mode") == clustered {
+		return 1
+	}
+	return (nodes - 1) / 2
 }
 
 // linked returns an error if the server is a replica without a connection to its primary.

@@ -8,7 +8,7 @@ import (
 )
 
 // bugs returns the known bugs. docs/findings.md describes those of current releases.
-func bugs() []clients.Risk { return slices.Concat(startBugs(), dataBugs()) }
+func bugs() []clients.Risk { return slices.Concat(startBugs(), syncBugs(), catchUpBugs(), dataBugs()) }
 
 // startBugs returns the bugs after which a server never starts again.
 func startBugs() []clients.Risk {
@@ -34,6 +34,12 @@ func startBugs() []clients.Risk {
 				"If a power failure keeps only the size, the server exits at every start. " +
 				"ext4 can keep a size without its data, but no real file system has shown it for this log.",
 		},
+		{
+			Reference: "zookeeper-accepted-epoch-ahead",
+			Anomalies: "no-recovery", Trace: "(epoch-refused ){20}epoch-refused", Needs: cause.Disruption,
+			Text: "A server that twice proposes an epoch in vain is ahead of the next leader. It refuses that " +
+				"leader for ever, even after a restart. Restart the leader, so that a new epoch begins.",
+		},
 		staleEpoch("currentEpoch.tmp"),
 		staleEpoch("is older than the last zxid"),
 		{
@@ -45,20 +51,8 @@ func startBugs() []clients.Risk {
 	}
 }
 
-// dataBugs returns the bugs that lose writes, or hide them from a read.
-func dataBugs() []clients.Risk {
-	const losses = "lost lost-write diverged incompatible-order out-of-bounds digest-mismatch " +
-		"replica-mismatch changed-state"
-	gap := clients.Risk{
-		Reference: "ZOOKEEPER-4925", Affected: "3.9.3..3.9.4",
-		Anomalies: losses, Needs: cause.SeveralNodes + " " + cause.Disruption,
-		Text: "A server that has caught up can have a gap in the log that it later sends to " +
-			"followers (ZOOKEEPER-4925).",
-	}
-	gapInRead := gap // without a sync, any read may be stale
-	gapInRead.Options, gapInRead.Anomalies = "reads=sync", "stale-read"
-	gapInQuorumRead := gapInRead
-	gapInQuorumRead.Options = "reads=quorum"
+// syncBugs explains only reads that are stale by a moment, so it comes before the other causes of stale reads.
+func syncBugs() []clients.Risk {
 	return []clients.Risk{
 		{
 			Reference: "ZOOKEEPER-1675", Workaround: "reads=quorum", Anomalies: "stale-read",
@@ -67,14 +61,69 @@ func dataBugs() []clients.Risk {
 				"So a read after it can miss a write of the last milliseconds (ZOOKEEPER-1675). " +
 				"--opt reads=quorum avoids this.",
 		},
+	}
+}
+
+const (
+	losses = "lost lost-write diverged incompatible-order out-of-bounds digest-mismatch replica-mismatch changed-state"
+	// wrongCopy also has what clients see if they go on using a server whose data is wrong.
+	wrongCopy = losses + " resurrected version-conflict version-regression nonlinearizable early-eviction " +
+		"not-read-your-writes not-monotonic-reads not-monotonic-writes not-writes-follow-reads " +
+		"not-pram not-causal not-sequential"
+)
+
+// catchUpBugs returns the bugs that a server's log tells apart, although their anomalies are the same.
+func catchUpBugs() (all []clients.Risk) {
+	for _, r := range []clients.Risk{
 		{
-			// The change for ZOOKEEPER-4785 has fixed it.
-			Reference: "ZOOKEEPER-4643", Affected: "..3.8.5 3.9.0..3.9.2",
-			Anomalies: losses, Needs: cause.SeveralNodes + " " + cause.Crash,
-			Text: "A follower stores a new epoch before the writes that it has missed. " +
-				"If it dies in between, it can win the next election and truncate them (ZOOKEEPER-4643).",
+			Reference: "ZOOKEEPER-4643", Affected: earlyEpoch,
+			Trace: "diff (new-log |snapshot-taken )+election",
+			Text:  earlyEpochText,
 		},
-		gap, gapInRead, gapInQuorumRead,
+		{
+			Reference: "zookeeper-snapshot-survives-trunc",
+			Trace:     "snapshot-taken trunc",
+			Text: "A server that wins a vote takes a snapshot, with its uncommitted writes. If it gets no quorum, " +
+				"a later TRUNC removes them only from its log, and it keeps serving them. No setting prevents " +
+				"this. Watch the metric digest_mismatches_count, and empty the data folder of such a server.",
+		},
+		{
+			Reference: "ZOOKEEPER-2846", Workaround: "log-sync-share=-1",
+			Trace: "(snap|trunc) .*log-from-disk",
+			Text: "A server that has got a snapshot has a gap in its log on disk. As the leader, it sends that log " +
+				"to a follower, which then lacks acknowledged writes (ZOOKEEPER-2846). " +
+				"snapshotSizeFactor=-1 in zoo.cfg avoids this (--opt log-sync-share=-1).",
+		},
+		{Reference: "ZOOKEEPER-4925", Affected: gapInMemory, Trace: "diff .*election", Text: gapInMemoryText},
+	} {
+		r.Anomalies, r.Needs = wrongCopy, cause.Disruption
+		all = append(all, withStaleReads(r)...)
+	}
+	return all
+}
+
+// The releases with ZOOKEEPER-4643, which the change for ZOOKEEPER-4785 has fixed, and those with ZOOKEEPER-4925.
+const earlyEpoch, gapInMemory = "..3.8.5 3.9.0..3.9.2", "3.9.3..3.9.4"
+
+const earlyEpochText = "A follower stores a new epoch before the writes that it has missed. If it dies or " +
+	"loses its leader in between, it can win the next election and truncate them (ZOOKEEPER-4643)."
+
+const gapInMemoryText = "A server that has caught up can have a gap in the log that it later sends to " +
+	"followers (ZOOKEEPER-4925)."
+
+// dataBugs returns the bugs that lose writes, or hide them from a read.
+func dataBugs() []clients.Risk {
+	gap := clients.Risk{
+		Reference: "ZOOKEEPER-4925", Affected: gapInMemory, Text: gapInMemoryText,
+		Anomalies: losses, Needs: cause.SeveralNodes + " " + cause.Disruption,
+	}
+	return slices.Concat(withStaleReads(gap), []clients.Risk{
+		{
+			Reference: "ZOOKEEPER-4643", Affected: earlyEpoch,
+			Anomalies: losses, Needs: cause.SeveralNodes + " " + cause.Crash,
+			Text: earlyEpochText,
+		},
+
 		{
 			Reference: "zookeeper-renewed-ttl-znode", Anomalies: "early-eviction", Options: "ttl-znode=reused",
 			Quote: "to live, so it had to last", // a value without a TTL is in no such znode
@@ -82,5 +131,15 @@ func dataBugs() []clients.Risk {
 				"So it can delete a znode that a client has just modified. --opt ttl-znode=fresh avoids this.",
 			Workaround: "ttl-znode=fresh",
 		},
+	})
+}
+
+// withStaleReads returns a bug that loses writes, and its forms for stale reads. Without a sync, any read may be stale.
+func withStaleReads(r clients.Risk) []clients.Risk {
+	all := []clients.Risk{r}
+	for _, reads := range []string{"reads=sync", "reads=quorum"} {
+		r.Options, r.Anomalies = reads, "stale-read"
+		all = append(all, r)
 	}
+	return all
 }

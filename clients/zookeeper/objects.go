@@ -15,9 +15,19 @@ import (
 // element returns the key under which an element of a set is stored.
 func element(set string, e any) string { return fmt.Sprintf("%s~%v", set, e) }
 
-// AddElement adds an element to a set.
+// AddElement adds an element to a set. It needs one request, so even a leader that never answers logs the element.
 func (c *Client) AddElement(ctx context.Context, key string, e any) (history.Reply, error) {
-	return c.Write(ctx, element(key, e), int64(1))
+	return c.change(ctx, func(w writer, _ *history.Reply) error {
+		data, err := c.padded(int64(1), math.MaxInt)
+		if err != nil {
+			return err
+		}
+		err = w.create(path(element(key, e)), data, 0)
+		if errors.Is(err, zk.ErrNodeExists) {
+			return nil
+		}
+		return err
+	})
 }
 
 // RemoveElement removes an element of a set.

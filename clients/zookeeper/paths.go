@@ -28,16 +28,22 @@ func paths(s clients.Setup) []clients.Path {
 		},
 		{
 			Name: "diff", Never: "no follower caught up from the leader's log (DIFF)", Log: `Getting a diff from the leader`,
-			Did: "begins to get a DIFF from the leader",
+			Did: "begins to get a DIFF from the leader", CatchUp: true,
 		},
 		{
 			Name: "snap", Never: "no follower got a snapshot (SNAP)", Log: `Getting a snapshot from leader`,
-			Did: "begins to get a snapshot from the leader (SNAP)", Discards: true,
+			Did: "begins to get a snapshot from the leader (SNAP)", Discards: true, CatchUp: true,
 		},
 		{
 			Name: "trunc", Never: "no follower discarded uncommitted writes (TRUNC)", Log: `Truncating log to get in sync with the leader`,
-			Did: "truncates its log (TRUNC)", Discards: true,
+			Did: "truncates its log (TRUNC)", Discards: true, CatchUp: true,
 		},
+		{
+			Name: "log-from-disk", Never: "no leader sent its log from disk", Log: `Use txnlog and committedLog for peer`,
+			Did: "sends transactions from its log on disk", CatchUp: true,
+		},
+		{Name: "caught-up", Never: "no follower caught up", Log: `Learner received UPTODATE message`},
+		{Name: "epoch-refused", Never: "no follower refused an epoch", Log: `is less than accepted epoch`},
 	}, all...)
 }
 

@@ -14,7 +14,7 @@ func tunings() tuning.Table {
 	streams := func(value string) map[string]string {
 		return map[string]string{"watch": value, "session": value, "election": value, "api": value}
 	}
-	return tuning.Table{Separator: "=", Lines: "more lines of zoo.cfg, such as forceSync=no", Settings: []tuning.Setting{
+	return tuning.Table{Separator: "=", Lines: "more lines of zoo.cfg, such as forceSync=no", Settings: append([]tuning.Setting{
 		{
 			Key: "snapCount", Usual: "100000",
 			Option: options.Option{
@@ -32,8 +32,8 @@ func tunings() tuning.Table {
 		{
 			Key: "snapshotSizeFactor", Usual: "0.33",
 			Option: options.Option{
-				Name: "log-sync-share", Kind: options.Float, Min: "0", Max: "1000", Vary: []string{"0.01", "100"},
-				Doc: "share of a snapshot's size up to which a follower gets the log on disk instead",
+				Name: "log-sync-share", Kind: options.Float, Min: "-1", Max: "1000", Vary: []string{"0.01", "100"},
+				Doc: "share of a snapshot's size up to which a follower gets the log on disk instead; -1 means never",
 			},
 		},
 		{
@@ -80,7 +80,29 @@ func tunings() tuning.Table {
 				Doc: "requests in progress from which a server stops reading",
 			},
 		},
-	}}
+	}, waits()...)}
+}
+
+// waits returns the settings that rounds adjust.
+func waits() []tuning.Setting {
+	return []tuning.Setting{
+		{
+			Key: "syncLimit", Usual: "5",
+			Option: options.Option{
+				Name: "sync-limit", Kind: options.Int, Min: "2", Max: "1000", Rounds: "12",
+				Doc:   "ticks after which a leader and a silent follower give up on each other",
+				Fixed: "it only has to fit the tick",
+			},
+		},
+		{
+			Key: "fastleader.maxNotificationInterval", Usual: "60000", Unit: time.Millisecond,
+			Option: options.Option{
+				Name: "vote-interval", Kind: options.Duration, Min: "10ms", Max: "1m", Rounds: "200ms", Since: "3.6",
+				Doc:   "longest pause before a server without a leader sends its vote again",
+				Fixed: "a longer pause only delays a server that returns",
+			},
+		},
+	}
 }
 
 // ttlCheckProperty is a property of the JVM. Unlike the other settings, it cannot be set in zoo.cfg.

@@ -40,8 +40,8 @@ const (
 	readQuorum = "quorum"
 	// The server allows session timeouts of 2 to 20 ticks.
 	leastTicks, mostTicks = 2, 20
-	// A fail-over takes 5 ticks (syncLimit) to detect the failure, plus an election.
-	failoverTicks = 8
+	// A fail-over takes syncLimit ticks to detect the failure, and then an election.
+	syncLimit, electionTicks = 5, 3
 )
 
 // System returns the definition of ZooKeeper.
@@ -64,7 +64,7 @@ func System() clients.System {
 				Name: "tick", Kind: options.Duration, Default: "500ms", Min: "100ms", Max: "10s",
 				Doc:       "ZooKeeper's tickTime",
 				Fixed:     "a shorter tick fails on a busy machine, and a longer one only slows fail-overs",
-				Describes: true,
+				Describes: true, Rounds: "200ms", // the shortest that allows the default session
 			},
 		}, tunings().Options()...),
 		Ports: []cluster.Port{
@@ -83,7 +83,7 @@ func System() clients.System {
 		Clean:     clean,
 		Inspect:   inspect,
 		Status:    func(ctx context.Context, t clients.Target) (string, error) { return srvr(ctx, t.Cluster, t.Node) },
-		Failover:  func(o options.Values) time.Duration { return failoverTicks * o.Duration("tick") },
+		Failover:  failover,
 		Version:   version,
 		Open:      func(ctx context.Context, t clients.Target) (clients.Client, error) { return Open(ctx, t) },
 		Methods:   func() any { return &Client{} },
@@ -95,6 +95,9 @@ func System() clients.System {
 		Decisions: decisions,
 
 		CompareDigests: compareDigests,
+		Serves:         serves,
+		MajorityServes: true,
+		CatchUpPort:    quorumPort,
 
 		Maintenance: maintenance(),
 		Paths:       paths,
@@ -132,6 +135,21 @@ func ready(ctx context.Context, t clients.Target) error {
 		_, err := c.driver.Sync("/")
 		return err
 	})
+}
+
+// serves returns nil if the server reports a role, which it does only once it has caught up. ready opens
+// a session instead, and that is a write.
+func serves(ctx context.Context, t clients.Target) error {
+	answer, err := srvr(ctx, t.Cluster, t.Node)
+	if err == nil && !strings.Contains(answer, "Mode: ") {
+		err = fmt.Errorf("zookeeper: %s answers %.100q", t.Node.Name, strings.TrimSpace(answer))
+	}
+	return err
+}
+
+func failover(o options.Values) time.Duration {
+	ticks := cmp.Or(o.Int("sync-limit"), syncLimit) + electionTicks
+	return time.Duration(ticks) * o.Duration("tick")
 }
 
 // view returns the voters that a server knows. A standalone server knows none.

@@ -12,9 +12,13 @@ import (
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 )
+
+// reset is a value of the option "connections".
+const reset = "reset"
 
 // Fault returns the fault "partition".
 func Fault() nemesis.Fault {
@@ -37,6 +41,9 @@ func Fault() nemesis.Fault {
 		Options: append(nemesis.QuorumOptions(), options.Option{
 			Name: "way", Doc: "one-way: drop the messages to the node (in) or from it (out), or choose at random (any)",
 			Kind: options.String, Default: "any", Values: []string{"any", "in", "out"},
+		}, options.Option{
+			Name: "connections", Kind: options.String, Values: []string{"", reset},
+			Doc: "with connections=reset, the connections between the nodes are reset, so that they notice the partition at once",
 		}),
 		Color:  "#4c78a8",
 		Effect: history.Silences,
@@ -91,6 +98,9 @@ func check(arg string, nodes int) error {
 // refuse returns an error if the variant cannot satisfy the options. For example, break=quorum is
 // refused if the variant always leaves a connected majority.
 func refuse(arg string, nodes int, o options.Values) error {
+	if o["connections"] == reset && arg == cluster.Clients {
+		return errors.New("option connections=reset: only connections between nodes can be reset; use another variant")
+	}
 	var names []string
 	for i := range nodes {
 		names = append(names, strconv.Itoa(i))
@@ -131,6 +141,8 @@ type partition struct {
 	id   string
 	form string
 	cut
+	resets   bool
+	notReset string // why it only drops packets, although it was to reset connections
 }
 
 func start(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Active, error) {
@@ -142,7 +154,12 @@ func start(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Ac
 		return nil, fmt.Errorf("partition: %s cuts no link between the nodes %s", step.Spec(), strings.Join(env.Nodes(), ", "))
 	}
 	p := &partition{env: env, id: step.ID, form: step.Arg, cut: c}
-	return p, env.Cut(ctx, step.ID, c.links)
+	if step.Opts["connections"] != reset {
+		return p, env.Cut(ctx, step.ID, c.links)
+	}
+	p.notReset, err = env.CutAndReset(ctx, step.ID, c.links)
+	p.resets = p.notReset == ""
+	return p, err
 }
 
 // Targets returns the nodes that are cut off from the others. For a bridge, it returns the node
@@ -210,7 +227,10 @@ func (p *partition) evidence(counted string, n int) map[string]any {
 	if p.sides != "" {
 		e["sides"] = p.sides
 	}
-	return p.choice.Evidence(e)
+	if p.resets {
+		e["connections"] = reset
+	}
+	return p.choice.Evidence(evidence.Facts{NotReset: p.notReset}.Into(e))
 }
 
 // Heal restores the links, except those that other faults cut too.

@@ -109,15 +109,24 @@ func (d *reader) plan(root *yaml.Node) (nemesis.Plan, error) {
 	}
 	p := nemesis.Plan{Format: format}
 	d.counts = map[string]int{}
-	var steps *yaml.Node
+	var steps, rounds *yaml.Node
 	err = d.fields(root, "a schedule", map[string]func(*yaml.Node) error{
 		"format":   func(*yaml.Node) error { return nil }, // read above
 		"seed":     func(n *yaml.Node) error { return d.number(n, &p.Seed) },
 		"time":     func(n *yaml.Node) error { return d.duration(n, &p.Time) },
 		"scenario": func(n *yaml.Node) error { return d.text(n, &p.Scenario) },
 		"steps":    func(n *yaml.Node) error { steps = n; return nil },
+		"rounds":   func(n *yaml.Node) error { rounds = n; return nil },
+		"leader":   func(n *yaml.Node) error { return d.leader(n, &p.Leader) },
 	})
 	if err != nil {
+		return p, err
+	}
+	if rounds != nil && p.Scenario != "" || rounds == nil && p.Leader != "" {
+		return p, d.Errorf(root, `"leader" needs "rounds", and "scenario" excludes them`)
+	}
+	if rounds != nil {
+		p.Rounds, err = d.rounds(rounds, steps)
 		return p, err
 	}
 	if p.Scenario != "" {

@@ -76,8 +76,9 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		return history.Event{F: caches.Set, Value: map[string]any{"v": n, "ttl_ns": int64(0)}}
 	}
 	return &workloads.Instance{
-		Main:  workloads.WithOwnKeys(p.Level, shared, 0, caches.Get, lasting),
-		Final: finalGets,
+		Main:     workloads.WithOwnKeys(p.Level, shared, 0, caches.Get, lasting),
+		Final:    finalGets,
+		ReadBack: workloads.ReadKey(caches.Get),
 		Perform: func(ctx context.Context, client any, op history.Event) (history.Reply, error) {
 			if int(op.Process)%max(1, p.Concurrency)%2 == 0 { // the others change what a paused client has cached
 				ctx = workloads.Stall(ctx)

@@ -73,6 +73,7 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 			return generator.Limit(n, generator.Func(op))
 		}),
 		Final:     finalReads,
+		ReadBack:  workloads.ReadKey(counters.Read),
 		Promise:   checker.Promise{Merged: merged},
 		Perform:   perform,
 		Pure:      func(op history.Event) bool { return op.F == counters.Read },

@@ -114,6 +114,7 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	return &workloads.Instance{
 		Main:      ops,
 		Final:     finalReads,
+		ReadBack:  workloads.ReadKey(Read),
 		Move:      move,
 		Perform:   perform,
 		Pure:      func(op history.Event) bool { return op.F == Read },

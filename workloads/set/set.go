@@ -86,6 +86,7 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		Final:     func(keys []string) generator.Generator { return finalReads(keys, added, lists) },
 		Promise:   checker.Promise{Merged: merged},
 		Perform:   perform,
+		ReadBack:  lookUp,
 		Pure:      func(op history.Event) bool { return op.F == sets.Contains || op.F == sets.Read },
 		Model:     "set",
 		Sometimes: sometimes,
@@ -107,6 +108,11 @@ func finalReads(keys []string, added map[string]int64, lists bool) generator.Gen
 		}
 	}
 	return generator.Concat(workloads.Agreeing(each), workloads.Somebody(all))
+}
+
+// lookUp returns the read of the element that a write has added or removed.
+func lookUp(write history.Event) history.Event {
+	return history.Event{F: sets.Contains, Key: write.Key, Value: write.Value}
 }
 
 // key generates the operations on one set. The elements are 1, 2, 3, and so on.

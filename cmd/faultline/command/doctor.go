@@ -186,7 +186,8 @@ func printItems(p *printer, word string, items []docker.Item) {
 func (d diagnosis) printKernel(p *printer) {
 	abilities := map[string]string{
 		agent.FeatureCut: "cut links", agent.FeatureLoss: "drop packets", agent.FeatureQueue: "delay packets",
-		agent.FeatureCopy: "duplicate and corrupt packets", "clock": "change clocks", "fuse": "make disks fail",
+		agent.FeatureCopy: "duplicate and corrupt packets", agent.FeatureReset: "reset connections",
+		"clock": "change clocks", "fuse": "make disks fail",
 	}
 	var have, lack []string
 	for _, k := range slices.Sorted(maps.Keys(d.Kernel)) {

@@ -40,7 +40,8 @@ func newHuntCmd(env *Env) *cobra.Command {
 		Short: "Search a system or your own lock or cache for bugs, with tests that faultline chooses",
 		Long: `Hunt performs random tests under which the system promises to be correct. It begins with a
 partition, a kill and a pause. Each run has many workloads, and random settings and faults; flags
-fix some of these choices. In Docker, it also starts the servers on the data folders that a
+fix some of these choices. A cluster gets half of the time in rounds, which change who is connected
+as fast as it can react. In Docker, the hunt also starts the servers on the data folders that a
 kill or a power cut could leave.
 
 With --client, it first tries every fault at every request of your program, and prints in
@@ -60,6 +61,7 @@ crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be
   faultline hunt --system etcd --for 1h --known accepted.yaml       fail only for other findings
   faultline hunt --system ./mystore.yaml --for 8h --shard 3/20      see 'faultline merge'
   faultline hunt --system ./mystore.yaml --stage crashes --for 2m   only crash states
+  faultline hunt --system zookeeper --stage rounds --for 3m         only partitions in rounds
   faultline hunt --system redis --workload durability --findings 1`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !cmd.Flags().Changed("seed") {
@@ -101,7 +103,7 @@ crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be
 	flags.StringVar(&f.limits.Known, "known", "", "file of accepted findings, which do not fail the hunt; each hunt writes a known.yaml")
 	flags.BoolVar(&f.limits.IgnoreKnownBugs, "ignore-known-bugs", false, "fail only for bugs that faultline's catalogue does not have")
 	flags.StringVar(&f.limits.Stage, "stage", "",
-		"search only crash states (crashes), all but these (runs), or the requests of --client (requests)")
+		"search only crash states (crashes), random runs (runs), partitions in rounds (rounds), or the requests of --client (requests)")
 	flags.BoolVar(&f.limits.Resume, "resume", false, "continue the last hunt with the same system and flags")
 	flags.StringVar(&f.shard, "shard", "1/1", "this machine's part, such as 3/20 or auto; each part performs other runs")
 	flags.StringVar(&f.junit, "junit", "", "write JUnit XML to this file")

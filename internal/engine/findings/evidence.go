@@ -127,7 +127,10 @@ func (f Finding) rates() string {
 	parts := []string{first}
 	switch f.Run {
 	case SmallerRun:
-		parts = []string{fmt.Sprintf("%v of the smaller run", f.Rate), first}
+		parts = []string{fmt.Sprintf("%v of the smaller run", f.Rate)}
+		if f.Replays.Tries > 0 {
+			parts = append(parts, first)
+		}
 	case RepeatedRun:
 		return repeated + "; " + first
 	}

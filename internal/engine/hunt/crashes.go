@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/engine/crashrun"
@@ -17,7 +14,7 @@ import (
 )
 
 const (
-	// crashShare is the greatest part of a hunt's processors and time for crash states. Live runs look for more kinds of bugs.
+	// crashShare is the greatest part of a hunt's time for crash states. Live runs look for more kinds of bugs.
 	crashShare = 3
 	// runsBeforeCrashes is enough for the broadest run and for a second one with the workloads that got no verdict.
 	// Crash states follow at once, because they show most of their bugs within a minute or two.
@@ -30,28 +27,14 @@ func (h *hunt) searchRunsAndCrashes(ctx context.Context, runs *random.Search) er
 	if h.noCrashes != "" {
 		return runs.Run(ctx, h.core.For)
 	}
-	crashTime := h.core.For / crashShare
-	if h.crashesBesideRuns() {
-		crashTime *= 2 // on half of the processors
-	}
-	crashTime = max(0, crashTime-h.crashes.Spent())
+	crashTime := max(0, h.core.For/crashShare-h.crashes.Spent())
 	if err := runs.Run(ctx, min(runsBeforeCrashes, h.core.For-crashTime)); err != nil {
 		return err
 	}
-	searches, ctx := errgroup.WithContext(ctx)
-	if !h.crashesBesideRuns() {
-		searches.SetLimit(1) // one after the other
+	if err := h.searchCrashesInHalves(ctx, crashTime); err != nil {
+		return err
 	}
-	searches.Go(func() error { return h.searchCrashesInHalves(ctx, crashTime) })
-	searches.Go(func() error { return runs.Run(ctx, h.core.For) })
-	return searches.Wait()
-}
-
-// crashesBesideRuns reports whether the runs go on while crash states are tried. Most runs leave half of the processors
-// idle. But crash states then need twice as long, for which a short hunt has no time.
-func (h *hunt) crashesBesideRuns() bool {
-	hasTime := h.core.For-2*h.core.For/crashShare >= runsBeforeCrashes
-	return hasTime && h.options.Stage == "" && h.options.Parallel <= 0 && runtime.NumCPU() > 1
+	return runs.Run(ctx, h.core.For)
 }
 
 // skipsCrashes returns why the hunt tries no crash states, or "".
@@ -83,11 +66,11 @@ func (h *hunt) searchCrashes(ctx context.Context, lasts time.Duration) (promisin
 	alone := h.options.Stage == StageCrashes
 	lasts = min(lasts, h.core.For-h.core.Elapsed()+lasts/2) // the last runs may have taken some of it
 	if lasts <= 0 && h.crashes.Spent() == 0 {
-		h.endCrashes("the runs have left no time for them")
+		h.noCrashes = "the runs have left no time for them"
 	}
 	s := &crash.Search{
 		Core: h.core, Tests: h.tests, Known: h.crashes, Changed: h.refresh,
-		Parallel: max(0, h.options.Parallel), BesideRuns: h.crashesBesideRuns(),
+		Parallel: max(0, h.options.Parallel),
 	}
 	ended, err := s.Run(ctx, lasts)
 	switch {
@@ -99,14 +82,7 @@ func (h *hunt) searchCrashes(ctx context.Context, lasts time.Duration) (promisin
 		return false, fmt.Errorf("cannot try the crash states of %s: %w", h.record.Subject(), ended)
 	}
 	why := search.OneLine(ended.Error())
-	h.endCrashes(why)
+	h.noCrashes = why
 	h.core.Say("trying no more crash states: %s", why)
 	return false, nil
-}
-
-// endCrashes notes why no more crash states are tried. A run that ends meanwhile puts the reason into the summary.
-func (h *hunt) endCrashes(why string) {
-	h.core.Lock()
-	defer h.core.Unlock()
-	h.noCrashes = why
 }

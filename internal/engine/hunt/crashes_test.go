@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -116,34 +115,6 @@ func TestIntegrationCrashStatesOfACorrectStore(t *testing.T) {
 	}
 }
 
-func TestIntegrationRunsGoOnBesideCrashStates(t *testing.T) {
-	if os.Getenv("FAULTLINE_LONG") == "" {
-		t.Skip("it takes six minutes; make nightly runs it with the race detector")
-	}
-	var mu sync.Mutex
-	var order strings.Builder // c for a line about crash states, r for a run
-	lab := testlab.Lab()
-	lab.Folder = t.TempDir()
-	lab.Log = func(text string) {
-		t.Log(text)
-		mu.Lock()
-		defer mu.Unlock()
-		switch outcome := strings.Fields(text + " -")[1]; outcome {
-		case "so", "states":
-			order.WriteByte('c')
-		case "valid", "unknown":
-			order.WriteByte('r')
-		}
-	}
-	found, err := lab.Hunt(t.Context(), faultline.Test{System: smallStore(t), Seed: 1}, faultline.Hunting{For: 6 * time.Minute})
-	if err != nil || len(found.Findings) > 0 || found.Crashes == nil || found.Crashes.Outcomes["valid"] == 0 {
-		t.Fatalf("%s: %v", found.Headline(), err)
-	}
-	if !strings.Contains(strings.Trim(order.String(), "r"), "r") {
-		t.Errorf("no run has ended between the first and the last crash state: %s", order.String())
-	}
-}
-
 func TestAStageThatCannotRunIsRefused(t *testing.T) {
 	t.Parallel()
 	for want, c := range map[string]struct {
@@ -151,6 +122,7 @@ func TestAStageThatCannotRunIsRefused(t *testing.T) {
 		test  faultline.Test
 	}{
 		"crashes":          {"crash", faultline.Test{System: "raft"}},
+		"at least 3 nodes": {hunt.StageRounds, faultline.Test{System: "etcd", Nodes: 1}},
 		"nodes in Docker":  {hunt.StageCrashes, faultline.Test{System: "raft", On: "local"}},
 		"of the workloads": {hunt.StageCrashes, faultline.Test{System: "redis", Workload: "lock"}},
 	} {

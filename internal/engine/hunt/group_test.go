@@ -59,6 +59,9 @@ func TestOneFindingForEachCause(t *testing.T) {
 		if w := j.Test().Workload; disagree[w] == "" && hasFault(j, "partition", "pause", "disk:lose-unsynced", "disk:torn") {
 			names = append(names, cmp.Or(lost[w], "lost-write"))
 		}
+		if hasFault(j, "admin:compact") && j.Several() && names == nil {
+			return "watch=" + disagree["watch"]
+		}
 		if hasFault(j, "admin:compact") {
 			names = append(names, disagree[j.Test().Workload])
 		}

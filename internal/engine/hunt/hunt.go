@@ -48,7 +48,7 @@ type Options struct {
 	// IgnoreKnownBugs accepts all findings that are catalogued bugs of the system's version.
 	IgnoreKnownBugs bool
 	// Stage limits the hunt to "crashes", the search of crash states, or to "runs", which is all the rest.
-	// "requests" leaves only the search of a client program's requests.
+	// "requests" leaves only the search of a client program's requests, and "rounds" only the runs with rounds.
 	Stage string
 }
 
@@ -56,6 +56,7 @@ type Options struct {
 const (
 	StageCrashes  = "crashes"
 	StageRuns     = "runs"
+	StageRounds   = "rounds"
 	StageRequests = "requests"
 )
 
@@ -134,7 +135,7 @@ func (o Options) limits() search.Limits {
 // checkOptions returns the accepted findings, or an error if an option does not fit the test.
 func (h *hunt) checkOptions(parts spec.Parts, base spec.Test) ([]findings.Accepted, error) {
 	o := h.options
-	if stages := []string{StageCrashes, StageRuns, StageRequests}; o.Stage != "" && !slices.Contains(stages, o.Stage) {
+	if stages := []string{StageCrashes, StageRuns, StageRounds, StageRequests}; o.Stage != "" && !slices.Contains(stages, o.Stage) {
 		return nil, badinput.Mark(options.Unknown("stage", o.Stage, stages))
 	}
 	if o.Stage == StageRequests && base.Client == "" {
@@ -142,6 +143,9 @@ func (h *hunt) checkOptions(parts spec.Parts, base spec.Test) ([]findings.Accept
 	}
 	if o.Stage == StageCrashes && h.skipsCrashes() != "" {
 		return nil, badinput.Errorf("--stage %s cannot try crash states here: %s", o.Stage, h.skipsCrashes())
+	}
+	if o.Stage == StageRounds && h.skipsRounds() != "" {
+		return nil, badinput.Errorf("--stage %s cannot play rounds here: %s", o.Stage, h.skipsRounds())
 	}
 	if o.Against != "" && h.own != nil {
 		return nil, badinput.Errorf("--against compares versions of the servers, " +
@@ -195,6 +199,10 @@ func (h *hunt) stages(ctx context.Context) error {
 		return h.searchProgram(ctx, nil)
 	}
 	runs := &random.Search{Core: h.core, Tests: h.tests, Known: h.runs, Parallel: max(0, h.options.Parallel), Changed: h.refresh}
+	if h.options.Stage == StageRounds {
+		h.noCrashes = "--stage rounds leaves them out"
+		return errors.Join(runs.Offer(), runs.RunRounds(ctx, h.core.For))
+	}
 	if err := errors.Join(runs.Offer(), h.searchProgramWithRun(ctx, runs)); err != nil {
 		return err
 	}
@@ -202,6 +210,9 @@ func (h *hunt) stages(ctx context.Context) error {
 		if err := runs.RequireMainFaults(); err != nil {
 			return err
 		}
+	}
+	if err := h.searchRounds(ctx, runs); err != nil {
+		return err
 	}
 	if err := h.searchRunsAndCrashes(ctx, runs); err != nil {
 		return err

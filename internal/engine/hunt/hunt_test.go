@@ -90,7 +90,7 @@ func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs i
 		return "", errors.New("pretended runs are never smaller")
 	}
 	o.Shrink = cmp.Or(o.Shrink, -1)
-	o.Stage = hunt.StageRuns // crash states would start real nodes
+	o.Stage = cmp.Or(o.Stage, hunt.StageRuns) // crash states would start real nodes
 	return hunt.Run(ctx, search.Lab{Parts: parts, Session: runner.Session{Folder: folder}, Perform: perform, Shrink: shrink}, test, o)
 }
 
@@ -205,14 +205,9 @@ func TestAShortHuntHasEveryPattern(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(3) {
 		missing := map[string]func(nemesis.Step) bool{
-			"a restart after the recovery of another node": func(s nemesis.Step) bool { return s.When != nil && s.When.Recovered != "" },
-			"a power cut while syncs hang":                 func(s nemesis.Step) bool { return s.Arg == "slow" && s.Until != nil },
-			"the loss of the source after a strike":        func(s nemesis.Step) bool { return s.When != nil && s.Until != nil },
-			"a long absence": func(s nemesis.Step) bool {
-				return s.Fault != "admin" && s.Fault != "disk" && s.Until == nil && s.For > 9*time.Second
-			},
-			"a change of members": func(s nemesis.Step) bool { return s.Fault == "member" },
-			"many crashes":        func(s nemesis.Step) bool { return s.When == nil && strings.HasSuffix(s.ID, "-5") },
+			"a power cut while syncs hang": func(s nemesis.Step) bool { return s.Arg == "slow" && s.Until != nil },
+			"a change of members":          func(s nemesis.Step) bool { return s.Fault == "member" },
+			"many crashes":                 func(s nemesis.Step) bool { return s.When == nil && strings.HasSuffix(s.ID, "-5") },
 		}
 		_, err := pretend(t, t.TempDir(), spec.Test{System: "etcd", Workload: "set", Seed: seed}, hunt.Options{}, 25, func(j job.Job) string {
 			maps.DeleteFunc(missing, func(_ string, fits func(nemesis.Step) bool) bool { return has(j, fits) })

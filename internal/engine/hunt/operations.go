@@ -19,7 +19,7 @@ const briefSchedules = 20 * time.Second
 
 // operationsJob returns the job of a program that declares its own operations, and what its hunt is about.
 func operationsJob(ctx context.Context, parts spec.Parts, base spec.Test, o Options) (job.Job, search.Subject, error) {
-	if base.Nemesis != "" || base.Plan != "" || o.Stage == StageCrashes {
+	if base.Nemesis != "" || base.Plan != "" || o.Stage == StageCrashes || o.Stage == StageRounds {
 		const why = "the hunt of a program's own operations chooses its faults itself; omit --nemesis and --stage"
 		return job.Job{}, search.Subject{}, badinput.Errorf(why)
 	}

@@ -68,6 +68,12 @@ func (s Summary) reachOfRuns() []string {
 		return []string{"Random runs: " + s.countRuns() + "."}
 	}
 	lines := []string{fmt.Sprintf("Runs: %s. Clients worked for %.0f %% of the time.", s.countRuns(), 100*s.Working)}
+	if r := s.Rounds; r.Runs > 0 {
+		lines = append(lines, fmt.Sprintf("Rounds: %s in %s, with %s of the leader.",
+			phrase.Thousands(r.Played), phrase.Plural(r.Runs, "run"), phrase.Plural(r.LeaderChanges, "change")))
+	} else if s.NoRounds != "" {
+		lines = append(lines, "Not tried: rounds; "+s.NoRounds+".")
+	}
 	lines = append(lines, random.DescribePromises(s.Promises)...)
 	if len(s.Points) > 0 {
 		hit := slices.DeleteFunc(slices.Clone(s.Points), func(p random.Point) bool { return p.Struck == 0 })
@@ -115,6 +121,9 @@ func (s Summary) untested() (lines []string) {
 		gaps = append(gaps, fmt.Sprintf("%s of %s", phrase.Thousands(c.States-c.Tried), phrase.Plural(c.States, crash.Name)))
 	} else if c == nil && s.Client == "" {
 		gaps = append(gaps, strings.TrimSuffix("crash states ("+s.NoCrashes+")", " ()"))
+	}
+	if s.NoRounds != "" && s.Client == "" {
+		gaps = append(gaps, "rounds ("+s.NoRounds+")")
 	}
 	if len(s.Spared) > 0 {
 		gaps = append(gaps, "faults of "+phrase.List(s.Spared))

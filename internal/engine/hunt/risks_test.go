@@ -71,16 +71,16 @@ func TestAPrimaryWithoutSuccessorIsNeverAwayForLong(t *testing.T) {
 	t.Parallel()
 	away := map[string]int{}
 	test := spec.Test{System: "redis", Workload: "set", Nodes: 3, Options: map[string]string{"mode": "replicated"}, Seed: 1}
-	_, err := pretend(t, t.TempDir(), test, hunt.Options{}, 80, func(j job.Job) string {
+	_, err := pretend(t, t.TempDir(), test, hunt.Options{Stage: hunt.StageRounds, Parallel: 1}, 10, func(j job.Job) string {
 		plan, _ := j.Plan()
-		for _, s := range plan.Steps {
-			if (s.Fault == "kill" || s.Fault == "stop" || s.Fault == "partition") && len(s.Targets) == 1 && s.For > plan.Time/2 {
-				away[s.Targets[0]]++
+		for _, r := range plan.Rounds {
+			if len(r.Away) == 1 {
+				away[r.Away[0]]++
 			}
 		}
 		return ""
 	})
-	if err != nil || away["n1"] > 0 || len(away) == 0 {
+	if err != nil || away["leader"] > 0 || len(away) == 0 {
 		t.Errorf("%v, %v", away, err)
 	}
 }

@@ -35,7 +35,7 @@ type entry struct {
 	ownEntry
 }
 
-// state is all that a hunt has learned. Apart from the last two fields, it follows from the journal alone.
+// state is all that a hunt has learned. Apart from the last three fields, it follows from the journal alone.
 type state struct {
 	record  *search.Record
 	runs    *random.Knowledge
@@ -46,6 +46,7 @@ type state struct {
 
 	untried   string // why they were not
 	noCrashes string // why no more crash states were tried
+	noRounds  string // why no rounds were played
 }
 
 func replay(entries ...entry) *state {

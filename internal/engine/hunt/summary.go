@@ -54,6 +54,9 @@ type Summary struct {
 	// Crashes counts the crash states. NoCrashes says why none, or no more, were tried.
 	Crashes   *crash.States `json:"crashes,omitempty"`
 	NoCrashes string        `json:"no_crashes,omitempty"`
+	// Rounds sums up the runs with rounds. NoRounds says why there were none.
+	Rounds   random.Rounds `json:"rounds,omitzero"`
+	NoRounds string        `json:"no_rounds,omitempty"`
 	// Excused lists the documented behavior that has occurred in random runs.
 	Excused []random.Excuse `json:"excused,omitempty"`
 	// Spared lists the services of a Compose file on which no fault took effect.
@@ -93,6 +96,7 @@ func (st *state) summary(dir string) Summary {
 		Promises: st.runs.Promises(), Paths: st.runs.Paths(), Points: st.runs.Points(), Operations: st.operations,
 	}
 	s.Verdict = s.Conclusion.Verdict
+	s.Rounds, s.NoRounds = st.runs.Rounds(), st.noRounds
 	s.Warnings, s.entries = r.Warnings(), r.Entries(r.Subject())
 	if st.program == nil { // its table of situations says more
 		s.Coverage = st.runs.Coverage(r.Required())

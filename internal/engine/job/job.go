@@ -81,6 +81,9 @@ func (j Job) Record() rundir.Test {
 	if slices.Contains(j.drawn, rundir.DrawnFaults) {
 		r.Coverage.Faults = []string{"none"} // the user has not requested any fault
 	}
+	if len(j.plan.Rounds) > 0 {
+		r.Coverage.Faults = []string{"none"} // clients need not work during these, so rounds have their own rules
+	}
 	if j.script != nil {
 		r.Rate = 0 // not needed, since the operations have fixed times
 	}
@@ -105,8 +108,8 @@ func (j Job) Plan() (nemesis.Plan, []nemesis.Fault) {
 	return p, slices.Clone(j.faults)
 }
 
-// Random reports whether the job is an ordinary run: neither a scenario nor a crash state.
-func (j Job) Random() bool { return j.plan.Scenario == "" && j.crash == nil }
+// Random reports whether the job is an ordinary run: it has no scenario, rounds or crash state.
+func (j Job) Random() bool { return j.plan.Scenario == "" && len(j.plan.Rounds) == 0 && j.crash == nil }
 
 // Script returns the list of operations, or nil if the workload generates them.
 func (j Job) Script() []Op { return slices.Clone(j.script) }

@@ -35,10 +35,20 @@ func marked(err error) error {
 	return badinput.Mark(err)
 }
 
-// resolve builds a job in three stages, each from the result of the one before: the subject says what
+// resolve builds a job. Only its schedule shows whether it has rounds, which change some defaults.
+func resolve(parts spec.Parts, given spec.Test, bugSettings bool) (Job, error) {
+	j, err := assemble(parts, given, bugSettings)
+	if tuned, changed := j.withShortWaits(given); err == nil && changed {
+		j, err = assemble(parts, tuned, bugSettings)
+		j.given = given
+	}
+	return j, err
+}
+
+// assemble builds a job in three stages, each from the result of the one before: the subject says what
 // runs where, the setting adds all values, and the schedule adds the faults. Without bugSettings, a
 // planted bug brings no settings of its own.
-func resolve(parts spec.Parts, given spec.Test, bugSettings bool) (Job, error) {
+func assemble(parts spec.Parts, given spec.Test, bugSettings bool) (Job, error) {
 	j := Job{parts: parts, given: given}
 	parts, t, file, err := declare(parts, given)
 	if err != nil {

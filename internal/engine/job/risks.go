@@ -38,7 +38,7 @@ func risksAfter(c *Crash, s clients.System, version string, values options.Value
 		risk := rundir.Risk{
 			Fault: r.Fault, Variants: strings.Fields(r.Variants), Needs: strings.Fields(r.Needs),
 			Anomalies: strings.Fields(r.Anomalies), Unknown: r.Unknown, Quote: r.Quote,
-			Command: r.Command, Error: r.Error,
+			Command: r.Command, Error: r.Error, Trace: r.Trace,
 			Text: r.Text, Bug: r.IsBug(), Reference: r.Reference, Fixed: fixed,
 		}
 		if r.Forms != "" {

@@ -29,7 +29,7 @@ type schedule struct {
 // following returns the schedule that consists of the steps of p.
 func following(p nemesis.Plan, lasts time.Duration) schedule {
 	s := schedule{plan: p, nemesis: p.Faults(), time: lasts}
-	for _, step := range p.Steps {
+	for _, step := range p.Possible() {
 		s.specs = append(s.specs, step.Spec())
 	}
 	return s
@@ -43,6 +43,9 @@ func (s setting) planFaults(given spec.Test, lease, behind time.Duration) (p sch
 	t := s.test
 	if t.Plan != "" {
 		return s.readPlan(given)
+	}
+	if s.own.String("plan") == spec.RoundsPlan && given.Nemesis != "none" {
+		return s.drawRounds(given)
 	}
 	if given.Nemesis == "" {
 		t.Nemesis = s.possibleFaults()
@@ -143,6 +146,9 @@ func (s setting) readPlan(given spec.Test) (schedule, error) {
 		last := plan.Steps[n-1]
 		return schedule{}, fmt.Errorf("--plan %s: the fault %s starts at %v, but the run ends after %v; use a longer --time or omit --time", path, last.ID, last.At, lasts)
 	}
+	if err := s.checkRounds(plan); err != nil {
+		return schedule{}, fmt.Errorf("--plan %s: %w", name, err)
+	}
 	return following(plan, lasts), nil
 }
 
@@ -179,7 +185,7 @@ func (j Job) Fits(c cluster.Cluster) error {
 func (j Job) checkTriggers(c cluster.Cluster) error {
 	_, traps := c.(cluster.Traps)
 	_, logs := c.(cluster.Logs)
-	for _, s := range j.plan.Steps {
+	for _, s := range j.plan.Possible() {
 		_, file := s.When.Trap()
 		switch f, _ := nemesis.Find(j.faults, s.Fault); {
 		case f.Calls && s.When == nil:

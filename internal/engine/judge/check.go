@@ -91,6 +91,7 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 		err = errors.Join(err, res.Add(r))
 	}
 	res.Warnings = append(res.Warnings, sparedRoles(e.Test, res)...)
+	res.Warnings = append(res.Warnings, missingResets(e.History)...)
 	res.Exchanges = e.Exchanges
 	err = errors.Join(err, classified(w, e).Anomalies(ctx, &res))
 	problems := faults.Problems(e.History)
@@ -212,7 +213,8 @@ func CheckFolderAt(ctx context.Context, w workloads.Workload, f *rundir.Folder, 
 		}
 	}
 	counts, times := countPaths(ctx, e, files)
-	e.Failovers = times[cause.Failover]
+	e.Failovers = times.Times(cause.Failover)
+	e.Test.Rounds, e.Test.About.Risks = withCatchUps(t, times), withTraces(t, times)
 	if e.Exchanges, err = f.Exchanges(); err != nil {
 		return describe(t), h, err
 	}
@@ -228,7 +230,7 @@ func describe(t rundir.Test) rundir.Results {
 		System: t.System, Version: t.Version, Client: t.Client, Bug: t.Bug, BugDoc: t.BugDoc, Workload: t.Workload, Nemesis: t.Nemesis, Drawn: t.Drawn, Options: t.Options,
 		On: t.On, Seed: t.Seed, Nodes: len(t.Nodes), Concurrency: t.Concurrency, Started: t.Started, Settings: t.About.Modes,
 		CrashState: t.CrashState, Load: t.Load, Failover: t.About.Failover, Failovers: t.Failovers,
-		Assumed: t.About.Assumed, FirstStart: t.FirstStart,
+		Assumed: t.About.Assumed, FirstStart: t.FirstStart, Rounds: t.Rounds,
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 // countPaths counts the exercised paths of a stored run. It returns nil unless the counts are complete.
-func countPaths(ctx context.Context, e Evidence, files []rundir.NodeLog) ([]rundir.PathCount, paths.Times) {
+func countPaths(ctx context.Context, e Evidence, files []rundir.NodeLog) ([]rundir.PathCount, paths.Lines) {
 	if len(e.Test.Paths) == 0 || !e.Test.Logs || len(e.Test.LogBytes) == 0 || len(e.missingLogs()) > 0 {
 		return nil, nil
 	}

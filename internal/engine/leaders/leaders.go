@@ -34,8 +34,8 @@ type Source struct {
 // A View has the answer of each node that has answered, by the node's name.
 type View map[string]clients.Leadership
 
-// Ask returns the roles of the nodes. It does not wait for the node `skip`, which may be "".
-func (s Source) Ask(ctx context.Context, skip string) View {
+// Ask returns the roles of the nodes. It does not wait for the nodes in `skip`.
+func (s Source) Ask(ctx context.Context, skip ...string) View {
 	if s.System.Leads == nil {
 		return s.askSystem(ctx)
 	}
@@ -44,7 +44,7 @@ func (s Source) Ask(ctx context.Context, skip string) View {
 	nodes := s.Cluster.Nodes()
 	answers := make([]*clients.Leadership, len(nodes))
 	clients.AtOnce(s.Runtime, s.Cluster, func(i int, n cluster.Node) {
-		if n.Backend || n.Name == skip {
+		if n.Backend || slices.Contains(skip, n.Name) {
 			return
 		}
 		target := clients.Target{Node: n, Cluster: s.Cluster, Options: s.Options, Timeout: askNodeTimeout}
@@ -80,7 +80,7 @@ func (s Source) askSystem(ctx context.Context) View {
 // Finder returns a System.Leader for a system that has only Leads. It names the first node that leads a group.
 func Finder(s clients.System) func(context.Context, cluster.Cluster, cluster.Runtime, options.Values) (string, error) {
 	return func(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, o options.Values) (string, error) {
-		view := Source{System: s, Options: o, Cluster: c, Runtime: rt}.Ask(ctx, "")
+		view := Source{System: s, Options: o, Cluster: c, Runtime: rt}.Ask(ctx)
 		for _, n := range c.Nodes() {
 			if len(view[n.Name].Groups) > 0 {
 				return n.Name, nil

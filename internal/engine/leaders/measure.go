@@ -83,7 +83,7 @@ func (s Source) Measure(ctx context.Context, limit time.Duration) (m Measurement
 func (s Source) awaitLeader(ctx context.Context) (leader string, _ View, _ error) {
 	began := s.Runtime.Now()
 	for {
-		view := s.Ask(ctx, "")
+		view := s.Ask(ctx)
 		leader = s.firstReplaceable(view)
 		waited, unwatched := s.Runtime.Now()-began, view.Unwatched()
 		switch {
@@ -130,7 +130,7 @@ func (s Source) AwaitRejoin(ctx context.Context, m Measurement) {
 	ctx, cancel := s.Runtime.WithTimeout(ctx, rejoinWithin)
 	defer cancel()
 	for s.Runtime.Sleep(ctx, pollPause) == nil {
-		view := s.Ask(ctx, "")
+		view := s.Ask(ctx)
 		old, answered := view[m.Leader]
 		if answered && (len(old.Groups) == 0 || view.Leaders() <= m.leaders) {
 			return

@@ -33,11 +33,29 @@ func compile(pattern string) (*regexp.Regexp, error) {
 	return regexp.Compile(pattern)
 }
 
-// Times says when each path ran, on the clock of the history. It has no entry for a path whose times are unknown.
-type Times map[string][]time.Duration
+// Lines says where and when each path ran. It has no entry for a path whose times are unknown.
+type Lines map[string][]Line
+
+// A Line is a line of a node's log. Its time is on the clock of the history.
+type Line struct {
+	Node string
+	At   time.Duration
+}
+
+// Times returns when a path ran. The result is nil, rather than empty, if that is unknown.
+func (l Lines) Times(path string) []time.Duration {
+	if l[path] == nil {
+		return nil
+	}
+	times := []time.Duration{}
+	for _, line := range l[path] {
+		times = append(times, line.At)
+	}
+	return times
+}
 
 // Count counts the paths of t, from the beginning of the history on. The logs must be complete.
-func Count(ctx context.Context, t rundir.Test, h *history.History, files []logs.Log) ([]rundir.PathCount, Times, error) {
+func Count(ctx context.Context, t rundir.Test, h *history.History, files []logs.Log) ([]rundir.PathCount, Lines, error) {
 	if len(t.Paths) > maxPaths {
 		return nil, nil, fmt.Errorf("there are %d paths; at most %d are possible", len(t.Paths), maxPaths)
 	}
@@ -51,7 +69,7 @@ func Count(ctx context.Context, t rundir.Test, h *history.History, files []logs.
 			return nil, nil, fmt.Errorf("path %.60q: %w", p.Name, err)
 		}
 	}
-	times := Times{}
+	times := Lines{}
 	for _, f := range files {
 		err := eachLine(ctx, f, t.LogStart[f.Node+"/"+f.Name], func(line []byte) {
 			var since time.Duration
@@ -67,7 +85,7 @@ func Count(ctx context.Context, t rundir.Test, h *history.History, files []logs.
 				if p != nil && p.Match(line) {
 					counts[i].Count++
 					if name := counts[i].Name; t.LogStart == nil && len(times[name]) < maxTimes {
-						times[name] = append(times[name], since)
+						times[name] = append(times[name], Line{f.Node, since})
 					}
 				}
 			}
@@ -78,7 +96,7 @@ func Count(ctx context.Context, t rundir.Test, h *history.History, files []logs.
 	}
 	for _, c := range counts {
 		if c.Count == 0 {
-			times[c.Name] = []time.Duration{}
+			times[c.Name] = []Line{}
 		}
 	}
 	return counts, times, nil

@@ -92,7 +92,7 @@ func (r *run) watchLeaders(ctx context.Context) (stop func()) {
 	return func() {
 		end()
 		wait()
-		tracker.See(source.Ask(ctx, ""))
+		tracker.See(source.Ask(ctx))
 		failovers, known := tracker.Failovers()
 		if known {
 			r.Record.Failovers = &failovers

@@ -19,6 +19,38 @@ func (r *run) startFaults(ctx context.Context, zero time.Duration, served func()
 	if len(r.Plan.Steps) == 0 && r.pool == nil {
 		return func() error { return nil }
 	}
+	env := r.faultEnv(zero, served)
+	var failed error
+	wait := r.Runtime.Go(func() {
+		executed, err := nemesis.Run(ctx, r.Runtime, r.Plan, env)
+		failed = errors.Join(err, r.storePlan(executed))
+	})
+	return func() error {
+		wait()
+		return failed
+	}
+}
+
+// storePlan stores the schedule as it was executed.
+func (r *run) storePlan(executed nemesis.Plan) (err error) {
+	r.executed = executed
+	for _, m := range r.members() {
+		if m.Folder != nil {
+			err = errors.Join(err, m.Folder.WritePlan(executed))
+		}
+	}
+	return err
+}
+
+func (r *run) leader(ctx context.Context) (string, error) {
+	if r.System.Leader == nil {
+		return "", fmt.Errorf("%s cannot name its leader", r.System.Name)
+	}
+	return r.System.Leader(ctx, r.Cluster, r.Runtime, r.Options)
+}
+
+// faultEnv returns what the faults of the run need. startFaults explains the arguments.
+func (r *run) faultEnv(zero time.Duration, served func() int) nemesis.Env {
 	members := r.members()
 	lanes := make([]*history.Lane, len(members))
 	for i, m := range members {
@@ -68,26 +100,5 @@ func (r *run) startFaults(ctx context.Context, zero time.Duration, served func()
 	if r.System.Decisions != nil {
 		env.Decisions = append([]cluster.Decision{}, r.System.Decisions(r.Workload.Name, r.Options)...)
 	}
-	var failed error
-	wait := r.Runtime.Go(func() {
-		executed, err := nemesis.Run(ctx, r.Runtime, r.Plan, env)
-		r.executed = executed
-		for _, m := range members {
-			if m.Folder != nil {
-				err = errors.Join(err, m.Folder.WritePlan(executed))
-			}
-		}
-		failed = err
-	})
-	return func() error {
-		wait()
-		return failed
-	}
-}
-
-func (r *run) leader(ctx context.Context) (string, error) {
-	if r.System.Leader == nil {
-		return "", fmt.Errorf("%s cannot name its leader", r.System.Name)
-	}
-	return r.System.Leader(ctx, r.Cluster, r.Runtime, r.Options)
+	return env
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/generator"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/engine/intercept"
+	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -35,6 +36,10 @@ type Requirements struct {
 	History []history.Event
 	// Logs replaces the logs of the cluster. Its lines need not have times.
 	Logs cluster.Logs
+	// Overtime is how much longer than the test's time the procedure may take.
+	Overtime time.Duration
+	// Eager lets a worker open a new session at once. The procedure then limits the attempts.
+	Eager bool
 }
 
 // A Handle lets a Procedure control its run. What the procedure adds to Record is stored in test.json.
@@ -50,6 +55,26 @@ func (h *Handle) Begin(workers int) {
 	h.run.addWorkers(workers)
 	h.run.enter(StageRun)
 }
+
+// Members returns a handle for each workload of the run, beginning with this one.
+func (h *Handle) Members() (all []*Handle) {
+	for _, m := range h.run.members() {
+		all = append(all, &Handle{Test: &m.Test, run: m})
+	}
+	return all
+}
+
+// FaultEnv returns what the procedure needs to inject faults itself. All histories record them.
+func (h *Handle) FaultEnv() nemesis.Env { return h.run.faultEnv(h.run.start, nil) }
+
+// StorePlan stores the schedule that the procedure has executed, from which the run can be replayed.
+func (h *Handle) StorePlan(executed nemesis.Plan) error { return h.run.storePlan(executed) }
+
+// Target returns how clients reach a node.
+func (h *Handle) Target(n cluster.Node) clients.Target { return h.run.target(n) }
+
+// Exited reports whether the processes of a node have ended.
+func (h *Handle) Exited(ctx context.Context, node string) bool { return h.run.exited(ctx, node) }
 
 // Now returns the time of the history.
 func (h *Handle) Now() time.Duration { return h.run.now() }

@@ -31,8 +31,15 @@ func (randomOperations) Perform(ctx, mainCtx context.Context, h *Handle) error {
 	stopBeside := r.startBeside(mainCtx)
 	r.each(func(m *run) { m.work(mainCtx) })
 	stopBeside()
-	if err := awaitFaults(); err != nil {
-		r.clusterProblems.add("a fault could not be injected or reverted: " + err.Error())
+	return h.Finish(ctx, mainCtx, awaitFaults())
+}
+
+// Finish ends a run whose faults are reverted: it waits for the nodes to recover, and runs the final phase of
+// each workload. faultErr names the faults that could not be injected or reverted.
+func (h *Handle) Finish(ctx, mainCtx context.Context, faultErr error) error {
+	r := h.run
+	if faultErr != nil {
+		r.clusterProblems.add("a fault could not be injected or reverted: " + faultErr.Error())
 	}
 	if err := context.Cause(ctx); err != nil {
 		if e := r.recorder.Err(); e != nil {

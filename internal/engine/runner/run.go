@@ -104,6 +104,9 @@ func (r *run) progress() {
 		s.Milestone = live.Began
 	case StageRun:
 		s.Total = r.Record.Time
+		if len(r.Plan.Rounds) > 0 { // they take as long as the system needs
+			s.Total = r.Plan.Time
+		}
 	}
 	r.Progress(s)
 }

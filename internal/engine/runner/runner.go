@@ -168,7 +168,7 @@ func Run(ctx context.Context, t Test) (rundir.Results, error) {
 		return rundir.Results{}, err
 	}
 	err := r.performWithDeadline(ctx)
-	changed := r.Record.ScenarioOutcome != nil || r.Record.Load != nil
+	changed := r.Record.ScenarioOutcome != nil || r.Record.Load != nil || r.Record.Rounds != nil
 	if changed && r.logSource() == nil { // otherwise the record was stored with the sizes of the logs
 		err = errors.Join(err, t.Folder.WriteTest(r.Record))
 	}
@@ -237,7 +237,7 @@ func (r *run) performWithDeadline(ctx context.Context) error {
 		defer over.Store(true)
 		err = r.perform(ctx)
 	})
-	deadline := rt.Now() + r.Limits.total(r.Record.Time)
+	deadline := rt.Now() + r.Limits.total(r.Record.Time+r.required.Overtime)
 	always := context.WithoutCancel(ctx)
 	for poll := 5 * time.Millisecond; !over.Load(); poll = min(2*poll, 50*time.Millisecond) {
 		_ = rt.Sleep(always, poll)

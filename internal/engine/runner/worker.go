@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -299,7 +300,7 @@ func (r *run) operate(ctx context.Context, w *worker, c generator.Context, op hi
 	o := operation{invoked: op, done: done, err: err, panicked: panicked}
 	switch {
 	case err == nil || done.Observed != nil:
-	case !opened || lost:
+	case !opened || lost && !cmp.Or(r.leading, r).required.Eager:
 		o.pause = backOff
 	default:
 		o.pause = failOff

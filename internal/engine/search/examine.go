@@ -78,6 +78,9 @@ func (c *Core) examineOne(ctx context.Context, f *Finding) error {
 	if own, err := c.hasOwnCause(ctx, f); err != nil || !own {
 		return err
 	}
+	if c.Limits.Shrink > 0 && c.hasRounds(f) {
+		return c.examineRounds(ctx, f)
+	}
 	if err := c.measureFirst(ctx, f); err != nil {
 		return err
 	}
@@ -91,6 +94,25 @@ func (c *Core) examineOne(ctx context.Context, f *Finding) error {
 	}
 	f.Examined = true
 	return nil
+}
+
+// hasRounds reports whether a run with rounds has shown the finding.
+func (c *Core) hasRounds(f *Finding) bool {
+	return len(Executed(filepath.Join(c.Journal.Dir, f.Folder, findings.FirstRun)).Rounds) > 0
+}
+
+// examineRounds shrinks before it replays. One election with another winner changes all later rounds, so a
+// short part of the run repeats better than the whole.
+func (c *Core) examineRounds(ctx context.Context, f *Finding) error {
+	err := c.shrink(ctx, f)
+	if err == nil && !f.Shrunk {
+		err = c.measureFirst(ctx, f)
+	}
+	if err == nil {
+		err = c.findNeeds(ctx, f)
+	}
+	f.Examined = err == nil
+	return err
 }
 
 // hasOwnCause reports whether neither another finding nor an accepted one explains f. If one does,
@@ -110,6 +132,9 @@ func (c *Core) hasOwnCause(ctx context.Context, f *Finding) (bool, error) {
 	}
 	if len(extra) == 0 || needOf(f, extra) != nil || f.Crash != nil {
 		return false, nil
+	}
+	if c.hasRounds(f) { // shrinking shows which faults it needs
+		return true, nil
 	}
 	if err := c.measureFirst(ctx, f); err != nil || f.BestRate().Hits() == 0 {
 		return false, err
@@ -149,7 +174,7 @@ func (c *Core) measureFirst(ctx context.Context, f *Finding) (err error) {
 
 // shrink searches for a smaller run, and measures its rate. The finding stays as it is if there is none.
 func (c *Core) shrink(ctx context.Context, f *Finding) error {
-	if f.Replays.Hits() == 0 || f.Rate.Tries > 0 {
+	if f.Replays.Hits() == 0 && !c.hasRounds(f) || f.Rate.Tries > 0 {
 		return nil
 	}
 	s, err := c.open(filepath.Join(f.Folder, findings.FirstRun), "")

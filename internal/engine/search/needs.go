@@ -79,6 +79,9 @@ func (c *Core) chosenSettings(j job.Job) (all []string) {
 	for _, o := range j.Options() {
 		value, set := t.Options[o.Name]
 		_, fixed := c.Subject.Test.Options[o.Name]
+		if plan, _ := j.Plan(); len(plan.Rounds) > 0 && value == o.Rounds {
+			continue
+		}
 		if set && !fixed && o.Name != "level" && value != cmp.Or(o.For[t.Workload], o.Default) {
 			all = append(all, o.Name+"="+value)
 		}

@@ -147,9 +147,10 @@ func Tested(client, system string) string {
 // Announce returns the line of progress for a finding that a case has just added.
 func (r *Record) Announce(f Finding) string {
 	what := verdict.ClassNoun(f.Class, r.Test.Client != "")
+	isFirst := strings.HasPrefix(filepath.Base(f.Folder), fmt.Sprint(findings.NumberOf(f), "-"))
 	if lead := r.LeadOf(f); lead != nil {
 		what = "variant of " + filepath.Base(lead.Folder)
-	} else if variants := r.VariantsOf(f); len(variants) > 0 {
+	} else if variants := r.VariantsOf(f); len(variants) > 0 && !isFirst {
 		what = "simpler run of " + filepath.Base(variants[0].Folder)
 	} else if _, accepted := r.Acceptance(f); accepted {
 		what = "accepted " + what

@@ -38,7 +38,7 @@ const controlTime = 8 * time.Second
 // control returns a recipe for replays that are to show an absence. Only those with a verdict
 // count, so a run that was shrunk too far for one goes on for a while after its faults.
 func (r recipe) control() recipe {
-	if len(r.from.Power.Missing) > 0 && r.plan.Scenario == "" && r.test.Time < controlTime {
+	if len(r.from.Power.Missing) > 0 && r.plan.Scenario == "" && len(r.plan.Rounds) == 0 && r.test.Time < controlTime {
 		r.test.Time, r.plan.Time = controlTime, controlTime
 	}
 	return r

@@ -64,6 +64,9 @@ func Search(ctx context.Context, session runner.Session, j job.Job, from runner.
 	s.best.others = spec.Others(t)
 	s.best.plan, _ = j.Plan()
 	s.original = s.best.String()
+	if len(s.best.plan.Rounds) > 0 {
+		return s.shrinkRounds(ctx)
+	}
 	s.try = s.tryOnce
 	if on.Simulated {
 		for _, o := range on.Params {

@@ -11,6 +11,8 @@ type Facts struct {
 	Skipped *Skip  // why the fault did not start
 	Masked  string // how other faults have hidden this one
 	Unused  string // set if the system sent nothing over the fault's links, so it did not take effect
+	// NotReset says why a partition has only dropped packets, although it was to reset connections.
+	NotReset string
 	// States maps each target to the state of its processes.
 	States map[string]any
 	Disk   string // the variant of a disk fault
@@ -43,6 +45,7 @@ func (f Facts) Into(m map[string]any) map[string]any {
 	}
 	put(m, "masked", f.Masked)
 	put(m, "unused", f.Unused)
+	put(m, "not_reset", f.NotReset)
 	put(m, "disk", f.Disk)
 	put(m, "needs", f.Needs)
 	put(m, "form", f.Form)
@@ -75,6 +78,7 @@ func FactsOf(evidence any) Facts {
 	}
 	f.States, _ = m["states"].(map[string]any)
 	f.Needs = text(m["needs"])
+	f.NotReset = text(m["not_reset"])
 	f.Clean = m["clean"] == true
 	if killed := text(m["killed"]); killed != "" {
 		f.Killed = strings.Split(killed, "+")

@@ -42,7 +42,6 @@ func BenchmarkAnswer(b *testing.B) {
 		}},
 		{"tests", 1, tree.tests, []answerRow{{"make test after make demo, in processor time", 0.8}}},
 		{"lock", 5, tree.huntLock, []answerRow{{"the default hunt of a correct Redis lock", 0.5}}},
-		{"etcd", 1, tree.huntEtcd, []answerRow{{"the share of a hunt of etcd in which no client works", 0.5}}},
 	} {
 		b.Run(m.name, func(b *testing.B) {
 			ours, theirs := make([][]float64, len(m.rows)), make([][]float64, len(m.rows))
@@ -165,17 +164,8 @@ func (t tree) huntLock(b *testing.B, seed int) []float64 {
 	return []float64{time.Since(began).Seconds()}
 }
 
-// huntEtcd returns the share of the default search in which the clients of no run work.
-func (t tree) huntEtcd(b *testing.B, seed int) []float64 {
-	b.Helper()
-	t.run(b, "make build && bin/faultline images build faultline etcd")
-	h := t.hunt(b, seed, "bin/faultline hunt --system etcd --replays 0 --shrink 0")
-	return []float64{1 - h.Working}
-}
-
 type huntResult struct {
 	Verdict  string
-	Working  float64
 	Findings []json.RawMessage
 }
 

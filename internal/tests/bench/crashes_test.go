@@ -16,6 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/clients/redis"
 	"github.com/faultline-dev/faultline/internal/tests/speed"
 	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 // BenchmarkCrashStates compares the crash states that FAULTLINE_BIN tries in a minute with the bare starts of the
@@ -70,6 +71,7 @@ type hunted struct {
 	Folder   string
 	Searched float64 `json:"searched_ns"`
 	Crashes  struct{ Tried, Explaining int }
+	Paths    []rundir.PathCount
 }
 
 func (h hunted) minutes() float64 { return h.Searched / 60e9 }

@@ -52,8 +52,6 @@ type Search struct {
 	Known *Knowledge
 	// Parallel is the number of recordings at the same time; 0 lets the number of processors decide.
 	Parallel int
-	// BesideRuns leaves half of the processors to live runs.
-	BesideRuns bool
 	// Changed is called after each recording, with the core's lock held.
 	Changed func() error
 	// Found counts the findings that the search has added.
@@ -93,12 +91,8 @@ func (s *Search) Run(ctx context.Context, lasts time.Duration) (ended, err error
 		s.recordings.Recall(r.Number, r.Workload, r.Nodes, r.Options)
 	}
 	s.began, s.ends, s.spent = time.Now(), time.Now().Add(lasts), s.Known.Spent()
-	processors := runtime.NumCPU()
-	if s.BesideRuns {
-		processors -= processors / 2
-	}
 	s.budget = search.Budget{
-		Workers: cmp.Or(s.Parallel, min(processors, workersMax)),
+		Workers: cmp.Or(s.Parallel, min(runtime.NumCPU(), workersMax)),
 		Until:   s.Core.Elapsed() + lasts,
 		Over:    func() bool { return s.ended != nil },
 	}

@@ -50,7 +50,7 @@ func (s *Tests) draw(rng *rand.Rand, k *Knowledge) (_ drawn, err error) {
 			continue
 		}
 		j := k.pick(rng, jobs, c.group)
-		if k.counted > 0 && (c.shape.away || c.shape.stored) { // it costs some time, but relays need the crash points
+		if k.counted > 0 && c.shape.stored { // it costs some time, but aimed crashes need the crash points
 			j = j.Counting()
 		}
 		return drawn{job: j, shape: name, group: c.group.key()}, nil
@@ -82,7 +82,7 @@ func (k *Knowledge) appeal(j job.Job, g group) float64 {
 
 // candidate returns a job with a random size, settings and schedule.
 func (s *Tests) candidate(rng *rand.Rand, c choice, k *Knowledge) (job.Job, error) {
-	if c.group.faults() == powerCut && s.faults == nil && (c.shape.logged || !c.shape.stored) { // only crashes test it
+	if c.group.faults() == powerCut && s.faults == nil && !c.shape.stored { // only crashes test it
 		c.shape = shapeNamed(crashes)
 	}
 	j, err := s.withoutFaults(rng, c, k)
@@ -101,8 +101,6 @@ func (s *Tests) candidate(rng *rand.Rand, c choice, k *Knowledge) (job.Job, erro
 	case x.sprint:
 	case slices.Contains(p.own, powerCut): // its servers are busy with their own maintenance from one crash to the next
 	case x.name == members: // a task would fail at a node that has left
-	case x.away: // maintenance discards the old data with which the victim would catch up
-		p.background(p.names[len(p.names)-1], share/3)
 	case x.stored:
 		p.background(p.victim, share)
 	default:
@@ -127,7 +125,7 @@ func (s *Tests) withoutFaults(rng *rand.Rand, c choice, k *Knowledge) (job.Job, 
 	}
 	c.group = c.group.preferring(func(_ use, m mode) bool { return m.most >= least })
 	rate, _ := strconv.ParseFloat(oneOf(rng, c.shape.rates...), 64) // all are numbers
-	slow := c.shape.logged || rng.IntN(slowOneIn) == 0 || k.swamped()
+	slow := rng.IntN(slowOneIn) == 0 || k.swamped()
 	if slow && rate > 0 && s.base.Rate == 0 {
 		c.group = c.group.within(rng, rate, c.shape.stored, k.turns)
 	}

@@ -50,7 +50,7 @@ func settingFeatures(j job.Job) []string {
 
 // faultFeatures returns the kinds of faults and strikes in a schedule.
 func faultFeatures(plan nemesis.Plan, faults []nemesis.Fault) (all []string) {
-	for _, s := range plan.Steps {
+	for _, s := range plan.Possible() {
 		f, _ := nemesis.Find(faults, s.Fault)
 		name := s.Fault
 		if f.Background || f.Disks {
@@ -74,9 +74,6 @@ func faultFeatures(plan nemesis.Plan, faults []nemesis.Fault) (all []string) {
 
 // settled reports whether the only node that a step can hit has been killed before.
 func settled(plan nemesis.Plan, s nemesis.Step) bool {
-	if i := slices.IndexFunc(plan.Steps, func(o nemesis.Step) bool { return sequel+o.ID == s.ID }); i >= 0 {
-		s = plan.Steps[i]
-	}
 	if s.When != nil {
 		s.Targets = []string{s.When.Node}
 	}

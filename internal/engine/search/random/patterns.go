@@ -1,7 +1,6 @@
 package random
 
 import (
-	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -55,26 +54,6 @@ func (p *planner) blackout(*Knowledge) {
 	}
 }
 
-// laggard keeps one node away for most of the run, so that it needs a snapshot. Mostly it is only cut off,
-// and keeps its clients and what it has in memory.
-func (p *planner) laggard(*Knowledge) {
-	p.add(p.during(oneOf(p.rng, kill, p.stop, partition, partition, partition), p.share(0.05, 0.1), p.share(0.7, 0.85), p.victim))
-}
-
-// rotation keeps one node away while the others restart in turn. So it catches up from a node that has had
-// to catch up itself.
-func (p *planner) rotation(*Knowledge) {
-	away := p.add(p.during(oneOf(p.rng, kill, partition), p.share(0.03, 0.05), p.window(), p.victim))
-	next := nemesis.Trigger{Started: away.ID, Delay: brief.String()}
-	restart := oneOf(p.rng, kill, kill, p.stop)
-	for _, node := range p.names[1:] {
-		s := p.during(restart, 0, p.between(brief/4, brief), node)
-		s.When = new(next)
-		next = nemesis.Trigger{Recovered: p.add(s).ID, Delay: (brief / 2).String()}
-	}
-	p.until(away, next)
-}
-
 // idle lets the clients pause for the middle third of the run. Timers expire meanwhile, and one node or all
 // restart with nothing new to store.
 func (p *planner) idle(*Knowledge) {
@@ -103,39 +82,4 @@ func (p *planner) members(*Knowledge) {
 		s.When = &nemesis.Trigger{Ended: change.ID, Delay: brief.String()}
 		p.add(s)
 	}
-}
-
-// relay strikes a node while it catches up from the only other node that runs. That one stops at the same
-// moment, and the third returns. So the half-recovered node is part of the next majority.
-func (p *planner) relay(k *Knowledge) {
-	points := k.usualPoints(k.catchingUp)
-	at := slices.MinFunc(points, func(a, b *point) int { return a.relayTurn() - b.relayTurn() })
-	from := p.share(0.04, 0.06)
-	alone := from + 3*brief
-	behind := p.add(p.during(kill, from, alone+brief/2, p.victim))
-	third := p.add(p.during(kill, alone, max(alone+brief, p.window()*2/3), p.names[1]))
-	strike := p.timed(kill, brief/3)
-	strike.ID, strike.At, strike.When = relayed, behind.At+behind.For/2, &nemesis.Trigger{After: at.Op, Path: at.Path, Node: p.victim}
-	p.add(strike)
-	p.until(third, nemesis.Trigger{Started: relayed})
-	source := p.during(kill, 0, p.window()/2, p.names[2])
-	source.ID, source.When, source.Until = sequel+relayed, &nemesis.Trigger{Started: relayed}, &nemesis.Trigger{Recovered: third.ID, Delay: brief.String()}
-	p.add(source)
-}
-
-// catchingUp reports whether a point may be a step by which a restarted node catches up.
-func (k *Knowledge) catchingUp(at *point) bool {
-	return (at.restarted() || at.Op == cluster.CallRename) && !at.frequent() && !k.empty(at.Path) && !k.unique(at.Path)
-}
-
-// relayed is the name of the shape relay, and the ID of its strike.
-const relayed = "relay"
-
-// relayTurn orders the points for relays. A rename makes a step of the recovery final, so it comes first and
-// more often.
-func (p *point) relayTurn() int {
-	if p.Op == cluster.CallRename {
-		return p.relays
-	}
-	return 2 + 4*p.relays
 }

@@ -50,8 +50,6 @@ const (
 	torn      = search.Torn
 	slowDisk  = search.SlowDisk
 	partition = search.Partition
-	// sequel begins the ID of a step that follows a strike.
-	sequel = "sequel-"
 	// brief is the longest time for which a node stays down if only its crash matters.
 	brief = time.Second
 	calm  = search.Calm
@@ -153,10 +151,10 @@ func (p *planner) test() (spec.Test, error) {
 	return search.WithPlan(p.t, p.plan)
 }
 
-// uncertain reports whether a step waits for a file operation, or follows one that does.
+// uncertain reports whether a step waits for a file operation.
 func uncertain(s nemesis.Step) bool {
 	_, file := s.When.Trap()
-	return file || strings.HasPrefix(s.ID, sequel)
+	return file
 }
 
 // until lets a step of the schedule end at an event.

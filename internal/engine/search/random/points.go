@@ -13,24 +13,15 @@ import (
 type point struct {
 	Point
 
-	relays int // the relays that have aimed at it, whether they hit or not
-	runs   []sighting
-}
-
-// A sighting says how often a run has passed a point, and how often soon after a restart.
-type sighting struct{ count, recovering int }
-
-// restarted reports whether some node has passed the point soon after a restart.
-func (p *point) restarted() bool {
-	return slices.ContainsFunc(p.runs, func(s sighting) bool { return s.recovering > 0 })
+	runs []int // how often each run has passed it
 }
 
 // frequent reports whether nodes pass the point all the time, in nearly all runs that pass it.
 func (p *point) frequent() bool {
 	const often = 100
 	busy := 0
-	for _, s := range p.runs {
-		if s.count >= often {
+	for _, count := range p.runs {
+		if count >= often {
 			busy++
 		}
 	}
@@ -48,7 +39,7 @@ func (k *Knowledge) learnPoints(t Trial) {
 			k.points = append(k.points, p)
 		}
 		p.Calls += c.Count
-		p.runs = append(p.runs, sighting{c.Count, c.Recovering})
+		p.runs = append(p.runs, c.Count)
 	}
 	for _, s := range t.Strikes {
 		for _, p := range k.points {
@@ -82,18 +73,6 @@ func (k *Knowledge) usualPoints(fits func(*point) bool) []*point {
 func (k *Knowledge) unique(file string) bool {
 	created := k.point(cluster.CallCreate, file)
 	return created != nil && created.Calls == 1 && !slices.ContainsFunc(k.points, func(p *point) bool { return p.Path == file && len(p.runs) > 1 })
-}
-
-// empty reports whether nodes only create and delete a file, as they do to test that a folder is writable.
-func (k *Knowledge) empty(file string) bool {
-	var ops []string
-	for _, p := range k.points {
-		if p.Path == file {
-			ops = append(ops, p.Op)
-		}
-	}
-	slices.Sort(ops)
-	return slices.Equal(ops, []string{cluster.CallCreate, cluster.CallDelete})
 }
 
 // stray reports whether a point is one file of another point, with a random suffix that did not look random.

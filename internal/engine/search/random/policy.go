@@ -64,10 +64,7 @@ func clientsFor(nodes int) string { return strconv.Itoa(max(6, nodes)) }
 // variety returns the share of runs with random settings. Small limits make rare code run, but they also
 // leave less unsaved data for a crash to hit than the defaults do.
 func (x shape) variety() float64 {
-	switch {
-	case x.logged:
-		return 0.25
-	case x.away || x.stored:
+	if x.stored {
 		return 0.6
 	}
 	return 1
@@ -81,8 +78,6 @@ func (x shape) sizes() map[string][]string {
 		concurrency, keys = "10 20", "5"
 	case x.sprint:
 		concurrency, keys = "10", "2"
-	case x.away: // few operations must still meet on a key, and the victim needs clients of each kind
-		concurrency, keys = "10 10 20", "2 10"
 	}
 	return map[string][]string{"concurrency": strings.Fields(concurrency), "keys": strings.Fields(keys)}
 }

@@ -89,6 +89,12 @@ func (s *Search) Run(ctx context.Context, until time.Duration) error {
 	return search.Run(ctx, s.Core, s, s.budget)
 }
 
+// RunFirst performs one run, unless the hunt has had one.
+func (s *Search) RunFirst(ctx context.Context) error {
+	s.budget = search.Budget{Workers: 1, Until: s.Core.For, Over: func() bool { return len(s.Known.runs) > 0 }}
+	return search.Run(ctx, s.Core, s, s.budget)
+}
+
 // Next implements search.Space.
 func (s *Search) Next(ctx context.Context, _ int) (*attempt, bool, error) { //nolint:revive // only the core gets it
 	s.drawing.Lock()
@@ -118,16 +124,22 @@ func (s *Search) nextAttempt() (*attempt, error) {
 
 // draw returns the next job. It depends on the seed and on what earlier runs have shown.
 func (s *Search) draw() (drawn, error) {
-	header, number := s.Core.Record.Header, s.Known.next+1
-	name := fnv.New64a()
-	_, _ = fmt.Fprint(name, header.Shard, " ", number)
-	rng := rand.New(rand.NewPCG(header.Test.Seed, name.Sum64()))
+	rng, number := s.nextSeed()
 	d, opens, err := s.drawOpening(rng)
 	if err == nil && !opens {
 		d, err = s.Tests.draw(rng, s.Known)
 	}
-	d.number, s.Known.next = number, number
+	d.number = number
 	return d, err
+}
+
+// nextSeed returns the random numbers and the number of the next run.
+func (s *Search) nextSeed() (*rand.Rand, int) {
+	s.Known.next++
+	header, number := s.Core.Record.Header, s.Known.next
+	name := fnv.New64a()
+	_, _ = fmt.Fprint(name, header.Shard, " ", number)
+	return rand.New(rand.NewPCG(header.Test.Seed, name.Sum64())), number
 }
 
 // Try implements search.Space.
@@ -214,7 +226,9 @@ func (s *Search) Learn(a *attempt, r search.Result, found []search.Finding) (err
 	t := observe(a.job, r, a.runs)
 	t.Group = a.group
 	t.Number, t.Shape, t.Took, t.Ended = a.number, a.shape, a.took, s.Core.Elapsed()
-	t.Startup, t.Boot = a.before(runner.StageUp), a.before(runner.StageReady)
+	if a.shape != InRounds { // its clusters start at the same time, and so more slowly
+		t.Startup, t.Boot = a.before(runner.StageUp), a.before(runner.StageReady)
+	}
 	if t.Working > 0 {
 		t.Began = max(0, t.Ended-time.Since(r.Run.Started))
 	}

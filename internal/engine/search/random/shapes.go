@@ -22,8 +22,6 @@ type shape struct {
 	sprint bool // it has no faults, and its clients work at full speed
 	young  bool // it replaces its keys after a few writes
 	disks  bool // it needs faultline's file system
-	away   bool // its victim is away for most of the run
-	logged bool // its victim should catch up from a log, which small limits would cut short
 	stored bool // it looks for damage to stored data, rather than for wrong answers
 }
 
@@ -39,8 +37,7 @@ const (
 // shapes returns all shapes.
 func shapes() []shape {
 	full, some := []string{"0"}, []string{"100", "100", "200", "200", "500"}
-	// A node that misses few writes gets them from a log; one that misses many gets a snapshot.
-	few, many := []string{"30", "40", "40", "100"}, []string{"200", "400", "1000"}
+	many := []string{"200", "400", "1000"}
 	small, mostly3 := []int{1, 3, 3}, []int{1, 3, 3, 3, 3}
 	return []shape{
 		{name: fresh, nodes: small, rates: full, sprint: true, young: true},
@@ -49,19 +46,10 @@ func shapes() []shape {
 		{name: scattered, plan: (*planner).scattered, nodes: append(mostly3, 5), rates: some, lasts: usualRun, cycles: 3},
 		{name: idle, plan: (*planner).idle, nodes: small, rates: many, lasts: longRun, cycles: 5},
 		{name: members, plan: (*planner).members, nodes: []int{3, 3, 5}, rates: some, lasts: longRun, cycles: 5},
-		{name: "laggard", plan: (*planner).laggard, nodes: []int{3}, rates: many, lasts: longRun, away: true},
 		{name: crashes, plan: (*planner).crashes, nodes: mostly3, rates: many, lasts: longRun, cycles: 4, stored: true},
 		{
 			name: "blackout", plan: (*planner).blackout, nodes: []int{1, 1, 1, 3}, rates: some,
 			lasts: usualRun, cycles: 3, disks: true, stored: true,
-		},
-		{
-			name: "rotation", plan: (*planner).rotation, nodes: []int{5}, rates: few,
-			lasts: usualRun, cycles: 6, logged: true, away: true, stored: true,
-		},
-		{
-			name: relayed, plan: (*planner).relay, nodes: []int{3}, rates: few,
-			lasts: usualRun, cycles: 5, disks: true, logged: true, away: true, stored: true,
 		},
 	}
 }
@@ -89,7 +77,7 @@ func (s *Tests) choose(rng *rand.Rand, k *Knowledge) choice {
 	case len(groups) > 1 && g[0].alone && k.turns[g.key()] == 0 && g.faults() == "":
 		return choice{shape: shapeNamed(fresh), group: g} // the opening run has not had it
 	}
-	possible := slices.DeleteFunc(shapes(), func(x shape) bool { return !s.allows(x, k) || g.in(x) == nil })
+	possible := slices.DeleteFunc(shapes(), func(x shape) bool { return !s.allows(x) || g.in(x) == nil })
 	x := inTurn(rng, possible, func(x shape) (int, float64) {
 		had := k.turns[x.name+" "+g.key()]
 		if x.sprint { // it comes after the shapes with faults, and half as often while it finds nothing
@@ -109,16 +97,14 @@ func (g group) in(x shape) group {
 	})
 }
 
-// allows reports whether a run of the shape is possible now.
-func (s *Tests) allows(x shape, k *Knowledge) bool {
+// allows reports whether a run of the shape is possible.
+func (s *Tests) allows(x shape) bool {
 	switch {
-	case x.away && len(k.runs) == 0, // the first run shows how long a node takes to start
-		x.disks && !s.on.Images,
+	case x.disks && !s.on.Images,
 		s.base.Nodes != 0 && s.base.Nodes < x.nodes[0],
 		s.base.Client != "" && (x.sprint || x.name == idle), // a program keeps its own pace
 		x.stored && s.trustsServers(),
-		x.name == members && s.system.Members == nil,
-		x.name == relayed && len(k.usualPoints(k.catchingUp)) == 0:
+		x.name == members && s.system.Members == nil:
 		return false
 	}
 	return true

@@ -31,10 +31,11 @@ type Tests struct {
 
 // A use is a workload with all modes in which the system promises that it is correct.
 type use struct {
-	workload workloads.Workload
-	modes    []mode
-	alone    bool // it cannot share a cluster
-	leases   bool // its clients hold locks or sessions that expire
+	workload  workloads.Workload
+	modes     []mode
+	alone     bool // it cannot share a cluster
+	leases    bool // its clients hold locks or sessions that expire
+	readsBack bool // rounds can compare the nodes by it
 }
 
 // A mode has a value for each option that decides what the system promises.
@@ -138,8 +139,8 @@ func (s *Tests) useOf(w workloads.Workload) (u use, refused error) {
 		u.modes = append(u.modes, mode{values, spec.FitNodes(s.system, j.Test().Options, nodesMax)})
 		u.alone = w.Alone != "" || w.Nemesis != "" || j.Driver() != nil
 		s.offered = union(s.offered, promisesOf(j))
-		if instance, err := j.Workload(); err == nil && instance.Lease > 0 {
-			u.leases = true
+		if instance, err := j.Workload(); err == nil {
+			u.leases, u.readsBack = u.leases || instance.Lease > 0, instance.ReadBack != nil
 		}
 	}
 	return u, refused

@@ -73,12 +73,24 @@ func (k *Knowledge) Points() []Point {
 	return all
 }
 
-// Worked returns for how long the clients of at least one run Worked.
-func (k *Knowledge) Worked() (sum time.Duration) {
+// Worked returns for how long the clients of at least one run worked.
+func (k *Knowledge) Worked() time.Duration {
+	var periods []period
+	for _, t := range k.runs {
+		periods = append(periods, period{t.Began, t.Began + t.Working})
+	}
+	return covered(periods)
+}
+
+type period struct{ from, to time.Duration }
+
+// covered returns the time that lies in at least one of the periods.
+func covered(periods []period) (sum time.Duration) {
+	slices.SortFunc(periods, func(a, b period) int { return cmp.Compare(a.from, b.from) })
 	var until time.Duration
-	for _, t := range slices.SortedFunc(slices.Values(k.runs), func(a, b Trial) int { return cmp.Compare(a.Began, b.Began) }) {
-		sum += max(0, t.Began+t.Working-max(until, t.Began))
-		until = max(until, t.Began+t.Working)
+	for _, p := range periods {
+		sum += max(0, p.to-max(until, p.from))
+		until = max(until, p.to)
 	}
 	return sum
 }
@@ -110,5 +122,9 @@ func (t Trial) tried(dir string) Tried {
 		}
 	}
 	r.Faults = cmp.Or(strings.Join(faults, ", "), "no faults")
+	if t.Shape == InRounds {
+		kinds := slices.DeleteFunc(slices.Clone(t.Faults), func(f string) bool { return strings.Contains(f, ":") })
+		r.Faults = strings.TrimSuffix(phrase.Plural(t.Rounds, "round")+" with "+strings.Join(kinds, ", "), " with ")
+	}
 	return r
 }

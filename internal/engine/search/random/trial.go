@@ -49,6 +49,9 @@ type Trial struct {
 	Faults    []string `json:"faults,omitempty"`
 	// Succeeded counts the operations that were ok.
 	Succeeded int `json:"succeeded"`
+	// Rounds counts the rounds that were played, and LeaderChanges those of them with a new leader.
+	Rounds        int `json:"rounds,omitempty"`
+	LeaderChanges int `json:"leader_changes,omitempty"`
 	// Spared lists the services on which no fault took effect.
 	Spared []string `json:"spared,omitempty"`
 	// Promises are those that the run was meant to test.
@@ -88,7 +91,7 @@ func (t Trial) startup() time.Duration { return t.Startup }
 
 // sprintTime returns how long a sprint would have needed for sprintOps operations; 0 for other runs.
 func (t Trial) sprintTime() time.Duration {
-	if t.Test.Rate != spec.NoLimit || t.Succeeded == 0 {
+	if t.Test.Rate != spec.NoLimit || t.Succeeded == 0 || t.Shape == InRounds {
 		return 0
 	}
 	return t.Working * sprintOps / time.Duration(t.Succeeded)
@@ -105,6 +108,7 @@ func observe(j job.Job, r search.Result, runs []runner.Outcome) Trial {
 		Anomalies: search.Undocumented(o.Results), Shown: r.Case.Shown, Faults: r.Case.Faults,
 		Succeeded: o.Ops.OK, Working: min(o.Duration, j.Test().Time),
 		Paths: o.Paths, Calls: recordedCalls(o.Folder),
+		Rounds: len(o.Rounds), LeaderChanges: rundir.LeaderChanges(o.Rounds),
 	}
 	for _, run := range runs {
 		t.Workloads = append(t.Workloads, workedIn(run))

@@ -49,10 +49,4 @@ func (k *Knowledge) aim(t spec.Test, shape, group string, change int) {
 	for _, name := range spec.Names(t.Workload) {
 		k.turns[workloadKey(name)] += change
 	}
-	for _, s := range schedule(t).Steps {
-		trap, _ := s.When.Trap()
-		if p := k.point(trap.Op, trap.Path); p != nil && s.ID == relayed {
-			p.relays += change
-		}
-	}
 }

@@ -1,6 +1,7 @@
 package random
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -9,11 +10,16 @@ import (
 )
 
 // workarounds returns the settings, as name=value, that avoid the known bugs which the hunt has shown. Otherwise these
-// would spoil every later run, and mask other bugs.
-func (s *Tests) workarounds(k *Knowledge) (all []string) {
+// would spoil every later run, and mask other bugs. A run whose values rule a bug out needs no workaround.
+func (s *Tests) workarounds(k *Knowledge, values map[string]string) (all []string) {
+	rulesOut := func(setting string) bool {
+		name, value, _ := strings.Cut(setting, "=")
+		return cmp.Or(values[name], value) != value
+	}
 	for _, risk := range s.system.Guide.Risks {
 		shown := func(f *search.Finding) bool { return f.Signature.Bug == risk.Reference }
-		if risk.Workaround != "" && slices.ContainsFunc(k.record.All(), shown) {
+		possible := !slices.ContainsFunc(strings.Fields(risk.Options), rulesOut)
+		if possible && slices.ContainsFunc(k.record.All(), shown) {
 			all = append(all, strings.Fields(risk.Workaround)...)
 		}
 	}
@@ -22,7 +28,7 @@ func (s *Tests) workarounds(k *Knowledge) (all []string) {
 
 // workAround applies the workarounds to the options of a run, except to those that the user has set.
 func (s *Tests) workAround(g group, k *Knowledge, values map[string]string) {
-	for _, setting := range s.workarounds(k) {
+	for _, setting := range s.workarounds(k, values) {
 		name, value, _ := strings.Cut(setting, "=")
 		workload, option, qualified := strings.Cut(name, ":")
 		i := slices.Index(g.names(), workload)

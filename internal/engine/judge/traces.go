@@ -1,0 +1,37 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/engine/paths"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// tracesMax limits the work for a test.json from elsewhere.
+const tracesMax = 100
+
+// withTraces returns the risks of a run, each with the time at which a node's log has shown its Trace.
+func withTraces(t rundir.Test, lines paths.Lines) []rundir.Risk {
+	risks := slices.Clone(t.About.Risks)
+	for i, risk := range risks[:min(len(risks), tracesMax)] {
+		if risk.Trace != "" {
+			risks[i].Traced = lines.Trace(risk.Trace, lastAgreement(t.Rounds))
+		}
+	}
+	return risks
+}
+
+// lastAgreement returns when all nodes last agreed, if the rounds have ended because they differ. A long run
+// has every kind of catch-up, but only those after this time can have caused the difference.
+func lastAgreement(rounds []rundir.Round) (at time.Duration) {
+	for _, r := range rounds {
+		if r.Differ {
+			return at
+		}
+		if len(r.Away) == 0 && r.Writes > 0 {
+			at = r.End
+		}
+	}
+	return 0
+}

@@ -1,0 +1,176 @@
+package roundrun
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/facts/lineup"
+	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+var errDiffer = errors.New("connected nodes kept returning different data")
+
+// play plays one round, and records it. An error says why no further round makes sense.
+func (p *player) play(ctx context.Context, r nemesis.Round) (err error) {
+	played := rundir.Round{Start: p.h.Now(), Before: p.lineup.Connected}
+	defer func() {
+		played.End, played.Connected, played.Away = p.h.Now(), p.lineup.Connected, p.lineup.Absent
+		p.clients.record(played)
+	}()
+	p.unread = true
+	away := p.lineup.Nodes(r.Away)
+	played.Events = p.takeLastWrites(ctx, r, away)
+	if leaving := lineup.Except(away, p.lineup.Absent); len(leaving) > 0 {
+		played.Events = append(played.Events, faultWords(r, r.Fault, leaving...)+".")
+	}
+
+	for _, node := range lineup.Except(p.lineup.Absent, away) {
+		played.Events = append(played.Events, node+" returns.")
+	}
+
+	react := func(waiting context.Context) {
+		p.connect(ctx, r, away)
+		if r.End != nemesis.AtOnce || r.Interrupt != nil {
+			played.Leader, err = p.watcher.await(waiting, p.lineup)
+		}
+	}
+	if r.Interrupt == nil {
+		react(ctx)
+	} else if node, event := p.interrupt(ctx, r, react); node != "" {
+		played.Leader, played.Interrupted, played.Events = "", node, append(played.Events, event)
+		return nil
+	}
+	p.lineup = p.lineup.LedBy(played.Leader)
+	if errors.Is(err, errUnavailable) {
+		return nil
+	}
+	if err != nil || r.End != "" {
+		return err
+	}
+	return p.work(ctx, r, &played)
+}
+
+// work lets the clients write, and compares the nodes.
+func (p *player) work(ctx context.Context, r nemesis.Round, played *rundir.Round) error {
+	p.clients.write(ctx, p.lineup.Connected, r.Writes)
+	if r.Then != "" && p.runTask(ctx, r) {
+		played.Events = append(played.Events, "After the writes, "+r.Then+" runs.")
+		leader, err := p.watcher.await(ctx, p.lineup)
+		if err != nil && !errors.Is(err, errUnavailable) {
+			return err
+		}
+		p.lineup = p.lineup.LedBy(leader)
+	}
+	p.unread = len(p.lineup.Absent) > 0
+	if !p.clients.compare(ctx, p.lineup) {
+		return errDiffer
+	}
+	return nil
+}
+
+// connect lets nodes leave, and the other absent nodes return. Those that return never meet those that leave.
+func (p *player) connect(ctx context.Context, r nemesis.Round, away []string) {
+	leaving, returning := lineup.Except(away, p.lineup.Absent), lineup.Except(p.lineup.Absent, away)
+	started := make([]*nemesis.Injection, len(leaving))
+	atOnce(p.rt, leaving, func(i int, node string) { started[i] = p.faults.Start(ctx, r.Step(r.Fault, node)) })
+	for i, node := range leaving {
+		p.holding[node] = append(p.holding[node], started[i])
+	}
+
+	ending := p.passing
+	if p.unsent != nil {
+		ending = append(ending, p.faults.Start(ctx, nemesis.Round{}.Step("", p.unsent...)))
+	}
+	for _, node := range returning {
+		ending = append(ending, lineup.Except(p.holding[node], ending)...)
+		delete(p.holding, node)
+	}
+	atOnce(p.rt, ending, func(_ int, fault *nemesis.Injection) { fault.Revert(ctx) })
+	p.lineup, p.passing, p.unsent = p.lineup.Without(away), nil, nil
+}
+
+// takeLastWrites cuts the leader off without letting it notice, and sends it writes. It returns the event.
+func (p *player) takeLastWrites(ctx context.Context, r nemesis.Round, away []string) []string {
+	size := 1
+	if r.LastWrites == nemesis.AMinority {
+		size = max(1, nemesis.Minority(len(p.lineup.Connected)+len(p.lineup.Absent)))
+	}
+	if r.LastWrites == "" || size >= len(p.lineup.Connected) || p.passing != nil {
+		return nil
+	}
+	leader, side := p.lineup.Connected[0], p.lineup.Connected[:size]
+	p.clients.openSessions(ctx, leader)
+	cut := p.faults.Start(ctx, nemesis.Round{Silent: true}.Step("", side...))
+	p.clients.writeUnanswered(ctx, leader)
+	if len(lineup.Except(side, away)) > 0 {
+		p.passing, p.unsent = append(p.passing, cut), side
+	} else {
+		for _, node := range side {
+			p.holding[node] = append(p.holding[node], cut)
+		}
+	}
+	reached := "no other node"
+	if len(side) > 1 {
+		reached = "only " + phrase.List(side[1:])
+	}
+	return []string{fmt.Sprintf("%s gets writes that can reach %s.", leader, reached)}
+}
+
+// interrupt calls react, and injects the round's interruption meanwhile. Both results are "" if the
+// nodes have caught up before its moment.
+func (p *player) interrupt(ctx context.Context, r nemesis.Round, react func(context.Context)) (node, event string) {
+	node = p.lineup.Node(r.Interrupt.When.Node)
+	step := r.Step(r.Interrupt.Fault)
+	step.When = new(r.Interrupt.When)
+	step.When.Node = node
+
+	waiting, stopWaiting := p.rt.WithTimeout(ctx, longestRound)
+	defer stopWaiting()
+	var awaitReaction func()
+	fault := p.faults.StartAt(ctx, waiting, step, func() {
+		awaitReaction = p.rt.Go(func() {
+			defer stopWaiting()
+			react(waiting)
+		})
+	})
+	if !fault.Active() {
+		awaitReaction()
+		return "", ""
+	}
+	stopWaiting()
+	awaitReaction()
+	p.passing = append(p.passing, fault)
+	moment := "after " + fault.Event()
+	if trap, file := step.When.Trap(); file {
+		moment = fmt.Sprintf("at a %s of %s", trap.Op, fault.Event())
+	}
+	return node, faultWords(r, r.Interrupt.Fault, node) + " " + moment + "."
+}
+
+// runTask injects the fault Round.Then, and reports whether it has started.
+func (p *player) runTask(ctx context.Context, r nemesis.Round) bool {
+	step := r.Step(r.Then, p.lineup.Connected...)
+	if step.Fault != "admin" { // only maintenance can run at all nodes
+		step.Targets = step.Targets[len(step.Targets)-1:]
+	}
+	task := p.faults.Start(ctx, step)
+	defer task.Revert(ctx)
+	return task.Active()
+}
+
+// faultWords says what a fault of a round does to some nodes, such as "n1 and n2 are cut off".
+func faultWords(r nemesis.Round, fault string, nodes ...string) string {
+	known := map[string]string{"partition": "cut off", "kill": "killed", "stop": "stopped", "pause": "paused"}
+	if r.Silent {
+		known["partition"] = "cut off silently"
+	}
+	done := cmp.Or(known[cmp.Or(fault, "partition")], "hit by "+fault)
+	if len(nodes) > 1 {
+		return phrase.List(nodes) + " are " + done
+	}
+	return nodes[0] + " is " + done
+}

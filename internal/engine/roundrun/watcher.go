@@ -1,0 +1,245 @@
+package roundrun
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/checker/recovery"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/engine/leaders"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/facts/lineup"
+	"github.com/faultline-dev/faultline/nemesis"
+)
+
+const (
+	// The pause between two questions to a node is a tenth of the wait so far, within these limits.
+	shortestPause, longestPause = 30 * time.Millisecond, 500 * time.Millisecond
+	// servesTimeout limits one question whether a node serves.
+	servesTimeout = 2 * time.Second
+	// exitsAfter is the wait after which a node is suspected to have exited. Asking for that is costly.
+	exitsAfter = 2 * time.Second
+	// A system that does not promise to serve gets failoversAwaited of its fail-overs, but at least leastPatience.
+	failoversAwaited = 3
+	leastPatience    = 5 * time.Second
+	// A stall is no sign of a slow machine if the whole cluster then recovers this many times as fast.
+	stallFactor = 10
+)
+
+// errUnavailable means that the connected nodes do not serve, which the system allows.
+var errUnavailable = errors.New("the connected nodes do not serve")
+
+// A stallError means that the connected nodes do not serve, although they should.
+type stallError struct {
+	connected []string
+	waited    time.Duration
+	last      error
+}
+
+func (e *stallError) Error() string {
+	return fmt.Sprintf("%s were connected for %v, but did not all serve under one leader: %s",
+		phrase.List(e.connected), e.waited.Round(time.Second), runner.OneLine(e.last))
+}
+
+// A watcher waits until the connected nodes have reacted to a change. It knows only who leads, and whether a
+// node serves.
+type watcher struct {
+	h      *runner.Handle
+	source leaders.Source
+	// leadersOf says how many nodes lead each group in a healthy cluster. It is empty if no leader is visible.
+	leadersOf map[string]int
+}
+
+func newWatcher(h *runner.Handle) *watcher {
+	return &watcher{h: h, source: leaders.Source{System: h.System, Options: h.Options, Cluster: h.Cluster, Runtime: h.Runtime}}
+}
+
+// first learns how the healthy cluster is led, and returns its leader or "".
+func (w *watcher) first(ctx context.Context, l lineup.Lineup) (leader string) {
+	s := w.h.System
+	if !leaders.Visible(s) || s.Leaderless != nil && s.Leaderless(w.h.Options) {
+		return ""
+	}
+	ctx, cancel := w.h.Runtime.WithTimeout(ctx, leastPatience)
+	defer cancel()
+	_ = w.poll(ctx, func(time.Duration) error { // without a leader, rounds wait only until the nodes serve
+		view := w.source.Ask(ctx)
+		if view.Leaders() > 0 && view.Leaders() == len(l.Connected) {
+			return nil
+		}
+		leader, w.leadersOf = leadersAmong(view, l.Connected)
+		if leader == "" || len(view) < len(l.Connected) {
+			return errUnavailable
+		}
+		return nil
+	})
+	return leader
+}
+
+// leadersAmong returns the first of some nodes that leads, and how many of them lead each group.
+func leadersAmong(view leaders.View, nodes []string) (first string, leadersOf map[string]int) {
+	leadersOf = map[string]int{}
+	for _, node := range nodes {
+		for _, group := range view[node].Groups {
+			first = cmp.Or(first, node)
+			leadersOf[group]++
+		}
+	}
+	return first, leadersOf
+}
+
+// tolerates returns how many nodes the system can do without.
+func (w *watcher) tolerates(l lineup.Lineup) int {
+	nodes := len(l.Connected) + len(l.Absent)
+	if w.h.System.Tolerates != nil {
+		return w.h.System.Tolerates(w.h.Options, nodes)
+	}
+	return nemesis.Minority(nodes)
+}
+
+// await waits until the connected nodes have a leader and serve. It returns that leader, if it is visible.
+func (w *watcher) await(ctx context.Context, l lineup.Lineup) (leader string, _ error) {
+	if len(l.Connected) < len(l.Absent) {
+		return "", errUnavailable
+	}
+	mustServe := len(l.Absent) == 0 || w.h.System.MajorityServes && len(l.Absent) <= w.tolerates(l)
+	patience := leastPatience
+	if w.h.System.Failover != nil {
+		patience = max(patience, failoversAwaited*w.h.System.Failover(w.h.Options))
+	}
+	if mustServe {
+		patience = max(patience, w.h.RecoveryLimit())
+	}
+	limited, cancel := w.h.Runtime.WithTimeout(ctx, patience)
+	defer cancel()
+	err := w.poll(limited, func(time.Duration) (err error) {
+		if err := w.awaitService(limited, l.Connected); err != nil {
+			return err
+		}
+		leader, err = w.leader(limited, l)
+		return err
+	})
+	switch {
+	case err == nil, ctx.Err() != nil, errors.Is(err, runner.ErrExited):
+		return leader, err
+	case mustServe:
+		return "", &stallError{l.Connected, patience, err}
+	}
+	return "", errUnavailable
+}
+
+// awaitService waits until each of some nodes has served once, or until one has exited.
+func (w *watcher) awaitService(ctx context.Context, nodes []string) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	errs := make([]error, len(nodes))
+	atOnce(w.h.Runtime, nodes, func(i int, node string) {
+		errs[i] = w.poll(ctx, func(waited time.Duration) error { return w.serves(ctx, node, waited) })
+		if errors.Is(errs[i], runner.ErrExited) {
+			cancel()
+		}
+	})
+	if i := slices.IndexFunc(errs, func(err error) bool { return errors.Is(err, runner.ErrExited) }); i >= 0 {
+		return errs[i]
+	}
+	return cmp.Or(errs...)
+}
+
+func (w *watcher) serves(ctx context.Context, name string, waited time.Duration) (err error) {
+	all := w.h.Cluster.Nodes()
+	node := all[slices.IndexFunc(all, func(n cluster.Node) bool { return n.Name == name })]
+	switch s := w.h.System; {
+	case s.Serves != nil && !node.Backend:
+		limited, cancel := w.h.Runtime.WithTimeout(ctx, servesTimeout)
+		defer cancel()
+		err = s.Serves(limited, w.h.Target(node))
+	case s.Ready != nil:
+		err = w.h.Probe(ctx, node, waited)
+	}
+	switch {
+	case err == nil:
+		return nil
+	case waited > exitsAfter && w.h.Exited(ctx, name):
+		return fmt.Errorf("%s does not respond: %w", name, runner.ErrExited)
+	}
+	return fmt.Errorf("%s does not serve: %s", name, runner.OneLine(err))
+}
+
+// leader returns an error unless as many connected nodes lead as in the healthy cluster.
+func (w *watcher) leader(ctx context.Context, l lineup.Lineup) (string, error) {
+	if len(w.leadersOf) == 0 {
+		return "", nil
+	}
+	leader, leadersOf := leadersAmong(w.source.Ask(ctx, l.Absent...), l.Connected)
+	if leader == "" {
+		return "", errors.New("none of them leads")
+	}
+	for group, count := range leadersOf {
+		if usual := cmp.Or(w.leadersOf[group], 1); count != usual {
+			return "", fmt.Errorf("%d of them lead, instead of %d", count, usual)
+		}
+	}
+	return leader, nil
+}
+
+// poll calls try until it succeeds, a node has exited or ctx ends. It returns the error of the last call
+// that had its full time.
+func (w *watcher) poll(ctx context.Context, try func(waited time.Duration) error) (last error) {
+	rt := w.h.Runtime
+	for began := rt.Now(); ; {
+		waited := rt.Now() - began
+		err := try(waited)
+		if err == nil || errors.Is(err, runner.ErrExited) {
+			return err
+		}
+		if last == nil || ctx.Err() == nil {
+			last = err
+		}
+		if rt.Sleep(ctx, min(max(shortestPause, waited/10), longestPause)) != nil {
+			return last
+		}
+	}
+}
+
+// examine records an anomaly if a majority has not served, and the machine was not to blame. If the nodes do
+// not recover even when all are connected, the end of the run reports that.
+func (p *player) examine(ctx context.Context, stall *stallError) {
+	if len(p.lineup.Absent) == 0 {
+		return
+	}
+	limited, cancel := p.rt.WithTimeout(ctx, stall.waited/stallFactor)
+	_, err := p.watcher.await(limited, p.lineup)
+	cancel()
+	if err == nil { // the whole machine may have stood still
+		return
+	}
+	p.connect(ctx, nemesis.Round{}, nil)
+	began := p.h.Now()
+	limited, cancel = p.rt.WithTimeout(ctx, stall.waited/stallFactor)
+	defer cancel()
+	if _, err := p.watcher.await(limited, p.lineup); err != nil {
+		return
+	}
+	text := fmt.Sprintf("A majority did not recover: %v. With all nodes connected, the cluster recovered in %v.",
+		stall, (p.h.Now() - began).Round(time.Millisecond))
+	for _, m := range p.h.Members() {
+		m.Lane().Record(faults.Violation(recovery.Anomaly, stall.connected, text))
+	}
+}
+
+// atOnce calls f for all elements at the same time, and waits for the calls.
+func atOnce[T any](rt cluster.Runtime, all []T, f func(int, T)) {
+	var waits []func()
+	for i, element := range all {
+		waits = append(waits, rt.Go(func() { f(i, element) }))
+	}
+	for _, wait := range waits {
+		wait()
+	}
+}

@@ -1,0 +1,149 @@
+package rounds
+
+import (
+	"slices"
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/facts/lineup"
+	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// A Record is the rounds that a run has played, in two forms. With the nodes' names, a round keeps its
+// meaning when earlier ones are removed. With their roles, it keeps it when another node wins an election.
+type Record struct {
+	byName, byRole []nemesis.Round
+	played         []rundir.Round
+}
+
+// RecordOf returns the record of a run. It leaves out the choices that have not come about.
+func RecordOf(planned []nemesis.Round, played []rundir.Round) Record {
+	record := Record{played: played[:min(len(played), len(planned))]}
+	var absent []string
+	for i, p := range record.played {
+		before := lineup.Lineup{Connected: p.Before, Absent: absent}
+		named := asPlayed(planned[i], p, absent)
+		byRole := interruptedAt(named, before.Role(p.Interrupted))
+		byRole.Away = before.Roles(p.Away)
+		record.byName, record.byRole = append(record.byName, named), append(record.byRole, byRole)
+		absent = p.Away
+	}
+	return record
+}
+
+// asPlayed returns a round with the names of its nodes. absent are those that were away before it.
+func asPlayed(r nemesis.Round, p rundir.Round, absent []string) nemesis.Round {
+	r.Away = p.Away
+
+	if len(lineup.Except(p.Away, absent)) == 0 {
+		r.Fault = ""
+	}
+	if p.Interrupted == "" {
+		r.Interrupt = nil
+		return r
+	}
+	r.Writes, r.Then, r.End = 0, "", ""
+	return interruptedAt(r, p.Interrupted)
+}
+
+func interruptedAt(r nemesis.Round, node string) nemesis.Round {
+	if r.Interrupt != nil {
+		r.Interrupt = new(*r.Interrupt)
+		r.Interrupt.When.Node = node
+	}
+	return r
+}
+
+// Len returns the number of rounds.
+func (r Record) Len() int { return len(r.played) }
+
+// Forms returns the rounds with roles, and with names.
+func (r Record) Forms() []nemesis.Plan { return r.part(0, r.Len()) }
+
+func (r Record) part(from, to int) []nemesis.Plan {
+	return []nemesis.Plan{r.plan(from, r.byRole[from:to]), r.plan(from, r.byName[from:to])}
+}
+
+// plan returns a schedule that begins with the leader of the round `first`.
+func (r Record) plan(first int, rounds []nemesis.Round) nemesis.Plan {
+	p := nemesis.Plan{Format: 1, Rounds: slices.Clone(rounds)}
+	if before := r.played[first].Before; len(before) > 0 {
+		p.Leader = before[0]
+	}
+	return p
+}
+
+// Around returns parts of the run that may show an anomaly by themselves, the shortest first. Each begins and
+// ends with all nodes connected, and contains one of the times at which the anomaly has shown.
+func (r Record) Around(times ...time.Duration) (all []nemesis.Plan) {
+	starts := []int{0} // of the sequences
+	for i, p := range r.played {
+		if len(p.Away) == 0 || i == r.Len()-1 {
+			starts = append(starts, i+1)
+		}
+	}
+	last := len(starts) - 1
+	for length := 1; length < 2*last; length *= 2 {
+		for _, at := range times {
+			end := 1
+			for end < last && r.played[starts[end]].Start <= at {
+				end++
+			}
+			all = append(all, r.part(starts[max(0, end-length)], starts[end])...)
+		}
+	}
+	return all
+}
+
+// Smaller returns schedules that each lack some rounds, or one choice. Those that save most come first.
+// With roles, the rest of the rounds may be impossible, so the caller must check each schedule.
+func (r Record) Smaller() (all []nemesis.Plan) {
+	for size := r.Len() / 2; size > 0; size /= 2 {
+		if size > 1 && r.Len() <= longestSequence+1 { // few rounds of one sequence are unnecessary
+			continue
+		}
+		for from := 0; from < r.Len(); from += size {
+			all = append(all, r.without(r.byName, from, size))
+		}
+	}
+	for from := range r.Len() {
+		if r.Len() > 1 {
+			all = append(all, r.without(r.byRole, from, 1))
+		}
+	}
+	for i, round := range r.byRole {
+		for _, simpler := range simplerThan(round) {
+			p := r.plan(0, r.byRole)
+			p.Rounds[i] = simpler
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+func (r Record) without(rounds []nemesis.Round, from, count int) nemesis.Plan {
+	if from == 0 {
+		return r.plan(count, rounds[count:])
+	}
+	return r.plan(0, slices.Concat(rounds[:from], rounds[min(from+count, len(rounds)):]))
+}
+
+// simplerThan returns the round without each of its choices.
+func simplerThan(r nemesis.Round) (all []nemesis.Round) {
+	drop := func(has bool, change func(*nemesis.Round)) {
+		if has {
+			all = append(all, r)
+			change(&all[len(all)-1])
+		}
+	}
+	drop(r.Interrupt != nil, func(x *nemesis.Round) { x.Interrupt, x.End = nil, nemesis.WhenReady })
+	drop(r.Interrupt != nil && r.Interrupt.Fault != "", func(x *nemesis.Round) {
+		x.Interrupt = &nemesis.Interruption{When: r.Interrupt.When}
+	})
+	drop(r.Fault != "" || r.Silent, func(x *nemesis.Round) { x.Fault, x.Silent = "", false })
+	drop(r.Then != "", func(x *nemesis.Round) { x.Then = "" })
+	drop(r.LastWrites != "", func(x *nemesis.Round) { x.LastWrites = "" })
+	drop(r.End == nemesis.AtOnce, func(x *nemesis.Round) { x.End = nemesis.WhenReady })
+	drop(r.Writes > fewWrites, func(x *nemesis.Round) { x.Writes = fewWrites })
+	return all
+}

@@ -1,0 +1,153 @@
+package endtoend_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/internal/tests/testlab"
+	"github.com/faultline-dev/faultline/rundir"
+	"github.com/faultline-dev/faultline/sim"
+)
+
+func simulatedRounds(seed uint64) faultline.Test {
+	return faultline.Test{On: "sim", Seed: seed, Options: map[string]string{"plan": "rounds", "vary": "false"}}
+}
+
+func planFile(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "rounds.yaml")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestTenThousandRoundsOfACorrectStore(t *testing.T) {
+	t.Parallel()
+	workloads := []string{"register", "set", "lock", "cache", "counter"}
+	for seed, played := 1, 0; played < 10_000; seed++ {
+		test := simulatedRounds(uint64(seed))
+		test.Workload, test.Nodes = workloads[seed%len(workloads)], 3+seed%2*2
+		test.Nemesis, test.Time = "partition,kill", 2*time.Minute
+		_, run, _ := mustRun(t, test)
+		if rundir.LeaderChanges(run.Rounds) < 10 {
+			t.Fatalf("seed %d: the leader has hardly changed in %d rounds", seed, len(run.Rounds))
+		}
+		played += len(run.Rounds)
+	}
+}
+
+func TestRoundsFindShrinkAndReplayPlantedBugs(t *testing.T) {
+	t.Parallel()
+	for _, bug := range []string{"ack-before-commit", "commit-unchecked", "stale-read"} {
+		lab, test := testlab.Lab(), simulatedRounds(1)
+		lab.Folder, test.Bug = t.TempDir(), bug
+		run, err := lab.Run(t.Context(), test)
+		if err != nil || run.Verdict != checker.Invalid {
+			t.Fatalf("%s: %v, %v", bug, run, err)
+		}
+		small, err := lab.Shrink(t.Context(), run)
+		if err != nil || len(small.Rounds) > 6 {
+			t.Fatalf("%s: shrunk to %d rounds: %v", bug, len(small.Rounds), err)
+		}
+		again, err := lab.Replay(t.Context(), small)
+		if err != nil || again.AnomalyCounts()[run.Anomalies[0].Name] == 0 {
+			t.Errorf("%s: the replay is %v: %v", bug, again, err)
+		}
+	}
+}
+
+func TestWrittenRoundsArePlayedAndStored(t *testing.T) {
+	t.Parallel()
+	test := faultline.Test{On: "sim", Seed: 1, Nodes: 5, Options: map[string]string{"vary": "false"}}
+	test.Plan = planFile(t, `rounds:
+  - {away: [n4], writes: 2}
+  - {away: [absent1, leader], fault: kill, writes: 3}
+  - {away: [absent2]}`)
+	lab, run, folder := mustRun(t, test)
+	first := run.Rounds[0].Leader
+	wantAway, wantWrites := [][]string{{"n4"}, {"n4", first}, {first}, nil}, []int{2, 3, 0, 0}
+	if len(run.Rounds) != len(wantAway) {
+		t.Fatalf("a last round must connect all nodes: %+v", run.Rounds)
+	}
+	for i, r := range run.Rounds {
+		if !slices.Equal(r.Away, wantAway[i]) || r.Writes != wantWrites[i] || !slices.Contains(r.Connected, r.Leader) {
+			t.Errorf("round %d: %+v", i+1, r)
+		}
+	}
+	if !strings.Contains(strings.Join(run.Warnings, " "), "dropped packets instead of resetting") {
+		t.Errorf("the simulator has no connections, but the warnings are %q", run.Warnings)
+	}
+	checked, _, err := lab.Check(t.Context(), folder, rundir.CheckBudget{})
+	if err != nil || checked.Verdict != checker.Valid || !reflect.DeepEqual(checked.Rounds[1], run.Rounds[1]) {
+		t.Errorf("checked again: %v, %+v, %v", checked.Verdict, checked.Rounds, err)
+	}
+}
+
+func TestRoundsTellAStalledMajorityFromASlowOne(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		// After n3 has died, no node serves for this time. If needsAll, its return ends that.
+		outage   time.Duration
+		needsAll bool
+		want     checker.Verdict
+	}{
+		"slow":            {5 * time.Second, false, checker.Valid},
+		"too slow to say": {time.Hour, false, checker.Unknown},
+		"stalled":         {time.Hour, true, checker.Invalid},
+	} {
+		var world *sim.World
+		var until time.Duration
+		lab := traced(t, &world)
+		raft := slices.IndexFunc(lab.Systems, func(s clients.System) bool { return s.Name == "raft" })
+		lab.Systems[raft].Serves = func(ctx context.Context, _ clients.Target) error {
+			state, err := world.State(ctx, "n3")
+			if state == cluster.Dead && until == 0 {
+				until = world.Now() + c.outage
+			}
+			if world.Now() < until && (state == cluster.Dead || !c.needsAll) {
+				return errors.New("no quorum")
+			}
+			return err
+		}
+		test := faultline.Test{On: "sim", Seed: 1, Nodes: 3, Options: map[string]string{"vary": "false"}}
+		test.Plan = planFile(t, "rounds: [{away: n3, fault: kill, writes: 2}]")
+		run, err := lab.Run(t.Context(), test)
+		if err != nil || run.Verdict != c.want || (run.AnomalyCounts()["no-recovery"] > 0) != c.needsAll {
+			t.Errorf("%s: got %v, want %v: %v", name, run, c.want, err)
+		}
+	}
+}
+
+// With these settings, ZooKeeper notices dropped packets only after 200 s, which is longer than a round waits.
+// So the leader changes only if the connections are reset.
+func TestIntegrationRoundsResetAndInterrupt(t *testing.T) {
+	dockertest.Need(t)
+	test := faultline.Test{System: "zookeeper", Version: "3.9.6", Workload: "set"}
+	test.Options = map[string]string{"sync-limit": "1000", "level": "promised"}
+	test.Plan = planFile(t, `rounds:
+  - {away: [leader], writes: 3}
+  - interrupt: {when: {node: absent1, message: 2, half: true, port: 2888}}
+  - {writes: 3}`)
+	_, run, _ := mustRun(t, test)
+	old := run.Rounds[0].Before[0]
+	if run.Rounds[0].Leader == old || run.Rounds[1].Interrupted != old {
+		t.Errorf("got %+v", run.Rounds)
+	}
+	ofOld := func(c rundir.CatchUp) bool { return c.Node == old }
+	if slices.ContainsFunc(run.Rounds[1].CatchUps, ofOld) || !slices.ContainsFunc(run.Rounds[2].CatchUps, ofOld) {
+		t.Errorf("%s must catch up only in the last round: %+v", old, run.Rounds)
+	}
+}

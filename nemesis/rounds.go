@@ -1,0 +1,154 @@
+package nemesis
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/internal/facts/lineup"
+)
+
+// A Round changes which nodes are connected, waits until these have a leader and serve clients, lets
+// the clients write a little, and reads at every connected node. The zero value connects all nodes,
+// and only reads.
+type Round struct {
+	// Away lists the nodes that are away in this round. All others stay or return. An entry is a
+	// node's name, or its role before the round: leader, follower1 (the follower that has been
+	// connected longest), follower2, …, absent1 (the node that left first), absent2, ….
+	Away []string `json:"away,omitempty"`
+	// Fault is how nodes leave, such as kill. The default is a partition that resets connections.
+	Fault string `json:"fault,omitempty"`
+	// Silent lets that partition drop packets instead.
+	Silent bool `json:"silent,omitempty"`
+	// LastWrites lets the leader take writes before the round, which reach Nobody, or AMinority.
+	LastWrites string `json:"last-writes,omitempty"`
+	// Interrupt, if set, is a fault while the nodes catch up. The next round follows it at once.
+	Interrupt *Interruption `json:"interrupt,omitempty"`
+	// Writes is the number of successful writes in each workload.
+	Writes int `json:"writes,omitempty"`
+	// Then is a fault after the writes, such as admin:compact. It is reverted once it has taken effect.
+	Then string `json:"then,omitempty"`
+	// End ends the round before any client works: AtOnce, or WhenReady.
+	End string `json:"end,omitempty"`
+}
+
+// An Interruption is a fault of a node that is connected in its round.
+type Interruption struct {
+	// Fault has the same default as Round.Fault.
+	Fault string `json:"fault,omitempty"`
+	// When is a message or a file operation. Its Node is written like an entry of Round.Away.
+	When Trigger `json:"when"`
+}
+
+// The values of Round.LastWrites and Round.End.
+const (
+	Nobody    = "nobody"
+	AMinority = "minority" // the leader and its first followers
+	AtOnce    = "at-once"
+	WhenReady = "ready"
+)
+
+// writesMax is the most writes of a round. It is enough for a snapshot at the usual defaults.
+const writesMax = 200_000
+
+// Step returns the step with which a round injects a fault, such as "disk:torn", into some nodes. The
+// fault "" is the default of Round.Fault.
+func (r Round) Step(fault string, targets ...string) Step {
+	s := Step{Targets: targets, For: manualPatience}
+	s.Fault, s.Arg, _ = strings.Cut(cmp.Or(fault, "partition"), ":")
+	if s.Fault == "partition" && !r.Silent {
+		s.Opts = map[string]string{"connections": "reset"}
+	}
+	return s
+}
+
+// steps returns an example of each step that the round may inject.
+func (r Round) steps() (all []Step) {
+	if len(r.Away) > 0 {
+		all = append(all, r.Step(r.Fault))
+	}
+	if r.Interrupt != nil {
+		s := r.Step(r.Interrupt.Fault)
+		s.When = new(r.Interrupt.When)
+		all = append(all, s)
+	}
+	if r.Then != "" {
+		all = append(all, r.Step(r.Then))
+	}
+	return all
+}
+
+// Possible returns the steps of the schedule or, if it has rounds, an example of each step that these
+// may inject.
+func (p Plan) Possible() (all []Step) {
+	if len(p.Rounds) == 0 {
+		return p.Steps
+	}
+	for i, r := range p.Rounds {
+		for _, s := range r.steps() {
+			s.ID = fmt.Sprint("round ", i+1)
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// Check returns an error if the round cannot follow one in which `absent` nodes were away.
+func (r Round) Check(faults []Fault, nodes []string, absent int) error {
+	named := slices.Clone(r.Away)
+	if r.Interrupt != nil {
+		named = append(named, r.Interrupt.When.Node)
+	}
+	if err := cmp.Or(r.checkValues(), lineup.Check(named, nodes, absent)); err != nil {
+		return err
+	}
+	for _, s := range r.steps() {
+		if s.When != nil {
+			s.When.Node = nodes[0] // in the place of a role
+		}
+		if _, err := s.Check(faults, nodes); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r Round) checkValues() error {
+	switch {
+	case !slices.Contains([]string{"", Nobody, AMinority}, r.LastWrites):
+		return fmt.Errorf("last-writes is %q; expected %s or %s", r.LastWrites, Nobody, AMinority)
+	case !slices.Contains([]string{"", AtOnce, WhenReady}, r.End):
+		return fmt.Errorf("end is %q; expected %s or %s", r.End, AtOnce, WhenReady)
+	case r.Writes < 0 || r.Writes > writesMax:
+		return fmt.Errorf("writes is %d; expected at most %d", r.Writes, writesMax)
+	case r.End != "" && (r.Writes > 0 || r.Then != ""):
+		return errors.New(`"end" ends the round before the clients work; omit it, or omit "writes" and "then"`)
+	case len(r.Away) == 0 && r.Fault != "":
+		return errors.New(`"fault" concerns the nodes that leave; name these in "away"`)
+	case r.Interrupt == nil:
+		return nil
+	}
+	when := r.Interrupt.When
+	if _, file := when.Trap(); when.Node == "" || !file && when.Message == 0 {
+		return errors.New("interrupt: expected a node with a message or a file operation, " +
+			"as in {when: {node: absent1, message: 4}}")
+	}
+	return nil
+}
+
+// checkRounds returns an error that names the first impossible round.
+func (p Plan) checkRounds(faults []Fault, nodes []string) error {
+	if p.Leader != "" && !slices.Contains(nodes, p.Leader) {
+		return fmt.Errorf("unknown leader %q; the nodes are: %s", p.Leader, strings.Join(nodes, ", "))
+	}
+	absent := 0
+	for i, r := range p.Rounds {
+		if err := r.Check(faults, nodes, absent); err != nil {
+			return fmt.Errorf("round %d: %w", i+1, err)
+		}
+		absent = len(r.Away)
+	}
+	return nil
+}

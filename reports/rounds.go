@@ -1,0 +1,111 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+const (
+	// shownRounds is how many rounds a reader sees at first. A shrunk run has no more.
+	shownRounds = 7
+	// pageRounds is the most rounds that a page has besides them.
+	pageRounds = 1000
+)
+
+// A roundRow describes one round.
+type roundRow struct {
+	No          int
+	Start, Text string
+	Nodes       []roundCell
+	Differ      bool
+}
+
+// A roundCell says what a node was in a round: "leader", "connected" or "away".
+type roundCell struct{ Node, State string }
+
+// roundTables has the rounds up to the first anomaly, and all rounds if there are more.
+type roundTables struct {
+	Summary    string
+	Shown, All []roundRow
+}
+
+// newRoundTables returns nil for a run without rounds.
+func newRoundTables(r rundir.Results) *roundTables {
+	if len(r.Rounds) == 0 {
+		return nil
+	}
+	t := &roundTables{Summary: roundCounts(r)}
+	end := 1
+	for i, round := range r.Rounds {
+		t.All = append(t.All, newRoundRow(i+1, round))
+		if len(r.Anomalies) == 0 || r.Anomalies[0].Time == 0 || round.Start <= r.Anomalies[0].Time {
+			end = i + 1
+		}
+	}
+	if len(t.All) <= shownRounds {
+		t.Shown, t.All = t.All, nil
+		return t
+	}
+	t.Shown, t.All = t.All[max(0, end-shownRounds):end], t.All[:min(len(t.All), pageRounds)]
+	return t
+}
+
+// roundCounts returns a sentence on the rounds of a run, or "" if it has none.
+func roundCounts(r rundir.Results) string {
+	if len(r.Rounds) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s, with %s of the leader.",
+		phrase.Plural(len(r.Rounds), "round"), phrase.Plural(rundir.LeaderChanges(r.Rounds), "change"))
+}
+
+func newRoundRow(number int, r rundir.Round) roundRow {
+	row := roundRow{No: number, Start: clock(r.Start), Text: roundWords(r), Differ: r.Differ}
+	for _, node := range slices.Sorted(slices.Values(slices.Concat(r.Connected, r.Away))) {
+		cell := roundCell{node, "connected"}
+		if node == r.Leader {
+			cell.State = "leader"
+		} else if slices.Contains(r.Away, node) {
+			cell.State = "away"
+		}
+		row.Nodes = append(row.Nodes, cell)
+	}
+	return row
+}
+
+// roundWords says what has happened in a round.
+func roundWords(r rundir.Round) string {
+	sentences := slices.Clone(r.Events)
+	if r.Leader != "" {
+		sentences = append(sentences, r.Leader+" leads.")
+	}
+	for _, c := range r.CatchUps {
+		sentences = append(sentences, c.Node+" "+cmp.Or(c.Did, "catches up ("+c.Path+")")+".")
+	}
+	if r.Writes > 0 {
+		sentences = append(sentences, "Clients complete "+phrase.Plural(r.Writes, "write")+".")
+	}
+	if r.Differ {
+		sentences = append(sentences, "The connected nodes keep returning different data.")
+	}
+	return plain.Clean(strings.Join(sentences, " "))
+}
+
+// rounds writes the rounds that led to the first anomaly, or else the last ones.
+func (t *texter) rounds(r rundir.Results) {
+	tables := newRoundTables(r)
+	if tables == nil {
+		return
+	}
+	t.printf("\n%s\n", t.paint(bold, "rounds"))
+	for _, row := range tables.Shown {
+		head := fmt.Sprintf("  %d. ", row.No)
+		t.hang(head, len(head), row.Text)
+	}
+}
