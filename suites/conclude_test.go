@@ -107,7 +107,10 @@ func TestSuitesOfSystemsAreCompleteAndShort(t *testing.T) {
 		if !slices.ContainsFunc(s.Cases, func(c Case) bool { return len(c.Expect.Anomalies) > 0 }) {
 			t.Errorf("%s has no control", name)
 		}
-		if total > 4*time.Minute {
+		if !slices.ContainsFunc(s.Cases, func(c Case) bool { return c.Test.Options["plan"] == "rounds" }) {
+			t.Errorf("%s has no rounds", name)
+		}
+		if total > 5*time.Minute {
 			t.Errorf("%s takes about %v", name, total)
 		}
 	}
@@ -115,8 +118,13 @@ func TestSuitesOfSystemsAreCompleteAndShort(t *testing.T) {
 
 func timeOfPlan(t *testing.T, plan string) time.Duration {
 	t.Helper()
-	var fields struct{ Time time.Duration }
+	var fields struct {
+		Time   time.Duration
+		Rounds []any
+	}
 	err := yaml.Unmarshal([]byte(plan), &fields)
+	const usualRound = 500 * time.Millisecond
+	fields.Time += time.Duration(len(fields.Rounds)) * usualRound
 	if err != nil || fields.Time == 0 {
 		t.Fatalf("%s has no time: %v", plan, err)
 	}

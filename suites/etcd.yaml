@@ -6,6 +6,7 @@ defaults:
   on: docker
   rate: 200
   retries-unknown: 1 # on a busy machine, too few operations may succeed
+  expect: {known-bugs: unfixed}
 
 # Each fault outlasts an election, and the 2 s of the shortest lease.
 x-faults: &faults
@@ -29,7 +30,7 @@ runs:
     time: 15s
     keys: 3
     opts: {recipe: guarded, ttl: 2s, hold: 500ms}
-  - name: leased keys never expire early
+  - name: unrenewed leases do not expire early # renewed ones can: docs/findings.md
     <<: *faults
     workload: cache
     keys: 20
@@ -39,6 +40,10 @@ runs:
     time: 8s
     keys: 3
     opts: {strategy: lease}
+  - name: partitions in rounds lose no write
+    workload: set
+    time: 40s
+    opts: {plan: rounds}
   - name: "control: serializable reads are stale"
     workload: register
     nemesis: partition:one

@@ -86,6 +86,11 @@ runs:
     time: 8s
     keys: 3
     opts: {strategy: lease}
+  - name: partitions in rounds lose no write
+    workload: set
+    nemesis: [partition, kill]
+    time: 20s
+    opts: {plan: rounds}
   - name: "control: local reads are stale"
     workload: register
     nemesis: partition:one

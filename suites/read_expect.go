@@ -23,7 +23,7 @@ func (p *reader) parseExpect(n *yaml.Node) (*Expect, error) {
 		return e, p.verdict(e, n)
 	}
 	given := false
-	names := append([]string{"verdict", "anomalies", "ladder"}, models()...)
+	names := append([]string{"verdict", "anomalies", "ladder", "known-bugs"}, models()...)
 	err := p.Fields(n, "an expectation", names, func(key string, v *yaml.Node) error {
 		switch key {
 		case "verdict":
@@ -33,6 +33,8 @@ func (p *reader) parseExpect(n *yaml.Node) (*Expect, error) {
 			return p.Fields(v, "consistency models", models(), func(model string, v *yaml.Node) error { return p.parseModel(e, model, v) })
 		case "anomalies":
 			return p.anomalies(e, v)
+		case "known-bugs":
+			return p.knownBugs(e, v)
 		}
 		return p.parseModel(e, key, v)
 	})
@@ -107,4 +109,12 @@ func (p *reader) verdict(e *Expect, n *yaml.Node) error {
 		return p.Errorf(n, "verdict %q is not one of valid, invalid, unknown, any", s)
 	}
 	return nil
+}
+
+func (p *reader) knownBugs(e *Expect, n *yaml.Node) (err error) {
+	e.KnownBugs, err = p.text(n)
+	if err == nil && e.KnownBugs != UnfixedBugs && e.KnownBugs != AllBugs {
+		return p.Errorf(n, "known-bugs is %q; expected %s or %s", e.KnownBugs, UnfixedBugs, AllBugs)
+	}
+	return err
 }

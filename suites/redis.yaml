@@ -3,9 +3,11 @@ name: redis
 description: Redis's registers, locks and caches under partitions, kills and pauses, checked against what it promises.
 defaults:
   system: redis
+  version: 8.8.0
   on: docker
   rate: 200
   retries-unknown: 1 # on a busy machine, too few operations may succeed
+  expect: {known-bugs: unfixed}
   opts: {fsync: always} # with the default, everysec, Redis allows a crash to lose writes
 
 x-faults: &faults
@@ -47,6 +49,10 @@ runs:
     time: 8s
     keys: 3
     opts: {mode: single, strategy: lease}
+  - name: after partitions in rounds, nodes converge
+    workload: register
+    time: 45s
+    opts: {plan: rounds, mode: sentinel, level: promised}
   - name: "control: a replica that is cut off is stale"
     workload: register
     nemesis: partition:leader

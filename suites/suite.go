@@ -59,6 +59,8 @@ type Expect struct {
 	Anomalies [][]string
 	// Ladder contains the expected verdicts on consistency models.
 	Ladder map[string]checker.Verdict
+	// KnownBugs says which known bugs a run may show instead of being valid: "", UnfixedBugs or AllBugs.
+	KnownBugs string
 }
 
 // String returns the expectation as text: "invalid with stale-read".
@@ -83,7 +85,7 @@ func (e Expect) String() string {
 
 // Met reports whether the results are as expected.
 func (e Expect) Met(r rundir.Results) bool {
-	if r.Error != "" || !e.Any && r.Verdict != e.Verdict {
+	if r.Error != "" || !e.Any && r.Verdict != e.Verdict && !e.excuses(r) {
 		return false
 	}
 	counts := r.AnomalyCounts()

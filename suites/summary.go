@@ -101,6 +101,9 @@ func (m Summary) Sentence() string {
 		tries += len(slices.DeleteFunc(c.Tries(), Try.overloaded)) // the comparison counts those
 	}
 	text := m.Conclusion().Headline + "."
+	if slices.ContainsFunc(m.Cases, func(c CaseSummary) bool { return c.excusedBugs() != nil }) {
+		text += " Known bugs have shown."
+	}
 	if tries > 0 {
 		text += fmt.Sprintf(" Runs repeated after an unknown verdict: %d.", tries)
 	}
@@ -132,7 +135,7 @@ func (c CaseSummary) Result() string {
 	case found != "" && c.State == Expected && c.Expect.Verdict == checker.Invalid:
 		text = "found " + found + ", as it must"
 	case found != "":
-		text = "found " + found
+		text = "found " + found + c.knownBugNames()
 	case c.State == Skipped:
 		return "not run, or interrupted"
 	case c.State == Untested:
@@ -164,7 +167,7 @@ func (c CaseSummary) notes() (all []string) {
 	for _, t := range c.Tries() {
 		all = append(all, t.String())
 	}
-	return all
+	return append(all, c.excusedBugs()...)
 }
 
 // labelOf returns the label of one run. If the case may pass without this run, another result is only a miss.

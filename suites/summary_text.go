@@ -25,8 +25,12 @@ func (m Summary) WriteText(w io.Writer) error {
 	}
 	for _, c := range m.Cases {
 		fmt.Fprintf(&b, "%-*s  %-*s  %s\n", labels, c.State.Label(), names, plain.Clean(c.Name), plain.Clean(c.Result()))
+		notes := c.excusedBugs()
 		for _, t := range c.Tries() {
-			for _, line := range phrase.Wrap(plain.Clean(t.String()+" "+t.Folder), textWidth) {
+			notes = append(notes, t.String()+" "+t.Folder)
+		}
+		for _, note := range notes {
+			for _, line := range phrase.Wrap(plain.Clean(note), textWidth) {
 				fmt.Fprintf(&b, "    %s\n", line)
 			}
 		}

@@ -26,7 +26,7 @@ import (
 type suiteFlags struct {
 	shard, junit, markdown, figures, runs, seed string
 	json, quiet, failFast, resume               bool
-	annotations, dry, keep                      bool
+	annotations, dry, keep, ignoreKnownBugs     bool
 	parallel                                    int
 
 	release suites.Release
@@ -44,14 +44,15 @@ func newSuiteCmd(env *Env) *cobra.Command {
 the expected ones. 'faultline init --ci' writes a suite for your own lock or store.
 
 The bundled suites zookeeper, redis, etcd and raft test registers, locks and caches under
-partitions, kills and pauses, against what the system promises.
+partitions, kills and pauses, against what the system promises. A known bug fails them if a
+newer release fixes it. Otherwise they name it with its workaround, and pass.
 
 All bundled suites: ` + strings.Join(suites.Names(), ", ") + `.
 
 Exit codes: 0 all cases passed, 1 a case failed, 2 a case had no verdict, 253 faultline
 crashed (--resume continues the suite), 254 bad input (nothing was run), 255 a test could
 not be performed.`,
-		Example: `  faultline suite zookeeper --version 3.9.6
+		Example: `  faultline suite zookeeper --version 3.9.3
   faultline suite raft --bug stale-read
   faultline suite --parallel 2 --junit junit.xml --markdown "$GITHUB_STEP_SUMMARY" suite.yaml
   faultline suite --shard 2/4 suite.yaml
@@ -73,6 +74,7 @@ not be performed.`,
 	c.Flags().StringVar(&f.release.Version, "version", "", "test this version of the suite's system")
 	c.Flags().StringVar(&f.release.Image, "image", "", "test this container image of the suite's system")
 	c.Flags().StringVar(&f.release.Bug, "bug", "", "plant this bug in a bundled store, to see the suite fail")
+	c.Flags().BoolVar(&f.ignoreKnownBugs, "ignore-known-bugs", false, "let known bugs pass even if a newer release fixes them")
 	c.Flags().BoolVar(&f.json, "json", false, "print the outcome of each case as JSON, and nothing else")
 	c.Flags().BoolVar(&f.annotations, "annotations", false, "also print unexpected outcomes as annotations for a CI service")
 	c.Flags().BoolVar(&f.quiet, "quiet", false, "print only the result, no progress")
@@ -122,6 +124,9 @@ func readSuites(env *Env, f *suiteFlags, paths []string) ([]suites.Suite, error)
 		}
 		if err != nil {
 			return nil, &exit.Error{Code: exit.Usage, Err: err}
+		}
+		if f.ignoreKnownBugs {
+			s = s.IgnoringKnownBugs()
 		}
 		all = append(all, s.Shard(f.part.Index, f.part.Total))
 	}
