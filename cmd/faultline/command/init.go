@@ -102,7 +102,7 @@ func writeLock(env *Env, folder, system, language string) error {
 	for _, line := range x.Build {
 		fmt.Fprintf(env.Stdout, "  %s\n", line)
 	}
-	self, flags := shell.Quote(ownName()), fmt.Sprintf("--system %s --client %s", system, shell.Quote(x.Command))
+	self, flags := shell.Quote(ownName()), fmt.Sprintf("%s --client %s", env.systemFlags(system), shell.Quote(x.Command))
 	fmt.Fprintf(env.Stdout, "  %s hunt %s\n", self, flags)
 	fmt.Fprintln(env.Stdout, "\nThe hunt tries faults at each request of the lock. After a minute or so, it ends with")
 	fmt.Fprint(env.Stdout, "a table of the situations in which the lock is safe. Single runs are quicker:\n\n")
@@ -121,7 +121,7 @@ func writeApplication(env *Env, folder, system, language string) error {
 		return err
 	}
 	fmt.Fprintf(env.Stdout, "\nThe operations are in %s. Test them with:\n\n", filepath.Join(folder, x.Lock))
-	hunt := fmt.Sprintf("%s hunt --system %s --client %s", shell.Quote(ownName()), system, shell.Quote(x.Command))
+	hunt := fmt.Sprintf("%s hunt %s --client %s", shell.Quote(ownName()), env.systemFlags(system), shell.Quote(x.Command))
 	for _, line := range slices.Concat([]string{"cd " + shell.Quote(folder)}, x.Build, []string{hunt}) {
 		fmt.Fprintf(env.Stdout, "  %s\n", line)
 	}

@@ -62,6 +62,8 @@ type ciFiles struct {
 	Name string
 	// System is the name of a built-in system, or of a system file in the suite's folder.
 	System string
+	// Version is "" for the system's default.
+	Version string
 	// Client is the command of a lock, and Build are the commands that prepare it.
 	Client string
 	Build  []string
@@ -98,7 +100,7 @@ func (t initTarget) writeCI(env *Env, writeTarget func() error) error {
 		return err
 	}
 	if t.kind == initLock {
-		files.System = t.system
+		files.System, files.Version = t.system, env.maintainedVersion(t.system)
 		return files.write(env, "lock.yaml.tmpl")
 	}
 	files.System, files.Example = tested, isNew && t.kind == initStore

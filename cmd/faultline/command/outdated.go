@@ -27,3 +27,21 @@ func newerVersion(s clients.System) string {
 	}
 	return s.Images[0].Maintained
 }
+
+// maintainedVersion returns the version that new tests of a system should name, or "" if its default will do.
+func (env *Env) maintainedVersion(system string) string {
+	for _, s := range env.Systems {
+		if s.Name == system {
+			return newerVersion(s)
+		}
+	}
+	return ""
+}
+
+// systemFlags returns the flags that select a maintained release of a system.
+func (env *Env) systemFlags(system string) string {
+	if version := env.maintainedVersion(system); version != "" {
+		return "--system " + system + " --version " + version
+	}
+	return "--system " + system
+}
