@@ -103,7 +103,8 @@ func (p *player) playAndRevert(ctx context.Context, plan nemesis.Plan) (executed
 	for _, r := range plan.Rounds {
 		executed.Rounds = append(executed.Rounds, r)
 		stopped = p.play(ctx, r)
-		if stopped != nil || ctx.Err() != nil || plan.Time > 0 && p.h.Now()-began >= plan.Time {
+		elapsed := p.h.Now() - began // a replay must read the clock too, since that advances a simulated one
+		if stopped != nil || ctx.Err() != nil || plan.Time > 0 && elapsed >= plan.Time {
 			break
 		}
 	}

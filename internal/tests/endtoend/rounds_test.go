@@ -3,6 +3,7 @@ package endtoend_test
 import (
 	"context"
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -62,9 +63,12 @@ func TestRoundsFindShrinkAndReplayPlantedBugs(t *testing.T) {
 		if err != nil || len(small.Rounds) > 6 {
 			t.Fatalf("%s: shrunk to %d rounds: %v", bug, len(small.Rounds), err)
 		}
-		again, err := lab.Replay(t.Context(), small)
-		if err != nil || again.AnomalyCounts()[run.Anomalies[0].Name] == 0 {
-			t.Errorf("%s: the replay is %v: %v", bug, again, err)
+		for _, first := range []faultline.Run{run, small} {
+			again, err := lab.Replay(t.Context(), first)
+			same := maps.Equal(again.AnomalyCounts(), first.AnomalyCounts()) && again.Duration == first.Duration
+			if err != nil || again.Verdict != checker.Invalid || !same {
+				t.Errorf("%s: %v is replayed as %v: %v", bug, first, again, err)
+			}
 		}
 	}
 }
