@@ -19,6 +19,8 @@ const (
 	// agreeWithin is how long connected nodes may return different data before the rounds end. The
 	// checkers then decide whether that is an anomaly.
 	agreeWithin = 3 * time.Second
+	// catchUpWithin is added for a system whose nodes may answer before they have caught up.
+	catchUpWithin = 12 * time.Second
 	// rereadPause is the first pause before the nodes are read again. It doubles each time.
 	rereadPause = 10 * time.Millisecond
 )
@@ -38,6 +40,9 @@ func (t *team) compare(ctx context.Context, l lineup.Lineup) {
 	readers := t.oneWorkerAt(l.Connected, slices.Max)
 	reads = disagreed(reads, t.read(ctx, readers, reads))
 	patience := agreeWithin + t.workload.Promise.Checked.Bound
+	if t.h.System.Serves == nil {
+		patience += catchUpWithin
+	}
 	for waited := rereadPause; reads != nil && waited < patience; waited *= 2 {
 		if t.h.Runtime.Sleep(ctx, min(waited, patience-waited)) != nil {
 			return

@@ -5,12 +5,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/lineup"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
+
+// reconnectWithin is how long an interruption waits for its message after all nodes serve. A replica may
+// answer clients although it tries to reach its primary only once a second.
+const reconnectWithin = 1500 * time.Millisecond
 
 var errDiffer = errors.New("connected nodes kept returning different data")
 
@@ -135,6 +140,9 @@ func (p *player) interrupt(ctx context.Context, r nemesis.Round, react func(cont
 		awaitReaction = p.rt.Go(func() {
 			defer stopWaiting()
 			react(waiting)
+			if step.When.Message > 0 {
+				_ = p.rt.Sleep(waiting, reconnectWithin) // the interruption ends it
+			}
 		})
 	})
 	if !fault.Active() {
