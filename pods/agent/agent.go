@@ -267,7 +267,13 @@ func (a *Agent) doLocked(q Request, r *Response) error {
 	if err != nil || q.Op != OpReset {
 		return err
 	}
-	return resetConnections(q.In)
+	a.traffic.aborted, err = resetConnections(q.In)
+	for _, f := range a.faults {
+		if f.trap.message() != "" { // it has reset them already
+			a.traffic.aborted = append(a.traffic.aborted, f.trap.peers...)
+		}
+	}
+	return err
 }
 
 // setPeers handles OpPeers and OpNeighbors.

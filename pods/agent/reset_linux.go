@@ -34,11 +34,11 @@ func acceptResets() []expr.Any {
 func refuse() []expr.Any { return append(isTCP(), &expr.Reject{Type: unix.NFT_REJECT_TCP_RST}) }
 
 // resetConnections aborts the TCP connections with some addresses. A rule alone would reset a
-// connection only when one side next sends something.
-func resetConnections(addrs []string) error {
+// connection only when one side next sends something. It returns the addresses that had a connection.
+func resetConnections(addrs []string) (aborted []string, _ error) {
 	sockets, err := netlink.SocketDiagTCP(unix.AF_INET)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
-		return fmt.Errorf("cannot list the connections: %w", err)
+		return nil, fmt.Errorf("cannot list the connections: %w", err)
 	}
 	dualStack, _ := netlink.SocketDiagTCP(unix.AF_INET6) // the kernel may lack IPv6
 	for _, s := range slices.Concat(sockets, dualStack) {
@@ -46,9 +46,11 @@ func resetConnections(addrs []string) error {
 			continue
 		}
 		// A connection that has just closed cannot be aborted. The rules refuse whatever remains.
-		_ = abort(s.ID)
+		if abort(s.ID) == nil {
+			aborted = append(aborted, s.ID.Destination.String())
+		}
 	}
-	return nil
+	return aborted, nil
 }
 
 // abort aborts an IPv4 connection, as `ss --kill` does. netlink.SocketDestroy sends no cookie, so

@@ -16,4 +16,4 @@ func enclose(netip.Addr, []string, bool) error { return errors.New(NoHarness) }
 
 func enlargeBuffer(*net.UDPConn) {}
 
-func resetConnections([]string) error { return errors.ErrUnsupported }
+func resetConnections([]string) ([]string, error) { return nil, errors.ErrUnsupported }

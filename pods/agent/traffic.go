@@ -15,6 +15,8 @@ type flow struct {
 type traffic struct {
 	packets map[flow]uint64 // at the last reading of the present rules
 	seen    map[flow]time.Time
+	// aborted has the peers whose connections were reset since then. The system feels that without any packet.
+	aborted []string
 }
 
 // note reads the counters. A packet counts as seen now, since its exact time is unknown.
@@ -31,7 +33,10 @@ func (t *traffic) note(r rules) error {
 			t.seen[f] = time.Now()
 		}
 	}
-	t.packets = packets
+	for _, addr := range t.aborted {
+		t.seen[flow{addr, false}], t.seen[flow{addr, true}] = time.Now(), time.Now()
+	}
+	t.packets, t.aborted = packets, nil
 	return nil
 }
 

@@ -76,7 +76,7 @@ func (q *trapQueue) receive(a nfqueue.Attribute) int {
 		_ = q.nf.SetVerdictWithOption(*a.PacketID, nfqueue.NfAccept, nfqueue.WithAlteredPacket(passes))
 	}
 	if springs {
-		_ = resetConnections(t.peers) // without resets, the node is still cut off
+		_, _ = resetConnections(t.peers) // without resets, the node is still cut off
 	}
 	return 0
 }
