@@ -5,7 +5,7 @@ import itertools
 import socket
 import threading
 
-from machine import Machine, free_ports, wait_for
+from machine import Machine, NotTested, free_ports, wait_for
 from zk import ZooKeeper
 
 QUORUM, ELECTION = 0, 1
@@ -31,10 +31,13 @@ class Relay:
                 self.connect(self.listener.accept()[0])
 
     def connect(self, client: socket.socket) -> None:
-        server = socket.socket()
-        if not self.open or server.connect_ex(("127.0.0.1", self.target)):
+        server = None
+        if self.open:
+            # A follower would retry a leader that does not listen yet, but the relay has already accepted it.
+            with contextlib.suppress(NotTested):
+                server = wait_for("the port", lambda: socket.create_connection(("127.0.0.1", self.target)), seconds=2)
+        if server is None:
             client.close()
-            server.close()
             return
         self.sockets += [client, server]
         for direction in (client, server, False), (server, client, True):
