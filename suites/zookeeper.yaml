@@ -52,7 +52,7 @@ runs:
     time: 12s
     keys: 3
     opts: {strategy: lease}
-  - name: partitions in rounds lose no write
+  - name: random partitions in rounds
     workload: set
     time: 25s
     seed: 1 # other seeds can meet a known bug after which a server stays down, which takes minutes to prove
