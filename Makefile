@@ -91,8 +91,9 @@ test-long: ## run all tests without -short, with the race detector
 .PHONY: race-1 race-2 race-3
 race: race-1 race-2 race-3 ## run the fast tests of the concurrent packages with the race detector
 
+# The comparison with brute force would take minutes, and the other tests of its package run the same goroutines.
 race-1:
-	$(TEST_RACE) -short -timeout 30m -skip '$(series)' ./internal/engine/hunt ./internal/engine/search/...
+	$(TEST_RACE) -short -timeout 30m -skip '$(series)|BruteForce' ./internal/engine/hunt ./internal/engine/search/...
 
 race-2:
 	$(TEST_RACE) -short -timeout 30m ./history/... ./suites ./reports/serve ./reports/live ./faultlinetest \
