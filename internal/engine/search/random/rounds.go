@@ -210,7 +210,7 @@ func (s *Tests) choices(j job.Job, m mix) rounds.Choices {
 	}
 	if m.disks && s.on.Images && s.system.Services() == nil {
 		c.Crashes = []string{kill, powerCut}
-		c.AtFiles = []string{kill, kill, powerCut, "call:hold", "call:fail"}
+		c.AtFiles = []string{kill, kill, powerCut, "call:hold"} // after call:fail, a server may rightly exit
 	}
 	if !m.broad {
 		return c
