@@ -151,6 +151,9 @@ func (p *player) interrupt(ctx context.Context, r nemesis.Round, react func(cont
 	}
 	stopWaiting()
 	awaitReaction()
+	if r.Interrupt.Fault == "call:fail" { // a server may rightly exit, and only the end of the fault starts it again
+		_ = p.rt.Sleep(ctx, exitsAfter)
+	}
 	p.passing = append(p.passing, fault)
 	moment := "after " + fault.Event()
 	if trap, file := step.When.Trap(); file {
