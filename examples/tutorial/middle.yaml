@@ -4,8 +4,8 @@ description: A lock and a cache, repaired step by step
 defaults: {on: docker, concurrency: 3, rate: 50, retries-unknown: 2}
 
 x-shared:
-  - &lock {system: zookeeper, workload: lock, keys: 1}
-  - &cache {system: redis, workload: cache, keys: 3, plan: failover.yaml}
+  - &lock {system: zookeeper, version: 3.9.6, workload: lock, keys: 1}
+  - &cache {system: redis, version: 8.8.0, workload: cache, keys: 3, plan: failover.yaml}
 
 runs:
   - name: "lock 2: the holder is cut off"
