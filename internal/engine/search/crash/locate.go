@@ -34,10 +34,14 @@ func like(a, b rundir.Results) bool {
 	})
 }
 
-// probe tries a state outside its turn.
-func (s *recordingSearch) probe(ctx context.Context, c candidate) (crashrun.Attempt, error) {
+// probe tries a state outside its turn, in order to explain some results. It notes a state with another bug.
+func (s *recordingSearch) probe(ctx context.Context, c candidate, explained rundir.Results) (crashrun.Attempt, error) {
 	s.tally.Explaining++
-	return s.nodes.Try(ctx, c.crash(), false)
+	a, err := s.nodes.Try(ctx, c.crash(), false)
+	if outcome, _ := verdict.OutcomeOf(a.Results); err == nil && outcome == verdict.Violated && !like(a.Results, explained) {
+		s.surprises = append(s.surprises, state{candidate: c, of: s, probed: &a})
+	}
+	return a, err
 }
 
 // mildest returns the mildest state at the point of c that is as bad, with its results. That may be c. Of
@@ -56,7 +60,7 @@ func (s *recordingSearch) mildest(ctx context.Context, c candidate, bad crashrun
 		if other.withinWrite() {
 			continue
 		}
-		a, err := s.probe(ctx, other)
+		a, err := s.probe(ctx, other, bad.Results)
 		if err != nil || like(a.Results, bad.Results) {
 			return other, a, err
 		}
@@ -131,7 +135,7 @@ func (s *recordingSearch) tryPoint(ctx context.Context, c candidate, at int, res
 		if time.Now().After(deadline) {
 			return undecided, nil
 		}
-		a, err := s.probe(ctx, candidate{c.scene, c.folder, &here[i]})
+		a, err := s.probe(ctx, candidate{c.scene, c.folder, &here[i]}, results)
 		switch {
 		case err != nil:
 			return undecided, err

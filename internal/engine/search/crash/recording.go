@@ -42,6 +42,8 @@ type recordingSearch struct {
 	explained map[string]search.Case
 	// familiar counts the latest recoveries without a new group, and skipped those left out since the last.
 	familiar, skipped int
+	// surprises have shown another bug than the one that their probes were to explain. They come next.
+	surprises []state
 }
 
 func newRecordingSearch(nodes cluster, turns *Turns, tally *Tally, rng *rand.Rand) *recordingSearch {
@@ -58,6 +60,8 @@ type state struct {
 	of *recordingSearch
 	// first is set if the recording has not tried its group yet.
 	first bool
+	// probed is its attempt, if a probe has made that already.
+	probed *crashrun.Attempt
 }
 
 func (s *recordingSearch) add(scene *scene) {
@@ -73,6 +77,11 @@ func (s *recordingSearch) add(scene *scene) {
 
 // next returns the state whose turn it is, or one at which a probe has seen a node exit.
 func (s *recordingSearch) next(ctx context.Context) (_ state, found bool, _ error) {
+	if len(s.surprises) > 0 {
+		next := s.surprises[0]
+		s.surprises = s.surprises[1:]
+		return next, true, nil
+	}
 	exits, err := s.probeStartups(ctx, time.Now().Add(s.lastTook/probeShare))
 	if err != nil {
 		return state{}, false, err
@@ -103,7 +112,7 @@ func (s *recordingSearch) try(ctx context.Context, next state) (r search.Result,
 	c, began := next.candidate, time.Now()
 	defer func() { s.lastTook = time.Since(began) }()
 	crash := c.crash()
-	a, err := s.nodes.Try(ctx, crash, next.first && c.scene.crash == nil && s.recordsRecovery())
+	a, err := s.attempt(ctx, next, crash)
 	if err != nil {
 		return r, err
 	}
@@ -122,8 +131,30 @@ func (s *recordingSearch) try(ctx context.Context, next state) (r search.Result,
 		r.Case.Outcome = verdict.Undecided
 		r.Case.Why = "the state looked bad, but its check was cut short: " + search.OneLine(err.Error())
 	}
-	s.tally.count(c, r.Case.Outcome)
+	if next.probed == nil { // otherwise it still has its turn in the queue
+		s.tally.count(c, r.Case.Outcome)
+	}
 	return r, err
+}
+
+func (s *recordingSearch) attempt(ctx context.Context, next state, crash *job.Crash) (crashrun.Attempt, error) {
+	if next.probed != nil {
+		return *next.probed, nil
+	}
+	return s.nodes.Try(ctx, crash, next.first && next.scene.crash == nil && s.recordsRecovery())
+}
+
+// unchecked returns a case for each surprise that the search had no time to repeat. s may be nil.
+func (s *recordingSearch) unchecked() (all []search.Case) {
+	if s == nil {
+		return nil
+	}
+	for _, left := range s.surprises {
+		c := suspicionOf(left.crash(), *left.probed)
+		c.Outcome = verdict.Pending
+		all = append(all, c)
+	}
+	return all
 }
 
 func (s *recordingSearch) learnFromStart(c candidate, a crashrun.Attempt) {

@@ -120,7 +120,7 @@ func (s *Search) Next(ctx context.Context, number int) (_ state, ok bool, _ erro
 			}
 			continue
 		}
-		if w.failed == nil && time.Now().Before(w.sliceEnds) {
+		if w.failed == nil && (len(w.surprises) > 0 || time.Now().Before(w.sliceEnds)) {
 			next, found, err := w.next(ctx)
 			if w.failed = err; found {
 				return next, true, nil
@@ -234,6 +234,9 @@ func (s *Search) finish(ctx context.Context, number int) error {
 	}
 	s.Core.Lock()
 	defer s.Core.Unlock()
+	if err := s.Core.Note(w.unchecked()...); err != nil {
+		return err
+	}
 	groupsTried := float64(GroupsTried(w.result.Tally)) / float64(max(1, len(w.result.Groups)))
 	s.recordings.Ended(w.result.Nodes, groupsTried, time.Since(w.began))
 	if !s.counts(w) {
