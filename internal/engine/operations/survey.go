@@ -19,6 +19,9 @@ import (
 const (
 	// depthMax is the most operations that lead to a state. Three reach most states of an order or a session.
 	depthMax = 3
+	// certainDepth is the most operations after which a valid verdict needs every state, even one that looks like
+	// another. Each further operation would multiply the states by the number of operations.
+	certainDepth = 1
 	// statesMax limits the states, and candidatesMax the sequences that are tried to find them. Each state costs a
 	// scenario for each pair of operations.
 	statesMax     = 16
@@ -184,11 +187,12 @@ func (t *Tester) studyState(ctx context.Context, prepare []string) (string, erro
 }
 
 // findStates searches breadth first for short sequences of operations after which the operations behave differently.
+// It also returns all sequences up to certainDepth.
 func (t *Tester) findStates(ctx context.Context) (states [][]string, _ error) {
 	seen := map[string]bool{}
 	candidates := [][]string{nil}
 	for next := 0; next < len(candidates); next++ {
-		if next == candidatesMax || len(states) == statesMax {
+		if next == candidatesMax || len(seen) >= statesMax && len(candidates[next]) > certainDepth {
 			break
 		}
 		prepare := candidates[next]
@@ -197,6 +201,9 @@ func (t *Tester) findStates(ctx context.Context) (states [][]string, _ error) {
 			return nil, err
 		}
 		if seen[signature] {
+			if len(prepare) <= certainDepth {
+				states = append(states, prepare)
+			}
 			continue
 		}
 		seen[signature], states = true, append(states, prepare)
