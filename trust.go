@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/storeimage"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/rundir"
@@ -104,6 +105,12 @@ func (l Lab) confirmUpgrades(path, name, confirmed string) error {
 // version could refer to any commit in the system's repository.
 func (l Lab) unlisted(system, version string) bool {
 	return version != "" && slices.ContainsFunc(l.Systems, func(s clients.System) bool {
+		if s.Name == system && s.Composed {
+			return slices.ContainsFunc(s.Images, func(image clients.Image) bool {
+				own := storeimage.Of(image.Name, version)
+				return own != "" && !slices.Contains(image.Versions, own)
+			})
+		}
 		return s.Name == system && len(s.Versions) > 0 && !slices.Contains(s.Versions, version)
 	})
 }

@@ -31,6 +31,7 @@ import (
 	"github.com/faultline-dev/faultline/docker/images"
 	"github.com/faultline-dev/faultline/internal/compose"
 	"github.com/faultline-dev/faultline/internal/containers"
+	"github.com/faultline-dev/faultline/internal/facts/storeimage"
 	"github.com/faultline-dev/faultline/internal/network/tunnel"
 	"github.com/faultline-dev/faultline/pods"
 )
@@ -326,7 +327,7 @@ func (c *Cluster) askForPods() ([]cluster.Pod, error) {
 			case *image == "":
 				*image = images.Self
 			case c.cfg.Image != "" && images.Ours(*image):
-				*image = c.cfg.Image
+				*image = cmp.Or(storeimage.Instead(*image, c.cfg.Image), *image)
 			}
 		}
 	}
@@ -353,6 +354,9 @@ func (c *Cluster) ensureImages(ctx context.Context, specs []cluster.Pod) (self s
 				}
 			}
 			*ref = resolved[*ref]
+			if err := c.tellCommand(ctx, specs[i].Containers[j]); err != nil {
+				return "", err
+			}
 		}
 	}
 	return self, nil

@@ -16,6 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker/images"
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/facts/storeimage"
 	"github.com/faultline-dev/faultline/kubernetes/api"
 	"github.com/faultline-dev/faultline/kubernetes/remote"
 	"github.com/faultline-dev/faultline/kubernetes/target"
@@ -76,9 +77,9 @@ func complete(c *cluster.Container, s clients.Setup, own string) (err error) {
 	switch {
 	case c.Image == "":
 		c.Image, entrypoint = own, []string{pods.Binary}
-	case !images.Ours(c.Image) || s.Image != "":
+	case !images.Ours(c.Image) || storeimage.Instead(c.Image, s.Image) != "":
 		if images.Ours(c.Image) {
-			c.Image = s.Image
+			c.Image = storeimage.Instead(c.Image, s.Image)
 		}
 		if s.Disks && !s.Access.Bool("privileged") {
 			return exit.Usagef("disk faults would run the image %s in a privileged container, with full access to the cluster's machines; if you trust it, add --opt privileged=true", c.Image)

@@ -39,7 +39,7 @@ func All(bugs []clients.Bug) []clients.System {
 		nats.System(),
 		cached(etcd.System(), "heartbeat", "election"),
 		cached(raft.System(nil)),
-		cached(postgres.System(), "locale"),
+		cached(postgres.System(), "locale", "application"),
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/storeimage"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -42,7 +43,7 @@ func (c *Client) Close() error { return errors.Join(c.cache.Close(), c.store.Clo
 func (l Layers) System() clients.System {
 	return clients.System{
 		Name:    l.Cache.Name + "+" + l.Store.Name,
-		Doc:     fmt.Sprintf("%s as a cache in front of %s, for the workload cache-aside", l.Cache.Name, l.Store.Name),
+		Doc:     fmt.Sprintf("%s and %s together, for your own programs and for the workload cache-aside", l.Cache.Name, l.Store.Name),
 		Options: slices.Concat(l.CacheOptions, l.StoreOptions),
 		Ports:   slices.Concat(l.Cache.Ports, l.Store.Ports),
 		Pod:     l.pod, Composed: true, Images: slices.Concat(l.Cache.Images, l.Store.Images),
@@ -140,8 +141,8 @@ func bounds(s clients.System, o options.Values) (least, most int) {
 
 // pod returns the containers of the store and, if the cache runs on this node, those of the cache.
 func (l Layers) pod(x cluster.Launch) (cluster.Pod, error) {
-	o := options.Values(x.Options)
-	x.Options = optionsOf(l.Store, o)
+	o, versions := options.Values(x.Options), x.Version
+	x.Options, x.Version = optionsOf(l.Store, o), storeimage.Of(l.Store.Name, versions)
 	p, err := l.Store.Pod(x)
 	if err != nil {
 		return p, err
@@ -156,7 +157,7 @@ func (l Layers) pod(x cluster.Launch) (cluster.Pod, error) {
 		}
 		x.Nodes = x.Nodes[:1]
 	}
-	x.Options = own
+	x.Options, x.Version = own, storeimage.Of(l.Cache.Name, versions)
 	c, err := l.Cache.Pod(x)
 	return cluster.Pod{Containers: append(c.Containers, p.Containers...)}, err
 }

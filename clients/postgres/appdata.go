@@ -47,6 +47,7 @@ type appStore struct {
 }
 
 func openAppStore(ctx context.Context, t clients.Target) (appdata.Store, error) {
+	hasWorkloadTables := !forApplication(t.Options)
 	t.Options = nil // those of the built-in client
 	first, err := openAppDatabase(ctx, t)
 	if err != nil {
@@ -56,11 +57,12 @@ func openAppStore(ctx context.Context, t clients.Target) (appdata.Store, error) 
 	if _, existing := t.Cluster.(clients.Existing); existing {
 		return s, nil
 	}
-	// The tables of the workloads have names that applications use too. No server crashes, so commits need no sync.
-	for _, statement := range []string{
-		"DROP TABLE IF EXISTS registers, elements, queues, lists, items", "ALTER SYSTEM SET synchronous_commit = off",
-		"SELECT pg_reload_conf()",
-	} {
+	// No server crashes, so commits need no sync.
+	statements := []string{"ALTER SYSTEM SET synchronous_commit = off", "SELECT pg_reload_conf()"}
+	if hasWorkloadTables { // applications use these names too
+		statements = append(statements, "DROP TABLE IF EXISTS registers, elements, queues, lists, items")
+	}
+	for _, statement := range statements {
 		if _, err := first.db.Exec(ctx, statement); err != nil {
 			first.close()
 			return nil, fmt.Errorf("postgres: %s: %w", statement, err)

@@ -43,6 +43,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
+	"github.com/faultline-dev/faultline/internal/facts/storeimage"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -100,6 +101,7 @@ func System() clients.System {
 				Doc:   "how a new server without Patroni sorts text and changes its case; the official image has en_US (default: C)",
 				Fixed: "the workloads use only ASCII keys",
 			},
+			applicationOption(),
 		}, slices.Concat(listOptions(), sqlForms().Options(), tunings().Options())...),
 		Ports: []cluster.Port{
 			{Name: sqlPort, Number: 5432},
@@ -158,6 +160,7 @@ if [ ! -d db ]; then
     fi
     printf "host all all all trust\nhost replication all all trust\n" >> new/pg_hba.conf
     sync new/pg_hba.conf
+    if command -v set_up_image >/dev/null; then set_up_image; fi
   else
     until pg_basebackup -h "$PRIMARY" -U postgres -D new -R -X stream --checkpoint=fast; do rm -rf new; sleep 0.2; done
   fi
@@ -225,14 +228,18 @@ func pod(l cluster.Launch) (cluster.Pod, error) {
 	if l.Node != l.Nodes[0] {
 		primary = l.Nodes[0]
 	}
-	return cluster.Pod{Containers: []cluster.Container{{
+	server := cluster.Container{
 		Name: "db", Image: ref, Entrypoint: nonroot.Entrypoint("postgres", "PGROOT"), Data: l.Dir,
 		StopSignal: "SIGINT", // after SIGTERM, the server would wait for its clients to leave
 		Env: map[string]string{
 			"PGROOT": l.Dir, "PRIMARY": primary, "RUN": serve, "LOCALE": l.Options["locale"],
 			"FLAGS": "--" + strings.Join(settings(l.Options), "\n--"),
 		},
-	}}}, nil
+	}
+	if forApplication(l.Options) {
+		server.Env["RUN"], server.Env[storeimage.CommandVariable] = imageSetup+serve, ""
+	}
+	return cluster.Pod{Containers: []cluster.Container{server}}, nil
 }
 
 // schema creates the tables of all workloads. The append workload uses either the table "lists" or
@@ -248,6 +255,9 @@ CREATE INDEX IF NOT EXISTS items_s ON items (s);`
 
 // schemaFor returns the schema, with what only the options need.
 func schemaFor(o options.Values) string {
+	if forApplication(o) { // it may use the same names
+		return ""
+	}
 	if o.String("index") == relational.Secondary {
 		return schema + "\nCREATE INDEX IF NOT EXISTS registers_md5 ON registers (md5(k));"
 	}
@@ -302,6 +312,9 @@ func ready(ctx context.Context, t clients.Target) error {
 		if _, err := memberWith(ctx, "sync_standby", t.Node); err != nil {
 			return err
 		}
+	}
+	if forApplication(t.Options) {
+		return nil
 	}
 	_, err = ask(ctx, t, "SELECT count(*)::text FROM registers WHERE k = ''")
 	return err

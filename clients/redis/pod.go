@@ -30,6 +30,9 @@ func pod(l cluster.Launch) (cluster.Pod, error) {
 		}
 	}
 	p := cluster.Pod{Containers: []cluster.Container{server("db", "", serverConf(l, o))}}
+	if o["modules"] == "true" {
+		loadModules(&p.Containers[0])
+	}
 	if o.String("mode") == sentinel {
 		p.Containers = append(p.Containers, server("sentinel", "--sentinel", sentinelConf(l, o)))
 	}

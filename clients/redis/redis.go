@@ -102,6 +102,7 @@ func System() clients.System {
 				Promises:  []string{"always", "everysec", "no"},
 				Describes: true,
 			},
+			modulesOption(),
 			{
 				Name: "primary", Kind: options.String, Default: "faultline",
 				Doc:   "the primary's name in the configuration of the sentinels",
@@ -171,7 +172,9 @@ func conformance(workload string) map[string]string {
 
 // CacheOptions returns the options for a Redis that caches the data of another store.
 func CacheOptions() []options.Option {
-	own := slices.DeleteFunc(System().Options, func(o options.Option) bool { return !slices.Contains([]string{"mode", "fsync", "down-after"}, o.Name) })
+	own := slices.DeleteFunc(System().Options, func(o options.Option) bool {
+		return !slices.Contains([]string{"mode", "fsync", "down-after", "modules"}, o.Name)
+	})
 	own[0].Default, own[0].Values = single, []string{single, sentinel}
 	own[0].Doc = "how the cache nodes are connected: a single node, or replicas with Sentinel"
 	return own

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/release"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/dataapi"
+	"github.com/faultline-dev/faultline/internal/facts/storeimage"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/nemesis/custom"
 	"github.com/faultline-dev/faultline/options"
@@ -89,7 +90,7 @@ func choose(p spec.Parts, t spec.Test, nodes int) (s subject, _ spec.Test, err e
 	if s, err = s.withRoles(t, nodes); err != nil {
 		return s, t, err
 	}
-	if t.Image != "" || s.on.Addressed {
+	if t.Image != "" && !s.system.Composed || s.on.Addressed {
 		t.Version = p.ImageVersion // if it is empty, the nodes will report their version
 	} else if t.Version == "" && len(s.system.Versions) > 0 {
 		t.Version = s.system.Versions[0]
@@ -158,10 +159,27 @@ func (s subject) accepts(t spec.Test) error {
 		return fmt.Errorf("--image does not apply to your own systems; set the image in %s", s.system.File)
 	case t.Image != "" && s.system.Process != nil:
 		return fmt.Errorf("--image: %s is part of faultline and always uses faultline's own image; omit --image", s.system.Name)
-	case t.Image != "" && s.system.Composed:
-		return fmt.Errorf("--image: %s uses several images; omit --image", s.system.Name)
+	case s.system.Composed:
+		return s.acceptsForEachStore(t)
+	case strings.Contains(t.Image+t.Version, "="):
+		return fmt.Errorf("%s has only one store; give --version or --image without the store's name", s.system.Name)
 	case t.Version != "" && len(s.system.Versions) == 0:
 		return fmt.Errorf("%s has no selectable versions; omit --version", s.system.Name)
+	}
+	return nil
+}
+
+// acceptsForEachStore checks --version and --image for a system of several stores.
+func (s subject) acceptsForEachStore(t spec.Test) error {
+	var stores []string
+	for _, image := range s.system.Images {
+		stores = append(stores, image.Name)
+	}
+	if err := storeimage.Check(t.Version, stores); err != nil {
+		return fmt.Errorf("--version %s: %s has several stores; %w", t.Version, s.system.Name, err)
+	}
+	if err := storeimage.Check(t.Image, stores); err != nil {
+		return fmt.Errorf("--image %s: %s uses several images; %w", t.Image, s.system.Name, err)
 	}
 	return nil
 }
