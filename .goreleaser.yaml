@@ -16,7 +16,9 @@ builds:
     ldflags: ["{{ .Env.RELEASE_LDFLAGS }}"]
     mod_timestamp: "{{ .Env.SOURCE_DATE_EPOCH }}" # archives ignore the mtime of builds_info
     hooks:
-      post: 'cp "{{ .Path }}" bin/release/faultline-{{ .Os }}-{{ .Arch }}'
+      post:
+        - 'cp "{{ .Path }}" bin/release/faultline-{{ .Os }}-{{ .Arch }}'
+        - 'clients/helpers/package.sh bin/release/packages {{ .Os }}/{{ .Arch }} "{{ .Path }}" wheel npm'
   - <<: *linux
     id: linux-arm64
     targets: [linux_arm64]
@@ -72,8 +74,10 @@ sboms:
 
 checksum:
   name_template: SHA256SUMS
+  extra_files: &packages [{glob: "./bin/release/packages/*"}]
 changelog:
   use: github-native
 release:
   github: {owner: faultline-dev, name: faultline}
   prerelease: auto
+  extra_files: *packages

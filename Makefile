@@ -10,7 +10,8 @@ PARTS   ?= 2
 # Those of the parts that it runs.
 SHARDS  ?= $(shell seq $(PARTS))
 FUZZTIME ?= 2m
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
+# A commit without a tag leads to the next release; CONTRIBUTING.md lists the earlier ones.
+VERSION ?= $(shell git describe --tags --exact-match --match 'v[0-9]*' 2>/dev/null || echo 0.5.0-dev)
 COMMIT  ?= $(shell git rev-parse --short=12 HEAD 2>/dev/null || echo unknown)
 MODULE  := github.com/faultline-dev/faultline
 PKG     := $(MODULE)/internal/base/build

@@ -12,7 +12,7 @@ import (
 )
 
 // Hunting contains the limits of a hunt: For, Findings, Parallel, Shard, Resume, Replays, Shrink,
-// Against, Known, IgnoreKnownBugs and Stage. Zero values mean the defaults.
+// Against, Known, IgnoreKnownBugs, Stage and Only. Zero values mean the defaults.
 type Hunting = hunt.Options
 
 // Hunt is the outcome of Lab.Hunt: its Verdict, Conclusion, Findings, Limitations, Runs, Paths and Points.

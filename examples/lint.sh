@@ -8,9 +8,10 @@ export MAVEN_OPTS="${MAVEN_OPTS:--XX:TieredStopAtLevel=1}"
 .venv/bin/pip install -q -r requirements-lint.txt
 .venv/bin/ruff check --no-cache .
 .venv/bin/ruff check --no-cache --config ruff.toml ../internal/engine/hunt/testdata ../internal/tests/compat/testdata \
-	../internal/tools/confirm
+	../internal/tools/confirm ../clients/helpers
+.venv/bin/mypy -p faultline
 # Files with the same name need separate calls.
-.venv/bin/mypy client/redis/*.py client/testdata/*.py libraries/python/[krs]*.py tutorial/*_cache.py mongodb/*.py
+.venv/bin/mypy client/redis/*.py ../clients/helpers/testdata/fake.py libraries/python/[krs]*.py tutorial/*_cache.py mongodb/*.py
 .venv/bin/mypy client/zookeeper/*.py
 .venv/bin/mypy client/etcd/*.py
 .venv/bin/mypy --follow-imports=silent --allow-untyped-calls ../internal/tools/confirm/zk_links.py \
@@ -26,10 +27,12 @@ for folder in client/redis client/zookeeper client/etcd libraries/curator librar
 		client/Faultline.java $(find "$folder" -maxdepth 1 -type f -name '*.java')
 done
 javac -J-XX:TieredStopAtLevel=1 -Xlint:all,-classfile,-path -Werror -proc:none -cp "$classes/client/redis/*" \
-	-d "$classes" client/Faultline.java client/operations/Vouchers.java
+	-d "$classes" ../clients/helpers/java/*.java client/operations/Vouchers.java
 
 # A copy keeps node_modules, which contains Go files, out of faultline's module.
-cp -R client "$classes/node"
+cp -RL client "$classes/node"
+cp -R ../clients/helpers/node ../clients/helpers/testdata "$classes/node"
+mkdir -p "$classes/node/tests/packages" && cp ../internal/tests/packages/testdata/*.mjs "$classes/node/tests/packages"
 (cd "$classes/node" && npm install --no-audit --no-fund --ignore-scripts && npm run -s lint)
 
 go -C libraries/go mod tidy -diff

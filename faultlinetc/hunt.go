@@ -64,7 +64,7 @@ func Hunt(tb testing.TB, p Program, stores ...Store) faultline.Hunt {
 		Environments: []clients.Environment{node.environment()}, Folder: folder, Program: repeat + " #",
 	}
 	limits := described.limits
-	limits.Stage = hunt.StageRequests
+	limits.Stage, limits.Caller = hunt.StageRequests, "go"
 	if described.workload == appdata.Workload {
 		limits.Parallel = 1 // each further search would need containers of its own
 	}

@@ -72,6 +72,7 @@ func TestIntegrationHuntOperations(t *testing.T) {
 	faultlinetc.Hunt(log, vouchers, store)
 	for _, want := range []string{
 		"redeem: race condition", "3 of 3", "DEL k  [the request is held]", "A, then B", "this request: DEL k",
+		`Limits: faultline.Hunting{Only: "redeem,redeem"}`, "  return true, db.Del(ctx, c.Key).Err()",
 		"repeat: go test -count=1 -run '^TestIntegrationHuntOperations$'\n",
 	} {
 		if !strings.Contains(log.text, want) {
@@ -96,7 +97,8 @@ func TestIntegrationHuntLock(t *testing.T) {
 		},
 		Limits: faultline.Hunting{Findings: 1, Replays: 1},
 	}, redisStore(t))
-	if !strings.Contains(log.text, "two holders") || !strings.Contains(log.text, `A's request "DEL k"`) {
+	if !strings.Contains(log.text, "two holders") || !strings.Contains(log.text, `A's request "DEL k"`) ||
+		!strings.Contains(log.text, "  return db.Del(ctx, h.Key).Err()") {
 		t.Errorf("the failure is:%s", log.text)
 	}
 }

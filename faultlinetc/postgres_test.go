@@ -3,7 +3,9 @@ package faultlinetc_test
 import (
 	"context"
 	"errors"
+	"runtime"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -63,4 +65,43 @@ func TestIntegrationHuntLeavesPostgresAsItWas(t *testing.T) {
 	if next != 100 || rows != 0 {
 		t.Errorf("after the hunt, the next id is %d, and %d rows are left", next, rows)
 	}
+}
+
+// fatalLog is a test whose fatal error is only noted, and ends its goroutine.
+type fatalLog struct{ errorLog }
+
+func (l *fatalLog) Fatalf(format string, args ...any) {
+	l.Errorf(format, args...)
+	runtime.Goexit()
+}
+
+func TestIntegrationHuntStopsWhatItCannotUndo(t *testing.T) {
+	c, _ := dockertest.Up(t, postgres.System(), 1, nil, "")
+	address := c.Nodes()[0].Ports["sql"]
+	execute := func(ctx context.Context, url, sql string) error {
+		db, err := pgx.Connect(ctx, url)
+		if err != nil {
+			return err
+		}
+		_, err = db.Exec(ctx, sql)
+		return errors.Join(err, db.Close(ctx))
+	}
+	own := "postgres://postgres@" + address
+	must(t, execute(t.Context(), own, "CREATE AGGREGATE total (int) (sfunc = int4pl, stype = int)"))
+	drop := func(ctx context.Context, url string, _ faultlinetc.Call) (any, error) {
+		return true, execute(ctx, url, "SELECT 1; drop aggregate total (int)")
+	}
+	log := &fatalLog{errorLog{TB: t}}
+	var hunting sync.WaitGroup
+	hunting.Go(func() {
+		faultlinetc.Hunt(log, faultlinetc.Operations[string]{
+			Connect:   func(_ context.Context, s faultlinetc.Servers) (string, error) { return s["postgres"].URL, nil },
+			Observers: map[string]faultlinetc.Operation[string]{"drop": drop},
+		}, faultlinetc.Store{Container: &serverAt{address: address}, System: postgres.System()})
+	})
+	hunting.Wait()
+	if !strings.Contains(log.text, "could not undo") {
+		t.Errorf("the failure is: %s", log.text)
+	}
+	must(t, execute(t.Context(), own, "SELECT total(1)"))
 }

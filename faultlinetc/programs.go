@@ -65,7 +65,7 @@ type Operations[T any] struct {
 	Ordered []string
 	// Invariant, if set, reports at the end of each run whether the state is right.
 	Invariant func(ctx context.Context, instance T, c Call) (bool, error)
-	// Limits are optional, such as For and Known.
+	// Limits are optional, such as For, Known and Only.
 	Limits faultline.Hunting
 }
 

@@ -7,6 +7,8 @@ import (
 	"io"
 	"io/fs"
 	"time"
+
+	"github.com/faultline-dev/faultline/internal/facts/source"
 )
 
 // exchangesFile has the transcript of a scenario.
@@ -22,6 +24,11 @@ type Exchange struct {
 	Reply   string        `json:"reply,omitempty"`
 	Outcome string        `json:"outcome,omitempty"`
 	Fault   string        `json:"fault,omitempty"`
+	// Whole is the request without cuts, if Request is shorter. Source is the line of the program that has sent it.
+	Whole  string        `json:"whole,omitempty"`
+	Source source.Origin `json:"source,omitzero"`
+	// Damages is set if the request has done the damage.
+	Damages bool `json:"damages,omitempty"`
 	// Late is set if the request was sent earlier, and arrives now.
 	Late bool `json:"late,omitempty"`
 	// Repeats says how often the client then did the same again.

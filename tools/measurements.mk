@@ -10,7 +10,7 @@ bench = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(STATIC) $(GO) run ./internal/too
 BENCH_PACKAGES = $$(grep -rl --include='*_test.go' 'speed\.At' . | xargs -n1 dirname | sort -u)
 BENCH ?= .
 # These need Docker or have no limit, so they run only if BENCH names them.
-ON_REQUEST := ^Benchmark(API|Answer|CrashStates|LeaderChanges|Operations|Startup|Reference|Record|Read|ReadTxns)$$
+ON_REQUEST := ^Benchmark(API|Answer|CrashStates|LeaderChanges|Operations|RegressionTest|Startup|Reference|Record|Read|ReadTxns)$$
 
 bench: build ## compare the checkers with their limits in docs/design/speed.md (5 minutes); BENCH=NAME selects benchmarks
 	@$(call bench,$(BENCH),$(if $(filter .,$(BENCH)),-skip '$(ON_REQUEST)') $(BENCH_PACKAGES))

@@ -9,7 +9,7 @@ NIGHTLY_kubernetes := kubernetes
 GROUPS ?= code programs systems bugs kubernetes
 CHECKS ?= $(foreach group,$(GROUPS),$(or $(NIGHTLY_$(group)),$(error there is no group "$(group)" in tools/nightly.mk)))
 # A check that has passed is not repeated for the same commit.
-NIGHTLY_DIR ?= bin/nightly/$(VERSION)
+NIGHTLY_DIR ?= bin/nightly/$(COMMIT)
 
 .PHONY: nightly fuzz-briefly race-requests race-rounds guides integration-long dockerfiles conformance-one track-record-check
 nightly: build ## run what CI leaves out or rotates; takes hours, and is resumable; GROUPS=code or CHECKS=controls selects some

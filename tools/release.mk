@@ -2,7 +2,7 @@
 
 PLATFORMS ?= linux/amd64,linux/arm64,darwin/amd64,darwin/arm64
 
-# Go builds these programs too, so a release needs nothing else. They stay out of go.mod, since they have hundreds of modules.
+# Go builds these programs too, so you need not install them. They stay out of go.mod, since they have hundreds of modules.
 GORELEASER  := github.com/goreleaser/goreleaser/v2@v2.17.0
 GO_LICENSES := github.com/google/go-licenses/v2@v2.0.1
 CYCLONEDX   := github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
@@ -12,10 +12,16 @@ dated = SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) COMMIT_DATE=$$(git log -1 
 goreleaser = $(dated) PATH='$(TOOLS)':"$$PATH" GOMODCACHE="$$($(GO) env GOMODCACHE)" GOPROXY="$$($(GO) env GOPROXY)" \
 	VERSION='$(VERSION)' PLATFORMS='$(PLATFORMS)' RELEASE_LDFLAGS='$(LDFLAGS)' goreleaser release --clean --parallelism 1
 
-.PHONY: dist dist-test publish release-inputs licenses
-dist: release-inputs ## build reproducible release files in dist/: archives, SBOMs, an image and checksums; PLATFORMS=linux/amd64,… selects some
+.PHONY: packages dist dist-test publish release-inputs licenses
+KINDS ?= wheel npm jar
+packages: build ## build the wheel, the npm package and the jar for this machine in dist/; KINDS=wheel selects some
+	VERSION='$(VERSION)' clients/helpers/package.sh bin/packages $$($(GO) env GOOS)/$$($(GO) env GOARCH) bin/faultline $(KINDS)
+	mkdir -p dist && mv bin/packages/* dist
+
+dist: release-inputs ## build reproducible release files in dist/: archives, packages, SBOMs, an image and checksums; PLATFORMS=linux/amd64,… selects some
 	$(goreleaser) --snapshot
 	rm -rf dist && mkdir dist
+	cp bin/release/packages/* bin/goreleaser
 	cd bin/goreleaser && cp SHA256SUMS $$(cut -d ' ' -f 3 SHA256SUMS) ../../dist
 
 dist-test: dist ## build the release, and check the contents of its files
@@ -27,7 +33,8 @@ publish: release-inputs ## build the release of the current tag, and publish it 
 release-inputs: build licenses
 	$(INSTALL) $(GORELEASER)
 	$(INSTALL) $(CYCLONEDX)
-	cd bin/release && rm -rf man completions faultline-* && mkdir man completions
+	cd bin/release && rm -rf man completions packages faultline-* && mkdir man completions
+	$(dated) VERSION='$(VERSION)' clients/helpers/package.sh bin/release/packages any/any bin/faultline jar
 	$(dated) $(STATIC) $(GO) run ./internal/tools/manpages -version '$(VERSION)' -o bin/release/man
 	bin/faultline completion bash > bin/release/completions/faultline.bash
 	bin/faultline completion zsh > bin/release/completions/_faultline

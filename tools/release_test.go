@@ -22,7 +22,7 @@ func TestRelease(t *testing.T) {
 		t.Skip("make dist-test runs this test")
 	}
 	sums := contents(t, *dist, "SHA256SUMS")
-	for _, kind := range []string{".tar.gz", ".cdx.json", "_image.tar"} {
+	for _, kind := range []string{".tar.gz", ".cdx.json", "_image.tar", ".whl", ".tgz", ".jar"} {
 		if !strings.Contains(sums, kind) {
 			t.Errorf("the release has no file *%s", kind)
 		}

@@ -311,7 +311,7 @@ func (d *Driver) route(t clients.Target, cuts bool) (r route, err error) {
 func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values, g *gateway.Gateway, hosts []gateway.Host, log io.Writer) (*program, error) {
 	args, dir, stderr := d.system.Client.Command, d.system.Client.Dir, &local.Tail{}
 	if d.system.Client.Serve != nil {
-		return newProgram(serve(d.system.Client, g), stderr), nil
+		return newProgram(serve(d.system.Client, g), stderr, log), nil
 	}
 	var err error
 	if d.system.File != "" {
@@ -334,7 +334,7 @@ func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values,
 		if err != nil {
 			return nil, err
 		}
-		return newProgram(p, stderr), nil
+		return newProgram(p, stderr, log), nil
 	}
 	path := args[0]
 	if strings.Contains(path, "/") && !filepath.IsAbs(path) {
@@ -356,7 +356,7 @@ func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values,
 	case err != nil:
 		return nil, err
 	}
-	return newProgram(p, stderr), nil
+	return newProgram(p, stderr, log), nil
 }
 
 // storeEnv returns the environment variables with which drivers can connect to the stores.

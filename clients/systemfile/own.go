@@ -89,7 +89,9 @@ func (c *Client) CallOwn(ctx context.Context, call appdata.Call) (appdata.Answer
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.id++
-	line, err := json.Marshal(question{ID: s.id, F: call.F, Key: call.Key, Value: call.Value, Fixture: call.Fixture})
+	q := question{ID: s.id, F: call.F, Key: call.Key, Value: call.Value, Fixture: call.Fixture, Trace: s.tracer.begin()}
+	defer s.tracer.end()
+	line, err := json.Marshal(q)
 	if err != nil {
 		return appdata.Answer{}, err
 	}

@@ -34,6 +34,7 @@ type Pool struct {
 	cuts    bool                                 // programs may be cut off
 	prepare func(worker int, g *gateway.Gateway) // see OnStart; may be nil
 	single  bool                                 // the pool ends with its only session
+	tracing atomic.Bool
 
 	ctx    context.Context //nolint:containedctx // the lifetime of the starts
 	stop   context.CancelFunc
@@ -174,6 +175,10 @@ func (s *seat) start(l *instance, t clients.Target) error {
 	if p.prepare != nil {
 		p.prepare(s.number, r.gateway)
 	}
+	lines := &tracer{on: &p.tracing, folder: d.system.Client.Dir}
+	if r.gateway.Tap != nil {
+		r.gateway.Tap = lines.before(r.gateway.Tap)
+	}
 	s.stderr.flush()
 	if l.program, err = d.start(ctx, t.Cluster, t.Options, r.gateway, r.hosts, &s.stderr); err != nil {
 		return err
@@ -186,7 +191,10 @@ func (s *seat) start(l *instance, t clients.Target) error {
 	}
 	p.note("Library", l.greeting.Library)
 	version := func(v string) { p.note("The client reports the server version", v) }
-	l.session = &session{pipe: l.program, keep: l.greeting.Keep, servers: r.servers, version: version}
+	l.session = &session{pipe: l.program, keep: l.greeting.Keep, servers: r.servers, version: version, tracer: lines}
+	if l.greeting.Stacks {
+		defer lines.attach(l.program)
+	}
 	if !l.greeting.Connects {
 		return nil
 	}

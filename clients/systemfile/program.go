@@ -7,8 +7,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -48,6 +50,10 @@ type program struct {
 	closed chan struct{}
 	reader sync.WaitGroup
 	close  func() error
+	// log gets the lines that are no messages. printed quotes the last one since the latest request.
+	log     io.Writer
+	printed atomic.Pointer[string]
+	stacks  chan stack
 
 	mu      sync.Mutex
 	lost    map[string]time.Time // owner → when the program reported that it lost the lock
@@ -57,8 +63,9 @@ type program struct {
 	tooLong bool
 }
 
-func newProgram(process cluster.ClientProcess, stderr *local.Tail) *program {
+func newProgram(process cluster.ClientProcess, stderr *local.Tail, log io.Writer) *program {
 	p := &program{ClientProcess: process, stderr: stderr, lines: make(chan []byte, 1), closed: make(chan struct{}), lost: map[string]time.Time{}}
+	p.log, p.stacks = log, make(chan stack, stackLooks)
 	p.close = sync.OnceValue(func() error {
 		p.mu.Lock()
 		p.killed, p.ended = !p.ended, true
@@ -71,14 +78,14 @@ func newProgram(process cluster.ClientProcess, stderr *local.Tail) *program {
 	return p
 }
 
-// read passes on the program's lines, except those that report a lost lock.
+// read passes on the program's answers.
 func (p *program) read() {
 	defer close(p.lines)
 	s := bufio.NewScanner(p.ClientProcess)
 	s.Buffer(nil, maxLine)
 	s.Split(func(data []byte, _ bool) (int, []byte, error) { return bufio.ScanLines(data, false) }) // half a line is no answer
 	for s.Scan() {
-		if p.note(s.Bytes()) {
+		if p.note(s.Bytes()) || p.divert(s.Bytes()) {
 			continue
 		}
 		select {
@@ -137,6 +144,7 @@ func (p *program) gone() error {
 
 // Send implements Pipe.
 func (p *program) Send(_ context.Context, line []byte) error {
+	p.printed.Store(nil)
 	defer time.AfterFunc(sendTimeout, func() { _ = p.Kill() }).Stop()
 	if _, err := p.Write(line); err != nil {
 		return p.explain()
@@ -153,7 +161,7 @@ func (p *program) Receive(ctx context.Context) ([]byte, error) {
 		}
 		return line, nil
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return nil, fmt.Errorf("%w%s", ctx.Err(), p.misprint())
 	}
 }
 
@@ -169,9 +177,9 @@ func (p *program) explain() error {
 		return &ProgramError{Err: fmt.Errorf("the client program printed a line of more than %d bytes", maxLine)}
 	}
 	if exit := p.Exit(); exit != "" {
-		return &ProgramError{Err: fmt.Errorf("the client program ended (%s)%s", exit, words(p.stderr))}
+		return &ProgramError{Err: fmt.Errorf("the client program ended (%s)%s", exit, p.misprint()+words(p.stderr))}
 	}
-	return &ProgramError{Err: fmt.Errorf("the client program closed its input or output%s", words(p.stderr))}
+	return &ProgramError{Err: fmt.Errorf("the client program closed its input or output%s", p.misprint()+words(p.stderr))}
 }
 
 // Close implements Pipe. It kills the program.

@@ -63,6 +63,7 @@ type greeting struct {
 	TTLStep    float64  `json:"ttl_step"`  // its cache supports only multiples of these seconds
 	Staleness  float64  `json:"staleness"` // seconds for which its cache may return a replaced value
 	Library    string   `json:"library"`
+	Stacks     bool     `json:"stacks"` // it answers questions for its stack
 
 	// These are explained at appdata.Declaration.
 	Observers []string `json:"observers"`
@@ -80,6 +81,8 @@ type question struct {
 	Value any    `json:"value"`
 	// Fixture is the result of the setup of a program with its own operations.
 	Fixture json.RawMessage `json:"fixture,omitempty"`
+	// Trace announces questions for the stack during this operation.
+	Trace bool `json:"trace,omitempty"`
 }
 
 // answer is the program's answer to a question.
@@ -132,7 +135,8 @@ func greet(ctx context.Context, p Pipe, h hello) (greeting, error) {
 	b, err := p.Receive(ctx)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return g, fmt.Errorf("the client program did not answer in time; %s; does it flush its output? If it starts slowly, raise --opt client-start", expected)
+		return g, fmt.Errorf("the client program did not answer in time%s; %s; does it flush its output? "+
+			"If it starts slowly, raise --opt client-start", misprintOf(p), expected)
 	case err != nil:
 		return g, fmt.Errorf("%w; %s", err, expected)
 	case json.Unmarshal(b, &g) != nil || len(g.Operations) == 0:

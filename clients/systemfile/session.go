@@ -19,6 +19,7 @@ import (
 type session struct {
 	pipe    Pipe
 	keep    bool
+	tracer  *tracer              // may be nil
 	servers map[string]string    // a node's name or address → its name
 	version func(version string) // gets the server_version of answers; may be nil
 
@@ -113,7 +114,7 @@ func (s *session) catchUp(ctx context.Context) error {
 // program answered "fail", or got no request.
 func (s *session) exchange(ctx context.Context, q question) (reply, error) {
 	s.id++
-	q.ID = s.id
+	q.ID, q.Trace = s.id, s.tracer.begin()
 	line, err := json.Marshal(q)
 	if err != nil {
 		return reply{}, history.Definite(err)
@@ -141,6 +142,7 @@ func (s *session) await(ctx context.Context, q question) (reply, error) {
 		return reply{}, err
 	}
 	s.late = nil
+	s.tracer.end()
 	a, err := parseAnswer(b, q.ID)
 	if err != nil {
 		s.over = true

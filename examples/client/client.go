@@ -9,9 +9,10 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/faultline-dev/faultline/clients/helpers"
 )
 
-//go:embed faultline.py Faultline.java faultline/faultline.go faultline.mjs
 //go:embed */my_lock.py */requirements.txt */MyLock.java */pom.xml */main.go */my_lock.mjs */package.json
 //go:embed operations/*.py operations/*.java operations/*.mjs
 var files embed.FS
@@ -41,8 +42,8 @@ func New(system, language string) (Example, error) {
 	return assemble(language, path.Join(system, names[language]), "mylock", system)
 }
 
-// NewOperations returns an application with its own operations, for a system (redis or redis+postgres) and a language
-// (python, java, go or node). That for redis+postgres is only in python.
+// NewOperations returns an application with its own operations, for a system (redis, postgres or redis+postgres) and
+// a language (python, java, go or node). Those with postgres are only in python.
 func NewOperations(system, language string) (Example, error) {
 	switch {
 	case system == "redis":
@@ -51,11 +52,14 @@ func NewOperations(system, language string) (Example, error) {
 			"go": "main.go", "node": "vouchers.mjs",
 		}
 		return assemble(language, path.Join("operations", names[language]), "myapp", "redis")
-	case system != "redis+postgres":
-		return Example{}, fmt.Errorf("--client: no example with operations for %q; expected redis or redis+postgres",
+	case system != "postgres" && system != "redis+postgres":
+		return Example{}, fmt.Errorf("--client: no example with operations for %q; "+
+			"expected redis, postgres or redis+postgres",
 			system)
 	case language != "python":
-		return Example{}, fmt.Errorf("--language: no example for redis+postgres in %q; expected python", language)
+		return Example{}, fmt.Errorf("--language: no example for %s in %q; expected python", system, language)
+	case system == "postgres":
+		return assemble(language, "operations/vouchers_sql.py", "myapp", system)
 	}
 	return assemble(language, "operations/shop.py", "myapp", "redis", "postgres")
 }
@@ -88,7 +92,7 @@ func assemble(language, program, module string, systems ...string) (Example, err
 		return Example{}, fmt.Errorf("--language: no example in %q; expected python, java, go or node", language)
 	}
 	var err error
-	if x.Files[helper], err = files.ReadFile(helper); err != nil {
+	if x.Files[helper], err = helpers.Source(language); err != nil {
 		return Example{}, err
 	}
 	for _, system := range systems {

@@ -4,6 +4,7 @@ package sequence
 import (
 	"fmt"
 	"html/template"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -42,15 +43,15 @@ func Until(all []rundir.Exchange, proved time.Duration) []rundir.Exchange {
 type diagram struct {
 	clients []string
 	rows    []row
-	// comparison has the lines of the table below it.
-	comparison []string
+	// blocks stand below it: the table of results, the lines of the program, and long requests in full.
+	blocks [][]string
 }
 
 type row struct {
-	at          string
-	lane        int
-	kind        kind
-	text, fault string
+	at                 string
+	lane               int
+	kind               kind
+	text, fault, place string
 }
 
 type kind string
@@ -75,9 +76,10 @@ func newDiagram(all []rundir.Exchange) (d diagram) {
 		}
 	}
 	slices.Sort(d.clients)
+	var comparison []string
 	for _, e := range all {
 		if e.Comparison != "" {
-			d.comparison = append(d.comparison, plain.Clip(plain.Clean(e.Comparison), maxComparison))
+			comparison = append(comparison, e.Comparison)
 			continue
 		}
 		r := row{at: fmt.Sprintf("%.3f s", e.At.Seconds()), lane: slices.Index(d.clients, e.Client)}
@@ -92,9 +94,23 @@ func newDiagram(all []rundir.Exchange) (d diagram) {
 			r.text += fmt.Sprintf(" (%d times)", e.Repeats+1)
 		}
 		r.text, r.fault = plain.Clip(plain.Clean(r.text), maxText), plain.Clip(plain.Clean(e.Fault), maxText)
+		if e.Source.File != "" {
+			r.place = plain.Clip(plain.Clean(path.Base(e.Source.Place())), maxText)
+		}
 		d.rows = append(d.rows, r)
 	}
+	d.blocks = printable(comparison, codeOf(all), statementsOf(all))
 	return d
+}
+
+// printable returns the blocks that have lines, without control characters.
+func printable(blocks ...[]string) [][]string {
+	for _, block := range blocks {
+		for i, line := range block {
+			block[i] = plain.Clip(plain.Clean(line), maxComparison)
+		}
+	}
+	return slices.DeleteFunc(blocks, func(block []string) bool { return block == nil })
 }
 
 func describe(e rundir.Exchange) (kind, string) {
@@ -129,13 +145,16 @@ func Lines(all []rundir.Exchange) (lines []string) {
 		if r.fault != "" {
 			text = strings.TrimSpace(text + "  [" + r.fault + "]")
 		}
+		if r.place != "" {
+			text += "  (" + r.place + ")"
+		}
 		lines = append(lines, fmt.Sprintf("%8s  %s  %s", r.at, d.arrow(r), text))
 	}
-	if d.comparison != nil {
+	for _, block := range d.blocks {
 		lines = append(lines, "")
-	}
-	for _, line := range d.comparison {
-		lines = append(lines, "   "+line)
+		for _, line := range block {
+			lines = append(lines, "   "+line)
+		}
 	}
 	return lines
 }
@@ -172,11 +191,14 @@ func HTML(all []rundir.Exchange) template.HTML {
 		if r.fault != "" {
 			fmt.Fprintf(&b, " <mark>%s</mark>", escape(r.fault))
 		}
+		if r.place != "" {
+			fmt.Fprintf(&b, ` <span class="soft">%s</span>`, escape(r.place))
+		}
 		b.WriteString("</td></tr>\n")
 	}
 	b.WriteString("</table></div>")
-	if d.comparison != nil {
-		fmt.Fprintf(&b, `<div class="scroll"><pre>%s</pre></div>`, escape(strings.Join(d.comparison, "\n")))
+	for _, block := range d.blocks {
+		fmt.Fprintf(&b, `<div class="scroll"><pre>%s</pre></div>`, escape(strings.Join(block, "\n")))
 	}
 	return template.HTML(b.String()) //nolint:gosec // all texts are escaped
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
+	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/exit"
@@ -37,7 +39,7 @@ func newHuntCmd(env *Env) *cobra.Command {
 	var f huntFlags
 	c := &cobra.Command{
 		Use:   "hunt",
-		Short: "Search a system or your own lock or cache for bugs, with tests that faultline chooses",
+		Short: "Search a system, or your own application, lock or cache, for bugs",
 		Long: `Hunt performs random tests under which the system promises to be correct. It begins with a
 partition, a kill and a pause. Each run has many workloads, and random settings and faults; flags
 fix some of these choices. A cluster gets half of the time in rounds, which change who is connected
@@ -45,7 +47,7 @@ as fast as it can react. In Docker, the hunt also starts the servers on the data
 kill or a power cut could leave.
 
 With --client, it first tries every fault at every request of your program, and prints in
-which situations the program is safe. Without --for, that takes a minute or two. If the program
+which situations the program is safe. If the program
 declares its own operations, the hunt compares them with what they do one after the other.
 
 Each cause is one finding: a bug, a known bug, or a design limitation of your program. At the
@@ -55,6 +57,7 @@ Exit codes: 0 valid, 1 a finding that is not accepted, 2 too little was tested, 
 crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be performed.`,
 		Example: `  faultline hunt --system redis --client "python3 my_lock.py"
   faultline hunt --system redis+postgres --client "python3 shop.py"
+  faultline hunt --system postgres --client "python3 shop.py" --only redeem,redeem
   faultline hunt --system etcd --version 3.5.12 --for 20m
   faultline hunt --system etcd --version 3.5.12 --for 20m --resume --against 3.7.3
   faultline hunt --system etcd --for 1h --ignore-known-bugs         fail only for new bugs
@@ -98,12 +101,16 @@ crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be
 	flags.IntVar(&f.limits.Parallel, "parallel", 0, "number of tests to run at the same time (default: one, and the next starts while it ends)")
 	flags.IntVar(&f.limits.Replays, "replays", 3, "how often to repeat each finding; 0 for never, which also leaves it as it is")
 	flags.DurationVar(&f.limits.Shrink, "shrink", 3*time.Minute,
-		"time limit for each of: shrinking a finding, raising its rate, testing what it needs; 0 for none of these")
-	flags.StringVar(&f.limits.Against, "against", "", "repeat each finding on this version too, as often as its rate requires")
+		"time limit for each of: shrinking a finding, making it repeat more often, testing what it needs; 0 for none of these")
+	flags.StringVar(&f.limits.Against, "against", "", "repeat each finding on this version too, often enough to tell whether it is gone")
 	flags.StringVar(&f.limits.Known, "known", "", "file of accepted findings, which do not fail the hunt; each hunt writes a known.yaml")
-	flags.BoolVar(&f.limits.IgnoreKnownBugs, "ignore-known-bugs", false, "fail only for bugs that faultline's catalogue does not have")
+	flags.BoolVar(&f.limits.IgnoreKnownBugs, "ignore-known-bugs", false, "fail only for bugs that faultline does not know")
 	flags.StringVar(&f.limits.Stage, "stage", "",
 		"search only crash states (crashes), random runs (runs), partitions in rounds (rounds), or the requests of --client (requests)")
+	flags.StringVar(&f.limits.Only, "only", "",
+		"test only these operations of --client, alone and beside each other; name one twice to let it overlap itself")
+	flags.StringVar(&f.limits.Caller, "caller", "", "set by the packages for test runners")
+	flags.Lookup("caller").Hidden = true
 	flags.BoolVar(&f.limits.Resume, "resume", false, "continue the last hunt with the same system and flags")
 	flags.StringVar(&f.shard, "shard", "1/1", "this machine's part, such as 3/20 or auto; each part performs other runs")
 	flags.StringVar(&f.junit, "junit", "", "write JUnit XML to this file")
@@ -118,6 +125,8 @@ func (f *huntFlags) parse(env *Env) (err error) {
 	switch l := &f.limits; {
 	case err != nil:
 		return exit.Usagef("--shard %s: %w", f.shard, err)
+	case l.Caller != "" && f.junit != "":
+		return exit.Usagef("the test runner reports this hunt; omit --junit")
 	case l.For <= 0:
 		return exit.Usagef("--for %v: expected a positive duration, like 20m", l.For)
 	case l.Parallel < 0 || l.Parallel > 256:
@@ -130,6 +139,9 @@ func (f *huntFlags) parse(env *Env) (err error) {
 }
 
 func (f *huntFlags) run(ctx context.Context, env *Env) error {
+	if f.limits.Caller != "" {
+		ctx, f.quiet = untilEnd(ctx, os.Stdin), true
+	}
 	l, end := env.lab(view{runs: f.runs, quiet: true, others: cmp.Or(f.limits.Parallel, random.Overlapping) - 1}, harness.Note{})
 	defer end()
 	if !f.silent() {
@@ -137,12 +149,19 @@ func (f *huntFlags) run(ctx context.Context, env *Env) error {
 		env.noteOutdated(f.test)
 	}
 	s, err := l.Hunt(ctx, f.test, f.limits)
+	if f.limits.Caller != "" && errors.Is(err, docker.ErrNoEngine) {
+		return exit.Brokenf("%w, which this test needs; start it, and check that your user may run `docker ps`", docker.ErrNoEngine)
+	}
 	if s.Folder == "" {
 		return err
 	}
 	if err != nil && s.Verdict == checker.Invalid { // the exit code shows the findings, which matter more
 		env.complain(err)
 		err = nil
+	}
+	if f.limits.Caller != "" {
+		env.code = s.Conclusion.ExitCode
+		return errors.Join(err, answerCaller(env.Stdout, s))
 	}
 	return errors.Join(err, env.printHunt(s, f.json, f.junit, ""))
 }

@@ -21,11 +21,11 @@ import (
 
 func newInitCmd(env *Env) *cobra.Command {
 	var system, language, composeFile string
-	var operations bool
+	var operations, pytest bool
 	var ci bool
 	cmd := &cobra.Command{
 		Use:   "init [FOLDER]",
-		Short: "Write a working example, to test your own lock or your own store",
+		Short: "Write a working example, to test your own application, lock or store",
 		Long: `With --client, init writes a lock of at most 20 lines into a new folder (default: mylock), with
 the helper that talks to faultline, and prints the commands that test it. Then replace the lock by
 your own. With --operations too, it writes a small application instead (default folder: myapp).
@@ -38,10 +38,12 @@ a small store in Python with a consistency bug, and its client. The example runs
 Python 3 is installed. Then replace the store and the client by your own, in any language.
 
 With --ci, it also writes a suite into the folder, and a workflow for GitHub Actions into the folder's
-Git repository. If the lock, the store or the system file exists already, it writes only these two.`,
+Git repository. If the lock, the store or the system file exists already, it writes only these two.
+An application needs no suite: its workflow runs the hunt.`,
 		Example: `  faultline init --client redis --language python
   faultline init --client zookeeper --language java zklock
-  faultline init --client redis+postgres --operations
+  faultline init --client redis+postgres --operations --pytest
+  faultline init --client postgres --operations --ci
   faultline init --compose compose.yaml --ci
   faultline init
   faultline run --system mystore/store.yaml`,
@@ -58,11 +60,10 @@ Git repository. If the lock, the store or the system file exists already, it wri
 				return exit.Usagef("--compose writes only a system file; omit --client and --language")
 			case operations && !cmd.Flags().Changed("client"):
 				return exit.Usagef("--operations needs --client, such as: faultline init --client redis --operations")
-			case operations && ci:
-				return exit.Usagef("--operations writes no suite; omit --ci, and run the hunt in CI: " +
-					"it exits with 1 if it finds a bug")
+			case pytest && !operations:
+				return exit.Usagef("--pytest needs --operations, such as: faultline init --client postgres --operations --pytest")
 			case operations:
-				return writeApplication(env, cmp.Or(folder, "myapp"), system, language)
+				return application{folder: folder, system: system, language: language, pytest: pytest, ci: ci}.write(env)
 			case cmd.Flags().Changed("compose"):
 				t.kind, t.folder = initCompose, cmp.Or(folder, filepath.Dir(composeFile))
 				write = func() error { return writeComposeSystem(cmd.Context(), env, composeFile, t.folder) }
@@ -84,7 +85,8 @@ Git repository. If the lock, the store or the system file exists already, it wri
 	cmd.Flags().StringVar(&system, "client", "", "write a lock for this system: redis, zookeeper, etcd or postgres")
 	cmd.Flags().StringVar(&language, "language", "python", "language of the lock: python, java, go or node")
 	cmd.Flags().BoolVar(&operations, "operations", false,
-		"write an application instead of a lock; for redis or redis+postgres")
+		"write an application instead of a lock; for redis, postgres or redis+postgres")
+	cmd.Flags().BoolVar(&pytest, "pytest", false, "with --operations, write a test that uses the installed wheel")
 	cmd.Flags().StringVar(&composeFile, "compose", "", "write a system file for this Compose file")
 	cmd.Flags().BoolVar(&ci, "ci", false, "also write a suite, and a workflow for GitHub Actions that runs it")
 	return cmd
@@ -109,24 +111,6 @@ func writeLock(env *Env, folder, system, language string) error {
 	run := fmt.Sprintf("%s run %s --workload lock --time 15s --nemesis", self, flags)
 	fmt.Fprintf(env.Stdout, "  %s none\n  %s pause:clients\n", run, run)
 	fmt.Fprintln(env.Stdout, "\nExpect VALID without faults, and INVALID when a holder is paused for longer than its lease.")
-	return nil
-}
-
-func writeApplication(env *Env, folder, system, language string) error {
-	x, err := client.NewOperations(system, language)
-	if err != nil {
-		return exit.Usagef("%w", err)
-	}
-	if err := writeFiles(env, folder, x.Files, x.Needs...); err != nil {
-		return err
-	}
-	fmt.Fprintf(env.Stdout, "\nThe operations are in %s. Test them with:\n\n", filepath.Join(folder, x.Lock))
-	hunt := fmt.Sprintf("%s hunt %s --client %s", shell.Quote(ownName()), env.systemFlags(system), shell.Quote(x.Command))
-	for _, line := range slices.Concat([]string{"cd " + shell.Quote(folder)}, x.Build, []string{hunt}) {
-		fmt.Fprintf(env.Stdout, "  %s\n", line)
-	}
-	fmt.Fprintln(env.Stdout,
-		"\nExpect INVALID: two clients can redeem the same voucher. A comment in the file has the fix.")
 	return nil
 }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"text/template"
 
 	"github.com/faultline-dev/faultline"
@@ -73,6 +72,8 @@ type ciFiles struct {
 	Partition string
 	// Folder is that of the suite, relative to the repository.
 	Folder string
+	// Args are the arguments with which the workflow runs faultline.
+	Args string
 
 	suite, workflow string // paths
 }
@@ -101,11 +102,11 @@ func (t initTarget) writeCI(env *Env, writeTarget func() error) error {
 	}
 	if t.kind == initLock {
 		files.System, files.Version = t.system, env.maintainedVersion(t.system)
-		return files.write(env, "lock.yaml.tmpl")
+		return files.writeSuite(env, "lock.yaml.tmpl")
 	}
 	files.System, files.Example = tested, isNew && t.kind == initStore
 	files.Partition = partitionFor(env.Lab, filepath.Join(t.folder, tested))
-	return files.write(env, "store.yaml.tmpl")
+	return files.writeSuite(env, "store.yaml.tmpl")
 }
 
 // partitionFor returns a partition that fits a system file. A single node can be cut off only from the clients.
@@ -156,10 +157,18 @@ func repositoryOf(folder string) string {
 	return folder
 }
 
-// SuiteArgs returns the arguments with which the workflow runs faultline.
-func (f ciFiles) SuiteArgs() string { return shell.Join("suite", f.Folder+"/"+ownSuiteFile) }
+func (f ciFiles) writeSuite(env *Env, template string) error {
+	f.Args = shell.Join("suite", f.Folder+"/"+ownSuiteFile)
+	if err := f.write(env, map[string]string{f.suite: template}); err != nil {
+		return err
+	}
+	fmt.Fprintln(env.Stdout, "Try the suite with: faultline suite "+shell.Quote(f.suite))
+	return nil
+}
 
-func (f ciFiles) write(env *Env, suiteTemplate string) error {
+// write writes the workflow, and the other files for whose paths there are templates.
+func (f ciFiles) write(env *Env, templates map[string]string) error {
+	templates[f.workflow] = "workflow.yml.tmpl"
 	// Go's quoted strings are also strings of YAML.
 	all, err := template.New("").Funcs(template.FuncMap{"quote": strconv.Quote}).ParseFS(ciTemplates, "templates/*")
 	if err != nil {
@@ -167,7 +176,7 @@ func (f ciFiles) write(env *Env, suiteTemplate string) error {
 	}
 	fmt.Fprintln(env.Stdout)
 	texts := map[string][]byte{}
-	for path, name := range map[string]string{f.suite: suiteTemplate, f.workflow: "workflow.yml.tmpl"} {
+	for path, name := range templates {
 		var text bytes.Buffer
 		err = all.ExecuteTemplate(&text, name, f)
 		if err != nil {
@@ -179,10 +188,6 @@ func (f ciFiles) write(env *Env, suiteTemplate string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(env.Stdout, strings.Join([]string{
-		"",
-		"The workflow runs the suite at each push. In it, replace OWNER by the owner of your copy of faultline.",
-		"Try the suite with: faultline suite " + shell.Quote(f.suite),
-	}, "\n"))
+	fmt.Fprintln(env.Stdout, "\nThe workflow runs at each push. In it, replace OWNER by the owner of your copy of faultline.")
 	return nil
 }

@@ -13,7 +13,7 @@ func (env *Env) noteOutdated(t faultline.Test) {
 		return
 	}
 	for _, s := range env.Systems {
-		if newer := newerVersion(s); s.Name == t.System && newer != "" {
+		if newer := newerVersion(s); s.Name == t.System && newer != "" && !s.Composed {
 			fmt.Fprintf(env.Stderr, "%s %s is the default version, but it is outdated; try --version %s\n",
 				s.Name, s.Versions[0], newer)
 		}
@@ -22,6 +22,9 @@ func (env *Env) noteOutdated(t faultline.Test) {
 
 // newerVersion returns the version that should replace a system's default, or "".
 func newerVersion(s clients.System) string {
+	if s.Composed && len(s.Images) > 0 && s.Images[0].Maintained != "" {
+		return s.Images[0].Name + "=" + s.Images[0].Maintained
+	}
 	if len(s.Versions) == 0 || len(s.Images) == 0 {
 		return ""
 	}

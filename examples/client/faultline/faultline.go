@@ -12,12 +12,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"log"
 	"maps"
 	"math"
 	"os"
+	"regexp"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 )
@@ -322,6 +327,7 @@ type performer func(ctx context.Context, f string, r Request) (any, error)
 
 func serve(first message, library string, connect func(Cluster) error, perform performer) {
 	in, out := json.NewDecoder(os.Stdin), &output{to: json.NewEncoder(os.Stdout)}
+	fmt.Fprintln(os.Stdout) // the program may have printed half a line
 	os.Stdout = os.Stderr
 	var hello struct {
 		Cluster
@@ -331,6 +337,7 @@ func serve(first message, library string, connect func(Cluster) error, perform p
 		log.Fatalf("start this program with: faultline run --client (%v)", err)
 	}
 	first["keep"], first["connects"], first["library"] = true, true, library
+	first["stacks"] = true
 	out.answer(first)
 	c := hello.Cluster
 	c.TTL, c.Timeout, c.Lost = seconds(hello.TTL), seconds(hello.Timeout), func() { out.lose("") }
@@ -338,11 +345,9 @@ func serve(first message, library string, connect func(Cluster) error, perform p
 		log.Fatalf("cannot connect: %v", err)
 	}
 	out.answer(message{"ready": true})
-	for {
-		id, f, r, err := next(in)
-		if errors.Is(err, io.EOF) {
-			return
-		} else if err != nil {
+	for line, err := range Requests(in, out.tell) {
+		id, f, r, malformed := parse(line)
+		if err = cmp.Or(err, malformed); err != nil {
 			log.Fatalf("cannot read the next operation: %v", err)
 		}
 		r.Lost = func() { out.lose(r.Owner) }
@@ -363,13 +368,13 @@ func serve(first message, library string, connect func(Cluster) error, perform p
 	}
 }
 
-func next(in *json.Decoder) (id int64, f string, r Request, err error) {
+func parse(request json.RawMessage) (id int64, f string, r Request, err error) {
 	var line struct {
 		ID             int64
 		F, Key         string
 		Value, Fixture json.RawMessage
 	}
-	if err := in.Decode(&line); err != nil {
+	if err := json.Unmarshal(request, &line); err != nil {
 		return 0, "", r, err
 	}
 	var v struct {
@@ -416,6 +421,13 @@ func (o *output) answer(m message) {
 	o.report()
 }
 
+// tell sends a message that is no answer to an operation.
+func (o *output) tell(m map[string]any) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.send(m)
+}
+
 // lose notes that the owner has lost the lock; "" means the current owner.
 func (o *output) lose(owner string) {
 	o.mu.Lock()
@@ -435,4 +447,84 @@ func (o *output) send(m message) {
 	if err := o.to.Encode(m); err != nil {
 		log.Fatalf("cannot answer: %v", err)
 	}
+}
+
+// Requests yields faultline's operations until the input ends. Meanwhile it answers each question for a stack, with
+// the lines at which the loop's body waits for a store. Only code that speaks the protocol without Serve needs it.
+func Requests(in *json.Decoder, send func(map[string]any)) iter.Seq2[json.RawMessage, error] {
+	return func(yield func(json.RawMessage, error) bool) {
+		heading, _, _ := strings.Cut(string(debug.Stack()), "[")
+		operations, done := make(chan json.RawMessage), make(chan struct{})
+		defer close(done)
+		var err error
+		go func() {
+			defer close(operations)
+			err = readRequests(in, operations, done, func(number int64) {
+				send(message{"stack": number, "frames": callersOfDriver(stackOf(heading))})
+			})
+		}()
+		for line := range operations {
+			if !yield(line, nil) {
+				return
+			}
+		}
+		if !errors.Is(err, io.EOF) {
+			yield(nil, err)
+		}
+	}
+}
+
+func readRequests(in *json.Decoder, to chan<- json.RawMessage, done <-chan struct{}, sendStack func(int64)) error {
+	for {
+		var line json.RawMessage
+		if err := in.Decode(&line); err != nil {
+			return err
+		}
+		var question struct{ Stack int64 }
+		if json.Unmarshal(line, &question) == nil && question.Stack != 0 {
+			sendStack(question.Stack)
+			continue
+		}
+		select {
+		case to <- line:
+		case <-done:
+			return nil
+		}
+	}
+}
+
+// stackOf returns the frames of the goroutine with a heading such as "goroutine 7 ".
+func stackOf(heading string) string {
+	all := make([]byte, 4<<20) // enough for thousands of goroutines
+	_, stack, _ := strings.Cut(string(all[:runtime.Stack(all, true)]), "\n"+heading)
+	stack, _, _ = strings.Cut(stack, "\n\n")
+	return stack
+}
+
+// framePattern matches a function with its file and its line.
+var framePattern = regexp.MustCompile(`(.*)\n\t(.*):(\d+)`)
+
+// callersOfDriver returns the frames of the main module, if they wait in a library or a socket.
+func callersOfDriver(stack string) (own []message) {
+	module := "main"
+	if build, ok := debug.ReadBuildInfo(); ok {
+		module = cmp.Or(build.Main.Path, module)
+	}
+	ownFunction := regexp.MustCompile(`^(main|` + regexp.QuoteMeta(module) + `)(_test)?[./]`)
+	_, helper, _, _ := runtime.Caller(0)
+	inDriver := false
+	for _, frame := range framePattern.FindAllStringSubmatch(stack, -1) {
+		function, file := frame[1], frame[2]
+		isOwn := ownFunction.MatchString(function)
+		// A library can wait for other goroutines too, as errgroup does.
+		if file == helper || isOwn && !inDriver || own == nil && strings.HasPrefix(function, "sync.(*WaitGroup)") {
+			break
+		}
+		host, _, hasPath := strings.Cut(function, "/")
+		inDriver = inDriver || hasPath && strings.Contains(host, ".") || strings.HasPrefix(function, "net.")
+		if isOwn {
+			own = append(own, message{"file": strings.TrimPrefix(file, module+"/"), "line": json.Number(frame[3])})
+		}
+	}
+	return own
 }

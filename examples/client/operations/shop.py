@@ -1,4 +1,4 @@
-"""A shop on PostgreSQL and Redis, with a bug. Replace the operations by your own; faultline.py documents them."""
+"""A shop on PostgreSQL and Redis, with a bug. Replace the operations by your own; the module faultline documents them."""
 
 import faultline
 import psycopg
@@ -18,10 +18,10 @@ class Shop(faultline.Operations):
     def redeem(self, key: str) -> bool:
         if self.redis.exists("spent:" + key) or self.uses(key) < 1:
             return False
-        # Two clients can both get here. The fix is to add "AND uses > 0", and to return whether a row has changed.
-        self.db.execute("UPDATE vouchers SET uses = uses - 1 WHERE code = %s", [key])
+        # Two clients can both get here. The fix is to add "AND uses > 0" to this statement.
+        updated = self.db.execute("UPDATE vouchers SET uses = uses - 1 WHERE code = %s", [key])
         self.redis.set("spent:" + key, 1, ex=60)
-        return True
+        return updated.rowcount == 1
 
     @faultline.observer
     def uses(self, key: str) -> int:
@@ -29,4 +29,5 @@ class Shop(faultline.Operations):
         return int(uses)
 
 
-faultline.serve(Shop())
+if __name__ == "__main__":
+    faultline.serve(Shop())

@@ -1,4 +1,4 @@
-"""Vouchers on Redis, with a bug. Replace the operations by those of your application; faultline.py documents them."""
+"""Vouchers on Redis, with a bug. Replace the operations by those of your application; the module faultline documents them."""
 
 import faultline
 from redis import Redis
@@ -26,4 +26,5 @@ class Vouchers(faultline.Operations):
         return bool(self.redis.sismember("vouchers", key))
 
 
-faultline.serve(Vouchers())
+if __name__ == "__main__":
+    faultline.serve(Vouchers())

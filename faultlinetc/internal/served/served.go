@@ -10,6 +10,8 @@ import (
 	"maps"
 	"sync"
 	"time"
+
+	helper "github.com/faultline-dev/faultline/clients/helpers/go/faultline"
 )
 
 // ErrRefused marks an operation that had no effect, and never will.
@@ -58,7 +60,7 @@ func (p Program) Serve(ctx context.Context, in io.Reader, out io.Writer) error {
 	if err := lines.Decode(&hello); err != nil {
 		return err
 	}
-	first := map[string]any{"keep": true, "connects": true}
+	first := map[string]any{"keep": true, "connects": true, "stacks": true}
 	maps.Copy(first, p.Declares)
 	if err := send(first); err != nil || hello.Probe {
 		return err
@@ -67,28 +69,36 @@ func (p Program) Serve(ctx context.Context, in io.Reader, out io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("cannot connect: %w", err)
 	}
-	for answer := map[string]any{"ready": true}; ; {
-		if err := send(answer); err != nil {
+	if err := send(map[string]any{"ready": true}); err != nil {
+		return err
+	}
+	tell := func(message map[string]any) { _ = send(message) } // it fails only if the program has ended
+	for line, err := range helper.Requests(lines, tell) {
+		if err != nil {
 			return err
 		}
-		id, r, err := next(lines)
+		id, r, err := parse(line)
 		if err != nil {
 			return err
 		}
 		r.TTL = time.Duration(hello.TTL * float64(time.Second))
-		r.Lost = func() { _ = send(map[string]any{"lost": r.Owner}) } // it fails only if the program has ended
-		answer = answerTo(ctx, perform, r)
+		r.Lost = func() { tell(map[string]any{"lost": r.Owner}) }
+		answer := answerTo(ctx, perform, r)
 		answer["id"] = id
+		if err := send(answer); err != nil {
+			return err
+		}
 	}
+	return nil
 }
 
-func next(lines *json.Decoder) (id int64, r Request, _ error) {
+func parse(request json.RawMessage) (id int64, r Request, _ error) {
 	var line struct {
 		ID             int64
 		F, Key         string
 		Value, Fixture json.RawMessage
 	}
-	if err := lines.Decode(&line); err != nil {
+	if err := json.Unmarshal(request, &line); err != nil {
 		return 0, r, err
 	}
 	r = Request{F: line.F, Key: line.Key, Fixture: line.Fixture}

@@ -92,6 +92,8 @@ type Scenario struct {
 	Needs string `json:"needs,omitempty"`
 	// Fix says how to avoid a bug.
 	Fix string `json:"fix,omitempty"`
+	// Test is the source or the command of a regression test, which searches only these operations again.
+	Test string `json:"test,omitempty"`
 }
 
 // The values of Finding.Status.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/facts/source"
 	"github.com/faultline-dev/faultline/internal/network/gateway"
 	"github.com/faultline-dev/faultline/internal/network/wire"
 )
@@ -50,6 +51,9 @@ type Entry struct {
 	Client                int
 	Store, Request, Reply string
 	Access                wire.Access
+	// Whole and Origin are explained at gateway.Passage.
+	Whole  string
+	Origin source.Origin
 	// Tested is set for the requests that a schedule has decided on.
 	Tested bool
 	// Late is set if the request had been held while the other client ran.
@@ -220,7 +224,7 @@ func (g *Gate) wake() {
 }
 
 func (g *Gate) seeRequest(number int, p *gateway.Passage) *gateway.Catch {
-	e := &Entry{Client: number, Store: g.stores[p.To], Request: p.Text, Access: p.Access}
+	e := &Entry{Client: number, Store: g.stores[p.To], Request: p.Text, Whole: p.Whole, Origin: p.Origin, Access: p.Access}
 	origin := p.Note
 	p.Note, g.lastTraffic = e, time.Now()
 	if leader, follows := p.Leader.(*Entry); follows {

@@ -248,7 +248,7 @@ func (p *play) step(c *client, d explore.Decision) bool {
 	case d.Action == explore.Switch:
 		first := b.requests[0]
 		p.record(&Entry{
-			Client: first.Client, Store: first.Store, Request: first.Request,
+			Client: first.Client, Store: first.Store, Request: first.Request, Whole: first.Whole, Origin: first.Origin,
 			Tested: true, Note: d.Action.Remark(d.At.Client),
 		})
 		p.announce(b, d.Action)

@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/operations"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
@@ -50,6 +51,12 @@ type Options struct {
 	// Stage limits the hunt to "crashes", the search of crash states, or to "runs", which is all the rest.
 	// "requests" leaves only the search of a client program's requests, and "rounds" only the runs with rounds.
 	Stage string
+	// Only limits the hunt of a program's own operations to these, separated by commas. Each is tested alone,
+	// and beside each other one of the list, so "redeem,redeem" lets two calls of redeem overlap.
+	Only string
+	// Caller is set by the packages for test runners, so that findings have regression tests in their language.
+	// It is python, node, java or go, then a colon, and then the start of the call.
+	Caller string
 }
 
 // The values of Options.Stage.
@@ -68,7 +75,8 @@ type hunt struct {
 	core    *search.Core
 	tests   *random.Tests // nil if own is set
 	// own is the job of a program that declares its own operations, or nil.
-	own *job.Job
+	own  *job.Job
+	only operations.Selection
 	// brief is set if the user has not said how long to search.
 	brief bool
 }
@@ -97,6 +105,7 @@ func Run(ctx context.Context, lab search.Lab, base spec.Test, o Options) (_ Summ
 	}
 	h.core = &search.Core{Lab: lab, Limits: o.limits(), Subject: subject}
 	header := search.Header{Format: search.Format, System: subject.System.Name, Version: subject.Version, Test: base, Shard: o.Shard}
+	header.Only = o.Only
 	if h.core.Journal, h.state, err = open(lab.Session.Folder, header, o.Resume); err != nil {
 		return Summary{}, badinput.Mark(err)
 	}
@@ -146,6 +155,9 @@ func (h *hunt) checkOptions(parts spec.Parts, base spec.Test) ([]findings.Accept
 	}
 	if o.Stage == StageRounds && h.skipsRounds() != "" {
 		return nil, badinput.Errorf("--stage %s cannot play rounds here: %s", o.Stage, h.skipsRounds())
+	}
+	if err := h.selectOperations(); err != nil {
+		return nil, err
 	}
 	if o.Against != "" && h.own != nil {
 		return nil, badinput.Errorf("--against compares versions of the servers, " +

@@ -8,6 +8,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/operations"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
@@ -37,6 +38,16 @@ func operationsJob(ctx context.Context, parts spec.Parts, base spec.Test, o Opti
 	return j, subject, badinput.Mark(system.Learn(ctx, values))
 }
 
+// selectOperations sets h.only.
+func (h *hunt) selectOperations() (err error) {
+	if h.own != nil {
+		h.only, err = operations.ParseSelection(h.options.Only, h.own.Driver().Declaration())
+	} else if h.options.Only != "" {
+		err = badinput.Errorf("--only needs a client program that declares its own operations")
+	}
+	return err
+}
+
 // searchOperations tries the schedules of a program's own operations, unless an earlier part of the hunt has.
 func (h *hunt) searchOperations(ctx context.Context) error {
 	timeLeft := h.core.For > h.core.Elapsed()
@@ -44,10 +55,14 @@ func (h *hunt) searchOperations(ctx context.Context) error {
 		return nil
 	}
 	o := schedules.Options{Until: h.core.For, Parallel: max(0, h.options.Parallel)}
+	o.Only, o.RegressionTest = h.only, h.regressionTest
 	if h.brief {
-		o.Deeper = briefSchedules
+		o.Deeper, o.RequiredOnly = briefSchedules, h.only != nil
 	}
 	names := h.own.Driver().Declaration().Operations
+	if h.only != nil {
+		names = h.only
+	}
 	h.core.Say("comparing %s with what they do one after the other", strings.Join(names, ", "))
 	report, err := schedules.Search(ctx, h.core, *h.own, o)
 	if report == nil {

@@ -131,7 +131,15 @@ func (f shownFinding) scenarioLines() []string {
 	if len(f.Against) > 0 {
 		lines = append(lines, paragraph("Other versions: "+strings.Join(findings.OnOthers(f.Against), "; ")+".")...)
 	}
-	return append(lines, paragraph(f.Fix())...)
+	lines = append(lines, paragraph(f.Fix())...)
+	if f.Scenario.Test == "" {
+		return lines
+	}
+	lines = append(lines, "   This regression test searches only these operations again:", "")
+	for line := range strings.SplitSeq(f.Scenario.Test, "\n") {
+		lines = append(lines, "       "+line)
+	}
+	return append(lines, "")
 }
 
 // NeverRepeated reports whether replays could have shown the finding, and none has.

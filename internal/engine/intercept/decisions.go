@@ -68,7 +68,7 @@ func (x *Interceptor) noteDecision(origin any, action explore.Action) {
 		x.endFault(e.heldBy, nemesis.HoldMessage)
 		held := (x.config.Now() - e.At).Round(time.Millisecond)
 		e.heldBy = ""
-		e.arrival = &Entry{Message: e.Message, Worker: e.Worker, Node: e.Node, late: true}
+		e.arrival = &Entry{Message: e.Message, Worker: e.Worker, Node: e.Node, late: true, origin: e.origin}
 		e.arrival.Note = fmt.Sprint("arrives after ", held)
 		request = x.record(e.arrival)
 	}

@@ -142,7 +142,7 @@ func (x *Interceptor) see(worker int, p *gateway.Passage) *gateway.Catch {
 	}
 	e := &Entry{Worker: worker, Op: nemesis.InBackground, Node: x.config.Nodes[p.To], Message: p.Message, owner: x}
 	if op := x.latest[worker]; op != nil && !op.ended && !p.Heartbeat && p.Kind != wire.Push {
-		e.Op, e.operation = op.f, op
+		e.Op, e.operation, e.origin = op.f, op, p.Origin
 	}
 	p.Note = x.record(e)
 	if p.Kind == wire.Plumbing || !x.watches(worker) {

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/source"
 	"github.com/faultline-dev/faultline/internal/network/wire"
+	"github.com/faultline-dev/faultline/internal/sequence"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -40,6 +42,7 @@ type Entry struct {
 	// Note says what a fault has done.
 	Note string
 
+	origin    source.Origin
 	owner     *Interceptor
 	operation *operation
 	awaited   *trap   // it waits for the reply
@@ -90,26 +93,13 @@ func (x *Interceptor) Exchanges(key string, clean func(string) string) (all []ru
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	repeats := x.repeatedOperations(key)
-	type repetition struct {
-		worker            int
-		node, text, reply string
-	}
-	recent := map[repetition]int{} // the position of each request since the last outcome or fault
 	for _, e := range x.entries {
 		times, shown := repeats[e.operation]
-		if e.Note == "" && (e.Heartbeat || e.operation != nil && !shown) || len(all) == maxExchanges {
+		if e.Note == "" && (e.Heartbeat || e.operation != nil && !shown) {
 			continue
-		}
-		same := repetition{e.Worker, e.Node, e.Text, e.Reply}
-		if e.Outcome != nil || e.Note != "" {
-			clear(recent)
-		} else if i, again := recent[same]; again {
-			all[i].Repeats++
-			continue
-		} else {
-			recent[same] = len(all)
 		}
 		line := rundir.Exchange{At: e.At, Node: e.Node, Request: clean(e.Text), Reply: clean(e.Reply), Fault: e.Note, Late: e.late}
+		line.Whole, line.Source = clean(e.Whole), e.origin.Cleaned(clean)
 		if e.Worker != noWorker {
 			line.Client = Name(e.Worker)
 		}
@@ -118,28 +108,31 @@ func (x *Interceptor) Exchanges(key string, clean func(string) string) (all []ru
 		} else if e.Kind != wire.Request {
 			line.Request, line.Reply = "", line.Request
 		}
-		all = append(all, line)
+		all = sequence.Append(all, line)
 	}
-	return all
+	if len(all) > maxExchanges {
+		all = sequence.Fold(all)
+	}
+	return all[:min(len(all), maxExchanges)]
 }
 
 // repeatedOperations returns the operations on a key that are worth showing, and how often each was then
 // repeated by its worker with the same outcome while nothing else happened.
 func (x *Interceptor) repeatedOperations(key string) map[*operation]int {
 	repeats := map[*operation]int{}
-	last := map[int]*Entry{} // by worker
+	var last *Entry
 	for _, e := range x.entries {
 		if e.Note != "" {
-			clear(last)
+			last = nil
 		}
 		if e.Outcome == nil || e.Outcome.Key != key {
 			continue
 		}
-		if l := last[e.Worker]; l != nil && outcomeWords(*l.Outcome) == outcomeWords(*e.Outcome) {
-			repeats[l.operation]++
+		if last != nil && last.Worker == e.Worker && outcomeWords(*last.Outcome) == outcomeWords(*e.Outcome) {
+			repeats[last.operation]++
 			continue
 		}
-		last[e.Worker], repeats[e.operation] = e, 0
+		last, repeats[e.operation] = e, 0
 	}
 	return repeats
 }

@@ -30,7 +30,7 @@ func (t *Tester) findChoices(ctx context.Context, states [][]string) error {
 				longest = p
 			}
 		}
-		if longest == nil || t.Program.Observes(f) && !t.writers[f] {
+		if longest == nil || !t.only.Includes(Scenario{A: f}) || t.Program.Observes(f) && !t.writers[f] {
 			continue
 		}
 		runs, err := t.repeatedRequests(ctx, longest.Case)

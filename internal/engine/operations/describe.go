@@ -9,7 +9,6 @@ import (
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/engine/gate"
-	"github.com/faultline-dev/faultline/rundir"
 )
 
 // stepAt returns the position of a request among a client's steps, or -1.
@@ -89,62 +88,19 @@ func (a Attempt) Fix() string {
 	case len(a.Schedule) == 0:
 		return "The invariant fails although the operations ran one after the other. Check their logic, and the " +
 			"invariant."
+	case len(storeChanges(a.played.Steps[explore.A])) > 0 && a.heldAtCache():
+		return "No transaction spans the cache and the database. Invalidate the cache after the commit, and fill it " +
+			"only if no write has come in between, for example by a version."
 	}
 	return "Let no other client get between the requests: use one conditional write, a transaction that locks " +
 		"what it reads, WATCH, or a script."
 }
 
-const (
-	// roundsShown is how many requests of one shape a diagram shows before it only counts them.
-	roundsShown = 3
-	// linesMax limits a diagram.
-	linesMax = 200
-)
-
-// continues reports whether a line can belong to the same loop as the line before it.
-func continues(before, line rundir.Exchange) bool {
-	return before.Client == line.Client && line.Fault == "" && (before.Outcome == "") == (line.Outcome == "")
-}
-
-// Exchanges returns the diagram of a proof, with the table of its results. Loops are folded.
-func (p Proof) Exchanges() (all []rundir.Exchange) {
-	if p.played == nil {
-		return nil
+// heldAtCache reports whether the attempt's first switch has held a write to the cache.
+func (a Attempt) heldAtCache() bool {
+	if len(a.played.Taken) == 0 {
+		return false
 	}
-	// streak has the lines since the last other event, by the shapes of their requests or by their operations.
-	streak := map[string][]int{}
-	for _, e := range p.played.transcript {
-		line := rundir.Exchange{At: e.Time, Node: e.Store, Request: e.Request, Reply: e.Reply}
-		line.Outcome, line.Fault = e.Outcome, e.Note
-		if e.Client != gate.NoClient {
-			line.Client = string(rune('A' + e.Client))
-		}
-		if e.Late && e.Note == "" {
-			line.Late, line.Fault = true, "arrives now"
-		}
-		if len(all) > 0 && !continues(all[len(all)-1], line) {
-			clear(streak)
-		}
-		operation, _, _ := strings.Cut(e.Outcome, " ")
-		alike := e.Access.Shape + operation
-		shown := streak[alike]
-		same := slices.IndexFunc(shown, func(i int) bool {
-			return all[i].Request == line.Request && all[i].Reply == line.Reply && all[i].Outcome == line.Outcome
-		})
-		switch {
-		case same >= 0:
-			all[shown[same]].Repeats++
-		case len(shown) == roundsShown:
-			all[shown[roundsShown-1]].Repeats++
-		case len(all) < linesMax:
-			if line.Fault == "" {
-				streak[alike] = append(shown, len(all))
-			}
-			all = append(all, line)
-		}
-	}
-	for _, row := range p.Table {
-		all = append(all, rundir.Exchange{Comparison: row})
-	}
-	return all
+	step, _, _ := a.played.StepAt(a.played.Taken[0].At)
+	return isCache(step) && step.Writes()
 }

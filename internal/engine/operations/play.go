@@ -82,6 +82,7 @@ func (t *Tester) play(ctx context.Context, c Case, habits []gate.Habits, pace pa
 	for i, e := range t.gate.Transcript() {
 		if e.Tested || e.Request == "" || retryBegan <= i && i < retryEnded {
 			e.Request, e.Reply = r.clean(e.Request), r.clean(e.Reply)
+			e.Whole, e.Origin = r.clean(e.Whole), e.Origin.Cleaned(r.clean)
 			p.transcript = append(p.transcript, e)
 		}
 	}

@@ -76,6 +76,11 @@ func (p *Procedure) Perform(_, ctx context.Context, h *runner.Handle) (err error
 		return nil
 	}
 	h.StoreStderr(t.programs.TakeStderr())
+	if p.Proof.Anomaly != "" {
+		if err := t.trace(ctx, p.Proof); err != nil {
+			return err
+		}
+	}
 	return errors.Join(h.Folder.WritePlan(h.Plan), h.Folder.WriteExchanges(p.Proof.Exchanges()))
 }
 

@@ -1,6 +1,7 @@
 package operations
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -26,6 +27,8 @@ type Target struct {
 	Server clients.Target
 	// Secrets are removed from all texts.
 	Secrets []string
+	// Only spares the survey what it would learn about operations that are not tested.
+	Only Selection
 }
 
 // Instances are the running copies of a program, one for each client.
@@ -37,6 +40,8 @@ type Instances interface {
 	// Kill ends the client's instance, if it has one. It may come in the middle of a call.
 	Kill(client int) error
 	Close() error
+	// Trace says whether the gate learns the origins of requests.
+	Trace(on bool)
 	// TakeStderr returns what each client has logged since the last time.
 	TakeStderr() map[int]string
 	// WithHint adds its likely cause to an error of the program.
@@ -70,7 +75,12 @@ func TargetOf(j job.Job, c cluster.Cluster) Target {
 	}
 	requests := gate.New(names)
 	p := &processes{Pool: j.Driver().NewPool(true), driver: j.Driver(), server: server}
-	p.OnStart(func(client int, g *gateway.Gateway) { g.Tap = requests.Tap(client) })
+	p.OnStart(func(client int, g *gateway.Gateway) {
+		g.Tap = requests.Tap(client)
+		if system.Pod == nil { // faultline has not started the stores
+			g.Tap = p.guard.before(g.Tap)
+		}
+	})
 	return Target{
 		Program: j.Driver().Declaration(), Gate: requests, Instances: p,
 		Stores: system.Stores, Server: server, Secrets: clients.AccessTo(c).Secrets(),
@@ -81,6 +91,7 @@ func TargetOf(j job.Job, c cluster.Cluster) Target {
 type processes struct {
 	*systemfile.Pool
 
+	guard    guard
 	driver   *systemfile.Driver
 	server   clients.Target
 	sessions [instances]*systemfile.Client
@@ -88,6 +99,7 @@ type processes struct {
 
 func (p *processes) Start(ctx context.Context, client int) error {
 	err := p.Pool.Start(ctx, slices.Repeat([]clients.Target{p.server}, client+1))
+	err = cmp.Or(p.guard.err(), err)
 	if err != nil && ctx.Err() == nil {
 		return badinput.Errorf("cannot start instance %d of the client program: %w", client+1, err)
 	}
@@ -97,7 +109,8 @@ func (p *processes) Start(ctx context.Context, client int) error {
 }
 
 func (p *processes) Call(ctx context.Context, client int, c appdata.Call) (appdata.Answer, error) {
-	return p.sessions[client].CallOwn(ctx, c)
+	answer, err := p.sessions[client].CallOwn(ctx, c)
+	return answer, cmp.Or(p.guard.err(), err)
 }
 
 func (p *processes) WithHint(err error) error { return p.driver.WithNetworkHint(err) }

@@ -29,6 +29,7 @@ type Tester struct {
 	gate     *gate.Gate
 	timeout  time.Duration
 	secrets  []string
+	only     Selection
 
 	// original has saved the data from before the programs connected, and stores those with which a run begins.
 	original, stores stores
@@ -51,7 +52,7 @@ type savedSetup struct {
 func Open(ctx context.Context, target Target) (_ *Tester, err error) {
 	t := &Tester{
 		Program: target.Program, programs: target.Instances, gate: target.Gate,
-		timeout: target.Server.Timeout, secrets: target.Secrets, facts: newFacts(),
+		timeout: target.Server.Timeout, secrets: target.Secrets, only: target.Only, facts: newFacts(),
 	}
 	t.original, err = openStores(ctx, target.Stores, target.Server)
 	if err == nil {

@@ -62,6 +62,13 @@ func (p *ClientPool) interceptor() *intercept.Interceptor {
 // Starting reports whether SharedCluster.StartPools has yet to start the programs.
 func (p *ClientPool) Starting() bool { return p.queued.Load() }
 
+// Trace says whether the interceptor learns which line of a program has sent each request.
+func (p *ClientPool) Trace(on bool) {
+	if p.programs != nil {
+		p.programs.Trace(on)
+	}
+}
+
 // Unique returns a number that no earlier run has used with these clients.
 func (p *ClientPool) Unique() int64 { return p.unique.Add(1) }
 

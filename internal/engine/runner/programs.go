@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -169,6 +170,9 @@ func (r *run) review(o operation) {
 		return
 	case errors.Is(p.suspect[i].err, context.DeadlineExceeded):
 		why = fmt.Sprintf("it has never answered %s within %v (--opt timeout), even before the first fault; does it hang, or not flush its output?", p.suspect[i].F, r.OpTimeout)
+		if _, printed, found := strings.Cut(p.suspect[i].err.Error(), "; "); found { // it quotes the program's output
+			why += " Meanwhile " + printed
+		}
 	default:
 		why = fmt.Sprintf("no %s has ever succeeded, even before the first fault: %v", p.suspect[i].F, p.suspect[i].err)
 	}

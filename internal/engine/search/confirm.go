@@ -33,36 +33,41 @@ func (c *Core) Confirm(ctx context.Context, tried []Result, replay func(i, times
 		if err != nil || ctx.Err() != nil {
 			return err
 		}
-		if best < 0 { // an earlier part of the hunt has found it, so Examine replays it
+		if best == nil { // an earlier part of the hunt has found it, so Examine replays it
 			continue
 		}
-		if err := c.replaceRun(*lead, tried[best], tried[best].Case.Shown[shownIn(tried[best])], rate); err != nil {
+		if err := c.replaceRun(*lead, *best, best.Case.Shown[shownIn(*best)], rate); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// mostReliable returns the position of the run that shows a finding best, or -1, and its replays.
+// mostReliable returns the run that shows a finding best, or nil, and its replays. A replay that has kept
+// its folder stands for its case, since it knows the lines of the program.
 func (c *Core) mostReliable(
 	f *Finding, tried []Result, shownIn func(Result) int, replay func(i, times int) ([]Result, error),
-) (best int, rate findings.Recurrence, _ error) {
-	best, candidates := -1, 0
+) (best *Result, rate findings.Recurrence, _ error) {
+	candidates := 0
 	for i, r := range tried {
 		if shownIn(r) < 0 {
 			continue
 		}
 		if f.Class == anomaly.Documented || c.Replays == 0 {
-			return i, rate, nil
+			return &r, rate, nil
 		}
 		again, err := replay(i, c.Replays)
 		if err != nil {
-			return -1, rate, err
+			return nil, rate, err
 		}
+		clearest := r
 		own := findings.Recurrence{Tries: len(again)}
 		for _, r := range again {
 			if err := c.noteSurprises(c.Record.Surprises(*f, r.Case.Shown)); err != nil {
-				return -1, rate, err
+				return nil, rate, err
+			}
+			if shownIn(r) >= 0 && r.Run.Folder != "" {
+				clearest = r
 			}
 			if shownIn(r) >= 0 {
 				own.Shown++
@@ -71,8 +76,8 @@ func (c *Core) mostReliable(
 			}
 		}
 		c.Progress("%s in %s: %v", f.Anomaly, filepath.Base(f.Folder), own)
-		if best < 0 || own.Shown > rate.Shown {
-			best, rate = i, own
+		if best == nil || own.Shown > rate.Shown {
+			best, rate = &clearest, own
 		}
 		candidates++
 		if own.Shown == own.Tries || candidates == candidatesMax {

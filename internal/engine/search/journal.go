@@ -32,13 +32,15 @@ type Header struct {
 	Version string    `json:"version,omitempty"`
 	Test    spec.Test `json:"test"`
 	Shard   int       `json:"shard,omitempty"`
+	// Only has the operations to which the hunt is limited.
+	Only string `json:"only,omitempty"`
 }
 
 // Continues reports whether both are hunts of the same test, apart from the seed.
 func (h Header) Continues(old Header) bool {
 	h.Test.Seed = old.Test.Seed
 	sameVersion := h.Version == old.Version || old.Version == "" // older hunts did not know that of an image
-	return h.Shard == old.Shard && sameVersion && slices.Equal(h.Test.Args(), old.Test.Args())
+	return h.Shard == old.Shard && h.Only == old.Only && sameVersion && slices.Equal(h.Test.Args(), old.Test.Args())
 }
 
 // A Journal is the file from which a hunt can be resumed and merged.

@@ -4,11 +4,12 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/faultline-dev/faultline/internal/facts/source"
 	"github.com/faultline-dev/faultline/internal/network/wire"
 )
 
-// A Tap sees each message before it is passed on. It returns nil, or a new Catch to stop the message. It
-// must not block.
+// A Tap sees each message before it is passed on. It returns nil, or a new Catch to stop the message. Its
+// connection waits until it returns.
 type Tap func(*Passage) *Catch
 
 // A Passage is a message on its way.
@@ -22,6 +23,8 @@ type Passage struct {
 	// Leader is the Note of the request that a batch catch has stopped, if this message has come with it. The tap
 	// must not catch such a message.
 	Leader any
+	// Origin is the line of a client program that has sent the request, if an earlier tap has found that out.
+	Origin source.Origin
 }
 
 // A Catch stops a message, and all that follow it in its direction, until Deliver or Reset is called.

@@ -35,9 +35,9 @@ type postgres struct {
 
 // A portal is a statement with its parameters.
 type portal struct {
-	statement *statement
-	text      string
-	secret    bool
+	statement   *statement
+	text, whole string
+	secret      bool
 }
 
 // A step is a message of the client that the server has not answered completely.
@@ -166,6 +166,9 @@ func (p *postgres) request(b []byte, full bool) (Message, error) {
 		current.secret = current.secret || subject.secret || subject.statement.secret
 		if oneOf(message.kind, "EQF") || message.kind == 'S' && p.unsynced && texts == nil {
 			m.Name, texts = cmp.Or(m.Name, subject.statement.name), listed(texts, subject.text)
+			if len(m.Whole) < maxWhole {
+				m.Whole += when(m.Whole != "", "; ") + cmp.Or(subject.whole, subject.text)
+			}
 			if access.Shape == "" || access.Shape == "BEGIN" { // some drivers send BEGIN with the first statement
 				access.Shape = subject.statement.shape()
 			}

@@ -67,7 +67,8 @@ func (r *redis) request(v resp) (Message, error) {
 	case c.name == "DISCARD" || c.name == "RESET":
 		r.multi, c.plumbing = nil, true
 	case c.name == "EXEC" && r.multi != nil:
-		c.text = fitting("EXEC "+list(r.multi.texts), "EXEC "+list(r.multi.briefs))
+		c.whole = "EXEC " + list(r.multi.texts)
+		c.text = fitting(c.whole, "EXEC "+list(r.multi.briefs))
 		c.secret, c.lease = r.multi.secret, r.multi.lease
 		r.multi = nil
 	case r.multi != nil:
@@ -82,7 +83,7 @@ func (r *redis) request(v resp) (Message, error) {
 		r.requests++
 		c.id = r.requests
 		m = Message{Kind: Request, ID: c.id, Name: c.name, Text: c.text, Heartbeat: c.name == "PING", Lease: c.lease}
-		m.Access = redisAccess(v)
+		m.Access, m.Whole = redisAccess(v), c.whole
 	}
 	if answered {
 		r.waiting = append(r.waiting, c)

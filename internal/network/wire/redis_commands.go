@@ -22,6 +22,7 @@ type command struct {
 	id        int64
 	name      string
 	text      string
+	whole     string // of a transaction
 	brief     string // only the name and the first key
 	arguments int
 	plumbing  bool

@@ -32,7 +32,9 @@ var (
 
 // A statement is parsed SQL.
 type statement struct {
-	name, sql           string
+	name string
+	// sql is the start of whole. That is enough to tell statements apart.
+	sql, whole          string
 	secret              bool
 	parameters, columns []uint32 // their types, as far as they are known
 }
@@ -46,7 +48,8 @@ func newStatement(sql string, parameters []uint32) *statement {
 		return token
 	})
 	sql = strings.Join(strings.Fields(sql), " ")
-	s.sql = strings.Clone(sql[:min(len(sql), maxShown)])
+	s.whole = strings.Clone(sql[:min(len(sql), maxWhole)]) + when(len(sql) > maxWhole, hidden)
+	s.sql = s.whole[:min(len(sql), maxShown)]
 	s.name = cmp.Or(strings.ToUpper(sqlKeyword.FindString(s.sql)), emptyStatement)
 	return s
 }
@@ -64,7 +67,7 @@ func (s *statement) bind(parameters [][]byte) portal {
 	}
 	given := sqlValues(parameters, s.parameters)
 	var values []string
-	text := sqlToken.ReplaceAllStringFunc(s.sql, func(token string) string {
+	whole := sqlToken.ReplaceAllStringFunc(s.whole, func(token string) string {
 		shown := key([]byte(token))
 		n, err := strconv.Atoi(token[1:])
 		if err == nil && n >= 1 && n <= len(given) {
@@ -75,12 +78,13 @@ func (s *statement) bind(parameters [][]byte) portal {
 		}
 		return shown
 	})
+	text := whole
 	if utf8.RuneCountInString(text) > lineWidth && values != nil {
 		end := hidden + " " + list(values)
 		room := max(lineWidth-utf8.RuneCountInString(end), valueWidth)
 		text = string([]rune(text)[:room]) + end
 	}
-	return portal{statement: s, text: line(text)}
+	return portal{statement: s, text: line(text), whole: whole}
 }
 
 func sqlValues(values [][]byte, types []uint32) (texts []string) {

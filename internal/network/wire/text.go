@@ -21,6 +21,8 @@ const (
 const (
 	// maxShown is the size above which only the size of a key or value is shown.
 	maxShown = 1 << 10
+	// maxWhole limits Message.Whole. The statements of ORMs have a few thousand bytes.
+	maxWhole = 16 << 10
 	// maxListed is the most items of a list that a line could show.
 	maxListed = lineWidth / 2
 	// hidden stands for what is left out.

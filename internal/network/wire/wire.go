@@ -2,7 +2,11 @@
 // recognizes the protocol by the client's first bytes. Only Readdress changes any bytes.
 package wire
 
-import "errors"
+import (
+	"cmp"
+	"errors"
+	"unicode/utf8"
+)
 
 // Kind is the role of a message.
 type Kind uint8
@@ -29,6 +33,8 @@ type Message struct {
 	// Text is one short line for people, such as "SET k a NX PX 2000" or "OK". It has no passwords.
 	// Plumbing has a text only if that helps to understand a run, such as "session expired".
 	Text string
+	// Whole is a request that does not fit in that line, or else "". Only its long keys and values are shortened.
+	Whole string
 	// Heartbeat is set for a request that only keeps a session or connection alive.
 	Heartbeat bool
 	Lease     Lease
@@ -81,7 +87,11 @@ func (c *Conversation) Next(from Side, b []byte) Message {
 		c.GiveUp()
 		return c.Next(from, b)
 	}
+	m.Whole = cmp.Or(m.Whole, m.Text)
 	m.Name, m.Text = line(m.Name), line(m.Text)
+	if m.Kind != Request || m.Whole == m.Text || utf8.RuneCountInString(m.Whole) <= lineWidth {
+		m.Whole = ""
+	}
 	if m.Kind == Request && m.Access.Shape == "" {
 		m.Access.Shape = m.Name
 	}

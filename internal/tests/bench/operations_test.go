@@ -67,6 +67,31 @@ func BenchmarkOperations(b *testing.B) {
 	}
 }
 
+// BenchmarkRegressionTest compares the whole hunt of the Django shop with the regression test for its race.
+func BenchmarkRegressionTest(b *testing.B) {
+	dockertest.Need(b)
+	helpers, _ := filepath.Abs("../../../clients/helpers/python")
+	b.Setenv("PYTHONPATH", helpers)
+	lab := testlab.Lab()
+	lab.Folder = b.TempDir()
+	test := faultline.Test{System: "redis+postgres"}
+	test.Client = testlab.Python(b, applications+"requirements.txt") + " -B " + applications + "django_shop.py"
+	seconds := func(only string) float64 {
+		began := time.Now()
+		s, err := lab.Hunt(b.Context(), test, faultline.Hunting{Only: only})
+		if err != nil || s.Verdict != checker.Valid {
+			b.Fatalf("%s: %v", s.Headline(), err)
+		}
+		return time.Since(began).Seconds()
+	}
+	const pair = "redeem,redeem"
+	seconds(pair) // it builds the images
+	whole, regression := seconds(""), seconds(pair)
+	b.ReportMetric(whole, "whole-s")
+	b.ReportMetric(regression, "regression-s")
+	speed.AtMost(b, "regression test of the Django shop", 0.25, regression/whole, "of the whole hunt")
+}
+
 // bareRounds returns how often in a second a program performs what a schedule has: its setup, a pair of operations and
 // the observers. It is connected straight to its stores, and nothing is reset or compared.
 func bareRounds(b *testing.B, system clients.System, command []string) float64 {

@@ -70,7 +70,7 @@ var rules = map[string]rule{
 	"suites":                  {lab, light},
 	"shards":                  {lab + "suites", light},
 	"faultlinetest":           {lab + "nemesis/...", light},
-	"faultlinetc":             {lab + "nemesis/... workloads/lock faultlinetest pods/... existing docker/images", engines},
+	"faultlinetc":             {lab + "nemesis/... workloads/lock clients/helpers/... faultlinetest pods/... existing docker/images", engines},
 	"reference":               {lab + "workloads/... nemesis/... sim stores/...", light},
 	"all":                     {everything, "..."},
 	"cmd":                     {"...", "..."},

@@ -39,7 +39,7 @@ func TestCataloguesAreWhole(t *testing.T) {
 	t.Chdir(root)
 	for folder, kits := range map[string][]string{
 		"workloads": {"all"},
-		"clients":   {"all", "clienttest", "bundled", "systemfile"},
+		"clients":   {"all", "clienttest", "bundled", "systemfile", "helpers"},
 		"nemesis":   {"all", "nemesistest", "planfile", "custom"},
 	} {
 		list, err := os.ReadFile(filepath.Join(folder, "all", "all.go"))

@@ -5,6 +5,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/culprit"
 	"github.com/faultline-dev/faultline/internal/engine/scenario"
 	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/sequence"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -30,6 +31,7 @@ func (s *programSearch) explainLock(o search.Occurrence, a *attempt, folder *run
 		found = run.Of(o.Example.Anomaly)
 	}
 	o.Scenario.Request, o.Scenario.Damage = found.Request, found.Sentence
+	o.Scenario.Exchanges = sequence.MarkDamage(o.Scenario.Exchanges, found.Request)
 	if fix := fixOfLock(o, found, a.scenario); fix != "" {
 		o.Scenario.Fix = fix
 	}

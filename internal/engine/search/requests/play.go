@@ -207,7 +207,7 @@ func (b *batch) Try(ctx context.Context, worker int, a *attempt) (search.Result,
 	}
 	if a.stage == replayed { // it only counts for the finding that it repeats
 		a.result = r
-		return search.Result{}, errors.Join(err, os.RemoveAll(a.Folder))
+		return search.Result{}, err
 	}
 	return r, err
 }
@@ -217,6 +217,7 @@ func (b *batch) play(ctx context.Context, worker int, a *attempt) (search.Result
 	b.core.Lock()
 	a.shortTimeouts = b.endless && a.stage != replayed && !a.scenario.Lengthy
 	b.core.Unlock()
+	b.pools[worker].Trace(a.stage == replayed)
 	options := scenariorun.RunOptions{Clients: b.pools[worker], SharedFault: b.shared, ShortTimeouts: a.shortTimeouts}
 	var err error
 	a.performance, err = b.perform(ctx, a, options)
@@ -280,9 +281,16 @@ func (s *programSearch) confirm(ctx context.Context) error {
 			showing, results = append(showing, a), append(results, a.result)
 		}
 	}
-	return s.core.Confirm(ctx, results, func(i, times int) ([]search.Result, error) {
-		return s.replay(ctx, showing[i].faultCase, times)
+	var replays []search.Result
+	err := s.core.Confirm(ctx, results, func(i, times int) ([]search.Result, error) {
+		again, err := s.replay(ctx, showing[i].faultCase, times)
+		replays = append(replays, again...)
+		return again, err
 	})
+	for _, r := range replays {
+		err = errors.Join(err, os.RemoveAll(r.Run.Folder))
+	}
+	return err
 }
 
 func (s *programSearch) replay(ctx context.Context, c faultCase, times int) (results []search.Result, err error) {

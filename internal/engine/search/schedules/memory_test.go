@@ -102,6 +102,7 @@ func (w *world) Close() error {
 	return nil
 }
 
+func (*world) Trace(bool)                 {}
 func (*world) TakeStderr() map[int]string { return nil }
 func (*world) WithHint(err error) error   { return err }
 

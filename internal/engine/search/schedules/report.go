@@ -69,6 +69,9 @@ func (s *scheduleSearch) report(began time.Duration) *Report {
 	notTried := func(format string, args ...any) {
 		r.Notes = append(r.Notes, "Not tried: "+fmt.Sprintf(format, args...)+".")
 	}
+	if s.Only != nil {
+		notTried("other operations and pairs than those of --only %s", strings.Join(s.Only, ","))
+	}
 	if first.survey.MoreStates {
 		notTried("further states that up to three operations can reach")
 	}

@@ -31,6 +31,11 @@ type Options struct {
 	Deeper time.Duration
 	// Parallel is the number of clusters; 0 lets the number of processors decide.
 	Parallel int
+	// Only limits the tested operations. RequiredOnly leaves out the bounds that a valid verdict does not need.
+	Only         operations.Selection
+	RequiredOnly bool
+	// RegressionTest returns the text of a test with these two settings.
+	RegressionTest func(only []string, deeper bool) string
 }
 
 // A lane is a cluster with its programs. Applications choose their own keys, so no two schedules can share one.
@@ -104,6 +109,9 @@ func newSearch(core *search.Core, o Options, seed uint64) *scheduleSearch {
 	s := &scheduleSearch{Options: o, core: core, last: boundCount - 1}
 	s.bugs, s.similar = map[string][]string{}, map[string]bool{}
 	s.harmful = map[trigger]bool{}
+	if o.RequiredOnly {
+		s.last = oneKill
+	}
 	s.explorer, s.rng = explore.New(s.stageOf), rand.New(rand.NewPCG(seed, 0))
 	return s
 }
@@ -111,7 +119,7 @@ func newSearch(core *search.Core, o Options, seed uint64) *scheduleSearch {
 func (s *scheduleSearch) stageOf(c operations.Case) (stage int, wanted bool) {
 	b, wanted := boundOf(c)
 	switch {
-	case !wanted || b > s.last:
+	case !wanted || b > s.last || !s.Only.Includes(c.Scenario):
 		return 0, false
 	case s.similar[c.Scenario.String()]:
 		return int(similarState), b.required()
@@ -152,7 +160,9 @@ func (s *scheduleSearch) openLane(ctx context.Context, l *lane, j job.Job) (err 
 		return err
 	}
 	l.prove = func(ctx context.Context, a operations.Attempt) (search.Result, error) { return s.store(ctx, *l, a) }
-	return l.open(ctx, operations.TargetOf(j, l.cluster.Cluster()))
+	target := operations.TargetOf(j, l.cluster.Cluster())
+	target.Only = s.Only
+	return l.open(ctx, target)
 }
 
 func (l *lane) open(ctx context.Context, target operations.Target) (err error) {

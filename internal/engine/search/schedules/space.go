@@ -217,6 +217,8 @@ func (s *scheduleSearch) store(ctx context.Context, l lane, suspect operations.A
 		Damage: search.DamageBy(p.Damage()), Fix: p.Fix(),
 	}
 	_, o.Scenario.Needs = situation(c.Schedule)
+	b, _ := boundOf(c)
+	o.Scenario.Test = s.RegressionTest(c.Scenario.Only(), !b.required() || s.similar[c.Scenario.String()])
 	return r, nil
 }
 

@@ -27,6 +27,7 @@ type hunt struct {
 	program  program
 	seed     uint64
 	limits   search.Limits
+	options  Options
 	accepted []findings.Accepted
 	// deep also tries two switches, and a switch with a fault.
 	deep bool
@@ -73,8 +74,9 @@ func (h hunt) run(t *testing.T) (a answer) {
 func (h hunt) search(ctx context.Context, core *search.Core, w *world) (*Report, error) {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
-	s := newSearch(core, Options{Until: 24 * time.Hour}, h.seed)
-	s.last, s.lanes = similarState, make([]lane, 1)
+	h.options.Until = 24 * time.Hour
+	s := newSearch(core, h.options, h.seed)
+	s.last, s.lanes = min(s.last, similarState), make([]lane, 1)
 	if h.deep {
 		s.last = boundCount - 1
 	}

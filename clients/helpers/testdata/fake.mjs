@@ -4,7 +4,7 @@ import assert from "node:assert";
 import { Buffer } from "node:buffer";
 import console from "node:console";
 import process from "node:process";
-import * as faultline from "../faultline.mjs";
+import * as faultline from "../node/faultline.mjs";
 
 /** @type {faultline.Cluster} */
 let cluster;

@@ -1,4 +1,4 @@
-package client_test
+package helpers_test
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/faultline-dev/faultline/examples/client/faultline"
+	"github.com/faultline-dev/faultline/clients/helpers/go/faultline"
 )
 
 const hello = `{"address":"n1:6379","ports":{},"url":"a\"\u00e9\u003c","sentinels":["n1:26379"],` +
@@ -132,7 +132,7 @@ func TestHelpersSpeakTheProtocol(t *testing.T) {
 	t.Run("go", func(t *testing.T) { converse(t, os.Args[0], fakeArgument) })
 	t.Run("python", func(t *testing.T) {
 		need(t, "python3")
-		t.Setenv("PYTHONPATH", ".")
+		t.Setenv("PYTHONPATH", "python")
 		converse(t, "python3", "-B", "testdata/fake.py")
 	})
 	t.Run("node", func(t *testing.T) {
@@ -142,7 +142,7 @@ func TestHelpersSpeakTheProtocol(t *testing.T) {
 	t.Run("java", func(t *testing.T) {
 		need(t, "javac")
 		classes := t.TempDir()
-		javac := exec.CommandContext(t.Context(), "javac", "-J-XX:TieredStopAtLevel=1", "-Xlint:all", "-Werror", "-d", classes, "Faultline.java", "testdata/Fake.java")
+		javac := exec.CommandContext(t.Context(), "javac", "-J-XX:TieredStopAtLevel=1", "-Xlint:all", "-Werror", "-d", classes, "java/Faultline.java", "testdata/Fake.java")
 		if out, err := javac.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}

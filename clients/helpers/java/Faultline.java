@@ -1,0 +1,601 @@
+import java.io.BufferedReader;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Collectors;
+
+/**
+ * Connects your code to faultline's {@code --client}. It has no dependencies.
+ *
+ * <p>Extend Operations, Lock, Cache, CacheAside, Counter or Election, and call serve(). One thread performs all
+ * operations. An exception means that the outcome is unknown. Times are milliseconds. System.out goes to standard
+ * error.
+ */
+public final class Faultline {
+  private Faultline() {}
+
+  /** Throw this if an operation had no effect, and never will. */
+  public static class Refused extends Exception {
+    private static final long serialVersionUID = 1;
+
+    public Refused(String why) { super(why); }
+  }
+
+  /**
+   * The system under test.
+   *
+   * @param url the usual connection string
+   * @param address host:port of this program's node
+   * @param master the primary's name at the sentinels
+   * @param ttl use it for leases and session timeouts
+   * @param timeout the time limit of an operation
+   * @param stores the servers by their names, such as "redis" and "postgres"
+   */
+  public record Cluster(String url, String address, List<String> addresses, List<String> sentinels,
+      String master, int ttl, int timeout, Map<?, ?> options, Map<String, Store> stores) {}
+
+  /** One server of the system. The address is host:port. */
+  public record Store(String address, String url) {}
+
+  /** What all kinds of clients have in common. */
+  public abstract static class Client {
+    protected Cluster cluster;
+    final Output out = new Output();
+    Object fixture;
+
+    /** Called once, before the first operation. */
+    protected abstract void connect(Cluster cluster) throws Exception;
+
+    /** Returns the name and version of the library under test, for reports. */
+    protected String library() { return ""; }
+
+    abstract Map<String, Object> describe();
+
+    abstract Object perform(String f, String key, Object value) throws Exception;
+
+    /** Performs faultline's operations until it closes standard input, and then ends the program. */
+    public final void serve() {
+      System.out.println(); // the program may have printed half a line
+      System.setOut(System.err);
+      try {
+        var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        Object hello = new Json(Objects.requireNonNull(in.readLine(), "start this program with: faultline run --client")).value();
+        var first = new HashMap<String, Object>(describe());
+        first.putAll(Map.of("keep", true, "connects", true, "stacks", true, "library", library()));
+        out.send(first);
+        cluster = new Cluster(text(hello, "url"), text(hello, "address"), texts(hello, "addresses"), texts(hello, "sentinels"),
+            text(hello, "master"), millis(hello, "ttl"), millis(hello, "timeout"),
+            field(hello, "options") instanceof Map<?, ?> options ? options : Map.of(), stores(hello));
+        connect(cluster);
+        out.send(Map.of("ready", true));
+        var input = new Input(in, out);
+        for (var request = input.next(); request.isPresent(); request = input.next()) {
+          answer(request.get());
+        }
+      } catch (Throwable e) { // a driver's threads would keep the program alive
+        e.printStackTrace();
+        System.exit(1);
+      }
+      System.exit(0);
+    }
+
+    private void answer(Object request) {
+      String f = text(request, "f");
+      Object value = field(request, "value");
+      fixture = field(request, "fixture");
+      if ((f.equals("acquire") || f.equals("release")) && field(value, "nested") == null) {
+        out.begin(f.equals("acquire") ? text(value, "owner") : null);
+      }
+      var answer = new HashMap<String, Object>(Map.of("id", field(request, "id"), "type", "ok"));
+      try {
+        answer.put("value", perform(f, text(request, "key"), value));
+      } catch (Refused e) {
+        answer.putAll(Map.of("type", "fail", "error", String.valueOf(e.getMessage())));
+      } catch (Exception e) {
+        answer.putAll(Map.of("type", "info", "error", e.toString()));
+      }
+      out.answer(answer);
+    }
+  }
+
+  /** An operation gets a small unique value. It may return maps, collections, records, texts, numbers and booleans. */
+  public interface Operation {
+    Object call(String key, long value) throws Exception;
+  }
+
+  /**
+   * Any operations of an application. Faultline compares them with what they do one after the other. Declare them in
+   * the constructor. Three instances of the program run at once, so keep the state in the stores.
+   */
+  public abstract static class Operations extends Client {
+    private final Map<String, Operation> declared = new LinkedHashMap<>();
+    private final List<String> observers = new ArrayList<>();
+    private final List<String> retried = new ArrayList<>();
+    private final List<String> ordered = new ArrayList<>();
+    private Operation setup;
+    private Operation invariant;
+
+    /** Declares an operation. */
+    protected final void operation(String name, Operation operation) { declared.put(name, operation); }
+
+    /** Declares an operation that its caller repeats after an unknown outcome. */
+    protected final void retried(String name, Operation operation) {
+      operation(name, operation);
+      retried.add(name);
+    }
+
+    /** Declares an operation that shows the state. All observers are also called at the end of each run. */
+    protected final void observer(String name, Operation operation) {
+      operation(name, operation);
+      observers.add(name);
+    }
+
+    /** Declares that the order of lists matters in the results of an operation or an observer. */
+    protected final void orderMatters(String name) { ordered.add(name); }
+
+    /** Declares what creates the data with which each run begins. */
+    protected final void setup(Operation operation) { setup = operation; }
+
+    /** Declares what checks the state at the end of each run. It fails by returning false. */
+    protected final void invariant(Operation operation) { invariant = operation; }
+
+    /** Returns what the setup has returned in this run, in whichever instance it was called. Integers are Long. */
+    protected final Object fixture() { return fixture; }
+
+    @Override
+    final Map<String, Object> describe() {
+      return Map.of("operations", declared.keySet(), "observers", observers, "retried", retried,
+          "ordered", ordered, "setup", setup != null, "invariant", invariant != null);
+    }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception {
+      return declared.getOrDefault(f, f.equals("setup") ? setup : invariant).call(key, (Long) value);
+    }
+  }
+
+  /** Let a Lock implement this if it is a read-write lock. Then acquire takes the write lock. */
+  public interface Shared {
+    /** Takes the read lock, like Lock.acquire. */
+    boolean acquireShared(String key, String owner) throws Exception;
+
+    /** Called once after each successful acquireShared. */
+    default void releaseShared(String key, String owner) throws Exception { ((Lock) this).release(key, owner); }
+  }
+
+  /** Let a Lock implement this if the library can say whether it still holds the lock. */
+  public interface Held {
+    /** After false, the holder stops. */
+    boolean held(String key, String owner) throws Exception;
+  }
+
+  /** A lock or a semaphore. The program holds at most one at a time. */
+  public abstract static class Lock extends Client {
+    private String holder;
+    private int maxWait;
+
+    /** Returns false if the lock is taken. It may instead block, even without a time limit. */
+    protected abstract boolean acquire(String key, String owner) throws Exception;
+
+    /** Called once after each successful acquire, even if the lock was lost. */
+    protected abstract void release(String key, String owner) throws Exception;
+
+    /** Returns "exclusion", "exclusion-within-lease", or "fenced-data", which needs token(). */
+    protected String promise() { return "exclusion"; }
+
+    /** Returns whether the lease is renewed in the background. Otherwise a holder stops after ttl. */
+    protected boolean renews() { return false; }
+
+    /** Returns how many owners may hold the lock at once. More than 1 makes it a semaphore. */
+    protected int permits() { return 1; }
+
+    /** Returns whether acquire waits for at most maxWait(). */
+    protected boolean waits() { return false; }
+
+    /** Returns whether the holder may acquire again, with the same owner. Each acquire gets its release. */
+    protected boolean reentrant() { return false; }
+
+    /** Returns how long this acquire may wait: 0 unless the run has --opt acquire=wait. */
+    protected int maxWait() { return maxWait; }
+
+    /** Returns the fencing token of the lock that was just acquired. */
+    protected Long token() throws Exception { return null; }
+
+    /** Call it from any thread as soon as the current lock may be lost. */
+    protected final void lost() { out.lost(); }
+
+    @Override
+    final Map<String, Object> describe() {
+      var operations = this instanceof Held ? List.of("acquire", "release", "held") : List.of("acquire", "release");
+      return Map.of("operations", operations, "lock", promise(), "renews", renews(), "permits", permits(),
+          "shared", this instanceof Shared, "waits", waits(), "reentrant", reentrant());
+    }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception {
+      String owner = text(value, "owner");
+      boolean shared = Boolean.TRUE.equals(field(value, "shared"));
+      if (f.equals("held")) {
+        return owner.equals(holder) && ((Held) this).held(key, owner);
+      }
+      if (f.equals("acquire")) {
+        maxWait = millis(value, "wait");
+        boolean granted = shared ? ((Shared) this).acquireShared(key, owner) : acquire(key, owner);
+        if (!granted) {
+          throw new Refused("the lock is taken");
+        }
+        holder = owner;
+        return token();
+      }
+      if (!owner.equals(holder)) {
+        throw new Refused("this owner does not hold the lock");
+      }
+      if (field(value, "nested") == null) {
+        holder = null;
+      }
+      if (shared) {
+        ((Shared) this).releaseShared(key, owner);
+      } else {
+        release(key, owner);
+      }
+      return null;
+    }
+  }
+
+  /**
+   * A cache, for the workload cache, or for cache-aside with a store that faultline keeps. Values are
+   * integers as text; null is no value.
+   */
+  public abstract static class Cache extends Client {
+    protected abstract String get(String key) throws Exception;
+
+    /** With a ttl of 0, the value does not expire. */
+    protected abstract void set(String key, String value, int ttl) throws Exception;
+
+    protected abstract void delete(String key) throws Exception;
+
+    /** Returns for how long reads may still return a value that was replaced. */
+    protected int staleness() { return 0; }
+
+    /** Returns when values expire: "not-late", "not-early", "exact", or "none" for no promise. */
+    protected String expiry() { return "not-late"; }
+
+    @Override
+    final Map<String, Object> describe() {
+      return Map.of("operations", List.of("get", "set", "delete"), "expiry", expiry(), "staleness", staleness() / 1000.0);
+    }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception {
+      if (f.equals("get")) {
+        return get(key);
+      } else if (f.equals("set")) {
+        set(key, text(value, "value"), millis(value, "ttl"));
+      } else {
+        delete(key);
+      }
+      return null;
+    }
+  }
+
+  /** A store behind a cache, with your own strategy, for the workload cache-aside. Values are as in Cache. */
+  public abstract static class CacheAside extends Client {
+    /** Reads through the cache. */
+    protected abstract String read(String key) throws Exception;
+
+    /** Writes to the store, and updates or invalidates the cache. */
+    protected abstract void write(String key, String value) throws Exception;
+
+    /** Reads from the store alone. */
+    protected abstract String load(String key) throws Exception;
+
+    /** Returns for how long reads may still return a value that was replaced. */
+    protected int staleness() { return 0; }
+
+    @Override
+    final Map<String, Object> describe() {
+      return Map.of("operations", List.of("read", "write", "load"), "staleness", staleness() / 1000.0);
+    }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception {
+      if (f.equals("write")) {
+        write(key, value.toString());
+        return null;
+      }
+      return f.equals("read") ? read(key) : load(key);
+    }
+  }
+
+  /** A counter, for the workload counter. */
+  public abstract static class Counter extends Client {
+    /** Adds the amount exactly once. */
+    protected abstract void increment(String key, long amount) throws Exception;
+
+    /** Returns the sum, which is 0 for a new key. */
+    protected abstract long count(String key) throws Exception;
+
+    @Override
+    final Map<String, Object> describe() { return Map.of("operations", List.of("increment", "count")); }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception {
+      if (f.equals("count")) {
+        return count(key);
+      }
+      increment(key, (Long) value);
+      return null;
+    }
+  }
+
+  /** A leader election. The program has at most one candidate at a time. */
+  public abstract static class Election extends Client {
+    /** Returns the candidate's term once it leads. After null, it is called again. */
+    protected abstract Long campaign(String key, String candidate, int wait) throws Exception;
+
+    /** Asks a server whether the candidate still leads. */
+    protected abstract boolean proclaim(String key, String candidate) throws Exception;
+
+    /** Removes the candidate, whether it leads, waits or is gone. */
+    protected abstract void resign(String key, String candidate) throws Exception;
+
+    /** Returns all candidates by term, from a linearizable read. */
+    protected abstract Map<Long, String> candidates(String key) throws Exception;
+
+    @Override
+    final Map<String, Object> describe() {
+      return Map.of("operations", List.of("campaign", "proclaim", "resign", "candidates"), "renews", true);
+    }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception {
+      String candidate = text(value, "candidate");
+      if (f.equals("campaign")) {
+        return campaign(key, candidate, millis(value, "wait"));
+      } else if (f.equals("proclaim")) {
+        return proclaim(key, candidate);
+      } else if (f.equals("candidates")) {
+        return new TreeMap<>(candidates(key)).entrySet().stream().map(e -> List.<Object>of(e.getKey(), e.getValue())).toList();
+      }
+      resign(key, candidate);
+      return null;
+    }
+  }
+
+  /** Reads the requests in a thread of its own, so that it can tell faultline where an operation waits for a store. */
+  private static final class Input {
+    private final BlockingQueue<Optional<Object>> operations = new LinkedBlockingQueue<>();
+    private final Thread performer = Thread.currentThread();
+
+    Input(BufferedReader in, Output out) { new Thread(() -> read(in, out), "faultline input").start(); }
+
+    /** Returns nothing at the end of the input. */
+    Optional<Object> next() {
+      boolean interrupted = false; // an operation may have left this flag set
+      while (true) {
+        try {
+          var request = operations.take();
+          if (interrupted) {
+            performer.interrupt();
+          }
+          return request;
+        } catch (InterruptedException e) {
+          interrupted = true;
+        }
+      }
+    }
+
+    private void read(BufferedReader in, Output out) {
+      try {
+        for (String line = in.readLine(); line != null; line = in.readLine()) {
+          Object request = new Json(line).value();
+          if (field(request, "stack") instanceof Long number) {
+            out.send(Map.of("stack", number, "frames", callersOfDriver()));
+          } else {
+            operations.add(Optional.of(request));
+          }
+        }
+      } catch (IOException e) {
+        e.printStackTrace();
+      } finally {
+        operations.add(Optional.empty());
+      }
+    }
+
+    /** Returns the frames of your classes, which are those outside of jars, if they wait in a library or a socket. */
+    private List<Object> callersOfDriver() {
+      var own = new ArrayList<Object>();
+      boolean inDriver = false;
+      for (StackTraceElement frame : performer.getStackTrace()) {
+        String path = frame.getClassName().replace('.', '/');
+        var location = Faultline.class.getResource("/" + path + ".class");
+        String origin = location == null ? "" : location.getProtocol();
+        if (frame.getClassName().startsWith(Faultline.class.getName() + "$") || origin.equals("file") && !inDriver) {
+          break;
+        }
+        inDriver |= origin.equals("jar") || path.startsWith("java/net/");
+        if (origin.equals("file")) {
+          String folder = path.substring(0, path.lastIndexOf('/') + 1);
+          own.add(Map.of("file", folder + frame.getFileName(), "line", frame.getLineNumber()));
+        }
+      }
+      return own;
+    }
+  }
+
+  /** Owns standard output. It reports the loss of a lock once, and only after its grant. */
+  private static final class Output {
+    private final PrintStream file = new PrintStream(new FileOutputStream(FileDescriptor.out), true, StandardCharsets.UTF_8);
+    private String owner;
+    private boolean acquiring;
+    private boolean lost;
+
+    synchronized void send(Map<String, Object> message) { file.print(Json.write(message) + "\n"); }
+
+    synchronized void begin(String next) {
+      owner = next;
+      acquiring = next != null;
+      lost = false;
+    }
+
+    synchronized void answer(Map<String, Object> message) {
+      send(message);
+      if (acquiring && !message.get("type").equals("ok")) {
+        owner = null;
+      }
+      acquiring = false;
+      if (lost) {
+        lost();
+      }
+    }
+
+    synchronized void lost() {
+      lost = true;
+      if (owner != null && !acquiring) {
+        send(Map.of("lost", owner));
+        owner = null;
+      }
+    }
+  }
+
+  private static Object field(Object object, String name) { return object instanceof Map<?, ?> map ? map.get(name) : null; }
+
+  private static String text(Object object, String name) { return Objects.toString(field(object, name), ""); }
+
+  private static List<String> texts(Object object, String name) {
+    return field(object, name) instanceof List<?> list ? list.stream().map(Object::toString).toList() : List.of();
+  }
+
+  private static Map<String, Store> stores(Object hello) {
+    var all = new HashMap<String, Store>();
+    if (field(hello, "stores") instanceof Map<?, ?> stores) {
+      stores.forEach((name, store) -> all.put(name.toString(), new Store(text(store, "address"), text(store, "url"))));
+    }
+    return all;
+  }
+
+  private static int millis(Object object, String name) {
+    return field(object, name) instanceof Number seconds ? (int) Math.round(seconds.doubleValue() * 1000) : 0;
+  }
+
+  /** Writes JSON, and reads the well-formed JSON without spaces that faultline sends. */
+  static final class Json {
+    private final String line;
+    private int at;
+
+    Json(String line) { this.line = line; }
+
+    Object value() {
+      if (skip('{')) {
+        var map = new HashMap<Object, Object>();
+        while (!skip('}')) {
+          skip(',');
+          Object name = value();
+          skip(':');
+          map.put(name, value());
+        }
+        return map;
+      }
+      if (skip('[')) {
+        var list = new ArrayList<Object>();
+        while (!skip(']')) {
+          skip(',');
+          list.add(value());
+        }
+        return list;
+      }
+      return skip('"') ? string() : literal();
+    }
+
+    private Object literal() {
+      int start = at;
+      while (",]}".indexOf(line.charAt(at)) < 0) {
+        at++;
+      }
+      String word = line.substring(start, at);
+      if (word.matches("-?\\d+") && new BigInteger(word).bitLength() < Long.SIZE) {
+        return Long.valueOf(word);
+      }
+      return switch (word) {
+        case "null" -> null;
+        case "true", "false" -> Boolean.valueOf(word);
+        default -> Double.valueOf(word);
+      };
+    }
+
+    private String string() {
+      var s = new StringBuilder();
+      while (!skip('"')) {
+        if (!skip('\\')) {
+          s.append(line.charAt(at++));
+        } else if (skip('u')) {
+          s.append((char) Integer.parseInt(line.substring(at, at + 4), 16));
+          at += 4;
+        } else {
+          s.append("\"\\/\b\f\n\r\t".charAt("\"\\/bfnrt".indexOf(line.charAt(at++))));
+        }
+      }
+      return s.toString();
+    }
+
+    private boolean skip(char c) {
+      boolean found = line.charAt(at) == c;
+      at += found ? 1 : 0;
+      return found;
+    }
+
+    static String write(Object value) {
+      boolean finite = value instanceof Number number && Double.isFinite(number.doubleValue());
+      if (value == null || value instanceof Boolean || finite) {
+        return String.valueOf(value);
+      } else if (value instanceof Map<?, ?> map) {
+        return map.entrySet().stream().map(e -> write(String.valueOf(e.getKey())) + ":" + write(e.getValue()))
+            .collect(Collectors.joining(",", "{", "}"));
+      } else if (value instanceof Collection<?> items) {
+        return items.stream().map(Json::write).collect(Collectors.joining(",", "[", "]"));
+      } else if (value instanceof Object[] items) {
+        return write(Arrays.asList(items));
+      } else if (value instanceof byte[] bytes) {
+        return write(new String(bytes, StandardCharsets.UTF_8));
+      } else if (value instanceof Optional<?> optional) {
+        return write(optional.orElse(null));
+      } else if (value instanceof Record) {
+        return write(fields(value));
+      }
+      return value.toString().chars()
+          .mapToObj(c -> c < ' ' || c > '~' || c == '"' || c == '\\'
+              ? String.format("\\u%04x", c) : Character.toString(c))
+          .collect(Collectors.joining("", "\"", "\""));
+    }
+
+    private static Map<String, Object> fields(Object value) {
+      var fields = new LinkedHashMap<String, Object>();
+      for (var component : value.getClass().getRecordComponents()) {
+        var accessor = component.getAccessor();
+        accessor.setAccessible(true);
+        try {
+          fields.put(component.getName(), accessor.invoke(value));
+        } catch (ReflectiveOperationException e) {
+          throw new IllegalStateException(e);
+        }
+      }
+      return fields;
+    }
+  }
+}

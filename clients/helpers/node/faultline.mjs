@@ -1,0 +1,393 @@
+// Connects your code to faultline's `--client`. It has no dependencies.
+//
+// Pass an object to serveOperations, serveLock, serveCache, serveCacheAside, serveCounter or serveElection. Its
+// methods may be async. An exception in an operation means that its outcome is unknown. Times are milliseconds. What
+// the program prints goes to standard error.
+
+import process from "node:process";
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import v8 from "node:v8";
+
+/** Throw this if an operation had no effect, and never will. */
+export class Refused extends Error {}
+
+/**
+ * @template T
+ * @typedef {T | PromiseLike<T>} Result
+ */
+
+/** @typedef {number | bigint | string | Buffer | null | undefined} Value An integer, also as text, or none. */
+/** @typedef {{host: string, port: number}} Address */
+
+/**
+ * @typedef {object} Cluster The system under test.
+ * @property {string} url The usual connection string.
+ * @property {Address} address This program's node.
+ * @property {Address[]} addresses
+ * @property {Record<string, Address & {url: string}>} stores The servers by their names, such as redis and postgres.
+ * @property {Address[]} sentinels
+ * @property {string} master The primary's name at the sentinels.
+ * @property {number} ttl Use it for leases and session timeouts.
+ * @property {number} timeout The time limit of an operation.
+ * @property {Record<string, string>} options
+ * @property {(owner?: string) => void} lost Call it as soon as the current lock may be lost. With an owner,
+ *   it has no effect after this owner's release.
+ */
+
+/**
+ * @typedef {object} Client What all kinds of clients have in common.
+ * @property {(cluster: Cluster) => unknown} connect Called once, before the first operation.
+ * @property {string} [library] The name and version of the library under test, for reports.
+ */
+
+/**
+ * @callback Operation It may return anything that JSON can express.
+ * @param {string} key
+ * @param {number} value A small unique integer.
+ * @param {any} fixture What setup has returned in this run, in whichever instance it was called.
+ * @returns {unknown}
+ */
+
+/**
+ * @typedef {object} Application Any operations of an application. Faultline compares them with what they do one after
+ *   the other. Three instances of the program run at once, so keep the state in the stores.
+ * @property {Operation} [setup] Creates the data with which each run begins.
+ * @property {Record<string, Operation>} operations
+ * @property {Record<string, Operation>} [observers] Operations that show the state. They are also called at the end of
+ *   each run.
+ * @property {string[]} [retried] The operations that their caller repeats after an unknown outcome.
+ * @property {string[]} [ordered] The operations and observers in whose results the order of a list matters.
+ * @property {Operation} [invariant] Checks the state at the end of each run. It fails by returning false, or by an
+ *   assertion.
+ */
+
+/** @param {Client & Application} application */
+export function serveOperations(application) {
+  const { setup, invariant, observers = {}, retried = [], ordered = [] } = application;
+  const declared = { ...application.operations, ...observers };
+  const first = {
+    operations: Object.keys(declared), observers: Object.keys(observers), retried, ordered,
+    setup: Boolean(setup), invariant: Boolean(invariant),
+  };
+  /** @type {Operations} */
+  const calls = {};
+  for (const [f, operation] of Object.entries({ setup, ...declared })) {
+    calls[f] = async (key, value, fixture) => plain(await operation?.call(application, key, value, fixture));
+  }
+  calls.invariant ??= async (key, value, fixture) => {
+    try {
+      return (await invariant?.call(application, key, value, fixture)) !== false;
+    } catch (error) {
+      throw error instanceof Error && error.name === "AssertionError" ? new Refused(error.message) : error;
+    }
+  };
+  return serve(application, first, calls);
+}
+
+/**
+ * Converts what drivers usually return into what JSON can express.
+ * @param {unknown} result
+ */
+function plain(result) {
+  return JSON.parse(JSON.stringify(result ?? null, function (name, value) {
+    if (this[name] instanceof Uint8Array || typeof value === "bigint") return String(this[name]);
+    if (value instanceof Map) return Object.fromEntries(value);
+    return value instanceof Set ? [...value] : value;
+  }));
+}
+
+/**
+ * @callback Acquire Returns false if the lock is taken. It may instead block, even without a time limit.
+ * @param {string} key
+ * @param {string} owner
+ * @param {{ttl: number, wait: number}} times
+ * @returns {Result<boolean>}
+ */
+
+/**
+ * @typedef {object} Lock A lock, a semaphore or a read-write lock. The program holds at most one at a time.
+ * @property {Acquire} acquire
+ * @property {(key: string, owner: string) => unknown} release Called once after each successful acquire,
+ *   even if the lock was lost.
+ * @property {"exclusion" | "exclusion-within-lease" | "fenced-data"} [promise] The last needs token.
+ * @property {() => Result<Value>} [token] Returns the fencing token of the lock that was just acquired.
+ * @property {boolean} [renews] The lease is renewed in the background. Otherwise a holder stops after ttl.
+ * @property {number} [permits] How many owners may hold the lock at once. More than 1 makes it a semaphore.
+ * @property {Acquire} [acquireShared] Takes the read lock of a read-write lock; acquire takes the write lock.
+ * @property {(key: string, owner: string) => unknown} [releaseShared] The default is release.
+ * @property {boolean} [waits] acquire waits for at most wait, which is 0 unless the run has --opt acquire=wait.
+ * @property {boolean} [reentrant] The holder may acquire again, with the same owner. Each acquire gets its release.
+ * @property {(key: string, owner: string) => Result<boolean>} [held] Returns whether the library still holds
+ *   the lock. After false, the holder stops.
+ */
+
+/** @param {Client & Lock} lock */
+export function serveLock(lock) {
+  const { promise = "exclusion", renews = false, permits, waits, reentrant } = lock;
+  let holder = "";
+  /** @type {Operations} */
+  const operations = {
+    async acquire(key, { owner, shared, ttl, wait }) {
+      const acquire = (shared && lock.acquireShared) || lock.acquire;
+      const granted = await acquire.call(lock, key, owner, { ttl: millis(ttl), wait: millis(wait) });
+      if (!granted) throw new Refused("the lock is taken");
+      holder = owner;
+      return lock.token?.();
+    },
+    async release(key, { owner, shared, nested }) {
+      if (owner !== holder) throw new Refused("this owner does not hold the lock");
+      if (!nested) holder = "";
+      const release = (shared && lock.releaseShared) || lock.release;
+      await release.call(lock, key, owner);
+    },
+  };
+  if (lock.held) {
+    operations.held = async (key, { owner }) => owner === holder && Boolean(await lock.held?.(key, owner));
+  }
+  const shared = Boolean(lock.acquireShared);
+  return serve(lock, { lock: promise, renews, permits, waits, reentrant, shared }, operations);
+}
+
+/**
+ * @typedef {object} Cache For the workload cache, or for cache-aside with a store that faultline keeps.
+ * @property {(key: string) => Result<Value>} get
+ * @property {(key: string, value: number, ttl: number) => unknown} set With a ttl of 0, it does not expire.
+ * @property {(key: string) => unknown} delete
+ * @property {"not-late" | "not-early" | "exact" | "none"} [expiry] When values expire.
+ * @property {number} [staleness] For how long reads may still return a value that was replaced.
+ */
+
+/** @param {Client & Cache} cache */
+export function serveCache(cache) {
+  const { expiry = "not-late", staleness = 0 } = cache;
+  return serve(cache, { expiry, staleness: staleness / 1000 }, {
+    get: (key) => cache.get(key),
+    async set(key, { value, ttl }) { await cache.set(key, value, millis(ttl)); },
+    async delete(key) { await cache.delete(key); },
+  });
+}
+
+/**
+ * @typedef {object} CacheAside A store behind a cache, with your own strategy, for the workload cache-aside.
+ * @property {(key: string) => Result<Value>} read Reads through the cache.
+ * @property {(key: string, value: number) => unknown} write Also updates or invalidates the cache.
+ * @property {(key: string) => Result<Value>} load Reads from the store alone.
+ * @property {number} [staleness] For how long reads may still return a value that was replaced.
+ */
+
+/** @param {Client & CacheAside} store */
+export function serveCacheAside(store) {
+  return serve(store, { staleness: (store.staleness ?? 0) / 1000 }, {
+    read: (key) => store.read(key),
+    async write(key, value) { await store.write(key, value); },
+    load: (key) => store.load(key),
+  });
+}
+
+/**
+ * @typedef {object} Counter For the workload counter.
+ * @property {(key: string, amount: number) => unknown} increment Adds the amount exactly once.
+ * @property {(key: string) => Result<Value>} count Returns the sum. No value counts as 0.
+ */
+
+/** @param {Client & Counter} counter */
+export function serveCounter(counter) {
+  return serve(counter, {}, {
+    async increment(key, amount) { await counter.increment(key, amount); },
+    count: async (key) => (await counter.count(key)) ?? 0,
+  });
+}
+
+/**
+ * @typedef {object} Election A leader election. The program has at most one candidate at a time.
+ * @property {(key: string, candidate: string, wait: number) => Result<Value>} campaign Returns the
+ *   candidate's term once it leads. After null, it is called again.
+ * @property {(key: string, candidate: string) => Result<boolean>} proclaim Asks a server whether the
+ *   candidate still leads.
+ * @property {(key: string, candidate: string) => unknown} resign Removes the candidate, whether it leads,
+ *   waits or is gone.
+ * @property {(key: string) => Result<Map<number | bigint, string>>} candidates Returns all candidates by
+ *   term, from a linearizable read.
+ */
+
+/** @param {Client & Election} election */
+export function serveElection(election) {
+  return serve(election, { renews: true }, {
+    campaign: (key, { candidate, wait }) => election.campaign(key, candidate, millis(wait)),
+    proclaim: (key, { candidate }) => election.proclaim(key, candidate),
+    async resign(key, { candidate }) { await election.resign(key, candidate); },
+    candidates: async (key) => [...(await election.candidates(key))].sort(([a], [b]) => (a < b ? -1 : 1)),
+  });
+}
+
+/** @typedef {Record<string, (key: string, value: any, fixture?: any) => unknown>} Operations */
+
+/**
+ * Performs faultline's operations until it closes standard input, and then ends the program.
+ * @param {Client} client
+ * @param {object} first
+ * @param {Operations} operations
+ */
+async function serve(client, first, operations) {
+  process.stdout.write = process.stderr.write.bind(process.stderr);
+  write("\n"); // the program may have printed half a line
+  const tracer = new Tracer();
+  const input = createInterface({ input: process.stdin }).on("line", (line) => tracer.answer(line));
+  const lines = input[Symbol.asyncIterator]();
+  const hello = await lines.next();
+  if (hello.done) throw new Error("start this program with: faultline run --client");
+  const abilities = { keep: true, connects: true, stacks: Boolean(v8.promiseHooks) };
+  send({ operations: Object.keys(operations), ...first, library: client.library, ...abilities });
+  const losses = new Losses();
+  await client.connect(clusterOf(JSON.parse(hello.value), losses));
+  send({ ready: true });
+  for await (const line of lines) {
+    const { id, f, key = "", value, fixture, trace, stack } = JSON.parse(line);
+    if (stack) continue;
+    const stopTracing = trace ? tracer.begin() : undefined;
+    const outermost = (f === "acquire" || f === "release") && !value.nested;
+    if (outermost) losses.begin(f === "acquire" ? (value.owner ?? "") : "");
+    try {
+      send({ id, type: "ok", value: await operations[f](key, value, fixture) });
+      losses.answered(true);
+    } catch (error) {
+      send({ id, type: error instanceof Refused ? "fail" : "info", error: String(error) });
+      losses.answered(false);
+    }
+    stopTracing?.();
+  }
+  write("", () => process.exit()); // a driver's connections would keep the program alive
+}
+
+/** @typedef {{file: string, line: number}} Frame */
+
+/**
+ * Tells faultline at which lines of your code an operation waits for a store. A waiting function has no stack, so it
+ * notes where your code has got each pending promise from a library.
+ */
+class Tracer {
+  /** @type {Map<Promise<unknown>, Frame[]>} */
+  #pending = new Map();
+
+  /** Returns the function that ends the tracing. */
+  begin() {
+    this.#pending.clear();
+    return v8.promiseHooks.createHook({
+      init: (promise, parent) => {
+        const frames = parent ? [] : callersOfLibrary();
+        if (frames.length > 0) this.#pending.set(promise, frames);
+      },
+      settled: (promise) => this.#pending.delete(promise),
+    });
+  }
+
+  /** @param {string} line */
+  answer(line) {
+    if (!line.startsWith('{"stack":')) return;
+    const stacks = [...this.#pending.values()];
+    const latest = stacks.at(-1) ?? [];
+    // An earlier promise may only be that of a call around the latest one, such as a transaction.
+    const certain = stacks.every(([own]) => latest.some((f) => f.file === own.file && f.line === own.line));
+    send({ stack: JSON.parse(line).stack, frames: certain ? latest : [] });
+  }
+}
+
+/** Returns the current frames of your code, the innermost first, if that has called a library. */
+function callersOfLibrary() {
+  const usualLimit = Error.stackTraceLimit;
+  Error.stackTraceLimit = 100; // an ORM and its driver need dozens of frames
+  const trace = String(new Error().stack);
+  Error.stackTraceLimit = usualLimit;
+  const helper = fileURLToPath(import.meta.url);
+  /** @type {Frame[]} */
+  const own = [];
+  let inLibrary = false;
+  for (const [, place, line] of trace.matchAll(/[ (]((?:file:)?\/.*):(\d+):\d+\)?$/gm)) {
+    const file = place.startsWith("file:") ? fileURLToPath(place) : place;
+    if (file === helper && inLibrary) break;
+    if (file === helper) continue;
+    if (file.includes("/node_modules/")) inLibrary = true;
+    else if (inLibrary) own.push({ file, line: Number(line) });
+    else break;
+  }
+  return own;
+}
+
+/** Reports the loss of a lock once, and only after its grant. */
+class Losses {
+  #owner = "";
+  #acquiring = false;
+  #lost = false;
+
+  /** @param {string} owner */
+  begin(owner) {
+    this.#owner = owner;
+    this.#acquiring = owner !== "";
+    this.#lost = false;
+  }
+
+  /** @param {boolean} ok */
+  answered(ok) {
+    if (this.#acquiring && !ok) this.#owner = "";
+    this.#acquiring = false;
+    if (this.#lost) this.lost();
+  }
+
+  /** @param {unknown} [owner] As a listener of events, it may get an error instead. */
+  lost(owner) {
+    if (typeof owner === "string" && owner !== this.#owner) return;
+    this.#lost = true;
+    if (this.#owner && !this.#acquiring) {
+      send({ lost: this.#owner });
+      this.#owner = "";
+    }
+  }
+}
+
+/** @type {(hello: any, losses: Losses) => Cluster} */
+function clusterOf(hello, losses) {
+  return {
+    url: hello.url ?? "",
+    address: split(hello.address),
+    addresses: (hello.addresses ?? []).map(split),
+    stores: Object.fromEntries(
+      Object.entries(hello.stores ?? {}).map(([name, { address, url }]) => [name, { ...split(address), url }]),
+    ),
+    sentinels: (hello.sentinels ?? []).map(split),
+    master: hello.master ?? "",
+    ttl: millis(hello.ttl),
+    timeout: millis(hello.timeout),
+    options: hello.options ?? {},
+    lost: (owner) => losses.lost(owner),
+  };
+}
+
+/** @param {string} address */
+function split(address) {
+  const colon = address.lastIndexOf(":");
+  return { host: address.slice(0, colon).replace(/^\[|\]$/g, ""), port: Number(address.slice(colon + 1)) };
+}
+
+function millis(seconds = 0) {
+  return Math.round(seconds * 1000);
+}
+
+// Once the program serves, only this function writes to standard output.
+const write = process.stdout.write.bind(process.stdout);
+
+/** @param {object} message */
+function send(message) {
+  const fields = Object.entries(message).map(([name, value]) => `"${name}":${json(value)}`);
+  write(`{${fields.join(",")}}\n`);
+}
+
+/**
+ * Is like JSON.stringify, but also accepts every Value.
+ * @type {(value: unknown) => string}
+ */
+function json(value) {
+  if (typeof value === "bigint") return String(value);
+  if (Array.isArray(value)) return `[${value.map(json).join(",")}]`;
+  return JSON.stringify(value instanceof Uint8Array ? value.toString() : (value ?? null));
+}

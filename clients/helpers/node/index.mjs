@@ -1,0 +1,2 @@
+export * from "./faultline.mjs";
+export * from "./hunt.mjs";

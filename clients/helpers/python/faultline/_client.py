@@ -1,0 +1,568 @@
+"""Connects your code to faultline's `--client`. It has no dependencies.
+
+Subclass Operations, Lock, Cache, CacheAside, Counter or Election, and pass an instance to serve(). An exception in an
+operation means that its outcome is unknown. Times are seconds. What the program prints goes to standard error.
+"""
+
+from __future__ import annotations
+
+import inspect
+import json
+import os
+import queue
+import sys
+import sysconfig
+import threading
+import traceback
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from types import FrameType
+from typing import Any, TypeVar, Union, overload
+
+Value = Union[int, str, bytes, None]
+"""A cached integer, also as text. None means that the key has no value."""
+
+
+class Refused(Exception):
+    """Raise this if an operation had no effect, and never will."""
+
+
+class Store:
+    """One server of the system."""
+
+    def __init__(self, entry: dict[str, str]) -> None:
+        self.url = entry["url"]
+        self.address = _split(entry["address"])
+        self.host, self.port = self.address
+
+
+class Cluster:
+    """The system under test."""
+
+    def __init__(self, hello: dict[str, Any], lost: Callable[[], None]) -> None:
+        self.url: str = hello.get("url", "")
+        """The usual connection string."""
+        self.address = _split(hello["address"])
+        """The host and port of this program's node."""
+        self.addresses = [_split(a) for a in hello.get("addresses") or []]
+        self.stores = {name: Store(entry) for name, entry in (hello.get("stores") or {}).items()}
+        """The servers by their names, such as "redis" and "postgres"."""
+        self.sentinels = [_split(a) for a in hello.get("sentinels") or []]
+        self.master: str = hello.get("master", "")
+        """The primary's name at the sentinels."""
+        self.ttl: float = hello.get("ttl", 0)
+        """Use it for leases and session timeouts."""
+        self.timeout: float = hello["timeout"]
+        """The time limit of an operation."""
+        self.options: dict[str, str] = hello.get("options") or {}
+        self.lost = lost
+        """Call it from any thread as soon as the current lock may be lost."""
+
+
+class Client(ABC):
+    """What all kinds of clients have in common."""
+
+    cluster: Cluster
+    library = ""
+    """The name and version of the library under test, for reports."""
+
+    @abstractmethod
+    def connect(self, cluster: Cluster) -> Any:
+        """Called once, before the first operation."""
+
+    @abstractmethod
+    def _describe(self) -> dict[str, Any]: ...
+
+    @abstractmethod
+    def _perform(self, f: str, key: str, value: Any) -> Any: ...
+
+    def _finish(self, result: Any) -> Any:
+        return result
+
+
+_Method = TypeVar("_Method", bound=Callable[..., Any])
+
+
+@overload
+def operation(method: _Method) -> _Method: ...
+
+
+@overload
+def operation(*, retried: bool = False, ordered: bool = False) -> Callable[[_Method], _Method]: ...
+
+
+def operation(method: Any = None, *, retried: bool = False, ordered: bool = False) -> Any:
+    """Marks a method of Operations.
+
+    With retried=True, its caller repeats it after an unknown outcome. With ordered=True, the order of the lists in
+    its result matters.
+    """
+    return _marked(method, {"retried": retried, "ordered": ordered})
+
+
+@overload
+def observer(method: _Method) -> _Method: ...
+
+
+@overload
+def observer(*, ordered: bool) -> Callable[[_Method], _Method]: ...
+
+
+def observer(method: Any = None, *, ordered: bool = False) -> Any:
+    """Marks an operation that shows the state. All observers are also called at the end of each run."""
+    return _marked(method, {"observer": True, "ordered": ordered})
+
+
+def _marked(method: Any, role: dict[str, bool]) -> Any:
+    if method is None:
+        return lambda later: _marked(later, role)
+    method.__dict__["_faultline"] = role
+    return method
+
+
+class Operations(Client):
+    """Any operations of an application. Faultline compares them with what they do one after the other.
+
+    An operation takes the key, or the key and a small unique integer. It may be async, and may return anything that
+    JSON can express. Three instances of the program run at once, so keep the state in the stores.
+    """
+
+    fixture: Any = None
+    """What setup() has returned in this run, in whichever instance it was called."""
+    _loop: Any = None
+
+    def setup(self, key: str) -> Any:
+        """Override it to create the data with which each run begins."""
+        raise NotImplementedError
+
+    def invariant(self, key: str) -> Any:
+        """Override it to check the state at the end of each run. It fails by returning False, or by an assert."""
+        raise NotImplementedError
+
+    def _describe(self) -> dict[str, Any]:
+        roles: dict[str, dict[str, bool]] = {}
+        for base in reversed(type(self).__mro__):
+            methods = {name: m for name, m in vars(base).items() if inspect.isfunction(m)}
+            roles.update({name: vars(m)["_faultline"] for name, m in methods.items() if "_faultline" in vars(m)})
+        return {
+            "operations": list(roles),
+            "observers": [name for name, role in roles.items() if role.get("observer")],
+            "retried": [name for name, role in roles.items() if role.get("retried")],
+            "ordered": [name for name, role in roles.items() if role.get("ordered")],
+            "setup": type(self).setup is not Operations.setup and "setup" not in roles,
+            "invariant": type(self).invariant is not Operations.invariant and "invariant" not in roles,
+        }
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        method = getattr(self, f)
+        others = list(inspect.signature(method).parameters.values())[1:2]
+        takes_value = any(p.default is p.empty or p.name == "value" for p in others)
+        try:
+            result = self._finish(method(key, value) if takes_value else method(key))
+        except AssertionError as error:
+            if f == "invariant":
+                raise Refused(str(error)) from error
+            raise
+        if f == "invariant":
+            return result is None or bool(result)
+        return _jsonable(result, rows=f != "setup")
+
+    def _finish(self, result: Any) -> Any:
+        """Awaits the result of an async method. All of them share one event loop."""
+        if not inspect.isawaitable(result):
+            return result
+        import asyncio  # it would slow the start of all other programs
+
+        async def wait() -> Any:
+            return await result
+
+        if self._loop is None:
+            self._loop = asyncio.new_event_loop()
+            threading.Thread(target=self._loop.run_forever, daemon=True).start()
+        return asyncio.run_coroutine_threadsafe(wait(), self._loop).result()
+
+
+def _jsonable(value: Any, *, rows: bool = False) -> Any:
+    """Converts what drivers and ORMs usually return. Other objects become text.
+
+    With rows, a tuple becomes an object with its positions as names, so that the order of its columns is compared.
+    """
+    if value is None or isinstance(value, (bool, int, str)):
+        return value
+    if isinstance(value, float):
+        return value if abs(value) < float("inf") else str(value)
+    if isinstance(value, (bytes, bytearray, memoryview)):
+        return bytes(value).decode(errors="backslashreplace")
+    if hasattr(value, "__dataclass_fields__"):
+        return _jsonable({name: getattr(value, name) for name in value.__dataclass_fields__}, rows=rows)
+    if isinstance(value, Mapping):
+        return {str(_jsonable(name)): _jsonable(item, rows=rows) for name, item in value.items()}
+    if isinstance(value, Iterable):
+        items = [_jsonable(item, rows=rows) for item in value]
+        if rows and len(items) > 1 and (isinstance(value, tuple) or hasattr(value, "_fields")):
+            return dict(enumerate(items))
+        return sorted(items, key=json.dumps) if isinstance(value, (set, frozenset)) else items
+    return str(value)
+
+
+class Lock(Client):
+    """A lock, a semaphore or a read-write lock. The program holds at most one at a time."""
+
+    promise = "exclusion"
+    """Or "exclusion-within-lease", or "fenced-data", which needs token()."""
+    renews = False
+    """Whether the lease is renewed in the background. Otherwise a holder stops after ttl."""
+    permits = 1
+    """How many owners may hold the lock at once. More than 1 makes it a semaphore."""
+    waits = False
+    """Whether acquire() waits for at most self.wait, which is 0 unless the run has --opt acquire=wait."""
+    wait = 0.0
+    reentrant = False
+    """Whether the holder may call acquire() again, with the same owner. Each call gets its release()."""
+    _holder: str | None = None
+    _holder_shares = False
+
+    @abstractmethod
+    def acquire(self, key: str, owner: str) -> bool:
+        """Returns False if the lock is taken. It may instead block, even without a time limit."""
+
+    @abstractmethod
+    def release(self, key: str, owner: str) -> object:
+        """Called once after each successful acquire, even if the lock was lost."""
+
+    def acquire_shared(self, key: str, owner: str) -> bool:
+        """Override it for a read-write lock: this takes the read lock, and acquire() the write lock."""
+        raise NotImplementedError
+
+    def release_shared(self, key: str, owner: str) -> object:
+        """Called once after each successful acquire_shared."""
+        return self.release(key, owner)
+
+    def held(self, key: str, owner: str) -> bool:
+        """Override it if the library can say whether it still holds the lock. After False, the holder stops."""
+        raise NotImplementedError
+
+    def token(self) -> int | None:
+        """Returns the fencing token of the lock that was just acquired."""
+        return None
+
+    def _describe(self) -> dict[str, Any]:
+        first: dict[str, Any] = {"operations": ["acquire", "release"], "lock": self.promise, "renews": self.renews}
+        if _overrides(self, "held"):
+            first["operations"].append("held")
+        if _overrides(self, "acquire_shared"):
+            first["shared"] = True
+        if self.permits != 1:
+            first["permits"] = self.permits
+        if self.waits is True:
+            first["waits"] = True
+        if self.reentrant is True:
+            first["reentrant"] = True
+        return first
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        owner = value["owner"]
+        if f == "acquire":
+            if self.waits is True:
+                self.wait = value.get("wait", 0.0)
+            shared = value.get("shared", False)
+            acquire = self.acquire_shared if shared else self.acquire
+            if not acquire(key, owner):
+                raise Refused("the lock is taken")
+            self._holder, self._holder_shares = owner, shared
+            return self.token()
+        if f == "held":
+            return owner == self._holder and bool(self.held(key, owner))
+        if owner != self._holder:
+            raise Refused("this owner does not hold the lock")
+        if not value.get("nested"):
+            self._holder = None
+        release = self.release_shared if self._holder_shares else self.release
+        release(key, owner)
+        return None
+
+
+class Cache(Client):
+    """A cache, for the workload cache, or for cache-aside with a store that faultline keeps."""
+
+    expiry = "not-late"
+    """When values expire: "not-late", "not-early", "exact", or "none" for no promise."""
+    staleness = 0.0
+    """For how long reads may still return a value that was replaced."""
+
+    @abstractmethod
+    def get(self, key: str) -> Value:
+        """Returns the key's value."""
+
+    @abstractmethod
+    def set(self, key: str, value: int, ttl: float) -> object:
+        """With a ttl of 0, the value does not expire."""
+
+    @abstractmethod
+    def delete(self, key: str) -> object:
+        """Removes the key, if it exists."""
+
+    def _describe(self) -> dict[str, Any]:
+        return {"operations": ["get", "set", "delete"], "expiry": self.expiry, "staleness": self.staleness}
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        if f == "get":
+            return _plain(self.get(key))
+        if f == "set":
+            self.set(key, value["value"], value["ttl"])
+        else:
+            self.delete(key)
+        return None
+
+
+class CacheAside(Client):
+    """A store behind a cache, with your own strategy, for the workload cache-aside."""
+
+    staleness = 0.0
+    """For how long reads may still return a value that was replaced."""
+
+    @abstractmethod
+    def read(self, key: str) -> Value:
+        """Reads through the cache."""
+
+    @abstractmethod
+    def write(self, key: str, value: int) -> object:
+        """Writes to the store, and updates or invalidates the cache."""
+
+    @abstractmethod
+    def load(self, key: str) -> Value:
+        """Reads from the store alone."""
+
+    def _describe(self) -> dict[str, Any]:
+        return {"operations": ["read", "write", "load"], "staleness": self.staleness}
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        if f == "write":
+            self.write(key, value)
+            return None
+        return _plain(self.read(key) if f == "read" else self.load(key))
+
+
+class Counter(Client):
+    """A counter, for the workload counter."""
+
+    @abstractmethod
+    def increment(self, key: str, amount: int) -> object:
+        """Adds the amount exactly once."""
+
+    @abstractmethod
+    def count(self, key: str) -> Value:
+        """Returns the sum. None counts as 0."""
+
+    def _describe(self) -> dict[str, Any]:
+        return {"operations": ["increment", "count"]}
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        if f == "count":
+            return _plain(self.count(key)) or 0
+        self.increment(key, value)
+        return None
+
+
+class Election(Client):
+    """A leader election. The program has at most one candidate at a time."""
+
+    @abstractmethod
+    def campaign(self, key: str, candidate: str, wait: float) -> int | None:
+        """Returns the candidate's term once it leads. After None, it is called again."""
+
+    @abstractmethod
+    def proclaim(self, key: str, candidate: str) -> bool:
+        """Asks a server whether the candidate still leads."""
+
+    @abstractmethod
+    def resign(self, key: str, candidate: str) -> object:
+        """Removes the candidate, whether it leads, waits or is gone."""
+
+    @abstractmethod
+    def candidates(self, key: str) -> dict[int, str]:
+        """Returns all candidates by term, from a linearizable read."""
+
+    def _describe(self) -> dict[str, Any]:
+        return {"operations": ["campaign", "proclaim", "resign", "candidates"], "renews": True}
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        if f == "campaign":
+            return self.campaign(key, value["candidate"], value["wait"])
+        if f == "proclaim":
+            return self.proclaim(key, value["candidate"])
+        if f == "candidates":
+            return sorted(self.candidates(key).items())
+        self.resign(key, value["candidate"])
+        return None
+
+
+def serve(client: Client) -> None:
+    """Performs faultline's operations until it closes standard input."""
+    out = _Output()
+    # A forked child closes sys.stdin, and would hang if a thread of its parent was reading that.
+    lines = os.fdopen(os.dup(0), encoding="utf-8")
+    first = lines.readline()
+    if not first:
+        sys.exit("start this program with: faultline run --client")
+    library = client.library if isinstance(client.library, str) else ""
+    real_threads = "gevent" not in sys.modules and "eventlet" not in sys.modules
+    out.send({**client._describe(), "library": library, "keep": True, "connects": True, "stacks": real_threads})
+    client.cluster = Cluster(json.loads(first), out.lost)
+    client._finish(client.connect(client.cluster))
+    out.send({"ready": True})
+    for request in _Tracer(client, out).operations(map(json.loads, lines)):
+        f, value = request["f"], request["value"]
+        if isinstance(client, Operations):
+            client.fixture = request.get("fixture")
+        elif f in ("acquire", "release") and not value.get("nested"):
+            out.begin(value["owner"] if f == "acquire" else None)
+        try:
+            answer = {"type": "ok", "value": client._perform(f, request.get("key", ""), value)}
+        except Refused as error:
+            answer = {"type": "fail", "error": str(error)}
+        except Exception as error:
+            answer = {"type": "info", "error": repr(error)}
+            if isinstance(client, Operations):
+                traceback.print_exc()
+        out.answer({"id": request["id"], **answer})
+
+
+class _Output:
+    """Owns standard output. It reports the loss of a lock once, and only after its grant."""
+
+    def __init__(self) -> None:
+        self._file = os.fdopen(os.dup(1), "w", encoding="utf-8")
+        self._file.write("\n")  # the program may have printed half a line
+        os.dup2(2, 1)
+        sys.stdout = sys.stderr
+        self._mutex = threading.RLock()
+        self._owner: str | None = None
+        self._acquiring = self._lost = False
+
+    def send(self, message: dict[str, Any]) -> None:
+        with self._mutex:
+            print(json.dumps(message), file=self._file, flush=True)
+
+    def begin(self, owner: str | None) -> None:
+        with self._mutex:
+            self._owner, self._acquiring, self._lost = owner, owner is not None, False
+
+    def answer(self, message: dict[str, Any]) -> None:
+        with self._mutex:
+            self.send(message)
+            if self._acquiring and message["type"] != "ok":
+                self._owner = None
+            self._acquiring = False
+            if self._lost:
+                self.lost()
+
+    def lost(self) -> None:
+        with self._mutex:
+            self._lost = True
+            if self._owner is not None and not self._acquiring:
+                self.send({"lost": self._owner})
+                self._owner = None
+
+
+class _Tracer:
+    """Tells faultline at which lines of your code an operation waits for a store."""
+
+    def __init__(self, client: Client, out: _Output) -> None:
+        self._client = client
+        self._out = out
+        self._thread = threading.get_ident()
+        self._older_tasks: set[Any] = set()
+
+    def operations(self, requests: Iterator[dict[str, Any]]) -> Iterator[dict[str, Any]]:
+        """From the first operation with "trace" on, a thread reads the requests, and answers those for a stack."""
+        later: queue.SimpleQueue[dict[str, Any]] = queue.SimpleQueue()
+        for request in requests:
+            if request.get("trace"):
+                later.put(request)
+                break
+            yield request
+        threading.Thread(target=self._read, args=(requests, later), daemon=True).start()
+        while request := later.get():
+            self._older_tasks = self._tasks()
+            yield request
+
+    def _read(self, requests: Iterator[dict[str, Any]], later: queue.SimpleQueue[dict[str, Any]]) -> None:
+        try:
+            for request in requests:
+                if "stack" in request:
+                    frames = [{"file": f.f_code.co_filename, "line": f.f_lineno} for f in self._stack()]
+                    self._out.send({"stack": request["stack"], "frames": frames})
+                else:
+                    later.put(request)
+        finally:
+            later.put({})
+
+    def _tasks(self) -> set[Any]:
+        loop = self._client._loop if isinstance(self._client, Operations) else None
+        return set(sys.modules["asyncio"].all_tasks(loop)) if loop else set()
+
+    def _stack(self) -> list[FrameType]:
+        threads = {thread: _callers(frame) for thread, frame in sys._current_frames().items()}
+        operation = threads.pop(self._thread)
+        alone = not any(_is_own(frame) for stack in threads.values() for frame in stack)
+        if alone and operation and _is_own(operation[0]):  # a driver in C has no frames
+            return [frame for frame in operation if _is_own(frame)]
+        stacks = [operation, *map(_awaiters, self._tasks() - self._older_tasks)]
+        waiting = [own for own in map(_callers_of_driver, stacks) if own]
+        return waiting[0] if len(waiting) == 1 else []
+
+
+def _callers(frame: FrameType | None) -> list[FrameType]:
+    """Returns the frames of a thread up to this helper, the innermost first."""
+    frames = []
+    while frame and frame.f_globals is not globals():
+        frames.append(frame)
+        frame = frame.f_back
+    return frames
+
+
+def _awaiters(task: Any) -> list[FrameType]:
+    """Returns the frames of a suspended task, the innermost first."""
+    frames: list[FrameType] = []
+    coroutine = task.get_coro()
+    while frame := getattr(coroutine, "cr_frame", None):
+        frames.insert(0, frame)
+        coroutine = coroutine.cr_await
+    return frames
+
+
+def _callers_of_driver(stack: list[FrameType]) -> list[FrameType]:
+    """Returns your frames, unless they wait for something else, such as a timer or another thread."""
+    own = [frame for frame in stack if _is_own(frame)]
+    called = stack[: stack.index(own[0])] if own else []
+    return own if any(map(_is_driver, called)) else []
+
+
+def _is_driver(frame: FrameType) -> bool:
+    installed = {"site-packages", "dist-packages"}.intersection(frame.f_code.co_filename.split(os.sep))
+    return bool(installed) or frame.f_globals.get("__name__") in ("socket", "asyncio.streams")
+
+
+def _is_own(frame: FrameType) -> bool:
+    standard = frame.f_code.co_filename.startswith(("<", sysconfig.get_path("stdlib")))
+    return not standard and not _is_driver(frame) and frame.f_globals is not globals()
+
+
+def _overrides(lock: Lock, name: str) -> bool:
+    """Whether the lock has its own method name(key, owner). It may use the name for something else."""
+    method = getattr(type(lock), name)
+    try:
+        inspect.signature(method).bind(lock, "key", "owner")
+    except (TypeError, ValueError):
+        return False
+    return method is not getattr(Lock, name)
+
+
+def _split(address: str) -> tuple[str, int]:
+    host, _, port = address.rpartition(":")
+    return host.strip("[]"), int(port)
+
+
+def _plain(value: Value) -> int | str | None:
+    return value.decode(errors="replace") if isinstance(value, bytes) else value
