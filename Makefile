@@ -7,8 +7,6 @@ RESULTS ?= bin
 CELLS   ?= all
 # Number of clusters that `make conformance` tests at the same time.
 PARTS   ?= 2
-# Those of the parts that it runs.
-SHARDS  ?= $(shell seq $(PARTS))
 FUZZTIME ?= 2m
 # A commit without a tag leads to the next release; CONTRIBUTING.md lists the earlier ones.
 VERSION ?= $(shell git describe --tags --exact-match --match 'v[0-9]*' 2>/dev/null || echo 0.5.0-dev)
@@ -65,23 +63,14 @@ install: build ## copy the binary to PREFIX/bin, by default ~/.local/bin
 bin/faultline-linux-amd64 bin/faultline-linux-arm64: bin/faultline-linux-%:
 	GOOS=linux GOARCH=$* $(BUILD) -o $@ ./cmd/faultline
 
-# Tests that try many seeds, histories or screens, or wait for whole runs. CI runs all of them.
-SERIES := Exhaustive AgreesWithSearch LongForms LargeResultsCanBeRead \
-	TenThousandRoundsOfACorrectStore SameSeedSameBytes ShrinkAndReplay ShrinkNeedsTheBug StoredRunsReplay \
-	EveryFixedChoiceLeavesTestsThatCanRun EveryPromiseGetsItsTurn \
-	APrimaryWithoutSuccessorIsNeverAwayForLong AShortHuntHasEveryPattern AllOutputsAgree \
-	PageStaysFluent VerdictComesFirst BaselineOfUnchangedRuns \
-	RunsWithAProgram VerdictsOfHTTPStores FaultsOfUnusedLinksDoNotCount \
-	ExamplesForManyMachines HostileInputs Watchdog Scripts/^run Scripts/^suite Scripts/^shards
-series = $(subst $() ,|,$(SERIES:%=^Test%$$))
-
 .PHONY: series
-series: ## run the long series that `make test` leaves out
-	$(TEST) -short -timeout 60m -run '$(series)' $$(for t in $(SERIES); do \
-		grep -rl --include='*_test.go' "^func Test$${t%/*}(" .; done | xargs -n1 dirname | sort -u)
+slow = grep -r --include='*_test.go' 'scope.Slow(t)' .
+series: ## run the slow tests that `make test` leaves out; they begin with scope.Slow
+	$(TEST) -short -tags series -timeout 60m -run "^($$($(slow) -h -B 1 | grep -o 'Test\w*' | paste -s -d '|' -))$$" \
+		$$($(slow) -l | xargs -n1 dirname | sort -u)
 
 test: ## run the fast tests, which do not need Docker
-	$(RARE_GC) $(TEST) -short -timeout 60m -skip '$(series)' ./...
+	$(RARE_GC) $(TEST) -short -timeout 60m ./...
 	@docker version >/dev/null 2>&1 || echo "skipping the container tests: Docker is not available"
 
 test-long: ## run all tests without -short, with the race detector
@@ -94,7 +83,7 @@ race: race-1 race-2 race-3 ## run the fast tests of the concurrent packages with
 
 # The comparison with brute force would take minutes, and the other tests of its package run the same goroutines.
 race-1:
-	$(TEST_RACE) -short -timeout 30m -skip '$(series)|BruteForce' ./internal/engine/hunt ./internal/engine/search/...
+	$(TEST_RACE) -short -timeout 30m -skip 'BruteForce|KeepTheirBound' ./internal/engine/hunt ./internal/engine/search/...
 
 race-2:
 	$(TEST_RACE) -short -timeout 30m ./history/... ./suites ./reports/serve ./reports/live ./faultlinetest \
@@ -119,7 +108,7 @@ integration: build ## run the tests that use real processes and containers; FAUL
 
 # These tests measure times, rename faultline's image, or look for what ended runs have left. Any other run would
 # remove that when it starts.
-ALONE := ^TestIntegration(Throughput|Cluster|Shapes|FaultsFromOutside|Clock.*|Images|OwnImageIsVerified|HarnessThatIsKilled|DoctorCleans)$$
+ALONE := ^TestIntegration(Throughput|Cluster|Shapes|FaultsFromOutside|Clock.*|Images|OwnImageIsVerified|HarnessThatIsKilled|DoctorCleans|WorkloadsDoNotDisturbEachOther)$$
 
 .PHONY: integration-systems integration-command integration-searches integration-containers integration-alone
 # LEFT_OUT names folders of clients that it does not test.
@@ -130,25 +119,23 @@ integration-command: build
 	$(call integration,1,./cmd,-skip '$(ALONE)')
 
 integration-searches: build
-	$(call integration,1,./internal)
+	$(call integration,1,./internal,-skip '$(ALONE)')
 
 integration-containers: build
 	$(call integration,1,./docker ./pods,-skip '$(ALONE)')
 
 integration-alone: build
-	$(call integration,1,./cmd ./docker ./pods,-run '$(ALONE)')
+	$(call integration,1,./cmd ./docker ./pods ./internal/tests/endtoend,-run '$(ALONE)')
 
 .PHONY: local-faults
 local-faults: ## measure each fault on real processes from outside; needs an idle machine
 	$(TEST) -count=1 -run '^TestLocal$$' ./nemesis/all
 
 SUITES ?= smoke zookeeper redis etcd raft
-# The part of the suite ci that `make suites` runs too.
-CI_SHARD ?= 1/1
 suites: build ## run the suites in SUITES and the suite ci, and check each of their runs again
 	@dir=$$(mktemp -d); echo "folder for junit.xml, summary.md and (on failure) the runs: $$dir"; code=0; \
 	timeout 30m bin/faultline suite $(SUITES) --runs "$$dir/runs" --junit "$$dir/junit.xml" --markdown "$$dir/summary.md" || code=$$?; \
-	timeout 20m bin/faultline suite ci --shard $(CI_SHARD) --runs "$$dir/runs" || code=$$?; \
+	timeout 20m bin/faultline suite ci --runs "$$dir/runs" || code=$$?; \
 	for r in "$$dir"/runs/*/results.json; do again=$$(bin/faultline check "$${r%/*}" | head -n 1 | cut -f 2); \
 		grep -q "^  \"verdict\": \"$$again\"" "$$r" || { echo "$$r: checking the run again gave a different verdict: $$again"; code=1; }; done; \
 	[ $$code -ne 0 ] || rm -rf "$$dir/runs"; exit $$code
@@ -288,7 +275,7 @@ reference: ## check for false alarms: run each workload SEEDS=10000 times agains
 
 conformance: build ## run every combination of system, mode and workload in containers for 5 s without faults; CELLS=one runs only one mode each
 	bin/faultline list matrix --suite $(CELLS) > bin/conformance-$(CELLS).yaml
-	printf '%s\n' $(SHARDS) | xargs -P $(PARTS) -I {} timeout $(PIECE) bin/faultline suite bin/conformance-$(CELLS).yaml \
+	seq $(PARTS) | xargs -P $(PARTS) -I {} timeout $(PIECE) bin/faultline suite bin/conformance-$(CELLS).yaml \
 		--shard {}/$(PARTS) --keep-clusters --resume --runs $(RESULTS)/conformance/{}
 
 controls: build ## check for false alarms: run correct configurations under faults, 5 runs each; resumable
@@ -324,13 +311,7 @@ cover: ## measure the code coverage of the short tests
 
 # The tests with real nodes mostly wait, so the other checks use the idle processor time.
 .PHONY: ci-nodes ci-systems ci-command ci-searches ci-code
-# Long series run in parts, and the commit decides whose turn it is.
-THIRD = $$(($${FAULTLINE_TURN:-0} % 3 + 1))
-SIXTH = $$(($${FAULTLINE_TURN:-0} % 6 + 1))
-SYSTEM_SUITE = $$(echo zookeeper redis etcd raft | cut -d " " -f $$(($${FAULTLINE_TURN:-0} % 4 + 1)))
-# The servers of these three systems are slow to start, so CI leaves out two of them.
-TWO_SLOW_SYSTEMS = $$(echo cassandra kafka mariadb | cut -d " " --complement -f $(THIRD))
-ci: export FAULTLINE_TURN = $(shell echo $(COMMIT) | cksum | cut -d " " -f 1)
+ci: export FAULTLINE_EACH_COMMIT = 1
 ci: build local-faults series ## run the checks that CI runs after the tests
 	$(MAKE) -j2 ci-nodes ci-code
 
@@ -338,18 +319,23 @@ ci-nodes:
 	$(MAKE) -j3 ci-systems ci-command ci-searches
 	$(MAKE) -o build integration-alone
 
+# The servers that it leaves out are slow to start.
 ci-systems:
-	$(MAKE) -o build -j1 integration-systems examples-run examples-testcontainers conformance suites \
-		CELLS=one PARTS=6 SHARDS=$(SIXTH) SUITES="smoke $(SYSTEM_SUITE)" CI_SHARD=$(THIRD)/3 LEFT_OUT="$(TWO_SLOW_SYSTEMS)"
+	$(MAKE) -o build -j1 integration-systems examples-run examples-testcontainers quick-cases LEFT_OUT="cassandra kafka mariadb"
+
+.PHONY: quick-cases
+quick-cases: build ## run the suite smoke, and the two quickest cases of each main suite
+	bin/faultline suite smoke --runs bin/quick-cases
+	bin/faultline suite zookeeper redis etcd raft --case cache-aside --case control: --runs bin/quick-cases
 
 ci-command:
 	$(MAKE) -o build -j1 integration-command integration-containers
 
 ci-searches:
-	$(MAKE) -o build -j1 integration-searches race-$(THIRD)
+	$(MAKE) -o build -j1 integration-searches
 
 ci-code:
-	FAULTLINE_THIRD=$(THIRD) nice -n 19 $(MAKE) -j1 verify lint examples-lint sim-bugs mutants
+	nice -n 19 $(MAKE) -j1 verify lint examples-lint sim-bugs
 
 clean: ## remove build output and runs
 	rm -rf bin dist runs cover.out

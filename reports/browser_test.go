@@ -18,6 +18,7 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -127,6 +128,7 @@ func call[P, R any](tb testing.TB, ctx context.Context, cmd cdp.Command[P, R], p
 
 // TestPageStaysFluent checks that pages of real size load and respond within the documented limits.
 func TestPageStaysFluent(t *testing.T) {
+	scope.Slow(t)
 	sizes := []struct {
 		n, megabytes int
 	}{{1000, 2}, {100_000, 6}, {1_000_000, 20}}

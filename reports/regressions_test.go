@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -95,6 +96,7 @@ func worsened(t *testing.T, before, now []rundir.Results, size int, gates ...str
 // TestBaselineOfUnchangedRuns checks that unchanged runs are hardly ever reported as regressions,
 // for any number of runs and any gate.
 func TestBaselineOfUnchangedRuns(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	for name, bug := range map[string]string{"simulated": "", "local": "", "flaky": "stale-read"} {
 		all := recorded(t, name, bug)

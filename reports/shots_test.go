@@ -18,6 +18,7 @@ import (
 	"golang.org/x/image/font/gofont/gomono"
 	"golang.org/x/image/font/gofont/goregular"
 
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -73,6 +74,7 @@ func TestPictures(t *testing.T) {
 // TestVerdictComesFirst checks, for all screens and fonts, that the verdict, the event and the
 // explanation are visible at the top of the page, in this order.
 func TestVerdictComesFirst(t *testing.T) {
+	scope.Slow(t)
 	eachLook(t, func(ctx context.Context, name string) {
 		report(t, ctx, name, `
 			if (found[0]?.[0] !== 'h1') return ['no sentence of the verdict'];

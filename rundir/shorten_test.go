@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
 // TestLargeResultsCanBeRead checks that faultline can read all results that it writes.
 func TestLargeResultsCanBeRead(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	evidence := map[string]any{}
 	for i := range 50 {

@@ -34,7 +34,7 @@ runs:
     <<: *faults
     workload: cache
     keys: 20
-  - name: cache-aside with leases is never stale
+  - name: paused clients leave cache-aside fresh
     workload: cache-aside
     nemesis: pause:clients # no strategy is correct if a write cannot reach the cache
     time: 8s

@@ -80,7 +80,7 @@ runs:
   - name: keys expire on time
     <<: *faults
     workload: cache
-  - name: cache-aside with leases is never stale
+  - name: paused clients leave cache-aside fresh
     workload: cache-aside
     nemesis: pause:clients # no strategy is correct if a write cannot reach the cache
     time: 8s

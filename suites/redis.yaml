@@ -42,7 +42,7 @@ runs:
     workload: cache
     keys: 4
     opts: {mode: replicated}
-  - name: cache-aside with leases is never stale
+  - name: paused clients leave cache-aside fresh
     workload: cache-aside
     nodes: 1
     nemesis: pause:clients # no strategy is correct if a write cannot reach the cache

@@ -46,7 +46,7 @@ runs:
     keys: 4
     # After a sync, a read can still be stale (ZOOKEEPER-1675). After a write it cannot.
     opts: {reads: quorum, ttl: 1s}
-  - name: cache-aside with leases is never stale
+  - name: paused clients leave cache-aside fresh
     workload: cache-aside
     nemesis: pause:clients # no strategy is correct if a write cannot reach the cache
     time: 12s

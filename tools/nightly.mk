@@ -3,16 +3,17 @@
 # The workflow gives each of these groups a machine of its own.
 NIGHTLY_code       := platforms workflows sim-explore mutants race fuzz-briefly dist-test
 NIGHTLY_programs   := integration-searches race-requests race-rounds guides
-NIGHTLY_systems    := integration-systems integration-long dockerfiles conformance-one suites controls
+NIGHTLY_systems    := integration-systems integration-alone integration-long dockerfiles conformance-one suites controls
 NIGHTLY_bugs       := track-record-check
+NIGHTLY_speed      := bench
 NIGHTLY_kubernetes := kubernetes
-GROUPS ?= code programs systems bugs kubernetes
+GROUPS ?= code programs systems bugs speed kubernetes
 CHECKS ?= $(foreach group,$(GROUPS),$(or $(NIGHTLY_$(group)),$(error there is no group "$(group)" in tools/nightly.mk)))
 # A check that has passed is not repeated for the same commit.
 NIGHTLY_DIR ?= bin/nightly/$(COMMIT)
 
 .PHONY: nightly fuzz-briefly race-requests race-rounds guides integration-long dockerfiles conformance-one track-record-check
-nightly: build ## run what CI leaves out or rotates; takes hours, and is resumable; GROUPS=code or CHECKS=controls selects some
+nightly: build ## run what CI leaves out; takes hours, and is resumable; GROUPS=code or CHECKS=controls selects some
 	@FAULTLINE_REQUIRE_DOCKER=1 RESULTS='$(NIGHTLY_DIR)' tools/nightly.sh '$(NIGHTLY_DIR)' $(CHECKS)
 
 fuzz-briefly:

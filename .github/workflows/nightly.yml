@@ -12,9 +12,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [code, programs, systems, bugs, kubernetes]
+        group: [code, programs, systems, bugs, speed, kubernetes]
+        # The group kubernetes runs only each night, and only if the repository sets this variable.
+        exclude:
+          - group: ${{ (github.ref_type == 'tag' || vars.KUBERNETES_RUNNER == '') && 'kubernetes' || '' }}
     # The test cluster of Kubernetes needs Debian with cgroup v1, which GitHub's own machines do not offer.
-    runs-on: ${{ matrix.group == 'kubernetes' && 'self-hosted' || 'ubuntu-latest' }}
+    runs-on: ${{ matrix.group == 'kubernetes' && vars.KUBERNETES_RUNNER || 'ubuntu-latest' }}
     timeout-minutes: 340
     steps:
       - uses: actions/checkout@v7

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/checker/reads"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
 // This file compares every engine with brute force on all histories of a few operations: all
@@ -57,6 +58,7 @@ func universes() []universe {
 }
 
 func TestExhaustive(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	for _, u := range universes() {
 		t.Run(u.name, func(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -110,12 +109,11 @@ func mutants() []mutant {
 
 // TestMutants runs short tests against each mutant, through an
 // overlay. It takes minutes; with -short it only checks that the code to change still
-// exists. FAULTLINE_THIRD=1, 2 or 3 runs only every third mutant.
+// exists.
 func TestMutants(t *testing.T) {
 	t.Parallel()
-	third, _ := strconv.Atoi(os.Getenv("FAULTLINE_THIRD"))
 	others := otherMutants()
-	for n, m := range slices.Concat(mutants(), others) {
+	for _, m := range slices.Concat(mutants(), others) {
 		src, err := os.ReadFile(m.file)
 		if err != nil {
 			t.Fatal(err)
@@ -127,7 +125,7 @@ func TestMutants(t *testing.T) {
 			}
 			bent = strings.Replace(bent, from, to[i], 1)
 		}
-		if !testing.Short() && (third == 0 || third == n%3+1) {
+		if !testing.Short() {
 			t.Run(m.what, func(t *testing.T) {
 				t.Parallel()
 				if slices.Contains(others, m) {

@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
 // stamped is an event without an index.
@@ -69,6 +70,7 @@ func ordered(events []stamped) []history.Event {
 // The checker and the search for a legal order agree if every hold ends with exactly one successful
 // release. Then only overlapping holds can be wrong.
 func TestAgreesWithSearch(t *testing.T) {
+	scope.Slow(t)
 	rng := rand.New(rand.NewPCG(1, 2))
 	invalid := 0
 	for range 20000 {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
 // setting is a choice of processes, times and outcomes.
@@ -194,6 +195,7 @@ func (e *examiner) witness(s *setting, a checker.Anomaly) small {
 // subtest has the histories whose first transaction has the same shape. FAULTLINE_SHARE=i/n checks
 // the i-th of n parts, which together contain all histories.
 func TestExhaustive(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	for _, size := range []struct{ txns, length, short, long int }{{3, 2, 1, 1}, {4, 2, 0, 1}, {3, 3, 0, 100}} {
 		part, of := 1, size.long

@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	quoting "github.com/faultline-dev/faultline/internal/base/shell"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
 // TestIntegrationCommandsInDocs runs the commands of the README and the guides, in a copy of the
@@ -30,8 +30,11 @@ func TestIntegrationCommandsInDocs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, page := range inTurn(guides(t)) {
+	for _, page := range guides(t) {
 		t.Run(strings.TrimPrefix(page, "docs/"), func(t *testing.T) {
+			if page != "README.md" {
+				scope.Nightly(t)
+			}
 			dir := root
 			for _, d := range commandsIn(t, page) {
 				if folder, ok := strings.CutPrefix(d.command, "cd "); ok {
@@ -50,23 +53,6 @@ func TestIntegrationCommandsInDocs(t *testing.T) {
 			}
 		})
 	}
-}
-
-// inTurn returns the README, which comes first, and a fifth of the other pages if CI has chosen a turn.
-// All pages together would take a quarter of CI's hour.
-func inTurn(pages []string) []string {
-	const parts = 5
-	turn, err := strconv.Atoi(os.Getenv("FAULTLINE_TURN"))
-	if err != nil {
-		return pages
-	}
-	chosen := []string{pages[0]}
-	for i, page := range pages[1:] {
-		if i%parts == turn%parts {
-			chosen = append(chosen, page)
-		}
-	}
-	return chosen
 }
 
 // copyRepository copies the files that are not ignored by git.

@@ -11,10 +11,13 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
 // TestExamplesForManyMachines runs the commands of the examples for CI services, with few seeds.
 func TestExamplesForManyMachines(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	matrix := regexp.MustCompile(`(?m)^ +- (--.*)$`)
 	for name, c := range map[string]struct {

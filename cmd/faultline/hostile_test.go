@@ -19,6 +19,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
 const (
@@ -29,6 +31,7 @@ const (
 // TestHostileInputs checks that untrusted files take at most two seconds and 200 MB, and that
 // errors about them are short.
 func TestHostileInputs(t *testing.T) {
+	scope.Slow(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("skipped: elsewhere the peak memory of a process has another unit")
 	}
@@ -130,6 +133,7 @@ func TestHostileInputs(t *testing.T) {
 // TestWatchdog checks that the watchdog stops a command whose input is too expensive, even though
 // each file is within its limits. The input is 1,000 runs that share 1 MiB of results through hard links.
 func TestWatchdog(t *testing.T) {
+	scope.Slow(t)
 	dir := t.TempDir()
 	run := filepath.Join(dir, "run")
 	results := `{"format":1,"verdict":"valid","reason":"` + strings.Repeat("x", 1<<20) + `"}`

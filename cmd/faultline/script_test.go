@@ -13,6 +13,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cmd/faultline/command"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
 func TestMain(m *testing.M) {
@@ -56,9 +57,17 @@ func crashing() command.Env {
 }
 
 // TestScripts runs commands as users type them and compares the output.
-func TestScripts(t *testing.T) {
+func TestScripts(t *testing.T) { runScripts(t, "testdata/script") }
+
+func TestSlowScripts(t *testing.T) {
+	scope.Slow(t)
+	runScripts(t, "testdata/slow-script")
+}
+
+func runScripts(t *testing.T, folder string) {
+	t.Helper()
 	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata/script",
+		Dir:                 folder,
 		RequireExplicitExec: true,
 		UpdateScripts:       os.Getenv("UPDATE_SCRIPTS") != "",
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){

@@ -275,7 +275,7 @@ class Tracer {
     this.#pending.clear();
     return v8.promiseHooks.createHook({
       init: (promise, parent) => {
-        const frames = parent ? [] : callersOfLibrary();
+        const frames = parent === undefined ? callersOfLibrary() : [];
         if (frames.length > 0) this.#pending.set(promise, frames);
       },
       settled: (promise) => this.#pending.delete(promise),

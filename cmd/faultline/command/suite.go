@@ -30,6 +30,7 @@ type suiteFlags struct {
 	parallel                                    int
 
 	release suites.Release
+	cases   []string
 
 	part shards.Shard
 	base uint64
@@ -44,7 +45,8 @@ func newSuiteCmd(env *Env) *cobra.Command {
 the expected ones. 'faultline init --ci' writes a suite for your own lock or store.
 
 The bundled suites zookeeper, redis, etcd and raft test registers, locks and caches under
-partitions, kills and pauses, against what the system promises. A known bug fails them if a
+partitions, kills and pauses, against what the system promises; cache-aside gets only paused
+clients. A known bug fails them if a
 newer release fixes it. Otherwise they name it with its workaround, and pass.
 
 All bundled suites: ` + strings.Join(suites.Names(), ", ") + `.
@@ -66,6 +68,7 @@ not be performed.`,
 		},
 	}
 	c.Flags().StringVar(&f.shard, "shard", "1/1", "run only one part, for example 2/8 for the second of 8; all parts take about the same time; 'auto' reads the index and total from CI variables, 'auto/8' reads only the index")
+	c.Flags().StringArrayVar(&f.cases, "case", nil, "run only the cases whose names contain this text; repeatable")
 	c.Flags().StringVar(&f.junit, "junit", "", "write JUnit XML to this file")
 	c.Flags().StringVar(&f.markdown, "markdown", "", "write a summary in Markdown to this file; $GITHUB_STEP_SUMMARY is appended to")
 	c.Flags().StringVar(&f.figures, "figures", "", "write the results of all cases, with statistics, to this Markdown file")
@@ -119,6 +122,9 @@ func readSuites(env *Env, f *suiteFlags, paths []string) ([]suites.Suite, error)
 			env.warn(suiteWarnings(s)...)
 			s, err = s.With(f.release)
 		}
+		if err == nil && f.cases != nil {
+			s.Cases, err = casesNamed(s, f.cases)
+		}
 		if err == nil {
 			err = s.Validate(env.Lab)
 		}
@@ -131,6 +137,18 @@ func readSuites(env *Env, f *suiteFlags, paths []string) ([]suites.Suite, error)
 		all = append(all, s.Shard(f.part.Index, f.part.Total))
 	}
 	return all, nil
+}
+
+// casesNamed returns the cases whose names contain one of the texts. Each text must select some.
+func casesNamed(s suites.Suite, texts []string) ([]suites.Case, error) {
+	for _, text := range texts {
+		if !slices.ContainsFunc(s.Cases, func(c suites.Case) bool { return strings.Contains(c.Name, text) }) {
+			return nil, fmt.Errorf("%s: no case has %q in its name; --dry-run without --case lists them", s.File, text)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(s.Cases), func(c suites.Case) bool {
+		return !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(c.Name, text) })
+	}), nil
 }
 
 // suiteWarnings returns the likely mistakes in a suite and in its system files.

@@ -25,6 +25,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/synth"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/zstd"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
 // A form writes a history as some tool would.
@@ -349,6 +350,7 @@ func TestFormsAgree(t *testing.T) {
 
 // Records that cross the ends of buffers are read like all others, and keep their lines.
 func TestLongForms(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	for model, n := range map[string]int{"cas-register": 4000, "append": 600} {
 		want := clean(t, synth.Options{Model: model, Ops: n, Processes: 5, Keys: 3, Info: 0.01, Seed: 1})

@@ -18,12 +18,14 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
 func always(shows string) func(job.Job) string { return func(job.Job) string { return shows } }
 
 // Whatever the runs show and the user accepts, all outputs of a hunt and of its merge give one answer.
 func TestAllOutputsAgree(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	known := filepath.Join(t.TempDir(), "known.yaml")
 	if err := os.WriteFile(known, []byte("- {symptom: phantom, faults: []}"), 0o600); err != nil {

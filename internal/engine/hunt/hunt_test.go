@@ -24,6 +24,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
@@ -202,6 +203,7 @@ func TestAWeakModeIsHeldToItsPromise(t *testing.T) {
 }
 
 func TestAShortHuntHasEveryPattern(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	for seed := range uint64(3) {
 		missing := map[string]func(nemesis.Step) bool{
@@ -305,6 +307,7 @@ func TestFailedServersAreGroupedByTheirMessages(t *testing.T) {
 }
 
 func TestEveryFixedChoiceLeavesTestsThatCanRun(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	for _, test := range []spec.Test{
 		{System: "etcd", Nodes: 1, Time: time.Second},

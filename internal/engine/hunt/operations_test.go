@@ -1,10 +1,8 @@
 package hunt_test
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -14,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
@@ -40,7 +39,7 @@ var (
 		correct("redis", "on_redis.py Cart"),
 		buggy("redis", "on_redis.py Sessions revived", serial.RaceCondition, "SET k user"),
 	}
-	// CI runs one of each of the following lists.
+	// Only `make nightly` runs the following lists.
 	moreCorrect = []application{
 		correct("redis", "on_redis.py Sessions"),
 		correct("redis", "on_redis.py Limiter"),
@@ -85,9 +84,8 @@ func TestIntegrationOperations(t *testing.T) {
 	helpers, _ := filepath.Abs("../../../examples/client")
 	t.Setenv("PYTHONPATH", helpers)
 	more := slices.Concat(moreCorrect, moreBuggy)
-	turn, err := strconv.Atoi(os.Getenv("FAULTLINE_TURN"))
-	if err == nil {
-		more = []application{moreCorrect[turn%len(moreCorrect)], moreBuggy[turn%len(moreBuggy)]}
+	if scope.EachCommit() {
+		more = nil
 	}
 	for _, a := range slices.Concat(applications, more) {
 		t.Run(a.program, func(t *testing.T) { a.hunt(t, python) })

@@ -5,7 +5,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
@@ -31,16 +31,12 @@ const inLease, freeAgain, staleForEver = "exclusive within its lease", "free aga
 
 const noFaults, learns, keeps = "exclusive without faults", "a renewing holder learns", "a renewing holder keeps"
 
-// racesByItself has a race that can show between the two other clients, in any scenario. The hunt then blames no request.
-const racesByItself = "Semaphore count-then-add"
-
 var (
 	leased  = map[int]requests.Answer{0: requests.Yes, 1: requests.Yes, 2: requests.Yes, 4: requests.Limit}
 	renewed = map[int]requests.Answer{
 		0: requests.Yes, 2: requests.Yes, 4: requests.Limit, 7: requests.Yes, 8: requests.Yes,
 	}
 
-	// CI runs either the locks or the caches of these.
 	pairs = []planted{
 		{"Lock check-then-delete", inLease, "DEL", nil},
 		{"Lock late-expiry", freeAgain, "SETNX", nil},
@@ -54,13 +50,13 @@ var (
 		{"Lock blind-cleanup", inLease, "DEL", nil},
 		{"Lock constant-owner", inLease, "EVAL", nil},
 		{"Fenced expiring-counter", "data safe", "", nil},
-		{racesByItself, "exclusive", "EVAL", nil},
+		{"Semaphore count-then-add", "exclusive", "EVAL", nil},
 		{"ReadWrite frees-all-readers", "exclusive", "DEL", nil},
 		{"Waiting grants-at-timeout", noFaults, "", nil},
 		{"Patient gives-up", keeps, "", nil},
 		{"Reentrant inner-release-frees", noFaults, "EVAL", nil},
 	}
-	// CI runs one of these, and `make nightly` all.
+	// Only `make nightly` runs these.
 	slowPrograms = []planted{
 		{"Blocking check-then-delete", inLease, "DEL", nil},
 		{"Blocking late-expiry", freeAgain, "SETNX", nil},
@@ -101,10 +97,8 @@ func TestIntegrationProgramsAndTheirTwins(t *testing.T) {
 	}
 	t.Setenv("PATH", filepath.Dir(string(python))+":"+os.Getenv("PATH")) // a version manager would slow each start
 	chosen := slices.Concat(pairs, slowPrograms)
-	if turn, err := strconv.Atoi(os.Getenv("FAULTLINE_TURN")); err == nil {
-		kind := []string{"Lock", "Cache"}[turn%2]
-		chosen = slices.DeleteFunc(slices.Clone(pairs), func(c planted) bool { return !strings.HasPrefix(c.program, kind) })
-		chosen = append(chosen, slowPrograms[turn%len(slowPrograms)])
+	if scope.EachCommit() {
+		chosen = pairs
 	}
 	for _, c := range slices.Concat(quickPrograms, chosen) {
 		t.Run(c.program, c.hunt)
@@ -145,9 +139,6 @@ func (c planted) hunt(t *testing.T) {
 		return
 	}
 	g := rows[found]
-	if c.program == racesByItself && g.Proof.Request == "" {
-		c.request = ""
-	}
 	if !strings.HasPrefix(g.Name, c.mistake) || !strings.HasPrefix(g.Proof.Request, c.request) || s.Verdict != checker.Invalid {
 		t.Errorf("got %q at %q, want %q at %q", g.Name, g.Proof.Request, c.mistake, c.request)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/nemesis"
 )
 
@@ -63,6 +64,7 @@ func TestRunsWithoutFaultsComeLaterAndUseFreshKeys(t *testing.T) {
 }
 
 func TestEveryPromiseGetsItsTurn(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	jobs, s := planned(t, spec.Test{System: "postgres", Workload: "append", Seed: 1}, 90)
 	for _, p := range s.Promises {

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
 func TestPrefersSettingsThatWithstandTheFaults(t *testing.T) {
@@ -68,6 +69,7 @@ func TestAnotherVersionMayFixOneOfTwoAnomalies(t *testing.T) {
 }
 
 func TestAPrimaryWithoutSuccessorIsNeverAwayForLong(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	away := map[string]int{}
 	test := spec.Test{System: "redis", Workload: "set", Nodes: 3, Options: map[string]string{"mode": "replicated"}, Seed: 1}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/storedfields"
 )
 
@@ -149,6 +150,7 @@ func TestOldRunOfAnUnknownSystem(t *testing.T) {
 // TestStoredRunsReplay checks that a replay never contradicts the recorded verdict. The first build
 // had another simulator, so its seeds give other histories, in which an anomaly may be missing.
 func TestStoredRunsReplay(t *testing.T) {
+	scope.Slow(t)
 	forEachBuild(t, func(u user, build string) {
 		for _, run := range u.glob("runs/*") {
 			want := parse[results](u, u.read(run+"/results.json"))

@@ -17,6 +17,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/sim"
@@ -36,6 +37,7 @@ func planFile(t *testing.T, text string) string {
 }
 
 func TestTenThousandRoundsOfACorrectStore(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	workloads := []string{"register", "set", "lock", "cache", "counter"}
 	for seed, played := 1, 0; played < 10_000; seed++ {

@@ -1,19 +1,17 @@
 package endtoend_test
 
 import (
-	"os"
-	"strconv"
 	"testing"
 	"time"
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
-// A workload that touched the keys of another one would make a correct server invalid. CI tries one system for each
-// commit.
+// A workload that touched the keys of another one would make a correct server invalid.
 func TestIntegrationWorkloadsDoNotDisturbEachOther(t *testing.T) {
 	dockertest.Need(t)
 	all := []faultline.Test{
@@ -22,8 +20,8 @@ func TestIntegrationWorkloadsDoNotDisturbEachOther(t *testing.T) {
 		{System: "zookeeper", Nodes: 1},
 		{System: "postgres", Options: map[string]string{"mode": "single"}},
 	}
-	if turn, err := strconv.Atoi(os.Getenv("FAULTLINE_TURN")); err == nil {
-		all = all[turn%len(all):][:1]
+	if scope.EachCommit() {
+		all = all[:1]
 	}
 	for _, test := range all {
 		t.Run(test.System, func(t *testing.T) {
@@ -40,8 +38,7 @@ func TestIntegrationWorkloadsDoNotDisturbEachOther(t *testing.T) {
 					idle = append(idle, w.Workload)
 				}
 			}
-			// On an overloaded machine, a few workloads may not get a lease or a watch within the run.
-			if len(idle) > len(run.Workloads)/2 || idle != nil && !run.Overloaded() {
+			if idle != nil {
 				t.Errorf("no operation succeeded in %v", idle)
 			}
 		})

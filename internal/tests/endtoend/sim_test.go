@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/sim"
 )
@@ -38,6 +39,7 @@ func traced(tb testing.TB, last **sim.World) faultline.Lab {
 // TestSameSeedSameBytes runs seeds twice with different GOMAXPROCS, and a third time in memory. The
 // traces and histories must be identical.
 func TestSameSeedSameBytes(t *testing.T) {
+	scope.Slow(t)
 	seeds := uint64(50)
 	if testing.Short() {
 		seeds = 10
@@ -108,6 +110,7 @@ func TestRequestedFaultsAreRequired(t *testing.T) {
 // TestShrinkAndReplay checks that a failure of the bug stale-read shrinks to at most 2 faults, 3
 // nodes and 8 operations, and that a replay of the result is identical.
 func TestShrinkAndReplay(t *testing.T) {
+	scope.Slow(t)
 	lab := testlab.Lab()
 	lab.Folder, lab.Shrinking.Limit = t.TempDir(), time.Hour
 	same := func(a faultline.Run) {
@@ -168,6 +171,7 @@ func firstFailure(t *testing.T, lab faultline.Lab, test faultline.Test) faultlin
 
 // TestShrinkNeedsTheBug checks that shrunk runs are small, and have no anomaly without their bug.
 func TestShrinkNeedsTheBug(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	bugs := []string{"fence-unchecked", "start-needs-snapshot", "txn-write-skew", "lock-early", "double-vote", "log-tail", "forget-promise"}
 	if testing.Short() {

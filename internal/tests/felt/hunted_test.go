@@ -5,7 +5,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -22,21 +21,18 @@ import (
 // TestIntegrationHuntedSettings starts the built-in systems with each value that a hunt can give a setting. A server
 // refuses to start with a wrong name, unit or form of a value.
 //
-// Without FAULTLINE_LONG, it performs one start of a system whose image other tests need too. FAULTLINE_TURN chooses
-// it.
+// Without FAULTLINE_LONG, it performs one start of a system whose image other tests need too.
 func TestIntegrationHuntedSettings(t *testing.T) {
 	dockertest.Need(t)
 	long := os.Getenv("FAULTLINE_LONG") != ""
-	turn, _ := strconv.Atoi(os.Getenv("FAULTLINE_TURN")) // 0 if it is not set
-	quick := []string{"etcd", "redis", "zookeeper"}
 	for _, s := range testlab.Lab().Systems {
-		if !long && s.Name != quick[turn%len(quick)] {
+		if !long && s.Name != "etcd" {
 			continue
 		}
 		t.Run(s.Name, func(t *testing.T) {
 			starts := coveringStarts(t, s)
 			if !long {
-				starts = []faultline.Test{starts[turn/len(quick)%len(starts)]}
+				starts = starts[:1]
 			}
 			for _, start := range starts {
 				mustServe(t, start)

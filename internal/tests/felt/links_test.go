@@ -8,6 +8,7 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
 const forwardingStore = `
@@ -22,6 +23,7 @@ client:
 `
 
 func TestFaultsOfUnusedLinksDoNotCount(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	for _, fault := range []string{"partition:n1", "delay:n1"} {
 		for _, direct := range []bool{true, false} {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/internal/base/build"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
 // A project is a user's folder. Its commands find the package in $DIST, and this folder's files in $DATA.
@@ -113,6 +114,7 @@ func TestIntegrationWheel(t *testing.T) {
 }
 
 func TestIntegrationNpmPackage(t *testing.T) {
+	scope.Nightly(t)
 	p := newProject(t, "npm")
 	p.passes(`"$FAULTLINE_BIN" init --client redis --operations --language node .; rm faultline.mjs
 		npm install --no-audit --no-fund "$DIST"/*.tgz; cp "$DATA/vouchers.test.mjs" .
@@ -126,6 +128,7 @@ func TestIntegrationNpmPackage(t *testing.T) {
 }
 
 func TestIntegrationJar(t *testing.T) {
+	scope.Nightly(t)
 	p := newProject(t, "jar")
 	const source = "src/test/java/shop/Vouchers.java"
 	p.passes(`"$FAULTLINE_BIN" init --client redis --operations --language java example

@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/workloads"
 	"github.com/faultline-dev/faultline/workloads/register"
 	"github.com/faultline-dev/faultline/workloads/set"
@@ -86,6 +87,7 @@ func (s *webStore) lab(t *testing.T, leaderOnly bool) faultline.Lab {
 }
 
 func TestVerdictsOfHTTPStores(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		workload   string

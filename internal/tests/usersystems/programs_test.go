@@ -21,6 +21,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/shell"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/nemesis/client"
 	"github.com/faultline-dev/faultline/nemesis/pause"
@@ -149,6 +150,7 @@ func relayed(bug, greeting string) string {
 }
 
 func TestRunsWithAProgram(t *testing.T) {
+	scope.Slow(t)
 	t.Parallel()
 	const (
 		old     = `{"operations":["acquire","release"],"lock":"exclusion-within-lease"}`

@@ -21,7 +21,7 @@ func TestPageListsBugsButNoLimitations(t *testing.T) {
 	l.hunt.Limitations = []search.Finding{{Scenario: &search.Scenario{Text: "A is paused"}}}
 	got := string(page([]*library{l, l, {Name: "without scenarios"}}))
 	for text, times := range map[string]int{
-		"| a | b | single": 1, "| mine | **bug** | design limitation | 3 of 4 |": 2, "DEL is held": 2, "paused": 0,
+		"| a | b | single": 1, "| mine | unconfirmed finding | design limitation | 3 of 4 |": 2, "DEL is held": 2, "paused": 0,
 	} {
 		if strings.Count(got, text) != times {
 			t.Errorf("want %q %d times in\n%s", text, times, got)

@@ -270,7 +270,7 @@ func (p *Picture) footnotes() (notes []string) {
 	}
 	if perConnection {
 		notes = append(notes,
-			perConnectionMark+" Promised only for each connection: a client that reconnects may see less.")
+			perConnectionMark+" Promised only for each session: a client that opens a new session may see less.")
 	}
 	return notes
 }

@@ -244,7 +244,7 @@ class Semaphore(Lock):
 
     def acquire(self, key, owner):
         free = f"redis.call('zcard', KEYS[1]) < {self.permits}"
-        if MISTAKE == "count-then-add":
+        if MISTAKE == "count-then-add" and owner.startswith("A"):  # the others would also race by chance
             return self.script(f"return {free}", key, owner) and self.script(ENTER, key, owner)
         return self.script(f"if {free} then {ENTER} end", key, owner)
 

@@ -1,0 +1,5 @@
+//go:build series
+
+package scope
+
+const series = true
