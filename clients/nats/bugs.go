@@ -15,6 +15,19 @@ func bugs() []clients.Risk {
 				"The old one may answer \"wrong last sequence\" while the new one stores the message.",
 		},
 		{
+			Reference: "nats-io/nats-server#6557", Options: "reads=any",
+			Anomalies: "not-monotonic-reads", Needs: cause.SeveralNodes,
+			Text: "Each direct get goes to any replica, so one connection can read an older value after a newer one " +
+				"(nats-io/nats-server#6557). Reads at the leader avoid this while the leader stays the same.",
+			Workaround: "reads=leader",
+		},
+		{
+			Reference: "nats-io/nats-server#7440", Anomalies: "replica-mismatch",
+			Forms: "messages", Command: `"retention":"interest"`, Needs: cause.SeveralNodes,
+			Text: "With interest retention, a replica that learns late of a new consumer drops its first messages " +
+				"(nats-io/nats-server#7440).",
+		},
+		{
 			Reference: "nats-wrong-last-msg-id", Affected: "2.14.0..",
 			Anomalies: "fatal", Quote: "last msgid mismatch",
 			Text: "A publish whose Nats-Expected-Last-Msg-Id does not match stops a " +

@@ -14,6 +14,7 @@ func risks(ofRedis []clients.Risk) (all []clients.Risk) {
 		"redis/redis#15599":         always,
 		"valkey-io/valkey#4342":     "..9.1.2",
 		"redis-aof-with-zeros":      always,
+		"redis-early-aof-manifest":  always,
 		"redis-sort-store-order":    always,
 		"redis-unsynced-aof-folder": always,
 		"redis-unsynced-nodes-conf": always,
