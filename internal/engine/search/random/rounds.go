@@ -139,7 +139,7 @@ func (s *Tests) WhyNoRounds() string {
 	case !s.hasFault(partition):
 		return "they need the fault partition"
 	case s.usesForRounds() == nil:
-		return fmt.Sprintf("they need at least %d nodes, and a workload that tolerates partitions", job.RoundsNeed)
+		return fmt.Sprintf("they need at least %d nodes that replicate, and a workload that tolerates partitions", job.RoundsNeed)
 	}
 	return ""
 }
@@ -149,7 +149,9 @@ func (s *Tests) usesForRounds() group {
 	return group(s.uses).where(func(u use, m mode) bool {
 		t := s.test(u, m.values)
 		nodes := cmp.Or(t.Nodes, spec.FitNodes(s.system, t.Options, job.RoundsNeed))
-		return nodes >= job.RoundsNeed && u.workload.Nemesis == ""
+		// The masters of Redlock never talk to each other, so they would not feel a partition.
+		independent := s.system.Leaderless != nil && s.system.Leaderless(t.Options)
+		return nodes >= job.RoundsNeed && u.workload.Nemesis == "" && !independent
 	})
 }
 
