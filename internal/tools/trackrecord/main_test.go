@@ -102,8 +102,8 @@ func TestOnlyFindingsWithACleanControlCount(t *testing.T) {
 	wantPage(t, small(t, with("")), nil, "found 0 of the 1", "| not in 20 |")
 	wantPage(t, small(t, with(lost+"}")), nil, "found 0 of the 1", "| 2.0 (unconfirmed) |")
 	wantPage(t, small(t, with(control+"present}")), nil, "found 0 of the 1", "also on 3.5.2")
-	wantPage(t, small(t, with(control+"undecided}")), nil, "found 1 of the 1", "bug out: 0.", "(x#1, undecided on 3.5.2)")
-	wantPage(t, small(t, with(control+"absent}")), nil, "found 1 of the 1", "bug out: 1.", "| 2.0 |", "(x#1, not on 3.5.2)")
+	wantPage(t, small(t, with(control+"undecided}")), nil, "found 1 of the 1", "0 of these controls were long enough", "(x#1, undecided on 3.5.2)")
+	wantPage(t, small(t, with(control+"absent}")), nil, "found 1 of the 1", "1 of these controls were long enough", "| 2.0 |", "(x#1, not on 3.5.2)")
 	for _, bad := range []string{with(lost + ", answer: absent}"), with(control + "maybe}"), "- {system: etcd}"} {
 		if err := update(small(t, bad), nil); err == nil || !strings.Contains(err.Error(), "hunts.yaml") {
 			t.Errorf("%s: got the error %v", bad, err)
