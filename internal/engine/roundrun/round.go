@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/lineup"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -16,6 +17,10 @@ import (
 // reconnectWithin is how long an interruption waits for its message after all nodes serve. A replica may
 // answer clients although it tries to reach its primary only once a second.
 const reconnectWithin = 1500 * time.Millisecond
+
+// unresetFor is how long an interruption lasts at least if it can only drop messages. The next round may end it at
+// once, and the nodes must miss a heartbeat in order to feel it.
+const unresetFor = 200 * time.Millisecond
 
 var errDiffer = errors.New("connected nodes kept returning different data")
 
@@ -153,6 +158,9 @@ func (p *player) interrupt(ctx context.Context, r nemesis.Round, react func(cont
 	awaitReaction()
 	if r.Interrupt.Fault == "call:fail" { // a server may rightly exit, and only the end of the fault starts it again
 		_ = p.rt.Sleep(ctx, exitsAfter)
+	}
+	if _, resets := p.h.Cluster.(cluster.Resetter); !resets && step.Fault == "partition" {
+		_ = p.rt.Sleep(ctx, unresetFor)
 	}
 	p.passing = append(p.passing, fault)
 	moment := "after " + fault.Event()

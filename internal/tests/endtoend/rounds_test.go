@@ -157,3 +157,18 @@ func TestIntegrationRoundsResetAndInterrupt(t *testing.T) {
 		t.Errorf("%s must catch up only in the last round: %+v", old, run.Rounds)
 	}
 }
+
+func TestIntegrationLocalNodesFeelAnInterruption(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it starts processes")
+	}
+	test := faultline.Test{On: "local"}
+	test.Plan = planFile(t, `rounds:
+  - {away: [follower1], writes: 3}
+  - interrupt: {when: {node: leader, message: 2}}
+  - {writes: 3}`)
+	_, run, _ := mustRun(t, test) // an interruption that nobody has felt makes it unknown
+	if run.Rounds[1].Interrupted == "" {
+		t.Errorf("got %+v", run.Rounds)
+	}
+}
