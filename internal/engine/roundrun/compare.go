@@ -34,6 +34,8 @@ func (all clientsOfRun) compare(ctx context.Context, l lineup.Lineup) bool {
 
 func (t *team) compare(ctx context.Context, l lineup.Lineup) {
 	reads := t.readsOfRecentWrites()
+	t.locked(func() { t.away = l.Absent })
+	defer t.locked(func() { t.away = nil })
 	// A node that is away may still answer, with stale data. The round does not wait for that.
 	t.assign(t.oneWorkerAt(l.Absent, slices.Min), reads[max(0, len(reads)-1):], 1)
 

@@ -36,6 +36,8 @@ type dispatcher struct {
 	written  []history.Event
 	nextRead time.Duration
 	stopped  bool
+	// away has the nodes whose answers a comparison ignores. A client of a connected node may still use an old primary.
+	away []string
 }
 
 // worker is what the dispatcher knows about one client.
@@ -144,6 +146,8 @@ func (d *dispatcher) Update(c generator.Context, e history.Event) generator.Gene
 		if w.writes != nil {
 			d.written = append(d.written, e)
 		}
+	case w.reads != nil && e.Type == history.OK && slices.Contains(d.away, e.Server):
+		w.reads.failures = readTries
 	case w.reads != nil && e.Type == history.OK:
 		w.reads.values = append(w.reads.values, e.Value)
 	case w.reads != nil:
