@@ -18,6 +18,14 @@ type ScenarioOutcome struct {
 	Delays []Delay `json:"delays,omitempty"`
 	// Leftovers has the keys of a lock that were on the servers when no client could acquire it at the end.
 	Leftovers []Leftover `json:"leftovers,omitempty"`
+	Overslept *Overslept `json:"overslept,omitempty"`
+}
+
+// Overslept says that a client has gone on waiting for a lock that was free.
+type Overslept struct {
+	Client string        `json:"client"`
+	From   time.Duration `json:"from_ns"`
+	To     time.Duration `json:"to_ns"`
 }
 
 // A Delay is a period in which faultline did not run, a server did not answer, or a client's requests had to wait.

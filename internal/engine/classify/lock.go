@@ -3,10 +3,12 @@ package classify
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
@@ -49,6 +51,20 @@ func (s scenarioRun) blameLock(anomalies []rundir.Anomaly) {
 			assign(a, s.before(*a).damagedData(*a))
 		}
 	}
+}
+
+// addLostWakeUp reports a waiter that has slept in front of a free lock. To that client, the lock is stuck.
+func (s scenarioRun) addLostWakeUp(res *rundir.Results) error {
+	slept := s.Overslept
+	if slept == nil || s.h.Len() == 0 {
+		return nil
+	}
+	a := checker.Anomaly{Name: locks.StuckLock, Form: "lost-wake-up", Key: s.h.Keys()[0], Ops: []int{}, Time: slept.To}
+	a.Explain = fmt.Sprintf("%s went on waiting from %s to %s, although no client held the lock. "+
+		"Another client then got it at once.", slept.Client, checker.At(slept.From), checker.At(slept.To))
+	return res.Add(checker.Result{
+		Checker: "waiters", Verdict: checker.Invalid, Ops: s.h.Len(), Anomalies: []checker.Anomaly{a},
+	})
 }
 
 // worksWithoutFaults adds the bugs of a lock that fails although its scenario has no fault.

@@ -42,8 +42,9 @@ func (r Run) scenario(ctx context.Context, res *rundir.Results) (err error) {
 		exchanges: res.Exchanges, clients: max(1, r.Test.Concurrency), lossy: LossyFailover(r.Test.About),
 	}
 	if r.Test.Workload == "lock" {
+		err = s.addLostWakeUp(res)
 		s.blameLock(res.Anomalies)
-		err = errors.Join(r.beyondLockPromise(ctx, s, res), r.worksWithoutFaults(ctx, s, res))
+		err = errors.Join(err, r.beyondLockPromise(ctx, s, res), r.worksWithoutFaults(ctx, s, res))
 	} else {
 		s.blameData(r.Test.Workload, res)
 	}

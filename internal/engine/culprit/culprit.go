@@ -114,6 +114,8 @@ func (r Run) ofDoubleHold(earlier, newest holder) Culprit {
 			return shareKey(w, e, r.Key) && (!isScript(e) || w.Node == e.Node && !r.Sharing)
 		}
 		switch {
+		case between(e) && renewsOver(e, earlier) && slices.ContainsFunc(created, sameLock):
+			return blame(e, Retaken, "It overwrote the lock while "+owner+" held it.")
 		case !between(e) || !removes(e) || refused(e):
 		case succeeded(e) && slices.ContainsFunc(created, sameLock):
 			return blame(e, Removed, "It removed the lock while "+owner+" held it.")
@@ -132,6 +134,12 @@ func (r Run) ofDoubleHold(earlier, newest holder) Culprit {
 		}
 	}
 	return Culprit{}
+}
+
+// renewsOver reports whether a request is another client's renewal that has replaced the owner. Even a correct
+// release then removes the lock.
+func renewsOver(e intercept.Entry, h holder) bool {
+	return e.Op == nemesis.InBackground && e.Worker != h.worker && overwrites(e) && succeeded(e)
 }
 
 // ofUnnoticedLoss looks for a renewal that has succeeded although the holder's lease had ended before another

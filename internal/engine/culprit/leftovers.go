@@ -29,6 +29,10 @@ func Trace(keys []clients.StoredKey, requests []intercept.Entry, clean func(stri
 		return e
 	}
 	for _, key := range keys {
+		isChild := func(other clients.StoredKey) bool { return strings.HasPrefix(other.Name, key.Name+"/") }
+		if slices.ContainsFunc(keys, isChild) { // it is only the folder of the waiters
+			continue
+		}
 		name := wire.ShortKey(key.Name)
 		values, shown := make([]string, len(key.Values)), make([]string, len(key.Values))
 		for i, v := range key.Values {

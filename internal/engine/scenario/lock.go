@@ -159,6 +159,9 @@ func (s lockScript) run(ctx context.Context, p *play) error {
 		if s.Long && faultEnd == 0 {
 			_ = wait.Sleep(ctx, l.leases(renewal)) // A may have forgotten to stop its renewals
 		}
+		if s.taken && l.outcome.Renews && l.killed(l.a) {
+			l.waitBehindDeadWaiter(ctx)
+		}
 		l.challenge(ctx)
 	}
 	return l.free(ctx)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/internal/base/wait"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 // probeMargin is how much longer than the checker's patience the probes go on, so that they span it.
@@ -28,13 +29,20 @@ func (l *lockPlay) free(ctx context.Context) error {
 		}
 	}
 	l.await(ctx, l.leases(renewal), allLeft)
+	sleeper := l.awaitWaiters(ctx)
 	prober := l.available()
 	if !l.spare(ctx, prober) {
 		return errors.New("no client worked at the end")
 	}
+	probed := l.now()
 	if !l.probe(ctx, prober) {
+		l.outcome.StillWaits = l.a.asking.Load() > 0
 		l.outcome.Stuck = true
 		l.spare(ctx, l.available())
+		return nil
+	}
+	if sleeper != nil && l.now() < probed+l.leases(renewal) { // so the lock was free
+		l.outcome.Overslept = &rundir.Overslept{Client: sleeper.String(), From: probed - l.patience(), To: probed}
 		return nil
 	}
 	l.await(ctx, locks.Patience(l.Workload.Lease), allLeft)

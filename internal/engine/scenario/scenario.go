@@ -151,8 +151,13 @@ type Outcome struct {
 	Renews bool
 	// Ousted is set if the rivals got the lock before A released it.
 	Ousted bool
+	// DeadWaiter is set if C has waited behind the killed A.
+	DeadWaiter bool
 	// Stuck is set if no client could acquire the lock at the end.
 	Stuck bool
+	// StillWaits is set if A was still waiting for that stuck lock.
+	StillWaits bool
+	Overslept  *rundir.Overslept
 	// WaitCutShort is set if A has always got the lock before the end of its long wait.
 	WaitCutShort bool
 	// Delays lists when the machine or a server was slow. Only the scenarios of locks without faults measure that.

@@ -87,6 +87,23 @@ class Waiting(Lock):
         return True
 
 
+class Notified(Lock):
+    """A waiter sleeps until the next release, or until the lease ends."""
+
+    def acquire(self, key, owner):
+        while not super().acquire(key, owner):
+            releases = self.send("GET", "releases:" + key)
+            left = self.send("PTTL", key) / 1000  # negative if the lock has just been released
+            end = time.monotonic() + (3600 if left < 0 and MISTAKE == "misses-release" else left)
+            while time.monotonic() < end and self.send("GET", "releases:" + key) == releases:
+                time.sleep(0.05)
+        return True
+
+    def release(self, key, owner):
+        super().release(key, owner)
+        self.send("INCR", "releases:" + key)
+
+
 class Fenced(Lock):
     promise = "fenced-data"
 
@@ -148,6 +165,30 @@ class Renewing(Lock):
             self.released.set()
         super().release(key, owner)
         self.released.set()
+
+
+class Queued(Renewing):
+    """Each client draws a number and renews its place. It enters when all earlier places are gone."""
+
+    DRAW = "local n = redis.call('incr', KEYS[1]) redis.call('set', KEYS[1]..':'..n, ARGV[1], 'px', ARGV[2]) return n"
+
+    def acquire(self, key, owner):
+        number = self.send("EVAL", self.DRAW, 1, key, owner, self.ms)
+        self.place, self.released = f"{key}:{number}", threading.Event()
+        ahead = [f"{key}:{n}" for n in range(number)]
+        if MISTAKE == "watches-only-one":
+            ahead = ahead[-1:]
+        while True:
+            first = not self.send("EXISTS", *ahead)
+            if not self.send("EVAL", EXTEND, 1, self.place, owner, self.ms):
+                return False
+            if first:
+                threading.Thread(target=self.renew, args=(self.place, owner, self.released), daemon=True).start()
+                return True
+            time.sleep(0.1)
+
+    def release(self, key, owner):
+        super().release(self.place, owner)
 
 
 class RarelyRenewing(Renewing):

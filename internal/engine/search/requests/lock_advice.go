@@ -11,13 +11,13 @@ import (
 
 // explainLock names the request that did the damage in the scenario of an occurrence, or none. The request that
 // met the fault is often correct code.
-func (s *programSearch) explainLock(o search.Occurrence, a *attempt, folder *rundir.Folder, t rundir.Test) error {
+func (s *programSearch) explainLock(o *search.Occurrence, a *attempt, folder *rundir.Folder, t rundir.Test) error {
 	var found culprit.Culprit
 	switch {
 	case o.Guarantee == "" || o.Limitation != "" || t.ScenarioOutcome == nil:
-	case o.Anomaly == locks.StuckLock:
+	case o.Anomaly == locks.StuckLock && a.Overslept == nil:
 		found = culprit.OfStuckLock(t.ScenarioOutcome.Leftovers)
-	case needsRepetition(o.Example):
+	case o.Anomaly == locks.StuckLock, needsRepetition(o.Example):
 		found.Sentence = o.Example.Explain
 	default:
 		h, err := folder.History()
@@ -32,16 +32,22 @@ func (s *programSearch) explainLock(o search.Occurrence, a *attempt, folder *run
 	}
 	o.Scenario.Request, o.Scenario.Damage = found.Request, found.Sentence
 	o.Scenario.Exchanges = sequence.MarkDamage(o.Scenario.Exchanges, found.Request)
-	if fix := fixOfLock(o, found, a.scenario); fix != "" {
+	if o.Anomaly == locks.DoubleHold && found.Effect == culprit.Retaken {
+		o.Operation = inRenewal
+	}
+	if fix := fixOfLock(*o, found, a); fix != "" {
 		o.Scenario.Fix = fix
+	}
+	if o.Anomaly == locks.StuckLock {
+		o.Scenario.Fix = fixOfStuckLock(a)
 	}
 	return nil
 }
 
 // fixOfLock returns the advice that follows from the damage, or "" if the broken guarantee must decide.
-func fixOfLock(o search.Occurrence, found culprit.Culprit, x scenario.Scenario) string {
+func fixOfLock(o search.Occurrence, found culprit.Culprit, a *attempt) string {
 	switch {
-	case o.Anomaly == locks.DoubleHold && o.Limitation == "" && x.Nests:
+	case o.Anomaly == locks.DoubleHold && o.Limitation == "" && a.scenario.Nests:
 		return "Count the holds of an owner. Remove the lock, and stop its renewals, only in the last release. " +
 			"Do not let a repeated request count twice."
 	case found.Effect == culprit.Removed:
@@ -56,6 +62,22 @@ func fixOfLock(o search.Occurrence, found culprit.Culprit, x scenario.Scenario) 
 	case found.Effect == culprit.Retaken:
 		return "Let a renewal succeed only if the lock still exists and has this owner. " +
 			"Otherwise tell the holder (lost)."
+	case o.Anomaly == locks.DoubleHold && o.Limitation == "" && a.DeadWaiter:
+		return "When the waiter ahead is gone, look at the whole queue again. It may have died without holding the lock."
 	}
 	return ""
+}
+
+func fixOfStuckLock(a *attempt) string {
+	switch {
+	case a.Overslept != nil:
+		return "Subscribe or set the watch first, then try the lock again, and only then sleep. Limit each sleep."
+	case a.StillWaits:
+		return "A is still waiting. Let a waiter look at the lock again after each reconnection, since its watch may " +
+			"be gone. It must recognize its own entries, and wait only for those ahead of it."
+	case a.Renews:
+		return "After an error, stop the renewals, and remove what the request may have created. " +
+			"Repeat that removal until it succeeds or the session has ended."
+	}
+	return "Take the lock and its lease in one request, so that the lock ends even if its client dies."
 }

@@ -165,7 +165,7 @@ func (s *programSearch) describe(a *attempt, folder *rundir.Folder, shown []sear
 			o.Scenario.Fix = fixFor(o.Guarantee, o.Anomaly, o.Operation)
 		}
 		if s.isLock() {
-			if err := s.explainLock(o, a, folder, t); err != nil {
+			if err := s.explainLock(&o, a, folder, t); err != nil {
 				return nil, err
 			}
 		}
@@ -229,6 +229,9 @@ func (a *attempt) operationOf(o search.Occurrence, outcome *rundir.ScenarioOutco
 // fixFor says how to avoid a bug that breaks a guarantee in an operation.
 func fixFor(broken, anomaly, operation string) string {
 	switch {
+	case anomaly == "expired-read":
+		return `A value has outlived the ttl that set was given. If your cache has no expiry for each entry, this is ` +
+			`no bug: declare expiry = "none". Otherwise store the value and its expiry in one request.`
 	case anomaly == locks.DoubleHold && operation == locks.Release:
 		return "Compare the owner and delete in one atomic step, such as a script or a transaction. Use a new owner for each acquire."
 	case anomaly == locks.DoubleHold && operation == inRenewal:
@@ -239,9 +242,6 @@ func fixFor(broken, anomaly, operation string) string {
 	}
 	const afterBreak = "Do not assume that a request has failed, or that a session still exists, when a connection breaks."
 	return map[string]string{
-		guarantee.FreeAgain: "Take the lock and its lease in one request, such as SET with NX and PX. " +
-			"If the lock has renewals or a session, end them after an error, and remove what the request may have created. " +
-			"If it has waiters, let them wait only for those ahead of them.",
 		guarantee.LearnsOfLoss: "Let each renewal check the owner, and tell the holder (lost) if the lock is gone or cannot be renewed.",
 		guarantee.PausedHolder: "Take a rising fencing token in the step that grants the lock, and check it in the step that writes the data.",
 		guarantee.AcquireWorks: "Let acquire return false if the lock is taken, or wait on. An error is for a failure " +
