@@ -63,6 +63,14 @@ type Operations[T any] struct {
 	Retried []string
 	// Ordered names the operations and observers in whose results the order of a list matters.
 	Ordered []string
+	// Final names the observers that count only at the end of a run.
+	Final []string
+	// AtLeastOnce names the operations that run again and again, as the worker of a queue does.
+	AtLeastOnce []string
+	// Recovery, if set, does what your timers do after a fault, such as handing out the jobs of a dead worker.
+	Recovery Operation[T]
+	// SetClock, if set, gets as its value by how many seconds the instance's own clock must be ahead.
+	SetClock Operation[T]
 	// Invariant, if set, reports at the end of each run whether the state is right.
 	Invariant func(ctx context.Context, instance T, c Call) (bool, error)
 	// Limits are optional, such as For, Known and Only.
@@ -81,6 +89,12 @@ func (o Operations[T]) describe() (program, error) {
 		"operations": slices.Sorted(maps.Keys(all)),
 		"observers":  append([]string{}, slices.Sorted(maps.Keys(o.Observers))...),
 		"retried":    o.Retried, "ordered": o.Ordered, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
+		"final": o.Final, "at_least_once": o.AtLeastOnce,
+	}
+	for field, hook := range map[string]Operation[T]{"recovery": o.Recovery, "clock": o.SetClock} {
+		if name := "(" + field + ")"; hook != nil {
+			p.Declares[field], all[name] = name, hook
+		}
 	}
 	p.Connect = connecting(o.Connect, func(ctx context.Context, instance T, r served.Request) (any, error) {
 		c := Call{Key: r.Key, Value: r.Value, Fixture: r.Fixture}

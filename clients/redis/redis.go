@@ -90,7 +90,7 @@ func System() clients.System {
 			},
 			clients.Reads("where clients read: at the primary, or at the node they are connected to (replica; needs mode=replicated or mode=sentinel)",
 				[]string{replicaReads}, "primary", replicaReads),
-			recipeOption(), offer().Form(), offer().Size(), followOption(), besideOption(),
+			recipeOption(), offer().Form(), offer().Size(), followOption(), besideOption(), modulesOption(),
 			{
 				Name: "wait", Kind: options.Int, Default: "0", Min: "0", Max: "8",
 				Doc:   "how many replicas must acknowledge a write (WAIT)",
@@ -102,7 +102,6 @@ func System() clients.System {
 				Promises:  []string{"always", "everysec", "no"},
 				Describes: true,
 			},
-			modulesOption(),
 			{
 				Name: "primary", Kind: options.String, Default: "faultline",
 				Doc:   "the primary's name in the configuration of the sentinels",

@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
 )
 
@@ -39,13 +40,15 @@ func (g greeting) checkOwn() error {
 				f, f)
 		}
 	}
-	for _, f := range slices.Concat(g.Observers, g.Retried, g.Ordered) {
+	for _, f := range slices.Concat(g.Observers, g.Retried, g.Ordered, g.AtLeastOnce) {
 		if !slices.Contains(g.Operations, f) {
-			return fmt.Errorf(`the client program lists %.80q in "observers", "retried" or "ordered", `+
+			return fmt.Errorf(`the client program lists %.80q in "observers", "retried", "ordered" or "at_least_once", `+
 				`but not in "operations"`, f)
 		}
 	}
 	switch {
+	case len(lists.Lacking(g.Observers, g.Final)) > 0:
+		return errors.New(`the client program lists a name in "final" that is not in "observers"`)
 	case len(g.Operations) > ownMax:
 		return fmt.Errorf("the client program lists %d operations; expected at most %d", len(g.Operations), ownMax)
 	case len(g.Observers) == 0 && !g.Invariant:
@@ -75,6 +78,7 @@ func (d *Driver) Declaration() appdata.Declaration {
 	return appdata.Declaration{
 		Operations: g.Operations, Observers: g.Observers, Retried: g.Retried, Ordered: g.Ordered,
 		HasSetup: g.Setup, HasInvariant: g.Invariant,
+		Final: g.Final, AtLeastOnce: g.AtLeastOnce, Recovery: g.Recovery, Clock: g.Clock,
 	}
 }
 

@@ -66,11 +66,15 @@ type greeting struct {
 	Stacks     bool     `json:"stacks"` // it answers questions for its stack
 
 	// These are explained at appdata.Declaration.
-	Observers []string `json:"observers"`
-	Retried   []string `json:"retried"`
-	Ordered   []string `json:"ordered"`
-	Setup     bool     `json:"setup"`
-	Invariant bool     `json:"invariant"`
+	Observers   []string `json:"observers"`
+	Retried     []string `json:"retried"`
+	Ordered     []string `json:"ordered"`
+	Setup       bool     `json:"setup"`
+	Invariant   bool     `json:"invariant"`
+	Final       []string `json:"final"`
+	AtLeastOnce []string `json:"at_least_once"`
+	Recovery    string   `json:"recovery"`
+	Clock       string   `json:"clock"`
 }
 
 // question is a request to perform an operation.

@@ -64,6 +64,11 @@ func NewOperations(system, language string) (Example, error) {
 	return assemble(language, "operations/shop.py", "myapp", "redis", "postgres")
 }
 
+// NewQueue returns a correct job queue on PostgreSQL, in Python.
+func NewQueue() (Example, error) {
+	return assemble("python", "operations/jobs.py", "myapp", "postgres")
+}
+
 // assemble returns a program with its helper, and with the libraries that the locks for some systems use. module is
 // its name in Go.
 func assemble(language, program, module string, systems ...string) (Example, error) {

@@ -128,6 +128,9 @@ public final class Faultline {
     private final List<String> observers = new ArrayList<>();
     private final List<String> retried = new ArrayList<>();
     private final List<String> ordered = new ArrayList<>();
+    private final List<String> finals = new ArrayList<>();
+    private final List<String> atLeastOnce = new ArrayList<>();
+    private final Map<String, Operation> hooks = new HashMap<>();
     private Operation setup;
     private Operation invariant;
 
@@ -146,6 +149,26 @@ public final class Faultline {
       observers.add(name);
     }
 
+    /** Declares an observer that counts only at the end of a run. */
+    protected final void finalObserver(String name, Operation operation) {
+      observer(name, operation);
+      finals.add(name);
+    }
+
+    /** Declares an operation that runs again and again, as the worker of a queue does. */
+    protected final void atLeastOnce(String name, Operation operation) {
+      operation(name, operation);
+      atLeastOnce.add(name);
+    }
+
+    /** Declares what your timers do after a fault, such as handing out the jobs of a dead worker. */
+    protected final void recovery(Operation operation) { hooks.put("(recovery)", operation); }
+
+    /** Declares what sets this instance's own clock. Its value says by how many seconds that must be ahead. */
+    protected final void clock(Operation operation) { hooks.put("(clock)", operation); }
+
+    private String hook(String name) { return hooks.containsKey(name) ? name : ""; }
+
     /** Declares that the order of lists matters in the results of an operation or an observer. */
     protected final void orderMatters(String name) { ordered.add(name); }
 
@@ -161,12 +184,14 @@ public final class Faultline {
     @Override
     final Map<String, Object> describe() {
       return Map.of("operations", declared.keySet(), "observers", observers, "retried", retried,
-          "ordered", ordered, "setup", setup != null, "invariant", invariant != null);
+          "ordered", ordered, "setup", setup != null, "invariant", invariant != null,
+          "final", finals, "at_least_once", atLeastOnce, "recovery", hook("(recovery)"), "clock", hook("(clock)"));
     }
 
     @Override
     final Object perform(String f, String key, Object value) throws Exception {
-      return declared.getOrDefault(f, f.equals("setup") ? setup : invariant).call(key, (Long) value);
+      Operation other = hooks.getOrDefault(f, f.equals("setup") ? setup : invariant);
+      return declared.getOrDefault(f, other).call(key, (Long) value);
     }
   }
 

@@ -58,6 +58,10 @@ export class Refused extends Error {}
  *   each run.
  * @property {string[]} [retried] The operations that their caller repeats after an unknown outcome.
  * @property {string[]} [ordered] The operations and observers in whose results the order of a list matters.
+ * @property {string[]} [final] The observers that count only at the end of a run.
+ * @property {string[]} [atLeastOnce] The operations that run again and again, as the worker of a queue does.
+ * @property {Operation} [recovery] Does what your timers do after a fault, such as handing out a dead worker's jobs.
+ * @property {Operation} [setClock] Its value says by how many seconds this instance's own clock must be ahead.
  * @property {Operation} [invariant] Checks the state at the end of each run. It fails by returning false, or by an
  *   assertion.
  */
@@ -65,14 +69,17 @@ export class Refused extends Error {}
 /** @param {Client & Application} application */
 export function serveOperations(application) {
   const { setup, invariant, observers = {}, retried = [], ordered = [] } = application;
+  const { final, atLeastOnce, recovery, setClock } = application;
+  const hooks = { "(recovery)": recovery, "(clock)": setClock };
   const declared = { ...application.operations, ...observers };
   const first = {
     operations: Object.keys(declared), observers: Object.keys(observers), retried, ordered,
     setup: Boolean(setup), invariant: Boolean(invariant),
+    final, at_least_once: atLeastOnce, recovery: recovery && "(recovery)", clock: setClock && "(clock)",
   };
   /** @type {Operations} */
   const calls = {};
-  for (const [f, operation] of Object.entries({ setup, ...declared })) {
+  for (const [f, operation] of Object.entries({ setup, ...hooks, ...declared })) {
     calls[f] = async (key, value, fixture) => plain(await operation?.call(application, key, value, fixture));
   }
   calls.invariant ??= async (key, value, fixture) => {

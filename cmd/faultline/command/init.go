@@ -21,7 +21,7 @@ import (
 
 func newInitCmd(env *Env) *cobra.Command {
 	var system, language, composeFile string
-	var operations, pytest bool
+	var operations, pytest, queue bool
 	var ci bool
 	cmd := &cobra.Command{
 		Use:   "init [FOLDER]",
@@ -60,10 +60,10 @@ An application needs no suite: its workflow runs the hunt.`,
 				return exit.Usagef("--compose writes only a system file; omit --client and --language")
 			case operations && !cmd.Flags().Changed("client"):
 				return exit.Usagef("--operations needs --client, such as: faultline init --client redis --operations")
-			case pytest && !operations:
-				return exit.Usagef("--pytest needs --operations, such as: faultline init --client postgres --operations --pytest")
+			case (pytest || queue) && !operations:
+				return exit.Usagef("--pytest and --queue need --operations")
 			case operations:
-				return application{folder: folder, system: system, language: language, pytest: pytest, ci: ci}.write(env)
+				return application{folder: folder, system: system, language: language, pytest: pytest, queue: queue, ci: ci}.write(env)
 			case cmd.Flags().Changed("compose"):
 				t.kind, t.folder = initCompose, cmp.Or(folder, filepath.Dir(composeFile))
 				write = func() error { return writeComposeSystem(cmd.Context(), env, composeFile, t.folder) }
@@ -86,6 +86,7 @@ An application needs no suite: its workflow runs the hunt.`,
 	cmd.Flags().StringVar(&language, "language", "python", "language of the lock: python, java, go or node")
 	cmd.Flags().BoolVar(&operations, "operations", false,
 		"write an application instead of a lock; for redis, postgres or redis+postgres")
+	cmd.Flags().BoolVar(&queue, "queue", false, "with --operations, write a job queue; for postgres")
 	cmd.Flags().BoolVar(&pytest, "pytest", false, "with --operations, write a test that uses the installed wheel")
 	cmd.Flags().StringVar(&composeFile, "compose", "", "write a system file for this Compose file")
 	cmd.Flags().BoolVar(&ci, "ci", false, "also write a suite, and a workflow for GitHub Actions that runs it")

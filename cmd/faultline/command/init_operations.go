@@ -15,12 +15,17 @@ import (
 // An application is what `init --operations` writes.
 type application struct {
 	folder, system, language string
-	pytest, ci               bool
+	pytest, ci, queue        bool
 }
 
 func (a application) write(env *Env) error {
 	x, err := client.NewOperations(a.system, a.language)
+	if a.queue {
+		x, err = client.NewQueue()
+	}
 	switch {
+	case a.queue && (a.system != "postgres" || a.language != "python"):
+		return exit.Usagef("--queue needs --client postgres and --language python")
 	case err != nil:
 		return exit.Usagef("%w", err)
 	case a.pytest && a.language != "python":
@@ -57,6 +62,10 @@ func (a application) writeProgram(env *Env, x client.Example) error {
 	}
 	fmt.Fprintf(env.Stdout, "\nThe operations are in %s. Test them with:\n\n", filepath.Join(a.folder, x.Lock))
 	fmt.Fprintf(env.Stdout, "  cd %s\n  %s\n\n", shell.Quote(a.folder), strings.Join(commands, "\n  "))
+	if a.queue {
+		fmt.Fprintln(env.Stdout, "Expect VALID, and INVALID once you remove the method requeue.")
+		return nil
+	}
 	fmt.Fprintln(env.Stdout, "Expect INVALID: two clients can redeem the same voucher. A comment in the file has the fix.")
 	return nil
 }

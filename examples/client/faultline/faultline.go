@@ -82,6 +82,14 @@ type Operations struct {
 	Retried []string
 	// Ordered names the operations and observers in whose results the order of a list matters.
 	Ordered []string
+	// Final names the observers that count only at the end of a run.
+	Final []string
+	// AtLeastOnce names the operations that run again and again, as the worker of a queue does.
+	AtLeastOnce []string
+	// Recovery, if set, does what your timers do after a fault, such as handing out the jobs of a dead worker.
+	Recovery Operation
+	// SetClock, if set, gets as its value by how many seconds the instance's own clock must be ahead.
+	SetClock Operation
 	// Invariant, if set, reports at the end of each run whether the state is right.
 	Invariant func(context.Context, Request) (bool, error)
 	Library   string
@@ -96,6 +104,12 @@ func (o Operations) Serve() {
 		"operations": slices.Sorted(maps.Keys(all)),
 		"observers":  append([]string{}, slices.Sorted(maps.Keys(o.Observers))...),
 		"retried":    o.Retried, "ordered": o.Ordered, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
+		"final": o.Final, "at_least_once": o.AtLeastOnce,
+	}
+	for field, hook := range map[string]Operation{"recovery": o.Recovery, "clock": o.SetClock} {
+		if name := "(" + field + ")"; hook != nil {
+			first[field], all[name] = name, hook
+		}
 	}
 	serve(first, o.Library, o.Connect, func(ctx context.Context, f string, r Request) (any, error) {
 		switch {

@@ -1,4 +1,4 @@
-"""A shop on PostgreSQL and Redis, with a bug. Replace the operations by your own; the module faultline documents them."""
+"""A shop on PostgreSQL and Redis, with a bug. Replace the operations by your own; see help(faultline)."""
 
 import faultline
 import psycopg

@@ -1,4 +1,4 @@
-"""Vouchers on Redis, with a bug. Replace the operations by those of your application; the module faultline documents them."""
+"""Vouchers on Redis, with a bug. Replace the operations by those of your application; see help(faultline)."""
 
 import faultline
 from redis import Redis

@@ -63,13 +63,15 @@ func (o *order) differences(op Op) []path {
 // differ from the most similar serial run, or else the results that do.
 func (s *Spec) Affected(r Run) []string {
 	freedomOf := s.freedoms(r, true)
-	final := s.fewestDifferences(r, func(op Op) bool { return op.Role.Final() })
-	if len(final) > 0 {
-		return final
+	observed := func(op Op) bool { return op.Role.Final() && op.Role != Later }
+	returned := func(op Op) bool { return observed(op) || op.Role.Tested() && !freedomOf(op).ignoresResult() }
+	later := func(op Op) bool { return returned(op) || op.Role == Later }
+	for _, counts := range []func(Op) bool{observed, returned, later} {
+		if names := s.fewestDifferences(r, counts); len(names) > 0 {
+			return names
+		}
 	}
-	return s.fewestDifferences(r, func(op Op) bool {
-		return op.Role.Final() || op.Role.Tested() && !freedomOf(op).ignoresResult()
-	})
+	return nil
 }
 
 func (s *Spec) fewestDifferences(r Run, counts func(Op) bool) (fewest []string) {

@@ -29,6 +29,9 @@ func Invocation(key string, op Op, generation int) history.Event {
 	if op.Ordered {
 		argument["ordered"] = true
 	}
+	if op.OtherKey {
+		argument["other_key"] = true
+	}
 	if op.Writes {
 		argument["writes"] = true
 	}
@@ -57,7 +60,7 @@ func opAt(h *history.History, i int) Op {
 	op := Op{Text: h.Error(i), Fault: Fault(h.Form(i)), Begin: int64(h.Index(i)), End: int64(max(h.Index(i), h.Ret(i)))}
 	op.Role, op.Client, op.F = Role(fmt.Sprint(argument["role"])), int(h.Process(i))%clientCount, h.F(i)
 	op.Value, _ = argument["value"].(int64)
-	op.TwoStores = argument["two_stores"] == true
+	op.TwoStores, op.OtherKey = argument["two_stores"] == true, argument["other_key"] == true
 	op.Ordered, op.Writes = argument["ordered"] == true, argument["writes"] == true
 	switch h.Type(i) {
 	case history.OK:

@@ -38,13 +38,17 @@ const (
 	Observe Role = "observe"
 	// Invariant returns whether the program's invariant holds in the final state.
 	Invariant Role = "invariant"
+	// Later is any call after the observers. It shows damage that they could not see.
+	Later Role = "later"
+	// Recover lets time pass, and lets the program finish what a fault has interrupted. It has no result.
+	Recover Role = "recover"
 )
 
 // Tested reports whether calls with this role can overlap.
 func (r Role) Tested() bool { return r == Test || r == TestObserver || r == Retry || r == Expire }
 
 // Final reports whether calls with this role show the final state.
-func (r Role) Final() bool { return r == Observe || r == Invariant }
+func (r Role) Final() bool { return r == Observe || r == Invariant || r == Later }
 
 // A Call is an operation with its argument.
 type Call struct {
@@ -54,11 +58,24 @@ type Call struct {
 	Value  int64
 	// Ordered is set if the program has declared that the order of the lists in the result matters.
 	Ordered bool
+	// OtherKey is set if the call has the second key of its run.
+	OtherKey bool
+}
+
+// Name returns the operation, with a remark if it has the second key.
+func (c Call) Name() string {
+	if c.OtherKey {
+		return c.F + " (other key)"
+	}
+	return c.F
 }
 
 // String returns a text such as "A's redeem".
 func (c Call) String() string {
+	c.F = c.Name()
 	switch c.Role {
+	case Later:
+		return "then " + c.F
 	case Expire:
 		return "the expiry of " + c.F
 	case Observe, Invariant:

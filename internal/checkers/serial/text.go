@@ -92,7 +92,7 @@ func isLong(op Op) bool {
 	return isShown(op) && op.Outcome == Returned && utf8.RuneCountInString(op.Text) > cellWidth
 }
 
-func isShown(op Op) bool { return op.Role != Prepare && op.Role != ListKeys }
+func isShown(op Op) bool { return op.Role != Prepare && op.Role != ListKeys && op.Role != Recover }
 
 // Table returns the results of a run above those of the serial orders that could have explained it.
 func (s *Spec) Table(r Run, j Judgement) []string {

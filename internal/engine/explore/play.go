@@ -10,7 +10,7 @@ type Clients interface {
 	// AwaitAny is called when neither client can run. It returns a client that is ready again, or false if none will
 	// be.
 	AwaitAny() (client int, ok bool)
-	// Faults returns the faults that are possible at a client's next request.
+	// Faults returns the faults that are possible at a client's next request. It may add a switch with AtCommit.
 	Faults(at Position) []Decision
 	// Apply performs a decision on a client's next request. After Switch and Expire, the request still waits.
 	Apply(Decision)
@@ -74,7 +74,11 @@ func optionsAt(c Clients, at, byPlace Position, canSwitch bool) (all []Decision)
 	if canSwitch {
 		all = append(all, Decision{Action: Switch, At: at})
 	}
-	all = append(all, c.Faults(at)...)
+	for _, d := range c.Faults(at) {
+		if canSwitch || !d.AtCommit {
+			all = append(all, d)
+		}
+	}
 	if byPlace.Shape != at.Shape {
 		for i := range all {
 			all[i].Place = byPlace.Count

@@ -39,6 +39,9 @@ const (
 	Expire Action = "expire"
 )
 
+// holdCommit stands for a switch with AtCommit in the text of a schedule.
+const holdCommit = "hold-commit"
+
 // A Position identifies a request in different runs of the same operations. A plain number would not, because
 // drivers send additional requests when they reconnect or prepare a statement.
 type Position struct {
@@ -73,6 +76,8 @@ type Decision struct {
 	// Place counts the request among all with the shape AnyText. It is 0 if that is not known, or if the
 	// shape has no hash.
 	Place int
+	// AtCommit is set for a switch that lets its statement run, and holds only the commit.
+	AtCommit bool
 	// Incidental is set if the request certainly only reads, or belongs to work in the background.
 	Incidental bool
 }
@@ -111,6 +116,8 @@ func (s Schedule) String() string {
 		action := string(d.Action)
 		if d.Action == Expire {
 			action += " " + Escape(d.Key)
+		} else if d.AtCommit {
+			action = holdCommit
 		}
 		decision := fmt.Sprintf("%s at %c %s %d", action, 'A'+d.At.Client, Escape(d.At.Shape), d.At.Count)
 		decisions = append(decisions, decision)
@@ -132,7 +139,7 @@ func ParseSchedule(text string) (s Schedule, _ error) {
 		d, ok := parseDecision(strings.Fields(part))
 		if !ok {
 			return nil, fmt.Errorf(`%.80q is no decision; expected a text like "switch at A SET 1", `+
-				`with switch, lose-request, lose-reply, kill or "expire KEY"`, strings.TrimSpace(part))
+				`with switch, hold-commit, lose-request, lose-reply, kill or "expire KEY"`, strings.TrimSpace(part))
 		}
 		s = append(s, d)
 	}
@@ -147,6 +154,8 @@ func parseDecision(words []string) (d Decision, ok bool) {
 	var keyErr, shapeErr, countErr error
 	d.Action = Action(words[0])
 	switch {
+	case at == 1 && d.Action == holdCommit:
+		d.Action, d.AtCommit = Switch, true
 	case at == 2 && d.Action == Expire:
 		d.Key, keyErr = url.PathUnescape(words[1])
 	case at != 1 || !slices.Contains([]Action{Switch, LoseRequest, LoseReply, Kill}, d.Action):

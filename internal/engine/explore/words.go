@@ -9,6 +9,9 @@ func (d Decision) Words() string {
 	if d.At.Count > 1 {
 		request += fmt.Sprint(" no. ", d.At.Count)
 	}
+	if d.AtCommit {
+		request = "the commit of " + request
+	}
 	switch d.Action {
 	case Switch:
 		return fmt.Sprintf("%s is held while %c runs", request, other)

@@ -38,7 +38,7 @@ func (p Played) LateWrite(s explore.Schedule) string {
 	held, before, found := p.StepAt(s[0].At)
 	reads := func(s Step) bool { return !s.Writes() && s.At.Shape != "BEGIN" }
 	overtaken := slices.ContainsFunc(p.Steps[explore.B], Step.Lasts)
-	if found && held.Writes() && overtaken && slices.ContainsFunc(before, reads) {
+	if found && held.Writes() && overtaken && (s[0].AtCommit || slices.ContainsFunc(before, reads)) {
 		return held.Request
 	}
 	return ""

@@ -82,6 +82,8 @@ type batch struct {
 	replies int
 	// overtaken is set if the other client has run while it was held.
 	overtaken bool
+	// executed is set if only its commit was held.
+	executed bool
 }
 
 // readOnly reports whether none of its requests can make a lasting change.
@@ -281,6 +283,9 @@ func (g *Gate) decide(b *batch, action explore.Action) {
 	first := b.requests[0]
 	first.Late = b.overtaken
 	first.Note = action.Remark(b.at.Client)
+	if b.executed && action == explore.Deliver {
+		first.Note = "commits now"
+	}
 	g.announce(b, action)
 	for _, e := range b.requests {
 		g.record(e)

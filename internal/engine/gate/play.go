@@ -189,10 +189,14 @@ func (p *play) Faults(at explore.Position) []explore.Decision {
 	next, last := c.heldAt(at), c.last()
 	writes := next != nil && !next.readOnly()
 	hasWritten := last != nil && !last.readOnly()
+	canOverlap := p.commitCanWait(at)
 	p.mu.Unlock()
 	all := []explore.Decision{{Action: explore.LoseRequest, At: at}}
 	if writes {
 		all = append(all, explore.Decision{Action: explore.LoseReply, At: at})
+	}
+	if canOverlap {
+		all = append(all, explore.Decision{Action: explore.Switch, At: at, AtCommit: true})
 	}
 	if hasWritten || p.KillsAnywhere {
 		all = append(all, explore.Decision{Action: explore.Kill, At: at})
@@ -230,6 +234,9 @@ func (p *play) Apply(d explore.Decision) {
 		p.missed = p.missed || !p.Stores.Expire(d.Key)
 		return
 	}
+	if d.AtCommit && !p.execute(d.At) {
+		p.missed = true
+	}
 	c := p.clients[d.At.Client]
 	if p.step(c, d) && d.Action == explore.Kill {
 		c.Kill()
@@ -249,10 +256,10 @@ func (p *play) step(c *client, d explore.Decision) bool {
 		first := b.requests[0]
 		p.record(&Entry{
 			Client: first.Client, Store: first.Store, Request: first.Request, Whole: first.Whole, Origin: first.Origin,
-			Tested: true, Note: d.Action.Remark(d.At.Client),
+			Tested: true, Note: remarkOn(d),
 		})
 		p.announce(b, d.Action)
-		b.overtaken = true
+		b.overtaken, b.executed = true, d.AtCommit
 		return true
 	}
 	other := p.clients[1-d.At.Client]

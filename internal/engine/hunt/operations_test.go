@@ -22,14 +22,16 @@ type application struct {
 	verdict         checker.Verdict
 	// anomaly is that of one of its bugs, and damage the start of the request that does the damage.
 	anomaly, damage string
+	// others has the anomalies of its other bugs. Code that can be interrupted halfway can often be seen halfway too.
+	others []string
 }
 
 func correct(system, program string) application {
 	return application{system: system, program: program, verdict: checker.Valid}
 }
 
-func buggy(system, program, anomaly, damage string) application {
-	return application{system, program, checker.Invalid, anomaly, damage}
+func buggy(system, program, anomaly, damage string, others ...string) application {
+	return application{system, program, checker.Invalid, anomaly, damage, others}
 }
 
 var (
@@ -38,6 +40,9 @@ var (
 		correct("postgres", "on_postgres.py Shop"),
 		correct("redis", "on_redis.py Cart"),
 		buggy("redis", "on_redis.py Sessions revived", serial.RaceCondition, "SET k user"),
+		buggy("postgres", "everyday.py Signups extended-protocol", serial.RaceCondition, "INSERT"),
+		buggy("postgres", "everyday.py LastSeat locks-customer", serial.RaceCondition, "COMMIT"),
+		buggy("postgres", "job_queue.py no-recovery", serial.PartialOperation, ""),
 	}
 	// Only `make nightly` runs the following lists.
 	moreCorrect = []application{
@@ -52,6 +57,12 @@ var (
 		correct("redis+postgres", "two_stores.py Operations"),
 		correct("redis+postgres", "two_stores.py CacheAside"),
 		correct("redis+postgres", "django_shop.py"),
+		correct("postgres", "everyday.py LastSeat"),
+		correct("postgres", "everyday.py Signups"),
+		correct("postgres", "everyday.py Settings"),
+		correct("postgres", "everyday.py Renewals"),
+		correct("postgres", "everyday.py OwnClock"),
+		correct("postgres", "job_queue.py"),
 		correct("etcd", "on_coordinators.py Etcd"),
 		correct("zookeeper", "on_coordinators.py ZooKeeper"),
 		{system: "redis", program: "on_redis.py Lottery", verdict: checker.Unknown},
@@ -62,17 +73,22 @@ var (
 		buggy("redis", "on_redis.py Limiter create-then-count", serial.MissingExpiry, "INCR"),
 		buggy("redis", "on_redis.py Limiter late-expiry", serial.MissingExpiry, ""),
 		buggy("redis", "on_redis.py Limiter driver-retries", serial.RepeatedRequest, "EVAL"),
-		buggy("redis", "on_redis.py Jobs pop-then-work", serial.PartialOperation, ""),
+		buggy("redis", "on_redis.py Jobs pop-then-work", serial.PartialOperation, "",
+			serial.PartialOperation, serial.RaceCondition, serial.RaceCondition),
 		buggy("redis", "on_redis.py Cart unwatched", serial.RaceCondition, "EXEC"),
 		buggy("redis", "on_redis.py Wallet wrong-invariant", serial.BrokenInvariant, ""),
-		buggy("redis", "on_redis.py Payments mark-first", serial.PartialOperation, ""),
+		buggy("redis", "on_redis.py Payments mark-first", serial.PartialOperation, "", serial.RaceCondition),
 		buggy("postgres", "on_postgres.py Accounts overdraft", serial.RaceCondition, "UPDATE"),
 		buggy("postgres", "on_postgres.py Shop no-lock", serial.RaceCondition, "UPDATE"),
-		buggy("postgres", "on_postgres.py Shop no-transaction", serial.PartialOperation, ""),
+		buggy("postgres", "on_postgres.py Shop no-transaction", serial.PartialOperation, "", serial.RaceCondition),
 		buggy("postgres", "on_postgres.py Shop no-retry", serial.UnexpectedError, ""),
 		buggy("postgres", "on_postgres.py Slots no-lock", serial.RaceCondition, "UPDATE"),
 		buggy("redis+postgres", "two_stores.py Operations swallows", serial.WrongOutcome, ""),
 		buggy("redis+postgres", "django_shop.py no-lock", serial.RaceCondition, "UPDATE"),
+		buggy("postgres", "everyday.py Signups simple-protocol", serial.RaceCondition, "INSERT"),
+		buggy("postgres", "everyday.py Settings second-row", serial.RaceCondition, "INSERT"),
+		buggy("postgres", "everyday.py Renewals checks-once", serial.RaceCondition, "UPDATE"),
+		buggy("postgres", "everyday.py OwnClock checks-once", serial.RaceCondition, "UPDATE"),
 		buggy("etcd", "on_coordinators.py Etcd blind", serial.RaceCondition, "Put"),
 		buggy("zookeeper", "on_coordinators.py ZooKeeper blind", serial.RaceCondition, "setData"),
 	}
@@ -107,7 +123,7 @@ func (a application) hunt(t *testing.T, python string) {
 	if a.anomaly == "" {
 		return
 	}
-	// Code that can be interrupted halfway can often also be seen halfway, so it may have a race as well.
+	a.requireNoOtherBug(t, s.Findings)
 	i := slices.IndexFunc(s.Findings, func(f search.Finding) bool {
 		_, damage, _ := strings.Cut(f.Scenario.Damage, ": ")
 		return f.Anomaly == a.anomaly && strings.HasPrefix(damage, a.damage) && (damage == "") == (a.damage == "")
@@ -130,5 +146,19 @@ func (a application) hunt(t *testing.T, python string) {
 	again, err := lab.Replay(t.Context(), stored)
 	if err != nil || again.Totals[a.anomaly].Count == 0 {
 		t.Errorf("the stored run gives %v, %v", again, err)
+	}
+}
+
+func (a application) requireNoOtherBug(t *testing.T, findings []search.Finding) {
+	t.Helper()
+	var got []string
+	for _, f := range findings {
+		got = append(got, f.Anomaly)
+	}
+	want := append([]string{a.anomaly}, a.others...)
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		t.Errorf("got the findings %q, want %q", got, want)
 	}
 }

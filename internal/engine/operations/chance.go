@@ -30,13 +30,14 @@ func (t *Tester) findChoices(ctx context.Context, states [][]string) error {
 				longest = p
 			}
 		}
-		if longest == nil || !t.only.Includes(Scenario{A: f}) || t.Program.Observes(f) && !t.writers[f] {
+		if longest == nil || t.Program.Observes(f) && !t.writers[f] {
 			continue
 		}
 		runs, err := t.repeatedRequests(ctx, longest.Case)
 		if err != nil && !errors.Is(err, errHangs) { // its schedules report a hang
 			return err
 		}
+		t.usesKey[f] = t.usesKey[f] || len(slices.CompactFunc(slices.Clone(runs), slices.Equal)) != 1
 		if t.choices[f] = choicesIn(runs); t.choices[f] > 0 {
 			t.note("The requests of %s vary by chance, so each of its single switches was played repeatedly.", f)
 		}

@@ -20,6 +20,9 @@ func stepAt(steps []gate.Step, at explore.Position) int {
 func Describe(c Case) string {
 	var prepare []string
 	for _, s := range streaks(c.Scenario.Prepare) {
+		if wait := waitOf(s.f); wait > 0 {
+			s.f = waitWords(wait)
+		}
 		if s.times > 1 {
 			s.f += fmt.Sprintf(" (%d times)", s.times)
 		}
@@ -29,12 +32,21 @@ func Describe(c Case) string {
 	if c.Scenario.B != "" {
 		text += " and B calls " + c.Scenario.B
 	}
+	if c.Scenario.TwoKeys {
+		text += " with another key"
+	}
 	if prepare != nil {
 		text = "After " + phrase.List(prepare) + ", " + text
 	}
 	parts := []string{text}
 	for _, d := range c.Schedule {
 		parts = append(parts, d.Words())
+	}
+	if c.Scenario.Again {
+		parts = append(parts, "later each operation runs once more")
+	}
+	if c.Scenario.Recovers {
+		parts = append(parts, "later the program recovers")
 	}
 	return strings.Join(parts, "; ")
 }
@@ -61,6 +73,9 @@ func (a Attempt) Fix() string {
 	switch {
 	case a.Anomaly == serial.MissingExpiry:
 		return "Give the key its expiry in the same step that can create it: with SET … EX, in MULTI, or in a script."
+	case a.Anomaly == serial.PartialOperation && a.Scenario.Recovers:
+		return "Hours later, the work is still half done. Hand out again what a failed worker has claimed. " +
+			"If a timer does that, declare its function as the recovery."
 	case a.Anomaly == serial.PartialOperation:
 		return "Make the writes one atomic step, such as a transaction or a script. If a repetition completes the " +
 			"operation and its callers do repeat it, declare it as retried."
@@ -85,6 +100,9 @@ func (a Attempt) Fix() string {
 	case a.Schedule.Faults() > 0:
 		return "The invariant must also hold after a fault. Make the writes one atomic step, or order them " +
 			"so that each one keeps the invariant."
+	case slices.ContainsFunc(a.Schedule, func(d explore.Decision) bool { return d.AtCommit }):
+		return "Two statements can run at once, and neither sees what the other has not committed. Add a unique " +
+			"constraint, lock a row that both need, or use the isolation level serializable."
 	case len(a.Schedule) == 0:
 		return "The invariant fails although the operations ran one after the other. Check their logic, and the " +
 			"invariant."

@@ -54,12 +54,13 @@ func (t *Tester) mayInterfere(prepare []string, f string) bool {
 func (t *Tester) scenariosFrom(states [][]string) []Scenario {
 	var alone, pairs []Scenario
 	for _, prepare := range states {
-		hangs := func(f string) bool { return t.hangsAlone(prepare, f) }
-		operations := slices.DeleteFunc(slices.Clone(t.Program.Operations), hangs)
+		untested := func(f string) bool { return t.hangsAlone(prepare, f) || slices.Contains(t.Program.Final, f) }
+		operations := slices.DeleteFunc(slices.Clone(t.Program.Operations), untested)
 		for _, a := range operations {
 			alone = append(alone, Scenario{Prepare: prepare, A: a})
 			for _, b := range operations {
 				if pair := (Scenario{Prepare: prepare, A: a, B: b}); t.canOverlap(pair) {
+					pair.Again = t.canLeaveDamage(pair)
 					pairs = append(pairs, pair)
 				}
 			}
@@ -77,4 +78,16 @@ func (t *Tester) canOverlap(s Scenario) bool {
 	alone := t.studied(s.Prepare, s.A)
 	singleRead := t.Program.Observes(s.A) && alone != nil && len(alone.Steps[explore.A]) <= 1
 	return !singleRead && t.mayInterfere(s.Prepare, s.B)
+}
+
+// canLeaveDamage is false if one switch certainly leaves the data of a serial run: an operation is an observer
+// that only reads, or A has a single request that nothing can overlap.
+func (t *Tester) canLeaveDamage(s Scenario) bool {
+	reads := func(f string) bool { return t.Program.Observes(f) && !t.writers[f] }
+	if reads(s.A) || reads(s.B) {
+		return false
+	}
+	alone := t.studied(s.Prepare, s.A)
+	return alone == nil || len(alone.Steps[explore.A]) > 1 ||
+		slices.ContainsFunc(alone.transcript, func(e gate.Entry) bool { return e.Access.Autocommits })
 }

@@ -80,6 +80,9 @@ func (p *Procedure) Perform(_, ctx context.Context, h *runner.Handle) (err error
 		if err := t.trace(ctx, p.Proof); err != nil {
 			return err
 		}
+		if p.Proof.Declaration, err = t.declarationFor(ctx, p.Proof.Attempt); err != nil {
+			return err
+		}
 	}
 	return errors.Join(h.Folder.WritePlan(h.Plan), h.Folder.WriteExchanges(p.Proof.Exchanges()))
 }

@@ -35,6 +35,8 @@ type Proof struct {
 	// Serial and Tested are all runs on which the judgement rests. Table compares the attempt with the serial ones.
 	Serial, Tested []serial.Run
 	Table          []string
+	// Declaration says which declaration would let the case pass, and when that is right. It may be "".
+	Declaration string
 }
 
 // Unproved returns the evidence of an attempt that was not repeated.

@@ -34,7 +34,9 @@ type run struct {
 
 	key     string
 	fixture json.RawMessage
-	began   time.Time
+	// otherFixture is nil unless the second key has had a setup of its own.
+	otherFixture json.RawMessage
+	began        time.Time
 	// heldFor is added to the time limit of calls, since the gate may hold them.
 	heldFor time.Duration
 
@@ -54,6 +56,7 @@ func (r *run) fail(err error) {
 
 // clean removes the run's key and all secrets from a text.
 func (r *run) clean(text string) string {
+	text = strings.ReplaceAll(text, r.otherKey(), shownOtherKey)
 	return clients.Without(r.secrets, strings.ReplaceAll(text, r.key, shownKey))
 }
 
@@ -63,7 +66,7 @@ var generatedPart = regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:
 
 // kindOf returns the name of a key without its generated parts, such as "session:N".
 func (r *run) kindOf(k storedKey) string {
-	name := strings.ToValidUTF8(r.clean(k.Name), "?")
+	name := strings.ToValidUTF8(r.clean(strings.ReplaceAll(k.Name, r.otherKey(), r.key)), "?")
 	return strings.Join(strings.Fields(generatedPart.ReplaceAllString(name, "N")), " ")
 }
 
@@ -79,7 +82,7 @@ func (r *run) ownCounters() []appdata.Key {
 // ask passes a call to its program. After an error, the next run has a new instance.
 func (r *run) ask(ctx context.Context, c serial.Call) (appdata.Answer, error) {
 	limit := r.timeout + r.heldFor
-	if c.F == appdata.Setup && c.Role == "" {
+	if c.F == appdata.Setup && r.Program.HasSetup {
 		limit = max(limit, storeTimeout) // it may migrate a database
 	}
 	limited, cancel := context.WithTimeout(ctx, limit)
@@ -90,6 +93,9 @@ func (r *run) ask(ctx context.Context, c serial.Call) (appdata.Answer, error) {
 	r.gate.Calling(c.Client, true)
 	defer r.gate.Calling(c.Client, false)
 	call := appdata.Call{F: c.F, Key: r.key, Value: c.Value, Fixture: r.fixture}
+	if c.OtherKey {
+		call = r.withOtherKey(call)
+	}
 	answer, err := r.programs.Call(limited, c.Client, call)
 	if err == nil {
 		return answer, nil
@@ -103,10 +109,17 @@ func (r *run) ask(ctx context.Context, c serial.Call) (appdata.Answer, error) {
 // call performs and records a call. Two clients may call at the same time.
 func (r *run) call(ctx context.Context, c serial.Call) serial.Op {
 	return r.record(c, func() (serial.Outcome, string) {
-		switch c.Role {
-		case serial.ListKeys:
+		switch {
+		case c.Role == serial.ListKeys:
 			return serial.Returned, r.listKeys(ctx)
-		case serial.Expire:
+		case c.Role == serial.Recover:
+			return r.letRecover(ctx, c)
+		case c.Role == serial.Prepare && c.Client == serial.Stores:
+			r.passTime(ctx, waitOf(c.F))
+			return serial.Returned, "null"
+		case c.Role == serial.Prepare && c.OtherKey:
+			return r.setUpOtherKey(ctx, c), "null"
+		case c.Role == serial.Expire:
 			r.expireKind(ctx, c.F)
 			return serial.Returned, "null"
 		default:
@@ -135,7 +148,7 @@ func (r *run) record(c serial.Call, perform func() (serial.Outcome, string)) ser
 	op := &r.ops[position]
 	op.Outcome, op.Text, op.End = outcome, text, r.clock
 	if c.Client != serial.Stores && !r.killed[c.Client] {
-		r.gate.Note(gate.Entry{Client: c.Client, Outcome: fmt.Sprintf("%s %s", c.F, serial.Ending(*op))})
+		r.gate.Note(gate.Entry{Client: c.Client, Outcome: fmt.Sprintf("%s %s", c.Name(), serial.Ending(*op))})
 	}
 	return *op
 }

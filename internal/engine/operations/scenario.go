@@ -5,12 +5,12 @@ package operations
 
 import (
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
 )
@@ -21,6 +21,17 @@ type Scenario struct {
 	Prepare []string
 	// B is "" if A runs alone.
 	A, B string
+	// TwoKeys gives B's operation a key of its own, as if it served another user. The observers get both keys.
+	TwoKeys bool
+	// Again lets C perform each operation once more in the end, and then call the observers again.
+	Again bool
+	// Recovers lets the program recover before the observers.
+	Recovers bool
+}
+
+// variantsOf returns the fields that a scenario's text has as words after its operations.
+func variantsOf(s *Scenario) map[string]*bool {
+	return map[string]*bool{"+again": &s.Again, "+recovery": &s.Recovers, "+two-keys": &s.TwoKeys}
 }
 
 // A Case is a scenario with a schedule.
@@ -46,7 +57,13 @@ func (s Scenario) String() string {
 	if s.B != "" {
 		text += " | " + explore.Escape(s.B)
 	}
-	return text
+	words, variants := []string{text}, variantsOf(&s)
+	for _, word := range slices.Sorted(maps.Keys(variants)) {
+		if *variants[word] {
+			words = append(words, word)
+		}
+	}
+	return strings.Join(words, " ")
 }
 
 // A streak is an operation that is performed several times in a row.
@@ -83,6 +100,10 @@ func Parse(text string, program appdata.Declaration) (c Case, err error) {
 		return f
 	}
 	for word := range strings.FieldsSeq(parts[0]) {
+		if waitOf(word) > 0 {
+			c.Scenario.Prepare = append(c.Scenario.Prepare, word)
+			continue
+		}
 		name, count, repeated := strings.Cut(word, "*")
 		times, notNumber := strconv.Atoi(count)
 		if !repeated {
@@ -92,6 +113,10 @@ func Parse(text string, program appdata.Declaration) (c Case, err error) {
 			return c, fmt.Errorf("%.80q in the scenario: expected 1 to %d operations before the test", word, prepareMax)
 		}
 		c.Scenario.Prepare = append(c.Scenario.Prepare, slices.Repeat([]string{operation(name)}, times)...)
+	}
+	for word, set := range variantsOf(&c.Scenario) {
+		before, after, found := strings.Cut(parts[1], " "+word)
+		parts[1], *set = before+after, found
 	}
 	a, b, paired := strings.Cut(parts[1], "|")
 	c.Scenario.A = operation(a)
@@ -105,39 +130,4 @@ func Parse(text string, program appdata.Declaration) (c Case, err error) {
 		err = fmt.Errorf("the scenario has %d faults; expected at most one", c.Schedule.Faults())
 	}
 	return c, err
-}
-
-// calls are all calls of a run but the setup. Each has its own value.
-type calls struct {
-	prepare, tested, observe []serial.Call
-}
-
-func (t *Tester) callsOf(s Scenario) (all calls) {
-	var value int64
-	next := func(role serial.Role, client int, f string) serial.Call {
-		value++
-		ordered := slices.Contains(t.Program.Ordered, f)
-		return serial.Call{Role: role, Client: client, F: f, Value: value, Ordered: ordered}
-	}
-	for _, f := range s.Prepare {
-		all.prepare = append(all.prepare, next(serial.Prepare, serial.B, f))
-	}
-	for client, f := range []string{s.A, s.B} {
-		switch {
-		case f == "":
-		case t.Program.Observes(f):
-			all.tested = append(all.tested, next(serial.TestObserver, client, f))
-		default:
-			all.tested = append(all.tested, next(serial.Test, client, f))
-		}
-	}
-	// The keys come first, since an observer may give them an expiry.
-	all.observe = []serial.Call{{Role: serial.ListKeys, Client: serial.Stores, F: "keys"}}
-	for _, f := range t.Program.Observers {
-		all.observe = append(all.observe, next(serial.Observe, serial.C, f))
-	}
-	if t.Program.HasInvariant {
-		all.observe = append(all.observe, next(serial.Invariant, serial.C, appdata.Invariant))
-	}
-	return all
 }

@@ -2,6 +2,7 @@ package operations
 
 import (
 	"context"
+	"slices"
 
 	"github.com/faultline-dev/faultline/internal/engine/explore"
 )
@@ -27,6 +28,11 @@ func (t *Tester) Simplify(ctx context.Context, a Attempt) (_ Attempt, err error)
 	sameDamage := func(other Attempt) bool {
 		return other.Cause.Affects == a.Cause.Affects && other.Cause.Error == a.Cause.Error
 	}
+	for _, simplify := range plainer() {
+		if c := simplify(a.Case); Text(c) != Text(a.Case) {
+			adopt(c, sameDamage)
+		}
+	}
 	explore.Shrink(a.Schedule, func(s explore.Schedule) bool {
 		return adopt(Case{Scenario: a.Scenario, Schedule: s}, sameDamage)
 	})
@@ -50,9 +56,24 @@ func (t *Tester) Simplify(ctx context.Context, a Attempt) (_ Attempt, err error)
 	return a, err
 }
 
+// plainer returns the ways to remove from a case what most races do not need.
+func plainer() []func(Case) Case {
+	return []func(Case) Case{
+		func(c Case) Case { c.Scenario.Again = false; return c },
+		func(c Case) Case { c.Scenario.TwoKeys = false; return c },
+		func(c Case) Case {
+			c.Schedule = slices.Clone(c.Schedule)
+			for i := range c.Schedule {
+				c.Schedule[i].AtCommit = false
+			}
+			return c
+		},
+	}
+}
+
 // laterDecisions returns the run's only switch or expiry at each later request of its client.
 func (p *playback) laterDecisions() (all []explore.Decision) {
-	if p.Taken.Count(explore.Switch, explore.Expire) != 1 {
+	if p.Taken.Count(explore.Switch, explore.Expire) != 1 || p.Taken[0].AtCommit {
 		return nil
 	}
 	d := p.Taken[0]

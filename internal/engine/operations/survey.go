@@ -49,6 +49,10 @@ type facts struct {
 	writers, plainWriters map[string]bool
 	// waiters has the operations that are meant to wait for another one.
 	waiters map[string]bool
+	// hangers has those that have not returned in some state, and shares those that may touch the data of other keys.
+	hangers, shares map[string]bool
+	// usesKey has those whose requests contain the key or vary, as they do with a hash of the key.
+	usesKey map[string]bool
 	// choices has for each operation among how many requests it chooses at random, or 0.
 	choices  map[string]int
 	firstRun *firstRun
@@ -68,7 +72,8 @@ func newFacts() facts {
 		leases: map[string]bool{}, uses: keyUses{incremented: map[string]Scenario{}, others: map[string]bool{}},
 		counts: map[string]map[string]int{}, twoStores: map[string]bool{},
 		writers: map[string]bool{}, plainWriters: map[string]bool{}, waiters: map[string]bool{},
-		choices: map[string]int{},
+		choices: map[string]int{}, hangers: map[string]bool{}, shares: map[string]bool{},
+		usesKey: map[string]bool{},
 		alone:   map[string]*playback{}, scenarios: map[string]*knowledge{},
 	}
 }
@@ -102,6 +107,9 @@ func (t *Tester) Survey(ctx context.Context) (s Survey, err error) {
 	if states, err = t.addLimits(ctx, states); err != nil {
 		return s, err
 	}
+	if states, err = t.addOldStates(ctx, states); err != nil {
+		return s, err
+	}
 	if err := t.checkOperations(states, &s); err != nil {
 		return s, err
 	}
@@ -113,6 +121,13 @@ func (t *Tester) Survey(ctx context.Context) (s Survey, err error) {
 		return s, err
 	}
 	s.Scenarios = slices.Concat(t.hanging, t.scenariosFrom(states))
+	twoKeys, err := t.twoKeysWork(ctx)
+	if err != nil {
+		return s, err
+	}
+	if twoKeys {
+		s.Scenarios = append(s.Scenarios, t.withTwoKeys(s.Scenarios)...)
+	}
 	s.Similar = t.scenariosFrom(t.similarStates(states, &s))
 	return s, t.findCounters(ctx)
 }
@@ -134,6 +149,8 @@ func (t *Tester) study(ctx context.Context, prepare []string, f string) (*playba
 	}
 	t.alone[s.String()] = p
 	t.uses.note(s, p.key, t.gate.Transcript())
+	t.usesKey[f] = t.usesKey[f] || mayNameKey(t.gate.Transcript(), p.key)
+	t.shares[f] = t.shares[f] || !staysAtKey(t.gate.Transcript(), p.key)
 	if t.counts[f] == nil {
 		t.counts[f] = map[string]int{}
 	}
@@ -150,6 +167,7 @@ func (t *Tester) study(ctx context.Context, prepare []string, f string) (*playba
 // queue. It is if it has asked the store to block, or if no earlier operation can have left it a lock.
 func (t *Tester) noteHang(p *playback) {
 	op, _ := p.ops.Hanging()
+	t.hangers[op.F] = true
 	blocks := slices.ContainsFunc(p.transcript, func(e gate.Entry) bool { return e.Access.Waits && e.Reply == "" })
 	if op.Role.Tested() && (blocks || len(p.Scenario.Prepare) == 0) {
 		t.waiters[op.F] = true
@@ -263,6 +281,7 @@ func (t *Tester) turningPoints(ctx context.Context, prepare []string, f string) 
 		}
 	}
 	if errors.Is(r.err, errHangs) {
+		t.hangers[f] = true
 		t.note("Not tested: %s does not return when it is repeated often. It may wait at a limit.", f)
 		return turns, nil
 	}

@@ -27,8 +27,6 @@ type Target struct {
 	Server clients.Target
 	// Secrets are removed from all texts.
 	Secrets []string
-	// Only spares the survey what it would learn about operations that are not tested.
-	Only Selection
 }
 
 // Instances are the running copies of a program, one for each client.

@@ -29,7 +29,6 @@ type Tester struct {
 	gate     *gate.Gate
 	timeout  time.Duration
 	secrets  []string
-	only     Selection
 
 	// original has saved the data from before the programs connected, and stores those with which a run begins.
 	original, stores stores
@@ -39,6 +38,10 @@ type Tester struct {
 
 	// setup is nil if the program's setup is called before each run. Otherwise its effect was saved with the stores.
 	setup *savedSetup
+	// setupPerKey is set if each key needs a setup of its own.
+	setupPerKey bool
+	// clockAhead is by how much the programs have moved their clocks.
+	clockAhead time.Duration
 	facts
 }
 
@@ -52,7 +55,7 @@ type savedSetup struct {
 func Open(ctx context.Context, target Target) (_ *Tester, err error) {
 	t := &Tester{
 		Program: target.Program, programs: target.Instances, gate: target.Gate,
-		timeout: target.Server.Timeout, secrets: target.Secrets, only: target.Only, facts: newFacts(),
+		timeout: target.Server.Timeout, secrets: target.Secrets, facts: newFacts(),
 	}
 	t.original, err = openStores(ctx, target.Stores, target.Server)
 	if err == nil {
@@ -164,6 +167,8 @@ func (t *Tester) chooseReset(ctx context.Context) error {
 			return err
 		}
 		quick := time.Since(began) < slowSetup
+		hasFixture := len(last.fixture) > 0 && string(last.fixture) != "null"
+		t.setupPerKey = hasFixture || namesKey(t.gate.Transcript(), last.key)
 		after, err := t.stores.schema(ctx)
 		if err != nil || quick && after == before {
 			return err
@@ -202,6 +207,9 @@ func (t *Tester) reset(ctx context.Context) (*run, error) {
 		return nil, err
 	}
 	r := t.newRun()
+	if err := r.setClocks(ctx, 0); err != nil {
+		return nil, err
+	}
 	switch {
 	case t.setup != nil:
 		r.key, r.fixture = t.setup.key, t.setup.fixture

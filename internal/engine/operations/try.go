@@ -82,6 +82,10 @@ func (t *Tester) noteMasks(s *serial.Spec) {
 // Try plays a case, and compares it with the serial runs. An anomaly is only a suspicion until Prove confirms it.
 func (t *Tester) Try(ctx context.Context, c Case) (Attempt, error) {
 	a, err := t.tryOnce(ctx, c)
+	if err == nil && t.mayRecover(a) {
+		c.Scenario.Recovers = true
+		a, err = t.tryOnce(ctx, c)
+	}
 	options := a.Trace.Options
 	for play := 1; play < t.playsFor(c) && err == nil && a.Passed(); play++ {
 		a, err = t.tryOnce(ctx, a.Case)
@@ -192,7 +196,7 @@ func (t *Tester) playOnce(ctx context.Context, c Case, habits []gate.Habits, pac
 	a := Attempt{Case: c, played: p}
 	if op, hangs := p.ops.Hanging(); hangs && errors.Is(err, errHangs) {
 		a.Hangs = true
-		if t.waiters[op.F] {
+		if t.waiters[op.F] || op.Role == serial.Recover {
 			a.Undecided = err.Error() + "; if it is meant to wait, limit the wait and raise Refused"
 		}
 		return a, t.endPrograms()

@@ -73,3 +73,9 @@ func Gap(sequence, run int) int64 {
 	const sequences, runs, idsOfRun = 900, 997, 1000
 	return int64(1+sequence%sequences)*1_000_000 + int64(run%runs)*idsOfRun
 }
+
+// Dated is a store that knows which of its values are times.
+type Dated interface {
+	// Age moves all stored times into the past, and reports whether there were any.
+	Age(ctx context.Context, by time.Duration) (bool, error)
+}

@@ -19,6 +19,13 @@ type Declaration struct {
 	HasSetup, HasInvariant         bool
 	// Ordered lists the operations in whose results the order of a list matters.
 	Ordered []string
+	// Final lists the observers that count only at the end of a run.
+	Final []string
+	// AtLeastOnce lists the operations that run again and again, so that a later call finishes an interrupted one.
+	AtLeastOnce []string
+	// Recovery names the call that does what the program's timers do after a fault. Clock names the call that sets
+	// by how many seconds the program's own clock is ahead. Either may be "".
+	Recovery, Clock string
 }
 
 // Observes reports whether an operation is an observer.

@@ -44,6 +44,7 @@ type connection struct {
 	muted        atomic.Bool
 	sent         atomic.Bool // everything that the client will ever send has reached the node
 	deaf         atomic.Bool // the client can no longer receive
+	diversion    atomic.Pointer[diversion]
 
 	mu      sync.Mutex
 	talk    wire.Conversation
@@ -105,6 +106,9 @@ func (c *connection) copy(ctx context.Context, side wire.Side, from net.Conn, st
 		}
 		_ = from.SetReadDeadline(deadline) // if it is closed, Read fails
 		n, err := stream.Read(chunk)
+		if side == wire.Server && err == nil && c.divert(chunk[:n]) {
+			continue
+		}
 		c.stall(ctx)
 		paused = side == wire.Client && !paused && errors.Is(err, os.ErrDeadlineExceeded)
 		c.mu.Lock()
@@ -175,16 +179,29 @@ func (c *connection) relayBatch(ctx context.Context, before []byte, first inspec
 		}
 		batch, used = append(batch, m.out...), used+m.size
 	}
-	caught := time.Now()
-	if !c.write(ctx, wire.Client, before) || !c.hold(ctx, first.catch) {
+	if !c.write(ctx, wire.Client, before) {
 		return used, false
 	}
-	if time.Since(caught) > shortestTimeout {
+	select {
+	case <-first.catch.execute:
+		return used, c.holdCommit(ctx, first.out, first.catch) && c.write(ctx, wire.Client, batch[len(first.out):])
+	case <-first.catch.decided:
+	case <-ctx.Done():
+	}
+	return used, c.holdBatch(ctx, first.catch) && c.write(ctx, wire.Client, batch)
+}
+
+// holdBatch is like hold, and also notes whether the client has given up meanwhile.
+func (c *connection) holdBatch(ctx context.Context, catch *Catch) bool {
+	if !c.hold(ctx, catch) {
+		return false
+	}
+	if time.Since(catch.caught) > shortestTimeout {
 		_ = c.client.SetReadDeadline(time.Now().Add(time.Millisecond)) // if it is closed, Peek fails
 		_, err := c.fromClient.Peek(1)
-		first.catch.abandoned.Store(err != nil && !errors.Is(err, os.ErrDeadlineExceeded))
+		catch.abandoned.Store(err != nil && !errors.Is(err, os.ErrDeadlineExceeded))
 	}
-	return used, c.write(ctx, wire.Client, batch)
+	return true
 }
 
 func awaitReply(ctx context.Context, answered <-chan struct{}) {

@@ -3,6 +3,7 @@ package gateway
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/faultline-dev/faultline/internal/facts/source"
 	"github.com/faultline-dev/faultline/internal/network/wire"
@@ -36,8 +37,10 @@ type Catch struct {
 	muted   chan struct{}
 	done    chan struct{}
 
-	batch     bool
-	abandoned atomic.Bool
+	caught            time.Time
+	batch             bool
+	abandoned         atomic.Bool
+	execute, executed chan struct{}
 }
 
 // NewCatch returns a catch for one message.
@@ -51,7 +54,8 @@ func NewCatch() *Catch {
 // are delivered together, as they would have reached the server, and Done does not wait for a reply.
 func NewBatchCatch() *Catch {
 	c := NewCatch()
-	c.batch = true
+	c.caught = time.Now()
+	c.batch, c.execute, c.executed = true, make(chan struct{}), make(chan struct{})
 	return c
 }
 

@@ -15,6 +15,8 @@ type Access struct {
 	Shape string
 	// ReadOnly is set if the request is known to change nothing for good: it reads, or is part of an open transaction.
 	ReadOnly bool
+	// Autocommits is set for a single statement that may write, and that is a transaction of its own.
+	Autocommits bool
 	// Waits is set if the request can wait for another client, or subscribes to a message that the client can wait for.
 	Waits bool
 	// Increments is the key to which a request of Redis adds 1, or "".

@@ -154,6 +154,7 @@ func (p *postgres) request(b []byte, full bool) (Message, error) {
 	p.paused = false
 	m, current := Message{Size: size}, &batch{}
 	access := Access{ReadOnly: true, Backend: p.backend}
+	idle := p.backend != 0 && len(p.waiting) == 0 && !p.inTransaction && !p.unsynced
 	var texts []string
 	for _, message := range messages {
 		subject, err := p.subject(message)
@@ -174,12 +175,14 @@ func (p *postgres) request(b []byte, full bool) (Message, error) {
 			}
 			commits := p.commits(subject.statement)
 			access.ReadOnly = access.ReadOnly && !commits
+			access.Autocommits = idle && commits && len(texts) == 1 && subject.statement.fitsTransaction()
 		}
 		if oneOf(message.kind, "EQS") {
 			p.unsynced = message.kind == 'E'
 		}
 	}
 	if texts != nil {
+		access.Autocommits = access.Autocommits && !p.unsynced
 		p.requests++
 		current.id = p.requests
 		m.Kind, m.ID, m.Text = Request, current.id, strings.Join(texts, "; ")

@@ -15,8 +15,10 @@ from faultline._client import (
     Refused,
     Store,
     Value,
+    clock,
     observer,
     operation,
+    recovery,
     serve,
 )
 from faultline._hunt import HuntError, hunt
@@ -34,8 +36,10 @@ __all__ = [
     "Refused",
     "Store",
     "Value",
+    "clock",
     "hunt",
     "observer",
     "operation",
+    "recovery",
     "serve",
 ]

@@ -88,16 +88,18 @@ def operation(method: _Method) -> _Method: ...
 
 
 @overload
-def operation(*, retried: bool = False, ordered: bool = False) -> Callable[[_Method], _Method]: ...
+def operation(
+    *, retried: bool = False, ordered: bool = False, at_least_once: bool = False
+) -> Callable[[_Method], _Method]: ...
 
 
-def operation(method: Any = None, *, retried: bool = False, ordered: bool = False) -> Any:
+def operation(method: Any = None, *, retried: bool = False, ordered: bool = False, at_least_once: bool = False) -> Any:
     """Marks a method of Operations.
 
     With retried=True, its caller repeats it after an unknown outcome. With ordered=True, the order of the lists in
-    its result matters.
+    its result matters. With at_least_once=True, it runs again and again, as the worker of a queue does.
     """
-    return _marked(method, {"retried": retried, "ordered": ordered})
+    return _marked(method, {"retried": retried, "ordered": ordered, "at_least_once": at_least_once})
 
 
 @overload
@@ -105,12 +107,24 @@ def observer(method: _Method) -> _Method: ...
 
 
 @overload
-def observer(*, ordered: bool) -> Callable[[_Method], _Method]: ...
+def observer(*, ordered: bool = False, final: bool = False) -> Callable[[_Method], _Method]: ...
 
 
-def observer(method: Any = None, *, ordered: bool = False) -> Any:
-    """Marks an operation that shows the state. All observers are also called at the end of each run."""
-    return _marked(method, {"observer": True, "ordered": ordered})
+def observer(method: Any = None, *, ordered: bool = False, final: bool = False) -> Any:
+    """Marks an operation that shows the state. It is also called at the end of each run; with final=True, only then."""
+    return _marked(method, {"observer": True, "ordered": ordered, "final": final})
+
+
+def recovery(method: _Method) -> _Method:
+    """Marks the method that does what your timers do after a fault, such as handing out the jobs of a dead worker."""
+    _marked(method, {"recovery": True})
+    return method
+
+
+def clock(method: _Method) -> _Method:
+    """Marks the method (key, seconds) that sets by how much this instance's own clock is ahead of the real one."""
+    _marked(method, {"clock": True})
+    return method
 
 
 def _marked(method: Any, role: dict[str, bool]) -> Any:
@@ -144,8 +158,14 @@ class Operations(Client):
         for base in reversed(type(self).__mro__):
             methods = {name: m for name, m in vars(base).items() if inspect.isfunction(m)}
             roles.update({name: vars(m)["_faultline"] for name, m in methods.items() if "_faultline" in vars(m)})
+        hooks: dict[str, str] = {
+            hook: name for name, role in roles.items() for hook in ("recovery", "clock") if hook in role
+        }
         return {
-            "operations": list(roles),
+            **hooks,
+            "operations": [name for name in roles if name not in hooks.values()],
+            "final": [name for name, role in roles.items() if role.get("final")],
+            "at_least_once": [name for name, role in roles.items() if role.get("at_least_once")],
             "observers": [name for name, role in roles.items() if role.get("observer")],
             "retried": [name for name, role in roles.items() if role.get("retried")],
             "ordered": [name for name, role in roles.items() if role.get("ordered")],

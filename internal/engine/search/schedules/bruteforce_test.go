@@ -3,6 +3,7 @@ package schedules
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -20,6 +21,8 @@ type state struct {
 
 	// history has the operations that have led to it.
 	history []string
+	// later has the calls that follow the observer.
+	later []call
 }
 
 // A call is an operation with its argument and its random choice.
@@ -44,7 +47,7 @@ func (s state) firstBug(depth int) string {
 		if depth == 0 {
 			continue
 		}
-		next := state{s.program, s.clone(), append(slices.Clip(s.history), name)}
+		next := state{program: s.program, data: s.clone(), history: append(slices.Clip(s.history), name)}
 		s.alone(&next.data, a)
 		if bug := next.firstBug(depth - 1); bug != "" {
 			return bug
@@ -62,7 +65,8 @@ func (s state) bugOf(a call) string {
 		}
 		for _, name := range s.names() {
 			for shard := range s.shards {
-				if !s.overlapsSafely(a, at, call{name, frame{value: a.value + 1, shard: shard}}) {
+				b := call{name, frame{value: a.value + 1, shard: shard}}
+				if !s.overlapsSafely(a, at, b) || !s.withLaterCalls(a, b).overlapsSafely(a, at, b) {
 					return fmt.Sprintf("is held at request %d while %s runs", at, name)
 				}
 			}
@@ -105,7 +109,23 @@ func (s state) finish(d data, calls ...call) ending {
 	}
 	e.final = s.alone(&d, call{name: observer})
 	e.holds = s.invariant == nil || s.invariant(d)
+	for _, c := range s.later {
+		e.final += " " + s.alone(&d, c)
+	}
 	return e
+}
+
+// withLaterCalls repeats each operation that leaves nothing to chance, those of a pair last.
+func (s state) withLaterCalls(a, b call) state {
+	for _, own := range []bool{false, true} {
+		for i, o := range s.operations {
+			if own == (o.name == a.name || o.name == b.name) && !strings.Contains(fmt.Sprint(o.requests), "Shard") {
+				s.later = append(s.later, call{o.name, frame{value: 50 + i}})
+			}
+		}
+	}
+	s.later = append(s.later, call{name: observer})
+	return s
 }
 
 func (s state) serially(calls ...call) ending { return s.finish(s.clone(), calls...) }

@@ -136,6 +136,6 @@ func (r Report) Reach() (lines []string) {
 	}
 	const assumption = "Each client is an instance of its own, " +
 		"so races between the threads of one instance are not tested. " +
-		"Neither are timers, or code that runs only for old rows."
+		"Neither are timers."
 	return slices.Concat(lines, r.Notes, []string{assumption})
 }

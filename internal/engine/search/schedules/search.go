@@ -123,6 +123,8 @@ func (s *scheduleSearch) stageOf(c operations.Case) (stage int, wanted bool) {
 		return 0, false
 	case s.similar[c.Scenario.String()]:
 		return int(similarState), b.required()
+	case !b.required() && (c.Scenario.TwoKeys || c.Schedule[0].AtCommit):
+		return 0, false
 	case !b.required() && inLoop(c):
 		s.inLoops++
 		return 0, false
@@ -160,9 +162,7 @@ func (s *scheduleSearch) openLane(ctx context.Context, l *lane, j job.Job) (err 
 		return err
 	}
 	l.prove = func(ctx context.Context, a operations.Attempt) (search.Result, error) { return s.store(ctx, *l, a) }
-	target := operations.TargetOf(j, l.cluster.Cluster())
-	target.Only = s.Only
-	return l.open(ctx, target)
+	return l.open(ctx, operations.TargetOf(j, l.cluster.Cluster()))
 }
 
 func (l *lane) open(ctx context.Context, target operations.Target) (err error) {

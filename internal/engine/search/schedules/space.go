@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/lists"
@@ -83,6 +84,7 @@ func (s *scheduleSearch) Next(context.Context, int) (*trial, bool, error) {
 			s.besideBugs++
 			continue
 		}
+		c.Scenario.Again = c.Scenario.Again && s.current <= similarState // the time is better spent on more schedules
 		s.counts[s.current].Of++
 		hopeless := s.hangs[pairOf(c)] >= hangsMax
 		return &trial{Attempt: operations.Attempt{Case: c}, hopeless: hopeless}, true, nil
@@ -214,11 +216,11 @@ func (s *scheduleSearch) store(ctx context.Context, l lane, suspect operations.A
 	o.Example = shown[i]
 	o.Scenario = &search.Scenario{
 		Text: operations.Describe(c), Exchanges: run.Exchanges,
-		Damage: search.DamageBy(p.Damage()), Fix: p.Fix(),
+		Damage: search.DamageBy(p.Damage()), Fix: strings.TrimSpace(p.Fix() + " " + p.Declaration),
 	}
 	_, o.Scenario.Needs = situation(c.Schedule)
-	b, _ := boundOf(c)
-	o.Scenario.Test = s.RegressionTest(c.Scenario.Only(), !b.required() || s.similar[c.Scenario.String()])
+
+	o.Scenario.Test = s.RegressionTest(c.Scenario.Only(), !s.current.required())
 	return r, nil
 }
 
