@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 /**
  * Runs {@code faultline hunt} from a test: {@code Hunt.of(Shop.class, "redis+postgres").run()}.
  *
- * <p>The command must be on the PATH, or FAULTLINE_BIN must name it.
+ * <p>The command must be on the PATH, or FAULTLINE_COMMAND must name it.
  */
 public final class Hunt {
   private final List<String> flags = new ArrayList<>();
@@ -87,14 +87,14 @@ public final class Hunt {
 
   /** The command stops if its input ends, so it cannot outlive the test. */
   private Process start() {
-    String executable = System.getenv().getOrDefault("FAULTLINE_BIN", "faultline");
+    String executable = System.getenv().getOrDefault("FAULTLINE_COMMAND", "faultline");
     var builder = new ProcessBuilder(executable, "hunt", "--caller=java:" + calls);
     builder.command().addAll(flags);
     builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
     try {
       return builder.start();
     } catch (IOException e) {
-      throw new IllegalStateException("cannot start " + executable + "; put it on the PATH, or set FAULTLINE_BIN", e);
+      throw new IllegalStateException("cannot start " + executable + "; set PATH or FAULTLINE_COMMAND", e);
     }
   }
 

@@ -34,6 +34,7 @@ func newProject(t *testing.T, kind string) project {
 	t.Setenv("DIST", t.TempDir())
 	t.Setenv("DATA", filepath.Join(here, "testdata"))
 	t.Setenv("FAULTLINE_BIN", command)
+	t.Setenv("FAULTLINE_COMMAND", command)
 	p := project{t, t.TempDir()}
 	p.passes(fmt.Sprintf(`VERSION=1.2.3 "$DATA/../../../../clients/helpers/package.sh" "$DIST" %s/%s "$FAULTLINE_BIN" %s`,
 		runtime.GOOS, runtime.GOARCH, kind))
