@@ -91,10 +91,13 @@ class Notified(Lock):
     """A waiter sleeps until the next release, or until the lease ends."""
 
     def acquire(self, key, owner):
+        careless = MISTAKE == "misses-release"
         while not super().acquire(key, owner):
             releases = self.send("GET", "releases:" + key)
             left = self.send("PTTL", key) / 1000  # negative if the lock has just been released
-            end = time.monotonic() + (3600 if left < 0 and MISTAKE == "misses-release" else left)
+            # It can miss only the first release. It would miss later ones by chance, which no replay repeats.
+            end = time.monotonic() + (3600 if left < 0 and careless and releases == "1" else left)
+            careless = False
             while time.monotonic() < end and self.send("GET", "releases:" + key) == releases:
                 time.sleep(0.05)
         return True
