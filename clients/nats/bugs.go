@@ -23,7 +23,7 @@ func bugs() []clients.Risk {
 		},
 		{
 			Reference: "nats-io/nats-server#7440", Anomalies: "replica-mismatch",
-			Forms: "messages", Command: `"retention":"interest"`, Needs: cause.SeveralNodes,
+			Forms: "messages", Command: `"retention":"interest"`,
 			Text: "With interest retention, a replica that learns late of a new consumer drops its first messages " +
 				"(nats-io/nats-server#7440).",
 		},
