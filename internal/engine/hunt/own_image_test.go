@@ -12,17 +12,36 @@ import (
 	"github.com/faultline-dev/faultline/clients/postgres"
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/docker/images"
+	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
 func TestIntegrationOwnImageOfOneStore(t *testing.T) {
+	if s, err := huntInOwnImage(t, "items"); err != nil || s.Verdict != checker.Valid {
+		t.Errorf("%s: %v", s.Headline(), err)
+	}
+}
+
+func TestIntegrationAFailingInitScriptIsQuoted(t *testing.T) {
+	s, err := huntInOwnImage(t, "typo")
+	var text strings.Builder
+	fmt.Fprint(&text, err, s.WriteText(&text))
+	if s.Verdict == checker.Valid && err == nil || !strings.Contains(text.String(), `"typo"`) {
+		t.Error(text.String())
+	}
+}
+
+// huntInOwnImage uses an image whose second script fills a table.
+func huntInOwnImage(t *testing.T, table string) (hunt.Summary, error) {
+	t.Helper()
 	builder := images.Builder{Engine: dockertest.Need(t), Images: postgres.System().Images}
 	base, err := builder.Ensure(t.Context(), "faultline/postgres")
 	if err != nil {
 		t.Fatal(err)
 	}
 	const image = "own-image-test/postgres"
-	build := exec.CommandContext(t.Context(), "docker", "build", "--build-arg", "BASE="+base, "-t", image, "testdata/own-image")
+	build := exec.CommandContext(t.Context(), "docker", "build", "--build-arg", "BASE="+base,
+		"--build-arg", "TABLE="+table, "-t", image, "testdata/own-image")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -33,10 +52,7 @@ func TestIntegrationOwnImageOfOneStore(t *testing.T) {
 	lab.Folder = t.TempDir()
 	test := faultline.Test{System: "redis+postgres", Version: "redis=7.0.15", Image: "postgres=" + image}
 	test.Client = testlab.Python(t, "testdata/operations/requirements.txt") + " -B testdata/own-image/items.py"
-	s, err := lab.Hunt(t.Context(), test, faultline.Hunting{Only: "add"})
-	if err != nil || s.Verdict != checker.Valid {
-		t.Errorf("%s: %v", s.Headline(), err)
-	}
+	return lab.Hunt(t.Context(), test, faultline.Hunting{Only: "add"})
 }
 
 func TestEachStoreIsNamedForItsVersion(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
 )
 
 const (
@@ -33,7 +34,7 @@ func (r *run) declared() bool {
 // watchStart returns a context that ends as soon as it is known that the nodes of a system file will
 // not come up. stop returns the reason, or nil.
 func (r *run) watchStart(ctx context.Context) (_ context.Context, stop func() error) {
-	if !r.declared() || r.System.Ready == nil {
+	if !r.declared() && !r.runsInitScripts() || r.System.Ready == nil {
 		return ctx, func() error { return nil }
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -57,6 +58,11 @@ func (r *run) watchStart(ctx context.Context) (_ context.Context, stop func() er
 	}
 }
 
+// runsInitScripts reports whether the nodes run the scripts of a user's image, whose failure ends a node.
+func (r *run) runsInitScripts() bool {
+	return r.Record.Image != "" && r.Record.Workload == appdata.Workload
+}
+
 // watchNode returns why a node will never respond. It returns nil when ctx ends.
 func (r *run) watchNode(ctx context.Context, n cluster.Node, warned *atomic.Bool) error {
 	began, crash := r.Runtime.Now(), crashWatch{node: n.Name}
@@ -64,6 +70,9 @@ func (r *run) watchNode(ctx context.Context, n cluster.Node, warned *atomic.Bool
 	for r.Runtime.Sleep(ctx, watchPause) == nil {
 		if r.exited(ctx, n.Name) {
 			return fmt.Errorf("%s does not respond: %w%s", n.Name, ErrExited, r.lastWords(ctx, n.Name))
+		}
+		if !r.declared() {
+			continue
 		}
 		err := r.look(ctx, n)
 		now := r.Runtime.Now()

@@ -1,1 +1,1 @@
-psql --username "$POSTGRES_USER" --dbname "$POSTGRES_DB" -c "INSERT INTO items VALUES ('Tea', 0)"
+psql --username "$POSTGRES_USER" --dbname "$POSTGRES_DB" -c "INSERT INTO $TABLE VALUES ('Tea', 0)"
