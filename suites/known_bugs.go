@@ -24,8 +24,8 @@ func (s Suite) IgnoringKnownBugs() Suite {
 	return s
 }
 
-// excuses reports whether a run that was to be valid has shown only known bugs that the case allows.
-func (e Expect) excuses(r rundir.Results) bool {
+// tolerates reports whether a run that was to be valid has shown only known bugs that the case allows.
+func (e Expect) tolerates(r rundir.Results) bool {
 	if e.KnownBugs == "" || e.Verdict != checker.Valid || r.Verdict != checker.Invalid {
 		return false
 	}
@@ -62,8 +62,8 @@ func (c CaseSummary) knownBugNames() string {
 
 // excusedBugs describes the known bugs in spite of which the case has passed. Their texts have the workarounds.
 func (c CaseSummary) excusedBugs() (notes []string) {
-	excused := func(o Outcome) bool { return c.Expect.excuses(o.Results) }
-	if c.State != Expected || !slices.ContainsFunc(c.Runs, excused) {
+	tolerated := func(o Outcome) bool { return c.Expect.tolerates(o.Results) }
+	if c.State != Expected || !slices.ContainsFunc(c.Runs, tolerated) {
 		return nil
 	}
 	for _, e := range c.knownBugs() {

@@ -85,7 +85,7 @@ func (e Expect) String() string {
 
 // Met reports whether the results are as expected.
 func (e Expect) Met(r rundir.Results) bool {
-	if r.Error != "" || !e.Any && r.Verdict != e.Verdict && !e.excuses(r) {
+	if r.Error != "" || !e.Any && r.Verdict != e.Verdict && !e.tolerates(r) {
 		return false
 	}
 	counts := r.AnomalyCounts()

@@ -8,7 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/intercept"
 )
 
-// waitBehindDeadWaiter lets C wait until the place of the killed A has expired, while the rivals keep the lock.
+// waitBehindDeadWaiter lets C wait until the place of the killed A has expired, while the holders keep the lock.
 // A wrong queue lock admits C as soon as the client directly ahead of it is gone.
 func (l *lockPlay) waitBehindDeadWaiter(ctx context.Context) {
 	l.outcome.DeadWaiter = true
