@@ -89,7 +89,7 @@ func BenchmarkRegressionTest(b *testing.B) {
 	whole, regression := seconds(""), seconds(pair)
 	b.ReportMetric(whole, "whole-s")
 	b.ReportMetric(regression, "regression-s")
-	speed.AtMost(b, "regression test of the Django shop", 0.25, regression/whole, "of the whole hunt")
+	speed.AtMost(b, "regression test of the Django shop", 0.25, regression/whole, "of-whole")
 }
 
 // bareRounds returns how often in a second a program performs what a schedule has: its setup, a pair of operations and
