@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -20,6 +22,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 // Options contains the limits of a hunt. Zero values mean the defaults.
@@ -118,7 +121,15 @@ func Run(ctx context.Context, lab search.Lab, base spec.Test, o Options) (_ Summ
 	if err = h.stages(ctx); err == nil {
 		err = h.core.Examine(ctx)
 	}
+	removeIfDangling(filepath.Join(h.core.Runs(), rundir.Latest))
 	return h.end(ctx, err)
+}
+
+// removeIfDangling removes a link to a run that was not kept. `node --test` refuses a project with such a link.
+func removeIfDangling(link string) {
+	if _, err := os.Stat(link); errors.Is(err, os.ErrNotExist) {
+		_ = os.Remove(link) // there may be no link at all
+	}
 }
 
 // prepare sets h.own or h.tests.
