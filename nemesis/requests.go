@@ -25,6 +25,7 @@ const (
 // Variants of the fault "request", and actions of Requests.Strike.
 const (
 	HoldMessage     = "hold"
+	DelayMessage    = "delay"
 	LoseMessage     = "lose"
 	ResetConnection = "reset"
 	KillSender      = "kill-client"
@@ -94,7 +95,7 @@ func (s Step) checkRequests(f Fault) error {
 	case f.Requests && (!when.AtClient() || when.Delay != "" || len(s.Targets) > 0 || s.Arg == ""):
 		return fmt.Errorf("%s acts on one request of a client: use it in a schedule, without targets and delay, "+
 			`like {fault: "request:hold", when: {request: DEL, op: release}, for: 3s}`, f.Name)
-	case f.Requests && when.Holder && (s.Arg == HoldMessage || s.Arg == LoseMessage):
+	case f.Requests && when.Holder && (s.Arg == HoldMessage || s.Arg == DelayMessage || s.Arg == LoseMessage):
 		return fmt.Errorf("when: %s needs request or reply, not holder", s.Spec())
 	case when.endsRequest():
 		return errors.New(`when: rival and returned belong in "until"`)

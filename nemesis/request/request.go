@@ -23,6 +23,7 @@ func Fault() nemesis.Fault {
 			{Name: nemesis.KillSender, Doc: "its client is killed (SIGKILL)"},
 			{Name: nemesis.PauseSender, Doc: "its client is paused (SIGSTOP)"},
 			{Name: nemesis.CutSender, Doc: "its client is cut off from all nodes, so that its session ends"},
+			{Name: nemesis.DelayMessage, Doc: "like hold, but other calls of gRPC overtake a request, so that its session lives on"},
 		},
 		Color: "#d67195", Programs: true, Requests: true,
 		Start: start,

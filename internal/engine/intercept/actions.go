@@ -23,8 +23,12 @@ func (x *Interceptor) Strike(ctx context.Context, id, action string) error {
 	if undo == nil && err == nil { // a client without a connection feels no reset, however long a scenario waits
 		t.Over, t.To = true, x.config.Now()
 	}
-	t.taken = action == nemesis.HoldMessage || action == nemesis.LoseMessage
+	t.taken = holds(action) || action == nemesis.LoseMessage
 	return err
+}
+
+func holds(action string) bool {
+	return action == nemesis.HoldMessage || action == nemesis.DelayMessage
 }
 
 // apply starts an action. undo is nil if it had no effect.
@@ -34,6 +38,9 @@ func (x *Interceptor) apply(ctx context.Context, t *trap, action string) (undo f
 	then := func() {}
 	switch action {
 	case nemesis.HoldMessage:
+		then = t.catch.Deliver
+	case nemesis.DelayMessage:
+		t.catch.SetAside()
 		then = t.catch.Deliver
 	case nemesis.LoseMessage:
 		t.catch.Mute()
@@ -67,6 +74,7 @@ func (x *Interceptor) announce(t *trap, action string) {
 	}
 	note := map[string]string{
 		nemesis.HoldMessage:     message + " is held",
+		nemesis.DelayMessage:    message + " is held",
 		nemesis.LoseMessage:     message + " is lost",
 		nemesis.ResetConnection: message + " is lost in a reset",
 		nemesis.KillSender:      client + " is killed",
@@ -142,10 +150,10 @@ func (x *Interceptor) announceEnd(t *trap) {
 	switch action := t.Step.Arg; {
 	case action == nemesis.PauseSender:
 		e.Note = Name(e.Worker) + " continues" + after
-	case request && (action == nemesis.HoldMessage || action == nemesis.CutSender):
+	case request && (holds(action) || action == nemesis.CutSender):
 		e.Message, e.Node, e.Note = t.entry.Message, t.entry.Node, "arrives"+after
 		t.entry.arrival, e.late = e, true
-	case action == nemesis.HoldMessage:
+	case holds(action):
 		e.Note = "the held reply arrives" + after
 	case action == nemesis.CutSender:
 		e.Note = Name(e.Worker) + " reaches the nodes again" + after

@@ -21,6 +21,12 @@ func (c *Catch) Execute(ctx context.Context) bool {
 	return false
 }
 
+// MustExecute is closed when Execute is called. Whoever relays the request then runs it, and calls Executed.
+func (c *Catch) MustExecute() <-chan struct{} { return c.execute }
+
+// Executed lets Execute return.
+func (c *Catch) Executed() { close(c.executed) }
+
 // A diversion gets the node's bytes in place of the client.
 type diversion struct {
 	chunks chan []byte
@@ -53,7 +59,7 @@ func (c *connection) holdCommit(ctx context.Context, statement []byte, catch *Ca
 	if executed == nil {
 		return false
 	}
-	close(catch.executed)
+	catch.Executed()
 	if !c.holdBatch(ctx, catch) {
 		return false
 	}

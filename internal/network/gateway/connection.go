@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -35,6 +36,9 @@ const (
 
 // A connection joins a client with a node.
 type connection struct {
+	// overtaken relays the messages that were set aside.
+	overtaken sync.WaitGroup
+
 	gateway      *Gateway
 	to           string
 	routes       wire.Routes
@@ -63,7 +67,7 @@ func (g *Gateway) forward(client net.Conn, to string) {
 	defer cancel()
 	context.AfterFunc(ctx, func() { _ = client.Close() })
 	g.pass()
-	node, err := new(net.Dialer).DialContext(ctx, "tcp", to)
+	node, err := new(net.Dialer).DialContext(ctx, "tcp", cmp.Or(g.Direct[to], to))
 	if err != nil {
 		return
 	}
@@ -87,6 +91,8 @@ func (g *Gateway) forward(client net.Conn, to string) {
 	c.copy(ctx, wire.Server, node, node)
 	cancel()
 	sending.Wait()
+	c.overtaken.Wait()
+
 }
 
 // copy passes on what one side sends, until the end of its stream. A cut holds back both data and that
@@ -155,16 +161,40 @@ func (c *connection) relay(ctx context.Context, side wire.Side, b []byte) (used 
 			more, ok := c.relayBatch(ctx, unsent, m, b[used:])
 			return used + more, ok
 		}
-		ok = c.write(ctx, side, unsent) && c.hold(ctx, m.catch) && c.write(ctx, side, m.out)
-		if ok && m.answered != nil {
-			awaitReply(ctx, m.answered)
-		}
-		close(m.catch.done)
-		if !ok {
+		switch {
+		case !c.write(ctx, side, unsent):
+			close(m.catch.done)
+			return used, false
+		case m.independent && m.catch.isSetAside(ctx):
+			m.out = slices.Clone(m.out)
+			c.overtaken.Go(func() { c.relayCaught(ctx, side, m) })
+		case !c.relayCaught(ctx, side, m):
 			return used, false
 		}
 		unsent = nil
 	}
+}
+
+// isSetAside waits for the first call of SetAside, Mute, Deliver or Reset.
+func (c *Catch) isSetAside(ctx context.Context) bool {
+	select {
+	case <-c.aside:
+		return true
+	case <-c.muted:
+	case <-c.decided:
+	case <-ctx.Done():
+	}
+	return false
+}
+
+// relayCaught waits for the decision on a message, and reports whether it has passed it on.
+func (c *connection) relayCaught(ctx context.Context, side wire.Side, m inspected) bool {
+	defer close(m.catch.done)
+	ok := c.hold(ctx, m.catch) && c.write(ctx, side, m.out)
+	if ok && m.answered != nil {
+		awaitReply(ctx, m.answered)
+	}
+	return ok
 }
 
 // relayBatch holds a request together with the whole messages in rest, and returns the size of these. before precedes
@@ -183,7 +213,7 @@ func (c *connection) relayBatch(ctx context.Context, before []byte, first inspec
 		return used, false
 	}
 	select {
-	case <-first.catch.execute:
+	case <-first.catch.MustExecute():
 		return used, c.holdCommit(ctx, first.out, first.catch) && c.write(ctx, wire.Client, batch[len(first.out):])
 	case <-first.catch.decided:
 	case <-ctx.Done():
@@ -214,11 +244,12 @@ func awaitReply(ctx context.Context, answered <-chan struct{}) {
 
 // inspected is a message that is ready to be passed on.
 type inspected struct {
-	size     int    // as it was received; 0 if it is incomplete
-	out      []byte // what the other side gets
-	catch    *Catch
-	note     any
-	answered chan struct{} // of a request: closed when its reply arrives
+	size        int    // as it was received; 0 if it is incomplete
+	out         []byte // what the other side gets
+	catch       *Catch
+	note        any
+	independent bool
+	answered    chan struct{} // of a request: closed when its reply arrives
 }
 
 // inspect reads the next message, and shows it to the tap.
@@ -239,7 +270,7 @@ func (c *connection) inspect(side wire.Side, b []byte, leader any) (m inspected)
 		defer close(request.answered)
 	}
 	m.catch = c.gateway.Tap(p)
-	m.note = p.Note
+	m.note, m.independent = p.Note, p.Independent
 	if p.Kind == wire.Request {
 		if len(c.pending) >= maxPending {
 			clear(c.pending)

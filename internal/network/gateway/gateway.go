@@ -17,6 +17,8 @@ import (
 type Gateway struct {
 	// Tap, if set before the first connection, sees all messages.
 	Tap Tap
+	// Direct, if set before the first connection, has faster addresses for those of some nodes.
+	Direct map[string]string
 
 	ctx   context.Context //nolint:containedctx // the lifetime of all connections
 	stop  context.CancelFunc

@@ -35,7 +35,9 @@ type Catch struct {
 	decided chan struct{}
 	mute    func()
 	muted   chan struct{}
-	done    chan struct{}
+	aside   chan struct{}
+
+	done chan struct{}
 
 	caught            time.Time
 	batch             bool
@@ -46,6 +48,7 @@ type Catch struct {
 // NewCatch returns a catch for one message.
 func NewCatch() *Catch {
 	c := &Catch{decided: make(chan struct{}), muted: make(chan struct{}), done: make(chan struct{})}
+	c.aside = make(chan struct{})
 	c.mute = sync.OnceFunc(func() { close(c.muted) })
 	return c
 }
@@ -76,6 +79,9 @@ func (c *Catch) Reset() {
 
 // Mute stops the other direction too, for good. Only Reset may follow.
 func (c *Catch) Mute() { c.mute() }
+
+// SetAside lets the following messages overtake this one, if it is wire.Message.Independent. It may be called once.
+func (c *Catch) SetAside() { close(c.aside) }
 
 // Decided is closed by Deliver and Reset.
 func (c *Catch) Decided() <-chan struct{} { return c.decided }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/http"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -74,4 +76,45 @@ func TestALostMessageNeverArrives(t *testing.T) {
 			t.Errorf("the node got %q, and the client %q and %v", got, reply, err)
 		}
 	}
+}
+
+func TestOtherCallsOvertakeARequestThatIsSetAside(t *testing.T) {
+	node, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	protocols := new(http.Protocols)
+	protocols.SetUnencryptedHTTP2(true)
+	readBody := func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) }
+	server := &http.Server{Handler: http.HandlerFunc(readBody), Protocols: protocols, ReadHeaderTimeout: time.Minute}
+	go server.Serve(node)
+	defer server.Close()
+	g, catch, seen := gateway.New(), gateway.NewCatch(), make(chan struct{})
+	defer g.Close()
+	g.Tap = func(p *gateway.Passage) *gateway.Catch {
+		if p.Name != "Range" {
+			return nil
+		}
+		close(seen)
+		return catch
+	}
+	address, err := g.Listen(node.Addr().String())
+	check(t, err)
+	client := http.Client{Transport: &http.Transport{Protocols: protocols, MaxConnsPerHost: 1}, Timeout: time.Minute}
+	call := func(method string) error {
+		emptyMessage := strings.NewReader("\x00\x00\x00\x00\x00")
+		reply, err := client.Post("http://"+address+"/etcdserverpb.KV/"+method, "application/grpc", emptyMessage)
+		if err != nil {
+			return err
+		}
+		return reply.Body.Close()
+	}
+	held := make(chan error, 1)
+	go func() { held <- call("Range") }()
+	<-seen
+	catch.SetAside()
+	check(t, call("Put"))
+	if len(held) > 0 {
+		t.Error("the held call has returned")
+	}
+	catch.Deliver()
+	check(t, <-held)
 }

@@ -19,6 +19,8 @@ type Access struct {
 	Autocommits bool
 	// Waits is set if the request can wait for another client, or subscribes to a message that the client can wait for.
 	Waits bool
+	// Keys has all keys that a request of Redis touches, one on each line. It is "" if they are not known.
+	Keys string
 	// Increments is the key to which a request of Redis adds 1, or "".
 	Increments string
 	// Backend is the process of PostgreSQL that serves the connection, or 0.
@@ -35,6 +37,17 @@ const redisReads = " BITCOUNT DBSIZE EXISTS EVAL_RO EVALSHA_RO FCALL_RO GET GETB
 // redisBlocking are the commands that can wait for a change.
 const redisBlocking = " BLMOVE BLMPOP BLPOP BRPOP BRPOPLPUSH BZMPOP BZPOPMAX BZPOPMIN XREAD XREADGROUP "
 
+// The usual commands whose keys are their first argument, their first two, or all.
+const (
+	redisOneKey = " APPEND DECR DECRBY EXPIRE EXPIREAT GET GETDEL GETEX GETRANGE GETSET HDEL HEXISTS HGET HGETALL " +
+		"HINCRBY HINCRBYFLOAT HKEYS HLEN HMGET HMSET HSET HSETNX HVALS INCR INCRBY INCRBYFLOAT LINDEX LLEN LPOP " +
+		"LPUSH LRANGE LREM LTRIM PERSIST PEXPIRE PEXPIREAT PSETEX PTTL RPOP RPUSH SADD SCARD SET SETEX SETNX " +
+		"SISMEMBER SMEMBERS SREM STRLEN TTL TYPE ZADD ZCARD ZCOUNT ZINCRBY ZRANGE ZRANGEBYSCORE ZREM " +
+		"ZREMRANGEBYSCORE ZSCORE "
+	redisTwoKeys  = " LMOVE RENAME RENAMENX RPOPLPUSH SMOVE "
+	redisKeyLists = " DEL EXISTS MGET UNLINK WATCH "
+)
+
 func redisAccess(v resp) Access {
 	name := v.keyword(0)
 	among := func(names string) bool { return strings.Contains(names, " "+name+" ") }
@@ -42,6 +55,13 @@ func redisAccess(v resp) Access {
 		ReadOnly: among(redisReads) || isSubscription(name) || name == "SCRIPT",
 		Waits:    among(redisBlocking) || isSubscription(name),
 	}
+	var keys []string
+	for i, argument := range v.items[1:] {
+		if i == 0 && among(redisOneKey) || i <= 1 && among(redisTwoKeys) || among(redisKeyLists) {
+			keys = append(keys, string(argument.data))
+		}
+	}
+	a.Keys = strings.Join(keys, "\n")
 	switch {
 	case name == "EVAL": // a driver sends the source only if the server does not know the hash
 		a.Shape = fmt.Sprintf("EVAL-%.2x", sha1.Sum(v.at(1)))

@@ -98,6 +98,8 @@ func TestAccessOfRedis(t *testing.T) {
 	var turns []turn
 	// The hash is that of the script "return".
 	commands := []string{"GET k", "incr id", "INCRBY id 2", "BLPOP k 0", "EVAL return 0", "EVALSHA 63143b6f 0"}
+	commands = append(commands, "LMOVE a b LEFT LEFT", "DEL a b")
+
 	for _, command := range commands {
 		words := strings.Fields(command)
 		text := fmt.Sprintf("*%d\r\n", len(words))
@@ -107,12 +109,14 @@ func TestAccessOfRedis(t *testing.T) {
 		turns = append(turns, client(text), server(":1\r\n"))
 	}
 	want := []wire.Access{
-		{Shape: "GET", ReadOnly: true},
-		{Shape: "INCR", Increments: "id"},
-		{Shape: "INCRBY"},
+		{Shape: "GET", ReadOnly: true, Keys: "k"},
+		{Shape: "INCR", Increments: "id", Keys: "id"},
+		{Shape: "INCRBY", Keys: "id"},
 		{Shape: "BLPOP", Waits: true},
 		{Shape: "EVAL-6314"},
 		{Shape: "EVAL-6314"},
+		{Shape: "LMOVE", Keys: "a\nb"},
+		{Shape: "DEL", Keys: "a\nb"},
 	}
 	if got := accesses(t, turns); !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)

@@ -165,7 +165,7 @@ func (g *grpc) data(from Side, f *http2.DataFrame) (first Message, _ error) {
 		if from == Server {
 			m = s.answer(m, topic)
 		} else {
-			m.Access = etcdAccess(m.Name)
+			m.Access, m.Independent = etcdAccess(m.Name), f.StreamEnded()
 			if first.Kind == Plumbing {
 				g.requests++
 				m.ID = g.requests

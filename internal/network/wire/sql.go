@@ -41,12 +41,15 @@ type statement struct {
 
 func newStatement(sql string, parameters []uint32) *statement {
 	s := &statement{secret: sqlSecret.MatchString(sql), parameters: firstTypes(parameters)}
-	sql = sqlToken.ReplaceAllStringFunc(sql, func(token string) string {
-		if oneOf(token[0], "-/") {
-			return " "
-		}
-		return token
-	})
+	if strings.Contains(sql, "--") || strings.Contains(sql, "/*") {
+		sql = sqlToken.ReplaceAllStringFunc(sql, func(token string) string {
+			if oneOf(token[0], "-/") {
+				return " "
+			}
+			return token
+		})
+	}
+
 	sql = strings.Join(strings.Fields(sql), " ")
 	s.whole = strings.Clone(sql[:min(len(sql), maxWhole)]) + when(len(sql) > maxWhole, hidden)
 	s.sql = s.whole[:min(len(sql), maxShown)]

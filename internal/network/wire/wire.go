@@ -37,7 +37,10 @@ type Message struct {
 	Whole string
 	// Heartbeat is set for a request that only keeps a session or connection alive.
 	Heartbeat bool
-	Lease     Lease
+	// Independent is set for a request that later ones on its connection may overtake, such as a call of gRPC.
+	Independent bool
+
+	Lease Lease
 	// Access describes a request further.
 	Access Access
 }
