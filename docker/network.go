@@ -127,6 +127,23 @@ func (c *Cluster) address(ctx context.Context, p *pod) error {
 	return err
 }
 
+// DirectAddresses maps the address of each published port to the same port on the cluster's bridge. That way
+// avoids Docker's proxy, but a connection then hangs if its container is gone. The map is empty if the bridge is
+// not on this machine.
+func (c *Cluster) DirectAddresses() map[string]string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	direct := map[string]string{}
+	for _, p := range c.pods {
+		for _, q := range c.cfg.Ports {
+			if !q.Peer && c.tunnel.Load() == nil {
+				direct[p.Ports[q.Name]] = net.JoinHostPort(p.Addr, strconv.Itoa(q.Number))
+			}
+		}
+	}
+	return direct
+}
+
 // route is the way from this process to the ports of one node.
 type route interface {
 	// tcp returns the local address of a port.

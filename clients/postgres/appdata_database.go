@@ -38,7 +38,8 @@ func openAppDatabase(ctx context.Context, t clients.Target) (*appDatabase, error
 		"SET extra_float_digits = 3", "SET DateStyle = ISO",
 		"SELECT set_config(name, '0', false) FROM pg_settings "+
 			"WHERE name IN ('jit', 'statement_timeout', 'idle_session_timeout', "+
-			"'default_transaction_read_only')")
+			"'default_transaction_read_only')",
+		"SELECT set_config(name, 'force_generic_plan', false) FROM pg_settings WHERE name = 'plan_cache_mode'")
 	if err != nil {
 		c.close()
 		return nil, fmt.Errorf("postgres: resetting the data needs a superuser: %w", err)

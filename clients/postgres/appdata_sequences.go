@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"strings"
 )
 
 type sequence struct {
@@ -45,21 +46,34 @@ func (d *appDatabase) restoreSequences(ctx context.Context) error {
 	for _, s := range d.sequences {
 		statements = append(statements, fmt.Sprintf(set, s.name, s.value, s.used))
 	}
-	return executeAll(ctx, d.db, statements...)
+	return d.selectAll(ctx, statements)
+}
+
+// selectAll performs queries with one value each as one prepared statement. Parsing them again for each
+// reset would cost more than running them.
+func (d *appDatabase) selectAll(ctx context.Context, queries []string, args ...any) error {
+	if len(queries) == 0 {
+		return nil
+	}
+	rows, _ := d.db.Query(ctx, "SELECT ARRAY[("+strings.Join(queries, "), (")+")]", args...) // rows has its error
+	rows.Close()
+	return rows.Err()
 }
 
 // advanceSequences advances those that rise, and are far from their end.
 func (d *appDatabase) advanceSequences(ctx context.Context, gap func(sequence int) int64) error {
-	const advance = "SELECT setval(tableoid, last_value + %d) FROM %s WHERE %d - last_value::numeric > 2e9"
+	const advance = "SELECT setval(tableoid, last_value + $%d::bigint) FROM %s WHERE %d - last_value::numeric > 2e9"
 	all, err := collect[sequence](ctx, d.db, listSequences)
 	if err != nil {
 		return err
 	}
 	var statements []string
+	var gaps []any
 	for i, s := range all {
 		if by := gap(i); by > 0 && s.Increment > 0 {
-			statements = append(statements, fmt.Sprintf(advance, by, s.Name, s.Max))
+			gaps = append(gaps, by)
+			statements = append(statements, fmt.Sprintf(advance, len(gaps), s.Name, s.Max))
 		}
 	}
-	return executeAll(ctx, d.db, statements...)
+	return d.selectAll(ctx, statements, gaps...)
 }

@@ -59,8 +59,12 @@ type seat struct {
 	stderr  stderrLog
 }
 
-// instance is one program, from its start on. Its other fields are valid when done is closed.
+// instance is one program, from its start on. The fields after done are valid when that is closed.
 type instance struct {
+	// The program gets its first line only when admit has closed admitted.
+	admit    func()
+	admitted chan struct{}
+
 	done     chan struct{}
 	err      error
 	program  *program
@@ -135,6 +139,14 @@ func (p *Pool) Open(ctx context.Context, worker int, t clients.Target) (clients.
 
 // launch returns the worker's seat, and the start of its present program.
 func (p *Pool) launch(worker int, t clients.Target) (*seat, *instance) {
+	s, l := p.load(worker, t)
+	l.admit()
+	return s, l
+}
+
+// load is like launch, but a new program does not connect yet.
+func (p *Pool) load(worker int, t clients.Target) (*seat, *instance) {
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.seats[worker]
@@ -145,7 +157,9 @@ func (p *Pool) launch(worker int, t clients.Target) (*seat, *instance) {
 	if s.launch != nil {
 		return s, s.launch
 	}
-	l := &instance{done: make(chan struct{}), err: p.ctx.Err()}
+	l := &instance{admitted: make(chan struct{}), done: make(chan struct{}), err: p.ctx.Err()}
+	l.admit = sync.OnceFunc(func() { close(l.admitted) })
+
 	if s.launch = l; l.err != nil {
 		close(l.done)
 		return s, l
@@ -186,6 +200,12 @@ func (s *seat) start(l *instance, t clients.Target) error {
 	if err := p.strikes.admit(ctx, s, l.program); err != nil {
 		return err
 	}
+	select {
+	case <-l.admitted:
+	case <-p.ctx.Done():
+	}
+	ctx, cancel = context.WithTimeout(p.ctx, crowded*d.settings.Start) // the wait does not count
+	defer cancel()
 	if l.greeting, err = greet(ctx, l.program, d.hello(r.addresses, r.names, t)); err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// The clients of a run. A and B perform the tested operations, and C observes.
+// The clients of a run. A, B and sometimes C perform the tested operations. Then C observes.
 const (
 	A = iota
 	B

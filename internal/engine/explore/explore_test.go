@@ -3,6 +3,7 @@ package explore_test
 import (
 	"fmt"
 	"maps"
+	"math/bits"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -23,6 +24,8 @@ type machine struct {
 	holder   int // the client with the lock plus one, or 0
 	log      string
 }
+
+func (*machine) Count() int { return 2 }
 
 func (m *machine) CanRun(client int) bool {
 	return m.next[client] < len(m.programs[client]) &&
@@ -212,12 +215,46 @@ func TestScheduleAsText(t *testing.T) {
 		t.Errorf("%q is read as %v, %v", s, got, err)
 	}
 	for _, text := range []string{
-		",", "kill", "kill at C SET 1", "kill at A SET 0", "kill k at A SET 1",
+		",", "kill", "kill at D SET 1", "kill at A SET 0", "kill k at A SET 1",
 		"expire at A SET 1", "deliver at A SET 1",
 		"kill at A %zz 1", "kill on A SET 1",
 	} {
 		if _, err := explore.ParseSchedule(text); err == nil {
 			t.Errorf("%q is accepted", text)
 		}
+	}
+}
+
+func TestFurthestAgreesWithSingleSteps(t *testing.T) {
+	for last := range 70 {
+		for want := range last + 1 {
+			tries := 0
+			got := explore.Furthest(last, func(position int) bool {
+				tries++
+				return position <= want || want == 0 && position > 1 // a second stretch
+			})
+			if got != want || tries > 2*bits.Len(uint(want))+1 {
+				t.Fatalf("got %d of %d in %d tries, want %d", got, last, tries, want)
+			}
+		}
+	}
+}
+
+func TestUrgentCasesComeFirst(t *testing.T) {
+	e := explore.New(func(explore.Case[string]) (int, bool) { return 0, true })
+	for _, name := range []string{"c", "A", "d", "B"} {
+		if c := (explore.Case[string]{Scenario: name}); name < "a" {
+			e.AddUrgent(c)
+		} else {
+			e.Add(c)
+		}
+	}
+	got := e.TakeAt(0, 1).Scenario
+	e.AddUrgent(explore.Case[string]{Scenario: "E"})
+	for c, ok := e.Take(0, nil); ok; c, ok = e.Take(0, nil) {
+		got += c.Scenario
+	}
+	if got != "BAEcd" {
+		t.Error(got)
 	}
 }

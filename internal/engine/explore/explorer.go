@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 )
@@ -15,12 +16,14 @@ type Case[S any] struct {
 type Explorer[S any] struct {
 	stageOf func(Case[S]) (stage int, wanted bool)
 	waiting map[int][]Case[S]
+	// urgent counts for each stage the cases at its front that AddUrgent has added.
+	urgent map[int]int
 }
 
 // New returns an explorer without cases. stageOf sets its bounds: a case that is not wanted is dropped, and so are
 // all that would extend it. A case must not have a lower stage than the one that it extends.
 func New[S any](stageOf func(Case[S]) (stage int, wanted bool)) *Explorer[S] {
-	return &Explorer[S]{stageOf: stageOf, waiting: map[int][]Case[S]{}}
+	return &Explorer[S]{stageOf: stageOf, waiting: map[int][]Case[S]{}, urgent: map[int]int{}}
 }
 
 // Add adds a case, if it is wanted.
@@ -31,13 +34,28 @@ func (e *Explorer[S]) Add(c Case[S]) {
 	}
 }
 
+// AddUrgent is like Add, but the case is taken before all that are not urgent.
+func (e *Explorer[S]) AddUrgent(c Case[S]) {
+	stage, wanted := e.stageOf(c)
+	if wanted {
+		e.waiting[stage] = slices.Insert(e.waiting[stage], e.urgent[stage], c)
+		e.urgent[stage]++
+	}
+}
+
 // Extend adds the cases with one more decision than a case that was played.
 func (e *Explorer[S]) Extend(played Case[S], t Trace) {
 	if !t.Followed {
 		return
 	}
 	for _, d := range t.Options {
-		e.Add(Case[S]{played.Scenario, append(slices.Clip(played.Schedule), d)})
+		next := Case[S]{played.Scenario, append(slices.Clip(played.Schedule), d)}
+		if slices.Contains(t.Urgent, d) {
+			e.AddUrgent(next)
+		} else {
+			e.Add(next)
+		}
+
 	}
 }
 
@@ -52,9 +70,20 @@ func (e *Explorer[S]) Take(stage int, rng *rand.Rand) (c Case[S], ok bool) {
 		return c, false
 	}
 	if rng != nil {
-		chosen := rng.IntN(len(all))
+		chosen := rng.IntN(cmp.Or(e.urgent[stage], len(all)))
 		all[0], all[chosen] = all[chosen], all[0]
 	}
+	return e.TakeAt(stage, 0), true
+}
+
+// TakeAt removes the case at a position of Waiting, and returns it.
+func (e *Explorer[S]) TakeAt(stage, position int) Case[S] {
+	all := e.waiting[stage]
+	c := all[position]
+	copy(all[1:], all[:position])
 	e.waiting[stage] = all[1:]
-	return all[0], true
+	if position < e.urgent[stage] {
+		e.urgent[stage]--
+	}
+	return c
 }

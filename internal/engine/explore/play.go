@@ -1,13 +1,15 @@
 package explore
 
-// Clients are two clients that each perform one operation. Their requests wait until Apply decides on them.
+// Clients each perform one operation. Their requests wait until Apply decides on them.
 type Clients interface {
+	// Count returns their number.
+	Count() int
 	// Await starts the client's operation if it has not begun, and returns the position of its next request. ready is
-	// false if the operation has ended, or waits for the other client.
+	// false if the operation has ended, or waits for another client.
 	Await(client int) (at Position, ready bool)
 	// CanRun reports whether the client's operation has not begun, or has sent a request with which it can go on.
 	CanRun(client int) bool
-	// AwaitAny is called when neither client can run. It returns a client that is ready again, or false if none will
+	// AwaitAny is called when no client can run. It returns a client that is ready again, or false if none will
 	// be.
 	AwaitAny() (client int, ok bool)
 	// Faults returns the faults that are possible at a client's next request. It may add a switch with AtCommit.
@@ -22,6 +24,9 @@ type Trace struct {
 	Followed bool
 	// Options has each decision that was possible after the last one of the schedule.
 	Options []Decision
+	// Urgent has those options that are to be tried first. Play leaves that to its caller.
+	Urgent []Decision
+
 	// Taken has the decisions that were reached, with the positions that their requests had in this run.
 	Taken Schedule
 }
@@ -31,11 +36,14 @@ type Trace struct {
 func Play(c Clients, s Schedule) Trace {
 	var t Trace
 	sent := map[Position]int{} // by the client and AnyText
-	current := A
+	current, begun := A, 0
+
 	// Switching back before a client has made a step would only undo the last switch.
 	mayPreempt := true
 	for {
 		at, ready := c.Await(current)
+		begun = max(begun, current+1)
+
 		if !ready {
 			next, ok := successor(c, current)
 			if !ok {
@@ -48,7 +56,11 @@ func Play(c Clients, s Schedule) Trace {
 		decision := Decision{Action: Deliver, At: at}
 		kind := Position{Client: at.Client, Shape: AnyText(at.Shape)}
 		byPlace := Position{Client: at.Client, Shape: kind.Shape, Count: sent[kind] + 1}
-		canSwitch := mayPreempt && c.CanRun(1-current)
+		target, canSwitch := begun, mayPreempt
+		if mayPreempt && begun == c.Count() {
+			target, canSwitch = firstOther(c, current)
+		}
+
 		switch {
 		case len(s) == 0:
 			t.Options = append(t.Options, optionsAt(c, at, byPlace, canSwitch)...)
@@ -60,7 +72,7 @@ func Play(c Clients, s Schedule) Trace {
 		c.Apply(decision)
 		switch decision.Action {
 		case Switch:
-			current, mayPreempt = 1-current, false
+			current, mayPreempt = target, false
 		case Expire: // the client has made no step
 		default:
 			mayPreempt = true
@@ -89,8 +101,18 @@ func optionsAt(c Clients, at, byPlace Position, canSwitch bool) (all []Decision)
 
 // successor returns the client that runs when the current one cannot. This switch is free, since there is no choice.
 func successor(c Clients, current int) (client int, ok bool) {
-	if c.CanRun(1 - current) {
-		return 1 - current, true
+	if other, ok := firstOther(c, current); ok {
+		return other, true
 	}
 	return c.AwaitAny()
+}
+
+// firstOther returns the first client that can run, apart from the current one.
+func firstOther(c Clients, current int) (client int, ok bool) {
+	for client := range c.Count() {
+		if client != current && c.CanRun(client) {
+			return client, true
+		}
+	}
+	return 0, false
 }

@@ -1,4 +1,4 @@
-// Package explore enumerates the ways in which the requests of two clients can interleave and fail.
+// Package explore enumerates the ways in which the requests of a few clients can interleave and fail.
 //
 // Without any decision, the client A performs its whole operation, and then B. A schedule lists the deviations from
 // that. Play follows a schedule, and returns the decisions that could have been added to it. An Explorer collects
@@ -19,6 +19,9 @@ import (
 const (
 	A = 0
 	B = 1
+	C = 2
+	// ClientsMax is their number. Most scenarios have no C.
+	ClientsMax = 3
 )
 
 // An Action is what happens to a request that a client has sent.
@@ -27,7 +30,7 @@ type Action string
 const (
 	// Deliver passes the request on. It is the default, so no schedule lists it.
 	Deliver Action = "deliver"
-	// Switch keeps the request back, and lets the other client run.
+	// Switch keeps the request back, and lets another client run: the next one that has not begun, if any.
 	Switch Action = "switch"
 	// LoseRequest breaks the connection before the store gets the request.
 	LoseRequest Action = "lose-request"
@@ -127,6 +130,9 @@ func (s Schedule) String() string {
 
 // Escape turns a name into one word without separators. url.PathUnescape reverses it.
 func Escape(name string) string {
+	if !strings.ContainsAny(name, "% ,;|") { // a replacer is slow to build
+		return name
+	}
 	return strings.NewReplacer("%", "%25", " ", "%20", ",", "%2C", ";", "%3B", "|", "%7C").Replace(name)
 }
 
@@ -161,7 +167,7 @@ func parseDecision(words []string) (d Decision, ok bool) {
 	case at != 1 || !slices.Contains([]Action{Switch, LoseRequest, LoseReply, Kill}, d.Action):
 		return d, false
 	}
-	d.At.Client = slices.Index([]string{"A", "B"}, words[at+1])
+	d.At.Client = slices.Index([]string{"A", "B", "C"}, words[at+1])
 	d.At.Shape, shapeErr = url.PathUnescape(words[at+2])
 	d.At.Count, countErr = strconv.Atoi(words[at+3])
 	return d, keyErr == nil && shapeErr == nil && countErr == nil && d.At.Client >= 0 && d.At.Count > 0
@@ -177,4 +183,20 @@ func Shrink(s Schedule, fails func(Schedule) bool) Schedule {
 		}
 	}
 	return s
+}
+
+// Furthest returns the end of a stretch of positions that fail, given that the position 0 does. It doubles its
+// step until a position passes, and then halves it. Position 1 is tried first, so it never leaves a stretch from
+// its end.
+func Furthest(last int, fails func(position int) bool) (furthest int) {
+	passes := last + 1
+	for step := 1; furthest+1 < passes; step *= 2 {
+		next := min(furthest+step, (furthest+passes)/2)
+		if fails(next) {
+			furthest = next
+		} else {
+			passes = next
+		}
+	}
+	return furthest
 }

@@ -3,8 +3,19 @@ package explore
 import "fmt"
 
 // Words returns a text such as "A's SET is held while B runs".
-func (d Decision) Words() string {
-	client, other := 'A'+d.At.Client, 'B'-d.At.Client
+func (d Decision) Words() string { return d.WordsBeside(Partner(d.At.Client)) }
+
+// Partner returns B for A, and A for the other clients.
+func Partner(client int) int {
+	if client == A {
+		return B
+	}
+	return A
+}
+
+// WordsBeside is Words for a switch to the given client.
+func (d Decision) WordsBeside(target int) string {
+	client, other := 'A'+d.At.Client, 'A'+target
 	request := fmt.Sprintf("%c's %s", client, Command(d.At.Shape))
 	if d.At.Count > 1 {
 		request += fmt.Sprint(" no. ", d.At.Count)

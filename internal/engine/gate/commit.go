@@ -15,7 +15,7 @@ const executeLimit = 5 * time.Second
 func (p *play) commitCanWait(at explore.Position) bool {
 	b := p.clients[at.Client].heldAt(at)
 	single := b != nil && len(b.requests) == 1 && b.requests[0].Access.Autocommits
-	return single && p.Stores != nil && !p.clients[1-at.Client].begun
+	return single && p.Stores != nil && !p.clients[explore.B].begun
 }
 
 // execute runs a held statement up to its commit, and reports whether that has worked.

@@ -155,6 +155,13 @@ func (g *Gate) Background() bool {
 	return g.background
 }
 
+// ExpectBackground lets Background return true, because the same program has had such traffic at another gate.
+func (g *Gate) ExpectBackground() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.background = true
+}
+
 // Outside returns one request of each shape that a client has sent between its operations.
 func (g *Gate) Outside() []Entry {
 	g.mu.Lock()

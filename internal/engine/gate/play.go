@@ -11,7 +11,7 @@ import (
 
 // A Setup says what the clients of a Play do.
 type Setup struct {
-	// Clients has an entry for A, and one for B unless A runs alone.
+	// Clients has an entry for A, and for B and C if they take part.
 	Clients []Client
 	// Stores acts on the stores. If it is nil, no key expires, and only silence shows that a client is blocked.
 	Stores Stores
@@ -68,6 +68,9 @@ type Step struct {
 	// Store and Request are those of its first request.
 	Store, Request string
 	ReadOnly       bool
+	// Keys has all keys that it touches, or is nil if they are not known.
+	Keys []string
+
 	// Action is Deliver or a fault.
 	Action explore.Action
 	// Late is set if it was held while the other client ran.
@@ -79,9 +82,9 @@ type Played struct {
 	explore.Trace
 
 	// Steps has the steps of each client.
-	Steps [2][]Step
+	Steps [explore.ClientsMax][]Step
 	// Waited is set for a client that has waited for the other one.
-	Waited [2]bool
+	Waited [explore.ClientsMax]bool
 	// Hasty is set if a client has counted as waiting only because it was silent, and its requests show no reason to
 	// wait.
 	Hasty bool
@@ -117,7 +120,7 @@ type play struct {
 	Setup
 
 	ctx     context.Context //nolint:containedctx // explore.Clients knows no contexts
-	clients [2]*client
+	clients [explore.ClientsMax]*client
 	// missed is set if a key could not expire as the schedule says.
 	missed bool
 }
@@ -144,13 +147,21 @@ func (g *Gate) Play(ctx context.Context, s Setup, schedule explore.Schedule) Pla
 			first := b.requests[0]
 			step := Step{
 				At: b.at, Store: first.Store, Request: first.Request,
-				ReadOnly: b.readOnly(), Action: b.action, Late: b.overtaken,
+				ReadOnly: b.readOnly(), Keys: b.keys(), Action: b.action, Late: b.overtaken,
 			}
 			played.Steps[i] = append(played.Steps[i], step)
 			played.TimedOut = played.TimedOut || b.catch.Abandoned()
 		}
 	}
 	return played
+}
+
+// Count implements explore.Clients.
+func (p *play) Count() int { return len(p.Clients) }
+
+// others returns all clients but one.
+func (p *play) others(number int) []*client {
+	return slices.Concat(p.clients[:number], p.clients[number+1:])
 }
 
 // start begins a client's operation, unless it has begun.
@@ -262,11 +273,13 @@ func (p *play) step(c *client, d explore.Decision) bool {
 		b.overtaken, b.executed = true, d.AtCommit
 		return true
 	}
-	other := p.clients[1-d.At.Client]
-	for _, waiting := range other.held {
-		waiting.overtaken = true
+	for _, other := range p.others(d.At.Client) {
+		for _, waiting := range other.held {
+			waiting.overtaken = true
+		}
+		clear(other.repeats)
 	}
-	clear(other.repeats)
+
 	c.repeats[d.At.Shape]++
 	if anyText := explore.AnyText(d.At.Shape); anyText != d.At.Shape && c.Usual.Counts[d.At.Shape] == 0 {
 		c.repeats[anyText]++

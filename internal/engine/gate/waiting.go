@@ -103,11 +103,12 @@ func (p *play) sleep(most time.Duration) {
 
 // settle waits until a client has got as far as it can by itself. Its operation has a time limit, so this has one too.
 func (p *play) settle(number int) state {
-	c, other := p.clients[number], p.clients[1-number]
+	c := p.clients[number]
+	unfinished := func(other *client) bool { return !other.ended }
 	for {
 		p.mu.Lock()
 		now, recheck := c.state()
-		last, alone := c.last(), other.ended
+		last, alone := c.last(), !slices.ContainsFunc(p.others(number), unfinished)
 		var backend uint32
 		if now == asking {
 			backend = last.requests[0].Access.Backend
@@ -184,7 +185,7 @@ func (p *play) AwaitAny() (int, bool) {
 				p.rest(number, ended)
 			}
 		}
-		if over[explore.A] && over[explore.B] {
+		if !slices.Contains(over[:], false) {
 			return 0, false
 		}
 		p.sleep(replyGrace)
@@ -192,7 +193,7 @@ func (p *play) AwaitAny() (int, bool) {
 }
 
 // nextToRun returns the client with a request that has been idle for longest, or -1, and which clients have ended.
-func (p *play) nextToRun() (next int, over [2]bool) {
+func (p *play) nextToRun() (next int, over [explore.ClientsMax]bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	next = -1

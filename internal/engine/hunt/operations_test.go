@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules"
 	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
@@ -42,6 +43,7 @@ var (
 		buggy("redis", "on_redis.py Sessions revived", serial.RaceCondition, "SET k user"),
 		buggy("postgres", "everyday.py Signups extended-protocol", serial.RaceCondition, "INSERT"),
 		buggy("postgres", "everyday.py LastSeat locks-customer", serial.RaceCondition, "COMMIT"),
+		buggy("postgres", "everyday.py Deposits gives-up-silently", serial.RaceCondition, ""),
 		buggy("postgres", "job_queue.py no-recovery", serial.PartialOperation, ""),
 	}
 	// Only `make nightly` runs the following lists.
@@ -62,6 +64,7 @@ var (
 		correct("postgres", "everyday.py Settings"),
 		correct("postgres", "everyday.py Renewals"),
 		correct("postgres", "everyday.py OwnClock"),
+		correct("postgres", "everyday.py Deposits"),
 		correct("postgres", "job_queue.py"),
 		correct("etcd", "on_coordinators.py Etcd"),
 		correct("zookeeper", "on_coordinators.py ZooKeeper"),
@@ -105,6 +108,26 @@ func TestIntegrationOperations(t *testing.T) {
 	}
 	for _, a := range slices.Concat(applications, more) {
 		t.Run(a.program, func(t *testing.T) { a.hunt(t, python) })
+	}
+}
+
+func TestIntegrationFurtherStoresTryTheSameSchedules(t *testing.T) {
+	dockertest.Need(t)
+	python := testlab.Python(t, "testdata/operations/requirements.txt")
+	helpers, _ := filepath.Abs("../../../examples/client")
+	t.Setenv("PYTHONPATH", helpers)
+	test := faultline.Test{System: "redis", Client: python + " -B testdata/operations/on_redis.py Sessions"}
+	bounds := func(parallel int) []schedules.Bound {
+		lab := testlab.Lab()
+		lab.Folder = t.TempDir()
+		s, err := lab.Hunt(t.Context(), test, faultline.Hunting{Parallel: parallel, Only: "login,visit,visit"})
+		if err != nil || s.Verdict != checker.Valid || s.Operations.Parallel != parallel {
+			t.Fatalf("%s, %+v: %v", s.Headline(), s.Operations, err)
+		}
+		return s.Operations.Bounds
+	}
+	if one, two := bounds(1), bounds(2); !slices.Equal(one, two) {
+		t.Errorf("one store has tried %+v, and two %+v", one, two)
 	}
 }
 

@@ -44,10 +44,7 @@ func (t *Tester) callsOf(s Scenario) (all calls) {
 		}
 		all.prepare = append(all.prepare, m.next(serial.Prepare, client, f))
 	}
-	for client, f := range []string{s.A, s.B} {
-		if f == "" {
-			continue
-		}
+	for client, f := range s.Tested() {
 		call := m.next(serial.Test, client, f)
 		if t.Program.Observes(f) {
 			call.Role = serial.TestObserver

@@ -48,7 +48,7 @@ func (t *Tester) causeOf(a Attempt, spec *serial.Spec) (c Cause) {
 	}
 	c.Operation = a.Scenario.Operation(client)
 	if p.Taken.Count(explore.Switch) > 0 {
-		c.Partner = a.Scenario.Operation(1 - client)
+		c.Partner = a.Scenario.Operation(explore.Partner(client))
 	}
 	c.Request = p.guiltyRequest(client)
 	return c

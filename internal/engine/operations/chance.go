@@ -87,7 +87,9 @@ func (t *Tester) playsFor(c Case) int {
 	return max(1, playsPerChoice*t.choicesOf(c.Scenario))
 }
 
-func (t *Tester) choicesOf(s Scenario) int { return max(t.choices[s.A], t.choices[s.B]) }
+func (t *Tester) choicesOf(s Scenario) int {
+	return max(t.choices[s.A], t.choices[s.B], t.choices[s.C])
+}
 
 // withOptions adds the decisions at requests that only a further play has had.
 func withOptions(known, more []explore.Decision) []explore.Decision {

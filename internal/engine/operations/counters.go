@@ -71,7 +71,7 @@ func (t *Tester) tryCounter(ctx context.Context, name string, c calls) error {
 		return err
 	}
 	const idsOfRun = 1000
-	thousands := strconv.FormatInt(appdata.Gap(firstCounter+len(t.counters)-1, t.Runs)/idsOfRun, 10)
+	thousands := strconv.FormatInt(appdata.Gap(firstCounter+len(t.counters)-1, t.runs)/idsOfRun, 10)
 	shows := func(e gate.Entry) bool { return strings.Contains(e.Request+e.Outcome, thousands) }
 	if !slices.ContainsFunc(t.gate.Transcript(), shows) {
 		t.counters = t.counters[:len(t.counters)-1]

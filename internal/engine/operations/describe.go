@@ -28,10 +28,11 @@ func Describe(c Case) string {
 		}
 		prepare = append(prepare, s.f)
 	}
-	text := "A calls " + c.Scenario.A
-	if c.Scenario.B != "" {
-		text += " and B calls " + c.Scenario.B
+	var calls []string
+	for client, f := range c.Scenario.Tested() {
+		calls = append(calls, fmt.Sprintf("%c calls %s", 'A'+client, f))
 	}
+	text := phrase.List(calls)
 	if c.Scenario.TwoKeys {
 		text += " with another key"
 	}
@@ -39,8 +40,12 @@ func Describe(c Case) string {
 		text = "After " + phrase.List(prepare) + ", " + text
 	}
 	parts := []string{text}
-	for _, d := range c.Schedule {
-		parts = append(parts, d.Words())
+	for i, d := range c.Schedule {
+		target := explore.Partner(d.At.Client)
+		if c.Scenario.C != "" && c.Schedule[:i].Count(explore.Switch) == 1 {
+			target = explore.C
+		}
+		parts = append(parts, d.WordsBeside(target))
 	}
 	if c.Scenario.Again {
 		parts = append(parts, "later each operation runs once more")
@@ -100,6 +105,9 @@ func (a Attempt) Fix() string {
 	case a.Schedule.Faults() > 0:
 		return "The invariant must also hold after a fault. Make the writes one atomic step, or order them " +
 			"so that each one keeps the invariant."
+	case a.Scenario.C != "":
+		return "The code copes with one other client, but not with two. If it tries again after a conflict, " +
+			"do so until it succeeds, or raise Refused in the end."
 	case slices.ContainsFunc(a.Schedule, func(d explore.Decision) bool { return d.AtCommit }):
 		return "Two statements can run at once, and neither sees what the other has not committed. Add a unique " +
 			"constraint, lock a row that both need, or use the isolation level serializable."

@@ -43,8 +43,11 @@ func (t *Tester) checkMemory(ctx context.Context) (blind bool, _ error) {
 		return false, err
 	}
 	// Ids and times differ among new programs too. Two rounds make it unlikely that they agree by chance.
-	for round := 0; round < 2 && noise(&mixed) > noise(&fresh); round++ {
-		if err := errors.Join(restartAndPerform(idle), restartAndPerform(busy)); err != nil {
+	for _, c := range []calls{busy, idle, busy, idle} {
+		if noise(&mixed) <= noise(&fresh) {
+			break
+		}
+		if err := restartAndPerform(c); err != nil {
 			return false, err
 		}
 	}

@@ -37,15 +37,16 @@ func (s Selection) Includes(x Scenario) bool {
 	if a < 0 {
 		return s == nil
 	}
+	if x.C != "" && !slices.Contains(s, x.C) {
+		return false
+	}
 	return x.B == "" || slices.Contains(s[:a], x.B) || slices.Contains(s[a+1:], x.B)
 }
 
-// Only returns the fewest names that select the scenario, as ParseSelection reads them.
+// Only returns the names that select the scenario, as ParseSelection reads them.
 func (s Scenario) Only() (names []string) {
-	for _, name := range []string{s.A, s.B} {
-		if name != "" {
-			names = append(names, strings.ReplaceAll(name, ",", escapedComma))
-		}
+	for _, name := range s.Tested() {
+		names = append(names, strings.ReplaceAll(name, ",", escapedComma))
 	}
 	return names
 }

@@ -55,7 +55,7 @@ func (p *Procedure) Perform(_, ctx context.Context, h *runner.Handle) (err error
 	h.Begin(instances)
 	t := p.tester
 	if t == nil {
-		if t, err = Open(ctx, TargetOf(p.job, h.Cluster)); err != nil {
+		if t, err = Open(ctx, TargetOf(p.job, h.Cluster), func() {}); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, t.Close(ctx)) }()

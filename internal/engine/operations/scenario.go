@@ -19,8 +19,8 @@ import (
 // perform one operation each, and C calls the observers.
 type Scenario struct {
 	Prepare []string
-	// B is "" if A runs alone.
-	A, B string
+	// B is "" if A runs alone. C is "" unless a third operation overlaps these two.
+	A, B, C string
 	// TwoKeys gives B's operation a key of its own, as if it served another user. The observers get both keys.
 	TwoKeys bool
 	// Again lets C perform each operation once more in the end, and then call the observers again.
@@ -40,8 +40,13 @@ type Case = explore.Case[Scenario]
 // prepareMax limits Scenario.Prepare. It is enough to reach a limit of a hundred requests.
 const prepareMax = 128
 
-// Operation returns the operation of the client explore.A or explore.B.
-func (s Scenario) Operation(client int) string { return []string{s.A, s.B}[client] }
+// Operation returns the operation of a client, or "".
+func (s Scenario) Operation(client int) string { return []string{s.A, s.B, s.C}[client] }
+
+// Tested returns the operations of the clients that take part.
+func (s Scenario) Tested() []string {
+	return slices.DeleteFunc([]string{s.A, s.B, s.C}, func(f string) bool { return f == "" })
+}
 
 // String returns a text such as "login visit*3; visit | logout".
 func (s Scenario) String() string {
@@ -53,10 +58,12 @@ func (s Scenario) String() string {
 		}
 		prepare = append(prepare, word)
 	}
-	text := strings.Join(prepare, " ") + "; " + explore.Escape(s.A)
-	if s.B != "" {
-		text += " | " + explore.Escape(s.B)
+	tested := s.Tested()
+	for i, f := range tested {
+		tested[i] = explore.Escape(f)
 	}
+	text := strings.Join(prepare, " ") + "; " + strings.Join(tested, " | ")
+
 	words, variants := []string{text}, variantsOf(&s)
 	for _, word := range slices.Sorted(maps.Keys(variants)) {
 		if *variants[word] {
@@ -118,10 +125,9 @@ func Parse(text string, program appdata.Declaration) (c Case, err error) {
 		before, after, found := strings.Cut(parts[1], " "+word)
 		parts[1], *set = before+after, found
 	}
-	a, b, paired := strings.Cut(parts[1], "|")
-	c.Scenario.A = operation(a)
-	if paired {
-		c.Scenario.B = operation(b)
+	tested := []*string{&c.Scenario.A, &c.Scenario.B, &c.Scenario.C}
+	for client, word := range strings.SplitN(parts[1], "|", len(tested)) {
+		*tested[client] = operation(word)
 	}
 	if err != nil {
 		return c, err

@@ -36,23 +36,26 @@ func (t *Tester) Simplify(ctx context.Context, a Attempt) (_ Attempt, err error)
 	explore.Shrink(a.Schedule, func(s explore.Schedule) bool {
 		return adopt(Case{Scenario: a.Scenario, Schedule: s}, sameDamage)
 	})
+	if pair := a.Case; pair.Scenario.C != "" {
+		pair.Scenario.C = ""
+		adopt(pair, sameDamage)
+	}
 	if len(a.Schedule) != 1 || len(a.played.Taken) != 1 || a.Hangs {
 		return a, err
 	}
 	if d := a.Schedule[0]; d.Action != explore.Switch && d.At.Client == explore.A && a.Scenario.B != "" {
 		alone := a.Case
-		alone.Scenario.B = ""
+		alone.Scenario.B, alone.Scenario.C = "", ""
 		adopt(alone, sameDamage)
 	}
 	sameRace := func(other Attempt) bool {
 		// A client that waits for a lock has not run where the schedule says.
 		return other.Anomaly == a.Anomaly && !other.played.Waited[explore.B] && sameDamage(other)
 	}
-	for _, later := range a.played.laterDecisions() {
-		if !adopt(Case{Scenario: a.Scenario, Schedule: explore.Schedule{later}}, sameRace) {
-			break
-		}
-	}
+	later := a.played.laterDecisions()
+	explore.Furthest(len(later), func(position int) bool {
+		return adopt(Case{Scenario: a.Scenario, Schedule: explore.Schedule{later[position-1]}}, sameRace)
+	})
 	return a, err
 }
 

@@ -30,54 +30,6 @@ const (
 	repeatFor = 2 * time.Second
 )
 
-// facts are what a tester has learned about its program.
-type facts struct {
-	// remembers is set if the programs keep something from one run to the next, so that each run needs new ones.
-	remembers bool
-	// leases has the kinds of keys that operations create with an expiry, and remove again.
-	leases        map[string]bool
-	shortestLease time.Duration
-	// counters are the keys that serve as sequences.
-	counters []appdata.Key
-	uses     keyUses
-
-	// counts has for each operation the most requests of each shape. twoStores has those that can write to two stores.
-	counts    map[string]map[string]int
-	twoStores map[string]bool
-
-	// writers has the operations that may change data, and plainWriters those that certainly do.
-	writers, plainWriters map[string]bool
-	// waiters has the operations that are meant to wait for another one.
-	waiters map[string]bool
-	// hangers has those that have not returned in some state, and shares those that may touch the data of other keys.
-	hangers, shares map[string]bool
-	// usesKey has those whose requests contain the key or vary, as they do with a hash of the key.
-	usesKey map[string]bool
-	// choices has for each operation among how many requests it chooses at random, or 0.
-	choices  map[string]int
-	firstRun *firstRun
-	// reordered has the operations whose results have differed only in the order of a list.
-	reordered []string
-	notes     []string
-
-	// hanging has the scenarios with one operation in which a call hangs.
-	hanging   []Scenario
-	alone     map[string]*playback // by scenario
-	scenarios map[string]*knowledge
-	masks     []serial.Mask
-}
-
-func newFacts() facts {
-	return facts{
-		leases: map[string]bool{}, uses: keyUses{incremented: map[string]Scenario{}, others: map[string]bool{}},
-		counts: map[string]map[string]int{}, twoStores: map[string]bool{},
-		writers: map[string]bool{}, plainWriters: map[string]bool{}, waiters: map[string]bool{},
-		choices: map[string]int{}, hangers: map[string]bool{}, shares: map[string]bool{},
-		usesKey: map[string]bool{},
-		alone:   map[string]*playback{}, scenarios: map[string]*knowledge{},
-	}
-}
-
 // A Survey says what is worth testing in a program.
 type Survey struct {
 	// Scenarios begin from states in which the operations behave differently. Those with one operation come
@@ -88,6 +40,9 @@ type Survey struct {
 	MoreStates bool
 	// Gaps says why some operations cannot be tested.
 	Gaps []string
+
+	facts      facts
+	background bool
 }
 
 // Survey performs serial runs, in order to find the states from which the operations behave differently, and to learn
@@ -129,7 +84,9 @@ func (t *Tester) Survey(ctx context.Context) (s Survey, err error) {
 		s.Scenarios = append(s.Scenarios, t.withTwoKeys(s.Scenarios)...)
 	}
 	s.Similar = t.scenariosFrom(t.similarStates(states, &s))
-	return s, t.findCounters(ctx)
+	err = t.findCounters(ctx)
+	s.facts, s.background = t.clone(), t.gate.Background()
+	return s, err
 }
 
 // study returns the run of one operation alone. It is nil if that hangs.

@@ -3,6 +3,7 @@ package operations
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/faultline-dev/faultline/clients"
@@ -31,6 +32,8 @@ type Target struct {
 
 // Instances are the running copies of a program, one for each client.
 type Instances interface {
+	// Load begins the start of the client's instance. Unless it may connect, it waits for Start before it does.
+	Load(client int, mayConnect bool)
 	// Start returns when the client's instance has connected. Those of all lower clients are running.
 	Start(ctx context.Context, client int) error
 	// Call performs an operation. After an error, the instance must be killed.
@@ -73,8 +76,16 @@ func TargetOf(j job.Job, c cluster.Cluster) Target {
 	}
 	requests := gate.New(names)
 	p := &processes{Pool: j.Driver().NewPool(true), driver: j.Driver(), server: server}
+	var direct map[string]string
+	if bridged, ok := c.(interface{ DirectAddresses() map[string]string }); ok {
+		direct = bridged.DirectAddresses()
+	}
+	server.Node.Ports = maps.Clone(server.Node.Ports)
+	for name, address := range server.Node.Ports {
+		server.Node.Ports[name] = cmp.Or(direct[address], address)
+	}
 	p.OnStart(func(client int, g *gateway.Gateway) {
-		g.Tap = requests.Tap(client)
+		g.Tap, g.Direct = requests.Tap(client), direct
 		if system.Pod == nil { // faultline has not started the stores
 			g.Tap = p.guard.before(g.Tap)
 		}
@@ -94,6 +105,8 @@ type processes struct {
 	server   clients.Target
 	sessions [instances]*systemfile.Client
 }
+
+func (p *processes) Load(client int, mayConnect bool) { p.Pool.Load(client, p.server, mayConnect) }
 
 func (p *processes) Start(ctx context.Context, client int) error {
 	err := p.Pool.Start(ctx, slices.Repeat([]clients.Target{p.server}, client+1))

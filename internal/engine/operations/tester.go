@@ -21,8 +21,10 @@ const instances = 3
 // A Tester has a cluster and three instances of the program for itself. It is not safe for concurrent use.
 type Tester struct {
 	Program appdata.Declaration
-	// Runs counts the serial runs and the schedules that it has performed.
-	Runs int
+
+	// runs counts the serial runs and the schedules that it has performed.
+	runs  int
+	onRun func()
 
 	programs Instances
 	running  [instances]bool
@@ -34,7 +36,10 @@ type Tester struct {
 	original, stores stores
 	// registers is set if each instance writes when it connects, for example to announce itself.
 	registers bool
-	gap       gap
+	// connectsQuietly is set if an instance only reads when it connects, once another one has connected.
+	connectsQuietly bool
+
+	gap gap
 
 	// setup is nil if the program's setup is called before each run. Otherwise its effect was saved with the stores.
 	setup *savedSetup
@@ -52,10 +57,11 @@ type savedSetup struct {
 }
 
 // Open starts the programs, and finds out how to reset their stores. The caller must close the tester.
-func Open(ctx context.Context, target Target) (_ *Tester, err error) {
+// onRun is called before each run.
+func Open(ctx context.Context, target Target, onRun func()) (_ *Tester, err error) {
 	t := &Tester{
 		Program: target.Program, programs: target.Instances, gate: target.Gate,
-		timeout: target.Server.Timeout, secrets: target.Secrets, facts: newFacts(),
+		timeout: target.Server.Timeout, secrets: target.Secrets, onRun: onRun, facts: newFacts(),
 	}
 	t.original, err = openStores(ctx, target.Stores, target.Server)
 	if err == nil {
@@ -82,6 +88,8 @@ func (t *Tester) closeStores() error { return errors.Join(t.stores.close(), t.or
 
 // connect starts all instances, and saves the state with which each run begins.
 func (t *Tester) connect(ctx context.Context) error {
+	t.connectsQuietly = false
+
 	if err := t.startPrograms(ctx); err != nil {
 		return err
 	}
@@ -90,6 +98,7 @@ func (t *Tester) connect(ctx context.Context) error {
 		isSQL := e.Access.Backend != 0
 		return e.Client == instances-1 && (e.PlainWrite() || !isSQL && !e.Access.ReadOnly)
 	})
+	t.connectsQuietly = !slices.ContainsFunc(t.gate.Transcript(), func(e gate.Entry) bool { return !e.Access.ReadOnly })
 	if err := t.stores.save(ctx); err != nil {
 		return err
 	}
@@ -97,15 +106,19 @@ func (t *Tester) connect(ctx context.Context) error {
 	return t.chooseReset(ctx)
 }
 
-// startPrograms starts the instances that are not running. They connect one after the other, since many applications
-// create their tables then.
+// startPrograms starts the instances that are not running. They load their code side by side. If they write when
+// they connect, as many applications do to create their tables, they connect one after the other.
 func (t *Tester) startPrograms(ctx context.Context) error {
+	var missing []int
 	for client, running := range t.running {
-		if running {
-			continue
+		if !running {
+			missing = append(missing, client)
+			t.gate.Calling(client, true)
+			t.programs.Load(client, t.connectsQuietly)
 		}
+	}
+	for _, client := range missing {
 		t.gate.Begin()
-		t.gate.Calling(client, true)
 		err := t.programs.Start(ctx, client)
 		t.gate.Calling(client, false)
 		if err != nil {
@@ -220,13 +233,15 @@ func (t *Tester) reset(ctx context.Context) (*run, error) {
 	}
 	t.gate.Begin()
 	r.began = time.Now()
-	return r, t.stores.advanceSequences(ctx, t.gap, t.Runs, r.ownCounters())
+	return r, t.stores.advanceSequences(ctx, t.gap, t.runs, r.ownCounters())
 }
 
 func (t *Tester) newRun() *run {
-	t.Runs++
+	t.runs++
+	t.onRun()
+
 	// All keys have the same length, so that none is the start of another.
-	return &run{Tester: t, key: fmt.Sprintf("k%07d", t.Runs)}
+	return &run{Tester: t, key: fmt.Sprintf("k%07d", t.runs)}
 }
 
 // callSetup lets B perform the setup, so that neither A nor the observers remember its data.

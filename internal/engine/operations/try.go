@@ -1,6 +1,7 @@
 package operations
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -92,6 +93,10 @@ func (t *Tester) Try(ctx context.Context, c Case) (Attempt, error) {
 		options = withOptions(options, a.Trace.Options)
 	}
 	a.Trace.Options = options
+	if err == nil && a.Passed() {
+		a.Trace.Urgent = a.played.conflictingSwitches()
+	}
+
 	return a, err
 }
 
@@ -220,7 +225,7 @@ func (t *Tester) playOnce(ctx context.Context, c Case, habits []gate.Habits, pac
 // connection or an aborted transaction, and every later run would go wrong.
 func (t *Tester) recover(ctx context.Context, p *playback) error {
 	for _, op := range p.ops.Tested() {
-		if op.Client > serial.B || t.remembers {
+		if op.Role == serial.Retry || op.Role == serial.Expire || t.remembers {
 			continue
 		}
 		troubled := op.Fault != "" || p.TimedOut || op.Outcome != serial.Returned && len(p.Schedule) > 0
@@ -275,14 +280,12 @@ func (t *Tester) judge(ctx context.Context, a *Attempt, k *knowledge) error {
 	if len(t.masks) > 0 {
 		wanted = 2
 	}
-	for _, order := range serial.Orders(a.played.ops) {
-		if k.spec.Repetitions(order) >= wanted {
-			continue
-		}
-		if explained() {
-			return nil
-		}
+	for _, order := range likeliestFirst(a.played.ops) {
 		for k.spec.Repetitions(order) < wanted {
+			if explained() {
+				return nil
+			}
+
 			if err := t.learn(ctx, k, order, 0); err != nil {
 				return err
 			}
@@ -310,6 +313,13 @@ func (t *Tester) judge(ctx context.Context, a *Attempt, k *knowledge) error {
 		a.Judgement = serial.Judgement{Undecided: why}
 	}
 	return nil
+}
+
+// likeliestFirst returns the serial orders that can explain a run, and first that in which its calls have returned.
+func likeliestFirst(r serial.Run) [][]serial.Call {
+	returned := slices.DeleteFunc(r.Tested(), func(op serial.Op) bool { return op.Outcome == serial.Raised })
+	slices.SortFunc(returned, func(a, b serial.Op) int { return cmp.Compare(a.End, b.End) })
+	return slices.Insert(serial.Orders(r), 0, returned.Calls())
 }
 
 // newlyReordered returns the operations of which an attempt is the first to show a list in another order.

@@ -3,7 +3,6 @@ package operations
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -77,15 +76,10 @@ func (t *Tester) withTwoKeys(scenarios []Scenario) (all []Scenario) {
 	return all
 }
 
-// singleKey matches the usual commands of Redis that touch only one key, and captures that.
-var singleKey = regexp.MustCompile(`^(?:(?:P?SET(?:EX|NX)?|GET\w*|(?:IN|DE)CR\w*|P?EXPIRE\w*|P?TTL|APPEND|H\w+|` +
-	`[LR](?:PUSH|POP)|L(?:RANGE|LEN|REM|TRIM)|[SZ](?:ADD|REM|CARD)|S(?:MEMBERS|ISMEMBER)|Z(?:RANGE|SCORE)) (\S+)|` +
-	`(?:DEL|UNLINK|EXISTS|WATCH) (\S+)$)`)
-
 // staysAtKey reports whether an operation has certainly touched only data that are named after its key.
 func staysAtKey(transcript []gate.Entry, key string) bool {
 	return !slices.ContainsFunc(transcript, func(e gate.Entry) bool {
-		match := singleKey.FindStringSubmatch(e.Request)
-		return e.Tested && (match == nil || !strings.Contains(match[1]+match[2], key))
+		foreign := func(name string) bool { return !strings.Contains(name, key) }
+		return e.Tested && slices.ContainsFunc(strings.Split(e.Access.Keys, "\n"), foreign)
 	})
 }

@@ -153,7 +153,8 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 	t.Running = on.Addressed || on.Shared
 	t.WatchLeaders, t.SyncSetup = j.WatchesLeaders(), j.SyncsSetup()
 	contained := t.Driver != nil && t.Driver.InContainer()
-	if t.System.Learn != nil && !contained { // finds out which operations the clients support
+	declared := t.Driver != nil && t.Driver.Declaration().Observers != nil // an application is slow to start again
+	if t.System.Learn != nil && !contained && !declared {                  // finds out which operations the clients support
 		if err := t.System.Learn(ctx, t.Options); err != nil {
 			return t, badinput.Mark(err)
 		}

@@ -5,9 +5,9 @@ package search
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
@@ -55,6 +55,8 @@ type Core struct {
 	// began is when this part of the hunt began, and searched and took are the times of its earlier parts.
 	began          time.Time
 	searched, took time.Duration
+	// lines counts the lines of progress.
+	lines atomic.Int64
 }
 
 // Begin starts or resumes the work. accepted and ignoreKnownBugs replace those of earlier parts of the hunt.
@@ -80,15 +82,3 @@ func (c *Core) Elapsed() time.Duration { return c.searched + time.Since(c.began)
 
 // Runs returns the folder for new runs.
 func (c *Core) Runs() string { return filepath.Join(c.Journal.Dir, "runs") }
-
-// Say reports progress.
-func (c *Core) Say(format string, args ...any) {
-	if c.Session.Log != nil {
-		c.Session.Log(fmt.Sprintf(format, args...))
-	}
-}
-
-// Progress reports progress after the time that the hunt has searched.
-func (c *Core) Progress(format string, args ...any) {
-	c.Say("%6v  %s", c.Elapsed().Round(time.Second), fmt.Sprintf(format, args...))
-}

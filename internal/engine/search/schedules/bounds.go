@@ -19,6 +19,7 @@ const (
 	oneKill
 	// similarState has the schedules of the bounds above, from the states that look like one of theirs.
 	similarState
+	thirdClient
 	switchAndFault
 	twoSwitches
 	switchAndKill
@@ -32,7 +33,7 @@ func (b bound) required() bool { return b <= oneKill }
 func (b bound) String() string {
 	return [...]string{
 		"no switch", "one switch", "one lost request or reply", "one expiry", "one kill",
-		"one switch or fault from a similar state",
+		"one switch or fault from a similar state", "a third client",
 		"one switch and a loss or an expiry", "two switches", "one switch and a kill",
 	}[b]
 }
@@ -50,6 +51,8 @@ func boundOf(c operations.Case) (_ bound, wanted bool) {
 		return noSwitch, true
 	case s[0].At.Client == explore.B, faults > 1, switches+faults > 2: // in the first case, B runs alone after A
 		return 0, false
+	case c.Scenario.C != "":
+		return thirdClient, true
 	case faults == 0:
 		return map[int]bound{1: oneSwitch, 2: twoSwitches}[switches], true
 	case c.Scenario.B != "" && kills > 0:
@@ -89,8 +92,11 @@ func (b bound) row() string {
 }
 
 // situation returns the row of a case, and what an anomaly in it needs.
-func situation(s explore.Schedule) (row, needs string) {
+func situation(c operations.Case) (row, needs string) {
+	s := c.Schedule
 	switch {
+	case c.Scenario.C != "":
+		return overlapRow, "three clients"
 	case s.Count(explore.Kill) > 0:
 		row, needs = killRow, "a client that dies"
 	case s.Count(explore.Expire) > 0:

@@ -20,6 +20,7 @@ func TestEachCaseHasOneBound(t *testing.T) {
 		"; f | f; switch at A SET 1, kill at B SET 1":                    switchAndKill,
 		"; f | f; lose-request at A SET 1":                               switchAndFault,
 		"; f | f; switch at A SET 1, switch at B SET 1":                  twoSwitches,
+		"; f | f | f; switch at A SET 1, switch at A SET 2":              thirdClient,
 		"; f | f; lose-request at B SET 1":                               unwanted,
 		"; f | f; switch at A GET 1, switch at B GET 1, kill at A SET 1": unwanted,
 	} {

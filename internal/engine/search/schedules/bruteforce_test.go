@@ -12,7 +12,13 @@ import (
 
 // firstBug describes a bug that one switch or one fault shows after up to depth operations, or returns "".
 func firstBug(p program, depth int) string {
-	return state{program: p, data: data{until: time.Unix(0, 0)}}.firstBug(depth)
+	s := state{program: p, data: data{until: time.Unix(0, 0)}}
+	if bug := s.firstBug(depth); bug != "" || p.feature != oldData {
+		return bug
+	}
+	s.old = true
+	return s.firstBug(0)
+
 }
 
 type state struct {
@@ -23,6 +29,8 @@ type state struct {
 	history []string
 	// later has the calls that follow the observer.
 	later []call
+	// With recovering, the program recovers before the observer. With atCommit, only a commit is held.
+	recovering, atCommit bool
 }
 
 // A call is an operation with its argument and its random choice.
@@ -39,7 +47,7 @@ type ending struct {
 }
 
 func (s state) firstBug(depth int) string {
-	for _, name := range s.names() {
+	for _, name := range s.tested() {
 		a := call{name, frame{value: len(s.history) + 1}}
 		if bug := s.bugOf(a); bug != "" {
 			return fmt.Sprintf("after %v, %s %s", s.history, name, bug)
@@ -56,17 +64,29 @@ func (s state) firstBug(depth int) string {
 	return ""
 }
 
+// tested leaves out an observer that counts only at the end.
+func (s state) tested() []string {
+	if s.feature == recovery {
+		return s.names()[:len(s.operations)]
+	}
+	return s.names()
+}
+
 func (s state) bugOf(a call) string {
+	patient := s
+	patient.recovering = true
+
 	for at := range len(s.operation(a.name).requests) + 1 {
 		for _, f := range []fault{{errBroken, false}, {errBroken, true}, {errKilled, false}} {
-			if !s.survives(a, at, f) {
+			if !s.survives(a, at, f) && (s.feature != recovery || !patient.survives(a, at, f)) {
 				return fmt.Sprintf("fails at request %d: %v, executed: %v", at, f.err, f.executed)
 			}
 		}
-		for _, name := range s.names() {
+		for _, name := range s.tested() {
 			for shard := range s.shards {
 				b := call{name, frame{value: a.value + 1, shard: shard}}
-				if !s.overlapsSafely(a, at, b) || !s.withLaterCalls(a, b).overlapsSafely(a, at, b) {
+				if !s.overlapsSafely(a, at, b) || !s.withLaterCalls(a, b).overlapsSafely(a, at, b) ||
+					!s.overlapsSafelyWithFeature(a, at, b) {
 					return fmt.Sprintf("is held at request %d while %s runs", at, name)
 				}
 			}
@@ -106,6 +126,13 @@ func (s state) finish(d data, calls ...call) ending {
 	e := ending{results: map[int]string{}}
 	for _, c := range calls {
 		e.results[c.value] = s.alone(&d, c)
+	}
+	if s.recovering {
+		d.old = true
+		s.alone(&d, call{name: string(recovery)})
+		for range 3 * jobs {
+			s.alone(&d, call{name: s.operations[0].name})
+		}
 	}
 	e.final = s.alone(&d, call{name: observer})
 	e.holds = s.invariant == nil || s.invariant(d)
@@ -164,8 +191,13 @@ func (s state) survives(a call, at int, fault fault) bool {
 func (s state) overlapsSafely(a call, at int, b call) bool {
 	d, results := s.clone(), map[int]string{}
 	results[a.value], _ = s.disturbed(&d, a, at, func(r request, f *frame) error {
+		commit := func(d *data) { r.execute(d, f) }
+		if s.atCommit && s.canHoldCommit(r) {
+			commit = r.executeUncommitted(d, f)
+		}
 		results[b.value] = s.alone(&d, b)
-		r.execute(&d, f)
+		commit(&d)
+
 		return nil
 	})
 	if results[b.value] == "" { // A has fewer requests
@@ -203,4 +235,47 @@ func (s state) givesUp(c, other call, result string) (hasEffect bool) {
 		hasEffect = true
 	}
 	return hasEffect && c.name != observer
+}
+
+func (s state) overlapsSafelyWithFeature(a call, at int, b call) bool {
+	switch {
+	case a.name == observer || b.name == observer:
+	case s.feature == twoKeys:
+		b.user = 1
+		return s.overlapsSafely(a, at, b)
+	case s.feature == heldCommits:
+		s.atCommit = true
+		return s.overlapsSafely(a, at, b) && s.withLaterCalls(a, b).overlapsSafely(a, at, b)
+	case s.feature == threeClients:
+		const requestsMost = 20
+		for second := at + 1; second < requestsMost; second++ {
+			if !s.threeOverlapSafely(a, at, second) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// threeOverlapSafely lets a further call of an operation run before each of two requests. It numbers the requests
+// of all calls in the order in which they are sent. These programs always return the same, so only the data count.
+func (s state) threeOverlapSafely(a call, first, second int) bool {
+	d, sent := s.clone(), 0
+	var calls []call
+	var perform func()
+	send := func(_ int, r request, f *frame) error {
+		number := sent
+		sent++
+		if number == first || number == second {
+			perform()
+		}
+		r.execute(&d, f)
+		return nil
+	}
+	perform = func() {
+		calls = append(calls, a)
+		_, _ = s.call(a.name, a.frame, send, s.view)
+	}
+	perform()
+	return s.finish(d).final == s.serially(calls...).final
 }

@@ -59,6 +59,9 @@ func (w *world) target() operations.Target {
 	if w.view == asOrderedObject {
 		d.Ordered = d.Observers
 	}
+	if w.feature == recovery {
+		d.Recovery, d.AtLeastOnce, d.Final = string(recovery), []string{w.operations[0].name}, d.Observers
+	}
 	control := func(context.Context, clients.Target) (appdata.Store, error) { return &snapshot{world: w}, nil }
 	return operations.Target{
 		Program: d, Gate: w.gate, Instances: w,
@@ -102,6 +105,7 @@ func (w *world) Close() error {
 	return nil
 }
 
+func (*world) Load(int, bool)             {}
 func (*world) Trace(bool)                 {}
 func (*world) TakeStderr() map[int]string { return nil }
 func (*world) WithHint(err error) error   { return err }
@@ -116,7 +120,11 @@ func (w *world) Call(ctx context.Context, client int, c appdata.Call) (appdata.A
 		return w.checkInvariant(), nil
 	}
 	f, send := w.begin(ctx, client)
-	f.value = int(c.Value)
+	f.value, f.key = int(c.Value), c.Key
+	if strings.HasPrefix(c.Key, "k9") {
+		f.user = 1
+	}
+
 	result, err := w.call(c.F, f, send, w.show)
 	if w.background != nil && c.F != observer {
 		f, send := w.begin(context.WithoutCancel(ctx), client)
@@ -146,32 +154,39 @@ func (w *world) begin(ctx context.Context, client int) (frame, sender) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	self, tap := w.instances[client], w.gate.Tap(client)
-	pass := func(p *gateway.Passage) error {
+	pass := func(p *gateway.Passage, executeEarly func()) error {
 		catch := tap(p)
 		if catch == nil {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-self.killed:
-			return errKilled
-		case <-catch.Decided():
+		for early := catch.MustExecute(); ; early = nil {
+			select {
+			case <-ctx.Done():
+				return ctx.Err()
+			case <-self.killed:
+				return errKilled
+			case <-early:
+				w.locked(executeEarly)
+				catch.Executed()
+			case <-catch.Decided():
+				if catch.Dropped() {
+					return errBroken
+				}
+				return nil
+			}
 		}
-		if catch.Dropped() {
-			return errBroken
-		}
-		return nil
 	}
 	send := func(position int, r request, f *frame) error {
 		passage := &gateway.Passage{Message: w.spell(position, r, *f)}
-		if err := pass(passage); err != nil {
+		passage.Access.Autocommits, passage.Access.Keys = w.canHoldCommit(r), r.onlyKey(*f)
+		after := *f
+		commit := func(d *data) { r.execute(d, &after) }
+		if err := pass(passage, func() { commit = r.executeUncommitted(w.data, &after) }); err != nil {
 			return err
 		}
-		after := *f
-		w.locked(func() { r.execute(&w.data, &after) })
+		w.locked(func() { commit(&w.data) })
 		passage.Message = wire.Message{Kind: wire.Reply, Text: "OK"}
-		if err := pass(passage); err != nil {
+		if err := pass(passage, nil); err != nil {
 			return err
 		}
 		if *f = after; f.restarts {
@@ -198,6 +213,9 @@ func (w *world) spell(position int, r request, f frame) wire.Message {
 		sql = fmt.Sprintf("SELECT n FROM %s(%d, now())", table, row)
 	} else if r.writes() {
 		sql = fmt.Sprintf("UPDATE %s %s SET n = 1 WHERE id = %d", table, alias, row)
+	}
+	if strings.Contains(table, oncePerUser.name) {
+		sql += " AND key = '" + f.key + "'"
 	}
 	if _, known := w.parsed[sql]; !known {
 		w.parsed[sql] = parseQuery(sql)
@@ -229,6 +247,11 @@ func (s *snapshot) Save(context.Context) error {
 func (s *snapshot) Restore(context.Context) error {
 	s.world.locked(func() { s.world.data = s.saved.clone() })
 	return nil
+}
+
+func (s *snapshot) Age(context.Context, time.Duration) (bool, error) {
+	s.world.locked(func() { s.world.data.old = true })
+	return s.world.feature == oldData, nil
 }
 
 func (*snapshot) Close() error { return nil }

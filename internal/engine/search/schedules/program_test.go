@@ -20,6 +20,9 @@ type data struct {
 	cache          int
 	locked         bool
 	workers        []string
+	// served has an entry for each key. old is set once time has passed.
+	served [2]bool
+	old    bool
 }
 
 type entry struct {
@@ -38,8 +41,13 @@ type frame struct {
 	value, shard int
 	id, worker   string
 
-	number, inShard int
-	until           time.Time
+	// user is 1 if it has the second key.
+	user int
+	key  string
+
+	number, inShard, tries int
+
+	until time.Time
 	// stopped skips all further statements, and restarts begins the operation again.
 	stopped, restarts bool
 	// conflicts ends the operation with errConflict.
@@ -169,6 +177,9 @@ type program struct {
 	invariantRaises bool
 	// connect is sent by each instance when it starts, and background a moment after each operation.
 	connect, background []request
+	feature             feature
+	// recovers has the requests of its recovery.
+	recovers []request
 }
 
 func (p program) names() (all []string) {
@@ -181,6 +192,9 @@ func (p program) names() (all []string) {
 func (p program) operation(name string) operation {
 	if name == observer {
 		return operation{requests: p.fill}
+	}
+	if name == string(recovery) {
+		return operation{requests: p.recovers}
 	}
 	return p.operations[slices.Index(p.names(), name)]
 }

@@ -29,6 +29,8 @@ type Report struct {
 	Notes []string `json:"notes,omitempty"`
 	// Runs counts all resets of the stores, for schedules and for serial runs.
 	Runs int `json:"runs"`
+	// Parallel is the most schedules that have played at once, each on stores of its own.
+	Parallel int `json:"parallel,omitempty"`
 	// RequiredTook is the part of Took until the required bounds were complete.
 	Took         time.Duration `json:"took_ns"`
 	RequiredTook time.Duration `json:"required_took_ns,omitempty"`
@@ -46,7 +48,7 @@ type Bound struct {
 
 func (s *scheduleSearch) report(began time.Duration) *Report {
 	first := s.lanes[0]
-	r := &Report{Names: first.tester.Program.Operations, States: first.survey.States, Ended: true}
+	r := &Report{Names: first.tester.Program.Operations, States: s.survey.States, Ended: true}
 	r.Took, r.RequiredTook = s.core.Elapsed()-began, max(0, s.requiredEnded-began)
 	for b := range boundCount {
 		count := s.counts[b]
@@ -60,11 +62,16 @@ func (s *scheduleSearch) report(began time.Duration) *Report {
 	}
 	for _, l := range s.lanes {
 		masks, notes := l.tester.Notes()
-		r.Masks, r.Notes, r.Runs = union(r.Masks, masks), union(r.Notes, notes), r.Runs+l.tester.Runs
+		r.Masks, r.Notes = union(r.Masks, masks), union(r.Notes, notes)
 	}
+	r.Runs, r.Parallel = int(s.runs.Load()), len(s.lanes)
 	if r.Ended && r.Bounds[oneKill].Of == 0 {
 		r.Notes = append(r.Notes, "No kill was needed: "+
 			"no operation sends a further request after it has made a lasting change.")
+	}
+	if s.skipped > 0 {
+		r.Notes = append(r.Notes, "Skipped "+phrase.Plural(s.skipped, Name)+
+			" that only reorder requests to different data, and so equal one that was tried.")
 	}
 	notTried := func(format string, args ...any) {
 		r.Notes = append(r.Notes, "Not tried: "+fmt.Sprintf(format, args...)+".")
@@ -72,7 +79,7 @@ func (s *scheduleSearch) report(began time.Duration) *Report {
 	if s.Only != nil {
 		notTried("other operations and pairs than those of --only %s", strings.Join(s.Only, ","))
 	}
-	if first.survey.MoreStates {
+	if s.survey.MoreStates {
 		notTried("further states that up to three operations can reach")
 	}
 	if s.inLoops > 0 {

@@ -3,19 +3,18 @@
 package schedules
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
-	"runtime"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
-	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/operations"
-	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/verdict"
 )
@@ -29,7 +28,7 @@ type Options struct {
 	Until time.Duration
 	// Deeper, if not 0, limits the time for the bounds that a valid verdict does not need.
 	Deeper time.Duration
-	// Parallel is the number of clusters; 0 lets the number of processors decide.
+	// Parallel is the number of clusters; with 0, the search adds some while processors are idle.
 	Parallel int
 	// Only limits the tested operations. RequiredOnly leaves out the bounds that a valid verdict does not need.
 	Only         operations.Selection
@@ -38,25 +37,20 @@ type Options struct {
 	RegressionTest func(only []string, deeper bool) string
 }
 
-// A lane is a cluster with its programs. Applications choose their own keys, so no two schedules can share one.
-type lane struct {
-	cluster *runner.SharedCluster
-	tester  *operations.Tester
-	survey  operations.Survey
-	// prove repeats the anomaly of an attempt, and stores the evidence.
-	prove func(context.Context, operations.Attempt) (search.Result, error)
-}
-
-// lanesMax limits the default number of lanes, since each must start its servers and learn the program first.
-const lanesMax = 4
-
 // scheduleSearch is the state of Search. It implements search.Space for its current bound.
 type scheduleSearch struct {
 	Options
 
-	core  *search.Core
-	job   job.Job
-	lanes []lane
+	core   *search.Core
+	job    job.Job
+	survey operations.Survey
+	lanes  []*lane
+
+	// opened passes on the lanes that were opened in the background.
+	opened chan *lane
+	// runs counts the runs of all lanes.
+	runs atomic.Int64
+
 	// last is the last bound to try, and similar has the scenarios of the bound similarState.
 	last    bound
 	similar map[string]bool
@@ -73,8 +67,10 @@ type scheduleSearch struct {
 	proofs []proof
 	// harmful has the decisions that have shown a bug by themselves, even an accepted one.
 	harmful map[trigger]bool
-	// inLoops and besideBugs count the cases that are left out.
-	inLoops, besideBugs int
+	// equal has the texts of the cases that equal one that has passed.
+	equal map[string]bool
+	// These count the cases that are left out: equal ones, those in loops, and those beside bugs.
+	skipped, inLoops, besideBugs int
 	// undecided counts the cases without a verdict that are not required.
 	undecided int
 	progress  time.Time
@@ -95,10 +91,19 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, s.closeLanes(ctx)) }()
+	defer core.KeepReporting(ctx, s.status)()
 	if err := s.openLanes(ctx); err != nil {
 		return nil, err
 	}
+
+	stopGrowing := s.growLanes(ctx)
+	defer stopGrowing()
+	if err := s.learn(ctx); err != nil {
+		return nil, err
+	}
 	err = s.explore(ctx)
+	stopGrowing()
+
 	if err == nil {
 		err = s.confirm(ctx)
 	}
@@ -108,12 +113,20 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 func newSearch(core *search.Core, o Options, seed uint64) *scheduleSearch {
 	s := &scheduleSearch{Options: o, core: core, last: boundCount - 1}
 	s.bugs, s.similar = map[string][]string{}, map[string]bool{}
-	s.harmful = map[trigger]bool{}
+	s.harmful, s.equal = map[trigger]bool{}, map[string]bool{}
+	s.opened = make(chan *lane, max(lanesMax, o.Parallel))
 	if o.RequiredOnly {
 		s.last = oneKill
 	}
 	s.explorer, s.rng = explore.New(s.stageOf), rand.New(rand.NewPCG(seed, 0))
 	return s
+}
+
+func (s *scheduleSearch) status() string {
+	if s.runs.Load() == 0 {
+		return "starting the stores and the programs"
+	}
+	return "performed " + phrase.Plural(int(s.runs.Load()), "run") + " so far"
 }
 
 func (s *scheduleSearch) stageOf(c operations.Case) (stage int, wanted bool) {
@@ -122,7 +135,7 @@ func (s *scheduleSearch) stageOf(c operations.Case) (stage int, wanted bool) {
 	case !wanted || b > s.last || !s.Only.Includes(c.Scenario):
 		return 0, false
 	case s.similar[c.Scenario.String()]:
-		return int(similarState), b.required()
+		return int(similarState), b.required() && s.last >= similarState
 	case !b.required() && (c.Scenario.TwoKeys || c.Schedule[0].AtCommit):
 		return 0, false
 	case !b.required() && inLoop(c):
@@ -132,58 +145,11 @@ func (s *scheduleSearch) stageOf(c operations.Case) (stage int, wanted bool) {
 	return int(b), true
 }
 
-func (s *scheduleSearch) openLanes(ctx context.Context) error {
-	// A cluster needs a job that could be performed.
-	first := operations.Scenario{A: s.job.Driver().Declaration().Operations[0]}
-	j, err := s.jobOf(operations.Case{Scenario: first})
-	if err != nil {
-		return err
-	}
-	lanes := s.Parallel
-	if lanes == 0 { // a schedule keeps about two processors busy
-		lanes = min(max(1, runtime.NumCPU()/2), lanesMax)
-	}
-	s.lanes = make([]lane, lanes)
-	failures := make([]error, lanes)
-	_ = wait.All(lanes, func(i int) error {
-		failures[i] = s.openLane(ctx, &s.lanes[i], j)
-		return nil
-	})
-	for _, err := range failures { // they all have the same cause
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (s *scheduleSearch) openLane(ctx context.Context, l *lane, j job.Job) (err error) {
-	if l.cluster, err = s.core.Session.StartCluster(ctx, j); err != nil {
-		return err
-	}
-	l.prove = func(ctx context.Context, a operations.Attempt) (search.Result, error) { return s.store(ctx, *l, a) }
-	return l.open(ctx, operations.TargetOf(j, l.cluster.Cluster()))
-}
-
-func (l *lane) open(ctx context.Context, target operations.Target) (err error) {
-	if l.tester, err = operations.Open(ctx, target); err != nil {
-		return err
-	}
-	l.survey, err = l.tester.Survey(ctx)
+// learn lets the first lane perform the survey.
+func (s *scheduleSearch) learn(ctx context.Context) (err error) {
+	s.survey, err = s.lanes[0].tester.Survey(ctx)
+	s.lanes[0].informed = true
 	return err
-}
-
-func (s *scheduleSearch) closeLanes(ctx context.Context) error {
-	return wait.All(len(s.lanes), func(i int) (err error) {
-		l := s.lanes[i]
-		if l.tester != nil {
-			err = l.tester.Close(ctx)
-		}
-		if l.cluster != nil {
-			err = errors.Join(err, l.cluster.Close(ctx))
-		}
-		return err
-	})
 }
 
 // explore tries one bound after the other.
@@ -191,12 +157,14 @@ func (s *scheduleSearch) explore(ctx context.Context) error {
 	if err := s.addScenarios(); err != nil {
 		return err
 	}
+
 	until := s.Until
+
 	for s.current = range s.last + 1 {
 		if s.current == similarState && s.Deeper > 0 {
 			until = min(until, s.core.Elapsed()+s.Deeper)
 		}
-		budget := search.Budget{Workers: len(s.lanes), Until: until}
+		budget := search.Budget{Until: until}
 		if !s.current.required() { // each of these gets its share
 			budget.Until = s.core.Elapsed() + (until-s.core.Elapsed())/time.Duration(boundCount-s.current)
 		}
@@ -208,7 +176,7 @@ func (s *scheduleSearch) explore(ctx context.Context) error {
 		}
 	}
 	for s.current = similarState; s.current <= s.last; s.current++ { // with the time that the others have left
-		if err := s.tryBound(ctx, search.Budget{Workers: len(s.lanes), Until: until}); err != nil {
+		if err := s.tryBound(ctx, search.Budget{Until: until}); err != nil {
 			return err
 		}
 	}
@@ -218,7 +186,11 @@ func (s *scheduleSearch) explore(ctx context.Context) error {
 // noteUntested records what the schedules have left open, even if they have all passed.
 func (s *scheduleSearch) noteUntested(ctx context.Context) error {
 	tester := s.lanes[0].tester
-	if command := tester.BackgroundWrite(); command != "" {
+	command := ""
+	for _, l := range s.lanes {
+		command = cmp.Or(command, l.tester.BackgroundWrite())
+	}
+	if command != "" {
 		row := verdict.Row{Table: Table, Name: backgroundRow}
 		row.Untestable = "the program sends " + command + " in the background; call that code as an operation"
 		if err := s.core.Add(search.Entry{Rows: []verdict.Row{row}}); err != nil {
@@ -233,12 +205,17 @@ func (s *scheduleSearch) noteUntested(ctx context.Context) error {
 }
 
 func (s *scheduleSearch) addScenarios() error {
-	survey := s.lanes[0].survey
+	s.core.Lock()
+	defer s.core.Unlock()
+
+	survey := s.survey
+
 	for _, scenario := range survey.Similar {
 		s.similar[scenario.String()] = true
 	}
 	for _, scenario := range slices.Concat(survey.Scenarios, survey.Similar) {
 		s.explorer.Add(operations.Case{Scenario: scenario})
+
 	}
 	s.core.Progress("found %s in serial runs", phrase.Plural(survey.States, "different state"))
 	return s.noteGaps(survey.Gaps...)
@@ -263,7 +240,10 @@ func (s *scheduleSearch) tryBound(ctx context.Context, budget search.Budget) err
 	s.hangs = map[pair]int{}
 	// A worker ends when no case is waiting, but the case of another one may still add some.
 	for s.waiting(s.current) > 0 && ctx.Err() == nil && !s.core.Over(budget) {
-		if err := search.Run(ctx, s.core, s, budget); err != nil {
+		s.joinLanes()
+		untilNewLane := budget
+		untilNewLane.Workers, untilNewLane.Over = len(s.lanes), func() bool { return len(s.opened) > 0 }
+		if err := search.Run(ctx, s.core, s, untilNewLane); err != nil {
 			return err
 		}
 	}

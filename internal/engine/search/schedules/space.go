@@ -43,7 +43,7 @@ func triggersOf(c operations.Case) (all []trigger) {
 	for _, d := range c.Schedule.ByPlace() {
 		t := trigger{Decision: d, operation: c.Scenario.Operation(d.At.Client)}
 		if d.Action == explore.Switch {
-			t.partner = c.Scenario.Operation(1 - d.At.Client)
+			t.partner = c.Scenario.Operation(explore.Partner(d.At.Client))
 		}
 		t.At.Client, t.Incidental = explore.A, false
 		all = append(all, t)
@@ -55,6 +55,7 @@ func triggersOf(c operations.Case) (all []trigger) {
 type trial struct {
 	operations.Attempt
 
+	lane *lane
 	// hopeless is set if its operation has hung too often to try it.
 	hopeless bool
 	// proved is the case of its stored run, if it has one.
@@ -68,18 +69,16 @@ type proof struct {
 }
 
 // Next implements search.Space.
-func (s *scheduleSearch) Next(context.Context, int) (*trial, bool, error) {
+func (s *scheduleSearch) Next(_ context.Context, worker int) (*trial, bool, error) {
 	s.core.Lock()
 	defer s.core.Unlock()
-	rng := s.rng
-	if s.current.required() { // the shortest scenarios come first, and give the clearest findings
-		rng = nil
-	}
-	for {
-		c, ok := s.explorer.Take(int(s.current), rng)
-		if !ok {
-			return nil, false, nil
+	for s.waiting(s.current) > 0 {
+		c := s.take(s.lanes[worker])
+		if s.equal[operations.Text(c)] {
+			s.skipped++
+			continue
 		}
+
 		if s.repeatsBug(c) {
 			s.besideBugs++
 			continue
@@ -87,7 +86,44 @@ func (s *scheduleSearch) Next(context.Context, int) (*trial, bool, error) {
 		c.Scenario.Again = c.Scenario.Again && s.current <= similarState // the time is better spent on more schedules
 		s.counts[s.current].Of++
 		hopeless := s.hangs[pairOf(c)] >= hangsMax
-		return &trial{Attempt: operations.Attempt{Case: c}, hopeless: hopeless}, true, nil
+		return &trial{Attempt: operations.Attempt{Case: c}, lane: s.lanes[worker], hopeless: hopeless}, true, nil
+	}
+	return nil, false, nil
+}
+
+// take removes a waiting case. The required ones come in their order, since the shortest scenarios give the
+// clearest findings. A lane keeps to its own scenarios while it can, because it has their serial runs.
+func (s *scheduleSearch) take(l *lane) operations.Case {
+	stage := int(s.current)
+	if !s.current.required() {
+		c, _ := s.explorer.Take(stage, s.rng)
+		return c
+	}
+	waiting := s.explorer.Waiting(stage)
+	suits := func(c operations.Case) bool { return s.current == noSwitch || l.scenarios[c.Scenario.String()] }
+	if !slices.ContainsFunc(waiting, suits) {
+		l.scenarios[waiting[s.rng.IntN(len(waiting))].Scenario.String()] = true
+	}
+	c := s.explorer.TakeAt(stage, slices.IndexFunc(waiting, suits))
+	l.scenarios[c.Scenario.String()] = true
+	return c
+}
+
+// extend adds and removes the cases that follow from one that was played.
+func (s *scheduleSearch) extend(t *trial) {
+	s.explorer.Extend(t.Case, t.Trace)
+	if s.current != oneSwitch {
+		return
+	}
+	for _, d := range t.lane.tester.EqualSwitches(t.Attempt) {
+		s.equal[operations.Text(operations.Case{Scenario: t.Scenario, Schedule: explore.Schedule{d}})] = true
+	}
+	retries, others := t.lane.tester.WithThirdClient(t.Attempt)
+	for _, c := range retries {
+		s.explorer.AddUrgent(c)
+	}
+	for _, c := range others {
+		s.explorer.Add(c)
 	}
 }
 
@@ -104,7 +140,7 @@ func (s *scheduleSearch) repeatsBug(c operations.Case) bool {
 	if s.current == similarState {
 		return len(s.bugs) > 0
 	}
-	bugs := slices.Concat(s.bugs[c.Scenario.A], s.bugs[c.Scenario.B])
+	bugs := slices.Concat(s.bugs[c.Scenario.A], s.bugs[c.Scenario.B], s.bugs[c.Scenario.C])
 	if s.current == twoSwitches {
 		return slices.Contains(bugs, serial.RaceCondition) || slices.Contains(bugs, serial.BrokenInvariant)
 	}
@@ -125,7 +161,13 @@ func (s *scheduleSearch) Try(ctx context.Context, worker int, t *trial) (search.
 }
 
 // try plays a case, and proves its anomaly if that is new. It returns the anomaly even if the proof fails.
-func (s *scheduleSearch) try(ctx context.Context, l lane, t *trial) (_ search.Result, err error) {
+func (s *scheduleSearch) try(ctx context.Context, l *lane, t *trial) (_ search.Result, err error) {
+	if !l.informed {
+		l.informed = true
+		if err := l.tester.Adopt(ctx, s.survey); err != nil {
+			return search.Result{}, err
+		}
+	}
 	if t.Attempt, err = l.tester.Try(ctx, t.Case); err != nil {
 		return search.Result{}, err
 	}
@@ -156,7 +198,7 @@ func (s *scheduleSearch) isNew(r search.Result) bool {
 
 // resultOf returns what a case has shown, without a stored run.
 func (s *scheduleSearch) resultOf(p operations.Proof) search.Result {
-	row, _ := situation(p.Schedule)
+	row, _ := situation(p.Case)
 	c := search.Case{Case: verdict.Case{Search: Name, Outcome: verdict.Passed, Tests: []string{row}}}
 	c.Required = s.current.required()
 	switch {
@@ -182,7 +224,7 @@ func (s *scheduleSearch) jobOf(c operations.Case) (job.Job, error) {
 }
 
 // store proves a case in a stored run, which `faultline replay` repeats.
-func (s *scheduleSearch) store(ctx context.Context, l lane, suspect operations.Attempt) (search.Result, error) {
+func (s *scheduleSearch) store(ctx context.Context, l *lane, suspect operations.Attempt) (search.Result, error) {
 	c := suspect.Case
 	j, err := s.jobOf(c)
 	if err != nil {
@@ -218,7 +260,7 @@ func (s *scheduleSearch) store(ctx context.Context, l lane, suspect operations.A
 		Text: operations.Describe(c), Exchanges: run.Exchanges,
 		Damage: search.DamageBy(p.Damage()), Fix: strings.TrimSpace(p.Fix() + " " + p.Declaration),
 	}
-	_, o.Scenario.Needs = situation(c.Schedule)
+	_, o.Scenario.Needs = situation(c)
 
 	o.Scenario.Test = s.RegressionTest(c.Scenario.Only(), !s.current.required())
 	return r, nil
@@ -238,7 +280,7 @@ func (s *scheduleSearch) Learn(t *trial, r search.Result, found []search.Finding
 	if t.Hangs {
 		s.hangs[pairOf(t.Case)]++
 	}
-	s.explorer.Extend(t.Case, t.Trace)
+	s.extend(t)
 	if r.Run.Folder != "" {
 		s.proofs = append(s.proofs, proof{t.proved, r})
 	}

@@ -76,11 +76,17 @@ func (h hunt) search(ctx context.Context, core *search.Core, w *world) (*Report,
 	defer interrupt()
 	h.options.Until = 24 * time.Hour
 	s := newSearch(core, h.options, h.seed)
-	s.last, s.lanes = min(s.last, similarState), make([]lane, 1)
+	l := &lane{}
+	s.Parallel, s.lanes = 1, []*lane{l}
+	s.last = min(s.last, similarState)
+	if h.program.feature == threeClients {
+		s.last = thirdClient
+	}
+
 	if h.deep {
 		s.last = boundCount - 1
 	}
-	l := &s.lanes[0]
+
 	l.prove = func(ctx context.Context, suspect operations.Attempt) (search.Result, error) {
 		if h.interrupts {
 			interrupt()
@@ -92,7 +98,10 @@ func (h hunt) search(ctx context.Context, core *search.Core, w *world) (*Report,
 		}
 		return r, err
 	}
-	if err := errors.Join(s.notePending(noSwitch), l.open(ctx, w.target())); err != nil {
+	if err := errors.Join(s.notePending(noSwitch), s.startTester(ctx, l, w.target())); err != nil {
+		return nil, err
+	}
+	if err := s.learn(ctx); err != nil {
 		return nil, err
 	}
 	err := s.explore(ctx)
@@ -101,9 +110,35 @@ func (h hunt) search(ctx context.Context, core *search.Core, w *world) (*Report,
 
 func TestSearchAgreesWithBruteForce(t *testing.T) {
 	// The search must find what shows after three operations. It goes deeper to reach a limit.
-	const promisedDepth, limitDepth = 3, 6
+	compareWithBruteForce(t, generate, *programCount, 3, 6)
+}
+
+// These schedules begin only from the required states, so the promised depth is lower.
+func TestFeaturesAgreeWithBruteForce(t *testing.T) {
+	for _, f := range []feature{twoKeys, heldCommits, oldData, recovery, threeClients, bookkeeping} {
+		t.Run(string(f), func(t *testing.T) {
+			needFeature := 0
+			compareWithBruteForce(t, func(seed uint64) program {
+				p := generateWith(f, seed)
+				without := p
+				without.feature = ""
+				if (firstBug(p, 1) == "") != (firstBug(without, 1) == "") {
+					needFeature++
+				}
+				return p
+			}, *programCount/4, 1, 4)
+			if needFeature == 0 && f != bookkeeping {
+				t.Error("no verdict depends on the feature")
+			}
+		})
+	}
+}
+
+func compareWithBruteForce(t *testing.T, generate func(uint64) program, count uint64, promisedDepth, limitDepth int) {
+	t.Helper()
 	counts := map[checker.Verdict]uint64{}
-	for seed := *firstSeed; seed < *firstSeed+*programCount; seed++ {
+	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
+
 		p := generate(seed)
 		got := hunt{program: p, seed: seed, limits: search.Limits{Findings: 1}}.run(t)
 		counts[got.Verdict]++
@@ -122,10 +157,10 @@ func TestSearchAgreesWithBruteForce(t *testing.T) {
 		}
 	}
 	t.Log(counts)
-	if counts[checker.Unknown] > *programCount/50 {
+	if counts[checker.Unknown] > count/50 {
 		t.Error("more than 2 % are unknown")
 	}
-	if min(counts[checker.Valid], counts[checker.Invalid]) < *programCount/5 {
+	if min(counts[checker.Valid], counts[checker.Invalid]) < count/5 {
 		t.Error("the generator is one-sided")
 	}
 }

@@ -97,4 +97,24 @@ class OwnClock(Renewals):
         self.ahead = seconds
 
 
+class Deposits(Database):
+    table = "pots (name text, amount int)"
+
+    def setup(self, key):
+        self.changes("INSERT INTO pots VALUES (%s, 0)", key)
+
+    @faultline.operation
+    def deposit(self, key):
+        for _ in range(2):
+            old = self.amount(key)
+            if self.changes("UPDATE pots SET amount = %s WHERE name = %s AND amount = %s", old + 1, key, old):
+                return
+        if BUG != "gives-up-silently":
+            raise faultline.Refused
+
+    @faultline.observer
+    def amount(self, key):
+        return self.one("SELECT amount FROM pots WHERE name = %s", key)
+
+
 faultline.serve(globals()[sys.argv[1]]())
