@@ -7,6 +7,8 @@ import "time"
 type ScenarioOutcome struct {
 	// Renews is set if the lock stays with its holder beyond the first lease.
 	Renews bool `json:"renews,omitempty"`
+	// DeadWaiter is set if a client has waited for a lock behind one that was killed.
+	DeadWaiter bool `json:"dead_waiter,omitempty"`
 	// Alone is set if only the client A writes.
 	Alone bool `json:"alone,omitempty"`
 	// Stale is how long reads disagreed after the last write and fault. StillStale is set if that never ended.

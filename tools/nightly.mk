@@ -4,7 +4,7 @@
 NIGHTLY_code       := platforms workflows sim-explore mutants race fuzz-briefly dist-test
 NIGHTLY_programs   := integration-searches race-requests race-rounds guides
 NIGHTLY_systems    := integration-systems integration-alone integration-long dockerfiles conformance-one suites controls
-NIGHTLY_bugs       := track-record-check
+NIGHTLY_bugs       := track-record-check lock-mutants
 NIGHTLY_speed      := bench
 NIGHTLY_kubernetes := kubernetes
 GROUPS ?= code programs systems bugs speed kubernetes

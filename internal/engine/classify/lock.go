@@ -35,8 +35,10 @@ func (s scenarioRun) blameLock(anomalies []rundir.Anomaly) {
 	}
 	for i := range anomalies {
 		a := &anomalies[i]
-		// A holder has lost nothing if the lock has wrongly let a visitor in.
-		wrongVisit := doubleHold != nil && doubleHold.limitation == "" && slices.ContainsFunc(a.Ops, s.visits)
+		// A holder has lost nothing if the lock has wrongly let in a visitor, or A after its fault.
+		intruded := slices.ContainsFunc(a.Ops, s.visits) || s.grantedToALast(*a)
+		wrongVisit := doubleHold != nil && doubleHold.limitation == "" && intruded
+
 		follows := a.Name == locks.LostUpdate || a.Name == locks.UnnoticedLoss && (len(s.faults) == 0 || wrongVisit)
 		switch {
 		case follows && doubleHold != nil:
@@ -110,8 +112,11 @@ func (s scenarioRun) twoHolders(a rundir.Anomaly) blame {
 		return blame{guarantee.PausedHolder, guarantee.LeaseEnd}
 	case len(s.faults) == 0 && s.delayed(a.Time) && slices.ContainsFunc(holders, mayHaveExpired):
 		return blame{guarantee.PausedHolder, guarantee.LeaseEnd}
-	case len(s.faults) == 0:
+	case len(s.faults) == 0 && !s.DeadWaiter:
+
 		return blame{guarantee: guarantee.WithoutFaults}
+	case len(s.faults) == 0:
+		return blame{guarantee: guarantee.WithinLease}
 	case own >= 0 && s.ignoredRefusal(holders[own]):
 		return blame{guarantee: cmp.Or(servers.guarantee, guarantee.WithinLease)}
 	case servers.guarantee == "" && s.Renews && own >= 0:
@@ -257,6 +262,13 @@ func (s scenarioRun) holders(a rundir.Anomaly) (acquires []int) {
 		}
 	}
 	return acquires
+}
+
+// grantedToALast reports whether A has got the latest grant in the witness of an anomaly.
+func (s scenarioRun) grantedToALast(a rundir.Anomaly) bool {
+	holders := s.holders(a)
+	byGrant := func(x, y int) int { return cmp.Compare(s.h.Done(x), s.h.Done(y)) }
+	return len(holders) > 1 && s.isA(slices.MaxFunc(holders, byGrant))
 }
 
 // visits reports whether an event of a witness is the release of a client that came and went during a fault.

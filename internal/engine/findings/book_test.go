@@ -82,3 +82,14 @@ func TestAHolderThatIsNeverToldIsOneFinding(t *testing.T) {
 		t.Errorf("got %d bugs", b.Bugs())
 	}
 }
+
+func TestARenewalThatRetakesTheLockIsOneFinding(t *testing.T) {
+	for retakes, want := range map[bool]int{true: 1, false: 2} {
+		var b Book
+		b.show(Occurrence{Anomaly: "unnoticed-loss", Guarantee: guarantee.LearnsOfLoss, Operation: "a hold", Retakes: true})
+		b.show(Occurrence{Anomaly: "double-hold", Guarantee: guarantee.WithinLease, Operation: "a renewal", Retakes: retakes})
+		if b.Bugs() != want {
+			t.Errorf("got %d bugs, want %d", b.Bugs(), want)
+		}
+	}
+}

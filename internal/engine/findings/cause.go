@@ -28,6 +28,8 @@ type cause struct {
 	Signature
 
 	guarantee string
+	retakes   bool
+
 	// anomalies, if any, are the only ones of the symptom that it is known to show.
 	anomalies []string
 	// suffice has kinds of faults with which it shows.
@@ -38,6 +40,7 @@ type cause struct {
 
 func (f Finding) cause() cause {
 	c := cause{Signature: f.Signature, guarantee: f.Guarantee, suffice: f.Present, losesFiles: !f.OnRealDisks()}
+	c.retakes = f.Retakes
 	if len(Harsh(f.Present)) == 0 { // or else it would explain its symptom wherever that shows
 		c.anomalies = []string{f.Anomaly}
 	}
@@ -78,6 +81,8 @@ func (c cause) compareInProgram(f Finding) Likeness {
 	onlySituation := c.guarantee == guarantee.InRestart || c.guarantee == guarantee.InFailover
 	sameDamage := c.Symptom == other.Symptom || c.guarantee == f.Guarantee && !onlySituation
 	switch {
+	case !sameDamage && c.retakes && f.Retakes:
+		return Related
 	case !sameDamage:
 		return Different
 	case f.Guarantee == "": // a random run does not show where the bug lies

@@ -40,6 +40,8 @@ type Finding struct { //nolint:recvcheck // examining it changes it
 	// has failed to guarantee; it is "" if the anomaly concerns the servers.
 	Scenario  *Scenario `json:"scenario,omitempty"`
 	Guarantee string    `json:"guarantee,omitempty"`
+	// Retakes is explained at Occurrence.
+	Retakes bool `json:"retakes,omitempty"`
 	// Crash is set if the nodes showed the anomaly when they were started on a crash state.
 	Crash *rundir.CrashState `json:"crash,omitempty"`
 	// PowerCutsNeed is the file system that the live power cuts of its best run need: ext4, xfs, posix or "".

@@ -48,6 +48,8 @@ type Occurrence struct {
 	Excuse string `json:"excuse,omitempty"`
 	// Where describes its case in one line, for an anomaly that gets no finding.
 	Where string `json:"where,omitempty"`
+	// Retakes is set if the renewal of a lock has done the damage, by taking the lock from another client.
+	Retakes bool `json:"retakes,omitempty"`
 
 	// Example and Scenario describe it for a finding. They are not in the journal.
 	Example  rundir.Anomaly `json:"-"`
@@ -73,7 +75,7 @@ func (o Occurrence) Observed() Finding {
 	}
 	f.Signature = Signature{Symptom: anomaly.Symptom(o.Anomaly), Message: o.Message, Trigger: o.Trigger}
 	f.Signature.Bug, f.Signature.Limitation, f.Signature.Operation = o.Bug, o.Limitation, o.Operation
-	f.Signature.Site = o.Site
+	f.Signature.Site, f.Retakes = o.Site, o.Retakes
 	f.Narrow(o.Faults)
 	return f
 }

@@ -83,6 +83,10 @@ func lockScenarios(p checker.Promise, lease time.Duration) (all []Scenario) {
 		}
 	}
 	more := []lockScript{{Scenario: Scenario{Name: "long-wait", Doc: longWaitDoc, Lengthy: true}, taken: true}}
+	if p.Renews { // otherwise no holder outlasts the place of a waiter
+		behind := Scenario{Name: "behind", Doc: "A waits behind a waiter that was killed", Like: contended, Behind: true}
+		more = append(more, lockScript{Scenario: behind, taken: true})
+	}
 	if p.Reentrant {
 		nested := Scenario{Name: "nested", Doc: "A takes its lock again while it holds it", Like: free, Nests: true}
 		more = append(more, lockScript{Scenario: nested})
@@ -120,6 +124,8 @@ type lockPlay struct {
 	// waitEnd is when A's long wait is over. takenAt is the last time in it at which the rivals certainly held the lock.
 	waitEnd, takenAt atomic.Int64
 	delays           delays
+	// placeEnd is when the place of the dead waiter ahead of A has expired, or 0.
+	placeEnd time.Duration
 }
 
 func (s lockScript) run(ctx context.Context, p *play) error {
@@ -176,6 +182,9 @@ func (l *lockPlay) prepare(ctx context.Context) error {
 	errRefused := errors.New("the clients could not acquire a new lock")
 	if l.script.taken && !l.occupy(ctx) {
 		return errRefused
+	}
+	if l.script.Behind {
+		return l.killWaiter(ctx)
 	}
 	if !l.script.abandoned {
 		return nil
@@ -348,6 +357,8 @@ func (l *lockPlay) oppose(ctx context.Context) {
 			if (faultEnd > 0 || l.script.contested()) && !l.visited.Load() {
 				l.contend(ctx, fresh)
 			}
+		case l.now() < l.placeEnd:
+			progress = l.now()
 		case yielding:
 			l.leave(ctx)
 		case follows && l.now() > progress+retryEvery/2: // C waits behind an A that may give up

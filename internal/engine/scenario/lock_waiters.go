@@ -2,8 +2,10 @@ package scenario
 
 import (
 	"context"
+	"errors"
 	"slices"
 
+	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/engine/intercept"
 )
@@ -14,6 +16,26 @@ func (l *lockPlay) waitBehindDeadWaiter(ctx context.Context) {
 	l.outcome.DeadWaiter = true
 	l.c.start(func() { l.c.visit(ctx, Key, queued(true)) })
 	l.await(ctx, l.leases(expiry), l.c.idle)
+}
+
+// killWaiter lets a reserve join the queue, and kills it there. It spares one that is refused at once.
+func (l *lockPlay) killWaiter(ctx context.Context) error {
+	waiter := l.all[len(l.all)-1]
+	if !l.spare(ctx, waiter) {
+		return errors.New("a further client could not acquire a new lock")
+	}
+	// In the history, this acquire would look like one that has failed without a fault.
+	waiter.start(func() {
+		if reply, err := l.Ask(ctx, waiter.worker, waiter.acquisition(Key, queued(true))); err == nil {
+			_, _ = l.Ask(ctx, waiter.worker, waiter.granted(Key, reply.Value).operation(locks.Release, nil))
+		}
+	})
+	if l.await(ctx, blockedAfter, waiter.idle) {
+		return nil
+	}
+	l.requests.Note(waiter.worker, waiter.String()+" is killed while it waits")
+	l.outcome.DeadWaiter, l.placeEnd = true, l.now()+l.leases(expiry)
+	return l.Kill(waiter.worker)
 }
 
 // awaitWaiters gives the waiters the time to take the lock that all holders have given up. It returns one that

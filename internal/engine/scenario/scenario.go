@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -53,6 +54,8 @@ type Scenario struct {
 	Long bool
 	// Again is set if A takes the lock twice. That tests whether a late request of the first hold harms the second.
 	Again bool
+	// Behind is set if A waits behind a waiter that was killed.
+	Behind bool
 	// Alone is set if only A writes.
 	Alone bool
 	// Explored is set if a schedule of decisions can interleave its requests.
@@ -102,6 +105,8 @@ func (s Scenario) with(decisions string, plan nemesis.Plan) (_ Scenario, err err
 		return s, err
 	case !s.Explored:
 		return s, fmt.Errorf("the scenario %s takes no decisions; give its faults as steps", s.Name)
+	case slices.ContainsFunc(s.schedule, func(d explore.Decision) bool { return d.At.Client == explore.C }):
+		return s, fmt.Errorf("the scenario %s takes decisions only for the clients A and B", s.Name)
 	case len(plan.Steps) > 0:
 		return s, errors.New("a scenario can have decisions or steps, but not both")
 	case s.schedule.Count(explore.Expire) > 0:
@@ -151,8 +156,9 @@ type Outcome struct {
 	Renews bool
 	// Ousted is set if the rivals got the lock before A released it.
 	Ousted bool
-	// DeadWaiter is set if C has waited behind the killed A.
+	// DeadWaiter is set if a client has waited behind one that was killed.
 	DeadWaiter bool
+
 	// Stuck is set if no client could acquire the lock at the end.
 	Stuck bool
 	// StillWaits is set if A was still waiting for that stuck lock.

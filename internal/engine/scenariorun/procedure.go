@@ -81,7 +81,7 @@ func (p *procedure) Perform(_, ctx context.Context, r *runner.Handle) error {
 	seen := p.observed.Outcome
 	r.Record.ScenarioOutcome = &rundir.ScenarioOutcome{
 		Renews: seen.Renews, Alone: s.Alone, Stale: seen.Stale, StillStale: seen.StillStale,
-		Answered: run.requests.Answered(), Delays: seen.Delays, Overslept: seen.Overslept,
+		Answered: run.requests.Answered(), Delays: seen.Delays, Overslept: seen.Overslept, DeadWaiter: seen.DeadWaiter,
 	}
 	if seen.Stuck && !p.options.ShortTimeouts {
 		r.Record.ScenarioOutcome.Leftovers = culprit.Trace(keysOfLock(ctx, r), run.requests.Executed(), cleaner(r))

@@ -194,6 +194,21 @@ class Queued(Renewing):
         super().release(self.place, owner)
 
 
+class Retrying(Renewing):
+    """It waits for the lock, and for servers that refuse its connections."""
+
+    def acquire(self, key, owner):
+        failures = 0
+        while failures < 35:  # more than a restart takes, and less than two leases
+            try:
+                if super().acquire(key, owner):
+                    return True
+            except OSError:
+                failures += 1
+            time.sleep(0.1)
+        return MISTAKE == "fails-open"
+
+
 class RarelyRenewing(Renewing):
     period = 0.65
 

@@ -94,6 +94,7 @@ func (s *programSearch) variants() []variant {
 	add(true, nemesis.LoseMessage, atReply, untilReturned, "the reply to %s is lost")
 	add(true, nemesis.LoseMessage, atRequest, untilReturned, "%s is lost")
 	add(true, nemesis.HoldMessage, atRequest, untilReturned, "%s arrives after A has given up")
+	add(s.renews, nemesis.DelayMessage, atRequest, untilReturned, "%s times out while A's other requests work")
 	add(true, nemesis.HoldMessage, atReply, untilDone, "the reply to %s is held while other operations go on")
 	add(lock, nemesis.HoldMessage, atReply, untilHolds, "the reply to %s is held until another client has the lock")
 	add(lock, nemesis.PauseSender, atReply, untilHolds, "A is paused after %s, until another client has the lock")
@@ -132,7 +133,13 @@ func (v variant) explored(s scenario.Scenario, m intercept.Entry) bool {
 
 // fits reports whether a variant can be injected at a message of a scenario.
 func (v variant) fits(s scenario.Scenario, m intercept.Entry) bool {
+	delays := v.fault == "request:"+nemesis.DelayMessage
 	switch {
+	case delays && !m.Independent:
+		return false
+	case s.Behind: // it only adds what A does after an error, since each run costs a program and a lease
+		fails := delays || v.fault == "request:"+nemesis.ResetConnection
+		return fails && v.side == atRequest && m.Kind == wire.Request && m.Op == locks.Acquire
 	case s.Again:
 		return v.side == atRequest && v.until == untilDone && m.Kind == wire.Request
 	case v.side == atHolder || m.Name == "":
@@ -235,7 +242,7 @@ func (c faultCase) String() string {
 	for _, d := range c.schedule {
 		parts = append(parts, d.Words())
 	}
-	if c.faultless() {
+	if c.faultless() && !c.scenario.Behind {
 		parts = append(parts, "no fault")
 	}
 	return strings.Join(parts, "; ")

@@ -32,8 +32,12 @@ func (s *programSearch) explainLock(o *search.Occurrence, a *attempt, folder *ru
 	}
 	o.Scenario.Request, o.Scenario.Damage = found.Request, found.Sentence
 	o.Scenario.Exchanges = sequence.MarkDamage(o.Scenario.Exchanges, found.Request)
-	if o.Anomaly == locks.DoubleHold && found.Effect == culprit.Retaken {
+	o.Retakes = found.Effect == culprit.Retaken
+	if o.Anomaly == locks.DoubleHold && o.Retakes {
 		o.Operation = inRenewal
+	}
+	if o.Anomaly == locks.StuckLock && a.StillWaits && o.Operation == inRenewal { // a waiter has heartbeats too
+		o.Operation = locks.Acquire
 	}
 	if fix := fixOfLock(*o, found, a); fix != "" {
 		o.Scenario.Fix = fix
@@ -62,16 +66,26 @@ func fixOfLock(o search.Occurrence, found culprit.Culprit, a *attempt) string {
 	case found.Effect == culprit.Retaken:
 		return "Let a renewal succeed only if the lock still exists and has this owner. " +
 			"Otherwise tell the holder (lost)."
+	case o.Anomaly == locks.DoubleHold && o.Limitation == "" && a.scenario.Behind && !a.faultless():
+		return "If a look at the queue fails, repeat it or give up. An error does not mean that nobody is ahead."
 	case o.Anomaly == locks.DoubleHold && o.Limitation == "" && a.DeadWaiter:
 		return "When the waiter ahead is gone, look at the whole queue again. It may have died without holding the lock."
+	case o.Anomaly == locks.DoubleHold && o.Operation == locks.Acquire && a.Renews && a.servers == "":
+		return "Grant the lock only after a reply has shown that the client's own entry exists, and that no other " +
+			"one comes before it. After an error, ask again or give up."
+
 	}
 	return ""
 }
 
+// fixOfStuckLock returns "" if the run does not show the cause.
 func fixOfStuckLock(a *attempt) string {
+	onlyOvertaken := len(a.injections) == 1 && a.injections[0].until == untilDone
 	switch {
-	case a.Overslept != nil:
+	case a.Overslept != nil, a.StillWaits && onlyOvertaken:
 		return "Subscribe or set the watch first, then try the lock again, and only then sleep. Limit each sleep."
+	case a.faultless() && a.Renews:
+		return ""
 	case a.StillWaits:
 		return "A is still waiting. Let a waiter look at the lock again after each reconnection, since its watch may " +
 			"be gone. It must recognize its own entries, and wait only for those ahead of it."

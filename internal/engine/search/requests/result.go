@@ -200,6 +200,9 @@ func (a *attempt) operationOf(o search.Occurrence, outcome *rundir.ScenarioOutco
 	if len(a.Decided) > 0 {
 		return a.Decided[len(a.Decided)-1].Op
 	}
+	if a.scenario.Behind {
+		return locks.Acquire
+	}
 	if len(a.injections) == 0 {
 		return ""
 	}
@@ -237,7 +240,7 @@ func fixFor(broken, anomaly, operation string) string {
 	case anomaly == locks.DoubleHold && operation == inRenewal:
 		return "Let each renewal compare the owner and extend the lease in one atomic step, well before the lease ends."
 	case broken == guarantee.WithoutFaults, broken == guarantee.WithinLease:
-		return "Take the lock and its lease in one atomic step, grant it only if that succeeded, and never remove another owner's lock. " +
+		return "Grant the lock only if the servers have confirmed it, and never remove another owner's lock. " +
 			"If nothing renews the lease, declare renews: false."
 	}
 	const afterBreak = "Do not assume that a request has failed, or that a session still exists, when a connection breaks."

@@ -136,6 +136,8 @@ func (c faultCase) situation(p program) string {
 		return serversRestart
 	case c.servers == failover:
 		return serversFail
+	case c.faultless() && c.scenario.Behind:
+		return clientDies
 	case c.faultless():
 		return withoutFaults
 	case len(c.schedule) > 0 && c.schedule[len(c.schedule)-1].Action == explore.Kill:
@@ -154,6 +156,10 @@ func (c faultCase) situation(p program) string {
 
 // mainFault names the kind of the case's last fault, or returns "". Each kind must take effect for a valid verdict.
 func (c faultCase) mainFault() string {
+	if c.faultless() {
+		return ""
+	}
+
 	return map[string]string{
 		requestsLost: "a lost or delayed request", clientDies: "the kill of a client", clientPaused: "the pause of a client",
 		serversRestart: "a restart of the servers", serversFail: "a fail-over",

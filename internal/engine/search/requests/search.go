@@ -90,6 +90,7 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 	if err := core.Add(search.Entry{Repeat: Name}); err != nil {
 		return nil, err
 	}
+	defer core.KeepReporting(ctx, func() string { return "waiting for the scenarios in progress" })()
 	baselines, err := s.record(ctx)
 	if errors.Is(err, badinput.Err) {
 		s.stopStarting()
@@ -204,6 +205,7 @@ func (s *programSearch) record(ctx context.Context) (sound []*attempt, _ error) 
 	for _, a := range baselines {
 		sends := s.noteRequests(a)
 		switch {
+		case a.outcome() == verdict.Violated && a.scenario.Behind: // the other scenarios have the same requests
 		case a.outcome() == verdict.Violated && !a.onlyFails():
 			untestable = append(untestable, s.untestable("the program already goes wrong there without a fault"))
 		case a == first && a.outcome().Decided() && !sends:

@@ -18,6 +18,10 @@ const (
 	failover serverFault = "fail-over"
 )
 
+// outageLeases is the duration of an outage in which every session ends, and in which a client that counts its
+// retries by the lease gives up.
+const outageLeases = 2
+
 // failoverTime returns how long the nodes need to replace their leader, or 0 if they never do.
 func (s *programSearch) failoverTime() time.Duration {
 	system, values := s.job.System()
@@ -36,6 +40,10 @@ func (s *programSearch) serverFaults(baselines []*attempt) (all [][]*attempt) {
 		}
 	}
 	add(s.atRequests(baselines, restart, "kill:all", "all servers restart", moment))
+	if s.renews {
+		add(s.atRequests(baselines, restart, "kill:all", "all servers stay down beyond a lease", outageLeases*s.workload.Lease))
+	}
+
 	takes := s.failoverTime()
 	if takes == 0 {
 		return all
