@@ -38,7 +38,6 @@ func (s scenarioRun) blameLock(anomalies []rundir.Anomaly) {
 		// A holder has lost nothing if the lock has wrongly let in a visitor, or A after its fault.
 		intruded := slices.ContainsFunc(a.Ops, s.visits) || s.grantedToALast(*a)
 		wrongVisit := doubleHold != nil && doubleHold.limitation == "" && intruded
-
 		follows := a.Name == locks.LostUpdate || a.Name == locks.UnnoticedLoss && (len(s.faults) == 0 || wrongVisit)
 		switch {
 		case follows && doubleHold != nil:
@@ -113,7 +112,6 @@ func (s scenarioRun) twoHolders(a rundir.Anomaly) blame {
 	case len(s.faults) == 0 && s.delayed(a.Time) && slices.ContainsFunc(holders, mayHaveExpired):
 		return blame{guarantee.PausedHolder, guarantee.LeaseEnd}
 	case len(s.faults) == 0 && !s.DeadWaiter:
-
 		return blame{guarantee: guarantee.WithoutFaults}
 	case len(s.faults) == 0:
 		return blame{guarantee: guarantee.WithinLease}
@@ -172,7 +170,21 @@ func (s scenarioRun) ignoredRefusal(acquire int) bool {
 			ignored = granted && r.Answered >= max(end, s.lastFaultStart())
 		}
 	}
-	return ignored
+	return ignored && !s.lostAtOnce(acquire)
+}
+
+// lostAtOnce reports whether A has reported the loss of a lock just after its grant. A refusal may then have gone
+// to the thread that renews the lease, and not to the acquire.
+func (s scenarioRun) lostAtOnce(acquire int) bool {
+	const momentsPerLease = 10 // no usual lock renews that often
+	for op := acquire + 1; op < s.h.Len(); op++ {
+		if s.isA(op) && s.h.F(op) == locks.Release {
+			fields, _ := s.h.Go(s.h.Out(op)).(map[string]any)
+			lost, reported := fields["lost_ns"].(int64)
+			return reported && time.Duration(lost) < s.h.Done(acquire)+s.ttl(acquire)/momentsPerLease
+		}
+	}
+	return false
 }
 
 func (s scenarioRun) lastFaultStart() time.Duration {
@@ -223,6 +235,7 @@ func (s scenarioRun) lastFaultEnd() time.Duration {
 // renewingHolder classifies a double hold at a time, after faults of a client A that renews its lease.
 func (s scenarioRun) renewingHolder(acquire int, at time.Duration) blame {
 	lease, granted := s.leaseOf(acquire, at), s.h.Done(acquire)
+	found := blame{guarantee: guarantee.WithinLease}
 	for _, f := range s.faults {
 		if !causes.CanExplain(f, s.h.Invoke(acquire), at) {
 			continue
@@ -233,11 +246,11 @@ func (s scenarioRun) renewingHolder(acquire int, at time.Duration) blame {
 		case lease.end > at && !disconnected:
 		case f.Arg == nemesis.PauseSender, f.Start < granted: // to the client, a late grant is like a pause
 			return blame{guarantee.PausedHolder, guarantee.LeaseEnd}
-		default:
-			return blame{guarantee.LearnsOfLoss, guarantee.LateNotice}
+		default: // unless a later fault has paused the holder
+			found = blame{guarantee.LearnsOfLoss, guarantee.LateNotice}
 		}
 	}
-	return blame{guarantee: guarantee.WithinLease}
+	return found
 }
 
 // grantedAfterFaults reports whether the faults of the servers cannot have ended the renewed lease of A. That

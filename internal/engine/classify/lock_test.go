@@ -1,6 +1,7 @@
 package classify
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -41,14 +42,14 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 	}
 	type requests = []rundir.AnsweredRequest
 	for name, c := range map[string]struct {
-		renews, lossy  bool
-		granted, taken time.Duration
-		faults         []faults.Span
-		answered       requests
-		delays         []rundir.Delay
-		exchanges      []rundir.Exchange
-		cause          string
-		want           blame
+		renews, lossy        bool
+		granted, taken, lost time.Duration
+		faults               []faults.Span
+		answered             requests
+		delays               []rundir.Delay
+		exchanges            []rundir.Exchange
+		cause                string
+		want                 blame
 	}{
 		"no fault": {taken: 500 * ms, want: blame{guarantee: guarantee.WithoutFaults}},
 		"a busy machine has delayed a renewal": {
@@ -168,6 +169,14 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 			renews: true, granted: 2200 * ms, taken: 2300 * ms, faults: pause,
 			answered: requests{first, refusal(2150 * ms)}, want: blame{guarantee: guarantee.WithinLease},
 		},
+		"the refusal went to the thread that renews": {
+			renews: true, granted: 2200 * ms, taken: 2300 * ms, lost: 2310 * ms, faults: pause,
+			answered: requests{first, refusal(2150 * ms)}, want: blame{guarantee.PausedHolder, guarantee.LeaseEnd},
+		},
+		"a pause follows a harmless delay": {
+			renews: true, taken: 2100 * ms, faults: append(span("request", nemesis.HoldMessage, 20*ms, 50*ms), pause...),
+			answered: requests{first}, want: blame{guarantee.PausedHolder, guarantee.LeaseEnd},
+		},
 		"a waiter was not told": {
 			renews: true, granted: 2200 * ms, taken: 2300 * ms, faults: pause,
 			answered: requests{first}, want: blame{guarantee.PausedHolder, guarantee.LeaseEnd},
@@ -178,11 +187,14 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 		},
 	} {
 		lease := map[string]any{"ttl_ns": int64(2000 * ms)}
+		loss := map[string]any{"lost_ns": int64(cmp.Or(c.lost, c.taken+600*ms))}
 		h, err := history.Of(
 			history.Event{Index: 0, Type: history.Invoke, F: locks.Acquire, Value: lease},
 			history.Event{Index: 1, Time: max(c.granted, 10*ms), Type: history.OK, F: locks.Acquire},
 			history.Event{Index: 2, Time: c.taken - ms, Process: 1, Type: history.Invoke, F: locks.Acquire, Value: lease},
 			history.Event{Index: 3, Time: c.taken, Process: 1, Type: history.OK, F: locks.Acquire},
+			history.Event{Index: 4, Time: time.Minute, Type: history.Invoke, F: locks.Release},
+			history.Event{Index: 5, Time: time.Minute, Type: history.OK, F: locks.Release, Value: loss},
 		)
 		if err != nil {
 			t.Fatal(err)

@@ -73,7 +73,7 @@ var (
 		{"Patient retakes", learns, "EVAL", nil},
 		{"Notified misses-release", freeAgain, "", nil},
 		{"Queued watches-only-one", inLease, "", nil},
-		{"Retrying fails-open", inLease, "", nil},
+		{"Retrying fails-open", learns, "", nil},
 		{"Retrying", "", "", renewed},
 		{"Notified", "", "", leased},
 		{"Queued", "", "", map[int]requests.Answer{2: requests.Yes, 4: requests.Limit}},

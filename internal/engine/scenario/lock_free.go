@@ -10,11 +10,16 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/internal/base/wait"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
 // probeMargin is how much longer than the checker's patience the probes go on, so that they span it.
 const probeMargin = 500 * time.Millisecond
+
+// reconnectMost replaces warmUpMost after a fault of the servers. Drivers back off during an outage, and may wait
+// long for the handshake of a server that was just starting.
+const reconnectMost = 25 * time.Second
 
 // free ends a script: all give up the lock, and it must then be free. The checker decides whether it is stuck.
 func (l *lockPlay) free(ctx context.Context) error {
@@ -69,7 +74,11 @@ func (l *lockPlay) available() *locker {
 
 // spare shows that a client works, with a lock that nobody has used.
 func (l *lockPlay) spare(ctx context.Context, x *locker) bool {
-	ctx, cancel := context.WithTimeout(ctx, warmUpMost)
+	limit := warmUpMost
+	if slices.ContainsFunc(l.requests.Faults(), intercept.Fault.OfNodes) {
+		limit = reconnectMost
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for !x.visit(ctx, fmt.Sprint(locks.Spare, l.Unique()), l.final(locks.Spare)) {
 		if wait.Sleep(ctx, retryEvery) != nil {

@@ -158,7 +158,6 @@ type Outcome struct {
 	Ousted bool
 	// DeadWaiter is set if a client has waited behind one that was killed.
 	DeadWaiter bool
-
 	// Stuck is set if no client could acquire the lock at the end.
 	Stuck bool
 	// StillWaits is set if A was still waiting for that stuck lock.

@@ -92,7 +92,6 @@ func (g *Gateway) forward(client net.Conn, to string) {
 	cancel()
 	sending.Wait()
 	c.overtaken.Wait()
-
 }
 
 // copy passes on what one side sends, until the end of its stream. A cut holds back both data and that

@@ -36,8 +36,7 @@ type Catch struct {
 	mute    func()
 	muted   chan struct{}
 	aside   chan struct{}
-
-	done chan struct{}
+	done    chan struct{}
 
 	caught            time.Time
 	batch             bool

@@ -85,8 +85,8 @@ func TestOtherCallsOvertakeARequestThatIsSetAside(t *testing.T) {
 	protocols.SetUnencryptedHTTP2(true)
 	readBody := func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) }
 	server := &http.Server{Handler: http.HandlerFunc(readBody), Protocols: protocols, ReadHeaderTimeout: time.Minute}
-	go server.Serve(node)
-	defer server.Close()
+	go func() { _ = server.Serve(node) }()
+	defer func() { check(t, server.Close()) }()
 	g, catch, seen := gateway.New(), gateway.NewCatch(), make(chan struct{})
 	defer g.Close()
 	g.Tap = func(p *gateway.Passage) *gateway.Catch {

@@ -99,7 +99,6 @@ func TestAccessOfRedis(t *testing.T) {
 	// The hash is that of the script "return".
 	commands := []string{"GET k", "incr id", "INCRBY id 2", "BLPOP k 0", "EVAL return 0", "EVALSHA 63143b6f 0"}
 	commands = append(commands, "LMOVE a b LEFT LEFT", "DEL a b")
-
 	for _, command := range commands {
 		words := strings.Fields(command)
 		text := fmt.Sprintf("*%d\r\n", len(words))

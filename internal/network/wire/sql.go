@@ -49,7 +49,6 @@ func newStatement(sql string, parameters []uint32) *statement {
 			return token
 		})
 	}
-
 	sql = strings.Join(strings.Fields(sql), " ")
 	s.whole = strings.Clone(sql[:min(len(sql), maxWhole)]) + when(len(sql) > maxWhole, hidden)
 	s.sql = s.whole[:min(len(sql), maxShown)]

@@ -39,8 +39,7 @@ type Message struct {
 	Heartbeat bool
 	// Independent is set for a request that later ones on its connection may overtake, such as a call of gRPC.
 	Independent bool
-
-	Lease Lease
+	Lease       Lease
 	// Access describes a request further.
 	Access Access
 }

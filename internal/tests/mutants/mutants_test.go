@@ -116,6 +116,7 @@ func TestLockMutants(t *testing.T) {
 	if os.Getenv("FAULTLINE_LONG") == "" {
 		t.Skip("make lock-mutants runs this test")
 	}
+	t.Parallel()
 	dockertest.Need(t)
 	program := filepath.Join(t.TempDir(), "lock")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./lock").CombinedOutput(); err != nil {

@@ -73,7 +73,6 @@ func fixOfLock(o search.Occurrence, found culprit.Culprit, a *attempt) string {
 	case o.Anomaly == locks.DoubleHold && o.Operation == locks.Acquire && a.Renews && a.servers == "":
 		return "Grant the lock only after a reply has shown that the client's own entry exists, and that no other " +
 			"one comes before it. After an error, ask again or give up."
-
 	}
 	return ""
 }

@@ -159,7 +159,6 @@ func (c faultCase) mainFault() string {
 	if c.faultless() {
 		return ""
 	}
-
 	return map[string]string{
 		requestsLost: "a lost or delayed request", clientDies: "the kill of a client", clientPaused: "the pause of a client",
 		serversRestart: "a restart of the servers", serversFail: "a fail-over",

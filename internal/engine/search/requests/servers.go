@@ -43,7 +43,6 @@ func (s *programSearch) serverFaults(baselines []*attempt) (all [][]*attempt) {
 	if s.renews {
 		add(s.atRequests(baselines, restart, "kill:all", "all servers stay down beyond a lease", outageLeases*s.workload.Lease))
 	}
-
 	takes := s.failoverTime()
 	if takes == 0 {
 		return all
