@@ -157,7 +157,7 @@ func (p *Picture) place(l *lattice, c *profile, x chip) {
 		case l.Promises && !verdict.DeclaresPromise(c.results):
 			here.Remark = "promise not known"
 		case promised && !x.Broken && !verdict.Promises(c.results, b.Name, p.scope()):
-			here.Remark = "promised for each connection"
+			here.Remark = "promised for each session"
 		}
 		b.Chips, named = append(b.Chips, here), true
 	}
