@@ -146,7 +146,6 @@ func (p *Pool) launch(worker int, t clients.Target) (*seat, *instance) {
 
 // load is like launch, but a new program does not connect yet.
 func (p *Pool) load(worker int, t clients.Target) (*seat, *instance) {
-
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.seats[worker]
@@ -159,7 +158,6 @@ func (p *Pool) load(worker int, t clients.Target) (*seat, *instance) {
 	}
 	l := &instance{admitted: make(chan struct{}), done: make(chan struct{}), err: p.ctx.Err()}
 	l.admit = sync.OnceFunc(func() { close(l.admitted) })
-
 	if s.launch = l; l.err != nil {
 		close(l.done)
 		return s, l

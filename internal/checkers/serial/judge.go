@@ -115,6 +115,8 @@ func (s *Spec) checkResults(run *sample) Judgement {
 	switch {
 	case failed && faulted.Fault == BetweenStores && !run.ops.has(Retry):
 		return Judgement{Anomaly: PartialOperation, Limitation: guarantee.TwoStores}
+	case failed && faulted.Fault == Skipped:
+		return Judgement{Anomaly: RaceCondition, Limitation: guarantee.SkippedRows}
 	case faulted.Fault == Resent:
 		return Judgement{Anomaly: RepeatedRequest}
 	case failed:

@@ -107,6 +107,8 @@ const (
 	Interrupted Fault = "interrupted"
 	// BetweenStores is like Interrupted, between writes that no transaction could have joined.
 	BetweenStores Fault = "between-stores"
+	// Skipped is like Interrupted, for a call that has committed nothing while another one has skipped its locks.
+	Skipped Fault = "skipped"
 	// Resent means that a reply was lost, and that the client has sent the executed request again.
 	Resent Fault = "resent"
 )

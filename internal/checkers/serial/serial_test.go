@@ -68,6 +68,7 @@ func learn(serialRuns ...string) *serial.Spec {
 var (
 	withdraw = []string{"A=true; B=false; O=0", "B=true; A=false; O=0", "A=true; O=0", "B=true; O=0", "O=1"}
 	deposit  = []string{"A=true; B=true; O=3", "B=true; A=true; O=3", "A=true; O=1", "B=true; O=2", "O=0"}
+	outbox   = []string{"A=1; B=2; O=[]", "B=1; A=2; O=[]", "A=1; O=[2]", "B=1; O=[2]", "O=[1,2]"}
 	// Both operations create an order, and return its id.
 	create = []string{
 		`A=1000101; B=1000102; O=[1000101,1000102]`, `A=1000201; B=1000202; O=[1000201,1000202]`,
@@ -105,6 +106,8 @@ func TestCheck(t *testing.T) {
 		{"refusal with an effect", deposit, "A=true; B=!; O=3", serial.RaceCondition},
 		{"undeclared refusal", deposit, `A=true; B="busy"; O=1`, guarantee.Contention},
 		{"undeclared refusal with an effect", deposit, `A=true; B="busy"; O=3`, serial.RaceCondition},
+		{"a skipped row comes back", outbox, "A/skipped=?E; B=2; O=[1]", guarantee.SkippedRows},
+		{"the same without SKIP LOCKED", outbox, "A/interrupted=?E; B=2; O=[1]", serial.PartialOperation},
 		{"an observer has no excuse", transfer, "A=null; V=9; O=10", serial.RaceCondition},
 		{"an observer between two stores", transfer, "A/two-stores=null; V=9; O=10", guarantee.TwoStores},
 		{"two stores excuse no final state", transfer, "A/two-stores=null; V=9; O=9", serial.RaceCondition},

@@ -55,7 +55,6 @@ func (e *Explorer[S]) Extend(played Case[S], t Trace) {
 		} else {
 			e.Add(next)
 		}
-
 	}
 }
 

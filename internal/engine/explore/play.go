@@ -26,7 +26,6 @@ type Trace struct {
 	Options []Decision
 	// Urgent has those options that are to be tried first. Play leaves that to its caller.
 	Urgent []Decision
-
 	// Taken has the decisions that were reached, with the positions that their requests had in this run.
 	Taken Schedule
 }
@@ -37,13 +36,11 @@ func Play(c Clients, s Schedule) Trace {
 	var t Trace
 	sent := map[Position]int{} // by the client and AnyText
 	current, begun := A, 0
-
 	// Switching back before a client has made a step would only undo the last switch.
 	mayPreempt := true
 	for {
 		at, ready := c.Await(current)
 		begun = max(begun, current+1)
-
 		if !ready {
 			next, ok := successor(c, current)
 			if !ok {
@@ -60,7 +57,6 @@ func Play(c Clients, s Schedule) Trace {
 		if mayPreempt && begun == c.Count() {
 			target, canSwitch = firstOther(c, current)
 		}
-
 		switch {
 		case len(s) == 0:
 			t.Options = append(t.Options, optionsAt(c, at, byPlace, canSwitch)...)

@@ -29,7 +29,6 @@ type cause struct {
 
 	guarantee string
 	retakes   bool
-
 	// anomalies, if any, are the only ones of the symptom that it is known to show.
 	anomalies []string
 	// suffice has kinds of faults with which it shows.

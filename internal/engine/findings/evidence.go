@@ -30,6 +30,8 @@ func (f Finding) Title() string {
 		title = "a server does not start again"
 	case f.Signature.Limitation == guarantee.Contention:
 		title = "an operation gives up"
+	case f.Signature.Limitation == guarantee.SkippedRows:
+		title = "rows are taken out of order"
 	case f.Workload == appdata.Workload && f.Signature.Operation != "":
 		title = f.Signature.Operation + ": " + title
 	}

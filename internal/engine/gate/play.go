@@ -70,7 +70,6 @@ type Step struct {
 	ReadOnly       bool
 	// Keys has all keys that it touches, or is nil if they are not known.
 	Keys []string
-
 	// Action is Deliver or a fault.
 	Action explore.Action
 	// Late is set if it was held while the other client ran.
@@ -279,7 +278,6 @@ func (p *play) step(c *client, d explore.Decision) bool {
 		}
 		clear(other.repeats)
 	}
-
 	c.repeats[d.At.Shape]++
 	if anyText := explore.AnyText(d.At.Shape); anyText != d.At.Shape && c.Usual.Counts[d.At.Shape] == 0 {
 		c.repeats[anyText]++

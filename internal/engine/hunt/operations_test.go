@@ -65,6 +65,7 @@ var (
 		correct("postgres", "everyday.py Renewals"),
 		correct("postgres", "everyday.py OwnClock"),
 		correct("postgres", "everyday.py Deposits"),
+		correct("postgres", "everyday.py Outbox"),
 		correct("postgres", "job_queue.py"),
 		correct("etcd", "on_coordinators.py Etcd"),
 		correct("zookeeper", "on_coordinators.py ZooKeeper"),

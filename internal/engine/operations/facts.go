@@ -84,7 +84,6 @@ func (t *Tester) Adopt(ctx context.Context, s Survey) error {
 	if s.background {
 		t.gate.ExpectBackground()
 	}
-
 	// The first requests of a program are often unusual.
 	if _, err := t.runSerially(ctx, t.busyCalls(), 0); !errors.Is(err, errHangs) {
 		return err

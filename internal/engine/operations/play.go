@@ -102,6 +102,9 @@ func (r *run) markFault(ctx context.Context, played *playback) {
 			continue
 		}
 		r.ops[i].Fault = serial.Interrupted
+		if len(writes(played.Steps[op.Client])) == 0 && skipsLocksOf(op.Client, r.gate.Transcript()) {
+			r.ops[i].Fault = serial.Skipped
+		}
 		if step, resent := resentIn(played.Steps[op.Client], r.studied(played.Scenario.Prepare, op.F)); resent {
 			r.ops[i].Fault, played.resent = serial.Resent, step.Request
 		}
@@ -111,6 +114,14 @@ func (r *run) markFault(ctx context.Context, played *playback) {
 			r.callInTurn(ctx, []serial.Call{retry})
 		}
 	}
+}
+
+// skipsLocksOf reports whether another client has sent SKIP LOCKED after a client's first request.
+func skipsLocksOf(client int, transcript []gate.Entry) bool {
+	first := slices.IndexFunc(transcript, func(e gate.Entry) bool { return e.Tested && e.Client == client })
+	return slices.ContainsFunc(transcript[first+1:], func(e gate.Entry) bool {
+		return e.Tested && e.Client != client && strings.Contains(strings.ToUpper(e.Request+e.Whole), "SKIP LOCKED")
+	})
 }
 
 // faultIn returns the position of the step with a fault, or -1.

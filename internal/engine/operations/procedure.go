@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
@@ -55,7 +56,7 @@ func (p *Procedure) Perform(_, ctx context.Context, h *runner.Handle) (err error
 	h.Begin(instances)
 	t := p.tester
 	if t == nil {
-		if t, err = Open(ctx, TargetOf(p.job, h.Cluster), func() {}); err != nil {
+		if t, err = Open(ctx, TargetOf(p.job, h.Cluster), new(atomic.Int64)); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, t.Close(ctx)) }()

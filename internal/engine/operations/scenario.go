@@ -63,7 +63,6 @@ func (s Scenario) String() string {
 		tested[i] = explore.Escape(f)
 	}
 	text := strings.Join(prepare, " ") + "; " + strings.Join(tested, " | ")
-
 	words, variants := []string{text}, variantsOf(&s)
 	for _, word := range slices.Sorted(maps.Keys(variants)) {
 		if *variants[word] {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
@@ -22,9 +23,9 @@ const instances = 3
 type Tester struct {
 	Program appdata.Declaration
 
-	// runs counts the serial runs and the schedules that it has performed.
-	runs  int
-	onRun func()
+	// runs counts the serial runs and the schedules that it has performed, and allRuns those of all testers.
+	runs    int
+	allRuns *atomic.Int64
 
 	programs Instances
 	running  [instances]bool
@@ -38,8 +39,7 @@ type Tester struct {
 	registers bool
 	// connectsQuietly is set if an instance only reads when it connects, once another one has connected.
 	connectsQuietly bool
-
-	gap gap
+	gap             gap
 
 	// setup is nil if the program's setup is called before each run. Otherwise its effect was saved with the stores.
 	setup *savedSetup
@@ -57,11 +57,11 @@ type savedSetup struct {
 }
 
 // Open starts the programs, and finds out how to reset their stores. The caller must close the tester.
-// onRun is called before each run.
-func Open(ctx context.Context, target Target, onRun func()) (_ *Tester, err error) {
+// Testers that share the counter allRuns never use the same key, which a program may give to a file.
+func Open(ctx context.Context, target Target, allRuns *atomic.Int64) (_ *Tester, err error) {
 	t := &Tester{
 		Program: target.Program, programs: target.Instances, gate: target.Gate,
-		timeout: target.Server.Timeout, secrets: target.Secrets, onRun: onRun, facts: newFacts(),
+		timeout: target.Server.Timeout, secrets: target.Secrets, allRuns: allRuns, facts: newFacts(),
 	}
 	t.original, err = openStores(ctx, target.Stores, target.Server)
 	if err == nil {
@@ -89,7 +89,6 @@ func (t *Tester) closeStores() error { return errors.Join(t.stores.close(), t.or
 // connect starts all instances, and saves the state with which each run begins.
 func (t *Tester) connect(ctx context.Context) error {
 	t.connectsQuietly = false
-
 	if err := t.startPrograms(ctx); err != nil {
 		return err
 	}
@@ -238,10 +237,8 @@ func (t *Tester) reset(ctx context.Context) (*run, error) {
 
 func (t *Tester) newRun() *run {
 	t.runs++
-	t.onRun()
-
 	// All keys have the same length, so that none is the start of another.
-	return &run{Tester: t, key: fmt.Sprintf("k%07d", t.runs)}
+	return &run{Tester: t, key: fmt.Sprintf("k%07d", t.allRuns.Add(1))}
 }
 
 // callSetup lets B perform the setup, so that neither A nor the observers remember its data.

@@ -96,7 +96,6 @@ func (t *Tester) Try(ctx context.Context, c Case) (Attempt, error) {
 	if err == nil && a.Passed() {
 		a.Trace.Urgent = a.played.conflictingSwitches()
 	}
-
 	return a, err
 }
 
@@ -285,7 +284,6 @@ func (t *Tester) judge(ctx context.Context, a *Attempt, k *knowledge) error {
 			if explained() {
 				return nil
 			}
-
 			if err := t.learn(ctx, k, order, 0); err != nil {
 				return err
 			}

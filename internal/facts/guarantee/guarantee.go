@@ -50,6 +50,7 @@ const (
 	FailedWriter = "failed-writer"
 	TwoStores    = "two-stores"
 	Contention   = "contention"
+	SkippedRows  = "skipped-rows"
 	// Setting stands for all other behavior that a system documents, such as stale reads at its replicas.
 	Setting = "setting"
 )
@@ -105,6 +106,11 @@ func Limitations() []Limitation {
 			Contention, "two operations at the same time",
 			"An operation gives up without any effect, and returns what it would not return serially.",
 			"let the operation wait or try again, or raise Refused if its callers expect this answer",
+		},
+		{
+			SkippedRows, "SKIP LOCKED beside a transaction that fails",
+			"A client skips the rows that another one has locked. If that one rolls back, they are taken out of order.",
+			"wait for the lock if the order matters",
 		},
 		{
 			Setting, "the servers' settings",

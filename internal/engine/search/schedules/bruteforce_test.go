@@ -18,7 +18,6 @@ func firstBug(p program, depth int) string {
 	}
 	s.old = true
 	return s.firstBug(0)
-
 }
 
 type state struct {
@@ -75,7 +74,6 @@ func (s state) tested() []string {
 func (s state) bugOf(a call) string {
 	patient := s
 	patient.recovering = true
-
 	for at := range len(s.operation(a.name).requests) + 1 {
 		for _, f := range []fault{{errBroken, false}, {errBroken, true}, {errKilled, false}} {
 			if !s.survives(a, at, f) && (s.feature != recovery || !patient.survives(a, at, f)) {
@@ -197,7 +195,6 @@ func (s state) overlapsSafely(a call, at int, b call) bool {
 		}
 		results[b.value] = s.alone(&d, b)
 		commit(&d)
-
 		return nil
 	})
 	if results[b.value] == "" { // A has fewer requests
@@ -263,7 +260,7 @@ func (s state) threeOverlapSafely(a call, first, second int) bool {
 	d, sent := s.clone(), 0
 	var calls []call
 	var perform func()
-	send := func(_ int, r request, f *frame) error {
+	var send sender = func(_ int, r request, f *frame) error {
 		number := sent
 		sent++
 		if number == first || number == second {

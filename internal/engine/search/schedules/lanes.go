@@ -41,7 +41,6 @@ type lane struct {
 	tester  *operations.Tester
 	// informed is set once the tester knows the survey.
 	informed bool
-
 	// startup is how long its servers and programs took to start.
 	startup time.Duration
 	// scenarios has those of which it has played a required case.
@@ -83,7 +82,7 @@ func (s *scheduleSearch) openLane(ctx context.Context) error {
 
 func (s *scheduleSearch) startTester(ctx context.Context, l *lane, target operations.Target) (err error) {
 	began := time.Now()
-	l.tester, err = operations.Open(ctx, target, func() { s.runs.Add(1) })
+	l.tester, err = operations.Open(ctx, target, &s.runs)
 	l.startup, l.scenarios = serverStartup+time.Since(began), map[string]bool{}
 	return err
 }

@@ -124,7 +124,6 @@ func (w *world) Call(ctx context.Context, client int, c appdata.Call) (appdata.A
 	if strings.HasPrefix(c.Key, "k9") {
 		f.user = 1
 	}
-
 	result, err := w.call(c.F, f, send, w.show)
 	if w.background != nil && c.F != observer {
 		f, send := w.begin(context.WithoutCancel(ctx), client)

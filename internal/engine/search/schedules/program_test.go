@@ -42,12 +42,10 @@ type frame struct {
 	id, worker   string
 
 	// user is 1 if it has the second key.
-	user int
-	key  string
-
+	user                   int
+	key                    string
 	number, inShard, tries int
-
-	until time.Time
+	until                  time.Time
 	// stopped skips all further statements, and restarts begins the operation again.
 	stopped, restarts bool
 	// conflicts ends the operation with errConflict.

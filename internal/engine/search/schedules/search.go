@@ -45,12 +45,10 @@ type scheduleSearch struct {
 	job    job.Job
 	survey operations.Survey
 	lanes  []*lane
-
 	// opened passes on the lanes that were opened in the background.
 	opened chan *lane
 	// runs counts the runs of all lanes.
 	runs atomic.Int64
-
 	// last is the last bound to try, and similar has the scenarios of the bound similarState.
 	last    bound
 	similar map[string]bool
@@ -95,7 +93,6 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 	if err := s.openLanes(ctx); err != nil {
 		return nil, err
 	}
-
 	stopGrowing := s.growLanes(ctx)
 	defer stopGrowing()
 	if err := s.learn(ctx); err != nil {
@@ -103,7 +100,6 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 	}
 	err = s.explore(ctx)
 	stopGrowing()
-
 	if err == nil {
 		err = s.confirm(ctx)
 	}
@@ -157,9 +153,7 @@ func (s *scheduleSearch) explore(ctx context.Context) error {
 	if err := s.addScenarios(); err != nil {
 		return err
 	}
-
 	until := s.Until
-
 	for s.current = range s.last + 1 {
 		if s.current == similarState && s.Deeper > 0 {
 			until = min(until, s.core.Elapsed()+s.Deeper)
@@ -207,15 +201,12 @@ func (s *scheduleSearch) noteUntested(ctx context.Context) error {
 func (s *scheduleSearch) addScenarios() error {
 	s.core.Lock()
 	defer s.core.Unlock()
-
 	survey := s.survey
-
 	for _, scenario := range survey.Similar {
 		s.similar[scenario.String()] = true
 	}
 	for _, scenario := range slices.Concat(survey.Scenarios, survey.Similar) {
 		s.explorer.Add(operations.Case{Scenario: scenario})
-
 	}
 	s.core.Progress("found %s in serial runs", phrase.Plural(survey.States, "different state"))
 	return s.noteGaps(survey.Gaps...)

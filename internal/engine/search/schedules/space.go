@@ -78,7 +78,6 @@ func (s *scheduleSearch) Next(_ context.Context, worker int) (*trial, bool, erro
 			s.skipped++
 			continue
 		}
-
 		if s.repeatsBug(c) {
 			s.besideBugs++
 			continue

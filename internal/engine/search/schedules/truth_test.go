@@ -82,11 +82,9 @@ func (h hunt) search(ctx context.Context, core *search.Core, w *world) (*Report,
 	if h.program.feature == threeClients {
 		s.last = thirdClient
 	}
-
 	if h.deep {
 		s.last = boundCount - 1
 	}
-
 	l.prove = func(ctx context.Context, suspect operations.Attempt) (search.Result, error) {
 		if h.interrupts {
 			interrupt()
@@ -138,7 +136,6 @@ func compareWithBruteForce(t *testing.T, generate func(uint64) program, count ui
 	t.Helper()
 	counts := map[checker.Verdict]uint64{}
 	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
-
 		p := generate(seed)
 		got := hunt{program: p, seed: seed, limits: search.Limits{Findings: 1}}.run(t)
 		counts[got.Verdict]++

@@ -97,6 +97,22 @@ class OwnClock(Renewals):
         self.ahead = seconds
 
 
+class Outbox(Database):
+    table = "outbox (id int)"
+
+    def setup(self, key):
+        self.changes("INSERT INTO outbox VALUES (1), (2)")
+
+    @faultline.operation
+    def send(self, key):
+        with self.db.transaction():
+            self.changes("DELETE FROM outbox WHERE id = (SELECT id FROM outbox LIMIT 1 FOR UPDATE SKIP LOCKED)")
+
+    @faultline.observer
+    def unsent(self, key):
+        return self.one("SELECT array_agg(id) FROM outbox")
+
+
 class Deposits(Database):
     table = "pots (name text, amount int)"
 
