@@ -113,10 +113,10 @@ func (l lock) hunt(t *testing.T, client string) string {
 }
 
 func TestLockMutants(t *testing.T) {
+	t.Parallel()
 	if os.Getenv("FAULTLINE_LONG") == "" {
 		t.Skip("make lock-mutants runs this test")
 	}
-	t.Parallel()
 	dockertest.Need(t)
 	program := filepath.Join(t.TempDir(), "lock")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./lock").CombinedOutput(); err != nil {
