@@ -46,11 +46,11 @@ crash-speed: build ## compare crash states a minute with bare starts, and with t
 	$(TEST) -run '^$$' -bench CrashStates -benchtime 1x -timeout 30m ./internal/tests/bench
 
 .PHONY: operation-speed lock-mutants
-operation-speed: build ## compare the hunts of two applications with those of the commit RELEASE (15 minutes)
+operation-speed: build ## compare the hunts of two applications with those of the commit RELEASE
 	$(released) && $(MAKE) -C "$$dir" build && FAULTLINE_BASE="$$dir/bin/faultline" \
 	$(call bench,Operations/$(BENCH),./internal/tests/bench)
 
-lock-mutants: build ## hunt three correct locks, and each way to break them at one place (45 minutes); BENCH=etcd selects some
+lock-mutants: build ## hunt three correct locks, and each way to break them at one place; BENCH=etcd selects some
 	FAULTLINE_LONG=1 FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -v -count=1 -timeout 3h -run 'LockMutants/$(BENCH)' ./internal/tests/mutants
 
 rounds-speed: build ## compare the changes of leader a minute in rounds and in random runs (10 minutes)
