@@ -309,14 +309,11 @@ fuzz: ## fuzz each parser of untrusted input for FUZZTIME
 cover: ## measure the code coverage of the short tests
 	$(TEST) -short -timeout 60m -coverprofile=cover.out ./... && $(GO) tool cover -func=cover.out | tail -1
 
-# The tests with real nodes mostly wait, so the other checks use the idle processor time.
-.PHONY: ci-nodes ci-systems ci-command ci-searches ci-code
+# The tests with real nodes mostly wait, so the other checks run beside them.
+.PHONY: ci-systems ci-command ci-searches ci-code
 ci: export FAULTLINE_EACH_COMMIT = 1
 ci: build local-faults series ## run the checks that CI runs after the tests
-	$(MAKE) -j2 ci-nodes ci-code
-
-ci-nodes:
-	$(MAKE) -j3 ci-systems ci-command ci-searches
+	$(MAKE) -j4 ci-systems ci-command ci-searches ci-code
 	$(MAKE) -o build integration-alone
 
 # The servers that it leaves out are slow to start.
@@ -334,8 +331,9 @@ ci-command:
 ci-searches:
 	$(MAKE) -o build -j1 integration-searches
 
+# With a lower priority, these checks would hardly advance on a machine that has other work.
 ci-code:
-	nice -n 19 $(MAKE) -j1 verify lint examples-lint sim-bugs
+	nice -n 5 $(MAKE) -j1 verify lint examples-lint sim-bugs
 
 clean: ## remove build output and runs
 	rm -rf bin dist runs cover.out
