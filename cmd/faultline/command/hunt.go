@@ -98,7 +98,8 @@ crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be
 	flags.StringArrayVar(&f.opts, "opt", nil, "an option that all runs have, as key=value; repeatable")
 	flags.DurationVar(&f.limits.For, "for", 10*time.Minute, "how long to search; examining the findings comes on top")
 	flags.IntVar(&f.limits.Findings, "findings", 0, "end the search after this many bugs that are not accepted; 0 for no limit")
-	flags.IntVar(&f.limits.Parallel, "parallel", 0, "number of tests to run at the same time (default: one, and the next starts while it ends)")
+	flags.IntVar(&f.limits.Parallel, "parallel", 0, "number of tests to run at the same time "+
+		"(default: one, and the next starts while it ends; a hunt of operations adds more while processors are idle)")
 	flags.IntVar(&f.limits.Replays, "replays", 3, "how often to repeat each finding; 0 for never, which also leaves it as it is")
 	flags.DurationVar(&f.limits.Shrink, "shrink", 3*time.Minute,
 		"time limit for each of: shrinking a finding, making it repeat more often, testing what it needs; 0 for none of these")
