@@ -78,11 +78,13 @@ known-results: build ## reproduce the known anomalies of SYSTEMS, 5 runs each, a
 	for s in $(SYSTEMS); do timeout $(PIECE) bin/faultline suite known-results/$$s --resume \
 		--runs bin/known-results/$$s --figures docs/scores/known/$$s.md || exit; done
 
+PROCESSOR = $(shell LC_ALL=C lscpu | sed -n 's/^Model name: *//p')
 models: build ## on an idle machine, run the suite models (10 minutes), and write docs/models.png and docs/scores/models.md; needs Chromium
 	rm -rf bin/models && mkdir -p bin/models
 	bin/faultline suite models --runs bin/models --figures bin/models/models.md
 	$(STATIC) $(GO) run ./internal/tools/modelspicture bin/models/suite-*/index.html docs/models.png
-	cp bin/models/models.md docs/scores/models.md
+	sed "/^models: /a The runs had $$(nproc) idle cores of this processor: $(PROCESSOR)." \
+		bin/models/models.md > docs/scores/models.md
 
 track-record: ## write docs/scores/track-record.md from the recorded runs and hunts
 	$(STATIC) $(GO) run ./internal/tools/trackrecord
