@@ -8,6 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/checker/reads"
 	"github.com/faultline-dev/faultline/history"
+	facts "github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
 )
 
@@ -78,7 +79,7 @@ func (e *exam) undoneWrites(step func()) map[int]int {
 		return nil
 	}
 	keys := make([][]int32, len(h.Keys()))
-	answered := map[string]time.Duration{} // by node: when its last successful operation was invoked
+	answered := map[string]time.Duration{} // by node: when the last successful operation on its data was invoked
 	for i := range h.Len() {
 		step()
 		if _, _, _, ok := reads.Decode(h, i); !ok {
@@ -86,7 +87,7 @@ func (e *exam) undoneWrites(step func()) map[int]int {
 		}
 		keys[h.KeyID(i)] = append(keys[h.KeyID(i)], int32(i)) //nolint:gosec // fewer than 2^31 operations
 		if h.Type(i) == history.OK {
-			answered[h.Server(i)] = h.Invoke(i)
+			answered[facts.Source(h.Form(i), h.Server(i))] = h.Invoke(i)
 		}
 	}
 	proofs := map[int]int{}

@@ -3,7 +3,6 @@ package causes
 import (
 	"slices"
 	"sort"
-	"strings"
 	"sync"
 	"time"
 
@@ -81,10 +80,7 @@ func (u *usage) add(h *history.History, op int) {
 
 // sourceOf returns the server whose data an operation has used.
 func sourceOf(h *history.History, op int) string {
-	if primary, copied := strings.CutPrefix(h.Form(op), cause.CopyOf); copied {
-		return primary
-	}
-	return h.Server(op)
+	return cause.Source(h.Form(op), h.Server(op))
 }
 
 // concerning returns the operations that may concern a key. Transactions have the key "", and may

@@ -2,6 +2,8 @@
 // guides use the names, and package causes looks for the events in a run. Stored runs contain them.
 package cause
 
+import "strings"
+
 // Each event must fit the time of the anomaly's witness.
 const (
 	// Crash means that a node's processes were killed, or its power failed.
@@ -35,6 +37,14 @@ const (
 // CopyOf begins the form of a read that a replica has answered in place of its primary, whose name follows. Such a
 // replica has all that the primary has, so the read counts as the primary's when faultline looks for a fail-over.
 const CopyOf = "copy of "
+
+// Source returns the server whose data an operation has used, given its form and the server that answered it.
+func Source(form, server string) string {
+	if primary, copied := strings.CutPrefix(form, CopyOf); copied {
+		return primary
+	}
+	return server
+}
 
 // These describe the whole run.
 const (

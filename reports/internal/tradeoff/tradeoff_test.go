@@ -17,6 +17,7 @@ import (
 )
 
 // op is an operation on one register that lasts 10 ms. Its time is in tenths of a second.
+// The form of its reply can follow the node, after a comma.
 type op struct {
 	at      int
 	node, f string
@@ -40,14 +41,15 @@ func measured(t *testing.T, faults []rundir.Fault, ops ...op) Run {
 	slices.SortFunc(ops, func(a, b op) int { return a.at - b.at })
 	var events []history.Event
 	for p, o := range ops {
-		e := history.Event{Index: len(events), Time: time.Duration(o.at) * 100 * time.Millisecond, Process: history.Process(p), F: o.f, Key: "k", Node: o.node}
+		node, form, _ := strings.Cut(o.node, ", ")
+		e := history.Event{Index: len(events), Time: time.Duration(o.at) * 100 * time.Millisecond, Process: history.Process(p), F: o.f, Key: "k", Node: node}
 		if o.f == "write" {
 			e.Value = o.value
 		}
 		done := e
 		done.Index, done.Time, done.Type = e.Index+1, e.Time+10*time.Millisecond, o.outcome
 		if o.outcome == history.OK {
-			done.Value = o.value
+			done.Value, done.Form = o.value, form
 		}
 		events = append(events, e, done)
 	}
@@ -91,6 +93,8 @@ func TestLostWritesNeedProof(t *testing.T) {
 		"the cut-off node goes back":            {slices.Concat([]op{saw(90, "n1", 3)}, overwritten), 2},
 		"the cut-off node answers no more":      {[]op{saw(90, "n2", 3), wrote(95, "n2", 6), saw(97, "n2", 6)}, 2},
 		"it answers no more, in the partition":  {[]op{saw(70, "n2", 3), wrote(75, "n2", 6), saw(97, "n2", 6)}, 2},
+		"it answers only as a replica":          {[]op{saw(90, "n2", 3), wrote(95, "n2", 6), saw(98, "n1, copy of n2", 6)}, 2},
+		"a replica still follows it":            {[]op{saw(90, "n2", 3), wrote(95, "n2", 6), saw(98, "n3, copy of n1", 6)}, 0},
 		"another node may only lag":             {slices.Concat([]op{saw(90, "n2", 3)}, overwritten), 0},
 		"a newer write of that node survives":   {[]op{wrote(82, "n1", 7), saw(85, "n2", 3), saw(97, "n2", 7)}, 0},
 		"overwritten before any read":           {overwritten, 0},
