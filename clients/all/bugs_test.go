@@ -202,7 +202,10 @@ func TestTriggersOfEtcd(t *testing.T) {
 		"etcd-io/etcd#15271": {
 			{release: "etcd 3.5.7", anomaly: named("duplicate-event"), faults: []string{"partition"}},
 		},
-		"etcd-io/etcd#14370": {{release: "etcd 3.5.4", anomaly: named("lost"), faults: kill, nodes: 1}},
+		"etcd-io/etcd#14370": {
+			{release: "etcd 3.5.4", anomaly: named("lost"), faults: kill, nodes: 1},
+			{release: "etcd 3.5.2", anomaly: named("duplicated"), faults: kill, nodes: 1},
+		},
 		"etcd-io/etcd#13766": {{release: "etcd 3.5.2", anomaly: named("diverged"), faults: kill}},
 		"etcd-io/etcd#14685": {
 			{release: "etcd 3.5.2", anomaly: named("diverged"), faults: []string{"admin:defragment", "kill"}},
@@ -264,7 +267,9 @@ func TestTriggersOfRedis(t *testing.T) {
 		},
 		"valkey-io/valkey#4342": {
 			{release: "redis 8.8.0", anomaly: named("G1b"), faults: []string{"disk:torn", "kill"}},
+			{release: "redis 7.0.15", anomaly: named("G1c"), faults: []string{"disk:torn", "kill"}},
 		},
+		"redis/redis#11263": {{release: "redis 7.0.4", anomaly: saying("fatal", "'n != myself' is not true")}},
 		"redis-aof-with-zeros": {
 			{
 				release: "redis 7.0.15", anomaly: saying("no-recovery", "# Bad file format"),
@@ -272,6 +277,8 @@ func TestTriggersOfRedis(t *testing.T) {
 			},
 		},
 		"": {
+			{release: "redis 7.0.5", anomaly: saying("fatal", "'n != myself' is not true")},
+			{release: "redis 7.0.15", anomaly: named("G1c"), faults: []string{"kill"}},
 			{release: "redis 7.2.4", anomaly: mismatch("SETBIT: value", overflow, "SETBIT a 1 1")},
 			{release: "redis 7.2.4", anomaly: mismatch("SORT: list", "SORT a STORE b")},
 			{release: "redis 7.2.4", anomaly: mismatch("BITFIELD: value", "BITFIELD a SET u4 0 1")},

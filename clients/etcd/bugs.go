@@ -61,7 +61,7 @@ func crashBugs() []clients.Risk {
 		},
 		{
 			Reference: "etcd-io/etcd#14370", Affected: "..3.4.21 3.5.0..3.5.5",
-			Anomalies: symptoms.Rollback + " version-conflict version-regression",
+			Anomalies: symptoms.Rollback + " duplicated version-conflict version-regression",
 			Needs:     cause.OneNode + " " + cause.Crash,
 			Text:      "A cluster of one member acknowledges a write before it is in the log on disk (etcd-io/etcd#14370).",
 		},

@@ -12,7 +12,17 @@ import (
 // bugs returns the known bugs. docs/findings.md describes those of current releases. Package valkey
 // lists those that Valkey has too.
 func bugs() []clients.Risk {
-	return slices.Concat(startBugs(), lossBugs(), replyBugs(), streamBugs(), commandBugs(), vectorBugs())
+	return slices.Concat(clusterBugs(), startBugs(), lossBugs(),
+		replyBugs(), streamBugs(), commandBugs(), vectorBugs())
+}
+
+func clusterBugs() []clients.Risk {
+	return []clients.Risk{{
+		Reference: "redis/redis#11263", Affected: "7.0.0..7.0.5",
+		Anomalies: "fatal", Quote: "'n != myself' is not true",
+		Text: "After fail-overs, a node can be a replica of its own replica. " +
+			"It then tries to follow itself, and aborts (redis/redis#11263).",
+	}}
 }
 
 // startBugs returns the bugs after which a server never starts again.
@@ -72,7 +82,8 @@ func lossBugs() []clients.Risk {
 		},
 		{
 			Reference: "valkey-io/valkey#4342", Fault: "disk", Variants: "torn", Needs: cause.SecondRestart,
-			Anomalies: "G1b G-single G-single-process fractured-read incompatible-order lost-write lost-synced-write",
+			Anomalies: "G1b G1c G-single G-single-process fractured-read incompatible-order " +
+				"lost-write lost-synced-write",
 			Text: "If the append-only file ends within a command of a transaction, Redis leaves its MULTI there. " +
 				"The next start loses later writes, or applies half of the transaction (valkey-io/valkey#4342).",
 		},
