@@ -53,6 +53,7 @@ type finding struct {
 	Minutes               float64
 	Anomaly, Bug, Control string
 	Answer                string
+	Unnamed               bool
 }
 
 // The answers of `hunt --against`.

@@ -65,7 +65,7 @@ func wantPage(t *testing.T, root string, reports []string, parts ...string) {
 
 func TestRunsCountOnceAndOnlyForTheirCase(t *testing.T) {
 	root := small(t, "")
-	wantPage(t, root, nil, "| not run | – | 3.5.2 | not run | not measured |", "** 0 showed", "1 have too few")
+	wantPage(t, root, nil, "| not run | 3.5.2 | not run | not measured |", "** 0 showed", "1 have too few")
 	s, err := suites.Open(filepath.Join(root, suiteFile))
 	if err != nil {
 		t.Fatal(err)
@@ -78,18 +78,18 @@ func TestRunsCountOnceAndOnlyForTheirCase(t *testing.T) {
 		return put(t, t.TempDir(), "suite.json", string(text))
 	}
 	invalid := func(seed uint64, anomaly string) suites.RunReport {
-		return suites.RunReport{Seed: seed, State: suites.Unexpected, Verdict: checker.Invalid, Anomalies: map[string]int{anomaly: 1}, Took: 7e9}
+		return suites.RunReport{Seed: seed, State: suites.Unexpected, Verdict: checker.Invalid, Anomalies: map[string]int{anomaly: 1}}
 	}
 	valid := func(seed uint64) suites.RunReport {
 		return suites.RunReport{Seed: seed, State: suites.Expected, Verdict: checker.Valid}
 	}
 	first := report(0, invalid(1, "lost"), invalid(2, "diverged"), suites.RunReport{Seed: 3, State: suites.Skipped})
-	wantPage(t, root, []string{first, first, report(1, valid(1), valid(2))}, "| 2 of 2 | 7 | 3.5.2 | 2 of 2 valid |", "** 1 showed")
+	wantPage(t, root, []string{first, first, report(1, valid(1), valid(2))}, "| 2 of 2 | 3.5.2 | 2 of 2 valid |", "** 1 showed")
 	wantPage(t, root, []string{report(1, invalid(3, "lost"), invalid(4, "fatal"))},
 		"2 of 4 valid, 1 with the bug's anomaly, 1 with another anomaly", "** 0 showed", "0 have too few")
 	wantPage(t, root, []string{report(0, invalid(4, "fatal"))}, "| 2 of 3 |")
 	put(t, root, suiteFile, strings.Replace(smallSuite, "kill", "pause", 1))
-	wantPage(t, root, nil, "| not run | – | 3.5.2 | not run |")
+	wantPage(t, root, nil, "| not run | 3.5.2 | not run |")
 }
 
 func TestOnlyFindingsWithACleanControlCount(t *testing.T) {
@@ -109,6 +109,19 @@ func TestOnlyFindingsWithACleanControlCount(t *testing.T) {
 			t.Errorf("%s: got the error %v", bad, err)
 		}
 	}
+}
+
+func TestFalseAlarmsAndUnnamedFindingsAreCounted(t *testing.T) {
+	const hunts = `- system: etcd
+  version: 3.5.1
+  budget: 10m
+  commit: a
+  findings:
+    - {minutes: 1, anomaly: lost, bug: x#2}
+    - {minutes: 2, anomaly: lost, bug: x#3, unnamed: true}
+    - {minutes: 3, anomaly: lost, bug: "a false alarm: a fail-over", unnamed: true}
+`
+	wantPage(t, small(t, hunts), nil, "raised 1 false", "reported 2 findings", "(x#2)", "(reported as new: x#3)")
 }
 
 func TestTheEffortIsSummedUp(t *testing.T) {

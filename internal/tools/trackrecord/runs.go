@@ -9,7 +9,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
@@ -52,7 +51,6 @@ type run struct {
 	Seed      uint64          `json:"seed"`
 	Verdict   checker.Verdict `json:"verdict"`
 	Anomalies []string        `json:"anomalies,omitempty"`
-	Seconds   int             `json:"seconds"`
 }
 
 func hashOf(t faultline.Test) string {
@@ -88,7 +86,7 @@ func (r *record) add(path string) error {
 	}
 	for _, c := range report.Cases {
 		for _, o := range c.Runs {
-			x := run{c.Name, hashOf(c.Test), o.Seed, o.Verdict, slices.Sorted(maps.Keys(o.Anomalies)), int(o.Took.Round(time.Second) / time.Second)}
+			x := run{c.Name, hashOf(c.Test), o.Seed, o.Verdict, slices.Sorted(maps.Keys(o.Anomalies))}
 			known := slices.ContainsFunc(r.runs, func(y run) bool { return x.Test == y.Test && x.Seed == y.Seed })
 			if !known && slices.Contains([]suites.State{suites.Expected, suites.Unexpected, suites.Undecided}, o.State) {
 				r.runs = append(r.runs, x)
