@@ -73,18 +73,22 @@ libraries: build ## hunt lock and cache libraries, and write docs/scores/librari
 sensitivity: ## run each planted bug of the reference store 20 times, and write the detection rates to docs/scores/sensitivity.md
 	$(GO) run ./internal/tools/reference -seeds 20 -table docs/scores/sensitivity.md
 
+PROCESSOR = $(shell LC_ALL=C lscpu | sed -n 's/^Model name: *//p')
+# $(name_processor) FILE adds the processor to a page that `suite --figures` has written.
+name_processor = sed -i "/This file was written by/a The runs had $$(nproc) cores of this processor: $(PROCESSOR)."
+
 SYSTEMS ?= $(basename $(notdir $(wildcard suites/known-results/*.yaml)))
 known-results: build ## reproduce the known anomalies of SYSTEMS, 5 runs each, and write docs/scores/known; resumable
 	for s in $(SYSTEMS); do timeout $(PIECE) bin/faultline suite known-results/$$s --resume \
-		--runs bin/known-results/$$s --figures docs/scores/known/$$s.md || exit; done
+		--runs bin/known-results/$$s --figures docs/scores/known/$$s.md || exit; \
+		$(name_processor) docs/scores/known/$$s.md; done
 
-PROCESSOR = $(shell LC_ALL=C lscpu | sed -n 's/^Model name: *//p')
 models: build ## on an idle machine, run the suite models (10 minutes), and write docs/models.png and docs/scores/models.md; needs Chromium
 	rm -rf bin/models && mkdir -p bin/models
 	bin/faultline suite models --runs bin/models --figures bin/models/models.md
 	$(STATIC) $(GO) run ./internal/tools/modelspicture bin/models/suite-*/index.html docs/models.png
-	sed "/^models: /a The runs had $$(nproc) idle cores of this processor: $(PROCESSOR)." \
-		bin/models/models.md > docs/scores/models.md
+	cp bin/models/models.md docs/scores/models.md
+	$(name_processor) docs/scores/models.md
 
 track-record: ## write docs/scores/track-record.md from the recorded runs and hunts
 	$(STATIC) $(GO) run ./internal/tools/trackrecord

@@ -42,7 +42,7 @@ func (known scores) cell(mode, group, name string) string {
 	case !s.Found:
 		return "– | "
 	case mode == "local":
-		return fmt.Sprintf("%.0f s | %s", s.Seconds, anomalies)
+		return "found | " + anomalies
 	}
 	return fmt.Sprintf("%d | %s", s.Runs, anomalies)
 }
