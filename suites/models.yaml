@@ -1,5 +1,5 @@
 name: models
-description: Clients read and write registers while two nodes are cut off from the others in turn for 1.5 s, and then the leader for 8 s.
+description: Clients read and write registers while two nodes are cut off from the others in turn for 1.2 s, and then the leader for 8 s.
 compare: true
 defaults:
   on: docker
@@ -10,7 +10,9 @@ defaults:
   # In the first seconds, a JVM is still slow. Then n2 and n3 are cut off in turn, since one of them may be the
   # leader, and only a follower can miss writes before a fail-over. The last partition outlasts every fail-over.
   # After it, each key is written again, so that no read at a deposed primary counts as that node's final one.
-  plan: '{time: 22s, steps: [{fault: partition:n2, at: 3s, for: 1500ms}, {fault: partition:n3, at: 5500ms, for: 1500ms}, {fault: partition:leader, at: 8500ms, for: 8s}]}'
+  # The short partitions end before TCP retransmits at about 1.4 s. Its next attempt, at 3 s, comes too late for
+  # ZooKeeper, which would then have no quorum when the last partition begins.
+  plan: '{time: 22s, steps: [{fault: partition:n2, at: 3s, for: 1200ms}, {fault: partition:n3, at: 5500ms, for: 1200ms}, {fault: partition:leader, at: 8500ms, for: 8s}]}'
   opts:
     cas: 0 # a compare-and-set can fail although the node is available
     timeout: 500ms
