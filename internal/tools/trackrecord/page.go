@@ -113,7 +113,7 @@ const seriesHead = `
 
 Each hunt is ` + "`faultline hunt --system S --version V --for 10m --replays 0 --seed SEED`" + `.
 They ran one at a time with faultline 0.5.0-dev, on two idle cores of an Intel Xeon at 2.0 GHz.
-A hunt ends early once it has shown its release's bugs. Its last run may end after the 10 minutes.
+A hunt was interrupted once it had shown its release's bugs. Its last run may end after the 10 minutes.
 
 - The search was developed with these bugs in view, so it may do worse on others. Another seed can give another result.
 - A bug counts only in the hunt of its own release above. So redis#10924 does not, although the hunt of 7.0.4 shows it.
