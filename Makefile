@@ -314,15 +314,17 @@ cover: ## measure the code coverage of the short tests
 ci: export FAULTLINE_EACH_COMMIT = 1
 ci: build local-faults series ## run the checks that CI runs after the tests
 	$(MAKE) -j4 ci-systems ci-command ci-searches ci-code
-	$(MAKE) -o build integration-alone
+	$(MAKE) -o build -j1 smoke integration-alone
 
-# The servers that it leaves out are slow to start.
+# The servers that it leaves out are slow to build or to start.
 ci-systems:
-	$(MAKE) -o build -j1 integration-systems examples-run examples-testcontainers quick-cases LEFT_OUT="cassandra kafka mariadb"
+	$(MAKE) -o build -j1 quick-cases integration-systems examples-lint LEFT_OUT="cassandra kafka mariadb nats"
 
-.PHONY: quick-cases
-quick-cases: build ## run the suite smoke, and the two quickest cases of each main suite
-	bin/faultline suite smoke --runs bin/quick-cases
+.PHONY: smoke quick-cases
+smoke: build ## run the suite smoke; beside other tests, it can exceed its budget
+	bin/faultline suite smoke --runs bin/smoke
+
+quick-cases: build ## run the two quickest cases of each main suite
 	bin/faultline suite zookeeper redis etcd raft --case cache-aside --case control: --runs bin/quick-cases
 
 ci-command:
@@ -333,7 +335,7 @@ ci-searches:
 
 # With a lower priority, these checks would hardly advance on a machine that has other work.
 ci-code:
-	nice -n 5 $(MAKE) -j1 verify lint examples-lint sim-bugs
+	nice -n 5 $(MAKE) -j1 verify lint
 
 clean: ## remove build output and runs
 	rm -rf bin dist runs cover.out

@@ -34,6 +34,7 @@ import (
 	"github.com/faultline-dev/faultline/clients/zookeeper"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
@@ -140,6 +141,7 @@ echo "$HBA" > /tls/hba.conf; echo "$SECRET" > /tls/password; chown -R ` + user +
 // TestIntegrationAccess tests running servers of each system with TLS and a password. Afterwards neither
 // the password nor data of the run remains.
 func TestIntegrationAccess(t *testing.T) {
+	scope.Nightly(t)
 	dockertest.Need(t)
 	t.Setenv("TEST_PASSWORD", password)
 	a := newAuthority(t)

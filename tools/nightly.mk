@@ -1,18 +1,19 @@
 # The checks that are too long for each commit, or of which CI runs only a part. The Makefile includes this file.
 
 # The workflow gives each of these groups a machine of its own.
-NIGHTLY_code       := platforms workflows sim-explore mutants race fuzz-briefly dist-test
-NIGHTLY_programs   := integration-searches race-requests race-rounds guides
+NIGHTLY_code       := platforms workflows sim mutants race fuzz-briefly dist-test
+NIGHTLY_programs   := integration-searches race-requests race-rounds
+NIGHTLY_command    := integration-command examples-run examples-testcontainers
 NIGHTLY_systems    := integration-systems integration-alone integration-long dockerfiles conformance-one suites controls
 NIGHTLY_bugs       := track-record-check lock-mutants
 NIGHTLY_speed      := bench
 NIGHTLY_kubernetes := kubernetes
-GROUPS ?= code programs systems bugs speed kubernetes
+GROUPS ?= code programs command systems bugs speed kubernetes
 CHECKS ?= $(foreach group,$(GROUPS),$(or $(NIGHTLY_$(group)),$(error there is no group "$(group)" in tools/nightly.mk)))
 # A check that has passed is not repeated for the same commit.
 NIGHTLY_DIR ?= bin/nightly/$(COMMIT)
 
-.PHONY: nightly fuzz-briefly race-requests race-rounds guides integration-long dockerfiles conformance-one track-record-check
+.PHONY: nightly fuzz-briefly race-requests race-rounds integration-long dockerfiles conformance-one track-record-check
 nightly: build ## run what CI leaves out; takes hours, and is resumable; GROUPS=code or CHECKS=controls selects some
 	@FAULTLINE_REQUIRE_DOCKER=1 RESULTS='$(NIGHTLY_DIR)' tools/nightly.sh '$(NIGHTLY_DIR)' $(CHECKS)
 
@@ -26,9 +27,6 @@ race-requests: build
 
 race-rounds: build
 	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST_RACE) -count=1 -timeout 20m ./internal/tests/endtoend -run 'Rounds'
-
-guides: build
-	$(call integration,1,./cmd,-run '^TestIntegrationCommandsInDocs$$')
 
 integration-long: build
 	FAULTLINE_LONG=1 $(call integration,1,./clients/postgres ./internal/tests/endtoend,-run '^TestIntegration(Patroni|Upgrade)$$')

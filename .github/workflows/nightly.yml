@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [code, programs, systems, bugs, speed, kubernetes]
+        group: [code, programs, command, systems, bugs, speed, kubernetes]
         # The group kubernetes runs only each night, and only if the repository sets this variable.
         exclude:
           - group: ${{ (github.ref_type == 'tag' || vars.KUBERNETES_RUNNER == '') && 'kubernetes' || '' }}

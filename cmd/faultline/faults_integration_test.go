@@ -17,6 +17,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -240,6 +241,7 @@ func TestIntegrationPausedClients(t *testing.T) {
 // TestIntegrationPlansInARow runs a series of random schedules on the same containers. After each
 // run all nodes must be healthy.
 func TestIntegrationPlansInARow(t *testing.T) {
+	scope.Nightly(t)
 	bin, dir := binary(t), t.TempDir()
 	needEngine(t)
 	for i, system := range []string{"raft", "etcd"} {
@@ -291,6 +293,7 @@ func TestIntegrationRemovedMember(t *testing.T) {
 
 // TestIntegrationMembers checks membership changes under load.
 func TestIntegrationMembers(t *testing.T) {
+	scope.Nightly(t)
 	bin := binary(t)
 	needEngine(t)
 	for _, system := range []string{"raft", "etcd", "zookeeper"} {

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -230,6 +231,7 @@ func TestIntegrationInterrupt(t *testing.T) {
 // TestIntegrationShrink checks that a failure on real nodes shrinks to at most two faults, and that
 // its rate is reported.
 func TestIntegrationShrink(t *testing.T) {
+	scope.Nightly(t)
 	bin, dir := binary(t), t.TempDir()
 	o := faultline(t, bin, dir, "run", "--bug", "ack-before-commit", "--nemesis", "partition,kill,pause", "--time", "6s", "--seed", "1", "--json").want(t, 1)
 	if len(o.results.Faults) < 3 {

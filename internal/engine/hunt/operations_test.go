@@ -36,18 +36,14 @@ func buggy(system, program, anomaly, damage string, others ...string) applicatio
 }
 
 var (
-	// The correct ones have row locks, upserts, serializable transactions with retries, a WATCH loop, ids and times.
 	applications = []application{
 		correct("postgres", "on_postgres.py Shop"),
-		correct("redis", "on_redis.py Cart"),
 		buggy("redis", "on_redis.py Sessions revived", serial.RaceCondition, "SET k user"),
 		buggy("postgres", "everyday.py Signups extended-protocol", serial.RaceCondition, "INSERT"),
-		buggy("postgres", "everyday.py LastSeat locks-customer", serial.RaceCondition, "COMMIT"),
-		buggy("postgres", "everyday.py Deposits gives-up-silently", serial.RaceCondition, ""),
-		buggy("postgres", "job_queue.py no-recovery", serial.PartialOperation, ""),
 	}
 	// Only `make nightly` runs the following lists.
 	moreCorrect = []application{
+		correct("redis", "on_redis.py Cart"),
 		correct("redis", "on_redis.py Sessions"),
 		correct("redis", "on_redis.py Limiter"),
 		correct("redis", "on_redis.py Jobs"),
@@ -93,6 +89,9 @@ var (
 		buggy("postgres", "everyday.py Settings second-row", serial.RaceCondition, "INSERT"),
 		buggy("postgres", "everyday.py Renewals checks-once", serial.RaceCondition, "UPDATE"),
 		buggy("postgres", "everyday.py OwnClock checks-once", serial.RaceCondition, "UPDATE"),
+		buggy("postgres", "everyday.py LastSeat locks-customer", serial.RaceCondition, "COMMIT"),
+		buggy("postgres", "everyday.py Deposits gives-up-silently", serial.RaceCondition, ""),
+		buggy("postgres", "job_queue.py no-recovery", serial.PartialOperation, ""),
 		buggy("etcd", "on_coordinators.py Etcd blind", serial.RaceCondition, "Put"),
 		buggy("zookeeper", "on_coordinators.py ZooKeeper blind", serial.RaceCondition, "setData"),
 	}

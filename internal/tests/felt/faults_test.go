@@ -16,6 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/internal/tests/felt/alarm"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -139,6 +140,7 @@ func sense(t *testing.T, file, on string, x trial, lasts time.Duration) (run fau
 }
 
 func TestIntegrationEveryFaultIsFeltOrRefused(t *testing.T) {
+	scope.Nightly(t)
 	dockertest.Need(t)
 	files := sensors(t, "{{.Nodes.http}}")
 	var wg sync.WaitGroup

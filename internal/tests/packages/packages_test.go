@@ -93,6 +93,7 @@ func (p project) marked(file, text string) string {
 }
 
 func TestIntegrationWheel(t *testing.T) {
+	scope.Nightly(t)
 	p := newProject(t, "wheel")
 	p.passes(`python3 -m venv .venv; .venv/bin/pip install -q "$DIST"/*.whl
 		.venv/bin/faultline init --client redis+postgres --operations --pytest .
