@@ -106,9 +106,12 @@ integration = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^TestIntegrati
 integration: build ## run the tests that use real processes and containers; FAULTLINE_REQUIRE_DOCKER=1 makes missing Docker an error
 	$(MAKE) -j1 integration-systems integration-command integration-searches integration-containers integration-alone
 
-# These tests measure times, rename faultline's image, or look for what ended runs have left. Any other run would
-# remove that when it starts.
-ALONE := ^TestIntegration(Throughput|Cluster|Shapes|FaultsFromOutside|Clock.*|Images|OwnImageIsVerified|HarnessThatIsKilled|DoctorCleans|WorkloadsDoNotDisturbEachOther)$$
+# These tests run alone. They measure times, rename faultline's image, or look for what ended runs have left.
+# Any other run would remove that when it starts.
+TIMED     := Throughput|Cluster|Shapes|FaultsFromOutside|Clock.*|WorkloadsDoNotDisturbEachOther|Budget|DefaultRun|Replay|Salvage
+RENAMING  := Images|OwnImageIsVerified
+LEFTOVERS := HarnessThatIsKilled|KilledHarness|KilledAtAnyMoment|UpThatIsCancelled|DoctorCleans
+ALONE     := ^TestIntegration($(TIMED)|$(RENAMING)|$(LEFTOVERS))$$
 
 .PHONY: integration-systems integration-command integration-searches integration-containers integration-alone
 # LEFT_OUT names folders of clients that it does not test.

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -109,6 +110,25 @@ func nodesOf(t *testing.T, dir string) []string {
 	return found
 }
 
+// begin starts faultline and waits until its nodes have processed operations.
+func begin(t *testing.T, cmd *exec.Cmd) {
+	t.Helper()
+	if signal.Ignored(syscall.SIGHUP) { // as under nohup. The command would inherit that, but it inherits no handler
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Process.Kill() })
+	history := filepath.Join(cmd.Dir, "runs", "latest", rundir.HistoryFile)
+	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+		if b, err := os.ReadFile(history); err == nil && bytes.Count(b, []byte("\n")) > 100 {
+			return
+		}
+	}
+	t.Fatal("the run did not begin")
+}
+
 func nothingLeft(t *testing.T, dir string) {
 	t.Helper()
 	deadline := time.Now().Add(5 * time.Second)
@@ -207,10 +227,7 @@ func TestIntegrationInterrupt(t *testing.T) {
 	cmd.Dir = dir
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	time.Sleep(4 * time.Second)
+	begin(t, cmd)
 	_ = cmd.Process.Signal(syscall.SIGINT)
 	began := time.Now()
 	_ = cmd.Wait()
@@ -326,16 +343,7 @@ func TestIntegrationKilledHarness(t *testing.T) {
 	needEngine(t)
 	cmd := exec.CommandContext(t.Context(), bin, "run", "--on", "docker", "--time", "5m", "--quiet")
 	cmd.Dir = t.TempDir()
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	for range 600 {
-		if strings.Contains(labelled(t, cmd.Process.Pid), "container") {
-			break
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
-	time.Sleep(4 * time.Second)
+	begin(t, cmd)
 	if labelled(t, cmd.Process.Pid) == "" {
 		t.Fatal("no container was made")
 	}

@@ -1,13 +1,11 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"net"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -20,25 +18,6 @@ import (
 
 	"github.com/faultline-dev/faultline/rundir"
 )
-
-// begin starts faultline and waits until its nodes have processed operations.
-func begin(t *testing.T, cmd *exec.Cmd) {
-	t.Helper()
-	if signal.Ignored(syscall.SIGHUP) { // as under nohup. The command would inherit that, but it inherits no handler
-		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Process.Kill() })
-	history := filepath.Join(cmd.Dir, "runs", "latest", rundir.HistoryFile)
-	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		if b, err := os.ReadFile(history); err == nil && bytes.Count(b, []byte("\n")) > 100 {
-			return
-		}
-	}
-	t.Fatal("the run did not begin")
-}
 
 // ended waits for a run that was asked to stop, and returns its results.
 func ended(t *testing.T, cmd *exec.Cmd, limit time.Duration) rundir.Results {
