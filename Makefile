@@ -25,7 +25,7 @@ TEST    := $(STATIC) $(GO) test -vet=off
 TEST_RACE := $(RARE_GC) $(GO) test -vet=off -race -gcflags=all=-dwarf=false
 TOOLS   := $(CURDIR)/bin/tools
 INSTALL := $(RARE_GC) $(STATIC) GOBIN='$(TOOLS)' $(GO) install
-LINT    := linter=$$($(GO) tool -n -modfile=tools/go.mod golangci-lint) && $(STATIC) "$$linter"
+LINT    := linter=$$($(RARE_GC) $(GO) tool -n -modfile=tools/go.mod golangci-lint) && $(STATIC) "$$linter"
 
 .PHONY: help build test test-long race mutants integration suites lint fmt verify conformance controls sim soak-sim soak exhaustive agree fuzz cover ci clean
 
@@ -99,9 +99,10 @@ race-3:
 mutants: ## change the checkers' conditions one at a time; fails if no test notices a change
 	$(TEST) -count=1 -timeout 60m -run '^TestMutants$$' ./checker/linear
 
-# $(call integration,NUMBER,FOLDERS,FLAGS) runs the integration tests in FOLDERS, NUMBER packages at a time
+# $(call integration,NUMBER,FOLDERS,FLAGS) runs the integration tests in FOLDERS, NUMBER packages at a time.
+# It skips the folders that LEFT_OUT names.
 integration = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^TestIntegration' $(3) -count=1 -timeout 90m -p $(1) \
-	$$(grep -rl '^func TestIntegration' --include='*_test.go' $(2) | xargs -n1 dirname | sort -u)
+	$$(grep -rl '^func TestIntegration' --include='*_test.go' $(LEFT_OUT:%=--exclude-dir=%) $(2) | xargs -n1 dirname | sort -u)
 
 integration: build ## run the tests that use real processes and containers; FAULTLINE_REQUIRE_DOCKER=1 makes missing Docker an error
 	$(MAKE) -j1 integration-systems integration-command integration-searches integration-containers integration-alone
@@ -114,9 +115,8 @@ LEFTOVERS := HarnessThatIsKilled|KilledHarness|KilledAtAnyMoment|UpThatIsCancell
 ALONE     := ^TestIntegration($(TIMED)|$(RENAMING)|$(LEFTOVERS))$$
 
 .PHONY: integration-systems integration-command integration-searches integration-containers integration-alone
-# LEFT_OUT names folders of clients that it does not test.
 integration-systems: build
-	$(call integration,2,$(LEFT_OUT:%=--exclude-dir=%) ./clients ./existing ./faultlinetc)
+	$(call integration,2,./clients ./existing ./faultlinetc)
 
 integration-command: build
 	$(call integration,1,./cmd,-skip '$(ALONE)')
@@ -317,11 +317,11 @@ cover: ## measure the code coverage of the short tests
 ci: export FAULTLINE_EACH_COMMIT = 1
 ci: build local-faults series ## run the checks that CI runs after the tests
 	$(MAKE) -j4 ci-systems ci-command ci-searches ci-code
-	$(MAKE) -o build -j1 smoke integration-alone
+	$(MAKE) -o build -j1 smoke integration-alone LEFT_OUT=pods
 
 # The servers that it leaves out are slow to build or to start.
 ci-systems:
-	$(MAKE) -o build -j1 quick-cases integration-systems examples-lint LEFT_OUT="cassandra kafka mariadb nats"
+	$(MAKE) -o build -j1 quick-cases integration-systems examples-lint LEFT_OUT="cassandra kafka mariadb nats postgres valkey"
 
 .PHONY: smoke quick-cases
 smoke: build ## run the suite smoke; beside other tests, it can exceed its budget
@@ -331,7 +331,7 @@ quick-cases: build ## run the two quickest cases of each main suite
 	bin/faultline suite zookeeper redis etcd raft --case cache-aside --case control: --runs bin/quick-cases
 
 ci-command:
-	$(MAKE) -o build -j1 integration-command integration-containers
+	$(MAKE) -o build -j1 integration-command
 
 ci-searches:
 	$(MAKE) -o build -j1 integration-searches

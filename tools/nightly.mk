@@ -3,7 +3,7 @@
 # The workflow gives each of these groups a machine of its own.
 NIGHTLY_code       := platforms workflows sim mutants race fuzz-briefly dist-test
 NIGHTLY_programs   := integration-searches race-requests race-rounds
-NIGHTLY_command    := integration-command examples-run examples-testcontainers
+NIGHTLY_command    := integration-command integration-containers examples-run examples-testcontainers
 NIGHTLY_systems    := integration-systems integration-alone integration-long dockerfiles conformance-one suites controls
 NIGHTLY_bugs       := track-record-check lock-mutants
 NIGHTLY_speed      := bench
