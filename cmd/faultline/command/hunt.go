@@ -20,7 +20,7 @@ import (
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
-	"github.com/faultline-dev/faultline/internal/engine/search/random"
+	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/shards"
@@ -42,9 +42,9 @@ func newHuntCmd(env *Env) *cobra.Command {
 		Short: "Search a system, or your own application, lock or cache, for bugs",
 		Long: `Hunt performs random tests under which the system promises to be correct. It begins with a
 partition, a kill and a pause. Each run has many workloads, and random settings and faults; flags
-fix some of these choices. A cluster gets half of the time in rounds, which change who is connected
-as fast as it can react. In Docker, the hunt also starts the servers on the data folders that a
-kill or a power cut could leave.
+fix some of these choices. A cluster also gets rounds, which change who is connected as fast as it
+can react. In Docker, the hunt also starts the servers on the data folders that a kill or a power
+cut could leave. It tries everything early, and then gives most time to what shows something new.
 
 With --client, it first tries every fault at every request of your program, and prints in
 which situations the program is safe. If the program
@@ -99,7 +99,7 @@ crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be
 	flags.DurationVar(&f.limits.For, "for", 10*time.Minute, "how long to search; examining the findings comes on top")
 	flags.IntVar(&f.limits.Findings, "findings", 0, "end the search after this many bugs that are not accepted; 0 for no limit")
 	flags.IntVar(&f.limits.Parallel, "parallel", 0, "number of tests to run at the same time "+
-		"(default: one, and the next starts while it ends; a hunt of operations adds more while processors are idle)")
+		"(default: as many as the machine has room for)")
 	flags.IntVar(&f.limits.Replays, "replays", 3, "how often to repeat each finding; 0 for never, which also leaves it as it is")
 	flags.DurationVar(&f.limits.Shrink, "shrink", 3*time.Minute,
 		"time limit for each of: shrinking a finding, making it repeat more often, testing what it needs; 0 for none of these")
@@ -143,7 +143,7 @@ func (f *huntFlags) run(ctx context.Context, env *Env) error {
 	if f.limits.Caller != "" {
 		ctx, f.quiet = untilEnd(ctx, os.Stdin), true
 	}
-	l, end := env.lab(view{runs: f.runs, quiet: true, others: cmp.Or(f.limits.Parallel, random.Overlapping) - 1}, harness.Note{})
+	l, end := env.lab(view{runs: f.runs, quiet: true, others: cmp.Or(f.limits.Parallel, search.ClustersMax) - 1}, harness.Note{})
 	defer end()
 	if !f.silent() {
 		l.Log = func(text string) { fmt.Fprintln(env.Stderr, plain.Lines(text)) }

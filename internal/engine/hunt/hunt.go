@@ -1,5 +1,5 @@
-// Package hunt searches a system or a client program for bugs. It decides which searches run, in which order and
-// for how long, and presents their results. Package search has all that the searches share.
+// Package hunt searches a system or a client program for bugs. It decides which searches take
+// turns, and presents their results. Package search has all that the searches share.
 package hunt
 
 import (
@@ -34,8 +34,8 @@ type Options struct {
 	For time.Duration
 	// Findings ends the search once it has this many bugs, apart from accepted ones; 0 means no limit.
 	Findings int
-	// Parallel is the number of runs at the same time. By default the clients of one run work, while the
-	// nodes of the next start and the history of the last is checked.
+	// Parallel is the number of runs at the same time. By default, that depends on what a cluster costs, and on
+	// the size of the machine.
 	Parallel int
 	// Shard numbers one of several machines that hunt with the same seed. Each performs other runs.
 	Shard int
@@ -105,7 +105,7 @@ func Run(ctx context.Context, lab search.Lab, base spec.Test, o Options) (_ Summ
 	if err != nil {
 		return Summary{}, err
 	}
-	h.core = &search.Core{Lab: lab, Limits: o.limits(), Subject: subject}
+	h.core = &search.Core{Lab: lab, Limits: o.limits(), Subject: subject, Changed: h.refresh}
 	header := search.Header{Format: search.Format, System: subject.System.Name, Version: subject.Version, Test: base, Shard: o.Shard}
 	header.Only, header.Unsurvived = o.Only, survival.Excluded(subject.System.Survives)
 	if h.core.Journal, h.state, err = open(lab.Session.Folder, header, o.Resume); err != nil {
@@ -151,7 +151,7 @@ func (h *hunt) prepare(ctx context.Context, parts spec.Parts, base spec.Test) (_
 func (o Options) limits() search.Limits {
 	return search.Limits{
 		For: cmp.Or(o.For, 10*time.Minute), Shrink: max(0, cmp.Or(o.Shrink, 3*time.Minute)),
-		Replays: max(0, cmp.Or(o.Replays, 3)), Findings: o.Findings, Against: o.Against,
+		Replays: max(0, cmp.Or(o.Replays, 3)), Findings: o.Findings, Against: o.Against, Parallel: max(0, o.Parallel),
 	}
 }
 
@@ -217,17 +217,14 @@ func (h *hunt) stages(ctx context.Context) error {
 	if h.own != nil {
 		return h.searchOperations(ctx)
 	}
-	if h.options.Stage == StageCrashes {
-		_, err := h.searchCrashes(ctx, h.core.For-h.core.Elapsed())
-		return err
-	}
-	if h.options.Stage == StageRequests {
+	runs := &random.Search{Core: h.core, Tests: h.tests, Known: h.runs}
+	switch h.options.Stage {
+	case StageRequests:
 		return h.searchProgram(ctx, nil)
-	}
-	runs := &random.Search{Core: h.core, Tests: h.tests, Known: h.runs, Parallel: max(0, h.options.Parallel), Changed: h.refresh}
-	if h.options.Stage == StageRounds {
-		h.noCrashes = "--stage rounds leaves them out"
-		return errors.Join(runs.Offer(), runs.RunRounds(ctx, h.core.For))
+	case StageCrashes:
+		return h.searchServers(ctx, runs)
+	case StageRounds:
+		return errors.Join(runs.Offer(), h.searchServers(ctx, runs))
 	}
 	if err := errors.Join(runs.Offer(), h.searchProgramWithRun(ctx, runs)); err != nil {
 		return err
@@ -237,10 +234,7 @@ func (h *hunt) stages(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := h.searchRounds(ctx, runs); err != nil {
-		return err
-	}
-	if err := h.searchRunsAndCrashes(ctx, runs); err != nil {
+	if err := h.searchServers(ctx, runs); err != nil {
 		return err
 	}
 	return h.makeUpForUnknownRuns(ctx, runs)

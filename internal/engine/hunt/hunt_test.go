@@ -238,7 +238,11 @@ func TestSteersAwayFromAFinding(t *testing.T) {
 			hits[reported]++
 			return map[bool]string{true: "no-recovery"}[reported]
 		})
-		if err != nil || reported && (len(s.Findings) != 1 || s.Findings[0].Runs != hits[true]) {
+		counted := 0 // without replays, runs whose other faults differ stay separate findings
+		for _, f := range s.Findings {
+			counted += f.Runs
+		}
+		if err != nil || reported && (counted == 0 || counted != hits[true]) {
 			t.Errorf("%+v, %v", s.Findings, err)
 		}
 	}

@@ -93,7 +93,7 @@ func (h *hunt) searchProgramWithRun(ctx context.Context, runs *random.Search) er
 	if h.program == nil {
 		return err
 	}
-	runs.Rows = requests.RowsOfRun
+	runs.Violates = requests.RowsOfRun
 	needed, interrupt := context.WithCancel(ctx)
 	defer interrupt()
 	if err != nil || h.record.Bugs() > 0 {
@@ -152,7 +152,7 @@ func (h *hunt) makeUpForUnknownRuns(ctx context.Context, runs *random.Search) er
 			break
 		}
 		h.core.For = h.core.Elapsed() + oneRun
-		if err := runs.Run(ctx, h.core.For); err != nil {
+		if err := h.core.TakeTurns(ctx, runs); err != nil {
 			return err
 		}
 	}

@@ -162,14 +162,11 @@ func (x *experiments) others(node string) []string {
 }
 
 func (x *experiments) measureCost(ctx context.Context) {
-	meter, ok := x.run.Cluster.(usage.Meter)
-	if !ok {
+	if _, ok := x.run.Cluster.(usage.Meter); !ok {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	u, err := meter.Usage(ctx)
-	if err != nil || u.Memory == 0 { // some engines have no statistics without root
+	u := usage.Of(ctx, x.run.Cluster)
+	if u.Memory == 0 {
 		x.gap(rundir.ExperimentCost, "not measured", "If runs starve, limit a hunt with --parallel")
 		return
 	}

@@ -153,6 +153,7 @@ func (r *run) perform(ctx context.Context) (err error) {
 		}
 		return err
 	}
+	r.reportCost(ctx)
 	r.yieldToExperiments()
 	if err := r.prepareOthers(ctx); err != nil {
 		return err
@@ -162,7 +163,6 @@ func (r *run) perform(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	awaitTurn(ctx)
 	return r.record(ctx)
 }
 

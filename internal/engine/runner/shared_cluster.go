@@ -56,6 +56,7 @@ func (s Session) startCluster(ctx context.Context, j job.Job) (*SharedCluster, e
 	if err := c.owner.mayNeedOrder(c.owner.up(ctx)); err != nil {
 		return nil, errors.Join(err, c.Close(ctx))
 	}
+	c.owner.reportCost(ctx)
 	return c, nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/usage"
 )
 
 // Lab is what a hunt needs to perform runs.
@@ -40,6 +41,8 @@ type Limits struct {
 	For, Shrink       time.Duration
 	Findings, Replays int
 	Against           string
+	// Parallel is the number of turns at the same time, or 0 for as many as fit.
+	Parallel int
 }
 
 // A Core is a hunt in progress. Its lock protects the record, the journal, and all that the searches have learned.
@@ -51,10 +54,15 @@ type Core struct {
 	Subject Subject
 	Record  *Record
 	Journal *Journal
+	// Changed is called after each turn, with the lock held.
+	Changed func() error
 
 	// began is when this part of the hunt began, and searched and took are the times of its earlier parts.
 	began          time.Time
 	searched, took time.Duration
+	// hasStarted is set once the nodes of a turn have served. cost is what they took, or zero.
+	hasStarted bool
+	cost       usage.Usage
 	// lines counts the lines of progress.
 	lines atomic.Int64
 }

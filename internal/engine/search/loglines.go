@@ -145,19 +145,19 @@ func (b *baseline) annotate(f Finding) Finding {
 	return f
 }
 
-// LearnLogs adds the logs of a valid run to the baseline, if they can be read. The caller must not
-// hold c.
-func (c *Core) LearnLogs(ctx context.Context, folder string) error {
+// LearnLogs adds the logs of a valid run to the baseline, if they can be read. It reports whether they had a new
+// pattern. The caller must not hold c.
+func (c *Core) LearnLogs(ctx context.Context, folder string) (novel bool, _ error) {
 	lines, _ := firstLines(ctx, folder)
 	c.Lock()
 	defer c.Unlock()
 	known := c.Record.baseline.patterns
 	if len(lines) == 0 || len(known) > patternsMax {
-		return nil
+		return false, nil
 	}
 	patterns := slices.DeleteFunc(slices.Sorted(maps.Keys(lines)), func(p uint32) bool { return known[p] })
 	e := Entry{Logs: &validLogs{patterns}}
-	return c.Add(e)
+	return len(patterns) > 0, c.Add(e)
 }
 
 // unusualLines returns a few lines in the logs of a finding's best run whose patterns occur in no

@@ -11,6 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
+	"github.com/faultline-dev/faultline/internal/engine/search/policy"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -35,6 +36,8 @@ type Entry struct {
 	// Finding is the newest state of a finding.
 	Finding *Finding   `json:"finding,omitempty"`
 	Logs    *validLogs `json:"logs,omitempty"`
+	// Turn is a turn that has ended.
+	Turn *policy.Turn `json:"turn,omitempty"`
 	// Preflight is what the experiments before this part of the hunt have shown.
 	Preflight *rundir.Preflight `json:"preflight,omitempty"`
 }
@@ -58,6 +61,8 @@ type Record struct {
 	Preflight *rundir.Preflight
 	Header
 	findings.Book
+	// Turns are those that have ended, in that order.
+	Turns []policy.Turn
 
 	required []string
 	rows     []verdict.Row
@@ -98,6 +103,9 @@ func (r *Record) Learn(e Entry) {
 	if f := e.Finding; f != nil {
 		r.Keep(*f)
 	}
+	if e.Turn != nil {
+		r.Turns = append(r.Turns, *e.Turn)
+	}
 	if e.Logs != nil {
 		r.baseline.add(1, e.Logs.Patterns)
 	}
@@ -118,6 +126,7 @@ func (r *Record) Adopt(other *Record, dir string) {
 	r.Merge(&other.Book, dir)
 	r.Learn(Entry{Requires: other.required, Rows: other.rows, Preflight: other.Preflight})
 	r.baseline.add(other.baseline.runs, slices.Collect(maps.Keys(other.baseline.patterns)))
+	r.Turns = append(r.Turns, other.Turns...)
 	r.searched, r.took = r.searched+other.searched, r.took+other.took
 	r.end.Interrupted = r.end.Interrupted || other.end.Interrupted
 	if r.end.Failure == "" {

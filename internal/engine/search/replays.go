@@ -94,7 +94,7 @@ func (c *Core) replay(ctx context.Context, f *Finding, s *series) error {
 		if s.count(f, o, failed) && s.Hits() == 1 && s.keep != "" {
 			err = c.move(o.Folder, s.keep)
 		} else if o.Verdict == checker.Valid && failed == nil && s.job.Test().Version == c.Subject.Version {
-			err = c.LearnLogs(ctx, o.Folder)
+			_, err = c.LearnLogs(ctx, o.Folder)
 		}
 		if err := errors.Join(err, c.noteSurprises(surprises), os.RemoveAll(o.Folder)); err != nil {
 			return err

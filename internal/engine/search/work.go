@@ -18,6 +18,11 @@ type Space[C any] interface {
 	Next(ctx context.Context, worker int) (_ C, ok bool, _ error)
 	// Try performs a case. An error ends the whole search.
 	Try(ctx context.Context, worker int, c C) (Result, error)
+	Learner[C]
+}
+
+// A Learner learns from the results of its cases.
+type Learner[C any] interface {
 	// Learn gets each result after the core has recorded it, with the findings that it has added. It is called
 	// with the core's lock held. If no finding has taken the run's folder, the space must remove or keep it.
 	Learn(c C, r Result, found []Finding) error
@@ -99,9 +104,7 @@ func work[C any](ctx context.Context, c *Core, s Space[C], b Budget, worker int)
 			return err
 		}
 		result, err := s.Try(ctx, worker, next)
-		if result.Case.Outcome != "" || len(result.Case.Shown) > 0 { // even a case that ends the search has its evidence recorded
-			err = errors.Join(err, RecordResult(c, s, next, result))
-		}
+		err = errors.Join(err, RecordResult(c, s, next, result)) // even a case that ends the search has its evidence recorded
 		if err != nil {
 			return err
 		}
@@ -109,8 +112,17 @@ func work[C any](ctx context.Context, c *Core, s Space[C], b Budget, worker int)
 	return nil
 }
 
+// Take tries the cases of a space one after the other, as the work of a turn.
+func Take[C any](ctx context.Context, c *Core, s Space[C]) error {
+	return work(ctx, c, s, Budget{Until: c.For}, 0)
+}
+
 // RecordResult puts a result into the ledger, keeps its run if that shows a new cause, and lets the space learn.
-func RecordResult[C any](c *Core, s Space[C], tried C, r Result) error {
+// It ignores an attempt that does not count.
+func RecordResult[C any](c *Core, s Learner[C], tried C, r Result) error {
+	if r.Case.Outcome == "" && len(r.Case.Shown) == 0 {
+		return nil
+	}
 	c.Lock()
 	defer c.Unlock()
 	found, err := c.keepFindings(r)

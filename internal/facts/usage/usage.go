@@ -35,5 +35,26 @@ const (
 func (u Usage) Clusters() int {
 	byMemory := u.MachineMemory / max(1, growth*u.Memory)
 	byStart := int64(time.Duration(u.MachineProcessors) * longestStart / max(1, u.Processor))
-	return int(max(1, min(byMemory, byStart, int64(perProcessor*u.MachineProcessors+1))))
+	return int(max(1, min(byMemory, byStart, int64(MostClusters(u.MachineProcessors)))))
+}
+
+// MostClusters returns how many of the cheapest clusters fit on some processors. One of them is starting or ending.
+func MostClusters(processors int) int { return perProcessor*processors + 1 }
+
+// askTimeout is enough for a busy container engine.
+const askTimeout = 10 * time.Second
+
+// Of returns the usage of a cluster, or zero if it cannot tell. Some engines have no statistics without root.
+func Of(ctx context.Context, cluster any) Usage {
+	meter, ok := cluster.(Meter)
+	if !ok {
+		return Usage{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	u, err := meter.Usage(ctx)
+	if err != nil {
+		return Usage{}
+	}
+	return u
 }

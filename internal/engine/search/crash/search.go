@@ -3,23 +3,21 @@
 package crash
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"runtime"
-	"sync"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/engine/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/search/policy"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/facts/survival"
 	"github.com/faultline-dev/faultline/internal/verdict"
@@ -29,9 +27,10 @@ import (
 const Name = "crash state"
 
 const (
-	// workersMax limits the recordings that are searched at the same time, unless the user sets a number. Each
-	// keeps about one core busy, and needs memory for its file operations.
-	workersMax = 4
+	// Single nodes have aloneFirst early recordings, and aloneShare times the time of clusters, whose states take
+	// much longer. Once one has tried half of its groups, further ones repeat much of it, and the shares are equal.
+	aloneFirst = 2
+	aloneShare = 3
 	// failuresMax is the number of recordings in a row that may fail before the search ends.
 	failuresMax = 3
 	// examplesKept is the number of runs that are kept of states that are undecided or documented.
@@ -40,31 +39,24 @@ const (
 	// sliceFactor times as long as it took to start the nodes and to record.
 	sliceTime   = 10 * time.Second
 	sliceFactor = 3
-	// overtime is how long a state may take after the end of the search. Explaining a finding needs that long.
+	// overtime is how long a state may take after the end of the hunt. Explaining a finding needs that long.
 	overtime = 20 * time.Second
 	// progressEvery is the time between two lines of progress of one recording.
 	progressEvery = 10 * time.Second
 )
 
-// A Search tries crash states. It implements search.Space.
+// The names of the rows.
+const (
+	ofNode    = "one node"
+	ofCluster = "cluster"
+)
+
+// A Search tries crash states. It implements search.Source, and each turn is one recording.
 type Search struct {
 	Core  *search.Core
 	Tests *random.Tests
 	Known *Knowledge
-	// Parallel is the number of recordings at the same time; 0 lets the number of processors decide.
-	Parallel int
-	// Changed is called after each recording, with the core's lock held.
-	Changed func() error
-	// Found counts the findings that the search has added.
-	Found int
-
-	budget       search.Budget
-	began, ends  time.Time
-	spent        time.Duration // by this search in earlier parts of the hunt
-	turns        Turns
-	workers      []*worker // nil for one between two recordings
-	imageIsBuilt chan struct{}
-	onceBuilt    sync.Once
+	turns Turns
 
 	// The core's lock protects these.
 	recordings *random.Recordings
@@ -73,10 +65,46 @@ type Search struct {
 	ended      error           // why the search cannot go on
 }
 
-// A worker has one recording, with the cluster on which its states are tried.
+// New returns a search that continues after the known recordings.
+func New(core *search.Core, tests *random.Tests, known *Knowledge) *Search {
+	s := &Search{Core: core, Tests: tests, Known: known, examples: map[string]bool{}}
+	s.turns.killsOnly = !survival.Covers(core.Subject.System.Survives, search.PowerCut)
+	s.recordings = random.NewRecordings(tests, core.Record.Header)
+	for _, r := range known.recordings {
+		s.turns.Recall(r.Tally)
+		s.recordings.Recall(r.Number, r.Workload, r.Nodes, r.Options)
+	}
+	return s
+}
+
+// Ended returns why the search has had to end early, or nil.
+func (s *Search) Ended() error { return s.ended }
+
+// Rows implements search.Source.
+func (s *Search) Rows() []policy.Row {
+	if s.ended != nil {
+		return nil
+	}
+	alone := policy.Row{Search: Name, Name: ofNode, First: aloneFirst, Share: aloneShare, Load: 1}
+	if slices.ContainsFunc(s.Known.recordings, Recording.coversOneNode) {
+		alone.Share = 1
+	}
+	if !s.Tests.RecordsClusters() {
+		return []policy.Row{alone}
+	}
+	return []policy.Row{alone, {Search: Name, Name: ofCluster, First: 1, Share: 1, Load: 1}}
+}
+
+func (r Recording) coversOneNode() bool {
+	return r.Nodes == 1 && 2*GroupsTried(r.Tally) > len(r.Groups)
+}
+
+// A worker has one recording, with the cluster on which its states are tried. It implements search.Space.
 type worker struct {
 	*recordingSearch
 
+	of             *Search
+	turn           *search.Turn
 	cluster        *crashrun.Cluster
 	result         Recording
 	began, reports time.Time // of the recording, and of the next line of progress
@@ -84,73 +112,30 @@ type worker struct {
 	failed         error
 }
 
-// Run records short runs and tries their states for a time. It returns why it had to end early, or nil.
-func (s *Search) Run(ctx context.Context, lasts time.Duration) (ended, err error) {
-	s.turns.killsOnly = !survival.Covers(s.Core.Subject.System.Survives, search.PowerCut)
-	s.recordings, s.examples = random.NewRecordings(s.Tests, s.Core.Record.Header), map[string]bool{}
-	for _, r := range s.Known.recordings {
-		s.turns.Recall(r.Tally)
-		s.recordings.Recall(r.Number, r.Workload, r.Nodes, r.Options)
-	}
-	s.began, s.ends, s.spent = time.Now(), time.Now().Add(lasts), s.Known.Spent()
-	s.budget = search.Budget{
-		Workers: cmp.Or(s.Parallel, s.Core.Parts.Examined.AtOnce(min(runtime.NumCPU(), workersMax))),
-		Until:   s.Core.Elapsed() + lasts,
-		Over:    func() bool { return s.ended != nil },
-	}
-	s.workers, s.imageIsBuilt = make([]*worker, s.budget.Workers), make(chan struct{})
-	err = search.Run(ctx, s.Core, s, s.budget)
-	err = errors.Join(err, wait.All(len(s.workers), func(number int) error { return s.finish(ctx, number) }))
-	return s.ended, err
-}
-
-// Next implements search.Space. A worker goes on to a new recording when the old one has had its time.
-func (s *Search) Next(ctx context.Context, number int) (_ state, ok bool, _ error) { //nolint:revive // only the core gets it
-	if number > 0 { // the first recording may have to build an image
-		select {
-		case <-s.imageIsBuilt:
-		case <-ctx.Done():
-		case <-time.After(time.Until(s.ends)):
-		}
-	}
-	defer s.onceBuilt.Do(func() { close(s.imageIsBuilt) })
-	for ctx.Err() == nil && !s.Core.Over(s.budget) {
-		w := s.workers[number]
-		if w == nil {
-			if err := s.record(ctx, number); err != nil {
-				return state{}, false, err
-			}
-			continue
-		}
-		if w.failed == nil && (len(w.surprises) > 0 || time.Now().Before(w.sliceEnds)) {
-			next, found, err := w.next(ctx)
-			if w.failed = err; found {
-				return next, true, nil
-			}
-		}
-		if err := s.finish(ctx, number); err != nil {
-			return state{}, false, err
-		}
-	}
-	return state{}, false, nil
-}
-
-// record gives a worker a new recording. If that fails, the worker has no states.
-func (s *Search) record(ctx context.Context, number int) error {
-	s.Core.Lock()
-	j, recording, err := s.recordings.Next()
-	s.Core.Unlock()
+// Begin implements search.Source.
+func (s *Search) Begin(t *search.Turn) (func(context.Context) error, error) {
+	j, number, err := s.recordings.Next(t.Row == ofCluster)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	w := &worker{result: Recording{Number: recording, Tally: newTally(j)}, began: time.Now()}
-	s.workers[number] = w
-	if w.failed = s.start(ctx, w, j); w.failed != nil {
-		return s.finish(ctx, number)
+	w := &worker{of: s, turn: t, result: Recording{Number: number, Tally: newTally(j)}, began: time.Now()}
+	t.Planned = sliceTime
+	return func(ctx context.Context) (err error) {
+		if w.failed = s.start(ctx, w, j); w.failed == nil {
+			w.sliceEnds = time.Now().Add(max(sliceTime, sliceFactor*time.Since(w.began)))
+			w.reports = time.Now().Add(progressEvery)
+			err = search.Take(ctx, s.Core, w)
+		}
+		return errors.Join(err, s.finish(ctx, w))
+	}, nil
+}
+
+// Next implements search.Space.
+func (w *worker) Next(ctx context.Context, _ int) (next state, found bool, _ error) {
+	if w.failed == nil && (len(w.surprises) > 0 || time.Now().Before(w.sliceEnds)) {
+		next, found, w.failed = w.next(ctx)
 	}
-	w.sliceEnds = time.Now().Add(max(sliceTime, sliceFactor*time.Since(w.began)))
-	w.reports = time.Now().Add(progressEvery)
-	return nil
+	return next, found, nil
 }
 
 func (s *Search) start(ctx context.Context, w *worker, j job.Job) (err error) {
@@ -159,6 +144,7 @@ func (s *Search) start(ctx context.Context, w *worker, j job.Job) (err error) {
 	if w.cluster, err = crashrun.StartCluster(ctx, session, j); err != nil {
 		return err
 	}
+	w.turn.Ready()
 	recording, err := w.cluster.Record(ctx)
 	if err != nil {
 		return err
@@ -171,9 +157,9 @@ func (s *Search) start(ctx context.Context, w *worker, j job.Job) (err error) {
 }
 
 // Try implements search.Space. An error ends only the worker's recording.
-func (s *Search) Try(ctx context.Context, number int, next state) (search.Result, error) {
-	w := s.workers[number]
-	limited, cancel := context.WithDeadline(ctx, s.ends.Add(overtime))
+func (w *worker) Try(ctx context.Context, _ int, next state) (search.Result, error) {
+	s := w.of
+	limited, cancel := context.WithTimeout(ctx, s.Core.For-s.Core.Elapsed()+overtime)
 	defer cancel()
 	result, err := w.try(limited, next)
 	if limited.Err() == nil {
@@ -201,8 +187,9 @@ func (s *Search) wanted(c search.Case) findings.Novelty {
 }
 
 // Learn implements search.Space.
-func (s *Search) Learn(tried state, r search.Result, found []search.Finding) error {
-	s.Found += len(found)
+func (w *worker) Learn(tried state, r search.Result, found []search.Finding) error {
+	s := w.of
+	w.turn.Findings += len(found)
 	for _, f := range found {
 		s.Core.Progress("%s", s.Core.Record.Announce(f))
 	}
@@ -218,13 +205,8 @@ func (s *Search) Learn(tried state, r search.Result, found []search.Finding) err
 	return nil
 }
 
-// finish removes the cluster of a worker, if it has one, and records what its recording has shown.
-func (s *Search) finish(ctx context.Context, number int) error {
-	w := s.workers[number]
-	if w == nil {
-		return nil
-	}
-	s.workers[number] = nil
+// finish removes the cluster of a worker, and records what its recording has shown.
+func (s *Search) finish(ctx context.Context, w *worker) error {
 	if ctx.Err() != nil {
 		w.failed = nil // the summary says that the hunt was interrupted
 	}
@@ -239,9 +221,11 @@ func (s *Search) finish(ctx context.Context, number int) error {
 	if err := s.Core.Note(w.unchecked()...); err != nil {
 		return err
 	}
-	groupsTried := float64(GroupsTried(w.result.Tally)) / float64(max(1, len(w.result.Groups)))
-	s.recordings.Ended(w.result.Nodes, groupsTried, time.Since(w.began))
-	if !s.counts(w) {
+	counts := s.counts(w)
+	if s.ended != nil {
+		s.Core.Say("trying no more crash states: %s", search.OneLine(s.ended.Error()))
+	}
+	if !counts {
 		return nil
 	}
 	return s.keep(w)
@@ -272,7 +256,8 @@ func (s *Search) counts(w *worker) bool {
 // keep puts a recording into the journal. One that has failed counts as an undecided state.
 func (s *Search) keep(w *worker) error {
 	r := w.result
-	r.Ended, r.Spent = s.Core.Elapsed(), s.spent+time.Since(s.began)
+	r.Ended = s.Core.Elapsed()
+	r.Spent = s.Known.spentWith(r.Ended, time.Since(w.began))
 	if w.recordingSearch != nil {
 		r.Examples = w.examples
 	}
@@ -284,7 +269,9 @@ func (s *Search) keep(w *worker) error {
 		line += "\n    " + r.Why
 	}
 	e := Entry{Recording: &r}
+	groups := GroupsTried(s.Known.Sum())
 	s.Known.Learn(e)
+	w.turn.Novel = GroupsTried(s.Known.Sum()) > groups
 	s.Core.Progress("%s", line)
-	return errors.Join(s.Core.Note(rest...), s.Core.Journal.Append(e), s.Changed())
+	return errors.Join(s.Core.Note(rest...), s.Core.Journal.Append(e))
 }

@@ -70,12 +70,13 @@ func (k *Knowledge) Adopt(other *Knowledge, dir string) {
 	}
 }
 
-// Spent returns how long the hunt has searched crash states.
-func (k *Knowledge) Spent() (spent time.Duration) {
-	for _, r := range k.recordings {
-		spent = max(spent, r.Spent)
+// spentWith returns how long some recording has been in progress, with one more that has just ended.
+func (k *Knowledge) spentWith(ended, took time.Duration) time.Duration {
+	if len(k.recordings) == 0 {
+		return took
 	}
-	return spent
+	last := k.recordings[len(k.recordings)-1]
+	return last.Spent + min(took, ended-last.Ended)
 }
 
 // CasesOfFormat1 returns the cases for a recording in a journal of format 1, which has none. The invalid states

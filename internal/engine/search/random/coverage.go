@@ -101,11 +101,16 @@ func (k *Knowledge) dropped(workload string) (why string) {
 func (k *Knowledge) swamped() bool {
 	for _, t := range slices.Backward(k.runs) {
 		if len(t.Workloads) > 1 {
-			decided := slices.DeleteFunc(slices.Clone(t.Workloads), func(w Worked) bool { return !w.Decided })
-			return 2*len(decided) < len(t.Workloads)
+			return t.lacksVerdicts()
 		}
 	}
 	return false
+}
+
+// lacksVerdicts reports whether most workloads of the run have no verdict.
+func (t Trial) lacksVerdicts() bool {
+	decided := slices.DeleteFunc(slices.Clone(t.Workloads), func(w Worked) bool { return !w.Decided })
+	return 2*len(decided) < len(t.Workloads)
 }
 
 // MostlyUnknown reports whether the runs without a verdict keep the hunt from being valid.

@@ -30,11 +30,10 @@ type choice struct {
 	weak  bool // it also gives weaker promises their turns
 }
 
-// draw returns a random job. It first chooses a shape and the workloads, and then among several tests with them.
-func (s *Tests) draw(rng *rand.Rand, k *Knowledge) (_ drawn, err error) {
+// draw returns a random job of a row. It chooses among several.
+func (s *Tests) draw(rng *rand.Rand, k *Knowledge, r row) (_ drawn, err error) {
 	for try := range drawsMax {
-		c := s.choose(rng, k)
-		name := c.shape.name
+		c := choice{shape: r.shape, group: r.group}
 		if try >= drawsMax/2 { // the user's settings may rule that shape out
 			c.shape = shapeNamed(scattered)
 		}
@@ -53,7 +52,7 @@ func (s *Tests) draw(rng *rand.Rand, k *Knowledge) (_ drawn, err error) {
 		if k.counted > 0 && c.shape.stored { // it costs some time, but aimed crashes need the crash points
 			j = j.Counting()
 		}
-		return drawn{job: j, shape: name, group: c.group.key()}, nil
+		return drawn{job: j, shape: r.shape.name, group: c.group.key()}, nil
 	}
 	return drawn{}, fmt.Errorf("found no test that can run: %w", err)
 }

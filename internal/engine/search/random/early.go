@@ -11,18 +11,19 @@ import (
 // An earlyRun is performed while another search is in progress. It leaves the core alone until FinishEarly records it.
 type earlyRun struct {
 	attempt *attempt
+	began   time.Time
 	cancel  context.CancelFunc
 	done    chan struct{}
 }
 
 // StartEarly begins one run in the background. The caller must then call FinishEarly.
 func (s *Search) StartEarly(ctx context.Context) error {
-	a, err := s.nextAttempt()
+	a, err := s.nextAttempt(s.Rows()[0].Name)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	early := &earlyRun{attempt: a, cancel: cancel, done: make(chan struct{})}
+	early := &earlyRun{attempt: a, began: time.Now(), cancel: cancel, done: make(chan struct{})}
 	s.early = early
 	go func() {
 		defer close(early.done)
@@ -38,7 +39,7 @@ func (s *Search) FinishEarly(ctx context.Context) (overlap time.Duration, _ erro
 		return 0, nil
 	}
 	a := s.early.attempt
-	overlap = time.Since(a.launched)
+	overlap = time.Since(s.early.began)
 	defer context.AfterFunc(ctx, s.early.cancel)()
 	<-s.early.done
 	s.early.cancel()

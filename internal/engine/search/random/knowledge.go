@@ -17,13 +17,16 @@ type Entry struct {
 	Promises []Promise `json:"promises,omitempty"`
 }
 
-// Knowledge is what the runs of a hunt have shown. It follows from the entries of the journal alone.
+// Knowledge is what the runs of a hunt have shown. Apart from `started`, it follows from the entries of the journal alone.
 type Knowledge struct {
 	record *search.Record // has the findings
 	runs   []Trial
 	next   int // the highest number of a run
 
+	started Trial // has only the times of the latest start
+
 	avoided []*avoidance
+	spoiled map[string]int // by row, the runs that a failed server has spoiled again
 	census  census
 	counted int // the runs that have counted their file operations
 	turns   turns
@@ -38,7 +41,7 @@ type tally struct{ runs, unknown int }
 
 // NewKnowledge returns the knowledge of a hunt without runs.
 func NewKnowledge(record *search.Record) *Knowledge {
-	return &Knowledge{record: record, turns: turns{}, traits: map[string]tally{}}
+	return &Knowledge{record: record, turns: turns{}, spoiled: map[string]int{}, traits: map[string]tally{}}
 }
 
 // Learn applies an entry of the journal.
@@ -52,7 +55,7 @@ func (k *Knowledge) Learn(e Entry) {
 	k.learnPaths(t)
 	k.learnPoints(t)
 	k.census.add(t.Features)
-	k.aim(t.Test, t.Shape, t.Group, 1)
+	k.aim(t.Test, t.Shape, 1)
 	if t.outcome() == unknown {
 		k.turns.charge(t.Test, wastedTurns)
 	}
@@ -110,7 +113,7 @@ func (k *Knowledge) learnAvoided(t Trial) {
 	}
 	for _, x := range hit {
 		if x.hit(t); x.workload == "" && x.hits > 1 { // the shape may not be able to avoid it
-			k.turns[t.Shape+" "+t.Group]++
+			k.spoiled[t.Shape+" "+t.Group]++
 		}
 	}
 }
@@ -145,16 +148,6 @@ func (k *Knowledge) suspicion(features []string) (sum float64) {
 		}
 	}
 	return min(sum, 100) // weights must stay above 0
-}
-
-// fruitful counts the runs of a shape that have added a finding.
-func (k *Knowledge) fruitful(shape string) (n int) {
-	for _, t := range k.runs {
-		if t.Shape == shape && t.outcome() == invalid && t.Folder != "" {
-			n++
-		}
-	}
-	return n
 }
 
 func (k *Knowledge) count(outcome string) (n int) {

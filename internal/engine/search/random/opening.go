@@ -65,35 +65,39 @@ func (s *Tests) hasFault(name string) bool {
 // survives reports whether the system is built to survive a fault.
 func (s *Tests) survives(fault string) bool { return survival.Covers(s.system.Survives, fault) }
 
-// drawOpening returns a run with the main faults that are still missing, or false if there is none to try.
-func (s *Search) drawOpening(rng *rand.Rand) (_ drawn, ok bool, _ error) {
-	for s.opens && !s.opening && s.openings < openingsMax {
-		missing, groups := s.Core.Record.Missing(), s.Tests.openingGroups(s.Known)
-		g := groups[max(0, s.openings)%len(groups)]
-		if len(missing) == 0 {
-			missing, g = s.Core.Record.Required(), s.lacking(groups[0])
-		}
-		if len(missing) == 0 || g == nil {
-			break
-		}
-		if s.singly {
-			missing = missing[:1]
-		}
-		t := s.Tests.openingTest(rng, g, s.Known)
-		j, err := s.Tests.withFaults(t, missing, s.Core.For*openingPercent/100)
-		s.openings++
-		if err == nil {
-			s.opening = true
-			return drawn{job: j, shape: opening, faults: missing}, true, nil
-		}
-		if s.Tests.faults != nil || s.Tests.base.Time != 0 { // the user's settings rule this run out, but not others
-			break
-		}
-		if err := s.refuseOpening(missing, err); err != nil {
-			return drawn{}, false, err
-		}
+// nextOpening returns the main faults that are still missing and the workloads to try them with, or nil.
+func (s *Search) nextOpening() (missing []string, _ group) {
+	if !s.opens || s.opening || s.openings >= openingsMax {
+		return nil, nil
 	}
-	return drawn{}, false, nil
+	missing, groups := s.Core.Record.Missing(), s.Tests.openingGroups(s.Known)
+	g := groups[max(0, s.openings)%len(groups)]
+	if len(missing) == 0 {
+		missing, g = s.Core.Record.Required(), s.lacking(groups[0])
+	}
+	if len(missing) == 0 {
+		return nil, nil
+	}
+	if s.singly {
+		missing = missing[:1]
+	}
+	return missing, g
+}
+
+// drawOpening returns the run for nextOpening. It has no shape if it was refused.
+func (s *Search) drawOpening(rng *rand.Rand) (drawn, error) {
+	missing, g := s.nextOpening()
+	t := s.Tests.openingTest(rng, g, s.Known)
+	j, err := s.Tests.withFaults(t, missing, s.Core.For*openingPercent/100)
+	s.openings++
+	switch {
+	case err == nil:
+		s.opening = true
+		return drawn{job: j, shape: opening, faults: missing}, nil
+	case s.Tests.base.Time != 0: // the user's settings rule this run out, but not others
+		return drawn{}, nil
+	}
+	return drawn{}, s.refuseOpening(missing, err)
 }
 
 // refuseOpening handles faults that the system or its environment does not allow. A fault that is refused by

@@ -97,7 +97,7 @@ func (s *Tests) planner(rng *rand.Rand, j job.Job, g group, shape shape, k *Know
 		}
 	}
 	lasts := max(shape.lasts, calm+time.Duration(shape.cycles)*p.cycle(), 4*demands.Lease)
-	lasts = max(lasts, 2*k.usual(Trial.startup)) // the next run starts its nodes in the second half of this one
+	lasts = max(lasts, 2*k.usual(Trial.startup)) // otherwise the hunt would mostly start nodes
 	if system.Failover != nil && p.t.Nodes > 1 {
 		lasts = max(lasts, 3*system.Failover(values))
 	}

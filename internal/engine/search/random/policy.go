@@ -11,8 +11,10 @@ import (
 // Shapes and modes take turns. This table has the exceptions, and the other weights of the
 // search. The times within a schedule are in its shape.
 const (
-	// sharedTurns is how many runs the workloads that share a cluster get for each run of one that cannot.
+	// sharedTurns is how many times more time the workloads that share a cluster get than one that cannot.
 	sharedTurns = 4
+	// sprintShare is the time of a shape without faults, if one with faults has 1. Its runs are shorter.
+	sprintShare = 0.25
 	// rateEach is the rate with which a workload gets a verdict in a short run with faults.
 	rateEach = 50
 	// slowOneIn says how rarely a run keeps a rate that is too low for all workloads. Some bugs need a quiet moment.

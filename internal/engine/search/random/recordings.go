@@ -17,14 +17,6 @@ import (
 )
 
 const (
-	// Clusters get one in clusterShare parts of the time, after aloneFirst recordings of single nodes. Their states
-	// take much longer.
-	clusterShare = 4
-	aloneFirst   = 2
-	// Once a recording of a single node has tried coveredShare of its groups, further ones repeat much of it.
-	// Then clusters get one in coveredClusterShare parts.
-	coveredShare        = 0.5
-	coveredClusterShare = 2
 	// basicTurns is how many recordings a basic workload gets for each recording of another one.
 	basicTurns = 4
 	// recordedKeys keeps the data small, and lets writes replace each other.
@@ -43,10 +35,6 @@ type Recordings struct {
 	header         search.Header
 	number         int // of the latest recording
 	alone, cluster turns
-	// The time of all ended recordings, and that of clusters. clusters counts those in progress.
-	spent, inClusters time.Duration
-	clusters          int
-	covered           bool // see coveredShare
 }
 
 // NewRecordings returns the recordings of a hunt.
@@ -76,31 +64,15 @@ func (r *Recordings) charge(workload string, nodes int, values map[string]string
 	}
 }
 
-// Ended notes how long a recording of Next and its states have taken. tried is the share of its groups of
-// states that were tried.
-func (r *Recordings) Ended(nodes int, tried float64, took time.Duration) {
-	r.spent += took
-	if nodes > 1 {
-		r.clusters--
-		r.inClusters += took
-	} else if tried > coveredShare {
-		r.covered = true
-	}
-}
-
 // Next returns the job of the next recording, and its number. It has the settings that promise most.
-func (r *Recordings) Next() (j job.Job, number int, err error) {
+func (r *Recordings) Next(inCluster bool) (j job.Job, number int, err error) {
 	s, start := r.tests, r.header
 	r.number++
 	name := fnv.New64a()
 	_, _ = fmt.Fprint(name, start.Shard, " recording ", r.number)
 	rng := rand.New(rand.NewPCG(start.Test.Seed, name.Sum64()))
 	nodes := 1
-	due := r.spent / clusterShare
-	if r.covered {
-		due = r.spent / coveredClusterShare
-	}
-	if r.number > aloneFirst && r.clusters == 0 && r.inClusters <= due && !s.needsOrder() {
+	if inCluster {
 		nodes = replicated
 	}
 	uses := slices.DeleteFunc(slices.Clone(s.uses), func(u use) bool { return !u.workload.Replayable })
@@ -111,7 +83,6 @@ func (r *Recordings) Next() (j job.Job, number int, err error) {
 		if j, err = s.recording(rng, u, nodes, r.of(nodes)); err == nil {
 			t := j.Test()
 			r.charge(t.Workload, t.Nodes, t.Options)
-			r.clusters += min(1, t.Nodes-1)
 			return j, r.number, nil
 		}
 	}
@@ -185,6 +156,9 @@ func (n turns) isDue(rng *rand.Rand, workload, name, value string) bool {
 	without := n[workload] - with
 	return with < without || with == without && rng.IntN(2) == 0
 }
+
+// RecordsClusters reports whether recordings can have one node as well as several.
+func (s *Tests) RecordsClusters() bool { return s.base.Nodes == 0 && !s.needsOrder() }
 
 // needsOrder reports whether the nodes of a cluster must start one after the other.
 func (s *Tests) needsOrder() bool {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/engine/job"
-	"github.com/faultline-dev/faultline/internal/engine/roundrun"
 	"github.com/faultline-dev/faultline/internal/engine/rounds"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
@@ -22,10 +21,6 @@ import (
 const InRounds = "rounds"
 
 const (
-	// A cluster plays rounds for roundsRun, so that its start takes a small part of its time. A longer run would
-	// delay the check of its history. The last runs of a search get at least shortestRounds.
-	roundsRun      = 70 * time.Second
-	shortestRounds = 10 * time.Second
 	// burstWrites in each workload are enough for a snapshot if the system's limits are low.
 	burstWrites = 100
 	// With roundsKeys, the next writes rarely replace a lost one before it is read.
@@ -62,29 +57,16 @@ func mixes() []mix {
 	}
 }
 
-// roundSpace offers runs with rounds. It implements search.Space, and records them like the other runs.
+// roundSpace offers runs with rounds. It implements search.Source, and records them like the other runs.
 type roundSpace struct {
 	*Search
 	generator rounds.Generator
 	begun     int
 }
 
-// RunRounds performs runs with rounds until the hunt has searched for the time `until`.
-func (s *Search) RunRounds(ctx context.Context, until time.Duration) error {
-	s.budget = search.Budget{Workers: cmp.Or(s.Parallel, roundrun.Clusters(s.Tests.on, s.Tests.parts.Examined)), Until: until}
-	space := &roundSpace{Search: s, begun: s.Known.Rounds().Runs}
-	return search.Run(ctx, s.Core, space, s.budget)
-}
-
-// Next implements search.Space.
-func (s *roundSpace) Next(context.Context, int) (*attempt, bool, error) {
-	s.Core.Lock()
-	defer s.Core.Unlock()
-	lasts := min(roundsRun, s.budget.Until-s.Core.Elapsed())
-	if lasts < shortestRounds && s.begun > 0 {
-		return nil, false, nil
-	}
-	lasts = cmp.Or(s.Tests.base.Time, max(lasts, shortestRounds).Round(time.Second))
+// Begin implements search.Source.
+func (s *roundSpace) Begin(t *search.Turn) (func(context.Context) error, error) {
+	lasts := s.lasts()
 	m := mixes()[s.begun%len(mixes())]
 	s.begun++
 	rng, number := s.nextSeed()
@@ -93,10 +75,10 @@ func (s *roundSpace) Next(context.Context, int) (*attempt, bool, error) {
 		j, err = s.draw(rng, mix{nodes: m.nodes, interrupts: m.interrupts}, lasts)
 	}
 	if err != nil {
-		return nil, false, fmt.Errorf("found no test with rounds that can run: %w", err)
+		return nil, fmt.Errorf("found no test with rounds that can run: %w", err)
 	}
-	s.Known.aim(j.Given(), InRounds, "", 1)
-	return &attempt{drawn: drawn{job: j, shape: InRounds, number: number}, stages: newStages()}, true, nil
+	s.Known.aim(j.Given(), InRounds, 1)
+	return s.work(t, &attempt{drawn: drawn{job: j, shape: InRounds, number: number}}, s), nil
 }
 
 func (s *roundSpace) draw(rng *rand.Rand, m mix, lasts time.Duration) (job.Job, error) {

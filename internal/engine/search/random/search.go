@@ -3,7 +3,6 @@
 package random
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,8 +10,8 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -29,9 +28,6 @@ import (
 const Name = "run"
 
 const (
-	// Overlapping is the most runs that are in progress unless the user sets a number. The clients of one work,
-	// and the nodes of the next start. The others wait for nodes that recover late or never.
-	Overlapping = 5
 	// failuresMax is the number of runs in a row without a successful operation before a hunt gives up.
 	failuresMax = 5
 	// refusalsMax is the number of tests in a row that may be refused.
@@ -40,25 +36,17 @@ const (
 	unknownsKept = 10
 )
 
-// A Search performs random runs. It implements search.Space.
+// A Search performs random runs. It implements search.Source.
 type Search struct {
 	Core  *search.Core
 	Tests *Tests
 	Known *Knowledge
-	// Parallel is the number of runs at the same time. With 0, the next run starts its nodes while one ends.
-	Parallel int
-	// Rows, if not nil, returns the rows of a program's tables that an anomaly violates.
-	Rows func(search.Occurrence, rundir.Results) []string
-	// Changed is called after each run, with the core's lock held.
-	Changed func() error
+	// Violates, if not nil, returns the rows of a program's tables that an anomaly violates.
+	Violates func(search.Occurrence, rundir.Results) []string
 
-	budget search.Budget
 	// opens is set by RequireMainFaults. Without it, the required faults belong to the search of requests.
 	opens bool
-	// drawing is held by the worker that waits for its turn, and protects latest.
-	drawing sync.Mutex
-	latest  *attempt
-	early   *earlyRun // nil unless StartEarly has begun a run
+	early *earlyRun // nil unless StartEarly has begun a run
 
 	// The core's lock protects these.
 	opening            bool // a run with the main faults is in progress
@@ -70,67 +58,61 @@ type Search struct {
 // An attempt is a run in progress.
 type attempt struct {
 	drawn
-	*stages
+	stages
 
-	// turn is when the clients of the run before it stop, or zero if it need not wait for that.
-	turn time.Time
+	turn     *search.Turn // nil for the early run
+	launched time.Time
 
 	// These are set once it has ended.
 	run    runner.Outcome
 	runs   []runner.Outcome // one for each workload
 	failed error
 	took   time.Duration
+	novel  bool // its logs have a new pattern
 }
 
-// Run performs runs until the hunt has searched for the time `until`.
-func (s *Search) Run(ctx context.Context, until time.Duration) error {
-	s.latest = nil
-	s.budget = search.Budget{Workers: cmp.Or(s.Parallel, s.Tests.parts.Examined.AtOnce(Overlapping)), Until: until}
-	return search.Run(ctx, s.Core, s, s.budget)
-}
-
-// RunFirst performs one run, unless the hunt has had one.
-func (s *Search) RunFirst(ctx context.Context) error {
-	s.budget = search.Budget{Workers: 1, Until: s.Core.For, Over: func() bool { return len(s.Known.runs) > 0 }}
-	return search.Run(ctx, s.Core, s, s.budget)
-}
-
-// Next implements search.Space.
-func (s *Search) Next(ctx context.Context, _ int) (*attempt, bool, error) { //nolint:revive // only the core gets it
-	s.drawing.Lock()
-	defer s.drawing.Unlock()
-	turn := s.awaitStart(ctx)
-	if ctx.Err() != nil || s.Core.Over(s.budget) {
-		return nil, false, nil
-	}
-	a, err := s.nextAttempt()
-	if err != nil {
-		return nil, false, err
-	}
-	a.turn, s.latest = turn, a
-	return a, true, nil
-}
-
-func (s *Search) nextAttempt() (*attempt, error) {
-	s.Core.Lock()
-	defer s.Core.Unlock()
-	d, err := s.draw()
-	if err != nil {
+// Begin implements search.Source.
+func (s *Search) Begin(t *search.Turn) (func(context.Context) error, error) {
+	a, err := s.nextAttempt(t.Row)
+	if a == nil {
 		return nil, err
 	}
-	s.Known.aim(d.job.Given(), d.shape, d.group, 1)
-	return &attempt{drawn: d, stages: newStages()}, nil
+	return s.work(t, a, s), nil
 }
 
-// draw returns the next job. It depends on the seed and on what earlier runs have shown.
-func (s *Search) draw() (drawn, error) {
+// A player performs a run, and learns from it.
+type player interface {
+	Try(ctx context.Context, worker int, a *attempt) (search.Result, error)
+	search.Learner[*attempt]
+}
+
+// work returns the work of a turn that is one run.
+func (s *Search) work(t *search.Turn, a *attempt, p player) func(context.Context) error {
+	a.turn, t.Planned = t, a.job.Test().Time
+	return func(ctx context.Context) error {
+		r, err := p.Try(ctx, 0, a)
+		return errors.Join(err, search.RecordResult(s.Core, p, a, r))
+	}
+}
+
+// nextAttempt draws a run of a row. That depends on the seed and on what earlier runs have shown. It returns nil if
+// no opening run is possible.
+func (s *Search) nextAttempt(name string) (_ *attempt, err error) {
 	rng, number := s.nextSeed()
-	d, opens, err := s.drawOpening(rng)
-	if err == nil && !opens {
-		d, err = s.Tests.draw(rng, s.Known)
+	var d drawn
+	if name == opening {
+		d, err = s.drawOpening(rng)
+	} else {
+		rows := s.Tests.rows(s.Known)
+		i := slices.IndexFunc(rows, func(r row) bool { return r.Name == name })
+		d, err = s.Tests.draw(rng, s.Known, rows[i])
+	}
+	if d.shape == "" {
+		return nil, err
 	}
 	d.number = number
-	return d, err
+	s.Known.aim(d.job.Given(), d.shape, 1)
+	return &attempt{drawn: d}, nil
 }
 
 // nextSeed returns the random numbers and the number of the next run.
@@ -142,14 +124,17 @@ func (s *Search) nextSeed() (*rand.Rand, int) {
 	return rand.New(rand.NewPCG(header.Test.Seed, name.Sum64())), number
 }
 
-// Try implements search.Space.
+// Try performs a run.
 func (s *Search) Try(ctx context.Context, _ int, a *attempt) (search.Result, error) {
 	s.perform(ctx, a)
 	return s.resultOf(ctx, a)
 }
 
 func (s *Search) perform(ctx context.Context, a *attempt) {
-	a.run, a.failed = s.Core.Perform(runner.WithTurn(ctx, a.awaitTurn), s.Core.Runs(), a.job, a.enter)
+	enter, end := s.follow(a)
+	defer end()
+	a.launched = time.Now()
+	a.run, a.failed = s.Core.Perform(ctx, s.Core.Runs(), a.job, enter)
 	a.took = time.Since(a.launched)
 }
 
@@ -158,35 +143,27 @@ func (s *Search) resultOf(ctx context.Context, a *attempt) (search.Result, error
 	run, failed := a.run, a.failed
 	counts, err := s.counts(ctx, a, run, failed)
 	if !counts {
-		s.Core.Lock()
-		s.end(a)
-		s.Core.Unlock()
 		return search.Result{}, errors.Join(err, os.RemoveAll(run.Folder))
 	}
 	a.runs = search.RunsOf(run)
 	r := search.Result{Case: search.CaseOfAll(Name, a.runs, failed), Run: run}
 	for i, o := range r.Case.Shown {
-		if s.Rows != nil {
-			r.Case.Shown[i].Rows = s.Rows(o, run.Results)
+		if s.Violates != nil {
+			r.Case.Shown[i].Rows = s.Violates(o, run.Results)
 		}
 	}
 	if r.Case.Outcome == verdict.Passed { // all workloads have the same logs
-		err = s.Core.LearnLogs(context.WithoutCancel(ctx), a.runs[0].Folder)
+		a.novel, err = s.Core.LearnLogs(context.WithoutCancel(ctx), a.runs[0].Folder)
 	}
 	return r, err
 }
 
-// end lets the next run begin.
-func (s *Search) end(a *attempt) {
-	s.opening = s.opening && a.shape != opening
-	close(a.ended)
-}
-
 // counts reports whether a run says something about the system. One that does not may change what is drawn next.
-func (s *Search) counts(ctx context.Context, a *attempt, run runner.Outcome, failed error) (bool, error) {
+func (s *Search) counts(ctx context.Context, a *attempt, run runner.Outcome, failed error) (counts bool, _ error) {
 	s.Core.Lock()
 	defer s.Core.Unlock()
-	s.Known.aim(a.job.Given(), a.shape, a.group, -1)
+	s.Known.aim(a.job.Given(), a.shape, -1)
+	defer func() { s.opening = s.opening && (counts || a.shape != opening) }()
 	lack, lacks := errors.AsType[*clients.LackError](failed)
 	switch {
 	case ctx.Err() != nil && run.Verdict != checker.Invalid: // an interrupted run shows nothing
@@ -198,14 +175,19 @@ func (s *Search) counts(ctx context.Context, a *attempt, run runner.Outcome, fai
 		return false, failed
 	case errors.Is(failed, badinput.Err) && run.Folder == "": // the environment lacks a fault
 		return false, s.refuse(a, failed)
+	case failed != nil && run.Folder == "" && a.crowded():
+		a.turn.Starved = true
+		return false, nil
 	case failed != nil && run.Folder == "":
 		return false, s.cannotTest(failed.Error())
 	}
 	return true, nil
 }
 
+func (a *attempt) crowded() bool { return a.turn != nil && a.turn.Crowded }
+
 func (s *Search) refuse(a *attempt, refusal error) error {
-	s.Known.aim(a.job.Given(), a.shape, a.group, 1) // or else such a test would stay next for ever
+	s.Known.aim(a.job.Given(), a.shape, 1) // or else such a test would stay next for ever
 	s.refusals++
 	switch {
 	case s.refusals >= refusalsMax:
@@ -220,15 +202,13 @@ func (s *Search) cannotTest(why string) error {
 	return fmt.Errorf("cannot test %s: %s", s.Core.Record.Subject(), search.OneLine(why))
 }
 
-// Learn implements search.Space. It keeps the run's folder only if somebody may want to read it.
+// Learn implements search.Learner. It keeps the run's folder only if somebody may want to read it.
 func (s *Search) Learn(a *attempt, r search.Result, found []search.Finding) (err error) {
-	defer s.end(a)
+	s.opening = s.opening && a.shape != opening
 	t := observe(a.job, r, a.runs)
 	t.Group = a.group
 	t.Number, t.Shape, t.Took, t.Ended = a.number, a.shape, a.took, s.Core.Elapsed()
-	if a.shape != InRounds { // its clusters start at the same time, and so more slowly
-		t.Startup, t.Boot = a.before(runner.StageUp), a.before(runner.StageReady)
-	}
+	t.Startup, t.Boot = a.before(runner.StageUp), a.before(runner.StageReady)
 	if t.Working > 0 {
 		t.Began = max(0, t.Ended-time.Since(r.Run.Started))
 	}
@@ -245,12 +225,16 @@ func (s *Search) Learn(a *attempt, r search.Result, found []search.Finding) (err
 	e := Entry{Run: &t}
 	s.Known.Learn(e)
 	s.Core.Progress("%s", s.progress(t, found))
-	err = errors.Join(err, s.Core.Journal.Append(e), s.Changed())
+	err = errors.Join(err, s.Core.Journal.Append(e))
 
+	if a.turn != nil {
+		a.turn.Findings, a.turn.Novel = len(found), a.novel
+		a.turn.Starved = t.lacksVerdicts() && (r.Run.Overloaded() || r.Run.Ops.OK == 0)
+	}
 	s.refusals = 0
 	if r.Run.Ops.OK > 0 {
 		s.failures = 0
-	} else {
+	} else if !a.crowded() {
 		s.failures++
 	}
 	if s.failures >= failuresMax {

@@ -1,7 +1,6 @@
 package random
 
 import (
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
@@ -34,23 +33,23 @@ const (
 	members   = "members"
 )
 
-// shapes returns all shapes.
+// shapes returns all shapes. Those whose faults the opening run lacks come first, and those without faults last.
 func shapes() []shape {
 	full, some := []string{"0"}, []string{"100", "100", "200", "200", "500"}
 	many := []string{"200", "400", "1000"}
 	small, mostly3 := []int{1, 3, 3}, []int{1, 3, 3, 3, 3}
 	return []shape{
-		{name: fresh, nodes: small, rates: full, sprint: true, young: true},
-		{name: "hot", nodes: small, rates: full, sprint: true},
 		{name: "maintained", plan: (*planner).maintained, nodes: small, rates: many, lasts: usualRun},
-		{name: scattered, plan: (*planner).scattered, nodes: append(mostly3, 5), rates: some, lasts: usualRun, cycles: 3},
-		{name: idle, plan: (*planner).idle, nodes: small, rates: many, lasts: longRun, cycles: 5},
-		{name: members, plan: (*planner).members, nodes: []int{3, 3, 5}, rates: some, lasts: longRun, cycles: 5},
 		{name: crashes, plan: (*planner).crashes, nodes: mostly3, rates: many, lasts: longRun, cycles: 4, stored: true},
 		{
 			name: "blackout", plan: (*planner).blackout, nodes: []int{1, 1, 1, 3}, rates: some,
 			lasts: usualRun, cycles: 3, disks: true, stored: true,
 		},
+		{name: scattered, plan: (*planner).scattered, nodes: append(mostly3, 5), rates: some, lasts: usualRun, cycles: 3},
+		{name: members, plan: (*planner).members, nodes: []int{3, 3, 5}, rates: some, lasts: longRun, cycles: 5},
+		{name: idle, plan: (*planner).idle, nodes: small, rates: many, lasts: longRun, cycles: 5},
+		{name: fresh, nodes: small, rates: full, sprint: true, young: true},
+		{name: "hot", nodes: small, rates: full, sprint: true},
 	}
 }
 
@@ -62,30 +61,6 @@ func shapeNamed(name string) shape {
 		}
 	}
 	return shape{}
-}
-
-// choose returns the workloads and the shape whose turn it is. If the user has named the faults, they are only
-// scattered.
-func (s *Tests) choose(rng *rand.Rand, k *Knowledge) choice {
-	groups := s.groups(k)
-	g := inTurn(rng, groups, func(g group) (int, float64) {
-		return k.turns[g.key()], min(float64(len(g)), sharedTurns)
-	})
-	switch {
-	case s.faults != nil:
-		return choice{shape: shapeNamed(scattered), group: g}
-	case len(groups) > 1 && g[0].alone && k.turns[g.key()] == 0 && g.faults() == "":
-		return choice{shape: shapeNamed(fresh), group: g} // the opening run has not had it
-	}
-	possible := slices.DeleteFunc(shapes(), func(x shape) bool { return !s.allows(x) || g.in(x) == nil })
-	x := inTurn(rng, possible, func(x shape) (int, float64) {
-		had := k.turns[x.name+" "+g.key()]
-		if x.sprint { // it comes after the shapes with faults, and half as often while it finds nothing
-			return 1 + 2*(had-k.fruitful(x.name)), 1
-		}
-		return had, 1
-	})
-	return choice{shape: x, group: g.in(x)}
 }
 
 // in returns the workloads that a run of a shape can test.

@@ -8,7 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 )
 
-// turns counts the runs of each shape, group, workload and value of an option.
+// turns counts the runs of each workload and value of an option.
 type turns map[string]int
 
 // inTurn returns the element that is furthest behind its share. Chance decides among equals; by itself
@@ -39,12 +39,10 @@ func (n turns) charge(t spec.Test, count int) {
 
 // aim counts all turns that a test takes. A run in progress counts too, so that other runs choose
 // differently.
-func (k *Knowledge) aim(t spec.Test, shape, group string, change int) {
+func (k *Knowledge) aim(t spec.Test, shape string, change int) {
 	if shape == opening { // it has no settings of its own, so it takes no turns
 		return
 	}
-	k.turns[group] += change
-	k.turns[shape+" "+group] += change
 	k.turns.charge(t, change)
 	for _, name := range spec.Names(t.Workload) {
 		k.turns[workloadKey(name)] += change
