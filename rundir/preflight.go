@@ -60,6 +60,7 @@ type PreflightAnomaly struct {
 const (
 	ExperimentStart      = "start"
 	ExperimentWorkloads  = "workloads"
+	ExperimentSharing    = "sharing"
 	ExperimentCluster    = "one cluster"
 	ExperimentPartitions = "partitions"
 	ExperimentFailover   = "fail-over"
@@ -89,8 +90,8 @@ func (p *Preflight) Clone() *Preflight {
 // Note adds the result of an experiment, or replaces an earlier one.
 func (p *Preflight) Note(e Experiment) {
 	order := []string{
-		ExperimentStart, ExperimentWorkloads, ExperimentCluster, ExperimentPartitions, ExperimentFailover,
-		ExperimentRestart, ExperimentReplicas, ExperimentCost,
+		ExperimentStart, ExperimentWorkloads, ExperimentSharing, ExperimentCluster, ExperimentPartitions,
+		ExperimentFailover, ExperimentRestart, ExperimentReplicas, ExperimentCost,
 	}
 	p.Forget(e.Name)
 	p.Experiments = append(p.Experiments, e)

@@ -285,7 +285,8 @@ func (c transactor) Isolation(options.Values) string {
 }
 
 func (c transactor) Txn(ctx context.Context, mops []history.Mop) (history.Reply, error) {
-	r, err := c.call(ctx, "txn", "", history.MopsValue(mops))
+	sent := c.withOwnKeys(mops)
+	r, err := c.call(ctx, "txn", "", history.MopsValue(sent))
 	if err != nil {
 		return history.Reply{}, err
 	}
@@ -293,8 +294,11 @@ func (c transactor) Txn(ctx context.Context, mops []history.Mop) (history.Reply,
 	same := func(a, b history.Mop) bool {
 		return a.F == b.F && a.Key == b.Key && (a.F == history.MopRead || a.Value == b.Value)
 	}
-	if err != nil || !slices.EqualFunc(done, mops, same) {
+	if err != nil || !slices.EqualFunc(done, sent, same) {
 		return history.Reply{}, c.mistake(notUnderstood("txn", "expected the transaction's steps with the results of its reads, found %s", excerpt(r.raw)))
+	}
+	for i := range done {
+		done[i].Key = mops[i].Key
 	}
 	return history.Reply{Value: done, Node: r.node}, nil
 }

@@ -61,6 +61,7 @@ type Driver struct {
 	system   clients.System
 	settings Settings
 	data     data // of sessions that belong to no Pool of the caller
+	shares   bool // see Sharing
 
 	mu      sync.Mutex
 	found   greeting // the answer to Learn

@@ -275,6 +275,7 @@ func (l *lease) call(ctx context.Context, f, key string, value any) (reply, erro
 	if !l.locks() && f != "candidates" { // locks expose only their holders
 		l.seat.expose(ctx)
 	}
+	key = l.seat.pool.driver.ownKey(key)
 	r, err := l.launch.session.call(ctx, f, key, value)
 	if f == "acquire" && err == nil {
 		p := l.seat.pool
@@ -299,7 +300,9 @@ func (l *lease) mayEnd(key string, since time.Time) bool {
 	return !l.locks() || !p.granted[key].IsZero()
 }
 
-func (l *lease) locks() bool { return l.seat.pool.driver.settings.Workload == "lock" }
+func (l *lease) locks() bool { return l.seat.pool.locks() }
+
+func (p *Pool) locks() bool { return p.driver.settings.Workload == "lock" }
 
 // Close implements caller. A program with locks stays even if it is not kept, unless an outcome is
 // unknown: it must release its lock, which might never expire.

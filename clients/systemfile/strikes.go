@@ -24,6 +24,22 @@ type strike struct {
 	killed *program // for cluster.KillClient
 	err    error
 	spared bool
+
+	// follows is the same fault in another pool, whose victim's number this one must have; or nil.
+	follows *strike
+	victim  atomic.Pointer[seat] // seat, for the faults that follow this one
+}
+
+// wants reports whether the fault still needs a victim, and accepts this one.
+func (x *strike) wants(t *seat) bool {
+	if x.seat != nil || x.spared {
+		return false
+	}
+	if x.follows == nil {
+		return true
+	}
+	chosen := x.follows.victim.Load()
+	return chosen != nil && chosen.number == t.number
 }
 
 func (s *strikes) find(id string) *strike {
@@ -34,14 +50,24 @@ func (s *strikes) find(id string) *strike {
 }
 
 // Strike implements cluster.Programs.
-func (p *Pool) Strike(id string, kind cluster.Strike) {
-	s := &p.strikes
+func (p *Pool) Strike(id string, kind cluster.Strike) { p.strikes.add(id, kind, nil) }
+
+// add returns the fault with this id, which it adds if it is new.
+func (s *strikes) add(id string, kind cluster.Strike, follows *strike) *strike {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.find(id) == nil {
-		s.all = append(s.all, &strike{id: id, kind: kind})
+		s.all = append(s.all, &strike{id: id, kind: kind, follows: follows})
 		s.waiting.Add(1)
 	}
+	return s.find(id)
+}
+
+func (s *strikes) isSpared(id string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	x := s.find(id)
+	return x != nil && x.spared
 }
 
 // expose lets the oldest fault that has no victim strike this seat's program.
@@ -53,13 +79,14 @@ func (s *strikes) hit(ctx context.Context, t *seat) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	i := slices.IndexFunc(s.all, func(x *strike) bool { return x.seat == nil && !x.spared })
+	i := slices.IndexFunc(s.all, func(x *strike) bool { return x.wants(t) })
 	program := t.running.Load()
 	if i < 0 || t.cuts.Load() > 0 || program.gone() != nil {
 		return
 	}
 	x := s.all[i]
 	x.seat = t
+	x.victim.Store(t)
 	s.waiting.Add(-1)
 	if x.kind == cluster.KillClient {
 		x.killed, x.err = program, program.Close()
