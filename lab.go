@@ -104,8 +104,16 @@ func procedureOf(j job.Job, w *workloads.Instance) (runner.Procedure, error) {
 // number of times.
 type Job struct{ job job.Job }
 
-// Test returns the test with all random choices and defaults.
-func (j Job) Test() Test { return j.job.Test() }
+// Test returns the test with all random choices and defaults. With a client program, the workload "all" stays, since
+// only Perform asks the program for its operations.
+func (j Job) Test() Test {
+	t := j.job.Test()
+	if j.job.HasAllWorkloads() && j.job.MustTrySharing() {
+		given := j.job.Given()
+		t.Workload, t.Options, t.Rate = given.Workload, given.Options, given.Rate
+	}
+	return t
+}
 
 // Prepare checks a test, reads the files that it names, and makes all choices that the user has not
 // made. It starts nothing.

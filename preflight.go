@@ -77,11 +77,17 @@ func (l Lab) performWith(ctx context.Context, j Job, plan preflight.Plan) (Run, 
 // examine performs the experiments on which the verdict or the schedule of a job depends, and returns the job that
 // follows from them. If the nodes do not come up, it returns that attempt as the run.
 func (l Lab) examine(ctx context.Context, j Job) (_ Job, failed Run, _ error) {
-	plan := preflight.ForRun(j.job)
+	subject, plan := j.job, preflight.ForRun(j.job)
+	if j.job.MustTrySharing() {
+		var err error
+		if subject, plan, err = preflight.ForSharing(ctx, l.session(), j.job); err != nil {
+			return j, Run{}, err
+		}
+	}
 	if !plan.Any() {
 		return j, Run{}, nil
 	}
-	e, o, err := preflight.Run(ctx, l.session(), j.job, plan)
+	e, o, err := preflight.Run(ctx, l.session(), subject, plan)
 	switch {
 	case ctx.Err() != nil:
 		return j, Run{}, nil //nolint:nilerr // the run records the interruption
@@ -99,7 +105,11 @@ func (l Lab) following(ctx context.Context, j Job, e *spec.Examined) (Job, error
 	}
 	l.logPreflight(e)
 	next, err := j.job.Following(e)
-	if err == nil && next.Test().Time != j.Test().Time {
+	switch {
+	case err != nil:
+	case next.Test().Workload != j.Test().Workload:
+		l.logf("running %v", next.Test())
+	case next.Test().Time != j.Test().Time:
 		l.logf("with faults that outlast a fail-over, the run lasts %v", next.Test().Time)
 	}
 	return Job{next}, err
@@ -129,7 +139,7 @@ func (l Lab) examineInContainers(ctx context.Context, j Job, found *rundir.Prefl
 // logPreflight shows the experiments that change the run. Its report has all of them.
 func (l Lab) logPreflight(e *spec.Examined) {
 	for _, x := range e.Experiments {
-		if x.Name == rundir.ExperimentFailover || x.Name == rundir.ExperimentPartitions && x.Gap {
+		if x.Name == rundir.ExperimentFailover || x.Name == rundir.ExperimentSharing || x.Name == rundir.ExperimentPartitions && x.Gap {
 			l.logf("%s: %v", x.Name, x)
 		}
 	}

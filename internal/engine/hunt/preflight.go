@@ -85,10 +85,14 @@ func (h *hunt) experimentAlone(ctx context.Context, base spec.Test, of *spec.Exa
 // experiment returns nil if the hunt needs no preflight.
 func (h *hunt) experiment(ctx context.Context, base spec.Test) (*spec.Examined, error) {
 	subject, session := h.core.Subject, h.core.Session
-	if base.Client != "" { // such a hunt does not test the servers
-		return nil, nil //nolint:nilnil // see above
-	}
 	session.Folder = h.core.Runs()
+	if base.Client != "" { // such a hunt does not test the servers
+		if !spec.ListsWorkloads(base) {
+			return nil, nil //nolint:nilnil // see above
+		}
+		e, _, err := preflight.Survey{Session: session, Parts: h.core.Parts, Test: subject.Test}.Run(ctx)
+		return e, cmp.Or(ctx.Err(), err)
+	}
 	failover, limit := h.failoverJob(base.Nemesis)
 	if subject.System.File == "" {
 		if limit == 0 {

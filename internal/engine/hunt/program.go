@@ -58,6 +58,9 @@ func workloadOf(ctx context.Context, parts spec.Parts, t spec.Test) (string, err
 
 // programJob returns the job whose requests the hunt can try one by one, or why there is none.
 func (h *hunt) programJob(ctx context.Context) (_ job.Job, why string, err error) {
+	if spec.ListsWorkloads(h.tests.Base()) {
+		return job.Job{}, "--workload names several workloads", nil
+	}
 	j, err := job.Resolve(h.core.Parts, h.tests.Base())
 	if err != nil {
 		return j, "", err

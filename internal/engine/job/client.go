@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/faultline-dev/faultline/clients"
@@ -26,13 +27,19 @@ func withClientDefaults(t spec.Test) spec.Test {
 	t = t.Clone()
 	t.Concurrency, t.Rate = cmp.Or(t.Concurrency, "4"), cmp.Or(t.Rate, 200)
 	values := map[string]string{"timeout": "2s"}
-	switch t.Workload {
-	case "lock":
-		t.Keys, values["ttl"], values["hold"] = cmp.Or(t.Keys, 2), "2s", "300ms"
-	case "election":
-		values["ttl"] = "2s"
-	case appdata.Workload: // the limit only ends an operation that hangs, and drivers back off for seconds
-		t.Nodes, values["timeout"] = cmp.Or(t.Nodes, 1), "10s"
+	for _, workload := range append(spec.Others(t), t.Workload) {
+		of := ""
+		if workload != t.Workload {
+			of = spec.Qualified(workload, "")
+		}
+		switch workload {
+		case "lock":
+			t.Keys, values[of+"ttl"], values[of+"hold"] = cmp.Or(t.Keys, 2), "2s", "300ms"
+		case "election":
+			values[of+"ttl"] = "2s"
+		case appdata.Workload: // the limit only ends an operation that hangs, and drivers back off for seconds
+			t.Nodes, values["timeout"] = cmp.Or(t.Nodes, 1), "10s"
+		}
 	}
 	for name, v := range values {
 		t.Options[name] = cmp.Or(t.Options[name], v)
@@ -45,7 +52,7 @@ func withClientDefaults(t spec.Test) spec.Test {
 func (s subject) withFittingRecipe(t spec.Test) spec.Test {
 	const name = "recipe"
 	i := slices.IndexFunc(s.system.Options, func(o options.Option) bool { return o.Name == name })
-	if t.Client == "" || t.Workload != "lock" || t.Options[name] != "" || i < 0 || s.system.Check == nil {
+	if t.Client == "" || !s.runs("lock") || t.Options[name] != "" || i < 0 || s.system.Check == nil {
 		return t
 	}
 	values := spec.Subset(s.system.Options, t.Options)
@@ -101,8 +108,30 @@ func (s setting) withClient() (_ setting, err error) {
 		settings.TTL = s.workOpts.Duration("ttl")
 	}
 	s.driver = systemfile.NewDriver(s.system, settings)
+	if s.others != nil {
+		s.driver = s.driver.Sharing()
+	}
 	s.system = s.driver.System()
 	return s, nil
+}
+
+// programsMax is how many client programs the workloads of a run have together by default, since each may be a JVM.
+// A hunt gives a single workload up to as many.
+const programsMax = 20
+
+// withFewPrograms returns s with fewer clients for each of several workloads. Each node keeps a client, and two clients
+// must meet at a node that serves, or no operations could overlap. e may be nil.
+func (s setting) withFewPrograms(e *spec.Examined) setting {
+	if s.driver == nil || s.others == nil {
+		return s
+	}
+	least := len(s.serving()) + 1
+	if e != nil && e.Refusing != nil {
+		least = 2 * len(s.serving())
+	}
+	s.workers = min(s.workers, max(least, programsMax/len(s.workloads())))
+	s.test.Concurrency = strconv.Itoa(s.workers)
+	return s
 }
 
 // replaceClient returns the system with the program of --client instead of its own client.

@@ -42,10 +42,10 @@ func (j Job) Following(e *spec.Examined) (Job, error) {
 	switch {
 	case e.Failover > 0:
 		return j.WithFailover(e.Failover)
-	case e.HidesLeader && !j.repeated && j.test.Plan == "":
+	case !j.repeated && (e.Sharing != nil || e.HidesLeader && j.test.Plan == ""):
 		return Resolve(j.parts, j.given)
 	}
-	return j, nil
+	return j, marked(j.checkSharing(e))
 }
 
 // preflight returns those results of the preflight that hold for this job. It is nil unless the job has experiments.
@@ -81,8 +81,10 @@ func (j Job) StartedInOrder() Job {
 }
 
 // Alone returns the job of the first workload, without those that run beside it.
-func (j Job) Alone() Job {
-	j = j.Members()[0]
+func (j Job) Alone() Job { return j.Members()[0].Only() }
+
+// Only returns the job of a member, without the other workloads.
+func (j Job) Only() Job {
 	j.beside, j.others, j.listed = nil, nil, nil
 	return j
 }

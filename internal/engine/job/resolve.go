@@ -102,6 +102,9 @@ func assemble(parts spec.Parts, given spec.Test, bugSettings bool) (Job, error) 
 	if j.setting, err = j.withClient(); err != nil {
 		return Job{}, err
 	}
+	if given.Concurrency == "" {
+		j.setting = j.withFewPrograms(parts.Examined)
+	}
 	j.faults = j.fittedFaults()
 	if j.beside, err = j.otherSettings(parts.Environments); err != nil {
 		return Job{}, err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/engine/swarm"
 	"github.com/faultline-dev/faultline/options"
@@ -66,7 +67,13 @@ func split(p spec.Parts, t spec.Test) (_ spec.Test, listed *several, _ error) {
 
 // sharing returns the workloads for which "all" stands.
 func sharing(p spec.Parts, system clients.System, t spec.Test) (names []string) {
+	if t.Client != "" { // until it has started, a program counts as having all operations
+		system = systemfile.NewDriver(system, systemfile.Settings{}).System()
+	}
 	for _, w := range p.Workloads {
+		if e := p.Examined; e != nil && e.Sharing != nil && !e.Shares(w.Name) {
+			continue
+		}
 		if w.Alone == "" && !w.Fragile && spec.Supports(system, w, t.Options) == nil {
 			names = append(names, w.Name)
 		}
@@ -115,15 +122,24 @@ func (s subject) withOthers(p spec.Parts, t spec.Test) (subject, error) {
 			return s, fmt.Errorf("--opt %s: the run has no workload %q; add it to --workload, or omit the option", name, workload)
 		}
 	}
-	for _, w := range s.workloads() {
-		if w.Alone != "" && s.others != nil {
-			return s, fmt.Errorf("the workload %s cannot share a cluster, because %s; run it alone", w.Name, w.Alone)
-		}
-	}
 	if t.Online && s.others != nil {
 		return s, errors.New("--online checks only one workload; omit it")
 	}
-	return s, nil
+	return s, s.checkSharing(p.Examined)
+}
+
+// checkSharing returns an error if one of several workloads needs a cluster of its own. e may be nil.
+func (s subject) checkSharing(e *spec.Examined) error {
+	for _, w := range s.workloads() {
+		why := w.Alone
+		if e != nil {
+			why = cmp.Or(why, e.Sharing[w.Name])
+		}
+		if why != "" && s.others != nil {
+			return fmt.Errorf("the workload %s cannot share a cluster, because %s; run it alone", w.Name, why)
+		}
+	}
+	return nil
 }
 
 // workloads returns the subject's own workload, and then the others.
@@ -170,14 +186,14 @@ func (s subject) tuneOthers(t spec.Test) (_ spec.Test, drawn []string) {
 
 // otherSettings returns the setting of each other workload. Each has the rest beside it.
 func (s setting) otherSettings(environments []clients.Environment) (all []setting, _ error) {
-	if s.driver != nil && s.others != nil {
-		return nil, errors.New("client programs cannot run several workloads at once; name one with --workload")
-	}
 	shared := s.test.Clone()
 	qualify(s.system, s.workload, s.test.Options, shared.Options)
 	for i, w := range s.others {
 		sub := s.subject
 		sub.workload, sub.others = w, slices.Delete(s.workloads(), i+1, i+2)
+		if s.test.Client != "" {
+			sub.system = s.ownClient
+		}
 		var rest []string
 		for _, other := range sub.others {
 			rest = append(rest, other.Name)
@@ -185,6 +201,9 @@ func (s setting) otherSettings(environments []clients.Environment) (all []settin
 		t := shared
 		t.Workload = w.Name
 		own, err := newSetting(sub, unqualified(spec.WithOthers(t, rest)), environments)
+		if err == nil {
+			own, err = own.withClient()
+		}
 		if err != nil {
 			return nil, fmt.Errorf("the workload %s: %w", w.Name, err)
 		}
@@ -195,6 +214,15 @@ func (s setting) otherSettings(environments []clients.Environment) (all []settin
 
 // Several reports whether the job gives each of several workloads a verdict.
 func (j Job) Several() bool { return j.listed != nil }
+
+// HasAllWorkloads reports whether the user has left the choice of the workloads to faultline.
+func (j Job) HasAllWorkloads() bool { return j.given.Workload == spec.AllWorkloads }
+
+// MustTrySharing reports whether the job has several workloads with client programs, and no experiment has shown yet
+// that these can share a cluster.
+func (j Job) MustTrySharing() bool {
+	return j.driver != nil && j.beside != nil && j.on.Remote == nil && j.parts.Examined == nil
+}
 
 // Members returns a job for each workload that the job runs, including those that only keep the cluster busy. Their
 // order does not depend on which workload is the job's own, so that a simulation is the same for each.

@@ -44,7 +44,9 @@ type experiments struct {
 	stall     error // why they have not served again
 	// writesAlone is set unless the partition has shown that a write needs several nodes.
 	writesAlone bool
-	hidesLeader bool // see spec.Examined
+	// These are explained at spec.Examined.
+	hidesLeader bool
+	sharing     map[string]string
 }
 
 // Requirements implements runner.Procedure.
@@ -68,6 +70,9 @@ func (x *experiments) Perform(_, ctx context.Context, h *runner.Handle) (err err
 	if x.plan.Workloads != nil {
 		x.measureCost(ctx)
 		x.tryWorkloads(ctx)
+	}
+	if x.plan.Sharing != nil {
+		x.trySharing(ctx)
 	}
 	several := len(h.Cluster.Nodes()) > 1
 	x.hidesLeader = x.prober != nil && len(x.prober.Nodes()) > 1 && h.System.Leads != nil && !x.leaders().ShowsFollower(ctx)

@@ -29,6 +29,8 @@ type Plan struct {
 	Thorough bool
 	// Workloads are those that the client offers. The experiments leave out those that the server lacks.
 	Workloads []string
+	// Sharing has a job for each workload of a client program, if several may get one cluster.
+	Sharing []job.Job
 }
 
 // ForRun returns the experiments on which the verdict or the schedule of one run depends.
@@ -45,7 +47,9 @@ func ForRun(j job.Job) Plan {
 }
 
 // Any reports whether there is an experiment.
-func (p Plan) Any() bool { return p.Partitions || p.Restart || p.Failover > 0 || p.Workloads != nil }
+func (p Plan) Any() bool {
+	return p.Partitions || p.Restart || p.Failover > 0 || p.Workloads != nil || p.Sharing != nil
+}
 
 // Run performs the experiments on new nodes of a job. If it returns an error, the nodes did not come up. The
 // results then have the experiments so far, and the outcome has the folder with the nodes' logs.
@@ -75,7 +79,8 @@ func (x *experiments) results(j job.Job, o runner.Outcome) *spec.Examined {
 	record := j.Record()
 	_, values := j.System()
 	return &spec.Examined{
-		Preflight: *x.found, Workload: record.Workload, Nodes: len(record.Nodes), Options: values, HidesLeader: x.hidesLeader,
+		Preflight: *x.found, Workload: record.Workload, Nodes: len(record.Nodes), Options: values,
+		HidesLeader: x.hidesLeader, Sharing: x.sharing,
 	}
 }
 

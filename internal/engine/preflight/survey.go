@@ -46,6 +46,9 @@ func (s Survey) Run(ctx context.Context) (*spec.Examined, runner.Outcome, error)
 		return (slices.Index(telling, j.Test().Workload) + len(telling) + 1) % (len(telling) + 1)
 	}
 	slices.SortStableFunc(jobs, func(a, b job.Job) int { return rank(a) - rank(b) })
+	if jobs[0].Driver() != nil {
+		p.Sharing = slices.Clone(jobs)
+	}
 	for {
 		j := jobs[0]
 		if j.FailoverKnown() || !j.HasOwnCluster() {
@@ -66,18 +69,30 @@ func (s Survey) Run(ctx context.Context) (*spec.Examined, runner.Outcome, error)
 }
 
 // jobs returns a job for each workload that the client supports, among those that the test allows.
-func (s Survey) jobs(ctx context.Context) (all []job.Job, _ error) {
+func (s Survey) jobs(ctx context.Context) ([]job.Job, error) {
 	named := spec.Names(s.Test.Workload)
 	candidates := slices.DeleteFunc(slices.Clone(s.Parts.Workloads), func(w workloads.Workload) bool {
 		return named != nil && s.Test.Workload != spec.AllWorkloads && !slices.Contains(named, w.Name)
 	})
-	jobs, errs := make([]job.Job, len(candidates)), make([]error, len(candidates))
+	if len(candidates) == 0 {
+		return nil, badinput.Errorf("there is no workload named %s", s.Test.Workload)
+	}
+	return supported(ctx, s.Session, len(candidates),
+		func(i int) (job.Job, error) { return s.jobOf(candidates[i]) },
+		func(i int) bool { return slices.Contains(named, candidates[i].Name) })
+}
+
+// supported returns those of n jobs whose workloads the client has. It fails if there is none, or a required one is missing.
+func supported(
+	ctx context.Context, s runner.Session, n int, jobOf func(i int) (job.Job, error), isRequired func(i int) bool,
+) (all []job.Job, _ error) {
+	jobs, errs := make([]job.Job, n), make([]error, n)
 	slots := make(chan struct{}, runtime.NumCPU()) // more programs at once could miss their limit for the start
-	_ = wait.All(len(candidates), func(i int) error {
+	_ = wait.All(n, func(i int) error {
 		slots <- struct{}{}
 		defer func() { <-slots }()
-		if jobs[i], errs[i] = s.jobOf(candidates[i]); errs[i] == nil {
-			errs[i] = s.Session.Supports(ctx, jobs[i])
+		if jobs[i], errs[i] = jobOf(i); errs[i] == nil {
+			errs[i] = s.Supports(ctx, jobs[i])
 		}
 		return nil
 	})
@@ -85,12 +100,12 @@ func (s Survey) jobs(ctx context.Context) (all []job.Job, _ error) {
 		switch {
 		case err == nil:
 			all = append(all, jobs[i])
-		case slices.Contains(named, candidates[i].Name):
+		case isRequired(i):
 			return nil, err
 		}
 	}
 	if all == nil {
-		return nil, cmp.Or(ctx.Err(), cmp.Or(errs...), badinput.Errorf("there is no workload named %s", s.Test.Workload))
+		return nil, cmp.Or(ctx.Err(), cmp.Or(errs...))
 	}
 	return all, nil
 }

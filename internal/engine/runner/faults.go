@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -67,8 +68,8 @@ func (r *run) faultEnv(zero time.Duration, served func() int) nemesis.Env {
 				op = lanes[i].Record(op)
 				m.clocks.see(op)
 				m.source.fault(op.Time)
+				m.programs.fault(op.Time)
 			}
-			r.programs.fault(op.Time)
 			if x := r.pool.interceptor(); x != nil {
 				x.Follow(op)
 			}
@@ -80,7 +81,11 @@ func (r *run) faultEnv(zero time.Duration, served func() int) nemesis.Env {
 		Commands: r.System.Commands,
 	}
 	if r.programs != nil {
-		env.Programs = r.programs.Pool
+		var pools []*systemfile.Pool
+		for _, m := range members {
+			pools = append(pools, m.programs.Pool)
+		}
+		env.Programs = systemfile.Together(pools...)
 	}
 	if r.pool != nil {
 		env.Requests = r.intercept()

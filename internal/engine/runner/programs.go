@@ -1,12 +1,14 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
@@ -24,14 +26,14 @@ const hopelessAfter = 3
 type programs struct {
 	*systemfile.Pool
 
-	stop func() // ends the main phase
+	stop   func()      // ends the main phase
+	broken atomic.Bool // the workload was ended early
 
 	mu      sync.Mutex
 	worked  map[string]bool // kinds of operation that have succeeded
 	suspect []suspect
 	bad     int           // operations with an unknown outcome or a lost session
 	faulted time.Duration // when the first fault began, or 0
-	broken  bool          // the run was ended early
 	errors  int           // crashes and wrong answers
 	last    error
 }
@@ -69,7 +71,7 @@ func (r *run) startPrograms(ctx context.Context) (end func(), err error) {
 		for _, note := range p.Notes() {
 			r.Record.About.Client = append(r.Record.About.Client, clients.Without(r.secrets, note))
 		}
-		if p.errors > 0 && !p.broken {
+		if p.errors > 0 && !p.failed() {
 			r.Warn(fmt.Sprintf("%d operations ended because of a bug in the client program; the last time: %v", p.errors, p.last))
 		}
 	}, err
@@ -126,17 +128,10 @@ func (p *programs) fault(at time.Duration) {
 	}
 }
 
-// failed reports whether the run was ended because the program does not work.
-func (p *programs) failed() bool {
-	if p == nil {
-		return false
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.broken
-}
+// failed reports whether the workload was ended because the program does not work.
+func (p *programs) failed() bool { return p != nil && p.broken.Load() }
 
-// review ends the run if the outcome of an operation shows that the client program does not work.
+// review ends the workload if the outcome of an operation shows that the client program does not work.
 func (r *run) review(o operation) {
 	p, op, done, err := r.programs, o.invoked, o.done, o.err
 	if p == nil {
@@ -162,7 +157,7 @@ func (r *run) review(o operation) {
 	hopeless := i >= 0 && p.bad >= hopelessAfter
 	var why string
 	switch {
-	case p.broken:
+	case p.failed():
 		return
 	case buggy && (bug.Fatal || hopeless):
 		why = err.Error()
@@ -176,7 +171,20 @@ func (r *run) review(o operation) {
 	default:
 		why = fmt.Sprintf("no %s has ever succeeded, even before the first fault: %v", p.suspect[i].F, p.suspect[i].err)
 	}
-	p.broken = true
+	p.broken.Store(true)
 	r.problems.add("stopped early because of the client program: " + why)
-	p.stop()
+	cmp.Or(r.leading, r).goOnWithout(r)
+}
+
+// goOnWithout lets the other workloads of a random run continue after the program of one has failed. Other procedures
+// wait for the operations of every workload, so they end.
+func (r *run) goOnWithout(failed *run) {
+	working := slices.DeleteFunc(r.members(), func(m *run) bool { return m.programs.failed() })
+	if _, isRandom := r.Procedure.(randomOperations); isRandom && len(working) > 0 {
+		return
+	}
+	for _, m := range working {
+		m.problems.add("stopped early because of the client program of the workload " + failed.Workload.Name)
+	}
+	r.programs.stop()
 }

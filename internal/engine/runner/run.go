@@ -158,10 +158,12 @@ func (r *run) perform(ctx context.Context) (err error) {
 	if err := r.prepareOthers(ctx); err != nil {
 		return err
 	}
-	end, err := r.startPrograms(ctx)
-	defer end()
-	if err != nil {
-		return err
+	for _, m := range r.members() { // all programs at once could miss their limit for the start
+		end, err := m.startPrograms(ctx)
+		defer end()
+		if err != nil {
+			return err
+		}
 	}
 	return r.record(ctx)
 }

@@ -175,7 +175,8 @@ const runningReady = 10 * time.Second
 // prepare creates the workload and the cluster of a job, but starts nothing. The nodes store their data
 // in dir. stored is true if the run will have a folder. Of several workloads, the test has the first.
 func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool) (t Test, err error) {
-	j = j.Members()[0]
+	members := j.Members()
+	j = members[0]
 	test, on := j.Test(), j.Environment()
 	t = Test{Record: j.Record(), Warn: s.Warn, KeepData: test.KeepData}
 	t.System, t.Options = j.System()
@@ -188,8 +189,8 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 	t.WatchLeaders, t.SyncSetup = j.WatchesLeaders(), j.SyncsSetup()
 	contained := t.Driver != nil && t.Driver.InContainer()
 	declared := t.Driver != nil && t.Driver.Declaration().Observers != nil // an application is slow to start again
-	if t.System.Learn != nil && !contained && !declared {                  // finds out which operations the clients support
-		if err := t.System.Learn(ctx, t.Options); err != nil {
+	if t.System.Learn != nil && !contained && !declared {
+		if err := learn(ctx, members, nil); err != nil {
 			return t, badinput.Mark(err)
 		}
 	}
@@ -222,7 +223,7 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 		return t, errors.Join(err, t.Cluster.Down(ctx))
 	}
 	if contained { // only the cluster can start the program
-		if err = t.Driver.Learn(ctx, t.Options, t.Cluster); err == nil {
+		if err = learn(ctx, members, t.Cluster); err == nil {
 			t.Workload, err = j.Workload()
 		}
 		if err != nil {
@@ -254,6 +255,20 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 		}
 	}
 	return t, nil
+}
+
+// learn finds out which operations the clients of some workloads support. c is nil unless they are programs in containers.
+func learn(ctx context.Context, members []job.Job, c cluster.Cluster) error {
+	system, values := members[0].System()
+	if members[0].Driver() == nil {
+		return system.Learn(ctx, values)
+	}
+	for _, m := range members { // a program's answer may depend on its workload
+		if err := m.Driver().Learn(ctx, values, c); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // procedure returns the procedure of a job, or nil for the default.

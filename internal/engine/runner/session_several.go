@@ -62,7 +62,7 @@ func (s Session) testsOf(j job.Job, first Test, folder *rundir.Folder) (tests []
 	}
 	for i, m := range j.Members() {
 		t := Test{Record: m.Record(), KeepData: first.KeepData, Remake: m.Workload, SecondOpinion: first.SecondOpinion}
-		t.SkipsOpinion = first.SkipsOpinion
+		t.SkipsOpinion, t.Driver = first.SkipsOpinion, m.Driver()
 		t.System, t.Options = m.System()
 		t.Store, t.StoreDriver = m.Store()
 		t.Record.Paths, t.Record.Roles, t.Record.Space = first.Record.Paths, first.Record.Roles, first.Record.Space

@@ -56,7 +56,9 @@ func assemble(tests []Test) (lead *run, _ error) {
 				return nil, err
 			}
 		}
-		t.Prefix = first.Prefix + t.Workload.Name + "-"
+		if t.Prefix = first.Prefix; t.Driver == nil { // a driver gives its programs their own keys
+			t.Prefix += t.Workload.Name + "-"
+		}
 		r := newRun(t)
 		if i == 0 {
 			lead = r

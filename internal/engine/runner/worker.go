@@ -230,7 +230,7 @@ func (r *run) loop(ctx context.Context, w *worker) error {
 	if r.onlyAt != nil {
 		site, sites = slices.Index(r.onlyAt, w.node.Name), len(r.onlyAt)
 	}
-	for ctx.Err() == nil && site >= 0 {
+	for ctx.Err() == nil && site >= 0 && !r.programs.failed() {
 		c := generator.Context{
 			Now: r.now(), Worker: w.number, Workers: len(r.workers),
 			Node: site, Nodes: sites, Process: w.process,

@@ -16,6 +16,18 @@ type Examined struct {
 	Options  options.Values
 	// HidesLeader is set if the nodes' answers to a built-in client show no leader with followers.
 	HidesLeader bool
+	// Sharing has the workloads of a client program. Its values say why a workload cannot share a cluster, or are "".
+	// It is nil if that was not tried.
+	Sharing map[string]string
+}
+
+// Shares reports whether a workload of a client program was shown to keep its data apart from others. e may be nil.
+func (e *Examined) Shares(workload string) bool {
+	if e == nil {
+		return false
+	}
+	why, tried := e.Sharing[workload]
+	return tried && why == ""
 }
 
 // CheckLevelOption takes the place of the option "level" if a system file has its own option with that name.

@@ -83,6 +83,12 @@ func Supports(s clients.System, w workloads.Workload, given map[string]string) e
 	if s.Methods != nil {
 		p.Opened = s.Methods()
 	}
+	if varied, ok := p.Opened.(workloads.Varied); ok { // the client of a system file
+		var err error
+		if p.Opened, err = varied.For(w.Name); err != nil {
+			return err
+		}
+	}
 	_, err := w.New(p)
 	return err
 }

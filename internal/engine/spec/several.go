@@ -29,6 +29,9 @@ func Names(list string) (names []string) {
 	return names
 }
 
+// ListsWorkloads reports whether the field Workload of a test stands for several.
+func ListsWorkloads(t Test) bool { return t.Workload == AllWorkloads || len(Names(t.Workload)) > 1 }
+
 // Qualified returns the name under which an option applies to only one workload, such as "lock:ttl".
 func Qualified(workload, option string) string { return workload + ":" + option }
 

@@ -52,6 +52,12 @@ func buildFront(t *testing.T) frontProgram {
 // run tests a store through its system file, which it writes into the folder.
 func (p frontProgram) run(t *testing.T, s store, folder string) (faultline.Run, error) {
 	t.Helper()
+	return p.perform(t, s.test(p.install(t, s, folder)), filepath.Join(folder, "runs"))
+}
+
+// install writes a store's files into the folder, and returns the path of its system file.
+func (p frontProgram) install(t *testing.T, s store, folder string) string {
+	t.Helper()
 	file := filepath.Join(folder, systemFileName)
 	if err := os.WriteFile(file, []byte(s.systemFile()), 0o600); err != nil {
 		t.Fatal(err)
@@ -62,7 +68,7 @@ func (p frontProgram) run(t *testing.T, s store, folder string) (faultline.Run, 
 	if err := os.Symlink(string(p), filepath.Join(folder, "front")); err != nil {
 		t.Fatal(err)
 	}
-	return p.perform(t, s.test(file), filepath.Join(folder, "runs"))
+	return file
 }
 
 // runBuiltIn performs the same run with the built-in system raft, which has no front.
@@ -77,7 +83,16 @@ func (p frontProgram) perform(t *testing.T, test faultline.Test, runs string) (f
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), runTimeout)
 	defer cancel()
-	lab := faultline.Lab{
+	run, err := p.lab(t, runs).Run(ctx, test)
+	if err == nil {
+		err = ctx.Err()
+	}
+	return run, err
+}
+
+func (p frontProgram) lab(t *testing.T, runs string) faultline.Lab {
+	t.Helper()
+	return faultline.Lab{
 		Systems:      []clients.System{p.builtIn(), redis.System()},
 		Workloads:    []workloads.Workload{register.Workload(), counter.Workload(), set.Workload(), queue.Workload()},
 		Faults:       []nemesis.Fault{partition.Fault(), kill.Fault(), pause.Fault()},
@@ -88,11 +103,6 @@ func (p frontProgram) perform(t *testing.T, test faultline.Test, runs string) (f
 
 		NoSecondOpinion: true,
 	}
-	run, err := lab.Run(ctx, test)
-	if err == nil {
-		err = ctx.Err()
-	}
-	return run, err
 }
 
 // builtIn returns the system raft. Its nodes run in the program front instead of the command faultline.

@@ -35,6 +35,8 @@ import (
 // node answers the lines of client programs, which the test binary relays to it.
 type node struct {
 	forever bool // entries neither expire nor can be deleted
+	// place returns where an operation finds its key, or is nil.
+	place func(f, key string) string
 
 	mu      sync.Mutex
 	counter int64
@@ -50,6 +52,9 @@ type entry struct {
 func (n *node) perform(f, key string, v map[string]any, raw any) (ok bool, value any) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if n.place != nil {
+		key = n.place(f, key)
+	}
 	e, until := n.entries[key], time.Now().Add(time.Hour)
 	if ttl, _ := v["ttl"].(float64); ttl > 0 && !n.forever {
 		until = time.Now().Add(time.Duration(ttl * float64(time.Second)))

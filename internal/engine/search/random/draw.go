@@ -145,7 +145,7 @@ func (s *Tests) withoutFaults(rng *rand.Rand, c choice, k *Knowledge) (job.Job, 
 	sizes := c.shape.sizes()
 	sizes["rate"] = []string{fmt.Sprint(rate)}
 	if len(g) > 1 {
-		sizes["concurrency"] = []string{clientsFor(t.Nodes)}
+		sizes["concurrency"] = []string{s.clientsFor(t.Nodes)}
 	}
 	for _, f := range t.Fields() {
 		if f.String() == "" && sizes[f.Name] != nil && t.Client == "" {

@@ -181,7 +181,7 @@ func (s *Tests) openingTest(rng *rand.Rand, g group, k *Knowledge) spec.Test {
 		t.Rate = max(openingRate, float64(len(allowed)*rateEach))
 	}
 	if t.Concurrency == "" && len(allowed) > 1 {
-		t.Concurrency = clientsFor(t.Nodes)
+		t.Concurrency = s.clientsFor(t.Nodes)
 	}
 	if t.Rate > 0 && t.Client == "" {
 		setDefault(t.Options, spec.TogetherOption, together)

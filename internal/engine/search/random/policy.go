@@ -61,7 +61,12 @@ const apiWorkload = "api"
 
 // clientsFor returns the number of clients for each of several workloads. Six reach each of three nodes twice, and leave
 // the servers enough connections for all workloads.
-func clientsFor(nodes int) string { return strconv.Itoa(max(6, nodes)) }
+func (s *Tests) clientsFor(nodes int) string {
+	if s.system.Client != nil { // the job limits the number of programs
+		return ""
+	}
+	return strconv.Itoa(max(6, nodes))
+}
 
 // variety returns the share of runs with random settings. Small limits make rare code run, but they also
 // leave less unsaved data for a crash to hit than the defaults do.
