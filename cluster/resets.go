@@ -1,11 +1,18 @@
 package cluster
 
-import "context"
+import (
+	"context"
+	"errors"
+)
+
+// ErrNoAborts means that a Resetter can only refuse packets. CutAndReset still works, but an open connection is
+// reset only at the side that sends on it, and only when it does.
+var ErrNoAborts = errors.New("the kernel cannot abort connections, so each ends only when a node sends on it")
 
 // Resetter is a Network that can reset connections. A node notices a reset at once, while it
 // notices dropped packets only after a timeout.
 type Resetter interface {
-	// Resets returns an error if this machine cannot reset connections.
+	// Resets returns an error if this machine cannot reset connections, or ErrNoAborts if it can only in part.
 	Resets(ctx context.Context) error
 	// CutAndReset is like Network.Cut for links between nodes. It also resets the TCP connections
 	// over the links, and refuses new ones.

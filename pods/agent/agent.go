@@ -313,7 +313,10 @@ func (a *Agent) resolve(addrs []string) []string {
 func (a *Agent) features() map[string]string {
 	if a.rules == nil {
 		why := a.broken.Error()
-		return map[string]string{FeatureCut: why, FeatureLoss: why, FeatureQueue: why, FeatureCopy: why, FeatureNetem: why, FeatureReset: why}
+		return map[string]string{
+			FeatureCut: why, FeatureLoss: why, FeatureQueue: why, FeatureCopy: why, FeatureNetem: why,
+			FeatureReset: why, FeatureRefuse: why,
+		}
 	}
 	return a.rules.features()
 }

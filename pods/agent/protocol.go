@@ -98,10 +98,11 @@ type Response struct {
 
 // The features that OpFeatures probes.
 const (
-	FeatureCut   = "cut"   // nf_tables
-	FeatureLoss  = "loss"  // nf_tables with random numbers
-	FeatureQueue = "queue" // packets queued to user space: delay, jitter, reorder, rate
-	FeatureCopy  = "copy"  // complete packets queued to user space: duplicate, corrupt
-	FeatureReset = "reset" // nf_tables with reject, and sockets that can be aborted
-	FeatureNetem = "netem" // the kernel's network emulator, which implements every fault except corrupt
+	FeatureCut    = "cut"    // nf_tables
+	FeatureLoss   = "loss"   // nf_tables with random numbers
+	FeatureQueue  = "queue"  // packets queued to user space: delay, jitter, reorder, rate
+	FeatureCopy   = "copy"   // complete packets queued to user space: duplicate, corrupt
+	FeatureReset  = "reset"  // nf_tables with reject, and sockets that can be aborted
+	FeatureRefuse = "refuse" // nf_tables with reject, which OpReset needs at least
+	FeatureNetem  = "netem"  // the kernel's network emulator, which implements every fault except corrupt
 )

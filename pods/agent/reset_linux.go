@@ -37,6 +37,9 @@ func refuse() []expr.Any { return append(isTCP(), &expr.Reject{Type: unix.NFT_RE
 // connection only when one side next sends something. It returns the addresses that had a connection.
 func resetConnections(addrs []string) (aborted []string, _ error) {
 	sockets, err := netlink.SocketDiagTCP(unix.AF_INET)
+	if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.EPROTONOSUPPORT) {
+		return nil, nil // the kernel has no sock_diag, so the rules must suffice
+	}
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
 		return nil, fmt.Errorf("cannot list the connections: %w", err)
 	}
@@ -53,9 +56,12 @@ func resetConnections(addrs []string) (aborted []string, _ error) {
 	return aborted, nil
 }
 
-// abort aborts an IPv4 connection, as `ss --kill` does. netlink.SocketDestroy sends no cookie, so
+// abort is a variable, so that a test can make it fail as Docker Desktop's kernel does.
+var abort = destroySocket //nolint:gochecknoglobals // only tests change it
+
+// destroySocket aborts an IPv4 connection, as `ss --kill` does. netlink.SocketDestroy sends no cookie, so
 // it would close the server's listening socket if the connection had ended meanwhile.
-func abort(id netlink.SocketID) error {
+func destroySocket(id netlink.SocketID) error {
 	address := func(ip net.IP) []byte { return slices.Concat(ip.To4(), make([]byte, 12)) }
 	query := []byte{unix.AF_INET, unix.IPPROTO_TCP, 0, 0, 0, 0, 0, 0} // struct inet_diag_req_v2
 	query = binary.BigEndian.AppendUint16(query, id.SourcePort)
@@ -71,10 +77,7 @@ func abort(id netlink.SocketID) error {
 }
 
 // whyNoAborts returns why the agent cannot abort connections, or "".
-func (r *nftRules) whyNoAborts() string {
-	if r.on != nil {
-		return "the agent does not reset the connections of a user's machine"
-	}
+func whyNoAborts() string {
 	if _, err := netlink.SocketDiagTCP(unix.AF_INET); !errors.Is(err, netlink.ErrDumpInterrupted) && err != nil {
 		return reason(err)
 	}

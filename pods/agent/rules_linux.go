@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -344,8 +343,13 @@ func (r *nftRules) features() map[string]string {
 	// harmless, because they match no real traffic.
 	try(FeatureCut, &expr.Counter{}, &expr.Verdict{Kind: expr.VerdictDrop})
 	try(FeatureLoss, lose(0)...)
-	try(FeatureReset, refuse()...)
-	out[FeatureReset] = cmp.Or(r.whyNoAborts(), out[FeatureReset])
+	try(FeatureRefuse, refuse()...)
+	if r.on != nil {
+		out[FeatureRefuse] = "the agent does not reset the connections of a user's machine"
+	}
+	if out[FeatureReset] = out[FeatureRefuse]; out[FeatureReset] == "" {
+		out[FeatureReset] = whyNoAborts()
+	}
 	try(FeatureQueue, &expr.Counter{}, toQueue(queueNumber))
 	opens := func(q *queue, whole bool) string {
 		if out[FeatureQueue] != "" || q != nil {

@@ -32,6 +32,8 @@ const (
 	asAgent     = "FAULTLINE_TEST_AGENT"
 	inContainer = "container"
 	onMachine   = "machine"
+	// withoutAborts is like inContainer, on a kernel that cannot abort connections.
+	withoutAborts = "no-aborts"
 	// withNetem is "yes" or "no" if the test must verify that netem is used or not used.
 	withNetem = "FAULTLINE_TEST_NETEM"
 	// nobody is the id of a user without privileges.
@@ -41,6 +43,9 @@ const (
 func TestMain(m *testing.M) {
 	if os.Getenv(asAgent) == "" {
 		os.Exit(m.Run())
+	}
+	if os.Getenv(asAgent) == withoutAborts {
+		abort = func(netlink.SocketID) error { return unix.EOPNOTSUPP }
 	}
 	var on *Machine
 	if os.Getenv(asAgent) == onMachine {

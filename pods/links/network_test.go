@@ -1,6 +1,7 @@
 package links
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -40,5 +41,18 @@ func TestKernelWithNetem(t *testing.T) {
 	}
 	if err := c.Shapes(cluster.Shape{Delay: 1, Corrupt: 0.1}); err == nil || !strings.Contains(err.Error(), `"copy": `+why) {
 		t.Errorf("damage: %v", err)
+	}
+}
+
+func TestKernelThatCannotAbortConnections(t *testing.T) {
+	const why = "this kernel is built without it"
+	resets := func(kernel map[string]string) error { return (&Network{kernel: kernel}).Resets(t.Context()) }
+	if err := resets(map[string]string{agent.FeatureReset: why, agent.FeatureRefuse: ""}); !errors.Is(err, cluster.ErrNoAborts) {
+		t.Errorf("with the rule that rejects packets: %v", err)
+	}
+	for _, kernel := range []map[string]string{{agent.FeatureReset: why, agent.FeatureRefuse: why}, {agent.FeatureReset: why}} {
+		if err := resets(kernel); err == nil || errors.Is(err, cluster.ErrNoAborts) {
+			t.Errorf("%v: %v", kernel, err)
+		}
 	}
 }

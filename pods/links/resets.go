@@ -10,7 +10,13 @@ import (
 )
 
 // Resets implements cluster.Resetter.
-func (c *Network) Resets(ctx context.Context) error { return c.require(ctx, agent.FeatureReset) }
+func (c *Network) Resets(ctx context.Context) error {
+	err := c.require(ctx, agent.FeatureReset)
+	if err != nil && c.require(ctx, agent.FeatureRefuse) == nil {
+		return cluster.ErrNoAborts
+	}
+	return err
+}
 
 // require returns an error if the nodes lack a feature.
 func (c *Network) require(ctx context.Context, feature string) error {

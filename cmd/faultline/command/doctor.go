@@ -212,7 +212,7 @@ func (d diagnosis) printKernel(p *printer) {
 	abilities := map[string]string{
 		agent.FeatureCut: "cut links", agent.FeatureLoss: "drop packets", agent.FeatureQueue: "delay packets",
 		agent.FeatureCopy: "duplicate and corrupt packets", agent.FeatureReset: "reset connections",
-		"clock": "change clocks", "fuse": "make disks fail",
+		agent.FeatureRefuse: "refuse connections", "clock": "change clocks", "fuse": "make disks fail",
 	}
 	var have, lack []string
 	for _, k := range slices.Sorted(maps.Keys(d.Kernel)) {
