@@ -99,12 +99,16 @@ func (i *Injection) Active() bool { return i.active != nil }
 // Event returns the message or the file at which the step's trigger has fired, or "".
 func (i *Injection) Event() string { return i.step.Done.Event }
 
+// Targets returns the nodes that the fault has hit.
+func (i *Injection) Targets() []string { return i.step.Done.Targets }
+
 // Revert waits until the fault's effect is measured, and reverts it, even if ctx has ended.
 func (i *Injection) Revert(ctx context.Context) {
 	active := i.active
 	if active == nil {
 		return
 	}
+	i.awaitNotice(ctx)
 	ctx = context.WithoutCancel(ctx)
 	i.await()
 	i.x.checkTraffic(ctx, &i.step, i.since)

@@ -64,6 +64,9 @@ type Fault struct {
 	// Effect is what the fault does to its targets: history.Silences, history.Restarts, or "" if
 	// they keep responding.
 	Effect string
+	// Away reports whether the fault, with this argument, keeps its targets away from the other nodes until it
+	// is reverted. If Away is nil, every fault with an Effect does.
+	Away func(arg string) bool
 
 	// For returns the fault as it applies to one system. It is nil if that makes no difference.
 	For func(Subject) Fault
@@ -81,6 +84,17 @@ type Fault struct {
 
 	roles []string // those that take turns; see WithRoles
 }
+
+// TakesAway reports whether nodes can leave a round through the fault with this argument.
+func (f Fault) TakesAway(arg string) bool {
+	if f.Away != nil {
+		return f.Away(arg)
+	}
+	return f.Effect != ""
+}
+
+// NeverAway is Fault.Away for a fault whose targets return before it is reverted.
+func NeverAway(string) bool { return false }
 
 // Subject describes the system under test to Fault.For.
 type Subject struct {

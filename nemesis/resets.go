@@ -4,24 +4,53 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
 )
 
+const (
+	// refusedFor is how long a partition lasts at least if it was to reset connections, and the kernel cannot abort
+	// them. A node then loses a connection only when it sends. TCP first repeats a dropped packet after 0.2 s and
+	// after 0.6 s, and the usual heartbeats are not rarer.
+	refusedFor = time.Second
+	// droppedFor is the same for an interruption among local processes, which must miss a heartbeat to feel it.
+	droppedFor = 200 * time.Millisecond
+)
+
 // CutAndReset is like Cut, but also resets the connections over the links. Where that is not possible,
-// it only cuts the links, and returns the reason.
+// it returns the reason. It still cuts the links, and refuses their packets if it can.
 func (e *Env) CutAndReset(ctx context.Context, id string, links []cluster.Link) (whyNot string, _ error) {
-	const capability = "reset connections"
-	refusal := with(ctx, e, capability, func(ctx context.Context, r cluster.Resetter) error {
-		return r.Resets(ctx)
-	})
+	refusal := e.resets(ctx)
 	if refusal != nil {
-		return refusal.Error(), e.Cut(ctx, id, links)
+		whyNot = refusal.Error()
 	}
-	return "", with(ctx, e, capability, func(ctx context.Context, r cluster.Resetter) error {
+	if refusal != nil && !errors.Is(refusal, cluster.ErrNoAborts) {
+		return whyNot, e.Cut(ctx, id, links)
+	}
+	return whyNot, with(ctx, e, resetting, func(ctx context.Context, r cluster.Resetter) error {
 		e.held.note(e.held.cuts, id, links)
 		return r.CutAndReset(ctx, id, links)
 	})
+}
+
+const resetting = "reset connections"
+
+func (e *Env) resets(ctx context.Context) error {
+	return with(ctx, e, resetting, func(ctx context.Context, r cluster.Resetter) error { return r.Resets(ctx) })
+}
+
+// awaitNotice waits until the nodes have had time to notice a partition that could not reset their connections.
+// A round may end a partition at once, since a reset is noticed at once.
+func (i *Injection) awaitNotice(ctx context.Context) {
+	env, least := i.x.env, refusedFor
+	switch _, hasConnections := env.Cluster.(cluster.Resetter); {
+	case !hasConnections && i.step.When != nil && i.step.Fault == "partition":
+		least = droppedFor
+	case !hasConnections, i.step.Opts["connections"] != "reset", env.resets(ctx) == nil:
+		return
+	}
+	_ = env.Runtime.Sleep(ctx, i.since+least-env.Runtime.Now()) // if ctx ends, the fault is reverted at once
 }
 
 // checkMessage returns an error if the fields for a message between nodes do not fit together.

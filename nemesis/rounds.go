@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/lineup"
 )
 
@@ -18,7 +19,8 @@ type Round struct {
 	// node's name, or its role before the round: leader, follower1 (the follower that has been
 	// connected longest), follower2, …, absent1 (the node that left first), absent2, ….
 	Away []string `json:"away,omitempty"`
-	// Fault is how nodes leave, such as kill. The default is a partition that resets connections.
+	// Fault is how nodes leave, such as kill. It must take them away (Fault.TakesAway), and does not concern
+	// nodes that have left earlier. The default is a partition that resets connections.
 	Fault string `json:"fault,omitempty"`
 	// Silent lets that partition drop packets instead.
 	Silent bool `json:"silent,omitempty"`
@@ -28,7 +30,7 @@ type Round struct {
 	Interrupt *Interruption `json:"interrupt,omitempty"`
 	// Writes is the number of successful writes in each workload.
 	Writes int `json:"writes,omitempty"`
-	// Then is a fault after the writes, such as admin:compact. It is reverted once it has taken effect.
+	// Then is a fault after the writes, such as admin:compact or kill:leader. It is reverted once it has taken effect.
 	Then string `json:"then,omitempty"`
 	// End ends the round before any client works: AtOnce, or WhenReady.
 	End string `json:"end,omitempty"`
@@ -62,6 +64,19 @@ func (r Round) Step(fault string, targets ...string) Step {
 		s.Opts = map[string]string{"connections": "reset"}
 	}
 	return s
+}
+
+// Words says what a fault of the round does to some nodes, such as "n1 and n2 are cut off".
+func (r Round) Words(fault string, nodes ...string) string {
+	known := map[string]string{"partition": "cut off", "kill": "killed", "stop": "stopped", "pause": "paused"}
+	if r.Silent {
+		known["partition"] = "cut off silently"
+	}
+	done := cmp.Or(known[cmp.Or(fault, "partition")], "hit by "+fault)
+	if len(nodes) > 1 {
+		return phrase.List(nodes) + " are " + done
+	}
+	return nodes[0] + " is " + done
 }
 
 // steps returns an example of each step that the round may inject.
@@ -111,8 +126,85 @@ func (r Round) Check(faults []Fault, nodes []string, absent int) error {
 		if _, err := s.Check(faults, nodes); err != nil {
 			return err
 		}
+		f, _ := Find(faults, s.Fault) // the step's check has found it
+		if err := f.checkInRound(); err != nil {
+			return err
+		}
+	}
+	return r.checkLeaving(faults)
+}
+
+// checkInRound returns an error if a round would perform only a part of the fault.
+func (f Fault) checkInRound() error {
+	switch {
+	case f.Programs:
+		return fmt.Errorf(`%s acts on clients, but rounds act on nodes; use a schedule with "steps"`, f.Name)
+	case f.PerNode, f.Effect != "" && f.Args == nil && !f.TakesAway(""):
+		return fmt.Errorf(`%s visits all nodes in turn, which one round cannot do; use a schedule with "steps"`, f.Name)
 	}
 	return nil
+}
+
+// checkLeaving returns an error unless the round's fault takes exactly the nodes in Away away.
+func (r Round) checkLeaving(faults []Fault) error {
+	if r.Fault == "" {
+		return nil
+	}
+	s := r.Step(r.Fault)
+	f, _ := Find(faults, s.Fault) // the step's check has found it
+	agrees := s.Arg == "" || len(r.Away) == 1 && (s.Arg == r.Away[0] || s.Arg == "one")
+	switch {
+	case !f.TakesAway(s.Arg):
+		return fmt.Errorf(`the fault %s does not keep a node away; `+
+			`use one such as partition, kill or pause, or move it to "then"`, r.Fault)
+	case f.Names && !agrees:
+		return fmt.Errorf(`"away" chooses the nodes, so %s cannot; write "fault: %s"`, r.Fault, f.Name)
+	}
+	return nil
+}
+
+// CheckSequence returns the index of the first round that cannot be played as it is written, after the round before
+// it, and the reason. The cluster has a number of nodes, and serves while `tolerates` of them are away. Unlike Check,
+// it can refuse the rounds of a stored run, since earlier releases have skipped such parts.
+func (p Plan) CheckSequence(nodes, tolerates int) (index int, _ error) {
+	var previous Round
+	for i, r := range p.Rounds {
+		if err := r.checkAfter(previous, nodes, tolerates); err != nil {
+			return i, err
+		}
+		previous = r
+	}
+	return 0, nil
+}
+
+func (r Round) checkAfter(previous Round, nodes, tolerates int) error {
+	leaves := slices.ContainsFunc(r.Away, func(entry string) bool { return !lineup.Stays(entry, previous.Away) })
+	partitions := func(fault string) bool { return r.Step(fault).Fault == "partition" }
+	cuts := leaves && partitions(r.Fault) || r.Then != "" && partitions(r.Then) ||
+		r.Interrupt != nil && partitions(r.Interrupt.Fault)
+	switch {
+	case r.Fault != "" && !leaves:
+		return fmt.Errorf(`%s would hit no node, since all nodes in "away" have left earlier; `+
+			`move "fault" to the round in which they leave`, r.Fault)
+	case r.Silent && !cuts:
+		return errors.New(`"silent" concerns a partition, but none begins in this round; omit it`)
+	case (r.Writes > 0 || r.Then != "") && len(r.Away) > max(tolerates, nodes/2):
+		return fmt.Errorf(`the cluster cannot serve while %d of its %d nodes are away; `+
+			`omit "writes" and "then", or let fewer nodes leave`, len(r.Away), nodes)
+	case r.LastWrites != "" && previous.Interrupt != nil:
+		return errors.New(`"last-writes" needs a leader, but the round before it ends with an interruption`)
+	case r.LastWrites != "" && r.LastWriters(nodes) >= nodes-len(previous.Away):
+		return errors.New(`"last-writes" needs a connected follower that the writes do not reach, but too many nodes are away`)
+	}
+	return nil
+}
+
+// LastWriters returns how many nodes of a cluster get the round's last writes, including the leader.
+func (r Round) LastWriters(nodes int) int {
+	if r.LastWrites == AMinority {
+		return max(1, Minority(nodes))
+	}
+	return 1
 }
 
 func (r Round) checkValues() error {

@@ -70,6 +70,14 @@ func (s Span) Is(requested string) bool {
 	return requested == s.Kind() || requested == s.Spec()
 }
 
+// Effective returns those of the requested faults that have taken effect in a history.
+func Effective(h *history.History, requested []string) []string {
+	spans := Spans(h)
+	return slices.DeleteFunc(slices.Clone(requested), func(name string) bool {
+		return !slices.ContainsFunc(spans, func(s Span) bool { return s.TookEffect && s.Is(name) })
+	})
+}
+
 // Obstacle returns why the fault had no effect, such as "cannot find the leader", or "" if the
 // reason is unknown.
 func (s Span) Obstacle() string {

@@ -52,6 +52,7 @@ func Fault() nemesis.Fault {
 			},
 		),
 		Color: "#bab0ac", Disks: true,
+		Away:  cutsPower,
 		Needs: needs,
 		Start: start,
 	}
@@ -107,8 +108,11 @@ func start(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Ac
 }
 
 // power reports whether the fault is a power failure.
-func (f *diskFault) power() bool {
-	return f.disk.Fault == cluster.LoseUnsynced || f.disk.Fault == cluster.TornWrites
+func (f *diskFault) power() bool { return cutsPower(string(f.disk.Fault)) }
+
+// cutsPower reports whether a variant is a power failure, as the default is.
+func cutsPower(arg string) bool {
+	return arg == "" || arg == string(cluster.LoseUnsynced) || arg == string(cluster.TornWrites)
 }
 
 // inject makes the disks fail. In a power failure, it also kills the nodes repeatedly, until one of

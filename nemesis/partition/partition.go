@@ -47,11 +47,18 @@ func Fault() nemesis.Fault {
 		}),
 		Color:  "#4c78a8",
 		Effect: history.Silences,
+		Away:   isolates,
 		Check:  check,
 		Refuse: refuse,
 		Needs:  needs,
 		Start:  start,
 	}
+}
+
+// isolates reports whether a variant cuts all links between its targets and the other nodes.
+func isolates(arg string) bool {
+	partial := []string{"majorities-ring", "bridge", "one-way", "random", cluster.Clients}
+	return !slices.Contains(partial, arg) && len(nemesis.Groups(arg)) <= 1
 }
 
 // deck returns the variants to cycle through by default. "leader" comes first, because it finds

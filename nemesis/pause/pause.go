@@ -29,6 +29,7 @@ func Fault() nemesis.Fault {
 		Needs:   needs,
 		Start:   start,
 		Effect:  history.Silences,
+		Away:    func(arg string) bool { return arg != cluster.Clients },
 	}
 }
 

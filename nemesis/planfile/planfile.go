@@ -49,6 +49,21 @@ const (
 // Read reads a schedule for a cluster with these nodes. The parameter `name` is the file name for
 // error messages. Without the field "time", the schedule ends with its last step.
 func Read(name string, r io.Reader, faults []nemesis.Fault, nodes []string) (nemesis.Plan, error) {
+	return Cluster{Faults: faults, Nodes: nodes, InRounds: nodes}.Read(name, r)
+}
+
+// Cluster describes the cluster for which a schedule is read.
+type Cluster struct {
+	Faults []nemesis.Fault
+	Nodes  []string
+	// InRounds has the nodes that take part in rounds. Tolerates is how many of them the system can do without.
+	// It matters only if that is more than half of them.
+	InRounds  []string
+	Tolerates int
+}
+
+// Read is like the function Read.
+func (c Cluster) Read(name string, r io.Reader) (nemesis.Plan, error) {
 	b, err := io.ReadAll(io.LimitReader(r, sizeMax+1))
 	if err != nil {
 		return nemesis.Plan{}, fmt.Errorf("%s: %w", name, err)
@@ -63,7 +78,7 @@ func Read(name string, r io.Reader, faults []nemesis.Fault, nodes []string) (nem
 	if values > valuesMax {
 		return nemesis.Plan{}, fmt.Errorf("%s: the file has more than %d values; a schedule has at most %d steps", name, valuesMax, nemesis.StepsMax)
 	}
-	d := reader{File: strictyaml.File(name), faults: faults, nodes: nodes, ids: map[string]bool{}}
+	d := reader{File: strictyaml.File(name), Cluster: c, ids: map[string]bool{}}
 	root, err := d.document(b)
 	if err != nil {
 		return nemesis.Plan{}, err
@@ -74,9 +89,8 @@ func Read(name string, r io.Reader, faults []nemesis.Fault, nodes []string) (nem
 // reader converts YAML to a schedule.
 type reader struct {
 	strictyaml.File
+	Cluster
 
-	faults []nemesis.Fault
-	nodes  []string
 	ids    map[string]bool
 	counts map[string]int
 }
@@ -238,11 +252,11 @@ func (d *reader) complete(n *yaml.Node, s *nemesis.Step, at map[string]*yaml.Nod
 		return d.Errorf(n, "two steps have the id %s", s.ID)
 	}
 	d.ids[s.ID] = true
-	opts, err := s.Check(d.faults, d.nodes)
+	opts, err := s.Check(d.Faults, d.Nodes)
 	if err != nil {
 		where, bare := at["fault"], *s
 		blames := func(field string) bool { // the step is right without this field
-			_, err := bare.Check(d.faults, d.nodes)
+			_, err := bare.Check(d.Faults, d.Nodes)
 			return err == nil && at[field] != nil
 		}
 		if bare.Opts = nil; blames("opts") {
@@ -276,13 +290,13 @@ func (d *reader) duration(n *yaml.Node, to *time.Duration) (err error) {
 }
 
 func (d *reader) targets(n *yaml.Node, to *[]string) error {
-	items, err := d.List(n, "nodes", len(d.nodes))
+	items, err := d.List(n, "nodes", len(d.Nodes))
 	if err != nil {
 		return err
 	}
 	for _, c := range items {
-		if !slices.Contains(d.nodes, c.Value) {
-			return d.Errorf(c, "unknown node %q; the nodes are: %s", c.Value, strings.Join(d.nodes, ", "))
+		if !slices.Contains(d.Nodes, c.Value) {
+			return d.Errorf(c, "unknown node %q; the nodes are: %s", c.Value, strings.Join(d.Nodes, ", "))
 		}
 		*to = append(*to, c.Value)
 	}

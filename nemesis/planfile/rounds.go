@@ -15,6 +15,9 @@ func (d *reader) rounds(n, steps *yaml.Node) (all []nemesis.Round, _ error) {
 	if steps != nil && slices.ContainsFunc(steps.Content, isPlanned) {
 		return nil, d.Errorf(steps, `a schedule has either "steps" or "rounds"`)
 	}
+	if len(d.Nodes) < 2 {
+		return nil, d.Errorf(n, "rounds need a cluster; use more --nodes")
+	}
 	items, err := d.List(n, "rounds", nemesis.StepsMax)
 	if err != nil {
 		return nil, err
@@ -28,10 +31,14 @@ func (d *reader) rounds(n, steps *yaml.Node) (all []nemesis.Round, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := r.Check(d.faults, d.nodes, absent); err != nil {
+		if err := r.Check(d.Faults, d.InRounds, absent); err != nil {
 			return nil, d.Errorf(item, "%w", err)
 		}
 		all, absent = append(all, r), len(r.Away)
+	}
+	recorded := steps != nil && len(steps.Content) > 0 // the rounds of a stored run must stay playable
+	if i, err := (nemesis.Plan{Rounds: all}).CheckSequence(len(d.InRounds), d.Tolerates); err != nil && !recorded {
+		return nil, d.Errorf(items[i], "%w", err)
 	}
 	return all, nil
 }
@@ -65,7 +72,7 @@ func (d *reader) away(n *yaml.Node, to *[]string) (err error) {
 		return nil
 	}
 	if n.Kind != yaml.ScalarNode {
-		items, err = d.List(n, "nodes", len(d.nodes))
+		items, err = d.List(n, "nodes", len(d.InRounds))
 	}
 	for _, item := range items {
 		var node string
@@ -89,8 +96,8 @@ func (d *reader) interruption(n *yaml.Node, to *nemesis.Interruption) error {
 }
 
 func (d *reader) leader(n *yaml.Node, to *string) error {
-	if !slices.Contains(d.nodes, n.Value) {
-		return d.Errorf(n, "unknown node %q; the nodes are: %s", n.Value, strings.Join(d.nodes, ", "))
+	if !slices.Contains(d.InRounds, n.Value) {
+		return d.Errorf(n, "unknown node %q; the nodes are: %s", n.Value, strings.Join(d.InRounds, ", "))
 	}
 	*to = n.Value
 	return nil

@@ -40,21 +40,43 @@ rounds:
 
 func TestImpossibleRoundsNameTheirLine(t *testing.T) {
 	for round, want := range map[string]string{
-		"{away: absent2}":                      `there is no "absent2"`,
-		"{away: follower2}":                    `there is no "follower2"`,
-		"{away: [n1, n1]}":                     "twice",
-		"{away: n1, fault: kil}":               "kil",
-		"{fault: kill}":                        `name these in "away"`,
-		"{away: leader, last-writes: all}":     "expected nobody or minority",
-		"{end: ready, writes: 1}":              "omit it",
-		"{writes: 1000000}":                    "at most",
-		"{write: 1}":                           "writes",
-		"{interrupt: {when: {node: absent1}}}": "message",
-		"{interrupt: {}}":                      "expected a node",
+		"{away: absent2}":                            `there is no "absent2"`,
+		"{away: follower2}":                          `there is no "follower2"`,
+		"{away: [n1, n1]}":                           "twice",
+		"{away: n1, fault: kil}":                     "kil",
+		"{fault: kill}":                              `name these in "away"`,
+		"{away: leader, last-writes: all}":           "expected nobody or minority",
+		"{end: ready, writes: 1}":                    "omit it",
+		"{writes: 1000000}":                          "at most",
+		"{write: 1}":                                 "writes",
+		"{interrupt: {when: {node: absent1}}}":       "message",
+		"{away: leader, fault: delay}":               "does not keep a node away",
+		"{away: leader, fault: clock}":               "does not keep a node away",
+		"{away: leader, fault: restart}":             "does not keep a node away",
+		"{away: leader, fault: 'disk:enospc'}":       "does not keep a node away",
+		"{away: leader, fault: 'partition:one-way'}": "does not keep a node away",
+		"{away: follower1, fault: 'kill:leader'}":    "chooses the nodes",
+		"{then: rolling}":                            "all nodes in turn",
+		"{away: absent1, fault: kill}":               "would hit no node",
+		"{away: absent1, silent: true}":              "none begins",
+		"{away: [n1, n2, n3], writes: 4}":            "cannot serve",
+		"{away: [n1, n2], then: kill}":               "cannot serve",
+		"{interrupt: {}}":                            "expected a node",
 	} {
 		_, err := read("p.yaml", "rounds:\n  - {away: leader}\n  - "+round)
 		if err == nil || !strings.HasPrefix(err.Error(), "p.yaml:3:") || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", round, err, want)
 		}
+	}
+}
+
+// Earlier releases have shrunk runs to such rounds.
+func TestTheRoundsOfAStoredRunStayReadable(t *testing.T) {
+	const rounds = "rounds: [{away: n1}, {away: n1, fault: kill}]\n"
+	if _, err := read("p.yaml", rounds); err == nil {
+		t.Error("a kill that hits no node was accepted")
+	}
+	if _, err := read("p.yaml", rounds+"steps: [{fault: partition, done: {}}]"); err != nil {
+		t.Error(err)
 	}
 }

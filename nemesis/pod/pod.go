@@ -33,13 +33,13 @@ func Faults() []nemesis.Fault {
 				options.Option{Name: "grace", Doc: "time between SIGTERM and SIGKILL, at least 1s; 0 uses the pod's grace period", Kind: options.Duration, Default: "0s", Min: "0s"},
 			),
 			Refuse: func(_ string, nodes int, o options.Values) error { return nemesis.CheckTarget(o["on"], nodes) },
-			Color:  "#326ce5", Pods: true, Effect: history.Restarts, Needs: needs, Start: remove,
+			Color:  "#326ce5", Pods: true, Effect: history.Restarts, Away: nemesis.NeverAway, Needs: needs, Start: remove,
 		},
 		{
 			Name: "drain", Doc: "the system's pods are evicted from one machine and kept off it; needs --target",
 			Args:  []nemesis.Arg{{Name: "one", Doc: "the machine of a random node"}, {Name: "leader", Doc: "the machine of the leader"}},
 			Deck:  func(_ int, leader bool) []string { return nemesis.TargetDeck(1, leader) },
-			Color: "#17becf", Pods: true, Effect: history.Restarts, Needs: needs, Start: drain,
+			Color: "#17becf", Pods: true, Effect: history.Restarts, Away: nemesis.NeverAway, Needs: needs, Start: drain,
 		},
 	}
 }

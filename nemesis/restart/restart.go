@@ -25,11 +25,13 @@ func Faults() []nemesis.Fault {
 			Args: nemesis.TargetArgs(), Names: true, Deck: nemesis.TargetDeck,
 			Options: append(nemesis.QuorumOptions(), down, every),
 			Color:   "#b279a2", Check: nemesis.CheckTarget, Needs: kill.Fault().Needs, Start: start, Effect: history.Restarts,
+			Away: nemesis.NeverAway,
 		},
 		{
 			Name: "rolling", Doc: "all nodes are restarted, one after the other",
 			Options: []options.Option{down},
 			Color:   "#9d755d", Needs: kill.Fault().Needs, Start: roll, Effect: history.Restarts,
+			Away: nemesis.NeverAway,
 		},
 	}
 }

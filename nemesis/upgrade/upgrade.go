@@ -53,7 +53,7 @@ func forSystem(s nemesis.Subject) nemesis.Fault {
 		Options: []options.Option{
 			{Name: "to", Doc: "the new version (default: the system's default version); --version is the old one", Kind: options.String, Default: s.DefaultVersion},
 		},
-		Color: "#499894", Effect: history.Restarts, PerNode: true, For: forSystem,
+		Color: "#499894", Effect: history.Restarts, Away: nemesis.NeverAway, PerNode: true, For: forSystem,
 		Needs: func(c cluster.Cluster, _ string, _ options.Values) error {
 			_, err := upgrader(c)
 			return err

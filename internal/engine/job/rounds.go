@@ -1,10 +1,8 @@
 package job
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/engine/rounds"
@@ -63,17 +61,18 @@ func (s setting) drawRounds(given spec.Test) (schedule, error) {
 	}
 	c.Interrupts = !s.on.Simulated && !s.on.Addressed
 	for _, name := range spec.Names(given.Nemesis) {
-		switch step := (nemesis.Round{}).Step(name); {
+		step := (nemesis.Round{}).Step(name)
+		switch f, _ := nemesis.Find(s.faults, step.Fault); {
 		case name == "partition":
-		case slices.Contains([]string{"kill", "stop", "pause", "disk:lose-unsynced", "disk:torn"}, name):
+		case f.TakesAway(step.Arg) && (step.Arg == "" || !f.Names):
 			c.Crashes = append(c.Crashes, name)
 		case step.Fault == "member":
 			c.Rejoin = name
 		case step.Fault == "admin":
 			c.Tasks = append(c.Tasks, name)
 		default:
-			return schedule{}, fmt.Errorf("--nemesis %s: rounds choose the nodes themselves, and can use partition, "+
-				"kill, stop, pause, disk:lose-unsynced, disk:torn, admin and member", name)
+			return schedule{}, fmt.Errorf("--nemesis %s: rounds choose the nodes themselves, and can use admin, "+
+				"member, and faults that keep a node away, such as partition, kill, pause or disk:lose-unsynced", name)
 		}
 	}
 	lasts := s.test.Time
@@ -81,18 +80,7 @@ func (s setting) drawRounds(given spec.Test) (schedule, error) {
 		lasts = roundsTime
 	}
 	plan := DrawRounds(&rounds.Generator{}, c, s.test.Seed, lasts)
-	return following(plan, lasts), s.checkRounds(plan)
-}
-
-// checkRounds returns an error if the rounds of a schedule, if it has any, do not fit the test.
-func (s setting) checkRounds(plan nemesis.Plan) error {
-	switch {
-	case len(plan.Rounds) == 0:
-		return nil
-	case len(s.nodes) < 2:
-		return errors.New("rounds need a cluster; use more --nodes")
-	}
-	return plan.Check(s.faults, s.RoundNodes())
+	return following(plan, lasts), plan.Check(s.faults, s.RoundNodes())
 }
 
 // withShortWaits returns t with the values that the system's options have in a run with rounds, and reports

@@ -136,7 +136,8 @@ func (s setting) readPlan(given spec.Test) (schedule, error) {
 		defer file.Close()
 		name, text = path, file
 	}
-	plan, err := planfile.Read(name, text, s.faults, s.nodes)
+	on := planfile.Cluster{Faults: s.faults, Nodes: s.nodes, InRounds: s.RoundNodes(), Tolerates: s.RoundChoices().Away}
+	plan, err := on.Read(name, text)
 	if err != nil {
 		return schedule{}, fmt.Errorf("--plan: %w", err)
 	}
@@ -146,9 +147,6 @@ func (s setting) readPlan(given spec.Test) (schedule, error) {
 	if n := len(plan.Steps); n > 0 && plan.Steps[n-1].At >= lasts {
 		last := plan.Steps[n-1]
 		return schedule{}, fmt.Errorf("--plan %s: the fault %s starts at %v, but the run ends after %v; use a longer --time or omit --time", path, last.ID, last.At, lasts)
-	}
-	if err := s.checkRounds(plan); err != nil {
-		return schedule{}, fmt.Errorf("--plan %s: %w", name, err)
 	}
 	return following(plan, lasts), nil
 }

@@ -110,6 +110,9 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 		res.Verdict = checker.Merge(res.Verdict, checker.Unknown)
 		res.Reason = strings.Join(problems, "; ")
 	}
+	if len(res.Rounds) > 0 && res.Verdict == checker.Valid { // the time may end before some rounds are played
+		res.Nemesis = faults.Effective(e.History, res.RequestedFaults())
+	}
 	return res, err
 }
 

@@ -22,7 +22,7 @@ func Combine(t rundir.Test, all []rundir.Results) rundir.Results {
 	})
 	res.Verdict, res.Faults, res.Paths, res.Load = checker.Valid, first.Faults, first.Paths, first.Load
 	res.Failover, res.Failovers, res.Assumed = first.Failover, first.Failovers, first.Assumed
-	res.Rounds, res.Preflight = first.Rounds, first.Preflight
+	res.Rounds, res.Preflight, res.Nemesis = first.Rounds, first.Preflight, first.Nemesis
 	res.Totals = map[string]checker.Total{}
 	for _, r := range all {
 		own := rundir.WorkloadResult{

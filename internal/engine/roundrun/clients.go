@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/generator"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/facts/lineup"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -45,8 +46,8 @@ type team struct {
 	// acknowledged counts the writes of this round. latency is how long openSessions took.
 	acknowledged int
 	latency      time.Duration
-	// wanted and served say whether writes were asked for while a node was away, and whether one succeeded.
-	wanted, served bool
+	// served is set once a write has succeeded while a node was away.
+	served bool
 }
 
 // startClients starts the workers, which rest until a round needs them.
@@ -67,21 +68,19 @@ func (all clientsOfRun) each(f func(*team)) {
 	atOnce(all[0].h.Runtime, all, func(_ int, t *team) { f(t) })
 }
 
-// write lets the clients of some nodes work until each workload has had a number of successful writes.
-func (all clientsOfRun) write(ctx context.Context, nodes []string, wanted int) {
+// write lets the clients of the connected nodes work until each workload has had a number of successful writes.
+func (all clientsOfRun) write(ctx context.Context, l lineup.Lineup, wanted int) {
 	if wanted == 0 {
 		return
 	}
 	all.each(func(t *team) {
-		wish, patience := &writing{nodes: nodes, wanted: wanted}, timeoutsAwaited*t.h.OpTimeout
+		wish, patience := &writing{nodes: l.Connected, wanted: wanted}, timeoutsAwaited*t.h.OpTimeout
 		if len(all) > 1 && t.workload.ReadBack == nil {
 			// Its writes may wait for each other, as those of a lock do. The other workloads need not wait too.
 			wish.wanted, patience = min(wanted, len(t.workers)), t.h.OpTimeout/2
 		}
 		t.acknowledged = t.fulfill(ctx, wish, patience)
-		if len(nodes) < len(t.h.Cluster.Nodes()) {
-			t.wanted, t.served = true, t.served || t.acknowledged > 0
-		}
+		t.served = t.served || t.acknowledged > 0 && len(l.Absent) > 0
 	})
 }
 
@@ -171,9 +170,6 @@ func (all clientsOfRun) stop() {
 // final reads ask only for the difference.
 func (all clientsOfRun) finish(ctx context.Context) {
 	all.each(func(t *team) {
-		if t.wanted && !t.served && ctx.Err() == nil {
-			t.h.AddProblem("no write succeeded while a node was away: see the errors returned to clients")
-		}
 		if t.differing == nil {
 			rate := cmp.Or(t.h.Record.Rate, closingRate)
 			t.h.Work(ctx, generator.MainInGroups(closingTime, rate, closingTogether, t.main))

@@ -24,6 +24,9 @@ import (
 // longestRound is more than all deadlines of one round together. It only ends a run that hangs.
 const longestRound = 10 * time.Minute
 
+// EndedIn begins the reason of a run whose rounds have ended early, because the nodes differed or did not serve.
+const EndedIn = "the rounds ended in round"
+
 // The writes before the first round create nearly all keys. Creating a key can take several requests, of which
 // a leader that is cut off would get only the first.
 const firstWritesPerKey, firstWritesMax = 3, 100
@@ -61,13 +64,11 @@ func (p procedure) Perform(ctx, mainCtx context.Context, h *runner.Handle) error
 	player := &player{
 		h: h, rt: h.Runtime, faults: nemesis.NewManual(h.Runtime, h.FaultEnv()),
 		watcher: newWatcher(h), clients: startClients(mainCtx, h),
-		lineup: lineup.New(p.nodes), holding: map[string][]*nemesis.Injection{},
+		lineup: lineup.New(p.nodes), holding: map[string][]*nemesis.Injection{}, written: p.plan.Seed == 0,
 	}
 	executed, err := player.playAndRevert(mainCtx, p.plan)
 	if mainCtx.Err() == nil {
-		for _, lack := range player.untested(executed) {
-			player.addProblem(lack)
-		}
+		player.noteUntested(executed)
 	}
 	player.clients.finish(mainCtx)
 	return h.Finish(ctx, mainCtx, errors.Join(err, h.StorePlan(executed)))
@@ -90,6 +91,12 @@ type player struct {
 	unsent []string
 	// unread is set unless the latest round has compared all nodes.
 	unread bool
+	// led is set if the lineup begins with a node that was seen to lead.
+	led bool
+	// askedAway is set once a round has asked for writes while a node was away.
+	askedAway bool
+	// written is set unless the rounds were drawn. Drawn rounds are many, so some parts of them may be skipped.
+	written bool
 }
 
 // playAndRevert returns the schedule as it was executed. Even after a panic, no fault remains.
@@ -115,7 +122,7 @@ func (p *player) playAndRevert(ctx context.Context, plan nemesis.Plan) (executed
 	if stopped == nil {
 		p.clients.showChanges(ctx, p.lineup.Connected)
 	} else if ctx.Err() == nil {
-		p.addProblem(fmt.Sprintf("the rounds ended in round %d, because %v", len(p.h.Record.Rounds), stopped))
+		p.addProblem(fmt.Sprintf("%s %d, because %v", EndedIn, len(p.h.Record.Rounds), stopped))
 	}
 	if stall, ok := errors.AsType[*stallError](stopped); ok {
 		p.examine(ctx, stall)
@@ -126,7 +133,7 @@ func (p *player) playAndRevert(ctx context.Context, plan nemesis.Plan) (executed
 // begin gives the nodes some data, and returns their leader. If another node is wanted, it cuts off
 // leaders for as long as a majority remains.
 func (p *player) begin(ctx context.Context, wanted string) (leader string) {
-	p.clients.write(ctx, p.lineup.Connected, min(firstWritesPerKey*max(1, p.h.Record.Keys), firstWritesMax))
+	p.clients.write(ctx, p.lineup, min(firstWritesPerKey*max(1, p.h.Record.Keys), firstWritesMax))
 	leader = p.watcher.first(ctx, p.lineup)
 	var away []string
 	for wanted != "" && leader != "" && leader != wanted && len(away) < p.watcher.tolerates(p.lineup) {
@@ -137,30 +144,36 @@ func (p *player) begin(ctx context.Context, wanted string) (leader string) {
 	if away != nil {
 		p.connect(ctx, nemesis.Round{}, nil)
 		leader, _ = p.watcher.await(ctx, p.lineup)
-		p.clients.write(ctx, p.lineup.Connected, 1)
+		p.clients.write(ctx, p.lineup, 1)
 	}
 	p.clients.each(func(t *team) { t.acknowledged = 0 })
-	p.lineup = p.lineup.LedBy(leader)
+	p.lineup, p.led = p.lineup.LedBy(leader), leader != ""
 	return leader
 }
 
-// untested says what the rounds were to do, and have never done. One interruption may miss its moment,
+// noteUntested records what the rounds were to do, and have never done. One interruption may miss its moment,
 // but each kind of fault must take effect at least once.
-func (p *player) untested(executed nemesis.Plan) (lacks []string) {
+func (p *player) noteUntested(executed nemesis.Plan) {
 	tookEffect := map[string]bool{}
 	for _, s := range executed.Steps {
 		kind := s.Spec().String()
-		if s.When != nil {
+		if s.When != nil && p.written {
+			kind = "the interruption of a catch-up by " + kind
+		} else if s.When != nil {
 			kind = "the interruption of a catch-up"
 		}
 		tookEffect[kind] = tookEffect[kind] || s.Done.Bit
 	}
 	for _, kind := range slices.Sorted(maps.Keys(tookEffect)) {
 		if !tookEffect[kind] {
-			lacks = append(lacks, kind+" never took effect")
+			p.addProblem(kind + " never took effect")
 		}
 	}
-	return lacks
+	for _, t := range p.clients {
+		if p.askedAway && !t.served {
+			t.h.AddProblem("no write succeeded while a node was away: see the errors returned to clients")
+		}
+	}
 }
 
 func (p *player) addProblem(reason string) {

@@ -1,13 +1,11 @@
 package roundrun
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
-	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/lineup"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -18,11 +16,11 @@ import (
 // answer clients although it tries to reach its primary only once a second.
 const reconnectWithin = 1500 * time.Millisecond
 
-// unresetFor is how long an interruption lasts at least if it can only drop messages. The next round may end it at
-// once, and the nodes must miss a heartbeat in order to feel it.
-const unresetFor = 200 * time.Millisecond
-
-var errDiffer = errors.New("connected nodes kept returning different data")
+var (
+	errDiffer      = errors.New("connected nodes kept returning different data")
+	errInterrupted = errors.New("its interruption came before the clients could work")
+	errNoLeader    = errors.New("no connected node is known to lead")
+)
 
 // play plays one round, and records it. An error says why no further round makes sense.
 func (p *player) play(ctx context.Context, r nemesis.Round) (err error) {
@@ -33,11 +31,11 @@ func (p *player) play(ctx context.Context, r nemesis.Round) (err error) {
 	}()
 	p.unread, p.watcher.writes = true, r.Writes > 0 && r.End == ""
 	away := p.lineup.Nodes(r.Away)
+	p.checkWritten(r, away)
 	played.Events = p.takeLastWrites(ctx, r, away)
 	if leaving := lineup.Except(away, p.lineup.Absent); len(leaving) > 0 {
-		played.Events = append(played.Events, faultWords(r, r.Fault, leaving...)+".")
+		played.Events = append(played.Events, r.Words(r.Fault, leaving...)+".")
 	}
-
 	for _, node := range lineup.Except(p.lineup.Absent, away) {
 		played.Events = append(played.Events, node+" returns.")
 	}
@@ -52,28 +50,54 @@ func (p *player) play(ctx context.Context, r nemesis.Round) (err error) {
 		react(ctx)
 	} else if node, event := p.interrupt(ctx, r, react); node != "" {
 		played.Leader, played.Interrupted, played.Events = "", node, append(played.Events, event)
-		return nil
+		err = errInterrupted
 	}
-	p.lineup = p.lineup.LedBy(played.Leader)
-	if errors.Is(err, errUnavailable) {
+	p.lineup, p.led = p.lineup.LedBy(played.Leader), played.Leader != ""
+	p.askedAway = p.askedAway || r.Writes > 0 && len(away) > 0
+	switch {
+	case errors.Is(err, errUnavailable), errors.Is(err, errInterrupted):
+		if p.written && (r.Then != "" || r.Writes > 0 && played.Interrupted == "") {
+			p.notAsWritten(err)
+		}
 		return nil
-	}
-	if err != nil || r.End != "" {
+	case err != nil, r.End != "":
 		return err
 	}
 	return p.work(ctx, r, &played)
 }
 
+// checkWritten notes if a round does not fit the nodes that its roles turn out to mean.
+func (p *player) checkWritten(r nemesis.Round, away []string) {
+	before, named := nemesis.Round{Away: p.lineup.Absent}, r
+	named.Away, named.Silent = away, false
+	if p.passing != nil {
+		before.Interrupt = &nemesis.Interruption{}
+	}
+	_, err := nemesis.Plan{Rounds: []nemesis.Round{before, named}}.CheckSequence(p.lineup.Size(), p.watcher.tolerates(p.lineup))
+	switch {
+	case len(away) < len(r.Away):
+		p.notAsWritten(fmt.Errorf("%s are not different nodes", phrase.List(r.Away)))
+	case r.Step(r.Fault).Arg == lineup.Leader && !p.led:
+		p.notAsWritten(errNoLeader)
+	case err != nil:
+		p.notAsWritten(err)
+	}
+}
+
+func (p *player) notAsWritten(why error) {
+	p.addProblem(fmt.Sprintf("round %d was not played as written: %v", len(p.h.Record.Rounds)+1, why))
+}
+
 // work lets the clients write, and compares the nodes.
 func (p *player) work(ctx context.Context, r nemesis.Round, played *rundir.Round) error {
-	p.clients.write(ctx, p.lineup.Connected, r.Writes)
+	p.clients.write(ctx, p.lineup, r.Writes)
 	if r.Then != "" && p.runTask(ctx, r) {
 		played.Events = append(played.Events, "After the writes, "+r.Then+" runs.")
 		leader, err := p.watcher.await(ctx, p.lineup)
 		if err != nil && !errors.Is(err, errUnavailable) {
 			return err
 		}
-		p.lineup = p.lineup.LedBy(leader)
+		p.lineup, p.led = p.lineup.LedBy(leader), leader != ""
 	}
 	p.unread = len(p.lineup.Absent) > 0
 	if !p.clients.compare(ctx, p.lineup) {
@@ -105,10 +129,7 @@ func (p *player) connect(ctx context.Context, r nemesis.Round, away []string) {
 
 // takeLastWrites cuts the leader off without letting it notice, and sends it writes. It returns the event.
 func (p *player) takeLastWrites(ctx context.Context, r nemesis.Round, away []string) []string {
-	size := 1
-	if r.LastWrites == nemesis.AMinority {
-		size = max(1, nemesis.Minority(len(p.lineup.Connected)+len(p.lineup.Absent)))
-	}
+	size := r.LastWriters(p.lineup.Size())
 	if r.LastWrites == "" || size >= len(p.lineup.Connected) || p.passing != nil {
 		return nil
 	}
@@ -159,37 +180,34 @@ func (p *player) interrupt(ctx context.Context, r nemesis.Round, react func(cont
 	if r.Interrupt.Fault == "call:fail" { // a server may rightly exit, and only the end of the fault starts it again
 		_ = p.rt.Sleep(ctx, exitsAfter)
 	}
-	if _, resets := p.h.Cluster.(cluster.Resetter); !resets && step.Fault == "partition" {
-		_ = p.rt.Sleep(ctx, unresetFor)
-	}
 	p.passing = append(p.passing, fault)
 	moment := "after " + fault.Event()
 	if trap, file := step.When.Trap(); file {
 		moment = fmt.Sprintf("at a %s of %s", trap.Op, fault.Event())
 	}
-	return node, faultWords(r, r.Interrupt.Fault, node) + " " + moment + "."
+	return node, r.Words(r.Interrupt.Fault, fault.Targets()...) + " " + moment + "."
 }
 
-// runTask injects the fault Round.Then, and reports whether it has started.
+// runTask injects the fault Round.Then, and reports whether it has started. Unless its variant chooses the
+// nodes, it hits the last follower.
 func (p *player) runTask(ctx context.Context, r nemesis.Round) bool {
-	step := r.Step(r.Then, p.lineup.Connected...)
-	if step.Fault != "admin" { // only maintenance can run at all nodes
-		step.Targets = step.Targets[len(step.Targets)-1:]
+	connected := p.lineup.Connected
+	step := r.Step(r.Then, connected[len(connected)-1])
+	switch f, _ := nemesis.Find(p.h.Faults, step.Fault); {
+	case step.Fault == "admin": // maintenance runs at all nodes
+		step.Targets = connected
+	case step.Arg == lineup.Leader && !p.led:
+		p.notAsWritten(errNoLeader)
+		return false
+	case step.Arg == lineup.Leader: // a node that is away may believe that it still leads
+		step.Targets = connected[:1]
+	case f.Names && step.Arg != "" && step.Arg != "one" && step.Arg != "one-way":
+		step.Targets = nil
 	}
 	task := p.faults.Start(ctx, step)
 	defer task.Revert(ctx)
+	if task.Active() && len(lineup.Except(task.Targets(), p.lineup.Absent)) == 0 {
+		p.notAsWritten(fmt.Errorf("%s hit only nodes that were away", r.Then))
+	}
 	return task.Active()
-}
-
-// faultWords says what a fault of a round does to some nodes, such as "n1 and n2 are cut off".
-func faultWords(r nemesis.Round, fault string, nodes ...string) string {
-	known := map[string]string{"partition": "cut off", "kill": "killed", "stop": "stopped", "pause": "paused"}
-	if r.Silent {
-		known["partition"] = "cut off silently"
-	}
-	done := cmp.Or(known[cmp.Or(fault, "partition")], "hit by "+fault)
-	if len(nodes) > 1 {
-		return phrase.List(nodes) + " are " + done
-	}
-	return nodes[0] + " is " + done
 }

@@ -108,19 +108,18 @@ func leadersAmong(view leaders.View, nodes []string) (first string, leadersOf ma
 
 // tolerates returns how many nodes the system can do without.
 func (w *watcher) tolerates(l lineup.Lineup) int {
-	nodes := len(l.Connected) + len(l.Absent)
 	if w.h.System.Tolerates != nil {
-		return w.h.System.Tolerates(w.h.Options, nodes)
+		return min(w.h.System.Tolerates(w.h.Options, l.Size()), l.Size()-1)
 	}
-	return nemesis.Minority(nodes)
+	return nemesis.Minority(l.Size())
 }
 
 // await waits until the connected nodes have a leader and serve. It returns that leader, if it is visible.
 func (w *watcher) await(ctx context.Context, l lineup.Lineup) (leader string, _ error) {
-	if len(l.Connected) < len(l.Absent) {
+	if len(l.Absent) > max(len(l.Connected), w.tolerates(l)) {
 		return "", errUnavailable
 	}
-	mustServe := len(l.Absent) == 0 || w.h.System.MajorityServes && len(l.Absent) <= w.tolerates(l)
+	mustServe := len(l.Absent) == 0 || w.h.System.MajorityServes && len(l.Absent) <= min(w.tolerates(l), nemesis.Minority(l.Size()))
 	patience := leastPatience
 	if w.h.System.Failover != nil {
 		patience = max(patience, failoversAwaited*w.h.System.Failover(w.h.Options))
@@ -190,7 +189,7 @@ func (w *watcher) leader(ctx context.Context, l lineup.Lineup) (string, error) {
 	}
 	leader, leadersOf := leadersAmong(w.source.Ask(ctx, l.Absent...), l.Connected)
 	if leader == "" {
-		return "", errors.New("none of them leads")
+		return "", errNoLeader
 	}
 	for group, count := range leadersOf {
 		if usual := cmp.Or(w.leadersOf[group], 1); count != usual {
@@ -230,6 +229,13 @@ func (p *player) examine(ctx context.Context, stall *stallError) {
 	cancel()
 	if err == nil { // the whole machine may have stood still
 		return
+	}
+	// A user's fault may not keep its node away. The others then rightly go on following that node.
+	if errors.Is(stall.last, errNoLeader) {
+		if old, _ := leadersAmong(p.watcher.source.Ask(ctx), p.lineup.Absent); old != "" {
+			p.addProblem(old + " still leads, so its fault may not have taken it away")
+			return
+		}
 	}
 	p.connect(ctx, nemesis.Round{}, nil)
 	began := p.h.Now()

@@ -34,9 +34,8 @@ func RecordOf(planned []nemesis.Round, played []rundir.Round) Record {
 // asPlayed returns a round with the names of its nodes. absent are those that were away before it.
 func asPlayed(r nemesis.Round, p rundir.Round, absent []string) nemesis.Round {
 	r.Away = p.Away
-
 	if len(lineup.Except(p.Away, absent)) == 0 {
-		r.Fault = ""
+		r.Fault, r.Silent = "", r.Silent && p.Interrupted != ""
 	}
 	if p.Interrupted == "" {
 		r.Interrupt = nil
@@ -74,23 +73,20 @@ func (r Record) plan(first int, rounds []nemesis.Round) nemesis.Plan {
 }
 
 // Around returns parts of the run that may show an anomaly by themselves, the shortest first. Each begins and
-// ends with all nodes connected, and contains one of the times at which the anomaly has shown.
-func (r Record) Around(times ...time.Duration) (all []nemesis.Plan) {
+// ends with all nodes connected, and contains the time at which the anomaly has shown.
+func (r Record) Around(at time.Duration) (all []nemesis.Plan) {
 	starts := []int{0} // of the sequences
 	for i, p := range r.played {
 		if len(p.Away) == 0 || i == r.Len()-1 {
 			starts = append(starts, i+1)
 		}
 	}
-	last := len(starts) - 1
-	for length := 1; length < 2*last; length *= 2 {
-		for _, at := range times {
-			end := 1
-			for end < last && r.played[starts[end]].Start <= at {
-				end++
-			}
-			all = append(all, r.part(starts[max(0, end-length)], starts[end])...)
-		}
+	end := 1
+	for end < len(starts)-1 && r.played[starts[end]].Start <= at {
+		end++
+	}
+	for length := 1; length < 2*end; length *= 2 {
+		all = append(all, r.part(starts[max(0, end-length)], starts[end])...)
 	}
 	return all
 }

@@ -66,7 +66,7 @@ func (s *shrinker) shrinkRounds(ctx context.Context) (_ Result, err error) {
 
 // reduce returns ever smaller runs with the anomaly.
 func (r *roundShrinker) reduce(ctx context.Context, record rounds.Record) (kept []hit) {
-	candidates := record.Around(r.witnessTimes()...)
+	candidates := record.Around(cmp.Or(r.anomaly.Time, r.from.Duration))
 	for {
 		best := r.firstHit(ctx, candidates)
 		if best == nil {
@@ -89,22 +89,6 @@ func (r *roundShrinker) alone(ctx context.Context, with *hit) *hit {
 	}
 	r.best.others = others
 	return with
-}
-
-// witnessTimes returns when the anomaly has shown, and when its first operation began.
-func (r *roundShrinker) witnessTimes() []time.Duration {
-	times := []time.Duration{r.anomaly.Time}
-	if r.anomaly.Time == 0 {
-		times[0] = r.from.Duration
-	}
-	h, err := (&rundir.Folder{Path: r.from.Folder}).History()
-	if err != nil || len(r.anomaly.Ops) == 0 {
-		return times
-	}
-	if first := h.At(slices.Min(r.anomaly.Ops)); first >= 0 {
-		times = append(times, h.Invoke(first))
-	}
-	return times
 }
 
 // firstHit tries schedules in their order, several at once. It returns nil if none shows the anomaly in time.
@@ -130,7 +114,9 @@ func (r *roundShrinker) isNew(plan nemesis.Plan) bool {
 	text, err := plan.MarshalJSON()
 	key := fmt.Sprint(string(text), r.best.others)
 	_, faults := r.job.Plan()
-	if err != nil || r.tried[key] || plan.Check(faults, r.job.RoundNodes()) != nil {
+	c := r.job.RoundChoices()
+	_, senseless := plan.CheckSequence(c.Nodes, c.Away)
+	if err != nil || senseless != nil || r.tried[key] || plan.Check(faults, r.job.RoundNodes()) != nil {
 		return false
 	}
 	r.tried[key] = true

@@ -22,6 +22,9 @@ type Lineup struct {
 // New returns the lineup in which all nodes are connected, and the first one leads.
 func New(nodes []string) Lineup { return Lineup{Connected: nodes, nodes: nodes} }
 
+// Size returns the number of all nodes.
+func (l Lineup) Size() int { return len(l.Connected) + len(l.Absent) }
+
 // Role returns the role of a node: leader, follower1, follower2, …, absent1, absent2, ….
 func (l Lineup) Role(node string) string {
 	switch i := slices.Index(l.Connected, node); i {
@@ -91,6 +94,15 @@ func (l Lineup) LedBy(leader string) Lineup {
 // Except returns the elements that are not among the others.
 func Except[T comparable](all, others []T) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return slices.Contains(others, x) })
+}
+
+// Stays reports whether a role or a name certainly means a node that was away in the previous round.
+func Stays(roleOrName string, previous []string) bool {
+	const follower, absent = "follower", "absent"
+	if roleOrName == Leader || strings.HasPrefix(roleOrName, follower) {
+		return false
+	}
+	return strings.HasPrefix(roleOrName, absent) || slices.Contains(previous, roleOrName)
 }
 
 // Check returns an error unless each entry is another role or name, while `absent` nodes are away.

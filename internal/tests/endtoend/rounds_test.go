@@ -17,8 +17,11 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker/dockertest"
+	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
+	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/sim"
 )
@@ -171,5 +174,103 @@ func TestIntegrationLocalNodesFeelAnInterruption(t *testing.T) {
 	_, run, _ := mustRun(t, test) // an interruption that nobody has felt makes it unknown
 	if run.Rounds[1].Interrupted == "" {
 		t.Errorf("got %+v", run.Rounds)
+	}
+}
+
+func writtenRounds(t *testing.T, nodes int, plan string) faultline.Test {
+	t.Helper()
+	test := faultline.Test{On: "sim", Seed: 1, Nodes: nodes, Rate: 200, Workload: "set", Plan: planFile(t, plan)}
+	test.Options = map[string]string{"vary": "false"}
+	return test
+}
+
+func TestRoundsThatCannotMeanWhatTheySayAreRefused(t *testing.T) {
+	t.Parallel()
+	for _, round := range []string{
+		"{away: [n1, n2], writes: 4}",
+		`{away: [leader], fault: "disk:enospc", writes: 2}`,
+		"{away: [absent1], fault: kill, writes: 2}",
+	} {
+		lab := testlab.Lab()
+		_, err := lab.Run(t.Context(), writtenRounds(t, 3, "rounds:\n- {away: follower1}\n- "+round))
+		if !errors.Is(err, faultline.ErrInput) || !strings.Contains(err.Error(), "rounds.yaml:3:") {
+			t.Errorf("%s: %v", round, err)
+		}
+	}
+}
+
+func TestRoundsThatWereNotPlayedAsWrittenAreUnknown(t *testing.T) {
+	t.Parallel()
+	for rounds, want := range map[string]string{
+		"{away: n1, writes: 1}, {away: [n1, n2], writes: 2}":             "round 2 was not played as written",
+		"{away: n1}, {away: absent1}, {away: n1, fault: kill}":           "kill would hit no node",
+		"{away: n1}, {away: [n1, absent1]}":                              "are not different nodes",
+		"{away: n1, fault: kill, then: 'kill:n1'}":                       "hit only nodes that were away",
+		"{away: n1, end: at-once}, {away: leader, fault: 'kill:leader'}": "no connected node is known to lead",
+	} {
+		lab := testlab.Lab()
+		run, err := lab.Run(t.Context(), writtenRounds(t, 4, "rounds: ["+rounds+"]"))
+		if err != nil || run.Verdict != checker.Unknown || !strings.Contains(run.Why(), want) {
+			t.Errorf("%s: %v, %v", rounds, run, err)
+		}
+	}
+}
+
+func TestAFaultAfterTheWritesHitsTheNodesThatItNames(t *testing.T) {
+	t.Parallel()
+	_, run, _ := mustRun(t, writtenRounds(t, 3, `rounds: [{writes: 3, then: "kill:leader"}, {then: "pause:all"}]`))
+	if !slices.Equal(run.Faults[0].Targets, []string{run.Rounds[0].Leader}) || len(run.Faults[1].Targets) != 3 {
+		t.Errorf("%+v in %+v", run.Faults, run.Rounds)
+	}
+}
+
+func TestTheHeadlineOmitsFaultsOfRoundsThatWereNotReached(t *testing.T) {
+	t.Parallel()
+	_, run, _ := mustRun(t, writtenRounds(t, 3, "time: 1ms\nrounds: [{away: leader, writes: 3}, {away: leader, fault: kill}]"))
+	first, details := reports.Headline(run.Results)
+	if text := first + details; !strings.Contains(text, "under partition.") {
+		t.Error(text)
+	}
+}
+
+// A user's own fault declares that it silences its nodes, whatever its commands do.
+func TestALeaderThatAFaultLeavesInPlaceIsNoAnomaly(t *testing.T) {
+	t.Parallel()
+	lab := testlab.Lab()
+	mild := slices.IndexFunc(lab.Faults, func(f nemesis.Fault) bool { return f.Name == "duplicate" })
+	lab.Faults[mild].Effect = history.Silences
+	run, err := lab.Run(t.Context(), writtenRounds(t, 3, "rounds: [{away: leader, fault: duplicate, writes: 2}]"))
+	if err != nil || run.Verdict != checker.Unknown || !strings.Contains(run.Why(), "still leads") {
+		t.Errorf("%v, %v", run, err)
+	}
+}
+
+// TestRoundsShowPlantedBugs logs how many short runs with drawn rounds show each planted bug of elections and replication.
+func TestRoundsShowPlantedBugs(t *testing.T) {
+	scope.Slow(t)
+	t.Parallel()
+	const seeds = 20
+	lab, sum := testlab.Lab(), 0
+	for bug := range strings.FieldsSeq("vote-any-log no-step-down ack-before-commit commit-no-quorum commit-unchecked " +
+		"apply-before-commit restart-applies-log stale-read read-before-noop no-log-check") {
+		shown := 0
+		for seed := uint64(1); seed <= seeds; seed++ {
+			test := simulatedRounds(seed)
+			test.Bug, test.Nodes, test.Nemesis = bug, 3+int(seed%2)*2, "partition,kill"
+			test.Workload, test.Time, test.Rate = "register", 5*time.Second, 200
+			run, err := lab.Run(t.Context(), test)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if run.Verdict == checker.Invalid {
+				shown++
+			}
+		}
+		t.Logf("%s: %d of %d", bug, shown, seeds)
+		sum += shown
+	}
+	t.Logf("all: %d", sum)
+	if sum < 2*seeds {
+		t.Errorf("only %d runs have shown their bug", sum)
 	}
 }

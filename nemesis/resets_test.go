@@ -1,0 +1,50 @@
+package nemesis_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/nemesis/nemesistest"
+	"github.com/faultline-dev/faultline/nemesis/partition"
+)
+
+// resetter is a cluster whose kernel has a limit.
+type resetter struct {
+	*nemesistest.Cluster
+	limit   error
+	refused bool
+}
+
+func (r *resetter) Resets(context.Context) error { return r.limit }
+
+func (r *resetter) CutAndReset(ctx context.Context, id string, links []cluster.Link) error {
+	r.refused = true
+	return r.Cut(ctx, id, links)
+}
+
+func TestAPartitionThatCannotAbortConnectionsLastsUntilItIsNoticed(t *testing.T) {
+	for _, c := range []struct {
+		limit          error
+		refuses, waits bool
+	}{{nil, true, false}, {cluster.ErrNoAborts, true, true}, {errors.New("no rule can reject"), false, true}} {
+		network := &resetter{limit: c.limit}
+		var steps []nemesis.Step
+		var closed error
+		_, err := nemesistest.Virtual(func(rt cluster.Runtime) {
+			network.Cluster = nemesistest.NewCluster(rt, 3, 1)
+			faults := nemesis.NewManual(rt, nemesis.Env{Faults: []nemesis.Fault{partition.Fault()}, Cluster: network})
+			faults.Start(t.Context(), nemesis.Round{}.Step("", "n1")).Revert(t.Context())
+			steps, closed = faults.Close(t.Context())
+		})
+		if err := errors.Join(err, closed); err != nil {
+			t.Fatal(err)
+		}
+		if lasted := steps[0].For; network.refused != c.refuses || (lasted >= time.Second) != c.waits {
+			t.Errorf("%v: it lasted %v, and refused packets: %v", c.limit, lasted, network.refused)
+		}
+	}
+}
