@@ -20,6 +20,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/judge"
+	"github.com/faultline-dev/faultline/internal/engine/roundrun"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
@@ -37,6 +38,9 @@ const noVerdict = "?"
 
 // nothingSucceeds stands for those of a run in which all operations fail.
 const nothingSucceeds = "!"
+
+// nodesDiffer stands for those of a run whose rounds have ended because its nodes differed.
+const nodesDiffer = "~"
 
 // unprivileged is an image with which runs with disk faults are refused.
 const unprivileged = "unprivileged"
@@ -109,6 +113,10 @@ func store(f *rundir.Folder, j job.Job, shown string, runs int) (runner.Outcome,
 	}
 	if names == nothingSucceeds {
 		results.Ops.Total, results.Ops.OK, names = 100, 0, noVerdict
+	}
+	if names == nodesDiffer {
+		results.Rounds, names = []rundir.Round{{Differ: true}}, noVerdict
+		results.Reason = roundrun.EndedIn + " 1, because connected nodes kept returning different data"
 	}
 	if names == noVerdict {
 		results.Verdict, names = checker.Unknown, ""

@@ -2,12 +2,15 @@ package hunt_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/lineup"
 	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
@@ -41,6 +44,43 @@ func TestTenRunsWithRoundsHaveEveryChoice(t *testing.T) {
 			if !seen[word] {
 				t.Errorf("%s: no run has %s, only %v", system, word, seen)
 			}
+		}
+	}
+}
+
+func TestOtherRunsDoNotMakeUpForNodesThatDiffered(t *testing.T) {
+	t.Parallel()
+	for shown, mentioned := range map[string]bool{nodesDiffer: true, noVerdict: false} {
+		test, o := spec.Test{System: "etcd", Workload: "set", Seed: 1}, hunt.Options{Stage: hunt.StageRounds, Parallel: 1}
+		s, err := pretend(t, t.TempDir(), test, o, 4, func(job.Job) (own string) {
+			own, shown = shown, ""
+			return own
+		})
+		missing := strings.Join(s.Conclusion.Missing, ". ")
+		if err != nil || strings.Contains(missing, "different data") != mentioned || mentioned && s.Verdict != checker.Unknown {
+			t.Errorf("%v, %q, %v", s.Verdict, missing, err)
+		}
+	}
+}
+
+func TestRunsWithRoundsTakeTurnsAmongAllWorkloads(t *testing.T) {
+	t.Parallel()
+	for system, wanted := range map[string]string{"nats": "register log", "etcd": "register set counter lock watch append"} {
+		var jobs []job.Job
+		var seen []string
+		o := hunt.Options{Stage: hunt.StageRounds, Parallel: 1}
+		_, err := pretend(t, t.TempDir(), spec.Test{System: system, Seed: 1}, o, 8, func(j job.Job) string {
+			jobs, seen = append(jobs, j), append(seen, workloadsOf(j)...)
+			return ""
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if missing := lineup.Except(strings.Fields(wanted), seen); len(missing) > 0 {
+			t.Errorf("%s: no run has %v, only %v", system, missing, seen)
+		}
+		if plan, _ := jobs[0].Plan(); !slices.Contains(plan.Faults(), "kill") || jobs[0].Test().Options["level"] == "promised" {
+			t.Errorf("%s: the first run has %v and %v", system, plan.Faults(), jobs[0].Test().Options)
 		}
 	}
 }

@@ -50,31 +50,16 @@ const (
 	fewWrites = 4
 )
 
-// The chances of the choices. Those that cost seconds, such as a restart, are rare.
-const (
-	followRareChance = 0.4 // a sequence begins like one that had a rare catch-up
-	restartAllChance = 0.06
-	fullyAwayChance  = 0.7 // as many nodes as possible are away, so that each connected node counts
-	leaderChance     = 0.7
-	laggardChance    = 0.7 // one node misses a whole sequence, if others can still come and go
-	quietChance      = 0.4 // a sequence has rounds without writes
-	lastWritesChance = 0.5
-	crashChance      = 0.15
-	silenceChance    = 0.15
-	interruptChance  = 0.5 // if a node must catch up
-	otherSideChance  = 0.2 // the interruption hits a node that has stayed
-	halfChance       = 0.25
-	taskChance       = 0.25
-	burstChance      = 0.1
-	readyChance      = 0.5 // in a quiet sequence
-	atOnceChance     = 0.04
-)
+// leaderChance is how often the leader is among the nodes that leave. Every other choice is a fair coin, or uniform
+// among its values. docs/design/rounds.md has the counts of planted bugs for this and other values.
+const leaderChance = 0.75
 
-// A Generator draws rounds. It prefers what it has drawn least, and what has led to rare catch-ups.
+// A Generator draws rounds. It prefers what it has drawn least, and what has led to rare lines in the nodes' logs.
 // The zero value is ready for use.
 type Generator struct {
-	drawn map[string]int
-	kinds []*catchUpKind
+	drawn  map[string]int
+	events []*event
+	byKey  map[eventKey]*event
 }
 
 // Draw returns at least n rounds. After the last one, all nodes are connected.
@@ -98,8 +83,9 @@ type sequence struct {
 	rng       *rand.Rand
 	lineup    lineup.Lineup
 	rounds    []nemesis.Round
-	// Choices that are made for each round alone would rarely stay the same for long.
-	hasLaggard, quiet bool
+	// A coin decides whether the sequence has each of these, and another whether a round uses it. If only
+	// rounds decided, nearly every sequence would have all of them, and one can hide what another would show.
+	laggard, quiet, crashes, silences, bursts, tasks, halves, minorities bool
 }
 
 func newSequence(g *Generator, rng *rand.Rand, c Choices) *sequence {
@@ -107,17 +93,22 @@ func newSequence(g *Generator, rng *rand.Rand, c Choices) *sequence {
 	for i := range c.Nodes {
 		nodes = append(nodes, strconv.Itoa(i))
 	}
-	return &sequence{Choices: c, generator: g, rng: rng, lineup: lineup.New(nodes)}
+	c.Away = min(c.Away, c.Nodes-1)
+	s := &sequence{Choices: c, generator: g, rng: rng, lineup: lineup.New(nodes)}
+	s.laggard = c.Away > 1 && s.coin() // one node misses the whole sequence, while others come and go
+	s.quiet, s.tasks, s.halves, s.minorities = s.coin(), s.coin(), s.coin(), s.coin()
+	s.crashes, s.silences, s.bursts = len(c.Crashes) > 0 && s.coin(), c.Silence && s.coin(), c.Burst > 0 && s.coin()
+	return s
 }
 
 func (s *sequence) draw() {
-	s.hasLaggard, s.quiet = s.Away > 1 && s.chance(laggardChance), s.chance(quietChance)
-	length := shortestSequence + s.rng.IntN(longestSequence-shortestSequence+1)
+	lengths := longestSequence - shortestSequence + 1
+	length := shortestSequence + s.rng.IntN(lengths)
 	switch {
-	case len(s.Crashes) > 0 && s.chance(restartAllChance): // it shows what the nodes have on their disks
+	case s.crashes && s.rng.IntN(lengths+1) == 0: // as often as each length; it shows what the nodes have on their disks
 		s.add(nemesis.Round{Away: s.lineup.Roles(s.lineup.Connected), Fault: s.oneOf(s.Crashes...)})
 		length = 1
-	case s.chance(followRareChance):
+	case s.coin():
 		for _, r := range s.generator.rareStart(s.rng, s.Choices) {
 			s.add(r)
 		}
@@ -127,7 +118,7 @@ func (s *sequence) draw() {
 		s.add(s.next())
 	}
 	last := nemesis.Round{Writes: 1 + s.rng.IntN(fewWrites)}
-	if s.chance(taskChance) {
+	if s.tasks && s.coin() {
 		last.Then = s.Rejoin
 	}
 	s.add(last)
@@ -143,41 +134,44 @@ func (s *sequence) next() nemesis.Round {
 	away := s.lineup.Nodes(r.Away)
 	if len(lineup.Except(away, s.lineup.Absent)) > 0 {
 		r.Fault = s.crash()
-		r.Silent = r.Fault == "" && s.Silence && s.chance(silenceChance)
+		r.Silent = r.Fault == "" && s.silences && s.coin()
 	}
 	behind, staying := lineup.Except(s.lineup.Absent, away), lineup.Except(s.lineup.Connected, away)
 	if len(behind) == 0 && r.LastWrites != "" {
 		behind = staying[1:]
 	}
-	if s.Interrupts && len(behind) > 0 && s.chance(interruptChance) {
+	if s.Interrupts && len(behind) > 0 && s.coin() {
 		r.Interrupt = s.interruption(behind, staying)
 	}
-	switch {
-	case s.quiet && s.chance(readyChance):
-		r.End = nemesis.WhenReady
-	case s.chance(atOnceChance):
-		r.End = nemesis.AtOnce
-	case s.Burst > 0 && s.chance(burstChance):
-		r.Writes = s.Burst
-	default:
-		r.Writes = 1 + s.rng.IntN(fewWrites)
+	if s.quiet {
+		r.End = s.oneOf("", nemesis.WhenReady, nemesis.AtOnce)
 	}
-	if r.End == "" && len(s.Tasks) > 0 && s.chance(taskChance) {
+	if r.End != "" {
+		return r
+	}
+	r.Writes = 1 + s.rng.IntN(fewWrites)
+	if s.bursts && s.coin() {
+		r.Writes = s.Burst
+	}
+	if r.Interrupt == nil && len(s.Tasks) > 0 && s.tasks && s.coin() {
 		r.Then = s.oneOf(s.Tasks...)
 	}
 	return r
 }
 
 // change returns a round in which some node leaves or returns, or the leader loses its followers for a moment.
+// If the choices allow none of that, the same nodes stay away.
 func (s *sequence) change() (r nemesis.Round) {
-	if s.hasLeader() && s.chance(lastWritesChance) {
-		r.LastWrites = nemesis.Nobody
-		if nemesis.Minority(s.Nodes) > 1 {
-			r.LastWrites = s.oneOf(nemesis.Nobody, nemesis.Nobody, nemesis.AMinority)
-		}
+	r.LastWrites = nemesis.Nobody
+	if nemesis.Minority(s.Nodes) > 1 && s.minorities && s.coin() {
+		r.LastWrites = nemesis.AMinority
 	}
+	if !s.hasLeader() || r.LastWriters(s.Nodes) >= len(s.lineup.Connected) || s.coin() {
+		r.LastWrites = ""
+	}
+	const tries = 20
 	away := s.away()
-	for r.LastWrites == "" && slices.Equal(s.lineup.Without(away).Absent, s.lineup.Absent) {
+	for try := 1; try < tries && r.LastWrites == "" && slices.Equal(s.lineup.Without(away).Absent, s.lineup.Absent); try++ {
 		away = s.away()
 	}
 	r.Away = s.lineup.Roles(away)
@@ -194,23 +188,25 @@ func (s *sequence) hasLeader() bool {
 	return last.Interrupt == nil && last.End != nemesis.AtOnce
 }
 
-// away returns a minority. An absent node stays away as often as any follower leaves, since a node must
-// miss several leaders to need the rarer kinds of catch-up.
+// away returns nodes that the cluster can do without. An absent node stays away as often as any follower leaves,
+// since a node must miss several leaders to need the rarer kinds of catch-up.
 func (s *sequence) away() (nodes []string) {
 	size := s.Away
-	if s.hasLaggard && len(s.lineup.Absent) > 0 {
+	switch {
+	case size <= 0:
+		return nil
+	case !s.laggard:
+		size = 1 + s.rng.IntN(size)
+	case len(s.lineup.Absent) > 0:
 		nodes = append(nodes, s.lineup.Absent[0])
 	}
-	if !s.hasLaggard && !s.chance(fullyAwayChance) {
-		size = 1 + s.rng.IntN(s.Away)
-	}
-	if !s.FixedLeader && s.chance(leaderChance) {
+	if !s.FixedLeader && s.rng.Float64() < leaderChance {
 		nodes = append(nodes, s.lineup.Connected[0])
 	}
 	for len(nodes) < size {
-		from := lineup.Except(s.lineup.Absent, nodes)
-		if len(from) == 0 || s.rng.IntN(2) == 0 {
-			from = lineup.Except(s.lineup.Connected[1:], nodes)
+		from, followers := lineup.Except(s.lineup.Absent, nodes), lineup.Except(s.lineup.Connected[1:], nodes)
+		if len(from) == 0 || len(followers) > 0 && s.coin() {
+			from = followers
 		}
 		nodes = append(nodes, s.oneOf(from...))
 	}
@@ -226,9 +222,9 @@ func (s *sequence) pattern(next nemesis.Round) string {
 	return fmt.Sprint(parts...)
 }
 
-// crash returns one of Crashes, or mostly "" for a partition.
+// crash returns one of Crashes, or "" for a partition.
 func (s *sequence) crash() string {
-	if len(s.Crashes) == 0 || !s.chance(crashChance) {
+	if !s.crashes || s.coin() {
 		return ""
 	}
 	return s.oneOf(s.Crashes...)
@@ -236,15 +232,13 @@ func (s *sequence) crash() string {
 
 func (s *sequence) interruption(behind, staying []string) *nemesis.Interruption {
 	draw := s.atMessage
-	if len(s.AtFiles) > 0 {
+	if len(s.AtFiles) > 0 && s.coin() {
 		draw = s.atFile
 	}
 	i := leastDrawn(s.generator, draw, func(i nemesis.Interruption) string { return i.When.String() })
-	i.When.Half = i.When.Message > 0 && s.chance(halfChance)
-	i.When.Node = s.lineup.Role(s.oneOf(behind...))
-	if len(staying) > 0 && s.chance(otherSideChance) {
-		i.When.Node = s.lineup.Role(staying[0])
-	}
+	i.When.Half = i.When.Message > 0 && s.halves && s.coin()
+	sides := slices.Concat(behind, staying[:min(1, len(staying))]) // those that catch up, and their likely source
+	i.When.Node = s.lineup.Role(s.oneOf(sides...))
 	return &i
 }
 
@@ -258,7 +252,7 @@ func (s *sequence) atFile() nemesis.Interruption {
 	return nemesis.Interruption{Fault: s.oneOf(s.AtFiles...), When: when}
 }
 
-func (s *sequence) chance(p float64) bool { return s.rng.Float64() < p }
+func (s *sequence) coin() bool { return s.rng.IntN(2) == 0 }
 
 func (s *sequence) oneOf(all ...string) string { return all[s.rng.IntN(len(all))] }
 

@@ -1,7 +1,6 @@
 package rounds
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 
@@ -10,27 +9,36 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// startsKept is how many ways to each kind of catch-up a generator remembers.
-const startsKept = 16
+const (
+	// startsKept is how many ways to each event a generator remembers.
+	startsKept = 16
+	// eventsMax limits the memory if a server logs random words.
+	eventsMax = 10_000
+)
 
-// A catchUpKind is a way in which a node has caught up, together with the ways in which it and its leader
-// had last caught up before. Damage that one catch-up leaves on a disk shows only in a later one.
-type catchUpKind struct {
-	name  string
-	nodes int
-	count int
-	// starts are beginnings of sequences that have ended with such a catch-up.
+// An event is a pattern of log lines. A rare one stands for code that rarely runs, such as a truncation of the log.
+// Damage that such code leaves on a disk often shows only some rounds later.
+type event struct {
+	eventKey
+	count int // of the rounds that had it
+	// starts are beginnings of sequences that have ended with the event.
 	starts [][]nemesis.Round
 }
 
-// Learn notes which catch-ups the planned rounds of a run have led to.
-func (g *Generator) Learn(planned []nemesis.Round, played []rundir.Round) {
-	first, last := 0, map[string]string{}
-	for i, r := range played[:min(len(played), len(planned))] {
-		for _, c := range r.CatchUps {
-			name := fmt.Sprintf("%s after %q, from %q", c.Path, last[c.Node], last[r.Leader])
-			g.kind(name, len(r.Connected)+len(r.Away)).add(planned[first : i+1])
-			last[c.Node] = c.Path
+type eventKey struct {
+	pattern uint32
+	nodes   int
+}
+
+// Learn notes what the planned rounds of a run have led to. logged has the distinct patterns of each played round.
+func (g *Generator) Learn(planned []nemesis.Round, played []rundir.Round, logged [][]uint32) {
+	if g.byKey == nil {
+		g.byKey = map[eventKey]*event{}
+	}
+	first := 0
+	for i, r := range played[:min(len(played), len(planned), len(logged))] {
+		for _, pattern := range logged[i] {
+			g.note(eventKey{pattern, len(r.Connected) + len(r.Away)}, planned[first:i+1])
 		}
 		if len(r.Away) == 0 {
 			first = i + 1
@@ -38,36 +46,33 @@ func (g *Generator) Learn(planned []nemesis.Round, played []rundir.Round) {
 	}
 }
 
-func (g *Generator) kind(name string, nodes int) *catchUpKind {
-	for _, k := range g.kinds {
-		if k.name == name && k.nodes == nodes {
-			return k
-		}
+func (g *Generator) note(key eventKey, start []nemesis.Round) {
+	e := g.byKey[key]
+	if e == nil && len(g.events) == eventsMax {
+		return
 	}
-	k := &catchUpKind{name: name, nodes: nodes}
-	g.kinds = append(g.kinds, k)
-	return k
-}
-
-func (k *catchUpKind) add(start []nemesis.Round) {
-	k.count++
+	if e == nil {
+		e = &event{eventKey: key}
+		g.byKey[key], g.events = e, append(g.events, e)
+	}
+	e.count++
 	if len(start) < longestSequence { // otherwise nothing could follow it
-		k.starts = append(k.starts[max(0, len(k.starts)-startsKept+1):], slices.Clone(start))
+		e.starts = append(e.starts[max(0, len(e.starts)-startsKept+1):], start)
 	}
 }
 
-// rareStart returns rounds that have led to a catch-up, or nil. The rarer a kind is, the more likely it is.
+// rareStart returns rounds that have led to an event, or nil. The rarer an event is, the more likely it is.
 func (g *Generator) rareStart(rng *rand.Rand, c Choices) (chosen []nemesis.Round) {
 	sum := 0.0
-	for _, k := range g.kinds {
-		if k.nodes != c.Nodes || len(k.starts) == 0 {
+	for _, e := range g.events {
+		if e.nodes != c.Nodes || len(e.starts) == 0 {
 			continue
 		}
-		start := k.starts[rng.IntN(len(k.starts))]
+		start := e.starts[rng.IntN(len(e.starts))]
 		if slices.ContainsFunc(start, c.forbids) {
 			continue
 		}
-		weight := 1 / float64(k.count)
+		weight := 1 / float64(e.count)
 		sum += weight
 		if rng.Float64()*sum <= weight {
 			chosen = start

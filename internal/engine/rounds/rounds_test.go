@@ -1,6 +1,7 @@
 package rounds
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -78,18 +79,38 @@ func TestMemorySpreadsTheSequences(t *testing.T) {
 	}
 }
 
-func TestARareCatchUpIsFollowedUp(t *testing.T) {
+// clients.System.Tolerates is public, and may return any number.
+func TestEveryToleranceCanBeDrawn(t *testing.T) {
+	for nodes := 2; nodes <= 6; nodes++ {
+		for away := -1; away <= nodes+1; away++ {
+			for _, fixed := range []bool{false, true} {
+				c := Choices{Nodes: nodes, Away: away, FixedLeader: fixed, Crashes: []string{"kill"}, Interrupts: true, Silence: true}
+				plan := nemesis.Plan{Rounds: new(Generator).Draw(seeded(1), c, 40)}
+				i, err := plan.CheckSequence(nodes, away)
+				if err := cmp.Or(err, plan.Check(all.All(), names(nodes))); err != nil {
+					t.Errorf("%+v, round %d: %v", c, i+1, err)
+				}
+				for _, r := range plan.Rounds {
+					if r.Writes > 0 && len(r.Away) > max(0, min(away, nodes-1)) {
+						t.Fatalf("%+v: %+v", c, r)
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestARareLogLineIsFollowedUp(t *testing.T) {
 	var g Generator
-	learn := func(away, path string) {
+	const usual, seldom = 1, 2
+	learn := func(away string, pattern uint32) {
 		planned := []nemesis.Round{{Away: []string{away}, Fault: "kill"}, {Away: []string{"leader"}}}
-		played := play(nemesis.Plan{Rounds: planned}, 3)
-		played[1].CatchUps = []rundir.CatchUp{{Node: "n2", Path: path}}
-		g.Learn(planned, played)
+		g.Learn(planned, play(nemesis.Plan{Rounds: planned}, 3), [][]uint32{nil, {pattern}})
 	}
 	for range 20 {
-		learn("follower1", "usual")
+		learn("follower1", usual)
 	}
-	learn("follower2", "rare")
+	learn("follower2", seldom)
 	c, rare := Choices{Nodes: 3, Away: 1, Crashes: []string{"kill"}}, 0
 	for seed := range uint64(100) {
 		if g.rareStart(seeded(seed), c)[0].Away[0] == "follower2" {

@@ -1,32 +1,28 @@
 package search
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
-	"hash/fnv"
-	"io"
 	"maps"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/faultline-dev/faultline/internal/base/lists"
+	"github.com/faultline-dev/faultline/internal/base/logpattern"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
 const (
-	// patternWords is how many words of a log line form its pattern. Later ones are mostly values.
-	patternWords = 24
 	// patternsMax limits the patterns of a hunt. Logs with more have random words, so that a new
 	// pattern means nothing.
 	patternsMax = 50_000
-	// lineBytesMax is how much of a line is read, and lineRunesMax how much of it is shown.
-	lineBytesMax, lineRunesMax = 4096, 300
+	// lineRunesMax is how much of a line is shown.
+	lineRunesMax = 300
 	// linesShown is the number of log lines of a finding.
 	linesShown = 5
 )
@@ -38,81 +34,56 @@ type logLine struct {
 	at time.Time
 }
 
-// logWords returns the words that a line has in common with others from the same statement.
-func logWords(line string) (words []string) {
-	const dates = " Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun "
-	separates := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
-	for word := range strings.FieldsFuncSeq(line, separates) {
-		hexadecimal := strings.Trim(word, "abcdef") == ""
-		if hexadecimal || strings.ContainsFunc(word, unicode.IsDigit) || strings.Contains(dates, " "+word+" ") {
-			continue
-		}
-		if words = append(words, word); len(words) == patternWords {
-			break
-		}
-	}
-	return words
-}
-
 // firstLines returns the first line with each pattern in the logs of a run. It stops after more
 // than patternsMax.
 func firstLines(ctx context.Context, folder string) (map[uint32]logLine, error) {
-	run, err := rundir.Open(folder)
+	lines := map[uint32]logLine{}
+	err := eachLine(ctx, folder, func(l logLine) bool {
+		if old, seen := lines[l.Pattern]; !seen || l.at.Before(old.at) {
+			lines[l.Pattern] = l
+		}
+		return len(lines) <= patternsMax
+	})
 	if err != nil {
 		return nil, err
-	}
-	lines := map[uint32]logLine{}
-	for _, name := range run.Logs() {
-		file, err := run.Open(name)
-		if err != nil {
-			return nil, err
-		}
-		if err := errors.Join(readLines(ctx, file, name, lines), file.Close()); err != nil {
-			return nil, err
-		}
 	}
 	return lines, nil
 }
 
-// readLines adds the lines of a log whose patterns are new, or occur earlier than in other logs.
-func readLines(ctx context.Context, log io.Reader, name string, lines map[uint32]logLine) error {
-	in := bufio.NewReaderSize(log, lineBytesMax)
-	for number, continued := 0, false; len(lines) <= patternsMax && ctx.Err() == nil; {
-		text, more, err := in.ReadLine()
-		if errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
-			return err
+// PatternsByRound returns the distinct patterns that the nodes have logged in each round of a run. Only lines with
+// a container's time stamp count.
+func PatternsByRound(ctx context.Context, folder string, r rundir.Results) [][]uint32 {
+	all, seen := make([][]uint32, len(r.Rounds)), map[[2]uint32]bool{}
+	_ = eachLine(ctx, folder, func(l logLine) bool { // a search can go on without what it could not read
+		at := l.at.Sub(r.Started)
+		i := sort.Search(len(all), func(i int) bool { return r.Rounds[i].End >= at })
+		if key := [2]uint32{uint32(i), l.Pattern}; i < len(all) && r.Rounds[0].Start <= at && !seen[key] {
+			all[i], seen[key] = append(all[i], l.Pattern), true
 		}
-		if !continued {
-			number++
-			l := parseLine(name, number, string(text))
-			if old, seen := lines[l.Pattern]; l.Text != "" && (!seen || l.at.Before(old.at)) {
-				lines[l.Pattern] = l
-			}
-		}
-		continued = more
-	}
-	return ctx.Err()
+		return len(seen) <= patternsMax
+	})
+	return all
 }
 
-// parseLine returns a line without a container's time stamp. Its Text is "" if it says nothing
-// about the server: a line of faultline's supervisor, or the indented frame of a stack trace.
-func parseLine(file string, number int, text string) logLine {
-	l := logLine{LogLine: findings.LogLine{File: file, Number: number}}
-	stamp, rest, _ := strings.Cut(text, " ")
-	if at, err := time.Parse(time.RFC3339Nano, stamp); err == nil {
-		l.at, text = at, rest
+// eachLine calls f with the lines in the logs of a run that have a pattern. It leaves a log when f returns false.
+func eachLine(ctx context.Context, folder string, f func(logLine) bool) error {
+	run, err := rundir.Open(folder)
+	if err != nil {
+		return err
 	}
-	words := logWords(text)
-	indented := strings.HasPrefix(text, "\t") || strings.HasPrefix(text, "  ")
-	if len(words) == 0 || indented || strings.HasPrefix(text, "faultline: ") {
-		return l
+	for _, name := range run.Logs() {
+		file, err := run.Open(name)
+		if err != nil {
+			return err
+		}
+		err = logpattern.Read(ctx, file, func(l logpattern.Line) bool {
+			return f(logLine{findings.LogLine{File: name, Number: l.Number, Text: l.Text, Pattern: l.Pattern}, l.At})
+		})
+		if err := errors.Join(err, file.Close()); err != nil {
+			return err
+		}
 	}
-	hash := fnv.New32a()
-	_, _ = io.WriteString(hash, strings.Join(words, " "))
-	l.Text, l.Pattern = text, hash.Sum32()
-	return l
+	return nil
 }
 
 // A baseline has the patterns in the logs of all valid runs.
@@ -218,7 +189,7 @@ func timeIn(f Finding, folder string) time.Time {
 // warns reports whether a line has one of the usual levels above info.
 func (l logLine) warns() bool {
 	levels := []string{"warn", "warning", "error", "fatal", "panic", "critical", "severe"}
-	return slices.ContainsFunc(logWords(l.Text), func(word string) bool {
+	return slices.ContainsFunc(logpattern.Words(l.Text), func(word string) bool {
 		return slices.Contains(levels, strings.ToLower(word))
 	})
 }

@@ -6,15 +6,19 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/roundrun"
 	"github.com/faultline-dev/faultline/internal/engine/rounds"
+	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 // InRounds is the shape of the runs with rounds.
@@ -25,36 +29,40 @@ const (
 	burstWrites = 100
 	// With roundsKeys, the next writes rarely replace a lost one before it is read.
 	roundsKeys = 20
+	// roundsWorkloads is the most workloads of a run. With more, the new sessions after each election would swamp the nodes.
+	roundsWorkloads = 4
 	// roundsPart is the part of a hunt that some run with rounds must decide.
 	roundsPart = "partitions in rounds"
 )
 
 // A mix says which choices the rounds of a run have. Each choice hides what the others would show: a restart
-// clears a node's memory, and a snapshot repairs its log. So runs have few of them, and the mixes take turns.
+// clears a node's memory, a snapshot repairs its log, and traffic reveals a broken link.
 type mix struct {
 	nodes               int
 	interrupts, crashes bool
-	// local prefers reads that a node answers by itself, which cause no traffic between the nodes.
-	local bool
-	// broad has several workloads, random settings with low limits, many writes, maintenance and silent partitions.
+	// quiet has one workload, and prefers reads that a node answers by itself. Other runs have several workloads,
+	// and the system's strongest reads.
+	quiet bool
+	// broad has random settings with low limits, many writes, maintenance and silent partitions.
 	broad bool
 	// disks has power cuts, and faults at the file operations of a catch-up.
 	disks bool
 }
 
-func mixes() []mix {
-	return []mix{
-		{nodes: 5, local: true},
-		{nodes: 3, interrupts: true, local: true},
-		{nodes: 3, local: true},
-		{nodes: 3, broad: true, crashes: true},
-		{nodes: 5},
-		{nodes: 3, interrupts: true, local: true},
-		{nodes: 3, interrupts: true, crashes: true},
-		{nodes: 5, interrupts: true, crashes: true, local: true},
-		{nodes: 3, broad: true, interrupts: true},
-		{nodes: 3, interrupts: true, crashes: true, disks: true},
+// mixOf returns the mix of the n-th run. Five sets of faults and four kinds of cluster take turns, so the first five
+// runs have each of them, and twenty runs have every pair.
+func mixOf(n int) mix {
+	faults := []mix{
+		{crashes: true},
+		{},
+		{interrupts: true},
+		{crashes: true, interrupts: true, broad: true},
+		{crashes: true, interrupts: true, disks: true},
 	}
+	clusters := []mix{{nodes: 3}, {nodes: 5, quiet: true}, {nodes: 3, quiet: true}, {nodes: 5}}
+	m, c := faults[n%len(faults)], clusters[n%len(clusters)]
+	m.nodes, m.quiet = c.nodes, c.quiet
+	return m
 }
 
 // roundSpace offers runs with rounds. It implements search.Source, and records them like the other runs.
@@ -62,17 +70,21 @@ type roundSpace struct {
 	*Search
 	generator rounds.Generator
 	begun     int
+	had       turns // of each workload, in runs with rounds
 }
 
 // Begin implements search.Source.
 func (s *roundSpace) Begin(t *search.Turn) (func(context.Context) error, error) {
 	lasts := s.lasts()
-	m := mixes()[s.begun%len(mixes())]
+	if s.had == nil {
+		s.had = turns{}
+	}
+	m := mixOf(s.begun)
 	s.begun++
 	rng, number := s.nextSeed()
 	j, err := s.draw(rng, m, lasts)
 	for try := 1; err != nil && try < drawsMax; try++ { // the user's settings may rule some choices out
-		j, err = s.draw(rng, mix{nodes: m.nodes, interrupts: m.interrupts}, lasts)
+		j, err = s.draw(rng, mix{nodes: m.nodes, interrupts: m.interrupts, quiet: true}, lasts)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("found no test with rounds that can run: %w", err)
@@ -82,7 +94,7 @@ func (s *roundSpace) Begin(t *search.Turn) (func(context.Context) error, error) 
 }
 
 func (s *roundSpace) draw(rng *rand.Rand, m mix, lasts time.Duration) (job.Job, error) {
-	j, err := job.Resolve(s.Tests.parts, s.Tests.testForRounds(rng, m, s.Known))
+	j, err := job.Resolve(s.Tests.parts, s.Tests.testForRounds(rng, m, s.Known, s.had))
 	if err != nil {
 		return j, err
 	}
@@ -103,14 +115,31 @@ func (s *roundSpace) Try(ctx context.Context, worker int, a *attempt) (search.Re
 	} else {
 		r.Case.Gaps = append(r.Case.Gaps, verdict.Gap{Part: roundsPart, Why: r.Case.Why})
 	}
+	if len(a.runs) == 0 {
+		return r, err
+	}
+	if why := unexplained(a.runs); why != "" && r.Case.Outcome != verdict.Violated { // no other run covers this gap
+		r.Case.Gaps = append(r.Case.Gaps, verdict.Gap{Part: fmt.Sprint("run ", a.number), Why: search.OneLine(why)})
+	}
+	plan, _ := a.job.Plan()
+	first := a.runs[0] // all workloads have the same logs
+	logged := search.PatternsByRound(ctx, first.Folder, first.Results)
+	s.Core.Lock()
+	defer s.Core.Unlock()
+	s.generator.Learn(plan.Rounds, first.Rounds, logged)
 	return r, err
 }
 
-// Learn implements search.Space.
-func (s *roundSpace) Learn(a *attempt, r search.Result, found []search.Finding) error {
-	plan, _ := a.job.Plan()
-	s.generator.Learn(plan.Rounds, r.Run.Rounds)
-	return s.Search.Learn(a, r, found)
+// unexplained returns why the rounds of a run have ended early, or "". An overloaded machine explains nodes that
+// did not serve, but not nodes that differed.
+func unexplained(runs []runner.Outcome) string {
+	for _, run := range runs {
+		differed := slices.ContainsFunc(run.Rounds, func(r rundir.Round) bool { return r.Differ })
+		if _, why, ended := strings.Cut(run.Reason, roundrun.EndedIn); ended && (differed || !run.Overloaded()) {
+			return roundrun.EndedIn + why
+		}
+	}
+	return ""
 }
 
 // WhyNoRounds returns why the tests have no rounds, or "".
@@ -143,20 +172,19 @@ func (s *Tests) usesForRounds() group {
 	})
 }
 
-// testForRounds returns a test without faults. Unless the mix is broad, it has one workload and the system's
-// default limits, with which nodes catch up from their logs.
-func (s *Tests) testForRounds(rng *rand.Rand, m mix, k *Knowledge) spec.Test {
+// testForRounds returns a test without faults, and adds a turn to its workloads. Unless the mix is broad, it has
+// the system's default limits, with which nodes catch up from their logs.
+func (s *Tests) testForRounds(rng *rand.Rand, m mix, k *Knowledge, had turns) spec.Test {
 	g := s.usesForRounds().preferring(func(u use, _ mode) bool { return k.dropped(u.workload.Name) == "" })
-	if shared := g.where(func(u use, _ mode) bool { return !u.alone && u.fitsRounds() }); m.broad && shared != nil {
-		g = shared.fewInTurn(k.turns)
-	} else {
-		g = g.preferring(func(u use, _ mode) bool { return u.readsBack && u.workload.Replayable })
-		g = group{oneOf(rng, g...)}
+	most := roundsWorkloads
+	if m.quiet {
+		most = 1
+		g = g.preferring(func(u use, m mode) bool { return m.values[levelOption] == promised && u.comparesNodes() })
 	}
-	if m.local {
-		g = g.preferring(func(_ use, m mode) bool { return m.values[levelOption] == promised })
+	t, g := s.testOf(rng, g.fewInTurn(most, had), false, k.turns)
+	for _, name := range g.names() {
+		had[name]++
 	}
-	t, g := s.testOf(rng, g, false, k.turns)
 	if m.broad {
 		open := slices.DeleteFunc(s.openOfSystem(g), func(o options.Option) bool { return o.Rounds != "" })
 		s.tighten(rng, open, t.Options)
@@ -165,30 +193,25 @@ func (s *Tests) testForRounds(rng *rand.Rand, m mix, k *Knowledge) spec.Test {
 	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
 	t.Nodes = cmp.Or(t.Nodes, spec.FitNodes(s.system, t.Options, m.nodes))
 	t.Concurrency = cmp.Or(t.Concurrency, "2n") // one client of each node may only read
-	if !m.broad {
+	if !m.broad && len(g) == 1 && g[0].comparesNodes() {
 		t.Keys = cmp.Or(t.Keys, roundsKeys)
 	}
 	return t
 }
 
-// fewInTurn returns two workloads by which nodes can be compared, and two others. With more, the new sessions
-// after each election would swamp the nodes.
-func (g group) fewInTurn(had turns) (few group) {
-	const ofEachKind = 2
-	byTurns := func(a, b use) int { return had[workloadKey(a.workload.Name)] - had[workloadKey(b.workload.Name)] }
-	taken := map[bool]int{}
+// fewInTurn returns the workload that has had the fewest turns, and the next ones that can share its cluster.
+func (g group) fewInTurn(most int, had turns) (few group) {
+	byTurns := func(a, b use) int { return had[a.workload.Name] - had[b.workload.Name] }
 	for _, u := range slices.SortedStableFunc(slices.Values(g), byTurns) {
-		if taken[u.readsBack] < ofEachKind {
-			taken[u.readsBack]++
+		if few == nil || len(few) < most && !u.alone && !few[0].alone {
 			few = append(few, u)
 		}
 	}
 	return few
 }
 
-// fitsRounds reports whether nodes can be compared by a workload, or its clients keep a state at a node.
-// Transactions and queues would only lengthen each round.
-func (u use) fitsRounds() bool { return u.readsBack || u.leases || u.workload.Name == "watch" }
+// comparesNodes reports whether each round can read the workload's writes back, and no expiry changes them.
+func (u use) comparesNodes() bool { return u.readsBack && u.workload.Replayable }
 
 // choices returns what the rounds of a job may do.
 func (s *Tests) choices(j job.Job, m mix) rounds.Choices {
@@ -211,7 +234,7 @@ func (s *Tests) choices(j job.Job, m mix) rounds.Choices {
 			c.Tasks = append(c.Tasks, "admin:"+task)
 		}
 	}
-	if s.system.Members != nil && m.interrupts {
+	if s.system.Members != nil {
 		c.Rejoin = "member:replace"
 	}
 	return c
