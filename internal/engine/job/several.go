@@ -70,6 +70,10 @@ func sharing(p spec.Parts, system clients.System, t spec.Test) (names []string) 
 	if t.Client != "" { // until it has started, a program counts as having all operations
 		system = systemfile.NewDriver(system, systemfile.Settings{}).System()
 	}
+	if system.File != "" { // a queue accepts "promised" only together with the file's promise
+		t = t.Clone()
+		delete(t.Options, "level")
+	}
 	for _, w := range p.Workloads {
 		if e := p.Examined; e != nil && e.Sharing != nil && !e.Shares(w.Name) {
 			continue

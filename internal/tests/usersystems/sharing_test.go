@@ -169,6 +169,16 @@ func TestAnInterruptionEndsTheProgramsOfAllWorkloads(t *testing.T) {
 	}
 }
 
+func TestAllWorkloadsOfASystemFileAtThePromisedLevel(t *testing.T) {
+	t.Parallel()
+	file := toyFile(t, "", toyRegisters+toyQueues+"promise: {queue: at-least-once}\n")
+	given := faultline.Test{System: file, Workload: "all", Nemesis: "none", Options: map[string]string{"level": "promised"}}
+	test, err := toyLab(t).Resolve(given)
+	if err != nil || test.Workload != "register,queue" || test.Options["queue:level"] != "promised" {
+		t.Errorf("%s with %v, %v", test.Workload, test.Options, err)
+	}
+}
+
 func TestSeveralWorkloadsHaveFewPrograms(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "store.yaml")
