@@ -141,7 +141,7 @@ func (h *hunt) failoverJob(faults string) (job.Job, time.Duration) {
 	return job.Job{}, 0
 }
 
-// unreported hands the anomalies of the preflight to the runs, until one of these has become a finding.
+// unreported hands the anomalies of the preflight to one run at a time, until one of these has become a finding.
 type unreported struct {
 	perform func(context.Context, string, job.Job, func(string)) (runner.Outcome, error)
 
@@ -152,12 +152,13 @@ type unreported struct {
 func (u *unreported) performWith(ctx context.Context, runs string, j job.Job, stage func(string)) (runner.Outcome, error) {
 	u.mu.Lock()
 	examined := u.examined
+	u.examined.Anomalies = nil
 	u.mu.Unlock()
 	o, err := u.perform(ctx, runs, j.WithExamined(&examined), stage)
-	if outcome, _ := verdict.OutcomeOf(o.Results); outcome == verdict.Violated {
+	if outcome, _ := verdict.OutcomeOf(o.Results); outcome != verdict.Violated && examined.Anomalies != nil {
 		u.mu.Lock()
 		defer u.mu.Unlock()
-		u.examined.Anomalies = nil
+		u.examined.Anomalies = examined.Anomalies
 	}
 	return o, err
 }
