@@ -10,7 +10,7 @@ bench = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(STATIC) $(GO) run ./internal/too
 BENCH_PACKAGES = $$(grep -rl --include='*_test.go' 'speed\.At' . | xargs -n1 dirname | sort -u)
 BENCH ?= .
 # These need Docker or have no limit, so they run only if BENCH names them.
-ON_REQUEST := ^Benchmark(API|Answer|CrashStates|LeaderChanges|Operations|RegressionTest|Startup|Reference|Record|Read|ReadTxns)$$
+ON_REQUEST := ^Benchmark(API|Answer|CrashStates|LeaderChanges|Operations|RegressionTest|Startup|Reference|Record|Read|ReadTxns|Undeclared)$$
 
 bench: build ## compare the checkers with their limits in docs/design/speed.md (5 minutes); BENCH=NAME selects benchmarks
 	@$(call bench,$(BENCH),$(if $(filter .,$(BENCH)),-skip '$(ON_REQUEST)') $(BENCH_PACKAGES))
@@ -59,6 +59,10 @@ lock-mutants: build ## hunt three correct locks, and each way to break them at o
 
 rounds-speed: build ## compare the changes of leader a minute in rounds and in random runs (10 minutes)
 	@$(call bench,LeaderChanges/$(BENCH),./internal/tests/bench)
+
+.PHONY: undeclared-bugs
+undeclared-bugs: build ## count the planted Raft bugs that hunts find in the built-in system, and through a bare system file (1 hour)
+	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -v -timeout 3h -run '^$$' -benchtime 1x -bench Undeclared ./internal/tests/bench
 
 bugs: ## measure how fast the simulator finds each planted bug, and write docs/scores/bugs.md; fails if a bug is missed
 	$(GO) run ./internal/tools/bugscore -markdown docs/scores/bugs.md

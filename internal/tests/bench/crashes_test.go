@@ -74,6 +74,7 @@ type hunted struct {
 	Searched float64 `json:"searched_ns"`
 	Crashes  struct{ Tried, Explaining int }
 	Paths    []rundir.PathCount
+	Findings []struct{}
 }
 
 func (h hunted) minutes() float64 { return h.Searched / 60e9 }
