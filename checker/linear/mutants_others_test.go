@@ -1,6 +1,6 @@
 package linear
 
-// otherMutants returns changes to the checkers of locks, caches and the weaker models. The tests of their own
+// otherMutants returns changes to the checkers of locks, caches, sets and the weaker models. The tests of their own
 // packages must notice them.
 func otherMutants() []mutant {
 	const (
@@ -10,6 +10,8 @@ func otherMutants() []mutant {
 		sessions  = "../consistency/sessions.go"
 	)
 	return []mutant{
+		// The search refutes such a history too, so only the tests of sets miss the anomaly's name.
+		{"an element may be seen after its remove", "../sets/element.go", "return r.inv > end && r.ret < p.inv", "return false"},
 		{"a reader may share a lock with a writer", conflicts, "a.shared && b.shared", "a.shared || b.shared"},
 		{"a semaphore has one permit more", conflicts, "len(others) < j.o.Permits", "len(others) <= j.o.Permits"},
 		{"a holder must notice its loss at once", conflicts, "to-from < b.ttl", "to-from < 0"},

@@ -86,7 +86,6 @@ func mutants() []mutant {
 		// The rules of sets, and the order of version numbers.
 		{"an element may be seen before it was added", "../sets/element.go", "if p.ret < first.inv {\n\t\t\tj.add", "if false {\n\t\t\tj.add"},
 		{"an element that was added may be missing", "../sets/element.go", "if len(missed) == 0 {\n\t\treturn", "if true {\n\t\treturn"},
-		{"an element may be seen after its remove", "../sets/element.go", "return r.inv > end && r.ret < p.inv", "return false"},
 		{"an element may be missing before its remove", "../sets/element.go", "a.ret >= first })", "first < history.Forever })"},
 		{"the order of the version numbers is not checked", "claimed.go", "return replay(pr, claimed)", "return true"},
 		// Counters.
