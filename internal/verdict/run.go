@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -34,9 +35,17 @@ func OutcomeOf(r rundir.Results) (_ Outcome, why string) {
 	return Documented, ""
 }
 
-// Unchecked returns why one of the checkers that look for anomalies has no verdict on a run, or "". The
-// anomalies that the others have found say nothing about what it would have.
+// Unchecked returns why a run could have missed other anomalies than those that it has shown, or "". The run may have
+// a problem, such as missing logs, or one of its workloads or checkers may lack a verdict.
 func Unchecked(r rundir.Results) string {
+	if problem := cmp.Or(r.Error, r.Reason); problem != "" {
+		return problem
+	}
+	for _, w := range r.Workloads {
+		if w.Verdict == checker.Unknown {
+			return because("the workload "+w.Workload+" has no verdict", w.Reason)
+		}
+	}
 	for _, c := range r.Checks {
 		onlyMeasures := slices.Contains([]string{"power", "stats", "ladder"}, c.Checker)
 		refusedState := r.CrashState != nil && c.Reason != checker.TimeLimit

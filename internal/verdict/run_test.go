@@ -42,3 +42,21 @@ func TestARunHasOneConclusion(t *testing.T) {
 		}
 	}
 }
+
+func TestADocumentedAnomalyHidesNoProblem(t *testing.T) {
+	for want, r := range map[string]rundir.Results{
+		"the logs of n1 are missing":      {Reason: "the logs of n1 are missing"},
+		"the disk is full":                {Error: "the disk is full"},
+		"the workload set has no verdict": {Workloads: []rundir.WorkloadResult{{Workload: "set", Verdict: checker.Unknown}}},
+	} {
+		r.Verdict, r.Classes = checker.Invalid, []rundir.ClassCount{{Class: anomaly.Documented, Count: 1}}
+		if outcome, why := OutcomeOf(r); outcome != Undecided || why != want {
+			t.Errorf("got %s and %q, want %q", outcome, why, want)
+		}
+		// The user may accept the bug. Then another run must make up for this one.
+		whole := Whole([]Part{{Name: "a part", Case: Case{Outcome: Violated}, Unchecked: Unchecked(r)}})
+		if len(whole.Gaps) != 1 || len(whole.Covers) != 0 {
+			t.Errorf("%s: with a bug, got %+v", want, whole)
+		}
+	}
+}

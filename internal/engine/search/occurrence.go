@@ -22,7 +22,7 @@ import (
 func CaseOf(search string, run runner.Outcome, failed error) Case {
 	c := Case{Case: verdict.Case{Search: search}, Shown: occurrences(run.Results, run.Folder)}
 	c.Outcome, c.Why = verdict.OutcomeOf(run.Results)
-	if failed != nil && run.Verdict != checker.Invalid {
+	if failed != nil && c.Outcome != verdict.Violated {
 		c.Outcome, c.Why = verdict.Undecided, failed.Error()
 	}
 	if c.Outcome == verdict.Passed && len(c.Shown) > 0 { // design limitations that the promise allows
