@@ -69,11 +69,19 @@ func indexOf(findings []Finding, id string) int {
 
 // A tally counts some cases.
 type tally struct {
-	decided, undecided int
-	// Of the required cases, these are undecided and pending.
-	requiredUndecided, requiredPending int
-	// whyUndecided and whyPending are the first reasons, of a required case if there is one.
-	whyUndecided, whyPending string
+	decided, undecided, requiredUndecided int
+	// whyUndecided is the first reason, of a required case if there is one. whyDiffers is set if there are others.
+	whyUndecided string
+	whyDiffers   bool
+	// untried counts the required cases that are pending, for each reason.
+	untried []untried
+}
+
+// untried counts the pending cases with one reason. uncounted is set if there may be more.
+type untried struct {
+	why       string
+	count     int
+	uncounted bool
 }
 
 func (t *tally) add(c Case) {
@@ -81,10 +89,10 @@ func (t *tally) add(c Case) {
 	case c.Outcome.Decided():
 		t.decided += c.count()
 	case c.Outcome == Pending && c.Required:
-		t.requiredPending += c.count()
-		t.whyPending = cmp.Or(t.whyPending, c.Why)
+		t.addUntried(c)
 	case c.Outcome == Pending:
 	default:
+		t.whyDiffers = t.whyDiffers || t.undecided > 0 && c.Why != t.whyUndecided
 		if t.whyUndecided == "" || c.Required && t.requiredUndecided == 0 {
 			t.whyUndecided = c.Why
 		}
@@ -95,15 +103,42 @@ func (t *tally) add(c Case) {
 	}
 }
 
+func (t *tally) addUntried(c Case) {
+	i := slices.IndexFunc(t.untried, func(u untried) bool { return u.why == c.Why })
+	if i < 0 {
+		i = len(t.untried)
+		t.untried = append(t.untried, untried{why: c.Why})
+	}
+	if c.Uncounted {
+		t.untried[i].uncounted = true
+	} else {
+		t.untried[i].count += c.count()
+	}
+}
+
+// text returns a sentence without a full stop. noun names one case.
+func (u untried) text(noun string) string {
+	number := phrase.Plural(u.count, noun)
+	if u.count == 0 {
+		number = "An unknown number of " + noun + "s"
+	} else if u.uncounted {
+		number = "At least " + number
+	}
+	return because(number+" remained untried", u.why)
+}
+
 func (t *tally) tried() int { return t.decided + t.undecided }
 
 // gaps returns why the cases prove too little, as sentences without a full stop. noun names one case.
 func (t *tally) gaps(noun string) (all []string) {
-	if t.requiredPending > 0 {
-		all = append(all, because(phrase.Plural(t.requiredPending, noun)+" remained untried", t.whyPending))
+	for _, u := range t.untried {
+		all = append(all, u.text(noun))
 	}
 	if t.requiredUndecided > 0 || t.undecided > 0 && t.undecided >= t.decided {
 		text := fmt.Sprintf("%s of %s had no verdict", phrase.Thousands(t.undecided), phrase.Plural(t.tried(), noun))
+		if t.whyDiffers {
+			text += ", for several reasons. One of them"
+		}
 		all = append(all, because(text, t.whyUndecided))
 	}
 	return all

@@ -200,3 +200,22 @@ func TestAnAcceptedBugLeavesAnUnfinishedSearchUnknown(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 }
+
+func TestEachReasonHasItsOwnCount(t *testing.T) {
+	pending := func(more int, why string) Case {
+		return Case{Search: "schedule", Outcome: Pending, Required: true, More: more, Uncounted: more < 0, Why: why}
+	}
+	got := Conclude(Ledger{Cases: []Case{
+		pending(-1, "no request was seen"), pending(9, "time is up"), pending(-1, "time is up"), pending(1, "it hangs"),
+		{Search: "schedule", Outcome: Undecided, Why: "too slow"}, {Search: "schedule", Outcome: Undecided, Why: "no log"},
+	}}).Missing
+	want := []string{
+		"An unknown number of schedules remained untried: no request was seen.",
+		"At least 10 schedules remained untried: time is up.",
+		"2 schedules remained untried: it hangs.",
+		"2 of 2 schedules had no verdict, for several reasons. One of them: too slow.",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}

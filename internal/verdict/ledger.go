@@ -58,6 +58,8 @@ type Case struct {
 	Outcome Outcome `json:"outcome"`
 	// More counts further cases that are alike.
 	More int `json:"more,omitempty"`
+	// Uncounted is set if it stands for pending cases whose number is not known yet.
+	Uncounted bool `json:"uncounted,omitempty"`
 	// Required is set if the search is incomplete unless this case is decided.
 	Required bool `json:"required,omitempty"`
 	// Why says why it is undecided or pending.

@@ -231,7 +231,7 @@ func (s *programSearch) noteRequests(a *attempt) bool {
 // untestable returns a case for the faults of a scenario that cannot be tried. Without them, no row with faults
 // is safe.
 func (s *programSearch) untestable(why string) search.Case {
-	c := verdict.Case{Search: Name, Outcome: verdict.Pending, Required: true, Why: why}
+	c := verdict.Case{Search: Name, Outcome: verdict.Pending, Required: true, Uncounted: true, Why: why}
 	for _, row := range s.rows() {
 		if !slices.Contains(s.tests(&attempt{}), row.Name) { // a case without faults tests the others
 			c.Tests = append(c.Tests, row.Name)

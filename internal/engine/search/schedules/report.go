@@ -53,7 +53,7 @@ func (s *scheduleSearch) report(began time.Duration) *Report {
 	for b := range boundCount {
 		count := s.counts[b]
 		count.Name, count.Required, count.Of = b.String(), b.required(), count.Of+s.waiting(b)
-		if b.required() && s.waiting(b) > 0 {
+		if b.required() && s.remaining(b) > 0 {
 			r.Ended = false
 		}
 		// The schedules of a bound extend those of the required ones before it.

@@ -58,6 +58,8 @@ type scheduleSearch struct {
 	current  bound
 	rng      *rand.Rand
 	counts   [boundCount]Bound
+	// ended counts the cases with a result, decided or not.
+	ended [boundCount]int
 	// bugs has the anomalies that were proved in each operation, and are not accepted. hangs counts the
 	// hangs of each pair of operations within the current bound.
 	bugs   map[string][]string
@@ -165,7 +167,7 @@ func (s *scheduleSearch) explore(ctx context.Context) error {
 		if err := s.tryBound(ctx, budget); err != nil {
 			return err
 		}
-		if s.current == oneKill && s.waiting(oneKill) == 0 {
+		if s.current == oneKill && s.remaining(oneKill) == 0 {
 			s.requiredEnded = s.core.Elapsed()
 		}
 	}
@@ -227,38 +229,38 @@ func (s *scheduleSearch) noteGaps(reasons ...string) error {
 
 func (s *scheduleSearch) waiting(b bound) int { return len(s.explorer.Waiting(int(b))) }
 
-func (s *scheduleSearch) tryBound(ctx context.Context, budget search.Budget) error {
+func (s *scheduleSearch) tryBound(ctx context.Context, budget search.Budget) (err error) {
 	s.hangs = map[pair]int{}
 	// A worker ends when no case is waiting, but the case of another one may still add some.
-	for s.waiting(s.current) > 0 && ctx.Err() == nil && !s.core.Over(budget) {
+	for s.waiting(s.current) > 0 && cmp.Or(err, ctx.Err()) == nil && !s.core.Over(budget) {
 		s.joinLanes()
 		untilNewLane := budget
 		untilNewLane.Workers, untilNewLane.Over = len(s.lanes), func() bool { return len(s.opened) > 0 }
-		if err := search.Run(ctx, s.core, s, untilNewLane); err != nil {
-			return err
-		}
+		err = search.Run(ctx, s.core, s, untilNewLane)
 	}
-	if ctx.Err() != nil || !s.current.required() {
-		return ctx.Err()
-	}
-	return s.notePending(s.current + 1)
+	return errors.Join(cmp.Or(err, ctx.Err()), s.notePending(s.current+1))
 }
 
-// notePending records which required cases remain, if the bounds before next have had their turn. So a search that
-// ends early, for whatever reason, is never valid.
+// notePending records which required cases remain, if the bounds before next have begun. So a search that
+// ends early, for whatever reason, is never valid, and says how much it has left.
 func (s *scheduleSearch) notePending(next bound) error {
-	var e search.Entry
+	if !s.current.required() {
+		return nil
+	}
+	e := search.Entry{At: s.core.Elapsed()}
 	// The schedules of a scenario are known only after it has run without a switch.
-	unknown := next == noSwitch || s.waiting(noSwitch) > 0
+	unknown := next == noSwitch || s.remaining(noSwitch) > 0
 	for b := noSwitch; b.required(); b++ {
 		pending := verdict.Case{Search: Name, Outcome: verdict.Pending, Tests: []string{b.row()}}
-		pending.More = max(0, s.waiting(b)-1)
-		pending.Required, pending.Why = unknown || s.waiting(b) > 0, "the search ended before them"
+		pending.More, pending.Uncounted = max(0, s.remaining(b)-1), s.remaining(b) == 0
+		pending.Required, pending.Why = unknown || s.remaining(b) > 0, "the search ended before them"
 		e.Cases = append(e.Cases, search.Case{Case: pending, ID: Name + " with " + b.String()})
 		if next > noSwitch && (pending.Required || s.counts[b].Of > 0) {
 			e.Rows = append(e.Rows, verdict.Row{Table: Table, Name: b.row()})
 		}
 	}
-	e.At = s.core.Elapsed()
 	return s.core.Add(e)
 }
+
+// remaining counts the known cases of a bound that have no result: they wait, play, or were cut short.
+func (s *scheduleSearch) remaining(b bound) int { return s.waiting(b) + s.counts[b].Of - s.ended[b] }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 )
 
@@ -170,4 +171,18 @@ func TestAcceptedBugsDoNotReturnInDeeperSchedules(t *testing.T) {
 
 func accept(f findings.Finding) findings.Accepted {
 	return findings.Accepted{Signature: f.Signature, Guarantee: f.Guarantee, Format: findings.KnownFormat}
+}
+
+func TestAnInterruptedSearchCountsWhatRemains(t *testing.T) {
+	got := hunt{program: lostUpdate.beside(add(0)), interrupts: true}.run(t)
+	left := 0
+	for _, b := range got.report.Bounds {
+		if b.Required {
+			left += b.Of - b.Tried
+		}
+	}
+	want := phrase.Plural(left, Name) + " remained untried: the search ended before them."
+	if left < 10 || !slices.Contains(got.Missing, want) || got.report.Ended {
+		t.Errorf("want %q, got %q after %+v", want, got.Missing, got.report.Bounds)
+	}
 }

@@ -267,6 +267,7 @@ func (s *scheduleSearch) store(ctx context.Context, l *lane, suspect operations.
 
 // Learn implements search.Space.
 func (s *scheduleSearch) Learn(t *trial, r search.Result, found []search.Finding) error {
+	s.ended[s.current]++
 	switch {
 	case r.Case.Outcome.Decided():
 		s.counts[s.current].Tried++
@@ -296,6 +297,7 @@ func (s *scheduleSearch) Learn(t *trial, r search.Result, found []search.Finding
 		s.progress = time.Now()
 		count := s.counts[s.current]
 		s.core.Progress("tried %d of %d schedules with %v", count.Tried, count.Of+s.waiting(s.current), s.current)
+		return s.notePending(s.current + 1) // the hunt may be killed
 	}
 	return nil
 }
