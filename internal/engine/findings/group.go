@@ -38,6 +38,8 @@ func (f Finding) Of(v Variant) string { return filepath.Join(f.Folder, v.Folder)
 type group struct {
 	lead     *Finding
 	variants []*Finding
+	// consequences are those variants that stand for other symptoms; see joinConsequences.
+	consequences []*Finding
 }
 
 func (g group) members() []*Finding { return append([]*Finding{g.lead}, g.variants...) }
@@ -53,7 +55,7 @@ func (b *Book) groups() (all []group) {
 			all = append(all, group{lead: f})
 		}
 	}
-	return all
+	return b.joinConsequences(all)
 }
 
 // clearestFirst orders findings by how well each can lead a group.
@@ -74,11 +76,20 @@ func clearestFirst(a, b *Finding) int {
 // explaining returns the group that explains f with the most of its faults, or -1.
 func (b *Book) explaining(groups []group, f Finding) int {
 	for i, g := range slices.Backward(groups) {
-		if g.lead.cause().compare(f) != Different && !b.wouldHide(g, f) {
+		if g.fits(f) != Different && !b.wouldHide(g, f) {
 			return i
 		}
 	}
 	return -1
+}
+
+// fits says how well the cause of a group fits f.
+func (g group) fits(f Finding) Likeness {
+	best := g.lead.cause().compare(f)
+	for _, c := range g.consequences {
+		best = max(best, c.cause().compare(f))
+	}
+	return best
 }
 
 // wouldHide reports whether f fails the hunt, but would not as a member of a group.
@@ -99,6 +110,9 @@ func (g group) standsFor(f Finding) bool {
 func (f Finding) hasCertainCause() bool {
 	return f.Signature.named() || f.Guarantee != ""
 }
+
+// onlySymptom reports whether nothing but its symptom, its message and its faults identify the cause.
+func (f Finding) onlySymptom() bool { return !f.hasCertainCause() && f.Signature.Trigger == "" }
 
 // hasEnoughRuns reports whether a run with an occurrence of its cause would tell nothing new about a group.
 func (g group) hasEnoughRuns(o Occurrence) bool {
@@ -139,7 +153,6 @@ func (b *Book) novel(c Case) (all []Discovery) {
 	for _, o := range c.Shown {
 		f := o.Observed()
 		i := b.explaining(groups, f)
-		onlySymptom := !f.hasCertainCause() && o.Trigger == ""
 		switch {
 		case o.Follows != "":
 			continue
@@ -147,7 +160,7 @@ func (b *Book) novel(c Case) (all []Discovery) {
 			continue
 		case i >= 0:
 			varied[i] = true
-		case !onlySymptom:
+		case !f.onlySymptom():
 			groups = append(groups, group{lead: &f})
 		case slices.ContainsFunc(groups, func(g group) bool { return g.accompaniedBy(o, c) }):
 			continue

@@ -21,13 +21,16 @@ func (b *Book) Ledger(dir string) (l verdict.Ledger, found []Finding) {
 		found = append(found, b.present(g, dir))
 		found[i].Runs = 0
 	}
-	for _, c := range b.Cases() {
+	for _, c := range b.weighed() {
 		counted := map[int]bool{}
 		for _, o := range c.Shown {
 			v := verdict.Violation{Rows: o.Rows}
 			if i := b.causeOf(groups, o, c); i >= 0 {
-				v.Finding, counted[i] = found[i].Folder, true
+				v.Finding = found[i].Folder
 				found[i].addForm(o)
+				if c.Outcome != verdict.Pending { // a replay is no run of the search
+					counted[i] = true
+				}
 			} else {
 				v.Sighting = b.sighting(o)
 			}
@@ -49,7 +52,9 @@ func (b *Book) Ledger(dir string) (l verdict.Ledger, found []Finding) {
 }
 
 // Presented returns a finding with its variants, as the summary would show it.
-func (b *Book) Presented(f *Finding) Finding { return b.present(group{f, b.VariantsOf(*f)}, "") }
+func (b *Book) Presented(f *Finding) Finding {
+	return b.present(group{lead: f, variants: b.VariantsOf(*f)}, "")
+}
 
 // entry returns the finding as the ledger has it.
 func (f Finding) entry() verdict.Finding {
@@ -70,7 +75,11 @@ func (b *Book) causeOf(groups []group, o Occurrence, c Case) int {
 	if i := b.explaining(groups, o.attributed()); i >= 0 {
 		return i
 	}
-	if i := slices.IndexFunc(groups, func(g group) bool { return g.accompaniedBy(o, c) }); i >= 0 {
+	brings := func(g group) bool {
+		inReplay := c.Outcome == verdict.Pending && g.shownIn(c) && g.lead.canCause(o.Observed())
+		return g.accompaniedBy(o, c) || inReplay && !b.wouldHide(g, o.Observed())
+	}
+	if i := slices.IndexFunc(groups, brings); i >= 0 {
 		return i
 	}
 	// Its run was not kept, because it looked like a finding at the time. Replays may have narrowed that since.

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/verdict"
 )
@@ -83,16 +84,78 @@ func (b *Book) sighting(o Occurrence) *verdict.Sighting {
 	return s
 }
 
-// Surprises returns a case for each other bug that a replay of a finding has shown, and that no finding
-// explains. Nothing repeats these.
-func (b *Book) Surprises(f Finding, shown []Occurrence) (all []Case) {
-	for _, o := range shown {
-		expected := anomaly.Symptom(o.Anomaly) == f.Signature.Symptom || slices.Contains(f.With, o.Anomaly)
-		if expected || o.Limitation != "" || b.FindingOf(o) != nil {
+// weighed returns the cases. An excuse is for an accident, so it is removed if the same cause has shown in
+// several cases, even if it has never repeated within one of them.
+func (b *Book) weighed() []Case {
+	type tally struct {
+		cause Finding
+		cases int
+	}
+	var tallies []*tally
+	tallyOf := func(o Occurrence) *tally {
+		i := slices.IndexFunc(tallies, func(t *tally) bool { return Compare(t.cause, o) != Different })
+		if i < 0 {
+			i, tallies = len(tallies), append(tallies, &tally{cause: o.Observed()})
+		}
+		return tallies[i]
+	}
+	all := b.Cases()
+	excused := map[*Occurrence]*tally{}
+	for i, c := range all {
+		if !slices.ContainsFunc(c.Shown, Occurrence.excused) {
 			continue
 		}
-		o.Sightings, o.Where = Once(), "a replay of "+filepath.Base(f.Folder)
-		all = append(all, Case{Case: verdict.Case{Search: "replay", Outcome: verdict.Pending}, Shown: []Occurrence{o}})
+		shown, counted := slices.Clone(c.Shown), map[*tally]bool{}
+		all[i].Shown = shown
+		for k, o := range shown {
+			if o.excused() {
+				t := tallyOf(o)
+				excused[&shown[k]], counted[t] = t, true
+			}
+		}
+		for t := range counted {
+			t.cases += 1 + c.More
+		}
+	}
+	for o, t := range excused {
+		if t.cases >= hitsNeeded {
+			o.Excuse, o.Where = "", o.Where+"; likewise in "+phrase.Plural(t.cases-1, "other case")
+		}
 	}
 	return all
+}
+
+// Surprises returns a case with the anomalies that a replay of a finding has shown besides, or nil. Nothing
+// repeats these.
+func (b *Book) Surprises(f Finding, shown []Occurrence) []Case {
+	c := Case{Case: verdict.Case{Search: "replay", Outcome: verdict.Pending}}
+	for _, o := range shown {
+		if !b.expects(f, o, shown) {
+			o.Sightings, o.Where = Once(), "a replay of "+filepath.Base(f.Folder)
+			c.Shown = append(c.Shown, o)
+		}
+	}
+	if c.Shown == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(shown, f.Is); i >= 0 && b.FindingOf(shown[i]) != nil {
+		c.Shown = append(c.Shown, shown[i]) // the others may be its consequences
+	}
+	return []Case{c}
+}
+
+// expects reports whether an occurrence, among those that a replay of f has shown, tells nothing new.
+func (b *Book) expects(f Finding, o Occurrence, shown []Occurrence) bool {
+	seen := o.Observed()
+	isSame := func(g group) bool { return g.fits(seen) == Same && !b.wouldHide(g, seen) }
+	accompanies := func(g group) bool { return g.accompaniedBy(o, Case{Shown: shown}) }
+	sameSymptom := func(name string) bool { return anomaly.Symptom(name) == seen.Signature.Symptom }
+	brought := seen.onlySymptom() && f.canBring(o) && slices.ContainsFunc(f.With, sameSymptom)
+	switch groups := b.groups(); {
+	case o.Allowed, slices.ContainsFunc(groups, isSame), seen.onlySymptom() && slices.ContainsFunc(groups, accompanies):
+		return true
+	case b.accepting(f) != nil && !b.Accepts(o): // in a case of the search, it would fail the hunt
+		return brought && f.Signature.Bug != "" && slices.ContainsFunc(shown, f.Is)
+	}
+	return brought || o.Limitation == "" && Compare(f, o) == Same // the replay may have fewer faults
 }

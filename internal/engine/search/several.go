@@ -39,7 +39,8 @@ func CaseOfAll(search string, runs []runner.Outcome, failed error) Case {
 			c.Shown[i].Part = run.Folder
 		}
 		unchecked := OneLine(verdict.Unchecked(run.Results))
-		parts = append(parts, verdict.Part{Name: "the workload " + run.Workload, Case: c.Case, Unchecked: unchecked})
+		name := findings.WorkloadPart(run.Workload)
+		parts = append(parts, verdict.Part{Name: name, Case: c.Case, Unchecked: unchecked})
 		shown = append(shown, c.Shown)
 	}
 	return Case{Case: verdict.Whole(parts), Shown: findings.Together(shown)}
