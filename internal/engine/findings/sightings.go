@@ -87,42 +87,30 @@ func (b *Book) sighting(o Occurrence) *verdict.Sighting {
 // weighed returns the cases. An excuse is for an accident, so it is removed if the same cause has shown in
 // several cases, even if it has never repeated within one of them.
 func (b *Book) weighed() []Case {
-	type tally struct {
-		cause Finding
-		cases int
-	}
-	var tallies []*tally
-	tallyOf := func(o Occurrence) *tally {
-		i := slices.IndexFunc(tallies, func(t *tally) bool { return Compare(t.cause, o) != Different })
-		if i < 0 {
-			i, tallies = len(tallies), append(tallies, &tally{cause: o.Observed()})
-		}
-		return tallies[i]
-	}
 	all := b.Cases()
-	excused := map[*Occurrence]*tally{}
+	lacksExcuse := func(c Case) bool { return !slices.ContainsFunc(c.Shown, Occurrence.excused) }
+	excused := slices.DeleteFunc(slices.Clone(all), lacksExcuse)
 	for i, c := range all {
-		if !slices.ContainsFunc(c.Shown, Occurrence.excused) {
-			continue
-		}
-		shown, counted := slices.Clone(c.Shown), map[*tally]bool{}
-		all[i].Shown = shown
-		for k, o := range shown {
-			if o.excused() {
-				t := tallyOf(o)
-				excused[&shown[k]], counted[t] = t, true
+		all[i].Shown = slices.Clone(c.Shown)
+		for k, o := range c.Shown {
+			if cases := o.excusedIn(excused); cases >= hitsNeeded {
+				all[i].Shown[k].Excuse = ""
+				all[i].Shown[k].Where += "; likewise in " + phrase.Plural(cases-1, "other case")
 			}
-		}
-		for t := range counted {
-			t.cases += 1 + c.More
-		}
-	}
-	for o, t := range excused {
-		if t.cases >= hitsNeeded {
-			o.Excuse, o.Where = "", o.Where+"; likewise in "+phrase.Plural(t.cases-1, "other case")
 		}
 	}
 	return all
+}
+
+// excusedIn counts the cases in which the cause of an excused occurrence has an excuse.
+func (o Occurrence) excusedIn(cases []Case) (n int) {
+	alike := func(x Occurrence) bool { return x.excused() && Compare(x.Observed(), o) != Different }
+	for _, c := range cases {
+		if o.excused() && slices.ContainsFunc(c.Shown, alike) {
+			n += 1 + c.More
+		}
+	}
+	return n
 }
 
 // Surprises returns a case with the anomalies that a replay of a finding has shown besides, or nil. Nothing

@@ -106,7 +106,7 @@ func store(f *rundir.Folder, j job.Job, shown string, runs int) (runner.Outcome,
 	if !j.Environment().Images || j.Test().Image == unprivileged {
 		record.Calls = nil
 	}
-	results.Verdict, results.Error, results.Ops.OK = checker.Valid, "", 100
+	results.Verdict, results.Error, results.Reason, results.Ops.OK = checker.Valid, "", "", 100
 	names, explain, _ := strings.Cut(shown, ":")
 	if workload, own, limited := strings.Cut(names, "="); limited {
 		names = map[string]string{workload: own}[j.Test().Workload]
@@ -119,7 +119,7 @@ func store(f *rundir.Folder, j job.Job, shown string, runs int) (runner.Outcome,
 		results.Reason = roundrun.EndedIn + " 1, because connected nodes kept returning different data"
 	}
 	if names == noVerdict {
-		results.Verdict, names = checker.Unknown, ""
+		results.Verdict, results.Reason, names = checker.Unknown, "pretended", ""
 	}
 	for name := range strings.FieldsSeq(names) {
 		a := checker.Anomaly{Explain: explain + markup}
