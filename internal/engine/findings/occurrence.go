@@ -45,7 +45,9 @@ type Occurrence struct {
 	// Sightings counts the tries of its case. It is zero if the run is a proof by itself.
 	Sightings Sightings `json:"sightings,omitzero"`
 	// Excuse names a circumstance of its run that can fake such an anomaly, such as short timeouts.
-	Excuse string `json:"excuse,omitempty"`
+	// Controlled is set if its repetitions were free of that circumstance.
+	Excuse     string `json:"excuse,omitempty"`
+	Controlled bool   `json:"controlled,omitempty"`
 	// Where describes its case in one line, for an anomaly that gets no finding.
 	Where string `json:"where,omitempty"`
 	// Retakes is set if the renewal of a lock has done the damage, by taking the lock from another client.

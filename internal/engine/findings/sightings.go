@@ -22,31 +22,25 @@ const (
 )
 
 // Sightings counts the tries of one case, and those of them that have shown an anomaly.
-type Sightings struct { //nolint:recvcheck // only Add changes it
+type Sightings struct {
 	Hits  int `json:"hits"`
 	Tries int `json:"tries"`
+	// Doubtful counts the hits that faultline itself may have caused, and that therefore confirm nothing.
+	Doubtful int `json:"doubtful,omitempty"`
 }
 
 // Once returns the sightings of an anomaly whose case was not repeated yet.
 func Once() Sightings { return Sightings{Hits: 1, Tries: 1} }
 
-// Add counts a repetition.
-func (s *Sightings) Add(hit bool) {
-	s.Tries++
-	if hit {
-		s.Hits++
-	}
-}
-
 // Confirmed reports whether the anomaly is certain. The zero value stands for a proof.
-func (s Sightings) Confirmed() bool { return s.Tries == 0 || s.Hits >= hitsNeeded }
+func (s Sightings) Confirmed() bool { return s.Tries == 0 || s.Hits-s.Doubtful >= hitsNeeded }
 
 // Settled reports whether the case needs no further repetition.
 func (s Sightings) Settled() bool { return s.Confirmed() || s.Tries >= triesMax }
 
 // excused reports whether the occurrence has an excuse, and all repetitions support that.
 func (o Occurrence) excused() bool {
-	return o.Excuse != "" && o.Sightings.Settled() && !o.Sightings.Confirmed()
+	return o.Excuse != "" && o.Sightings.Tries >= triesMax && o.Sightings.Hits < hitsNeeded
 }
 
 // WithUnrepeated adds to a case an anomaly that only an earlier try of it has shown.
@@ -80,12 +74,15 @@ func (b *Book) sighting(o Occurrence) *verdict.Sighting {
 		s.Excuse = "it is a design limitation"
 	case b.accepting(f) != nil:
 		s.Excuse = "its cause is accepted"
+	case o.Sightings.Doubtful > 0:
+		s.Where += "; " + o.Excuse
 	}
 	return s
 }
 
 // weighed returns the cases. An excuse is for an accident, so it is removed if the same cause has shown in
-// several cases, even if it has never repeated within one of them.
+// several cases, even if it has never repeated within one of them. A controlled excuse stays: each further case
+// shows again that the anomaly needs the circumstance.
 func (b *Book) weighed() []Case {
 	all := b.Cases()
 	lacksExcuse := func(c Case) bool { return !slices.ContainsFunc(c.Shown, Occurrence.excused) }
@@ -94,7 +91,7 @@ func (b *Book) weighed() []Case {
 		all[i].Shown = slices.Clone(c.Shown)
 		for k, o := range c.Shown {
 			if cases := o.excusedIn(excused); cases >= hitsNeeded {
-				all[i].Shown[k].Excuse = ""
+				all[i].Shown[k].Excuse, all[i].Shown[k].Sightings.Doubtful = "", 0
 				all[i].Shown[k].Where += "; likewise in " + phrase.Plural(cases-1, "other case")
 			}
 		}
@@ -106,7 +103,7 @@ func (b *Book) weighed() []Case {
 func (o Occurrence) excusedIn(cases []Case) (n int) {
 	alike := func(x Occurrence) bool { return x.excused() && Compare(x.Observed(), o) != Different }
 	for _, c := range cases {
-		if o.excused() && slices.ContainsFunc(c.Shown, alike) {
+		if o.excused() && !o.Controlled && slices.ContainsFunc(c.Shown, alike) {
 			n += 1 + c.More
 		}
 	}

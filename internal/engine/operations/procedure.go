@@ -68,8 +68,8 @@ func (p *Procedure) Perform(_, ctx context.Context, h *runner.Handle) (err error
 	if p.Proof, err = t.Prove(ctx, p.suspect); err != nil {
 		return err
 	}
-	if p.Proof.Undecided != "" {
-		h.AddProblem(p.Proof.Undecided)
+	if problem := p.Proof.problem(); problem != "" {
+		h.AddProblem(problem)
 		p.Proof.Tested = nil
 	}
 	record(h.Lane(), p.Proof)

@@ -1,12 +1,14 @@
 package operations
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
+	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
 )
 
@@ -42,6 +44,17 @@ type Proof struct {
 // Unproved returns the evidence of an attempt that was not repeated.
 func Unproved(a Attempt) Proof { return Proof{Attempt: a, Sightings: findings.Once()} }
 
+// problem says why the runs of a proof cannot decide its case, or returns "".
+func (p Proof) problem() string {
+	switch {
+	case p.Sightings.Doubtful > 0 && !p.Sightings.Confirmed():
+		return p.Anomaly + " has shown, but " + p.Excuse
+	case p.Unreached && p.Passed():
+		return notReached
+	}
+	return p.Undecided
+}
+
 // Prove repeats the case of an attempt on new programs, which no earlier run can have confused. The attempt need
 // not have been played. If it was, its anomaly goes away only if further serial runs explain it.
 func (t *Tester) Prove(ctx context.Context, suspect Attempt) (Proof, error) {
@@ -66,9 +79,11 @@ func (t *Tester) Prove(ctx context.Context, suspect Attempt) (Proof, error) {
 		return p, err
 	}
 	t.gap++
-	t.note("The program goes wrong with large ids, so its sequences were advanced less than usual.")
+	t.note("The program goes wrong with large ids, so its sequences were then advanced less than usual.")
 	clear(t.scenarios)
-	return t.Prove(ctx, Attempt{Case: suspect.Case})
+	p.Sightings.Doubtful, p.Sightings.Tries = p.Sightings.Hits, p.Sightings.Tries+doubtRounds
+	p.Excuse = "it shows only after faultline has advanced the sequences, so check what the program does with large ids"
+	return p, nil
 }
 
 // repeat plays a case until it is settled whether the new programs go wrong. It returns the suspect last.
@@ -80,22 +95,36 @@ func (t *Tester) repeat(ctx context.Context, suspect Attempt, k *knowledge) (pla
 	if !suspect.Hangs { // the first requests of a program are often unusual
 		_, err = suspect.unlessHanging(t.learn(ctx, k, k.calls.tested, 0))
 	}
-	var seen findings.Sightings
-	for settled := false; !settled && err == nil; {
-		var a Attempt
-		if a, err = t.attempt(ctx, suspect.Case, slowly); err == nil && a.Undecided == "" {
+	replay := func() (search.Try, error) {
+		a, err := t.attempt(ctx, suspect.Case, slowly)
+		if err == nil && a.Undecided == "" {
 			err = t.judge(ctx, &a, k)
 			a, err = a.unlessHanging(err)
 		}
 		plays = append(plays, a)
-		seen.Add(a.Anomaly != "")
-		hadItsChance := seen.Tries >= playsPerChoice*t.choicesOf(a.Scenario)
-		settled = seen.Confirmed() || seen.Settled() && hadItsChance || a.Undecided != ""
+		return a.try(), err
+	}
+	unlucky := func(tries int) bool { return tries < playsPerChoice*t.choicesOf(suspect.Scenario) }
+	if err == nil {
+		_, err = search.Repeat(findings.Sightings{}, replay, unlucky)
 	}
 	if suspect.played != nil {
 		plays = append(plays, suspect)
 	}
 	return plays, err
+}
+
+// try returns what an attempt counts for among the repetitions of its case.
+func (a Attempt) try() search.Try {
+	switch {
+	case a.Undecided != "":
+		return search.Final
+	case a.Anomaly == "":
+		return search.Miss
+	case a.Doubt != "":
+		return search.DoubtfulHit
+	}
+	return search.Hit
 }
 
 // challenge performs further serial runs for as long as they leave an anomaly unexplained. The first ones are as
@@ -142,12 +171,16 @@ func (t *Tester) weigh(plays []Attempt, spec *serial.Spec) Proof {
 	if p.Judgement, hits = spec.CheckRepetitions(p.Tested); hits == nil {
 		return p
 	}
+	slices.SortStableFunc(hits, func(a, b int) int { return cmp.Compare(judged[a].Doubt, judged[b].Doubt) })
+	doubtful := slices.DeleteFunc(slices.Clone(hits), func(i int) bool { return judged[i].Doubt == "" })
 	p.Attempt = judged[hits[0]]
 	p.Judgement = spec.Check(p.played.ops)
 	p.Cause = t.causeOf(p.Attempt, spec)
 	p.Table = spec.Table(p.played.ops, p.Judgement)
-	p.Sightings = findings.Sightings{Hits: len(hits), Tries: len(decided)}
+	p.Sightings = findings.Sightings{Hits: len(hits), Tries: len(decided), Doubtful: len(doubtful)}
 	switch {
+	case len(doubtful) > 0:
+		p.Excuse = judged[doubtful[0]].Doubt
 	case len(judged) > 1:
 	case p.played.newMinute:
 		p.Excuse = "a new minute began during the run, which can end a time window"

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/search"
 )
 
 // Simplify returns the clearest attempt with the anomaly of an attempt: it has no needless client or decision,
@@ -18,7 +19,7 @@ func (t *Tester) Simplify(ctx context.Context, a Attempt) (_ Attempt, err error)
 		}
 		var other Attempt
 		other, err = t.tryOrRecall(ctx, c)
-		if err != nil || other.Anomaly == "" || other.Limitation != a.Limitation || !same(other) {
+		if err != nil || other.try() != search.Hit || other.Limitation != a.Limitation || !same(other) {
 			return false
 		}
 		a = other

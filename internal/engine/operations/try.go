@@ -25,18 +25,22 @@ const (
 // morePatience is added to the usual duration of the operations if one of them was only slow, and seemed to wait.
 const morePatience = 200 * time.Millisecond
 
+const notReached = "the program has not sent the request that this schedule holds back or interrupts; " +
+	"if you have changed its code, check it with a new hunt"
+
 // An Attempt is a case that was played and judged.
 type Attempt struct {
 	Case
 	serial.Judgement
 
 	Trace explore.Trace
-	// Unreached is set if the case is undecided only because the program has not sent a request of its schedule, and
-	// Hangs if an operation has not returned.
+	// Unreached is set if the program has not sent a request of the schedule. If that request is incidental, the run is
+	// still judged, but its pass does not test the case. Hangs is set if an operation has not returned.
 	Unreached, Hangs bool
 
-	// Cause is set if there is an anomaly.
+	// Cause is set if there is an anomaly. Doubt says how faultline itself may have caused that, or is "".
 	Cause Cause
+	Doubt string
 
 	played *playback
 }
@@ -180,7 +184,7 @@ func (t *Tester) attempt(ctx context.Context, c Case, pace pace) (Attempt, error
 			t.note("Not tried: switches and faults at a read or a background request (%s) "+
 				"that did not come again in %d runs.",
 				explore.Command(c.Schedule[0].At.Shape), rarePlaysMax)
-			a.Undecided, a.Unreached = "", false
+			a.Undecided = ""
 			return a, nil
 		case play >= playsMax, !a.played.Hasty && !a.played.TimedOut:
 			return a, nil
@@ -214,8 +218,7 @@ func (t *Tester) playOnce(ctx context.Context, c Case, habits []gate.Habits, pac
 		a.Undecided = "a client gave up on a request that was held while the other client ran; " +
 			"give the drivers timeouts that are longer than an operation"
 	case !p.Followed:
-		a.Undecided = "the program has not sent the request that this schedule holds back or interrupts; " +
-			"if you have changed its code, check it with a new hunt"
+		a.Undecided = notReached
 	}
 	return a, t.recover(ctx, p)
 }
@@ -305,10 +308,8 @@ func (t *Tester) judge(ctx context.Context, a *Attempt, k *knowledge) error {
 		t.reordered = append(t.reordered, t.newlyReordered(a, k)...)
 	}
 	if a.Anomaly != "" && a.Scenario.B != "" && t.shortestLease > 0 && a.played.tested >= t.shortestLease {
-		why := fmt.Sprintf("the run took %v, so a lease of %v may have ended while its holder was held; "+
-			"use longer leases",
-			a.played.tested.Round(time.Millisecond), t.shortestLease)
-		a.Judgement = serial.Judgement{Undecided: why}
+		const doubt = "the run took %v, so a lease of %v may have ended while its holder was held; use longer leases"
+		a.Doubt = fmt.Sprintf(doubt, a.played.tested.Round(time.Millisecond), t.shortestLease)
 	}
 	return nil
 }

@@ -10,6 +10,40 @@ import (
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 )
 
+// A Try is what one repetition of a case has shown.
+type Try int
+
+const (
+	// Miss means that the anomaly has not shown, and Hit that it has.
+	Miss Try = iota
+	Hit
+	// DoubtfulHit is explained at findings.Sightings.
+	DoubtfulHit
+	// Final means that further repetitions would tell nothing. It is not counted.
+	Final
+)
+
+// Repeat replays a case, at least once, until package findings can say whether its anomaly is real. seen counts
+// the earlier tries. unlucky may be nil, or else asks for more tries of a case whose anomaly needs luck.
+func Repeat(seen findings.Sightings, replay func() (Try, error), unlucky func(tries int) bool) (findings.Sightings, error) {
+	for {
+		try, err := replay()
+		if err != nil || try == Final {
+			return seen, err
+		}
+		seen.Tries++
+		if try != Miss {
+			seen.Hits++
+		}
+		if try == DoubtfulHit {
+			seen.Doubtful++
+		}
+		if seen.Confirmed() || seen.Settled() && (unlucky == nil || !unlucky(seen.Tries)) {
+			return seen, nil
+		}
+	}
+}
+
 // candidatesMax limits the runs of one bug that are replayed in search of one that always repeats.
 const candidatesMax = 3
 

@@ -208,19 +208,21 @@ func (s *recordingSearch) store(ctx context.Context, c candidate, first crashrun
 // repeat checks a state again with normal timeouts, in stored runs. A bug in one of them is proved. The
 // result has the last run, and all that the first check has shown besides.
 func (s *recordingSearch) repeat(ctx context.Context, crash *job.Crash, suspected search.Case) (r search.Result, err error) {
-	sightings := findings.Once()
-	for !sightings.Settled() {
-		if err := os.RemoveAll(r.Run.Folder); err != nil {
-			return r, err
-		}
-		if r.Run, err = s.nodes.Store(ctx, crash, s.folder); err != nil {
-			return r, errors.Join(err, os.RemoveAll(r.Run.Folder))
+	sightings, err := search.Repeat(findings.Once(), func() (_ search.Try, err error) {
+		if err = os.RemoveAll(r.Run.Folder); err == nil {
+			r.Run, err = s.nodes.Store(ctx, crash, s.folder)
 		}
 		r.Case = caseOf(crash, r.Run)
-		sightings.Add(r.Case.Outcome == verdict.Violated)
-		if suspected.Outcome != verdict.Violated { // the run is only an example
-			break
+		switch {
+		case suspected.Outcome != verdict.Violated: // the run is only an example
+			return search.Final, err
+		case r.Case.Outcome == verdict.Violated:
+			return search.Hit, err
 		}
+		return search.Miss, err
+	}, nil)
+	if err != nil {
+		return r, errors.Join(err, os.RemoveAll(r.Run.Folder))
 	}
 	for _, o := range findings.Beyond(suspected.Shown, r.Case.Shown) {
 		o.Sightings.Tries = sightings.Tries
@@ -239,7 +241,7 @@ func suspicionOf(c *job.Crash, a crashrun.Attempt) search.Case {
 		o := &suspected.Shown[i]
 		o.Sightings, o.Where = findings.Once(), "a "+Name
 		if a.Hurried {
-			o.Excuse = "a short timeout had ended that check"
+			o.Excuse, o.Controlled = "a short timeout had ended that check", true
 		}
 	}
 	return suspected

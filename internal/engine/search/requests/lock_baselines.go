@@ -48,34 +48,40 @@ func (s *programSearch) playUntilClear(
 
 // untilClear repeats a scenario until its result is clear. It removes all runs but the last.
 func untilClear(play func() (scenariorun.Played, error)) (p performance, err error) {
-	var failures findings.Sightings
-	for plays := 1; ; plays++ {
-		p.Played, err = play()
-		if err != nil || p.Broken != nil || slices.ContainsFunc(p.Anomalies, isCertainBug) {
-			return p, err
+	replay := func() (_ search.Try, err error) {
+		if err = os.RemoveAll(p.Folder); err == nil {
+			p.Played, err = play()
 		}
-		failed := slices.ContainsFunc(p.Anomalies, needsRepetition)
-		if failed || failures.Hits > 0 {
-			failures.Add(failed)
+		switch {
+		case p.Broken != nil || slices.ContainsFunc(p.Anomalies, isCertainBug):
+			return search.Final, err
+		case slices.ContainsFunc(p.Anomalies, needsRepetition):
+			return search.Hit, err
 		}
-		if failed && failures.Confirmed() {
-			return performance{Played: p.Played}, nil
-		}
-		if failed {
-			p.unrepeated = failuresIn(p.Played)
-		}
-		for i := range p.unrepeated {
-			p.unrepeated[i].Sightings = failures
-		}
-		spoiled := len(p.Delays) > 0 && (p.Verdict != checker.Valid || len(p.Limitations) > 0)
-		spoiled = spoiled || plays == 1 && p.Verdict == checker.Unknown // a program may have been slow to start
-		if failures.Settled() && (!spoiled || plays >= spoiledPlays) {
-			return p, nil
-		}
-		if err := os.RemoveAll(p.Folder); err != nil {
-			return p, err
-		}
+		return search.Miss, err
 	}
+	try, err := replay()
+	for plays := 1; err == nil && try == search.Miss && plays < spoiledPlays && isSpoiled(p.Played, plays); plays++ {
+		try, err = replay()
+	}
+	if err != nil || try != search.Hit {
+		return p, err
+	}
+	failures := failuresIn(p.Played)
+	seen, err := search.Repeat(findings.Once(), replay, nil)
+	for i := range failures {
+		failures[i].Sightings = seen
+	}
+	if !seen.Confirmed() {
+		p.unrepeated = failures
+	}
+	return p, err
+}
+
+// isSpoiled reports whether a delay, or the slow start of a program, may have spoiled the latest of some plays.
+func isSpoiled(p scenariorun.Played, plays int) bool {
+	delayed := len(p.Delays) > 0 && (p.Verdict != checker.Valid || len(p.Limitations) > 0)
+	return delayed || plays == 1 && p.Verdict == checker.Unknown
 }
 
 // failuresIn returns the anomalies of a run in which a lock has given up or failed.

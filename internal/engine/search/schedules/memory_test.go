@@ -62,7 +62,12 @@ func (w *world) target() operations.Target {
 	if w.feature == recovery {
 		d.Recovery, d.AtLeastOnce, d.Final = string(recovery), []string{w.operations[0].name}, d.Observers
 	}
-	control := func(context.Context, clients.Target) (appdata.Store, error) { return &snapshot{world: w}, nil }
+	control := func(context.Context, clients.Target) (appdata.Store, error) {
+		if w.store != nil {
+			return w.store(&snapshot{world: w}), nil
+		}
+		return &snapshot{world: w}, nil
+	}
 	return operations.Target{
 		Program: d, Gate: w.gate, Instances: w,
 		Stores: []clients.Store{{Name: "memory", Control: control}}, Server: clients.Target{Timeout: time.Second},

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
 )
 
 // This file has a small language for applications. The search and the brute force run the same programs,
@@ -23,6 +25,8 @@ type data struct {
 	// served has an entry for each key. old is set once time has passed.
 	served [2]bool
 	old    bool
+	// nextID is the value of a sequence.
+	nextID int64
 }
 
 type entry struct {
@@ -178,6 +182,8 @@ type program struct {
 	feature             feature
 	// recovers has the requests of its recovery.
 	recovers []request
+	// store, if not nil, adds abilities to the store.
+	store func(*snapshot) appdata.Store
 }
 
 func (p program) names() (all []string) {

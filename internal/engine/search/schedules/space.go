@@ -203,6 +203,8 @@ func (s *scheduleSearch) resultOf(p operations.Proof) search.Result {
 	switch {
 	case p.Undecided != "":
 		c.Outcome, c.Why = verdict.Undecided, search.OneLine(operations.Describe(p.Case)+": "+p.Undecided)
+	case p.Unreached && p.Passed(): // an incidental request, which the report names
+		c.Outcome, c.Required, c.Why = verdict.Undecided, false, "a read or a background request did not come again"
 	case p.Anomaly != "":
 		o := search.Occurrence{
 			Anomaly: p.Anomaly, Guarantee: serial.Guarantee(p.Anomaly), Rows: c.Tests,

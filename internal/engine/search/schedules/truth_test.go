@@ -34,6 +34,8 @@ type hunt struct {
 	deep bool
 	// interrupts cancels the search when its first proof begins.
 	interrupts bool
+	// began, if not nil, gets the search before its first run.
+	began func(*scheduleSearch)
 }
 
 type answer struct {
@@ -77,6 +79,9 @@ func (h hunt) search(ctx context.Context, core *search.Core, w *world) (*Report,
 	defer interrupt()
 	h.options.Until = 24 * time.Hour
 	s := newSearch(core, h.options, h.seed)
+	if h.began != nil {
+		h.began(s)
+	}
 	l := &lane{}
 	s.Parallel, s.lanes = 1, []*lane{l}
 	s.last = min(s.last, similarState)
