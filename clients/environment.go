@@ -53,6 +53,9 @@ type Environment struct {
 	// Compose is set if the environment starts the services of Compose files. It reads them with the
 	// system's options, and returns the system with their roles.
 	Compose func(System, options.Values) (System, error)
+	// ImageIDs, if set, returns the ID of each named image, and of those of the system's Compose files. The ID is ""
+	// for an image that was not pulled yet. A resumed hunt compares the IDs.
+	ImageIDs func(ctx context.Context, s System, o options.Values, names []string) (map[string]string, error)
 	// Owned, if set, returns this environment with clusters that belong to another process: they count
 	// as leftovers only when that process has ended.
 	Owned func(pid int) Environment

@@ -3,9 +3,15 @@ package docker
 import (
 	"context"
 	"errors"
+	"slices"
+
+	"github.com/containerd/errdefs"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/docker/images"
+	"github.com/faultline-dev/faultline/internal/compose"
+	"github.com/faultline-dev/faultline/options"
 )
 
 // Environment returns the environment that runs nodes in containers. The parameter owner is the ID
@@ -13,7 +19,7 @@ import (
 // removes its leftovers.
 func Environment(owner int) clients.Environment {
 	return clients.Environment{
-		Name: "docker", Images: true, Runs: runs, Compose: withRoles, Owned: Environment,
+		Name: "docker", Images: true, Runs: runs, Compose: withRoles, Owned: Environment, ImageIDs: imageIDs,
 		// New connects to the engine and builds missing images.
 		New: func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {
 			project, err := projectOf(ctx, s)
@@ -35,4 +41,33 @@ func Environment(owner int) clients.Environment {
 			return c, nil
 		},
 	}
+}
+
+// imageIDs implements clients.Environment.ImageIDs. The images that Compose files build follow from their folders.
+func imageIDs(ctx context.Context, s clients.System, o options.Values, names []string) (map[string]string, error) {
+	if s.Compose != nil {
+		project, err := compose.Load(ctx, *s.Compose, o, s.Ports[0].Number)
+		if err != nil {
+			return nil, err
+		}
+		for _, service := range project.Services {
+			if service.Build == nil && !images.Ours(service.Image) {
+				names = append(slices.Clip(names), service.Image)
+			}
+		}
+	}
+	engine, err := Open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = engine.Close() }()
+	ids := map[string]string{}
+	for _, name := range names {
+		image, err := engine.ImageInspect(ctx, name)
+		if err != nil && !errdefs.IsNotFound(err) {
+			return nil, err
+		}
+		ids[name] = image.ID
+	}
+	return ids, nil
 }

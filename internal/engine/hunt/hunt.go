@@ -39,7 +39,8 @@ type Options struct {
 	Parallel int
 	// Shard numbers one of several machines that hunt with the same seed. Each performs other runs.
 	Shard int
-	// Resume continues the latest hunt of the same test and shard, whatever its seed.
+	// Resume continues the latest hunt of the same test and shard, whatever its seed. If the files or images of
+	// the store or the program have changed since, a new hunt begins.
 	Resume bool
 	// Replays is how often each finding is repeated; default 3. Shrink is the time limit for making one
 	// smaller, again for raising its rate, and again for testing what it needs; default 3 min. A
@@ -108,7 +109,8 @@ func Run(ctx context.Context, lab search.Lab, base spec.Test, o Options) (_ Summ
 	h.core = &search.Core{Lab: lab, Limits: o.limits(), Subject: subject, Changed: h.refresh}
 	header := search.Header{Format: search.Format, System: subject.System.Name, Version: subject.Version, Test: base, Shard: o.Shard}
 	header.Only, header.Unsurvived = o.Only, survival.Excluded(subject.System.Survives)
-	if h.core.Journal, h.state, err = open(lab.Session.Folder, header, o.Resume); err != nil {
+	h.core.ReadContents(ctx, o.Known)
+	if h.core.Journal, h.state, err = open(h.core, header, o.Resume); err != nil {
 		return Summary{}, badinput.Mark(err)
 	}
 	defer func() { err = errors.Join(err, h.core.Journal.Close()) }()

@@ -90,8 +90,9 @@ func (e *entry) confine() error {
 	return e.Confine()
 }
 
-// open begins a hunt in a new folder in runs. With resume, it continues the latest one like it, if there is one.
-func open(runs string, start search.Header, resume bool) (*search.Journal, *state, error) {
+// open begins a hunt in a new folder. With resume, it continues the latest one like it, if its subject is unchanged.
+func open(core *search.Core, start search.Header, resume bool) (*search.Journal, *state, error) {
+	runs := core.Session.Folder
 	var earlier []string
 	if resume {
 		earlier, _ = filepath.Glob(filepath.Join(runs, "hunt-*")) // the pattern is valid
@@ -101,9 +102,13 @@ func open(runs string, start search.Header, resume bool) (*search.Journal, *stat
 		if header.Format > search.Format && header.System == start.System { // it may be the hunt that the user means
 			return nil, nil, err
 		}
-		if err == nil && start.Continues(header) {
+		if err != nil || !start.Continues(header) {
+			continue
+		}
+		if core.MayResume(dir, replay(entries...).record) {
 			return reopen(dir, header, entries)
 		}
+		break
 	}
 	name := fmt.Sprintf("hunt-%s-%s", start.System, time.Now().UTC().Format("20060102T150405Z"))
 	folder, err := rundir.CreateNamed(runs, name)

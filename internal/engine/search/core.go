@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/contents"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
@@ -63,6 +64,8 @@ type Core struct {
 	// hasStarted is set once the nodes of a turn have served. cost is what they took, or zero.
 	hasStarted bool
 	cost       usage.Usage
+	// contents has the files and images of the subject; see ReadContents.
+	contents contents.Contents
 	// lines counts the lines of progress.
 	lines atomic.Int64
 }
@@ -70,13 +73,15 @@ type Core struct {
 // Begin starts or resumes the work. accepted and ignoreKnownBugs replace those of earlier parts of the hunt.
 func (c *Core) Begin(accepted []findings.Accepted, ignoreKnownBugs bool) error {
 	c.began, c.searched, c.took = time.Now(), c.Record.searched, c.Record.took
-	return c.Add(Entry{Accepted: append([]findings.Accepted{}, accepted...), Begin: &Begin{IgnoreKnownBugs: ignoreKnownBugs}})
+	e := Entry{Accepted: append([]findings.Accepted{}, accepted...), Contents: c.contents.Digests}
+	e.Begin = &Begin{IgnoreKnownBugs: ignoreKnownBugs}
+	return c.Add(e)
 }
 
 // End records how the work has ended, so that merging the hunt later gives the same conclusion.
 func (c *Core) End(end End) error {
 	end.Took = c.took + time.Since(c.began)
-	return c.Add(Entry{End: &end})
+	return c.Add(Entry{End: &end, Contents: c.contents.Pulled(context.Background())})
 }
 
 // Add puts an entry into the record and the journal. While workers run, the caller must hold the lock.

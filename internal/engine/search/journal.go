@@ -2,6 +2,7 @@ package search
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	lines "github.com/faultline-dev/faultline/internal/base/journal"
+	"github.com/faultline-dev/faultline/internal/contents"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/rundir"
@@ -19,7 +21,7 @@ const (
 	// JournalFile has one entry on each line.
 	JournalFile = "hunt.jsonl"
 	// Format is that of the journal and the summary. Format 1 has no cases and no classes.
-	// Format 2 has no gaps, no sightings and no sites.
+	// Format 2 has no gaps, no sightings and no sites. Format 4 has no contents.
 	Format = fileformat.Hunt
 	// journalMax limits the size of a journal that is read.
 	journalMax = 1 << 30
@@ -43,6 +45,29 @@ func (h Header) Continues(old Header) bool {
 	h.Test.Seed = old.Test.Seed
 	sameVersion := h.Version == old.Version || old.Version == "" // older hunts did not know that of an image
 	return h.Shard == old.Shard && h.Only == old.Only && sameVersion && slices.Equal(h.Test.Args(), old.Test.Args())
+}
+
+// ReadContents reads the files and images of the subject. known is the file of accepted findings, or "".
+func (c *Core) ReadContents(ctx context.Context, known string) {
+	t, system := c.Subject.Test, c.Subject.System
+	on, _ := c.Parts.Environment(t.On) // the subject has been resolved
+	c.contents = contents.Read(ctx, contents.Subject{
+		System: system, On: on, Options: spec.Subset(system.Options, t.Options), Version: c.Subject.Version,
+		Client: t.Client, ClientDir: t.Options[spec.ClientDir], Images: []string{t.Image, t.Options[spec.ClientImage]},
+		Files: []string{t.Plan, t.FaultFile}, Results: []string{c.Session.Folder, known},
+	})
+}
+
+// MayResume reports whether the earlier hunt in dir has tested the same contents, and says why not.
+func (c *Core) MayResume(dir string, earlier *Record) bool {
+	why := c.contents.Differs(earlier.contents, filepath.Join(dir, JournalFile))
+	if why != "" {
+		c.Say("beginning a new hunt instead of resuming %s, because %s", dir, why)
+	} else if earlier.contents == nil {
+		c.Say("resuming %s, in which an older release has not recorded what it tested. No file is newer than that hunt, "+
+			"but omit --resume if an image or the store has changed in another way", dir)
+	}
+	return why == ""
 }
 
 // A Journal is the file from which a hunt can be resumed and merged.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/lists"
+	"github.com/faultline-dev/faultline/internal/contents"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/search/policy"
 	"github.com/faultline-dev/faultline/internal/verdict"
@@ -23,6 +24,8 @@ type Entry struct {
 	Begin    *Begin              `json:"begin,omitempty"`
 	Accepted []findings.Accepted `json:"accepted,omitzero"`
 	End      *End                `json:"end,omitempty"`
+	// Contents adds to the digests of what is tested.
+	Contents contents.Digests `json:"contents,omitzero"`
 	// Cases were recorded at the time At of the hunt.
 	Cases []Case        `json:"cases,omitempty"`
 	At    time.Duration `json:"at_ns,omitempty"`
@@ -67,6 +70,7 @@ type Record struct {
 	required []string
 	rows     []verdict.Row
 	baseline baseline
+	contents contents.Digests // nil in the hunts of older releases
 
 	end            End
 	searched, took time.Duration
@@ -87,6 +91,10 @@ func (r *Record) Learn(e Entry) {
 	if e.End != nil {
 		r.end, r.took = *e.End, e.End.Took
 	}
+	if r.contents == nil {
+		r.contents = maps.Clone(e.Contents)
+	}
+	maps.Copy(r.contents, e.Contents)
 	r.Preflight = cmp.Or(e.Preflight, r.Preflight)
 	if e.Repeat != "" {
 		r.BeginPass(e.Repeat)

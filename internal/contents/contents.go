@@ -1,0 +1,201 @@
+// Package contents tells whether a store and a client program are still the same. Flags alone cannot: the files and
+// the images that they name may have changed. A hunt may be resumed only if they have not.
+package contents
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/options"
+)
+
+// A Subject is what a hunt tests.
+type Subject struct {
+	System  clients.System
+	On      clients.Environment
+	Options options.Values // of the system
+	Version string
+	// Client is the command of a client program, which runs in ClientDir.
+	Client, ClientDir string
+	// Images and Files are further ones that the user has named. Empty names are ignored.
+	Images, Files []string
+	// Results are the files and folders in which faultline keeps results. They are no part of the subject.
+	Results []string
+}
+
+// Digests has a digest for each part of a subject, by a name such as "the file lock.py". The digest is ""
+// if the part cannot be read.
+type Digests map[string]string
+
+// Contents is the state of a subject at one time.
+type Contents struct {
+	Digests Digests
+
+	subject Subject
+	// newest is the file that was modified last, at the time modified.
+	newest   string
+	modified time.Time
+}
+
+// imageTimeout limits the questions to the container engine, which answers at once or not at all.
+const imageTimeout = 20 * time.Second
+
+// Read reads all parts of a subject.
+func Read(ctx context.Context, s Subject) Contents {
+	r := newReader(s.Results)
+	system := s.System
+	if s.Client != "" && (system.Client == nil || system.Client.Serve == nil) {
+		r.command(s.Client, cmp.Or(s.ClientDir, "."))
+	}
+	if system.File != "" {
+		r.systemFile(s)
+	}
+	if system.Program != "" && !s.On.Images && !s.On.Addressed {
+		r.program(system.Program, ".")
+	}
+	for _, name := range s.Files {
+		r.named(name, ".")
+	}
+	c := Contents{Digests: r.digests(), subject: s, newest: r.newest, modified: r.modified}
+	bundled := system.File == "" && system.Process != nil && system.Program == ""
+	if bundled || system.Client != nil && system.Client.Serve != nil {
+		c.Digests["faultline's own executable"] = executable()
+	}
+	if s.On.Addressed {
+		c.Digests["the cluster that was already running"] = ""
+	}
+	maps.Copy(c.Digests, s.images(ctx))
+	return c
+}
+
+// systemFile reads a system file, the files that it names, and its folder if commands can use that.
+func (r *reader) systemFile(s Subject) {
+	system, folder := s.System, filepath.Dir(s.System.File)
+	r.named(system.File, ".")
+	r.mentioned(system.Source, folder, false)
+	containers, _ := s.containers()
+	copied := slices.ContainsFunc(containers, func(c cluster.Container) bool { return c.Files != "" })
+	if copied || !s.On.Images && !s.On.Addressed || system.Compose != nil || system.Client != nil {
+		r.folder(folder)
+	}
+	if system.Client != nil && len(system.Client.Command) > 0 {
+		r.program(system.Client.Command[0], folder)
+	}
+	if system.Compose == nil {
+		return
+	}
+	for _, file := range system.Compose.Files {
+		text, _ := os.ReadFile(file) // the hunt has just read it
+		r.mentioned(string(text), filepath.Dir(file), false)
+		r.folder(filepath.Dir(file))
+	}
+}
+
+// containers returns those of a node, if the nodes run in containers that faultline starts.
+func (s Subject) containers() ([]cluster.Container, error) {
+	if s.System.Pod == nil || !s.On.Images || s.On.Addressed {
+		return nil, nil
+	}
+	const node = "n1"
+	ports := map[string]string{}
+	for _, p := range s.System.Ports {
+		ports[p.Name] = node + ":1" // only the command has the addresses
+	}
+	pod, err := s.System.Pod(cluster.Launch{
+		Node: node, Nodes: []string{node}, Listen: ports, Dial: map[string]map[string]string{node: ports},
+		Options: s.Options, Version: s.Version,
+	})
+	return pod.Containers, err
+}
+
+// images returns the digests of the user's images. The names of those that faultline builds have their versions.
+func (s Subject) images(ctx context.Context) Digests {
+	all := Digests{}
+	containers, err := s.containers()
+	if err != nil && s.System.File != "" {
+		all["the image of the nodes"] = ""
+	}
+	var names []string
+	for _, c := range containers {
+		names = append(names, c.Image)
+	}
+	for _, given := range s.Images {
+		for image := range strings.SplitSeq(given, ",") {
+			names = append(names, image[strings.Index(image, "=")+1:]) // it may follow the name of a store
+		}
+	}
+	names = slices.DeleteFunc(names, func(name string) bool {
+		return name == "" || strings.HasPrefix(name, "faultline/") || strings.Contains(name, "@sha256:")
+	})
+	for _, name := range names {
+		all[imagePrefix+name] = ""
+	}
+	if s.On.ImageIDs == nil || len(names) == 0 && s.System.Compose == nil {
+		return all
+	}
+	ctx, cancel := context.WithTimeout(ctx, imageTimeout)
+	defer cancel()
+	ids, err := s.On.ImageIDs(ctx, s.System, s.Options, names)
+	if err != nil {
+		all["the image of the nodes"] = ""
+	}
+	for name, id := range ids {
+		all[imagePrefix+name] = id
+	}
+	return all
+}
+
+const imagePrefix = "the image "
+
+// Pulled returns the digests of those images that the engine has got only since c was read.
+func (c Contents) Pulled(ctx context.Context) Digests {
+	lacked := func(name string) bool {
+		digest, listed := c.Digests[name]
+		return listed && digest == "" && strings.HasPrefix(name, imagePrefix)
+	}
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(c.Digests)), lacked) {
+		return nil
+	}
+	now := c.subject.images(ctx)
+	maps.DeleteFunc(now, func(name, _ string) bool { return !lacked(name) })
+	return now
+}
+
+// Differs returns why the subject may not be the one of an earlier hunt, such as "the file lock.py has changed",
+// or "" if it is. Older releases have recorded no digests. Then only a file that was modified after the hunt's
+// journal shows a change.
+func (c Contents) Differs(recorded Digests, journal string) string {
+	if recorded == nil {
+		info, err := os.Stat(journal)
+		if err == nil && c.modified.After(info.ModTime()) {
+			return "the file " + c.newest + " is newer than that hunt"
+		}
+		return ""
+	}
+	both := maps.Clone(recorded)
+	maps.Copy(both, c.Digests)
+	unknown := ""
+	for _, name := range slices.Sorted(maps.Keys(both)) {
+		before, had := recorded[name]
+		now, has := c.Digests[name]
+		switch {
+		case had && before == "", has && now == "":
+			unknown = cmp.Or(unknown, "faultline cannot tell whether "+name+" has changed")
+		case !had:
+			return name + " is new"
+		case !has:
+			return name + " is gone"
+		case before != now:
+			return name + " has changed"
+		}
+	}
+	return unknown
+}
