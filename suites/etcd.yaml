@@ -18,6 +18,7 @@ runs:
   - name: registers are linearizable
     <<: *faults
     workload: register
+    opts: {level: linearizable} # the case then passes only if reads have reached a node that lags
   - name: a guarded lock loses no update
     <<: *faults
     workload: lock

@@ -22,7 +22,7 @@ const (
 	Running    State = "running"
 	Expected   State = "expected"   // the verdict and anomalies are as expected
 	Unexpected State = "unexpected" // the verdict differs, or an expected anomaly was not found
-	Undecided  State = "unknown"    // the verdict is unknown, which was not expected
+	Undecided  State = "unknown"    // the verdict is unknown, or a model of the case was not tested
 	Untested   State = "not tested" // the system could not be tested
 	Skipped    State = "not run"    // not run because of the time budget, an interruption or --fail-fast
 )
@@ -231,7 +231,7 @@ func stateOf(e Expect, r rundir.Results, err error) State {
 		return Untested
 	case e.Met(r):
 		return Expected
-	case r.Verdict == checker.Unknown:
+	case r.Verdict == checker.Unknown, e.fits(r):
 		return Undecided
 	}
 	return Unexpected

@@ -20,7 +20,7 @@ runs:
   - name: registers at the primary are linearizable
     <<: *faults
     workload: register
-    opts: {mode: replicated}
+    opts: {mode: replicated, level: linearizable}
   - name: with Sentinel, the nodes converge
     workload: register
     plan:
@@ -29,7 +29,7 @@ runs:
         - {fault: "partition:leader", at: 2s, for: 5s}
         - {fault: "kill:leader", at: 11s, for: 4s}
         - {fault: "pause:leader", at: 20s, for: 4s}
-    opts: {mode: sentinel, level: promised}
+    opts: {mode: sentinel, level: promised, reads: replica} # otherwise the primary answers for all nodes
   - name: Redlock has one holder
     workload: lock
     nemesis: ["partition:clients", "kill:one", "pause:one"] # its servers never talk to each other
@@ -52,7 +52,7 @@ runs:
   - name: after partitions in rounds, nodes converge
     workload: register
     time: 45s
-    opts: {plan: rounds, mode: sentinel, level: promised}
+    opts: {plan: rounds, mode: sentinel, level: promised, reads: replica}
   - name: "control: a replica that is cut off is stale"
     workload: register
     nemesis: partition:leader

@@ -83,8 +83,11 @@ func (e Expect) String() string {
 	return strings.Join(words, ", ")
 }
 
-// Met reports whether the results are as expected.
-func (e Expect) Met(r rundir.Results) bool {
+// Met reports whether the results are as expected, and whether the run has tested each model that is to be valid.
+func (e Expect) Met(r rundir.Results) bool { return e.fits(r) && e.untested(r) == "" }
+
+// fits reports whether the verdicts and the anomalies are as expected.
+func (e Expect) fits(r rundir.Results) bool {
 	if r.Error != "" || !e.Any && r.Verdict != e.Verdict && !e.tolerates(r) {
 		return false
 	}

@@ -273,6 +273,9 @@ func (o Outcome) Why(e Expect) string {
 	case Untested:
 		return o.Error
 	case Unexpected, Undecided:
+		if why := e.untested(o.Results); why != "" && e.fits(o.Results) {
+			return why
+		}
 		s := []string{reports.Sentence(o.Results)}
 		for _, model := range slices.Sorted(maps.Keys(e.Ladder)) {
 			if got, want := o.Results.Ladder[model], e.Ladder[model]; got != want {

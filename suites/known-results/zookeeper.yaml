@@ -14,6 +14,7 @@ runs:
     concurrency: 2n
     interval: 6s
     time: 45s
+    online: false # the run must go on after its first stale read, or it hardly tests sequential consistency
     opts: {reads: local}
     expect:
       anomalies: stale-read

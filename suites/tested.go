@@ -1,0 +1,42 @@
+package suites
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/internal/verdict"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// untested returns a sentence on a model that a case names as valid, but that its run could not have refuted. It
+// returns "" if there is none. A case names a model in its expectation, or with the option "level".
+func (e Expect) untested(r rundir.Results) string {
+	r.Load = nil // the summary has its own warning about an overloaded machine
+	runs := []rundir.Results{r}
+	claims := map[string]verdict.Claim{}
+	for model, want := range e.Ladder {
+		if want == checker.Valid {
+			claims[model] = verdict.ModelClaim(runs, model, checker.PerConnection)
+		}
+	}
+	var level checker.Guarantee
+	if r.Consistency != nil && r.Options["level"] != "" && !e.Any && r.Verdict == checker.Valid {
+		level = r.Consistency.Level
+	}
+	if level.Model == consistency.Eventual || e.Ladder[consistency.Eventual] == checker.Valid {
+		claims["convergence"] = verdict.ConvergenceClaim(runs)
+	}
+	// Rounds need only a few reads, since they compare the nodes. Their level says which answers to tolerate.
+	if level.Model != "" && level.Model != consistency.Eventual && len(r.Rounds) == 0 {
+		claims[level.Model] = verdict.ModelClaim(runs, level.Model, cmp.Or(level.Scope, checker.PerConnection))
+	}
+	for _, name := range slices.Sorted(maps.Keys(claims)) {
+		if why := claims[name].Why; why != "" {
+			return "Not tested: " + name + ", because " + why + "."
+		}
+	}
+	return ""
+}
