@@ -1,10 +1,6 @@
 package findings
 
-import (
-	"slices"
-
-	"github.com/faultline-dev/faultline/internal/verdict"
-)
+import "slices"
 
 // Once the nodes have lost data or disagree, each workload gets wrong answers of its own kind. This file joins such
 // symptoms to the damage that they follow, for as long as no run shows them without that damage.
@@ -36,7 +32,7 @@ func (b *Book) follows(g, cause group) (together bool) {
 	for _, c := range b.Cases() {
 		canShow := func(f *Finding) bool { return slices.Contains(c.Covers, WorkloadPart(f.Workload)) }
 		switch {
-		case len(c.Covers) == 0 || c.Outcome == verdict.Pending || !g.shownIn(c):
+		case len(c.Covers) == 0 || !g.shownIn(c):
 		case cause.shownIn(c):
 			together = true
 		case slices.ContainsFunc(cause.members(), canShow):

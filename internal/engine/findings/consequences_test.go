@@ -53,15 +53,6 @@ func TestTheSymptomsOfDamagedDataAreOneFinding(t *testing.T) {
 			t.Errorf("no run of %s is among the variants %+v", name, found[0].Variants)
 		}
 	}
-	inReplay := []Occurrence{{Anomaly: "lost-write"}, {Anomaly: "phantom"}}
-	inReplay[0].Faults, inReplay[1].Faults = []string{SilenceKind}, []string{SilenceKind}
-	for _, c := range b.Surprises(*b.All()[0], inReplay) {
-		b.AddCase(c)
-	}
-	_, found = b.Ledger("")
-	if got := b.conclude(); len(got.Missing) > 0 || !slices.Contains(found[0].Forms, "phantom") {
-		t.Errorf("a further symptom in a replay gives %+v with the forms %q", got, found[0].Forms)
-	}
 }
 
 func TestSymptomsWithCausesOfTheirOwnStayApart(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
-	"github.com/faultline-dev/faultline/internal/verdict"
 )
 
 // KnownFile has an entry for each finding of a hunt, in the format that --known reads.
@@ -55,7 +54,7 @@ func (b *Book) Entries(subject string) (all []Accepted) {
 			case o.excused():
 			case i >= 0 && !groups[i].standsFor(f):
 				add(f, groups[i])
-			case b.causeOf(groups, o, c) < 0, i < 0 && c.Outcome == verdict.Pending:
+			case b.causeOf(groups, o, c) < 0:
 				add(f, group{lead: &f})
 			}
 		}

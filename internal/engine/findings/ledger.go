@@ -75,11 +75,7 @@ func (b *Book) causeOf(groups []group, o Occurrence, c Case) int {
 	if i := b.explaining(groups, o.attributed()); i >= 0 {
 		return i
 	}
-	brings := func(g group) bool {
-		inReplay := c.Outcome == verdict.Pending && g.shownIn(c) && g.lead.canCause(o.Observed())
-		return g.accompaniedBy(o, c) || inReplay && !b.wouldHide(g, o.Observed())
-	}
-	if i := slices.IndexFunc(groups, brings); i >= 0 {
+	if i := slices.IndexFunc(groups, func(g group) bool { return g.accompaniedBy(o, c) }); i >= 0 {
 		return i
 	}
 	// Its run was not kept, because it looked like a finding at the time. Replays may have narrowed that since.

@@ -110,23 +110,15 @@ func (o Occurrence) excusedIn(cases []Case) (n int) {
 	return n
 }
 
-// Surprises returns a case with the anomalies that a replay of a finding has shown besides, or nil. Nothing
-// repeats these.
-func (b *Book) Surprises(f Finding, shown []Occurrence) []Case {
-	c := Case{Case: verdict.Case{Search: "replay", Outcome: verdict.Pending}}
+// Surprises returns a case for each other anomaly that a replay of a finding has shown. Nothing repeats these.
+func (b *Book) Surprises(f Finding, shown []Occurrence) (all []Case) {
 	for _, o := range shown {
 		if !b.expects(f, o, shown) {
 			o.Sightings, o.Where = Once(), "a replay of "+filepath.Base(f.Folder)
-			c.Shown = append(c.Shown, o)
+			all = append(all, Case{Case: verdict.Case{Search: "replay", Outcome: verdict.Pending}, Shown: []Occurrence{o}})
 		}
 	}
-	if c.Shown == nil {
-		return nil
-	}
-	if i := slices.IndexFunc(shown, f.Is); i >= 0 && b.FindingOf(shown[i]) != nil {
-		c.Shown = append(c.Shown, shown[i]) // the others may be its consequences
-	}
-	return []Case{c}
+	return all
 }
 
 // expects reports whether an occurrence, among those that a replay of f has shown, tells nothing new.
