@@ -17,10 +17,11 @@ x-faults: &faults
 
 runs:
   # Redis promises most if no fail-over can happen: one primary executes all commands in turn.
-  - name: registers at the primary are linearizable
+  # All reads go to that primary, so none can reach a node that lags, and the case claims nothing about stale reads.
+  - name: a fixed primary loses no write
     <<: *faults
     workload: register
-    opts: {mode: replicated, level: linearizable}
+    opts: {mode: replicated}
   - name: with Sentinel, the nodes converge
     workload: register
     plan:

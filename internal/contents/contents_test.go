@@ -39,7 +39,8 @@ func inProject(t *testing.T) {
 
 func TestOnlyThePartsOfAProgramCount(t *testing.T) {
 	s := contents.Subject{
-		Client: "interpreter ../shared/main.py --data=data.txt", Files: []string{"../faults.yaml", ""}, Results: []string{"results"},
+		Client: "interpreter ../shared/main.py --data=data.txt",
+		Files:  []string{"../faults.yaml", ""}, Results: []string{"results"},
 	}
 	for file, want := range map[string]string{
 		"lock.py":                       "the file lock.py has changed",

@@ -14,8 +14,9 @@ import (
 type Try int
 
 const (
-	// Miss means that the anomaly has not shown, and Hit that it has.
+	// Miss means that the anomaly has not shown.
 	Miss Try = iota
+	// Hit means that it has.
 	Hit
 	// DoubtfulHit is explained at findings.Sightings.
 	DoubtfulHit
