@@ -119,7 +119,7 @@ func store(f *rundir.Folder, j job.Job, shown string, runs int) (runner.Outcome,
 		results.Reason = roundrun.EndedIn + " 1, because connected nodes kept returning different data"
 	}
 	if names == noVerdict {
-		results.Verdict, results.Reason, names = checker.Unknown, "pretended", ""
+		results.Verdict, results.Reason, names = checker.Unknown, cmp.Or(results.Reason, "pretended"), ""
 	}
 	for name := range strings.FieldsSeq(names) {
 		a := checker.Anomaly{Explain: explain + markup}
