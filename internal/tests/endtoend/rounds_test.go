@@ -192,6 +192,7 @@ func TestRoundsThatCannotMeanWhatTheySayAreRefused(t *testing.T) {
 		"{away: [absent1], fault: kill, writes: 2}",
 	} {
 		lab := testlab.Lab()
+		lab.Folder = t.TempDir()
 		_, err := lab.Run(t.Context(), writtenRounds(t, 3, "rounds:\n- {away: follower1}\n- "+round))
 		if !errors.Is(err, faultline.ErrInput) || !strings.Contains(err.Error(), "rounds.yaml:3:") {
 			t.Errorf("%s: %v", round, err)
@@ -209,6 +210,7 @@ func TestRoundsThatWereNotPlayedAsWrittenAreUnknown(t *testing.T) {
 		"{away: n1, end: at-once}, {away: leader, fault: 'kill:leader'}": "no connected node is known to lead",
 	} {
 		lab := testlab.Lab()
+		lab.Folder = t.TempDir()
 		run, err := lab.Run(t.Context(), writtenRounds(t, 4, "rounds: ["+rounds+"]"))
 		if err != nil || run.Verdict != checker.Unknown || !strings.Contains(run.Why(), want) {
 			t.Errorf("%s: %v, %v", rounds, run, err)
@@ -237,6 +239,7 @@ func TestTheHeadlineOmitsFaultsOfRoundsThatWereNotReached(t *testing.T) {
 func TestALeaderThatAFaultLeavesInPlaceIsNoAnomaly(t *testing.T) {
 	t.Parallel()
 	lab := testlab.Lab()
+	lab.Folder = t.TempDir()
 	mild := slices.IndexFunc(lab.Faults, func(f nemesis.Fault) bool { return f.Name == "duplicate" })
 	lab.Faults[mild].Effect = history.Silences
 	run, err := lab.Run(t.Context(), writtenRounds(t, 3, "rounds: [{away: leader, fault: duplicate, writes: 2}]"))
@@ -251,6 +254,7 @@ func TestRoundsShowPlantedBugs(t *testing.T) {
 	t.Parallel()
 	const seeds = 20
 	lab, sum := testlab.Lab(), 0
+	lab.Folder = t.TempDir()
 	for bug := range strings.FieldsSeq("vote-any-log no-step-down ack-before-commit commit-no-quorum commit-unchecked " +
 		"apply-before-commit restart-applies-log stale-read read-before-noop no-log-check") {
 		shown := 0
