@@ -17,8 +17,8 @@ x-faults: &faults
 
 runs:
   # Redis promises most if no fail-over can happen: one primary executes all commands in turn.
-  # All reads go to that primary, so none can reach a node that lags, and the case claims nothing about stale reads.
-  - name: a fixed primary loses no write
+  # All reads go to that primary, so none can reach a node that lags, and its report says so.
+  - name: registers at the primary are linearizable
     <<: *faults
     workload: register
     opts: {mode: replicated}
