@@ -207,7 +207,8 @@ func TestEachReasonHasItsOwnCount(t *testing.T) {
 	}
 	got := Conclude(Ledger{Cases: []Case{
 		pending(-1, "no request was seen"), pending(9, "time is up"), pending(-1, "time is up"), pending(1, "it hangs"),
-		{Search: "schedule", Outcome: Undecided, Why: "too slow"}, {Search: "schedule", Outcome: Undecided, Why: "no log"},
+		{Search: "schedule", Outcome: Undecided, Why: "too slow"},
+		{Search: "schedule", Outcome: Undecided, Why: "no log"},
 	}}).Missing
 	want := []string{
 		"An unknown number of schedules remained untried: no request was seen.",

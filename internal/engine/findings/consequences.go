@@ -10,7 +10,7 @@ func WorkloadPart(workload string) string { return "the workload " + workload }
 
 // joinConsequences makes each group that only follows another group a part of that group.
 func (b *Book) joinConsequences(all []group) []group {
-	for i := len(all) - 1; i >= 0; i-- {
+	for i := range slices.Backward(all) { // deleting a group moves only later ones
 		g := all[i]
 		k := slices.IndexFunc(all, func(cause group) bool { return cause.lead != g.lead && b.follows(g, cause) })
 		if k >= 0 {

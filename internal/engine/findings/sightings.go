@@ -22,7 +22,7 @@ const (
 )
 
 // Sightings counts the tries of one case, and those of them that have shown an anomaly.
-type Sightings struct {
+type Sightings struct { //nolint:recvcheck // only Add changes it
 	Hits  int `json:"hits"`
 	Tries int `json:"tries"`
 	// Doubtful counts the hits that faultline itself may have caused, and that therefore confirm nothing.
@@ -31,6 +31,14 @@ type Sightings struct {
 
 // Once returns the sightings of an anomaly whose case was not repeated yet.
 func Once() Sightings { return Sightings{Hits: 1, Tries: 1} }
+
+// Add counts a repetition.
+func (s *Sightings) Add(hit bool) {
+	s.Tries++
+	if hit {
+		s.Hits++
+	}
+}
 
 // Confirmed reports whether the anomaly is certain. The zero value stands for a proof.
 func (s Sightings) Confirmed() bool { return s.Tries == 0 || s.Hits-s.Doubtful >= hitsNeeded }

@@ -116,21 +116,24 @@ func assemble(parts spec.Parts, given spec.Test, bugSettings bool) (Job, error) 
 	if j.schedule, err = j.planFaults(given, demands.Lease, demands.Behind); err != nil {
 		return Job{}, err
 	}
-	if j.beside != nil && j.plan.NeedsRequests() {
-		return Job{}, errors.New("--plan: scenarios and faults at requests need a run with one workload")
-	}
-	if _, err := j.Upgrades(); err != nil {
+	if err := j.checkSchedule(); err != nil {
 		return Job{}, err
-	}
-	if err := j.checkClientFaults(); err != nil {
-		return Job{}, err
-	}
-	if j.system.Leader == nil {
-		if err := j.plan.CheckLeader(j.system.Name); err != nil {
-			return Job{}, err
-		}
 	}
 	return j, nil
+}
+
+// checkSchedule returns an error if the job's faults need something that its system or its clients lack.
+func (j Job) checkSchedule() error {
+	if j.beside != nil && j.plan.NeedsRequests() {
+		return errors.New("--plan: scenarios and faults at requests need a run with one workload")
+	}
+	if _, err := j.Upgrades(); err != nil {
+		return err
+	}
+	if err := j.checkClientFaults(); err != nil || j.system.Leader != nil {
+		return err
+	}
+	return j.plan.CheckLeader(j.system.Name)
 }
 
 // exposing returns t with the workload, faults and options that are known to expose a planted bug. It

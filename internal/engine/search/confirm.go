@@ -32,10 +32,7 @@ func Repeat(seen findings.Sightings, replay func() (Try, error), unlucky func(tr
 		if err != nil || try == Final {
 			return seen, err
 		}
-		seen.Tries++
-		if try != Miss {
-			seen.Hits++
-		}
+		seen.Add(try != Miss)
 		if try == DoubtfulHit {
 			seen.Doubtful++
 		}

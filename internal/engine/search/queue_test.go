@@ -58,10 +58,9 @@ func (s *sleeper) hunt(t *testing.T, cost usage.Usage, parallel int) (err error)
 		if failed != nil {
 			t.Fatal(failed)
 		}
-		defer journal.Close()
 		s.core = &Core{Record: &Record{}, Journal: journal, cost: cost, Changed: func() error { return nil }}
 		s.core.Limits = Limits{For: 5 * time.Minute, Parallel: parallel}
-		err = errors.Join(s.core.Begin(nil, false), s.core.TakeTurns(t.Context(), s))
+		err = errors.Join(s.core.Begin(nil, false), s.core.TakeTurns(t.Context(), s), journal.Close())
 	})
 	return err
 }

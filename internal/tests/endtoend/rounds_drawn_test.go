@@ -133,10 +133,10 @@ func performed(plan nemesis.Plan, run faultline.Run) error {
 			return slices.Contains(played.Away, s.Targets[0]) && slices.Contains(played.Before, s.Targets[0])
 		}
 		hitsVariant := func(s faults.Span) bool {
-			switch {
-			case s.Arg == "leader":
+			switch s.Arg {
+			case "leader":
 				return slices.Equal(s.Targets, []string{played.Leader})
-			case s.Arg == "all":
+			case "all":
 				return len(s.Targets) == run.Nodes
 			}
 			return !strings.HasPrefix(s.Arg, "n") || slices.Equal(s.Targets, []string{s.Arg})

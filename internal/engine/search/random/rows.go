@@ -8,7 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/search/policy"
 )
 
-// A hunt of less than ShortHunt has no time to repeat an opening run that has starved. So that gets two processors.
+// ShortHunt is the length below which a hunt has no time to repeat an opening run. That run then gets two processors.
 const ShortHunt = 2 * time.Minute
 
 // A row is a kind of run that takes turns with the others: some workloads in a shape.
