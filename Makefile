@@ -93,12 +93,13 @@ race-build:
 	$(RARE_GC) CGO_ENABLED=1 $(GO) build $(RACE) ./internal/tests/testlab ./docker/dockertest
 
 race-1:
-	$(TEST_RACE) -short -timeout 30m ./internal/engine/hunt ./internal/engine/search/...
+	$(TEST_RACE) -short -timeout 30m ./internal/engine/hunt ./internal/engine/search \
+		$(addprefix ./internal/engine/search/,crash random requests schedules)
 
 race-2:
 	$(TEST_RACE) -short -timeout 30m ./history/... ./suites ./reports/serve ./reports/live ./faultlinetest \
-		./internal/engine/runner ./internal/engine/judge ./internal/engine/scenario ./internal/engine/scenariorun \
-		./internal/engine/intercept ./internal/network/gateway ./internal/network/tunnel
+		./internal/engine/runner ./internal/engine/judge ./internal/network/gateway ./internal/network/tunnel \
+		$(addprefix ./internal/engine/search/requests/,scenario scenariorun intercept)
 	$(TEST_RACE) -short -run 'TestBeside|TestHistories|TestWorkersAgree|TestEveryKeyExplained|TestStops' ./checker/linear
 
 race-3:

@@ -20,8 +20,8 @@ import (
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
-	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/exit"
+	"github.com/faultline-dev/faultline/internal/facts/usage"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/shards"
 )
@@ -143,7 +143,7 @@ func (f *huntFlags) run(ctx context.Context, env *Env) error {
 	if f.limits.Caller != "" {
 		ctx, f.quiet = untilEnd(ctx, os.Stdin), true
 	}
-	l, end := env.lab(view{runs: f.runs, quiet: true, others: cmp.Or(f.limits.Parallel, search.ClustersMax) - 1}, harness.Note{})
+	l, end := env.lab(view{runs: f.runs, quiet: true, others: cmp.Or(f.limits.Parallel, usage.ClustersMax) - 1}, harness.Note{})
 	defer end()
 	if !f.silent() {
 		l.Log = func(text string) { fmt.Fprintln(env.Stderr, plain.Lines(text)) }

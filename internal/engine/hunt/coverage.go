@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
 )
@@ -60,15 +59,4 @@ func (t *coverageTable) lines() []string {
 		rows = append(rows, cells)
 	}
 	return append([]string{"Runs with a verdict under each fault:"}, table(rows)...)
-}
-
-// droppedWorkloads returns a sentence for each workload that the hunt has given up.
-func (s Summary) droppedWorkloads() (lines []string) {
-	for _, c := range s.Coverage {
-		if c.Dropped != "" {
-			why := strings.TrimSuffix(c.Dropped, ".")
-			lines = append(lines, "Dropped the workload "+c.Workload+", because none of its operations succeeded: "+why+".")
-		}
-	}
-	return lines
 }

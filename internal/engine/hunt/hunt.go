@@ -15,9 +15,9 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
-	"github.com/faultline-dev/faultline/internal/engine/operations"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules/operations"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
@@ -121,7 +121,7 @@ func Run(ctx context.Context, lab search.Lab, base spec.Test, o Options) (_ Summ
 	}
 	if err = unfit; err == nil {
 		h.announce()
-		err = errors.Join(h.stages(ctx), h.noteGaps())
+		err = errors.Join(h.search(ctx), h.noteGaps())
 	}
 	if err == nil {
 		err = h.core.Examine(ctx)
@@ -212,34 +212,6 @@ func (h *hunt) end(ctx context.Context, failed error) (Summary, error) {
 	err := h.core.End(end)
 	s, stored := h.store(h.core.Journal.Dir)
 	return s, errors.Join(failed, err, stored)
-}
-
-// stages performs the searches. The faults that a valid verdict needs come first.
-func (h *hunt) stages(ctx context.Context) error {
-	if h.own != nil {
-		return h.searchOperations(ctx)
-	}
-	runs := &random.Search{Core: h.core, Tests: h.tests, Known: h.runs}
-	switch h.options.Stage {
-	case StageRequests:
-		return h.searchProgram(ctx, nil)
-	case StageCrashes:
-		return h.searchServers(ctx, runs)
-	case StageRounds:
-		return errors.Join(runs.Offer(), h.searchServers(ctx, runs))
-	}
-	if err := errors.Join(runs.Offer(), h.searchProgramWithRun(ctx, runs)); err != nil {
-		return err
-	}
-	if h.program == nil {
-		if err := runs.RequireMainFaults(); err != nil {
-			return err
-		}
-	}
-	if err := h.searchServers(ctx, runs); err != nil {
-		return err
-	}
-	return h.makeUpForUnknownRuns(ctx, runs)
 }
 
 // refresh stores the summary of a hunt in progress.

@@ -11,6 +11,9 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/internal/engine/findings"
+	"github.com/faultline-dev/faultline/internal/engine/search/crash"
+	"github.com/faultline-dev/faultline/internal/engine/search/random"
+	"github.com/faultline-dev/faultline/internal/engine/search/requests"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -25,27 +28,29 @@ func Open(path string) (Summary, error) {
 		return Summary{}, err
 	}
 	st := replay(entries...)
-	st.untried, st.noCrashes = storedReasons(dir)
+	if st.record.Omitted == nil {
+		st.record.Omitted = storedReasons(dir)
+	}
 	return st.summary(dir), nil
 }
 
 // maxSummary limits the bytes that are read of hunt.json. That of a hunt of a whole day is far smaller.
 const maxSummary = 64 << 20
 
-// storedReasons returns why the hunt has left out searches, which only its summary stores. A hunt that was killed
-// has no summary, and then the reasons are "".
-func storedReasons(dir string) (untried, noCrashes string) {
+// storedReasons returns why a hunt has left out searches. Up to format 4, only the summary stores that.
+func storedReasons(dir string) map[string]string {
 	file, err := (&rundir.Folder{Path: dir}).Open(summaryFile)
 	if err != nil {
-		return "", ""
+		return nil
 	}
 	defer file.Close()
 	var stored struct {
 		Untried   string `json:"untried"`
 		NoCrashes string `json:"no_crashes"`
+		NoRounds  string `json:"no_rounds"`
 	}
 	_ = json.NewDecoder(io.LimitReader(file, maxSummary)).Decode(&stored) // the journal has all that the verdict needs
-	return stored.Untried, stored.NoCrashes
+	return map[string]string{requests.Name: stored.Untried, crash.Name: stored.NoCrashes, random.InRounds: stored.NoRounds}
 }
 
 // WritePage replaces the page in the hunt's folder, and completes the file of findings that the page names.

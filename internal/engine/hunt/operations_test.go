@@ -51,7 +51,6 @@ var (
 		correct("redis", "on_redis.py Payments"),
 		correct("redis", "on_redis.py Remembering"),
 		correct("postgres", "on_postgres.py Accounts"),
-		correct("postgres", "on_postgres.py Invoices"),
 		correct("redis+postgres", "two_stores.py Operations"),
 		correct("redis+postgres", "two_stores.py CacheAside"),
 		correct("redis+postgres", "django_shop.py"),
@@ -65,6 +64,7 @@ var (
 		correct("postgres", "job_queue.py"),
 		correct("etcd", "on_coordinators.py Etcd"),
 		correct("zookeeper", "on_coordinators.py ZooKeeper"),
+		{system: "postgres", program: "on_postgres.py Invoices", verdict: checker.Unknown}, // large ids are a suspected bug
 		{system: "redis", program: "on_redis.py Lottery", verdict: checker.Unknown},
 	}
 	moreBuggy = []application{

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/internal/engine/findings"
+	"github.com/faultline-dev/faultline/internal/engine/search/crash"
+	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/sequence"
 	"github.com/faultline-dev/faultline/reports"
 )
@@ -23,7 +25,7 @@ func (s Summary) WriteHTML(w io.Writer, dir string) error {
 		return "./" + filepath.ToSlash(findings.Relative(dir, filepath.Join(folder, file)))
 	}
 	functions := template.FuncMap{"link": link, "diagram": sequence.HTML, "spans": spans}
-	t, err := template.New("hunt").Funcs(functions).Parse(pageTemplate)
+	t, err := template.New("hunt").Funcs(functions).Parse(pageTemplate + random.Page + crash.Page)
 	if err != nil {
 		return err
 	}

@@ -6,41 +6,96 @@ import (
 	"fmt"
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
-	"github.com/faultline-dev/faultline/internal/engine/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/crash"
+	"github.com/faultline-dev/faultline/internal/engine/search/crash/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
+	"github.com/faultline-dev/faultline/internal/engine/search/requests"
 )
 
-// searchServers lets all searches that can work here take turns.
-func (h *hunt) searchServers(ctx context.Context, runs *random.Search) error {
-	var sources []search.Source
-	if stage := h.options.Stage; stage == "" || stage == StageRuns {
-		sources = append(sources, runs)
+// search lets all searches that can work here take turns.
+func (h *hunt) search(ctx context.Context) error {
+	if h.own != nil {
+		return h.searchOperations(ctx)
 	}
-	if h.noRounds = h.skipsRounds(); h.noRounds == "" {
+	noRounds, noCrashes := h.skipsRounds(), h.skipsCrashes()
+	runs := &random.Search{Core: h.core, Tests: h.tests, Known: h.runs}
+	sources, err := h.firstSources(ctx, runs)
+	if err := errors.Join(err, h.core.Omit(random.InRounds, noRounds), h.core.Omit(crash.Name, noCrashes)); err != nil {
+		return err
+	}
+	if noRounds == "" {
 		sources = append(sources, runs.InRounds())
 	}
-	if h.noCrashes = h.skipsCrashes(); h.noCrashes != "" {
+	if noCrashes != "" {
 		return h.core.TakeTurns(ctx, sources...)
 	}
 	crashes := crash.New(h.core, h.tests, h.crashes)
 	if err := h.core.TakeTurns(ctx, append(sources, crashes)...); err != nil {
 		return err
 	}
-	ended, alone, tried := crashes.Ended(), h.options.Stage == StageCrashes, h.crashes.Sum().Tried
+	return h.endCrashes(crashes.Ended())
+}
+
+// firstSources returns the source with the faults that a valid verdict needs, unless --stage leaves it out.
+func (h *hunt) firstSources(ctx context.Context, runs *random.Search) ([]search.Source, error) {
+	switch h.options.Stage {
+	case StageCrashes:
+		return nil, nil
+	case StageRounds:
+		return nil, runs.Offer()
+	case StageRequests:
+		runs = nil
+	default:
+		if err := runs.Offer(); err != nil {
+			return nil, err
+		}
+	}
+	p, err := h.programSource(ctx, runs)
+	switch {
+	case p != nil:
+		return []search.Source{p}, err
+	case err != nil || runs == nil:
+		return nil, err
+	}
+	return []search.Source{runs}, runs.RequireMainFaults()
+}
+
+// programSource returns nil unless the requests of a client program can be tried one by one. runs may be nil.
+func (h *hunt) programSource(ctx context.Context, runs *random.Search) (*programTurns, error) {
+	if h.record.Test.Client == "" {
+		return nil, nil //nolint:nilnil // see above
+	}
+	j, why, err := h.programJob(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if why != "" {
+		h.core.Say("not trying the program's requests one by one: %s", why)
+		return nil, h.core.Omit(requests.Name, why)
+	}
+	if runs != nil {
+		runs.Violates = requests.RowsOfRun
+	}
+	p := &programTurns{hunt: h, job: j, random: runs, searched: h.program != nil && h.program.Ended}
+	p.stopped, p.stop = context.WithCancel(context.WithoutCancel(ctx))
+	return p, h.core.Omit(requests.Name, "")
+}
+
+// endCrashes records why the search of crash states has ended early. ended is nil if it has not.
+func (h *hunt) endCrashes(ended error) error {
+	alone := h.options.Stage == StageCrashes
 	switch {
 	case ended == nil && h.crashes.Summary("") == nil:
-		h.noCrashes = "the runs have left no time for them"
+		return h.core.Omit(crash.Name, "the runs have left no time for them")
 	case ended == nil:
+		return nil
 	case alone && errors.Is(ended, crashrun.ErrNoFolders):
 		return badinput.Errorf("--stage %s: %w", StageCrashes, ended)
-	case alone && tried == 0:
+	case alone && h.crashes.Sum().Tried == 0:
 		return fmt.Errorf("cannot try the crash states of %s: %w", h.record.Subject(), ended)
-	default:
-		h.noCrashes = search.OneLine(ended.Error())
 	}
-	return nil
+	return h.core.Omit(crash.Name, search.OneLine(ended.Error()))
 }
 
 // skipsRounds returns why the hunt has no runs with rounds, or "".

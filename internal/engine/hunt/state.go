@@ -35,7 +35,7 @@ type entry struct {
 	ownEntry
 }
 
-// state is all that a hunt has learned. Apart from the last three fields, it follows from the journal alone.
+// state is all that a hunt has learned. It follows from the journal alone.
 type state struct {
 	record  *search.Record
 	runs    *random.Knowledge
@@ -43,10 +43,6 @@ type state struct {
 	program *requests.Report // nil unless the requests of a client program were tried
 	// operations is nil unless the program's own operations were tried.
 	operations *schedules.Report
-
-	untried   string // why they were not
-	noCrashes string // why no more crash states were tried
-	noRounds  string // why no rounds were played
 }
 
 func replay(entries ...entry) *state {

@@ -95,12 +95,12 @@ func (st *state) summary(dir string) Summary {
 	s := Summary{
 		Format: search.Format, Subject: r.Subject(), Client: r.Test.Client, Seed: r.Test.Seed, Folder: dir,
 		Conclusion: verdict.Conclude(ledger), Interrupted: ledger.Interrupted, Searched: r.Searched(), Took: ledger.Took,
-		Findings: []search.Finding{}, Unseen: r.Unseen(), Untried: st.untried, NoCrashes: st.noCrashes,
+		Findings: []search.Finding{}, Unseen: r.Unseen(), Rounds: st.runs.Rounds(),
 		Crashes: st.crashes.Summary(dir), Excused: st.runs.Excuses(dir), Spared: st.runs.Spared(),
 		Promises: st.runs.Promises(), Paths: st.runs.Paths(), Points: st.runs.Points(), Operations: st.operations,
 	}
 	s.Verdict, s.Preflight, s.Unsurvived = s.Conclusion.Verdict, r.Preflight, r.Unsurvived
-	s.Rounds, s.NoRounds = st.runs.Rounds(), st.noRounds
+	s.Untried, s.NoCrashes, s.NoRounds = r.Omitted[requests.Name], r.Omitted[crash.Name], r.Omitted[random.InRounds]
 	s.Warnings, s.entries = r.Warnings(), r.Entries(r.Subject())
 	if st.program == nil { // its table of situations says more
 		s.Coverage = st.runs.Coverage(r.Required())

@@ -29,7 +29,7 @@ func (s Summary) WriteText(w io.Writer) error {
 	for _, f := range v.All {
 		blocks = append(blocks, f.lines())
 	}
-	blocks = append(blocks, v.documented()...)
+	blocks = append(blocks, s.examples()...)
 	blocks = append(blocks, s.CoverageTable().lines())
 	var end []string
 	for _, sentence := range v.Untested {
@@ -181,25 +181,15 @@ func (f shownFinding) runLines() []string {
 	return lines
 }
 
-// documented describes what the system documents, and the kept crash states that are no findings.
-func (v view) documented() (blocks [][]string) {
-	for _, e := range v.Excused {
-		if v.Client != "" { // they are its design limitations
-			break
-		}
-		lines := append([]string{"Documented: " + e.Headline() + "."}, paragraph(e.Text)...)
-		if e.Evidence != "" {
-			lines = append(lines, paragraph("In the first of these runs, "+e.Evidence+".")...)
-		}
-		blocks = append(blocks, append(lines, "   run: "+e.Folder))
-	}
-	if v.Crashes == nil {
-		return blocks
-	}
-	for _, r := range v.Crashes.Recordings {
-		for _, e := range r.Examples {
-			heading := "A crash state that is " + e.Outcome + ":"
-			blocks = append(blocks, slices.Concat([]string{heading}, paragraph(e.Why), []string{"   run: " + e.Folder}))
+// examples describes the kept runs that are no findings.
+func (s Summary) examples() (blocks [][]string) {
+	for _, section := range s.sections() {
+		for _, e := range section.Examples {
+			lines := []string{e.Heading}
+			for _, text := range e.Texts {
+				lines = append(lines, paragraph(text)...)
+			}
+			blocks = append(blocks, append(lines, "   run: "+e.Folder))
 		}
 	}
 	return blocks

@@ -50,8 +50,10 @@ const candidatesMax = 3
 //
 // Each new finding of a scenario gets the clearest run that shows it. A bug gets the first of these that repeats
 // in all its replays, or else the one that repeats most often. A bug that never repeats stays a finding, as it
-// does in every search. No worker may run.
+// does in every search. No worker of this search may run.
 func (c *Core) Confirm(ctx context.Context, tried []Result, replay func(i, times int) ([]Result, error)) error {
+	c.Lock()
+	defer c.Unlock()
 	for _, lead := range c.Record.Leads() {
 		if lead.Scenario == nil || lead.Examined {
 			continue
@@ -88,7 +90,9 @@ func (c *Core) mostReliable(
 		if f.Class == anomaly.Documented || c.Replays == 0 {
 			return &r, rate, nil
 		}
+		c.Unlock()
 		again, err := replay(i, c.Replays)
+		c.Lock()
 		if err != nil {
 			return nil, rate, err
 		}

@@ -21,7 +21,7 @@ const (
 	// JournalFile has one entry on each line.
 	JournalFile = "hunt.jsonl"
 	// Format is that of the journal and the summary. Format 1 has no cases and no classes.
-	// Format 2 has no gaps, no sightings and no sites. Format 4 has no contents.
+	// Format 2 has no gaps, no sightings and no sites. Format 4 has no contents, turns and omissions.
 	Format = fileformat.Hunt
 	// journalMax limits the size of a journal that is read.
 	journalMax = 1 << 30

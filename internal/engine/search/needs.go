@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/search/reduce"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 )
 
@@ -94,19 +95,15 @@ func (c *Core) chosenSettings(j job.Job) (all []string) {
 
 // findSettings tries the defaults of several settings at once, since a finding needs few of them.
 // If it then does not show, findSettings tries each half.
-func (c *Core) findSettings(ctx context.Context, f *Finding, r recipe, settings []string, late func() bool) error {
-	if len(settings) == 0 {
-		return nil
-	}
-	answer, err := c.tryWithout(ctx, f, r, findings.Need{Settings: settings}, late)
-	if err != nil || answer == findings.Unnecessary || len(settings) == 1 || late() {
-		return err
-	}
-	half := len(settings) / 2
-	if err := c.findSettings(ctx, f, r, settings[:half], late); err != nil {
-		return err
-	}
-	return c.findSettings(ctx, f, r, settings[half:], late)
+func (c *Core) findSettings(ctx context.Context, f *Finding, r recipe, settings []string, late func() bool) (err error) {
+	reduce.Halves(settings, func(some []string) bool {
+		answer := ""
+		if err == nil {
+			answer, err = c.tryWithout(ctx, f, r, findings.Need{Settings: some}, late)
+		}
+		return err != nil || answer == findings.Unnecessary || late()
+	})
+	return err
 }
 
 // tryWithout replays a recipe without the faults and settings of n, adds the result to the finding,

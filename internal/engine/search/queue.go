@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -14,12 +13,8 @@ import (
 	"github.com/faultline-dev/faultline/internal/facts/usage"
 )
 
-const (
-	// ClustersMax limits the turns in progress, unless the user sets a number. Their checks share one process.
-	ClustersMax = 8
-	// A start keeps processorsPerStart busy. That many are also assumed if an environment does not tell its size.
-	processorsPerStart = 2
-)
+// A start keeps processorsPerStart busy.
+const processorsPerStart = 2
 
 // A Source is a search that works in turns. Its methods are called with the core's lock held.
 type Source interface {
@@ -41,6 +36,7 @@ type Turn struct {
 	load  float64
 	// The turn starts its nodes from began until ready, and keeps its processors until rests.
 	began, ready, rests time.Time
+	resting             *time.Timer // nil until RestAfter
 }
 
 // queue performs the turns of all sources. The core's lock protects it.
@@ -147,17 +143,9 @@ func (q *queue) hasRoom() bool {
 			starts++
 		}
 	}
-	processors := cmp.Or(q.cost.MachineProcessors, min(processorsPerStart, runtime.NumCPU()))
-	fits := len(q.running) < q.clusters() && starts < max(1, processors/processorsPerStart)
+	processors := q.cost.Processors()
+	fits := len(q.running) < q.cost.Clusters() && starts < max(1, processors/processorsPerStart)
 	return fits && load < policy.Room(processors, q.Record.Turns)
-}
-
-// clusters returns how many clusters fit on the machine.
-func (q *queue) clusters() int {
-	if q.cost.Memory == 0 {
-		return min(ClustersMax, usage.MostClusters(min(processorsPerStart, runtime.NumCPU())))
-	}
-	return min(ClustersMax, q.cost.Clusters())
 }
 
 // perform does the work of a turn, and records the turn.
@@ -171,13 +159,16 @@ func (q *queue) perform(ctx context.Context, t *Turn, work func(context.Context)
 	fail(err) // before the next turn can begin
 	q.change(func() {
 		q.running = slices.DeleteFunc(q.running, func(other *Turn) bool { return other == t })
+		if t.resting != nil {
+			t.resting.Stop()
+		}
 		took := cmp.Or(t.rests, time.Now()).Sub(t.began)
 		if t.ready.IsZero() { // a row whose turns fail at once must not stay next for ever
 			took = max(took, t.Planned)
 		}
 		t.Cost, t.Starved = t.costOf(took), t.Starved && t.Crowded
 		if t.Starved {
-			q.Progress("a turn got no verdict beside others, so fewer run at once for a while")
+			q.Progress("a run got no verdict while others were in progress, so the hunt starts fewer at once for a while")
 		}
 		if ctx.Err() == nil {
 			fail(errors.Join(q.Add(Entry{Turn: new(t.Turn)}), q.Changed()))
@@ -201,8 +192,9 @@ func (t *Turn) Ready() {
 	t.queue.change(func() { t.ready, t.queue.hasStarted = time.Now(), true })
 }
 
-// Rest says that the turn's clients have had their time. It may still wait long for nodes that do not recover, so the
-// next turn gets its processors. The caller must not hold the lock.
-func (t *Turn) Rest() {
-	t.queue.change(func() { t.rests = time.Now() })
+// RestAfter says how long the turn will still work. It may then wait long for nodes that do not recover, so the next
+// turn gets its processors. The caller must not hold the lock.
+func (t *Turn) RestAfter(d time.Duration) {
+	rest := func() { t.queue.change(func() { t.rests = time.Now() }) }
+	t.queue.change(func() { t.resting = time.AfterFunc(d, rest) })
 }

@@ -42,11 +42,10 @@ func (s *sleeper) Begin(t *Turn) (func(context.Context) error, error) {
 		_ = wait.Sleep(ctx, time.Second)
 		count(&s.starting)
 		t.Ready()
-		_ = wait.Sleep(ctx, 20*time.Second)
 		if s.lingers > 0 {
-			t.Rest()
-			_ = wait.Sleep(ctx, s.lingers)
+			t.RestAfter(20 * time.Second)
 		}
+		_ = wait.Sleep(ctx, 20*time.Second+s.lingers)
 		return s.failure
 	}, nil
 }
@@ -78,7 +77,7 @@ func TestAsManyTurnsAsTheEngineHasRoomFor(t *testing.T) {
 		"two processors":           {sleeper{load: 1}, machine(2, 64), 0, 2, 1},
 		"clusters that wait":       {sleeper{load: 0.5}, machine(2, 64), 0, 4, 1},
 		"nodes that never recover": {sleeper{load: 1, lingers: time.Hour}, machine(2, 64), 0, 5, 1},
-		"a large machine":          {sleeper{load: 1}, machine(64, 64), 0, ClustersMax, ClustersMax - 1},
+		"a large machine":          {sleeper{load: 1}, machine(64, 64), 0, usage.ClustersMax, usage.ClustersMax - 1},
 		"little memory":            {sleeper{load: 0.5}, machine(64, 2), 0, 2, 1},
 		"an unknown machine":       {sleeper{load: 1}, usage.Usage{}, 0, min(2, runtime.NumCPU()), 1},
 		"the user's number":        {sleeper{load: 1}, machine(1, 1), 3, 3, 2},

@@ -39,6 +39,8 @@ type Entry struct {
 	// Finding is the newest state of a finding.
 	Finding *Finding   `json:"finding,omitempty"`
 	Logs    *validLogs `json:"logs,omitempty"`
+	// Omits says why some searches get no turns; see Core.Omit.
+	Omits map[string]string `json:"omits,omitempty"`
 	// Turn is a turn that has ended.
 	Turn *policy.Turn `json:"turn,omitempty"`
 	// Preflight is what the experiments before this part of the hunt have shown.
@@ -66,6 +68,8 @@ type Record struct {
 	findings.Book
 	// Turns are those that have ended, in that order.
 	Turns []policy.Turn
+	// Omitted says why a search has had no turns, or no more.
+	Omitted map[string]string
 
 	required []string
 	rows     []verdict.Row
@@ -111,6 +115,10 @@ func (r *Record) Learn(e Entry) {
 	if f := e.Finding; f != nil {
 		r.Keep(*f)
 	}
+	if r.Omitted == nil {
+		r.Omitted = maps.Clone(e.Omits)
+	}
+	maps.Copy(r.Omitted, e.Omits)
 	if e.Turn != nil {
 		r.Turns = append(r.Turns, *e.Turn)
 	}

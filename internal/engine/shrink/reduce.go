@@ -9,7 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/search/reduce"
 	"github.com/faultline-dev/faultline/nemesis"
 )
 
@@ -31,8 +33,8 @@ const (
 func (s *shrinker) reduceGenerated(ctx context.Context) {
 	s.removeFaults(ctx)
 	s.moveEarlier(ctx)
-	s.reduce(ctx, "processes", func(c *candidate) *int { return &c.workers }, s.best.nodes)
-	s.reduce(ctx, "keys", func(c *candidate) *int { return &c.keys }, 1)
+	s.lower(ctx, "processes", func(c *candidate) *int { return &c.workers }, s.best.nodes)
+	s.lower(ctx, "keys", func(c *candidate) *int { return &c.keys }, 1)
 	s.shorten(ctx)
 }
 
@@ -50,22 +52,33 @@ func (s *shrinker) reduceSimulated(ctx context.Context) {
 	s.removeGroups(ctx, func(op job.Op) string { return op.F })
 	s.removeFaults(ctx)
 	s.removeGroups(ctx, func(op job.Op) string { return strconv.Itoa(op.Worker) })
-	s.removeOps(ctx)
-	s.resetParams(ctx, without(s.params, func(name string) bool { return slices.Contains(s.best.defaults, name) }))
+	s.removeParts(ctx, func(c candidate) int { return len(c.ops) }, func(c candidate, from, to int) bool {
+		return s.keepsOps(ctx, slices.Concat(c.ops[:from], c.ops[to:]))
+	})
+	reduce.Halves(lists.Lacking(s.best.defaults, s.params), func(names []string) bool {
+		c := s.best
+		c.defaults = slices.Concat(c.defaults, names)
+		return s.keeps(ctx, "default parameters", c)
+	})
 	s.shorten(ctx)
 }
 
-// removeWorkloads removes half of the other workloads, then a quarter, and so on.
-func (s *shrinker) removeWorkloads(ctx context.Context) {
-	for part := (len(s.best.others) + 1) / 2; part >= 1; part /= 2 {
-		for from := 0; from < len(s.best.others) && !s.spent(ctx); {
-			c, to := s.best, min(from+part, len(s.best.others))
-			c.others = slices.Concat(c.others[:from], c.others[to:])
-			if !s.keeps(ctx, "fewer workloads", c) {
-				from = to
-			}
+// removeParts tries the best candidate without ever smaller parts of one of its lists.
+func (s *shrinker) removeParts(ctx context.Context, length func(candidate) int, without func(c candidate, from, to int) bool) {
+	remaining := func() int {
+		if s.spent(ctx) {
+			return 0
 		}
+		return length(s.best)
 	}
+	reduce.Parts(remaining, func(from, to int) bool { return without(s.best, from, to) })
+}
+
+func (s *shrinker) removeWorkloads(ctx context.Context) {
+	s.removeParts(ctx, func(c candidate) int { return len(c.others) }, func(c candidate, from, to int) bool {
+		c.others = slices.Concat(c.others[:from], c.others[to:])
+		return s.keeps(ctx, "fewer workloads", c)
+	})
 }
 
 // listOps replaces the workload by the list of its operations, so that single operations can be
@@ -122,17 +135,6 @@ func (s *shrinker) startLater(ctx context.Context) {
 		if by /= 2; s.keeps(ctx, "later start", c) {
 			by = s.best.lastTime() / 2
 		}
-	}
-}
-
-// resetParams tries to reset the named parameters to their defaults. If that loses the anomaly, it
-// recurses on each half of the list.
-func (s *shrinker) resetParams(ctx context.Context, names []string) {
-	c := s.best
-	c.defaults = slices.Concat(c.defaults, names)
-	if len(names) > 0 && !s.keeps(ctx, "default parameters", c) && len(names) > 1 {
-		s.resetParams(ctx, names[:len(names)/2])
-		s.resetParams(ctx, names[len(names)/2:])
 	}
 }
 
@@ -195,19 +197,14 @@ func (s *shrinker) removeFaults(ctx context.Context) {
 			}
 		}
 	}
-	for part := (len(s.best.plan.Steps) + 1) / 2; part >= 1; part /= 2 {
-		for from := 0; from < len(s.best.plan.Steps) && !s.spent(ctx); {
-			var ids []string
-			for _, st := range s.best.plan.Steps[from:min(from+part, len(s.best.plan.Steps))] {
-				ids = append(ids, st.ID)
-			}
-			c := s.best
-			c.plan = c.plan.Without(ids...)
-			if !s.keeps(ctx, "without "+strings.Join(ids, ", "), c) {
-				from += part
-			}
+	s.removeParts(ctx, func(c candidate) int { return len(c.plan.Steps) }, func(c candidate, from, to int) bool {
+		var ids []string
+		for _, st := range c.plan.Steps[from:to] {
+			ids = append(ids, st.ID)
 		}
-	}
+		c.plan = c.plan.Without(ids...)
+		return s.keeps(ctx, "without "+strings.Join(ids, ", "), c)
+	})
 }
 
 // startingEarly returns c with less time before the first fault and after the last fault.
@@ -271,9 +268,9 @@ func (s *shrinker) shorten(ctx context.Context) {
 	}
 }
 
-// reduce lowers a number in the configuration, such as the number of keys. It tries the minimum
+// lower reduces a number in the configuration, such as the number of keys. It tries the minimum
 // first. If the anomaly does not appear, it halves the number instead, as often as possible.
-func (s *shrinker) reduce(ctx context.Context, name string, field func(*candidate) *int, minimum int) {
+func (s *shrinker) lower(ctx context.Context, name string, field func(*candidate) *int, minimum int) {
 	to := func(n int) bool {
 		c := s.best
 		*field(&c) = n
@@ -331,19 +328,6 @@ func (s *shrinker) onlyWitness(ctx context.Context) {
 		c.ops = without(c.ops, func(op job.Op) bool { return op.Key != a.Key })
 		if len(c.ops) > 0 && len(c.ops) < len(s.best.ops) && s.keeps(ctx, "only "+a.Key, c) {
 			return
-		}
-	}
-}
-
-// removeOps removes operations. It tries to remove each half of them, then each quarter, and so on
-// (delta debugging).
-func (s *shrinker) removeOps(ctx context.Context) {
-	for part := max(1, len(s.best.ops)/2); part >= 1; part /= 2 {
-		for from := 0; from < len(s.best.ops) && !s.spent(ctx); {
-			ops := s.best.ops
-			if to := min(from+part, len(ops)); !s.keepsOps(ctx, slices.Concat(ops[:from], ops[to:])) {
-				from = to
-			}
 		}
 	}
 }

@@ -7,14 +7,16 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/base/wait"
-	"github.com/faultline-dev/faultline/internal/engine/roundrun"
-	"github.com/faultline-dev/faultline/internal/engine/rounds"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/search/random/rounds"
+	"github.com/faultline-dev/faultline/internal/engine/search/reduce"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/usage"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/rundir"
@@ -27,6 +29,7 @@ type roundShrinker struct {
 	scratch runner.Session // stores the candidates, since only their logs tell known bugs apart
 	anomaly rundir.Anomaly
 	tried   map[string]bool
+	cost    atomic.Pointer[usage.Usage] // of a cluster; zero until one has started
 }
 
 // A hit is a run of a candidate that has shown the anomaly.
@@ -42,6 +45,8 @@ func (s *shrinker) shrinkRounds(ctx context.Context) (_ Result, err error) {
 		return Result{}, errors.New("the run ended before its first round, so there is nothing to shrink")
 	}
 	r := &roundShrinker{shrinker: s, scratch: s.session, tried: map[string]bool{}}
+	r.cost.Store(&usage.Usage{})
+	ctx = runner.WithMeter(ctx, func(u usage.Usage) { r.cost.Store(&u) })
 	r.anomaly = s.from.Anomalies[slices.IndexFunc(s.from.Anomalies, func(a rundir.Anomaly) bool { return a.Name == s.target })]
 	r.scratch.Keep, r.scratch.Progress, r.scratch.NoSecondOpinion = nil, nil, true
 	if r.scratch.Folder, err = os.MkdirTemp("", "faultline-shrink-*"); err != nil {
@@ -51,7 +56,7 @@ func (s *shrinker) shrinkRounds(ctx context.Context) (_ Result, err error) {
 
 	s.say("searching for fewer than %s with %s, each time on a fresh cluster, for about %v at most",
 		phrase.Plural(record.Len(), "round"), s.target, s.limit)
-	kept := r.reduce(ctx, record)
+	kept := r.descend(ctx, record)
 	switch {
 	case ctx.Err() != nil:
 		return Result{}, errors.New("the search was interrupted; no folder was written")
@@ -64,20 +69,18 @@ func (s *shrinker) shrinkRounds(ctx context.Context) (_ Result, err error) {
 	return r.store(r.mostReliable(ctx, kept))
 }
 
-// reduce returns ever smaller runs with the anomaly.
-func (r *roundShrinker) reduce(ctx context.Context, record rounds.Record) (kept []hit) {
-	candidates := record.Around(cmp.Or(r.anomaly.Time, r.from.Duration))
-	for {
-		best := r.firstHit(ctx, candidates)
-		if best == nil {
-			return kept
+// descend returns ever smaller runs with the anomaly.
+func (r *roundShrinker) descend(ctx context.Context, record rounds.Record) []*hit {
+	withOthers := len(r.best.others) > 0
+	replay := func(plans []nemesis.Plan) (*hit, bool) {
+		best := r.firstHit(ctx, plans)
+		if best != nil && withOthers {
+			best, withOthers = r.alone(ctx, best), false
 		}
-		if kept == nil && len(r.best.others) > 0 {
-			best = r.alone(ctx, best)
-		}
-		kept = append(kept, *best)
-		candidates = best.record.Smaller()
+		return best, best != nil
 	}
+	first := record.Around(cmp.Or(r.anomaly.Time, r.from.Duration))
+	return reduce.Descend(first, replay, func(h *hit) []nemesis.Plan { return h.record.Smaller() })
 }
 
 // alone returns a hit without the other workloads, or else the given one.
@@ -95,7 +98,7 @@ func (r *roundShrinker) alone(ctx context.Context, with *hit) *hit {
 func (r *roundShrinker) firstHit(ctx context.Context, plans []nemesis.Plan) *hit {
 	for len(plans) > 0 && !r.spent(ctx) {
 		var batch []nemesis.Plan
-		for ; len(plans) > 0 && len(batch) < r.atOnce(); plans = plans[1:] {
+		for ; len(plans) > 0 && len(batch) < max(1, r.atOnce()-1); plans = plans[1:] {
 			if r.isNew(plans[0]) {
 				batch = append(batch, plans[0])
 			}
@@ -107,7 +110,13 @@ func (r *roundShrinker) firstHit(ctx context.Context, plans []nemesis.Plan) *hit
 	return nil
 }
 
-func (r *roundShrinker) atOnce() int { return roundrun.Clusters(r.job.Environment(), r.job.Examined()) }
+// atOnce returns how many clusters fit on the machine.
+func (r *roundShrinker) atOnce() int {
+	if on := r.job.Environment(); on.Addressed || on.Shared || on.Adopted { // there is only one
+		return 1
+	}
+	return r.cost.Load().Clusters()
+}
 
 // isNew reports whether a schedule is possible and untried, and notes that it is being tried.
 func (r *roundShrinker) isNew(plan nemesis.Plan) bool {
@@ -157,16 +166,16 @@ func (r *roundShrinker) isTarget(a rundir.Anomaly) bool {
 
 // mostReliable repeats the smallest runs until one shows the anomaly often enough. Each has shown it only
 // once so far, perhaps by chance.
-func (r *roundShrinker) mostReliable(ctx context.Context, kept []hit) Result {
+func (r *roundShrinker) mostReliable(ctx context.Context, kept []*hit) Result {
 	const formsTried = 3 // the smallest run with roles and with names, and the next larger one
 	var forms []nemesis.Plan
 	for _, h := range slices.Backward(kept) {
 		forms = append(forms, h.record.Forms()...)
 	}
-	best, most := kept[len(kept)-1], 0
+	best, most := *kept[len(kept)-1], 0
 	for _, plan := range forms[:min(len(forms), formsTried)] {
 		var hits []hit
-		for batch := range slices.Chunk(slices.Repeat([]nemesis.Plan{plan}, r.runs), r.atOnce()+1) {
+		for batch := range slices.Chunk(slices.Repeat([]nemesis.Plan{plan}, r.runs), r.atOnce()) {
 			hits = append(hits, r.runAll(ctx, batch)...)
 		}
 		if len(hits) > most {

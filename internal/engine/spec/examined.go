@@ -41,14 +41,6 @@ func LevelOptionOf(s clients.System) string {
 	return "level"
 }
 
-// AtOnce returns how many of the wanted clusters fit on the machine. e may be nil.
-func (e *Examined) AtOnce(wanted int) int {
-	if e == nil || e.Clusters == 0 {
-		return wanted
-	}
-	return min(wanted, e.Clusters)
-}
-
 // WithoutAnomalies returns the results for further runs, so that only one run reports what the experiments have
 // shown. e may be nil.
 func (e *Examined) WithoutAnomalies() *Examined {

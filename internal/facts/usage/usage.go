@@ -2,7 +2,9 @@
 package usage
 
 import (
+	"cmp"
 	"context"
+	"runtime"
 	"time"
 )
 
@@ -29,17 +31,28 @@ const (
 	longestStart = 10 * time.Second
 	// Rounds wait for elections most of the time, so two clusters can share a processor.
 	perProcessor = 2
+	// smallMachine is the number of processors of a CI runner.
+	smallMachine = 2
+	// ClustersMax limits the clusters on any machine, since their checks share one process.
+	ClustersMax = 8
 )
 
-// Clusters returns how many such clusters fit on the machine at once. It must be measured right after the start.
-func (u Usage) Clusters() int {
-	byMemory := u.MachineMemory / max(1, growth*u.Memory)
-	byStart := int64(time.Duration(u.MachineProcessors) * longestStart / max(1, u.Processor))
-	return int(max(1, min(byMemory, byStart, int64(MostClusters(u.MachineProcessors)))))
+// Processors returns those of the machine. One that does not tell its size counts as small.
+func (u Usage) Processors() int {
+	return cmp.Or(u.MachineProcessors, min(smallMachine, runtime.NumCPU()))
 }
 
-// MostClusters returns how many of the cheapest clusters fit on some processors. One of them is starting or ending.
-func MostClusters(processors int) int { return perProcessor*processors + 1 }
+// Clusters returns how many such clusters fit on the machine at once. One of them is starting or ending. It must be
+// measured right after the start.
+func (u Usage) Clusters() int {
+	most := min(ClustersMax, perProcessor*u.Processors()+1)
+	if u.Memory == 0 {
+		return most
+	}
+	byMemory := u.MachineMemory / (growth * u.Memory)
+	byStart := int64(time.Duration(u.Processors()) * longestStart / max(1, u.Processor))
+	return int(max(1, min(byMemory, byStart, int64(most))))
+}
 
 // askTimeout is enough for a busy container engine.
 const askTimeout = 10 * time.Second

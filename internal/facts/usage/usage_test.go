@@ -13,7 +13,8 @@ func TestClustersFitTheMachine(t *testing.T) {
 	}{
 		"a small store":           {Usage{50 * mb, time.Second, 16 * gb, 2}, 5},
 		"JVMs on two processors":  {Usage{900 * mb, 25 * time.Second, 16 * gb, 2}, 1},
-		"JVMs on many processors": {Usage{900 * mb, 25 * time.Second, 64 * gb, 32}, 12},
+		"JVMs on many processors": {Usage{900 * mb, 25 * time.Second, 64 * gb, 16}, 6},
+		"a large machine":         {Usage{50 * mb, time.Second, 64 * gb, 32}, ClustersMax},
 		"a small virtual machine": {Usage{400 * mb, time.Second, 4 * gb, 8}, 2},
 	} {
 		if got := c.usage.Clusters(); got != c.want {

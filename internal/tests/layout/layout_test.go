@@ -139,7 +139,8 @@ func TestStoresShareNoCode(t *testing.T) {
 // TestTheRunnerKnowsOnlyRandomRuns checks that scenarios and crash states reach the runner only as procedures, and
 // that a run can be checked without the code that performs it.
 func TestTheRunnerKnowsOnlyRandomRuns(t *testing.T) {
-	const others = "internal/engine/scenario internal/engine/scenariorun internal/engine/crashrun internal/crashfs "
+	const others = "internal/engine/search/requests/scenario internal/engine/search/requests/scenariorun " +
+		"internal/engine/search/crash/crashrun internal/crashfs "
 	forbidden := map[string]string{
 		"internal/engine/runner": others,
 		"internal/engine/judge":  others + "internal/engine/runner",

@@ -1,13 +1,15 @@
 package crash
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/crashfs"
-	"github.com/faultline-dev/faultline/internal/engine/crashrun"
+	"github.com/faultline-dev/faultline/internal/engine/search/crash/crashrun"
+	"github.com/faultline-dev/faultline/internal/engine/search/reduce"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
@@ -95,31 +97,18 @@ const (
 	bad
 )
 
-// edge searches from a bad point towards a limit, in steps that double, and then bisects. It returns the
-// furthest bad point that it has reached, and whether the next one is good.
-func edge(from, limit int, try func(at int, deadline time.Time) (answer, error)) (at int, sharp bool, _ error) {
-	deadline := time.Now().Add(locateTime)
-	direction := 1
-	if limit < from {
-		direction = -1
-	}
-	// Distances from the first point. far is good, or beyond the limit.
-	near, far := 0, direction*(limit-from)+1
-	for step, found := 1, false; far-near > 1; step *= 2 {
-		distance := min(near+step, far-1)
-		if found {
-			distance = (near + far) / 2
+// edge searches from a bad point towards a limit. It returns the furthest bad point that it has reached, and whether
+// the next one is good.
+func edge(from, limit int, try func(at int, deadline time.Time) (answer, error)) (at int, sharp bool, err error) {
+	deadline, direction := time.Now().Add(locateTime), cmp.Compare(limit, from)
+	latest := bad
+	at = from + direction*reduce.Furthest(direction*(limit-from), func(distance int) bool {
+		if latest != undecided && err == nil {
+			latest, err = try(from+direction*distance, deadline)
 		}
-		switch a, err := try(from+direction*distance, deadline); {
-		case err != nil || a == undecided:
-			return from + direction*near, false, err
-		case a == bad:
-			near = distance
-		default:
-			far, found, sharp = distance, true, true
-		}
-	}
-	return from + direction*near, sharp, nil
+		return latest == bad
+	})
+	return at, latest != undecided && at != limit, err
 }
 
 // tryPoint reports whether a state at another point, which needs no more than c, is as bad. It tries

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/crashfs"
-	"github.com/faultline-dev/faultline/internal/engine/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/search/crash/crashrun"
 	"github.com/faultline-dev/faultline/internal/verdict"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/crashfs"
-	"github.com/faultline-dev/faultline/internal/engine/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/search/crash/crashrun"
 )
 
 // A timeline says what the clients knew at the times of file operations; see crashrun.Recording.

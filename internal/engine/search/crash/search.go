@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/internal/engine/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/search/crash/crashrun"
 	"github.com/faultline-dev/faultline/internal/engine/search/policy"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
 	"github.com/faultline-dev/faultline/internal/facts/survival"
@@ -122,12 +122,23 @@ func (s *Search) Begin(t *search.Turn) (func(context.Context) error, error) {
 	t.Planned = sliceTime
 	return func(ctx context.Context) (err error) {
 		if w.failed = s.start(ctx, w, j); w.failed == nil {
-			w.sliceEnds = time.Now().Add(max(sliceTime, sliceFactor*time.Since(w.began)))
+			slice := sliceAfter(time.Since(w.began), t.First)
+			w.sliceEnds = time.Now().Add(slice)
+			t.RestAfter(slice)
 			w.reports = time.Now().Add(progressEvery)
 			err = search.Take(ctx, s.Core, w)
 		}
 		return errors.Join(err, s.finish(ctx, w))
 	}, nil
+}
+
+// sliceAfter returns the time for the states of a recording whose start took a certain time. The best states come
+// first, so an early recording gets less.
+func sliceAfter(start time.Duration, early bool) time.Duration {
+	if early {
+		return max(sliceTime, start)
+	}
+	return max(sliceTime, sliceFactor*start)
 }
 
 // Next implements search.Space.

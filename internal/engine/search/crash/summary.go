@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
-	"github.com/faultline-dev/faultline/internal/crashfs"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/verdict"
 )
@@ -143,15 +142,4 @@ func (c *States) Listed() (all []NamedGroup) {
 	rank := func(g NamedGroup) int { return -min(1, g.Invalid) - min(1, g.Tried) }
 	slices.SortStableFunc(all, func(a, b NamedGroup) int { return rank(a) - rank(b) })
 	return all
-}
-
-// Describe returns sentences on the states that were tried.
-func Describe(c *States) []string {
-	line := fmt.Sprintf("Crash states: %s, from %s", Reach(c.Tally), phrase.Plural(len(c.Recordings), "recording"))
-	lines := []string{strings.TrimSuffix(line+": "+Counts(c.Tally), ": ") + "."}
-	if c.Full {
-		lines = append(lines, fmt.Sprintf("A recording reached its limit of %s file operations or %d MiB; later crashes were not tried.",
-			phrase.Thousands(crashfs.MaxOps), crashfs.MaxData>>20))
-	}
-	return lines
 }

@@ -28,16 +28,17 @@ type choice struct {
 	shape shape
 	group group
 	weak  bool // it also gives weaker promises their turns
+	broad bool // it has all workloads and all maintenance
 }
 
-// draw returns a random job of a row. It chooses among several.
-func (s *Tests) draw(rng *rand.Rand, k *Knowledge, r row) (_ drawn, err error) {
+// draw returns a random job of a row. It chooses among several. The first one of a row leaves nothing out.
+func (s *Tests) draw(rng *rand.Rand, k *Knowledge, r row, first bool) (_ drawn, err error) {
 	for try := range drawsMax {
-		c := choice{shape: r.shape, group: r.group}
+		c := choice{shape: r.shape, group: r.group, broad: first}
 		if try >= drawsMax/2 { // the user's settings may rule that shape out
 			c.shape = shapeNamed(scattered)
 		}
-		c.weak = !c.shape.stored && rng.IntN(weakOneIn) == 0
+		c.weak = !first && !c.shape.stored && rng.IntN(weakOneIn) == 0
 		var jobs []job.Job
 		for range candidates {
 			var j job.Job
@@ -96,7 +97,11 @@ func (s *Tests) candidate(rng *rand.Rand, c choice, k *Knowledge) (job.Job, erro
 	if p.t.Nodes < x.nodes[0] {
 		return j, fmt.Errorf("the fault pattern %s needs %d nodes", x.name, x.nodes[0])
 	}
-	switch share := oneOf(rng, maintenanceShares()...); {
+	share := oneOf(rng, maintenanceShares()...)
+	if c.broad {
+		share = 1
+	}
+	switch {
 	case x.sprint:
 	case slices.Contains(p.own, powerCut): // its servers are busy with their own maintenance from one crash to the next
 	case x.name == members: // a task would fail at a node that has left
@@ -127,7 +132,7 @@ func (s *Tests) withoutFaults(rng *rand.Rand, c choice, k *Knowledge) (job.Job, 
 	}
 	c.group = c.group.preferring(func(_ use, m mode) bool { return m.most >= least })
 	rate, _ := strconv.ParseFloat(oneOf(rng, c.shape.rates...), 64) // all are numbers
-	slow := rng.IntN(slowOneIn) == 0 || k.swamped()
+	slow := !c.broad && rng.IntN(slowOneIn) == 0 || k.swamped()
 	if slow && rate > 0 && s.base.Rate == 0 {
 		c.group = c.group.within(rng, rate, c.shape.stored, k.turns)
 	}

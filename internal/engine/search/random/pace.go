@@ -30,7 +30,6 @@ func (k *Knowledge) usual(of func(Trial) time.Duration) time.Duration {
 type stages struct {
 	mu      sync.Mutex
 	entered map[string]time.Time
-	rest    *time.Timer // nil until the operations begin
 }
 
 // enter notes that the run is in a stage, and reports whether it has just entered it.
@@ -55,25 +54,16 @@ func (s *stages) before(stage string) time.Duration {
 	return max(0, s.entered[runner.StageRun].Sub(s.entered[stage]))
 }
 
-// follow tells the queue when the clients of a run begin, and when they have had their time. The caller must call end.
-func (s *Search) follow(a *attempt) (enter func(stage string), end func()) {
-	enter = func(stage string) {
-		if !a.enter(stage) || stage != runner.StageRun || a.turn == nil {
+// follow returns the function that tells the queue when the clients of a run begin.
+func (s *Search) follow(a *attempt) func(stage string) {
+	return func(stage string) {
+		if !a.enter(stage) || stage != runner.StageRun {
 			return
 		}
 		s.Core.Lock()
 		s.Known.started = Trial{Test: a.job.Test(), Startup: a.before(runner.StageUp), Boot: a.before(runner.StageReady)}
 		s.Core.Unlock()
 		a.turn.Ready()
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		a.rest = time.AfterFunc(a.job.Test().Time, a.turn.Rest)
-	}
-	return enter, func() {
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		if a.rest != nil {
-			a.rest.Stop()
-		}
+		a.turn.RestAfter(a.job.Test().Time)
 	}
 }

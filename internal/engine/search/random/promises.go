@@ -123,8 +123,8 @@ func (k *Knowledge) Promises() []Promise {
 	return all
 }
 
-// DescribePromises returns sentences on the promises that were tested, and on the others.
-func DescribePromises(all []Promise) (lines []string) {
+// describePromises returns sentences on the promises that were tested, and on the others.
+func describePromises(all []Promise) (lines []string) {
 	var crashed, spared, untested []Promise
 	for _, p := range all {
 		switch {

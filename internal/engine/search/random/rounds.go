@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/engine/job"
-	"github.com/faultline-dev/faultline/internal/engine/roundrun"
-	"github.com/faultline-dev/faultline/internal/engine/rounds"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/search/random/roundrun"
+	"github.com/faultline-dev/faultline/internal/engine/search/random/rounds"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -107,9 +107,9 @@ func (s *roundSpace) draw(rng *rand.Rand, m mix, lasts time.Duration) (job.Job, 
 	return job.Resolve(s.Tests.parts, t)
 }
 
-// Try implements search.Space.
-func (s *roundSpace) Try(ctx context.Context, worker int, a *attempt) (search.Result, error) {
-	r, err := s.Search.Try(ctx, worker, a)
+// Try performs a run, and lets the generator learn from it.
+func (s *roundSpace) Try(ctx context.Context, a *attempt) (search.Result, error) {
+	r, err := s.Search.Try(ctx, a)
 	if r.Case.Outcome.Decided() {
 		r.Case.Covers = append(r.Case.Covers, roundsPart)
 	} else {

@@ -21,8 +21,8 @@ type row struct {
 
 // Rows implements search.Source.
 func (s *Search) Rows() (all []policy.Row) {
-	if _, g := s.nextOpening(); g != nil {
-		r := policy.Row{Search: Name, Name: opening, Needed: true, First: 1, Share: 1, Load: 1}
+	if _, g := s.nextOpening(); g != nil { // as a search of its own, it does not delay the other runs
+		r := policy.Row{Search: opening, Needed: true, First: 1, Share: 1, Load: 1}
 		if s.Core.For < ShortHunt {
 			r.Load = 2
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/search/policy"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -46,7 +47,6 @@ type Search struct {
 
 	// opens is set by RequireMainFaults. Without it, the required faults belong to the search of requests.
 	opens bool
-	early *earlyRun // nil unless StartEarly has begun a run
 
 	// The core's lock protects these.
 	opening            bool // a run with the main faults is in progress
@@ -60,20 +60,17 @@ type attempt struct {
 	drawn
 	stages
 
-	turn     *search.Turn // nil for the early run
-	launched time.Time
+	turn *search.Turn
 
 	// These are set once it has ended.
-	run    runner.Outcome
-	runs   []runner.Outcome // one for each workload
-	failed error
-	took   time.Duration
-	novel  bool // its logs have a new pattern
+	runs  []runner.Outcome // one for each workload
+	took  time.Duration
+	novel bool // its logs have a new pattern
 }
 
 // Begin implements search.Source.
 func (s *Search) Begin(t *search.Turn) (func(context.Context) error, error) {
-	a, err := s.nextAttempt(t.Row)
+	a, err := s.nextAttempt(t.Turn)
 	if a == nil {
 		return nil, err
 	}
@@ -82,7 +79,7 @@ func (s *Search) Begin(t *search.Turn) (func(context.Context) error, error) {
 
 // A player performs a run, and learns from it.
 type player interface {
-	Try(ctx context.Context, worker int, a *attempt) (search.Result, error)
+	Try(ctx context.Context, a *attempt) (search.Result, error)
 	search.Learner[*attempt]
 }
 
@@ -90,22 +87,22 @@ type player interface {
 func (s *Search) work(t *search.Turn, a *attempt, p player) func(context.Context) error {
 	a.turn, t.Planned = t, a.job.Test().Time
 	return func(ctx context.Context) error {
-		r, err := p.Try(ctx, 0, a)
+		r, err := p.Try(ctx, a)
 		return errors.Join(err, search.RecordResult(s.Core, p, a, r))
 	}
 }
 
 // nextAttempt draws a run of a row. That depends on the seed and on what earlier runs have shown. It returns nil if
 // no opening run is possible.
-func (s *Search) nextAttempt(name string) (_ *attempt, err error) {
+func (s *Search) nextAttempt(t policy.Turn) (_ *attempt, err error) {
 	rng, number := s.nextSeed()
 	var d drawn
-	if name == opening {
+	if t.Search == opening {
 		d, err = s.drawOpening(rng)
 	} else {
 		rows := s.Tests.rows(s.Known)
-		i := slices.IndexFunc(rows, func(r row) bool { return r.Name == name })
-		d, err = s.Tests.draw(rng, s.Known, rows[i])
+		i := slices.IndexFunc(rows, func(r row) bool { return r.Name == t.Row })
+		d, err = s.Tests.draw(rng, s.Known, rows[i], t.First)
 	}
 	if d.shape == "" {
 		return nil, err
@@ -124,23 +121,11 @@ func (s *Search) nextSeed() (*rand.Rand, int) {
 	return rand.New(rand.NewPCG(header.Test.Seed, name.Sum64())), number
 }
 
-// Try performs a run.
-func (s *Search) Try(ctx context.Context, _ int, a *attempt) (search.Result, error) {
-	s.perform(ctx, a)
-	return s.resultOf(ctx, a)
-}
-
-func (s *Search) perform(ctx context.Context, a *attempt) {
-	enter, end := s.follow(a)
-	defer end()
-	a.launched = time.Now()
-	a.run, a.failed = s.Core.Perform(ctx, s.Core.Runs(), a.job, enter)
-	a.took = time.Since(a.launched)
-}
-
-// resultOf returns what a run has shown. The result has no outcome if the run does not count.
-func (s *Search) resultOf(ctx context.Context, a *attempt) (search.Result, error) {
-	run, failed := a.run, a.failed
+// Try performs a run. The result has no outcome if the run does not count.
+func (s *Search) Try(ctx context.Context, a *attempt) (search.Result, error) {
+	launched := time.Now()
+	run, failed := s.Core.Perform(ctx, s.Core.Runs(), a.job, s.follow(a))
+	a.took = time.Since(launched)
 	counts, err := s.counts(ctx, a, run, failed)
 	if !counts {
 		return search.Result{}, errors.Join(err, os.RemoveAll(run.Folder))
@@ -175,16 +160,11 @@ func (s *Search) counts(ctx context.Context, a *attempt, run runner.Outcome, fai
 		return false, failed
 	case errors.Is(failed, badinput.Err) && run.Folder == "": // the environment lacks a fault
 		return false, s.refuse(a, failed)
-	case failed != nil && run.Folder == "" && a.crowded():
-		a.turn.Starved = true
-		return false, nil
-	case failed != nil && run.Folder == "":
+	case failed != nil && run.Folder == "" && !a.turn.Crowded: // beside other turns, it counts as undecided
 		return false, s.cannotTest(failed.Error())
 	}
 	return true, nil
 }
-
-func (a *attempt) crowded() bool { return a.turn != nil && a.turn.Crowded }
 
 func (s *Search) refuse(a *attempt, refusal error) error {
 	s.Known.aim(a.job.Given(), a.shape, 1) // or else such a test would stay next for ever
@@ -217,6 +197,7 @@ func (s *Search) Learn(a *attempt, r search.Result, found []search.Finding) (err
 	case len(found) > 0:
 		t.Folder = found[0].Folder
 		err = os.RemoveAll(r.Run.Folder) // unless a finding has moved it, the findings have copies
+	case r.Run.Folder == "":
 	case unknownToKeep, s.Known.newExcuse(t):
 		t.Folder = filepath.Join("runs", filepath.Base(r.Run.Folder))
 	default:
@@ -227,14 +208,12 @@ func (s *Search) Learn(a *attempt, r search.Result, found []search.Finding) (err
 	s.Core.Progress("%s", s.progress(t, found))
 	err = errors.Join(err, s.Core.Journal.Append(e))
 
-	if a.turn != nil {
-		a.turn.Findings, a.turn.Novel = len(found), a.novel
-		a.turn.Starved = t.lacksVerdicts() && (r.Run.Overloaded() || r.Run.Ops.OK == 0)
-	}
+	a.turn.Findings, a.turn.Novel = len(found), a.novel
+	a.turn.Starved = t.lacksVerdicts() && (r.Run.Overloaded() || r.Run.Ops.OK == 0)
 	s.refusals = 0
 	if r.Run.Ops.OK > 0 {
 		s.failures = 0
-	} else if !a.crowded() {
+	} else if !a.turn.Crowded {
 		s.failures++
 	}
 	if s.failures >= failuresMax {

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
-	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
-	"github.com/faultline-dev/faultline/internal/engine/scenario"
 	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/search/requests/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/search/requests/scenario"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/workloads"
@@ -33,9 +33,9 @@ type Options struct {
 	Brief bool
 	// Parallel is the number of scenarios at the same time; 0 lets the programs' start-up time decide.
 	Parallel int
-	// Beside, if not nil, is called when the single faults have shown no bug. The rest of the search mostly waits, so other
-	// work can begin. It is not called if the programs are slow to start.
-	Beside func() error
+	// Waits, if not nil, is called when the single faults have shown no bug. The rest of the search mostly waits, so other
+	// turns can begin. It is not called if the programs are slow to start.
+	Waits func()
 }
 
 // programSearch is the state of Search.
@@ -101,6 +101,8 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 	}
 	s.stopStarting()
 	err = errors.Join(err, s.stopLengthy(ctx))
+	core.Lock()
+	defer core.Unlock()
 	report := s.report(core.Elapsed() - s.began)
 	return report, errors.Join(err, core.Add(search.Entry{Rows: s.rows(), At: core.Elapsed()}), s.removeRuns())
 }
@@ -117,12 +119,11 @@ func (s *programSearch) tryFaults(ctx context.Context, baselines []*attempt) err
 	if err := s.trySingles(ctx, singles); err != nil {
 		return err
 	}
-	if s.Beside != nil && s.startup <= lightStartup && s.core.Record.Bugs() == 0 {
-		if err := s.Beside(); err != nil {
-			return err
-		}
+	hasBug := s.core.Record.Bugs() > 0
+	if s.Waits != nil && s.startup <= lightStartup && !hasBug {
+		s.Waits()
 	}
-	if err := s.trySecondFaults(ctx, singles); err != nil {
+	if err := s.trySecondFaults(ctx, singles, s.Brief && hasBug); err != nil {
 		return err
 	}
 	s.stopStarting() // a program could not connect while the servers restart
@@ -274,11 +275,11 @@ func (s *programSearch) singles(baselines []*attempt) (all []faultCase) {
 }
 
 // trySecondFaults uses up to half of the remaining time, since the faults of servers need some too.
-func (s *programSearch) trySecondFaults(ctx context.Context, singles []*attempt) error {
+func (s *programSearch) trySecondFaults(ctx context.Context, singles []*attempt, skipped bool) error {
 	retries, pairs := s.seconds(singles)
 	elapsed := s.core.Elapsed()
 	until := elapsed + min(s.SecondFaults, (s.Until-elapsed)/2)
-	if s.Brief && s.core.Record.Bugs() > 0 {
+	if skipped {
 		until = 0
 	}
 	attempts := s.quickFirst(s.add(afterFaults, retries))
@@ -286,6 +287,8 @@ func (s *programSearch) trySecondFaults(ctx context.Context, singles []*attempt)
 	if err := s.try(ctx, attempts, until); err != nil {
 		return err
 	}
+	s.core.Lock()
+	defer s.core.Unlock()
 	return s.core.Note(search.Pending(Name, len(untried(attempts)))...)
 }
 

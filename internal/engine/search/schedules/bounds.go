@@ -3,8 +3,8 @@ package schedules
 import (
 	"slices"
 
-	"github.com/faultline-dev/faultline/internal/engine/explore"
-	"github.com/faultline-dev/faultline/internal/engine/operations"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules/operations"
 )
 
 // A bound is a stage of the search: all schedules with so many switches and faults.

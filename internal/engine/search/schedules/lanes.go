@@ -12,9 +12,9 @@ import (
 	"github.com/shirou/gopsutil/v4/mem"
 
 	"github.com/faultline-dev/faultline/internal/base/wait"
-	"github.com/faultline-dev/faultline/internal/engine/operations"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules/operations"
 )
 
 const (

@@ -1,0 +1,103 @@
+package operations
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/faultline-dev/faultline/internal/checkers/serial"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+)
+
+// An operation may choose at random, for example one of several shards. A race then shows only if both
+// clients make the same choice, so one play of a schedule proves little.
+
+const (
+	// choiceRuns is how often each operation is repeated to see its choices. A fair coin shows only one
+	// side for one of 2,000 operations.
+	choiceRuns = 12
+	// playsPerChoice lets two clients miss each other in all plays for less than one of 400 schedules.
+	playsPerChoice = 6
+)
+
+// findChoices sets t.choices. It repeats each operation in the state in which it sends the most requests.
+func (t *Tester) findChoices(ctx context.Context, states [][]string) error {
+	for _, f := range t.Program.Operations {
+		var longest *playback
+		for _, prepare := range states {
+			p := t.studied(prepare, f)
+			if p != nil && (longest == nil || len(p.Steps[explore.A]) > len(longest.Steps[explore.A])) {
+				longest = p
+			}
+		}
+		if longest == nil || t.Program.Observes(f) && !t.writers[f] {
+			continue
+		}
+		runs, err := t.repeatedRequests(ctx, longest.Case)
+		if err != nil && !errors.Is(err, errHangs) { // its schedules report a hang
+			return err
+		}
+		t.usesKey[f] = t.usesKey[f] || len(slices.CompactFunc(slices.Clone(runs), slices.Equal)) != 1
+		if t.choices[f] = choicesIn(runs); t.choices[f] > 0 {
+			t.note("The requests of %s vary by chance, so each of its single switches was played repeatedly.", f)
+		}
+	}
+	return nil
+}
+
+// repeatedRequests returns the words of A's requests in each of several plays.
+func (t *Tester) repeatedRequests(ctx context.Context, c Case) (runs [][]string, _ error) {
+	for range choiceRuns {
+		p, err := t.play(ctx, c, nil, pace{})
+		if err != nil {
+			return runs, err
+		}
+		var words []string
+		for _, step := range p.Steps[explore.A] {
+			words = append(words, serial.TimelessParts(step.Request)...)
+		}
+		runs = append(runs, append(words, "(end)"))
+	}
+	return runs, nil
+}
+
+// choicesIn returns the most different words that the runs have at one place, or 0 if they agree. A word
+// that is new in every run is a generated id, on which two clients never meet.
+func choicesIn(runs [][]string) (most int) {
+	places := map[int][]string{}
+	for _, words := range runs {
+		for i, word := range words {
+			places[i] = append(places[i], word)
+		}
+	}
+	for _, words := range places {
+		slices.Sort(words)
+		if different := len(slices.Compact(words)); different > 1 && different < len(words) {
+			most = max(most, different)
+		}
+	}
+	return most
+}
+
+// playsFor returns how often a case must pass.
+func (t *Tester) playsFor(c Case) int {
+	if len(c.Schedule) > 1 || c.Schedule.Faults() > 0 {
+		return 1
+	}
+	return max(1, playsPerChoice*t.choicesOf(c.Scenario))
+}
+
+func (t *Tester) choicesOf(s Scenario) int {
+	return max(t.choices[s.A], t.choices[s.B], t.choices[s.C])
+}
+
+// withOptions adds the decisions at requests that only a further play has had.
+func withOptions(known, more []explore.Decision) []explore.Decision {
+	places := explore.Schedule(known).ByPlace()
+	for i, place := range explore.Schedule(more).ByPlace() {
+		if !slices.Contains(places, place) {
+			known = append(known, more[i])
+		}
+	}
+	return known
+}

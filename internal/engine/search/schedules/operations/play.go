@@ -1,0 +1,211 @@
+package operations
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/checkers/serial"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
+)
+
+// A pace slows a run down. The zero value runs at full speed.
+type pace struct {
+	// step is the pause before each request, and settle the one before and after the tested operations.
+	step, settle time.Duration
+}
+
+// heldFactor is how many times its usual duration an operation can make the other one wait: once
+// while it runs, and three times until the gate sees that it is blocked.
+const heldFactor = 4
+
+// A playback is a case that was played.
+type playback struct {
+	Case
+	gate.Played
+
+	key string
+	ops serial.Run
+	// resent is the request that has repeated one whose reply was lost, or "".
+	resent string
+	// transcript has what a diagram shows.
+	transcript []gate.Entry
+	// lasted is the time from the reset to the observers, and tested that of the tested operations.
+	lasted, tested time.Duration
+	// newMinute is set if a minute of the clock has begun during the run.
+	newMinute bool
+}
+
+// play resets the stores and plays a case. habits has an entry for each client, or is nil if the purpose is to learn
+// them. With errHangs, it returns the run up to the call that hangs.
+func (t *Tester) play(ctx context.Context, c Case, habits []gate.Habits, pace pace) (*playback, error) {
+	r, err := t.begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := t.callsOf(c.Scenario)
+	r.callInTurn(ctx, all.prepare)
+	r.pause(ctx, pace.settle)
+	setup := gate.Setup{Stores: r.newWatch(ctx, c.Schedule, habits == nil), Pause: pace.step}
+	for client, call := range all.tested {
+		setup.Clients = append(setup.Clients, gate.Client{
+			Perform: func() bool { return r.call(ctx, call).Outcome == serial.Raised },
+			Kill:    func() { r.kill(client) },
+		})
+		if habits != nil {
+			setup.Clients[client].Usual = habits[client]
+			r.heldFor += heldFactor * habits[client].Duration
+		}
+	}
+	began := time.Now()
+	p := &playback{Case: c, Played: t.gate.Play(ctx, setup, c.Schedule)}
+	p.tested = time.Since(began)
+	t.gate.AwaitQuiet(ctx)
+	for _, steps := range p.Steps {
+		for i := range steps {
+			steps[i].Request = r.clean(steps[i].Request)
+		}
+	}
+
+	retryBegan := len(t.gate.Transcript())
+	r.markFault(ctx, p)
+	retryEnded := len(t.gate.Transcript())
+	r.pause(ctx, pace.settle)
+	p.lasted = time.Since(r.began)
+	r.callInTurn(ctx, all.observe)
+
+	p.key, p.ops = r.key, r.ops
+	p.newMinute = time.Now().Truncate(time.Minute).After(r.began)
+	p.markIncidental(t.gate.Outside())
+	for i, e := range t.gate.Transcript() {
+		if e.Tested || e.Request == "" || retryBegan <= i && i < retryEnded {
+			e.Request, e.Reply = r.clean(e.Request), r.clean(e.Reply)
+			e.Whole, e.Origin = r.clean(e.Whole), e.Origin.Cleaned(r.clean)
+			p.transcript = append(p.transcript, e)
+		}
+	}
+	return p, r.err
+}
+
+// markFault notes in the run which call has had a fault. If its outcome is unknown and the program has declared that
+// its caller retries it, C repeats it, as another instance behind a load balancer would.
+func (r *run) markFault(ctx context.Context, played *playback) {
+	for i, op := range r.ops {
+		if op.Role != serial.Test && op.Role != serial.TestObserver {
+			continue
+		}
+		r.ops[i].TwoStores = r.twoStores[op.F]
+		r.ops[i].Writes = op.Role == serial.TestObserver && r.plainWriters[op.F]
+		if faultIn(played.Steps[op.Client]) < 0 {
+			continue
+		}
+		r.ops[i].Fault = serial.Interrupted
+		if len(writes(played.Steps[op.Client])) == 0 && skipsLocksOf(op.Client, r.gate.Transcript()) {
+			r.ops[i].Fault = serial.Skipped
+		}
+		if step, resent := resentIn(played.Steps[op.Client], r.studied(played.Scenario.Prepare, op.F)); resent {
+			r.ops[i].Fault, played.resent = serial.Resent, step.Request
+		}
+		if op.Outcome == serial.Raised && slices.Contains(r.Program.Retried, op.F) {
+			retry := op.Call
+			retry.Role, retry.Client = serial.Retry, serial.C
+			r.callInTurn(ctx, []serial.Call{retry})
+		}
+	}
+}
+
+// skipsLocksOf reports whether another client has sent SKIP LOCKED after a client's first request.
+func skipsLocksOf(client int, transcript []gate.Entry) bool {
+	first := slices.IndexFunc(transcript, func(e gate.Entry) bool { return e.Tested && e.Client == client })
+	return slices.ContainsFunc(transcript[first+1:], func(e gate.Entry) bool {
+		return e.Tested && e.Client != client && strings.Contains(strings.ToUpper(e.Request+e.Whole), "SKIP LOCKED")
+	})
+}
+
+// faultIn returns the position of the step with a fault, or -1.
+func faultIn(steps []gate.Step) int {
+	return slices.IndexFunc(steps, func(s gate.Step) bool { return s.Action != explore.Deliver })
+}
+
+// resentIn returns the step that repeats a write whose reply was lost. Its text can differ, for example by
+// a new version. It is then a repetition if the operation does not usually send such a write so often.
+func resentIn(steps []gate.Step, usual *playback) (_ gate.Step, found bool) {
+	fault := faultIn(steps)
+	if fault < 0 || steps[fault].Action != explore.LoseReply {
+		return gate.Step{}, false
+	}
+	lost := steps[fault]
+	var usualSteps []gate.Step
+	if usual != nil {
+		usualSteps = usual.Steps[explore.A]
+	}
+	textVaries := shapeCounts(usualSteps)[lost.At.Shape] == 0
+	alike := func(s gate.Step) bool {
+		return s.Lasts() && requestKind(s) == requestKind(lost) && (textVaries || s.At.Shape == lost.At.Shape)
+	}
+	extra := countSteps(steps, alike) > countSteps(usualSteps, alike)
+	for _, s := range steps[fault+1:] {
+		if s.Request == lost.Request || extra && alike(s) {
+			return s, true
+		}
+	}
+	return gate.Step{}, false
+}
+
+func countSteps(steps []gate.Step, counts func(gate.Step) bool) (n int) {
+	for _, s := range steps {
+		if counts(s) {
+			n++
+		}
+	}
+	return n
+}
+
+// shapeCounts counts steps by their shapes, and by explore.AnyText.
+func shapeCounts(steps []gate.Step) map[string]int {
+	counts := map[string]int{}
+	for _, s := range steps {
+		counts[s.At.Shape]++
+		if anyText := explore.AnyText(s.At.Shape); anyText != s.At.Shape {
+			counts[anyText]++
+		}
+	}
+	return counts
+}
+
+// decisionAt returns an action at one of the run's steps.
+func (p *playback) decisionAt(at explore.Position, action explore.Action) explore.Decision {
+	d := explore.Decision{Action: action, At: at}
+	if anyText := explore.AnyText(at.Shape); anyText != at.Shape {
+		_, before, _ := p.StepAt(at)
+		d.Place = shapeCounts(before)[anyText] + 1
+	}
+	return d
+}
+
+// markIncidental sets explore.Decision.Incidental in the options.
+func (p *playback) markIncidental(outside []gate.Entry) {
+	for i, d := range p.Options {
+		step, _, _ := p.StepAt(d.At)
+		sameShape := func(e gate.Entry) bool { return e.Access.Shape == d.At.Shape }
+		p.Options[i].Incidental = !step.Writes() || slices.ContainsFunc(outside, sameShape)
+	}
+}
+
+// writes returns the steps that can have made a lasting change.
+func writes(steps []gate.Step) []gate.Step {
+	return slices.DeleteFunc(slices.Clone(steps), func(s gate.Step) bool { return !s.Lasts() })
+}
+
+// signature is the same for runs of one operation whose requests and results are alike.
+func (p *playback) signature() string {
+	lines := []string{sketch(p.ops)}
+	for _, s := range p.Steps[explore.A] {
+		if s.At.Count <= 2 { // further rounds of a loop add nothing
+			lines = append(lines, s.At.Shape)
+		}
+	}
+	return strings.Join(lines, "\n") + "\n"
+}

@@ -1,0 +1,321 @@
+package operations
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/checkers/serial"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
+	"github.com/faultline-dev/faultline/internal/facts/appdata"
+)
+
+const (
+	// depthMax is the most operations that lead to a state. Three reach most states of an order or a session.
+	depthMax = 3
+	// certainDepth is the most operations after which a valid verdict needs every state, even one that looks like
+	// another. Each further operation would multiply the states by the number of operations.
+	certainDepth = 1
+	// statesMax limits the states, and candidatesMax the sequences that are tried to find them. Each state costs a
+	// scenario for each pair of operations.
+	statesMax     = 16
+	candidatesMax = 64
+	// repeatFor limits how long an operation is repeated in search of a limit.
+	repeatFor = 2 * time.Second
+)
+
+// A Survey says what is worth testing in a program.
+type Survey struct {
+	// Scenarios begin from states in which the operations behave differently. Those with one operation come
+	// first. Similar has the scenarios from the other states, which only look like one of these.
+	Scenarios, Similar []Scenario
+	// States is the number of the different states. MoreStates is set if even Similar lacks some nearby.
+	States     int
+	MoreStates bool
+	// Gaps says why some operations cannot be tested.
+	Gaps []string
+
+	facts      facts
+	background bool
+}
+
+// Survey performs serial runs, in order to find the states from which the operations behave differently, and to learn
+// what a tester must know before it can play schedules.
+func (t *Tester) Survey(ctx context.Context) (s Survey, err error) {
+	blind, err := t.checkMemory(ctx)
+	if err != nil {
+		return s, err
+	}
+	if blind {
+		s.Gaps = append(s.Gaps, "the observers return only values that differ in each run, so nothing can be compared")
+	}
+	states, err := t.findStates(ctx)
+	if err != nil {
+		return s, err
+	}
+	if states, err = t.addLimits(ctx, states); err != nil {
+		return s, err
+	}
+	if states, err = t.addOldStates(ctx, states); err != nil {
+		return s, err
+	}
+	if err := t.checkOperations(states, &s); err != nil {
+		return s, err
+	}
+	s.States = len(states)
+	if err := t.checkWrites(ctx, states, &s); err != nil {
+		return s, err
+	}
+	if err := t.findChoices(ctx, states); err != nil {
+		return s, err
+	}
+	s.Scenarios = slices.Concat(t.hanging, t.scenariosFrom(states))
+	twoKeys, err := t.twoKeysWork(ctx)
+	if err != nil {
+		return s, err
+	}
+	if twoKeys {
+		s.Scenarios = append(s.Scenarios, t.withTwoKeys(s.Scenarios)...)
+	}
+	s.Similar = t.scenariosFrom(t.similarStates(states, &s))
+	err = t.findCounters(ctx)
+	s.facts, s.background = t.clone(), t.gate.Background()
+	return s, err
+}
+
+// study returns the run of one operation alone. It is nil if that hangs.
+func (t *Tester) study(ctx context.Context, prepare []string, f string) (*playback, error) {
+	s := Scenario{Prepare: prepare, A: f}
+	if known, ok := t.alone[s.String()]; ok {
+		return known, nil
+	}
+	p, err := t.play(ctx, Case{Scenario: s}, nil, pace{})
+	if errors.Is(err, errHangs) && p != nil {
+		t.alone[s.String()] = nil
+		t.noteHang(p)
+		return nil, nil //nolint:nilnil // see above
+	}
+	if err != nil {
+		return nil, err
+	}
+	t.alone[s.String()] = p
+	t.uses.note(s, p.key, t.gate.Transcript())
+	t.usesKey[f] = t.usesKey[f] || mayNameKey(t.gate.Transcript(), p.key)
+	t.shares[f] = t.shares[f] || !staysAtKey(t.gate.Transcript(), p.key)
+	if t.counts[f] == nil {
+		t.counts[f] = map[string]int{}
+	}
+	for shape, count := range shapeCounts(p.Steps[explore.A]) {
+		t.counts[f][shape] = max(t.counts[f][shape], count)
+	}
+	t.writers[f] = t.writers[f] || t.changes(prepare, f)
+	t.plainWriters[f] = t.plainWriters[f] || slices.ContainsFunc(p.transcript, gate.Entry.PlainWrite)
+	t.twoStores[f] = t.twoStores[f] || len(storeChanges(writes(p.Steps[explore.A]))) > 0
+	return p, nil
+}
+
+// noteHang decides whether a call that hangs in a serial run is meant to wait, like the consumer of an empty
+// queue. It is if it has asked the store to block, or if no earlier operation can have left it a lock.
+func (t *Tester) noteHang(p *playback) {
+	op, _ := p.ops.Hanging()
+	t.hangers[op.F] = true
+	blocks := slices.ContainsFunc(p.transcript, func(e gate.Entry) bool { return e.Access.Waits && e.Reply == "" })
+	if op.Role.Tested() && (blocks || len(p.Scenario.Prepare) == 0) {
+		t.waiters[op.F] = true
+		t.note("Not tried: %s from the states in which it waits for another operation.", op.F)
+	}
+	if !t.waiters[op.F] {
+		t.hanging = append(t.hanging, p.Scenario)
+	}
+}
+
+// studied returns the run of one operation alone, or nil.
+func (t *Tester) studied(prepare []string, f string) *playback {
+	return t.alone[Scenario{Prepare: prepare, A: f}.String()]
+}
+
+// changes reports whether an operation can change the stores in a state.
+func (t *Tester) changes(prepare []string, f string) bool {
+	p := t.studied(prepare, f)
+	return p != nil && len(writes(p.Steps[explore.A])) > 0
+}
+
+// studyState runs each operation in a state, and returns a text that is the same for states that are alike.
+func (t *Tester) studyState(ctx context.Context, prepare []string) (string, error) {
+	var signature strings.Builder
+	for _, f := range t.Program.Operations {
+		p, err := t.study(ctx, prepare, f)
+		if err != nil {
+			return "", err
+		}
+		if p != nil {
+			signature.WriteString(p.signature())
+		}
+	}
+	return signature.String(), nil
+}
+
+// findStates searches breadth first for short sequences of operations after which the operations behave differently.
+// It also returns all sequences up to certainDepth.
+func (t *Tester) findStates(ctx context.Context) (states [][]string, _ error) {
+	seen := map[string]bool{}
+	candidates := [][]string{nil}
+	for next := 0; next < len(candidates); next++ {
+		if next == candidatesMax || len(seen) >= statesMax && len(candidates[next]) > certainDepth {
+			break
+		}
+		prepare := candidates[next]
+		signature, err := t.studyState(ctx, prepare)
+		if err != nil {
+			return nil, err
+		}
+		if seen[signature] {
+			if len(prepare) <= certainDepth {
+				states = append(states, prepare)
+			}
+			continue
+		}
+		seen[signature], states = true, append(states, prepare)
+		for _, f := range t.Program.Operations {
+			if len(prepare) < depthMax && t.changes(prepare, f) {
+				candidates = append(candidates, append(slices.Clip(prepare), f))
+			}
+		}
+	}
+	return states, nil
+}
+
+// addLimits adds the states in which an operation can succeed only once more, such as the last place of a quota.
+func (t *Tester) addLimits(ctx context.Context, states [][]string) ([][]string, error) {
+	for _, f := range t.Program.Operations {
+		first := slices.IndexFunc(states, func(prepare []string) bool { return t.changes(prepare, f) })
+		if first < 0 || t.Program.Observes(f) {
+			continue
+		}
+		turns, err := t.turningPoints(ctx, states[first], f)
+		if err != nil {
+			return nil, err
+		}
+		for _, turn := range turns {
+			prepare := slices.Concat(states[first], slices.Repeat([]string{f}, turn-1))
+			if slices.ContainsFunc(states, func(other []string) bool { return slices.Equal(other, prepare) }) {
+				continue
+			}
+			if _, err := t.studyState(ctx, prepare); err != nil {
+				return nil, err
+			}
+			states = append(states, prepare)
+		}
+	}
+	return states, nil
+}
+
+// turningPoints repeats an operation, and returns after how many calls its result has changed its kind. It looks for
+// two such changes, since an operation may first return "0 left", and only then refuse.
+func (t *Tester) turningPoints(ctx context.Context, prepare []string, f string) (turns []int, _ error) {
+	r, err := t.begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	repetitions := slices.Repeat([]string{f}, prepareMax-len(prepare))
+	calls := t.callsOf(Scenario{Prepare: slices.Concat(prepare, repetitions)}).prepare
+	r.callInTurn(ctx, calls[:len(prepare)])
+	var previous string
+	for done, c := range calls[len(prepare):] {
+		result := serial.Sketch(r.call(ctx, c))
+		if done > 1 && result != previous {
+			turns = append(turns, done)
+		}
+		previous = result
+		if r.err != nil || len(turns) == 2 || time.Since(r.began) > repeatFor {
+			break
+		}
+	}
+	if errors.Is(r.err, errHangs) {
+		t.hangers[f] = true
+		t.note("Not tested: %s does not return when it is repeated often. It may wait at a limit.", f)
+		return turns, nil
+	}
+	return turns, r.err
+}
+
+// checkOperations returns an error if the program does not work at all, and notes each operation that never does.
+func (t *Tester) checkOperations(states [][]string, s *Survey) error {
+	works, failures := map[string]bool{}, map[string]string{}
+	sends := false
+	for _, prepare := range states {
+		for _, f := range t.Program.Operations {
+			p := t.studied(prepare, f)
+			if p == nil {
+				continue
+			}
+			sends = sends || len(p.Steps[explore.A]) > 0
+			for _, op := range p.ops[len(prepare):] {
+				works[op.F] = works[op.F] || op.Outcome != serial.Raised
+				failures[op.F] = cmp.Or(failures[op.F], op.Text)
+			}
+		}
+	}
+	names := slices.Clone(t.Program.Operations)
+	if t.Program.HasInvariant {
+		names = append(names, appdata.Invariant)
+	}
+	for _, f := range names {
+		if works[f] {
+			continue
+		}
+		why := cmp.Or(failures[f], fmt.Sprintf("it does not return within %v (--opt timeout)", t.timeout))
+		gap := fmt.Sprintf("%s fails in every serial run: %s", f, why)
+		if t.Program.Observes(f) || f == appdata.Invariant || !sends {
+			return t.programs.WithHint(badinput.Errorf("the client program does not work: %s", gap))
+		}
+		s.Gaps = append(s.Gaps, t.programs.WithHint(errors.New(gap)).Error())
+	}
+	if !sends {
+		return badinput.Errorf("the client program sent no request to the stores; " +
+			"it must use the addresses that it is given")
+	}
+	return nil
+}
+
+// checkWrites notes the operations that never write. If none does, a race had no chance to show.
+func (t *Tester) checkWrites(ctx context.Context, states [][]string, s *Survey) error {
+	someWrites := false
+	for _, f := range t.Program.Operations {
+		first := slices.IndexFunc(states, func(prepare []string) bool { return t.changes(prepare, f) })
+		wrote := first >= 0
+		if wrote && !someWrites && t.BackgroundWrite() != "" { // the write may have been that of an earlier call
+			c := Case{Scenario: Scenario{Prepare: states[first], A: f}}
+			p, err := t.play(ctx, c, nil, pace{settle: backgroundSettle})
+			if err != nil {
+				return err
+			}
+			wrote = len(writes(p.Steps[explore.A])) > 0
+		}
+		if !wrote && !t.Program.Observes(f) {
+			t.note("%s wrote nothing in the serial runs. If it can write, that was not tested.", f)
+		}
+		someWrites = someWrites || wrote
+	}
+	if !someWrites {
+		s.Gaps = append(s.Gaps, "no operation wrote to the stores, so nothing was tested; "+
+			"let the setup create the data that the operations change, and call background work as an operation")
+	}
+	return nil
+}
+
+// BackgroundWrite returns the command of a request outside all operations that may have changed data, or "".
+func (t *Tester) BackgroundWrite() string {
+	for _, e := range t.gate.Outside() {
+		if !e.Access.ReadOnly {
+			return explore.Command(e.Access.Shape)
+		}
+	}
+	return ""
+}
