@@ -35,7 +35,7 @@ func (l *lockPlay) killWaiter(ctx context.Context) error {
 	}
 	l.requests.Note(waiter.worker, waiter.String()+" is killed while it waits")
 	l.outcome.DeadWaiter, l.placeEnd = true, l.now()+l.leases(expiry)
-	return l.Kill(waiter.worker)
+	return l.requests.Kill(waiter.worker) // its acquire is in progress, and will renew the session
 }
 
 // awaitWaiters gives the waiters the time to take the lock that all holders have given up. It returns one that
