@@ -34,10 +34,10 @@ race-requests: build
 	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST_RACE) -count=1 -timeout 45m ./internal/engine/hunt \
 		-run '^TestIntegration(ProgramsAndTheirTwins|Operations)$$/^(Lock_check-then-delete|Lock|Patient|Cache|on_redis.py_Cart.*)$$'
 
-# Two long series in the simulator would add nothing here. `make series` runs them.
+# The long series in the simulator would add nothing here, since it runs one task at a time. `make series` runs them.
 race-rounds: build
 	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST_RACE) -count=1 -timeout 20m ./internal/tests/endtoend -run 'Rounds' \
-		-skip 'ManyAcceptedLists|RoundsShowPlantedBugs'
+		-skip 'ManyAcceptedLists|RoundsShowPlantedBugs|TenThousandRounds|ReportsOfPlantedBugs'
 
 integration-long: build
 	FAULTLINE_LONG=1 $(call integration,1,./clients/postgres ./internal/tests/endtoend,-run '^TestIntegration(Patroni|Upgrade)$$')
