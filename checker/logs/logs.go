@@ -56,6 +56,12 @@ var explained = []struct { //nolint:gochecknoglobals // a table
 // traceLines is the maximum number of lines between an expected error message and its stack trace.
 const traceLines = 10
 
+// A Go program that fails writes the cause, and then the signal and the stack. These lines are one anomaly.
+var (
+	goFailure = regexp.MustCompile(`^(\S+Z )?(panic|fatal error): `)
+	goDetails = regexp.MustCompile(`^(\S+Z )?(\[signal SIG|goroutine \d+ \[running\]:)`)
+)
+
 // isExplained reports whether faults on the node explain a line of its log.
 func isExplained(spans []faults.Span, node string, line []byte) bool {
 	for _, e := range explained {
@@ -129,6 +135,7 @@ func scan(ctx context.Context, l Log, patterns []Pattern, spans []faults.Span, t
 	in := bufio.NewReaderSize(l.Reader, maxLine)
 	found := make([]int, len(patterns))
 	trace := 0   // last line that may belong to the stack trace of an explained message
+	failed := 0  // last line that may go on with a Go program's report of its failure
 	report := -1 // the anomaly of a crash report whose cause has not come yet
 	for n := 1; ; n++ {
 		line, err := in.ReadSlice('\n')
@@ -143,13 +150,17 @@ func scan(ctx context.Context, l Log, patterns []Pattern, spans []faults.Span, t
 		}
 		traces.see(l, n, line)
 		lower := bytes.ToLower(line)
+		continues := n <= failed && goDetails.Match(line)
 		for i, p := range patterns {
-			if n <= trace || !p.matches(line, lower) {
+			if n <= trace || continues || !p.matches(line, lower) {
 				continue
 			}
 			if isExplained(spans, l.Node, line) {
 				trace = n + traceLines
 				continue
+			}
+			if goFailure.Match(line) {
+				failed = n + traceLines
 			}
 			if found[i]++; found[i] <= perPattern {
 				r.Verdict = checker.Invalid

@@ -120,6 +120,14 @@ func TestACrashReportIsQuotedByItsCause(t *testing.T) {
 	}
 }
 
+func TestAGoPanicIsOneAnomaly(t *testing.T) {
+	const crash = "panic: runtime error: nil pointer dereference\n[signal SIGSEGV: segmentation violation]\n\ngoroutine 35 [running]:\n"
+	r := New([]Log{{"n1", "db.log", strings.NewReader(crash + crash)}}).Check(t.Context(), &history.History{})
+	if len(r.Anomalies) != 2 || !strings.Contains(r.Anomalies[1].Explain, "line 5 of db.log: panic:") {
+		t.Errorf("two crashes gave %v", r.Anomalies)
+	}
+}
+
 func TestTracebacksAreShown(t *testing.T) {
 	const python = "Traceback (most recent call last):\n  File \"s.py\", line 3, in run\n    f()\n"
 	const stamp = "2026-01-02T03:04:05.6Z "

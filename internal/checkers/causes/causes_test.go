@@ -133,6 +133,18 @@ func TestAReplicasCopyCountsAsItsPrimary(t *testing.T) {
 	}
 }
 
+func TestAFailedCASInTheWitnessShowsTheNewPrimary(t *testing.T) {
+	for server, explained := range map[string]bool{"n3": true, "n1": false} {
+		refused := ok("cas", server)
+		refused.Type = history.Fail
+		h := historyOf(t, ok("write", "n1"), ok("write", "n1"), ok("write", "n1"), ok("write", "n1"), refused)
+		run := causes.Run{History: h, Failovers: []time.Duration{time.Second}}
+		if got := evidence(run, needs(cause.Failover), "k", 3, 4); (got != "") != explained {
+			t.Errorf("%s has refused the cas, and the evidence is %q", server, got)
+		}
+	}
+}
+
 // A program's two holders can both be clients of n1, although one of them still talks to the old primary.
 func TestAProgramMayStillUseTheOldPrimary(t *testing.T) {
 	var ops []history.Event

@@ -170,9 +170,10 @@ func (c Case) servers(ops []int) string {
 }
 
 // serversOfKey names two servers that have answered operations on the anomaly's key during the case,
-// or returns "". Failed operations do not count.
+// or returns "". Of the failed operations, only a compare-and-set in the witness counts, since it has seen the data.
 func (c Case) serversOfKey() string {
-	var ops []int
+	other := func(op int) bool { return c.History.F(op) != "cas" || c.History.Type(op) != history.Fail }
+	ops := slices.DeleteFunc(slices.Clone(c.witness), other)
 	for _, u := range c.index.keys().concerning(c.key) {
 		ops = append(ops, u.sample(c.History, c.from, c.to)...)
 	}
