@@ -30,8 +30,10 @@ type Finding struct { //nolint:recvcheck // examining it changes it
 	// They count as consequences of this one, until a run shows them alone.
 	With       []string `json:"with,omitempty"`
 	Companions []string `json:"companions,omitempty"`
-	Explain    string   `json:"explain"`
-	Workload   string   `json:"workload"`
+	// Beside names the other workloads in which companions have shown. RunBeside returns their runs.
+	Beside   []string `json:"beside,omitempty"`
+	Explain  string   `json:"explain"`
+	Workload string   `json:"workload"`
 	// Commands show the anomaly in the system's own shell.
 	Commands []string `json:"commands,omitempty"`
 	// Anywhere is set if the anomaly concerns the servers, so that runs of every workload can show it.

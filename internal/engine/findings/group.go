@@ -34,6 +34,11 @@ type Variant struct {
 // Of returns the folder of one of the finding's variants.
 func (f Finding) Of(v Variant) string { return filepath.Join(f.Folder, v.Folder) }
 
+// RunBeside returns the folder of another workload of the finding's first run.
+func (f Finding) RunBeside(workload string) string {
+	return filepath.Join(f.Folder, "with-"+filepath.Base(workload))
+}
+
 // A group is one cause: the finding that shows it with the fewest faults, and its variants.
 type group struct {
 	lead     *Finding

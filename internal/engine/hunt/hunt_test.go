@@ -52,7 +52,7 @@ func onDisk(s nemesis.Step) bool {
 
 // pretend hunts for a number of runs without nodes. anomaly says what the run of a job shows: "", names, or
 // names and a line of the log, separated by a colon. A name may end with a slash and a form. After a workload
-// and "=", only that workload shows them.
+// and "=", only that workload shows them. A semicolon begins another workload.
 func pretend(t *testing.T, folder string, test spec.Test, o hunt.Options, runs int, anomaly func(job.Job) string) (hunt.Summary, error) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
@@ -108,8 +108,9 @@ func store(f *rundir.Folder, j job.Job, shown string, runs int) (runner.Outcome,
 	}
 	results.Verdict, results.Error, results.Reason, results.Ops.OK = checker.Valid, "", "", 100
 	names, explain, _ := strings.Cut(shown, ":")
-	if workload, own, limited := strings.Cut(names, "="); limited {
-		names = map[string]string{workload: own}[j.Test().Workload]
+	if strings.Contains(names, "=") {
+		_, own, _ := strings.Cut(";"+names, ";"+j.Test().Workload+"=")
+		names, _, _ = strings.Cut(own, ";")
 	}
 	if names == nothingSucceeds {
 		results.Ops.Total, results.Ops.OK, names = 100, 0, noVerdict

@@ -8,6 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 func workloadsOf(j job.Job) []string { return spec.Names(j.Test().Workload) }
@@ -113,5 +114,23 @@ func TestAKnownBugGetsItsWorkaround(t *testing.T) {
 		if !strings.Contains(left, "mixed-transactions") {
 			t.Errorf("a later run leaves out %q", left)
 		}
+	}
+}
+
+func TestAFindingKeepsTheRunsOfItsConsequences(t *testing.T) {
+	t.Parallel()
+	s := examined(t, spec.Test{System: "etcd", Seed: 1}, hunt.Options{Replays: -1}, 1, func(job.Job) string {
+		return "register=lost-write;lock=double-hold"
+	})
+	if len(s.Findings) != 1 || len(s.Findings[0].Beside) != 1 {
+		t.Fatalf("got %+v", s.Findings)
+	}
+	f := s.Findings[0]
+	folder, err := rundir.Open(f.RunBeside(f.Beside[0]))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if results, err := folder.Results(); err != nil || results.Anomalies[0].Name != f.Companions[0] {
+		t.Errorf("the run of %v has %+v, %v", f.Companions, results.Anomalies, err)
 	}
 }

@@ -109,6 +109,9 @@ func (f shownFinding) lines() []string {
 		lines = append(lines, f.runLines()...)
 	}
 	lines = append(lines, report)
+	for _, workload := range f.Beside {
+		lines = append(lines, "   "+workload+": "+filepath.Join(f.RunBeside(workload), pageFile))
+	}
 	if f.Guarantee == "" {
 		lines = append(lines, "   draft:  "+filepath.Join(f.Folder, search.DraftFile))
 	}

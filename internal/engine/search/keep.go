@@ -29,6 +29,9 @@ func (c *Core) keepFindings(r Result) (all []Finding, _ error) {
 		f := newFinding(d.Occurrence, own)
 		f.Companions, f.After = d.Companions, c.Elapsed()
 		f.Folder = filepath.Join(findingsDir, c.Record.NameFor(d.Occurrence))
+		if err := c.keepCompanions(&f, r); err != nil {
+			return nil, err
+		}
 		store := c.copyRun
 		if i == len(novel)-1 && !own.KeepFolder {
 			store = c.move
@@ -45,6 +48,20 @@ func (c *Core) keepFindings(r Result) (all []Finding, _ error) {
 	return all, nil
 }
 
+// keepCompanions stores the runs of the other workloads in which the companions of a finding have shown.
+func (c *Core) keepCompanions(f *Finding, r Result) (err error) {
+	for _, o := range r.Case.Shown {
+		if !slices.Contains(f.Companions, o.Anomaly) {
+			continue
+		}
+		if run := r.partWith(o).Run; run.Workload != f.Workload && !slices.Contains(f.Beside, run.Workload) {
+			f.Beside = append(f.Beside, run.Workload)
+			err = errors.Join(err, c.copyRun(run.Folder, f.RunBeside(run.Workload)))
+		}
+	}
+	return err
+}
+
 // newFinding returns the finding for an occurrence in a result, without a folder.
 func newFinding(o Occurrence, r Result) Finding {
 	f, a := o.Observed(), o.Example
@@ -52,6 +69,7 @@ func newFinding(o Occurrence, r Result) Finding {
 	if d := r.Run.Doubt; d != nil && slices.Contains(d.Anomalies, a.Name) {
 		f.Explain += " " + d.String()
 	}
+	f.Explain = cmp.Or(f.Explain, "the run has "+o.Anomaly+", but its results describe only more serious anomalies.")
 	f.Anywhere = a.Explain != "" && a.Key == "" && len(a.Ops) == 0 && a.Guarantee == ""
 	for _, other := range r.Case.Shown {
 		if other.Anomaly != o.Anomaly && !slices.Contains(f.With, other.Anomaly) {

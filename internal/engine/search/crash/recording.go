@@ -183,7 +183,15 @@ func (s *recordingSearch) worthStoring(c candidate, shown search.Case) bool {
 func (s *recordingSearch) store(ctx context.Context, c candidate, first crashrun.Attempt) (r search.Result, err error) {
 	var window window
 	suspected := suspicionOf(c.crash(), first)
-	if suspected.Outcome == verdict.Violated {
+	explains := suspected.Outcome == verdict.Violated
+	if explains && first.Hurried { // the search for milder states would be long, and a busy machine may be the cause
+		again, err := s.probe(ctx, c, first.Results)
+		if err != nil {
+			return r, err
+		}
+		explains = like(again.Results, first.Results)
+	}
+	if explains {
 		group := c.group(1)
 		if c, first, err = s.mildest(ctx, c, first); err != nil {
 			return r, err

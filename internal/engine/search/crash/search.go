@@ -122,7 +122,7 @@ func (s *Search) Begin(t *search.Turn) (func(context.Context) error, error) {
 	t.Planned = sliceTime
 	return func(ctx context.Context) (err error) {
 		if w.failed = s.start(ctx, w, j); w.failed == nil {
-			slice := sliceAfter(time.Since(w.began), t.First)
+			slice := max(sliceTime, sliceFactor*time.Since(w.began))
 			w.sliceEnds = time.Now().Add(slice)
 			t.RestAfter(slice)
 			w.reports = time.Now().Add(progressEvery)
@@ -130,15 +130,6 @@ func (s *Search) Begin(t *search.Turn) (func(context.Context) error, error) {
 		}
 		return errors.Join(err, s.finish(ctx, w))
 	}, nil
-}
-
-// sliceAfter returns the time for the states of a recording whose start took a certain time. The best states come
-// first, so an early recording gets less.
-func sliceAfter(start time.Duration, early bool) time.Duration {
-	if early {
-		return max(sliceTime, start)
-	}
-	return max(sliceTime, sliceFactor*start)
 }
 
 // Next implements search.Space.

@@ -1,8 +1,12 @@
 package policy_test
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -107,6 +111,35 @@ func TestWhatAVerdictNeedsComesFirst(t *testing.T) {
 	rows := []policy.Row{{Search: "a", First: 1, Share: 1}, {Search: "b", Needed: true, Share: 1}}
 	if got := policy.Next(rows, []policy.Turn{{Search: "b", Cost: time.Hour}}); got.Search != "b" {
 		t.Errorf("%v", got)
+	}
+}
+
+// The journal has the turns of the first minutes of a hunt of etcd 3.5.13, in which only random runs had findings.
+func TestAfterARecordedHunt(t *testing.T) {
+	journal, err := os.ReadFile("testdata/etcd.jsonl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var past []policy.Turn
+	var rows []policy.Row
+	for line := range bytes.Lines(journal) {
+		var e struct{ Turn policy.Turn }
+		if err := json.Unmarshal(line, &e); err != nil {
+			t.Fatal(err)
+		}
+		row := policy.Row{Search: e.Turn.Search, Name: e.Turn.Row, First: 1, Share: 1}
+		if past = append(past, e.Turn); row.Search != "opening" && !slices.Contains(rows, row) {
+			rows = append(rows, row)
+		}
+	}
+	untried := policy.Row{Search: "rounds", Name: "another", First: 1, Share: 1}
+	if got := policy.Next(append(slices.Clone(rows), untried), past); got != untried {
+		t.Errorf("%v comes before a row that has had no turn", got)
+	}
+	for search, share := range shares(play(rows, past, 30, func(*policy.Turn) {})[len(past):]) {
+		if share < 0.25 || share > 0.42 {
+			t.Errorf("without further findings, %s gets %.2f of the time", search, share)
+		}
 	}
 }
 

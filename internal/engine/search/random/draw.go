@@ -28,7 +28,7 @@ type choice struct {
 	shape shape
 	group group
 	weak  bool // it also gives weaker promises their turns
-	broad bool // it has all workloads and all maintenance
+	broad bool // it has all workloads and all maintenance, and a cluster unless it tests storage
 }
 
 // draw returns a random job of a row. It chooses among several. The first one of a row leaves nothing out.
@@ -127,7 +127,8 @@ func (s *Tests) candidate(rng *rand.Rand, c choice, k *Knowledge) (job.Job, erro
 // withoutFaults returns a job with a mode, settings and a size.
 func (s *Tests) withoutFaults(rng *rand.Rand, c choice, k *Knowledge) (job.Job, error) {
 	least := c.shape.nodes[0]
-	if c.group[0].workload.Name == apiWorkload && c.group.allowing(replicated) != nil {
+	needsCluster := c.group[0].workload.Name == apiWorkload || c.broad && !c.shape.stored
+	if needsCluster && c.group.allowing(replicated) != nil {
 		least = max(least, replicated)
 	}
 	c.group = c.group.preferring(func(_ use, m mode) bool { return m.most >= least })

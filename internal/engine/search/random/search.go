@@ -209,7 +209,7 @@ func (s *Search) Learn(a *attempt, r search.Result, found []search.Finding) (err
 	err = errors.Join(err, s.Core.Journal.Append(e))
 
 	a.turn.Findings, a.turn.Novel = len(found), a.novel
-	a.turn.Starved = t.lacksVerdicts() && (r.Run.Overloaded() || r.Run.Ops.OK == 0)
+	a.turn.Starved = len(t.Shown) == 0 && t.lacksVerdicts() && (r.Run.Overloaded() || r.Run.Ops.OK == 0)
 	s.refusals = 0
 	if r.Run.Ops.OK > 0 {
 		s.failures = 0
