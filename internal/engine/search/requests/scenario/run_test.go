@@ -148,8 +148,17 @@ func (r *testRun) Kill(worker int) error {
 	return nil
 }
 
+// A killer has the only method of intercept.Clients that the scenarios use.
+type killer struct {
+	intercept.Clients
+
+	run *testRun
+}
+
+func (k killer) Kill(worker int) error { return k.run.Kill(worker) }
+
 func (r *testRun) Start(ctx context.Context) *intercept.Interceptor {
-	r.requests = intercept.New(intercept.Config{Plan: r.plan, Now: r.Now})
+	r.requests = intercept.New(intercept.Config{Plan: r.plan, Now: r.Now, Clients: killer{run: r}})
 	for _, step := range r.plan.Steps {
 		r.tasks.Go(func() { r.inject(ctx, step) })
 	}
