@@ -44,7 +44,7 @@ func newHuntCmd(env *Env) *cobra.Command {
 partition, a kill and a pause. Each run has many workloads, and random settings and faults; flags
 fix some of these choices. A cluster also gets rounds, which change who is connected as fast as it
 can react. In Docker, the hunt also starts the servers on the data folders that a kill or a power
-cut could leave. It tries everything early, and then gives most time to what shows something new.
+cut could leave. It tries each of these briefly, and then gives most time to what shows something new.
 
 With --client, it first tries every fault at every request of your program, and prints in
 which situations the program is safe. If the program

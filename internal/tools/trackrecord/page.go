@@ -118,7 +118,7 @@ A hunt was interrupted once it had shown its release's bugs. Its last run may en
 
 - The search was developed with these bugs in view, so it may do worse on others. Another seed can give another result.
 - A bug counts only in the hunt of its own release above. So redis#10924 does not, although the hunt of 7.0.4 shows it.
-- Rounds and crash states [take most of the ten minutes](../design/hunts.md). No hunt of Redis reached the workload
+- That release gave most of the ten minutes to rounds and crash states. No hunt of Redis reached the workload
   ` + "`durability`" + `, with which the scenarios show redis#13793 and redis#11004.
 - A hunt takes the bugs' names from [the known bugs](../design/hunts.md#known-bugs). The causes of the findings that it
   "reported as new" are model-labelled, from the history and the servers' logs. They are not confirmed without faultline.
