@@ -57,7 +57,7 @@ func (b Builder) newJob(ctx context.Context, r recipe, version string) (*job, er
 		if j.self, err = ownBinary(ctx, j); err != nil {
 			return nil, err
 		}
-		if j.key, err = fileKey(j.self); err != nil {
+		if j.key, err = programKey(j.self); err != nil {
 			return nil, err
 		}
 		j.tag = Self + ":" + j.key

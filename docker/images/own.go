@@ -2,7 +2,9 @@ package images
 
 import (
 	"context"
+	"os"
 	"runtime"
+	"sync"
 )
 
 // Own returns the tag of the image that contains this faultline build, for this machine's
@@ -15,6 +17,27 @@ func OwnFor(ctx context.Context, arch string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	key, err := fileKey(path)
+	key, err := programKey(path)
 	return Self + ":" + key, err
+}
+
+// A fileVersion changes whenever the file is replaced.
+type fileVersion struct {
+	path          string
+	size, changed int64
+}
+
+// programKeys has the hash of each fileVersion. Every cluster needs one, and computing it takes a third of a second.
+var programKeys sync.Map //nolint:gochecknoglobals // only a cache
+
+// programKey is like fileKey, but reads a large program only once.
+func programKey(path string) (string, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return "", err
+	}
+	version := fileVersion{path, info.Size(), info.ModTime().UnixNano()}
+	hash := sync.OnceValues(func() (string, error) { return fileKey(path) })
+	known, _ := programKeys.LoadOrStore(version, hash)
+	return known.(func() (string, error))()
 }
