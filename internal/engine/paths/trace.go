@@ -19,7 +19,7 @@ func (l Lines) Trace(expression string, since time.Duration) *time.Duration {
 		return nil
 	}
 	past := map[string][]string{}
-	for _, s := range l.inOrder() {
+	for _, s := range ofMatchingNodes(l.inOrder(), expression) {
 		names := append(past[s.Node], s.path) //nolint:gocritic // the next line stores it
 		past[s.Node] = names[max(0, len(names)-traceLength):]
 		if s.At >= since && pattern.MatchString(strings.Join(names, " ")) {
@@ -27,6 +27,24 @@ func (l Lines) Trace(expression string, since time.Duration) *time.Duration {
 		}
 	}
 	return nil
+}
+
+// ofMatchingNodes leaves out the nodes whose whole log has no match. That takes one pass, whereas Trace reads
+// each step traceLength times.
+func ofMatchingNodes(steps []step, expression string) []step {
+	anywhere, err := compile("(^| )(" + expression + ")( |$)")
+	if err != nil {
+		return nil
+	}
+	names := map[string][]string{}
+	for _, s := range steps {
+		names[s.Node] = append(names[s.Node], s.path)
+	}
+	matches := map[string]bool{}
+	for node, all := range names {
+		matches[node] = anywhere.MatchString(strings.Join(all, " "))
+	}
+	return slices.DeleteFunc(steps, func(s step) bool { return !matches[s.Node] })
 }
 
 type step struct {
