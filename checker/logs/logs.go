@@ -60,6 +60,8 @@ const traceLines = 10
 var (
 	goFailure = regexp.MustCompile(`^(\S+Z )?(panic|fatal error): `)
 	goDetails = regexp.MustCompile(`^(\S+Z )?(\[signal SIG|goroutine \d+ \[running\]:)`)
+	// A structured logger writes such a line, and then panics with the same message.
+	loggedPanic = regexp.MustCompile(`"level":"panic"`)
 )
 
 // isExplained reports whether faults on the node explain a line of its log.
@@ -136,6 +138,7 @@ func scan(ctx context.Context, l Log, patterns []Pattern, spans []faults.Span, t
 	found := make([]int, len(patterns))
 	trace := 0   // last line that may belong to the stack trace of an explained message
 	failed := 0  // last line that may go on with a Go program's report of its failure
+	logged := 0  // last line that may be the panic of a logger
 	report := -1 // the anomaly of a crash report whose cause has not come yet
 	for n := 1; ; n++ {
 		line, err := in.ReadSlice('\n')
@@ -151,6 +154,9 @@ func scan(ctx context.Context, l Log, patterns []Pattern, spans []faults.Span, t
 		traces.see(l, n, line)
 		lower := bytes.ToLower(line)
 		continues := n <= failed && goDetails.Match(line)
+		if n <= logged && goFailure.Match(line) {
+			continues, logged, failed = true, 0, n+traceLines
+		}
 		for i, p := range patterns {
 			if n <= trace || continues || !p.matches(line, lower) {
 				continue
@@ -161,6 +167,9 @@ func scan(ctx context.Context, l Log, patterns []Pattern, spans []faults.Span, t
 			}
 			if goFailure.Match(line) {
 				failed = n + traceLines
+			}
+			if loggedPanic.Match(line) {
+				logged = n + traceLines
 			}
 			if found[i]++; found[i] <= perPattern {
 				r.Verdict = checker.Invalid

@@ -128,6 +128,14 @@ func TestAGoPanicIsOneAnomaly(t *testing.T) {
 	}
 }
 
+func TestALoggedPanicIsOneAnomaly(t *testing.T) {
+	const crash = `{"level":"panic","msg":"bad txn"}` + "\npanic: bad txn\n\ngoroutine 35 [running]:\n"
+	r := New([]Log{{"n1", "db.log", strings.NewReader(crash + "panic: other\n")}}).Check(t.Context(), &history.History{})
+	if len(r.Anomalies) != 2 || !strings.Contains(r.Anomalies[1].Explain, "panic: other") {
+		t.Errorf("two crashes gave %v", r.Anomalies)
+	}
+}
+
 func TestTracebacksAreShown(t *testing.T) {
 	const python = "Traceback (most recent call last):\n  File \"s.py\", line 3, in run\n    f()\n"
 	const stamp = "2026-01-02T03:04:05.6Z "
