@@ -84,7 +84,9 @@ func (e evidence) excuse(n faults.Recovery) string {
 	}
 	damaged := map[string]bool{}
 	for _, s := range e.spans {
-		if !e.reverted(s) {
+		// A node must start in the midst of the store's own maintenance, which may only be waiting for it.
+		exitsInMaintenance := s.Kind() == "admin" && n.State == "dead"
+		if !e.reverted(s) && !exitsInMaintenance {
 			return "did not recover, but the revert of " + s.Fault + " was not verified"
 		}
 		switch {

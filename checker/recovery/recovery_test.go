@@ -66,6 +66,8 @@ func TestRecovery(t *testing.T) {
 		"is cut off":           {cut, with(silent, func(r *faults.Recovery) { r.Closed = []string{"n2>n1"} }), checker.Unknown, "could not be reached over n2>n1"},
 		"was not started":      {cut, with(ends, func(r *faults.Recovery) { r.Ended, r.Error = 0, "no space" }), checker.Unknown, "could not be started: no space"},
 		"a fault goes on":      {events("partition", "", false, nil, "n2"), ends, checker.Unknown, "revert of partition was not verified"},
+		"a task waits for it":  {events("admin", "", false, nil, "n2"), ends, checker.Invalid, "n1 exited by itself"},
+		"a task may block it":  {events("admin", "", false, nil, "n2"), silent, checker.Unknown, "revert of admin was not verified"},
 		"only the node lacks":  {events("kill", "", false, map[string]any{"states": map[string]any{"n1": "dead", "n2": "running"}}, "n1", "n2"), ends, checker.Invalid, "n1 exited by itself"},
 		"another one lacks":    {events("kill", "", false, map[string]any{"states": map[string]any{"n1": "dead", "n2": "dead"}}, "n1", "n2"), ends, checker.Unknown, "revert of kill was not verified"},
 		"its data was damaged": {events("disk", "bitflip", true, nil, "n1"), ends, checker.Unknown, "had damaged synced data of n1"},
