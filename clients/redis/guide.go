@@ -29,7 +29,10 @@ func guide() clients.Guide {
 // documentedRisks returns the anomalies that Redis allows, each with its cause.
 func documentedRisks() []clients.Risk {
 	const (
-		losses    = symptoms.Rollback + " duplicated"
+		losses = symptoms.Rollback + " duplicated"
+		// An element that only the old primary has is dequeued late if that node leads again.
+		twoPrimaries = losses + " reordered"
+
 		failover  = "replication is asynchronous, so a fail-over loses the writes that only the old primary has. Redis documents this. Sending WAIT after each write (--opt wait=1) makes it rarer."
 		unsynced  = "Unless appendfsync is always, a power failure loses the latest writes. Redis documents this."
 		halfMoved = "A slot moves key by key, and replicas follow asynchronously. After a fail-over during the move, the two primaries can disagree on who has a key."
@@ -37,24 +40,24 @@ func documentedRisks() []clients.Risk {
 	)
 	return []clients.Risk{
 		{
-			Options: "mode=sentinel", Fault: "admin", Variants: "failover", Needs: cause.Failover, Anomalies: losses,
+			Options: "mode=sentinel", Fault: "admin", Variants: "failover", Needs: cause.Failover, Anomalies: twoPrimaries,
 			URL: sentinelCommandsPage, Inferred: true,
 			Text: "SENTINEL FAILOVER promotes a replica while the old primary still accepts writes. These writes are lost.",
 		},
 		{
-			Options: "mode=sentinel", Needs: cause.Failover, Anomalies: losses,
+			Options: "mode=sentinel", Needs: cause.Failover, Anomalies: twoPrimaries,
 			URL:  sentinelPage,
 			Text: "With Sentinel, " + failover,
 		},
 		{
-			Options: "mode=cluster", Needs: cause.UnplannedFailover, Anomalies: losses,
+			Options: "mode=cluster", Needs: cause.UnplannedFailover, Anomalies: twoPrimaries,
 			URL:  writeSafetyPage,
 			Text: "In Redis Cluster, " + failover,
 		},
 		{
 			Options: "mode=cluster", Fault: "admin", Variants: "reshard", Needs: cause.Failover, Text: halfMoved,
 			URL: clusterPage, Inferred: true,
-			Anomalies: losses + " nil-balance wrong-total", // the accounts of a bank are keys in one slot
+			Anomalies: twoPrimaries + " nil-balance wrong-total", // the accounts of a bank are keys in one slot
 		},
 		{
 			Options: "mode=cluster", Fault: "admin", Variants: "reshard", Needs: cause.Disruption, Anomalies: "resurrected duplicated",
