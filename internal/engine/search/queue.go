@@ -13,8 +13,13 @@ import (
 	"github.com/faultline-dev/faultline/internal/facts/usage"
 )
 
-// A start keeps processorsPerStart busy.
-const processorsPerStart = 2
+const (
+	// A start keeps processorsPerStart busy.
+	processorsPerStart = 2
+	// restingLoad is that of a turn whose work is over. It may only wait for a node, but it may also check a history.
+	// Without any load, late turns would admit new ones that make them later still.
+	restingLoad = policy.LeastLoad / 2
+)
 
 // A Source is a search that works in turns. Its methods are called with the core's lock held.
 type Source interface {
@@ -138,6 +143,8 @@ func (q *queue) hasRoom() bool {
 	for _, t := range q.running {
 		if t.rests.IsZero() {
 			load += t.load
+		} else {
+			load += restingLoad
 		}
 		if t.ready.IsZero() {
 			starts++
@@ -167,8 +174,9 @@ func (q *queue) perform(ctx context.Context, t *Turn, work func(context.Context)
 			took = max(took, t.Planned)
 		}
 		t.Cost, t.Starved = t.costOf(took), t.Starved && t.Crowded
-		if t.Starved {
-			q.Progress("a run got no verdict while others were in progress, so the hunt starts fewer at once for a while")
+		processors, before := q.cost.Processors(), q.Record.Turns
+		if policy.Room(processors, append(slices.Clone(before), t.Turn)) < policy.Room(processors, before) {
+			q.Progress("runs got no verdict while others were in progress, so the hunt starts fewer at once for a while")
 		}
 		if ctx.Err() == nil {
 			fail(errors.Join(q.Add(Entry{Turn: new(t.Turn)}), q.Changed()))
@@ -193,7 +201,7 @@ func (t *Turn) Ready() {
 }
 
 // RestAfter says how long the turn will still work. It may then wait long for nodes that do not recover, so the next
-// turn gets its processors. The caller must not hold the lock.
+// turn gets most of its processors. The caller must not hold the lock.
 func (t *Turn) RestAfter(d time.Duration) {
 	rest := func() { t.queue.change(func() { t.rests = time.Now() }) }
 	t.queue.change(func() { t.resting = time.AfterFunc(d, rest) })

@@ -29,7 +29,7 @@ const Name = "crash state"
 const (
 	// Single nodes have aloneFirst early recordings, and aloneShare times the time of clusters, whose states take
 	// much longer. Once one has tried half of its groups, further ones repeat much of it, and the shares are equal.
-	aloneFirst = 2
+	aloneFirst = 4
 	aloneShare = 3
 	// failuresMax is the number of recordings in a row that may fail before the search ends.
 	failuresMax = 3
@@ -89,10 +89,11 @@ func (s *Search) Rows() []policy.Row {
 	if slices.ContainsFunc(s.Known.recordings, Recording.coversOneNode) {
 		alone.Share = 1
 	}
-	if !s.Tests.RecordsClusters() {
+	modes := s.Tests.ClusterModes()
+	if modes == 0 {
 		return []policy.Row{alone}
 	}
-	return []policy.Row{alone, {Search: Name, Name: ofCluster, First: 1, Share: 1, Load: 1}}
+	return []policy.Row{alone, {Search: Name, Name: ofCluster, First: modes, Share: 1, Load: 1}}
 }
 
 func (r Recording) coversOneNode() bool {

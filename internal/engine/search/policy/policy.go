@@ -122,16 +122,21 @@ const (
 	recoveryTurns = 5
 )
 
-// Room returns the load below which another turn may begin. Each turn that starves halves it.
+// Room returns the load below which another turn may begin. One turn can starve by chance, but each further one
+// halves the room.
 func Room(processors int, past []Turn) float64 {
-	room, calm := float64(processors), 0
+	room, calm, warned := float64(processors), 0, false
 	for _, t := range past {
 		calm++
+		if t.Starved && warned {
+			room = max(LeastLoad, room/2)
+		}
 		if t.Starved {
-			room, calm = max(LeastLoad, room/2), 0
+			calm, warned = 0, true
 		}
 		if calm == recoveryTurns {
 			room, calm = min(float64(processors), room+LeastLoad), 0
+			warned = room < float64(processors)
 		}
 	}
 	return room

@@ -145,7 +145,8 @@ func TestAfterARecordedHunt(t *testing.T) {
 
 func TestRoomShrinksQuicklyAndGrowsSlowly(t *testing.T) {
 	for turns, want := range map[string]float64{
-		"": 4, "x": 2, "xx": 1, "xxxxx": 0.5, "x....": 2, "x.....": 2.5, "x....x....": 1, "..........": 4,
+		"": 4, "x": 4, "xx": 2, "xxx": 1, "xxxxxx": 0.5, "xx....": 2, "xx.....": 2.5, "xx.....x": 1.25,
+		"x....x": 2, "x.....x": 4, "..........": 4,
 	} {
 		var past []policy.Turn
 		for _, mark := range turns {

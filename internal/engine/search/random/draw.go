@@ -28,7 +28,7 @@ type choice struct {
 	shape shape
 	group group
 	weak  bool // it also gives weaker promises their turns
-	broad bool // it has all workloads and all maintenance, and a cluster unless it tests storage
+	broad bool // it has all workloads and all maintenance, and a cluster unless it tests syncs
 }
 
 // draw returns a random job of a row. It chooses among several. The first one of a row leaves nothing out.
@@ -127,13 +127,14 @@ func (s *Tests) candidate(rng *rand.Rand, c choice, k *Knowledge) (job.Job, erro
 // withoutFaults returns a job with a mode, settings and a size.
 func (s *Tests) withoutFaults(rng *rand.Rand, c choice, k *Knowledge) (job.Job, error) {
 	least := c.shape.nodes[0]
-	needsCluster := c.group[0].workload.Name == apiWorkload || c.broad && !c.shape.stored
+	needsCluster := c.group[0].workload.Name == apiWorkload || c.broad && !c.shape.disks
 	if needsCluster && c.group.allowing(replicated) != nil {
 		least = max(least, replicated)
 	}
 	c.group = c.group.preferring(func(_ use, m mode) bool { return m.most >= least })
 	rate, _ := strconv.ParseFloat(oneOf(rng, c.shape.rates...), 64) // all are numbers
-	slow := !c.broad && rng.IntN(slowOneIn) == 0 || k.swamped()
+	// A blackout loses only the last writes, so its first run has the workloads in which these stay visible.
+	slow := c.broad && c.shape.disks || !c.broad && rng.IntN(slowOneIn) == 0 || k.swamped()
 	if slow && rate > 0 && s.base.Rate == 0 {
 		c.group = c.group.within(rng, rate, c.shape.stored, k.turns)
 	}
@@ -145,8 +146,12 @@ func (s *Tests) withoutFaults(rng *rand.Rand, c choice, k *Knowledge) (job.Job, 
 	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
 	s.settings(rng, c, k, t.Options)
 	s.workAround(g, k, t.Options)
+	nodes := least
+	if !c.broad {
+		nodes = max(least, oneOf(rng, c.shape.nodes...))
+	}
 	if t.Nodes == 0 {
-		t.Nodes = spec.FitNodes(s.system, t.Options, max(least, oneOf(rng, c.shape.nodes...)))
+		t.Nodes = spec.FitNodes(s.system, t.Options, nodes)
 	}
 	sizes := c.shape.sizes()
 	sizes["rate"] = []string{fmt.Sprint(rate)}

@@ -101,7 +101,11 @@ func recordedShare(workload string) float64 {
 // recording returns a job with few keys and random settings, and with the given number of nodes if a mode
 // allows that.
 func (s *Tests) recording(rng *rand.Rand, u use, nodes int, n turns) (job.Job, error) {
-	t, _ := s.testOf(rng, s.sized(group{u}, nodes), false, n)
+	g := s.sized(group{u}, nodes)
+	if nodes > 1 { // a mode that needs more nodes has files of its own
+		g = group{u}.preferring(func(_ use, m mode) bool { return m.most >= nodes })
+	}
+	t, _ := s.testOf(rng, g, false, n)
 	t.Seed, t.Nemesis, t.Time = 1+rng.Uint64N(spec.SeedLimit-1), "none", recordedTime
 	if t.Nodes == 0 {
 		t.Nodes = spec.FitNodes(s.system, t.Options, nodes)
@@ -157,8 +161,22 @@ func (n turns) isDue(rng *rand.Rand, workload, name, value string) bool {
 	return with < without || with == without && rng.IntN(2) == 0
 }
 
-// RecordsClusters reports whether recordings can have one node as well as several.
-func (s *Tests) RecordsClusters() bool { return s.base.Nodes == 0 && !s.needsOrder() }
+// ClusterModes returns the number of modes in which clusters are recorded besides single nodes. That may be 0.
+func (s *Tests) ClusterModes() int {
+	if s.base.Nodes != 0 || s.needsOrder() {
+		return 0
+	}
+	most := 1
+	for _, u := range group(s.uses).allowing(replicated) {
+		for _, o := range s.system.Options {
+			values := group{u}.values(o)
+			if u.workload.Replayable && len(values) > 0 {
+				most = max(most, len(strongest(o, values)))
+			}
+		}
+	}
+	return most
+}
 
 // needsOrder reports whether the nodes of a cluster must start one after the other.
 func (s *Tests) needsOrder() bool {

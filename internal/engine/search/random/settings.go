@@ -37,7 +37,8 @@ func strongest(o options.Option, values []string) []string {
 	return strong
 }
 
-// settings adds values for the options that leave the promise as it is.
+// settings adds values for the options that leave the promise as it is. A broad run keeps the workloads' defaults,
+// because random values can switch some of their operations off.
 func (s *Tests) settings(rng *rand.Rand, c choice, k *Knowledge, values map[string]string) {
 	_, given := values[spec.VaryOption]
 	varies := !given && rng.Float64() < c.shape.variety()
@@ -45,11 +46,11 @@ func (s *Tests) settings(rng *rand.Rand, c choice, k *Knowledge, values map[stri
 	if c.shape.sprint {
 		sprinting(c.shape, workloads.Workload{}, ofSystem, values)
 	}
-	if varies {
+	if varies && !(c.broad && c.shape.disks) && rng.IntN(tightOneIn) == 0 {
+		s.tighten(rng, ofSystem, values)
+	}
+	if varies = varies && !c.broad; varies {
 		values[spec.VaryOption] = "true"
-		if rng.IntN(tightOneIn) == 0 {
-			s.tighten(rng, ofSystem, values)
-		}
 		s.addHunted(rng, ofSystem, values)
 	}
 	for _, u := range c.group {

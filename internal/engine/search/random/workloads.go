@@ -104,15 +104,20 @@ func (g group) within(rng *rand.Rand, rate float64, stored bool, n turns) group 
 	return g.where(func(u use, _ mode) bool { return slices.Contains(chosen, u.workload.Name) })
 }
 
+// values returns those of an option's ranked values that some mode of the group has.
+func (g group) values(o options.Option) []string {
+	return slices.DeleteFunc(slices.Clone(ranked(o)), func(value string) bool {
+		return g.where(func(_ use, m mode) bool { return m.values[o.Name] == value }) == nil
+	})
+}
+
 // decide chooses the value of an option that decides what the system promises, and returns the workloads that allow it.
 // The option gets its strongest value, or with weak any. Values take turns, and one that few workloads allow gets few.
 func (g group) decide(rng *rand.Rand, o options.Option, weak bool, n turns) group {
 	allowing := func(value string) group {
 		return g.where(func(_ use, m mode) bool { return cmp.Or(m.values[o.Name], value) == value })
 	}
-	values := slices.DeleteFunc(slices.Clone(ranked(o)), func(value string) bool {
-		return g.where(func(_ use, m mode) bool { return m.values[o.Name] == value }) == nil
-	})
+	values := g.values(o)
 	if len(values) == 0 {
 		return g
 	}
