@@ -80,6 +80,8 @@ func TestWhichFaultsCount(t *testing.T) {
 	const before, during, after = 0.5, 2.5, 3.5 // the witness has the operations 2 and 3
 	idle := at(during, "kill", "")
 	idle.TookEffect = false
+	unfinished := at(before, "admin", "defragment")
+	unfinished.TookEffect = false
 	lasting := func(event string) causes.Condition { return causes.Condition{Needs: []string{event}, Lasting: true} }
 	for name, c := range map[string]struct {
 		want   causes.Condition
@@ -107,6 +109,9 @@ func TestWhichFaultsCount(t *testing.T) {
 			lasting(cause.CrashInDefragmentation),
 			[]faults.Span{at(before, "admin", "defragment"), at(before, "kill", "")},
 			true,
+		},
+		"a kill that ends the only defragmentation": {
+			lasting(cause.CrashInDefragmentation), []faults.Span{unfinished, at(before, "kill", "")}, true,
 		},
 		"a kill after a defragmentation": {
 			lasting(cause.CrashInDefragmentation),

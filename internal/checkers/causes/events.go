@@ -102,10 +102,11 @@ func (c Case) secondRestart() string {
 }
 
 // defragmenting reports whether a defragmentation was in progress at a time. Its effects last until the server's next
-// commit, which follows a moment after its reply.
+// commit, which follows a moment after its reply. It need not have succeeded, since a crash may have ended it.
 func (c Case) defragmenting(at time.Duration) bool {
-	c.from, c.to = at, at
-	return c.fault(recently, func(s faults.Span) bool { return s.Is("admin:defragment") }) != ""
+	return slices.ContainsFunc(c.Faults, func(s faults.Span) bool {
+		return s.Is("admin:defragment") && !s.Irrelevant && s.Start <= at && s.End >= at-recently
+	})
 }
 
 // recentValue says how soon after the rest of the witness its last operation began. It returns "" if
