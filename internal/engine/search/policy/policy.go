@@ -53,7 +53,25 @@ func Next(rows []Row, past []Turn) Row {
 		return charge(past, func(t Turn) bool { return t.Search == r.Search })
 	}).Search
 	rows = preferring(rows, func(r Row) bool { return r.Search == search })
-	return least(rows, func(r Row) float64 { return charge(past, r.has) / r.Share })
+	// The coming turn counts too. Otherwise all rows without a turn would come in a row, however small their shares.
+	coming := usualCost(past, search)
+	return least(rows, func(r Row) float64 {
+		if r.IsNew(past) {
+			return charge(past, r.has) / r.Share
+		}
+		return (charge(past, r.has) + coming) / r.Share
+	})
+}
+
+// usualCost returns the mean cost of a search's turns in seconds, or 0.
+func usualCost(past []Turn, search string) float64 {
+	sum, turns := 0.0, 0
+	for _, t := range past {
+		if t.Search == search {
+			sum, turns = sum+t.Cost.Seconds(), turns+1
+		}
+	}
+	return sum / float64(max(1, turns))
 }
 
 func (r Row) has(t Turn) bool { return t.Search == r.Search && t.Row == r.Name }

@@ -107,6 +107,18 @@ func TestRowsGetTheirSharesOfTime(t *testing.T) {
 	}
 }
 
+func TestRareRowsDoNotAllComeAtOnce(t *testing.T) {
+	rows := []policy.Row{{Name: "main", First: 1, Share: 4}}
+	for i := range 4 {
+		rows = append(rows, policy.Row{Name: fmt.Sprint("rare ", i), Share: 0.25})
+	}
+	past := play(rows, nil, 25, func(*policy.Turn) {})
+	rare := func(turn policy.Turn) bool { return turn.Row != "main" }
+	if first := slices.IndexFunc(past, rare); first < 10 {
+		t.Errorf("the first rare row has turn %d", first)
+	}
+}
+
 func TestWhatAVerdictNeedsComesFirst(t *testing.T) {
 	rows := []policy.Row{{Search: "a", First: 1, Share: 1}, {Search: "b", Needed: true, Share: 1}}
 	if got := policy.Next(rows, []policy.Turn{{Search: "b", Cost: time.Hour}}); got.Search != "b" {

@@ -46,7 +46,8 @@ func (s *Tests) settings(rng *rand.Rand, c choice, k *Knowledge, values map[stri
 	if c.shape.sprint {
 		sprinting(c.shape, workloads.Workload{}, ofSystem, values)
 	}
-	if varies && !(c.broad && c.shape.disks) && rng.IntN(tightOneIn) == 0 {
+	firstBlackout := c.broad && c.shape.disks // low limits would leave it little to lose
+	if varies && !firstBlackout && rng.IntN(tightOneIn) == 0 {
 		s.tighten(rng, ofSystem, values)
 	}
 	if varies = varies && !c.broad; varies {
