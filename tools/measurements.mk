@@ -61,7 +61,7 @@ rounds-speed: build ## compare the changes of leader a minute in rounds and in r
 	@$(call bench,LeaderChanges/$(BENCH),./internal/tests/bench)
 
 .PHONY: undeclared-bugs
-undeclared-bugs: build ## count the planted Raft bugs that hunts find in the built-in system, and through a bare system file (1 hour)
+undeclared-bugs: build ## count the planted Raft bugs that hunts find in the built-in system, and through a bare system file (45 minutes)
 	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -v -timeout 3h -run '^$$' -benchtime 1x -bench Undeclared ./internal/tests/bench
 
 bugs: ## measure how fast the simulator finds each planted bug, and write docs/scores/bugs.md; fails if a bug is missed

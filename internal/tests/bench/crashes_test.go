@@ -5,6 +5,8 @@ package bench
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -79,13 +81,23 @@ type hunted struct {
 
 func (h hunted) minutes() float64 { return h.Searched / 60e9 }
 
-func hunt(b *testing.B, program string, flags []string) (h hunted) {
+func hunt(b *testing.B, program string, flags []string) hunted {
+	b.Helper()
+	h, err := tryHunt(b, program, flags)
+	if err != nil {
+		b.Fatal(err)
+	}
+	return h
+}
+
+// tryHunt is like hunt, but may be called from any goroutine.
+func tryHunt(b *testing.B, program string, flags []string) (h hunted, _ error) {
 	b.Helper()
 	out, failed := exec.CommandContext(b.Context(), program, append(flags, "--runs", b.TempDir())...).Output()
 	if err := json.Unmarshal(out, &h); err != nil { // a finding is no reason to stop
-		b.Fatalf("%s: %v, %v", program, failed, err)
+		return h, fmt.Errorf("%s: %w", program, errors.Join(failed, err))
 	}
-	return h
+	return h, nil
 }
 
 // liveCrashes counts the crashes in the schedules of a hunt, even those whose triggers never fired.
