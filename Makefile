@@ -263,17 +263,24 @@ HUNT ?= 10m
 hunt: build ## search for bugs for HUNT=10m; ARGS are flags of `faultline hunt`, such as --system etcd
 	bin/faultline hunt --for $(HUNT) --runs bin/hunt $(ARGS)
 
-.PHONY: tutorial examples-lint examples-run
+.PHONY: tutorial examples-jepsen examples-lint examples-run
 STEPS ?= ends.yaml middle.yaml
 tutorial: build ## run every step of docs/repair-a-lock.md, and compare the verdicts with the expected ones
 	examples/build.sh tutorial
 	cd examples/tutorial && ../../bin/faultline suite $(STEPS) --runs ../../bin/tutorial
 
-examples-run: build ## run the first and last steps of docs/repair-a-lock.md, an example of `init --client`, and that of PySyncObj
+examples-run: build ## run the first and last steps of docs/repair-a-lock.md, the examples of `init`, and that of PySyncObj
 	$(MAKE) -o build tutorial STEPS=ends.yaml
 	examples/try-init.sh $(CURDIR)/bin/faultline etcd python
+	for language in python java go node; do examples/try-custom.sh $(CURDIR)/bin/faultline $$language || exit; done
 	examples/build.sh pysyncobj
 	bin/faultline run --system examples/pysyncobj/store.yaml --plan examples/pysyncobj/forget-term.yaml --runs bin/pysyncobj; [ $$? -eq 1 ]
+
+PORTS ?= openraft s2
+examples-jepsen: build ## run the suites in examples/jepsen; PORTS=dqlite needs PYTHON=python3.13
+	for port in $(PORTS); do \
+		examples/build.sh $$port && bin/faultline suite examples/jepsen/$$port/suite.yaml --runs bin/jepsen || exit; \
+	done
 
 examples-lint: ## lint and type-check the examples in Python, Java and JavaScript, and those with their own go.mod
 	examples/lint.sh

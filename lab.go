@@ -21,6 +21,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/shrink"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
+	"github.com/faultline-dev/faultline/internal/facts/declared"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/reports/live"
 	"github.com/faultline-dev/faultline/rundir"
@@ -155,7 +156,12 @@ func (l Lab) Perform(ctx context.Context, j Job) (_ Run, err error) {
 			return Run{}, err
 		}
 	}
-	return l.examineAndPerform(ctx, j)
+	run, err := l.examineAndPerform(ctx, j)
+	if given := j.job.Given(); errors.Is(err, declared.ErrOtherWorkload) && given.Workload == "" {
+		given.Workload, given.Seed = declared.Workload, j.Test().Seed
+		return l.Run(ctx, given)
+	}
+	return run, err
 }
 
 // perform is like Perform, but keeps the schedule of the job.

@@ -111,6 +111,8 @@ type System struct {
 	MajorityServes bool
 	// Tolerates returns how many of its nodes the system can do without. The default is a minority.
 	Tolerates func(o options.Values, nodes int) int
+	// Erasable is how many nodes may lose their data in one run, and start again as the same members.
+	Erasable int
 	// CatchUpPort names the port over which a node gets the data that it lacks, if nodes also talk over others.
 	CatchUpPort string
 	// Formed returns nil if the nodes form one cluster. If faultline has started them, the cluster must

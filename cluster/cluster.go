@@ -439,6 +439,9 @@ type Command struct {
 	Args []string
 	Env  []string // added to the environment of the harness
 	Dir  string   // working directory; "" means the folder of the node's logs
+	// Configs and ErasedArgs are those of Container.
+	Configs    map[string]string
+	ErasedArgs []string
 }
 
 // Container is one container of a Pod.
@@ -460,6 +463,8 @@ type Container struct {
 	// StopSignal is the signal that shuts the program down, such as "SIGINT". "" means the image's stop
 	// signal, or else SIGTERM.
 	StopSignal string `json:",omitempty"`
+	// ErasedArgs, unless it is nil, replaces Args once Erase has removed the node's data.
+	ErasedArgs []string `json:"-"`
 }
 
 // Pod describes a node that runs in containers. The containers share one network namespace. The

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Installs the pinned libraries and compiles the programs of one folder: build.sh tutorial|libraries|pysyncobj
+# Installs the pinned libraries and compiles the programs of one folder: build.sh tutorial|libraries|pysyncobj|dqlite|openraft|s2
 set -eu
 cd "$(dirname "$0")"
 export MAVEN_OPTS="${MAVEN_OPTS:--XX:TieredStopAtLevel=1}"
 
 python_in() { # python_in FOLDER
-	[ -x "$1/.venv/bin/pip" ] || python3 -m venv "$1/.venv"
+	[ -x "$1/.venv/bin/pip" ] || "${PYTHON:-python3}" -m venv "$1/.venv"
 	"$1/.venv/bin/pip" install -q -r "$1/requirements.txt"
 }
 
@@ -23,6 +23,12 @@ tutorial)
 pysyncobj)
 	[ -d pysyncobj/lib ] || python3 -m pip install -q --target pysyncobj/lib -r pysyncobj/requirements.txt
 	;;
+dqlite | s2)
+	python_in "jepsen/$1" # the driver of dqlite needs Python 3.13; PYTHON can name it
+	;;
+openraft)
+	CGO_ENABLED=0 go -C jepsen/openraft/server build -o ../bin/server .
+	;;
 libraries)
 	python_in libraries/python
 	for release in sherlock-0.4.0 sherlock-0.4.1 kazoo-2.8.0 kazoo-2.9.0; do
@@ -35,7 +41,7 @@ libraries)
 	go -C libraries/go build -o adapters .
 	;;
 *)
-	echo "usage: $0 tutorial|libraries|pysyncobj" >&2
+	echo "usage: $0 tutorial|libraries|pysyncobj|dqlite|openraft|s2" >&2
 	exit 2
 	;;
 esac

@@ -18,6 +18,7 @@ export MAVEN_OPTS="${MAVEN_OPTS:--XX:TieredStopAtLevel=1}"
 .venv/bin/mypy --follow-imports=silent --allow-untyped-calls ../internal/tools/confirm/zk_links.py \
 	../internal/tools/confirm/zookeeper_partitions.py
 .venv/bin/mypy client/postgres/*.py client/operations/*.py
+.venv/bin/mypy client/custom/tickets.py jepsen/dqlite/client.py jepsen/s2/streams.py
 
 classes=$(mktemp -d)
 trap 'rm -rf "$classes"' EXIT
@@ -28,7 +29,7 @@ for folder in client/redis client/zookeeper client/etcd libraries/curator librar
 		client/Faultline.java $(find "$folder" -maxdepth 1 -type f -name '*.java')
 done
 javac -J-XX:TieredStopAtLevel=1 -Xlint:all,-classfile,-path -Werror -proc:none -cp "$classes/client/redis/*" \
-	-d "$classes" ../clients/helpers/java/*.java client/operations/Vouchers.java
+	-d "$classes" ../clients/helpers/java/*.java client/operations/Vouchers.java client/custom/Tickets.java
 
 # A copy keeps node_modules, which contains Go files, out of faultline's module.
 cp -RL client "$classes/node"
@@ -36,5 +37,7 @@ cp -R ../clients/helpers/node ../clients/helpers/testdata "$classes/node"
 mkdir -p "$classes/node/tests/packages" && cp ../internal/tests/packages/testdata/*.mjs "$classes/node/tests/packages"
 (cd "$classes/node" && npm install --no-audit --no-fund --ignore-scripts && npm run -s lint)
 
-go -C libraries/go mod tidy -diff
-go -C libraries/go vet ./...
+for module in libraries/go jepsen/openraft/server; do
+	go -C "$module" mod tidy -diff
+	go -C "$module" vet ./...
+done

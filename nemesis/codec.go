@@ -60,11 +60,17 @@ func (p Plan) MarshalJSON() ([]byte, error) {
 	if len(p.Rounds) > 0 || slices.ContainsFunc(steps, atMessage) {
 		p.Format = max(p.Format, roundsFormat)
 	}
+	if slices.ContainsFunc(p.Rounds, func(r Round) bool { return len(r.Cut) > 0 }) {
+		p.Format = max(p.Format, cutFormat)
+	}
 	return json.Marshal(planJSON{p.Format, p.Seed, duration(p.Time), steps, p.Scenario, p.Rounds, p.Leader})
 }
 
 // roundsFormat has added rounds, and triggers at messages. A schedule without them keeps its format.
 const roundsFormat = 2
+
+// cutFormat is the first format in which rounds cut single links.
+const cutFormat = 3
 
 func atMessage(s Step) bool { return s.When != nil && s.When.Message > 0 }
 

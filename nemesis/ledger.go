@@ -33,6 +33,7 @@ type ledger struct {
 	// serializes the selection of targets.
 	claimed  map[string]map[string]bool // by node and id
 	choosing sync.Mutex
+	erased   []string // the nodes that have lost their data; protected by choosing
 }
 
 func newLedger() *ledger {

@@ -46,6 +46,8 @@ type Fault struct {
 	Pods bool
 	// Signals is set if the fault needs a cluster.Stopper. Seeds never choose such faults.
 	Signals bool
+	// Erases is set if the fault removes the data of a node. Seeds never choose such faults.
+	Erases bool
 	// Calls is set if the fault acts on the file operation that its trigger holds, and clears that trap.
 	Calls bool
 	// Programs is set if the fault acts on client programs. Such faults are never chosen at random.
@@ -105,6 +107,8 @@ type Subject struct {
 	Foreign  bool
 	Commands map[string][]string
 	Tasks    []cluster.Task
+	// Erasable is how many nodes may lose their data.
+	Erasable int
 	// DefaultVersion is the system's default version. Version asks a node which one it runs, and Ready
 	// returns nil if the node responds. All three are zero if the system has no versions.
 	DefaultVersion string

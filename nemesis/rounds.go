@@ -22,7 +22,10 @@ type Round struct {
 	// Fault is how nodes leave, such as kill. It must take them away (Fault.TakesAway), and does not concern
 	// nodes that have left earlier. The default is a partition that resets connections.
 	Fault string `json:"fault,omitempty"`
-	// Silent lets that partition drop packets instead.
+	// Cut lists links that are cut during this round, in the form of a partition's sides: "leader|follower1", or
+	// "n1|n2+n3". Its nodes are written like the entries of Away.
+	Cut []string `json:"cut,omitempty"`
+	// Silent lets these partitions drop packets instead.
 	Silent bool `json:"silent,omitempty"`
 	// LastWrites lets the leader take writes before the round, which reach Nobody, or AMinority.
 	LastWrites string `json:"last-writes,omitempty"`
@@ -84,6 +87,9 @@ func (r Round) steps() (all []Step) {
 	if len(r.Away) > 0 {
 		all = append(all, r.Step(r.Fault))
 	}
+	if len(r.Cut) > 0 {
+		all = append(all, r.Step(""))
+	}
 	if r.Interrupt != nil {
 		s := r.Step(r.Interrupt.Fault)
 		s.When = new(r.Interrupt.When)
@@ -116,7 +122,7 @@ func (r Round) Check(faults []Fault, nodes []string, absent int) error {
 	if r.Interrupt != nil {
 		named = append(named, r.Interrupt.When.Node)
 	}
-	if err := cmp.Or(r.checkValues(), lineup.Check(named, nodes, absent)); err != nil {
+	if err := cmp.Or(r.checkValues(), lineup.Check(named, nodes, absent), r.checkCut(nodes, absent)); err != nil {
 		return err
 	}
 	for _, s := range r.steps() {
@@ -132,6 +138,20 @@ func (r Round) Check(faults []Fault, nodes []string, absent int) error {
 		}
 	}
 	return r.checkLeaving(faults)
+}
+
+// checkCut returns an error unless each entry of Cut has two or more sides, with nodes that are not away.
+func (r Round) checkCut(nodes []string, absent int) error {
+	for _, entry := range r.Cut {
+		sides := Groups(entry)
+		if len(sides) < 2 {
+			return fmt.Errorf(`cut: %.80q has only one side; expected two, like "leader|follower1"`, entry)
+		}
+		if err := lineup.Check(slices.Concat(r.Away, slices.Concat(sides...)), nodes, absent); err != nil {
+			return fmt.Errorf("cut: %w", err)
+		}
+	}
+	return nil
 }
 
 // checkInRound returns an error if a round would perform only a part of the fault.
@@ -180,7 +200,7 @@ func (p Plan) CheckSequence(nodes, tolerates int) (index int, _ error) {
 func (r Round) checkAfter(previous Round, nodes, tolerates int) error {
 	leaves := slices.ContainsFunc(r.Away, func(entry string) bool { return !lineup.Stays(entry, previous.Away) })
 	partitions := func(fault string) bool { return r.Step(fault).Fault == "partition" }
-	cuts := leaves && partitions(r.Fault) || r.Then != "" && partitions(r.Then) ||
+	cuts := len(r.Cut) > 0 || leaves && partitions(r.Fault) || r.Then != "" && partitions(r.Then) ||
 		r.Interrupt != nil && partitions(r.Interrupt.Fault)
 	switch {
 	case r.Fault != "" && !leaves:
@@ -221,6 +241,8 @@ func (r Round) checkValues() error {
 		return errors.New(`"fault" concerns the nodes that leave; name these in "away"`)
 	case r.Interrupt == nil:
 		return nil
+	case len(r.Cut) > 0:
+		return errors.New(`a round has either "cut" or "interrupt"`)
 	}
 	when := r.Interrupt.When
 	if _, file := when.Trap(); when.Node == "" || !file && when.Message == 0 {

@@ -46,6 +46,8 @@ type Options struct {
 	// OperationsOnly treats a run like a plain history file: its workload, faults and logs are ignored.
 	// If the only other setting is a weaker Level that the run's workload has, the whole run is checked at it.
 	OperationsOnly bool
+	// Client is the command of a program with its own workload, whose model or function then judges the history.
+	Client string
 	// Weaker also checks weaker consistency models; see Checked.Weaker.
 	Weaker bool
 	// SecondOpinion lets Porcupine check the history too, which can take a few seconds. SecondOpinionOnRuns
@@ -89,6 +91,10 @@ func Check(ctx context.Context, lab faultline.Lab, path string, o Options) (Chec
 	}
 	if o.Starting == nil {
 		o.Starting = func(int) {}
+	}
+	if o.Client != "" {
+		err = c.checkWithClient(ctx, lab, folder, o)
+		return c, err
 	}
 	var known *checker.Result
 	level, whole := runLevel(lab, folder, &o)

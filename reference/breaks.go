@@ -111,6 +111,7 @@ func Breaks() []Break {
 		registerBreaks(), lockBreaks(), cacheBreaks(), setBreaks(), counterBreaks(), batchBreaks(), queueBreaks(), logBreaks(), transactionBreaks(),
 		sessionBreaks(), electionBreaks(),
 		znodeBreaks(), trackingBreaks(),
+		idBreaks(), customBreaks(),
 		versionBreaks("register", ""), versionBreaks("cache", exact), versionBreaks("counter", ""),
 		durabilityBreaks(),
 		revisionBreaks(),

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/workloads/cache"
 	"github.com/faultline-dev/faultline/workloads/cacheaside"
 	"github.com/faultline-dev/faultline/workloads/counter"
+	"github.com/faultline-dev/faultline/workloads/custom"
 	"github.com/faultline-dev/faultline/workloads/lock"
 	"github.com/faultline-dev/faultline/workloads/log"
 	"github.com/faultline-dev/faultline/workloads/longfork"
@@ -17,6 +18,7 @@ import (
 	"github.com/faultline-dev/faultline/workloads/register"
 	"github.com/faultline-dev/faultline/workloads/rmw"
 	"github.com/faultline-dev/faultline/workloads/set"
+	"github.com/faultline-dev/faultline/workloads/uniqueids"
 	"github.com/faultline-dev/faultline/workloads/watch"
 	"github.com/faultline-dev/faultline/workloads/writeskew"
 )
@@ -147,6 +149,8 @@ func Cases() []Case {
 		durabilityCase(unconfirmed),
 		revisionCase(),
 		apiCase(),
+		{Workload: uniqueids.Workload(), Faults: common(stalled), Seeds: 4},
+		{Workload: custom.Workload(), Mode: modelled, Faults: common(stalled), Seeds: 8, Options: options{"ops-per-key": {"30", "100"}}},
 		{Workload: queue.Workload(), Faults: common(stalled), Options: options{"ops-per-key": {"0", "100"}}},
 		{Workload: log.Workload(), Faults: common(stalled), Seeds: 8, Options: options{"max-length": {"1", "4"}, "writes-per-key": {"50", "1024"}}},
 		{Workload: log.Workload(), Mode: group, Faults: common(stalled), Seeds: 4, Options: options{"writes-per-key": {"50", "1024"}}},

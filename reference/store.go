@@ -45,9 +45,11 @@ type Store struct {
 	counters  map[string][]*change
 	rows      map[string][]*state // by key: its states, for workloads with transactions
 	commits   []time.Duration     // when each transaction that wrote something was committed
-	total     int64               // sum of the balances of all bank accounts
-	accounts  int                 // number of bank accounts
-	forks     map[string][2]bool  // for each pair of keys, named by its first key: whether some read has missed the write to each key
+	lastID    int64
+	issued    map[int64]bool     // the ids that clients have received
+	total     int64              // sum of the balances of all bank accounts
+	accounts  int                // number of bank accounts
+	forks     map[string][2]bool // for each pair of keys, named by its first key: whether some read has missed the write to each key
 	tenancy   tenancy
 	ballots   map[string]*ballot
 	stuckNode string // with a planted bug: this node ignores all revisions after stuckAt
@@ -75,6 +77,7 @@ func newStore(x Setup) *Store {
 		calls: map[string]*Call{}, cells: map[string]*cell{}, sets: map[string][]any{},
 		locks: map[string]*mutex{}, queues: map[string]*fifo{}, logs: map[string]*partition{}, counters: map[string][]*change{},
 		batches: map[string][]*logged{}, rows: map[string][]*state{}, forks: map[string][2]bool{},
+		issued: map[int64]bool{},
 	}
 }
 
@@ -226,6 +229,8 @@ func (s *Store) System(mode string) clients.System {
 			return keeper{c}
 		case elected:
 			return elector{c}
+		case modelled:
+			return modeller{c}
 		case freed:
 			return expirer{c}
 		case redlock:

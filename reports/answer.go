@@ -89,7 +89,7 @@ func nextStep(r rundir.Results) string {
 		return "Look the error up in the store's documentation. If it can leave the outcome open, declare it and run again."
 	case r.Bug != "":
 		return join("Omit `--bug` to test the store without the planted bug.", causes)
-	case r.Client != "":
+	case r.Client != "" && hasScenarios(r):
 		return join("`faultline hunt --client` looks for the request at which your program fails.", causes)
 	}
 	return join("Fix the bug or report it; `faultline shrink` makes the run smaller.", causes)

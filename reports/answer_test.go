@@ -191,7 +191,12 @@ func TestNextStep(t *testing.T) {
 		},
 		"we know of no issue":       func(r *rundir.Results) { r.Anomalies[0].Class = anomaly.KnownBug },
 		"list anomalies stale-read": func(r *rundir.Results) { r.Anomalies[0].Class = anomaly.Bug },
-		"hunt --client":             func(r *rundir.Results) { r.Client, r.Anomalies[0].Class = "./lock", anomaly.Bug },
+		"hunt --client": func(r *rundir.Results) {
+			r.Client, r.Workload, r.Anomalies[0].Class = "./lock", "lock", anomaly.Bug
+		},
+		"makes the run smaller": func(r *rundir.Results) { // a hunt has no scenarios for the requests of a bank
+			r.Client, r.Workload, r.Anomalies[0].Class = "./bank", "bank", anomaly.Bug
+		},
 	} {
 		r := rundir.Results{System: "db", Verdict: checker.Invalid}
 		r.Anomalies = []rundir.Anomaly{{Anomaly: checker.Anomaly{Name: "stale-read"}}}

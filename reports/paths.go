@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -27,7 +28,7 @@ func notExercised(r rundir.Results) string {
 		return ""
 	}
 	text := strings.Join(never, ", ") + "."
-	if r.Client != "" {
+	if r.Client != "" && hasScenarios(r) {
 		text += " faultline hunt --client tries every fault at every request of the program."
 	}
 	return text
@@ -56,4 +57,9 @@ func (t *texter) paths(r rundir.Results) {
 	for _, f := range facts {
 		t.printf("  %s  %s\n", pad(plain.Clean(f.Name), width), f.Value)
 	}
+}
+
+// hasScenarios reports whether a hunt tries the single requests of a client program with the workload of a run.
+func hasScenarios(r rundir.Results) bool {
+	return slices.Contains([]string{"lock", "cache", "cache-aside", "counter", "register", "operations"}, r.Workload)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/facts/declared"
 )
 
 // SecondOpinion is Porcupine's own result on the linearizability of a history.
@@ -38,6 +39,8 @@ type Violation struct {
 	Key     string `json:"key"`
 	// Ops is the anomaly's witness, as in checker.Anomaly.
 	Ops []int `json:"ops"`
+	// Trace has the steps of a client program's own model. It is nil for other models.
+	Trace *declared.Trace `json:"trace,omitempty"`
 }
 
 // Drawing returns the number of an anomaly's drawing in PorcupineFile, counted from 1. It returns 0 if
@@ -83,10 +86,11 @@ func (o SecondOpinion) String() string {
 // finding says which keys Porcupine has found legal or illegal.
 func (o SecondOpinion) finding() string {
 	as := map[string]string{
-		"lock":         " as a lock",
-		"guarded-data": " in the data that the lock guards",
-		"cache":        " as a cache with expiry",
-		"cache-aside":  " for each read through the cache",
+		"lock":            " as a lock",
+		"guarded-data":    " in the data that the lock guards",
+		"cache":           " as a cache with expiry",
+		"cache-aside":     " for each read through the cache",
+		declared.Workload: " with the program's model",
 	}[o.Model]
 	verb := "are"
 	if o.Illegal == 1 {
@@ -99,6 +103,8 @@ func (o SecondOpinion) finding() string {
 	case o.Weaker:
 		return fmt.Sprintf("Porcupine confirms no anomaly: it finds %s with anomalies linearizable.",
 			phrase.Plural(o.Legal, "key"))
+	case o.Illegal > 0 && o.Model == declared.Workload:
+		return fmt.Sprintf("Porcupine finds that %s %s not linearizable%s.", o.share(o.Illegal), verb, as)
 	case o.Illegal > 0:
 		return fmt.Sprintf("Porcupine confirms that %s %s not linearizable.", o.share(o.Illegal), verb)
 	}

@@ -65,6 +65,7 @@ const (
 	ExperimentPartitions = "partitions"
 	ExperimentFailover   = "fail-over"
 	ExperimentRestart    = "restart"
+	ExperimentMembers    = "members"
 	ExperimentReplicas   = "replicas"
 	ExperimentCost       = "cost"
 )
@@ -91,7 +92,7 @@ func (p *Preflight) Clone() *Preflight {
 func (p *Preflight) Note(e Experiment) {
 	order := []string{
 		ExperimentStart, ExperimentWorkloads, ExperimentSharing, ExperimentCluster, ExperimentPartitions,
-		ExperimentFailover, ExperimentRestart, ExperimentReplicas, ExperimentCost,
+		ExperimentFailover, ExperimentRestart, ExperimentMembers, ExperimentReplicas, ExperimentCost,
 	}
 	p.Forget(e.Name)
 	p.Experiments = append(p.Experiments, e)

@@ -3,7 +3,7 @@
 # The workflow gives each of these groups a machine of its own.
 NIGHTLY_code       := platforms workflows sim-explore mutants fuzz-briefly dist-test
 NIGHTLY_programs   := integration-searches race-requests race-rounds
-NIGHTLY_command    := integration-command examples-run examples-testcontainers
+NIGHTLY_command    := integration-command examples-run examples-jepsen examples-testcontainers
 NIGHTLY_systems    := slow-servers several-workloads integration-long dockerfiles conformance-one suites controls
 NIGHTLY_bugs       := track-record-check lock-mutants generated-stores
 NIGHTLY_speed      := bench

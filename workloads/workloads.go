@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/checker/versions"
 	"github.com/faultline-dev/faultline/generator"
 	"github.com/faultline-dev/faultline/history"
@@ -156,6 +157,9 @@ func (w Workload) Make(p Params) (*Instance, error) {
 			return perform(ctx, client, op)
 		}
 	}
+	if i.Declared != nil { // only the run knows the program that judges it
+		w.Check = i.Check
+	}
 	i.Workload, i.Promise.Versions = w, p.Versions
 	return i, nil
 }
@@ -228,4 +232,6 @@ type Instance struct {
 	// Sometimes lists the kinds of operation that must each succeed at least once for a run to be
 	// valid.
 	Sometimes []string
+	// Declared is set if a client program has chosen the names of the operations.
+	Declared *coverage.Declared
 }

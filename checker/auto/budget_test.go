@@ -14,7 +14,7 @@ import (
 func TestCheckersStop(t *testing.T) {
 	t.Parallel()
 	const last = 4999
-	checkertest.Stops(t, unique(), func(i int64) (string, any, any) { return "generate", nil, i })
+	checkertest.Stops(t, UniqueIDs(), func(i int64) (string, any, any) { return "generate", nil, i })
 	checkertest.Stops(t, banks.NewJepsen(txn.Serializable, nil), func(i int64) (string, any, any) {
 		return "read", nil, map[string]any{"a": i, "b": last - i}
 	})

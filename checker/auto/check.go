@@ -66,7 +66,7 @@ func (j *job) checker(h *history.History, level string) (c checker.Checker, comp
 	case k == log:
 		return partitions.NewJepsen(0), true
 	case k == uniqueIDs:
-		return unique(), true
+		return UniqueIDs(), true
 	case level == j.Level && j.guarantee.Model != "":
 		return j.subject(j.guarantee).Checker(), false
 	case k == queue && level != linearizable:

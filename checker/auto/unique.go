@@ -16,8 +16,8 @@ const (
 	duplicateID = "duplicate-id"
 )
 
-// unique returns a checker that reports ids which were generated twice for one key.
-func unique() checker.Checker {
+// UniqueIDs returns a checker that reports ids which were generated twice for one key.
+func UniqueIDs() checker.Checker {
 	return checker.Func(uniqueIDs, func(ctx context.Context, h *history.History) checker.Result {
 		found, ok := checker.Find(ctx, h, "ids", 0)
 		if !ok {

@@ -58,6 +58,8 @@ type Options struct {
 	// MinOverlap is the required number of operations that overlap with an operation of another
 	// client, 10 by default. A negative value disables the rule.
 	MinOverlap int `json:"min_overlap,omitempty"`
+	// Declared is set for a client program's own workload. The names of its operations then mean nothing.
+	Declared *Declared `json:"declared,omitempty"`
 	// Nodes lists the nodes that must answer a read of every written key at the end of the run. By
 	// default, these are the nodes in the history.
 	Nodes []string `json:"-"`
@@ -77,6 +79,13 @@ type Options struct {
 	RateLimited bool `json:"-"`
 }
 
+// Declared is what a client program says about the operations of its own workload.
+type Declared struct {
+	// Reads lists the operations that change nothing. Final is set if some of them read each key at the end.
+	Reads []string `json:"reads,omitempty"`
+	Final bool     `json:"final,omitempty"`
+}
+
 // Chance counts operations that could have shown a violation of the run's consistency model.
 type Chance struct {
 	What  string // such as "reads return a write of another client"
@@ -94,6 +103,14 @@ func (o Options) Enough() int { return cmp.Or(o.MinOK, defaultMinOK) }
 
 // isRead reports whether operations of kind f only read.
 func isRead(f string) bool { return f == uses.Read || f == "get" || f == "contains" || f == "load" }
+
+// reads is like isRead, unless the workload has its own operations.
+func (o Options) reads(f string) bool {
+	if o.Declared != nil {
+		return slices.Contains(o.Declared.Reads, f)
+	}
+	return isRead(f)
+}
 
 // isCompeting reports whether operations of kind f fail if another client is faster, such as
 // acquire. How many of them succeed depends on the number of clients, not on the system.
@@ -164,7 +181,7 @@ func New(o Options) checker.Checker {
 		if o.Nodes == nil {
 			o.Nodes = slices.DeleteFunc(slices.Clone(h.Nodes()), func(n string) bool { return n == "" })
 		}
-		m := measure{stop: ctx.Err, o: o, h: h, uses: uses.Of(h, isRead), spans: faults.Spans(h), d: Detail{Enough: true}}
+		m := measure{stop: ctx.Err, o: o, h: h, uses: uses.Of(h, o.reads), spans: faults.Spans(h), d: Detail{Enough: true}}
 		newest := m
 		m.all()
 		if m.d.Enough && !m.since(Current()) {
@@ -173,8 +190,11 @@ func New(o Options) checker.Checker {
 		r := checker.Result{Verdict: checker.Valid, Ops: h.Len(), Detail: m.d}
 		if !m.d.Enough {
 			r.Verdict, r.Reason = checker.Unknown, strings.Join(m.d.Missing, "; ")
-		} else if m.d.Uncompared != nil {
+		} else if m.d.Uncompared != nil && o.Declared == nil {
 			r.Notes = []string{m.uncomparedNote()}
+		} else if o.Declared != nil && !o.Declared.Final {
+			r.Notes = []string{`the workload has no "final" operation, so data that were lost after the last ` +
+				"operation on their key would go unnoticed"}
 		}
 		if ctx.Err() != nil {
 			return checker.Result{Reason: checker.TimeLimit}
@@ -262,6 +282,10 @@ func (m *measure) all() {
 		}
 		return
 	}
+	if m.o.Declared != nil {
+		m.declared()
+		return
+	}
 	if slices.Contains(m.h.Fs(), "acquire") {
 		m.contention()
 		m.expired()
@@ -280,6 +304,15 @@ func (m *measure) all() {
 	}
 	if slices.Contains(m.h.Fs(), history.MopPoll) {
 		m.caughtUp()
+	}
+}
+
+// declared has the further rules for a client program's own workload.
+func (m *measure) declared() {
+	m.overlap()
+	if m.o.Declared.Final {
+		m.overwritten()
+		m.finals()
 	}
 }
 

@@ -131,24 +131,31 @@ var dialogues = map[string]string{
 
 func TestHelpersSpeakTheProtocol(t *testing.T) {
 	scope.Slow(t)
-	t.Run("go", func(t *testing.T) { converse(t, os.Args[0], fakeArgument) })
+	t.Run("go", func(t *testing.T) {
+		converse(t, dialogues, os.Args[0], fakeArgument)
+		converse(t, storeDialogues, os.Args[0], storeArgument)
+	})
 	t.Run("python", func(t *testing.T) {
 		need(t, "python3")
 		t.Setenv("PYTHONPATH", "python")
-		converse(t, "python3", "-B", "testdata/fake.py")
+		converse(t, dialogues, "python3", "-B", "testdata/fake.py")
+		converse(t, storeDialogues, "python3", "-B", "testdata/store.py")
 	})
 	t.Run("node", func(t *testing.T) {
 		need(t, "node")
-		converse(t, "node", "testdata/fake.mjs")
+		converse(t, dialogues, "node", "testdata/fake.mjs")
+		converse(t, storeDialogues, "node", "testdata/store.mjs")
 	})
 	t.Run("java", func(t *testing.T) {
 		need(t, "javac")
 		classes := t.TempDir()
-		javac := exec.CommandContext(t.Context(), "javac", "-J-XX:TieredStopAtLevel=1", "-Xlint:all", "-Werror", "-d", classes, "java/Faultline.java", "testdata/Fake.java")
+		javac := exec.CommandContext(t.Context(), "javac", "-J-XX:TieredStopAtLevel=1", "-Xlint:all", "-Werror", "-d", classes,
+			"java/Faultline.java", "testdata/Fake.java", "testdata/Store.java")
 		if out, err := javac.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
-		converse(t, "java", "-XX:TieredStopAtLevel=1", "-cp", classes, "Fake")
+		converse(t, dialogues, "java", "-XX:TieredStopAtLevel=1", "-cp", classes, "Fake")
+		converse(t, storeDialogues, "java", "-XX:TieredStopAtLevel=1", "-cp", classes, "Store")
 	})
 }
 
@@ -159,11 +166,18 @@ func need(t *testing.T, program string) {
 	}
 }
 
-func converse(t *testing.T, program string, args ...string) {
+func converse(t *testing.T, dialogues map[string]string, program string, args ...string) {
 	t.Helper()
+	initial := "0"
+	if program == "java" {
+		initial = `"0"`
+	}
 	for kind, dialogue := range dialogues {
-		input, want := hello+"\n", []string(nil)
-		for line := range strings.SplitSeq(dialogue, "\n") {
+		input, want := fmt.Sprintf("{%q:%q,%s\n", "workload", kind, hello[1:]), []string(nil)
+		if kind == judgeOnly {
+			input = `{"probe":true,` + input[1:]
+		}
+		for line := range strings.SplitSeq(strings.ReplaceAll(dialogue, "INITIAL", initial), "\n") {
 			if line[0] == '>' {
 				input += line[2:] + "\n"
 			} else {
@@ -193,11 +207,15 @@ func converse(t *testing.T, program string, args ...string) {
 	}
 }
 
-const fakeArgument = "serve-fake"
+const fakeArgument, storeArgument = "serve-fake", "serve-store"
 
 func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] == fakeArgument {
 		fakes()[os.Args[2]].Serve()
+		return
+	}
+	if len(os.Args) == 3 && os.Args[1] == storeArgument {
+		serveStore(os.Args[2])
 		return
 	}
 	m.Run()

@@ -91,7 +91,7 @@ func truth(v any) any {
 
 // onlyReads reports whether an operation reads data without changing it.
 func onlyReads(f string) bool {
-	return slices.Contains([]string{"read", "count", "contains", "elements", "get", localRead}, f)
+	return slices.Contains([]string{"read", "count", "contains", "elements", "get", "balances", localRead}, f)
 }
 
 // isData reports whether v can be stored data, perhaps damaged. Otherwise it is a flag, a document
@@ -123,10 +123,10 @@ func (a answer) reconciled(f string) answer {
 		return a
 	}
 	const advice = "; answer fail if the operation had no effect, or else omit this field"
-	changes := []string{"write", "increment", "add", "enqueue", "set", "store", "release"}
+	changes := []string{"write", "increment", "add", "enqueue", "set", "store", "release", "open"}
 	value := boolean(decode(a.Value))
 	switch {
-	case value == false && (f == "cas" || f == "acquire") && a.Error == "":
+	case value == false && (f == "cas" || f == "acquire" || f == "transfer") && a.Error == "":
 		a.Type, a.Error = "fail", f+": "+evidence.AnsweredFalse
 	case a.Error != "" && (!onlyReads(f) || !missingKey.MatchString(a.Error)):
 		a.Type, a.Error = "info", fmt.Sprintf("the answer is ok, but has the error %.200q%s", a.Error, advice)

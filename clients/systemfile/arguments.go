@@ -108,10 +108,12 @@ fi
 true > "$mark" && exec "$@"`
 
 // commandLine returns the words that start a node. program resolves the first one. mark is a file outside
-// the node's data, where no disk fault reaches it.
-func (d *declaration) commandLine(at place, program func(string) string, mark string) ([]string, error) {
+// the node's data, where no disk fault reaches it. Unless once is nil, the first word is a shell.
+func (d *declaration) commandLine(
+	at place, always, once []string, program func(string) string, mark string,
+) ([]string, error) {
 	n := d.nodes
-	before, once := slices.Concat(n.command[:n.slot], n.always.of(at)), n.once.of(at)
+	before := slices.Concat(n.command[:n.slot], always)
 	words, err := placeholder.ExpandAll(slices.Concat(before, once, n.command[n.slot:]), at.value)
 	if err != nil || n.command == nil {
 		return words, err

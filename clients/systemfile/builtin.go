@@ -41,7 +41,10 @@ func (r *reader) client(n *yaml.Node) (err error) {
 		c.protocol, err = r.protocol(n)
 		return err
 	}
-	fields := []string{"protocol", "command", "http", "follow", "services", "port", "user", "password", "password-env", "database"}
+	fields := []string{
+		"protocol", "command", "http", "follow", "headers", "services", "port", "user", "password", "password-env",
+		"database",
+	}
 	if err := r.Fields(n, "a client", fields, r.clientField); err != nil {
 		return err
 	}
@@ -68,6 +71,8 @@ func (r *reader) clientField(key string, v *yaml.Node) (err error) {
 		c.command, err = r.command(v, false)
 	case "http":
 		err = r.requests(v)
+	case "headers":
+		err = r.commonHeaders(v)
 	case "follow":
 		c.follow, err = r.codes(v, http.StatusMultipleChoices)
 	case "services":

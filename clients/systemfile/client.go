@@ -11,6 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
+	"github.com/faultline-dev/faultline/internal/facts/declared"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -51,6 +52,8 @@ func workloads() []needs {
 		{"append", 1, []string{"txn"}},
 		{"rmw", 1, []string{"txn"}},
 		{"long-fork", 1, []string{"txn"}},
+		{"bank", 3, []string{"open", "transfer", "balances"}},
+		{"unique-ids", 1, []string{"generate"}},
 	}
 }
 
@@ -77,6 +80,7 @@ type Client struct {
 	data    *data
 	// unlearned is set if the program has not said yet which operations it has.
 	unlearned bool
+	own       declared.Program // zero unless the client is unconnected, and its program has a workload
 
 	mu   sync.Mutex
 	hold hold
@@ -116,6 +120,9 @@ func (c *Client) has(f string) bool { return slices.Contains(c.Operations, f) }
 
 // For implements workloads.Varied.
 func (c *Client) For(workload string) (any, error) {
+	if c.Custom != nil || workload == declared.Workload {
+		return c.forCustom(workload)
+	}
 	if c.declaresOwn() || workload == appdata.Workload {
 		return c.forOwn(workload)
 	}
@@ -158,6 +165,10 @@ func (c *Client) For(workload string) (any, error) {
 		return cache{c}, nil
 	case workload == "cache-aside":
 		return layers{c}, nil
+	case workload == "bank":
+		return teller{c}, nil
+	case workload == "unique-ids":
+		return issuer{c}, nil
 	case workload == "election":
 		return elector{c}, nil
 	}

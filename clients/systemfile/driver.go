@@ -20,6 +20,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/cluster/local"
 	"github.com/faultline-dev/faultline/internal/base/placeholder"
+	"github.com/faultline-dev/faultline/internal/facts/declared"
 	"github.com/faultline-dev/faultline/internal/network/gateway"
 	"github.com/faultline-dev/faultline/internal/network/wire"
 	"github.com/faultline-dev/faultline/options"
@@ -54,6 +55,8 @@ type Settings struct {
 	Network string
 	// Start limits how long one program may take to answer its first line.
 	Start time.Duration
+	// Seed determines the operations of a program that draws its own.
+	Seed uint64
 }
 
 // Driver starts the client program of a system.
@@ -64,9 +67,10 @@ type Driver struct {
 	shares   bool // see Sharing
 
 	mu      sync.Mutex
-	found   greeting // the answer to Learn
-	network string   // of programs on this machine, as chosen by Learn
-	image   string   // Settings.Image as the engine knows it
+	found   greeting         // the answer to Learn
+	own     declared.Program // the workload that it has, if any
+	network string           // of programs on this machine, as chosen by Learn
+	image   string           // Settings.Image as the engine knows it
 }
 
 // NewDriver returns a driver for the program s.Client.
@@ -113,10 +117,10 @@ func withoutDeadline(ctx context.Context) (context.Context, context.CancelFunc) 
 func (d *Driver) methods() any {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.found.Operations == nil {
+	if d.found.Operations == nil && d.found.Custom == nil {
 		return &Client{greeting: greeting{Operations: operations()}, unlearned: true}
 	}
-	return &Client{greeting: d.found}
+	return &Client{greeting: d.found, own: d.own}
 }
 
 // InContainer reports whether the programs run in containers, so that Learn needs a cluster.
@@ -142,28 +146,23 @@ func (d *Driver) learn(ctx context.Context, o options.Values, c cluster.Cluster)
 		d.image = image
 		d.mu.Unlock()
 	}
-	starting, cancel := context.WithTimeout(ctx, containerTimeout+d.settings.Start)
-	defer cancel()
-	nodes := addresses{}
-	for _, name := range d.settings.Nodes {
-		nodes.add(name, d.system.Ports, func(cluster.Port) string { return nowhere })
-	}
-	h := d.hello(nodes, d.settings.Nodes, clients.Target{Node: cluster.Node{Name: d.settings.Nodes[0]}, Options: o, Timeout: d.settings.Timeout})
-	h.Probe = true
-	p, err := d.start(starting, c, o, gateway.New(), nil, io.Discard)
+	p, g, nodes, err := d.startAlone(ctx, o, c)
 	if err != nil {
 		return err
 	}
-	answering, cancel := context.WithTimeout(ctx, d.settings.Start)
-	defer cancel()
-	g, err := greet(answering, p, h)
+	var own declared.Program
+	if g.Custom != nil && d.settings.Workload == declared.Workload {
+		own, err = d.learnCustom(ctx, p, g, o)
+	}
 	if err = errors.Join(err, p.Close()); err != nil {
 		return err
 	}
+	starting, cancel := context.WithTimeout(ctx, containerTimeout)
+	defer cancel()
 	network, err := d.chooseNetwork(starting, g, d.connection(nodes, d.settings.Nodes, o))
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.found, d.network = g, network
+	d.found, d.own, d.network = g, own, network
 	return err
 }
 

@@ -37,7 +37,8 @@ type request struct {
 	absent             []int  // status codes that mean that the key does not exist
 	fail               []int  // status codes that mean that the operation certainly had no effect
 	// means translates the texts of answers to true, false or nil.
-	means map[string]any
+	means   map[string]any
+	headers map[string]string
 }
 
 // invocation is an operation and its arguments, which fill the placeholders of a request template.
@@ -45,20 +46,18 @@ type invocation struct {
 	f, key  string
 	value   any
 	options options.Values
-	quote   func(string) string // escapes values for use in a URL path
 }
 
 // placeholder returns the value of the placeholder {{.name}} or {{.Options.field}}.
 func (a invocation) placeholder(name, field string) (string, error) {
 	if name == "Options" {
-		v, err := place{options: a.options}.value(name, field)
-		return a.quote(v), err
+		return place{options: a.options}.value(name, field)
 	}
 	v, known := a.value, []string{"Key", "Value"}
 	switch a.f {
 	case "cas":
 		known = []string{"Key", "Old", "New"}
-	case "read", "count", "elements", "dequeue", localRead: // have no argument
+	case "read", "count", "elements", "dequeue", "generate", localRead: // have no argument
 		known = []string{"Key"}
 	}
 	if field != "" {
@@ -73,14 +72,10 @@ func (a invocation) placeholder(name, field string) (string, error) {
 			v = pair[1]
 		}
 	}
-	text := a.key
-	if name != "Key" {
-		var err error
-		if text, err = clients.Encode(v); err != nil {
-			return "", err
-		}
+	if name == "Key" {
+		return a.key, nil
 	}
-	return a.quote(text), nil
+	return clients.Encode(v)
 }
 
 func unchanged(s string) string { return s }
@@ -90,7 +85,8 @@ func (r *reader) requests(n *yaml.Node) error {
 	r.d.client.http = map[string]request{}
 	var known []string
 	for _, f := range operations() {
-		if !slices.Contains(strings.Fields("acquire release load store held txn get set delete campaign proclaim resign candidates"), f) {
+		if !slices.Contains(strings.Fields("acquire release load store held txn get set delete campaign proclaim resign candidates "+
+			"open transfer balances"), f) {
 			known = append(known, f)
 		}
 	}
@@ -102,27 +98,9 @@ func (r *reader) requests(n *yaml.Node) error {
 }
 
 func (r *reader) request(f string, n *yaml.Node) (q request, err error) {
-	err = r.Fields(n, "an HTTP request", []string{"request", "body", "value", "absent", "fail", "means"}, func(key string, v *yaml.Node) error {
-		switch key {
-		case "request":
-			s, err := r.Text(v)
-			q.method, q.path, _ = strings.Cut(s, " ")
-			if err == nil && (!strings.HasPrefix(q.path, "/") || strings.ContainsAny(s, "\r\n") || strings.ToUpper(q.method) != q.method || q.method == "") {
-				err = r.Errorf(v, "expected a method and a path, like GET /keys/{{.Key}}, found %s", strictyaml.Kind(v))
-			}
-			return err
-		case "absent":
-			q.absent, err = r.codes(v, http.StatusBadRequest)
-		case "fail":
-			q.fail, err = r.codes(v, http.StatusMultipleChoices)
-		case "means":
-			q.means, err = r.meanings(f, v)
-		case "body":
-			q.body, err = r.Text(v)
-		case "value":
-			q.value, err = r.Text(v)
-		}
-		return err
+	fields := []string{"request", "body", "headers", "value", "absent", "fail", "means"}
+	err = r.Fields(n, "an HTTP request", fields, func(key string, v *yaml.Node) error {
+		return r.requestField(&q, f, key, v)
 	})
 	if err != nil {
 		return q, err
@@ -132,19 +110,46 @@ func (r *reader) request(f string, n *yaml.Node) (q request, err error) {
 	}
 	reads := onlyReads(f)
 	switch safe := []string{http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodTrace}; {
-	case slices.Contains(safe, q.method) && !reads:
+	case slices.Contains(safe, q.method) && !reads && f != "generate":
 		return q, r.Errorf(n, "%s changes data, but HTTP clients may repeat a %s; use another method", f, q.method)
 	case q.absent != nil && !reads && f != "dequeue":
 		return q, r.Errorf(n, "%s returns no value, so it cannot have the field \"absent\"; if its status codes mean that the operation had no effect, list them in the field \"fail\"", f)
 	}
 	r.later = append(r.later, func() error { // the options may follow in the file
-		trial := invocation{f: f, key: "k", value: int64(1), options: sample(nil, r.d.options).options, quote: unchanged}
-		if _, err := placeholder.ExpandAll([]string{q.path, q.body, q.value}, trial.placeholder); err != nil {
+		trial := invocation{f: f, key: "k", value: int64(1), options: sample(nil, r.d.options).options}
+		if _, err := placeholder.ExpandAll(q.texts(), trial.placeholder); err != nil {
 			return r.Errorf(n, "%w", err)
 		}
 		return nil
 	})
 	return q, nil
+}
+
+// requestField reads a field of the request for the operation f.
+func (r *reader) requestField(q *request, f, key string, v *yaml.Node) (err error) {
+	switch key {
+	case "request":
+		var s string
+		s, err = r.Text(v)
+		q.method, q.path, _ = strings.Cut(s, " ")
+		hasMethod := q.method != "" && strings.ToUpper(q.method) == q.method
+		if err == nil && (!hasMethod || !strings.HasPrefix(q.path, "/") || strings.ContainsAny(s, "\r\n")) {
+			err = r.Errorf(v, "expected a method and a path, like GET /keys/{{.Key}}, found %s", strictyaml.Kind(v))
+		}
+	case "absent":
+		q.absent, err = r.codes(v, http.StatusBadRequest)
+	case "fail":
+		q.fail, err = r.codes(v, http.StatusMultipleChoices)
+	case "means":
+		q.means, err = r.meanings(f, v)
+	case "body":
+		q.body, err = r.Text(v)
+	case "headers":
+		q.headers, err = r.headers(v)
+	case "value":
+		q.value, err = r.Text(v)
+	}
+	return err
 }
 
 // meanings reads what the answers to the operation f mean.
@@ -218,7 +223,11 @@ type requester struct {
 func (d *declaration) openHTTP(t clients.Target) *Client {
 	access := clients.AccessTo(t.Cluster)
 	route := newHTTPRoute(t, d.ports[0].Name)
-	c := &Client{caller: &requester{d.client.http, route, access, access.Secrets(), t.Options, d.client.follow}}
+	requests := map[string]request{}
+	for f, q := range d.client.http {
+		requests[f] = q.withHeaders(d.client.headers)
+	}
+	c := &Client{caller: &requester{requests, route, access, access.Secrets(), t.Options, d.client.follow}}
 	c.Operations = sortedKeys(d.client.http)
 	return c
 }
@@ -258,12 +267,9 @@ type redirectError struct {
 func (c *requester) attempt(ctx context.Context, to endpoint, f, key string, value any) (reply, error) {
 	q := c.requests[f]
 	a := invocation{f: f, key: key, value: value, options: c.options}
-	req, err := q.fill(ctx, to.base, a)
+	req, err := q.fill(ctx, to.base, c.access, a.placeholder)
 	if err != nil {
 		return reply{}, history.Definite(err)
-	}
-	if c.access.User != "" {
-		req.SetBasicAuth(c.access.User, c.access.Password)
 	}
 	r, err := to.http.Do(req)
 	if err != nil {
@@ -298,23 +304,30 @@ func (c *requester) attempt(ctx context.Context, to endpoint, f, key string, val
 	return q.byBody(a, clients.Without(c.secrets[:min(2, len(c.secrets))], string(body)), text)
 }
 
-// fill returns the request for an operation.
-func (q request) fill(ctx context.Context, base string, a invocation) (*http.Request, error) {
-	a.quote = url.PathEscape
-	path, err := placeholder.Expand(q.path, a.placeholder)
+// fill returns the request with the values of its placeholders.
+func (q request) fill(ctx context.Context, base string, a clients.Access, values placeholder.Values) (*http.Request, error) {
+	path, err := placeholder.Expand(q.path, func(name, field string) (string, error) {
+		value, err := values(name, field)
+		return url.PathEscape(value), err
+	})
 	if err != nil {
 		return nil, err
 	}
-	a.quote = unchanged
-	body, err := placeholder.Expand(q.body, a.placeholder)
+	body, err := placeholder.Expand(q.body, values)
 	if err != nil {
 		return nil, err
 	}
 	req, err := http.NewRequestWithContext(ctx, q.method, base+path, strings.NewReader(body))
-	if err == nil && json.Valid([]byte(body)) {
+	if err != nil {
+		return nil, err
+	}
+	if json.Valid([]byte(body)) {
 		req.Header.Set("Content-Type", "application/json")
 	}
-	return req, err
+	if a.User != "" {
+		req.SetBasicAuth(a.User, a.Password)
+	}
+	return req, q.setHeaders(req, values)
 }
 
 // detail returns the first line of an error response, prefixed with ": ". It returns "" for HTML

@@ -76,6 +76,8 @@ func (q request) byBody(a invocation, body, shown string) (reply, error) {
 	switch {
 	case a.f == "contains":
 		return q.membership(c)
+	case a.f == "generate":
+		return c.id()
 	case returnsValue:
 		return c.result(a.f)
 	}
@@ -104,8 +106,10 @@ func (q request) find(a invocation, body string) (string, error) {
 // valuePath returns the names of the fields that lead to the value.
 func (q request) valuePath(a invocation) (names []string, _ error) {
 	const innerDot = "\x00" // a dot within a key does not separate names
-	a.quote = func(s string) string { return strings.ReplaceAll(s, ".", innerDot) }
-	path, err := placeholder.Expand(q.value, a.placeholder)
+	path, err := placeholder.Expand(q.value, func(name, field string) (string, error) {
+		value, err := a.placeholder(name, field)
+		return strings.ReplaceAll(value, ".", innerDot), err
+	})
 	for name := range strings.SplitSeq(path, ".") {
 		names = append(names, strings.ReplaceAll(name, innerDot, "."))
 	}
@@ -161,6 +165,19 @@ func (c content) result(f string) (reply, error) {
 		return reply{}, notUnderstood(f, "%.80q; %s", c.shown, explainIt)
 	}
 	return reply{hasValue: true, value: c.value}, nil
+}
+
+// id returns the result of the operation generate. A document may have the same error each time, so it is no id.
+func (c content) id() (reply, error) {
+	text, _ := c.value.(string)
+	if !isData(c.value) || saysFailure.MatchString(text) {
+		return reply{}, notUnderstood("generate", "%.80q is no id; say where the id is with `value`", c.shown)
+	}
+	raw := json.RawMessage(c.text)
+	if !json.Valid(raw) {
+		raw, _ = json.Marshal(c.text) // a string never fails
+	}
+	return reply{hasValue: true, raw: raw}, nil
 }
 
 // membership returns the result of the operation contains.

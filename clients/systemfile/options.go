@@ -34,12 +34,14 @@ func isBare(n *yaml.Node) bool { return len(n.Content) > 0 && n.Content[0].Kind 
 
 // option reads the long form, such as {default: 5000, range: 10..5000}.
 func (r *reader) option(o *options.Option, n *yaml.Node) error {
-	var given *yaml.Node
-	fields := []string{"default", "values", "range", "description"}
+	var given, inRounds *yaml.Node
+	fields := []string{"default", "values", "range", "rounds", "description"}
 	err := r.Fields(n, "an option, like {default: 5000, range: 10..5000}", fields, func(key string, v *yaml.Node) (err error) {
 		switch {
 		case key == "default":
 			given = v
+		case key == "rounds":
+			inRounds = v
 		case key == "description":
 			o.Doc, err = r.literal(v)
 		case o.Vary != nil:
@@ -51,19 +53,29 @@ func (r *reader) option(o *options.Option, n *yaml.Node) error {
 		}
 		return err
 	})
+	if err == nil && inRounds != nil {
+		o.Rounds, err = r.optionValue(*o, inRounds)
+	}
 	switch {
 	case err != nil || given == nil && o.Values != nil:
 		return err
 	case given == nil:
 		return r.Errorf(n, "the field \"default\" is missing; give the value for runs that do not vary %s", o.Name)
 	}
-	if o.Default, err = r.literal(given); err != nil {
-		return err
+	o.Default, err = r.optionValue(*o, given)
+	return err
+}
+
+// optionValue reads a value that an option can have.
+func (r *reader) optionValue(o options.Option, n *yaml.Node) (value string, err error) {
+	if value, err = r.literal(n); err != nil {
+		return "", err
 	}
-	if _, err := options.Resolve([]options.Option{*o}, map[string]string{o.Name: o.Default}); err != nil {
-		return r.Errorf(given, "%w", err)
+	o.Default = value
+	if _, err := options.Resolve([]options.Option{o}, map[string]string{o.Name: value}); err != nil {
+		return "", r.Errorf(n, "%w", err)
 	}
-	return nil
+	return value, nil
 }
 
 // optionValues reads the values that an option can have. The first is its default.

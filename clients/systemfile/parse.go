@@ -76,60 +76,72 @@ func (r *reader) file(content []byte) error {
 	return r.system(doc)
 }
 
-func (r *reader) system(n *yaml.Node) error {
+// field reads a field at the top level.
+func (r *reader) field(key string, v *yaml.Node) (err error) {
 	d := &r.d
+	switch key {
+	case "name":
+		d.name, err = r.name(v)
+	case "description":
+		d.doc, err = r.Text(v)
+	case "nodes":
+		err = r.nodes(v)
+	case "compose":
+		err = r.compose(v)
+	case "client":
+		err = r.client(v)
+	case "promise":
+		err = r.promise(v)
+	case "survives":
+		err = r.survives(v)
+	case "members":
+		err = r.members(v)
+	case "erase":
+		err = r.erasable(v)
+	case "progress":
+		err = r.progress(v)
+	case "errors":
+		err = r.errorMeanings(v)
+	case "digest":
+		err = r.commandOrExec(v, "the command that prints a digest, like {exec: [storectl, hash]}", &d.digest)
+	case "setup":
+		err = r.commandOrExec(v, "the command that sets up the cluster, like {command: ./init.sh}", &d.setup)
+	case "ready":
+		err = r.ready(v)
+	case "leader":
+		err = r.Fields(v, "the command that finds the leader", []string{"command"}, func(_ string, v *yaml.Node) (err error) {
+			d.leader, err = r.outsideCommand(v)
+			return err
+		})
+	case "failover":
+		err = r.failover(v)
+	case "options":
+		err = r.options(v)
+	case "maintenance":
+		err = r.entries(v, "tasks by name", r.task)
+	case "paths":
+		err = r.entries(v, "paths by name", r.path)
+	case "logs":
+		err = r.logs(v)
+	case "versions":
+		err = r.versions(v)
+	}
+	return err
+}
+
+func (r *reader) system(n *yaml.Node) error {
 	given := map[string]bool{}
 	known := []string{
 		"name", "description", "nodes", "compose", "client", "setup", "ready", "leader", "promise", "options", "faults",
 		"maintenance", "paths", "logs", "versions", "format", "failover", "survives", "errors", "digest",
+		"members", "erase", "progress",
 	}
-	err := r.Fields(n, "a system", known, func(key string, v *yaml.Node) (err error) {
+	err := r.Fields(n, "a system", known, func(key string, v *yaml.Node) error {
 		if strictyaml.Empty(v) && key != "name" && key != "nodes" && key != "compose" && key != "client" {
 			return nil
 		}
 		given[key] = true
-		switch key {
-		case "name":
-			d.name, err = r.name(v)
-		case "description":
-			d.doc, err = r.Text(v)
-		case "nodes":
-			err = r.nodes(v)
-		case "compose":
-			err = r.compose(v)
-		case "client":
-			err = r.client(v)
-		case "promise":
-			err = r.promise(v)
-		case "survives":
-			err = r.survives(v)
-		case "errors":
-			err = r.errorMeanings(v)
-		case "digest":
-			err = r.commandOrExec(v, "the command that prints a digest, like {exec: [storectl, hash]}", &d.digest)
-		case "setup":
-			err = r.commandOrExec(v, "the command that sets up the cluster, like {command: ./init.sh}", &d.setup)
-		case "ready":
-			err = r.ready(v)
-		case "leader":
-			err = r.Fields(v, "the command that finds the leader", []string{"command"}, func(_ string, v *yaml.Node) (err error) {
-				d.leader, err = r.outsideCommand(v)
-				return err
-			})
-		case "failover":
-			err = r.failover(v)
-		case "options":
-			err = r.options(v)
-		case "maintenance":
-			err = r.entries(v, "tasks by name", r.task)
-		case "paths":
-			err = r.entries(v, "paths by name", r.path)
-		case "logs":
-			err = r.logs(v)
-		case "versions":
-			err = r.versions(v)
-		}
-		return err
+		return r.field(key, v)
 	})
 	if err != nil {
 		return err
@@ -150,7 +162,7 @@ func (r *reader) system(n *yaml.Node) error {
 			return err
 		}
 	}
-	at := sample(d.ports, d.options)
+	at := sample(r.d.ports, r.d.options)
 	for _, t := range r.texts {
 		if _, err := placeholder.Expand(t.s, at.value); err != nil {
 			return r.Errorf(t.at, "%w", err)
@@ -174,7 +186,11 @@ func (r *reader) name(n *yaml.Node) (string, error) {
 func (r *reader) nodes(n *yaml.Node) error {
 	d := &r.d
 	d.nodes.data = "/data"
-	err := r.Fields(n, "nodes", []string{"command", "image", "packages", "conda", "ports", "data", "env", "count", "first", "others", "once", "start"}, func(key string, v *yaml.Node) (err error) {
+	fields := []string{
+		"command", "image", "packages", "conda", "ports", "data", "env", "count", "first", "others", "once", "start",
+		"erased", "files",
+	}
+	err := r.Fields(n, "nodes", fields, func(key string, v *yaml.Node) (err error) {
 		switch key {
 		case "command":
 			err = r.nodeCommand(v)
@@ -182,6 +198,10 @@ func (r *reader) nodes(n *yaml.Node) error {
 			err = r.argumentsField(&d.nodes.always, key, v)
 		case "once":
 			err = r.once(v)
+		case "erased":
+			err = r.erasedArguments(v)
+		case "files":
+			err = r.files(v)
 		case "start":
 			err = r.start(v)
 		case "count":
@@ -332,24 +352,32 @@ func (r *reader) command(n *yaml.Node, filled bool) ([]string, error) {
 	switch {
 	case len(all) == 0 || all[0] == "":
 		return nil, r.Errorf(n, "expected a command like [python3, kv.py]")
-	case !filled && strings.Contains(regexp.MustCompile(`\{\{\s*\.Options\.`).ReplaceAllString(strings.Join(all, " "), ""), "{{"):
+	case !filled && hasOtherThanOptions(strings.Join(all, " ")):
 		return nil, r.Errorf(n, "a client's command cannot contain placeholders other than {{.Options.NAME}}: the program gets its node's address in its first line of input")
 	}
 	return all, nil
 }
 
+// hasOtherThanOptions reports whether a text has a placeholder that is no option.
+func hasOtherThanOptions(text string) bool {
+	return strings.Contains(optionPlaceholder.ReplaceAllString(text, ""), "{{")
+}
+
 // outsideCommand reads a command that runs on faultline's machine, and gets its placeholders from outside.
 func (r *reader) outsideCommand(n *yaml.Node) ([]string, error) {
 	words, err := r.command(n, true)
-	if strings.Contains(spacedPlaceholder.ReplaceAllString(strings.Join(words, " "), "{{$1}}"), "{{.Data}}") {
-		return nil, r.Errorf(n, "this command runs outside the node, where {{.Data}} has no value; "+
-			"ask the node at {{.Listen.PORT}}")
+	for _, folder := range []string{"{{.Data}}", "{{.Files}}"} {
+		if strings.Contains(spacedPlaceholder.ReplaceAllString(strings.Join(words, " "), "{{$1}}"), folder) {
+			return nil, r.Errorf(n, "this command runs outside the node, where %s has no value; "+
+				"ask the node at {{.Listen.PORT}}", folder)
+		}
 	}
 	return words, err
 }
 
 var (
 	spacedPlaceholder = regexp.MustCompile(`\{\{\s*([^\s{}]*)\s*\}\}`)
+	optionPlaceholder = regexp.MustCompile(`\{\{\s*\.Options\.`)
 	anyPlaceholder    = regexp.MustCompile(`\{\{\s*\.[A-Z][^{}]*\}\}`)
 	// shellSyntax matches a word that a shell would not pass on as it is.
 	shellSyntax = regexp.MustCompile(`^(?:[^=]*=)?["'$]|^(?:\|\|?|&&?|;|<.*|\d?>.*|\\)$`)

@@ -22,6 +22,11 @@ type place struct {
 	nodes      []string          // names of all nodes, in order
 	dial       map[string]map[string]string
 	options    map[string]string
+	files      string // the folder of nodes.files
+	// members are the nodes that a call changes. reach returns where this node reaches a port of one of them.
+	members []string
+	reach   func(node, port string) string
+	ipOf    func(node string) string
 }
 
 func placeOf(l cluster.Launch) place {
@@ -31,7 +36,7 @@ func placeOf(l cluster.Launch) place {
 // placeholders returns the placeholders that place.value supports, for error messages.
 func placeholders() []string {
 	return []string{
-		"Node", "Number", "Data", "Listen.PORT", "Port.PORT", "Peers.PORT", "Nodes.PORT", "Advertise.PORT",
+		"Node", "Number", "Data", "Files", "Listen.PORT", "Port.PORT", "Peers.PORT", "Nodes.PORT", "Advertise.PORT",
 		"First.PORT", "FirstHost.PORT", "FirstPort.PORT", "Options.NAME",
 	}
 }
@@ -45,6 +50,10 @@ func (p place) value(name, field string) (string, error) {
 		return strconv.Itoa(slices.Index(p.nodes, p.node) + 1), nil
 	case "Data":
 		return p.data, nil
+	case "Files":
+		return p.files, nil
+	case "Member", "MemberNumber", "MemberAddress", "MemberIP", "Members":
+		return p.member(name, field)
 	case "Options":
 		v, ok := p.options[field]
 		if !ok {

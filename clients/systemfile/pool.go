@@ -210,6 +210,7 @@ func (s *seat) start(l *instance, t clients.Target) error {
 	p.note("Library", l.greeting.Library)
 	version := func(v string) { p.note("The client reports the server version", v) }
 	l.session = &session{pipe: l.program, keep: l.greeting.Keep, servers: r.servers, version: version, tracer: lines}
+	l.session.custom = l.greeting.Custom != nil
 	if l.greeting.Stacks {
 		defer lines.attach(l.program)
 	}

@@ -53,6 +53,16 @@ func (d *declaration) promised(workload string, o options.Values) (level, note s
 	return level, "declared in " + d.path
 }
 
+// progress reads the field "progress".
+func (r *reader) progress(n *yaml.Node) error {
+	if text, _ := r.Text(n); text != "majority" {
+		return r.Errorf(n, "expected majority, found %s; without this field, only the whole cluster must serve",
+			strictyaml.Kind(n))
+	}
+	r.d.majority = true
+	return nil
+}
+
 // survives reads the field "survives".
 func (r *reader) survives(n *yaml.Node) error {
 	items, err := r.List(n, "kinds of faults, like [partition, pause]", maxItems)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/declared"
 )
 
 // Pipe is a connection to a client program. Both sides send lines of text.
@@ -64,6 +65,9 @@ type greeting struct {
 	Staleness  float64  `json:"staleness"` // seconds for which its cache may return a replaced value
 	Library    string   `json:"library"`
 	Stacks     bool     `json:"stacks"` // it answers questions for its stack
+
+	// Custom is set if the program brings its own workload. Operations does not matter then.
+	Custom *declared.Declaration `json:"custom"`
 
 	// These are explained at appdata.Declaration.
 	Observers   []string `json:"observers"`
@@ -123,7 +127,7 @@ func connect(ctx context.Context, p Pipe, h hello) (*Client, error) {
 	if err != nil {
 		return nil, history.Definite(errors.Join(err, p.Close()))
 	}
-	return &Client{caller: &session{pipe: p, keep: g.Keep}, greeting: g, data: &data{}}, nil
+	return &Client{caller: &session{pipe: p, keep: g.Keep, custom: g.Custom != nil}, greeting: g, data: &data{}}, nil
 }
 
 func greet(ctx context.Context, p Pipe, h hello) (greeting, error) {
@@ -143,8 +147,11 @@ func greet(ctx context.Context, p Pipe, h hello) (greeting, error) {
 			"If it starts slowly, raise --opt client-start", misprintOf(p), expected)
 	case err != nil:
 		return g, fmt.Errorf("%w; %s", err, expected)
-	case json.Unmarshal(b, &g) != nil || len(g.Operations) == 0:
+	case json.Unmarshal(b, &g) != nil || len(g.Operations) == 0 && g.Custom == nil:
 		return g, fmt.Errorf("the client program printed %s; %s", excerpt(b), expected)
+	}
+	if g.Custom != nil {
+		return g, g.checkCustom()
 	}
 	if g.declaresOwn() {
 		return g, g.checkOwn()
@@ -153,7 +160,7 @@ func greet(ctx context.Context, p Pipe, h hello) (greeting, error) {
 	for _, f := range g.Operations {
 		if !slices.Contains(known, f) {
 			return g, fmt.Errorf("the client program lists an operation that faultline does not know: %.80q; "+
-				`expected one of %s, or "observers" for a program's own operations`, f, strings.Join(known, ", "))
+				`expected one of %s, or "observers" or "custom" for a program's own operations`, f, strings.Join(known, ", "))
 		}
 	}
 	return g, g.check()

@@ -27,12 +27,7 @@ func (d *declaration) isReady(ctx context.Context, t clients.Target) error {
 		_, err := d.output(ctx, d.ready.command, outside(t.Cluster, t.Node, t.Options))
 		return err
 	case d.ready.http != "":
-		path, err := placeholder.Expand(d.ready.http, outside(t.Cluster, t.Node, t.Options).value)
-		if err != nil {
-			return err
-		}
-		access := clients.AccessTo(t.Cluster)
-		return clients.Conceal(access.Secrets(), isHealthy(ctx, access, addr, path))
+		return clients.Conceal(clients.AccessTo(t.Cluster).Secrets(), d.isHealthy(ctx, t, addr))
 	}
 	return accepts(ctx, addr)
 }
@@ -79,7 +74,12 @@ func accepts(ctx context.Context, addr string) error {
 }
 
 // isHealthy returns nil if the server responds to a request with a status below 400.
-func isHealthy(ctx context.Context, a clients.Access, addr, path string) error {
+func (d *declaration) isHealthy(ctx context.Context, t clients.Target, addr string) error {
+	a, values := clients.AccessTo(t.Cluster), outside(t.Cluster, t.Node, t.Options).value
+	path, err := placeholder.Expand(d.ready.http, values)
+	if err != nil {
+		return err
+	}
 	c, base := newHTTPClient(a, addr)
 	url := base + path
 	defer c.CloseIdleConnections()
@@ -89,6 +89,9 @@ func isHealthy(ctx context.Context, a clients.Access, addr, path string) error {
 	}
 	if a.User != "" {
 		q.SetBasicAuth(a.User, a.Password)
+	}
+	if err := (request{headers: d.client.headers}).setHeaders(q, values); err != nil {
+		return err
 	}
 	r, err := c.Do(q)
 	if err != nil {

@@ -20,6 +20,7 @@ import (
 type session struct {
 	pipe    Pipe
 	keep    bool
+	custom  bool                 // the program has its own workload, so the names of operations mean nothing
 	tracer  *tracer              // may be nil
 	servers map[string]string    // a node's name or address → its name
 	version func(version string) // gets the server_version of answers; may be nil
@@ -152,7 +153,9 @@ func (s *session) await(ctx context.Context, q question) (reply, error) {
 	if a.ServerVersion != "" && s.version != nil {
 		s.version(a.ServerVersion)
 	}
-	a = a.reconciled(q.F)
+	if !s.custom {
+		a = a.reconciled(q.F)
+	}
 	said := errors.New(a.Error)
 	if a.Error == "" {
 		said = fmt.Errorf("%s %s", evidence.AnsweredBare, a.Type)

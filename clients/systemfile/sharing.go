@@ -25,7 +25,7 @@ var numberedKey = regexp.MustCompile(`^(.*k)(0|[1-9]\d{0,7})$`)
 func (d *Driver) Sharing() *Driver {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return &Driver{system: d.system, settings: d.settings, shares: true, found: d.found, network: d.network, image: d.image}
+	return &Driver{system: d.system, settings: d.settings, shares: true, found: d.found, own: d.own, network: d.network, image: d.image}
 }
 
 // ownKey returns a key as the driver's programs get it. A key that consists of a k and a number keeps this form, since

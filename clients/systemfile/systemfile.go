@@ -83,6 +83,9 @@ func parseWith(content []byte, path, folder string, known []clients.System) (cli
 		return clients.System{}, err
 	}
 	d.path, d.folder = path, folder
+	if err := d.readTemplates(); err != nil {
+		return clients.System{}, err
+	}
 	s := d.system(string(content))
 	if d.client.protocol == "" {
 		s = d.withClient(s)
@@ -112,7 +115,10 @@ type declaration struct {
 	promises     map[string]string // consistency levels with placeholders, by workload; nil for none
 	survives     []string          // nil for all kinds of faults
 	errors       clients.ErrorMeanings
-	digest       task // its command is nil for none
+	digest       task         // its command is nil for none
+	members      *memberCalls // nil for none
+	erasable     int
+	majority     bool // a connected majority serves
 
 	logFailure, logHarmless string // regular expressions
 }
@@ -129,9 +135,11 @@ type nodes struct {
 	data     string       // the folder for data in a container
 
 	always, once arguments // for each start, and only for the first
-	slot         int       // where they go in command
-	inOrder      bool      // each node must wait for the ones before it
-	least, most  int       // the number of nodes; 0 for any
+	erased       []string  // replace both after the loss of the data; nil if the file has none
+	files        []configFile
+	slot         int  // where they go in command
+	inOrder      bool // each node must wait for the ones before it
+	least, most  int  // the number of nodes; 0 for any
 }
 
 // client describes how clients access a node: with a built-in client, a program, or by HTTP requests.
@@ -140,6 +148,7 @@ type client struct {
 
 	command  []string
 	http     map[string]request // operation → request
+	headers  map[string]string  // of all HTTP requests
 	follow   []int              // status codes with which a node refuses a request that another node serves
 	services []string           // those that serve clients
 	port     int                // as the file gives it, or 0; it is the first of declaration.ports
@@ -156,7 +165,7 @@ func (d *declaration) system(source string) clients.System {
 	s := clients.System{
 		Name: d.name, Doc: d.doc, Options: d.options, Ports: d.ports, File: d.path, Source: source,
 		Ready: d.isReady, LogFailure: d.logFailure, LogHarmless: d.logHarmless, Compose: d.composed(),
-		Survives: d.survives, Errors: d.errors,
+		Survives: d.survives, Errors: d.errors, Erasable: d.erasable, MajorityServes: d.majority,
 		Joins: d.nodes.always.others != nil || d.nodes.once.others != nil, InOrder: d.nodes.inOrder,
 	}
 	if d.nodes.most > 0 {
@@ -174,6 +183,9 @@ func (d *declaration) system(source string) clients.System {
 	}
 	if d.digest.command != nil {
 		s.Digest = d.digestOf
+	}
+	if d.members != nil {
+		s.Members = d.newMembers
 	}
 	if d.promises != nil {
 		s.Promise = d.promised
@@ -206,13 +218,17 @@ func (d *declaration) program(name string) string {
 
 // process returns the command that starts a node as a local process.
 func (d *declaration) process(l cluster.Launch) (cluster.Command, error) {
-	args, env, err := d.launch(l, d.program, filepath.Join(filepath.Dir(l.Dir), ".started"))
+	at, beside := placeOf(l), filepath.Dir(l.Dir)
+	at.files = filepath.Join(beside, "files")
+	node, err := d.launch(at, d.program, filepath.Join(beside, ".started"))
 	if err != nil {
 		return cluster.Command{}, err
 	}
-	c := cluster.Command{Path: args[0], Args: args[1:], Dir: d.folder}
-	for _, name := range sortedKeys(env) {
-		c.Env = append(c.Env, name+"="+env[name])
+	c := cluster.Command{
+		Path: node.Entrypoint[0], Args: node.Args, Dir: d.folder, Configs: node.Configs, ErasedArgs: node.ErasedArgs,
+	}
+	for _, name := range sortedKeys(node.Env) {
+		c.Env = append(c.Env, name+"="+node.Env[name])
 	}
 	return c, nil
 }
@@ -220,39 +236,50 @@ func (d *declaration) process(l cluster.Launch) (cluster.Command, error) {
 // pod returns the container of a node. If the file has no command, the container runs the command
 // of its image.
 func (d *declaration) pod(l cluster.Launch) (cluster.Pod, error) {
-	l.Dir = d.nodes.data
-	args, env, err := d.launch(l, unchanged, "/tmp/.faultline-started")
+	at := placeOf(l)
+	at.data, at.files = d.nodes.data, containerFiles
+	c, err := d.launch(at, unchanged, "/tmp/.faultline-started")
 	if err != nil {
 		return cluster.Pod{}, err
 	}
-	image, err := d.image(l.Version)
-	if err != nil {
+	if c.Image, err = d.image(l.Version); err != nil {
 		return cluster.Pod{}, err
 	}
-	c := cluster.Container{Name: "db", Image: image, Env: env, Data: d.nodes.data}
+	c.Name, c.Data = "db", d.nodes.data
 	if d.nodes.packages != nil {
 		c.Image, c.Files = "faultline/packages:"+strings.Join(d.nodes.packages, ","), d.folder
-	}
-	if c.Args = args; d.nodes.command != nil {
-		c.Entrypoint, c.Args = args[:1], args[1:]
 	}
 	return cluster.Pod{Containers: []cluster.Container{c}}, nil
 }
 
-// launch returns the command and environment of a node with the placeholders replaced. See
+// launch returns the command, the environment and the files of a node with the placeholders replaced. See
 // commandLine for program and mark.
-func (d *declaration) launch(l cluster.Launch, program func(string) string, mark string) (args []string, env map[string]string, err error) {
-	at := placeOf(l)
-	if args, err = d.commandLine(at, program, mark); err != nil {
-		return nil, nil, err
+func (d *declaration) launch(at place, program func(string) string, mark string) (c cluster.Container, err error) {
+	n := d.nodes
+	always, once := n.always.of(at), n.once.of(at)
+	if c.Args, err = d.commandLine(at, always, once, program, mark); err != nil {
+		return c, err
 	}
-	env = map[string]string{}
-	for name, text := range d.nodes.env {
-		if env[name], err = placeholder.Expand(text, at.value); err != nil {
-			return nil, nil, err
+	if n.erased != nil {
+		if c.ErasedArgs, err = d.commandLine(at, n.erased, once[:0], program, mark); err != nil {
+			return c, err
+		}
+		c.ErasedArgs = append([]string{}, c.ErasedArgs...) // an empty list counts too
+	}
+	if n.command != nil {
+		c.Entrypoint, c.Args = c.Args[:1], c.Args[1:]
+	}
+	if n.command != nil && n.erased != nil {
+		c.ErasedArgs = c.ErasedArgs[1:]
+	}
+	c.Env = map[string]string{}
+	for name, text := range n.env {
+		if c.Env[name], err = placeholder.Expand(text, at.value); err != nil {
+			return c, err
 		}
 	}
-	return args, env, nil
+	c.Configs, err = d.configs(at)
+	return c, err
 }
 
 // withClient returns the system with the file's client.

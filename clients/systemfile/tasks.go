@@ -159,13 +159,17 @@ func (d *declaration) maintenance() (all []cluster.Task) {
 
 // perform runs the command of a task, and returns its output.
 func (d *declaration) perform(ctx context.Context, t task, a cluster.Attempt) (string, error) {
-	at := outside(a.Cluster, a.Node, a.Options)
+	return d.performAt(ctx, t, a.Cluster, outside(a.Cluster, a.Node, a.Options))
+}
+
+// performAt is like perform. at has the placeholders of a command outside the node.
+func (d *declaration) performAt(ctx context.Context, t task, c cluster.Cluster, at place) (string, error) {
 	if !t.Executes {
 		return d.output(ctx, t.command, at)
 	}
-	executor, ok := a.Cluster.(cluster.Executor)
+	executor, ok := c.(cluster.Executor)
 	if !ok {
-		return "", cluster.Missing(a.Cluster, "run a system's commands on its nodes")
+		return "", cluster.Missing(c, "run a system's commands on its nodes")
 	}
 	for _, node := range at.nodes {
 		at.dial[node] = map[string]string{}
@@ -173,12 +177,12 @@ func (d *declaration) perform(ctx context.Context, t task, a cluster.Attempt) (s
 			at.dial[node][p.Name] = net.JoinHostPort(node, strconv.Itoa(p.Number))
 		}
 	}
-	at.listen, at.data = at.dial[at.node], d.nodes.data
+	at.listen, at.data, at.files = at.dial[at.node], d.nodes.data, containerFiles
 	args, err := placeholder.ExpandAll(t.command, at.value)
 	if err != nil {
 		return "", err
 	}
-	output, err := executor.Exec(ctx, a.Node.Name, args)
+	output, err := executor.Exec(ctx, at.node, args)
 	if err != nil {
 		err = fmt.Errorf("%w: %.200s", err, output)
 	}

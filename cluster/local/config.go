@@ -90,4 +90,5 @@ type capabilities interface {
 	cluster.Shaper
 	cluster.Meter
 	cluster.Logs
+	cluster.Rebuilder
 }

@@ -24,14 +24,17 @@ func (c *local) Describe(name string) cluster.Pod {
 	if err != nil {
 		return cluster.Pod{}
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	env := map[string]string{}
 	for _, variable := range p.command.Env {
 		key, value, _ := strings.Cut(variable, "=")
 		env[key] = value
 	}
-	return cluster.Pod{Containers: []cluster.Container{
-		{Name: programName, Entrypoint: []string{cmp.Or(p.command.Path, "faultline")}, Args: p.command.Args, Env: env},
-	}}
+	return cluster.Pod{Containers: []cluster.Container{{
+		Name: programName, Entrypoint: []string{cmp.Or(p.command.Path, "faultline")}, Args: p.command.Args, Env: env,
+		ErasedArgs: p.command.ErasedArgs,
+	}}}
 }
 
 // Archive implements cluster.Archiver.

@@ -18,7 +18,7 @@ import (
 )
 
 // New returns a cluster that is not running yet. The cluster also implements Killer, Pauser,
-// Observer, Network, Shaper, Meter and Logs.
+// Observer, Network, Shaper, Meter, Logs and Rebuilder.
 func New(cfg Config) (cluster.Cluster, error) {
 	if err := cfg.check(); err != nil {
 		return nil, err
@@ -198,7 +198,10 @@ func (c *local) place(name string, ports map[string]map[string]*port) error {
 	if err != nil {
 		return fmt.Errorf("cluster/local: cannot determine the command of %s: %w", name, err)
 	}
-	p.command = cmd
+	if err := writeConfigs(cmd.Configs); err != nil {
+		return fmt.Errorf("cluster/local: cannot write the configuration of %s: %w", name, err)
+	}
+	p.command, p.launch = cmd, l
 	c.procs[name] = p
 	return nil
 }
@@ -294,6 +297,8 @@ func (c *local) Kill(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	p.killed.Store(true)
+	p.paused.Store(false)
 	return p.kill(ctx)
 }
 
@@ -304,6 +309,7 @@ func (c *local) Start(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	p.killed.Store(false)
 	return p.start(ctx)
 }
 
@@ -313,6 +319,7 @@ func (c *local) Pause(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	p.paused.Store(true)
 	return p.stop(ctx, syscall.SIGSTOP, cluster.Paused)
 }
 
@@ -322,6 +329,7 @@ func (c *local) Resume(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	p.paused.Store(false)
 	return p.stop(ctx, syscall.SIGCONT, cluster.Running)
 }
 

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -25,15 +26,18 @@ type process struct {
 	name    string
 	dir     string // folder of the logs
 	command cluster.Command
+	launch  cluster.Launch
 	ports   []int // ports on which the process listens
 	spawn   *spawner
 
 	asserted assertions.Collector
+	// killed and paused are set while a fault wants the process in that state.
+	killed, paused atomic.Bool
 
 	turn sync.Mutex // held while the process is started, killed or paused
 	down bool       // the process must not be started again; protected by turn
-	mu   sync.Mutex
-	now  *running // nil before the first start
+	mu   sync.Mutex // also protects command.Args, which changes only while turn is held
+	now  *running   // nil before the first start
 }
 
 // running is an operating-system process of a node. Each restart creates a new process.

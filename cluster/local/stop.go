@@ -28,6 +28,7 @@ func (c *local) Stop(ctx context.Context, name string, grace time.Duration) (exi
 		return exit, fmt.Errorf("cluster/local: cannot stop %s: %w", name, err)
 	}
 	exit.Signaled = true
+	p.killed.Store(true)
 	limit := time.NewTimer(grace)
 	defer limit.Stop()
 	select {

@@ -14,7 +14,7 @@ import (
 )
 
 //go:embed */my_lock.py */requirements.txt */MyLock.java */pom.xml */main.go */my_lock.mjs */package.json
-//go:embed operations/*.py operations/*.java operations/*.mjs
+//go:embed operations/*.py operations/*.java operations/*.mjs custom/*.py custom/*.java custom/*.mjs
 var files embed.FS
 
 // Example is a program with everything that it needs to run.
@@ -69,6 +69,24 @@ func NewQueue() (Example, error) {
 	return assemble("python", "operations/jobs.py", "myapp", "postgres")
 }
 
+// NewCustom returns a program with its own workload for the bundled Raft store. It needs no library.
+func NewCustom(language string) (Example, error) {
+	names := map[string]string{"python": "tickets.py", "java": "Tickets.java", "go": "main.go", "node": "tickets.mjs"}
+	x, err := assemble(language, path.Join("custom", names[language]), "myworkload")
+	switch language {
+	case "python":
+		x.Build, x.Command = nil, "python3 "+x.Lock
+	case "java":
+		x.Needs, x.Build = []string{"javac"}, []string{"javac -d classes *.java"}
+		x.Command = strings.Replace(x.Command, ":lib/*", "", 1)
+	case "go":
+		x.Build = []string{"go build"}
+	case "node":
+		x.Needs, x.Build = []string{"node"}, nil
+	}
+	return x, err
+}
+
 // assemble returns a program with its helper, and with the libraries that the locks for some systems use. module is
 // its name in Go.
 func assemble(language, program, module string, systems ...string) (Example, error) {
@@ -87,7 +105,10 @@ func assemble(language, program, module string, systems ...string) (Example, err
 	case "go":
 		x.Needs, x.Command = []string{"go"}, "./"+module
 		x.Build = []string{"go mod tidy", "go build"}
-		x.Files["go.mod"] = []byte("module " + module + "\n\ngo 1.24.0\n\nrequire " + driver(systems[0]) + "\n")
+		x.Files["go.mod"] = []byte("module " + module + "\n\ngo 1.24.0\n")
+		if len(systems) > 0 {
+			x.Files["go.mod"] = fmt.Appendf(x.Files["go.mod"], "\nrequire %s\n", driver(systems[0]))
+		}
 		helper = "faultline/faultline.go"
 	case "node":
 		x.Needs, x.Command = []string{"node", "npm"}, "node "+x.Lock

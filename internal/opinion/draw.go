@@ -18,6 +18,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/checkers/drawing"
+	"github.com/faultline-dev/faultline/internal/checkers/orders"
 	"github.com/faultline-dev/faultline/internal/facts/actors"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/rundir"
@@ -43,11 +44,13 @@ func OfRun(t rundir.Test, r rundir.Results, h *history.History) Subject {
 func (s Subject) Draw(ctx context.Context, w io.Writer, violations []rundir.Violation) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*anomalyTime) // each part is found, and then drawn
 	defer cancel()
-	all, err := s.keys(ctx, true)
-	if err != nil {
-		return fmt.Errorf("cannot draw with Porcupine: %w", err)
+	q := &inquiry{Subject: s, made: map[int]key{}, theirs: map[int]checker.Verdict{}}
+	if slices.ContainsFunc(violations, func(v rundir.Violation) bool { return v.Trace == nil }) {
+		var err error
+		if q.keys, err = s.keys(ctx, true); err != nil {
+			return fmt.Errorf("cannot draw with Porcupine: %w", err)
+		}
 	}
-	q := &inquiry{Subject: s, keys: all, made: map[int]key{}, theirs: map[int]checker.Verdict{}}
 	faults := rundir.FaultsOf(s.History)
 	var drawings []drawing.Drawing
 	for i, v := range violations[:min(len(violations), maxViolations)] {
@@ -58,23 +61,38 @@ func (s Subject) Draw(ctx context.Context, w io.Writer, violations []rundir.Viol
 			Note:    "Porcupine has confirmed this violation, but could not draw it within its limits.",
 			Untimed: !s.History.HasTimes(),
 		}
-		if id, part := q.illegalPart(ctx, v.Ops); id >= 0 && len(part.calls) <= maxDrawn && s.draw(ctx, &d, part) {
-			d.Note = part.note(len(all.ops[id]))
-			d.Faults = part.faultsDuring(faults)
+		if part, note := q.partOf(ctx, v); note != "" && len(part.calls) <= maxDrawn && s.draw(ctx, &d, part) {
+			d.Note, d.Faults = note, part.faultsDuring(faults)
 		}
 		drawings = append(drawings, d)
 	}
 	return drawing.Write(w, drawings...)
 }
 
+// partOf returns the calls to draw for a violation, and a note about them. Without such calls, the note is "".
+func (q *inquiry) partOf(ctx context.Context, v rundir.Violation) (object, string) {
+	if v.Trace == nil {
+		id, part := q.illegalPart(ctx, v.Ops)
+		if id < 0 {
+			return part, ""
+		}
+		return part, part.note(len(q.keys.ops[id]))
+	}
+	part, fits := q.traced(ctx, v.Trace)
+	if !fits {
+		return part, ""
+	}
+	return part, v.Trace.Note
+}
+
 // draw lets Porcupine check a part, and adds the result to d. It reports whether Porcupine has found the part illegal.
 func (s Subject) draw(ctx context.Context, d *drawing.Drawing, part object) bool {
-	l := newLimit(ctx, len(part.calls), maxBytes)
-	m := part.model(l, part.plainStep)
+	l := orders.NewLimit(ctx, len(part.calls), maxBytes)
+	m := l.Model(part.machine.Init(), part.plainStep)
 	ops := part.operations()
 	rows := s.arrange(ops)
 	result, info := porcupine.CheckOperationsVerbose(m, ops, 0)
-	if l.verdict(result == porcupine.Ok) != checker.Invalid {
+	if l.Verdict(result == porcupine.Ok) != checker.Invalid {
 		return false
 	}
 	m.Step = func(state, input, _ any) (bool, any) { return part.plainStep(state, input) } // the page repeats steps

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/orders"
 )
 
 // call is an operation as Porcupine sees it.
@@ -60,38 +61,15 @@ func (o object) operations() []porcupine.Operation {
 	return ops
 }
 
-// ended is an operation that follows all certain calls, and also the state after that operation.
-type ended struct{}
-
 // check returns Porcupine's verdict. It is unknown if ctx ends first, or if Porcupine needs more than about
 // the given bytes.
-//
-// Porcupine would try each subset of the optional calls that change nothing. So the model refuses such a
-// call until the operation `ended`, after which it accepts all. That does not change the verdict, because a
-// call without effect can move to the end of any legal order.
 func (o object) check(ctx context.Context, bytes int64) checker.Verdict {
-	l := newLimit(ctx, len(o.calls), bytes)
-	if l.cannotFinish(len(o.calls)) {
-		return checker.Unknown
+	search := orders.Search{Init: o.machine.Init(), Spans: make([]orders.Span, len(o.calls))}
+	for i, c := range o.calls {
+		search.Spans[i] = orders.Span{From: c.from, To: c.to}
 	}
-	var last time.Duration
-	for _, c := range o.calls {
-		last = max(last, c.from)
-		if !c.optional() {
-			last = max(last, c.to)
-		}
-	}
-	ops := append(o.operations(), porcupine.Operation{Input: ended{}, Call: int64(last + 1), Return: int64(last + 1)})
-	m := o.model(l, func(state, input any) (bool, any) {
-		c, isCall := input.(call)
-		s, running := state.(model.State)
-		if !isCall || !running {
-			return true, ended{}
-		}
-		next, legal := o.machine.Step(s, c.op)
-		return legal && (!c.optional() || next != s), next
-	})
-	return l.verdict(porcupine.CheckOperations(m, ops))
+	search.Step = func(s model.State, i int) (model.State, bool) { return o.machine.Step(s, o.calls[i].op) }
+	return search.Check(ctx, bytes)
 }
 
 // plainStep is the step of the model for drawings, which shows only real operations. An optional call has no
@@ -104,61 +82,4 @@ func (o object) plainStep(state, input any) (bool, any) {
 		return true, s
 	}
 	return legal, next
-}
-
-// model returns a model for Porcupine that refuses all steps once the limit is reached, which ends the search.
-func (o object) model(l *limit, step func(state, input any) (bool, any)) porcupine.Model {
-	return porcupine.Model{
-		Init: func() any { return o.machine.Init() },
-		Step: func(state, input, _ any) (bool, any) {
-			if l.reached() {
-				return false, state
-			}
-			legal, next := step(state, input)
-			if legal {
-				l.left -= l.stepBytes
-			}
-			return legal, next
-		},
-		Hash: func(state any) uint64 {
-			s, _ := state.(model.State)
-			return uint64(s) * oddMultiplier //nolint:gosec // only the bit pattern matters
-		},
-	}
-}
-
-// oddMultiplier is 2^64 divided by the golden ratio. It spreads small states over all bits of a hash.
-const oddMultiplier = 0x9e3779b97f4a7c15
-
-// limit bounds the time and memory of one search by Porcupine, which has no bound on memory itself.
-type limit struct {
-	stop            func() error
-	left, stepBytes int64
-	over            bool
-}
-
-// With each legal step, Porcupine may store one bit for every operation, and about entryBytes more.
-const entryBytes = 160
-
-func newLimit(ctx context.Context, calls int, bytes int64) *limit {
-	return &limit{stop: ctx.Err, left: bytes, stepBytes: int64(calls/8 + entryBytes)}
-}
-
-// cannotFinish reports whether the limit is too low even for a search that never has to go back.
-func (l *limit) cannotFinish(calls int) bool { return l.reached() || int64(calls)*l.stepBytes > l.left }
-
-func (l *limit) reached() bool {
-	l.over = l.over || l.left < 0 || l.stop() != nil
-	return l.over
-}
-
-// verdict interprets Porcupine's answer. After the limit, it has failed only because the model refused.
-func (l *limit) verdict(legal bool) checker.Verdict {
-	switch {
-	case legal:
-		return checker.Valid
-	case l.over:
-		return checker.Unknown
-	}
-	return checker.Invalid
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/nemesis/client"
 	"github.com/faultline-dev/faultline/nemesis/clock"
 	"github.com/faultline-dev/faultline/nemesis/disk"
+	"github.com/faultline-dev/faultline/nemesis/erase"
 	"github.com/faultline-dev/faultline/nemesis/kill"
 	"github.com/faultline-dev/faultline/nemesis/member"
 	"github.com/faultline-dev/faultline/nemesis/packet"
@@ -31,7 +32,7 @@ func All() []nemesis.Fault {
 		[]nemesis.Fault{stop.Fault()},
 		packet.Faults(),
 		[]nemesis.Fault{clock.Fault(), disk.Fault(), call.Fault(), member.Fault(), admin.Fault(), upgrade.Fault()},
-		[]nemesis.Fault{client.Fault(), request.Fault()},
+		[]nemesis.Fault{erase.Fault(), client.Fault(), request.Fault()},
 		pod.Faults(),
 	)
 }

@@ -72,7 +72,7 @@ func TestNames(t *testing.T) {
 		{"rolling,restart:all,delay,loss:one,duplicate,reorder,corrupt,rate,pause:clients,partition:clients", 3, ""},
 		{"partition:majorities-ring,partition:bridge,partition:one-way,partition:random", 3, ""},
 		{"partition:clients", 1, ""},
-		{"kil", 3, `unknown fault "kil"; did you mean kill? Expected one of admin, call, client, clock, corrupt, delay, disk, drain, duplicate, kill, loss, member, partition, pause, pod, rate, reorder, request, restart, rolling, stop, upgrade, none`},
+		{"kil", 3, `unknown fault "kil"; did you mean kill? Expected one of admin, call, client, clock, corrupt, delay, disk, drain, duplicate, erase, kill, loss, member, partition, pause, pod, rate, reorder, request, restart, rolling, stop, upgrade, none`},
 		{"member", 1, "not possible with --nodes 1; use more nodes"},
 		{"member:remove,member:replace", 3, ""},
 		{"disk:melted", 3, "expected one of: lose-unsynced, torn"},
@@ -400,7 +400,7 @@ type bare struct{ cluster.Cluster }
 
 func TestAvailable(t *testing.T) {
 	for _, f := range all.All() {
-		if f.Members || f.Commands || f.Calls || f.Programs { // depends on the system, its client or a trigger
+		if f.Members || f.Erases || f.Commands || f.Calls || f.Programs { // depends on the system, its client or a trigger
 			continue
 		}
 		args := f.Args

@@ -50,7 +50,8 @@ func isPlanned(step *yaml.Node) bool {
 
 func (d *reader) round(n *yaml.Node) (r nemesis.Round, err error) {
 	err = d.fields(n, "a round", map[string]func(*yaml.Node) error{
-		"away":        func(n *yaml.Node) error { return d.away(n, &r.Away) },
+		"away":        func(n *yaml.Node) error { return d.texts(n, "nodes", &r.Away) },
+		"cut":         func(n *yaml.Node) error { return d.texts(n, "links", &r.Cut) },
 		"fault":       func(n *yaml.Node) error { return d.text(n, &r.Fault) },
 		"silent":      func(n *yaml.Node) error { return d.flag(n, &r.Silent) },
 		"last-writes": func(n *yaml.Node) error { return d.text(n, &r.LastWrites) },
@@ -65,14 +66,14 @@ func (d *reader) round(n *yaml.Node) (r nemesis.Round, err error) {
 	return r, err
 }
 
-// away reads a list of nodes, or a single one.
-func (d *reader) away(n *yaml.Node, to *[]string) (err error) {
+// texts reads a list of nodes or links, or a single one.
+func (d *reader) texts(n *yaml.Node, what string, to *[]string) (err error) {
 	items := []*yaml.Node{n}
 	if strictyaml.Empty(n) {
 		return nil
 	}
 	if n.Kind != yaml.ScalarNode {
-		items, err = d.List(n, "nodes", len(d.InRounds))
+		items, err = d.List(n, what, len(d.InRounds)*len(d.InRounds))
 	}
 	for _, item := range items {
 		var node string

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/workloads/cache"
 	"github.com/faultline-dev/faultline/workloads/cacheaside"
 	"github.com/faultline-dev/faultline/workloads/counter"
+	"github.com/faultline-dev/faultline/workloads/custom"
 	"github.com/faultline-dev/faultline/workloads/durability"
 	"github.com/faultline-dev/faultline/workloads/election"
 	"github.com/faultline-dev/faultline/workloads/lock"
@@ -20,6 +21,7 @@ import (
 	"github.com/faultline-dev/faultline/workloads/rmw"
 	"github.com/faultline-dev/faultline/workloads/session"
 	"github.com/faultline-dev/faultline/workloads/set"
+	"github.com/faultline-dev/faultline/workloads/uniqueids"
 	"github.com/faultline-dev/faultline/workloads/watch"
 	"github.com/faultline-dev/faultline/workloads/writeskew"
 )
@@ -46,5 +48,7 @@ func All() []workloads.Workload {
 		durability.Workload(),
 		watch.Workload(),
 		api.Workload(),
+		uniqueids.Workload(),
+		custom.Workload(),
 	}
 }

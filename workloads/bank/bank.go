@@ -40,6 +40,9 @@ func Workload() workloads.Workload {
 
 func build(p workloads.Params) (*workloads.Instance, error) {
 	promise, err := txns.ComputedPromise("bank", p)
+	if teller, ok := p.Opened.(Teller); ok {
+		promise, err = txns.PromiseOf(teller.Isolation(p.System), p)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -112,6 +115,9 @@ func repeat(op history.Event, done iter.Seq[history.Event]) (history.Event, bool
 var errNoMoney = errors.New("the balance is less than the amount")
 
 func (b bank) perform(ctx context.Context, client any, op history.Event) (history.Reply, error) {
+	if teller, ok := client.(Teller); ok {
+		return b.performAt(ctx, teller, op)
+	}
 	computer, ok := client.(workloads.Computer)
 	if !ok {
 		return history.Reply{}, history.Definite(fmt.Errorf("bank: the client %T has no method Compute", client))

@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 /**
  * Connects your code to faultline's {@code --client}. It has no dependencies.
  *
- * <p>Extend Operations, Lock, Cache, CacheAside, Counter or Election, and call serve(). One thread performs all
+ * <p>Extend a kind of client, such as Operations, Lock, Register or Workload, and call serve(). One thread performs all
  * operations. An exception means that the outcome is unknown. Times are milliseconds. System.out goes to standard
  * error.
  */
@@ -58,6 +58,7 @@ public final class Faultline {
     protected Cluster cluster;
     final Output out = new Output();
     Object fixture;
+    List<String> workloads = List.of();
 
     /** Called once, before the first operation. */
     protected abstract void connect(Cluster cluster) throws Exception;
@@ -70,36 +71,30 @@ public final class Faultline {
     abstract Object perform(String f, String key, Object value) throws Exception;
 
     /** Performs faultline's operations until it closes standard input, and then ends the program. */
-    public final void serve() {
-      System.out.println(); // the program may have printed half a line
-      System.setOut(System.err);
-      try {
-        var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        Object hello = new Json(Objects.requireNonNull(in.readLine(), "start this program with: faultline run --client")).value();
-        var first = new HashMap<String, Object>(describe());
-        first.putAll(Map.of("keep", true, "connects", true, "stacks", true, "library", library()));
-        out.send(first);
-        cluster = new Cluster(text(hello, "url"), text(hello, "address"), texts(hello, "addresses"), texts(hello, "sentinels"),
-            text(hello, "master"), millis(hello, "ttl"), millis(hello, "timeout"),
-            field(hello, "options") instanceof Map<?, ?> options ? options : Map.of(), stores(hello));
+    public final void serve() { Faultline.serve(this); }
+
+    private void serveAfter(Object hello, BufferedReader in) throws Exception {
+      var first = new HashMap<String, Object>(describe());
+      first.putAll(Map.of("keep", true, "connects", true, "stacks", true, "library", library()));
+      out.send(first);
+      cluster = new Cluster(text(hello, "url"), text(hello, "address"), texts(hello, "addresses"), texts(hello, "sentinels"),
+          text(hello, "master"), millis(hello, "ttl"), millis(hello, "timeout"),
+          field(hello, "options") instanceof Map<?, ?> options ? options : Map.of(), stores(hello));
+      if (field(hello, "probe") == null || !first.containsKey("custom")) {
         connect(cluster);
         out.send(Map.of("ready", true));
-        var input = new Input(in, out);
-        for (var request = input.next(); request.isPresent(); request = input.next()) {
-          answer(request.get());
-        }
-      } catch (Throwable e) { // a driver's threads would keep the program alive
-        e.printStackTrace();
-        System.exit(1);
       }
-      System.exit(0);
+      var input = new Input(in, out);
+      for (var request = input.next(); request.isPresent(); request = input.next()) {
+        answer(request.get());
+      }
     }
 
     private void answer(Object request) {
       String f = text(request, "f");
       Object value = field(request, "value");
       fixture = field(request, "fixture");
-      if ((f.equals("acquire") || f.equals("release")) && field(value, "nested") == null) {
+      if (this instanceof Lock && (f.equals("acquire") || f.equals("release")) && field(value, "nested") == null) {
         out.begin(f.equals("acquire") ? text(value, "owner") : null);
       }
       var answer = new HashMap<String, Object>(Map.of("id", field(request, "id"), "type", "ok"));
@@ -112,6 +107,22 @@ public final class Faultline {
       }
       out.answer(answer);
     }
+  }
+
+  /** Is like Client.serve, with the client that has the run's workload. */
+  public static void serve(Client client, Client... others) {
+    System.out.println(); // the program may have printed half a line
+    System.setOut(System.err);
+    try {
+      var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+      Object hello = new Json(Objects.requireNonNull(in.readLine(), "start this program with: faultline run --client")).value();
+      var fitting = Arrays.stream(others).filter(other -> other.workloads.contains(text(hello, "workload")));
+      fitting.findFirst().orElse(client).serveAfter(hello, in);
+    } catch (Throwable e) { // a driver's threads would keep the program alive
+      e.printStackTrace();
+      System.exit(1);
+    }
+    System.exit(0);
   }
 
   /** An operation gets a small unique value. It may return maps, collections, records, texts, numbers and booleans. */
@@ -350,6 +361,8 @@ public final class Faultline {
 
   /** A counter, for the workload counter. */
   public abstract static class Counter extends Client {
+    { workloads = List.of("counter"); }
+
     /** Adds the amount exactly once. */
     protected abstract void increment(String key, long amount) throws Exception;
 
@@ -400,6 +413,337 @@ public final class Faultline {
       }
       resign(key, candidate);
       return null;
+    }
+  }
+
+  /** Keys with one value each, for the workload register. Values are as in Cache. */
+  public abstract static class Register extends Client {
+    { workloads = List.of("register"); }
+
+    protected abstract String read(String key) throws Exception;
+
+    protected abstract void write(String key, String value) throws Exception;
+
+    @Override
+    final Map<String, Object> describe() {
+      var operations = new ArrayList<>(List.of("read", "write"));
+      operations.addAll(this instanceof Cas ? List.of("cas") : List.of());
+      operations.addAll(this instanceof LocalRead ? List.of("local-read") : List.of());
+      return Map.of("operations", operations);
+    }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception {
+      if (f.equals("write")) {
+        write(key, value.toString());
+        return null;
+      } else if (value instanceof List<?> pair) {
+        return ((Cas) this).cas(key, pair.get(0).toString(), pair.get(1).toString());
+      }
+      return f.equals("read") ? read(key) : ((LocalRead) this).localRead(key);
+    }
+  }
+
+  /** Let a Register implement this if the store can compare and set. */
+  public interface Cas {
+    /** Returns false if the key has another value than old. */
+    boolean cas(String key, String old, String value) throws Exception;
+  }
+
+  /** Let a Register implement this if a node can answer from its own copy, so that faultline can compare the copies. */
+  public interface LocalRead {
+    String localRead(String key) throws Exception;
+  }
+
+  /** Sets of integers, for the workload set. */
+  public abstract static class Set extends Client {
+    { workloads = List.of("set"); }
+
+    protected abstract void add(String key, String element) throws Exception;
+
+    protected abstract void remove(String key, String element) throws Exception;
+
+    protected abstract boolean contains(String key, String element) throws Exception;
+
+    @Override
+    final Map<String, Object> describe() {
+      var operations = new ArrayList<>(List.of("add", "remove", "contains"));
+      operations.addAll(this instanceof Elements ? List.of("elements") : List.of());
+      return Map.of("operations", operations);
+    }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception {
+      if (f.equals("elements")) {
+        return ((Elements) this).elements(key);
+      } else if (f.equals("contains")) {
+        return contains(key, value.toString());
+      } else if (f.equals("add")) {
+        add(key, value.toString());
+      } else {
+        remove(key, value.toString());
+      }
+      return null;
+    }
+  }
+
+  /** Let a Set implement this if the store can return all elements. */
+  public interface Elements {
+    Collection<?> elements(String key) throws Exception;
+  }
+
+  /** Queues of integers, for the workload queue. */
+  public abstract static class Queue extends Client {
+    { workloads = List.of("queue"); }
+
+    protected abstract void enqueue(String key, String element) throws Exception;
+
+    /** Removes and returns the oldest element, or null at once if there is none. */
+    protected abstract String dequeue(String key) throws Exception;
+
+    @Override
+    final Map<String, Object> describe() { return Map.of("operations", List.of("enqueue", "dequeue")); }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception {
+      if (f.equals("dequeue")) {
+        return dequeue(key);
+      }
+      enqueue(key, value.toString());
+      return null;
+    }
+  }
+
+  /** A part of a transaction. f is "append", "w" or "r". A read has no value. */
+  public record Step(String f, String key, Long value) {}
+
+  /** Transactions on several keys. In the workload append, each key has a list; in rmw and long-fork, an integer. */
+  public abstract static class Transactions extends Client {
+    { workloads = List.of("append", "rmw", "long-fork"); }
+
+    /** Performs one transaction. It returns the results of the reads in their order, with null for a missing key. */
+    protected abstract List<?> transact(List<Step> steps) throws Exception;
+
+    protected String isolation() { return "strict-serializable"; }
+
+    @Override
+    final Map<String, Object> describe() { return Map.of("operations", List.of("txn"), "isolation", isolation()); }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception {
+      var steps = lists(value).stream().map(s -> new Step((String) s.get(0), (String) s.get(1), (Long) s.get(2))).toList();
+      var results = transact(steps);
+      long reads = steps.stream().filter(step -> step.f().equals("r")).count();
+      if (results.size() != reads) {
+        throw new IllegalStateException("transact has returned " + results.size() + " results for " + reads + " reads");
+      }
+      var next = results.iterator();
+      var done = new ArrayList<Object>();
+      for (Step step : steps) {
+        done.add(new Object[] {step.f(), step.key(), step.f().equals("r") ? next.next() : step.value()});
+      }
+      return done;
+    }
+  }
+
+  /** Accounts, for the workload bank. Each method is one transaction. */
+  public abstract static class Bank extends Client {
+    { workloads = List.of("bank"); }
+
+    /** Creates the accounts. It may be called again, and must not change accounts that exist. */
+    protected abstract void open(Map<String, Long> balances) throws Exception;
+
+    /** Returns false if from has less than the amount. */
+    protected abstract boolean transfer(String from, String to, long amount) throws Exception;
+
+    /** Returns the balance of each of these accounts that exists. */
+    protected abstract Map<String, Long> balances(List<String> accounts) throws Exception;
+
+    protected String isolation() { return "strict-serializable"; }
+
+    @Override
+    final Map<String, Object> describe() {
+      return Map.of("operations", List.of("open", "transfer", "balances"), "isolation", isolation());
+    }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception {
+      if (value instanceof List<?> accounts) {
+        return balances(accounts.stream().map(Object::toString).toList());
+      } else if (f.equals("transfer")) {
+        return transfer(text(value, "from"), text(value, "to"), (Long) field(value, "amount"));
+      }
+      var balances = new TreeMap<String, Long>();
+      ((Map<?, ?>) value).forEach((account, balance) -> balances.put((String) account, (Long) balance));
+      open(balances);
+      return null;
+    }
+  }
+
+  /** A generator of ids, for the workload unique-ids. */
+  public abstract static class UniqueIds extends Client {
+    { workloads = List.of("unique-ids"); }
+
+    protected abstract Object generate(String key) throws Exception;
+
+    @Override
+    final Map<String, Object> describe() { return Map.of("operations", List.of("generate")); }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception { return generate(key); }
+  }
+
+  /** The source of all choices of Workload.generate, so that a seed gives the same operations again. */
+  public static final class Random extends java.util.Random {
+    private static final long serialVersionUID = 1;
+    private long used;
+
+    /** Returns a positive integer that no other operation of the run has. */
+    public long unique() { return ++used; }
+  }
+
+  /** The name and the argument of an operation. */
+  public record Call(String f, Object argument) {}
+
+  /** The next state of a model, and the right result. */
+  public record Next<S>(S state, Object result) {}
+
+  /** An operation of a history. Its type is "ok", "fail", or "info" if the outcome is unknown; end is then -1. */
+  public record Op(int index, int process, String node, String f, String key, Object argument, String type,
+      Object result, double start, double end) {}
+
+  /** What a check has found: a name such as "lost-write", a sentence, and the operations that show it. */
+  public record Anomaly(String name, String explain, List<Op> ops) {}
+
+  /** An operation of a Workload. */
+  public interface Action {
+    Object call(String key, Object argument) throws Exception;
+  }
+
+  /**
+   * A sequential model. Its states must have equals and hashCode, and must not change. The store's result is null if
+   * the outcome is unknown.
+   */
+  public interface Model<S> {
+    Next<S> step(S state, String f, Object argument, Object result);
+  }
+
+  /** Returns the anomalies of a whole history. */
+  public interface Check {
+    List<Anomaly> check(List<Op> history);
+  }
+
+  /**
+   * Your own operations, for the workload custom. Declare them in the constructor, with either a model or a check.
+   * Arguments and results arrive as JSON has them: as maps, lists, texts, booleans, Long and Double.
+   */
+  public abstract static class Workload extends Client {
+    private final Map<String, Action> actions = new HashMap<>();
+    private final List<String> reads = new ArrayList<>();
+    private final List<String> finals = new ArrayList<>();
+    private final Map<String, Object> custom = new HashMap<>(Map.of("reads", reads, "final", finals));
+
+    {
+      workloads = List.of("custom");
+      operation("(draw)", (key, asked) -> draw(asked));
+    }
+
+    /** Returns an operation. It runs in an instance that has not connected. */
+    protected abstract Call generate(Random random);
+
+    protected final void operation(String name, Action action) { actions.put(name, action); }
+
+    /** Declares an operation that changes nothing. */
+    protected final void read(String name, Action action) {
+      operation(name, action);
+      reads.add(name);
+    }
+
+    /** Declares a read that each node also performs on each key at the end. */
+    protected final void finalRead(String name, Action action) {
+      read(name, action);
+      finals.add(name);
+    }
+
+    /** Declares that the operations on different keys never affect each other. Otherwise a run has only one key. */
+    protected final void byKey() { custom.put("by_key", true); }
+
+    protected final <S> void model(S initial, Model<S> model) {
+      var states = new States<>(model);
+      custom.putAll(Map.of("check", "model", "initial", states.name(initial)));
+      operation("(step)", (key, questions) -> lists(questions).stream().map(states::step).toList());
+    }
+
+    protected final void check(Check check) {
+      var history = new ArrayList<Op>();
+      custom.put("check", "history");
+      operation("(record)", (key, ops) -> history.addAll(((List<?>) ops).stream().map(Workload::opOf).toList()));
+      operation("(check)", (key, none) -> check.check(new ArrayList<>(history)).stream()
+          .map(a -> Map.of("name", a.name(), "explain", a.explain(), "ops", a.ops().stream().map(Op::index).toList()))
+          .toList());
+    }
+
+    private static Op opOf(Object op) {
+      double end = field(op, "end") instanceof Number seconds ? seconds.doubleValue() * 1000 : -1;
+      return new Op(Integer.parseInt(text(op, "index")), Integer.parseInt(text(op, "process")), text(op, "node"),
+          text(op, "f"), text(op, "key"), field(op, "argument"), text(op, "type"), field(op, "result"),
+          ((Number) field(op, "start")).doubleValue() * 1000, end);
+    }
+
+    private Object draw(Object asked) {
+      var random = new Random();
+      random.setSeed((Long) field(asked, "seed"));
+      random.used = (Long) field(asked, "unique");
+      var drawn = new ArrayList<Object>();
+      while (drawn.size() < (Long) field(asked, "count")) {
+        Call call = generate(random);
+        drawn.add(new Object[] {call.f(), call.argument()});
+      }
+      return Map.of("operations", drawn, "unique", random.used);
+    }
+
+    @Override
+    final Map<String, Object> describe() {
+      if (actions.containsKey("(step)") == actions.containsKey("(check)")) {
+        throw new IllegalStateException("a Workload must call either model() or check() in its constructor");
+      }
+      return Map.of("operations", List.of(), "custom", custom);
+    }
+
+    @Override
+    final Object perform(String f, String key, Object value) throws Exception {
+      return Objects.requireNonNull(actions.get(f), "the Workload has no operation " + f).call(key, value);
+    }
+  }
+
+  /** Keeps the states of a model. Faultline gets only their names, which are equal for equal states. */
+  private static final class States<S> {
+    private final Model<S> model;
+    private final Map<S, String> names = new HashMap<>();
+    private final Map<String, S> known = new HashMap<>();
+
+    States(Model<S> model) { this.model = model; }
+
+    String name(S state) {
+      if (state != null && !(state instanceof Enum) && state.hashCode() == System.identityHashCode(state)) {
+        throw new IllegalArgumentException("the state " + state + " needs equals and hashCode, as a record or a List has");
+      }
+      return names.computeIfAbsent(state, added -> {
+        String name = String.valueOf(added);
+        name += known.containsKey(name) ? " #" + known.size() : "";
+        known.put(name, added);
+        return name;
+      });
+    }
+
+    Object[] step(List<?> question) {
+      S state = known.get((String) question.get(0));
+      int before = Objects.hashCode(state);
+      Next<S> next = model.step(state, (String) question.get(1), question.get(2), question.size() > 3 ? question.get(3) : null);
+      if (Objects.hashCode(state) != before) {
+        throw new IllegalStateException("the step " + question + " has changed its state; let it return a copy");
+      }
+      return new Object[] {name(next.state()), next.result()};
     }
   }
 
@@ -505,6 +849,10 @@ public final class Faultline {
 
   private static List<String> texts(Object object, String name) {
     return field(object, name) instanceof List<?> list ? list.stream().map(Object::toString).toList() : List.of();
+  }
+
+  private static List<List<?>> lists(Object value) {
+    return ((List<?>) value).stream().<List<?>>map(item -> (List<?>) item).toList();
   }
 
   private static Map<String, Store> stores(Object hello) {

@@ -1,12 +1,14 @@
 // Connects your code to faultline's `--client`. It has no dependencies.
 //
-// Pass an object to serveOperations, serveLock, serveCache, serveCacheAside, serveCounter or serveElection. Its
-// methods may be async. An exception in an operation means that its outcome is unknown. Times are milliseconds. What
-// the program prints goes to standard error.
+// Pass an object to a function such as serveOperations, serveLock, serveRegister or serveWorkload. Its operations may
+// be async. An exception in an operation means that its outcome is unknown. Times are milliseconds. What the program
+// prints goes to standard error.
 
+import { createHash } from "node:crypto";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
+import { inspect } from "node:util";
 import v8 from "node:v8";
 
 /** Throw this if an operation had no effect, and never will. */
@@ -31,6 +33,7 @@ export class Refused extends Error {}
  * @property {number} ttl Use it for leases and session timeouts.
  * @property {number} timeout The time limit of an operation.
  * @property {Record<string, string>} options
+ * @property {string} workload
  * @property {(owner?: string) => void} lost Call it as soon as the current lock may be lost. With an owner,
  *   it has no effect after this owner's release.
  */
@@ -199,8 +202,11 @@ export function serveCacheAside(store) {
  */
 
 /** @param {Client & Counter} counter */
-export function serveCounter(counter) {
-  return serve(counter, {}, {
+export function serveCounter(counter) { return serveAny({ counter }); }
+
+/** @type {(counter: Client & Counter) => Program} */
+function counterProgram(counter) {
+  return program("counter", counter, {}, {
     async increment(key, amount) { await counter.increment(key, amount); },
     count: async (key) => (await counter.count(key)) ?? 0,
   });
@@ -228,15 +234,275 @@ export function serveElection(election) {
   });
 }
 
+/**
+ * @typedef {object} Register Keys with one value each, for the workload register.
+ * @property {(key: string) => Result<Value>} read
+ * @property {(key: string, value: number) => unknown} write
+ * @property {(key: string, old: number, value: number) => Result<boolean>} [cas] Returns false if the key has another
+ *   value than old.
+ * @property {(key: string) => Result<Value>} [localRead] Reads this node's own copy.
+ */
+
+/** @param {Client & Register} register */
+export function serveRegister(register) { return serveAny({ register }); }
+
+/** @type {(register: Client & Register) => Program} */
+function registerProgram(register) {
+  /** @type {Operations} */
+  const operations = { read: (key) => register.read(key), async write(key, value) { await register.write(key, value); } };
+  if (register.cas) operations.cas = async (key, [old, value]) => Boolean(await register.cas?.(key, old, value));
+  if (register.localRead) operations["local-read"] = (key) => register.localRead?.(key);
+  return program("register", register, {}, operations);
+}
+
+/**
+ * @typedef {object} Sets Sets of integers, for the workload set. It needs contains or elements, or both.
+ * @property {(key: string, element: number) => unknown} add
+ * @property {(key: string, element: number) => unknown} remove
+ * @property {(key: string, element: number) => Result<boolean>} [contains]
+ * @property {(key: string) => Result<Iterable<Value>>} [elements]
+ */
+
+/** @param {Client & Sets} set */
+export function serveSet(set) { return serveAny({ set }); }
+
+/** @type {(set: Client & Sets) => Program} */
+function setProgram(set) {
+  if (!set.contains && !set.elements) throw new Error("a set needs contains or elements");
+  const elements = async (key = "") => [...((await set.elements?.(key)) ?? [])];
+  return program("set", set, {}, {
+    async add(key, element) { await set.add(key, element); },
+    async remove(key, element) { await set.remove(key, element); },
+    async contains(key, element) {
+      return set.contains ? Boolean(await set.contains(key, element)) : (await elements(key)).map(Number).includes(element);
+    },
+    ...(set.elements && { elements }),
+  });
+}
+
+/**
+ * @typedef {object} Queue Queues of integers, for the workload queue.
+ * @property {(key: string, element: number) => unknown} enqueue
+ * @property {(key: string) => Result<Value>} dequeue Removes and returns the oldest element, or null at once.
+ */
+
+/** @param {Client & Queue} queue */
+export function serveQueue(queue) { return serveAny({ queue }); }
+
+/** @type {(queue: Client & Queue) => Program} */
+function queueProgram(queue) {
+  return program("queue", queue, {}, {
+    async enqueue(key, element) { await queue.enqueue(key, element); },
+    dequeue: (key) => queue.dequeue(key),
+  });
+}
+
+/** @typedef {["append" | "w" | "r", string, number | null]} Step */
+
+/**
+ * @typedef {object} Transactions In the workload append, each key has a list; in rmw and long-fork, an integer.
+ * @property {(steps: Step[]) => Result<unknown[]>} transact Performs the steps in one transaction. It returns the
+ *   results of the reads in their order, with null for a key that does not exist.
+ * @property {string} [isolation] The default is strict-serializable.
+ */
+
+/** @param {Client & Transactions} transactions */
+export function serveTransactions(transactions) { return serveAny({ transactions }); }
+
+/** @type {(transactions: Client & Transactions) => Program} */
+function transactionsProgram(transactions) {
+  return program("append rmw long-fork", transactions, { isolation: transactions.isolation }, {
+    async txn(_, /** @type {Step[]} */ steps) {
+      const results = plain(await transactions.transact(structuredClone(steps)));
+      const reads = steps.filter(([f]) => f === "r");
+      if (results?.length !== reads.length) throw new Error(`transact must return the results of ${reads.length} reads`);
+      for (const [i, read] of reads.entries()) read[2] = results[i];
+      return steps;
+    },
+  });
+}
+
+/**
+ * @typedef {object} Bank Accounts, for the workload bank. Each method is one transaction.
+ * @property {(balances: Record<string, number>) => unknown} open Creates the accounts. It may be called again, and must
+ *   not change accounts that exist.
+ * @property {(from: string, to: string, amount: number) => Result<boolean>} transfer Returns false if from has less
+ *   than the amount.
+ * @property {(accounts: string[]) => Result<Record<string, Value>>} balances Of those accounts that exist.
+ * @property {string} [isolation] The default is strict-serializable.
+ */
+
+/** @param {Client & Bank} bank */
+export function serveBank(bank) { return serveAny({ bank }); }
+
+/** @type {(bank: Client & Bank) => Program} */
+function bankProgram(bank) {
+  return program("bank", bank, { isolation: bank.isolation }, {
+    async open(_, balances) { await bank.open(balances); },
+    transfer: (_, { from, to, amount }) => bank.transfer(from, to, amount),
+    balances: async (_, accounts) => plain(await bank.balances(accounts)),
+  });
+}
+
+/** @typedef {{generate: (key: string) => unknown}} UniqueIds Returns a new id, for the workload unique-ids. */
+
+/** @param {Client & UniqueIds} uniqueIds */
+export function serveUniqueIds(uniqueIds) { return serveAny({ uniqueIds }); }
+
+/** The source of all choices of a workload's generate, so that a seed gives the same operations again. */
+export class Random {
+  #drawn = 0;
+  #seed;
+
+  /**
+   * @param {number} seed
+   * @param {number} used How many unique values the earlier operations have.
+   */
+  constructor(seed, used) {
+    this.#seed = seed;
+    this.used = used;
+  }
+
+  /**
+   * Returns an integer from 0 to limit - 1.
+   * @param {number} limit
+   */
+  below(limit) {
+    const bytes = 6; // the most that a number holds exactly
+    return createHash("sha256").update(`${this.#seed} ${this.#drawn++}`).digest().readUIntBE(0, bytes) % limit;
+  }
+
+  /**
+   * @template T
+   * @param {T[]} choices
+   */
+  choice(choices) { return choices[this.below(choices.length)]; }
+
+  /** Returns a positive integer that no other operation of the run has. */
+  unique() { return ++this.used; }
+}
+
+/**
+ * @typedef {object} Op An operation of a history. Unlike other times, start and end are seconds.
+ * @property {number} index
+ * @property {number} process
+ * @property {string} node
+ * @property {string} f
+ * @property {string} key
+ * @property {any} argument
+ * @property {"ok" | "fail" | "info"} type With info, the outcome is unknown, and end is null.
+ * @property {any} result
+ * @property {number} start
+ * @property {number | null} end
+ */
+
+/**
+ * @typedef {object} Workload Your own operations, for the workload custom. Arguments and results are what JSON can
+ *   express. It needs either step or check.
+ * @property {(random: Random) => [string, unknown?]} generate Returns the name and the argument of an operation. It
+ *   runs in an instance that has not connected.
+ * @property {Record<string, (key: string, argument: any) => unknown>} operations
+ * @property {string[]} [reads] The operations that change nothing.
+ * @property {string[]} [final] The reads that each node performs on each key at the end.
+ * @property {boolean} [byKey] The operations on different keys never affect each other. Otherwise a run has one key.
+ * @property {any} [initial] The model's first state. A state is anything that structuredClone can copy.
+ * @property {(state: any, f: string, argument: any, result: any) => [unknown, unknown]} [step] A sequential model.
+ *   It returns the next state, and the right result. The store's result is undefined if the outcome is unknown.
+ * @property {(history: Op[]) => Iterable<{name: string, explain: string, ops: Op[]}>} [check] Returns the anomalies
+ *   of the whole history, each with the operations that show it.
+ */
+
+/** @param {Client & Workload} workload */
+export function serveWorkload(workload) { return serveAny({ workload }); }
+
+/** @type {(workload: Client & Workload) => Program} */
+function workloadProgram(workload) {
+  if (Boolean(workload.step) === Boolean(workload.check)) throw new Error("a workload needs either step or check");
+  const states = new States();
+  /** @type {Op[]} */
+  const history = [];
+  /** @type {Operations} */
+  const operations = {
+    "(draw)"(_, { seed, count, unique }) {
+      const random = new Random(seed, unique);
+      const drawn = Array.from({ length: count }, () => workload.generate(random));
+      return { operations: plain(drawn.map(([f, argument]) => [f, argument])), unique: random.used };
+    },
+    "(step)": (_, /** @type {[any, string, any, any][]} */ questions) => questions.map(([name, f, argument, result]) => {
+      const [next, right] = workload.step?.(states.get(name), f, argument, result) ?? [];
+      return [states.name(next), plain(right)];
+    }),
+    "(record)"(_, ops) { history.push(...ops); },
+    "(check)": () => [...(workload.check?.([...history]) ?? [])].map((a) => ({ ...a, ops: a.ops.map((op) => op.index) })),
+  };
+  for (const [f, operation] of Object.entries(workload.operations)) {
+    operations[f] = async (key, argument) => plain(await operation.call(workload, key, argument));
+  }
+  const { byKey, reads, final } = workload;
+  const check = workload.step ? "model" : "history";
+  const custom = { check, by_key: byKey, reads, final, initial: states.name(workload.initial) };
+  return program("custom", workload, { operations: [], custom }, operations);
+}
+
+/** Keeps the states of a model. Faultline gets only their names, which are equal for equal states. */
+class States {
+  /** @type {Map<string, unknown>} */
+  #known = new Map();
+
+  /** @param {unknown} state */
+  name(state) {
+    if (Number.isSafeInteger(state)) return state;
+    const unlimited = { depth: null, maxArrayLength: null, maxStringLength: null, breakLength: Infinity };
+    const name = inspect(state, { ...unlimited, sorted: true, compact: true });
+    this.#known.set(name, state);
+    return name;
+  }
+
+  /**
+   * Returns a copy, which the step may change.
+   * @param {number | string} name
+   */
+  get(name) { return typeof name === "number" ? name : structuredClone(this.#known.get(name)); }
+}
+
+/**
+ * Serves several workloads in one program, with the client that has the run's workload.
+ * @param {{register?: Client & Register, set?: Client & Sets, counter?: Client & Counter, queue?: Client & Queue,
+ *   transactions?: Client & Transactions, bank?: Client & Bank, uniqueIds?: Client & UniqueIds,
+ *   workload?: Client & Workload}} clients
+ */
+export function serveAny({ register, set, counter, queue, transactions, bank, uniqueIds, workload }) {
+  const all = [
+    register && registerProgram(register),
+    set && setProgram(set),
+    counter && counterProgram(counter),
+    queue && queueProgram(queue),
+    transactions && transactionsProgram(transactions),
+    bank && bankProgram(bank),
+    uniqueIds && program("unique-ids", uniqueIds, {}, { generate: async (key) => plain(await uniqueIds.generate(key)) }),
+    workload && workloadProgram(workload),
+  ];
+  return serveOneOf(all.flatMap((p) => p ?? []));
+}
+
 /** @typedef {Record<string, (key: string, value: any, fixture?: any) => unknown>} Operations */
+/** @typedef {{workloads: string[], client: Client, first: object, operations: Operations}} Program */
+
+/** @type {(workloads: string, client: Client, first: object, operations: Operations) => Program} */
+function program(workloads, client, first, operations) {
+  return { workloads: workloads.split(" "), client, first, operations };
+}
+
+/** @type {(client: Client, first: object, operations: Operations) => Promise<void>} */
+function serve(client, first, operations) {
+  return serveOneOf([program("", client, first, operations)]);
+}
 
 /**
  * Performs faultline's operations until it closes standard input, and then ends the program.
- * @param {Client} client
- * @param {object} first
- * @param {Operations} operations
+ * @param {Program[]} programs
  */
-async function serve(client, first, operations) {
+async function serveOneOf(programs) {
   process.stdout.write = process.stderr.write.bind(process.stderr);
   write("\n"); // the program may have printed half a line
   const tracer = new Tracer();
@@ -244,16 +510,20 @@ async function serve(client, first, operations) {
   const lines = input[Symbol.asyncIterator]();
   const hello = await lines.next();
   if (hello.done) throw new Error("start this program with: faultline run --client");
+  const greeting = JSON.parse(hello.value);
+  const { client, first, operations } = programs.find((p) => p.workloads.includes(greeting.workload)) ?? programs[0];
   const abilities = { keep: true, connects: true, stacks: Boolean(v8.promiseHooks) };
   send({ operations: Object.keys(operations), ...first, library: client.library, ...abilities });
   const losses = new Losses();
-  await client.connect(clusterOf(JSON.parse(hello.value), losses));
-  send({ ready: true });
+  if (!(greeting.probe && "custom" in first)) {
+    await client.connect(clusterOf(greeting, losses));
+    send({ ready: true });
+  }
   for await (const line of lines) {
     const { id, f, key = "", value, fixture, trace, stack } = JSON.parse(line);
     if (stack) continue;
     const stopTracing = trace ? tracer.begin() : undefined;
-    const outermost = (f === "acquire" || f === "release") && !value.nested;
+    const outermost = "lock" in first && (f === "acquire" || f === "release") && !value.nested;
     if (outermost) losses.begin(f === "acquire" ? (value.owner ?? "") : "");
     try {
       send({ id, type: "ok", value: await operations[f](key, value, fixture) });
@@ -366,6 +636,7 @@ function clusterOf(hello, losses) {
     ttl: millis(hello.ttl),
     timeout: millis(hello.timeout),
     options: hello.options ?? {},
+    workload: hello.workload ?? "",
     lost: (owner) => losses.lost(owner),
   };
 }

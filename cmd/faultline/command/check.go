@@ -35,6 +35,7 @@ type checkFlags struct {
 	json, ladder, join, verbose          bool
 	edn, page                            string // paths to which the history is written as EDN, and its report
 	initial                              string // value before the first operation; "" means none
+	client                               string // the command of a program that judges
 	unit, order                          string
 	clients                              int
 	ignore, ignoreOps                    []string
@@ -97,6 +98,7 @@ verdict, 254 bad input.`,
   faultline check --level snapshot-isolation --ladder transactions.edn
   faultline check --ignore negative-value --initial 100 bank.edn
   faultline check --timeout 5s --memory 512MiB --json history.jsonl
+  faultline check --client "python3 client.py" history.jsonl
   faultline check --edn history.edn runs/latest`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -111,6 +113,7 @@ verdict, 254 bad input.`,
 	}
 	f.add(c)
 	f.addNames(c)
+	c.Flags().StringVar(&f.client, "client", "", "judge with the model or function of this client program, as in \"python3 client.py\"")
 	c.Flags().BoolVar(&f.ladder, "ladder", false, "also print which other consistency models or isolation levels hold, and how stale reads were")
 	c.Flags().StringVar(&f.initial, "initial", "", "value of registers and counters before the first operation, or the total of a bank, as JSON or a plain word")
 	c.Flags().StringSliceVar(&f.ignore, "ignore", nil, "comma-separated anomalies that do not count, such as G2-item")
@@ -158,6 +161,10 @@ func (f *checkFlags) parse(cmd *cobra.Command) error {
 		return exit.Usagef("--time-unit: unknown unit %q; expected one of auto, ns, us, ms, s", f.unit)
 	case !slices.Contains([]string{"", "auto", "time", "file"}, f.order):
 		return exit.Usagef("--order: unknown order %q; expected one of auto, time, file", f.order)
+	case f.client != "" && (f.spec.Name != "" || f.level != "" || f.initial != "" || f.engine != linear.Auto || f.ladder ||
+		len(f.ignore)+len(f.ignoreOps)+len(f.replies)+f.clients > 0):
+		return exit.Usagef("--client: the program decides what is right; omit --model, --level, --initial, --engine, " +
+			"--ladder, --ignore, --ignore-op, --reply and --clients")
 	case f.timeout < 0:
 		return exit.Usagef("--timeout %v: expected a duration of 0 or more", f.timeout)
 	case !slices.Contains([]string{linear.Auto, linear.Fast, linear.Search, linear.Porcupine}, f.engine):
@@ -193,7 +200,7 @@ func (f *checkFlags) options() recorded.Options {
 				Workers: max(1, runtime.GOMAXPROCS(0)/parallel), Porcupine: new(porcupine.Children).Run,
 			},
 		},
-		Names:    f.names,
+		Names: f.names, Client: f.client,
 		TimeUnit: f.timeUnit, Order: f.order, OperationsOnly: f.alone, Weaker: f.ladder || f.page != "",
 		Starting: func(checkers int) { f.watchdog.Allow(checkers, parallel, f.limits()) },
 	}

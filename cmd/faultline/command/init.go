@@ -21,7 +21,7 @@ import (
 
 func newInitCmd(env *Env) *cobra.Command {
 	var system, language, composeFile string
-	var operations, pytest, queue bool
+	var operations, pytest, queue, custom bool
 	var ci bool
 	cmd := &cobra.Command{
 		Use:   "init [FOLDER]",
@@ -29,6 +29,9 @@ func newInitCmd(env *Env) *cobra.Command {
 		Long: `With --client, init writes a lock of at most 20 lines into a new folder (default: mylock), with
 the helper that talks to faultline, and prints the commands that test it. Then replace the lock by
 your own. With --operations too, it writes a small application instead (default folder: myapp).
+
+With --custom, it writes a client program with its own operations and their model (default folder:
+myworkload), for the bundled Raft store.
 
 With --compose, it writes the system file faultline.yaml for the services of a Compose file
 (default folder: that of the file). Its guesses are marked by comments.
@@ -44,6 +47,7 @@ An application needs no suite: its workflow runs the hunt.`,
   faultline init --client zookeeper --language java zklock
   faultline init --client redis+postgres --operations --pytest
   faultline init --client postgres --operations --ci
+  faultline init --custom --language go
   faultline init --compose compose.yaml --ci
   faultline init
   faultline run --system mystore/store.yaml`,
@@ -56,6 +60,10 @@ An application needs no suite: its workflow runs the hunt.`,
 			t := initTarget{kind: initStore, folder: cmp.Or(folder, "mystore"), system: system, language: language}
 			write := func() error { return writeStore(env, t.folder) }
 			switch {
+			case custom && (system != "" || composeFile != "" || operations || pytest || queue || ci):
+				return exit.Usagef("--custom writes a whole example; give it no other flag than --language")
+			case custom:
+				return writeCustom(env, cmp.Or(folder, "myworkload"), language)
 			case cmd.Flags().Changed("compose") && (cmd.Flags().Changed("client") || cmd.Flags().Changed("language")):
 				return exit.Usagef("--compose writes only a system file; omit --client and --language")
 			case operations && !cmd.Flags().Changed("client"):
@@ -83,9 +91,10 @@ An application needs no suite: its workflow runs the hunt.`,
 		},
 	}
 	cmd.Flags().StringVar(&system, "client", "", "write a lock for this system: redis, zookeeper, etcd or postgres")
-	cmd.Flags().StringVar(&language, "language", "python", "language of the lock: python, java, go or node")
+	cmd.Flags().StringVar(&language, "language", "python", "language of the program: python, java, go or node")
 	cmd.Flags().BoolVar(&operations, "operations", false,
 		"write an application instead of a lock; for redis, postgres or redis+postgres")
+	cmd.Flags().BoolVar(&custom, "custom", false, "write a client program with its own workload and model")
 	cmd.Flags().BoolVar(&queue, "queue", false, "with --operations, write a job queue; for postgres")
 	cmd.Flags().BoolVar(&pytest, "pytest", false, "with --operations, write a test that uses the installed wheel")
 	cmd.Flags().StringVar(&composeFile, "compose", "", "write a system file for this Compose file")

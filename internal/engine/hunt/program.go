@@ -9,13 +9,15 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/search/requests/scenario"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
+	"github.com/faultline-dev/faultline/internal/facts/declared"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
 // workloadOf starts a test's client program, and returns the workload that its operations are made for.
 func workloadOf(ctx context.Context, parts spec.Parts, t spec.Test) (string, error) {
 	// A program may also have the operations of a later one, such as those of the store behind its cache.
-	names := []string{"lock", "election", "cache", "cache-aside", "counter", "set", "queue", "append", "register"}
+	names := []string{"lock", "election", "cache", "cache-aside", "counter", "set", "queue", "append", "register", "bank", "unique-ids"}
+	names = append(names, declared.Workload)
 	t.Nemesis = "none"
 	var refused error
 	for _, t.Workload = range names {

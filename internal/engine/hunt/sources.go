@@ -21,6 +21,7 @@ func (h *hunt) search(ctx context.Context) error {
 	noRounds, noCrashes := h.skipsRounds(), h.skipsCrashes()
 	runs := &random.Search{Core: h.core, Tests: h.tests, Known: h.runs}
 	sources, err := h.firstSources(ctx, runs)
+	err = errors.Join(err, h.core.Omit(random.MemberChanges, h.skipsMembers()))
 	if err := errors.Join(err, h.core.Omit(random.InRounds, noRounds), h.core.Omit(crash.Name, noCrashes)); err != nil {
 		return err
 	}
@@ -109,6 +110,14 @@ func (h *hunt) skipsRounds() string {
 		return "they need --for 2m or more"
 	}
 	return why
+}
+
+// skipsMembers returns why the hunt cannot change the members of a cluster, or "".
+func (h *hunt) skipsMembers() string {
+	if h.options.Stage != "" || h.tests.Base().Client != "" {
+		return ""
+	}
+	return h.tests.WhyNoMembers()
 }
 
 // skipsCrashes returns why the hunt tries no crash states, or "".

@@ -59,6 +59,8 @@ type Summary struct {
 	NoRounds string        `json:"no_rounds,omitempty"`
 	// Preflight is what the experiments before the hunt of a user's system have shown.
 	Preflight *rundir.Preflight `json:"preflight,omitempty"`
+	// NoMembers says why no run could change the members of a cluster.
+	NoMembers string `json:"no_members,omitempty"`
 	// Unsurvived lists the kinds of faults that the system file has ruled out.
 	Unsurvived []string `json:"unsurvived,omitempty"`
 	// Excused lists the documented behavior that has occurred in random runs.
@@ -100,6 +102,7 @@ func (st *state) summary(dir string) Summary {
 		Promises: st.runs.Promises(), Paths: st.runs.Paths(), Points: st.runs.Points(), Operations: st.operations,
 	}
 	s.Verdict, s.Preflight, s.Unsurvived = s.Conclusion.Verdict, r.Preflight, r.Unsurvived
+	s.NoMembers = r.Omitted[random.MemberChanges]
 	s.Untried, s.NoCrashes, s.NoRounds = r.Omitted[requests.Name], r.Omitted[crash.Name], r.Omitted[random.InRounds]
 	s.Warnings, s.entries = r.Warnings(), r.Entries(r.Subject())
 	if st.program == nil { // its table of situations says more

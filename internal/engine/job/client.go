@@ -12,6 +12,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -101,7 +102,7 @@ func (s setting) withClient() (_ setting, err error) {
 		return s, fmt.Errorf("--opt client-network=relay needs --on docker, not --on %s", s.on.Name)
 	}
 	settings := systemfile.Settings{
-		Workload: s.workload.Name, Timeout: s.own.Duration("timeout"), Nodes: s.serving(),
+		Workload: s.workload.Name, Seed: t.Seed, Timeout: s.own.Duration("timeout"), Nodes: s.serving(),
 		Containers: containers, Image: image, Network: network, Start: s.own.Duration("client-start"),
 	}
 	if s.workOpts["ttl"] != "" {
@@ -147,12 +148,9 @@ func (s setting) replaceClient() (clients.System, error) {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return system, fmt.Errorf("--opt %s: %s is not a folder", spec.ClientDir, dir)
 	}
-	args := strings.Fields(command)
+	args := shell.Words(command)
 	if len(args) == 0 {
 		return system, errors.New(`expected a command, like "python3 my_lock.py"`)
-	}
-	if strings.ContainsAny(command, "|&;<>()$`\\\"'*?[#~\n") || strings.Contains(args[0], "=") {
-		args = []string{"sh", "-c", command}
 	}
 	if system.Client == nil || system.Client.Serve == nil { // otherwise the command is only its name
 		system.Client = &clients.Program{Command: args, Dir: dir}

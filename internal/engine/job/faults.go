@@ -21,7 +21,7 @@ const askTimeout = time.Second
 func (s setting) fittedFaults() []nemesis.Fault {
 	subject := nemesis.Subject{
 		System: s.system.Name, Options: s.sysOpts, Nodes: len(s.nodes), Foreign: s.on.Addressed || s.on.Shared,
-		Commands: s.system.Commands, Tasks: s.system.Maintenance,
+		Commands: s.system.Commands, Tasks: s.system.Maintenance, Erasable: s.system.Erasable,
 	}
 	if version, ready := s.system.Version, s.system.Ready; version != nil && ready != nil && len(s.system.Versions) > 0 {
 		o := s.sysOpts
@@ -47,7 +47,7 @@ func (s setting) fittedFaults() []nemesis.Fault {
 
 // drawable returns the faults among which a seed may choose.
 func drawable(faults []nemesis.Fault) []nemesis.Fault {
-	return slices.DeleteFunc(slices.Clone(faults), func(f nemesis.Fault) bool { return f.PerNode || f.Programs })
+	return slices.DeleteFunc(slices.Clone(faults), func(f nemesis.Fault) bool { return f.PerNode || f.Programs || f.Erases })
 }
 
 // upgrade is the name of the fault that changes versions. UpgradeOption is its option for the new one.
@@ -97,9 +97,9 @@ func (j Job) Upgrades() (versions []string, err error) {
 
 // canUpgrade returns an error if no node of this test can change its version.
 func (j Job) canUpgrade() error {
-	changesMembers := func(f nemesis.Fault) bool {
-		return f.Members && slices.ContainsFunc(j.plan.Steps, func(s nemesis.Step) bool { return s.Fault == f.Name })
-	}
+	recreating := slices.IndexFunc(j.faults, func(f nemesis.Fault) bool {
+		return (f.Members || f.Erases) && slices.ContainsFunc(j.plan.Steps, func(s nemesis.Step) bool { return s.Fault == f.Name })
+	})
 	switch {
 	case len(j.system.Versions) == 0 || j.system.Version == nil || j.system.Composed:
 		return fmt.Errorf("%s has no versions that its nodes report", j.system.Name)
@@ -107,8 +107,8 @@ func (j Job) canUpgrade() error {
 		return fmt.Errorf("the %s environment cannot change the version of a node; use --on docker", j.on.Name)
 	case j.test.Image != "":
 		return errors.New("--image has only one version; use --version instead")
-	case slices.ContainsFunc(j.faults, changesMembers):
-		return errors.New("the fault member recreates nodes with their first version; use one of the two faults")
+	case recreating >= 0:
+		return fmt.Errorf("the fault %s recreates nodes with their first version; use one of the two faults", j.faults[recreating].Name)
 	}
 	return nil
 }

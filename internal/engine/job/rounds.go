@@ -66,13 +66,13 @@ func (s setting) drawRounds(given spec.Test) (schedule, error) {
 		case name == "partition":
 		case f.TakesAway(step.Arg) && (step.Arg == "" || !f.Names):
 			c.Crashes = append(c.Crashes, name)
-		case step.Fault == "member":
+		case step.Fault == "member", f.Erases:
 			c.Rejoin = name
 		case step.Fault == "admin":
 			c.Tasks = append(c.Tasks, name)
 		default:
 			return schedule{}, fmt.Errorf("--nemesis %s: rounds choose the nodes themselves, and can use admin, "+
-				"member, and faults that keep a node away, such as partition, kill, pause or disk:lose-unsynced", name)
+				"member, erase, and faults that keep a node away, such as partition, kill, pause or disk:lose-unsynced", name)
 		}
 	}
 	lasts := s.test.Time

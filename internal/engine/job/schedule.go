@@ -212,6 +212,10 @@ func (j Job) checkCommands(f nemesis.Fault, arg string) error {
 
 // checkMembers returns an error if the system cannot change its membership in this environment.
 func (j Job) checkMembers(c cluster.Cluster) error {
+	if j.system.Members == nil && j.system.File != "" {
+		return fmt.Errorf(`the fault "member" needs to know how a node leaves and joins; add the field "members" to %s, `+
+			"as docs/reference/system-files.md#members shows", j.system.File)
+	}
 	if j.system.Members == nil {
 		return fmt.Errorf("the fault \"member\" is not possible, because %s cannot change its members while it runs", j.system.Name)
 	}

@@ -20,8 +20,11 @@ import (
 	"github.com/faultline-dev/faultline/checker/stats"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/checkers/usermodel"
 	"github.com/faultline-dev/faultline/internal/engine/classify"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
+	"github.com/faultline-dev/faultline/internal/opinion"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -89,6 +92,12 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 			r = blamingInterruption(r)
 		}
 		err = errors.Join(err, res.Add(r))
+	}
+	if own, isOwn := found[usermodel.Name].(usermodel.Detail); isOwn {
+		res.Porcupine = opinion.OfUserModel(own)
+		if own.Err != nil && ctx.Err() == nil {
+			err = errors.Join(err, badinput.Mark(own.Err))
+		}
 	}
 	res.Doubt = doubtOf(ctx, w, e, res)
 	err = errors.Join(err, addPreflightAnomalies(e.Test, &res))

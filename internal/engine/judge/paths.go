@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/logs"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/engine/paths"
+	"github.com/faultline-dev/faultline/internal/facts/declared"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -33,7 +34,7 @@ func countPaths(ctx context.Context, e Evidence, files []rundir.NodeLog) ([]rund
 
 // programPaths counts the situations in which the code of a client program most often goes wrong.
 func programPaths(t rundir.Test, h *history.History) []rundir.PathCount {
-	if t.Client == "" || t.Scenario != "" {
+	if t.Client == "" || t.Scenario != "" || t.Workload == declared.Workload {
 		return nil
 	}
 	struck := rundir.PathCount{Name: "request-fault", Never: "no fault aimed at a single request"}

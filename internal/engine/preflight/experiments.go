@@ -85,6 +85,9 @@ func (x *experiments) Perform(_, ctx context.Context, h *runner.Handle) (err err
 	if x.plan.Restart {
 		x.measureRestart(ctx)
 	}
+	if x.plan.Thorough && x.plan.Restart && several && h.System.Members != nil && !x.found.Unrecovered {
+		x.tryMembers(ctx)
+	}
 	return nil
 }
 

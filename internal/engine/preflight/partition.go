@@ -52,7 +52,7 @@ func (x *experiments) tryPartition(ctx context.Context) {
 		x.noteUntried(err)
 		return
 	}
-	if x.prober == nil {
+	if !x.prober.SeesMarks() {
 		x.gap(rundir.ExperimentPartitions, "does not apply, since "+errUnprobed.Error(), unprobedRemedy)
 		return
 	}

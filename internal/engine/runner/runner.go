@@ -219,6 +219,7 @@ func (t *Test) record() rundir.Test {
 	if r.Coverage.Kinds == nil {
 		r.Coverage.Kinds = t.Workload.Sometimes
 	}
+	r.Coverage.Declared = t.Workload.Declared
 	if r.Coverage.Faults == nil {
 		r.Coverage.Faults = requested(r.Nemesis, t.Plan)
 	}

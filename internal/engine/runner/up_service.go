@@ -106,6 +106,10 @@ func (r *run) learnService(ctx context.Context, prober *service.Prober, created 
 	if r.canReorder() && (f.Silent || r.Store.Joins && len(f.Readers) < len(prober.Nodes())) {
 		return fmt.Errorf("%w: some nodes refuse all operations, and may not have joined", errOrder)
 	}
+	if !prober.SeesMarks() {
+		r.noteUnlinked(prober.Nodes(), f)
+		return nil
+	}
 	if err := prober.AwaitOneCluster(ctx, patience.Join); err != nil {
 		return r.advised(err)
 	}
@@ -174,6 +178,18 @@ func (r *run) noteStart(took time.Duration) {
 		e.Remedy = "Write \"start: in-order\" under \"nodes\" to skip the attempt to start them together"
 	}
 	p.Note(e)
+}
+
+// noteUnlinked records that the operations of the workload cannot show whether the nodes are one cluster.
+func (r *run) noteUnlinked(nodes []string, f service.Formation) {
+	r.Record.Preflight.Refusing = lineup.Except(nodes, f.Readers)
+	if len(nodes) > 1 {
+		r.Record.Preflight.Note(rundir.Experiment{
+			Name: rundir.ExperimentCluster, Gap: true,
+			Result: "not tried: faultline cannot tell which answer shows a write in the workload " + r.Workload.Name,
+			Remedy: "Give the system file a field \"ready\" that succeeds only when a node has joined",
+		})
+	}
 }
 
 func (r *run) noteCluster(nodes []string, f service.Formation) {

@@ -70,7 +70,7 @@ func (p *Prober) Await(ctx context.Context, patience Patience) error {
 	var servedAt time.Time
 	var unserved time.Duration
 	for {
-		attempts := p.tryAll(ctx, p.nodes, true)
+		attempts := p.tryEach(ctx, true)
 		f := p.formationOf(attempts)
 		if len(f.Writers) > 0 && servedAt.IsZero() {
 			servedAt = time.Now()

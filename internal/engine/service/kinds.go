@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/declared"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -26,6 +28,8 @@ type kind struct {
 	shows func(value any) bool
 	// undo, if set, removes the mark. The session that has written it can do nothing else before.
 	undo func(ctx context.Context, client any, key string, written history.Reply) error
+	// blind is set if no read shows a mark. The probes then show only whether a node serves.
+	blind bool
 	// consumes is set if reading the mark removes it.
 	consumes bool
 	// writeEvent and readEvent are the operations as the workload's history has them. Without them, none is recorded.
@@ -33,7 +37,7 @@ type kind struct {
 }
 
 // kindOf returns the probes for a workload. It returns false if there are none.
-func kindOf(workload string) (kind, bool) {
+func kindOf(workload string, methods any) (kind, bool) {
 	isMarker := func(value any) bool { return value == marker }
 	switch workload {
 	case "register":
@@ -59,10 +63,21 @@ func kindOf(workload string) (kind, bool) {
 		return transactions(history.MopAppend), true
 	case "rmw", "long-fork":
 		return transactions(history.MopWrite), true
+	case "bank":
+		shows := func(value any) bool { balances, _ := value.([]any); return slices.Contains(balances, any(marker)) }
+		return kind{write: with(openAccount), read: with(readAccount), shows: shows}, true
+	case "unique-ids":
+		return blindKind(with(generate), with(generate)), true
+	case declared.Workload:
+		return declaredKind(methods)
 	case "lock":
 		return kind{write: with(acquire), read: with(isTaken), shows: isMarker, undo: release}, true
 	}
 	return kind{}, false
+}
+
+func blindKind(write, read operation) kind {
+	return kind{write: write, read: read, shows: func(any) bool { return false }, blind: true}
 }
 
 // clientFor returns a client with the methods of a workload.

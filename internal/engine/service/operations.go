@@ -4,9 +4,11 @@ import (
 	"context"
 	"crypto/rand"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/declared"
 )
 
 // This file has the operations of the probes, for each type of client.
@@ -96,6 +98,74 @@ func transactions(change string) kind {
 		})
 	}
 	return kind{write: with(write), read: with(read), shows: shows}
+}
+
+type teller interface {
+	OpenAccounts(ctx context.Context, balances map[string]any) (history.Reply, error)
+	Balances(ctx context.Context, accounts []string) (history.Reply, error)
+}
+
+func openAccount(ctx context.Context, c teller, key string) (history.Reply, error) {
+	return c.OpenAccounts(ctx, map[string]any{key: marker})
+}
+
+func readAccount(ctx context.Context, c teller, key string) (history.Reply, error) {
+	return c.Balances(ctx, []string{key})
+}
+
+type issuer interface {
+	Generate(ctx context.Context, key string) (history.Reply, error)
+}
+
+func generate(ctx context.Context, c issuer, key string) (history.Reply, error) {
+	return c.Generate(ctx, key)
+}
+
+// declaredKind returns the probes of a program's own workload. Unless its keys are independent, they only read, since
+// the model would not know of their changes.
+func declaredKind(methods any) (kind, bool) {
+	client, _ := clientFor(methods, declared.Workload)
+	own, ok := client.(declared.Client)
+	if !ok {
+		return kind{}, false
+	}
+	var changes, reads []declared.Op
+	program := own.Program()
+	for _, op := range program.First.Ops {
+		if program.OnlyReads(op.F) {
+			reads = append(reads, op)
+		} else if program.ByKey {
+			changes = append(changes, op)
+		}
+	}
+	for _, f := range program.Final {
+		reads = append(reads, declared.Op{F: f})
+	}
+	if changes == nil {
+		changes = reads
+	}
+	if reads == nil {
+		reads = changes
+	}
+	return blindKind(anyOf(changes), anyOf(reads)), changes != nil
+}
+
+// refusalsMax is how many operations a probe tries. A store may rightly refuse some, such as a withdrawal from a new key.
+const refusalsMax = 8
+
+// anyOf returns an operation that performs the next of some operations that the store does not refuse.
+func anyOf(ops []declared.Op) operation {
+	var next atomic.Int64
+	return with(func(ctx context.Context, c declared.Client, key string) (r history.Reply, err error) {
+		for range refusalsMax {
+			op := ops[next.Add(1)%int64(len(ops))]
+			r.Value, r.Node, err = c.Perform(ctx, op.F, key, op.Argument)
+			if history.TypeOf(err) != history.Fail || history.IsSessionLost(err) {
+				break
+			}
+		}
+		return r, err
+	})
 }
 
 type locker interface {

@@ -110,6 +110,21 @@ func (p *Prober) tryAll(ctx context.Context, nodes []string, writes bool) []*att
 	return all
 }
 
+// tryEach is like tryAll. If some nodes serve, those that have refused get another attempt alone, since a store with
+// one lock for all data may refuse the probes that meet.
+func (p *Prober) tryEach(ctx context.Context, writes bool) []*attempt {
+	all := p.tryAll(ctx, p.nodes, writes)
+	if !slices.ContainsFunc(all, func(a *attempt) bool { return a.err() == nil }) {
+		return all
+	}
+	for i, a := range all {
+		if a.err() != nil && !a.silent {
+			all[i] = p.try(ctx, p.nodes[i], writes)
+		}
+	}
+	return all
+}
+
 // Serves returns nil if a node serves as it did in the healthy cluster. If followers refused operations there, it is
 // enough that the node answers, and that they succeed at another one of `among`. Without `writes`, it only reads.
 func (p *Prober) Serves(ctx context.Context, node string, among []string, writes bool) error {
@@ -139,7 +154,7 @@ func (p *Prober) Writer() string { return *cmp.Or(p.writer.Load(), new("")) }
 
 // Readers returns the nodes that answer a read now.
 func (p *Prober) Readers(ctx context.Context) (nodes []string) {
-	for i, a := range p.tryAll(ctx, p.nodes, false) {
+	for i, a := range p.tryEach(ctx, false) {
 		if a.err() == nil {
 			nodes = append(nodes, p.nodes[i])
 		}

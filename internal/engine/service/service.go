@@ -57,7 +57,7 @@ type Prober struct {
 // New returns a prober, which the caller must close. It returns nil if the client has no operations for probes.
 func New(cfg Config) *Prober {
 	workload := workloadFor(cfg.System.Methods(), cfg.Workload)
-	kind, found := kindOf(workload)
+	kind, found := kindOf(workload, cfg.System.Methods())
 	if !found {
 		return nil
 	}
@@ -162,7 +162,10 @@ func (p *Prober) read(ctx context.Context, s *session, key string) (Answer, erro
 }
 
 // MarksStay reports whether a mark can be read any number of times, and at any later time.
-func (p *Prober) MarksStay() bool { return !p.kind.consumes && p.kind.undo == nil }
+func (p *Prober) MarksStay() bool { return !p.kind.consumes && p.kind.undo == nil && !p.kind.blind }
+
+// SeesMarks reports whether a read can show a mark at all. p may be nil.
+func (p *Prober) SeesMarks() bool { return p != nil && !p.kind.blind }
 
 // RecordTo adds all further calls of Write and Read to a history of a workload, if they are its operations. Each
 // node is one client. No operation may be in progress.

@@ -41,7 +41,8 @@ func TrySharing(ctx context.Context, each []Config, writer string) map[string]er
 	var all []*sharer
 	for _, cfg := range each {
 		p := New(cfg)
-		if p == nil {
+		if !p.SeesMarks() {
+			_ = p.Close() // it has started nothing
 			why[cfg.Workload] = errors.New("faultline has no probe that shows which keys the program uses")
 			continue
 		}

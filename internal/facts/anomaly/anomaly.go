@@ -21,6 +21,10 @@ type Kind struct {
 //
 // A row without texts has those of the name without its suffix -process or -realtime.
 var kinds = []Kind{ //nolint:gochecknoglobals // a table
+	{
+		"model-mismatch", "disagreement with the model", "disagreements with the model",
+		"With one client and without faults, a store returns what its model says.",
+	},
 	{"diverged", "diverged key", "diverged keys", "After the last fault is reverted, all nodes return the same data."},
 	{"replica-mismatch", "mismatch between replicas", "mismatches between replicas", "A replica that has caught up has the same whole state as its leader."},
 	{"changed-state", "change without a request", "changes without a request", "A restart, a snapshot, a rewrite of the log and a resync change no data."},

@@ -25,6 +25,7 @@ func Damage(name string) string {
 
 // damages has the results of Damage. A test requires one for each anomaly.
 var damages = map[string]string{ //nolint:gochecknoglobals // a table
+	"model-mismatch":     "disagreed with its model before any concurrency or fault, so the model or the adapter is probably wrong",
 	"diverged":           "left its nodes with different data",
 	"replica-mismatch":   "left a replica with other data than its leader",
 	"changed-state":      "changed data without a request",

@@ -58,6 +58,7 @@ func trials() []trial {
 		{"request", "", refused, refused}, // needs a trigger; see TestIntegrationRequestsOfRecipes
 		{"call", "", refused, refused},    // needs a trigger; see TestIntegrationTriggers
 		{"member", "", refused, refused},
+		{"erase", "", refused, refused}, // needs a promise; see the stores in internal/tests/fronts
 		{"admin", "", refused, refused},
 		{"upgrade", "", refused, refused},
 		{"pod", "", refused, refused},

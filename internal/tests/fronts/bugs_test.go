@@ -37,12 +37,15 @@ func plants() []plant {
 	const asleep = replaced + time.Second
 	wakesAlone := atEachNode(step{"pause", asleep}, step{"partition", asleep + 500*time.Millisecond})
 
+	// Two of the three nodes leave at once, again and again, while each node in turn is cut off.
+	churn := strings.Replace(cutOff, "steps: [", "steps: [{fault: member, arg: replace, opts: {on: majority, every: 50ms}, at: 0s, for: 10s}, ", 1)
 	return []plant{
 		{bug: "cas-not-atomic", workloads: register, faults: "none", keys: 1, busy: true, expose: withCAS},
 		{bug: "follower-read", workloads: direct, faults: "partition", expose: forwarding},
 		{bug: "ack-before-commit", workloads: register, plan: cutOff, busy: true},
 		{bug: "commit-no-quorum", workloads: direct, plan: cutOff, busy: true},
 		{bug: "stale-read", workloads: register, plan: wakesAlone, busy: true},
+		{bug: "one-phase-membership", workloads: register, plan: churn, expose: withMembers},
 		{bug: "start-needs-snapshot", workloads: all, faults: "kill"},
 	}
 }
@@ -60,6 +63,11 @@ func drawBuggy(seed uint64) store {
 	}
 	if p.expose != nil {
 		p.expose(&s)
+	}
+	d = newDice(seed, suiteStream)
+	d.drawSetup(&s)
+	if p.bug == "follower-read" { // the other bugs need the workload register, or show in any
+		d.drawHelped(&s, "custom")
 	}
 	return s
 }
@@ -79,6 +87,10 @@ func withKnownOutcomes(s *store) {
 	if s.Declared == habits.Undeclared {
 		s.Declared = habits.ByText
 	}
+}
+
+func withMembers(s *store) {
+	s.Members, s.Unjoined, s.JoinsOnce = habits.ByList, "", false
 }
 
 func withCAS(s *store) {

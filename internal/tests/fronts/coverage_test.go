@@ -1,6 +1,7 @@
 package fronts_test
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"testing"
@@ -18,7 +19,7 @@ const (
 func (s store) traits() map[string]bool {
 	redis := s.Client == habits.Redis
 	register := s.workload == "register"
-	return map[string]bool{
+	all := map[string]bool{
 		"HTTP templates":               s.Client == habits.HTTP,
 		"a kept program":               s.Client == habits.Program && s.Keep,
 		"a program that is not kept":   s.Client == habits.Program && !s.Keep,
@@ -65,6 +66,8 @@ func (s store) traits() map[string]bool {
 		"pauses":                       s.names("pause"),
 		"rounds":                       s.rounds,
 	}
+	maps.Copy(all, s.suiteTraits())
+	return all
 }
 
 func TestStoresHaveEveryHabit(t *testing.T) {

@@ -45,6 +45,10 @@ func drawCorrect(seed uint64) store {
 	d.drawFaults(&s)
 	d.drawInterface(&s)
 	d.drawWeaknesses(&s)
+	d = newDice(seed, suiteStream)
+	d.drawSetup(&s)
+	d.drawCluster(&s)
+	d.drawHelped(&s, "bank", "unique-ids", "custom", "custom")
 	return s
 }
 

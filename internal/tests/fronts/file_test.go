@@ -26,6 +26,7 @@ func (s store) systemFile() string {
 	s.addClient(&file)
 	s.addErrors(&file)
 	s.addPromise(&file)
+	s.addSuiteFields(&file)
 	if s.NoDisk {
 		file.addf("survives: [partition, pause]")
 	}
@@ -37,13 +38,28 @@ func (s store) systemFile() string {
 
 func (s store) addNodes(file *lines) {
 	file.addf("nodes:")
-	file.addf(`  command: [./front, serve, --name, "{{.Node}}", --data, "{{.Data}}", --api, "{{.Nodes.api}}",`)
-	if s.Advertises {
+	file.addf(`  command: [./front, serve, --name, "{{.Node}}", --data, "{{.Data}}",`)
+	if s.Configured {
+		file.addf(`    --config, "{{.Files}}/front.conf",`)
+	} else {
+		file.addf(`    --api, "{{.Nodes.api}}",`)
+	}
+	switch {
+	case s.hasAdmin():
+		file.addf(`    --peer, "{{.Nodes.peer}}", --admin, "{{.Nodes.admin}}"]`)
+		file.addf("  ports: {api: 8080, peer: 9090, admin: 9092}")
+	case s.Advertises:
 		file.addf(`    --gossip, "{{.Nodes.gossip}}", --advertise, "{{.Advertise.peer}}"]`)
 		file.addf("  ports: {api: 8080, peer: 9090, gossip: 9091}")
-	} else {
+	default:
 		file.addf(`    --peer, "{{.Nodes.peer}}"]`)
 		file.addf("  ports: {api: 8080, peer: 9090}")
+	}
+	if s.Configured {
+		file.addf(`  files: {front.conf: "delay {{.Options.delay}}\napi {{.EachNode}}={{.Each.api}}"}`)
+	}
+	if s.Erasable {
+		file.addf("  erased: [--erased]")
 	}
 	const join = `[--join, "{{.First.api}}"]`
 	switch {
@@ -66,6 +82,9 @@ func (s store) addClient(file *lines) {
 		file.addf("client:")
 		if s.Followers == habits.Redirect {
 			file.addf("  follow: [307]")
+		}
+		if s.NeedsToken {
+			file.addf("  headers: {%s: secret}", habits.TokenHeader)
 		}
 		file.addf("  http:")
 		for _, operation := range s.Operations() {

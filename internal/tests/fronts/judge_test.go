@@ -96,5 +96,11 @@ func (s store) mistakes(run faultline.Run, got result) []string {
 	isKill := func(f rundir.Fault) bool { return strings.HasPrefix(f.Fault, "kill") }
 	killed := slices.ContainsFunc(run.Faults, isKill)
 	forbid(killed && s.NoDisk, "the file says that the store survives no kill, but the run had one")
-	return all
+	var erased []string
+	for _, f := range run.Faults {
+		if strings.HasPrefix(f.Fault, "erase") {
+			erased = append(erased, f.Targets...)
+		}
+	}
+	return append(all, s.suiteMistakes(run.Options, erased)...)
 }

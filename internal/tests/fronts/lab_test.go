@@ -15,14 +15,19 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/engine/planted"
 	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/nemesis/erase"
 	"github.com/faultline-dev/faultline/nemesis/kill"
+	"github.com/faultline-dev/faultline/nemesis/member"
 	"github.com/faultline-dev/faultline/nemesis/partition"
 	"github.com/faultline-dev/faultline/nemesis/pause"
 	"github.com/faultline-dev/faultline/workloads"
+	"github.com/faultline-dev/faultline/workloads/bank"
 	"github.com/faultline-dev/faultline/workloads/counter"
+	"github.com/faultline-dev/faultline/workloads/custom"
 	"github.com/faultline-dev/faultline/workloads/queue"
 	"github.com/faultline-dev/faultline/workloads/register"
 	"github.com/faultline-dev/faultline/workloads/set"
+	"github.com/faultline-dev/faultline/workloads/uniqueids"
 )
 
 const (
@@ -93,9 +98,12 @@ func (p frontProgram) perform(t *testing.T, test faultline.Test, runs string) (f
 func (p frontProgram) lab(t *testing.T, runs string) faultline.Lab {
 	t.Helper()
 	return faultline.Lab{
-		Systems:      []clients.System{p.builtIn(), redis.System()},
-		Workloads:    []workloads.Workload{register.Workload(), counter.Workload(), set.Workload(), queue.Workload()},
-		Faults:       []nemesis.Fault{partition.Fault(), kill.Fault(), pause.Fault()},
+		Systems: []clients.System{p.builtIn(), redis.System()},
+		Workloads: []workloads.Workload{
+			register.Workload(), counter.Workload(), set.Workload(), queue.Workload(),
+			bank.Workload(), uniqueids.Workload(), custom.Workload(),
+		},
+		Faults:       []nemesis.Fault{partition.Fault(), kill.Fault(), pause.Fault(), member.Fault(), erase.Fault()},
 		Environments: []clients.Environment{clients.Local()},
 		Folder:       runs,
 		Log:          func(text string) { t.Log(text) },

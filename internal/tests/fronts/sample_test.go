@@ -11,7 +11,7 @@ import (
 // comments say which wrong assumption each store is there for.
 func correctSample() []store {
 	register := []string{"register"}
-	return []store{
+	return append(suiteSample(), []store{
 		{ // that the nodes form one cluster in any order: n2 and n3 would seem to lose all writes
 			name: "joins-silently", seed: 1, nodes: 3, workload: "register",
 			Habits: habits.Habits{
@@ -74,7 +74,7 @@ func correctSample() []store {
 				Followers: habits.Refuse, Refusal: "not the leader", Declared: habits.ByText,
 			},
 		},
-	}
+	}...)
 }
 
 // buggySample returns the stores with a planted bug that CI tests. One needs a partition, and one

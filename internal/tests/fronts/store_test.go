@@ -60,6 +60,9 @@ func (s store) test(system string) faultline.Test {
 		test.Concurrency = busyClients
 		test.Rate = busyRate
 	}
+	if s.RejoinsErased { // a minority without data and a node that lags could form an old majority
+		test.Options["member.on"] = "one"
+	}
 	if s.rounds {
 		test.Options["plan"] = "rounds"
 	}

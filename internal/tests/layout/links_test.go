@@ -25,7 +25,7 @@ func TestLinks(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if d.IsDir() && strings.Contains(" .git testdata bin dist runs node_modules ", " "+d.Name()+" ") {
+		if d.IsDir() && strings.Contains(" .git testdata bin dist runs node_modules .venv ", " "+d.Name()+" ") {
 			return fs.SkipDir
 		}
 		pattern, base := pageInCode, "."

@@ -52,6 +52,8 @@ func (t *teller) effectOf(f fault) effect {
 	case f.Kind() == "call" && f.step.call() != "":
 		e.label, e.until = f.step.When.Before+f.step.When.After+" fails", ""
 		e.sentence = "At " + who + ", the " + f.step.call() + " fails"
+	case f.Kind() == "erase" && f.Effect == history.Restarts:
+		e.label, e.sentence, e.restarts, e.until = "erased", is+" killed and restarted without data", true, ""
 	case f.Kind() == "restart":
 		e.label, e.sentence, e.restarts = "restarted", is+" killed and restarted", true
 		if restartedOften(f) {

@@ -40,9 +40,14 @@ func Promise(workload string, p workloads.Params) (checker.Promise, error) {
 	if !ok {
 		return checker.Promise{}, fmt.Errorf("the workload %s needs a client with Txn and Isolation; %T lacks at least one of them", workload, p.Opened)
 	}
+	return PromiseOf(t.Isolation(p.System), p)
+}
+
+// PromiseOf returns the isolation level to check, given the one that the system promises.
+func PromiseOf(promised string, p workloads.Params) (checker.Promise, error) {
 	level := p.Options.String("level")
 	if level == "" || level == "promised" {
-		level = t.Isolation(p.System)
+		level = promised
 	}
 	if !slices.Contains(txn.Levels(), level) {
 		return checker.Promise{}, options.Unknown("isolation level", level, txn.Levels())

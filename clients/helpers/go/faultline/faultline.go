@@ -1,6 +1,6 @@
 // Package faultline connects your code to faultline's `--client`. It has no dependencies.
 //
-// Fill in Operations, a Lock, Cache, CacheAside, Counter or Election, and call its Serve. An error of an operation
+// Fill in a kind of client, such as Operations, Lock, Register or Workload, and call its Serve. An error of an operation
 // means that the outcome is unknown, unless it wraps ErrRefused. What the program prints goes to standard error.
 package faultline
 
@@ -16,7 +16,9 @@ import (
 	"log"
 	"maps"
 	"math"
+	"math/rand/v2"
 	"os"
+	"reflect"
 	"regexp"
 	"runtime"
 	"runtime/debug"
@@ -43,6 +45,8 @@ type Cluster struct {
 	Lost func()
 	// Stores has the servers by their names, such as "redis" and "postgres".
 	Stores map[string]Store
+	// Workload is the name of the run's workload.
+	Workload string
 }
 
 // Store is one server of the system.
@@ -63,6 +67,10 @@ type Request struct {
 	Lost func()
 	// Fixture is what Operations.Setup has returned in this run, as JSON.
 	Fixture json.RawMessage
+	// Old is the value that a compare-and-set expects.
+	Old string
+	// Argument is that of a Workload's operation.
+	Argument JSON
 }
 
 // An Operation gets a Key and a small unique integer, both as Value and as Amount. It may return anything that JSON
@@ -278,14 +286,17 @@ type Counter struct {
 }
 
 // Serve performs faultline's operations until it closes standard input.
-func (c Counter) Serve() {
-	first := message{"operations": []string{"increment", "count"}}
-	serve(first, c.Library, c.Connect, func(ctx context.Context, f string, r Request) (any, error) {
+func (c Counter) Serve() { Serve(c) }
+
+func (c Counter) program() program {
+	p := newProgram("counter", c.Library, c.Connect, "increment", "count")
+	p.perform = func(ctx context.Context, f string, r Request) (any, error) {
 		if f == "count" {
 			return c.Count(ctx, r)
 		}
 		return nil, c.Increment(ctx, r)
-	})
+	}
+	return p
 }
 
 // Election is a leader election. The program has at most one candidate at a time.
@@ -325,6 +336,395 @@ func (e Election) Serve() {
 	})
 }
 
+// Register has keys with one value each, for the workload register.
+type Register struct {
+	Connect func(Cluster) error
+	// Read returns the key's value, or "" if it has none. LocalRead, if set, reads this node's own copy.
+	Read, LocalRead func(context.Context, Request) (string, error)
+	Write           func(context.Context, Request) error
+	// CAS, if set, writes Value if the key has the value Old. Otherwise it returns false.
+	CAS     func(context.Context, Request) (bool, error)
+	Library string
+}
+
+// Serve performs faultline's operations until it closes standard input.
+func (c Register) Serve() { Serve(c) }
+
+func (c Register) program() program {
+	p := newProgram("register", c.Library, c.Connect, "read", "write")
+	p.offer("cas", c.CAS != nil)
+	p.offer("local-read", c.LocalRead != nil)
+	p.perform = func(ctx context.Context, f string, r Request) (any, error) {
+		read := c.Read
+		switch f {
+		case "write":
+			return nil, c.Write(ctx, r)
+		case "cas":
+			var pair [2]json.Number
+			r.Argument.Decode(&pair)
+			r.Old, r.Value = pair[0].String(), pair[1].String()
+			return c.CAS(ctx, r)
+		case "local-read":
+			read = c.LocalRead
+		}
+		value, err := read(ctx, r)
+		return orNull(value), err
+	}
+	return p
+}
+
+// Set has sets of integers, for the workload set. Value is the element. It needs Contains or Elements, or both.
+type Set struct {
+	Connect     func(Cluster) error
+	Add, Remove func(context.Context, Request) error
+	Contains    func(context.Context, Request) (bool, error)
+	Elements    func(context.Context, Request) ([]string, error)
+	Library     string
+}
+
+// Serve performs faultline's operations until it closes standard input.
+func (c Set) Serve() { Serve(c) }
+
+func (c Set) program() program {
+	p := newProgram("set", c.Library, c.Connect, "add", "remove", "contains")
+	p.offer("elements", c.Elements != nil)
+	p.perform = func(ctx context.Context, f string, r Request) (any, error) {
+		switch {
+		case f == "add":
+			return nil, c.Add(ctx, r)
+		case f == "remove":
+			return nil, c.Remove(ctx, r)
+		case f == "elements":
+			return c.Elements(ctx, r)
+		case c.Contains != nil:
+			return c.Contains(ctx, r)
+		}
+		all, err := c.Elements(ctx, r)
+		return slices.Contains(all, r.Value), err
+	}
+	return p
+}
+
+// Queue has queues of integers, for the workload queue.
+type Queue struct {
+	Connect func(Cluster) error
+	Enqueue func(context.Context, Request) error
+	// Dequeue removes and returns the oldest element, or "" at once if there is none.
+	Dequeue func(context.Context, Request) (string, error)
+	Library string
+}
+
+// Serve performs faultline's operations until it closes standard input.
+func (c Queue) Serve() { Serve(c) }
+
+func (c Queue) program() program {
+	p := newProgram("queue", c.Library, c.Connect, "enqueue", "dequeue")
+	p.perform = func(ctx context.Context, f string, r Request) (any, error) {
+		if f == "enqueue" {
+			return nil, c.Enqueue(ctx, r)
+		}
+		element, err := c.Dequeue(ctx, r)
+		return orNull(element), err
+	}
+	return p
+}
+
+// A Step is a part of a transaction. F is "append", "w" or "r", and Value is 0 for a read.
+type Step struct {
+	F, Key string
+	Value  int64
+}
+
+// Transactions use several keys. In the workload append, each key has a list; in rmw and long-fork, an integer.
+type Transactions struct {
+	Connect func(Cluster) error
+	// Transact performs the steps in one transaction. It returns the results of the reads in their order, with nil
+	// for a key that does not exist.
+	Transact func(context.Context, []Step) ([]any, error)
+	// Isolation is the level that the store promises. The default is "strict-serializable".
+	Isolation, Library string
+}
+
+// Serve performs faultline's operations until it closes standard input.
+func (c Transactions) Serve() { Serve(c) }
+
+func (c Transactions) program() program {
+	p := newProgram("append rmw long-fork", c.Library, c.Connect, "txn")
+	p.first["isolation"] = c.Isolation
+	p.perform = func(ctx context.Context, _ string, r Request) (any, error) {
+		var asked [][3]JSON
+		r.Argument.Decode(&asked)
+		var steps []Step
+		var reads []*JSON
+		for i, s := range asked {
+			steps = append(steps, Step{F: s[0].String(), Key: s[1].String(), Value: s[2].Int()})
+			if s[0].String() == "r" {
+				reads = append(reads, &asked[i][2])
+			}
+		}
+		results, err := c.Transact(ctx, steps)
+		if err == nil && len(results) != len(reads) {
+			err = fmt.Errorf("the transaction has returned %d results for %d reads", len(results), len(reads))
+		}
+		for i := 0; i < len(reads) && err == nil; i++ {
+			*reads[i], err = json.Marshal(results[i])
+		}
+		return asked, err
+	}
+	return p
+}
+
+// Bank has accounts, for the workload bank. Each function is one transaction.
+type Bank struct {
+	Connect func(Cluster) error
+	// Open creates the accounts. It may be called again, and must not change accounts that exist.
+	Open func(ctx context.Context, balances map[string]int64) error
+	// Transfer returns false if `from` has less than the amount.
+	Transfer func(ctx context.Context, from, to string, amount int64) (bool, error)
+	// Balances returns the balance of each of these accounts that exists.
+	Balances func(ctx context.Context, accounts []string) (map[string]int64, error)
+	// Isolation is the level that the store promises. The default is "strict-serializable".
+	Isolation, Library string
+}
+
+// Serve performs faultline's operations until it closes standard input.
+func (c Bank) Serve() { Serve(c) }
+
+func (c Bank) program() program {
+	p := newProgram("bank", c.Library, c.Connect, "open", "transfer", "balances")
+	p.first["isolation"] = c.Isolation
+	p.perform = func(ctx context.Context, f string, r Request) (any, error) {
+		switch f {
+		case "open":
+			var balances map[string]int64
+			r.Argument.Decode(&balances)
+			return nil, c.Open(ctx, balances)
+		case "transfer":
+			var v map[string]JSON
+			r.Argument.Decode(&v)
+			return c.Transfer(ctx, v["from"].String(), v["to"].String(), v["amount"].Int())
+		}
+		var accounts []string
+		r.Argument.Decode(&accounts)
+		found, err := c.Balances(ctx, accounts)
+		balances := map[string]int64{} // a nil map would be null
+		maps.Copy(balances, found)
+		return balances, err
+	}
+	return p
+}
+
+// UniqueIDs is a generator of ids, for the workload unique-ids.
+type UniqueIDs struct {
+	Connect  func(Cluster) error
+	Generate Operation
+	Library  string
+}
+
+// Serve performs faultline's operations until it closes standard input.
+func (c UniqueIDs) Serve() { Serve(c) }
+
+func (c UniqueIDs) program() program {
+	p := newProgram("unique-ids", c.Library, c.Connect, "generate")
+	p.perform = func(ctx context.Context, _ string, r Request) (any, error) { return c.Generate(ctx, r) }
+	return p
+}
+
+// JSON is an argument or a result. Its methods panic if it has another type. It is nil if there is none.
+type JSON []byte
+
+// Decode stores the value, as json.Unmarshal does.
+func (j JSON) Decode(into any) {
+	if err := json.Unmarshal(j, into); err != nil && j != nil {
+		panic(fmt.Sprintf("cannot read %s: %v", []byte(j), err))
+	}
+}
+
+// Int returns an integer, or 0 for null.
+func (j JSON) Int() (n int64) {
+	j.Decode(&n)
+	return n
+}
+
+// String returns a string without its quotes, and any other value as JSON.
+func (j JSON) String() string {
+	text := string(j)
+	if strings.HasPrefix(text, `"`) {
+		j.Decode(&text)
+	}
+	return text
+}
+
+// MarshalJSON implements json.Marshaler.
+func (j JSON) MarshalJSON() ([]byte, error) { return json.RawMessage(j).MarshalJSON() }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (j *JSON) UnmarshalJSON(text []byte) error {
+	*j = bytes.Clone(text)
+	return nil
+}
+
+// Random is the source of all choices of Workload.Generate, so that a seed gives the same operations again.
+type Random struct {
+	*rand.Rand
+
+	used int64
+}
+
+// Unique returns a positive integer that no other operation of the run has.
+func (r *Random) Unique() int64 {
+	r.used++
+	return r.used
+}
+
+// Op is an operation of a history. Workload.Step gets only F, Argument and Result.
+type Op struct {
+	Index, Process int
+	Node, F, Key   string
+	// Type is "ok", "fail", or "info" if the outcome is unknown. End is then 0. Times are seconds.
+	Type             string
+	Start, End       float64
+	Argument, Result JSON
+}
+
+// Anomaly is what Workload.Check has found.
+type Anomaly struct {
+	Name    string // such as "lost-write"
+	Explain string // a sentence
+	Ops     []Op   // those that show it
+}
+
+// Workload has your own operations, for the workload custom. Arguments, results and the model's state S are what JSON
+// can express. Set either Step or Check.
+type Workload[S any] struct {
+	Connect func(Cluster) error
+	// Generate returns the name and the argument of an operation. It runs in an instance that has not connected.
+	Generate   func(*Random) (f string, argument any)
+	Operations map[string]Operation
+	// Reads names the operations that change nothing. Final names the reads that each node performs on each key at the end.
+	Reads, Final []string
+	// ByKey is set if the operations on different keys never affect each other. Otherwise a run has only one key.
+	ByKey bool
+	// Step is a sequential model that begins with Initial. It returns the next state, and the right result. It may
+	// change its copy of the state. The operation's Result is nil if the outcome is unknown.
+	Initial S
+	Step    func(state S, op Op) (next S, result any)
+	// Check judges the whole history.
+	Check   func(history []Op) []Anomaly
+	Library string
+}
+
+// Serve performs faultline's operations until it closes standard input.
+func (w Workload[S]) Serve() { Serve(w) }
+
+func (w Workload[S]) program() program {
+	if (w.Step == nil) == (w.Check == nil) {
+		log.Fatal("a Workload needs either Step or Check")
+	}
+	p := newProgram("custom", w.Library, w.Connect)
+	check := map[bool]string{true: "model", false: "history"}[w.Step != nil]
+	p.first["custom"] = message{"check": check, "by_key": w.ByKey, "reads": w.Reads, "final": w.Final, "initial": w.Initial}
+	var history []Op
+	p.perform = func(ctx context.Context, f string, r Request) (_ any, err error) {
+		if operation := w.Operations[f]; operation != nil {
+			return operation(ctx, r)
+		}
+		defer func() {
+			if problem := recover(); problem != nil {
+				err = fmt.Errorf("panic: %v", problem)
+			}
+		}()
+		switch f {
+		case "(draw)":
+			return w.draw(r.Argument), nil
+		case "(step)":
+			return w.steps(r.Argument)
+		case "(record)":
+			var more []Op
+			r.Argument.Decode(&more)
+			history = append(history, more...)
+			return nil, nil
+		case "(check)":
+			return w.check(slices.Clone(history)), nil
+		}
+		return nil, fmt.Errorf("the Workload has no operation %q", f)
+	}
+	return p
+}
+
+func (w Workload[S]) draw(argument JSON) message {
+	var asked struct {
+		Seed          uint64
+		Count, Unique int64
+	}
+	argument.Decode(&asked)
+	random := &Random{Rand: rand.New(rand.NewPCG(asked.Seed, 0)), used: asked.Unique} //nolint:gosec // it must repeat
+	drawn := make([][2]any, asked.Count)
+	for i := range drawn {
+		drawn[i][0], drawn[i][1] = w.Generate(random)
+	}
+	return message{"operations": drawn, "unique": random.used}
+}
+
+func (w Workload[S]) steps(argument JSON) (answers [][2]any, _ error) {
+	var questions [][4]JSON
+	argument.Decode(&questions)
+	for _, q := range questions {
+		var state, copied S
+		q[0].Decode(&state)
+		next, result := w.Step(state, Op{F: q[1].String(), Argument: q[2], Result: q[3]})
+		text, err := json.Marshal(next)
+		if err != nil || json.Unmarshal(text, &copied) != nil || !reflect.DeepEqual(next, copied) {
+			return nil, fmt.Errorf("JSON cannot express the state %+v; use exported fields with concrete types", next)
+		}
+		answers = append(answers, [2]any{JSON(text), result})
+	}
+	return answers, nil
+}
+
+func (w Workload[S]) check(history []Op) []message {
+	found := []message{}
+	for _, a := range w.Check(history) {
+		var indexes []int
+		for _, op := range a.Ops {
+			indexes = append(indexes, op.Index)
+		}
+		found = append(found, message{"name": a.Name, "explain": a.Explain, "ops": indexes})
+	}
+	return found
+}
+
+// A Client is a Register, Set, Counter, Queue, Transactions, Bank, UniqueIDs or Workload.
+type Client interface{ program() program }
+
+// Serve performs faultline's operations until it closes standard input, with the client that has the run's workload.
+func Serve(client Client, others ...Client) {
+	all := []program{client.program()}
+	for _, c := range others {
+		all = append(all, c.program())
+	}
+	serveOneOf(all)
+}
+
+// A program is a client as the protocol sees it.
+type program struct {
+	workloads []string
+	first     message
+	connect   func(Cluster) error
+	perform   performer
+}
+
+func newProgram(workloads, library string, connect func(Cluster) error, operations ...string) program {
+	first := message{"operations": append([]string{}, operations...), "library": library}
+	return program{workloads: strings.Fields(workloads), first: first, connect: connect}
+}
+
+func (p program) offer(operation string, has bool) {
+	if operations, _ := p.first["operations"].([]string); has {
+		p.first["operations"] = append(operations, operation)
+	}
+}
+
 type message map[string]any
 
 func orNull[T comparable](value T) any {
@@ -340,25 +740,33 @@ func seconds(s float64) time.Duration { return time.Duration(math.Round(s * floa
 type performer func(ctx context.Context, f string, r Request) (any, error)
 
 func serve(first message, library string, connect func(Cluster) error, perform performer) {
+	first["library"] = library
+	serveOneOf([]program{{first: first, connect: connect, perform: perform}})
+}
+
+func serveOneOf(all []program) {
 	in, out := json.NewDecoder(os.Stdin), &output{to: json.NewEncoder(os.Stdout)}
 	fmt.Fprintln(os.Stdout) // the program may have printed half a line
 	os.Stdout = os.Stderr
 	var hello struct {
 		Cluster
 		TTL, Timeout float64
+		Probe        bool
 	}
 	if err := in.Decode(&hello); err != nil {
 		log.Fatalf("start this program with: faultline run --client (%v)", err)
 	}
-	first["keep"], first["connects"], first["library"] = true, true, library
-	first["stacks"] = true
-	out.answer(first)
+	p := all[max(0, slices.IndexFunc(all, func(p program) bool { return slices.Contains(p.workloads, hello.Workload) }))]
+	p.first["keep"], p.first["connects"], p.first["stacks"] = true, true, true
+	out.answer(p.first)
 	c := hello.Cluster
 	c.TTL, c.Timeout, c.Lost = seconds(hello.TTL), seconds(hello.Timeout), func() { out.lose("") }
-	if err := connect(c); err != nil {
-		log.Fatalf("cannot connect: %v", err)
+	if onlyJudges := hello.Probe && p.first["custom"] != nil; !onlyJudges {
+		if err := p.connect(c); err != nil {
+			log.Fatalf("cannot connect: %v", err)
+		}
+		out.answer(message{"ready": true})
 	}
-	out.answer(message{"ready": true})
 	for line, err := range Requests(in, out.tell) {
 		id, f, r, malformed := parse(line)
 		if err = cmp.Or(err, malformed); err != nil {
@@ -369,7 +777,7 @@ func serve(first message, library string, connect func(Cluster) error, perform p
 			out.begin(f, r.Owner)
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), max(c.Timeout, 2*r.Wait))
-		value, err := perform(ctx, f, r)
+		value, err := p.perform(ctx, f, r)
 		cancel()
 		switch {
 		case err == nil:
@@ -401,10 +809,11 @@ func parse(request json.RawMessage) (id int64, f string, r Request, err error) {
 	if !bytes.HasPrefix(line.Value, []byte("{")) {
 		into = &v.Value
 	}
-	err = json.Unmarshal(line.Value, into)
+	_ = json.Unmarshal(line.Value, into) // a value of another form is only in Argument
 	r = Request{Key: line.Key, Owner: v.Owner, Candidate: v.Candidate, Value: strconv.FormatInt(v.Value, 10), TTL: seconds(v.TTL), Wait: seconds(v.Wait)}
 	r.Amount, r.Shared, r.Nested, r.Fixture = v.Value, v.Shared, v.Nested, line.Fixture
-	return line.ID, line.F, r, err
+	r.Argument = JSON(line.Value)
+	return line.ID, line.F, r, nil
 }
 
 // output owns standard output. It reports the loss of a lock once, and only after its grant.

@@ -1,21 +1,24 @@
 """Connects your code to faultline's `--client`. It has no dependencies.
 
-Subclass Operations, Lock, Cache, CacheAside, Counter or Election, and pass an instance to serve(). An exception in an
-operation means that its outcome is unknown. Times are seconds. What the program prints goes to standard error.
+Subclass a kind of client, such as Operations, Lock, Register or Workload, and pass an instance to serve(). An exception
+in an operation means that its outcome is unknown. Times are seconds. What the program prints goes to standard error.
 """
 
 from __future__ import annotations
 
+import copy
 import inspect
 import json
 import os
 import queue
+import random
 import sys
 import sysconfig
 import threading
 import traceback
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from types import FrameType
 from typing import Any, TypeVar, Union, overload
 
@@ -55,6 +58,7 @@ class Cluster:
         self.timeout: float = hello["timeout"]
         """The time limit of an operation."""
         self.options: dict[str, str] = hello.get("options") or {}
+        self.workload: str = hello.get("workload", "")
         self.lost = lost
         """Call it from any thread as soon as the current lock may be lost."""
 
@@ -65,6 +69,8 @@ class Client(ABC):
     cluster: Cluster
     library = ""
     """The name and version of the library under test, for reports."""
+    _loop: Any = None
+    _workloads: tuple[str, ...] = ()
 
     @abstractmethod
     def connect(self, cluster: Cluster) -> Any:
@@ -77,7 +83,18 @@ class Client(ABC):
     def _perform(self, f: str, key: str, value: Any) -> Any: ...
 
     def _finish(self, result: Any) -> Any:
-        return result
+        """Awaits the result of an async method. All of them share one event loop."""
+        if not inspect.isawaitable(result):
+            return result
+        import asyncio  # it would slow the start of all other programs
+
+        async def wait() -> Any:
+            return await result
+
+        if self._loop is None:
+            self._loop = asyncio.new_event_loop()
+            threading.Thread(target=self._loop.run_forever, daemon=True).start()
+        return asyncio.run_coroutine_threadsafe(wait(), self._loop).result()
 
 
 _Method = TypeVar("_Method", bound=Callable[..., Any])
@@ -143,7 +160,6 @@ class Operations(Client):
 
     fixture: Any = None
     """What setup() has returned in this run, in whichever instance it was called."""
-    _loop: Any = None
 
     def setup(self, key: str) -> Any:
         """Override it to create the data with which each run begins."""
@@ -187,20 +203,6 @@ class Operations(Client):
             return result is None or bool(result)
         return _jsonable(result, rows=f != "setup")
 
-    def _finish(self, result: Any) -> Any:
-        """Awaits the result of an async method. All of them share one event loop."""
-        if not inspect.isawaitable(result):
-            return result
-        import asyncio  # it would slow the start of all other programs
-
-        async def wait() -> Any:
-            return await result
-
-        if self._loop is None:
-            self._loop = asyncio.new_event_loop()
-            threading.Thread(target=self._loop.run_forever, daemon=True).start()
-        return asyncio.run_coroutine_threadsafe(wait(), self._loop).result()
-
 
 def _jsonable(value: Any, *, rows: bool = False) -> Any:
     """Converts what drivers and ORMs usually return. Other objects become text.
@@ -239,6 +241,7 @@ class Lock(Client):
     wait = 0.0
     reentrant = False
     """Whether the holder may call acquire() again, with the same owner. Each call gets its release()."""
+    _workloads = ("lock",)
     _holder: str | None = None
     _holder_shares = False
 
@@ -309,6 +312,7 @@ class Cache(Client):
     """When values expire: "not-late", "not-early", "exact", or "none" for no promise."""
     staleness = 0.0
     """For how long reads may still return a value that was replaced."""
+    _workloads = ("cache",)
 
     @abstractmethod
     def get(self, key: str) -> Value:
@@ -340,6 +344,7 @@ class CacheAside(Client):
 
     staleness = 0.0
     """For how long reads may still return a value that was replaced."""
+    _workloads = ("cache-aside",)
 
     @abstractmethod
     def read(self, key: str) -> Value:
@@ -366,6 +371,8 @@ class CacheAside(Client):
 class Counter(Client):
     """A counter, for the workload counter."""
 
+    _workloads = ("counter",)
+
     @abstractmethod
     def increment(self, key: str, amount: int) -> object:
         """Adds the amount exactly once."""
@@ -386,6 +393,8 @@ class Counter(Client):
 
 class Election(Client):
     """A leader election. The program has at most one candidate at a time."""
+
+    _workloads = ("election",)
 
     @abstractmethod
     def campaign(self, key: str, candidate: str, wait: float) -> int | None:
@@ -417,25 +426,342 @@ class Election(Client):
         return None
 
 
-def serve(client: Client) -> None:
-    """Performs faultline's operations until it closes standard input."""
+class Register(Client):
+    """Keys with one value each, for the workload register."""
+
+    _workloads = ("register",)
+
+    @abstractmethod
+    def read(self, key: str) -> Value:
+        """Returns the key's value."""
+
+    @abstractmethod
+    def write(self, key: str, value: int) -> object:
+        """Replaces the key's value."""
+
+    def cas(self, key: str, old: int, new: int) -> bool:
+        """Override it if the store can compare and set. It returns False if the key has another value than old."""
+        raise NotImplementedError
+
+    def local_read(self, key: str) -> Value:
+        """Override it if this node can answer from its own copy, so that faultline can compare the copies."""
+        raise NotImplementedError
+
+    def _describe(self) -> dict[str, Any]:
+        optional = [name.replace("_", "-") for name in ("cas", "local_read") if _replaces(self, Register, name)]
+        return {"operations": ["read", "write", *optional]}
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        if f == "cas":
+            return bool(self.cas(key, *value))
+        if f == "write":
+            self.write(key, value)
+            return None
+        return _plain(self.read(key) if f == "read" else self.local_read(key))
+
+
+class Set(Client):
+    """Sets of integers, for the workload set. Override elements() or contains(), or both."""
+
+    _workloads = ("set",)
+
+    @abstractmethod
+    def add(self, key: str, element: int) -> object:
+        """Adds the element, if the set lacks it."""
+
+    @abstractmethod
+    def remove(self, key: str, element: int) -> object:
+        """Removes the element, if the set has it."""
+
+    def elements(self, key: str) -> Iterable[int | str | bytes]:
+        """Returns all elements."""
+        raise NotImplementedError
+
+    def contains(self, key: str, element: int) -> bool:
+        return element in map(int, self.elements(key))
+
+    def _describe(self) -> dict[str, Any]:
+        optional = ["elements"] if _replaces(self, Set, "elements") else []
+        return {"operations": ["add", "remove", "contains", *optional]}
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        if f == "elements":
+            return [_plain(element) for element in self.elements(key)]
+        if f == "contains":
+            return bool(self.contains(key, value))
+        change = self.add if f == "add" else self.remove
+        change(key, value)
+        return None
+
+
+class Queue(Client):
+    """Queues of integers, for the workload queue."""
+
+    _workloads = ("queue",)
+
+    @abstractmethod
+    def enqueue(self, key: str, element: int) -> object:
+        """Adds the element at the end."""
+
+    @abstractmethod
+    def dequeue(self, key: str) -> Value:
+        """Removes and returns the oldest element, or None at once if there is none."""
+
+    def _describe(self) -> dict[str, Any]:
+        return {"operations": ["enqueue", "dequeue"]}
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        if f == "dequeue":
+            return _plain(self.dequeue(key))
+        self.enqueue(key, value)
+        return None
+
+
+class Transactions(Client):
+    """Transactions on several keys. In the workload append, each key has a list; in rmw and long-fork, an integer."""
+
+    isolation = "strict-serializable"
+    _workloads = ("append", "rmw", "long-fork")
+
+    @abstractmethod
+    def transact(self, steps: list[tuple[str, str, Any]]) -> Iterable[Any]:
+        """Performs steps like ("append", key, 7), ("w", key, 7) and ("r", key, None) in one transaction.
+
+        It returns the results of the reads in their order, with None for a key that does not exist.
+        """
+
+    def _describe(self) -> dict[str, Any]:
+        return {"operations": ["txn"], "isolation": self.isolation}
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        results = _jsonable(self.transact([tuple(step) for step in value]))
+        reads = [step for step in value if step[0] == "r"]
+        if len(results) != len(reads):
+            raise ValueError(f"transact() has returned {len(results)} results for {len(reads)} reads")
+        for i, step in enumerate(reads):
+            step[2] = results[i]
+        return value
+
+
+class Bank(Client):
+    """Accounts, for the workload bank. Each method is one transaction."""
+
+    isolation = "strict-serializable"
+    _workloads = ("bank",)
+
+    @abstractmethod
+    def open(self, balances: dict[str, int]) -> object:
+        """Creates the accounts. It may be called again, and must not change accounts that exist."""
+
+    @abstractmethod
+    def transfer(self, source: str, target: str, amount: int) -> bool:
+        """Moves money. It returns False if the source has less than the amount."""
+
+    @abstractmethod
+    def balances(self, accounts: list[str]) -> Mapping[str, Value]:
+        """Returns the balance of each of these accounts that exists."""
+
+    def _describe(self) -> dict[str, Any]:
+        return {"operations": ["open", "transfer", "balances"], "isolation": self.isolation}
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        if f == "balances":
+            return _jsonable(self.balances(value))
+        if f == "open":
+            self.open(value)
+            return None
+        moved = self.transfer(value["from"], value["to"], value["amount"])
+        return None if moved is None else bool(moved)
+
+
+class UniqueIds(Client):
+    """A generator of ids, for the workload unique-ids."""
+
+    _workloads = ("unique-ids",)
+
+    @abstractmethod
+    def generate(self, key: str) -> object:
+        """Returns a new id."""
+
+    def _describe(self) -> dict[str, Any]:
+        return {"operations": ["generate"]}
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        return _jsonable(self.generate(key))
+
+
+class Random(random.Random):
+    """The source of all choices of Workload.generate(), so that a seed gives the same operations again."""
+
+    _used = 0
+
+    def unique(self) -> int:
+        """Returns a positive integer that no other operation of the run has."""
+        self._used += 1
+        return self._used
+
+
+@dataclass(frozen=True)
+class Op:
+    """An operation of a history. Its type is "ok", "fail", or "info" if the outcome is unknown; end is then None."""
+
+    index: int
+    process: int
+    node: str
+    f: str
+    key: str
+    argument: Any
+    type: str
+    result: Any
+    start: float
+    end: float | None
+
+
+@dataclass(frozen=True)
+class Anomaly:
+    """What Workload.check() has found: a name such as "lost-write", a sentence, and the operations that show it."""
+
+    name: str
+    explain: str
+    ops: Sequence[Op]
+
+
+class Workload(Client):
+    """Your own operations, for the workload custom.
+
+    An operation is a method that takes the key, or the key and the argument. Arguments and results are what JSON can
+    express. Define one of two methods, which judge the history:
+
+    - step(state, f, argument) is a sequential model. It returns the next state, and the right result. With a fourth
+      parameter, it also gets the store's result, which is None if the outcome is unknown.
+    - check(history) gets a list of Op, and returns or yields each Anomaly.
+    """
+
+    by_key = False
+    """Whether the operations on different keys never affect each other. Otherwise a run has only one key."""
+    reads: Sequence[str] = ()
+    """The operations that change nothing."""
+    final: Sequence[str] = ()
+    """The reads that each node performs on each key at the end."""
+    initial: Any = None
+    """The model's first state."""
+    _workloads = ("custom",)
+
+    @abstractmethod
+    def generate(self, random: Random) -> tuple[str, Any]:
+        """Returns the name and the argument of an operation. It runs in an instance that has not connected."""
+
+    def _describe(self) -> dict[str, Any]:
+        if hasattr(self, "step") == hasattr(self, "check"):
+            sys.exit(f"{type(self).__name__} needs either the method step or the method check")
+        self._judge = _Judge(self)
+        reads, final = ([names] if isinstance(names, str) else list(names) for names in (self.reads, self.final))
+        check = "model" if hasattr(self, "step") else "history"
+        custom = {"check": check, "by_key": bool(self.by_key), "reads": reads, "final": final}
+        return {"operations": [], "custom": {**custom, "initial": self._judge.name(self.initial)}}
+
+    def _perform(self, f: str, key: str, value: Any) -> Any:
+        if f.startswith("("):
+            return self._judge.answer(f, value)
+        method = getattr(self, f.replace("-", "_"))
+        takes_argument = len(inspect.signature(method).parameters) > 1
+        return _jsonable(self._finish(method(key, value) if takes_argument else method(key)))
+
+
+class _Judge:
+    """Answers the calls for which a Workload needs no store."""
+
+    def __init__(self, workload: Any) -> None:
+        self._workload = workload
+        self._states: dict[str, Any] = {}
+        self._history: list[Op] = []
+        self._sees_results = hasattr(workload, "step") and len(inspect.signature(workload.step).parameters) > 3
+
+    def answer(self, f: str, value: Any) -> Any:
+        if f == "(step)":
+            return [self._step(*question) for question in value]
+        if f == "(record)":
+            self._history += [Op(**fields) for fields in value]
+            return None
+        try:
+            return self._draw(value) if f == "(draw)" else self._check()
+        except Exception as error:
+            raise Refused(_located(error)) from error
+
+    def _draw(self, asked: dict[str, int]) -> dict[str, Any]:
+        source = Random(asked["seed"])
+        source._used = asked["unique"]
+        drawn = [self._workload.generate(source) for _ in range(asked["count"])]
+        pairs = [(op, None) if isinstance(op, str) else op for op in drawn]
+        return {"operations": [_jsonable(pair) for pair in pairs], "unique": source._used}
+
+    def _check(self) -> list[dict[str, Any]]:
+        found = self._workload.check(list(self._history)) or []
+        return [{"name": a.name, "explain": a.explain, "ops": [op.index for op in a.ops]} for a in found]
+
+    def _step(self, name: int | str, f: str, argument: Any, result: Any = None) -> tuple[Any, Any]:
+        state = name if isinstance(name, int) else copy.deepcopy(self._states[name])  # the step may change it
+        try:
+            if self._sees_results:
+                after, right = self._workload.step(state, f, argument, result)
+            else:
+                after, right = self._workload.step(state, f, argument)
+        except Exception as error:
+            raise Refused(f"step({name}, {f!r}, {argument!r}): {_located(error)}") from error
+        return self.name(after), _jsonable(right)
+
+    def name(self, state: Any) -> int | str:
+        """Returns what faultline gets in place of a state. Equal states have the same name."""
+        if type(state) is int:
+            return state
+        name = _spelled(state)
+        self._states.setdefault(name, state)
+        return name
+
+
+def _spelled(value: Any) -> str:
+    """Is like repr(), but sorts sets and dictionaries, and shows the fields of any object."""
+    if isinstance(value, (set, frozenset)):
+        return "{" + ", ".join(sorted(map(_spelled, value))) + "}" if value else "set()"
+    if type(value) is dict:
+        return "{" + ", ".join(sorted(f"{_spelled(name)}: {_spelled(item)}" for name, item in value.items())) + "}"
+    if type(value) in (list, tuple):
+        return ("[{}]" if type(value) is list else "({})").format(", ".join(map(_spelled, value)))
+    if hasattr(value, "__dict__") and not isinstance(value, (Iterable, type)) and "_value_" not in vars(value):
+        return type(value).__name__ + _spelled(vars(value))
+    return repr(value)
+
+
+def _located(error: Exception) -> str:
+    """Returns an error with the line that has raised it."""
+    frame = traceback.extract_tb(error.__traceback__)[-1]
+    if frame.filename == __file__:
+        return repr(error)
+    return f"{os.path.basename(frame.filename)}:{frame.lineno}: {error!r}"
+
+
+def serve(client: Client, *others: Client) -> None:
+    """Performs faultline's operations until it closes standard input, with the client that has the run's workload."""
     out = _Output()
     # A forked child closes sys.stdin, and would hang if a thread of its parent was reading that.
     lines = os.fdopen(os.dup(0), encoding="utf-8")
     first = lines.readline()
     if not first:
         sys.exit("start this program with: faultline run --client")
+    hello = json.loads(first)
+    client = next((c for c in (client, *others) if hello.get("workload") in c._workloads), client)
     library = client.library if isinstance(client.library, str) else ""
     real_threads = "gevent" not in sys.modules and "eventlet" not in sys.modules
     out.send({**client._describe(), "library": library, "keep": True, "connects": True, "stacks": real_threads})
-    client.cluster = Cluster(json.loads(first), out.lost)
-    client._finish(client.connect(client.cluster))
-    out.send({"ready": True})
+    client.cluster = Cluster(hello, out.lost)
+    if not (hello.get("probe") and isinstance(client, Workload)):
+        client._finish(client.connect(client.cluster))
+        out.send({"ready": True})
     for request in _Tracer(client, out).operations(map(json.loads, lines)):
         f, value = request["f"], request["value"]
         if isinstance(client, Operations):
             client.fixture = request.get("fixture")
-        elif f in ("acquire", "release") and not value.get("nested"):
+        elif isinstance(client, Lock) and f in ("acquire", "release") and not value.get("nested"):
             out.begin(value["owner"] if f == "acquire" else None)
         try:
             answer = {"type": "ok", "value": client._perform(f, request.get("key", ""), value)}
@@ -519,7 +845,7 @@ class _Tracer:
             later.put({})
 
     def _tasks(self) -> set[Any]:
-        loop = self._client._loop if isinstance(self._client, Operations) else None
+        loop = self._client._loop
         return set(sys.modules["asyncio"].all_tasks(loop)) if loop else set()
 
     def _stack(self) -> list[FrameType]:
@@ -577,6 +903,10 @@ def _overrides(lock: Lock, name: str) -> bool:
     except (TypeError, ValueError):
         return False
     return method is not getattr(Lock, name)
+
+
+def _replaces(client: Client, base: type, name: str) -> bool:
+    return getattr(type(client), name) is not getattr(base, name)
 
 
 def _split(address: str) -> tuple[str, int]:

@@ -104,7 +104,7 @@ func (s *Tests) candidate(rng *rand.Rand, c choice, k *Knowledge) (job.Job, erro
 	switch {
 	case x.sprint:
 	case slices.Contains(p.own, powerCut): // its servers are busy with their own maintenance from one crash to the next
-	case x.name == members: // a task would fail at a node that has left
+	case x.name == members, x.name == churn, x.name == erased: // a task would fail at a node that has left
 	case x.stored:
 		p.background(p.victim, share)
 	default:

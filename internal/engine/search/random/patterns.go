@@ -67,19 +67,3 @@ func (p *planner) idle(*Knowledge) {
 	targets := oneOf(p.rng, []string{p.victim}, p.names)
 	p.add(p.during(fault, third+third/5, third+2*third/5, targets...))
 }
-
-// members lets one node leave the cluster and join it again. In half of the runs, some node stops afterwards,
-// and must then recover the new membership from its disk.
-func (p *planner) members(*Knowledge) {
-	change := p.during(oneOf(p.rng, "member:remove", "member:replace"), p.share(0.1, 0.2), p.share(0.45, 0.55))
-	change.Opts["on"] = "one"
-	if p.leader {
-		change.Opts["on"] = oneOf(p.rng, "one", "leader")
-	}
-	change = p.add(change)
-	if p.rng.IntN(2) == 0 {
-		s := p.during(oneOf(p.rng, kill, p.stop), 0, brief, p.victim)
-		s.When = &nemesis.Trigger{Ended: change.ID, Delay: brief.String()}
-		p.add(s)
-	}
-}

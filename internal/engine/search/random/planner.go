@@ -46,6 +46,7 @@ type planner struct {
 const (
 	kill      = search.Kill
 	stop      = "stop"
+	erase     = "erase"
 	powerCut  = search.PowerCut
 	torn      = search.Torn
 	slowDisk  = search.SlowDisk

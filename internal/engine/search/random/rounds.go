@@ -237,6 +237,9 @@ func (s *Tests) choices(j job.Job, m mix) rounds.Choices {
 	if s.system.Members != nil {
 		c.Rejoin = "member:replace"
 	}
+	if s.system.Erasable > 0 && s.hasFault(erase) && (c.Rejoin == "" || j.Test().Seed%2 == 0) {
+		c.Rejoin = erase
+	}
 	return c
 }
 

@@ -20,16 +20,16 @@ var Page string
 
 // Reached has the fields of a hunt's summary that concern the runs.
 type Reached struct {
-	Outcomes           map[string]int
-	Working            float64
-	Rounds             Rounds
-	NoRounds           string
-	Promises           []Promise
-	Coverage           []Coverage
-	Points             []Point
-	Paths              []rundir.PathCount
-	Excused            []Excuse
-	Spared, Unsurvived []string
+	Outcomes            map[string]int
+	Working             float64
+	Rounds              Rounds
+	NoRounds, NoMembers string
+	Promises            []Promise
+	Coverage            []Coverage
+	Points              []Point
+	Paths               []rundir.PathCount
+	Excused             []Excuse
+	Spared, Unsurvived  []string
 }
 
 // Counts returns a text such as "1 unknown, 7 valid".
@@ -87,6 +87,10 @@ func (r Reached) addRounds(s *search.Section) {
 }
 
 func (r Reached) addFaults(s *search.Section) {
+	if r.NoMembers != "" {
+		s.Tried = append(s.Tried, "Not tried: changes of members; "+r.NoMembers+".")
+		s.Gaps = append(s.Gaps, "changes of members ("+r.NoMembers+")")
+	}
 	if len(r.Points) > 0 {
 		hit := slices.DeleteFunc(slices.Clone(r.Points), func(p Point) bool { return p.Struck == 0 })
 		s.Tried = append(s.Tried, fmt.Sprintf("Live runs crashed a node at %d of %d kinds of file operations.", len(hit), len(r.Points)))

@@ -31,6 +31,8 @@ const (
 	crashes   = "crashes"
 	idle      = "idle"
 	members   = "members"
+	churn     = "churn"
+	erased    = "erased"
 )
 
 // shapes returns all shapes. Those whose faults the opening run lacks come first, and those without faults last.
@@ -47,6 +49,8 @@ func shapes() []shape {
 		},
 		{name: scattered, plan: (*planner).scattered, nodes: append(mostly3, 5), rates: some, lasts: usualRun, cycles: 3},
 		{name: members, plan: (*planner).members, nodes: []int{3, 3, 5}, rates: some, lasts: longRun, cycles: 5},
+		{name: churn, plan: (*planner).churn, nodes: []int{3, 5, 5}, rates: some, lasts: longRun, cycles: 5},
+		{name: erased, plan: (*planner).erased, nodes: []int{3, 3, 5}, rates: some, lasts: longRun, cycles: 5},
 		{name: idle, plan: (*planner).idle, nodes: small, rates: many, lasts: longRun, cycles: 5},
 		{name: fresh, nodes: small, rates: full, sprint: true, young: true},
 		{name: "hot", nodes: small, rates: full, sprint: true},
@@ -80,7 +84,8 @@ func (s *Tests) allows(x shape) bool {
 		s.base.Nodes != 0 && s.base.Nodes < x.nodes[0],
 		s.base.Client != "" && (x.sprint || x.name == idle), // a program keeps its own pace
 		x.stored && s.trustsServers(),
-		x.name == members && s.system.Members == nil:
+		(x.name == members || x.name == churn) && s.system.Members == nil,
+		x.name == erased && (s.system.Erasable == 0 || !s.hasFault(erase)):
 		return false
 	}
 	return true

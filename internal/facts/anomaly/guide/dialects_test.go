@@ -66,6 +66,7 @@ func dialects() map[string]dialect {
 		"api":         {always(api.New()), apiSentences()},
 		"recovery":    {always(recovery.New()), nodeSentences()},
 		"logs":        {logChecker, nodeSentences()},
+		"own-models":  {always(ticketChecker()), ticketSentences()},
 		"operations":  {serialChecker, operationSentences()},
 
 		"locks-without-faults": {always(locks.Works(locks.WorkOptions{Renews: true})), lockSentences()},

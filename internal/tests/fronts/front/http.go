@@ -34,6 +34,10 @@ func (s *service) answerHTTP(w http.ResponseWriter, h *http.Request) {
 		key:       h.PathValue("key"),
 		old:       integerIn(h.FormValue("old")),
 	}
+	if s.habits.NeedsToken && h.Header.Get(habits.TokenHeader) == "" {
+		http.Error(w, "no token", http.StatusUnauthorized)
+		return
+	}
 	r := reply{outcome: wrongType}
 	if value := integerIn(h.FormValue("value")); value != nil {
 		q.value = *value
@@ -109,6 +113,7 @@ func send(ctx context.Context, client *http.Client, address string, q request) (
 	if err != nil {
 		return 0, a, err
 	}
+	h.Header.Set(habits.TokenHeader, "front")
 	response, err := client.Do(h)
 	if err != nil {
 		return 0, a, err

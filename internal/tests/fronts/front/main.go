@@ -3,6 +3,7 @@
 //
 //	front serve FLAGS        run a node
 //	front client             be the client program
+//	front admin ADDRESS ACTION NAMES   list, remove or add members
 //	front digest ADDRESS     print a digest of a node's own data
 //	front node raft FLAGS    run the bundled store without a front, as faultline does
 package main
@@ -34,6 +35,13 @@ func run(ctx context.Context, args []string) error {
 	switch {
 	case len(args) >= 1 && args[0] == "serve":
 		return serve(ctx, h, args[1:])
+	case len(args) == 4 && args[0] == "admin":
+		voters, err := askAdmin(ctx, args[1], args[2], args[3])
+		fmt.Fprintln(os.Stdout, voters)
+		return err
+	case len(args) == 1 && args[0] == "client" && h.Helped:
+		serveHelped(h)
+		return nil
 	case len(args) == 1 && args[0] == "client":
 		return runProgram(ctx, h, os.Stdin, os.Stdout)
 	case len(args) == 2 && args[0] == "digest":
@@ -43,5 +51,5 @@ func run(ctx context.Context, args []string) error {
 		}
 		return err
 	}
-	return errors.New("expected serve, client, digest or node")
+	return errors.New("expected serve, client, admin, digest or node")
 }

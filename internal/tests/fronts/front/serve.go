@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/wait"
@@ -21,13 +22,15 @@ type launch struct {
 	name string
 	data string
 	// The maps have the addresses of all nodes by their names. A node listens at its own entries.
-	api, peer, gossip map[string]string
-	advertise         string // the node's address for replication, which it tells the others
-	join              string // the address of n1
+	api, peer, gossip, admin map[string]string
+	erased                   bool          // the node has lost its data
+	delay                    time.Duration // before the port for clients opens
+	advertise                string        // the node's address for replication, which it tells the others
+	join                     string        // the address of n1
 }
 
 func parseLaunch(args []string) (launch, error) {
-	l := launch{api: map[string]string{}, peer: map[string]string{}, gossip: map[string]string{}}
+	l := launch{api: map[string]string{}, peer: map[string]string{}, gossip: map[string]string{}, admin: map[string]string{}}
 	flags := flag.NewFlagSet("serve", flag.ContinueOnError)
 	flags.StringVar(&l.name, "name", "", "the node's name")
 	flags.StringVar(&l.data, "data", "", "the data folder")
@@ -36,6 +39,17 @@ func parseLaunch(args []string) (launch, error) {
 	flags.Func("gossip", "all nodes' addresses for greetings", addTo(l.gossip))
 	flags.StringVar(&l.advertise, "advertise", "", "the node's own address for replication")
 	flags.StringVar(&l.join, "join", "", "the address of n1")
+	flags.Func("admin", "all nodes' addresses for changes of the members", addTo(l.admin))
+	flags.BoolVar(&l.erased, "erased", false, "the node has lost its data")
+	flags.DurationVar(&l.delay, "delay", 0, "a pause before the node accepts clients")
+	flags.Func("config", "a file with a flag's name and value in each line", func(file string) error {
+		text, err := os.ReadFile(file)
+		for line := range strings.Lines(string(text)) {
+			name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
+			err = errors.Join(err, flags.Set(name, value))
+		}
+		return err
+	})
 	if err := flags.Parse(args); err != nil {
 		return l, err
 	}
@@ -68,7 +82,20 @@ func serve(ctx context.Context, h habits.Habits, args []string) error {
 		return err
 	}
 	s := &service{habits: h, launch: l, store: newStore(), joined: joined, restarted: restarted}
-	failed := make(chan error, 2)
+	rejoin, err := l.replaceSelf(ctx)
+	if err != nil {
+		return err
+	}
+	const parts = 4
+	failed := make(chan error, parts)
+	go func() {
+		if err := rejoin(); err != nil {
+			failed <- err
+		}
+	}()
+	if len(l.admin) > 0 {
+		go func() { failed <- s.serveAdmin(ctx) }()
+	}
 	go func() { failed <- s.runStore(ctx) }()
 	go func() { failed <- s.serveClients(ctx) }()
 	return <-failed
@@ -119,7 +146,7 @@ func (s *service) runStore(ctx context.Context) error {
 
 // serveClients opens the clients' port, as late as the habits say, and answers there.
 func (s *service) serveClients(ctx context.Context) error {
-	delay := s.habits.ClosedFor
+	delay := s.habits.ClosedFor + s.launch.delay
 	if s.habits.Unjoined != "" && s.launch.name == firstNode && !s.restarted {
 		delay += bootstrapTime
 	}

@@ -61,6 +61,22 @@ type Habits struct {
 	// NoDisk is true if each start of a node loses its data.
 	NoDisk bool `json:",omitempty"`
 
+	// Members is how the members can be changed, or empty. With RejoinsErased, a removed node returns without its data.
+	Members       Members `json:",omitempty"`
+	RejoinsErased bool    `json:",omitempty"`
+	// Erasable is true if a node that has lost its data replaces itself by a new member.
+	Erasable bool `json:",omitempty"`
+	// Progress is true if the file promises that a majority serves.
+	Progress bool `json:",omitempty"`
+	// Configured is true if a node gets its addresses and a timer from a file.
+	Configured bool `json:",omitempty"`
+	// NeedsToken is true if each HTTP request needs the header TokenHeader.
+	NeedsToken bool `json:",omitempty"`
+	// Helped is true if the client program has the workloads bank, unique-ids and custom. The last is judged by a
+	// model, unless JudgesHistory is true.
+	Helped        bool `json:",omitempty"`
+	JudgesHistory bool `json:",omitempty"`
+
 	// Bug is the name of a bug that is planted in the Raft store.
 	Bug string `json:",omitempty"`
 }
@@ -73,6 +89,19 @@ const (
 	HTTP    Client = "http"
 	Program Client = "program"
 	Redis   Client = "redis"
+)
+
+// TokenHeader is the header of a store with NeedsToken.
+const TokenHeader = "X-Token"
+
+// Members is the way in which faultline changes the members.
+type Members string
+
+// The ways.
+const (
+	ByRequest Members = "by-request" // one request for each node
+	ByList    Members = "by-list"    // one request for all nodes
+	ByCommand Members = "by-command"
 )
 
 // Role is what a node reports about its role in Redis's protocol.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -74,6 +75,8 @@ type player struct {
 	holding map[string][]*nemesis.Injection
 	// passing has the faults that the next change of the connections ends, such as an interruption.
 	passing []*nemesis.Injection
+	// cuts has the faults of single links, which also last until the next change.
+	cuts []*nemesis.Injection
 	// unsent has the nodes whose last writes would still arrive then, unless their connections are reset.
 	unsent []string
 	// unread is set unless the latest round has compared all nodes.
@@ -144,10 +147,13 @@ func (p *player) noteUntested(executed nemesis.Plan) {
 	tookEffect := map[string]bool{}
 	for _, s := range executed.Steps {
 		kind := s.Spec().String()
-		if s.When != nil && p.written {
+		switch {
+		case s.When != nil && p.written:
 			kind = "the interruption of a catch-up by " + kind
-		} else if s.When != nil {
+		case s.When != nil:
 			kind = "the interruption of a catch-up"
+		case strings.Contains(s.Arg, "|"): // followers need not use the link between them
+			kind = "the cut of single links"
 		}
 		tookEffect[kind] = tookEffect[kind] || s.Done.Bit
 	}

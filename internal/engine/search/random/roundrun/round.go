@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
@@ -40,6 +41,10 @@ func (p *player) play(ctx context.Context, r nemesis.Round) (err error) {
 		played.Events = append(played.Events, node+" returns.")
 	}
 
+	for _, sides := range p.sidesOf(r) {
+		played.Events = append(played.Events, cutWords(sides))
+	}
+
 	react := func(waiting context.Context) {
 		p.connect(ctx, r, away)
 		if r.End != nemesis.AtOnce || r.Interrupt != nil {
@@ -53,7 +58,7 @@ func (p *player) play(ctx context.Context, r nemesis.Round) (err error) {
 		err = errInterrupted
 	}
 	p.lineup, p.led = p.lineup.LedBy(played.Leader), played.Leader != ""
-	p.askedAway = p.askedAway || r.Writes > 0 && len(away) > 0
+	p.askedAway = p.askedAway || r.Writes > 0 && len(away)+len(r.Cut) > 0
 	switch {
 	case errors.Is(err, errUnavailable), errors.Is(err, errInterrupted):
 		if p.written && (r.Then != "" || r.Writes > 0 && played.Interrupted == "") {
@@ -70,6 +75,7 @@ func (p *player) play(ctx context.Context, r nemesis.Round) (err error) {
 func (p *player) checkWritten(r nemesis.Round, away []string) {
 	before, named := nemesis.Round{Away: p.lineup.Absent}, r
 	named.Away, named.Silent = away, false
+	cut := slices.Concat(slices.Concat(p.sidesOf(r)...)...)
 	if p.passing != nil {
 		before.Interrupt = &nemesis.Interruption{}
 	}
@@ -77,6 +83,8 @@ func (p *player) checkWritten(r nemesis.Round, away []string) {
 	switch {
 	case len(away) < len(r.Away):
 		p.notAsWritten(fmt.Errorf("%s are not different nodes", phrase.List(r.Away)))
+	case len(lineup.Except(cut, away)) < len(cut):
+		p.notAsWritten(errors.New("it cuts a link of a node that is away"))
 	case r.Step(r.Fault).Arg == lineup.Leader && !p.led:
 		p.notAsWritten(errNoLeader)
 	case err != nil:
@@ -90,7 +98,7 @@ func (p *player) notAsWritten(why error) {
 
 // work lets the clients write, and compares the nodes.
 func (p *player) work(ctx context.Context, r nemesis.Round, played *rundir.Round) error {
-	p.clients.write(ctx, p.lineup, r.Writes)
+	p.clients.write(ctx, p.watcher.serving(p.lineup), r.Writes)
 	if r.Then != "" && p.runTask(ctx, r) {
 		played.Events = append(played.Events, "After the writes, "+r.Then+" runs.")
 		leader, err := p.watcher.await(ctx, p.lineup)
@@ -99,8 +107,8 @@ func (p *player) work(ctx context.Context, r nemesis.Round, played *rundir.Round
 		}
 		p.lineup, p.led = p.lineup.LedBy(leader), leader != ""
 	}
-	p.unread = len(p.lineup.Absent) > 0
-	if !p.clients.compare(ctx, p.lineup) {
+	p.unread = !p.watcher.isWhole(p.lineup)
+	if !p.clients.compare(ctx, p.watcher.serving(p.lineup)) {
 		return errDiffer
 	}
 	return nil
@@ -115,7 +123,7 @@ func (p *player) connect(ctx context.Context, r nemesis.Round, away []string) {
 		p.holding[node] = append(p.holding[node], started[i])
 	}
 
-	ending := p.passing
+	ending := append(p.cutLinks(ctx, r), p.passing...)
 	if p.unsent != nil {
 		ending = append(ending, p.faults.Start(ctx, nemesis.Round{}.Step("", p.unsent...)))
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/faults"
@@ -38,11 +39,16 @@ var errUnavailable = errors.New("the connected nodes do not serve")
 // A stallError means that the connected nodes do not serve, although they should.
 type stallError struct {
 	connected []string
+	partly    bool // some links between them were cut
 	waited    time.Duration
 	last      error
 }
 
 func (e *stallError) Error() string {
+	if e.partly {
+		return fmt.Sprintf("most of %s could all reach each other for %v, but no majority served: %s",
+			phrase.List(e.connected), e.waited.Round(time.Second), runner.OneLine(e.last))
+	}
 	return fmt.Sprintf("%s were connected for %v, but did not all serve under one leader: %s",
 		phrase.List(e.connected), e.waited.Round(time.Second), runner.OneLine(e.last))
 }
@@ -57,6 +63,9 @@ type watcher struct {
 	// writes lets the probes of a user's store write. Some bugs show only if a new leader gets no write, so they do
 	// that only in a round in which clients write anyway.
 	writes bool
+	// cut has the single links that are cut, in both directions. served has the nodes that have served since.
+	cut    map[cluster.Link]bool
+	served []string
 }
 
 func newWatcher(h *runner.Handle) *watcher {
@@ -119,7 +128,8 @@ func (w *watcher) await(ctx context.Context, l lineup.Lineup) (leader string, _ 
 	if len(l.Absent) > max(len(l.Connected), w.tolerates(l)) {
 		return "", errUnavailable
 	}
-	mustServe := len(l.Absent) == 0 || w.h.System.MajorityServes && len(l.Absent) <= min(w.tolerates(l), nemesis.Minority(l.Size()))
+	least := l.Size() - min(w.tolerates(l), nemesis.Minority(l.Size()))
+	mustServe := w.isWhole(l) || w.h.System.MajorityServes && hasClique(l.Connected, w.cut, least)
 	patience := leastPatience
 	if w.h.System.Failover != nil {
 		patience = max(patience, failoversAwaited*w.h.System.Failover(w.h.Options))
@@ -130,7 +140,11 @@ func (w *watcher) await(ctx context.Context, l lineup.Lineup) (leader string, _ 
 	limited, cancel := w.h.Runtime.WithTimeout(ctx, patience)
 	defer cancel()
 	err := w.poll(limited, func(time.Duration) (err error) {
-		if err := w.awaitService(limited, l.Connected); err != nil {
+		if len(w.cut) > 0 {
+			leader, err = w.awaitMajority(limited, l, least)
+			return err
+		}
+		if _, err := w.awaitService(limited, l.Connected, len(l.Connected)); err != nil {
 			return err
 		}
 		leader, err = w.leader(limited, l)
@@ -140,26 +154,36 @@ func (w *watcher) await(ctx context.Context, l lineup.Lineup) (leader string, _ 
 	case err == nil, ctx.Err() != nil, errors.Is(err, runner.ErrExited):
 		return leader, err
 	case mustServe:
-		return "", &stallError{l.Connected, patience, err}
+		return "", &stallError{l.Connected, len(w.cut) > 0, patience, err}
 	}
 	return "", errUnavailable
 }
 
-// awaitService waits until each of some nodes has served once, or until one has exited.
-func (w *watcher) awaitService(ctx context.Context, nodes []string) error {
+// awaitService waits until `enough` of some nodes have served once, or until one has exited. It returns those that have.
+func (w *watcher) awaitService(ctx context.Context, nodes []string, enough int) (served []string, _ error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	errs := make([]error, len(nodes))
+	var count atomic.Int64
 	atOnce(w.h.Runtime, nodes, func(i int, node string) {
 		errs[i] = w.poll(ctx, func(waited time.Duration) error { return w.serves(ctx, node, nodes, waited) })
-		if errors.Is(errs[i], runner.ErrExited) {
+		isEnough := errs[i] == nil && int(count.Add(1)) == enough
+		if errors.Is(errs[i], runner.ErrExited) || isEnough && enough < len(nodes) {
 			cancel()
 		}
 	})
-	if i := slices.IndexFunc(errs, func(err error) bool { return errors.Is(err, runner.ErrExited) }); i >= 0 {
-		return errs[i]
+	for i, err := range errs {
+		if errors.Is(err, runner.ErrExited) {
+			return nil, err
+		}
+		if err == nil {
+			served = append(served, nodes[i])
+		}
 	}
-	return cmp.Or(errs...)
+	if len(served) < enough {
+		return nil, cmp.Or(errs...)
+	}
+	return served, nil
 }
 
 func (w *watcher) serves(ctx context.Context, name string, connected []string, waited time.Duration) (err error) {
@@ -221,7 +245,7 @@ func (w *watcher) poll(ctx context.Context, try func(waited time.Duration) error
 // examine records an anomaly if a majority has not served, and the machine was not to blame. If the nodes do
 // not recover even when all are connected, the end of the run reports that.
 func (p *player) examine(ctx context.Context, stall *stallError) {
-	if len(p.lineup.Absent) == 0 {
+	if p.watcher.isWhole(p.lineup) {
 		return
 	}
 	limited, cancel := p.rt.WithTimeout(ctx, stall.waited/stallFactor)

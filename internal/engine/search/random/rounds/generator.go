@@ -23,7 +23,7 @@ type Choices struct {
 	Crashes []string
 	// Tasks lists the faults that can follow the writes, such as "admin:compact".
 	Tasks []string
-	// Rejoin is a fault that removes a member and adds it again while all nodes are connected, or "".
+	// Rejoin is a fault after which a node must join or catch up again. It needs all nodes connected, and may be "".
 	Rejoin string
 	// Interrupts lets faults hit nodes while they catch up. Port is the port over which they do, or 0.
 	Interrupts bool

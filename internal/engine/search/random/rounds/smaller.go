@@ -35,7 +35,7 @@ func RecordOf(planned []nemesis.Round, played []rundir.Round) Record {
 func asPlayed(r nemesis.Round, p rundir.Round, absent []string) nemesis.Round {
 	r.Away = p.Away
 	if len(lineup.Except(p.Away, absent)) == 0 {
-		r.Fault, r.Silent = "", r.Silent && p.Interrupted != ""
+		r.Fault, r.Silent = "", r.Silent && (p.Interrupted != "" || len(r.Cut) > 0)
 	}
 	if p.Interrupted == "" {
 		r.Interrupt = nil
@@ -137,6 +137,7 @@ func simplerThan(r nemesis.Round) (all []nemesis.Round) {
 		x.Interrupt = &nemesis.Interruption{When: r.Interrupt.When}
 	})
 	drop(r.Fault != "" || r.Silent, func(x *nemesis.Round) { x.Fault, x.Silent = "", false })
+	drop(len(r.Cut) > 0, func(x *nemesis.Round) { x.Cut, x.Silent = x.Cut[1:], x.Silent && len(x.Cut) > 1 })
 	drop(r.Then != "", func(x *nemesis.Round) { x.Then = "" })
 	drop(r.LastWrites != "", func(x *nemesis.Round) { x.LastWrites = "" })
 	drop(r.End == nemesis.AtOnce, func(x *nemesis.Round) { x.End = nemesis.WhenReady })

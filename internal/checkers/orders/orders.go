@@ -1,0 +1,122 @@
+// Package orders lets Porcupine search for a legal order of calls, within limits on time and memory. Porcupine has no
+// limit on memory itself.
+package orders
+
+import (
+	"context"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/model"
+	"github.com/faultline-dev/faultline/history"
+)
+
+// Span limits when a call takes effect. If To is history.Forever, the call may also have no effect.
+type Span struct{ From, To time.Duration }
+
+// Optional reports whether the call may have no effect.
+func (s Span) Optional() bool { return s.To == history.Forever }
+
+// Search is a question for Porcupine.
+type Search struct {
+	Init  model.State
+	Spans []Span
+	// Step returns the state after a call, and whether the call can have its result in state s.
+	Step func(s model.State, call int) (model.State, bool)
+}
+
+// ended is an operation that follows all certain calls, and also the state after that operation.
+type ended struct{}
+
+// Check returns Porcupine's verdict. It is unknown if ctx ends first, or if Porcupine needs more than about
+// the given bytes.
+//
+// Porcupine would try each subset of the optional calls that change nothing. So the model refuses such a
+// call until the operation `ended`, after which it accepts all. That does not change the verdict, because a
+// call without effect can move to the end of any legal order.
+func (s Search) Check(ctx context.Context, bytes int64) checker.Verdict {
+	l := NewLimit(ctx, len(s.Spans), bytes)
+	if l.reached() || int64(len(s.Spans))*l.stepBytes > l.left { // too low even if the search never goes back
+		return checker.Unknown
+	}
+	var last time.Duration
+	ops := make([]porcupine.Operation, len(s.Spans), len(s.Spans)+1)
+	for i, span := range s.Spans {
+		ops[i] = porcupine.Operation{Input: i, Call: int64(span.From), Return: int64(span.To)}
+		last = max(last, span.From)
+		if !span.Optional() {
+			last = max(last, span.To)
+		}
+	}
+	ops = append(ops, porcupine.Operation{Input: ended{}, Call: int64(last + 1), Return: int64(last + 1)})
+	m := l.Model(s.Init, func(state, input any) (bool, any) {
+		call, isCall := input.(int)
+		before, running := state.(model.State)
+		if !isCall || !running {
+			return true, ended{}
+		}
+		after, legal := s.Step(before, call)
+		if !legal || after == before {
+			return legal && !s.Spans[call].Optional(), state
+		}
+		return true, after
+	})
+	return l.Verdict(porcupine.CheckOperations(m, ops))
+}
+
+// Limit bounds the time and memory of one search.
+type Limit struct {
+	stop            func() error
+	left, stepBytes int64
+	over            bool
+}
+
+// With each legal step, Porcupine may store one bit for every operation, and about entryBytes more.
+const entryBytes = 160
+
+// NewLimit returns the limit for a search among some calls.
+func NewLimit(ctx context.Context, calls int, bytes int64) *Limit {
+	return &Limit{stop: ctx.Err, left: bytes, stepBytes: int64(calls/8 + entryBytes)}
+}
+
+// oddMultiplier is 2^64 divided by the golden ratio. It spreads small states over all bits of a hash.
+const oddMultiplier = 0x9e3779b97f4a7c15
+
+// Model returns a model for Porcupine that refuses all steps once the limit is reached, which ends the search.
+func (l *Limit) Model(init model.State, step func(state, input any) (bool, any)) porcupine.Model {
+	return porcupine.Model{
+		Init: func() any { return init },
+		Step: func(state, input, _ any) (bool, any) {
+			if l.reached() {
+				return false, state
+			}
+			legal, next := step(state, input)
+			if legal {
+				l.left -= l.stepBytes
+			}
+			return legal, next
+		},
+		Hash: func(state any) uint64 {
+			s, _ := state.(model.State)
+			return uint64(s) * oddMultiplier //nolint:gosec // only the bit pattern matters
+		},
+	}
+}
+
+func (l *Limit) reached() bool {
+	l.over = l.over || l.left < 0 || l.stop() != nil
+	return l.over
+}
+
+// Verdict interprets Porcupine's answer. After the limit, it has failed only because the model refused.
+func (l *Limit) Verdict(legal bool) checker.Verdict {
+	switch {
+	case legal:
+		return checker.Valid
+	case l.over:
+		return checker.Unknown
+	}
+	return checker.Invalid
+}

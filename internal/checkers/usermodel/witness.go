@@ -1,0 +1,287 @@
+package usermodel
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/model"
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/checkers/orders"
+	"github.com/faultline-dev/faultline/internal/facts/declared"
+)
+
+// Faultline does not know what a model's operations mean, so it cannot leave out a change in the middle. It makes a
+// witness small in three ways, each of which keeps an illegal part a proof:
+//
+//   - It ends the part with the first answer that no order explains. Calls that are still in progress become optional.
+//   - It replaces the beginning by the states that the model can have after it.
+//   - It leaves out reads, since they change no state.
+
+const nonlinearizable = "nonlinearizable"
+
+const (
+	// witnessTime limits the searches for one witness. If it ends, the witness is only larger.
+	witnessTime = 2 * time.Second
+	// witnessBytes limits each of these searches.
+	witnessBytes = 64 << 20
+	// maxShown is the most operations in an anomaly. A longer list explains nothing, and the drawing has all.
+	maxShown = 12
+	// maxTraced is the most steps that a run stores for a drawing.
+	maxTraced = 5000
+)
+
+// A witness is an illegal part of a key.
+type witness struct {
+	part
+
+	// culprit is the last call that returns.
+	culprit call
+	// earlier counts the calls before the part, and starts the states that these can leave. The part is illegal after
+	// each of them.
+	earlier, starts int
+	// right is the culprit's result in some order that is legal for all other calls, or "".
+	right string
+	// stale is set if the culprit is a read whose result was right at some earlier time.
+	stale bool
+	trace *declared.Trace // nil if it is too large
+	steps []*step         // those of the trace, and the illegal ones
+}
+
+func (o *oracle) witnessOf(ctx context.Context, k *key) witness {
+	ctx, cancel := context.WithTimeout(ctx, witnessTime)
+	defer cancel()
+	w := o.firstIllegal(ctx, k.part)
+	stale := o.wasRight(w)
+	w = o.withoutBeginning(ctx, w)
+	w.stale = stale
+	w.calls = o.withoutReads(ctx, w)
+	w.right = o.rightResult(ctx, w)
+	o.record(ctx, &w)
+	return w
+}
+
+// wasRight reports whether the culprit is a read that fits some state which the calls pass in the order of their
+// invocations. That is their only order if one client has performed them.
+func (o *oracle) wasRight(w witness) bool {
+	if !o.reads(w.culprit) || w.culprit.To >= aloneUntil(o.h) {
+		return false
+	}
+	state := w.init
+	for _, c := range w.calls {
+		if o.step(state, w.culprit.op).legal {
+			return true
+		}
+		state = o.step(state, c.op).next
+	}
+	return false
+}
+
+func (o *oracle) isIllegal(ctx context.Context, p part) bool {
+	return o.check(ctx, p, min(witnessBytes, o.bytes/2)) == checker.Invalid
+}
+
+// firstIllegal returns the shortest beginning of an illegal part that is illegal too.
+func (o *oracle) firstIllegal(ctx context.Context, p part) witness {
+	certain := slices.DeleteFunc(slices.Clone(p.calls), call.Optional)
+	slices.SortStableFunc(certain, func(a, b call) int { return int(a.To - b.To) })
+	first := sort.Search(len(certain)-1, func(i int) bool { return o.isIllegal(ctx, o.until(p, certain[i].To)) })
+	return witness{part: o.until(p, certain[first].To), culprit: certain[first], starts: 1}
+}
+
+// until returns the calls that had begun at a time.
+func (o *oracle) until(p part, end time.Duration) part {
+	beginning := part{init: p.init}
+	for _, c := range p.calls {
+		if c.To > end {
+			c.To = history.Forever
+		}
+		showsNothing := c.Optional() && o.reads(c)
+		if c.From <= end && !showsNothing {
+			beginning.calls = append(beginning.calls, c)
+		}
+	}
+	return beginning
+}
+
+func (o *oracle) reads(c call) bool { return o.OnlyReads(o.h.F(c.source)) }
+
+// withoutBeginning cuts a witness where no certain call is in progress. It tries the latest such place first, and then
+// goes back in growing steps.
+func (o *oracle) withoutBeginning(ctx context.Context, w witness) witness {
+	cuts := o.cuts(w)
+	for back := 1; back <= len(cuts); back *= 2 {
+		cut := cuts[len(cuts)-back]
+		before, after := part{w.init, w.calls[:cut]}, w.calls[cut:]
+		// An optional call can take effect before the cut or after it, so it is in both parts.
+		late := slices.DeleteFunc(slices.Clone(before.calls), func(c call) bool { return !c.Optional() })
+		states := o.statesAfter(ctx, before)
+		isLegal := func(s model.State) bool { return !o.isIllegal(ctx, part{s, slices.Concat(late, after)}) }
+		if len(states) > 0 && !slices.ContainsFunc(states, isLegal) {
+			return witness{part: part{states[0], after}, culprit: w.culprit, earlier: cut, starts: len(states)}
+		}
+	}
+	return w
+}
+
+// cuts returns the positions before which all certain calls have returned. After each, a change still precedes the
+// culprit, since the reader should see where the state comes from.
+func (o *oracle) cuts(w witness) (cuts []int) {
+	lastChange := 0
+	for i, c := range w.calls {
+		if c.To < w.culprit.From && !o.reads(c) {
+			lastChange = i
+		}
+	}
+	var returned time.Duration
+	for i, c := range w.calls[:lastChange+1] {
+		if i > 0 && returned < c.From {
+			cuts = append(cuts, i)
+		}
+		if !c.Optional() {
+			returned = max(returned, c.To)
+		}
+	}
+	return cuts
+}
+
+// statesAfter returns all states that a legal order of a part can leave, or nil if the search is too long.
+func (o *oracle) statesAfter(ctx context.Context, p part) (states []model.State) {
+	var end time.Duration
+	for _, c := range p.calls {
+		if end = max(end, c.From); !c.Optional() {
+			end = max(end, c.To)
+		}
+	}
+	last := call{Span: orders.Span{From: end + 1, To: end + 1}}
+	p.calls = append(slices.Clip(p.calls), last)
+	search := p.search(func(s model.State, c call) (model.State, bool) {
+		if c == last { // it is never legal, so Porcupine tries every order
+			states = append(states, s)
+			return s, false
+		}
+		step := o.step(s, c.op)
+		return step.next, step.legal
+	})
+	if p.decide(ctx, search, min(witnessBytes, o.bytes/2)) != checker.Invalid {
+		return nil
+	}
+	slices.Sort(states)
+	return slices.Compact(states)
+}
+
+// withoutReads returns the calls of a witness without the reads that it does not need.
+func (o *oracle) withoutReads(ctx context.Context, w witness) []call {
+	isSpare := func(c call) bool { return o.reads(c) && c != w.culprit }
+	if w.starts > 1 { // another state may need them
+		return w.calls
+	}
+	if fewest := slices.DeleteFunc(slices.Clone(w.calls), isSpare); o.isIllegal(ctx, part{w.init, fewest}) {
+		return fewest
+	}
+	calls := w.calls
+	for i := 0; i < len(calls) && ctx.Err() == nil; i++ {
+		if fewer := slices.Concat(calls[:i], calls[i+1:]); isSpare(calls[i]) && o.isIllegal(ctx, part{w.init, fewer}) {
+			calls = fewer
+			i--
+		}
+	}
+	return calls
+}
+
+// rightResult returns what the model returns for the culprit in an order that is legal for all other calls, or "".
+func (o *oracle) rightResult(ctx context.Context, w witness) (right string) {
+	search := w.search(func(s model.State, c call) (model.State, bool) {
+		step := o.step(s, c.op)
+		if c == w.culprit { // the last such step belongs to the order that Porcupine finds
+			right = step.right
+		}
+		return step.next, step.legal || c == w.culprit
+	})
+	if w.decide(ctx, search, min(witnessBytes, o.bytes/2)) != checker.Valid {
+		return ""
+	}
+	return right
+}
+
+// record adds to a witness all steps that Porcupine tries in it.
+func (o *oracle) record(ctx context.Context, w *witness) {
+	trace := &declared.Trace{Note: o.note(*w)}
+	numbers := map[model.State]int{}
+	number := func(s model.State) int {
+		if _, known := numbers[s]; !known {
+			numbers[s], trace.States = len(numbers), append(trace.States, checker.Short(o.describe(s)))
+		}
+		return numbers[s]
+	}
+	number(w.init)
+	for _, c := range w.calls {
+		if trace.Calls = append(trace.Calls, o.h.Index(c.source)); c.Optional() {
+			trace.Optional = append(trace.Optional, o.h.Index(c.source))
+		}
+	}
+	tried := map[[2]int]bool{}
+	search := w.search(nil)
+	search.Step = func(s model.State, i int) (model.State, bool) {
+		step, at := o.step(s, w.calls[i].op), [2]int{number(s), i}
+		if !tried[at] && len(tried) <= maxTraced && step.op != nil {
+			tried[at], w.steps = true, append(w.steps, step)
+			if step.legal {
+				trace.Steps = append(trace.Steps, [3]int{at[0], i, number(step.next)})
+			}
+		}
+		return step.next, step.legal && len(tried) <= maxTraced
+	}
+	if w.decide(ctx, search, min(witnessBytes, o.bytes/2)) == checker.Invalid && len(tried) <= maxTraced {
+		w.trace = trace
+	}
+}
+
+// shown returns the operations for the anomaly. Of a long witness, these are the last ones.
+func (w witness) shown() []int {
+	ops := []int{w.culprit.source}
+	for _, c := range slices.Backward(w.calls) {
+		if c != w.culprit && len(ops) < maxShown {
+			ops = append(ops, c.source)
+		}
+	}
+	return ops
+}
+
+func (o *oracle) explain(w witness) string {
+	h, i := o.h, w.culprit.source
+	name := h.F(i)
+	if h.In(i) != history.Nil {
+		name += " " + checker.Short(model.Text(h, h.In(i)))
+	}
+	text := fmt.Sprintf("process %d got %s for %s", h.Process(i), checker.Short(model.Text(h, h.Out(i))), name)
+	if right, err := declared.Value(json.RawMessage(w.right)); w.right != "" && err == nil {
+		text += ", where the model returns " + checker.Short(model.TextOf(right))
+	}
+	if len(w.calls) > 1 {
+		text += ". No order of " + phrase.Plural(len(w.calls), "operation") + " fits the model"
+	}
+	return text + ". " + o.beginning(w)
+}
+
+// beginning says in which state a witness begins.
+func (o *oracle) beginning(w witness) string {
+	state := checker.Short(o.describe(w.init))
+	switch {
+	case w.earlier == 0:
+		return fmt.Sprintf("The key begins in the state %s.", state)
+	case w.starts == 1:
+		return fmt.Sprintf("After %s, the key was in the state %s.", phrase.Plural(w.earlier, "earlier operation"), state)
+	}
+	return fmt.Sprintf("After %s, the key was in one of %d states, such as %s.",
+		phrase.Plural(w.earlier, "earlier operation"), w.starts, state)
+}
+
+func (o *oracle) note(w witness) string {
+	return "Porcupine found no order of these operations that fits your model. " + o.beginning(w)
+}
