@@ -313,7 +313,7 @@ export function serveTransactions(transactions) { return serveAny({ transactions
 function transactionsProgram(transactions) {
   return program("append rmw long-fork", transactions, { isolation: transactions.isolation }, {
     async txn(_, /** @type {Step[]} */ steps) {
-      const results = plain(await transactions.transact(structuredClone(steps)));
+      const results = plain(await transactions.transact(globalThis.structuredClone(steps)));
       const reads = steps.filter(([f]) => f === "r");
       if (results?.length !== reads.length) throw new Error(`transact must return the results of ${reads.length} reads`);
       for (const [i, read] of reads.entries()) read[2] = results[i];
@@ -462,7 +462,7 @@ class States {
    * Returns a copy, which the step may change.
    * @param {number | string} name
    */
-  get(name) { return typeof name === "number" ? name : structuredClone(this.#known.get(name)); }
+  get(name) { return typeof name === "number" ? name : globalThis.structuredClone(this.#known.get(name)); }
 }
 
 /**

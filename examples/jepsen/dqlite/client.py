@@ -94,6 +94,7 @@ class Sets(Dqlite, faultline.Set):
 
     def elements(self, key: str) -> set[int]:
         with self.transaction():
+            self.insert("reads", 0)  # without a write, a leader that is cut off would still answer
             return set(self.values(key))
 
 

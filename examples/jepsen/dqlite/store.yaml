@@ -14,5 +14,4 @@ members:
   remove: {exec: [dqlite, -s, "{{.Listen.db}}", demo, ".remove {{.MemberIP}}:9001"]}
   rejoin: erased  # such a node joins by itself
 failover: 6s
-promise: {set: eventual}  # a leader that is cut off still answers reads
 logs: {failure: Assertion}

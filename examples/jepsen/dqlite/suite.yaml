@@ -8,6 +8,5 @@ runs:
       nemesis: [partition, delay, pause, stop, kill, "disk:lose-unsynced", member]
   - name: sets
     workload: set
-    opts: {level: promised}
     matrix:
       nemesis: [[partition, kill], member]
