@@ -14,8 +14,14 @@ goreleaser = $(dated) PATH='$(TOOLS)':"$$PATH" GOMODCACHE="$$($(GO) env GOMODCAC
 
 .PHONY: packages dist dist-test publish release-inputs licenses
 KINDS ?= wheel npm jar
-packages: build ## build the wheel, the npm package and the jar for this machine in dist/; KINDS=wheel selects some
+# The files of earlier builds are removed, since a pattern such as dist/*.whl must match only one version.
+built.wheel := faultline*.whl
+built.npm   := faultline*.tgz
+built.jar   := faultline*.jar
+packages: build ## build the wheel, the npm packages and the jar for this machine in dist/; KINDS=wheel selects some
+	rm -rf bin/packages
 	VERSION='$(VERSION)' clients/helpers/package.sh bin/packages $$($(GO) env GOOS)/$$($(GO) env GOARCH) bin/faultline $(KINDS)
+	rm -f $(foreach kind,$(KINDS),dist/$(built.$(kind)))
 	mkdir -p dist && mv bin/packages/* dist
 
 dist: release-inputs ## build reproducible release files in dist/: archives, packages, SBOMs, an image and checksums; PLATFORMS=linux/amd64,… selects some

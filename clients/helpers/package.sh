@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds packages of the helpers in the folder OUT. The wheel and the npm package contain the command.
+# Builds packages of the helpers in the folder OUT. The wheel and the npm packages contain the command.
 #
 #   VERSION=0.5.0 package.sh OUT OS/ARCH COMMAND wheel|npm|jar...
 #
@@ -12,6 +12,8 @@ os=${2%/*} arch=${2#*/}
 command=$(cd "$(dirname "$3")" && pwd)/$(basename "$3")
 shift 3
 export VERSION="${VERSION#v}" SOURCE_DATE_EPOCH="${SOURCE_DATE_EPOCH:-$(date +%s)}"
+# An installer skips a version that it already has, so each development build gets its time as a suffix.
+case $VERSION in *-dev) VERSION=$VERSION.$SOURCE_DATE_EPOCH ;; esac
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -43,13 +45,48 @@ build_wheel() {
 	mv "$(../venv/bin/wheel tags --platform-tag "$platform" ./*.whl)" "$out"
 }
 
+npm_name() { # npm_name OS/ARCH
+	echo "faultline-${1%/*}-${1#*/}" | sed s/amd64/x64/
+}
+
+# The pattern faultline-*.tgz must not match this file. If a project depends on it directly, npm refuses to install
+# that project on other platforms.
+npm_file() { # npm_file OS/ARCH
+	echo "faultline_npm_${VERSION}_${1%/*}_${1#*/}.tgz"
+}
+
+# The package faultline installs on all platforms. It names the packages with the command as files, which npm looks
+# for beside it, and not in a registry. It names only those that OUT has so far, since `npm ci` fails for a missing one.
 build_npm() {
+	build_npm_command
 	enter_copy node
-	add_command bin
 	npm install --loglevel=error --no-audit --no-fund --ignore-scripts
-	npm pkg set "version=$VERSION" "os[]=$os" "cpu[]=$(echo "$arch" | sed s/amd64/x64/)"
-	npm pack --loglevel=error
-	mv ./*.tgz "$out/faultline-$VERSION-$os-$arch.tgz"
+	set -- "version=$VERSION"
+	for platform in linux/amd64 linux/arm64 darwin/amd64 darwin/arm64; do
+		file=$(npm_file "$platform")
+		[ ! -f "$out/$file" ] || set -- "$@" "optionalDependencies.$(npm_name "$platform")=file:$file"
+	done
+	npm pkg set "$@"
+	npm pack --loglevel=error --pack-destination "$out"
+}
+
+build_npm_command() {
+	mkdir "$work/command"
+	cd "$work/command"
+	cp "$helpers/../../LICENSE" "$helpers/../../NOTICE" .
+	add_command bin
+	name=$(npm_name "$os/$arch")
+	cat >package.json <<-END
+		{
+		  "name": "$name",
+		  "version": "$VERSION",
+		  "description": "The command of the package faultline for $os/$arch",
+		  "license": "Apache-2.0",
+		  "os": ["$os"],
+		  "cpu": ["${name##*-}"]
+		}
+	END
+	mv "$(npm pack --loglevel=error)" "$out/$(npm_file "$os/$arch")"
 }
 
 # The sources name no package, so that a copy works beside any program.

@@ -1,5 +1,7 @@
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -8,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
@@ -16,6 +19,11 @@ import java.util.stream.Collectors;
  * <p>The command must be on the PATH, or FAULTLINE_COMMAND must name it.
  */
 public final class Hunt {
+  /** The lines of progress begin with this. The other lines of the command's standard error explain a failure. */
+  private static final String PROGRESS = "[faultline] ";
+  /** Seconds in which an interrupted hunt must have removed its containers. */
+  private static final int CLEANUP_TIME = 60;
+
   private final List<String> flags = new ArrayList<>();
   /** The source of the calls that a regression test must repeat. */
   private final StringBuilder calls = new StringBuilder();
@@ -66,7 +74,7 @@ public final class Hunt {
     Process process = start();
     var output = readAll(process.getInputStream());
     var errors = readAll(process.getErrorStream());
-    int code = await(process);
+    int code = await(process, output);
     if (code > 2 || output.join().isEmpty()) {
       String why = errors.join().strip();
       throw new IllegalStateException(why.isEmpty() ? "faultline has ended with the exit code " + code : why);
@@ -74,6 +82,9 @@ public final class Hunt {
     var result = (Map<?, ?>) new Faultline.Json(output.join()).value();
     if (code != 0) {
       throw new AssertionError(result.get("text"));
+    }
+    if (result.get("gaps") instanceof List<?> gaps) { // an older command reports none
+      gaps.forEach(gap -> System.err.println(PROGRESS + gap));
     }
     return result;
   }
@@ -98,20 +109,40 @@ public final class Hunt {
     }
   }
 
-  private static int await(Process process) {
+  private static int await(Process process, CompletableFuture<String> output) {
     try {
       return process.waitFor();
     } catch (InterruptedException e) {
-      process.toHandle().destroy(); // it then removes its containers
+      String found = stop(process, output);
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("the hunt was interrupted", e);
+      throw new IllegalStateException("the hunt was interrupted" + found, e);
     }
   }
 
+  /** Lets the command remove its containers, and returns what it has found so far. */
+  private static String stop(Process process, CompletableFuture<String> output) {
+    try {
+      process.getOutputStream().close();
+    } catch (IOException e) {
+      process.toHandle().destroy();
+    }
+    String answer = output.completeOnTimeout("", CLEANUP_TIME, TimeUnit.SECONDS).join();
+    return answer.isEmpty() ? "" : "\n" + ((Map<?, ?>) new Faultline.Json(answer).value()).get("text");
+  }
+
+  /** Shows the lines of progress as they come, and returns the other lines. */
   private static CompletableFuture<String> readAll(InputStream stream) {
     return CompletableFuture.supplyAsync(() -> {
-      try (stream) {
-        return new String(stream.readAllBytes(), StandardCharsets.UTF_8);
+      try (var lines = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8))) {
+        var others = new StringBuilder();
+        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+          if (line.startsWith(PROGRESS)) {
+            System.err.println(line);
+          } else {
+            others.append(line).append('\n');
+          }
+        }
+        return others.toString();
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

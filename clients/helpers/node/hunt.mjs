@@ -4,8 +4,13 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { relative } from "node:path";
 import process from "node:process";
+import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { URL, fileURLToPath } from "node:url";
+import { findCommand } from "./command.mjs";
+
+// The lines of progress begin with this. The other lines of the command's standard error explain a failure.
+const PROGRESS = "[faultline] ";
 
 /** The hunt could not be performed, for example because Docker is missing. */
 export class HuntError extends Error {}
@@ -50,6 +55,7 @@ export async function hunt(program, { only = [], time, signal, ...repeated }) {
   }
   const result = JSON.parse(output);
   if (code !== 0) throw new Error(result.text);
+  for (const gap of result.gaps) process.stderr.write(`${PROGRESS}${gap}\n`);
   return result;
 }
 
@@ -60,15 +66,30 @@ export async function hunt(program, { only = [], time, signal, ...repeated }) {
  */
 async function run(args, signal) {
   signal?.throwIfAborted();
-  const child = spawn(fileURLToPath(new URL("bin/faultline", import.meta.url)), args);
+  const { path, missing } = findCommand();
+  if (!path) throw new HuntError(missing);
+  const child = spawn(path, args);
   const stop = () => child.stdin.destroy();
   signal?.addEventListener("abort", stop);
   try {
-    const [[code], output, errors] = await Promise.all([once(child, "exit"), text(child.stdout), text(child.stderr)]);
+    const [[code], output, errors] = await Promise.all([once(child, "exit"), text(child.stdout), follow(child.stderr)]);
     return { code, output, errors };
   } finally {
     signal?.removeEventListener("abort", stop);
   }
+}
+
+/**
+ * Shows the lines of progress as they come, and returns the other lines.
+ * @param {import("node:stream").Readable} input
+ */
+async function follow(input) {
+  const errors = [];
+  for await (const line of createInterface({ input })) {
+    if (line.startsWith(PROGRESS)) process.stderr.write(`${line}\n`);
+    else errors.push(line);
+  }
+  return errors.join("\n");
 }
 
 /** @param {string | Record<string, string>} value */

@@ -140,16 +140,21 @@ func (f *huntFlags) parse(env *Env) (err error) {
 }
 
 func (f *huntFlags) run(ctx context.Context, env *Env) error {
+	hunting := ctx
 	if f.limits.Caller != "" {
-		ctx, f.quiet = untilEnd(ctx, os.Stdin), true
+		hunting = untilEnd(ctx, os.Stdin)
 	}
 	l, end := env.lab(view{runs: f.runs, quiet: true, others: cmp.Or(f.limits.Parallel, usage.ClustersMax) - 1}, harness.Note{})
 	defer end()
-	if !f.silent() {
+	switch {
+	case f.silent():
+	case f.limits.Caller != "":
+		l.Log = callerProgress(env.Stderr, time.Now)
+	default:
 		l.Log = func(text string) { fmt.Fprintln(env.Stderr, plain.Lines(text)) }
 		env.noteOutdated(f.test)
 	}
-	s, err := l.Hunt(ctx, f.test, f.limits)
+	s, err := l.Hunt(hunting, f.test, f.limits)
 	if f.limits.Caller != "" && errors.Is(err, docker.ErrNoEngine) {
 		return exit.Brokenf("%w, which this test needs; start it, and check that your user may run `docker ps`", docker.ErrNoEngine)
 	}
@@ -162,7 +167,11 @@ func (f *huntFlags) run(ctx context.Context, env *Env) error {
 	}
 	if f.limits.Caller != "" {
 		env.code = s.Conclusion.ExitCode
-		return errors.Join(err, answerCaller(env.Stdout, s))
+		unanswered := answerCaller(env.Stdout, s)
+		if unanswered != nil || ctx.Err() != nil && !waitsAfterSignal(f.limits.Caller) {
+			showOnTerminal(s)
+		}
+		return errors.Join(err, unanswered)
 	}
 	return errors.Join(err, env.printHunt(s, f.json, f.junit, ""))
 }

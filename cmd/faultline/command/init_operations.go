@@ -55,7 +55,7 @@ func (a application) writeProgram(env *Env, x client.Example) error {
 		delete(x.Files, "faultline.py") // it would hide the installed package
 		x.Files["test_"+x.Lock] = a.pytestFile(env, x)
 		x.Files["requirements.txt"] = append(x.Files["requirements.txt"], "pytest\n"...)
-		commands = []string{"pip install -r requirements.txt   # where faultline's wheel is installed", "pytest"}
+		commands = []string{"pip install -r requirements.txt   # where the wheel faultline-hunt is installed", "pytest"}
 	}
 	if err := writeFiles(env, a.folder, x.Files, x.Needs...); err != nil {
 		return err

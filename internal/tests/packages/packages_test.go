@@ -19,12 +19,24 @@ import (
 	"github.com/faultline-dev/faultline/internal/tests/scope"
 )
 
-// A project is a user's folder. Its commands find the package in $DIST, and this folder's files in $DATA.
+// A project is a user's folder. Its commands find package.sh in $PACK, the packages in $DIST, and this folder's
+// files in $DATA.
 type project struct {
 	t      *testing.T
 	folder string
 }
 
+func emptyProject(t *testing.T) project {
+	t.Helper()
+	here, _ := os.Getwd()
+	t.Setenv("PACK", filepath.Join(here, "../../../clients/helpers/package.sh"))
+	t.Setenv("PLATFORM", runtime.GOOS+"/"+runtime.GOARCH)
+	t.Setenv("DIST", t.TempDir())
+	t.Setenv("DATA", filepath.Join(here, "testdata"))
+	return project{t, t.TempDir()}
+}
+
+// newProject builds a package around the real command.
 func newProject(t *testing.T, kind string) project {
 	t.Helper()
 	dockertest.Need(t)
@@ -32,14 +44,10 @@ func newProject(t *testing.T, kind string) project {
 	if err != nil {
 		t.Fatal(err)
 	}
-	here, _ := os.Getwd()
-	t.Setenv("DIST", t.TempDir())
-	t.Setenv("DATA", filepath.Join(here, "testdata"))
 	t.Setenv("FAULTLINE_BIN", command)
 	t.Setenv("FAULTLINE_COMMAND", command)
-	p := project{t, t.TempDir()}
-	p.passes(fmt.Sprintf(`VERSION=1.2.3 "$DATA/../../../../clients/helpers/package.sh" "$DIST" %s/%s "$FAULTLINE_BIN" %s`,
-		runtime.GOOS, runtime.GOARCH, kind))
+	p := emptyProject(t)
+	p.passes(`VERSION=1.2.3 "$PACK" "$DIST" "$PLATFORM" "$FAULTLINE_BIN" ` + kind)
 	return p
 }
 
@@ -53,11 +61,13 @@ func (p project) run(script string) (string, error) {
 	return string(out), err
 }
 
-func (p project) passes(script string) {
+func (p project) passes(script string, texts ...string) {
 	p.t.Helper()
-	if _, err := p.run(script); err != nil {
+	out, err := p.run(script)
+	if err != nil {
 		p.t.Fatal(err)
 	}
+	p.contains(out, texts)
 }
 
 func (p project) fails(script string, texts ...string) {
@@ -66,11 +76,26 @@ func (p project) fails(script string, texts ...string) {
 	if err == nil {
 		p.t.Fatal("it has passed")
 	}
+	p.contains(out, texts)
+}
+
+func (p project) contains(out string, texts []string) {
+	p.t.Helper()
 	for _, text := range texts {
 		if !strings.Contains(out, text) {
-			p.t.Errorf("the failure lacks %q", text)
+			p.t.Errorf("the output lacks %q", text)
 		}
 	}
+}
+
+// progress begins a line that each hunt prints before it searches.
+const progress = "[faultline] hunting in "
+
+// interrupts presses Ctrl-C once the progress of a runner names a finding. The terminal must then show the result.
+func (p project) interrupts(runner string, texts ...string) {
+	p.t.Helper()
+	texts = append(texts, "redeem: race condition", "/index.html", "--resume continues the hunt")
+	p.passes(`python3 "$DATA/interrupt.py" `+runner, texts...)
 }
 
 // replace changes a file, and returns the number of the changed line.
@@ -106,12 +131,13 @@ func TestIntegrationWheel(t *testing.T) {
 		only   = `, only=["redeem", "redeem"])`
 	)
 	p.replace("test_shop.py", `, version="redis=8.8.0"`, "") // other tests have built the default images
-	p.fails(pytest, p.marked("shop.py", update), "[the request is held]", "/index.html",
+	p.interrupts(".venv/bin/pytest", "KeyboardInterrupt", "the runner has ended with 2")
+	p.fails(pytest, progress, p.marked("shop.py", update), "[the request is held]", "/index.html",
 		`faultline.hunt(Shop, system="redis+postgres"`+only)
 	p.replace("test_shop.py", `")`, `"`+only)
 	p.fails(pytest, "redeem: race condition")
 	p.replace("shop.py", update, update+" AND uses > 0")
-	p.passes(pytest)
+	p.passes(pytest, progress)
 	p.fails(`DOCKER_HOST="unix://$PWD/missing" `+pytest, "HuntError: faultline: cannot reach Docker, which this test needs")
 	p.replace("test_shop.py", only, `, time="1ms")`)
 	p.fails(pytest, "UNKNOWN")
@@ -121,14 +147,15 @@ func TestIntegrationNpmPackage(t *testing.T) {
 	scope.Nightly(t)
 	p := newProject(t, "npm")
 	p.passes(`"$FAULTLINE_BIN" init --client redis --operations --language node .; rm faultline.mjs
-		npm install --no-audit --no-fund "$DIST"/*.tgz; cp "$DATA/vouchers.test.mjs" .
+		npm install --save-dev --no-audit --no-fund "$DIST"/faultline-*.tgz; cp "$DATA/vouchers.test.mjs" .
 		test -s node_modules/faultline/types/hunt.d.mts`)
 	p.replace("vouchers.mjs", "./faultline.mjs", "faultline")
 	const removal = "await redis.srem(\"vouchers\", key);\n      return true;"
+	p.interrupts("node --test")
 	p.fails("node --test", p.marked("vouchers.mjs", removal),
 		`hunt("vouchers.mjs", { system: "redis", only: ["redeem", "redeem"] })`)
 	p.replace("vouchers.mjs", removal, `return (await redis.srem("vouchers", key)) === 1;`)
-	p.passes("node --test")
+	p.passes("node --test", progress)
 }
 
 func TestIntegrationJar(t *testing.T) {
@@ -143,5 +170,5 @@ func TestIntegrationJar(t *testing.T) {
 	const removal = "redis.srem(\"vouchers\", key);\n    return true;"
 	p.fails("mvn -q -B test", p.marked(source, removal), `Hunt.of(Vouchers.class, "redis").only("redeem", "redeem").run();`)
 	p.replace(source, removal, `return redis.srem("vouchers", key) == 1;`)
-	p.passes("mvn -q -B test")
+	p.passes("mvn -q -B test", progress)
 }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import inspect
 import json
 import os
@@ -9,7 +10,7 @@ import shlex
 import subprocess
 import sys
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +20,8 @@ from faultline._client import Client
 _CLEANUP_TIME = 60
 # This variable is set in the programs that a hunt starts.
 _INSIDE_HUNT = "FAULTLINE_INSIDE_HUNT"
+# The lines of progress begin with this. The other lines of the command's standard error explain a failure.
+_PROGRESS = "[faultline] "
 
 
 class HuntError(Exception):
@@ -71,6 +74,8 @@ def hunt(
     if code != 0:
         raise AssertionError(result["text"])
     print(result["text"])
+    if result["gaps"]:
+        _show_gaps(result["gaps"])
     return result
 
 
@@ -118,12 +123,60 @@ def _short(path: Path) -> str:
 def _run(command: list[str]) -> tuple[int, bytes, str]:
     """Returns the exit code and both outputs. The command stops if its input ends, so it cannot outlive the test."""
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path), _INSIDE_HUNT: "1"}
-    with tempfile.TemporaryFile() as output, tempfile.TemporaryFile() as errors:
-        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=output, stderr=errors, env=environment)
+    with tempfile.TemporaryFile() as output:
+        pipe = subprocess.PIPE
+        process = subprocess.Popen(command, stdin=pipe, stdout=output, stderr=pipe, env=environment)
         try:
-            process.wait()
-        finally:
-            process.communicate(timeout=_CLEANUP_TIME)
+            errors = _follow(process.stderr or [])
+        except BaseException:  # Ctrl-C, or the timeout of a test
+            _show(_PROGRESS + "stopping the hunt, and removing its containers")
+            _finish(process)
+            output.seek(0)
+            with contextlib.suppress(ValueError):  # a hunt that had not begun has no result
+                _show(json.load(output)["text"])
+            raise
+        _finish(process)
         output.seek(0)
-        errors.seek(0)
-        return process.returncode, output.read(), errors.read().decode(errors="replace").strip()
+        return process.returncode, output.read(), errors
+
+
+def _follow(lines: Iterable[bytes]) -> str:
+    """Shows the lines of progress as they come, and returns the other lines."""
+    errors = []
+    for line in lines:
+        text = line.decode(errors="replace").rstrip()
+        if text.startswith(_PROGRESS):
+            _show(text)
+        else:
+            errors.append(text)
+    return "\n".join(errors).strip()
+
+
+def _finish(process: subprocess.Popen[bytes]) -> None:
+    """Ends the input of the command, and waits for its end."""
+    try:
+        process.communicate(timeout=_CLEANUP_TIME)
+    except subprocess.TimeoutExpired:
+        process.kill()
+        process.wait()
+        _show(_PROGRESS + "the hunt did not stop in time; `faultline doctor` lists the containers that it has left")
+
+
+def _plugin() -> Any:
+    """Returns the plugin for pytest if a test is running under it, and otherwise None."""
+    plugin = sys.modules.get("_faultline_pytest")
+    return plugin if plugin and plugin.in_test() else None
+
+
+def _show(text: str) -> None:
+    if plugin := _plugin():
+        plugin.show(text)
+    else:
+        print(text, file=sys.stderr, flush=True)
+
+
+def _show_gaps(gaps: list[str]) -> None:
+    if plugin := _plugin():
+        plugin.add_gaps(gaps)
+    else:
+        _show("\n".join(_PROGRESS + gap for gap in gaps))

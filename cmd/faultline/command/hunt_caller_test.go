@@ -1,0 +1,49 @@
+package command
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules"
+	"github.com/faultline-dev/faultline/internal/verdict"
+)
+
+func TestCallerGetsFewLinesOfStatusAndEachFinding(t *testing.T) {
+	var got strings.Builder
+	now := time.Unix(1, 0)
+	log := callerProgress(&got, func() time.Time { return now })
+	log("hunting in redis")
+	log("    1s  tried 1 of 9")
+	log("    2s  tried 2 of 9")
+	log("    3s  bug, 1-race: A calls pay\nand B too")
+	now = now.Add(statusPause)
+	log("  1m0s  tried 8 of 9")
+	log("  1m1s  tried 9 of 9")
+	const want = `[faultline] hunting in redis
+[faultline]     1s  tried 1 of 9
+[faultline]     3s  bug, 1-race: A calls pay
+[faultline] and B too
+[faultline]   1m0s  tried 8 of 9
+`
+	if got.String() != want {
+		t.Errorf("got\n%s", &got)
+	}
+}
+
+func TestCallerGetsTheGaps(t *testing.T) {
+	s := faultline.Hunt{
+		Warnings:   []string{"An entry is too wide."},
+		Operations: &schedules.Report{Notes: []string{"Not tried: pay from some states.", "Another remark."}},
+	}
+	s.Conclusion.Rows = []verdict.RowAnswer{
+		{Name: "pay", Answer: verdict.Safe},
+		{Name: "refund", Answer: verdict.NotTested, Detail: "it never succeeded"},
+	}
+	want := []string{"Not tested: refund (it never succeeded).", "Not tried: pay from some states.", "An entry is too wide."}
+	if got := gapsOf(s); !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
