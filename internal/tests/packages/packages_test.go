@@ -168,6 +168,7 @@ func TestIntegrationJar(t *testing.T) {
 		mvn -q -B org.apache.maven.plugins:maven-install-plugin:3.1.3:install-file -Dfile="$DIST/faultline-1.2.3.jar"`)
 	p.replace(source, "import", "package shop;\n\nimport dev.faultline.Faultline;\nimport")
 	const removal = "redis.srem(\"vouchers\", key);\n    return true;"
+	p.interrupts("mvn -q -B test")
 	p.fails("mvn -q -B test", p.marked(source, removal), `Hunt.of(Vouchers.class, "redis").only("redeem", "redeem").run();`)
 	p.replace(source, removal, `return redis.srem("vouchers", key) == 1;`)
 	p.passes("mvn -q -B test", progress)
