@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/engine/cacheprobe"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
@@ -25,6 +26,7 @@ type Hunt = hunt.Summary
 // If ctx is canceled, Hunt returns what it has found so far.
 func (l Lab) Hunt(ctx context.Context, t Test, limits Hunting) (Hunt, error) {
 	l = l.knowingImage(ctx, t)
+	l.caches = &cacheprobe.Memory{}
 	in := func(runs string) Lab {
 		own := l
 		own.Folder, own.Keep, own.NoSecondOpinion = runs, nil, true

@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/engine/cacheprobe"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
@@ -60,6 +61,8 @@ type Lab struct {
 	imageVersion string
 	// examined is what the preflight of a sweep or a hunt has shown, or nil.
 	examined *spec.Examined
+	// caches lets the runs of a sweep or a hunt share what they find out about a user's cache. It may be nil.
+	caches *cacheprobe.Memory
 }
 
 func (l Lab) parts() spec.Parts {
@@ -81,7 +84,7 @@ func (l Lab) knowingImage(ctx context.Context, t Test) Lab {
 func (l Lab) session() runner.Session {
 	return runner.Session{
 		Folder: cmp.Or(l.Folder, "runs"), Program: l.Program, Keep: l.Keep, NoSecondOpinion: l.NoSecondOpinion,
-		Progress: l.Progress, Log: l.Log, Warn: l.Warn, ProcedureOf: procedureOf,
+		Progress: l.Progress, Log: l.Log, Warn: l.Warn, ProcedureOf: procedureOf, Caches: l.caches,
 	}
 }
 

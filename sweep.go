@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/engine/cacheprobe"
 )
 
 // Seeds runs a test with each seed from first to last. See Sweep.
@@ -20,6 +21,7 @@ func (l Lab) Seeds(ctx context.Context, t Test, first, last uint64) iter.Seq2[Ru
 func (l Lab) Sweep(ctx context.Context, t Test, seeds SeedRange) iter.Seq2[Run, error] {
 	return func(yield func(Run, error) bool) {
 		l := l.knowingImage(ctx, t)
+		l.caches = &cacheprobe.Memory{}
 		t.Seed = seeds.First
 		first, err := l.Prepare(t)
 		if err == nil {

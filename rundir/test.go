@@ -59,6 +59,9 @@ type Test struct {
 	// as the minimum number of successful operations.
 	Promise  checker.Promise  `json:"promise"`
 	Coverage coverage.Options `json:"coverage"`
+	// IgnoresTTL is set if the cache of a client program makes no use of the ttl of set. Promise then says nothing
+	// about expiry.
+	IgnoresTTL bool `json:"ignores_ttl,omitempty"`
 	// About explains the client, the settings and the faults.
 	About About `json:"about,omitzero"`
 	// Logs is true if the run has stored the logs of all nodes. If they are missing in a later

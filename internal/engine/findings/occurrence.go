@@ -18,6 +18,8 @@ type Case struct {
 	// ID, if not "", lets a later case with the same ID replace this one.
 	ID    string       `json:"id,omitempty"`
 	Shown []Occurrence `json:"shown,omitempty"`
+	// IgnoresTTL is set if its run has not checked the expiry of a user's cache; see rundir.Test.
+	IgnoresTTL bool `json:"ignores_ttl,omitempty"`
 }
 
 // An Occurrence is one form of an anomaly in a case.

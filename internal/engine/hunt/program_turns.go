@@ -42,6 +42,9 @@ func (p *programTurns) Rows() []policy.Row {
 	if !p.searches && !p.searched {
 		return []policy.Row{{Search: requests.Name, Needed: true, Share: 1, Load: 1}}
 	}
+	if p.program != nil && p.program.NoHits {
+		return nil
+	}
 	if p.random == nil || p.searches && p.running > 0 || p.brief && !p.briefHuntGoesOn() {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/crash"
 	"github.com/faultline-dev/faultline/internal/engine/search/random"
@@ -44,7 +45,7 @@ type Summary struct {
 	Findings    []search.Finding    `json:"findings"`
 	Limitations []search.Finding    `json:"limitations,omitempty"`
 	Unseen      []findings.Accepted `json:"unseen,omitempty"`
-	// Warnings has a sentence for each accepted finding that is too wide.
+	// Warnings has a sentence for each accepted finding that is too wide, and for a cache whose expiry was not checked.
 	Warnings []string `json:"warnings,omitempty"`
 	// Program says what a client program guarantees. If it is nil, Untried may say why.
 	Program *requests.Report `json:"program,omitempty"`
@@ -105,6 +106,9 @@ func (st *state) summary(dir string) Summary {
 	s.NoMembers = r.Omitted[random.MemberChanges]
 	s.Untried, s.NoCrashes, s.NoRounds = r.Omitted[requests.Name], r.Omitted[crash.Name], r.Omitted[random.InRounds]
 	s.Warnings, s.entries = r.Warnings(), r.Entries(r.Subject())
+	if slices.ContainsFunc(r.Cases(), func(c search.Case) bool { return c.IgnoresTTL }) {
+		s.Warnings = append(s.Warnings, judge.IgnoredTTL)
+	}
 	if st.program == nil { // its table of situations says more
 		s.Coverage = st.runs.Coverage(r.Required())
 	}

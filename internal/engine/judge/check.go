@@ -70,6 +70,10 @@ func Check(ctx context.Context, w workloads.Workload, e Evidence) (rundir.Result
 	return checkWithDetails(ctx, w, e, details{})
 }
 
+// IgnoredTTL is the warning about a cache that makes no use of the ttl of set.
+const IgnoredTTL = `Expiry was not checked, because the cache does not use the ttl that set is given. ` +
+	`If that is intended, declare expiry = "none".`
+
 // details has the Result.Detail of each checker that has run, by the checker's name.
 type details map[string]any
 
@@ -103,6 +107,9 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 	err = errors.Join(err, addPreflightAnomalies(e.Test, &res))
 	res.Warnings = append(res.Warnings, sparedRoles(e.Test, res)...)
 	res.Warnings = append(res.Warnings, missingResets(e.History)...)
+	if e.Test.IgnoresTTL {
+		res.Warnings = slices.Insert(res.Warnings, 0, IgnoredTTL) // a brief text shows only the first ones
+	}
 	res.Exchanges = e.Exchanges
 	err = errors.Join(err, classified(w, e).Anomalies(ctx, &res))
 	problems := faults.Problems(e.History)

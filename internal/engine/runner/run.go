@@ -192,8 +192,14 @@ func (r *run) watch(ctx context.Context) (context.Context, func()) {
 
 // record performs the procedure, and writes the history. When it returns, all faults are reverted.
 func (r *run) record(ctx context.Context) error {
+	for _, m := range r.members() {
+		m.examineCache(ctx)
+	}
 	return r.recording(ctx, func(ctx, mainCtx context.Context) error {
 		return whileRecording(ctx, r.others, func() error {
+			if r.skipsProcedure() {
+				return nil
+			}
 			if err := r.Procedure.Perform(ctx, mainCtx, r.handle()); err != nil {
 				return err
 			}

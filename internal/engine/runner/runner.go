@@ -20,6 +20,7 @@ import (
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/engine/cacheprobe"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
@@ -97,6 +98,9 @@ type Test struct {
 	Unreported bool
 	// Clients, if set, are used instead of new clients. The run does not close them.
 	Clients *ClientPool
+	// Caches is explained at Session. Relayable is set if a relay can show the requests of the clients.
+	Caches    *cacheprobe.Memory
+	Relayable bool
 }
 
 // NodesDir is the subfolder of a run's folder in which local nodes keep their data. RemoveLeftovers

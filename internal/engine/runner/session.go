@@ -17,6 +17,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/base/build"
+	"github.com/faultline-dev/faultline/internal/engine/cacheprobe"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/reports/live"
@@ -36,6 +37,8 @@ type Session struct {
 	// ProcedureOf returns the procedure that performs a job, or nil for the default. An error means that the job
 	// does not fit the workload. ProcedureOf may be nil if all jobs are random runs.
 	ProcedureOf func(job.Job, *workloads.Instance) (Procedure, error)
+	// Caches remembers what the cache of a client program does, for all jobs with that program. It may be nil.
+	Caches *cacheprobe.Memory
 
 	examines    Procedure    // see Examine
 	experiments *Experiments // see RunWith
@@ -185,6 +188,8 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 	t.Store, t.StoreDriver = j.Store()
 	t.InOrder, t.Unreported = j.StartsInOrder(), s.examines != nil
 	t.Experiments = s.experiments
+	t.Caches = cmp.Or(s.Caches, &cacheprobe.Memory{})
+	t.Relayable = j.CanIntercept() == nil && test.Options["tls"] != "true" // the relay changes the nodes' addresses
 	t.Running = on.Addressed || on.Shared
 	t.WatchLeaders, t.SyncSetup = j.WatchesLeaders(), j.SyncsSetup()
 	contained := t.Driver != nil && t.Driver.InContainer()

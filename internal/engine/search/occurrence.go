@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/facts/actors"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
@@ -29,6 +30,7 @@ func CaseOf(search string, run runner.Outcome, failed error) Case {
 		c.Outcome = verdict.Documented
 	}
 	c.Why, c.Failovers = OneLine(c.Why), run.Failovers
+	c.IgnoresTTL = slices.Contains(run.Warnings, judge.IgnoredTTL)
 	for _, s := range Executed(run.Folder).Steps {
 		relevant := faultOf(run.Results, s.ID).Relevant
 		if s.Done == nil || !s.Done.Bit || relevant != nil && !*relevant {

@@ -33,6 +33,7 @@ func RunsOf(run runner.Outcome) (all []runner.Outcome) {
 func CaseOfAll(search string, runs []runner.Outcome, failed error) Case {
 	var parts []verdict.Part
 	var shown [][]Occurrence
+	ignoresTTL := false
 	for _, run := range runs {
 		c := CaseOf(search, run, failed)
 		for i := range c.Shown {
@@ -42,8 +43,9 @@ func CaseOfAll(search string, runs []runner.Outcome, failed error) Case {
 		name := findings.WorkloadPart(run.Workload)
 		parts = append(parts, verdict.Part{Name: name, Case: c.Case, Unchecked: unchecked})
 		shown = append(shown, c.Shown)
+		ignoresTTL = ignoresTTL || c.IgnoresTTL
 	}
-	return Case{Case: verdict.Whole(parts), Shown: findings.Together(shown)}
+	return Case{Case: verdict.Whole(parts), Shown: findings.Together(shown), IgnoresTTL: ignoresTTL}
 }
 
 // partWith returns the result of the workload that has shown an occurrence.

@@ -50,6 +50,8 @@ type Report struct {
 	Pairs   Count `json:"pairs"`
 	// Ended is set if all single faults were played.
 	Ended bool `json:"ended"`
+	// NoHits is set if the program's cache has no hits, so that no test of it can get a verdict.
+	NoHits bool `json:"no_hits,omitempty"`
 	// NotTried says what was left out, or had no verdict.
 	NotTried []string      `json:"not_tried,omitempty"`
 	Runs     int           `json:"runs"`
@@ -106,7 +108,7 @@ func (s *programSearch) count(stages ...stage) (c Count) {
 
 func (s *programSearch) report(took time.Duration) *Report {
 	r := &Report{
-		Promise: s.promise(), NotTried: s.omitted, Runs: s.replays, Took: took, Ended: true,
+		Promise: s.promise(), NotTried: s.omitted, Runs: s.replays, Took: took, Ended: true, NoHits: s.noHits,
 		Points: s.count(singleFaults, serverFaults), Retries: s.count(afterFaults), Pairs: s.count(pairsOfFaults),
 	}
 	for _, a := range s.attempts {

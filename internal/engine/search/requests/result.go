@@ -233,8 +233,8 @@ func (a *attempt) operationOf(o search.Occurrence, outcome *rundir.ScenarioOutco
 func fixFor(broken, anomaly, operation string) string {
 	switch {
 	case anomaly == "expired-read":
-		return `A value has outlived the ttl that set was given. If your cache has no expiry for each entry, this is ` +
-			`no bug: declare expiry = "none". Otherwise store the value and its expiry in one request.`
+		return `A value has outlived the ttl that set was given. Check the unit of the ttl, which is seconds, and store ` +
+			`the value and its expiry in one request. If values may expire late, declare expiry = "none".`
 	case anomaly == locks.DoubleHold && operation == locks.Release:
 		return "Compare the owner and delete in one atomic step, such as a script or a transaction. Use a new owner for each acquire."
 	case anomaly == locks.DoubleHold && operation == inRenewal:

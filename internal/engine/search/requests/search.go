@@ -9,9 +9,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/engine/cacheprobe"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
@@ -50,6 +52,7 @@ type programSearch struct {
 	timeout  time.Duration // of an operation
 	began    time.Duration // in the time of the hunt
 	renews   bool
+	noHits   bool                 // see Report
 	pools    []*runner.ClientPool // by worker
 	// stopStarting ends the start of the pools' programs in the background.
 	stopStarting func()
@@ -96,7 +99,7 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 		s.stopStarting()
 		return nil, err
 	}
-	if err == nil {
+	if err == nil && !s.noHits {
 		err = s.tryFaults(ctx, baselines)
 	}
 	s.stopStarting()
@@ -195,6 +198,9 @@ func (s *programSearch) record(ctx context.Context) (sound []*attempt, _ error) 
 	if first.Broken != nil && ctx.Err() == nil {
 		broken := badinput.Errorf("%w; its standard error is in %s", first.Broken, first.Folder)
 		return nil, s.job.Driver().WithNetworkHint(broken)
+	}
+	if s.noHits = strings.HasPrefix(first.Reason, cacheprobe.NoHits); s.noHits {
+		return nil, s.endWithoutHits(baselines[1:])
 	}
 	s.renews, s.startup = first.Renews, first.Startup
 	baselines = s.startLengthy(ctx, baselines)
