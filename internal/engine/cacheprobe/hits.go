@@ -107,7 +107,7 @@ func (p *Probe) hitsOfStrategy(ctx context.Context, c Strategy) (why string, _ e
 	if hit || err != nil {
 		return "", err
 	}
-	return fmt.Sprintf(readNeverHits, strings.ReplaceAll(load[fetch].text, p.Prefix+"k"+number, "k")), nil
+	return fmt.Sprintf(readNeverHits, strings.ReplaceAll(load[fetch].text, p.Prefix+"k"+number, "KEY")), nil
 }
 
 // warmUp lets the program connect and load its scripts. It returns monitors for the servers that have run a script.

@@ -67,7 +67,7 @@ func TestIntegrationHuntWithoutHits(t *testing.T) {
 	if s.Verdict != checker.Unknown || slices.ContainsFunc(s.Conclusion.Rows, isSafe) || len(s.Runs) > 0 {
 		t.Errorf("got %+v, and %d runs", s.Conclusion, len(s.Runs))
 	}
-	if missing := strings.Join(s.Conclusion.Missing, " "); !strings.Contains(missing, "(HGET store k)") {
+	if missing := strings.Join(s.Conclusion.Missing, " "); !strings.Contains(missing, "(HGET store KEY)") {
 		t.Errorf("the request of the store is not named: %s", missing)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -28,7 +29,8 @@ func (r *run) examineCache(ctx context.Context) {
 		return
 	}
 	memory := cmp.Or(r.Caches, &cacheprobe.Memory{})
-	found := memory.Recall(ctx, r.Workload.Name, func() cacheprobe.Findings { return r.probeCache(ctx) })
+	subject := fmt.Sprint(r.Workload.Name, r.Record.About.Modes) // a program may work only in some modes of the system
+	found := memory.Recall(ctx, subject, func() cacheprobe.Findings { return r.probeCache(ctx) })
 	if found.NoHits != "" {
 		r.problems.add(found.NoHits)
 		r.programs.broken.Store(true)
