@@ -56,7 +56,7 @@ func check(s nemesis.Subject, nodes int) error {
 
 func needs(c cluster.Cluster, _ string, _ options.Values) error {
 	_, rebuilds := c.(cluster.Rebuilder)
-	_, archives := c.(cluster.Archiver)
+	_, archives := c.(archiver)
 	if !rebuilds || !archives {
 		return cluster.Missing(c, "erase the data of a node")
 	}
@@ -83,7 +83,7 @@ func start(ctx context.Context, env *nemesis.Env, step nemesis.Step, promised in
 	}
 	choice.Nodes = []string{node}
 	e := &erasure{env: env, id: step.ID, choice: choice}
-	if e.file, err = firstFile(ctx, env.Cluster.(cluster.Archiver), node); err != nil {
+	if e.file, err = firstFile(ctx, env.Cluster.(archiver), node); err != nil {
 		return nil, nemesis.Skip(step, err.Error())
 	}
 	err = cluster.Erase(ctx, env.Cluster.(cluster.Rebuilder), node)
@@ -93,8 +93,18 @@ func start(ctx context.Context, env *nemesis.Env, step nemesis.Step, promised in
 	return e, err
 }
 
+// An archiver can show the data of a node, which must be paused meanwhile.
+type archiver interface {
+	cluster.Archiver
+	cluster.Pauser
+}
+
 // firstFile returns the name of a file with content in a node's data. Without one, erasing would only restart the node.
-func firstFile(ctx context.Context, a cluster.Archiver, node string) (name string, _ error) {
+func firstFile(ctx context.Context, a archiver, node string) (name string, err error) {
+	defer func() { err = errors.Join(err, a.Resume(context.WithoutCancel(ctx), node)) }()
+	if err := a.Pause(ctx, node); err != nil {
+		return "", err
+	}
 	folders, err := a.Archive(ctx, node)
 	if err != nil {
 		return "", fmt.Errorf("cannot look at the data of %s: %w", node, err)

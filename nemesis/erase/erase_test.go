@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -37,7 +38,10 @@ func (d *disks) Rebuild(_ context.Context, node string, change func(*cluster.Pod
 	return nil
 }
 
-func (d *disks) Archive(context.Context, string) (map[string]io.ReadCloser, error) {
+func (d *disks) Archive(ctx context.Context, node string) (map[string]io.ReadCloser, error) {
+	if state, _ := d.State(ctx, node); state != cluster.Paused {
+		return nil, errors.New("the node runs")
+	}
 	var b bytes.Buffer
 	files := tar.NewWriter(&b)
 	_ = files.WriteHeader(&tar.Header{Name: "log", Size: int64(len(d.content))})
