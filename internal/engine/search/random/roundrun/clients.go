@@ -80,8 +80,14 @@ func (all clientsOfRun) write(ctx context.Context, l lineup.Lineup, wanted int) 
 			wish.wanted, patience = min(wanted, len(t.workers)), t.h.OpTimeout/2
 		}
 		t.acknowledged = t.fulfill(ctx, wish, patience)
-		t.served = t.served || t.acknowledged > 0 && len(l.Absent) > 0
 	})
+}
+
+// noteServed notes the workloads whose latest writes have succeeded, although the cluster was not whole.
+func (all clientsOfRun) noteServed() {
+	for _, t := range all {
+		t.served = t.served || t.acknowledged > 0
+	}
 }
 
 // showChanges lets all clients read during and after some writes. A model below linearizability counts as

@@ -99,6 +99,9 @@ func (p *player) notAsWritten(why error) {
 // work lets the clients write, and compares the nodes.
 func (p *player) work(ctx context.Context, r nemesis.Round, played *rundir.Round) error {
 	p.clients.write(ctx, p.watcher.serving(p.lineup), r.Writes)
+	if r.Writes > 0 && !p.watcher.isWhole(p.lineup) {
+		p.clients.noteServed()
+	}
 	if r.Then != "" && p.runTask(ctx, r) {
 		played.Events = append(played.Events, "After the writes, "+r.Then+" runs.")
 		leader, err := p.watcher.await(ctx, p.lineup)
