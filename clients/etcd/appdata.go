@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -26,7 +27,7 @@ func stores() []clients.Store {
 	}}
 }
 
-// An appStore implements appdata.Store and Keys.
+// An appStore implements appdata.Store, Keys and Readable.
 type appStore struct {
 	client *Client
 	// saved is nil unless the latest Save has succeeded.
@@ -154,6 +155,22 @@ func (s *appStore) Keys(ctx context.Context) (keys []appdata.Key, _ error) {
 		keys = append(keys, appdata.Key{Name: key, Expires: kv.Lease != 0})
 	}
 	return keys, err
+}
+
+func (s *appStore) Changes(ctx context.Context) (changes []appdata.Change, _ error) {
+	all, err := s.all(ctx)
+	for key, kv := range all {
+		if saved := s.saved[key]; saved == nil || !bytes.Equal(saved.Value, kv.Value) || saved.Lease != kv.Lease {
+			content := appdata.Text(string(kv.Value))
+			changes = append(changes, appdata.Change{Key: key, Content: content, Expires: kv.Lease != 0})
+		}
+	}
+	for key := range s.saved {
+		if all[key] == nil {
+			changes = append(changes, appdata.Change{Key: key})
+		}
+	}
+	return changes, err
 }
 
 func (s *appStore) Expire(ctx context.Context, k appdata.Key) error {

@@ -35,7 +35,7 @@ func stores() []clients.Store {
 	}}
 }
 
-// An appStore implements appdata.Store and Database, for all databases of a server.
+// An appStore implements appdata.Store, Database, Dated and Readable, for all databases of a server.
 type appStore struct {
 	target clients.Target
 	// databases begins with the one to which clients connect by default.

@@ -21,6 +21,7 @@ type appDatabase struct {
 	// catalogs is the result of fingerprintCatalogs when the schema last was as it was saved.
 	catalogs  string
 	tables    []*savedTable
+	types     sqlTypes
 	sequences []savedSequence
 }
 
@@ -88,6 +89,9 @@ func (d *appDatabase) save(ctx context.Context) (err error) {
 		return err
 	}
 	if err := d.saveSequences(ctx); err != nil {
+		return err
+	}
+	if d.types, err = readTypes(ctx, d.db); err != nil {
 		return err
 	}
 	if d.catalogs, err = d.fingerprintCatalogs(ctx); err != nil {

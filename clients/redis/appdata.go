@@ -27,7 +27,7 @@ func stores() []clients.Store {
 	}}
 }
 
-// An appStore implements appdata.Store, Keys and Counters.
+// An appStore implements appdata.Store, Keys, Counters, Dated and Readable.
 type appStore struct {
 	conn *conn
 	// keys is nil unless the latest Save has succeeded.

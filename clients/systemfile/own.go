@@ -78,7 +78,7 @@ func (d *Driver) Declaration() appdata.Declaration {
 	return appdata.Declaration{
 		Operations: g.Operations, Observers: g.Observers, Retried: g.Retried, Ordered: g.Ordered,
 		HasSetup: g.Setup, HasInvariant: g.Invariant,
-		Final: g.Final, AtLeastOnce: g.AtLeastOnce, Recovery: g.Recovery, Clock: g.Clock,
+		Final: g.Final, AtLeastOnce: g.AtLeastOnce, Recovery: g.Recovery, Clock: g.Clock, IgnoredData: g.IgnoredData,
 	}
 }
 

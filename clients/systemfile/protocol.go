@@ -77,6 +77,7 @@ type greeting struct {
 	Invariant   bool     `json:"invariant"`
 	Final       []string `json:"final"`
 	AtLeastOnce []string `json:"at_least_once"`
+	IgnoredData []string `json:"ignored_data"`
 	Recovery    string   `json:"recovery"`
 	Clock       string   `json:"clock"`
 }

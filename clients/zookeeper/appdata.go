@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -22,7 +23,7 @@ func stores() []clients.Store {
 	}}
 }
 
-// An appStore implements appdata.Store and Keys.
+// An appStore implements appdata.Store, Keys and Readable.
 type appStore struct {
 	client *Client
 	// saved is nil unless the latest Save has succeeded.
@@ -175,6 +176,22 @@ func (s *appStore) Keys(ctx context.Context) (keys []appdata.Key, _ error) {
 		}
 	}
 	return keys, err
+}
+
+func (s *appStore) Changes(ctx context.Context) (changes []appdata.Change, _ error) {
+	all, err := s.all(ctx)
+	for node, z := range all {
+		if saved, known := s.saved[node]; !known || !bytes.Equal(saved.data, z.data) {
+			content := appdata.Text(string(z.data))
+			changes = append(changes, appdata.Change{Key: node, Content: content, Expires: z.ephemeral()})
+		}
+	}
+	for node := range s.saved {
+		if _, exists := all[node]; !exists {
+			changes = append(changes, appdata.Change{Key: node})
+		}
+	}
+	return changes, err
 }
 
 func (s *appStore) Expire(ctx context.Context, k appdata.Key) error {

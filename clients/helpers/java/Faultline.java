@@ -141,6 +141,7 @@ public final class Faultline {
     private final List<String> ordered = new ArrayList<>();
     private final List<String> finals = new ArrayList<>();
     private final List<String> atLeastOnce = new ArrayList<>();
+    private final List<String> ignoredData = new ArrayList<>();
     private final Map<String, Operation> hooks = new HashMap<>();
     private Operation setup;
     private Operation invariant;
@@ -172,6 +173,9 @@ public final class Faultline {
       atLeastOnce.add(name);
     }
 
+    /** Names the tables and keys, such as "stats:*", that overlapping operations may leave unlike any serial order. */
+    protected final void ignoreData(String... names) { ignoredData.addAll(List.of(names)); }
+
     /** Declares what your timers do after a fault, such as handing out the jobs of a dead worker. */
     protected final void recovery(Operation operation) { hooks.put("(recovery)", operation); }
 
@@ -194,9 +198,11 @@ public final class Faultline {
 
     @Override
     final Map<String, Object> describe() {
-      return Map.of("operations", declared.keySet(), "observers", observers, "retried", retried,
+      var first = new HashMap<String, Object>(Map.of("operations", declared.keySet(), "observers", observers, "retried", retried,
           "ordered", ordered, "setup", setup != null, "invariant", invariant != null,
-          "final", finals, "at_least_once", atLeastOnce, "recovery", hook("(recovery)"), "clock", hook("(clock)"));
+          "final", finals, "at_least_once", atLeastOnce, "recovery", hook("(recovery)"), "clock", hook("(clock)")));
+      first.put("ignored_data", ignoredData);
+      return first;
     }
 
     @Override

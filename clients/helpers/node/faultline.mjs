@@ -63,6 +63,8 @@ export class Refused extends Error {}
  * @property {string[]} [ordered] The operations and observers in whose results the order of a list matters.
  * @property {string[]} [final] The observers that count only at the end of a run.
  * @property {string[]} [atLeastOnce] The operations that run again and again, as the worker of a queue does.
+ * @property {string[]} [ignoredData] The tables and keys, such as "stats:*", that overlapping operations may leave
+ *   unlike any serial order.
  * @property {Operation} [recovery] Does what your timers do after a fault, such as handing out a dead worker's jobs.
  * @property {Operation} [setClock] Its value says by how many seconds this instance's own clock must be ahead.
  * @property {Operation} [invariant] Checks the state at the end of each run. It fails by returning false, or by an
@@ -78,6 +80,7 @@ export function serveOperations(application) {
   const first = {
     operations: Object.keys(declared), observers: Object.keys(observers), retried, ordered,
     setup: Boolean(setup), invariant: Boolean(invariant),
+    ignored_data: application.ignoredData,
     final, at_least_once: atLeastOnce, recovery: recovery && "(recovery)", clock: setClock && "(clock)",
   };
   /** @type {Operations} */

@@ -15,7 +15,7 @@ class Lock(faultline.Lock):
         print("noise")
         assert (cluster.url, cluster.ttl, cluster.sentinels) == ('a"\u00e9<', 1.5, [("n1", 26379)])
 
-    def acquire(self, key: str, owner: str) -> bool:
+    async def acquire(self, key: str, owner: str) -> bool:  # type: ignore[override]
         if key.startswith("lost"):
             self.cluster.lost()
             self.cluster.lost()

@@ -32,6 +32,9 @@ func Invocation(key string, op Op, generation int) history.Event {
 	if op.OtherKey {
 		argument["other_key"] = true
 	}
+	if op.Waits {
+		argument["waits"] = true
+	}
 	if op.Writes {
 		argument["writes"] = true
 	}
@@ -62,6 +65,7 @@ func opAt(h *history.History, i int) Op {
 	op.Value, _ = argument["value"].(int64)
 	op.TwoStores, op.OtherKey = argument["two_stores"] == true, argument["other_key"] == true
 	op.Ordered, op.Writes = argument["ordered"] == true, argument["writes"] == true
+	op.Waits = argument["waits"] == true
 	switch h.Type(i) {
 	case history.OK:
 		op.Text = fmt.Sprint(h.Go(h.Out(i)))

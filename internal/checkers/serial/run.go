@@ -60,6 +60,8 @@ type Call struct {
 	Ordered bool
 	// OtherKey is set if the call has the second key of its run.
 	OtherKey bool
+	// Waits is set for a tested call that returns only after another one.
+	Waits bool
 }
 
 // Name returns the operation, with a remark if it has the second key.
@@ -199,14 +201,15 @@ func (r Run) staysOpen(op Op) bool {
 }
 
 // Orders returns the serial orders that can explain a run: the permutations of all subsets of its tested calls that
-// keep a call behind those which had ended before it began. The longest come first.
+// keep a call behind those which had ended before it began, and that do not begin with a call that waits.
+// The longest come first.
 func Orders(r Run) (all [][]Call) {
 	var extend func(order, rest Run)
 	extend = func(order, rest Run) {
 		all = append(all, order.Calls())
 		for i, next := range rest {
 			beganLater := func(placed Op) bool { return next.End < placed.Begin && !r.staysOpen(next) }
-			if !slices.ContainsFunc(order, beganLater) {
+			if !slices.ContainsFunc(order, beganLater) && (len(order) > 0 || !next.Waits) {
 				extend(append(slices.Clip(order), next), slices.Delete(slices.Clone(rest), i, i+1))
 			}
 		}

@@ -77,13 +77,17 @@ func (s *Spec) Learn(r Run) {
 	if len(o.samples) == repetitionsKept {
 		o.samples = slices.Delete(o.samples, 1, 2)
 	}
+	o.add(r)
+	o.compare()
+}
+
+func (o *order) add(r Run) {
 	added := newSample(r)
 	added.order, added.scalars = o, map[scalar]bool{}
 	for _, result := range added.results {
 		o.pattern.walk(result, "", func(_ string, leaf value) { added.scalars[scalar{leaf.kind, leaf.text}] = true })
 	}
 	o.samples = append(o.samples, added)
-	o.compare()
 }
 
 // Runs returns the serial runs on which its judgements rest.

@@ -38,6 +38,7 @@ func buggy(system, program, anomaly, damage string, others ...string) applicatio
 var (
 	applications = []application{
 		correct("postgres", "on_postgres.py Shop"),
+		correct("redis", "on_redis.py Claims"),
 		buggy("redis", "on_redis.py Sessions revived", serial.RaceCondition, "SET k user"),
 		buggy("postgres", "everyday.py Signups extended-protocol", serial.RaceCondition, "INSERT"),
 	}
@@ -47,6 +48,7 @@ var (
 		correct("redis", "on_redis.py Sessions"),
 		correct("redis", "on_redis.py Limiter"),
 		correct("redis", "on_redis.py Jobs"),
+		correct("redis", "on_redis.py StreamClaims"),
 		correct("redis", "on_redis.py Wallet"),
 		correct("redis", "on_redis.py Payments"),
 		correct("redis", "on_redis.py Remembering"),
@@ -75,6 +77,7 @@ var (
 		buggy("redis", "on_redis.py Limiter driver-retries", serial.RepeatedRequest, "EVAL"),
 		buggy("redis", "on_redis.py Jobs pop-then-work", serial.PartialOperation, "",
 			serial.PartialOperation, serial.RaceCondition, serial.RaceCondition),
+		buggy("redis", "on_redis.py Claims drops", serial.PartialOperation, ""),
 		buggy("redis", "on_redis.py Cart unwatched", serial.RaceCondition, "EXEC"),
 		buggy("redis", "on_redis.py Wallet wrong-invariant", serial.BrokenInvariant, ""),
 		buggy("redis", "on_redis.py Payments mark-first", serial.PartialOperation, "", serial.RaceCondition),

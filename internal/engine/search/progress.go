@@ -45,3 +45,18 @@ func (c *Core) KeepReporting(ctx context.Context, status func() string) (stop fu
 		reporter.Wait()
 	}
 }
+
+// TimeLeft returns the end of a line of progress, such as "; about 2m10s left", if `done` cases have taken the time
+// `took`. It returns "" while too few have ended to tell.
+func TimeLeft(took time.Duration, done, left int) string {
+	const enough = 10
+	if done < enough || left == 0 {
+		return ""
+	}
+	estimate := took * time.Duration(left) / time.Duration(done)
+	precision := time.Second
+	if estimate > time.Minute {
+		precision = 10 * time.Second
+	}
+	return "; about " + max(estimate.Round(precision), time.Second).String() + " left"
+}

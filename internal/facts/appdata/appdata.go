@@ -76,6 +76,13 @@ func Gap(sequence, run int) int64 {
 
 // Dated is a store that knows which of its values are times.
 type Dated interface {
-	// Age moves all stored times into the past, and reports whether there were any.
-	Age(ctx context.Context, by time.Duration) (bool, error)
+	// Age moves all stored times into the past.
+	Age(ctx context.Context, by time.Duration) (Aging, error)
+}
+
+// Aging says what has become of the times in a store.
+type Aging struct {
+	Moved bool
+	// Unmoved names the data whose times had to stay, such as "the table events".
+	Unmoved []string
 }

@@ -26,6 +26,8 @@ type Declaration struct {
 	// Recovery names the call that does what the program's timers do after a fault. Clock names the call that sets
 	// by how many seconds the program's own clock is ahead. Either may be "".
 	Recovery, Clock string
+	// IgnoredData names the tables and kinds of keys that may differ from those of serial runs. * stands for any text.
+	IgnoredData []string
 }
 
 // Observes reports whether an operation is an observer.

@@ -19,7 +19,10 @@ type Access struct {
 	Autocommits bool
 	// Waits is set if the request can wait for another client, or subscribes to a message that the client can wait for.
 	Waits bool
-	// Keys has all keys that a request of Redis touches, one on each line. It is "" if they are not known.
+	// ReadsClock is set if a request of Redis, or the script in it, depends on the server's clock.
+	ReadsClock bool
+	// Keys has all keys that a request of Redis touches, one on each line. A transaction also has those that it
+	// watches. It is "" if they are not known.
 	Keys string
 	// Increments is the key to which a request of Redis adds 1, or "".
 	Increments string
@@ -48,6 +51,15 @@ const (
 	redisKeyLists = " DEL EXISTS MGET UNLINK WATCH "
 )
 
+// redisWithScript are the commands that can have the source of a script among their first arguments.
+const redisWithScript = " EVAL EVAL_RO FUNCTION SCRIPT "
+
+var (
+	scriptReadsClock = regexp.MustCompile(`(?i)call\s*\(\s*["'](time|xinfo|object)["']`)
+	// idleTimes are the subcommands that return an idle time which no command can set.
+	idleTimes = []string{"CONSUMERS", "IDLETIME"} //nolint:gochecknoglobals // a table
+)
+
 func redisAccess(v resp) Access {
 	name := v.keyword(0)
 	among := func(names string) bool { return strings.Contains(names, " "+name+" ") }
@@ -55,14 +67,20 @@ func redisAccess(v resp) Access {
 		ReadOnly: among(redisReads) || isSubscription(name) || name == "SCRIPT",
 		Waits:    among(redisBlocking) || isSubscription(name),
 	}
+	a.ReadsClock = name == "TIME" || (name == "XINFO" || name == "OBJECT") && slices.Contains(idleTimes, v.keyword(1))
 	var keys []string
 	for i, argument := range v.items[1:] {
 		if i == 0 && among(redisOneKey) || i <= 1 && among(redisTwoKeys) || among(redisKeyLists) {
 			keys = append(keys, string(argument.data))
 		}
+		if i <= 2 && among(redisWithScript) && scriptReadsClock.Match(argument.data) {
+			a.ReadsClock = true
+		}
 	}
 	a.Keys = strings.Join(keys, "\n")
 	switch {
+	case isSubscription(name): // only PUBLISH depends on it, whose keys count as unknown
+		a.Keys = "(channels)"
 	case name == "EVAL": // a driver sends the source only if the server does not know the hash
 		a.Shape = fmt.Sprintf("EVAL-%.2x", sha1.Sum(v.at(1)))
 	case name == "EVALSHA":

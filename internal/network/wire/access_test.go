@@ -122,6 +122,31 @@ func TestAccessOfRedis(t *testing.T) {
 	}
 }
 
+func TestATransactionHasTheKeysOfItsCommandsAndWatches(t *testing.T) {
+	for commands, want := range map[string]wire.Access{
+		"WATCH a; MULTI; SET b 1; DEL c d; EXEC":    {Shape: "EXEC", Keys: "a\nb\nc\nd"},
+		"WATCH a; UNWATCH; MULTI; SET b 1; EXEC":    {Shape: "EXEC", Keys: "b"},
+		"MULTI; SET b 1; PUBLISH c 1; EXEC":         {Shape: "EXEC"},
+		"MULTI; EVAL redis.call('TIME') 0; EXEC":    {Shape: "EXEC", ReadsClock: true},
+		"SCRIPT LOAD return(redis.call('time')[1])": {Shape: "SCRIPT", ReadOnly: true, ReadsClock: true},
+	} {
+		var turns []turn
+		for command := range strings.SplitSeq(commands, "; ") {
+			words := strings.Fields(command)
+			text := fmt.Sprintf("*%d\r\n", len(words))
+			for _, word := range words {
+				text += fmt.Sprintf("$%d\r\n%s\r\n", len(word), word)
+			}
+			turns = append(turns, client(text), server("+OK\r\n"))
+		}
+		got := accesses(t, turns)
+		last := got[len(got)-1]
+		if last.Shape, _, _ = strings.Cut(last.Shape, " "); last != want {
+			t.Errorf("%s: got %+v", commands, last)
+		}
+	}
+}
+
 func TestPipelineIsPassedOnAfterAPause(t *testing.T) {
 	var c wire.Conversation
 	for _, turn := range postgresLogin(t) {

@@ -3,6 +3,7 @@ package wire
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 )
 
@@ -11,6 +12,8 @@ type redis struct {
 	requests int64
 	waiting  []command
 	multi    *transaction // nil outside of MULTI
+	// watched has the keys on which the next transaction depends.
+	watched []string
 	// In RESP2 pushes look like replies, so one must know whether there are subscriptions.
 	// The server counts those of shard channels separately.
 	subscribed, shardSubscribed bool
@@ -27,6 +30,17 @@ type transaction struct {
 	texts, briefs []string
 	secret        bool
 	lease         Lease
+	// keys has Access.Keys of each command, up to the number from which they all count as unknown.
+	keys       []string
+	readsClock bool
+}
+
+// keysOf returns Access.Keys for several commands.
+func keysOf(commands []string) string {
+	if len(commands) >= maxRemembered || slices.Contains(commands, "") {
+		return ""
+	}
+	return strings.Join(commands, "\n")
 }
 
 func (r *redis) next(from Side, b []byte) (m Message, err error) {
@@ -59,31 +73,39 @@ func (r *redis) request(v resp) (Message, error) {
 	}
 	c := readCommand(v)
 	answered := r.willAnswer(c.name, v.keyword(2))
+	access := redisAccess(v)
 	switch {
 	case c.name == "CLIENT REPLY" && r.multi != nil, !answered && isSubscription(c.name):
 		return Message{}, errLost // the versions of Redis differ in what they answer
 	case c.name == "MULTI" && r.multi == nil:
 		r.multi, c.plumbing = &transaction{}, true
 	case c.name == "DISCARD" || c.name == "RESET":
-		r.multi, c.plumbing = nil, true
+		r.multi, r.watched, c.plumbing = nil, nil, true
 	case c.name == "EXEC" && r.multi != nil:
 		c.whole = "EXEC " + list(r.multi.texts)
 		c.text = fitting(c.whole, "EXEC "+list(r.multi.briefs))
 		c.secret, c.lease = r.multi.secret, r.multi.lease
-		r.multi = nil
+		access.Keys, access.ReadsClock = keysOf(append(r.watched, r.multi.keys...)), r.multi.readsClock
+		r.multi, r.watched = nil, nil
 	case r.multi != nil:
+		r.multi.keys = append(r.multi.keys[:min(len(r.multi.keys), maxRemembered)], access.Keys)
+		r.multi.readsClock = r.multi.readsClock || access.ReadsClock
 		r.multi.texts = listed(r.multi.texts, c.text)
 		r.multi.briefs = listed(r.multi.briefs, c.brief)
 		r.multi.secret = r.multi.secret || c.secret
 		r.multi.lease = cmp.Or(r.multi.lease, c.lease)
 		c.plumbing = true
+	case c.name == "WATCH":
+		r.watched = append(r.watched[:min(len(r.watched), maxRemembered)], access.Keys)
+	case c.name == "UNWATCH":
+		r.watched = nil
 	}
 	var m Message
 	if !c.plumbing {
 		r.requests++
 		c.id = r.requests
 		m = Message{Kind: Request, ID: c.id, Name: c.name, Text: c.text, Heartbeat: c.name == "PING", Lease: c.lease}
-		m.Access, m.Whole = redisAccess(v), c.whole
+		m.Access, m.Whole = access, c.whole
 	}
 	if answered {
 		r.waiting = append(r.waiting, c)

@@ -94,6 +94,9 @@ type Operations struct {
 	Final []string
 	// AtLeastOnce names the operations that run again and again, as the worker of a queue does.
 	AtLeastOnce []string
+	// IgnoredData names the tables and keys, such as "stats:*", that overlapping operations may leave unlike any
+	// serial order.
+	IgnoredData []string
 	// Recovery, if set, does what your timers do after a fault, such as handing out the jobs of a dead worker.
 	Recovery Operation
 	// SetClock, if set, gets as its value by how many seconds the instance's own clock must be ahead.
@@ -112,7 +115,7 @@ func (o Operations) Serve() {
 		"operations": slices.Sorted(maps.Keys(all)),
 		"observers":  append([]string{}, slices.Sorted(maps.Keys(o.Observers))...),
 		"retried":    o.Retried, "ordered": o.Ordered, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
-		"final": o.Final, "at_least_once": o.AtLeastOnce,
+		"final": o.Final, "at_least_once": o.AtLeastOnce, "ignored_data": o.IgnoredData,
 	}
 	for field, hook := range map[string]Operation{"recovery": o.Recovery, "clock": o.SetClock} {
 		if name := "(" + field + ")"; hook != nil {

@@ -1,7 +1,8 @@
 """Connects your code to faultline's `--client`. It has no dependencies.
 
-Subclass a kind of client, such as Operations, Lock, Register or Workload, and pass an instance to serve(). An exception
-in an operation means that its outcome is unknown. Times are seconds. What the program prints goes to standard error.
+Subclass a kind of client, such as Operations, Lock, Register or Workload, and pass an instance to serve(). Its methods
+may be async. An exception in an operation means that its outcome is unknown. Times are seconds. What the program prints
+goes to standard error.
 """
 
 from __future__ import annotations
@@ -160,6 +161,8 @@ class Operations(Client):
 
     fixture: Any = None
     """What setup() has returned in this run, in whichever instance it was called."""
+    ignored_data: Sequence[str] = ()
+    """The tables and keys, such as "stats:*", that overlapping operations may leave unlike any serial order."""
 
     def setup(self, key: str) -> Any:
         """Override it to create the data with which each run begins."""
@@ -179,6 +182,7 @@ class Operations(Client):
         }
         return {
             **hooks,
+            "ignored_data": [self.ignored_data] if isinstance(self.ignored_data, str) else list(self.ignored_data),
             "operations": [name for name in roles if name not in hooks.values()],
             "final": [name for name, role in roles.items() if role.get("final")],
             "at_least_once": [name for name, role in roles.items() if role.get("at_least_once")],
@@ -290,18 +294,18 @@ class Lock(Client):
                 self.wait = value.get("wait", 0.0)
             shared = value.get("shared", False)
             acquire = self.acquire_shared if shared else self.acquire
-            if not acquire(key, owner):
+            if not self._finish(acquire(key, owner)):
                 raise Refused("the lock is taken")
             self._holder, self._holder_shares = owner, shared
-            return self.token()
+            return self._finish(self.token())
         if f == "held":
-            return owner == self._holder and bool(self.held(key, owner))
+            return owner == self._holder and bool(self._finish(self.held(key, owner)))
         if owner != self._holder:
             raise Refused("this owner does not hold the lock")
         if not value.get("nested"):
             self._holder = None
         release = self.release_shared if self._holder_shares else self.release
-        release(key, owner)
+        self._finish(release(key, owner))
         return None
 
 
@@ -331,11 +335,11 @@ class Cache(Client):
 
     def _perform(self, f: str, key: str, value: Any) -> Any:
         if f == "get":
-            return _plain(self.get(key))
+            return _plain(self._finish(self.get(key)))
         if f == "set":
-            self.set(key, value["value"], value["ttl"])
+            self._finish(self.set(key, value["value"], value["ttl"]))
         else:
-            self.delete(key)
+            self._finish(self.delete(key))
         return None
 
 
@@ -363,9 +367,9 @@ class CacheAside(Client):
 
     def _perform(self, f: str, key: str, value: Any) -> Any:
         if f == "write":
-            self.write(key, value)
+            self._finish(self.write(key, value))
             return None
-        return _plain(self.read(key) if f == "read" else self.load(key))
+        return _plain(self._finish(self.read(key) if f == "read" else self.load(key)))
 
 
 class Counter(Client):
@@ -386,8 +390,8 @@ class Counter(Client):
 
     def _perform(self, f: str, key: str, value: Any) -> Any:
         if f == "count":
-            return _plain(self.count(key)) or 0
-        self.increment(key, value)
+            return _plain(self._finish(self.count(key))) or 0
+        self._finish(self.increment(key, value))
         return None
 
 
@@ -417,12 +421,12 @@ class Election(Client):
 
     def _perform(self, f: str, key: str, value: Any) -> Any:
         if f == "campaign":
-            return self.campaign(key, value["candidate"], value["wait"])
+            return self._finish(self.campaign(key, value["candidate"], value["wait"]))
         if f == "proclaim":
-            return self.proclaim(key, value["candidate"])
+            return self._finish(self.proclaim(key, value["candidate"]))
         if f == "candidates":
-            return sorted(self.candidates(key).items())
-        self.resign(key, value["candidate"])
+            return sorted(self._finish(self.candidates(key)).items())
+        self._finish(self.resign(key, value["candidate"]))
         return None
 
 
@@ -453,11 +457,11 @@ class Register(Client):
 
     def _perform(self, f: str, key: str, value: Any) -> Any:
         if f == "cas":
-            return bool(self.cas(key, *value))
+            return bool(self._finish(self.cas(key, *value)))
         if f == "write":
-            self.write(key, value)
+            self._finish(self.write(key, value))
             return None
-        return _plain(self.read(key) if f == "read" else self.local_read(key))
+        return _plain(self._finish(self.read(key) if f == "read" else self.local_read(key)))
 
 
 class Set(Client):
@@ -478,7 +482,7 @@ class Set(Client):
         raise NotImplementedError
 
     def contains(self, key: str, element: int) -> bool:
-        return element in map(int, self.elements(key))
+        return element in map(int, self._finish(self.elements(key)))
 
     def _describe(self) -> dict[str, Any]:
         optional = ["elements"] if _replaces(self, Set, "elements") else []
@@ -486,11 +490,11 @@ class Set(Client):
 
     def _perform(self, f: str, key: str, value: Any) -> Any:
         if f == "elements":
-            return [_plain(element) for element in self.elements(key)]
+            return [_plain(element) for element in self._finish(self.elements(key))]
         if f == "contains":
-            return bool(self.contains(key, value))
+            return bool(self._finish(self.contains(key, value)))
         change = self.add if f == "add" else self.remove
-        change(key, value)
+        self._finish(change(key, value))
         return None
 
 
@@ -512,8 +516,8 @@ class Queue(Client):
 
     def _perform(self, f: str, key: str, value: Any) -> Any:
         if f == "dequeue":
-            return _plain(self.dequeue(key))
-        self.enqueue(key, value)
+            return _plain(self._finish(self.dequeue(key)))
+        self._finish(self.enqueue(key, value))
         return None
 
 
@@ -534,7 +538,7 @@ class Transactions(Client):
         return {"operations": ["txn"], "isolation": self.isolation}
 
     def _perform(self, f: str, key: str, value: Any) -> Any:
-        results = _jsonable(self.transact([tuple(step) for step in value]))
+        results = _jsonable(self._finish(self.transact([tuple(step) for step in value])))
         reads = [step for step in value if step[0] == "r"]
         if len(results) != len(reads):
             raise ValueError(f"transact() has returned {len(results)} results for {len(reads)} reads")
@@ -566,11 +570,11 @@ class Bank(Client):
 
     def _perform(self, f: str, key: str, value: Any) -> Any:
         if f == "balances":
-            return _jsonable(self.balances(value))
+            return _jsonable(self._finish(self.balances(value)))
         if f == "open":
-            self.open(value)
+            self._finish(self.open(value))
             return None
-        moved = self.transfer(value["from"], value["to"], value["amount"])
+        moved = self._finish(self.transfer(value["from"], value["to"], value["amount"]))
         return None if moved is None else bool(moved)
 
 
@@ -587,7 +591,7 @@ class UniqueIds(Client):
         return {"operations": ["generate"]}
 
     def _perform(self, f: str, key: str, value: Any) -> Any:
-        return _jsonable(self.generate(key))
+        return _jsonable(self._finish(self.generate(key)))
 
 
 class Random(random.Random):

@@ -1,7 +1,9 @@
 package schedules
 
 import (
+	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -12,12 +14,101 @@ import (
 
 // firstBug describes a bug that one switch or one fault shows after up to depth operations, or returns "".
 func firstBug(p program, depth int) string {
-	s := state{program: p, data: data{until: time.Unix(0, 0)}}
+	s := initial(p)
+	if p.feature == waiting {
+		return s.lostWakeUp()
+	}
 	if bug := s.firstBug(depth); bug != "" || p.feature != oldData {
 		return bug
 	}
 	s.old = true
 	return s.firstBug(0)
+}
+
+func initial(p program) state { return state{program: p, data: data{until: time.Unix(0, 0)}} }
+
+// hasIdleOperation reports whether some operation has no effect after up to depth operations, and tells nothing either.
+func hasIdleOperation(p program, depth int) bool {
+	states := []state{initial(p)}
+	for i := 0; i < len(states) && len(states[i].history) < depth; i++ {
+		for _, name := range states[i].tested() {
+			states = append(states, states[i].after(name))
+		}
+	}
+	if p.feature == oldData {
+		states = append(states, initial(p))
+		states[len(states)-1].old = true
+	}
+	return slices.ContainsFunc(p.operations, func(o operation) bool {
+		results := map[string]bool{}
+		for _, s := range states {
+			d := s.clone()
+			results[s.alone(&d, call{o.name, frame{value: 99}})] = true
+			if !reflect.DeepEqual(d.tables(), s.tables()) {
+				return false
+			}
+		}
+		return !o.silent && (len(results) == 1 || slices.ContainsFunc(o.requests, request.writes))
+	})
+}
+
+// leavesUnseenData reports whether two overlapping calls of the first operation can leave data that they do not leave
+// one after the other.
+func leavesUnseenData(p program) bool {
+	s, name := initial(p), p.operations[0].name
+	serial := s.after(name).after(name)
+	for at := range s.operations[0].requests {
+		d := s.clone()
+		_, _ = s.disturbed(&d, call{name, frame{value: 1}}, at, func(r request, f *frame) error {
+			s.alone(&d, call{name, frame{value: 2}})
+			r.execute(&d, f)
+			return nil
+		})
+		if !reflect.DeepEqual(d.tables(), serial.tables()) {
+			return true
+		}
+	}
+	return false
+}
+
+// lostWakeUp lets the waker run before each request of the waiter, and the waiter before each request of the waker.
+func (s state) lostWakeUp() string {
+	waker, waiter := s.operations[0], s.operations[1]
+	// wait performs the waiter until it sleeps, and returns whether it has then had no wake-up in some later data.
+	wait := func(d *data, before func(position int)) (sleepsIn func(data) bool) {
+		var last frame
+		_, _ = waiter.perform(frame{}, func(position int, r request, f *frame) error {
+			before(position)
+			r.execute(d, f)
+			last = *f
+			return nil
+		})
+		return func(later data) bool { return last.sleeps && later.wakeUps == last.heard }
+	}
+	for at := range waiter.requests {
+		d := s.clone()
+		sleepsIn := wait(&d, func(position int) {
+			if position == at {
+				s.alone(&d, call{name: waker.name})
+			}
+		})
+		if sleepsIn(d) {
+			return fmt.Sprint("the waker runs before the waiter's request ", at)
+		}
+	}
+	for at := range waker.requests {
+		d := s.clone()
+		var sleepsIn func(data) bool
+		_, _ = s.disturbed(&d, call{name: waker.name}, at, func(r request, f *frame) error {
+			sleepsIn = wait(&d, func(int) {})
+			r.execute(&d, f)
+			return nil
+		})
+		if sleepsIn(d) {
+			return fmt.Sprint("the waiter runs before the waker's request ", at)
+		}
+	}
+	return ""
 }
 
 type state struct {
@@ -54,13 +145,17 @@ func (s state) firstBug(depth int) string {
 		if depth == 0 {
 			continue
 		}
-		next := state{program: s.program, data: s.clone(), history: append(slices.Clip(s.history), name)}
-		s.alone(&next.data, a)
-		if bug := next.firstBug(depth - 1); bug != "" {
+		if bug := s.after(name).firstBug(depth - 1); bug != "" {
 			return bug
 		}
 	}
 	return ""
+}
+
+func (s state) after(name string) state {
+	next := state{program: s.program, data: s.clone(), history: append(slices.Clip(s.history), name)}
+	s.alone(&next.data, call{name, frame{value: len(s.history) + 1}})
+	return next
 }
 
 // tested leaves out an observer that counts only at the end.
@@ -73,10 +168,10 @@ func (s state) tested() []string {
 
 func (s state) bugOf(a call) string {
 	patient := s
-	patient.recovering = true
+	patient.recovering = s.feature == recovery
 	for at := range len(s.operation(a.name).requests) + 1 {
 		for _, f := range []fault{{errBroken, false}, {errBroken, true}, {errKilled, false}} {
-			if !s.survives(a, at, f) && (s.feature != recovery || !patient.survives(a, at, f)) {
+			if !patient.survives(a, at, f) {
 				return fmt.Sprintf("fails at request %d: %v, executed: %v", at, f.err, f.executed)
 			}
 		}
@@ -114,8 +209,14 @@ func (s state) disturbed(d *data, c call, at int, disturb func(request, *frame) 
 	return s.call(c.name, c.frame, send, s.view)
 }
 
+// refusal stands for the result of a call that was refused.
+const refusal = "refused"
+
 func (s state) alone(d *data, c call) string {
-	result, _ := s.disturbed(d, c, -1, nil)
+	result, err := s.disturbed(d, c, -1, nil)
+	if errors.Is(err, errRefused) {
+		return refusal
+	}
 	return result
 }
 
@@ -140,16 +241,15 @@ func (s state) finish(d data, calls ...call) ending {
 	return e
 }
 
-// withLaterCalls repeats each operation that leaves nothing to chance, those of a pair last.
+// withLaterCalls repeats each operation that leaves nothing to chance, those of a pair last, each with the observer.
 func (s state) withLaterCalls(a, b call) state {
 	for _, own := range []bool{false, true} {
 		for i, o := range s.operations {
 			if own == (o.name == a.name || o.name == b.name) && !strings.Contains(fmt.Sprint(o.requests), "Shard") {
-				s.later = append(s.later, call{o.name, frame{value: 50 + i}})
+				s.later = append(s.later, call{o.name, frame{value: 50 + i}}, call{name: observer})
 			}
 		}
 	}
-	s.later = append(s.later, call{name: observer})
 	return s
 }
 
@@ -188,7 +288,7 @@ func (s state) survives(a call, at int, fault fault) bool {
 
 func (s state) overlapsSafely(a call, at int, b call) bool {
 	d, results := s.clone(), map[int]string{}
-	results[a.value], _ = s.disturbed(&d, a, at, func(r request, f *frame) error {
+	result, err := s.disturbed(&d, a, at, func(r request, f *frame) error {
 		commit := func(d *data) { r.execute(d, f) }
 		if s.atCommit && s.canHoldCommit(r) {
 			commit = r.executeUncommitted(d, f)
@@ -197,6 +297,9 @@ func (s state) overlapsSafely(a call, at int, b call) bool {
 		commit(&d)
 		return nil
 	})
+	if results[a.value] = result; errors.Is(err, errRefused) {
+		results[a.value] = refusal
+	}
 	if results[b.value] == "" { // A has fewer requests
 		return true
 	}

@@ -20,6 +20,12 @@ const (
 	threeClients feature = "three clients"
 	// bookkeeping adds requests to a key of the call's own, at which the search skips switches.
 	bookkeeping feature = "bookkeeping"
+	// With hiddenData, the observer does not show what an operation changes. Another operation may do so.
+	hiddenData feature = "hidden data"
+	// With waiting, an operation waits until another one has happened.
+	waiting feature = "waiting"
+	// With lateSuccess, an operation is refused until another one has run some times, or always.
+	lateSuccess feature = "late success"
 )
 
 func generateWith(f feature, seed uint64) program {
@@ -41,16 +47,30 @@ func generateWith(f feature, seed uint64) program {
 		o.requests = oneByOne(read(k), compareAndSetUpTo(k, 1+g.IntN(4)))
 		o.returnsNumber = false
 	case recovery:
-		claim, finish := []statement{stopAt(0, jobs), add(0), addToCache}, []statement{add(1), unclaim}
-		o.requests = slices.Concat(g.mostlyAtomic(claim), g.mostlyAtomic(finish))
+		claim, done := []statement{stopAt(0, jobs), add(0), addToCache}, []statement{add(1), unclaim}
+		o.requests = slices.Concat(g.mostlyAtomic(claim), g.mostlyAtomic(done))
 		p.recovers = []request{atomically(stopIfFresh, pick(g, requeue, requeue, requeue, read(0)))}
+		p.showsOnlyDone = g.oneIn(2)
 	case bookkeeping:
 		for _, r := range g.split(update) {
 			o.requests = append(o.requests, slices.Repeat(oneByOne(keepBooks), g.IntN(4))...)
 			o.requests = append(o.requests, r)
 		}
+	case hiddenData:
+		o.requests, o.returnsNumber = g.split([]statement{readStock, writeStock}), false
+		p.operations = []operation{{name: "g", requests: oneByOne(publishStock)}}[g.IntN(3)/2:]
+	case waiting:
+		o.requests = g.split(pick(g, []statement{finish, wakeUp}, []statement{finish, wakeUp}, []statement{wakeUp, finish}))
+		look := pick(g, []statement{subscribe, stopIfFinished}, []statement{stopIfFinished, subscribe, stopIfFinished},
+			[]statement{stopIfFinished, subscribe})
+		waiter := operation{name: "g", requests: append(g.split(look), atomically(sleep))}
+		o.returnsNumber, waiter.silent = false, true
+		p.operations = []operation{waiter}
+	case lateSuccess:
+		o.requests = g.split(slices.Insert(update, 0, refuseUnlessStock(pick(g, 1, 2, 3, 3, 1000))))
+		p.operations = []operation{{name: "g", requests: oneByOne(addStock)}}
 	}
-	p.operations = []operation{o}
+	p.operations = slices.Insert(p.operations, 0, o)
 	return p
 }
 
@@ -74,6 +94,26 @@ var (
 		f.stopped, d.served[f.user] = d.served[f.user], true
 	}}
 )
+
+var (
+	readStock    = statement{"readStock", false, func(d *data, f *frame) { f.inShard = d.stock }}
+	writeStock   = statement{"writeStock", true, func(d *data, f *frame) { d.stock = f.inShard + 1 }}
+	addStock     = statement{"addStock", true, func(d *data, _ *frame) { d.stock++ }}
+	publishStock = statement{"publishStock", true, func(d *data, _ *frame) { d.counts[1] = d.stock }}
+
+	finish         = statement{"finish", true, func(d *data, _ *frame) { d.cache = 1 }}
+	wakeUp         = statement{"wakeUp", true, func(d *data, _ *frame) { d.wakeUps++ }}
+	subscribe      = statement{"subscribe", false, func(d *data, f *frame) { f.heard = d.wakeUps }}
+	stopIfFinished = statement{"stopIfFinished", false, func(d *data, f *frame) { f.stopped = d.cache > 0 }}
+	sleep          = statement{"sleep", false, func(d *data, f *frame) { f.sleeps = d.wakeUps == f.heard }}
+)
+
+func refuseUnlessStock(least int) statement {
+	return statement{"refuseUnlessStock", false, func(d *data, f *frame) {
+		f.refused = d.stock < least
+		f.stopped = f.refused
+	}}
+}
 
 // compareAndSetUpTo reports success even if its last try has failed.
 func compareAndSetUpTo(k, tries int) statement {

@@ -33,6 +33,7 @@ type world struct {
 	data      data
 	instances map[int]instance
 	parsed    map[string]wire.Message
+	calls     int
 }
 
 type instance struct {
@@ -56,6 +57,7 @@ func (w *world) target() operations.Target {
 			d.Retried = append(d.Retried, o.name)
 		}
 	}
+	d.IgnoredData = w.ignored
 	if w.view == asOrderedObject {
 		d.Ordered = d.Observers
 	}
@@ -116,6 +118,7 @@ func (*world) TakeStderr() map[int]string { return nil }
 func (*world) WithHint(err error) error   { return err }
 
 func (w *world) Call(ctx context.Context, client int, c appdata.Call) (appdata.Answer, error) {
+	w.locked(func() { w.calls++ })
 	switch c.F {
 	case appdata.Setup:
 		time.Sleep(time.Millisecond) // so that no two runs have the same time
@@ -133,14 +136,42 @@ func (w *world) Call(ctx context.Context, client int, c appdata.Call) (appdata.A
 	if w.background != nil && c.F != observer {
 		f, send := w.begin(context.WithoutCancel(ctx), client)
 		w.later.Go(func() {
-			time.Sleep(time.Millisecond / 2)
+			if w.idleFor == 0 {
+				time.Sleep(time.Millisecond / 2)
+			} else if !w.staysIdle() {
+				return
+			}
 			_, _ = operation{requests: w.background}.perform(f, send)
 		})
+	}
+	if errors.Is(err, errRefused) {
+		return appdata.Answer{Type: "fail", Error: err.Error()}, nil
 	}
 	if errors.Is(err, errBroken) || errors.Is(err, errConflict) {
 		return appdata.Answer{Type: "info", Error: err.Error()}, nil
 	}
 	return appdata.Answer{Type: "ok", Value: []byte(result)}, err
+}
+
+// staysIdle waits for the program's timer, and reports whether no call has begun in its second half.
+func (w *world) staysIdle() (idle bool) {
+	var before int
+	time.Sleep(w.idleFor / 2)
+	w.locked(func() { before = w.calls })
+	time.Sleep(w.idleFor / 2)
+	w.locked(func() { idle = w.calls == before })
+	return idle
+}
+
+// sleep returns when a call has had its wake-up.
+func (w *world) sleep(ctx context.Context, f *frame) error {
+	for f.sleeps {
+		if err := wait.Sleep(ctx, 5*time.Millisecond); err != nil {
+			return err
+		}
+		w.locked(func() { f.sleeps = w.data.wakeUps == f.heard })
+	}
+	return nil
 }
 
 func (w *world) checkInvariant() appdata.Answer {
@@ -182,6 +213,7 @@ func (w *world) begin(ctx context.Context, client int) (frame, sender) {
 	}
 	send := func(position int, r request, f *frame) error {
 		passage := &gateway.Passage{Message: w.spell(position, r, *f)}
+		passage.Access.Waits = strings.Contains(r.name(), subscribe.name)
 		passage.Access.Autocommits, passage.Access.Keys = w.canHoldCommit(r), r.onlyKey(*f)
 		after := *f
 		commit := func(d *data) { r.execute(d, &after) }
@@ -196,7 +228,7 @@ func (w *world) begin(ctx context.Context, client int) (frame, sender) {
 		if *f = after; f.restarts {
 			return wait.Sleep(ctx, 10*time.Millisecond)
 		}
-		return nil
+		return w.sleep(ctx, f)
 	}
 	return frame{shard: w.rng.IntN(2), id: w.newName(), worker: self.name}, send
 }
@@ -253,9 +285,19 @@ func (s *snapshot) Restore(context.Context) error {
 	return nil
 }
 
-func (s *snapshot) Age(context.Context, time.Duration) (bool, error) {
+func (s *snapshot) Changes(context.Context) (all []appdata.Change, _ error) {
+	s.world.locked(func() {
+		d := s.world.data
+		for table, content := range d.tables() {
+			all = append(all, appdata.Change{Table: table, Content: content})
+		}
+	})
+	return all, nil
+}
+
+func (s *snapshot) Age(context.Context, time.Duration) (appdata.Aging, error) {
 	s.world.locked(func() { s.world.data.old = true })
-	return s.world.feature == oldData, nil
+	return appdata.Aging{Moved: s.world.feature == oldData}, nil
 }
 
 func (*snapshot) Close() error { return nil }

@@ -25,6 +25,10 @@ type data struct {
 	// served has an entry for each key. old is set once time has passed.
 	served [2]bool
 	old    bool
+	// stock is a count that the observer does not show.
+	stock int
+	// wakeUps counts the messages to waiting clients, which are not stored.
+	wakeUps int
 	// nextID is the value of a sequence.
 	nextID int64
 }
@@ -37,6 +41,19 @@ type entry struct {
 func (d data) clone() data {
 	d.line, d.seen, d.workers = slices.Clone(d.line), slices.Clone(d.seen), slices.Clone(d.workers)
 	return d
+}
+
+// tables returns what a client could read.
+func (d data) tables() map[string]any {
+	var line []any
+	for _, e := range d.line {
+		line = append(line, map[string]any{"value": e.value, "id": e.id})
+	}
+	return map[string]any{
+		"counts": map[string]int{"x": d.counts[0], "y": d.counts[1]}, "shards": d.shards, "line": line,
+		"until": d.until.Format(time.RFC3339Nano), "seen": slices.Clone(d.seen), "cache": d.cache, "locked": d.locked,
+		"workers": slices.Clone(d.workers), "served": d.served, "stock": d.stock,
+	}
 }
 
 // A frame has the variables of one call.
@@ -52,8 +69,11 @@ type frame struct {
 	until                  time.Time
 	// stopped skips all further statements, and restarts begins the operation again.
 	stopped, restarts bool
-	// conflicts ends the operation with errConflict.
-	conflicts bool
+	// conflicts ends the operation with errConflict, and refused with errRefused.
+	conflicts, refused bool
+	// heard is the number of messages before the call has subscribed. With sleeps, it now waits for a further one.
+	heard  int
+	sleeps bool
 }
 
 // A statement is executed by the store.
@@ -93,6 +113,7 @@ const (
 var (
 	errBroken   = errors.New("ConnectionError")
 	errConflict = errors.New("Conflict")
+	errRefused  = errors.New("not enough")
 	errKilled   = errors.New("killed")
 )
 
@@ -125,6 +146,8 @@ type operation struct {
 	requests []request
 	// returnsNumber returns what it has read last, in addition to whether it has stopped early.
 	returnsNumber, retried bool
+	// silent returns the same however it has ended.
+	silent bool
 }
 
 // A sender passes the request at a position of its operation to the store. After an error the frame is unchanged.
@@ -143,6 +166,9 @@ func (o operation) perform(f frame, send sender) (string, error) {
 		if f.conflicts {
 			return "", errConflict
 		}
+		if f.refused {
+			return "", errRefused
+		}
 		if f.restarts {
 			next, f.restarts = -1, false
 		}
@@ -150,7 +176,7 @@ func (o operation) perform(f frame, send sender) (string, error) {
 	if o.returnsNumber {
 		return fmt.Sprintf(`{"done":%v,"number":%d}`, !f.stopped, f.number), nil
 	}
-	return fmt.Sprint(!f.stopped), nil
+	return fmt.Sprint(!f.stopped || o.silent), nil
 }
 
 // A view says how the observer presents the data.
@@ -179,7 +205,12 @@ type program struct {
 	invariantRaises bool
 	// connect is sent by each instance when it starts, and background a moment after each operation.
 	connect, background []request
-	feature             feature
+	// idleFor, if not 0, delays the background requests until no call has begun for this long.
+	idleFor time.Duration
+	ignored []string
+	feature feature
+	// showsOnlyDone hides the jobs that a queue has handed out.
+	showsOnlyDone bool
 	// recovers has the requests of its recovery.
 	recovers []request
 	// store, if not nil, adds abilities to the store.
@@ -215,6 +246,9 @@ func (p program) call(name string, f frame, send sender, show func(data) string)
 }
 
 func (p program) show(d data) string {
+	if p.showsOnlyDone {
+		d.counts[0], d.cache = 0, 0
+	}
 	var values, entries []string
 	for _, e := range d.line {
 		values = append(values, fmt.Sprint(e.value, "-", e.id))
@@ -276,6 +310,14 @@ func add(k int) statement  { return onCount("add", k, true, func(n *int, _ *fram
 func stopAt(k, limit int) statement {
 	name := "stopAt" + strings.Repeat("I", limit)
 	return onCount(name, k, false, func(n *int, f *frame) { f.stopped = *n >= limit })
+}
+
+func refuseBelow(k, least int) statement {
+	return onCount("refuseBelow", k, true, func(n *int, f *frame) {
+		if f.refused = *n < least; !f.refused {
+			*n -= least
+		}
+	})
 }
 
 // compareAndSet begins the operation again if the count has changed since it was read.

@@ -64,6 +64,9 @@ func (s *scheduleSearch) report(began time.Duration) *Report {
 		masks, notes := l.tester.Notes()
 		r.Masks, r.Notes = union(r.Masks, masks), union(r.Notes, notes)
 	}
+	if _, damage := s.unseenDamage(); damage != "" {
+		r.Notes = append(r.Notes, damage)
+	}
 	r.Runs, r.Parallel = int(s.runs.Load()), len(s.lanes)
 	if r.Ended && r.Bounds[oneKill].Of == 0 {
 		r.Notes = append(r.Notes, "No kill was needed: "+

@@ -74,6 +74,8 @@ type scheduleSearch struct {
 	// undecided counts the cases without a verdict that are not required.
 	undecided int
 	progress  time.Time
+	// boundBegan is the time of the hunt at which the current bound began.
+	boundBegan time.Duration
 	// requiredEnded is the time of the hunt at which the last required bound was complete.
 	requiredEnded time.Duration
 }
@@ -182,9 +184,18 @@ func (s *scheduleSearch) explore(ctx context.Context) error {
 // noteUntested records what the schedules have left open, even if they have all passed.
 func (s *scheduleSearch) noteUntested(ctx context.Context) error {
 	tester := s.lanes[0].tester
+	if err := tester.AwaitTimers(ctx); err != nil {
+		return err
+	}
 	command := ""
 	for _, l := range s.lanes {
 		command = cmp.Or(command, l.tester.BackgroundWrite())
+	}
+	if damage, _ := s.unseenDamage(); damage != "" {
+		row := verdict.Row{Table: Table, Name: overlapRow, Untestable: damage}
+		if err := s.core.Add(search.Entry{Rows: []verdict.Row{row}}); err != nil {
+			return err
+		}
 	}
 	if command != "" {
 		row := verdict.Row{Table: Table, Name: backgroundRow}
@@ -198,6 +209,14 @@ func (s *scheduleSearch) noteUntested(ctx context.Context) error {
 		return err
 	}
 	return s.noteGaps(gap)
+}
+
+func (s *scheduleSearch) unseenDamage() (short, sentence string) {
+	var testers []*operations.Tester
+	for _, l := range s.lanes {
+		testers = append(testers, l.tester)
+	}
+	return operations.UnseenDamage(testers)
 }
 
 func (s *scheduleSearch) addScenarios() error {
@@ -230,7 +249,7 @@ func (s *scheduleSearch) noteGaps(reasons ...string) error {
 func (s *scheduleSearch) waiting(b bound) int { return len(s.explorer.Waiting(int(b))) }
 
 func (s *scheduleSearch) tryBound(ctx context.Context, budget search.Budget) (err error) {
-	s.hangs = map[pair]int{}
+	s.hangs, s.boundBegan = map[pair]int{}, s.core.Elapsed()
 	// A worker ends when no case is waiting, but the case of another one may still add some.
 	for s.waiting(s.current) > 0 && cmp.Or(err, ctx.Err()) == nil && !s.core.Over(budget) {
 		s.joinLanes()

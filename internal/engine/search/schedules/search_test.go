@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
@@ -73,6 +74,9 @@ func TestEachBugIsOneFinding(t *testing.T) {
 		"an observer fills a cache": {
 			counter.with(func(p *program) { p.fill = oneByOne(stopIfCached, addToCache) }), "race-condition in show",
 		},
+		"only a later operation shows it": {
+			only(oneByOne(readStock, writeStock)...).beside(publishStock), race,
+		},
 		"a lock is kept": {only(atomically(lock, stopAt(0, 1), add(0), unlock)), "hanging-operation in f"},
 		"workers register": {
 			only(oneByOne(stopIfStranger, read(0), writeNext(0))...).
@@ -94,6 +98,10 @@ func (p program) beside(s statement) program {
 
 func TestResultSaysWhatWasNotTested(t *testing.T) {
 	inBackground := func(p *program) { p.background = oneByOne(register) }
+	onTimer := func(p *program) { p.background, p.idleFor = oneByOne(register), time.Second/2 }
+	returnsNumber := func(p *program) { p.operations[1].returnsNumber = true }
+	ignoring := func(name string) func(*program) { return func(p *program) { p.ignored = []string{name} } }
+	lostStock := only(oneByOne(readStock, writeStock)...)
 	used := false
 	firstUse := statement{"firstUse", true, func(_ *data, f *frame) { f.stopped, used = used, true }}
 	struck := false
@@ -109,17 +117,37 @@ func TestResultSaysWhatWasNotTested(t *testing.T) {
 		says    string
 	}{
 		{hunt{program: wrongPlace}, checker.Valid, "declare show as ordered"},
-		{hunt{program: counter.beside(read(0))}, checker.Valid, "g wrote nothing"},
+		{hunt{program: counter.beside(read(0))}, checker.Unknown, "g never changed the stores"},
+		{hunt{program: counter.beside(read(0)).with(returnsNumber)}, checker.Valid, "Not tested: any write of g"},
+		{hunt{program: counter.beside(zero(1))}, checker.Unknown, "the setup probably lacks"},
+		{hunt{program: counter.beside(refuseBelow(1, 1))}, checker.Unknown, "g never succeeded"},
+		{hunt{program: counter.beside(refuseBelow(0, 7))}, checker.Valid, overlapRow + " safe"},
+		{hunt{program: counter.with(onTimer)}, checker.Valid, backgroundRow + " not tested"},
+		{hunt{program: lostStock}, checker.Valid, overlapRow + " not tested no serial order leaves such data in stock"},
+		{hunt{program: lostStock.with(ignoring("st*"))}, checker.Valid, overlapRow + " safe"},
 		{hunt{program: counter.with(inBackground)}, checker.Valid, backgroundRow + " not tested"},
-		{hunt{program: only(atomically(read(0)))}, checker.Unknown, "no operation wrote"},
-		{hunt{program: only(atomically(read(0))).with(inBackground)}, checker.Unknown, "no operation wrote"},
-		{hunt{program: only(atomically(firstUse))}, checker.Unknown, "repetition of the first serial run"},
+		{hunt{program: only(atomically(read(0)))}, checker.Unknown, "f never changed the stores"},
+		{hunt{program: only(atomically(read(0))).with(inBackground)}, checker.Unknown, "f never changed the stores"},
+		{hunt{program: only(atomically(add(0), firstUse))}, checker.Unknown, "repetition of the first serial run"},
 		{hunt{program: only(atomically(read(0)), atomically(rareLoss, add(0)))}, checker.Unknown, "race-condition"},
 		{hunt{program: lostUpdate, interrupts: true}, checker.Unknown, "race-condition"},
 	} {
 		got := c.hunt.run(t)
 		if text := fmt.Sprint(got.Conclusion, got.report.Reach()); got.Verdict != c.verdict || !strings.Contains(text, c.says) {
 			t.Errorf("want %v and %q, got %s", c.verdict, c.says, text)
+		}
+	}
+}
+
+// The first operation that follows the pair shows the damage, and the second one would cover it up, or the reverse.
+func TestNoLaterOperationCoversUpDamage(t *testing.T) {
+	reset := statement{"reset", true, func(d *data, _ *frame) { d.stock, d.counts[1] = 0, 0 }}
+	for _, later := range [][2]statement{{publishStock, reset}, {reset, publishStock}} {
+		p := only(oneByOne(readStock, writeStock)...).beside(later[0])
+		p.operations = append(p.operations, operation{name: "h", requests: oneByOne(later[1])})
+		got := hunt{program: p, options: Options{RequiredOnly: true, Only: []string{"f", "f"}}}.run(t)
+		if !slices.Equal(got.causes(), []string{"race-condition in f"}) {
+			t.Errorf("%s first: got %q, %+v", later[0].name, got.causes(), got.Rows)
 		}
 	}
 }

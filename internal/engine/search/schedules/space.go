@@ -82,7 +82,7 @@ func (s *scheduleSearch) Next(_ context.Context, worker int) (*trial, bool, erro
 			s.besideBugs++
 			continue
 		}
-		c.Scenario.Again = c.Scenario.Again && s.current <= similarState // the time is better spent on more schedules
+		c.Scenario.Again, c.Scenario.First = false, "" // the tester decides that for each case
 		s.counts[s.current].Of++
 		hopeless := s.hangs[pairOf(c)] >= hangsMax
 		return &trial{Attempt: operations.Attempt{Case: c}, lane: s.lanes[worker], hopeless: hopeless}, true, nil
@@ -298,10 +298,23 @@ func (s *scheduleSearch) Learn(t *trial, r search.Result, found []search.Finding
 	if time.Since(s.progress) >= progressEvery {
 		s.progress = time.Now()
 		count := s.counts[s.current]
-		s.core.Progress("tried %d of %d schedules with %v", count.Tried, count.Of+s.waiting(s.current), s.current)
+		of := count.Of + s.waiting(s.current)
+		s.core.Progress("tried %d of %d schedules with %v%s", count.Tried, of, s.current, s.timeLeft())
 		return s.notePending(s.current + 1) // the hunt may be killed
 	}
 	return nil
+}
+
+// timeLeft estimates how long the required schedules still take, or returns "".
+func (s *scheduleSearch) timeLeft() string {
+	if s.current == noSwitch || !s.current.required() { // only the runs without a switch show how many there are
+		return ""
+	}
+	left := 0
+	for b := s.current; b.required(); b++ {
+		left += s.remaining(b)
+	}
+	return search.TimeLeft(s.core.Elapsed()-s.boundBegan, s.ended[s.current], left)
 }
 
 // confirm lets the core replay each new finding.

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"fmt"
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -121,9 +124,12 @@ func TestSearchAgreesWithBruteForce(t *testing.T) {
 // These schedules begin only from the required states, so the promised depth is lower.
 func TestFeaturesAgreeWithBruteForce(t *testing.T) {
 	scope.Slow(t)
-	for _, f := range []feature{twoKeys, heldCommits, oldData, recovery, threeClients, bookkeeping} {
+	for _, f := range []feature{twoKeys, heldCommits, oldData, recovery, threeClients, bookkeeping, hiddenData, waiting, lateSuccess} {
 		t.Run(string(f), func(t *testing.T) {
-			needFeature := 0
+			needFeature, depth := 0, 1
+			if f == lateSuccess {
+				depth = 3
+			}
 			compareWithBruteForce(t, func(seed uint64) program {
 				p := generateWith(f, seed)
 				without := p
@@ -132,8 +138,8 @@ func TestFeaturesAgreeWithBruteForce(t *testing.T) {
 					needFeature++
 				}
 				return p
-			}, *programCount/4, 1, 4)
-			if needFeature == 0 && f != bookkeeping {
+			}, *programCount/4, depth, 4)
+			if needFeature == 0 && !slices.Contains([]feature{bookkeeping, hiddenData, lateSuccess}, f) {
 				t.Error("no verdict depends on the feature")
 			}
 		})
@@ -142,7 +148,7 @@ func TestFeaturesAgreeWithBruteForce(t *testing.T) {
 
 func compareWithBruteForce(t *testing.T, generate func(uint64) program, count uint64, promisedDepth, limitDepth int) {
 	t.Helper()
-	counts := map[checker.Verdict]uint64{}
+	counts, idle := map[checker.Verdict]uint64{}, 0
 	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 		p := generate(seed)
 		got := hunt{program: p, seed: seed, limits: search.Limits{Findings: 1}}.run(t)
@@ -153,15 +159,27 @@ func compareWithBruteForce(t *testing.T, generate func(uint64) program, count ui
 			if bug != "" {
 				t.Fatalf("seed %d is valid, but goes wrong if, %s\n%v", seed, bug, p)
 			}
+			if hasIdleOperation(p, limitDepth) {
+				t.Fatalf("seed %d is valid, although an operation never does anything\n%v", seed, p)
+			}
+			safe := strings.Contains(fmt.Sprint(got.Rows), overlapRow+" safe")
+			if p.feature == hiddenData && safe == leavesUnseenData(p) {
+				t.Fatalf("seed %d has the rows %v\n%v", seed, got.Rows, p)
+			}
 		case exit.Of(checker.Invalid):
 			if bug == "" && firstBug(p, limitDepth) == "" {
 				t.Fatalf("seed %d is correct, but has %v\n%v", seed, got.causes(), p)
 			}
 		default:
+			if hasIdleOperation(p, promisedDepth) && strings.Contains(fmt.Sprint(got.Missing), " never ") {
+				counts[got.Verdict]--
+				idle++
+				continue
+			}
 			t.Logf("seed %d is unknown: %v\n%v", seed, got.Missing, p)
 		}
 	}
-	t.Log(counts)
+	t.Log(counts, "and rightly unknown:", idle)
 	if counts[checker.Unknown] > count/50 {
 		t.Error("more than 2 % are unknown")
 	}

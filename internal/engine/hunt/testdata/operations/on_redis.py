@@ -211,4 +211,53 @@ class Lottery(Application):
         return [entry == "won" for entry in self.redis.lrange(key, 0, -1)]
 
 
+class Claims(Application):
+    """A queue that hands a job out again five minutes after its claim, by the server's clock. `drops` forgets it."""
+
+    CLAIM = """local job = redis.call('lpop', KEYS[1])
+    if job then redis.call('zadd', KEYS[2], redis.call('time')[1], job) end
+    return job"""
+    RELEASE = """for _, job in ipairs(redis.call('zrangebyscore', KEYS[2], 0, redis.call('time')[1] - 300)) do
+      redis.call('zrem', KEYS[2], job)
+      if ARGV[1] ~= 'drops' then redis.call('rpush', KEYS[1], job) end
+    end"""
+
+    def setup(self, key):
+        self.redis.rpush("jobs", "mail")
+
+    @faultline.operation(at_least_once=True)
+    def work(self, key):
+        if job := self.redis.eval(self.CLAIM, 2, "jobs", "claims"):
+            self.redis.pipeline().sadd("done", job).zrem("claims", job).execute()
+
+    @faultline.recovery
+    def release(self, key):
+        self.redis.eval(self.RELEASE, 2, "jobs", "claims", BUG)
+
+    @faultline.observer(final=True)
+    def done(self, key):
+        return self.redis.smembers("done")
+
+
+class StreamClaims(Claims):
+    """The same on a stream, whose pending entries have an idle time."""
+
+    def setup(self, key):
+        self.redis.xgroup_create("jobs", "workers", "0", mkstream=True)
+        self.redis.xadd("jobs", {"job": "mail"})
+
+    def finish(self, entries):
+        for entry, fields in entries:
+            self.redis.pipeline().sadd("done", fields["job"]).xack("jobs", "workers", entry).execute()
+
+    @faultline.operation(at_least_once=True)
+    def work(self, key):
+        for _, entries in self.redis.xreadgroup("workers", "first", {"jobs": ">"}, count=1):
+            self.finish(entries)
+
+    @faultline.recovery
+    def release(self, key):
+        self.finish(self.redis.xautoclaim("jobs", "workers", "second", 300_000)[1])
+
+
 faultline.serve(globals()[KIND]())

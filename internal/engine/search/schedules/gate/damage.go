@@ -3,6 +3,7 @@ package gate
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
 )
@@ -17,6 +18,10 @@ func (s Step) Writes() bool { return !s.ReadOnly || sqlWrite.MatchString(s.Reque
 func (s Step) Lasts() bool {
 	return !s.ReadOnly && s.Action != explore.LoseRequest && s.Action != explore.Kill
 }
+
+// Unsubscribes reports whether the step only ends a subscription. Drivers often leave that to another thread, so that
+// it may or may not come before the end of its operation.
+func (s Step) Unsubscribes() bool { return strings.HasSuffix(s.At.Shape, "UNSUBSCRIBE") }
 
 // StepAt returns the step at a position, and the earlier steps of its client.
 func (p Played) StepAt(at explore.Position) (_ Step, before []Step, found bool) {

@@ -8,6 +8,7 @@ package gate
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -40,6 +41,8 @@ type Gate struct {
 	// background is set once a client has had traffic between its operations. lastTraffic is that of any client.
 	background  bool
 	lastTraffic time.Time
+	// readsClock is set once a request has depended on the clock of Redis.
+	readsClock bool
 	// outside has one request of each shape that a client has sent between its operations.
 	outside []Entry
 }
@@ -162,6 +165,20 @@ func (g *Gate) ExpectBackground() {
 	g.background = true
 }
 
+// ReadsClock reports whether a request has ever depended on the clock of Redis.
+func (g *Gate) ReadsClock() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.readsClock
+}
+
+// ExpectClockReads lets ReadsClock return true, because the same program has sent such a request to another gate.
+func (g *Gate) ExpectClockReads() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.readsClock = true
+}
+
 // Outside returns one request of each shape that a client has sent between its operations.
 func (g *Gate) Outside() []Entry {
 	g.mu.Lock()
@@ -219,6 +236,7 @@ func (g *Gate) Tap(client int) gateway.Tap {
 			g.background, g.lastTraffic = true, time.Now()
 			if c := g.gated[client]; c != nil {
 				c.active = time.Now()
+				c.notified = c.notified || !strings.Contains(p.Text, "subscribe")
 			}
 			return nil
 		}
@@ -235,7 +253,7 @@ func (g *Gate) wake() {
 func (g *Gate) seeRequest(number int, p *gateway.Passage) *gateway.Catch {
 	e := &Entry{Client: number, Store: g.stores[p.To], Request: p.Text, Whole: p.Whole, Origin: p.Origin, Access: p.Access}
 	origin := p.Note
-	p.Note, g.lastTraffic = e, time.Now()
+	p.Note, g.lastTraffic, g.readsClock = e, time.Now(), g.readsClock || p.Access.ReadsClock
 	if leader, follows := p.Leader.(*Entry); follows {
 		e.batch, e.Tested = leader.batch, true
 		e.batch.requests = append(e.batch.requests, e)

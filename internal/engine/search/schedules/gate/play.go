@@ -84,6 +84,8 @@ type Played struct {
 	Steps [explore.ClientsMax][]Step
 	// Waited is set for a client that has waited for the other one.
 	Waited [explore.ClientsMax]bool
+	// Notified is set if a client has got a message from a store, such as an invalidation.
+	Notified bool
 	// Hasty is set if a client has counted as waiting only because it was silent, and its requests show no reason to
 	// wait.
 	Hasty bool
@@ -111,6 +113,8 @@ type client struct {
 	// active is the time of its latest traffic.
 	active                      time.Time
 	waited, wasSilent, timedOut bool
+	// notified is set if it has got a message, other than a confirmation, that it has not asked for.
+	notified bool
 }
 
 // play implements explore.Clients.
@@ -139,7 +143,7 @@ func (g *Gate) Play(ctx context.Context, s Setup, schedule explore.Schedule) Pla
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for i, c := range p.clients {
-		played.Waited[i] = c.waited
+		played.Waited[i], played.Notified = c.waited, played.Notified || c.notified
 		played.Hasty = played.Hasty || c.wasSilent && !c.hasCauseToWait()
 		played.TimedOut = played.TimedOut || c.timedOut
 		for _, b := range c.sent {

@@ -10,6 +10,8 @@ import (
 // calls are all calls of a run but the setup. Each has its own value.
 type calls struct {
 	prepare, tested, observe []serial.Call
+	// readsData is set if the stored data are read before the observers.
+	readsData bool
 }
 
 // A callMaker numbers the calls of a run.
@@ -50,6 +52,7 @@ func (t *Tester) callsOf(s Scenario) (all calls) {
 			call.Role = serial.TestObserver
 		}
 		call.OtherKey = s.TwoKeys && client == serial.B
+		call.Waits = s.B != "" && t.waitsIn(s.Prepare, f)
 		all.tested = append(all.tested, call)
 	}
 	all.observe = t.finalCalls(s, m)
@@ -77,23 +80,28 @@ func (t *Tester) finalCalls(s Scenario, m *callMaker) []serial.Call {
 		all = append(all, m.byC(serial.Invariant, appdata.Invariant)...)
 	}
 	if s.Again {
-		all = append(all, m.byC(serial.Later, slices.Concat(t.repeatedAfter(s), t.Program.Observers)...)...)
+		for _, f := range t.repeatedAfter(s) { // the next operation could cover up what this one has shown
+			all = append(all, m.next(serial.Later, serial.C, f))
+			all = append(all, m.byC(serial.Later, t.Program.Observers...)...)
+		}
 	}
 	return all
 }
 
 // repeatedAfter returns the operations that follow a pair: all that never wait, and leave nothing to chance. Those
-// of the pair come last, since they would often write over their own damage.
+// of the pair come last, since they would often write over their own damage, unless the scenario has one come first.
 func (t *Tester) repeatedAfter(s Scenario) []string {
-	var others, own []string
+	var first, others, own []string
 	for _, f := range t.Program.Operations {
 		switch {
 		case t.Program.Observes(f), t.hangers[f], t.choices[f] > 0:
+		case f == s.First:
+			first = []string{f}
 		case f == s.A, f == s.B:
 			own = append(own, f)
 		default:
 			others = append(others, f)
 		}
 	}
-	return append(others, own...)
+	return slices.Concat(first, others, own)
 }

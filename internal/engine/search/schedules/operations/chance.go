@@ -3,6 +3,7 @@ package operations
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
@@ -45,6 +46,9 @@ func (t *Tester) findChoices(ctx context.Context, states [][]string) error {
 	return nil
 }
 
+// measured matches a number such as a duration. Two of these are sometimes equal, although nobody has chosen them.
+var measured = regexp.MustCompile(`^\d+\.\d{3,}(e-\d+)?$`)
+
 // repeatedRequests returns the words of A's requests in each of several plays.
 func (t *Tester) repeatedRequests(ctx context.Context, c Case) (runs [][]string, _ error) {
 	for range choiceRuns {
@@ -54,7 +58,9 @@ func (t *Tester) repeatedRequests(ctx context.Context, c Case) (runs [][]string,
 		}
 		var words []string
 		for _, step := range p.Steps[explore.A] {
-			words = append(words, serial.TimelessParts(step.Request)...)
+			if !step.Unsubscribes() {
+				words = append(words, slices.DeleteFunc(serial.TimelessParts(step.Request), measured.MatchString)...)
+			}
 		}
 		runs = append(runs, append(words, "(end)"))
 	}

@@ -47,7 +47,9 @@ func Describe(c Case) string {
 		}
 		parts = append(parts, d.WordsBeside(target))
 	}
-	if c.Scenario.Again {
+	if first := c.Scenario.First; first != "" {
+		parts = append(parts, "later each operation runs once more, first "+first)
+	} else if c.Scenario.Again {
 		parts = append(parts, "later each operation runs once more")
 	}
 	if c.Scenario.Recovers {
@@ -72,6 +74,8 @@ func (a Attempt) Damage() string {
 	return a.played.LateWrite(a.played.Taken)
 }
 
+func waits(c serial.Call) bool { return c.Waits }
+
 // Fix says how to avoid the bug of an attempt.
 func (a Attempt) Fix() string {
 	expired := a.Schedule.Count(explore.Expire) > 0
@@ -87,6 +91,9 @@ func (a Attempt) Fix() string {
 	case a.Anomaly == serial.WrongOutcome:
 		return "Pass the error on to the caller, or repeat the request until it succeeds. After a broken connection, " +
 			"do not assume that the request has had no effect."
+	case a.Anomaly == serial.HangingOperation && slices.ContainsFunc(a.played.ops.Calls(), waits):
+		return "The waiter has missed its wake-up. Let it subscribe or set its watch first, then look at the state " +
+			"again, and only then sleep. Let the other operation change the state before it sends its message."
 	case a.Anomaly == serial.HangingOperation:
 		return "Release each lock on every path, and give it an expiry. If the operation is meant to wait, " +
 			"limit the wait and raise Refused. If it is only slow, raise --opt timeout."

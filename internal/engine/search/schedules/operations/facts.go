@@ -34,12 +34,19 @@ type facts struct {
 	hangers, shares map[string]bool
 	// usesKey has those whose requests contain the key or vary, as they do with a hash of the key.
 	usesKey map[string]bool
+	// longest has the most time that each operation has needed alone.
+	longest map[string]time.Duration
 	// choices has for each operation among how many requests it chooses at random, or 0.
 	choices  map[string]int
 	firstRun *firstRun
 	// reordered has the operations whose results have differed only in the order of a list.
 	reordered []string
 	notes     []string
+
+	// followed has the damage from which further operations were tried. unseen has the data among it that no result
+	// has shown, each with its pair of operations.
+	followed map[unseenDamage]bool
+	unseen   map[string]string
 
 	// hanging has the scenarios with one operation in which a call hangs.
 	hanging   []Scenario
@@ -54,8 +61,9 @@ func newFacts() facts {
 		counts: map[string]map[string]int{}, twoStores: map[string]bool{},
 		writers: map[string]bool{}, plainWriters: map[string]bool{}, waiters: map[string]bool{},
 		choices: map[string]int{}, hangers: map[string]bool{}, shares: map[string]bool{},
-		usesKey: map[string]bool{},
-		alone:   map[string]*playback{}, scenarios: map[string]*knowledge{},
+		usesKey: map[string]bool{}, longest: map[string]time.Duration{},
+		followed: map[unseenDamage]bool{}, unseen: map[string]string{},
+		alone: map[string]*playback{}, scenarios: map[string]*knowledge{},
 	}
 }
 
@@ -68,6 +76,7 @@ func (f facts) clone() facts {
 		*set = maps.Clone(*set)
 	}
 	f.uses.incremented, f.choices = maps.Clone(f.uses.incremented), maps.Clone(f.choices)
+	f.longest, f.followed, f.unseen = maps.Clone(f.longest), maps.Clone(f.followed), maps.Clone(f.unseen)
 	f.alone, f.counts = maps.Clone(f.alone), maps.Clone(f.counts)
 	for name, counts := range f.counts {
 		f.counts[name] = maps.Clone(counts)
@@ -83,6 +92,9 @@ func (t *Tester) Adopt(ctx context.Context, s Survey) error {
 	t.facts = s.facts.clone()
 	if s.background {
 		t.gate.ExpectBackground()
+	}
+	if s.readsClock {
+		t.gate.ExpectClockReads()
 	}
 	// The first requests of a program are often unusual.
 	if _, err := t.runSerially(ctx, t.busyCalls(), 0); !errors.Is(err, errHangs) {

@@ -46,7 +46,11 @@ func (a Attempt) passedSwitch() (held int, ok bool) {
 // clock before B in one play.
 func (t *Tester) EqualSwitches(a Attempt) (all []explore.Decision) {
 	held, ok := a.passedSwitch()
-	if !ok || slices.Contains(a.played.Waited[:], true) || t.choicesOf(a.Scenario) > 0 || t.gate.Background() {
+	if !ok || slices.Contains(a.played.Waited[:], true) || t.choicesOf(a.Scenario) > 0 || a.played.Notified {
+		return nil
+	}
+	// Work in the background may depend on the order, unless it only keeps its subscriptions.
+	if slices.ContainsFunc(t.gate.Outside(), func(e gate.Entry) bool { return !e.Access.ReadOnly || !e.Access.Waits }) {
 		return nil
 	}
 	steps := a.played.Steps[explore.A]

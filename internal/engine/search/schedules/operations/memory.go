@@ -60,11 +60,14 @@ func (t *Tester) checkMemory(ctx context.Context) (blind bool, _ error) {
 	return len(spec.Masks()) > 0 && spec.Blind(), nil
 }
 
-// busyCalls lets both clients perform each operation.
+// busyCalls lets both clients perform each operation that is not known to hang.
 func (t *Tester) busyCalls() calls {
 	busy := t.callsOf(Scenario{})
 	for _, client := range []int{serial.A, serial.B} {
 		for _, f := range t.Program.Operations {
+			if t.hangers[f] {
+				continue
+			}
 			call := serial.Call{Role: serial.Test, Client: client, F: f, Value: int64(len(busy.tested) + 1)}
 			busy.tested = append(busy.tested, call)
 		}

@@ -54,13 +54,14 @@ func (t *Tester) mayInterfere(prepare []string, f string) bool {
 func (t *Tester) scenariosFrom(states [][]string) []Scenario {
 	var alone, pairs []Scenario
 	for _, prepare := range states {
-		untested := func(f string) bool { return t.hangsAlone(prepare, f) || slices.Contains(t.Program.Final, f) }
+		untested := func(f string) bool { return slices.Contains(t.Program.Final, f) }
 		operations := slices.DeleteFunc(slices.Clone(t.Program.Operations), untested)
 		for _, a := range operations {
-			alone = append(alone, Scenario{Prepare: prepare, A: a})
+			if !t.hangsAlone(prepare, a) {
+				alone = append(alone, Scenario{Prepare: prepare, A: a})
+			}
 			for _, b := range operations {
-				if pair := (Scenario{Prepare: prepare, A: a, B: b}); t.canOverlap(pair) {
-					pair.Again = t.canLeaveDamage(pair)
+				if pair := (Scenario{Prepare: prepare, A: a, B: b}); t.canOverlap(pair) && t.bothReturn(pair) {
 					pairs = append(pairs, pair)
 				}
 			}

@@ -11,10 +11,14 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
 )
 
-// A pace slows a run down. The zero value runs at full speed.
+// A pace says how much time a run takes. The zero value runs at full speed.
 type pace struct {
 	// step is the pause before each request, and settle the one before and after the tested operations.
 	step, settle time.Duration
+	// timeout, if not 0, replaces that of the tested operations.
+	timeout time.Duration
+	// findsChange reads the stores before and after a single operation.
+	findsChange bool
 }
 
 // heldFactor is how many times its usual duration an operation can make the other one wait: once
@@ -36,6 +40,11 @@ type playback struct {
 	lasted, tested time.Duration
 	// newMinute is set if a minute of the clock has begun during the run.
 	newMinute bool
+	// changed is set if the run has found that its operation has had an effect.
+	changed bool
+	// data and unmoved are those of the run.
+	data    serial.Data
+	unmoved []string
 }
 
 // play resets the stores and plays a case. habits has an entry for each client, or is nil if the purpose is to learn
@@ -48,6 +57,11 @@ func (t *Tester) play(ctx context.Context, c Case, habits []gate.Habits, pace pa
 	all := t.callsOf(c.Scenario)
 	r.callInTurn(ctx, all.prepare)
 	r.pause(ctx, pace.settle)
+	r.testTimeout = pace.timeout
+	var before snapshot
+	if pace.findsChange {
+		before = r.snapshot(ctx)
+	}
 	setup := gate.Setup{Stores: r.newWatch(ctx, c.Schedule, habits == nil), Pause: pace.step}
 	for client, call := range all.tested {
 		setup.Clients = append(setup.Clients, gate.Client{
@@ -74,9 +88,13 @@ func (t *Tester) play(ctx context.Context, c Case, habits []gate.Habits, pace pa
 	retryEnded := len(t.gate.Transcript())
 	r.pause(ctx, pace.settle)
 	p.lasted = time.Since(r.began)
+	p.changed = pace.findsChange && r.err == nil && r.hasChangedSince(ctx, before, p)
+	if r.err == nil && t.comparesData(c) {
+		p.data = r.readData(ctx)
+	}
 	r.callInTurn(ctx, all.observe)
 
-	p.key, p.ops = r.key, r.ops
+	p.key, p.ops, p.unmoved = r.key, r.ops, r.unmoved
 	p.newMinute = time.Now().Truncate(time.Minute).After(r.began)
 	p.markIncidental(t.gate.Outside())
 	for i, e := range t.gate.Transcript() {
@@ -203,7 +221,7 @@ func writes(steps []gate.Step) []gate.Step {
 func (p *playback) signature() string {
 	lines := []string{sketch(p.ops)}
 	for _, s := range p.Steps[explore.A] {
-		if s.At.Count <= 2 { // further rounds of a loop add nothing
+		if s.At.Count <= 2 && !s.Unsubscribes() { // further rounds of a loop add nothing
 			lines = append(lines, s.At.Shape)
 		}
 	}

@@ -92,7 +92,7 @@ func (t *Tester) repeat(ctx context.Context, suspect Attempt, k *knowledge) (pla
 	if t.gate.Background() {
 		slowly.settle = backgroundSettle
 	}
-	if !suspect.Hangs { // the first requests of a program are often unusual
+	if !suspect.Hangs && !k.calls.tested[0].Waits { // the first requests of a program are often unusual
 		_, err = suspect.unlessHanging(t.learn(ctx, k, k.calls.tested, 0))
 	}
 	replay := func() (search.Try, error) {

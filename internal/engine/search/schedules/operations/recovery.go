@@ -2,11 +2,13 @@ package operations
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
 )
 
@@ -16,13 +18,28 @@ const setupJobs = 5
 // recoveryRounds lets a timer first mark a job as suspect, and only the next time hand it out again.
 const recoveryRounds = 2
 
-// mayRecover reports whether the program has declared that it repairs later what an attempt's fault has left.
-func (t *Tester) mayRecover(a Attempt) bool {
-	if a.Anomaly == "" || a.Hangs || a.Scenario.Recovers {
-		return false
+// promisesRecovery reports whether the program has declared that it repairs later what a case's fault leaves. Such a
+// case always ends with the recovery: without it, a lost job would look like one that has not begun.
+func (t *Tester) promisesRecovery(c Case) bool {
+	return slices.ContainsFunc(c.Schedule, func(d explore.Decision) bool {
+		if d.Action == explore.Switch || d.Action == explore.Expire {
+			return false
+		}
+		f := c.Scenario.Operation(d.At.Client)
+		return t.Program.Recovery != "" && t.writers[f] || slices.Contains(t.Program.AtLeastOnce, f)
+	})
+}
+
+// tryRecovery calls the recovery once, so that the gate has seen its scripts before time first passes.
+func (t *Tester) tryRecovery(ctx context.Context) error {
+	if t.Program.Recovery == "" {
+		return nil
 	}
-	faulted, found := a.played.ops.Faulted()
-	return found && (t.Program.Recovery != "" || slices.Contains(t.Program.AtLeastOnce, faulted.F))
+	recovery := serial.Call{Role: serial.Later, Client: serial.C, F: t.Program.Recovery}
+	if _, err := t.runSerially(ctx, calls{observe: []serial.Call{recovery}}, 0); !errors.Is(err, errHangs) {
+		return err
+	}
+	return nil
 }
 
 // letRecover lets the claims of a failed worker expire, and C finish the work. Serial runs end in the same way, so

@@ -39,6 +39,12 @@ type run struct {
 	began        time.Time
 	// heldFor is added to the time limit of calls, since the gate may hold them.
 	heldFor time.Duration
+	// testTimeout, if not 0, is the time limit of the tested calls.
+	testTimeout time.Duration
+	// data are the stored data after the tested calls, if they were read.
+	data serial.Data
+	// unmoved names the data for which time has not passed.
+	unmoved []string
 
 	mu     sync.Mutex
 	clock  int64
@@ -82,6 +88,9 @@ func (r *run) ownCounters() []appdata.Key {
 // ask passes a call to its program. After an error, the next run has a new instance.
 func (r *run) ask(ctx context.Context, c serial.Call) (appdata.Answer, error) {
 	limit := r.timeout + r.heldFor
+	if c.Role.Tested() && r.testTimeout > 0 {
+		limit = r.testTimeout
+	}
 	if c.F == appdata.Setup && r.Program.HasSetup {
 		limit = max(limit, storeTimeout) // it may migrate a database
 	}
@@ -250,6 +259,9 @@ func (t *Tester) runSerially(ctx context.Context, c calls, pause time.Duration) 
 		r.callInTurn(ctx, c.tested[i:i+1])
 	}
 	r.pause(ctx, pause)
+	if c.readsData && r.err == nil {
+		r.data = r.readData(ctx)
+	}
 	r.callInTurn(ctx, c.observe)
 	return r, r.err
 }

@@ -23,8 +23,10 @@ type Scenario struct {
 	A, B, C string
 	// TwoKeys gives B's operation a key of its own, as if it served another user. The observers get both keys.
 	TwoKeys bool
-	// Again lets C perform each operation once more in the end, and then call the observers again.
+	// Again lets C perform each operation once more in the end, each followed by the observers. First, if not "", is
+	// the operation with which C begins.
 	Again bool
+	First string
 	// Recovers lets the program recover before the observers.
 	Recovers bool
 }
@@ -69,8 +71,14 @@ func (s Scenario) String() string {
 			words = append(words, word)
 		}
 	}
+	if s.First != "" {
+		words = append(words, firstWord+explore.Escape(s.First))
+	}
 	return strings.Join(words, " ")
 }
+
+// firstWord precedes Scenario.First in a scenario's text.
+const firstWord = "+first:"
 
 // A streak is an operation that is performed several times in a row.
 type streak struct {
@@ -119,6 +127,9 @@ func Parse(text string, program appdata.Declaration) (c Case, err error) {
 			return c, fmt.Errorf("%.80q in the scenario: expected 1 to %d operations before the test", word, prepareMax)
 		}
 		c.Scenario.Prepare = append(c.Scenario.Prepare, slices.Repeat([]string{operation(name)}, times)...)
+	}
+	if before, first, found := strings.Cut(parts[1], " "+firstWord); found {
+		parts[1], c.Scenario.First = before, operation(first)
 	}
 	for word, set := range variantsOf(&c.Scenario) {
 		before, after, found := strings.Cut(parts[1], " "+word)

@@ -63,7 +63,7 @@ func (t *Tester) Simplify(ctx context.Context, a Attempt) (_ Attempt, err error)
 // plainer returns the ways to remove from a case what most races do not need.
 func plainer() []func(Case) Case {
 	return []func(Case) Case{
-		func(c Case) Case { c.Scenario.Again = false; return c },
+		func(c Case) Case { c.Scenario.Again, c.Scenario.First = false, ""; return c },
 		func(c Case) Case { c.Scenario.TwoKeys = false; return c },
 		func(c Case) Case {
 			c.Schedule = slices.Clone(c.Schedule)

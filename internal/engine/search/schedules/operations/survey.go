@@ -1,19 +1,15 @@
 package operations
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
-	"github.com/faultline-dev/faultline/internal/facts/appdata"
 )
 
 const (
@@ -41,8 +37,8 @@ type Survey struct {
 	// Gaps says why some operations cannot be tested.
 	Gaps []string
 
-	facts      facts
-	background bool
+	facts                  facts
+	background, readsClock bool
 }
 
 // Survey performs serial runs, in order to find the states from which the operations behave differently, and to learn
@@ -55,6 +51,9 @@ func (t *Tester) Survey(ctx context.Context) (s Survey, err error) {
 	if blind {
 		s.Gaps = append(s.Gaps, "the observers return only values that differ in each run, so nothing can be compared")
 	}
+	if err := t.tryRecovery(ctx); err != nil {
+		return s, err
+	}
 	states, err := t.findStates(ctx)
 	if err != nil {
 		return s, err
@@ -65,11 +64,14 @@ func (t *Tester) Survey(ctx context.Context) (s Survey, err error) {
 	if states, err = t.addOldStates(ctx, states); err != nil {
 		return s, err
 	}
-	if err := t.checkOperations(states, &s); err != nil {
+	if states, err = t.addWorkingStates(ctx, states); err != nil {
+		return s, err
+	}
+	if err := t.checkEvidence(ctx, states, &s); err != nil {
 		return s, err
 	}
 	s.States = len(states)
-	if err := t.checkWrites(ctx, states, &s); err != nil {
+	if err := t.studyWaiters(ctx, states, &s); err != nil {
 		return s, err
 	}
 	if err := t.findChoices(ctx, states); err != nil {
@@ -85,7 +87,7 @@ func (t *Tester) Survey(ctx context.Context) (s Survey, err error) {
 	}
 	s.Similar = t.scenariosFrom(t.similarStates(states, &s))
 	err = t.findCounters(ctx)
-	s.facts, s.background = t.clone(), t.gate.Background()
+	s.facts, s.background, s.readsClock = t.clone(), t.gate.Background(), t.gate.ReadsClock()
 	return s, err
 }
 
@@ -95,7 +97,11 @@ func (t *Tester) study(ctx context.Context, prepare []string, f string) (*playba
 	if known, ok := t.alone[s.String()]; ok {
 		return known, nil
 	}
-	p, err := t.play(ctx, Case{Scenario: s}, nil, pace{})
+	how := pace{findsChange: true}
+	if t.waiters[f] {
+		how.timeout = min(t.timeout, waiterTimeout+heldFactor*t.longest[f])
+	}
+	p, err := t.play(ctx, Case{Scenario: s}, nil, how)
 	if errors.Is(err, errHangs) && p != nil {
 		t.alone[s.String()] = nil
 		t.noteHang(p)
@@ -104,7 +110,7 @@ func (t *Tester) study(ctx context.Context, prepare []string, f string) (*playba
 	if err != nil {
 		return nil, err
 	}
-	t.alone[s.String()] = p
+	t.alone[s.String()], t.longest[f] = p, max(t.longest[f], p.tested)
 	t.uses.note(s, p.key, t.gate.Transcript())
 	t.usesKey[f] = t.usesKey[f] || mayNameKey(t.gate.Transcript(), p.key)
 	t.shares[f] = t.shares[f] || !staysAtKey(t.gate.Transcript(), p.key)
@@ -118,21 +124,6 @@ func (t *Tester) study(ctx context.Context, prepare []string, f string) (*playba
 	t.plainWriters[f] = t.plainWriters[f] || slices.ContainsFunc(p.transcript, gate.Entry.PlainWrite)
 	t.twoStores[f] = t.twoStores[f] || len(storeChanges(writes(p.Steps[explore.A]))) > 0
 	return p, nil
-}
-
-// noteHang decides whether a call that hangs in a serial run is meant to wait, like the consumer of an empty
-// queue. It is if it has asked the store to block, or if no earlier operation can have left it a lock.
-func (t *Tester) noteHang(p *playback) {
-	op, _ := p.ops.Hanging()
-	t.hangers[op.F] = true
-	blocks := slices.ContainsFunc(p.transcript, func(e gate.Entry) bool { return e.Access.Waits && e.Reply == "" })
-	if op.Role.Tested() && (blocks || len(p.Scenario.Prepare) == 0) {
-		t.waiters[op.F] = true
-		t.note("Not tried: %s from the states in which it waits for another operation.", op.F)
-	}
-	if !t.waiters[op.F] {
-		t.hanging = append(t.hanging, p.Scenario)
-	}
 }
 
 // studied returns the run of one operation alone, or nil.
@@ -243,79 +234,4 @@ func (t *Tester) turningPoints(ctx context.Context, prepare []string, f string) 
 		return turns, nil
 	}
 	return turns, r.err
-}
-
-// checkOperations returns an error if the program does not work at all, and notes each operation that never does.
-func (t *Tester) checkOperations(states [][]string, s *Survey) error {
-	works, failures := map[string]bool{}, map[string]string{}
-	sends := false
-	for _, prepare := range states {
-		for _, f := range t.Program.Operations {
-			p := t.studied(prepare, f)
-			if p == nil {
-				continue
-			}
-			sends = sends || len(p.Steps[explore.A]) > 0
-			for _, op := range p.ops[len(prepare):] {
-				works[op.F] = works[op.F] || op.Outcome != serial.Raised
-				failures[op.F] = cmp.Or(failures[op.F], op.Text)
-			}
-		}
-	}
-	names := slices.Clone(t.Program.Operations)
-	if t.Program.HasInvariant {
-		names = append(names, appdata.Invariant)
-	}
-	for _, f := range names {
-		if works[f] {
-			continue
-		}
-		why := cmp.Or(failures[f], fmt.Sprintf("it does not return within %v (--opt timeout)", t.timeout))
-		gap := fmt.Sprintf("%s fails in every serial run: %s", f, why)
-		if t.Program.Observes(f) || f == appdata.Invariant || !sends {
-			return t.programs.WithHint(badinput.Errorf("the client program does not work: %s", gap))
-		}
-		s.Gaps = append(s.Gaps, t.programs.WithHint(errors.New(gap)).Error())
-	}
-	if !sends {
-		return badinput.Errorf("the client program sent no request to the stores; " +
-			"it must use the addresses that it is given")
-	}
-	return nil
-}
-
-// checkWrites notes the operations that never write. If none does, a race had no chance to show.
-func (t *Tester) checkWrites(ctx context.Context, states [][]string, s *Survey) error {
-	someWrites := false
-	for _, f := range t.Program.Operations {
-		first := slices.IndexFunc(states, func(prepare []string) bool { return t.changes(prepare, f) })
-		wrote := first >= 0
-		if wrote && !someWrites && t.BackgroundWrite() != "" { // the write may have been that of an earlier call
-			c := Case{Scenario: Scenario{Prepare: states[first], A: f}}
-			p, err := t.play(ctx, c, nil, pace{settle: backgroundSettle})
-			if err != nil {
-				return err
-			}
-			wrote = len(writes(p.Steps[explore.A])) > 0
-		}
-		if !wrote && !t.Program.Observes(f) {
-			t.note("%s wrote nothing in the serial runs. If it can write, that was not tested.", f)
-		}
-		someWrites = someWrites || wrote
-	}
-	if !someWrites {
-		s.Gaps = append(s.Gaps, "no operation wrote to the stores, so nothing was tested; "+
-			"let the setup create the data that the operations change, and call background work as an operation")
-	}
-	return nil
-}
-
-// BackgroundWrite returns the command of a request outside all operations that may have changed data, or "".
-func (t *Tester) BackgroundWrite() string {
-	for _, e := range t.gate.Outside() {
-		if !e.Access.ReadOnly {
-			return explore.Command(e.Access.Shape)
-		}
-	}
-	return ""
 }

@@ -30,6 +30,7 @@ type Tester struct {
 	programs Instances
 	running  [instances]bool
 	gate     *gate.Gate
+	server   clients.Target
 	timeout  time.Duration
 	secrets  []string
 
@@ -45,8 +46,8 @@ type Tester struct {
 	setup *savedSetup
 	// setupPerKey is set if each key needs a setup of its own.
 	setupPerKey bool
-	// clockAhead is by how much the programs have moved their clocks.
-	clockAhead time.Duration
+	// clockAhead is by how much the programs have moved their clocks, and serverAhead the same for the server.
+	clockAhead, serverAhead time.Duration
 	facts
 }
 
@@ -61,7 +62,7 @@ type savedSetup struct {
 func Open(ctx context.Context, target Target, allRuns *atomic.Int64) (_ *Tester, err error) {
 	t := &Tester{
 		Program: target.Program, programs: target.Instances, gate: target.Gate,
-		timeout: target.Server.Timeout, secrets: target.Secrets, allRuns: allRuns, facts: newFacts(),
+		server: target.Server, timeout: target.Server.Timeout, secrets: target.Secrets, allRuns: allRuns, facts: newFacts(),
 	}
 	t.original, err = openStores(ctx, target.Stores, target.Server)
 	if err == nil {
@@ -212,6 +213,9 @@ func (t *Tester) begin(ctx context.Context) (*run, error) {
 }
 
 func (t *Tester) reset(ctx context.Context) (*run, error) {
+	if err := t.setServerClock(ctx, 0); err != nil {
+		return nil, err
+	}
 	if err := t.replacePrograms(ctx); err != nil {
 		return nil, err
 	}

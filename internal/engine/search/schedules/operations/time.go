@@ -2,16 +2,21 @@ package operations
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
 )
 
-// Time passes without waiting: keys expire, stored times move back, and the program moves its own clock.
+// Time passes without waiting: keys expire, stored times move back, and the program moves its own clock. The server's
+// clock moves only if the program reads it, since it then no longer agrees with the deadlines that a client computes.
 
 const (
 	// shortWait outlasts the usual holds and leases, but not the time for which queues keep their jobs.
@@ -43,14 +48,58 @@ func (r *run) passTime(ctx context.Context, wait time.Duration) (matters bool) {
 			r.fail(k.expire(ctx))
 			matters = true
 		}
+		if k.Expires && k.Deadline == 0 {
+			r.note("Not tested: the end of leases and sessions when time passes.")
+		}
 	}
-	r.fail(each(ctx, r.stores, "age the data", func(ctx context.Context, store appdata.Dated) error {
-		aged, err := store.Age(ctx, wait)
-		matters = matters || aged
-		return err
-	}))
+	matters = r.ageStores(ctx, wait) || matters
+	for _, name := range r.unmoved {
+		r.note("Not tested: time that passes for %s.", name)
+	}
 	r.fail(r.setClocks(ctx, r.clockAhead+wait))
 	return matters || r.Program.Clock != ""
+}
+
+// ageStores lets time pass for what the stores measure, and reports whether there was anything.
+func (r *run) ageStores(ctx context.Context, wait time.Duration) (moved bool) {
+	if r.gate.ReadsClock() {
+		err := r.setServerClock(ctx, r.serverAhead+wait)
+		if err == nil {
+			return true
+		}
+		r.unmoved = append(r.unmoved, fmt.Sprintf("the clock of Redis, which the program reads (%v)", err))
+	}
+	r.fail(each(ctx, r.stores, "age the data", func(ctx context.Context, store appdata.Dated) error {
+		aging, err := store.Age(ctx, wait)
+		moved, r.unmoved = moved || aging.Moved, append(r.unmoved, aging.Unmoved...)
+		return err
+	}))
+	return moved
+}
+
+// setServerClock sets by how much the clock of the only store is ahead.
+func (t *Tester) setServerClock(ctx context.Context, ahead time.Duration) error {
+	if ahead == t.serverAhead {
+		return nil
+	}
+	clocks, canMove := t.server.Cluster.(cluster.Clocks)
+	refuser, mayRefuse := t.server.Cluster.(cluster.ClockRefuser)
+	_, usersOwn := t.server.Cluster.(clients.Existing)
+	switch {
+	case !canMove || usersOwn:
+		return errors.New("faultline has not started that server")
+	case len(t.stores) > 1:
+		return errors.New("the other store shares that clock")
+	case mayRefuse && refuser.ClockFaults() != nil:
+		return refuser.ClockFaults()
+	}
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	if err := clocks.Skew(ctx, t.server.Node.Name, cluster.Skew{Offset: ahead}); err != nil {
+		return err
+	}
+	t.serverAhead = ahead
+	return nil
 }
 
 // setClocks tells all running instances by how much their clocks are ahead.

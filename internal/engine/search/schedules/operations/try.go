@@ -52,17 +52,22 @@ type knowledge struct {
 	since time.Time
 	// simplified has the attempts that Simplify has made, by their schedules.
 	simplified map[string]Attempt
+	// data has what the latest serial runs of each order have left in the stores.
+	data map[string][]serial.Data
 	// killed has runs in which A has died before a request.
 	killed map[explore.Position][]serial.Run
 }
 
 // learn performs a serial run with this order of the tested calls.
 func (t *Tester) learn(ctx context.Context, k *knowledge, order []serial.Call, pause time.Duration) error {
-	r, err := t.runSerially(ctx, calls{k.calls.prepare, order, k.calls.observe}, pause)
+	inOrder := k.calls
+	inOrder.tested = order
+	r, err := t.runSerially(ctx, inOrder, pause)
 	if err != nil {
 		return err
 	}
 	k.spec.Learn(r.ops)
+	k.learnData(order, r.data)
 	return nil
 }
 
@@ -86,21 +91,27 @@ func (t *Tester) noteMasks(s *serial.Spec) {
 
 // Try plays a case, and compares it with the serial runs. An anomaly is only a suspicion until Prove confirms it.
 func (t *Tester) Try(ctx context.Context, c Case) (Attempt, error) {
-	a, err := t.tryOnce(ctx, c)
-	if err == nil && t.mayRecover(a) {
-		c.Scenario.Recovers = true
-		a, err = t.tryOnce(ctx, c)
+	c.Scenario.Recovers = c.Scenario.Recovers || t.promisesRecovery(c)
+	if t.comparesData(c) && t.choicesOf(c.Scenario) > 0 { // data that vary by chance can hide any damage
+		c.Scenario.Again = true
 	}
+	a, err := t.tryOnce(ctx, c)
 	options := a.Trace.Options
 	for play := 1; play < t.playsFor(c) && err == nil && a.Passed(); play++ {
 		a, err = t.tryOnce(ctx, a.Case)
 		options = withOptions(options, a.Trace.Options)
 	}
-	a.Trace.Options = options
-	if err == nil && a.Passed() {
-		a.Trace.Urgent = a.played.conflictingSwitches()
+	if a.Trace.Options = options; t.hasWaiter(c.Scenario) {
+		a.Trace.Options = onlySwitches(options)
 	}
-	return a, err
+	if err != nil || !a.Passed() {
+		return a, err
+	}
+	a.Trace.Urgent = a.played.conflictingSwitches()
+	if len(c.Schedule) == 0 || c.Scenario.Again || a.Unreached || !t.comparesData(c) {
+		return a, nil
+	}
+	return t.followDamage(ctx, a)
 }
 
 func (t *Tester) tryOnce(ctx context.Context, c Case) (Attempt, error) {
@@ -118,6 +129,7 @@ func (t *Tester) knowledgeOf(s Scenario) *knowledge {
 	// The times in old serial runs could explain a time that is wrong.
 	if k == nil || len(t.masks) > 0 && time.Since(k.since) > 2*serial.ClockSlack {
 		k = &knowledge{calls: t.callsOf(s), since: time.Now()}
+		k.calls.readsData, k.data = !s.Again && t.comparesData(Case{Scenario: s}), map[string][]serial.Data{}
 		k.simplified, k.killed = map[string]Attempt{}, map[explore.Position][]serial.Run{}
 		t.scenarios[s.String()] = k
 	}
@@ -131,6 +143,7 @@ func (t *Tester) tryWith(ctx context.Context, c Case, k *knowledge) (Attempt, er
 	}
 	if len(c.Schedule) == 0 && !a.Hangs && !a.played.Waited[explore.A] { // it was a serial run
 		k.spec.Learn(a.played.ops)
+		k.learnData(a.played.ops.Tested().Calls(), a.played.data)
 	}
 	err = t.judge(ctx, &a, k)
 	t.noteMasks(&k.spec)
@@ -186,7 +199,7 @@ func (t *Tester) attempt(ctx context.Context, c Case, pace pace) (Attempt, error
 				explore.Command(c.Schedule[0].At.Shape), rarePlaysMax)
 			a.Undecided = ""
 			return a, nil
-		case play >= playsMax, !a.played.Hasty && !a.played.TimedOut:
+		case play >= playsMax, !a.played.TimedOut && (!a.played.Hasty || t.hasWaiter(c.Scenario)):
 			return a, nil
 		case a.played.Hasty: // the machine may have been busy
 			for i := range habits {
@@ -204,7 +217,7 @@ func (t *Tester) playOnce(ctx context.Context, c Case, habits []gate.Habits, pac
 	a := Attempt{Case: c, played: p}
 	if op, hangs := p.ops.Hanging(); hangs && errors.Is(err, errHangs) {
 		a.Hangs = true
-		if t.waiters[op.F] || op.Role == serial.Recover {
+		if t.waiters[op.F] && !t.lostWakeUp(p, op) || op.Role == serial.Recover {
 			a.Undecided = err.Error() + "; if it is meant to wait, limit the wait and raise Refused"
 		}
 		return a, t.endPrograms()
@@ -311,6 +324,9 @@ func (t *Tester) judge(ctx context.Context, a *Attempt, k *knowledge) error {
 		const doubt = "the run took %v, so a lease of %v may have ended while its holder was held; use longer leases"
 		a.Doubt = fmt.Sprintf(doubt, a.played.tested.Round(time.Millisecond), t.shortestLease)
 	}
+	if a.Anomaly != "" && a.played.unmoved != nil && a.Scenario.Recovers {
+		a.Doubt = "the recovery may have come too early, since no time has passed for " + a.played.unmoved[0]
+	}
 	return nil
 }
 
@@ -318,6 +334,9 @@ func (t *Tester) judge(ctx context.Context, a *Attempt, k *knowledge) error {
 func likeliestFirst(r serial.Run) [][]serial.Call {
 	returned := slices.DeleteFunc(r.Tested(), func(op serial.Op) bool { return op.Outcome == serial.Raised })
 	slices.SortFunc(returned, func(a, b serial.Op) int { return cmp.Compare(a.End, b.End) })
+	if len(returned) > 0 && returned[0].Waits {
+		return serial.Orders(r)
+	}
 	return slices.Insert(serial.Orders(r), 0, returned.Calls())
 }
 

@@ -67,9 +67,9 @@ func (t *Tester) twoKeysWork(ctx context.Context) (bool, error) {
 // withTwoKeys returns the pairs that can meet although they have different keys.
 func (t *Tester) withTwoKeys(scenarios []Scenario) (all []Scenario) {
 	for _, s := range scenarios {
-		bothWrite := s.B != "" && t.changes(s.Prepare, s.A) && t.writers[s.B]
+		bothWrite := s.B != "" && t.changes(s.Prepare, s.A) && t.writers[s.B] && !t.waiters[s.B]
 		if bothWrite && (t.usesKey[s.B] || t.setupPerKey) && t.shares[s.A] && t.shares[s.B] {
-			s.TwoKeys, s.Again = true, false
+			s.TwoKeys = true
 			all = append(all, s)
 		}
 	}
