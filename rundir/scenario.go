@@ -28,6 +28,8 @@ type Overslept struct {
 	Client string        `json:"client"`
 	From   time.Duration `json:"from_ns"`
 	To     time.Duration `json:"to_ns"`
+	// Usually is set if the client has woken up by itself in the end. It is how soon a release wakes it without a fault.
+	Usually time.Duration `json:"usually_ns,omitempty"`
 }
 
 // A Delay is a period in which faultline did not run, a server did not answer, or a client's requests had to wait.

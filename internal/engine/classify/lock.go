@@ -35,10 +35,9 @@ func (s scenarioRun) blameLock(anomalies []rundir.Anomaly) {
 	}
 	for i := range anomalies {
 		a := &anomalies[i]
-		// A holder has lost nothing if the lock has wrongly let in a visitor, or A after its fault.
-		intruded := slices.ContainsFunc(a.Ops, s.visits) || s.grantedToALast(*a)
-		wrongVisit := doubleHold != nil && doubleHold.limitation == "" && intruded
-		follows := a.Name == locks.LostUpdate || a.Name == locks.UnnoticedLoss && (len(s.faults) == 0 || wrongVisit)
+		// A holder has lost nothing if the lock has wrongly let in another client.
+		intruded := doubleHold != nil && doubleHold.limitation == "" && s.keptItsLease(*a)
+		follows := a.Name == locks.LostUpdate || a.Name == locks.UnnoticedLoss && (len(s.faults) == 0 || intruded)
 		switch {
 		case follows && doubleHold != nil:
 			assign(a, *doubleHold)
@@ -61,10 +60,15 @@ func (s scenarioRun) addLostWakeUp(res *rundir.Results) error {
 		return nil
 	}
 	a := checker.Anomaly{Name: locks.StuckLock, Form: "lost-wake-up", Key: s.h.Keys()[0], Ops: []int{}, Time: slept.To}
-	a.Explain = fmt.Sprintf("%s went on waiting from %s to %s, although no client held the lock. "+
-		"Another client then got it at once.", slept.Client, checker.At(slept.From), checker.At(slept.To))
+	proof := "Another client then got it at once."
+	if slept.Usually > 0 {
+		proof = fmt.Sprintf("It does not poll: when it waited again, each release woke it within %v.",
+			slept.Usually.Truncate(time.Millisecond)+time.Millisecond)
+	}
+	a.Explain = fmt.Sprintf("%s went on waiting from %s to %s, although no client held the lock. %s",
+		slept.Client, checker.At(slept.From), checker.At(slept.To), proof)
 	return res.Add(checker.Result{
-		Checker: "waiters", Verdict: checker.Invalid, Ops: s.h.Len(), Anomalies: []checker.Anomaly{a},
+		Checker: WaitersCheck, Verdict: checker.Invalid, Ops: s.h.Len(), Anomalies: []checker.Anomaly{a},
 	})
 }
 
@@ -105,6 +109,8 @@ func (s scenarioRun) twoHolders(a rundir.Anomaly) blame {
 	mayHaveExpired := func(acquire int) bool { return s.leaseOf(acquire, a.Time).end <= a.Time }
 	expired := func(acquire int) bool { return !s.Renews && mayHaveExpired(acquire) }
 	switch {
+	case own >= 0 && len(s.faults) > 0 && servers.guarantee == "" && s.grantedToExpiredWaiter(holders[own], len(holders)-1):
+		return blame{guarantee: guarantee.WithinLease}
 	case slices.ContainsFunc(holders, expired) && servers.guarantee != "":
 		return blame{servers.guarantee, guarantee.LeaseEnd}
 	case slices.ContainsFunc(holders, expired):
@@ -277,11 +283,22 @@ func (s scenarioRun) holders(a rundir.Anomaly) (acquires []int) {
 	return acquires
 }
 
-// grantedToALast reports whether A has got the latest grant in the witness of an anomaly.
-func (s scenarioRun) grantedToALast(a rundir.Anomaly) bool {
+// keptItsLease reports whether the earlier holder in the witness of an anomaly still had its lease at the later grant.
+// Only A has faults, so any other holder had.
+func (s scenarioRun) keptItsLease(a rundir.Anomaly) bool {
 	holders := s.holders(a)
-	byGrant := func(x, y int) int { return cmp.Compare(s.h.Done(x), s.h.Done(y)) }
-	return len(holders) > 1 && s.isA(slices.MaxFunc(holders, byGrant))
+	if slices.ContainsFunc(a.Ops, s.visits) {
+		return true
+	}
+	if len(holders) < 2 {
+		return false
+	}
+	slices.SortFunc(holders, func(x, y int) int { return cmp.Compare(s.h.Done(x), s.h.Done(y)) })
+	earlier, granted := holders[0], s.h.Done(holders[len(holders)-1])
+	refused := slices.ContainsFunc(s.Answered, func(r rundir.AnsweredRequest) bool {
+		return r.Refused && r.Op != locks.Acquire && s.h.Done(earlier) < r.Sent && r.Answered < a.Time
+	})
+	return !s.isA(earlier) || s.leaseOf(earlier, granted).end > granted && !refused
 }
 
 // visits reports whether an event of a witness is the release of a client that came and went during a fault.

@@ -45,6 +45,7 @@ func (r Run) scenario(ctx context.Context, res *rundir.Results) (err error) {
 		err = s.addLostWakeUp(res)
 		s.blameLock(res.Anomalies)
 		err = errors.Join(err, r.beyondLockPromise(ctx, s, res), r.worksWithoutFaults(ctx, s, res))
+		err = errors.Join(err, s.addWrongGrant(res, max(1, r.Test.Promise.Permits)))
 	} else {
 		s.blameData(r.Test.Workload, res)
 	}

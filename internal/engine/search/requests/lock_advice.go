@@ -2,6 +2,7 @@ package requests
 
 import (
 	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/internal/engine/classify"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests/culprit"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests/scenario"
@@ -35,6 +36,10 @@ func (s *programSearch) explainLock(o *search.Occurrence, a *attempt, folder *ru
 	o.Retakes = found.Effect == culprit.Retaken
 	if o.Anomaly == locks.DoubleHold && o.Retakes {
 		o.Operation = inRenewal
+	}
+	// Unless a holder's lock was touched, a renewal was only the latest request before the wrong grant.
+	if (found.Effect == culprit.Admitted || o.Example.Checker == classify.WaitersCheck) && o.Operation == inRenewal {
+		o.Operation = locks.Acquire
 	}
 	if o.Anomaly == locks.StuckLock && a.StillWaits && o.Operation == inRenewal { // a waiter has heartbeats too
 		o.Operation = locks.Acquire

@@ -175,6 +175,10 @@ type batch struct {
 	taken  atomic.Int64
 	limits search.Budget            // ends the wait of a worker whose programs are starting
 	shared *scenariorun.SharedFault // nil without a fault of the servers
+
+	// ended counts the cases with a result, from the time firstEnded on. The core's lock protects both.
+	ended      int
+	firstEnded time.Duration
 }
 
 // Next implements search.Space. A worker whose programs have not started leaves the cases to the others.
@@ -260,15 +264,26 @@ func (b *batch) Learn(a *attempt, r search.Result, found []search.Finding) error
 	for _, f := range found {
 		b.core.Progress("%s", b.core.Record.Announce(f))
 	}
+	if b.ended++; b.ended == 1 {
+		b.firstEnded = b.core.Elapsed()
+	}
 	if a.stage != noFaults && time.Since(b.progress) >= progressEvery {
 		b.progress = time.Now()
 		c := b.count(a.stage)
-		b.core.Progress("tried %d of %d %s", c.Tried, c.Of, a.stage)
+		b.core.Progress("tried %d of %d %s%s", c.Tried, c.Of, a.stage, b.timeLeft(a.stage))
 	}
 	if r.Case.Outcome == verdict.Passed {
 		return os.RemoveAll(a.Folder)
 	}
 	return nil
+}
+
+// timeLeft estimates how long the single faults still take. The time of the other stages is limited, or short.
+func (b *batch) timeLeft(of stage) string {
+	if of != singleFaults {
+		return ""
+	}
+	return search.TimeLeft(b.core.Elapsed()-b.firstEnded, b.ended-1, len(b.all)-b.ended)
 }
 
 // confirm lets the core choose and replay the clearest run of each new finding. The replays have new programs,

@@ -31,6 +31,8 @@ const (
 	Removed     Effect = "removed"
 	Overwritten Effect = "overwritten"
 	Retaken     Effect = "retaken"
+	// Admitted means that the earlier holder's lock was intact, and that an acquire has let another client in.
+	Admitted Effect = "admitted"
 	// Ignored means that no request is to blame, since the program has ignored a refusal.
 	Ignored Effect = "ignored"
 )
@@ -123,17 +125,43 @@ func (r Run) ofDoubleHold(earlier, newest holder) Culprit {
 			doubt = true
 		}
 	}
-	if doubt || newest.granted > earlier.invoked+r.Lease { // the earlier lease may simply have ended
+	if doubt || newest.granted > r.leaseStart(earlier, created, newest.granted)+r.Lease { // it may simply have ended
 		return Culprit{}
 	}
-	for i, e := range r.sentIn(newest) {
+	sent := r.sentIn(newest)
+	for i, e := range sent {
 		actsOnOldCheck := isScript(e) && e.Late() && i > 0
 		sameLock := func(w intercept.Entry) bool { return shareKey(w, e, r.Key) }
 		if between(e) && succeeded(e) && (overwrites(e) || actsOnOldCheck) && slices.ContainsFunc(created, sameLock) {
 			return blame(e, Overwritten, "It took the lock while "+owner+" held it.")
 		}
 	}
-	return Culprit{}
+	// Of the requests that name the lock, the last one has told the client that it was free.
+	sent = slices.DeleteFunc(sent, func(e intercept.Entry) bool { return !between(e) || !names(e, r.Key) })
+	if len(created) == 0 || len(sent) == 0 {
+		return Culprit{}
+	}
+	last := sent[len(sent)-1]
+	sameKey := func(w intercept.Entry) bool { return shareKey(w, last, r.Key) }
+	if writes(last) && !isScript(last) && slices.ContainsFunc(created, sameKey) { // the holder's key was gone
+		return Culprit{}
+	}
+	admitted := fmt.Sprintf("After its reply, %s took the lock while %s held it.", intercept.Name(newest.worker), owner)
+	return blame(last, Admitted, admitted)
+}
+
+// leaseStart returns when a holder's acquire has begun, or when it has last extended the lease of a key that the
+// acquire has created.
+func (r Run) leaseStart(h holder, created []intercept.Entry, before time.Duration) time.Duration {
+	start := h.invoked
+	for _, e := range r.Requests {
+		sameLock := func(w intercept.Entry) bool { return shareKey(w, e, r.Key) }
+		inTime := start < e.At && e.At < start+r.Lease && e.AnsweredAt <= before
+		if e.Worker == h.worker && e.Granted && inTime && slices.ContainsFunc(created, sameLock) {
+			start = e.At
+		}
+	}
+	return start
 }
 
 // renewsOver reports whether a request is another client's renewal that has replaced the owner. Even a correct

@@ -70,6 +70,8 @@ func TestTheCulpritOfTwoHolders(t *testing.T) {
 		takes + "C release: EVAL {del} k → nil; A acquire: SET k A1 → OK; A holds": "",
 		takes + "A acquire: SET k A1 NX → nil; A holds":                            "",
 		queues + "A acquire: delete /k/y-02 → OK; C holds":                         "",
+		takes + "C acquire: EVAL {exists,set} k → 2; C holds":                      "EVAL {exists,set} k",
+		takes + "wait; C acquire: EVAL {exists,set} k → 2; C holds":                "",
 		queues + "A acquire: delete /k/x-01 → OK; C holds":                         "delete /k/x-01",
 	} {
 		run, a := transcript(t, strings.Split(lines, "; "))

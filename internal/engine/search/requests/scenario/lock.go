@@ -124,6 +124,7 @@ type lockPlay struct {
 	// waitEnd is when A's long wait is over. takenAt is the last time in it at which the rivals certainly held the lock.
 	waitEnd, takenAt atomic.Int64
 	delays           delays
+	naps             naps
 	// placeEnd is when the place of the dead waiter ahead of A has expired, or 0.
 	placeEnd time.Duration
 }
@@ -131,7 +132,7 @@ type lockPlay struct {
 func (s lockScript) run(ctx context.Context, p *play) error {
 	l := &lockPlay{play: p, script: s}
 	for _, c := range p.clients {
-		l.all = append(l.all, &locker{client: c, play: p})
+		l.all = append(l.all, &locker{client: c, play: l})
 	}
 	used, _ := Workers(p.Workload)
 	l.a, l.rivals, l.c = l.all[intercept.Victim], l.all[1:used-1], l.all[used-1]
@@ -143,9 +144,7 @@ func (s lockScript) run(ctx context.Context, p *play) error {
 	if err := p.begin(ctx, warmUp); err != nil {
 		return err
 	}
-	if len(l.requests.Faults()) == 0 {
-		defer l.measureDelays(ctx)()
-	}
+	defer l.measureDelays(ctx)()
 	if err := l.prepare(ctx); err != nil {
 		return err
 	}

@@ -33,8 +33,18 @@ func (d *delays) add(from, to, least time.Duration) {
 	}
 }
 
-// measureDelays notes when this process does not get to run. The returned function ends that, and adds these delays
-// and the servers' slow replies to the outcome.
+// within returns how much of a period was delayed.
+func (d *delays) within(from, to time.Duration) (sum time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, delay := range d.all {
+		sum += max(0, min(to, delay.To)-max(from, delay.From))
+	}
+	return sum
+}
+
+// measureDelays notes when this process does not get to run. The returned function ends that. In a scenario without
+// faults, it adds these delays and the servers' slow replies to the outcome.
 func (l *lockPlay) measureDelays(ctx context.Context) (end func()) {
 	least := min(slow, l.leases(slowLease))
 	ctx, cancel := context.WithCancel(ctx)
@@ -49,6 +59,8 @@ func (l *lockPlay) measureDelays(ctx context.Context) (end func()) {
 	return func() {
 		cancel()
 		measuring.Wait()
-		l.outcome.Delays = append(l.delays.all, l.requests.SlowReplies(least)...)
+		if len(l.requests.Faults()) == 0 {
+			l.outcome.Delays = append(l.delays.all, l.requests.SlowReplies(least)...)
+		}
 	}
 }

@@ -51,7 +51,11 @@ func (l *lockPlay) free(ctx context.Context) error {
 		return nil
 	}
 	l.await(ctx, locks.Patience(l.Workload.Lease), allLeft)
-	return l.finished(ctx, 0)
+	if err := l.finished(ctx, 0); err != nil {
+		return err
+	}
+	l.judgeNap(ctx)
+	return nil
 }
 
 func (l *lockPlay) patience() time.Duration {

@@ -15,7 +15,7 @@ import (
 type locker struct {
 	*client
 
-	play   *play
+	play   *lockPlay
 	shared bool // it takes the lock for reading
 
 	hold   atomic.Pointer[hold] // nil unless it holds the lock
@@ -83,11 +83,15 @@ func (l *locker) warmUp(ctx context.Context, key string) error {
 
 // acquire makes one attempt, which may block.
 func (l *locker) acquire(ctx context.Context, key string, more map[string]any) bool {
-	l.asking.Store(int64(max(1, l.play.now())))
+	asked := max(1, l.play.now())
+	l.asking.Store(int64(asked))
 	defer l.asking.Store(0)
 	done := l.do(ctx, l.acquisition(key, more))
 	if done.Type == history.OK {
 		l.hold.Store(l.granted(key, done.Value))
+	}
+	if key == Key {
+		l.play.noteAnswer(l, asked, done.Type == history.OK)
 	}
 	return done.Type == history.OK
 }
@@ -126,8 +130,9 @@ func (l *locker) release(ctx context.Context) { l.releaseWith(ctx, nil) }
 
 // releaseWith releases the lock, if the client has it. more has further fields of the operation.
 func (l *locker) releaseWith(ctx context.Context, more map[string]any) {
-	if h := l.hold.Swap(nil); h != nil && ctx.Err() == nil {
-		l.do(ctx, h.operation(locks.Release, more))
+	h := l.hold.Swap(nil)
+	if h != nil && ctx.Err() == nil && l.do(ctx, h.operation(locks.Release, more)).Type == history.OK {
+		l.play.noteRelease(h)
 	}
 }
 

@@ -56,6 +56,9 @@ type session struct {
 // A sender takes the time of one request, and longer if a fault holds it. The client then applies the request.
 type sender func(request string)
 
+// push is no request, but a message that a client gets from its server.
+const push = "message"
+
 // Now implements workloads.Clock.
 func (r *testRun) Now() time.Duration { return time.Since(r.began) }
 
@@ -72,6 +75,9 @@ func (r *testRun) send(worker int, request string) {
 	}
 	message := &gateway.Passage{Message: wire.Message{Kind: wire.Request, Name: request, Text: request}}
 	message.Access = wire.Access{Shape: request, ReadOnly: request == "GET"}
+	if request == push {
+		message.Kind = wire.Push
+	}
 	if r.requests == nil {
 		return
 	}
@@ -217,6 +223,7 @@ type play struct {
 	scenario      string
 	fault         *nemesis.Step // may be nil
 	shortTimeouts bool
+	options       map[string]string
 	// leaks is how often client A overtakes the other clients although it should be detained.
 	leaks int
 }
@@ -236,7 +243,7 @@ type played struct {
 
 func (p play) instance(t *testing.T) *workloads.Instance {
 	t.Helper()
-	values, err := options.Resolve(p.workload.Options, nil)
+	values, err := options.Resolve(p.workload.Options, p.options)
 	if err != nil {
 		t.Fatal(err)
 	}
