@@ -1,7 +1,7 @@
 package postgres_test
 
 import (
-	"fmt"
+	"encoding/json"
 	"slices"
 	"strings"
 	"testing"
@@ -30,7 +30,8 @@ func TestIntegrationTimePassesForEveryType(t *testing.T) {
 
 	changes, err := store.(appdata.Readable).Changes(t.Context())
 	resettest.Must(t, err)
-	if text := fmt.Sprintf("%s", changes); len(changes) != 3 || !strings.Contains(text, `"worker": "w"`) {
+	text, err := json.Marshal(changes)
+	if err != nil || len(changes) != 3 || !strings.Contains(string(text), `"worker":"w"`) {
 		t.Errorf("the changes are %s", text)
 	}
 
