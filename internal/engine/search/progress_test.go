@@ -27,3 +27,14 @@ func TestProgressIsNeverSilentForTenSeconds(t *testing.T) {
 		}
 	})
 }
+
+func TestTimeLeftFollowsTheRateSoFar(t *testing.T) {
+	for left, want := range map[int]string{0: "", 1: "; about 1s left", 90: "; about 45s left", 287: "; about 2m20s left"} {
+		if got := TimeLeft(10*time.Second, 20, left); got != want {
+			t.Errorf("%d cases: got %q, want %q", left, got, want)
+		}
+	}
+	if got := TimeLeft(10*time.Second, 2, 100); got != "" {
+		t.Errorf("two cases give %q", got)
+	}
+}

@@ -24,7 +24,7 @@ func TestACaseSurvivesItsText(t *testing.T) {
 		}
 	}
 	odd := program.Operations[3]
-	scenario := operations.Scenario{Prepare: []string{odd, odd}, A: odd, B: odd}
+	scenario := operations.Scenario{Prepare: []string{odd, odd}, A: odd, B: odd, Again: true, First: odd}
 	c, err := operations.Parse(operations.Text(operations.Case{Scenario: scenario}), program)
 	if err != nil || !reflect.DeepEqual(c.Scenario, scenario) {
 		t.Errorf("got %+v, %v", c, err)

@@ -98,7 +98,7 @@ func (t *Tester) study(ctx context.Context, prepare []string, f string) (*playba
 		return known, nil
 	}
 	how := pace{findsChange: true}
-	if t.waiters[f] {
+	if t.waiters[f] && t.longest[f] > 0 {
 		how.timeout = min(t.timeout, waiterTimeout+heldFactor*t.longest[f])
 	}
 	p, err := t.play(ctx, Case{Scenario: s}, nil, how)

@@ -14,7 +14,8 @@ import (
 // An operation may be meant to wait for another one, like the consumer of an empty queue. From a state in which it
 // waits, it is tested beside each operation after which it returns. If it then sleeps on, it has lost its wake-up.
 
-// waiterTimeout replaces the timeout for an operation that has already waited for all of it, if it runs alone.
+// waiterTimeout is how much longer than usual a known waiter may take alone. Each further wait for the whole timeout
+// would slow the survey.
 const waiterTimeout = time.Second
 
 // noteHang decides whether a call that hangs in a serial run is meant to wait. It is if it has asked the store to
