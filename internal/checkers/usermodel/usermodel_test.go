@@ -220,7 +220,11 @@ func TestBudgetsEndACheck(t *testing.T) {
 		"memory limit":            {modelOf(tickets.Step), checker.Budget{Memory: 1 << 20}},
 		"never starts one":        {declared.Program{}, checker.Budget{}},
 	} {
-		if r, _ := check(t, c.program, c.budget, long); r.Verdict != checker.Unknown || !strings.Contains(r.Reason, want) {
+		h := long
+		if c.program.Check == declared.ByHistory { // a busy machine would spend the budget on sending a long one
+			h = serial(t, "0 take 1 1")
+		}
+		if r, _ := check(t, c.program, c.budget, h); r.Verdict != checker.Unknown || !strings.Contains(r.Reason, want) {
 			t.Errorf("got %v; want %q", r, want)
 		}
 	}
