@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
@@ -101,7 +102,7 @@ type archiver interface {
 
 // firstFile returns the name of a file with content in a node's data. Without one, erasing would only restart the node.
 func firstFile(ctx context.Context, a archiver, node string) (name string, err error) {
-	defer func() { err = errors.Join(err, a.Resume(context.WithoutCancel(ctx), node)) }()
+	defer func() { err = errors.Join(err, resume(ctx, a, node)) }()
 	if err := a.Pause(ctx, node); err != nil {
 		return "", err
 	}
@@ -119,6 +120,16 @@ func firstFile(ctx context.Context, a archiver, node string) (name string, err e
 		return "", fmt.Errorf("%s has no file in its data folder; let it keep its data in {{.Data}}", node)
 	}
 	return name, nil
+}
+
+// resumeTimeout is far more than a busy container engine needs. It only keeps a stuck engine from blocking the run.
+const resumeTimeout = 30 * time.Second
+
+// resume lets a node continue, even if the run was interrupted.
+func resume(ctx context.Context, p cluster.Pauser, node string) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), resumeTimeout)
+	defer cancel()
+	return p.Resume(ctx, node)
 }
 
 func firstFileIn(archive io.Reader) string {
