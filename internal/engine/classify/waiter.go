@@ -16,8 +16,8 @@ import (
 // WaitersCheck is the name of the check that finds lost wake-ups, and grants to waiters whose lease has ended.
 const WaitersCheck = "waiters"
 
-// grantedToExpiredWaiter reports whether A's lease has ended while it still had to wait, and A has then asked the
-// servers again and taken the lock. With one more check it would have noticed. A client that is paused after its
+// grantedToExpiredWaiter reports whether A's lease has ended while it still had to wait, and A has then sent
+// another request and taken the lock. With one more check it would have noticed. A client that is paused after its
 // last request cannot know, and neither can one that had already won when the fault began.
 func (s scenarioRun) grantedToExpiredWaiter(acquire, permits int) bool {
 	invoked, returned, ttl := s.h.Invoke(acquire), s.h.Done(acquire), s.ttl(acquire)
@@ -41,7 +41,7 @@ func (s scenarioRun) grantedToExpiredWaiter(acquire, permits int) bool {
 }
 
 // addWrongGrant reports such a grant beside another holder, if the checker has not. It sees no double hold if the
-// client reports its loss in the moment of the grant, but the client's caller has been told that it has the lock.
+// client reports its loss in the moment of the grant, but acquire has already returned success to its caller.
 func (s scenarioRun) addWrongGrant(res *rundir.Results, permits int) error {
 	isDoubleHold := func(a rundir.Anomaly) bool { return a.Name == locks.DoubleHold }
 	if len(s.faults) == 0 || s.serverFault().guarantee != "" || slices.ContainsFunc(res.Anomalies, isDoubleHold) {

@@ -29,7 +29,7 @@ const (
 	CallCheck  = "(check)"
 )
 
-// ErrOtherWorkload means that a program has a workload of its own, but was asked for another one.
+// ErrOtherWorkload means that a program has a workload of its own, but the run names another workload.
 var ErrOtherWorkload = errors.New("the client program brings its own workload")
 
 // Declaration is the field "custom" of a program's first answer.

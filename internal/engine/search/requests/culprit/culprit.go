@@ -136,7 +136,7 @@ func (r Run) ofDoubleHold(earlier, newest holder) Culprit {
 			return blame(e, Overwritten, "It took the lock while "+owner+" held it.")
 		}
 	}
-	// Of the requests that name the lock, the last one has told the client that it was free.
+	// Of the requests that name the lock, the last one returned that the lock was free.
 	sent = slices.DeleteFunc(sent, func(e intercept.Entry) bool { return !between(e) || !names(e, r.Key) })
 	if len(created) == 0 || len(sent) == 0 {
 		return Culprit{}

@@ -102,8 +102,8 @@ func (l *lockPlay) onlyReordered() bool {
 	})
 }
 
-// wakeUp lets a client wait for a new lock that the rivals hold for some time. It returns how long after their release
-// it has the lock, and whether a message of the servers has woken it. The history has none of this.
+// wakeUp lets a client wait for a new lock that other clients hold for some time. It returns the time from their
+// release until it has the lock, and whether a message of the servers woke it. The history has none of this.
 func (l *lockPlay) wakeUp(ctx context.Context, waiter *locker, held time.Duration) (took time.Duration, woken bool) {
 	if !l.outcome.Renews && held > l.leases(fresh) {
 		return 0, false

@@ -113,7 +113,7 @@ type client struct {
 	// active is the time of its latest traffic.
 	active                      time.Time
 	waited, wasSilent, timedOut bool
-	// notified is set if it has got a message, other than a confirmation, that it has not asked for.
+	// notified is set if the client got a message that is neither a reply nor a confirmation.
 	notified bool
 }
 

@@ -18,8 +18,8 @@ import (
 // would slow the survey.
 const waiterTimeout = time.Second
 
-// noteHang decides whether a call that hangs in a serial run is meant to wait. It is if it has asked the store to
-// block, or if no earlier operation can have left it a lock.
+// noteHang decides whether a call that hangs in a serial run is meant to wait. It is if it has sent a blocking
+// request, or if no earlier operation can have left it a lock.
 func (t *Tester) noteHang(p *playback) {
 	op, _ := p.ops.Hanging()
 	t.hangers[op.F] = true
