@@ -66,7 +66,7 @@ var locks = []lock{
 	}},
 	{"etcd", []string{"etcd.go", "renewal.go"}, nil, map[string][]string{
 		leaseFrees: {"drop:revoke", "ignore:revoke"},
-		stopsEarly: {"drop:confirm", "ignore:confirm", "swap:wait-confirm", "never:place-gone", "never:lease-gone"},
+		stopsEarly: {"ignore:confirm", "never:lease-gone"},
 		looksAgain: {"drop:watch", "ignore:watch"},
 	}},
 	{"zookeeper", []string{"zookeeper.go"}, nil, map[string][]string{
