@@ -118,6 +118,20 @@ func (c *Client) Resume() error {
 
 func (c *Client) has(f string) bool { return slices.Contains(c.Operations, f) }
 
+func (c *Client) meets(n needs) bool {
+	return !slices.ContainsFunc(n.fs[:n.required], func(f string) bool { return !c.has(f) })
+}
+
+// lacks returns the error for a workload whose operations the client does not have. It names one that fits.
+func (c *Client) lacks(n needs) error {
+	advice := ""
+	if i := slices.IndexFunc(workloads(), c.meets); i >= 0 {
+		advice = "; try --workload " + workloads()[i].workload
+	}
+	return fmt.Errorf("the workload %s needs a client with the operations %s; the client has only %s%s",
+		n.workload, strings.Join(n.fs[:n.required], ", "), strings.Join(c.Operations, ", "), advice)
+}
+
 // For implements workloads.Varied.
 func (c *Client) For(workload string) (any, error) {
 	if c.Custom != nil || workload == declared.Workload {
@@ -138,11 +152,8 @@ func (c *Client) For(workload string) (any, error) {
 		return cached{register{c}}, nil
 	}
 	n := workloads()[i]
-	for _, f := range n.fs[:n.required] {
-		if !c.has(f) {
-			return nil, fmt.Errorf("the workload %s needs a client with the operations %s; the client has only %s",
-				workload, strings.Join(n.fs[:n.required], ", "), strings.Join(c.Operations, ", "))
-		}
+	if !c.meets(n) {
+		return nil, c.lacks(n)
 	}
 	switch {
 	case workload == "register" && c.has("cas"):

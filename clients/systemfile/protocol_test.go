@@ -183,7 +183,7 @@ func TestWorkloads(t *testing.T) {
 		t.Errorf("without cas, the client is a %T", x)
 	}
 	for workload, want := range map[string]string{
-		"counter": "the workload counter needs a client with the operations increment, count; the client has only read, write",
+		"counter": "the workload counter needs a client with the operations increment, count; the client has only read, write; try --workload register",
 		"watch":   "the workload watch needs a client in Go",
 	} {
 		if _, err := c.For(workload); err == nil || !strings.Contains(err.Error(), want) {
