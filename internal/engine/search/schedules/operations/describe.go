@@ -87,7 +87,8 @@ func (a Attempt) Fix() string {
 			"If a timer does that, declare its function as the recovery."
 	case a.Anomaly == serial.PartialOperation:
 		return "Make the writes one atomic step, such as a transaction or a script. If a repetition completes the " +
-			"operation and its callers do repeat it, declare it as retried."
+			"operation and its callers do repeat it, declare it as retried. For the worker of a queue, declare " +
+			"instead that it runs at least once, and the recovery that hands its jobs out again."
 	case a.Anomaly == serial.WrongOutcome:
 		return "Pass the error on to the caller, or repeat the request until it succeeds. After a broken connection, " +
 			"do not assume that the request has had no effect."

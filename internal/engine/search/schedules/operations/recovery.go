@@ -80,6 +80,10 @@ func (t *Tester) declarationFor(ctx context.Context, a Attempt) (string, error) 
 			"end: @faultline.observer(final=True), or \"final\" in the other helpers."
 		return fmt.Sprintf(text, observer), nil
 	}
+	if a.Scenario.Recovers && t.Program.Recovery == "" && a.Anomaly != serial.PartialOperation {
+		return "If a job only stays claimed, and a timer of yours hands it out again, declare the timer's function: " +
+			"@faultline.recovery, or \"recovery\" in the other helpers.", nil
+	}
 	if !hasFault || a.Anomaly != serial.PartialOperation || t.hangers[faulted.F] {
 		return "", nil
 	}
