@@ -32,7 +32,7 @@ const NoHits = "the cache had no hits"
 const (
 	getNeverHits = NoHits + ": get never returned a value that set had stored. " +
 		"Check that set stores the value, also with a ttl of 0, and that get reads the same key and returns it"
-	readNeverHits = NoHits + ": each read asked the store, as load does (%.60s). " +
+	readNeverHits = NoHits + ": each read went to the store, as load does (%.60s). " +
 		"Check that the cache is on, that read looks at the key that it fills, and that load bypasses the cache"
 )
 

@@ -124,7 +124,7 @@ func (f shownFinding) scenarioLines() []string {
 	case f.Guarantee == "":
 		lines = append(lines, paragraph(f.Sentence())...)
 	case f.NeverRepeated():
-		lines = append(lines, paragraph("No replay has shown it again. The machine may have been too busy to renew a lease.")...)
+		lines = append(lines, paragraph("No replay has shown it again. It may be a narrow race, or the machine may have been too busy.")...)
 	case f.Scenario.Damage != "":
 		lines = append(lines, paragraph(f.Scenario.Damage)...)
 	}
