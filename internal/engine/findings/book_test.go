@@ -83,6 +83,20 @@ func TestAHolderThatIsNeverToldIsOneFinding(t *testing.T) {
 	}
 }
 
+func TestStuckLocksDifferOnlyByTheirCall(t *testing.T) {
+	for operations, want := range map[[2]string]int{
+		{"acquire", "release"}: 2, {"release", InHold}: 1, {InHold, "release"}: 1,
+	} {
+		var b Book
+		for _, operation := range operations {
+			b.show(Occurrence{Anomaly: "stuck-lock", Guarantee: guarantee.FreeAgain, Operation: operation})
+		}
+		if b.Bugs() != want {
+			t.Errorf("%q: got %d bugs, want %d", operations, b.Bugs(), want)
+		}
+	}
+}
+
 func TestARenewalThatRetakesTheLockIsOneFinding(t *testing.T) {
 	for retakes, want := range map[bool]int{true: 1, false: 2} {
 		var b Book

@@ -73,6 +73,9 @@ func (c cause) compare(f Finding) Likeness {
 	return min(c.compareSymptoms(other), c.compareFaults(f))
 }
 
+// InHold is the operation of a lock's bug whose fault came between acquire and release.
+const InHold = "a hold"
+
 // compareInProgram is for a bug that a scenario of a client program has shown.
 func (c cause) compareInProgram(f Finding) Likeness {
 	other := f.Signature
@@ -92,6 +95,8 @@ func (c cause) compareInProgram(f Finding) Likeness {
 		return Related
 	case c.guarantee == f.Guarantee && (onlySituation || c.guarantee == guarantee.LearnsOfLoss):
 		return Related // the bug lies in the reaction to the fault, whichever operation has met that
+	case c.guarantee == guarantee.FreeAgain && (c.Operation == InHold || other.Operation == InHold):
+		return Related // a connection that breaks during a hold makes a later request fail
 	case c.Operation != other.Operation, c.Site.Error != other.Site.Error:
 		return Different
 	case other.Site.Request == "", other.Site.Request == c.Site.Request:

@@ -10,6 +10,7 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/docker/dockertest"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests"
@@ -63,6 +64,7 @@ var (
 		{"Stamped blind-takeover", inLease, "DEL", nil},
 		{"Renewing silent-error", learns, "", nil},
 		{"Renewing renews-after-error", freeAgain, "SET", nil},
+		{"Renewing growing-lease", freeAgain, "SET", nil},
 		{"Semaphore no-lease", freeAgain, "EVAL", nil},
 		{"Cache late-fill", staleForEver, "SET k", nil},
 		{"Renewing no-renewal-after-error", learns, "", nil},
@@ -93,7 +95,9 @@ var (
 	}
 )
 
-func TestIntegrationProgramsAndTheirTwins(t *testing.T) {
+// needPrograms prepares the environment of testdata/programs.py.
+func needPrograms(t *testing.T) {
+	t.Helper()
 	dockertest.Need(t)
 	helpers, _ := filepath.Abs("../../../examples/client")
 	t.Setenv("PYTHONPATH", helpers)
@@ -102,6 +106,16 @@ func TestIntegrationProgramsAndTheirTwins(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", filepath.Dir(string(python))+":"+os.Getenv("PATH")) // a version manager would slow each start
+}
+
+func testOf(program string) faultline.Test {
+	return faultline.Test{
+		System: "redis", Client: "python3 -BS testdata/programs.py " + program, Options: map[string]string{"mode": "single"},
+	}
+}
+
+func TestIntegrationProgramsAndTheirTwins(t *testing.T) {
+	needPrograms(t)
 	chosen := slices.Concat(pairs, slowPrograms)
 	if scope.EachCommit() {
 		chosen = pairs
@@ -114,10 +128,7 @@ func TestIntegrationProgramsAndTheirTwins(t *testing.T) {
 func (c planted) hunt(t *testing.T) {
 	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
-	test := faultline.Test{
-		System: "redis", Client: "python3 -BS testdata/programs.py " + c.program, Options: map[string]string{"mode": "single"},
-	}
-	s, err := lab.Hunt(t.Context(), test, faultline.Hunting{Findings: 1, Replays: 2, Shrink: -1})
+	s, err := lab.Hunt(t.Context(), testOf(c.program), faultline.Hunting{Findings: 1, Replays: 2, Shrink: -1})
 	if err != nil || s.WriteText(t.Output()) != nil || s.Program == nil {
 		t.Fatal(err)
 	}
@@ -154,6 +165,29 @@ func (c planted) hunt(t *testing.T) {
 	merged, err := hunt.Merge(s.Folder)
 	if err != nil || len(merged.Findings) != len(s.Findings) || merged.Program.Guarantees[found].Proof.Folder != g.Proof.Folder {
 		t.Errorf("the journal gives %+v, %v", merged, err)
+	}
+}
+
+func TestIntegrationOneStuckLockDoesNotHideAnother(t *testing.T) {
+	if scope.EachCommit() {
+		t.Skip("make nightly runs this test")
+	}
+	needPrograms(t)
+	lab := testlab.Lab()
+	lab.Folder = t.TempDir()
+	test := testOf("Renewing renews-after-error late-expiry")
+	s, err := lab.Hunt(t.Context(), test, faultline.Hunting{Stage: "requests", Replays: -1})
+	if err != nil || s.WriteText(t.Output()) != nil {
+		t.Fatal(err)
+	}
+	var stuckIn []string
+	for _, f := range s.Findings {
+		if f.Anomaly == locks.StuckLock {
+			stuckIn = append(stuckIn, f.Signature.Operation)
+		}
+	}
+	if slices.Sort(stuckIn); !slices.Equal(stuckIn, []string{locks.Acquire, locks.Release}) {
+		t.Errorf("the lock is stuck after faults in %q", stuckIn)
 	}
 }
 

@@ -43,6 +43,9 @@ type (
 // Familiar is the novelty of a case whose run a space need not store.
 const Familiar = findings.Familiar
 
+// NewCause is the novelty of a case that no finding explains.
+const NewCause = findings.NewCause
+
 // A Result is what one case has shown.
 type Result struct {
 	// Case has no outcome if the attempt does not count, for example because it was interrupted. One that

@@ -11,6 +11,7 @@ import faultline
 KIND, MISTAKE = [*sys.argv, ""][1:3]
 DELETE = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end"
 EXTEND = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('pexpire', KEYS[1], ARGV[2]) end"
+ADD = EXTEND.replace("ARGV[2]", "redis.call('pttl', KEYS[1]) + ARGV[2]")
 RETAKE = """if (redis.call('get', KEYS[1]) or ARGV[1]) == ARGV[1] then
 return redis.call('set', KEYS[1], ARGV[1], 'px', ARGV[2]) end"""
 # The members of a sorted set are the holders, with the ends of their leases.
@@ -44,7 +45,7 @@ class Lock(Redis, faultline.Lock):
     promise = "exclusion-within-lease"
 
     def acquire(self, key, owner):
-        if MISTAKE == "late-expiry":
+        if "late-expiry" in sys.argv:  # it can accompany another bug
             return self.send("SETNX", key, owner) and self.send("PEXPIRE", key, self.ms)
         if MISTAKE == "check-then-set":
             return not self.send("EXISTS", key) and self.send("SET", key, owner, "PX", self.ms)
@@ -154,7 +155,7 @@ class Renewing(Lock):
     def renew(self, key, owner, released):
         while not released.wait(self.cluster.ttl * self.period):
             try:
-                if not self.send("EVAL", EXTEND, 1, key, owner, self.ms):
+                if not self.send("EVAL", ADD if MISTAKE == "growing-lease" else EXTEND, 1, key, owner, self.ms):
                     break
             except OSError:
                 if MISTAKE == "silent-error":

@@ -242,7 +242,7 @@ func (c faultCase) String() string {
 	for _, d := range c.schedule {
 		parts = append(parts, d.Words())
 	}
-	if c.faultless() && !c.scenario.Behind {
+	if c.faultless() && !c.scenario.Kills {
 		parts = append(parts, "no fault")
 	}
 	return strings.Join(parts, "; ")

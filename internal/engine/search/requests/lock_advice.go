@@ -88,6 +88,8 @@ func fixOfStuckLock(a *attempt) string {
 	switch {
 	case a.Overslept != nil, a.StillWaits && onlyOvertaken:
 		return "Subscribe or set the watch first, then try the lock again, and only then sleep. Limit each sleep."
+	case a.scenario.Kills && a.scenario.Lengthy:
+		return "Let each renewal set the lease to its full length, and not add to what is left of it."
 	case a.faultless() && a.Renews:
 		return ""
 	case a.StillWaits:

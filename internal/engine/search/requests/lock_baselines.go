@@ -3,10 +3,8 @@ package requests
 import (
 	"cmp"
 	"context"
-	"errors"
 	"os"
 	"slices"
-	"sync/atomic"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/locks"
@@ -108,79 +106,3 @@ func (a *attempt) onlyFails() bool {
 	other := func(x rundir.Anomaly) bool { return !needsRepetition(x) }
 	return len(a.Anomalies) > 0 && !slices.ContainsFunc(a.Anomalies, other)
 }
-
-// A sideRun plays a lengthy scenario with its own programs, while the search goes on.
-type sideRun struct {
-	attempt *attempt
-	cancel  context.CancelFunc
-	done    chan struct{}
-	// These are valid when done is closed.
-	played performance
-	err    error
-	// taken is set once a worker has the task of recording the result.
-	taken atomic.Bool
-}
-
-// startLengthy starts the lengthy scenario among the baselines, and returns the others.
-func (s *programSearch) startLengthy(ctx context.Context, baselines []*attempt) []*attempt {
-	i := slices.IndexFunc(baselines, func(a *attempt) bool { return a.scenario.Lengthy })
-	if i < 0 {
-		return baselines
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	side := &sideRun{attempt: baselines[i], cancel: cancel, done: make(chan struct{})}
-	s.lengthy = side
-	j, err := s.job.WithPlan(side.attempt.plan())
-	go func() {
-		defer close(side.done)
-		side.err = err
-		if err == nil {
-			pool := s.cluster.NewClientPool()
-			side.played, side.err = s.playUntilClear(ctx, j, scenariorun.RunOptions{Clients: pool})
-			side.err = errors.Join(side.err, pool.Close())
-		}
-	}()
-	return slices.Delete(slices.Clone(baselines), i, i+1)
-}
-
-// finishLengthy waits for the lengthy scenario, unless the search is over, and records its result. The wait
-// takes no time from the faults of the servers. The time limit of the scenario ends it.
-func (s *programSearch) finishLengthy(ctx context.Context) error {
-	side := s.lengthy
-	if side != nil && !side.ended() && !s.core.Over(s.budget(s.Until)) {
-		s.core.Progress("waiting for a scenario: %v", side.attempt.scenario.Doc)
-		began := s.core.Elapsed()
-		<-side.done
-		s.Until += s.core.Elapsed() - began
-	}
-	return s.stopLengthy(ctx)
-}
-
-// stopLengthy ends the lengthy scenario, and records what it has shown, even if the hunt was interrupted.
-func (s *programSearch) stopLengthy(ctx context.Context) error {
-	side := s.lengthy
-	if side == nil {
-		return nil
-	}
-	side.cancel()
-	<-side.done
-	budget := search.Budget{Workers: 1, Unlimited: true}
-	err := search.Run(context.WithoutCancel(ctx), s.core, &batch{programSearch: s}, budget)
-	if side.attempt.WaitCutShort {
-		s.omitted = append(s.omitted, "a long wait, since the waiting client always got the lock earlier")
-	}
-	s.lengthy = nil
-	return err
-}
-
-func (r *sideRun) ended() bool {
-	select {
-	case <-r.done:
-		return true
-	default:
-		return false
-	}
-}
-
-// take reports, to one caller only, that the result is ready. r may be nil.
-func (r *sideRun) take() bool { return r != nil && r.ended() && !r.taken.Swap(true) }

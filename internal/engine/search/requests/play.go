@@ -58,7 +58,9 @@ type attempt struct {
 	id    string // in the ledger
 	// shortTimeouts is set if the run has not waited long enough to prove a stuck lock or a stale cache.
 	shortTimeouts bool
-	result        search.Result
+	// needsProof is set once such a run has shown what may be a new bug. The case then gets the normal timeouts.
+	needsProof bool
+	result     search.Result
 }
 
 func (a *attempt) outcome() verdict.Outcome { return cmp.Or(a.result.Case.Outcome, verdict.Pending) }
@@ -190,8 +192,10 @@ func (b *batch) Next(ctx context.Context, worker int) (*attempt, bool, error) {
 			return nil, false, nil //nolint:nilerr // an interrupted search ends without an error
 		}
 	}
-	if b.lengthy.take() {
-		return b.lengthy.attempt, true, nil
+	for _, side := range b.lengthy {
+		if side.take() {
+			return side.attempt, true, nil
+		}
 	}
 	i := int(b.taken.Add(1)) - 1
 	if i >= len(b.all) {
@@ -201,13 +205,14 @@ func (b *batch) Next(ctx context.Context, worker int) (*attempt, bool, error) {
 }
 
 // Try implements search.Space. A program's requests can vary, so a single fault without a verdict gets a second try.
+// So does a case whose short timeouts have left a new bug unproven.
 func (b *batch) Try(ctx context.Context, worker int, a *attempt) (search.Result, error) {
 	r, err := b.play(ctx, worker, a)
 	if err == nil && r.Case.Outcome == verdict.Undecided && len(r.Case.Shown) == 0 && a.stage == singleFaults {
-		if err := os.RemoveAll(a.Folder); err != nil {
-			return r, err
-		}
-		r, err = b.play(ctx, worker, a)
+		r, err = b.playAgain(ctx, worker, a)
+	}
+	if err == nil && a.needsProof {
+		r, err = b.playAgain(ctx, worker, a)
 	}
 	if a.stage == replayed { // it only counts for the finding that it repeats
 		a.result = r
@@ -216,10 +221,18 @@ func (b *batch) Try(ctx context.Context, worker int, a *attempt) (search.Result,
 	return r, err
 }
 
+// playAgain replaces the run of a case.
+func (b *batch) playAgain(ctx context.Context, worker int, a *attempt) (search.Result, error) {
+	if err := os.RemoveAll(a.Folder); err != nil {
+		return search.Result{}, err
+	}
+	return b.play(ctx, worker, a)
+}
+
 // play plays one case. Programs that may be confused afterwards are replaced.
 func (b *batch) play(ctx context.Context, worker int, a *attempt) (search.Result, error) {
 	b.core.Lock()
-	a.shortTimeouts = b.endless && a.stage != replayed && !a.scenario.Lengthy
+	a.shortTimeouts = b.endless && a.stage != replayed && !a.scenario.Lengthy && !a.needsProof
 	b.core.Unlock()
 	b.pools[worker].Trace(a.stage == replayed)
 	options := scenariorun.RunOptions{Clients: b.pools[worker], SharedFault: b.shared, ShortTimeouts: a.shortTimeouts}
@@ -241,8 +254,10 @@ func (b *batch) play(ctx context.Context, worker int, a *attempt) (search.Result
 
 // perform returns the run of a case.
 func (s *programSearch) perform(ctx context.Context, a *attempt, o scenariorun.RunOptions) (performance, error) {
-	if s.lengthy != nil && s.lengthy.attempt == a {
-		return s.lengthy.played, s.lengthy.err
+	for _, side := range s.lengthy {
+		if side.attempt == a {
+			return side.played, side.err
+		}
 	}
 	j, err := s.job.WithPlan(a.plan())
 	if err != nil {

@@ -53,6 +53,7 @@ func (s *programSearch) resultOf(a *attempt) (search.Result, error) {
 	}
 	r := search.Result{Case: c, Run: a.Outcome, KeepFolder: true}
 	if a.shortTimeouts && slices.ContainsFunc(c.Shown, needsLongWait) {
+		a.needsProof = slices.ContainsFunc(c.Shown, s.isAnotherStuckLock)
 		r = s.unproven(r)
 	}
 	return r, nil
@@ -123,7 +124,8 @@ func (s *programSearch) unproven(r search.Result) search.Result {
 	defer s.core.Unlock()
 	for i, o := range r.Case.Shown {
 		proves := func(f *search.Finding) bool { return f.Guarantee == o.Guarantee && f.Signature.Limitation == "" }
-		if proof := slices.IndexFunc(s.core.Record.All(), proves); needsLongWait(o) && proof >= 0 {
+		proof := slices.IndexFunc(s.core.Record.All(), proves)
+		if needsLongWait(o) && !isStuckByOperation(o) && proof >= 0 {
 			r.Case.Shown[i].Operation = s.core.Record.All()[proof].Signature.Operation
 		}
 	}
@@ -131,6 +133,21 @@ func (s *programSearch) unproven(r search.Result) search.Result {
 		r.Run.Folder = ""
 	}
 	return r
+}
+
+// isAnotherStuckLock reports whether no finding explains a stuck lock, as when a fault in release has caused it
+// and all findings are about acquire.
+func (s *programSearch) isAnotherStuckLock(o search.Occurrence) bool {
+	s.core.Lock()
+	defer s.core.Unlock()
+	alone := search.Case{Shown: []search.Occurrence{o}}
+	return isStuckByOperation(o) && s.core.Record.Novelty(alone) == search.NewCause
+}
+
+// isStuckByOperation reports whether a lock is stuck after a fault in acquire or release, which shows where the
+// bug lies. A fault during a hold does not, since a broken connection can make the release fail.
+func isStuckByOperation(o search.Occurrence) bool {
+	return o.Anomaly == locks.StuckLock && (o.Operation == locks.Acquire || o.Operation == locks.Release)
 }
 
 // needsLongWait reports whether only a long wait proves a bug.
@@ -191,7 +208,7 @@ func (a *attempt) suspect(before time.Duration) (suspect intercept.Entry) {
 }
 
 // The operations of a lock in which a bug can lie, besides its acquire and its release.
-const inRenewal, inHold = "a renewal", "a hold"
+const inRenewal, inHold, inLongHold = "a renewal", findings.InHold, "a long hold"
 
 // operationOf returns the operation of the program in which a bug lies, as far as a run shows it. That tells two
 // bugs with the same symptom apart. For two holders it is that of A's last request that a server executed before
@@ -202,6 +219,9 @@ func (a *attempt) operationOf(o search.Occurrence, outcome *rundir.ScenarioOutco
 	}
 	if a.scenario.Behind {
 		return locks.Acquire
+	}
+	if a.scenario.Kills {
+		return inLongHold
 	}
 	if len(a.injections) == 0 {
 		return ""

@@ -136,7 +136,7 @@ func (c faultCase) situation(p program) string {
 		return serversRestart
 	case c.servers == failover:
 		return serversFail
-	case c.faultless() && c.scenario.Behind:
+	case c.faultless() && c.scenario.Kills:
 		return clientDies
 	case c.faultless():
 		return withoutFaults

@@ -64,15 +64,15 @@ type programSearch struct {
 	attempts []*attempt
 	omitted  []string // what was not tried, and need not be
 	replays  int
-	// lengthy plays beside the other cases; it is nil if the workload has no such scenario.
-	lengthy *sideRun
+	// lengthy has the scenarios that play beside the other cases.
+	lengthy []*sideRun
 	// startup is how long the programs of one scenario take to start.
 	startup time.Duration
 
 	// The core's lock protects these.
 	progress time.Time
-	// endless is set once a stuck lock or a cache that stays stale is proved. Further ones are only counted, and
-	// are not worth the long wait for a proof.
+	// endless is set once a stuck lock or a cache that stays stale is proved. Further ones with the same cause are only
+	// counted, and are not worth the long wait for a proof.
 	endless bool
 }
 
@@ -212,7 +212,7 @@ func (s *programSearch) record(ctx context.Context) (sound []*attempt, _ error) 
 	for _, a := range baselines {
 		sends := s.noteRequests(a)
 		switch {
-		case a.outcome() == verdict.Violated && a.scenario.Behind: // the other scenarios have the same requests
+		case a.outcome() == verdict.Violated && a.scenario.Kills: // the other scenarios have the same requests
 		case a.outcome() == verdict.Violated && !a.onlyFails():
 			untestable = append(untestable, s.untestable("the program already goes wrong there without a fault"))
 		case a == first && a.outcome().Decided() && !sends:

@@ -45,9 +45,10 @@ func TestAnInterruptionKeepsWhatTheLongWaitHasShown(t *testing.T) {
 	s.core, s.pools = newCore(t), []*runner.ClientPool{{}}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	s.lengthy = &sideRun{attempt: s.attempts[0], cancel: cancel, done: make(chan struct{}), err: ctx.Err()}
-	s.lengthy.played.Played = playedAs('b')
-	close(s.lengthy.done)
+	side := &sideRun{attempt: s.attempts[0], cancel: cancel, done: make(chan struct{}), err: ctx.Err()}
+	side.played.Played = playedAs('b')
+	close(side.done)
+	s.lengthy = []*sideRun{side}
 	err := s.stopLengthy(ctx)
 	l, _ := s.core.Record.Ledger("")
 	if c := verdict.Conclude(l); err != nil || !strings.Contains(fmt.Sprint(c.Missing), "two-holders") {

@@ -38,6 +38,8 @@ const (
 // maxPermits limits the clients of a scenario, which needs a rival for each permit.
 const maxPermits = 10
 
+var errRefused = errors.New("the clients could not acquire a new lock")
+
 // A lockScript says how a scenario differs from the one with a free lock.
 type lockScript struct {
 	Scenario
@@ -45,6 +47,7 @@ type lockScript struct {
 	taken     bool // the rivals hold the lock when A asks for it
 	insists   bool // they keep it until A may have given up
 	abandoned bool // a client that held the lock was killed, and its lease has ended
+	diesLate  bool // A is killed at the end of a long hold
 	// modes has a letter for A and one for its rivals: r to read, w to write.
 	modes string
 }
@@ -84,8 +87,10 @@ func lockScenarios(p checker.Promise, lease time.Duration) (all []Scenario) {
 	}
 	more := []lockScript{{Scenario: Scenario{Name: "long-wait", Doc: longWaitDoc, Lengthy: true}, taken: true}}
 	if p.Renews { // otherwise no holder outlasts the place of a waiter
-		behind := Scenario{Name: "behind", Doc: "A waits behind a waiter that was killed", Like: contended, Behind: true}
-		more = append(more, lockScript{Scenario: behind, taken: true})
+		behind := Scenario{Name: "behind", Doc: "A waits behind a waiter that was killed", Like: contended}
+		behind.Behind, behind.Kills = true, true
+		lateDeath := Scenario{Name: "late-death", Doc: lateDeathDoc, Lengthy: true, Kills: true}
+		more = append(more, lockScript{Scenario: behind, taken: true}, lockScript{Scenario: lateDeath, diesLate: true})
 	}
 	if p.Reentrant {
 		nested := Scenario{Name: "nested", Doc: "A takes its lock again while it holds it", Like: free, Nests: true}
@@ -149,6 +154,9 @@ func (s lockScript) run(ctx context.Context, p *play) error {
 		return err
 	}
 	l.requests.Watch(!s.Lengthy)
+	if s.diesLate {
+		return l.dieLate(ctx)
+	}
 	l.waitEnd.Store(int64(l.now() + longWait))
 	l.a.start(func() { l.victim(ctx) })
 	if s.Lengthy {
@@ -178,23 +186,15 @@ func (l *lockPlay) leases(n float64) time.Duration {
 
 // prepare brings the lock into the state in which A finds it.
 func (l *lockPlay) prepare(ctx context.Context) error {
-	errRefused := errors.New("the clients could not acquire a new lock")
-	if l.script.taken && !l.occupy(ctx) {
+	switch {
+	case l.script.taken && !l.occupy(ctx):
 		return errRefused
-	}
-	if l.script.Behind {
+	case l.script.Behind:
 		return l.killWaiter(ctx)
+	case l.script.abandoned:
+		return l.abandon(ctx, l.all[len(l.all)-1], 0)
 	}
-	if !l.script.abandoned {
-		return nil
-	}
-	dead := l.all[len(l.all)-1]
-	if !l.spare(ctx, dead) || !dead.acquire(ctx, Key, nil) {
-		return errRefused
-	}
-	dead.hold.Store(nil)
-	l.requests.Note(dead.worker, dead.String()+" is killed")
-	return errors.Join(l.Kill(dead.worker), wait.Sleep(ctx, l.leases(expiry)))
+	return nil
 }
 
 // victim is what A does.

@@ -22,6 +22,7 @@ const (
 	countsFromCall    = "counts its lease from the start of the wait"
 	shortensByWait    = "subtracts the wait from its lease"
 	retakes           = "takes a free lock again in a renewal"
+	addsToLease       = "adds a lease to what is left in each renewal"
 	innerReleaseFrees = "is freed by a nested release"
 	innerReleaseStops = "stops its renewals in a nested release"
 	refusesHolder     = "refuses a nested acquire"
@@ -115,9 +116,13 @@ func (c *waitingClient) Acquire(ctx context.Context, key, owner string, ttl time
 }
 
 func (c *waitingClient) renew(ctx context.Context, key, owner string, ttl time.Duration, givesUp bool) {
+	lease := ttl
 	for time.Sleep(ttl / 4); ctx.Err() == nil; time.Sleep(ttl / 4) {
 		c.send("RENEW")
-		kept := !givesUp && c.server.swap(key, owner, owner, ttl)
+		if c.bug == addsToLease {
+			lease += ttl - ttl/4
+		}
+		kept := !givesUp && c.server.swap(key, owner, owner, lease)
 		kept = kept || c.bug == retakes && c.server.swap(key, "", owner, ttl)
 		if !kept && ctx.Err() == nil {
 			c.mu.Lock()
@@ -190,9 +195,18 @@ func TestCorrectWaitingLocksPassEveryScenario(t *testing.T) {
 				t.Errorf("%+v, %s: %q, delays %v, error %v", w, s.Name, got.anomalies, got.Delays, got.err)
 			}
 			outwaited := got.took > 35*time.Second && got.shows("B release ok, A acquire ok, A update ok")
-			if s.Lengthy != outwaited {
+			if (s.Name == "long-wait") != outwaited {
 				t.Errorf("%+v, %s took %v: %q", w, s.Name, got.took, got.outcomes())
 			}
+		}
+	}
+}
+
+func TestALockMustBecomeFreeIfItsHolderDiesLate(t *testing.T) {
+	for bug, want := range map[string]string{"": "", addsToLease: locks.StuckLock} {
+		got := waitingLock{true, bug}.play("late-death").run(t)
+		if got.err != nil || got.anomalies != want || got.took < 35*time.Second {
+			t.Errorf("a lock that %s: %q after %v, error %v; want %q", bug, got.anomalies, got.took, got.err, want)
 		}
 	}
 }

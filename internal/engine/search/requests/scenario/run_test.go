@@ -270,7 +270,7 @@ func (p play) run(t *testing.T) (got played) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		r.began, r.reverted = time.Now(), make(chan struct{})
-		ctx, cancel := context.WithTimeout(workloads.WithClock(t.Context(), r), time.Minute)
+		ctx, cancel := context.WithTimeout(workloads.WithClock(t.Context(), r), 2*time.Minute)
 		got.Outcome, got.err = s.Play(ctx, scenario.Setup{Run: r, Workload: w, ShortTimeouts: p.shortTimeouts})
 		got.took = r.Now()
 		cancel()

@@ -56,6 +56,8 @@ type Scenario struct {
 	Again bool
 	// Behind is set if A waits behind a waiter that was killed.
 	Behind bool
+	// Kills is set if the script itself kills a client, so that it tests a death even without a fault.
+	Kills bool
 	// Alone is set if only A writes.
 	Alone bool
 	// Explored is set if a schedule of decisions can interleave its requests.
