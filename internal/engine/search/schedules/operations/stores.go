@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
 )
 
@@ -70,13 +71,11 @@ func (all stores) save(ctx context.Context) error {
 	return each(ctx, all, "save the data", func(ctx context.Context, s appdata.Store) error { return s.Save(ctx) })
 }
 
-// restore goes on after an error, so that as few data as possible stay changed.
-func (all stores) restore(ctx context.Context) (err error) {
+// restore resets all stores at once. An error of one does not stop the others, so that as few data as possible
+// stay changed.
+func (all stores) restore(ctx context.Context) error {
 	restore := func(ctx context.Context, s appdata.Store) error { return s.Restore(ctx) }
-	for _, s := range all {
-		err = errors.Join(err, each(ctx, stores{s}, "reset the data", restore))
-	}
-	return err
+	return wait.All(len(all), func(i int) error { return each(ctx, all[i:i+1], "reset the data", restore) })
 }
 
 func (all stores) schema(ctx context.Context) (text string, _ error) {
