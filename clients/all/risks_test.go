@@ -101,6 +101,19 @@ func eventsOf(r clients.Risk) []string {
 	return events
 }
 
+// Under a bound on staleness, the checker gives a stale read another name.
+func TestALostWriteAlsoExplainsAReadBeyondItsBound(t *testing.T) {
+	for _, s := range all.All(nil) {
+		for _, r := range s.Guide.Risks {
+			names := strings.Fields(r.Anomalies)
+			losesWrites := slices.Contains(names, "lost-write") && slices.Contains(names, "stale-read") && !r.IsBug()
+			if losesWrites && !excused(t, r, r.Options, "not-bounded-staleness", eventsOf(r), during) {
+				t.Errorf("%s: %q does not explain it", s.Name, r.Text)
+			}
+		}
+	}
+}
+
 func TestNoExcuseWithoutItsCause(t *testing.T) {
 	timed := func(event string) bool {
 		return strings.Contains(event, ":") || strings.Contains(event, cause.Failover) || event == cause.Crash || event == cause.Disruption

@@ -9,7 +9,7 @@ import (
 
 func guide() clients.Guide {
 	const (
-		wrong = "stale-read lost-write nonlinearizable"
+		wrong = "stale-read not-bounded-staleness lost-write nonlinearizable"
 		plain = "Without lightweight transactions, the newest timestamp wins. So compare-and-set is not atomic, and a clock that is ahead hides later writes. "
 		safe  = "Cassandra documents this. mode=lwt prevents it."
 
