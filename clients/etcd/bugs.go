@@ -169,7 +169,7 @@ func leaseBugs() []clients.Risk {
 			Reference: "etcd-io/etcd#22387", Anomalies: "dead-leader", Options: "campaign=plain",
 			Workaround: "campaign=checked",
 			Text: "Campaign can elect a candidate whose lease has ended (etcd-io/etcd#22387). " +
-				"--opt campaign=checked avoids this.",
+				"To avoid this, check the candidate's key afterwards, as the built-in client does with --opt campaign=checked.",
 		},
 		{
 			Reference: "etcd-paused-leader-revokes-leases",

@@ -117,6 +117,15 @@ func TestAKnownBugGetsItsWorkaround(t *testing.T) {
 	}
 }
 
+func TestAKnownBugOfAProgramStaysKnown(t *testing.T) {
+	t.Parallel()
+	test := spec.Test{System: "etcd", Client: "true", Workload: "election", Nemesis: "kill", Seed: 1}
+	s := examined(t, test, hunt.Options{Parallel: 1, Replays: -1}, 4, always("dead-leader"))
+	if len(s.Findings) != 1 || s.Findings[0].Signature.Bug != "etcd-io/etcd#22387" {
+		t.Errorf("got %+v", s.Findings)
+	}
+}
+
 func TestAFindingKeepsTheRunsOfItsConsequences(t *testing.T) {
 	t.Parallel()
 	s := examined(t, spec.Test{System: "etcd", Seed: 1}, hunt.Options{Replays: -1}, 1, func(job.Job) string {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/options"
 )
 
 // workarounds returns the settings, as name=value, that avoid the known bugs which the hunt has shown. Otherwise these
@@ -37,10 +38,18 @@ func (s *Tests) workAround(g group, k *Knowledge, values map[string]string) {
 		case qualified:
 			name = g.option(g[i].workload, option)
 			values[name] = withItem(values[name], value)
-		case spec.HasOption(s.openOfSystem(g), name):
+		case s.canSet(g, name):
 			values[name] = value
 		}
 	}
+}
+
+// canSet reports whether an option of the system has an effect on a run. A client program ignores those of the
+// built-in client. Such an option would only rule the known bug out on paper, so that it would look like a new one.
+func (s *Tests) canSet(g group, name string) bool {
+	return slices.ContainsFunc(s.openOfSystem(g), func(o options.Option) bool {
+		return o.Name == name && (o.Server || s.base.Client == "")
+	})
 }
 
 // withItem adds an item to a list that is separated by commas, unless the list has it.
