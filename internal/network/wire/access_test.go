@@ -126,6 +126,8 @@ func TestATransactionHasTheKeysOfItsCommandsAndWatches(t *testing.T) {
 	for commands, want := range map[string]wire.Access{
 		"WATCH a; MULTI; SET b 1; DEL c d; EXEC":    {Shape: "EXEC", Keys: "a\nb\nc\nd"},
 		"WATCH a; UNWATCH; MULTI; SET b 1; EXEC":    {Shape: "EXEC", Keys: "b"},
+		"WATCH a; MULTI; HGETALL b; EXISTS c; EXEC": {Shape: "EXEC", Keys: "a\nb\nc", ReadOnly: true},
+		"MULTI; SET b 1; GET c; EXEC":               {Shape: "EXEC", Keys: "b\nc"},
 		"MULTI; SET b 1; PUBLISH c 1; EXEC":         {Shape: "EXEC"},
 		"MULTI; EVAL redis.call('TIME') 0; EXEC":    {Shape: "EXEC", ReadsClock: true},
 		"SCRIPT LOAD return(redis.call('time')[1])": {Shape: "SCRIPT", ReadOnly: true, ReadsClock: true},

@@ -33,6 +33,8 @@ type transaction struct {
 	// keys has Access.Keys of each command, up to the number from which they all count as unknown.
 	keys       []string
 	readsClock bool
+	// writes is set if one of the commands may change data.
+	writes bool
 }
 
 // keysOf returns Access.Keys for several commands.
@@ -86,8 +88,10 @@ func (r *redis) request(v resp) (Message, error) {
 		c.text = fitting(c.whole, "EXEC "+list(r.multi.briefs))
 		c.secret, c.lease = r.multi.secret, r.multi.lease
 		access.Keys, access.ReadsClock = keysOf(append(r.watched, r.multi.keys...)), r.multi.readsClock
+		access.ReadOnly = !r.multi.writes
 		r.multi, r.watched = nil, nil
 	case r.multi != nil:
+		r.multi.writes = r.multi.writes || !access.ReadOnly
 		r.multi.keys = append(r.multi.keys[:min(len(r.multi.keys), maxRemembered)], access.Keys)
 		r.multi.readsClock = r.multi.readsClock || access.ReadsClock
 		r.multi.texts = listed(r.multi.texts, c.text)
