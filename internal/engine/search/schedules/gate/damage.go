@@ -11,12 +11,21 @@ import (
 // sqlWrite matches the statements that change rows, even if a later one commits them.
 var sqlWrite = regexp.MustCompile(`(?i)^(INSERT|UPDATE|DELETE|MERGE)\b`)
 
+// Requests returns the texts of all its requests.
+func (s Step) Requests() []string { return append([]string{s.Request}, s.Further...) }
+
 // Writes reports whether the step changes data, at once or with a later commit.
 func (s Step) Writes() bool { return !s.ReadOnly || sqlWrite.MatchString(s.Request) }
 
 // Lasts reports whether the step can have made a lasting change.
 func (s Step) Lasts() bool {
 	return !s.ReadOnly && s.Action != explore.LoseRequest && s.Action != explore.Kill
+}
+
+// Subscribes reports whether the step begins a subscription. Drivers send that on another connection, and often go on
+// without its confirmation.
+func (s Step) Subscribes() bool {
+	return strings.HasSuffix(s.At.Shape, "SUBSCRIBE") && !s.Unsubscribes()
 }
 
 // Unsubscribes reports whether the step only ends a subscription. Drivers often leave that to another thread, so that

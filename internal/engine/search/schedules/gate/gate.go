@@ -87,6 +87,8 @@ type batch struct {
 	overtaken bool
 	// executed is set if only its commit was held.
 	executed bool
+	// concurrent is set if it and another batch of its client have lacked their replies at the same time.
+	concurrent bool
 }
 
 // readOnly reports whether none of its requests can make a lasting change.
@@ -275,8 +277,20 @@ func (g *Gate) seeRequest(number int, p *gateway.Passage) *gateway.Catch {
 	at := explore.Position{Client: number, Shape: shape, Count: c.counts[shape]}
 	e.batch, e.Tested = &batch{owner: c, at: at, requests: []*Entry{e}, catch: gateway.NewBatchCatch()}, true
 	e.batch.origin = origin
+	c.markConcurrent(e.batch)
 	c.held = append(c.held, e.batch)
 	return e.batch.catch
+}
+
+// markConcurrent notes whether the client has sent a new batch without waiting for the replies to earlier ones.
+func (c *client) markConcurrent(next *batch) {
+	open := slices.Clone(c.held)
+	if last := c.last(); last != nil && last.inFlight() {
+		open = append(open, last)
+	}
+	for _, earlier := range open {
+		earlier.concurrent, next.concurrent = true, true
+	}
 }
 
 func (g *Gate) seeReply(p *gateway.Passage) *gateway.Catch {

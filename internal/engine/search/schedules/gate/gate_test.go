@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
 	"github.com/faultline-dev/faultline/internal/network/gateway"
+	"github.com/faultline-dev/faultline/internal/network/wire"
 )
 
 // A server speaks Redis' protocol, and notes each command that it gets. SETNX and DEL are those of one lock. All other
@@ -150,7 +151,44 @@ func TestAPipelineIsOneStep(t *testing.T) {
 	got, played := play(t, "GET GET+SET", "switch at A GET 2")
 	steps := played.Steps[explore.A]
 	if got != "A:GET B:GET B:GET B:SET A:GET A:SET" || len(steps) != 2 || !steps[0].ReadOnly || steps[1].ReadOnly {
-		t.Errorf("got %s in the steps %+v", got, steps)
+		t.Fatalf("got %s in the steps %+v", got, steps)
+	}
+	if steps[0].Concurrent || !steps[1].Concurrent || !slices.Equal(steps[1].Requests(), []string{"GET A", "SET A"}) {
+		t.Errorf("got the steps %+v", steps)
+	}
+}
+
+func TestRequestsOnTwoConnectionsAreConcurrent(t *testing.T) {
+	g := gate.New(nil)
+	tap := g.Tap(explore.A)
+	// send sends all commands before it lets the first one have its reply.
+	send := func(commands ...string) {
+		catches := map[*gateway.Passage]*gateway.Catch{}
+		for _, c := range commands {
+			p := &gateway.Passage{Message: wire.Message{Kind: wire.Request, Text: c, Access: wire.Access{Shape: c}}}
+			catches[p] = tap(p)
+		}
+		for p, catch := range catches {
+			<-catch.Decided()
+			p.Kind = wire.Reply
+			tap(p)
+		}
+	}
+	client := gate.Client{Perform: func() bool {
+		send("GET")
+		send("TTL", "TYPE")
+		send("SET")
+		send("SUBSCRIBE")
+		return false
+	}}
+	var got []string
+	for _, step := range g.Play(t.Context(), gate.Setup{Clients: []gate.Client{client}}, nil).Steps[explore.A] {
+		if step.Concurrent {
+			got = append(got, step.Request)
+		}
+	}
+	if !slices.Equal(got, []string{"TTL", "TYPE", "SUBSCRIBE"}) {
+		t.Errorf("got %q", got)
 	}
 }
 

@@ -67,13 +67,17 @@ type Step struct {
 	At explore.Position
 	// Store and Request are those of its first request.
 	Store, Request string
-	ReadOnly       bool
+	// Further has its other requests, as in a pipeline.
+	Further  []string
+	ReadOnly bool
 	// Keys has all keys that it touches, or is nil if they are not known.
 	Keys []string
 	// Action is Deliver or a fault.
 	Action explore.Action
 	// Late is set if it was held while the other client ran.
 	Late bool
+	// Concurrent is set if its client has had several requests under way, so that their order can depend on timing.
+	Concurrent bool
 }
 
 // Played is the outcome of a Play.
@@ -147,16 +151,24 @@ func (g *Gate) Play(ctx context.Context, s Setup, schedule explore.Schedule) Pla
 		played.Hasty = played.Hasty || c.wasSilent && !c.hasCauseToWait()
 		played.TimedOut = played.TimedOut || c.timedOut
 		for _, b := range c.sent {
-			first := b.requests[0]
-			step := Step{
-				At: b.at, Store: first.Store, Request: first.Request,
-				ReadOnly: b.readOnly(), Keys: b.keys(), Action: b.action, Late: b.overtaken,
-			}
-			played.Steps[i] = append(played.Steps[i], step)
+			played.Steps[i] = append(played.Steps[i], b.step())
 			played.TimedOut = played.TimedOut || b.catch.Abandoned()
 		}
 	}
 	return played
+}
+
+func (b *batch) step() Step {
+	first := b.requests[0]
+	s := Step{
+		At: b.at, Store: first.Store, Request: first.Request,
+		ReadOnly: b.readOnly(), Keys: b.keys(), Action: b.action, Late: b.overtaken,
+	}
+	for _, e := range b.requests[1:] {
+		s.Further = append(s.Further, e.Request)
+	}
+	s.Concurrent = b.concurrent || s.Further != nil || s.Subscribes()
+	return s
 }
 
 // Count implements explore.Clients.

@@ -27,3 +27,20 @@ func TestTheInterruptedOperationIsBlamed(t *testing.T) {
 		}
 	}
 }
+
+func TestAnotherTransactionIsNoRepetition(t *testing.T) {
+	exec := func(text string, action explore.Action, keys ...string) gate.Step {
+		return gate.Step{At: explore.Position{Shape: "EXEC"}, Request: "EXEC [" + text + "]", Action: action, Keys: keys}
+	}
+	usual := &playback{}
+	usual.Steps[explore.A] = []gate.Step{exec("HSET job:1 v 1", explore.Deliver, "job:1", "running")}
+	lost := exec("HSET job:7 v 1", explore.LoseReply, "job:7", "running")
+	for want, next := range map[bool]gate.Step{
+		true:  exec("HSET job:7 v 2", explore.Deliver, "job:7", "running"),
+		false: exec("ZADD failed 0 job:7", explore.Deliver, "failed", "running"),
+	} {
+		if _, resent := resentIn([]gate.Step{lost, next}, usual); resent != want {
+			t.Errorf("%s: resent is %v", next.Request, resent)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package operations
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"regexp"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
 )
 
 // An operation may choose at random, for example one of several shards. A race then shows only if both
@@ -50,21 +52,54 @@ func (t *Tester) findChoices(ctx context.Context, states [][]string) error {
 var measured = regexp.MustCompile(`^\d+\.\d{3,}(e-\d+)?$`)
 
 // repeatedRequests returns the words of A's requests in each of several plays.
-func (t *Tester) repeatedRequests(ctx context.Context, c Case) (runs [][]string, _ error) {
+func (t *Tester) repeatedRequests(ctx context.Context, c Case) ([][]string, error) {
+	var runs [][]gate.Step
 	for range choiceRuns {
 		p, err := t.play(ctx, c, nil, pace{})
 		if err != nil {
-			return runs, err
+			return comparableWords(runs), err
 		}
-		var words []string
-		for _, step := range p.Steps[explore.A] {
-			if !step.Unsubscribes() {
-				words = append(words, slices.DeleteFunc(serial.TimelessParts(step.Request), measured.MatchString)...)
+		runs = append(runs, slices.DeleteFunc(p.Steps[explore.A], gate.Step.Unsubscribes))
+	}
+	return comparableWords(runs), nil
+}
+
+// comparableWords returns the words of each run's requests. Those that were concurrent in some run come last, and are
+// sorted, since the program has not chosen their order.
+func comparableWords(runs [][]gate.Step) (all [][]string) {
+	concurrent := map[string]bool{}
+	for _, step := range slices.Concat(runs...) {
+		for _, request := range step.Requests() {
+			concurrent[generalText(request)] = concurrent[generalText(request)] || step.Concurrent
+		}
+	}
+	for _, steps := range runs {
+		var inOrder, unordered []string
+		for _, step := range steps {
+			for _, request := range step.Requests() {
+				if concurrent[generalText(request)] {
+					unordered = append(unordered, request)
+				} else {
+					inOrder = append(inOrder, request)
+				}
 			}
 		}
-		runs = append(runs, append(words, "(end)"))
+		slices.SortFunc(unordered, func(a, b string) int {
+			return cmp.Or(cmp.Compare(generalText(a), generalText(b)), cmp.Compare(a, b))
+		})
+		all = append(all, wordsOf(append(inOrder, unordered...)))
 	}
-	return runs, nil
+	return all
+}
+
+// generalText returns a request without its numbers and generated ids.
+func generalText(request string) string { return generatedPart.ReplaceAllString(request, "N") }
+
+func wordsOf(requests []string) (words []string) {
+	for _, request := range requests {
+		words = append(words, slices.DeleteFunc(serial.TimelessParts(request), measured.MatchString)...)
+	}
+	return append(words, "(end)")
 }
 
 // choicesIn returns the most different words that the runs have at one place, or 0 if they agree. A word

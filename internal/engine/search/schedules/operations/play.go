@@ -80,6 +80,9 @@ func (t *Tester) play(ctx context.Context, c Case, habits []gate.Habits, pace pa
 	for _, steps := range p.Steps {
 		for i := range steps {
 			steps[i].Request = r.clean(steps[i].Request)
+			for j, request := range steps[i].Further {
+				steps[i].Further[j] = r.clean(request)
+			}
 		}
 	}
 
@@ -161,7 +164,8 @@ func resentIn(steps []gate.Step, usual *playback) (_ gate.Step, found bool) {
 	}
 	textVaries := shapeCounts(usualSteps)[lost.At.Shape] == 0
 	alike := func(s gate.Step) bool {
-		return s.Lasts() && requestKind(s) == requestKind(lost) && (textVaries || s.At.Shape == lost.At.Shape)
+		sameKind := requestKind(s) == requestKind(lost) && kindsOfKeys(s) == kindsOfKeys(lost)
+		return s.Lasts() && sameKind && (textVaries || s.At.Shape == lost.At.Shape)
 	}
 	extra := countSteps(steps, alike) > countSteps(usualSteps, alike)
 	for _, s := range steps[fault+1:] {
@@ -170,6 +174,16 @@ func resentIn(steps []gate.Step, usual *playback) (_ gate.Step, found bool) {
 		}
 	}
 	return gate.Step{}, false
+}
+
+// kindsOfKeys tells two transactions of Redis apart, which have the same shape. It is "" if the keys are not known.
+func kindsOfKeys(s gate.Step) string {
+	var kinds []string
+	for _, key := range s.Keys {
+		kinds = append(kinds, generalText(key))
+	}
+	slices.Sort(kinds)
+	return strings.Join(slices.Compact(kinds), "\n")
 }
 
 func countSteps(steps []gate.Step, counts func(gate.Step) bool) (n int) {
@@ -220,10 +234,15 @@ func writes(steps []gate.Step) []gate.Step {
 // signature is the same for runs of one operation whose requests and results are alike.
 func (p *playback) signature() string {
 	lines := []string{sketch(p.ops)}
+	var subscriptions []string // their place depends on timing
 	for _, s := range p.Steps[explore.A] {
-		if s.At.Count <= 2 && !s.Unsubscribes() { // further rounds of a loop add nothing
+		switch {
+		case s.At.Count > 2, s.Unsubscribes(): // further rounds of a loop add nothing
+		case s.Subscribes():
+			subscriptions = append(subscriptions, s.At.Shape)
+		default:
 			lines = append(lines, s.At.Shape)
 		}
 	}
-	return strings.Join(lines, "\n") + "\n"
+	return strings.Join(append(lines, subscriptions...), "\n") + "\n"
 }
