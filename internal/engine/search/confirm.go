@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 )
@@ -46,35 +48,48 @@ func Repeat(seen findings.Sightings, replay func() (Try, error), unlucky func(tr
 const candidatesMax = 3
 
 // Confirm is for a search that replays its cases by itself, on its own cluster. tried has its results whose folders
-// still exist, the clearest first. replay performs the case of tried[i] a number of times.
+// still exist, the clearest first. replay performs the case of tried[i] a number of times. It is called
+// for up to atOnce findings at the same time.
 //
 // Each new finding of a scenario gets the clearest run that shows it. A bug gets the first of these that repeats
 // in all its replays, or else the one that repeats most often. A bug that never repeats stays a finding, as it
 // does in every search. No worker of this search may run.
-func (c *Core) Confirm(ctx context.Context, tried []Result, replay func(i, times int) ([]Result, error)) error {
+func (c *Core) Confirm(
+	ctx context.Context, tried []Result, atOnce int, replay func(i, times int) ([]Result, error),
+) error {
+	c.Lock()
+	leads := c.Record.Leads()
+	c.Unlock()
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(atOnce)
+	for _, lead := range leads {
+		group.Go(func() error { return c.confirm(ctx, lead, tried, replay) })
+	}
+	return group.Wait()
+}
+
+// confirm is Confirm for one finding.
+func (c *Core) confirm(
+	ctx context.Context, lead *Finding, tried []Result, replay func(i, times int) ([]Result, error),
+) error {
 	c.Lock()
 	defer c.Unlock()
-	for _, lead := range c.Record.Leads() {
-		if lead.Scenario == nil || lead.Examined {
-			continue
-		}
-		shownIn := func(r Result) int {
-			return slices.IndexFunc(r.Case.Shown, func(o Occurrence) bool {
-				return c.Record.FindingOf(o) == lead && o.Allowed == lead.Allowed
-			})
-		}
-		best, rate, err := c.mostReliable(lead, tried, shownIn, replay)
-		if err != nil || ctx.Err() != nil {
-			return err
-		}
-		if best == nil { // an earlier part of the hunt has found it, so Examine replays it
-			continue
-		}
-		if err := c.replaceRun(*lead, *best, best.Case.Shown[shownIn(*best)], rate); err != nil {
-			return err
-		}
+	if lead.Scenario == nil || lead.Examined || ctx.Err() != nil {
+		return nil //nolint:nilerr // the hunt reports its interruption
 	}
-	return nil
+	shownIn := func(r Result) int {
+		return slices.IndexFunc(r.Case.Shown, func(o Occurrence) bool {
+			return c.Record.FindingOf(o) == lead && o.Allowed == lead.Allowed
+		})
+	}
+	best, rate, err := c.mostReliable(lead, tried, shownIn, replay)
+	if err != nil || ctx.Err() != nil {
+		return err
+	}
+	if best == nil { // an earlier part of the hunt has found it, so Examine replays it
+		return nil
+	}
+	return c.replaceRun(*lead, *best, best.Case.Shown[shownIn(*best)], rate)
 }
 
 // mostReliable returns the run that shows a finding best, or nil, and its replays. A replay that has kept

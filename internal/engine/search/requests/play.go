@@ -312,7 +312,7 @@ func (s *programSearch) confirm(ctx context.Context) error {
 		}
 	}
 	var replays []search.Result
-	err := s.core.Confirm(ctx, results, func(i, times int) ([]search.Result, error) {
+	err := s.core.Confirm(ctx, results, 1, func(i, times int) ([]search.Result, error) {
 		again, err := s.replay(ctx, showing[i].faultCase, times)
 		replays = append(replays, again...)
 		return again, err

@@ -18,8 +18,10 @@ import (
 )
 
 const (
-	// lanesMax limits the lanes that the search adds by itself, since each has its servers and three programs.
-	lanesMax = 8
+	// The search adds few lanes by itself, since each has its servers and three programs. It goes beyond
+	// lanesUsual only if the required schedules would not end in time.
+	lanesUsual = 8
+	lanesMax   = 16
 	// lanesPerProcessor keeps to the processors of a container, whose host may look idle.
 	lanesPerProcessor = 4
 	// A further lane needs idle processors, or it would only slow the others. It needs the memory of three JVMs.
@@ -45,6 +47,8 @@ type lane struct {
 	startup time.Duration
 	// scenarios has those of which it has played a required case.
 	scenarios map[string]bool
+	// task is nil while it has no case.
+	task *task
 	// prove repeats the anomaly of an attempt, and stores the evidence.
 	prove func(context.Context, operations.Attempt) (search.Result, error)
 }
@@ -92,12 +96,12 @@ func (s *scheduleSearch) startTester(ctx context.Context, l *lane, target operat
 func (s *scheduleSearch) growLanes(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	began, startup := time.Now(), s.lanes[0].startup
-	most := min(lanesMax, lanesPerProcessor*runtime.GOMAXPROCS(0))
+	most := mostLanes()
 	var grower sync.WaitGroup
 	grower.Go(func() {
 		for lanes := 1; s.Parallel == 0 && lanes < most && ctx.Err() == nil; {
 			room, left := s.watch(ctx, began)
-			if !room || left < payoff*startup {
+			if !room || !s.needsLane(lanes, left, s.Until-s.core.Elapsed(), startup) {
 				continue
 			}
 			if err := s.openLane(ctx); err != nil && ctx.Err() == nil {
@@ -113,17 +117,36 @@ func (s *scheduleSearch) growLanes(ctx context.Context) (stop func()) {
 	}
 }
 
-// watch reports whether the machine has room for a further lane, and estimates the remaining time of the search.
+// mostLanes returns the limit of the lanes that the search adds by itself.
+func mostLanes() int {
+	allowed := runtime.GOMAXPROCS(0)
+	if watched, err := cpu.Counts(true); err == nil && watched <= allowed {
+		return lanesMax
+	}
+	return min(lanesMax, lanesPerProcessor*allowed)
+}
+
+// needsLane reports whether one more lane is worth its start. The required schedules still take the time left, and
+// the search still has the time budget.
+func (o Options) needsLane(lanes int, left, budget, startup time.Duration) bool {
+	if lanes >= lanesUsual {
+		return left > budget && budget >= payoff*startup
+	}
+	if o.Deeper == 0 && !o.RequiredOnly { // the other bounds get all the remaining time
+		left = budget
+	}
+	return left >= payoff*startup
+}
+
+// watch reports whether the machine has room for a further lane, and estimates the time that the required
+// schedules still take.
 func (s *scheduleSearch) watch(ctx context.Context, surveyBegan time.Time) (room bool, left time.Duration) {
 	before, _ := s.requiredWork()
 	allAtWork := len(s.opened) == 0
 	room = machineHasRoom(ctx) && allAtWork
 	taken, waiting := s.requiredWork()
-	switch {
-	case taken == 0:
+	if taken == 0 {
 		return room, surveysPerSearch * time.Since(surveyBegan)
-	case s.Deeper == 0 && !s.RequiredOnly: // the other bounds get all the remaining time
-		return room, s.Until - s.core.Elapsed()
 	}
 	return room, watchFor * time.Duration(waiting) / time.Duration(max(1, taken-before))
 }
@@ -153,7 +176,7 @@ func machineHasRoom(ctx context.Context) bool {
 	return err == nil && idle >= idleNeeded && memory.Available >= memoryNeeded
 }
 
-// joinLanes puts the new lanes to work. No worker may be running.
+// joinLanes puts the new lanes to work. While workers run, the caller must hold the core's lock.
 func (s *scheduleSearch) joinLanes() {
 	for len(s.opened) > 0 {
 		s.lanes = append(s.lanes, <-s.opened)

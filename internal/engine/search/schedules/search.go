@@ -44,7 +44,8 @@ type scheduleSearch struct {
 	core   *search.Core
 	job    job.Job
 	survey operations.Survey
-	lanes  []*lane
+	// budget is that of the current bound.
+	budget search.Budget
 	// opened passes on the lanes that were opened in the background.
 	opened chan *lane
 	// runs counts the runs of all lanes.
@@ -54,6 +55,7 @@ type scheduleSearch struct {
 	similar map[string]bool
 
 	// The core's lock protects all further fields.
+	lanes    []*lane
 	explorer *explore.Explorer[operations.Scenario]
 	current  bound
 	rng      *rand.Rand
@@ -69,6 +71,8 @@ type scheduleSearch struct {
 	harmful map[trigger]bool
 	// equal has the texts of the cases that equal one that has passed.
 	equal map[string]bool
+	// postponed has the cases that wait again after a proof, by their texts.
+	postponed map[string]*postponement
 	// These count the cases that are left out: equal ones, those in loops, and those beside bugs.
 	skipped, inLoops, besideBugs int
 	// undecided counts the cases without a verdict that are not required.
@@ -114,6 +118,7 @@ func newSearch(core *search.Core, o Options, seed uint64) *scheduleSearch {
 	s := &scheduleSearch{Options: o, core: core, last: boundCount - 1}
 	s.bugs, s.similar = map[string][]string{}, map[string]bool{}
 	s.harmful, s.equal = map[trigger]bool{}, map[string]bool{}
+	s.postponed = map[string]*postponement{}
 	s.opened = make(chan *lane, max(lanesMax, o.Parallel))
 	if o.RequiredOnly {
 		s.last = oneKill
@@ -248,15 +253,11 @@ func (s *scheduleSearch) noteGaps(reasons ...string) error {
 
 func (s *scheduleSearch) waiting(b bound) int { return len(s.explorer.Waiting(int(b))) }
 
-func (s *scheduleSearch) tryBound(ctx context.Context, budget search.Budget) (err error) {
-	s.hangs, s.boundBegan = map[pair]int{}, s.core.Elapsed()
-	// A worker ends when no case is waiting, but the case of another one may still add some.
-	for s.waiting(s.current) > 0 && cmp.Or(err, ctx.Err()) == nil && !s.core.Over(budget) {
-		s.joinLanes()
-		untilNewLane := budget
-		untilNewLane.Workers, untilNewLane.Over = len(s.lanes), func() bool { return len(s.opened) > 0 }
-		err = search.Run(ctx, s.core, s, untilNewLane)
-	}
+func (s *scheduleSearch) tryBound(ctx context.Context, budget search.Budget) error {
+	budget.Workers = cmp.Or(s.Parallel, lanesMax)
+	s.hangs, s.boundBegan, s.budget = map[pair]int{}, s.core.Elapsed(), budget
+	err := search.Run(ctx, s.core, s, budget)
+	s.endTasks()
 	return errors.Join(cmp.Or(err, ctx.Err()), s.notePending(s.current+1))
 }
 

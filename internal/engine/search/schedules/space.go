@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
@@ -55,57 +54,15 @@ func triggersOf(c operations.Case) (all []trigger) {
 type trial struct {
 	operations.Attempt
 
-	lane *lane
+	// taken is its case as the explorer has it.
+	taken operations.Case
+	lane  *lane
+	// earlier is nil unless the case was played before, and postponed.
+	earlier *postponement
 	// hopeless is set if its operation has hung too often to try it.
 	hopeless bool
 	// proved is the case of its stored run, if it has one.
 	proved operations.Case
-}
-
-// A proof is a stored run that has shown a new anomaly.
-type proof struct {
-	operations.Case
-	search.Result
-}
-
-// Next implements search.Space.
-func (s *scheduleSearch) Next(_ context.Context, worker int) (*trial, bool, error) {
-	s.core.Lock()
-	defer s.core.Unlock()
-	for s.waiting(s.current) > 0 {
-		c := s.take(s.lanes[worker])
-		if s.equal[operations.Text(c)] {
-			s.skipped++
-			continue
-		}
-		if s.repeatsBug(c) {
-			s.besideBugs++
-			continue
-		}
-		c.Scenario.Again, c.Scenario.First = false, "" // the tester decides that for each case
-		s.counts[s.current].Of++
-		hopeless := s.hangs[pairOf(c)] >= hangsMax
-		return &trial{Attempt: operations.Attempt{Case: c}, lane: s.lanes[worker], hopeless: hopeless}, true, nil
-	}
-	return nil, false, nil
-}
-
-// take removes a waiting case. The required ones come in their order, since the shortest scenarios give the
-// clearest findings. A lane keeps to its own scenarios while it can, because it has their serial runs.
-func (s *scheduleSearch) take(l *lane) operations.Case {
-	stage := int(s.current)
-	if !s.current.required() {
-		c, _ := s.explorer.Take(stage, s.rng)
-		return c
-	}
-	waiting := s.explorer.Waiting(stage)
-	suits := func(c operations.Case) bool { return s.current == noSwitch || l.scenarios[c.Scenario.String()] }
-	if !slices.ContainsFunc(waiting, suits) {
-		l.scenarios[waiting[s.rng.IntN(len(waiting))].Scenario.String()] = true
-	}
-	c := s.explorer.TakeAt(stage, slices.IndexFunc(waiting, suits))
-	l.scenarios[c.Scenario.String()] = true
-	return c
 }
 
 // extend adds and removes the cases that follow from one that was played.
@@ -147,12 +104,12 @@ func (s *scheduleSearch) repeatsBug(c operations.Case) bool {
 }
 
 // Try implements search.Space.
-func (s *scheduleSearch) Try(ctx context.Context, worker int, t *trial) (search.Result, error) {
+func (s *scheduleSearch) Try(ctx context.Context, _ int, t *trial) (search.Result, error) {
 	if t.hopeless {
 		t.Undecided = "it was left out, since the operation keeps hanging"
 		return s.resultOf(operations.Unproved(t.Attempt)), nil
 	}
-	r, err := s.try(ctx, s.lanes[worker], t)
+	r, err := s.try(ctx, t.lane, t)
 	if ctx.Err() != nil {
 		return r, nil //nolint:nilerr // the hunt reports its interruption
 	}
@@ -161,6 +118,12 @@ func (s *scheduleSearch) Try(ctx context.Context, worker int, t *trial) (search.
 
 // try plays a case, and proves its anomaly if that is new. It returns the anomaly even if the proof fails.
 func (s *scheduleSearch) try(ctx context.Context, l *lane, t *trial) (_ search.Result, err error) {
+	if t.earlier != nil {
+		if seen := s.resultOf(operations.Unproved(t.earlier.simplest)); !s.isNew(seen) {
+			t.Attempt = t.earlier.first
+			return seen, nil
+		}
+	}
 	if !l.informed {
 		l.informed = true
 		if err := l.tester.Adopt(ctx, s.survey); err != nil {
@@ -178,6 +141,9 @@ func (s *scheduleSearch) try(ctx context.Context, l *lane, t *trial) (_ search.R
 	seen = s.resultOf(operations.Unproved(simplest))
 	if err != nil || !s.isNew(seen) {
 		return seen, err
+	}
+	if !s.claimProof(t, simplest) {
+		return search.Result{}, nil
 	}
 	s.core.Progress("checking a suspicion: %s", operations.Describe(simplest.Case))
 	t.proved = simplest.Case
@@ -315,36 +281,4 @@ func (s *scheduleSearch) timeLeft() string {
 		left += s.remaining(b)
 	}
 	return search.TimeLeft(s.core.Elapsed()-s.boundBegan, s.ended[s.current], left)
-}
-
-// confirm lets the core replay each new finding.
-func (s *scheduleSearch) confirm(ctx context.Context) error {
-	// A finding that fails the hunt must not get the run of an accepted race at the same request.
-	isNew := func(p proof) bool { return !s.core.Record.Accepts(p.Result.Case.Shown[0]) }
-	slices.SortStableFunc(s.proofs, func(a, b proof) int { return lists.TrueFirst(isNew(a), isNew(b)) })
-	var results []search.Result
-	for _, p := range s.proofs {
-		results = append(results, p.Result)
-	}
-	return s.core.Confirm(ctx, results, func(i, times int) (again []search.Result, _ error) {
-		s.core.Progress("replaying: %s", operations.Describe(s.proofs[i].Case))
-		for range times {
-			p, err := s.lanes[0].tester.Prove(ctx, operations.Attempt{Case: s.proofs[i].Case})
-			if err != nil {
-				return nil, err
-			}
-			again = append(again, s.resultOf(p))
-		}
-		return again, nil
-	})
-}
-
-// removeRuns removes the stored runs. The findings have copies of theirs.
-func (s *scheduleSearch) removeRuns() error {
-	for _, p := range s.proofs {
-		if err := os.RemoveAll(p.Run.Folder); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -39,6 +39,9 @@ type hunt struct {
 	interrupts bool
 	// began, if not nil, gets the search before its first run.
 	began func(*scheduleSearch)
+	// proving, if not nil, is called before each proof. addLane opens one of spareLanes further lanes.
+	proving    func(addLane func())
+	spareLanes int
 }
 
 type answer struct {
@@ -85,8 +88,7 @@ func (h hunt) search(ctx context.Context, core *search.Core, w *world) (*Report,
 	if h.began != nil {
 		h.began(s)
 	}
-	l := &lane{}
-	s.Parallel, s.lanes = 1, []*lane{l}
+	s.Parallel = 1 + h.spareLanes
 	s.last = min(s.last, similarState)
 	if h.program.feature == threeClients {
 		s.last = thirdClient
@@ -94,25 +96,44 @@ func (h hunt) search(ctx context.Context, core *search.Core, w *world) (*Report,
 	if h.deep {
 		s.last = boundCount - 1
 	}
-	l.prove = func(ctx context.Context, suspect operations.Attempt) (search.Result, error) {
-		if h.interrupts {
-			interrupt()
+	var open func(*world) error
+	open = func(w *world) error {
+		l := &lane{}
+		l.prove = func(ctx context.Context, suspect operations.Attempt) (search.Result, error) {
+			if h.interrupts {
+				interrupt()
+			}
+			var err error
+			if h.proving != nil {
+				h.proving(func() { err = errors.Join(err, open(newWorld(h.program, h.seed+1))) })
+			}
+			r, proofErr := s.proveInMemory(ctx, l, suspect)
+			return r, errors.Join(err, proofErr)
 		}
-		p, err := l.tester.Prove(ctx, suspect)
-		r := s.resultOf(p)
-		if p.Anomaly != "" {
-			core.Record.Observe(r.Case)
-		}
-		return r, err
+		err := s.startTester(ctx, l, w.target())
+		s.opened <- l
+		return err
 	}
-	if err := errors.Join(s.notePending(noSwitch), s.startTester(ctx, l, w.target())); err != nil {
+	if err := errors.Join(s.notePending(noSwitch), open(w)); err != nil {
 		return nil, err
 	}
+	s.joinLanes()
 	if err := s.learn(ctx); err != nil {
 		return nil, err
 	}
 	err := s.explore(ctx)
 	return s.report(0), errors.Join(err, s.closeLanes(ctx))
+}
+
+func (s *scheduleSearch) proveInMemory(ctx context.Context, l *lane, a operations.Attempt) (search.Result, error) {
+	p, err := l.tester.Prove(ctx, a)
+	r := s.resultOf(p)
+	if p.Anomaly != "" {
+		s.core.Lock()
+		defer s.core.Unlock()
+		s.core.Record.Observe(r.Case)
+	}
+	return r, err
 }
 
 func TestSearchAgreesWithBruteForce(t *testing.T) {
