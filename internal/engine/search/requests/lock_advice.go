@@ -89,7 +89,8 @@ func fixOfStuckLock(a *attempt) string {
 	case a.Overslept != nil, a.StillWaits && onlyOvertaken:
 		return "Subscribe or set the watch first, then try the lock again, and only then sleep. Limit each sleep."
 	case a.scenario.Kills && a.scenario.Lengthy:
-		return "Let each renewal set the lease to its full length, and not add to what is left of it."
+		return "Let each renewal set the lease to its full length, and not add to what is left of it. " +
+			"If it does so already, check that the lease is the ttl which the program is given."
 	case a.faultless() && a.Renews:
 		return ""
 	case a.StillWaits:
