@@ -54,3 +54,10 @@ func TestTheReportSaysWhichBoundsAreComplete(t *testing.T) {
 		}
 	}
 }
+
+func TestSchedulesBesideABugDoNotCountAsTried(t *testing.T) {
+	r := Report{Bounds: []Bound{{Name: "two switches", Tried: 60, Of: 60, Complete: true, LeftOut: 40}}}
+	if got, want := r.Reach()[0], "Tried only some with: two switches (60 of 100)."; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

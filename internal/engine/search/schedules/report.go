@@ -44,14 +44,18 @@ type Bound struct {
 	Of       int  `json:"of"`
 	Complete bool `json:"complete"`
 	Required bool `json:"required"`
+	// LeftOut counts the schedules that would mostly show a known bug again. Of and Complete ignore them.
+	LeftOut int `json:"left_out,omitempty"`
 }
 
 func (s *scheduleSearch) report(began time.Duration) *Report {
 	first := s.lanes[0]
 	r := &Report{Names: first.tester.Program.Operations, States: s.survey.States, Ended: true}
 	r.Took, r.RequiredTook = s.core.Elapsed()-began, max(0, s.requiredEnded-began)
+	besideBugs := 0
 	for b := range boundCount {
 		count := s.counts[b]
+		besideBugs += count.LeftOut
 		count.Name, count.Required, count.Of = b.String(), b.required(), count.Of+s.waiting(b)
 		if b.required() && s.remaining(b) > 0 {
 			r.Ended = false
@@ -89,12 +93,12 @@ func (s *scheduleSearch) report(began time.Duration) *Report {
 		notTried("%s beyond one switch or one fault, at requests that an operation repeats more than %d times",
 			phrase.Plural(s.inLoops, Name), roundsMax)
 	}
-	if s.besideBugs > 0 {
-		notTried("%s, which would mostly show the same bugs again", phrase.Plural(s.besideBugs, "further "+Name))
+	if besideBugs > 0 {
+		notTried("%s, which would mostly show the same bugs again", phrase.Plural(besideBugs, "further "+Name))
 	}
 	if s.undecided > 0 {
 		count := phrase.Plural(s.undecided, Name)
-		r.Notes = append(r.Notes, count+" beyond the required ones had no verdict.")
+		r.Notes = append(r.Notes, count+" beyond the required ones had no verdict. The first: "+s.whyUndecided+".")
 	}
 	return r
 }
@@ -111,14 +115,18 @@ func union[T comparable](all, more []T) []T {
 // Reach returns sentences on what was tried, and what not.
 func (r Report) Reach() (lines []string) {
 	var complete, partial []string
+	advice := ""
 	for _, b := range r.Bounds {
 		switch {
 		case b.Of == 0:
-		case b.Complete:
+		case b.Complete && b.LeftOut == 0:
 			complete = append(complete, fmt.Sprintf("%s (%s)", b.Name, phrase.Thousands(b.Of)))
 		default:
-			tried, of := phrase.Thousands(b.Tried), phrase.Thousands(b.Of)
+			tried, of := phrase.Thousands(b.Tried), phrase.Thousands(b.Of+b.LeftOut)
 			partial = append(partial, fmt.Sprintf("%s (%s of %s)", b.Name, tried, of))
+			if !b.Complete {
+				advice = " A longer --for tries more."
+			}
 		}
 	}
 	if complete != nil {
@@ -126,7 +134,7 @@ func (r Report) Reach() (lines []string) {
 		lines = append(lines, fmt.Sprintf("From %s, tried all schedules with: %s.", states, all))
 	}
 	if partial != nil {
-		lines = append(lines, "Tried only some with: "+strings.Join(partial, "; ")+". A longer --for tries more.")
+		lines = append(lines, "Tried only some with: "+strings.Join(partial, "; ")+"."+advice)
 	}
 	var renamed, ignored []string
 	for _, m := range r.Masks {

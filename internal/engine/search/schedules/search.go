@@ -73,11 +73,12 @@ type scheduleSearch struct {
 	equal map[string]bool
 	// postponed has the cases that wait again after a proof, by their texts.
 	postponed map[string]*postponement
-	// These count the cases that are left out: equal ones, those in loops, and those beside bugs.
-	skipped, inLoops, besideBugs int
-	// undecided counts the cases without a verdict that are not required.
-	undecided int
-	progress  time.Time
+	// These count the cases that are left out: equal ones, and those in loops.
+	skipped, inLoops int
+	// undecided counts the cases without a verdict that are not required. whyUndecided explains the first.
+	undecided    int
+	whyUndecided string
+	progress     time.Time
 	// boundBegan is the time of the hunt at which the current bound began.
 	boundBegan time.Duration
 	// requiredEnded is the time of the hunt at which the last required bound was complete.

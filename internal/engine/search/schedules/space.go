@@ -1,6 +1,7 @@
 package schedules
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -241,6 +242,7 @@ func (s *scheduleSearch) Learn(t *trial, r search.Result, found []search.Finding
 		s.counts[s.current].Tried++
 	case !r.Case.Required:
 		s.undecided++
+		s.whyUndecided = cmp.Or(s.whyUndecided, r.Case.Why)
 	}
 	if r.Case.Outcome == verdict.Violated && len(t.Schedule) == 1 {
 		s.harmful[triggersOf(t.Case)[0]] = true

@@ -68,7 +68,7 @@ func (s *scheduleSearch) trialFor(l *lane) *trial {
 			continue
 		}
 		if s.repeatsBug(c) {
-			s.besideBugs++
+			s.counts[s.current].LeftOut++
 			continue
 		}
 		c.Scenario.Again, c.Scenario.First = false, "" // the tester decides that for each case

@@ -76,6 +76,8 @@ func (a Attempt) Damage() string {
 
 func waits(c serial.Call) bool { return c.Waits }
 
+func isRetry(op serial.Op) bool { return op.Role == serial.Retry }
+
 // Fix says how to avoid the bug of an attempt.
 func (a Attempt) Fix() string {
 	expired := a.Schedule.Count(explore.Expire) > 0
@@ -85,6 +87,9 @@ func (a Attempt) Fix() string {
 	case a.Anomaly == serial.PartialOperation && a.Scenario.Recovers:
 		return "Hours later, the work is still half done. Hand out again what a failed worker has claimed. " +
 			"If a timer does that, declare its function as the recovery."
+	case a.Anomaly == serial.PartialOperation && slices.ContainsFunc(a.played.ops, isRetry):
+		return "The operation is declared as retried, but its retry does not complete it. Make the writes one " +
+			"atomic step, such as a transaction or a script, or let the retry finish what has begun."
 	case a.Anomaly == serial.PartialOperation:
 		return "Make the writes one atomic step, such as a transaction or a script. If a repetition completes the " +
 			"operation and its callers do repeat it, declare it as retried. For the worker of a queue, declare " +
