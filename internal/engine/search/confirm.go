@@ -75,7 +75,7 @@ func (c *Core) confirm(
 	c.Lock()
 	defer c.Unlock()
 	if lead.Scenario == nil || lead.Examined || ctx.Err() != nil {
-		return nil //nolint:nilerr // the hunt reports its interruption
+		return nil
 	}
 	shownIn := func(r Result) int {
 		return slices.IndexFunc(r.Case.Shown, func(o Occurrence) bool {

@@ -214,3 +214,10 @@ func TestAnInterruptedSearchCountsWhatRemains(t *testing.T) {
 		t.Errorf("want %q, got %q after %+v", want, got.Missing, got.report.Bounds)
 	}
 }
+
+func TestSimilarStatesOfARandomChoiceAreSearched(t *testing.T) {
+	got := hunt{program: only(atomically(read(0)), atomically(readShard, writeShard))}.run(t)
+	if bounds := got.report.Bounds; !got.report.Ended || !bounds[oneSwitch].Complete || !bounds[similarState].Complete {
+		t.Errorf("got %+v", bounds)
+	}
+}

@@ -68,6 +68,7 @@ type trial struct {
 
 // extend adds and removes the cases that follow from one that was played.
 func (s *scheduleSearch) extend(t *trial) {
+	t.Scenario.Again, t.Scenario.First = false, "" // the tester decides that for each case
 	s.explorer.Extend(t.Case, t.Trace)
 	if s.current != oneSwitch {
 		return

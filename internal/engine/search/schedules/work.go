@@ -63,7 +63,10 @@ func (s *scheduleSearch) nextTrial(worker int) (_ *trial, more bool) {
 func (s *scheduleSearch) trialFor(l *lane) *trial {
 	for s.waiting(s.current) > 0 {
 		c := s.take(l)
-		if s.equal[operations.Text(c)] {
+		text := operations.Text(c)
+		earlier := s.postponed[text]
+		delete(s.postponed, text)
+		if s.equal[text] && earlier == nil {
 			s.skipped++
 			continue
 		}
@@ -71,11 +74,9 @@ func (s *scheduleSearch) trialFor(l *lane) *trial {
 			s.counts[s.current].LeftOut++
 			continue
 		}
-		c.Scenario.Again, c.Scenario.First = false, "" // the tester decides that for each case
 		s.counts[s.current].Of++
-		t := &trial{Attempt: operations.Attempt{Case: c}, taken: c, lane: l, earlier: s.postponed[operations.Text(c)]}
-		t.hopeless = t.earlier == nil && s.hangs[pairOf(c)] >= hangsMax
-		delete(s.postponed, operations.Text(c))
+		t := &trial{Attempt: operations.Attempt{Case: c}, taken: c, lane: l, earlier: earlier}
+		t.hopeless = earlier == nil && s.hangs[pairOf(c)] >= hangsMax
 		return t
 	}
 	return nil
@@ -104,6 +105,9 @@ func (s *scheduleSearch) take(l *lane) operations.Case {
 func (s *scheduleSearch) claimProof(t *trial, simplest operations.Attempt) bool {
 	s.core.Lock()
 	defer s.core.Unlock()
+	if !s.current.required() { // the verdict could be valid although the case has never come again
+		return true
+	}
 	suspected := suspicion{simplest.Anomaly, simplest.Limitation, simplest.Cause.Operation}
 	for _, other := range s.lanes {
 		if other.task != nil && other.task.proves == suspected {
