@@ -92,8 +92,13 @@ func comparableWords(runs [][]gate.Step) (all [][]string) {
 	return all
 }
 
+// shortenedID matches the ends of a long id that the relay shows. One of 50 such ends has no digit.
+var shortenedID = regexp.MustCompile(`[[:xdigit:]]+…[[:xdigit:]]*`)
+
 // generalText returns a request without its numbers and generated ids.
-func generalText(request string) string { return generatedPart.ReplaceAllString(request, "N") }
+func generalText(request string) string {
+	return generatedPart.ReplaceAllString(shortenedID.ReplaceAllString(request, "N"), "N")
+}
 
 func wordsOf(requests []string) (words []string) {
 	for _, request := range requests {

@@ -38,3 +38,14 @@ func TestOnlyTheProgramsOwnChoicesCount(t *testing.T) {
 		}
 	}
 }
+
+func TestAnIDWithoutADigitIsNoChoice(t *testing.T) {
+	runs := [][]gate.Step{
+		stepsOf("& SUBSCRIBE c:5dcc…fd96; & SET w:5dcc…fd96; POP q"),
+		stepsOf("& SUBSCRIBE c:0a28…0bf0; & SET w:0a28…0bf0; POP q"),
+		stepsOf("& SUBSCRIBE c:abcd…7f9b; SET w:abcd…7f9b; POP q"),
+	}
+	if got := choicesIn(comparableWords(runs)); got != 0 {
+		t.Errorf("got %d choices", got)
+	}
+}
