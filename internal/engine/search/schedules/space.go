@@ -120,17 +120,15 @@ func (s *scheduleSearch) Try(ctx context.Context, _ int, t *trial) (search.Resul
 
 // try plays a case, and proves its anomaly if that is new. It returns the anomaly even if the proof fails.
 func (s *scheduleSearch) try(ctx context.Context, l *lane, t *trial) (_ search.Result, err error) {
-	if t.earlier != nil {
-		if seen := s.resultOf(operations.Unproved(t.earlier.simplest)); !s.isNew(seen) {
-			t.Attempt = t.earlier.first
-			return seen, nil
-		}
-	}
 	if !l.informed {
 		l.informed = true
 		if err := l.tester.Adopt(ctx, s.survey); err != nil {
 			return search.Result{}, err
 		}
+	}
+	if t.earlier != nil { // a further play could pass by luck, and hide what was seen
+		t.Attempt = t.earlier.first
+		return s.proveIfNew(ctx, t, t.earlier.simplest)
 	}
 	if t.Attempt, err = l.tester.Try(ctx, t.Case); err != nil {
 		return search.Result{}, err
@@ -140,16 +138,24 @@ func (s *scheduleSearch) try(ctx context.Context, l *lane, t *trial) (_ search.R
 		return seen, nil
 	}
 	simplest, err := l.tester.Simplify(ctx, t.Attempt)
-	seen = s.resultOf(operations.Unproved(simplest))
-	if err != nil || !s.isNew(seen) {
-		return seen, err
+	if err != nil {
+		return s.resultOf(operations.Unproved(simplest)), err
+	}
+	return s.proveIfNew(ctx, t, simplest)
+}
+
+// proveIfNew proves the anomaly of a trial unless a finding explains it. The result is empty if the trial is postponed.
+func (s *scheduleSearch) proveIfNew(ctx context.Context, t *trial, simplest operations.Attempt) (search.Result, error) {
+	seen := s.resultOf(operations.Unproved(simplest))
+	if !s.isNew(seen) {
+		return seen, nil
 	}
 	if !s.claimProof(t, simplest) {
 		return search.Result{}, nil
 	}
 	s.core.Progress("checking a suspicion: %s", operations.Describe(simplest.Case))
 	t.proved = simplest.Case
-	proved, err := l.prove(ctx, simplest)
+	proved, err := t.lane.prove(ctx, simplest)
 	if err != nil || ctx.Err() != nil {
 		return seen, errors.Join(err, os.RemoveAll(proved.Run.Folder))
 	}

@@ -101,7 +101,7 @@ func (s *scheduleSearch) take(l *lane) operations.Case {
 }
 
 // claimProof reports whether a trial is to prove its anomaly. A proof takes dozens of runs. So if another lane is
-// proving a like anomaly, the trial is postponed. It is played again only if that proof does not explain it.
+// proving a like anomaly, the trial is postponed. It gets a proof later if that one does not explain it.
 func (s *scheduleSearch) claimProof(t *trial, simplest operations.Attempt) bool {
 	s.core.Lock()
 	defer s.core.Unlock()

@@ -35,6 +35,22 @@ func TestOtherLanesGoOnDuringAProof(t *testing.T) {
 	}
 }
 
+func TestAPostponedRaceGetsItsOwnProof(t *testing.T) {
+	twoRaces := only(oneByOne(read(0), writeNext(0), readDate, extendDate)...)
+	h := hunt{program: twoRaces, options: Options{RequiredOnly: true}, spareLanes: 1}
+	var proofs atomic.Int32
+	h.proving = func(addLane func()) {
+		if proofs.Add(1) == 1 {
+			addLane()
+			time.Sleep(time.Minute)
+		}
+	}
+	want := []string{"race-condition in f", "race-condition in f", "partial-operation in f"}
+	if got := h.run(t); !slices.Equal(got.causes(), want) || !got.report.Ended {
+		t.Errorf("got %q after %+v", got.causes(), got.report.Bounds)
+	}
+}
+
 func TestOnlyALackOfTimeJustifiesManyLanes(t *testing.T) {
 	const startup = 3 * time.Second
 	for _, c := range []struct {
