@@ -1,8 +1,12 @@
 package compat_test
 
 import (
+	"crypto/sha256"
+	"fmt"
+	"os"
 	"path"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +20,25 @@ const storedHunt = "hunt --on local --bug lost-delete --workload cache --nemesis
 
 // resumeFirstHunt continues a stored hunt whose time is over, so that it performs no run.
 const resumeFirstHunt = storedHunt + " --resume --for 1s --shard 1/2"
+
+// adoptHunt makes the tested binary the one that has begun a stored hunt. The bundled store is a part of the binary,
+// and a hunt of a changed store is not resumed.
+func adoptHunt(u user, runs string) {
+	u.Helper()
+	file := u.glob(runs + "/hunt-*/hunt.jsonl")[0]
+	journal := u.read(file)
+	if !executableDigest.MatchString(journal) {
+		return
+	}
+	program, err := os.ReadFile(u.command().Path)
+	if err != nil {
+		u.Fatal(err)
+	}
+	digest := fmt.Sprintf("%.12x", sha256.Sum256(program))
+	u.write(file, executableDigest.ReplaceAllString(journal, "${1}"+digest))
+}
+
+var executableDigest = regexp.MustCompile(`("faultline's own executable":")\w+`)
 
 type huntSummary struct {
 	Folder   string
@@ -35,6 +58,7 @@ func TestStoredHunts(t *testing.T) {
 		if len(merged.Runs) != len(first.Runs)+len(second.Runs) || merged.Findings[0] != first.Findings[0] {
 			u.Errorf("%+v and %+v are merged into %+v", first, second, merged)
 		}
+		adoptHunt(u, "hunt-1")
 		resumed := parse[huntSummary](u, u.run(1, resumeFirstHunt+" --json --runs hunt-1"))
 		if !reflect.DeepEqual(resumed, first) {
 			u.Errorf("--resume turns %+v into %+v", first, resumed)
@@ -167,6 +191,7 @@ func TestStoredHuntsKeepTheirEvidence(t *testing.T) {
 func TestStoredHuntWithKnownFindingsResumes(t *testing.T) {
 	forEachBuild(t, func(u user, _ string) {
 		stored := readHunt(u, "hunt-known")
+		adoptHunt(u, "hunt-known")
 		resumed := tryHunt(u, resumeFirstHunt+" --runs hunt-known --known known.yaml", stored.Verdict == "invalid")
 		requireEvidence(u, resumed, stored)
 		if resumed.Folder != stored.Folder {
@@ -179,6 +204,7 @@ func TestStoredHuntWithKnownFindingsResumes(t *testing.T) {
 // other kinds of hunts can be read and accept none of them.
 func TestStoredKnownFiles(t *testing.T) {
 	forEachBuild(t, func(u user, _ string) {
+		adoptHunt(u, "hunt-1")
 		resume := resumeFirstHunt + " --runs hunt-1 --known "
 		stored := readHunt(u, "hunt-1")
 		got := tryHunt(u, resume+stored.Folder+"/known.yaml", false)

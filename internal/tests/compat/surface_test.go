@@ -197,6 +197,7 @@ func (s surface) hunts() {
 		// This file accepts none of the findings, so the summary also lists entries that were not seen.
 		known := readHunt(u, "hunt-bug").Folder + "/known.yaml"
 		u.write(known, u.read(known)+"- {symptom: two-holders, faults: [], anomalies: [double-hold]}\n")
+		adoptHunt(u, "hunt-1")
 		resumed := tryHunt(u, resumeFirstHunt+" --runs hunt-1 --known "+known, true)
 		s.fields("hunt.json", u.read(resumed.Folder+"/hunt.json"))
 	}

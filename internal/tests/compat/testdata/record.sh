@@ -90,6 +90,27 @@ expect 1 run --on sim --seed 1 --opt vary=false --bug ack-before-commit --runs r
 expect 1 hunt --on local --stage rounds --bug ack-before-commit --workload set --nodes 3 --seed 1 --for 15s \
 	--parallel 1 --findings 1 --replays 1 --shrink 0 --runs hunt-rounds
 
+# A round that cuts a single link.
+expect 0 run --on sim --seed 1 --opt vary=false --nodes 3 --runs cut \
+	--plan '{rounds: [{cut: "leader|follower1", writes: 2}]}'
+
+# A program's own workload, whose model finds a stale read.
+cp "$examples/client/custom/tickets.py" "$examples/client/faultline.py" .
+expect 1 run --on local --client "python3 -BS tickets.py" --opt reads=local --nemesis partition:one --seed 1 \
+	"${short[@]}" --runs custom
+
+# A system file with promises, which the preflight tries: a run that erases a node, and a hunt.
+cp "$here/promising.yaml" "$examples"/anystore/{store,client}.py .
+promising=(--system ./promising.yaml --on local --nodes 3 --rate 60 --seed 1)
+expect 1 run "${promising[@]}" --level promised --runs promising --plan '{time: 6s, steps: [
+  {fault: "partition:n3", at: 500ms, for: 2s}, {fault: "erase:n1", at: 4s, for: 500ms}]}'
+expect 1 hunt "${promising[@]}" --nemesis partition --time 4s --for 2m --parallel 1 --findings 1 --replays 1 \
+	--shrink 0 --runs hunt-promising
+
+# Redis with Sentinel loses writes in a fail-over, which its promise allows.
+expect 0 run --system redis --opt mode=sentinel --workload set --level promised --rate 60 --seed 1 --runs failover \
+	--plan '{time: 15s, steps: [{fault: "partition:leader", at: 2s, for: 7s}]}'
+
 cp "$examples/crashes/store.yaml" .
 CGO_ENABLED=0 GOOS=linux go -C "$examples/crashes" build -trimpath -o "$dir/crashes" .
 store=(--system ./store.yaml --opt mistake=rewrite-in-place)
