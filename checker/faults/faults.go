@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // Span is one fault, from its start to its end.
@@ -69,6 +70,10 @@ func (s Span) Spec() string {
 func (s Span) Is(requested string) bool {
 	return requested == s.Kind() || requested == s.Spec()
 }
+
+// Traits returns what the fault does, by its name and by what its events record. A fault that ends processes
+// counts as a crash, unless they were measured to shut down cleanly.
+func (s Span) Traits() traits.Set { return evidence.Traits(s.Spec(), s.Effect, s.Evidence) }
 
 // Effective returns those of the requested faults that have taken effect in a history.
 func Effective(h *history.History, requested []string) []string {
