@@ -6,6 +6,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // clocks describes how faults changed the nodes' clocks during a run.
@@ -28,7 +29,9 @@ func clocksOf(h *history.History) clocks {
 	c := clocks{unmeasured: history.Forever}
 	var all []phase
 	var bounds []time.Duration
-	spans := slices.DeleteFunc(faults.Spans(h), func(s faults.Span) bool { return s.Kind() != "clock" || s.Irrelevant || s.Skipped() })
+	spans := slices.DeleteFunc(faults.Spans(h), func(s faults.Span) bool {
+		return !s.Traits().Has(traits.Clock) || s.Irrelevant || s.Skipped()
+	})
 	for i, s := range spans {
 		behind, ahead, measured := s.Offsets()
 		if !measured || s.Spec() == "clock:drift" && overlaps(spans, i) {

@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // Opportunities counts the operations of a history that could have shown a violation of a model.
@@ -68,13 +69,14 @@ func (e *exam) laggingReads() int {
 
 // holdsBackWrites reports whether a fault keeps writes from reaching its targets.
 func holdsBackWrites(s faults.Span) bool {
-	return s.Effect != "" || slices.Contains([]string{"partition", "delay", "loss", "rate"}, s.Kind())
+	return s.Effect != "" || s.Traits().Any(traits.Cuts|traits.Lags)
 }
 
 // addLaggingReads adds the reads at the targets of a fault, for whose key another node has acknowledged a write
 // during the fault.
 func (e *exam) addLaggingReads(reads map[int]bool, s faults.Span) {
 	h, cutOff := e.h, evidence.Minority(s.Evidence)
+	keepsRunning := s.Effect == "" || s.Traits().Any(traits.Cuts|traits.CutsClient)
 	written := map[int]int{} // by key: the write that was acknowledged first
 	first := sort.Search(h.Len(), func(i int) bool { return h.Invoke(i) >= s.Start })
 	for i := first; i < h.Len() && h.Invoke(i) < s.End+catchUp; i++ {
@@ -88,7 +90,7 @@ func (e *exam) addLaggingReads(reads map[int]bool, s faults.Span) {
 			continue
 		}
 		lags := cutOff[node] || cutOff == nil && slices.Contains(s.Targets, node)
-		running := s.Effect == "" || s.Kind() == "partition" || h.Type(i) == history.OK || h.Invoke(i) >= s.End
+		running := keepsRunning || h.Type(i) == history.OK || h.Invoke(i) >= s.End
 		if known && lags && running && h.Done(w) < h.Invoke(i) && h.Server(w) != node {
 			reads[i] = true
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	facts "github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // Undone counts the writes that the minority side of a partition had acknowledged, and that the partition
@@ -46,11 +47,11 @@ func splitsOf(h *history.History) (all []split) {
 	spans := faults.Spans(h)
 	for _, s := range spans {
 		p := split{evidence.Minority(s.Evidence), measured[s.ID], reverting[s.ID], s.End, history.Forever}
-		if !s.Is("partition") || !s.TookEffect || s.ID == "" || p.cutOff == nil || len(all) == maxSplits {
+		if !s.Traits().Has(traits.Cuts) || !s.TookEffect || s.ID == "" || p.cutOff == nil || len(all) == maxSplits {
 			continue
 		}
 		for _, other := range spans {
-			if !other.Is("partition") && other.End >= p.from {
+			if other.Kind() != s.Kind() && other.End >= p.from {
 				p.disturbed = min(p.disturbed, other.Start)
 			}
 		}

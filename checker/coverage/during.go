@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/internal/facts/advice"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // This file has the rules on faults, and on what succeeded during them.
@@ -170,6 +171,11 @@ func (m *measure) stopsHalf(s faults.Span) bool {
 	return stops(m.o.Nodes) || slices.ContainsFunc(m.o.Backends, stops)
 }
 
+// hadEffect stands in for Span.Effect in the runs of the first rules, whose events lack it. Those rules ignore disks.
+func hadEffect(does traits.Set) bool {
+	return does.Any(traits.Down|traits.Silences) && !does.Has(traits.Disk)
+}
+
 // hit counts those of the nodes that were affected while fault s was active: its own targets, plus
 // nodes that an overlapping fault restarted or made unresponsive.
 func (m *measure) hit(s faults.Span, nodes []string) int {
@@ -181,7 +187,7 @@ func (m *measure) hit(s faults.Span, nodes []string) int {
 	}
 	add(s.Targets)
 	for _, o := range m.spans {
-		stops := o.Effect != "" || !m.since(perKind) && slices.Contains([]string{"kill", "pause", "restart", "rolling", "partition"}, o.Kind()) // their events had no effect yet
+		stops := o.Effect != "" || !m.since(perKind) && hadEffect(o.Traits())
 		if o.TookEffect && stops && o.Start < s.End && s.Start < o.End {
 			add(o.Targets)
 		}

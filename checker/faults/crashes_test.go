@@ -20,3 +20,12 @@ func TestOnlyACleanStopIsNoCrash(t *testing.T) {
 		t.Error("a clean stop counts as a crash")
 	}
 }
+
+func TestDamageOfAnUnmeasuredDiskFault(t *testing.T) {
+	for variant, want := range map[string]bool{"bitflip": true, "torn": false, "slow": false} {
+		s := faults.Span{Fault: "disk", Arg: variant}
+		if got := s.DamagesSynced(); got != want {
+			t.Errorf("%s: got %v", variant, got)
+		}
+	}
+}

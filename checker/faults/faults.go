@@ -96,10 +96,7 @@ func (s Span) Obstacle() string {
 
 // DamagesSynced reports whether the fault changed data that the store had already synced to disk. A
 // store can recover from such damage only if another node has the data.
-func (s Span) DamagesSynced() bool {
-	disk := evidence.FactsOf(s.Evidence).Disk
-	return s.Kind() == "disk" && (disk == "bitflip" || disk == "")
-}
+func (s Span) DamagesSynced() bool { return s.Traits().Has(traits.Corrupts) }
 
 // Crashes reports whether the fault ends processes, unless they were measured to shut down cleanly.
 func (s Span) Crashes() bool {

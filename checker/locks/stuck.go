@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // Values of the field "final" of the acquires after the last fault, when no client holds a lock. Their
@@ -165,7 +166,7 @@ func (j *job) reportStuck(proof map[int]refusals, free map[int]bool) {
 	h := j.h
 	uses := j.lastUses()
 	// A lease that began while a clock was wrong can last much longer.
-	skewed := slices.ContainsFunc(faults.Spans(h), func(s faults.Span) bool { return s.Is("clock") })
+	skewed := slices.ContainsFunc(faults.Spans(h), func(s faults.Span) bool { return s.Traits().Has(traits.Clock) })
 	var unclear []string
 	for key, name := range h.Keys() {
 		u, used := uses[key]

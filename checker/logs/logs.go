@@ -45,7 +45,7 @@ var explained = []struct { //nolint:gochecknoglobals // a table
 	faults []string // names with or without a variant
 	text   *regexp.Regexp
 }{
-	{[]string{"disk:eio"}, regexp.MustCompile(`(?i)input/output error|\bEIO\b|` + errno + `5\b`)},
+	{[]string{"disk:eio", "call:fail"}, regexp.MustCompile(`(?i)input/output error|\bEIO\b|` + errno + `5\b`)},
 	{[]string{"disk:enospc"}, regexp.MustCompile(`(?i)no space left on device|\bENOSPC\b|` + errno + `28\b`)},
 	{[]string{"disk:torn"}, regexp.MustCompile(`(?i)corrupt|checksum|crc mismatch|unexpected EOF`)},
 	{[]string{"disk:bitflip"}, regexp.MustCompile(``)}, // a store may stop with any message if it finds invalid data

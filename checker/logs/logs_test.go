@@ -78,6 +78,8 @@ func TestExplained(t *testing.T) {
 		{"an error's number", "[FATAL] InnoDB: fdatasync() returned 5", event("disk", "eio", "n1"), false},
 		{"the number of a full disk", "[FATAL] InnoDB: pwrite() returned -1, operating system error 28", event("disk", "enospc", "n1"), false},
 		{"another error's number", "[FATAL] InnoDB: fdatasync() returned 52", event("disk", "eio", "n1"), true},
+		{"a failed call", "panic: sync: input/output error", event("call", "fail", "n1"), false},
+		{"a held call", "panic: sync: input/output error", event("call", "hold", "n1"), true},
 		{"anything where bits flip", other, event("disk", "bitflip", "n1"), false},
 		{"a torn write", "wal: crc mismatch", event("disk", "torn", "n1"), false},
 		{"a removed member", stopping, event("member", "replace", "n1"), false},

@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	facts "github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // Anomaly is the name of the anomaly.
@@ -85,12 +86,12 @@ func (e evidence) excuse(n faults.Recovery) string {
 	damaged := map[string]bool{}
 	for _, s := range e.spans {
 		// A node must start in the midst of the store's own maintenance, which may only be waiting for it.
-		exitsInMaintenance := s.Kind() == "admin" && n.State == "dead"
+		exitsInMaintenance := s.Traits().Has(traits.Maintenance) && n.State == "dead"
 		if !e.reverted(s) && !exitsInMaintenance {
 			return "did not recover, but the revert of " + s.Fault + " was not verified"
 		}
 		switch {
-		case s.Kind() == "member" && slices.Contains(s.Targets, n.Node):
+		case s.Traits().Has(traits.Membership) && slices.Contains(s.Targets, n.Node):
 			return "did not recover, but had been removed from the membership"
 		case s.DamagesSynced():
 			for _, t := range s.Targets {

@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // excused reports whether a finding is a lost key space that a fault can have caused. If nobody has
@@ -36,7 +37,7 @@ func (j *job) canHaveLost(f shown) (suspects []faults.Span) {
 	})
 	// A fail-over loses nothing that all nodes have. But keys that move get new copies, which can lag.
 	moved := slices.ContainsFunc(earlier, func(s faults.Span) bool {
-		return s.Is("admin:reshard") && s.End >= f.Written
+		return s.Traits().Has(traits.MovesKeys) && s.End >= f.Written
 	})
 	copiesKnown := f.Copies > 0
 	someNodeLacked := moved || copiesKnown && f.Copies < j.mostCopies()
@@ -64,24 +65,22 @@ func skipped(s faults.Span) bool { return evidence.FactsOf(s.Gone).Skipped != ni
 // keepsData reports whether every node still has all its data after a fault. That is not known of
 // a user's own faults.
 func keepsData(s faults.Span) bool {
-	if s.Effect == history.Restarts {
-		return !s.Crashes()
+	does := s.Traits()
+	if does.Has(traits.Down) {
+		return !does.Has(traits.Crash)
 	}
-	return slices.ContainsFunc([]string{
-		"partition", "delay", "loss", "duplicate", "reorder", "corrupt", "rate",
-		"pause", "clock", "admin", "client", "request", "disk:slow", "call:hold",
-	}, s.Is)
+	return does.Any(traits.Network | traits.Pauses | traits.Slows | traits.Clock | traits.Maintenance | traits.Clients)
 }
 
 // damagesFiles reports whether a fault can leave a file from which any later start loses data.
 func damagesFiles(s faults.Span) bool {
-	return slices.ContainsFunc([]string{"disk:bitflip", "disk:eio", "disk:enospc", "call:fail"}, s.Is)
+	return s.Traits().Any(traits.Corrupts | traits.DiskError)
 }
 
 // canFailOver reports whether a fault can make a replica the primary.
 func canFailOver(s faults.Span) bool {
 	if s.Background {
-		return s.Is("admin:failover")
+		return s.Traits().Has(traits.Failover)
 	}
-	return !slices.ContainsFunc([]string{"duplicate", "client", "request"}, s.Is)
+	return !s.Traits().Any(traits.Repeats | traits.Clients)
 }

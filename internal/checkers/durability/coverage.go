@@ -8,6 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/internal/facts/advice"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // recent is how shortly before a power cut a write must be acknowledged to be at risk. Older writes
@@ -58,10 +59,11 @@ func (j *job) powerCut(spans []faults.Span, old, next *boot) bool {
 		if !s.TookEffect || s.End < old.lastInvoke || s.Start > next.firstReturn || !slices.Contains(s.Targets, old.node) {
 			continue
 		}
-		if s.Kind() == "disk" && slices.Contains([]string{"", "lose-unsynced", "torn"}, s.Arg) {
+		does := s.Traits() & traits.Of(s.Spec()) // a user's fault that restarts the node may be a power cut
+		if does.Has(traits.PowerCut) {
 			return true
 		}
-		ended = ended || slices.Contains([]string{"kill", "restart", "rolling", "stop", "upgrade", "pod", "disk"}, s.Kind())
+		ended = ended || does.Any(traits.Down|traits.Disk)
 	}
 	return !ended && slices.ContainsFunc(old.writes, func(w *write) bool { return w.missed != none && j.of[w.last] == old })
 }

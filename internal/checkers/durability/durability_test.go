@@ -22,7 +22,7 @@ import (
 //	sync     confirms the appends of the process; sync- does not; sync! is not supported
 //	other    the next steps belong to another process
 //	wait     10 s pass
-//	cut      a power cut; kill kills the server; crash restarts it without a recorded fault
+//	cut      a power cut; kill, erase and drain end the server; crash restarts it without a recorded fault
 //	back     the previous boot answers again
 //
 // A step that begins with & overlaps the step before it.
@@ -42,7 +42,7 @@ func parse(t *testing.T, text string) *history.History {
 		}
 		outcome, result := history.OK, map[string]any{durability.Boot: strconv.Itoa(boot)}
 		switch {
-		case step == "cut" || step == "kill" || step == "crash":
+		case slices.Contains([]string{"cut", "kill", "erase", "drain", "crash"}, step):
 			events = append(events, fault(step, now)...)
 			boot, process = boot+1, process+1
 			continue
@@ -98,8 +98,8 @@ func element(word string) any {
 func fault(step string, at time.Duration) (events []history.Event) {
 	name, arg := "disk", "lose-unsynced"
 	switch step {
-	case "kill":
-		name, arg = "kill", "one"
+	case "kill", "erase", "drain":
+		name, arg = step, "one"
 	case "crash":
 		return nil
 	}
@@ -141,6 +141,8 @@ func TestHistories(t *testing.T) {
 		"x=1, x+1":                                      "phantom 2",
 		"x+0, x=0 damaged":                              "phantom 1",
 		"x+1, sync, x+2, x=1 2":                         "unknown: no power cut",
+		"x+1, sync, x+2, erase, x=1":                    "unknown: no power cut",
+		"x+1, sync, x+2, drain, x=1":                    "unknown: no power cut",
 		"x+1, sync, x+2, kill, x=1":                     "unknown: no power cut",
 		"x+1, sync, x+2, crash, x=1 2":                  "unknown: no power cut",
 		"x+1, sync, x+2, cut, y+1, y=1":                 "unknown: the writes of the last 3s",

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/advice"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 const (
@@ -22,7 +23,9 @@ const (
 
 // lifetimes checks that sessions end neither early nor much too late.
 func (c *check) lifetimes() {
-	clocks := slices.DeleteFunc(slices.Clone(c.spans), func(s faults.Span) bool { return s.Kind() != "clock" || s.Irrelevant || s.Skipped() })
+	clocks := slices.DeleteFunc(slices.Clone(c.spans), func(s faults.Span) bool {
+		return !s.Traits().Has(traits.Clock) || s.Irrelevant || s.Skipped()
+	})
 	for _, s := range c.sessions {
 		c.early(s, clocks)
 	}
