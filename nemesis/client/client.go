@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 )
@@ -38,7 +39,8 @@ func start(_ context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Acti
 	if env.Programs == nil {
 		return nil, errors.New("the fault client needs a client program; add --client")
 	}
-	env.Programs.Strike(step.ID, cluster.Strike(step.Arg))
+	variant := traits.Variant("client:" + step.Arg)
+	env.Programs.Strike(step.ID, cluster.Strike(variant))
 	return strike{env.Programs, step.ID}, nil
 }
 

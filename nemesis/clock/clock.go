@@ -10,6 +10,7 @@ import (
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 )
@@ -74,10 +75,8 @@ func start(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Ac
 	if err != nil {
 		return nil, err
 	}
-	w := &clockFault{env: env, id: step.ID, form: step.Arg, choice: choice, every: options.Values(step.Opts).Duration("every")}
-	if w.form == "" {
-		w.form = "jump"
-	}
+	w := &clockFault{env: env, id: step.ID, choice: choice, every: options.Values(step.Opts).Duration("every")}
+	w.form = traits.Variant("clock:" + step.Arg)
 	w.draw(step)
 	w.aim()
 	if w.before, err = env.Offsets(ctx, choice.Nodes); err != nil {

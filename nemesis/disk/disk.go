@@ -10,6 +10,7 @@ import (
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 )
@@ -85,11 +86,10 @@ type diskFault struct {
 
 func start(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Active, error) {
 	o := options.Values(step.Opts)
-	f := &diskFault{env: env, id: step.ID, exact: step.When != nil, disk: cluster.Disk{Fault: cluster.DiskFault(step.Arg), P: o.Float("p"), Delay: o.Duration("by")}}
+	variant := traits.Variant("disk:" + step.Arg)
+	f := &diskFault{env: env, id: step.ID, exact: step.When != nil}
+	f.disk = cluster.Disk{Fault: cluster.DiskFault(variant), P: o.Float("p"), Delay: o.Duration("by")}
 	f.disk.Sectors = o["tear"] == tearSectors
-	if step.Arg == "" {
-		f.disk.Fault = cluster.LoseUnsynced
-	}
 	ask := step
 	if ask.Arg = o["on"]; ask.Arg == "" {
 		ask.Arg = "one"
@@ -112,7 +112,7 @@ func (f *diskFault) power() bool { return cutsPower(string(f.disk.Fault)) }
 
 // cutsPower reports whether a variant is a power failure, as the default is.
 func cutsPower(arg string) bool {
-	return arg == "" || arg == string(cluster.LoseUnsynced) || arg == string(cluster.TornWrites)
+	return traits.Of("disk:" + arg).Has(traits.PowerCut)
 }
 
 // inject makes the disks fail. In a power failure, it also kills the nodes repeatedly, until one of

@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -145,8 +146,8 @@ func (s scenarioRun) before(a rundir.Anomaly) scenarioRun {
 func (s scenarioRun) serverFault() (b blame) {
 	for _, f := range s.faults {
 		switch {
-		case f.Kind() == "request":
-		case f.Arg == "leader", f.Kind() == "partition":
+		case f.Traits().Has(traits.AtRequest):
+		case f.Arg == "leader", f.Traits().Has(traits.Cuts):
 			return blame{guarantee.InFailover, guarantee.Failover}
 		default:
 			b = blame{guarantee.InRestart, guarantee.Crash}

@@ -3,9 +3,9 @@ package findings
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // The kinds of faults that stand for several. Every other fault is a kind of its own.
@@ -22,8 +22,7 @@ const (
 // mild reports whether a kind is maintenance, or only slows the system down. Most runs have
 // several of these, so they tell causes apart only if they have proved necessary.
 func mild(kind string) bool {
-	slowing := []string{"delay", "loss", "duplicate", "reorder", "rate", "disk:slow", "call:hold"}
-	return strings.HasPrefix(kind, "admin:") || slices.Contains(slowing, kind)
+	return traits.Of(kind).Any(traits.Maintenance | traits.Slows)
 }
 
 // Harsh returns the kinds that are not mild.
@@ -31,6 +30,9 @@ func Harsh(kinds []string) []string { return slices.DeleteFunc(slices.Clone(kind
 
 // implied returns the kind that a fault of this kind also is, or "".
 func implied(kind string) string {
+	if traits.Of(kind).Has(traits.Erases) {
+		return CrashKind
+	}
 	return map[string]string{POSIXKind: XFSKind, XFSKind: PowerCutKind, TornKind: PowerCutKind, PowerCutKind: CrashKind}[kind]
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 )
@@ -175,7 +176,7 @@ func (j Job) checkClientFaults() error {
 		case !f.Programs:
 		case j.driver == nil:
 			return fmt.Errorf("the fault %s needs a client program; add --client", s)
-		case j.test.Options["tls"] == "true" && s.Arg != "kill":
+		case j.test.Options["tls"] == "true" && !traits.Of(s.String()).Has(traits.KillsClient):
 			return errors.New("client:cut is not possible with TLS, since it changes the nodes' addresses; use client:kill")
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/engine/search/random/rounds"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
 )
 
@@ -66,9 +67,9 @@ func (s setting) drawRounds(given spec.Test) (schedule, error) {
 		case name == "partition":
 		case f.TakesAway(step.Arg) && (step.Arg == "" || !f.Names):
 			c.Crashes = append(c.Crashes, name)
-		case step.Fault == "member", f.Erases:
+		case traits.Of(name).Has(traits.Membership), f.Erases:
 			c.Rejoin = name
-		case step.Fault == "admin":
+		case traits.Of(name).Has(traits.Maintenance):
 			c.Tasks = append(c.Tasks, name)
 		default:
 			return schedule{}, fmt.Errorf("--nemesis %s: rounds choose the nodes themselves, and can use admin, "+

@@ -7,6 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // clocksMax is the maximum time by which clock faults extend the main phase.
@@ -19,7 +20,7 @@ type clocks struct {
 }
 
 func (c *clocks) see(op history.Event) {
-	if (faults.Span{Fault: op.F}).Kind() != "clock" {
+	if !traits.Of(op.F).Has(traits.Clock) {
 		return
 	}
 	c.mu.Lock()

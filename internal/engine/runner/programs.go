@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // A run ends early if a kind of operation has never succeeded, has ended badly before the first fault,
@@ -58,7 +59,7 @@ func (r *run) startPrograms(ctx context.Context) (end func(), err error) {
 	if r.pool != nil {
 		p.Pool = r.pool.programs
 	} else {
-		p.Pool = r.Driver.NewPool(slices.Contains(r.Plan.Faults(), "client:"+string(cluster.CutClient)))
+		p.Pool = r.Driver.NewPool(slices.ContainsFunc(r.Plan.Faults(), cutsProgram))
 	}
 	r.programs = p
 	started := r.Record.Concurrency - r.required.Reserves
@@ -187,4 +188,11 @@ func (r *run) goOnWithout(failed *run) {
 		m.problems.add("stopped early because of the client program of the workload " + failed.Workload.Name)
 	}
 	r.programs.stop()
+}
+
+// cutsProgram reports whether the pool of client programs must cut one of them off for a fault. The gateway does
+// that for a fault at a request, and the cluster for a partition.
+func cutsProgram(fault string) bool {
+	does := traits.Of(fault)
+	return does.Has(traits.CutsClient) && !does.Any(traits.AtRequest|traits.Silences)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
 )
 
@@ -15,26 +16,25 @@ const (
 	PowerCut  = "disk:" + string(cluster.LoseUnsynced)
 	Torn      = "disk:torn"
 	SlowDisk  = "disk:slow"
-	// hold keeps a file operation waiting. Only the schedules of older hunts have it.
-	hold = "call"
 )
 
 // KindOf returns the kind of a fault, which is named as in --nemesis.
 func KindOf(fault string) string {
-	name, variant, _ := strings.Cut(fault, ":")
+	name, _, _ := strings.Cut(fault, ":")
+	does, variant := traits.Of(fault), traits.Variant(fault)
 	switch {
-	case fault == Torn:
+	case does.Has(traits.Tears):
 		return findings.TornKind
-	case fault == PowerCut:
+	case does.Has(traits.PowerCut):
 		return findings.PowerCutKind
-	case variant == cluster.Clients, name == "request":
+	case does.Has(traits.Clients), variant == cluster.Clients:
 		return findings.ClientKind
-	case name == Kill, name == "restart", name == "rolling":
+	case does.Has(traits.Crash) && !does.Any(traits.Erases|traits.Upgrades):
 		return findings.CrashKind
-	case name == Partition, name == "pause":
+	case does.Any(traits.Cuts | traits.Pauses):
 		return findings.SilenceKind
-	case name == "admin", name == "disk", name == hold:
-		return fault
+	case variant != "" && traits.Of(name).Any(traits.Maintenance|traits.Disk):
+		return name + ":" + variant
 	}
 	return name
 }

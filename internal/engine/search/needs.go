@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/search/reduce"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // needOf returns the result of the replays without some faults or settings, or nil.
@@ -139,7 +140,7 @@ func (c *Core) tryWithout(ctx context.Context, f *Finding, r recipe, n findings.
 }
 
 // without returns a recipe without the faults and settings of n. A torn write becomes a plain power
-// cut, and a power cut becomes a kill, unless these must go too.
+// cut, and a power cut or an erasure becomes a kill, unless these must go too.
 func (r recipe) without(n findings.Need) recipe {
 	r.test = r.test.Clone()
 	for _, setting := range n.Settings {
@@ -160,6 +161,8 @@ func (r recipe) without(n findings.Need) recipe {
 			s.Fault, s.Arg, s.Opts = Kill, s.Opts["on"], nil
 		case goes(findings.TornKind):
 			s.Arg = string(cluster.LoseUnsynced)
+		case goes(s.Fault) && traits.Of(s.Fault).Has(traits.Erases):
+			s.Fault, s.Opts = Kill, nil
 		case slices.ContainsFunc(kinds, goes):
 			gone = append(gone, s.ID)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/rundir"
@@ -229,18 +230,19 @@ func (s Subject) needsClocks(reads string) bool {
 func KeepToModel(t spec.Test, nodes []string, faults []nemesis.Spec, steps []nemesis.Step) {
 	first, count := int(t.Seed%uint64(len(nodes))), max(1, nemesis.Minority(len(nodes))) //nolint:gosec // small
 	ring := slices.Concat(nodes, nodes)[first:]
-	flips := func(s nemesis.Step) bool { return s.Spec().String() == flipFault }
+	flips := func(s nemesis.Step) bool { return traits.Of(s.Spec().String()).Has(traits.Corrupts) }
 	if t.Options["disk.on"] != "" || !slices.ContainsFunc(steps, flips) {
 		return
 	}
-	if slices.ContainsFunc(faults, func(s nemesis.Spec) bool { return s.Fault == "member" }) {
+	if slices.ContainsFunc(faults, func(s nemesis.Spec) bool { return traits.Of(s.Fault).Has(traits.Membership) }) {
 		count = 1 // membership changes can shrink the cluster
 	}
 	for i, s := range steps {
 		switch {
 		case flips(s):
 			steps[i].Targets = ring[:count]
-		case s.Fault == "member": // the last node of the ring always stays, so the damaged one is never alone
+		case traits.Of(s.Fault).Has(traits.Membership):
+			// The last node of the ring always stays, so the damaged one is never alone.
 			others := ring[:len(nodes)-1]
 			steps[i].Targets = others[s.Seed%uint64(len(others)):]
 		}

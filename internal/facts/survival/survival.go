@@ -5,6 +5,8 @@ package survival
 import (
 	"slices"
 	"strings"
+
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // The kinds of faults.
@@ -19,28 +21,29 @@ const (
 // Kinds returns all kinds.
 func Kinds() []string { return []string{Partition, Pause, Kill, Disk, Clock} }
 
-// faultsOf returns the faults that a store must survive for a kind. A power cut is also a kill.
-func faultsOf(kind string) []string {
-	switch kind {
-	case Partition:
-		return []string{"partition", "delay", "loss", "duplicate", "reorder", "corrupt", "rate"}
-	case Kill:
-		return []string{"kill", "stop", "restart", "rolling", "upgrade", "pod", "drain", "disk", "call"}
-	case Disk:
-		return []string{"disk", "call"}
-	}
-	return []string{kind}
+// traitsOf returns the traits of which a fault needs one to belong to a kind.
+func traitsOf(kind string) traits.Set {
+	return map[string]traits.Set{
+		Partition: traits.Network,
+		Pause:     traits.Pauses,
+		Kill:      traits.Down | traits.Disk, // a server may exit if its disk fails
+		Disk:      traits.Disk,
+		Clock:     traits.Clock,
+	}[kind]
 }
 
-// Is reports whether a fault, such as "disk:torn", belongs to a kind.
+// Is reports whether a fault, such as "disk:torn", belongs to a kind. All variants of a fault have the same kinds.
 func Is(fault, kind string) bool {
 	name, _, _ := strings.Cut(fault, ":")
-	return slices.Contains(faultsOf(kind), name)
+	return traits.Of(name).Any(traitsOf(kind))
 }
 
 // Covers reports whether a store that survives some kinds must survive a fault. nil stands for all kinds.
 // Maintenance and the user's own faults have no kind, so they are always covered.
 func Covers(survives []string, fault string) bool {
+	if traits.Of(fault).Has(traits.Erases) {
+		return true // this fault is possible only if the field "erase" promises that the store survives it
+	}
 	return !slices.ContainsFunc(Excluded(survives), func(kind string) bool { return Is(fault, kind) })
 }
 

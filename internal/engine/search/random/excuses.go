@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -72,18 +73,22 @@ func (t Trial) run(dir string) string {
 	return search.RunIn(filepath.Join(dir, t.Folder))
 }
 
+// provokes reports whether a step is a fault that a risk needs.
+func provokes(s nemesis.Step, risk rundir.Risk) bool {
+	fault := s.Spec().String()
+	if slices.Contains(risk.Needs, cause.Crash) {
+		return traits.Of(fault).Has(traits.Crash)
+	}
+	return s.Fault == risk.Fault && (len(risk.Variants) == 0 || slices.Contains(risk.Variants, traits.Variant(fault)))
+}
+
 // fragile reports whether the system documents that a job's settings do not withstand one of its
 // planned faults. Such a run can rarely tell a bug from this weakness.
 func fragile(j job.Job) bool {
 	plan, _ := j.Plan()
 	for _, risk := range j.About().Risks {
-		provokes := func(s nemesis.Step) bool {
-			if slices.Contains(risk.Needs, cause.Crash) {
-				return s.Fault == kill || slices.Contains([]string{powerCut, torn}, s.Spec().String())
-			}
-			return s.Fault == risk.Fault && (len(risk.Variants) == 0 || slices.Contains(risk.Variants, s.Arg))
-		}
-		if !risk.Bug && slices.ContainsFunc(plan.Steps, provokes) {
+		provoking := func(s nemesis.Step) bool { return provokes(s, risk) }
+		if !risk.Bug && slices.ContainsFunc(plan.Steps, provoking) {
 			return true
 		}
 	}

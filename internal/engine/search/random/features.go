@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 )
@@ -57,7 +58,7 @@ func faultFeatures(plan nemesis.Plan, faults []nemesis.Fault) (all []string) {
 			name = s.Spec().String()
 		}
 		all = append(all, "fault "+name)
-		if name == powerCut || name == torn {
+		if traits.Of(name).Has(traits.PowerCut) {
 			all = append(all, restarts, losesPower)
 			if !settled(plan, s) {
 				all = append(all, losesSetup)
@@ -86,8 +87,8 @@ func modeFeature(name, value string) string { return "mode " + name + "=" + valu
 
 func strikeFeature(op, path string) string { return "strike " + op + " " + path }
 
-// traits returns the choices of a test that often decide whether it can be valid.
-func traits(t spec.Test, features []string) []string {
+// choicesOf returns the choices of a test that often decide whether it can be valid.
+func choicesOf(t spec.Test, features []string) []string {
 	size := fmt.Sprint(t.Nodes, " nodes")
 	all := []string{size, fmt.Sprint("rate ", t.Rate), fmt.Sprint(t.Workload, " at rate ", t.Rate), t.Workload + " on " + size}
 	for _, fault := range schedule(t).Faults() {

@@ -33,7 +33,7 @@ type Knowledge struct {
 	offered []Promise // all that the hunt could test
 	points  []*point
 	paths   []rundir.PathCount
-	traits  map[string]tally
+	choices map[string]tally
 }
 
 // A tally counts the runs with a trait, and how many of them were unknown.
@@ -41,7 +41,7 @@ type tally struct{ runs, unknown int }
 
 // NewKnowledge returns the knowledge of a hunt without runs.
 func NewKnowledge(record *search.Record) *Knowledge {
-	return &Knowledge{record: record, turns: turns{}, spoiled: map[string]int{}, traits: map[string]tally{}}
+	return &Knowledge{record: record, turns: turns{}, spoiled: map[string]int{}, choices: map[string]tally{}}
 }
 
 // Learn applies an entry of the journal.
@@ -59,12 +59,12 @@ func (k *Knowledge) Learn(e Entry) {
 	if t.outcome() == unknown {
 		k.turns.charge(t.Test, wastedTurns)
 	}
-	for _, name := range traits(t.Test, t.Features) {
-		n := k.traits[name]
+	for _, name := range choicesOf(t.Test, t.Features) {
+		n := k.choices[name]
 		if n.runs++; t.outcome() == unknown {
 			n.unknown++
 		}
-		k.traits[name] = n
+		k.choices[name] = n
 	}
 	k.learnAvoided(t)
 }
@@ -128,10 +128,10 @@ func (k *Knowledge) learnPaths(t Trial) {
 	}
 }
 
-// doubt estimates how likely a test is to end unknown, from the worst of its traits.
+// doubt estimates how likely a test is to end unknown, from the worst of its choices.
 func (k *Knowledge) doubt(t spec.Test, features []string) (worst float64) {
-	for _, name := range traits(t, features) {
-		n := k.traits[name]
+	for _, name := range choicesOf(t, features) {
+		n := k.choices[name]
 		worst = max(worst, float64(n.unknown)/float64(n.runs+1))
 	}
 	return worst

@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/workloads"
@@ -87,7 +88,7 @@ func (s *Tests) planner(rng *rand.Rand, j job.Job, g group, shape shape, k *Know
 		p.menu = p.withData(tolerated(s.on.Images, g, p.stop))
 		p.menu = slices.DeleteFunc(p.menu, func(fault string) bool { return !s.survives(fault) })
 		if s.trustsServers() {
-			p.menu = slices.DeleteFunc(p.menu, func(fault string) bool { return strings.HasPrefix(fault, "disk:") })
+			p.menu = slices.DeleteFunc(p.menu, actsOnDisk)
 		}
 		if s.base.Client != "" {
 			p.menu = append(p.menu, "client:cut", "client:cut", "client:kill", "partition:clients")
@@ -207,7 +208,7 @@ func (p *planner) timed(fault string, most time.Duration) nemesis.Step {
 	f, _ := nemesis.Find(p.faults, s.Fault)
 	// Only a client whose lease has ended can do harm. During any long fault, the others may have to wait for
 	// that lease before one of their operations can succeed.
-	if s.Arg == cluster.Clients || s.Fault == "client" || most > brief {
+	if traits.Of(fault).Has(traits.Clients) || most > brief {
 		f.Least = max(f.Least, 2*p.lease)
 	}
 	first := p.window() / 20

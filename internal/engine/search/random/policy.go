@@ -33,7 +33,7 @@ const (
 	candidates      = 8
 	spoiledPenalty  = 8   // a server would fail as in an earlier finding, which spoils the whole run
 	repeatedPenalty = 0.6 // the run would show another earlier finding, but may show more
-	unknownPenalty  = 6   // all earlier runs with one of its traits were unknown
+	unknownPenalty  = 6   // all earlier runs with one of its choices were unknown
 	fragilePenalty  = 2   // the system documents that its settings do not withstand its faults
 
 	// A sprint should have sprintOps successful operations. It lasts from sprintRun until slowSprint for that.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -54,7 +55,7 @@ func (p *planner) fitRoles(s nemesis.Step) nemesis.Step {
 	case named && s.Targets != nil:
 		s.Arg = "one"
 	case f.Disks && s.When == nil && s.Opts["on"] == "" && !slices.ContainsFunc(s.Targets, hasData):
-		power := slices.Contains([]string{powerCut, torn}, s.Spec().String())
+		power := traits.Of(s.Spec().String()).Has(traits.PowerCut)
 		if i := slices.IndexFunc(p.names, hasData); i >= 0 && (s.Targets != nil || !power) {
 			s.Targets = []string{p.names[i]}
 		}
@@ -67,8 +68,10 @@ func (p *planner) withData(menu []string) []string {
 	if p.roles == nil || slices.ContainsFunc(p.roles, func(r clients.Service) bool { return r.Data }) {
 		return menu
 	}
-	return slices.DeleteFunc(menu, func(f string) bool { return f == powerCut || f == torn || f == slowDisk })
+	return slices.DeleteFunc(menu, actsOnDisk)
 }
+
+func actsOnDisk(fault string) bool { return traits.Of(fault).Has(traits.Disk) }
 
 // sparedIn returns the roles on which no fault of a run took effect.
 func sparedIn(j job.Job, r rundir.Results) []string {

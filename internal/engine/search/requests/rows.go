@@ -11,7 +11,9 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/classify"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
@@ -230,17 +232,18 @@ func RowsOfRun(o search.Occurrence, r rundir.Results) []string {
 // situationBefore returns that of the last fault that took effect before a time. 0 means the end of the run.
 func (p program) situationBefore(at time.Duration, faults []rundir.Fault) string {
 	for _, f := range slices.Backward(faults) {
-		kind, _, _ := strings.Cut(f.Fault, ":")
-		ofClients := kind == "client" || slices.Contains(f.Targets, cluster.Clients)
+		name := strings.TrimSuffix(f.Fault+":"+f.Task, ":")
+		does := evidence.Traits(name, "", f.Evidence)
 		switch {
-		case !f.Bit || at > 0 && f.Start > at || kind == "admin" && f.Task != "failover":
-		case kind == "admin":
+		case !f.Bit || at > 0 && f.Start > at:
+		case does.Has(traits.Failover):
 			return serversFail
-		case kind == "client" && f.Task == "kill":
+		case does.Has(traits.Maintenance):
+		case does.Has(traits.KillsClient):
 			return clientDies
-		case ofClients:
+		case does.Has(traits.Clients), slices.Contains(f.Targets, cluster.Clients):
 			return p.stalled()
-		case slices.Contains([]string{"kill", "stop", "restart", "rolling", "member"}, kind):
+		case does.Any(traits.Down | traits.Membership):
 			return serversRestart
 		default:
 			return serversStall

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/search/requests/intercept"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests/scenario"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/internal/network/wire"
 	"github.com/faultline-dev/faultline/internal/verdict"
@@ -120,5 +121,26 @@ func TestTheGuaranteesFollowTheConclusion(t *testing.T) {
 	}
 	if !slices.Equal(got, []Answer{Yes, Mistake, Unclear, NotTested}) || len(r.Violated()) != 2 {
 		t.Errorf("%+v", r.Guarantees)
+	}
+}
+
+func TestSituationAfterAFault(t *testing.T) {
+	disk := func(variant string) rundir.Fault {
+		return rundir.Fault{Fault: "disk", Evidence: evidence.Facts{Disk: variant}.Into(nil)}
+	}
+	for want, faults := range map[string][]rundir.Fault{
+		serversRestart: {{Fault: "erase"}, {Fault: "upgrade"}, {Fault: "drain"}, {Fault: "member"}, disk("torn")},
+		serversStall:   {{Fault: "partition"}, {Fault: "mine"}, disk("slow")},
+		serversFail:    {{Fault: "admin", Task: "failover"}},
+		withoutFaults:  {{Fault: "admin", Task: "save"}},
+		clientDies:     {{Fault: "client", Task: "kill"}, {Fault: "request", Task: "kill-client"}},
+		holderStalls:   {{Fault: "client", Task: "cut"}},
+	} {
+		for _, f := range faults {
+			f.Bit = true
+			if got := program("lock").situationBefore(0, []rundir.Fault{f}); got != want {
+				t.Errorf("after %+v: %q, expected %q", f, got, want)
+			}
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // adminFault is the fault under which a history shows maintenance tasks.
@@ -34,12 +35,13 @@ func newFaultLog(r *runner.Handle, earlier []history.Event) faultLog {
 func (l *faultLog) begin(spec string, targets []string, facts map[string]any) (tookEffect func(), end func(bool)) {
 	l.count++
 	name, arg, _ := strings.Cut(spec, ":")
-	fault := evidence.Event{Phase: evidence.Start, Arg: arg, Targets: targets, Background: name == adminFault}
+	does := traits.Of(spec)
+	fault := evidence.Event{Phase: evidence.Start, Arg: arg, Targets: targets, Background: does.Has(traits.Maintenance)}
 	fault.ID = name + "-" + strconv.Itoa(l.count)
-	switch name {
-	case "kill", "disk":
+	switch {
+	case does.Has(traits.Down):
 		fault.Effect = history.Restarts
-	case "partition":
+	case does.Has(traits.Silences):
 		fault.Effect = history.Silences
 	}
 	lane := l.run.Lane()

@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/crashfs"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // nextWrites is the number of writes after a crash. Several make it likely that one is not a failing
@@ -48,7 +49,7 @@ func (rec *Recording) index(events []history.Event, pure func(history.Event) boo
 		next := now
 		fault, _ := evidence.Read(e)
 		switch {
-		case e.Process == history.Nemesis && e.F == adminFault:
+		case e.Process == history.Nemesis && traits.Of(e.F).Has(traits.Maintenance):
 			next.Task, taskRuns = fault.Arg, fault.Phase != evidence.Gone
 		case e.Process == history.Nemesis || e.Type != history.Invoke || pure != nil && pure(e):
 		case taskRuns:

@@ -3,7 +3,6 @@ package crashrun
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/generator"
@@ -13,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -62,7 +62,10 @@ func (s *stateCheck) Perform(_, ctx context.Context, r *runner.Handle) error {
 	}
 	r.Begin(0) // the final phase adds one worker for each node, which is enough
 	r.NoteFault()
-	diskFault := strings.TrimPrefix(strings.TrimPrefix(s.crash.Fault, "kill"), "disk:") // "" after a kill
+	diskFault := ""
+	if traits.Of(s.crash.Fault).Has(traits.PowerCut) {
+		diskFault = traits.Variant(s.crash.Fault)
+	}
 	facts := evidence.Facts{Disk: diskFault}.Into(nil)
 	facts["needs"] = s.crash.Need.String()
 	up, err := s.restart(ctx, s.crash.Fault, facts, trees)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/lineup"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -205,7 +206,7 @@ func (p *player) runTask(ctx context.Context, r nemesis.Round) bool {
 	connected := p.lineup.Connected
 	step := r.Step(r.Then, connected[len(connected)-1])
 	switch f, _ := nemesis.Find(p.h.Faults, step.Fault); {
-	case step.Fault == "admin": // maintenance runs at all nodes
+	case traits.Of(r.Then).Has(traits.Maintenance): // maintenance runs at all nodes
 		step.Targets = connected
 	case step.Arg == lineup.Leader && !p.led:
 		p.notAsWritten(errNoLeader)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/internal/network/gateway"
 	"github.com/faultline-dev/faultline/internal/network/wire"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -28,7 +29,7 @@ type Fault struct {
 func (f Fault) Active() bool { return f.Fired && !f.Over }
 
 // OfNodes reports whether the fault affects the nodes, and not one client.
-func (f Fault) OfNodes() bool { return f.Step.Fault != "request" }
+func (f Fault) OfNodes() bool { return !traits.Of(f.Step.Fault).Has(traits.AtRequest) }
 
 // A trap waits for the trigger of a step.
 type trap struct {
