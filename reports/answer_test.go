@@ -338,3 +338,10 @@ func TestAFaultHasTheSameColourInEveryReport(t *testing.T) {
 		t.Errorf("%v and %v", alone, both)
 	}
 }
+
+func TestFaultsThatEndProcessesShareAColor(t *testing.T) {
+	colors := faultColors([]rundir.Fault{{Fault: "kill"}, {Fault: "erase"}, {Fault: "disk"}, {Fault: "call"}})
+	if colors["erase"] != colors["kill"] || colors["disk"] != colors["call"] || colors["disk"] == colors["kill"] {
+		t.Errorf("the colours are %v", colors)
+	}
+}

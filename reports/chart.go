@@ -10,6 +10,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -258,18 +259,20 @@ func bands(faults []rundir.Fault, length time.Duration, colors map[string]int) [
 // faultColors returns the colour of each kind of fault, which is the same in all reports. Related faults share one,
 // since only eight colours differ enough from each other and from those of the operations.
 func faultColors(faults []rundir.Fault) map[string]int {
-	families := []string{
-		"partition", "kill restart rolling stop pod drain", "pause", "delay loss duplicate reorder corrupt rate",
-		"clock", "disk call", "client request",
+	families := []traits.Set{
+		traits.Cuts, traits.Down, traits.Pauses, traits.Network, traits.Clock, traits.Disk, traits.Clients,
 	}
 	colors := map[string]int{}
 	for _, f := range faults {
-		colors[f.Fault] = len(families)
-		for i, family := range families {
-			if slices.Contains(strings.Fields(family), f.Fault) {
-				colors[f.Fault] = i
-			}
+		does := traits.Of(f.Fault)
+		if does.Has(traits.Disk) {
+			does = traits.Disk // not the colour of a kill, which a power cut also is
 		}
+		color := slices.IndexFunc(families, does.Has)
+		if color < 0 {
+			color = len(families)
+		}
+		colors[f.Fault] = color
 	}
 	return colors
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -69,7 +70,7 @@ func newClocks(h *history.History, faults []rundir.Fault, length time.Duration, 
 func clockSamplesOf(h *history.History) map[string][]sample {
 	of := map[string][]sample{}
 	for _, s := range faults.Spans(h) {
-		if s.Kind() != "clock" {
+		if !s.Traits().Has(traits.Clock) {
 			continue
 		}
 		for _, n := range s.Targets {
@@ -94,7 +95,7 @@ func clockSamplesOf(h *history.History) map[string][]sample {
 func clockChart(of map[string][]sample, names []string, lo, hi float64, faults []rundir.Fault, length time.Duration, colors map[string]int) chart {
 	var shown []rundir.Fault
 	for _, f := range faults {
-		if f.Fault == "clock" {
+		if traits.Of(f.Fault).Has(traits.Clock) {
 			shown = append(shown, f)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -89,7 +90,7 @@ func faultOf(faults []rundir.Fault, w window) int {
 	before := -1
 	for i, f := range faults {
 		switch {
-		case !f.Bit || f.Fault == "admin" || f.Start > w.to:
+		case !f.Bit || traits.Of(f.Fault).Has(traits.Maintenance) || f.Start > w.to:
 		case f.End == 0 || f.End >= w.from:
 			return i
 		default:

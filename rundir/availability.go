@@ -7,6 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // Availability describes how many operations succeeded and how long they took.
@@ -214,7 +215,7 @@ func FaultsOf(h *history.History) []Fault {
 			ID: s.ID, Fault: s.Fault, Targets: s.Targets, Start: s.Start, End: s.End,
 			Bit: s.TookEffect, Healed: s.Reverted, Evidence: s.Evidence, Gone: s.Gone,
 		}
-		if s.Fault == "client" || s.Fault == "request" {
+		if traits.Of(s.Fault).Has(traits.Clients) {
 			f.Task = s.Arg
 		}
 		if s.Background {

@@ -8,6 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // who stands for the targets in the sentence of an effect.
@@ -29,7 +30,7 @@ func (t *teller) effectOf(f fault) effect {
 	is := who + " " + verb(f.Targets, "is", "are")
 	restart := ", and " + verb(f.Targets, "is", "are") + " down until "
 	switch {
-	case slices.Equal(f.Targets, []string{allClients}) || f.Kind() == "client":
+	case slices.Equal(f.Targets, []string{allClients}) || traits.Of(f.Kind()).Has(traits.Clients):
 		return t.clientEffect(f)
 	case len(f.Targets) == 0:
 		e.sentence = "The fault " + e.label + " begins"
@@ -40,19 +41,19 @@ func (t *teller) effectOf(f fault) effect {
 		if evidence.FactsOf(f.Evidence).Killed != nil {
 			e.sentence += " and killed"
 		}
-	case f.Kind() == "pause":
+	case f.Traits().Has(traits.Pauses):
 		e.state, e.label, e.sentence = Paused, "paused", is+" paused"
 	case f.Kind() == "partition":
 		return partitionEffect(f, t.Test.Nodes)
-	case isPowerFailure(f):
+	case f.Traits().Has(traits.PowerCut):
 		e.state, e.label, e.until = Down, "power failure", restart
 		e.sentence = who + " " + verb(f.Targets, "loses", "lose") + " power" + lostChanges(f)
-	case f.Is("call:hold") && f.step.call() != "":
+	case f.Kind() == "call" && f.Traits().Has(traits.Slows) && f.step.call() != "":
 		e.label, e.sentence = f.step.When.Before+f.step.When.After+" blocked", "At "+who+", the "+f.step.call()+" is blocked"
 	case f.Kind() == "call" && f.step.call() != "":
 		e.label, e.until = f.step.When.Before+f.step.When.After+" fails", ""
 		e.sentence = "At " + who + ", the " + f.step.call() + " fails"
-	case f.Kind() == "erase" && f.Effect == history.Restarts:
+	case f.Traits().Has(traits.Erases):
 		e.label, e.sentence, e.restarts, e.until = "erased", is+" killed and restarted without data", true, ""
 	case f.Kind() == "restart":
 		e.label, e.sentence, e.restarts = "restarted", is+" killed and restarted", true
@@ -66,11 +67,6 @@ func (t *teller) effectOf(f fault) effect {
 		e.restarts = f.Effect == history.Restarts
 	}
 	return e
-}
-
-func isPowerFailure(f fault) bool {
-	disk := evidence.FactsOf(f.Evidence).Disk
-	return f.Kind() == "disk" && (disk == "lose-unsynced" || disk == "torn")
 }
 
 // lostChanges says whether a power failure was measured to undo something.
@@ -108,16 +104,16 @@ func (t *teller) clientEffect(f fault) effect {
 		e.lanes = []string{client}
 	}
 	subject := capital(client)
-	switch f.Spec() {
-	case "pause:clients":
+	switch does := f.Traits(); {
+	case f.Is("pause:clients"):
 		e.state, e.label, e.sentence = Paused, "paused", "Some clients are paused"
-	case "request:pause-client":
+	case does.Has(traits.PausesClient):
 		e.state, e.label, e.sentence = Paused, "paused", subject+" is paused"
-	case "client:kill", "request:kill-client":
+	case does.Has(traits.KillsClient):
 		e.label, e.sentence, e.until = "killed", subject+" is killed", ""
-	case "client:cut", "request:cut-client":
+	case does.Has(traits.CutsClient):
 		e.state, e.label, e.sentence = CutOff, "cut off", subject+" is cut off from all nodes"
-	case "request:hold":
+	case f.Is("request:hold"):
 		e.label, e.sentence = "message held", subject+" has a message held back"
 	default:
 		e.sentence = "The fault " + e.label + " acts on " + client

@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -104,7 +105,7 @@ func (f *fault) measure() {
 		f.from = injected
 	}
 	_, probed, _ := f.phase(evidence.Probe)
-	if f.Kind() == "disk" && f.effect.state == Down && probed-injected >= retriedCut {
+	if f.Traits().Has(traits.PowerCut) && probed-injected >= retriedCut {
 		f.from = probed
 	}
 	if reverting, _, ok := f.phase(evidence.Heal); ok {

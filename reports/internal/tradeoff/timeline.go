@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/reads"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -150,7 +151,7 @@ func partitions(injected []rundir.Fault, length time.Duration) []partition {
 // cutOff returns the smaller side of a partition, or nil if f did not split the nodes into two sides
 // of different size.
 func cutOff(f rundir.Fault) map[string]bool {
-	if f.Fault != "partition" || !f.Bit {
+	if !traits.Of(f.Fault).Has(traits.Cuts) || !f.Bit {
 		return nil
 	}
 	return evidence.Minority(f.Evidence)
