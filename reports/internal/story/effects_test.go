@@ -14,3 +14,11 @@ func TestACallIsHeldByDefault(t *testing.T) {
 		t.Errorf("the label is %q", got)
 	}
 }
+
+func TestAnErasureKillsItsNode(t *testing.T) {
+	t.Parallel()
+	f := fault{Span: faults.Span{Fault: "erase"}}
+	if !f.kills() {
+		t.Error("the node stays alive")
+	}
+}

@@ -78,7 +78,9 @@ func (f *fault) endWithDeath(later []fault) {
 }
 
 // kills reports whether the fault's targets are dead at f.from.
-func (f *fault) kills() bool { return f.effect.state == Down || f.Kind() == "restart" }
+func (f *fault) kills() bool {
+	return f.effect.state == Down || f.Kind() == "restart" || f.Traits().Has(traits.Erases)
+}
 
 // phase returns the time of the first and the last event of a phase.
 func (f *fault) phase(phase string) (first, last time.Duration, ok bool) {
