@@ -92,7 +92,7 @@ func (c *Checked) askAboutOperations(ctx context.Context, o Options) {
 	for i, v := range found.Violations {
 		found.Violations[i].Ops = l.Original(v.Ops)
 	}
-	if len(found.Disagreed) > 0 {
+	if len(found.Disagreed) > 0 && !opinion.Confirms(found, l.Result.Anomalies) {
 		c.Result.Verdict, c.Result.Reason = checker.Unknown, opinion.Disagreement(found)
 	}
 }

@@ -29,7 +29,8 @@ type Preflight struct {
 	Unrecovered bool `json:"unrecovered,omitempty"`
 	// Bypassed says how data has crossed a partition. Faults of the links between nodes then do not count.
 	Bypassed string `json:"bypassed,omitempty"`
-	// Untried says why the experiment with partitions has failed. Faults of the links then do not count either.
+	// Untried says why the experiment with partitions has failed, or has shown nothing. Faults of the links then do not
+	// count either.
 	Untried string `json:"untried,omitempty"`
 	// OwnCopies lists the nodes that have answered a read without asking another node.
 	OwnCopies []string `json:"own_copies,omitempty"`

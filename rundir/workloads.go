@@ -18,7 +18,7 @@ const WorkloadsDir = "workloads"
 type WorkloadResult struct {
 	Workload string          `json:"workload"`
 	Verdict  checker.Verdict `json:"verdict"`
-	// Reason explains an unknown verdict.
+	// Reason explains an unknown verdict. After an invalid one, it says why further anomalies could have been missed.
 	Reason  string                   `json:"reason,omitempty"`
 	Ops     Count                    `json:"ops"`
 	Totals  map[string]checker.Total `json:"totals,omitempty"`

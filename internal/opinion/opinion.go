@@ -212,7 +212,19 @@ func VerdictsOf(r checker.Result) func(key string) checker.Verdict {
 	}
 }
 
-// Disagreement returns the reason for the unknown verdict that follows if Porcupine disagrees.
+// Confirms reports whether faultline and Porcupine have both found a violation on some key. ours are faultline's anomalies.
+func Confirms(o rundir.SecondOpinion, ours []checker.Anomaly) bool {
+	legalForBoth := o.Legal // at most
+	for _, key := range o.Disagreed {
+		if slices.ContainsFunc(ours, func(a checker.Anomaly) bool { return a.Key == key }) {
+			legalForBoth--
+		}
+	}
+	undisputed := func(v rundir.Violation) bool { return !slices.Contains(o.Disagreed, v.Key) }
+	return o.Illegal > 0 && o.Agreed > max(0, legalForBoth) || slices.ContainsFunc(o.Violations, undisputed)
+}
+
+// Disagreement returns the reason why some keys have no verdict if Porcupine disagrees.
 func Disagreement(o rundir.SecondOpinion) string {
 	keys := checker.Short(phrase.List(o.Disagreed))
 	return "internal error: Porcupine disagrees with faultline's checker on " + keys + "; please report this bug with the history"

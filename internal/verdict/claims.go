@@ -21,7 +21,8 @@ const (
 	minChances = 20
 )
 
-// Overloaded is the reason why a run on an overloaded machine has tested nothing.
+// Overloaded is the reason why a run on a busy machine does not count. That holds for its latencies and outages. For
+// claims, the run's counts show whether the load has taken evidence away.
 const Overloaded = "the machine was overloaded"
 
 // A Claim is what the runs of one configuration show about one property, such as a consistency model. It is
@@ -61,7 +62,7 @@ func (p property) claim(runs []rundir.Results) Claim {
 	var checked, tested bool
 	var leftOut, undecided string
 	for i := range runs {
-		r := &runs[i]
+		r := new(Reconciled(runs[i])) // older releases have stored outcomes that contradict the verdict
 		o, looked := p.outcome(r)
 		checked = checked || looked
 		why, doubt := unfit(r), cmp.Or(o.Reason, "a check has not reached a verdict")
@@ -95,7 +96,7 @@ func unfit(r *rundir.Results) string {
 	switch {
 	case r.Error != "":
 		return "the run failed: " + r.Error
-	case r.Overloaded():
+	case r.Overloaded() && lacksCounts(r):
 		return Overloaded
 	case r.System == "": // the claim is only about this history from another tool
 		return ""
@@ -107,6 +108,14 @@ func unfit(r *rundir.Results) string {
 		return r.Reason
 	}
 	return coverageGap(r)
+}
+
+// lacksCounts reports whether a run has checked the consistency models without counting its chances to refute them, as
+// the first releases did.
+func lacksCounts(r *rundir.Results) bool {
+	_, perConnection := storedOutcome(r, consistency.Linearizable, checker.PerConnection)
+	_, perClient := storedOutcome(r, consistency.Linearizable, checker.PerClient)
+	return (perConnection || perClient) && opportunities(r) == nil
 }
 
 func coverageGap(r *rundir.Results) string {
@@ -171,10 +180,7 @@ func outcomeOf(r *rundir.Results, model, scope string) (consistency.Outcome, boo
 	}
 	// The model means that clients read the same data in the end. Older results also count lost writes against it.
 	onlyLost := o.Anomaly != nil && anomaly.Symptom(o.Anomaly.Name) == anomaly.Symptom("lost")
-	switch {
-	case found(r, "diverged") > 0: // the nodes' own copies can show that when the final reads do not
-		o.Verdict = checker.Invalid
-	case onlyLost:
+	if onlyLost {
 		o = consistency.Outcome{Verdict: r.Consistency.Converged}
 	}
 	return o, true

@@ -47,13 +47,34 @@ func Unchecked(r rundir.Results) string {
 		}
 	}
 	for _, c := range r.Checks {
-		onlyMeasures := slices.Contains([]string{"power", "stats", "ladder"}, c.Checker)
 		refusedState := r.CrashState != nil && c.Reason != checker.TimeLimit
-		if c.Verdict == checker.Unknown && !onlyMeasures && !refusedState {
+		if c.Verdict == checker.Unknown && !onlyMeasures(c) && !refusedState {
 			return because("the check "+c.Checker+" has no verdict", c.Reason)
 		}
 	}
 	return ""
+}
+
+// Incomplete returns why a run would not be valid even without the anomalies that it has shown, or "".
+func Incomplete(r rundir.Results) string {
+	if why := cmp.Or(Unchecked(r), strings.Join(r.Power.Missing, "; ")); why != "" {
+		return why
+	}
+	for _, c := range r.Checks {
+		if c.Verdict == checker.Invalid && c.Reason != "" && !onlyMeasures(c) {
+			return because("the check "+c.Checker+" has decided only a part of the history", c.Reason)
+		}
+	}
+	for _, w := range r.Workloads {
+		if w.Reason != "" {
+			return because("the workload "+w.Workload+" was not tested completely", w.Reason)
+		}
+	}
+	return ""
+}
+
+func onlyMeasures(c rundir.Check) bool {
+	return slices.Contains([]string{"power", "stats", "ladder"}, c.Checker)
 }
 
 // OfRun returns the conclusion for one run. The user has chosen the model that it checks, so documented

@@ -67,13 +67,15 @@ func TestPlacement(t *testing.T) {
 		"stopped at an anomaly":     {runs{keeping(sequential, coverage)}, sequential, "a fault never took effect"},
 		"linearizable by luck":      {runs{keeping(linear, modest)}, sequential, ""},
 		"too few chances":           {runs{keeping(sequential, lonely)}, "causal eventual", "too few clients"},
-		"overloaded":                {runs{keeping(linear, busy)}, "", Overloaded},
+		"overloaded":                {runs{keeping(linear, busy)}, linear, ""},
 		"one good run is enough":    {runs{keeping(linear, busy), keeping(linear, few), keeping(linear)}, linear, ""},
 		"an overloaded violation":   {runs{keeping(linear), keeping(pram, busy)}, "pram eventual", ""},
-		"the lasting reason":        {runs{keeping(linear, busy), keeping(linear, noLag)}, "", "no read reached a node"},
+		"overload took the reads":   {runs{keeping(linear, busy, noLag)}, "", "no read reached a node"},
 		"a check gave up":           {runs{keeping(linear), keeping(sequential, gaveUp)}, "causal eventual", "time"},
 		"one run ends unsettled":    {runs{keeping("eventual"), keeping("eventual", unsettled)}, "eventual", ""},
 		"an older run":              {runs{keeping(linear, older, faulted)}, linear, ""},
+		"an older run, overloaded":  {runs{keeping(linear, older, faulted, busy)}, "", Overloaded},
+		"the lasting reason":        {runs{keeping(linear, older, busy), keeping(linear, noLag)}, "", "no read reached a node"},
 		"an older run, no fault":    {runs{keeping(linear, older)}, "", "no read reached a node"},
 	} {
 		s, why := StandingOf(c.runs, checker.PerClient), ""
@@ -86,7 +88,8 @@ func TestPlacement(t *testing.T) {
 	}
 }
 
-// TestOverloadHidesNoAnomaly checks that each claim is refuted by an overloaded run, and never supported by one.
+// TestOverloadHidesNoAnomaly checks that each claim is refuted by an overloaded run, and supported by one only
+// if it still has its evidence.
 func TestOverloadHidesNoAnomaly(t *testing.T) {
 	t.Parallel()
 	broken := func(r *rundir.Results) {
@@ -94,8 +97,9 @@ func TestOverloadHidesNoAnomaly(t *testing.T) {
 		c.Held.Verdict, c.Lost.Verdict, c.Converged = checker.Invalid, checker.Invalid, checker.Invalid
 		r.Totals = map[string]checker.Total{"stale-read": {Count: 1}}
 	}
-	good := keeping(consistency.Linearizable)
-	spoiled, bad := keeping(consistency.Linearizable, busy), keeping(consistency.Eventual, busy, broken)
+	starved := func(r *rundir.Results) { r.Ops.OK = minSuccesses - 1 }
+	good := keeping(consistency.Linearizable, busy)
+	spoiled, bad := keeping(consistency.Linearizable, busy, starved), keeping(consistency.Eventual, busy, broken)
 	for name, claim := range map[string]func([]rundir.Results) Claim{
 		"promise": PromiseClaim, "fresh reads": FreshReadsClaim, "durability": DurabilityClaim,
 		"convergence": ConvergenceClaim, "no anomaly": NoAnomalyClaim,

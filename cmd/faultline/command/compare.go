@@ -37,7 +37,7 @@ staleness, and what each side of the partitions did.
 
 Histories without results are checked first. For a folder of runs it includes all runs in
 it, grouped by what they tested. Each workload gets its own table, whose configurations
-are named by what differs. Of a run on an overloaded machine, only the anomalies count.
+are named by what differs. Latencies and outages on an overloaded machine do not count.
 
 With --baseline it exits with 1 if a verdict or a consistency model is significantly
 worse than in the runs of that folder. --gate does the same for any figure of --verbose.

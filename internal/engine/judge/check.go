@@ -25,6 +25,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/classify"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/opinion"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -173,15 +174,16 @@ func measure(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.
 		measures = append(measures, w.Measure(BudgetOf(e.Test))...)
 	}
 	var err error
-	verdict := res.Verdict
+	decided := res.Verdict
 	for _, c := range measures {
 		r := check(ctx, c, e.History, e.Test.Check.Timeout)
 		found[r.Checker] = r.Detail
 		err = errors.Join(err, res.Add(r))
 	}
-	res.Verdict = verdict
+	res.Verdict = decided
 	survey(ctx, w, e, res, found)
 	classify.BeyondPromise(e.Test, w.Options, res)
+	*res = verdict.Reconciled(*res)
 	return err
 }
 

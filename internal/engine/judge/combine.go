@@ -7,6 +7,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -31,6 +32,9 @@ func Combine(t rundir.Test, all []rundir.Results) rundir.Results {
 		if r.Verdict == checker.Unknown {
 			own.Reason = r.Why()
 			res.Reason = cmp.Or(res.Reason, r.Workload+": "+own.Reason)
+		}
+		if r.Verdict == checker.Invalid {
+			own.Reason = verdict.Incomplete(r)
 		}
 		res.Workloads = append(res.Workloads, own)
 		res.Verdict, res.Error = checker.Merge(res.Verdict, r.Verdict), cmp.Or(res.Error, r.Error)

@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/opinion"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -18,7 +19,7 @@ func hasModel(t rundir.Test) bool {
 }
 
 // SecondOpinion lets Porcupine check the run, and records its result, or why it did not run. If Porcupine
-// disagrees, the verdict on linearizability becomes unknown.
+// disagrees, the verdict on linearizability becomes unknown, unless both have found a violation on another key.
 func SecondOpinion(ctx context.Context, t rundir.Test, h *history.History, res *rundir.Results) {
 	if !hasModel(t) || len(res.Checks) == 0 {
 		return
@@ -64,28 +65,39 @@ func SkipOpinion(t rundir.Test, res *rundir.Results) {
 	}
 }
 
-// recordOpinion adds Porcupine's result to res. After a disagreement, the first check is unknown.
+// recordOpinion adds Porcupine's result to res. A disagreement concerns only its own keys.
 func recordOpinion(o rundir.SecondOpinion, res *rundir.Results) {
 	res.Porcupine = &o
 	if len(o.Disagreed) == 0 {
 		return
 	}
 	res.Reason = opinion.Disagreement(o)
+	if first := firstResult(res); first.Verdict == checker.Invalid && opinion.Confirms(o, first.Anomalies) {
+		return
+	}
 	res.Checks[0].Verdict, res.Checks[0].Reason = checker.Unknown, res.Reason
 	if !slices.ContainsFunc(res.Checks, func(c rundir.Check) bool { return c.Verdict == checker.Invalid }) {
 		res.Verdict = checker.Unknown
 	}
+	*res = verdict.Reconciled(*res)
+}
+
+// firstResult returns what the first checker of a run has found.
+func firstResult(res *rundir.Results) checker.Result {
+	c := res.Checks[0]
+	first := checker.Result{Verdict: c.Verdict, Reason: c.Reason, Figures: c.Figures}
+	for _, a := range res.Anomalies {
+		if a.Checker == c.Checker {
+			first.Anomalies = append(first.Anomalies, a.Anomaly)
+		}
+	}
+	return first
 }
 
 // verdictsByKey returns what the first checker of a run has decided about the model for each key.
 func verdictsByKey(t rundir.Test, res *rundir.Results) func(key string) checker.Verdict {
-	c := res.Checks[0]
-	first := checker.Result{Verdict: c.Verdict, Reason: c.Reason, Figures: c.Figures}
-	for _, a := range res.Anomalies {
-		if a.Checker == c.Checker && violatesModel(t, a.Name) {
-			first.Anomalies = append(first.Anomalies, a.Anomaly)
-		}
-	}
+	first := firstResult(res)
+	first.Anomalies = slices.DeleteFunc(first.Anomalies, func(a checker.Anomaly) bool { return !violatesModel(t, a.Name) })
 	if len(res.Limitations) > 0 { // the keys without anomalies may have limitations
 		first.Verdict, first.Figures = checker.Unknown, nil
 	}

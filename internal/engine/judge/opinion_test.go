@@ -93,3 +93,32 @@ p1 read 1      |-|`
 		}
 	}
 }
+
+func TestADisagreementConcernsOnlyItsKey(t *testing.T) {
+	t.Parallel()
+	on := func(key string) []rundir.Violation { return []rundir.Violation{{Key: key}} }
+	const valid, invalid, unknown = checker.Valid, checker.Invalid, checker.Unknown
+	for name, c := range map[string]struct {
+		opinion            rundir.SecondOpinion
+		logs, first, whole checker.Verdict
+	}{
+		"nine confirmed keys":     {rundir.SecondOpinion{Agreed: 9, Legal: 1, Illegal: 9}, valid, invalid, invalid},
+		"one among legal keys":    {rundir.SecondOpinion{Agreed: 9, Legal: 9, Illegal: 1}, valid, invalid, invalid},
+		"a confirmed witness":     {rundir.SecondOpinion{Agreed: 1, Legal: 9, Violations: on("y")}, valid, invalid, invalid},
+		"only legal keys":         {rundir.SecondOpinion{Agreed: 9, Legal: 10}, valid, unknown, unknown},
+		"illegal for one checker": {rundir.SecondOpinion{Agreed: 8, Legal: 9, Illegal: 1}, valid, unknown, unknown},
+		"a panic in the logs":     {rundir.SecondOpinion{Legal: 1}, invalid, unknown, invalid},
+	} {
+		res := rundir.Results{
+			Verdict:   invalid,
+			Checks:    []rundir.Check{{Checker: "linear", Verdict: invalid}, {Checker: "logs", Verdict: c.logs}},
+			Anomalies: []rundir.Anomaly{{Checker: "linear", Anomaly: checker.Anomaly{Key: "x"}}},
+			Ladder:    map[string]checker.Verdict{"linearizable": invalid},
+		}
+		c.opinion.Disagreed = []string{"x"}
+		recordOpinion(c.opinion, &res)
+		if res.Verdict != c.whole || res.Checks[0].Verdict != c.first || res.Ladder["linearizable"] != c.first {
+			t.Errorf("%s: got %v, with %v and %v", name, res.Verdict, res.Checks, res.Ladder)
+		}
+	}
+}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/checker/diverged"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -14,7 +14,7 @@ func addPreflightAnomalies(t rundir.Test, res *rundir.Results) error {
 	if t.Preflight == nil || len(res.Anomalies) > 0 {
 		return nil
 	}
-	r := checker.Result{Checker: "preflight", Verdict: checker.Invalid}
+	r := checker.Result{Checker: verdict.PreflightChecker, Verdict: checker.Invalid}
 	for _, a := range t.Preflight.Anomalies {
 		hasFault := slices.ContainsFunc(res.Faults, func(f rundir.Fault) bool { return f.Fault == a.Fault })
 		if a.Fault != "" && !hasFault {
@@ -33,11 +33,11 @@ func addPreflightAnomalies(t rundir.Test, res *rundir.Results) error {
 }
 
 // convergence returns whether the nodes had the same data in the end. byReads is what the final reads show.
+// If the nodes' own copies differed, verdict.Reconciled overrides the result.
 func convergence(byReads checker.Verdict, res *rundir.Results) checker.Verdict {
 	compared := res.Preflight != nil && res.Preflight.ComparedBy != ""
-	differ := res.Totals[diverged.Diverged].Count+res.Totals["digest-mismatch"].Count > 0
 	switch {
-	case byReads == checker.Invalid, compared && differ:
+	case byReads == checker.Invalid:
 		return checker.Invalid
 	case compared:
 		return checker.Valid

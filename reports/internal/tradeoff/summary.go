@@ -308,7 +308,7 @@ func (p *Picture) Warning() string {
 	if overloaded == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("The machine was overloaded in %d of %s. From such a run, only the anomalies count.",
+	text := fmt.Sprintf("The machine was overloaded in %d of %s. The latencies and outages of such a run do not count.",
 		overloaded, phrase.Plural(all, "run"))
 	if slices.ContainsFunc(p.configs, func(c *profile) bool { return len(c.calm) == 0 }) {
 		text += " To test the rest, repeat the runs on an idle machine."
