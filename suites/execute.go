@@ -125,9 +125,11 @@ type execution struct {
 	futileRepeats int // repeats in a row in which the machine was overloaded again
 }
 
+// A place identifies a run by the numbers of its case and its repetition.
+type place struct{ c, r int }
+
 // plan creates the list of all runs, with the outcomes of those that are already done.
 func (x *execution) plan() {
-	type place struct{ c, r int }
 	done := map[place]Outcome{}
 	for _, d := range x.o.Done {
 		if d.State != Skipped && d.State != Running && d.State != Waiting {
@@ -224,10 +226,10 @@ func (x *execution) try(ctx context.Context, c Case, o Outcome) Outcome {
 }
 
 // stateOf compares a run with the expectation. If the run found an anomaly and then failed with an
-// error, the anomaly counts.
+// error, the anomaly counts, unless the case tolerates it.
 func stateOf(e Expect, r rundir.Results, err error) State {
 	switch {
-	case err != nil && r.Verdict != checker.Invalid:
+	case err != nil && (r.Verdict != checker.Invalid || e.tolerates(r)):
 		return Untested
 	case e.Met(r):
 		return Expected

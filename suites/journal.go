@@ -18,6 +18,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	"github.com/faultline-dev/faultline/internal/base/journal"
+	"github.com/faultline-dev/faultline/internal/contents"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -41,6 +42,9 @@ type Journal struct {
 	f    *journal.File
 	// older has the outcomes in a journal of an older format, as they are stored. Otherwise it is nil.
 	older []any
+	// lines are the stored runs of unchanged cases. contents has what each case tests now; see ReadContents.
+	lines    []entryLine
+	contents []contents.Contents
 }
 
 type header struct {
@@ -53,12 +57,14 @@ type header struct {
 // case, since the user may change the case before resuming the suite.
 type entryLine struct {
 	Asked string `json:"asked"`
+	// Contents has the files and images that the run has tested.
+	Contents contents.Digests `json:"contents,omitzero"`
 	Outcome
 }
 
 const (
-	// journalFormat is 4 since the results of runs have rounds.
-	journalFormat = 5
+	// journalFormat is 6 since each run has its contents.
+	journalFormat = 6
 	// oldestJournalFormat is the first format from which a suite can be resumed.
 	oldestJournalFormat = 2
 )
@@ -121,7 +127,8 @@ func NewJournal(runsDir string, s Suite, seed uint64, now time.Time) (*Journal, 
 }
 
 // Resume opens the journal of the latest execution of a suite with the same name. It returns nil if
-// there is none. Outcomes of cases that have changed since then are ignored.
+// there is none. Outcomes of cases that have changed since then are ignored. Call ReadContents to ignore
+// also those whose store or client program has changed.
 func Resume(runsDir string, s Suite) (*Journal, error) {
 	files, err := fs.Glob(os.DirFS(runsDir), "suite-*/"+JournalFile)
 	if err != nil {
@@ -220,6 +227,7 @@ func readJournal(path string, s Suite) (*Journal, error) {
 		if i, unchanged := cases[o.Asked]; unchanged {
 			o.Case, o.State = i, stateOf(s.Cases[i].Expect, o.Results, o.failure())
 			j.Done = append(j.Done, o.Outcome)
+			j.lines = append(j.lines, o)
 		}
 	}
 }
@@ -234,7 +242,7 @@ func (j *Journal) Add(o Outcome) error {
 			return err
 		}
 	}
-	return j.f.Add(entryLine{j.s.Cases[o.Case].fingerprint(), o})
+	return j.f.Add(entryLine{j.s.Cases[o.Case].fingerprint(), j.digestsOf(o.Case), o})
 }
 
 // Execute performs the runs that the journal does not contain yet, records their outcomes, and writes

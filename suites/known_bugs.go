@@ -26,7 +26,7 @@ func (s Suite) IgnoringKnownBugs() Suite {
 
 // tolerates reports whether a run that was to be valid has shown only known bugs that the case allows.
 func (e Expect) tolerates(r rundir.Results) bool {
-	if e.KnownBugs == "" || e.Verdict != checker.Valid || r.Verdict != checker.Invalid {
+	if e.KnownBugs == "" || e.Any || e.Verdict != checker.Valid || r.Verdict != checker.Invalid {
 		return false
 	}
 	counts := func(c rundir.ClassCount) bool {

@@ -35,45 +35,6 @@ type CaseSummary struct {
 	Failure *Failure
 }
 
-// Sum returns the summary of a suite with the given outcomes. It reads the stories of failures from the
-// folders of their runs.
-func Sum(s Suite, outcomes []Outcome) Summary {
-	m := Summary{Suite: s}
-	for i, c := range s.Cases {
-		x := CaseSummary{Case: c}
-		count := map[State]int{}
-		for _, o := range outcomes {
-			if o.Case == i {
-				x.Runs = append(x.Runs, o)
-				count[o.State]++
-			}
-		}
-		x.Met = count[Expected]
-		x.State = Expected
-		if x.Met < c.Need {
-			x.State = Skipped // unless a run says why the case has not passed
-			for _, st := range []State{Unexpected, Untested, Skipped, Undecided} {
-				if count[st] > 0 {
-					x.State = st
-					break
-				}
-			}
-		}
-		x.Failure = x.failure()
-		m.Cases = append(m.Cases, x)
-	}
-	return m
-}
-
-// Conclusion returns the result of the suite.
-func (m Summary) Conclusion() Conclusion {
-	var states []State
-	for _, c := range m.Cases {
-		states = append(states, c.State)
-	}
-	return Conclude(m.subject(), states...)
-}
-
 // subject returns the suite's name. If that is the name of the system that it tests, the version follows.
 func (m Summary) subject() string {
 	var versions []string

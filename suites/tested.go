@@ -13,8 +13,13 @@ import (
 
 // untested returns a sentence on a model that a case names as valid, but that its run could not have refuted. It
 // returns "" if there is none. A case names a model in its expectation, or with the option "level".
+//
+// A known bug excuses only its own anomalies, so its run needs all other evidence of a valid one.
 func (e Expect) untested(r rundir.Results) string {
-	r.Load = nil // the summary has its own warning about an overloaded machine
+	tolerated := e.tolerates(r)
+	if why := verdict.Incomplete(r); tolerated && why != "" {
+		return "A known bug has shown, and the rest of the case has no verdict: " + why + "."
+	}
 	runs := []rundir.Results{r}
 	claims := map[string]verdict.Claim{}
 	for model, want := range e.Ladder {
@@ -23,7 +28,7 @@ func (e Expect) untested(r rundir.Results) string {
 		}
 	}
 	var level checker.Guarantee
-	if r.Consistency != nil && r.Options["level"] != "" && !e.Any && r.Verdict == checker.Valid {
+	if r.Consistency != nil && r.Options["level"] != "" && !e.Any && (r.Verdict == checker.Valid || tolerated) {
 		level = r.Consistency.Level
 	}
 	if level.Model == consistency.Eventual || e.Ladder[consistency.Eventual] == checker.Valid {

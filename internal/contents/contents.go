@@ -1,5 +1,5 @@
 // Package contents tells whether a store and a client program are still the same. Flags alone cannot: the files and
-// the images that they name may have changed. A hunt may be resumed only if they have not.
+// the images that they name may have changed. A hunt or a suite may be resumed only if they have not.
 package contents
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// A Subject is what a hunt tests.
+// A Subject is what a hunt, or a case of a suite, tests.
 type Subject struct {
 	System  clients.System
 	On      clients.Environment
@@ -34,6 +34,9 @@ type Subject struct {
 // Digests has a digest for each part of a subject, by a name such as "the file lock.py". The digest is ""
 // if the part cannot be read.
 type Digests map[string]string
+
+// OwnExecutable is the part that has the bundled stores.
+const OwnExecutable = "faultline's own executable"
 
 // Contents is the state of a subject at one time.
 type Contents struct {
@@ -67,7 +70,7 @@ func Read(ctx context.Context, s Subject) Contents {
 	c := Contents{Digests: r.digests(), subject: s, newest: r.newest, modified: r.modified}
 	bundled := system.File == "" && system.Process != nil && system.Program == ""
 	if bundled || system.Client != nil && system.Client.Serve != nil {
-		c.Digests["faultline's own executable"] = executable()
+		c.Digests[OwnExecutable] = executable()
 	}
 	if s.On.Addressed {
 		c.Digests["the cluster that was already running"] = ""

@@ -277,6 +277,13 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite) (m s
 	defer func() {
 		err = errors.Join(err, j.Close())
 	}()
+	repeated, err := j.ReadContents(ctx, env.Lab, f.junit, f.markdown, f.figures)
+	if err != nil {
+		return suites.Summary{}, &exit.Error{Code: exit.Usage, Err: err}
+	}
+	for _, note := range repeated {
+		fmt.Fprintln(env.Stderr, plain.Clean(note))
+	}
 	loud := !f.quiet && !f.json
 	if loud {
 		fmt.Fprintf(env.Stderr, "seed %d: suite %s, %d runs\n", j.Seed, s.Name, s.Runs())

@@ -51,11 +51,9 @@ func (h Header) Continues(old Header) bool {
 func (c *Core) ReadContents(ctx context.Context, known string) {
 	t, system := c.Subject.Test, c.Subject.System
 	on, _ := c.Parts.Environment(t.On) // the subject has been resolved
-	c.contents = contents.Read(ctx, contents.Subject{
-		System: system, On: on, Options: spec.Subset(system.Options, t.Options), Version: c.Subject.Version,
-		Client: t.Client, ClientDir: t.Options[spec.ClientDir], Images: []string{t.Image, t.Options[spec.ClientImage]},
-		Files: []string{t.Plan, t.FaultFile}, Results: []string{c.Session.Folder, known},
-	})
+	s := spec.ContentsOf(t, system, on)
+	s.Version, s.Results = c.Subject.Version, []string{c.Session.Folder, known}
+	c.contents = contents.Read(ctx, s)
 }
 
 // MayResume reports whether the earlier hunt in dir has tested the same contents, and says why not.

@@ -1,0 +1,96 @@
+package suites
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/verdict"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// converged returns a valid run of the level eventual.
+func converged() rundir.Results {
+	r := rundir.Results{System: "store", Verdict: checker.Valid, Options: map[string]string{"level": "eventual"}}
+	r.Consistency = &rundir.Consistency{Converged: checker.Valid, Opportunities: &consistency.Opportunities{}}
+	r.Ladder = map[string]checker.Verdict{consistency.Linearizable: checker.Valid}
+	r.Ops.OK, r.Consistency.Level.Model = 1000, consistency.Eventual
+	return r
+}
+
+func TestAKnownBugMakesUpForNoEvidence(t *testing.T) {
+	e := Expect{Verdict: checker.Valid, KnownBugs: UnfixedBugs}
+	for why, change := range map[string]func(*rundir.Results){
+		"has no verdict":    func(r *rundir.Results) { r.Checks = []rundir.Check{{Verdict: checker.Unknown}} },
+		"only a part":       func(r *rundir.Results) { r.Checks = []rundir.Check{{Verdict: checker.Invalid, Reason: "k1"}} },
+		"never took effect": func(r *rundir.Results) { r.Power.Missing = []string{"kill never took effect"} },
+		"interrupted":       func(r *rundir.Results) { r.Reason = "interrupted" },
+		"convergence":       func(r *rundir.Results) { r.Consistency.Converged = checker.Unknown },
+	} {
+		r := converged()
+		r.Verdict, r.Classes = checker.Invalid, []rundir.ClassCount{{Class: anomaly.KnownBug}}
+		if stateOf(e, r, nil) != Expected || stateOf(e, r, errors.ErrUnsupported) != Untested {
+			t.Fatal("a complete run must pass, unless it ends with an error")
+		}
+		change(&r)
+		o := Outcome{State: stateOf(e, r, nil), Results: r}
+		if o.State != Undecided || !strings.Contains(o.Why(e), why) {
+			t.Errorf("%s: got %s: %s", why, o.State, o.Why(e))
+		}
+	}
+}
+
+func TestACaseAgreesWithItsRunOnABusyMachine(t *testing.T) {
+	for successes, want := range map[int]State{1000: Expected, 7: Undecided} {
+		r := converged()
+		r.Ops.OK, r.Load = successes, &rundir.Load{Overloaded: true}
+		state, claim := stateOf(Expect{Verdict: checker.Valid}, r, nil), verdict.ConvergenceClaim([]rundir.Results{r})
+		if state != want || (claim.Verdict == checker.Valid) != (want == Expected) {
+			t.Errorf("%d successes: the case is %s, and convergence is %v", successes, state, claim)
+		}
+	}
+}
+
+func TestAnErrorHidesNoAnomaly(t *testing.T) {
+	for v, want := range map[checker.Verdict]State{checker.Valid: Untested, checker.Invalid: Unexpected} {
+		run := func(context.Context, faultline.Test) (faultline.Run, error) {
+			return faultline.Run{Results: rundir.Results{Verdict: v, Error: "the disk is full"}}, nil
+		}
+		got := Execute(t.Context(), read(t, "{name: s, runs: [{name: a}]}"), Options{Run: run, Now: fixed()})
+		if got[0].State != want {
+			t.Errorf("%v: got %s, want %s", v, got[0].State, want)
+		}
+	}
+}
+
+func TestAnInterruptedControlHasNotFailed(t *testing.T) {
+	for _, bug := range []string{"none", "stale"} {
+		ctx, interrupt := context.WithCancel(t.Context())
+		run := func(ctx context.Context, t faultline.Test) (faultline.Run, error) {
+			interrupt()
+			return played(ctx, t)
+		}
+		s := read(t, "{name: s, runs: [{bug: "+bug+", expect: {anomalies: lost}}]}")
+		if got := Execute(ctx, s, Options{Run: run, Now: fixed()}); got[0].State != Skipped {
+			t.Errorf("%s: got %s", bug, got[0].State)
+		}
+	}
+}
+
+func TestAReleaseReplacesVersionAndImageTogether(t *testing.T) {
+	s := Suite{Cases: []Case{{Test: faultline.Test{Image: "own"}}}}
+	for r, want := range map[Release]string{{Version: "1"}: "1", {Image: "new"}: "new", {Bug: "-bug"}: "own-bug"} {
+		other, err := s.With(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := other.Cases[0].Test; got.Version+got.Image+got.Bug != want {
+			t.Errorf("%+v: got %v", r, got)
+		}
+	}
+}
