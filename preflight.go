@@ -115,12 +115,12 @@ func (l Lab) following(ctx context.Context, j Job, e *spec.Examined) (Job, error
 	return Job{next}, err
 }
 
-// examineInContainers moves a job to containers if local nodes bypass the partitions, and the user has not chosen
+// examineInContainers moves a job to containers if local nodes may bypass the partitions, and the user has not chosen
 // the environment. A hunt of the same file uses containers anyway.
 func (l Lab) examineInContainers(ctx context.Context, j Job, found *rundir.Preflight) (Job, bool) {
 	t := j.job.Given()
 	i := slices.IndexFunc(l.Environments, func(on clients.Environment) bool { return on.Images && on.Creates == "" })
-	if found.Bypassed == "" || t.On != "" || i < 0 || j.job.Environment().Images {
+	if found.LinkDoubt() == "" || t.On != "" || i < 0 || j.job.Environment().Images {
 		return j, false
 	}
 	t.On = l.Environments[i].Name
@@ -128,7 +128,7 @@ func (l Lab) examineInContainers(ctx context.Context, j Job, found *rundir.Prefl
 	if err != nil {
 		return j, false
 	}
-	l.logf("partitions do not cut the data of local nodes; trying --on %s", t.On)
+	l.logf("partitions were not seen to cut the data of local nodes; trying --on %s", t.On)
 	examined, _, err := l.examine(ctx, Job{moved})
 	if err != nil {
 		l.logf("keeping the local nodes: %v", err)

@@ -51,7 +51,7 @@ func (j Job) Following(e *spec.Examined) (Job, error) {
 // preflight returns those results of the preflight that hold for this job. It is nil unless the job has experiments.
 func (j Job) preflight() *rundir.Preflight {
 	e := j.parts.Examined
-	if store, _ := j.Store(); store.File == "" {
+	if store, _ := j.Store(); store.File == "" && (e == nil || e.LinkDoubt() == "") {
 		return nil
 	}
 	if e == nil {
@@ -97,12 +97,20 @@ func (j Job) HasOwnCluster() bool {
 // DependsOnLinks reports whether the verdict depends on what a partition does to the data: the job has faults of
 // the network, or checks that the nodes' copies converge.
 func (j Job) DependsOnLinks() bool {
-	if store, _ := j.Store(); store.File == "" || len(j.serving()) < 2 || j.plan.NeedsRequests() || j.crash != nil {
+	if j.system.File == "" || j.on.Simulated || len(j.serving()) < 2 || j.plan.NeedsRequests() || j.crash != nil {
 		return false
+	}
+	if store, _ := j.Store(); store.File == "" { // only the program of --client can show that local nodes use the proxies
+		return j.on.Name == "local" && j.HasLinkFaults()
 	}
 	w, err := j.Workload()
 	converges := err == nil && w.Data != "" && w.Promise.Checked.Model == consistency.Eventual
-	return converges || slices.ContainsFunc(j.plan.Possible(), func(s nemesis.Step) bool {
+	return converges || j.HasLinkFaults()
+}
+
+// HasLinkFaults reports whether the schedule can have a fault of the network.
+func (j Job) HasLinkFaults() bool {
+	return slices.ContainsFunc(j.plan.Possible(), func(s nemesis.Step) bool {
 		return survival.Is(s.Fault, survival.Partition)
 	})
 }

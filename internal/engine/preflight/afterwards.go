@@ -3,11 +3,9 @@ package preflight
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/engine/job"
-	"github.com/faultline-dev/faultline/internal/engine/leaders"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -15,16 +13,6 @@ import (
 )
 
 // This file performs the experiments after a run, on the same nodes, if its schedule does not depend on them.
-
-// lagAfterRun is how long a node may lag behind after a run. Until it has caught up, no write could cross to it.
-const lagAfterRun = 5 * time.Second
-
-// MayFollow reports whether the experiments of a job may be able to wait until after its run.
-func MayFollow(j job.Job, p Plan) bool {
-	system, _ := j.System()
-	asksForLeader := system.Leads != nil || p.Failover > 0 && leaders.Visible(system)
-	return p.Partitions && !asksForLeader && j.Random() && len(j.Members()) == 1
-}
 
 // RunWith starts the nodes of a job. If a fail-over must then be measured, it is like Run. Otherwise it performs the
 // job and then the experiments, and returns only the outcome of that run.
@@ -43,6 +31,7 @@ func (x *experiments) mustComeFirst(h *runner.Handle) bool {
 }
 
 func (x *experiments) follow(ctx context.Context, h *runner.Handle) error {
+	h.Record.Preflight = h.Record.Preflight.Clone() // a run with --client may have none yet
 	x.run, x.prober, x.found = h, h.Service(), h.Record.Preflight
 	if x.plan.Failover > 0 {
 		x.found.Note(unmeasured())
@@ -52,7 +41,7 @@ func (x *experiments) follow(ctx context.Context, h *runner.Handle) error {
 	}
 	env := h.FaultEnv()
 	env.Record = func(history.Event) {}
-	x.faults, x.catchUp = nemesis.NewManual(h.Runtime, env), lagAfterRun
+	x.faults = nemesis.NewManual(h.Runtime, env)
 	x.tryPartition(ctx)
 	if _, err := x.faults.Close(ctx); h.Running { // other nodes are removed now
 		return err

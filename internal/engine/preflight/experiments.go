@@ -37,8 +37,6 @@ type experiments struct {
 	prober *service.Prober // nil if the client cannot probe the nodes
 	faults *nemesis.Manual
 	found  *rundir.Preflight
-	// catchUp is how long the nodes may lag behind when the experiments begin.
-	catchUp time.Duration
 	// disturbed is set if a fault has ended, and nobody has waited for the nodes since.
 	disturbed bool
 	stall     error // why they have not served again

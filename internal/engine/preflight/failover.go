@@ -18,9 +18,6 @@ import (
 )
 
 const (
-	// A store that serves within quickStart, and within quickElection after it responds, has had no long election.
-	// A plain run does not wait for its fail-over. Three interpreters and their clients take 2 s to start on two cores.
-	quickStart, quickElection = 4 * time.Second, 1500 * time.Millisecond
 	// If no node says who leads, nothing shows that a fail-over is to be expected. A plain run then waits
 	// only startsAwaited times as long as the start took, which has had an election too.
 	startsAwaited = 5
@@ -112,7 +109,7 @@ func (x *experiments) causeFailover(ctx context.Context) (m leaders.Measurement,
 
 // startedQuickly reports whether a plain run leaves out the fail-over of nodes that do not say who leads.
 func startedQuickly(h *runner.Handle) bool {
-	return h.Record.Preflight.Start < quickStart && h.Service().Usual().Unserved < quickElection
+	return isQuickStart(h.Record.Preflight.Start, h.Service().Usual().Unserved)
 }
 
 func unmeasured() rundir.Experiment {
@@ -148,10 +145,12 @@ func (x *experiments) interruptWrites(ctx context.Context) (m leaders.Measuremen
 
 // timeWithout returns for how long the other nodes accept no writes while one is cut off, or 0 if they go on.
 func (x *experiments) timeWithout(ctx context.Context, node string, limit time.Duration) (took time.Duration, _ error) {
+	creating := time.Now()
 	keys := x.prober.CreateKeys(ctx, x.likelyLeader(), writesInARow)
 	if keys == nil {
 		return 0, errors.New("no write succeeded in the healthy cluster")
 	}
+	usual := pace{read: x.prober.Usual().Latency, write: time.Since(creating) / writesInARow}
 	partition, err := x.inject(ctx, "partition", node)
 	if err != nil {
 		return 0, err
@@ -164,7 +163,7 @@ func (x *experiments) timeWithout(ctx context.Context, node string, limit time.D
 	err = x.without(ctx, []string{node}, func() {
 		for !served && limited.Err() == nil {
 			slowest, ok := x.prober.WriteAll(limited, others, keys)
-			interrupted = interrupted || !ok || slowest >= x.blockedTime()
+			interrupted = interrupted || !ok || slowest >= usual.blocked()
 			if served, took = ok, time.Since(began); !served {
 				_ = wait.Sleep(limited, lookPause)
 			}

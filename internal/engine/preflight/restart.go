@@ -51,6 +51,7 @@ func (x *experiments) measureRestart(ctx context.Context) {
 	promise := x.run.Record.Promise.Checked
 	mayLose := promise.Lossy || promise.Until != ""
 	if writeErr == nil && x.prober.MarksStay() && !mayLose {
-		x.awaitMark(ctx, x.likelyLeader(), m, catchUpTime) // the checkers judge what it reads
+		reads := trial{prober: x.prober, pace: pace{read: x.prober.Usual().Latency}}
+		reads.awaitMark(ctx, x.likelyLeader(), m, catchUpTime) // the checkers judge what it reads
 	}
 }

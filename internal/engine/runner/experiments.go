@@ -3,6 +3,8 @@ package runner
 import (
 	"context"
 	"sync"
+
+	"github.com/faultline-dev/faultline/internal/engine/service"
 )
 
 // This file lets the experiments with faults use the nodes of a run, which saves a second start.
@@ -46,6 +48,7 @@ func (r *run) experimentAfterwards(ctx context.Context) error {
 	if x == nil || x.cameFirst || !isSound {
 		return nil
 	}
+	r.storeEvidence(ctx)
 	faults := r.onLinks.take()
 	if err := x.Afterwards(ctx, r.handle()); err != nil {
 		return err
@@ -58,6 +61,27 @@ func (r *run) experimentAfterwards(ctx context.Context) error {
 		discount(doubt)
 	}
 	return r.storePlan(r.executed)
+}
+
+// storeEvidence stores the nodes' logs, assertions and status before the experiments, whose faults are no part of the run.
+func (r *run) storeEvidence(ctx context.Context) {
+	if r.Folder == nil {
+		return
+	}
+	limited, cancel := r.Runtime.WithTimeout(context.WithoutCancel(ctx), r.Limits.Down)
+	defer cancel()
+	r.describeNodes(ctx)
+	r.collectLogs(limited)
+	r.hasEvidence = true
+}
+
+// DisposableService returns a new prober that uses the run's own client, and may change all data. The caller must close
+// it. It is nil if the workload has no probes.
+func (h *Handle) DisposableService() *service.Prober {
+	return service.New(service.Config{
+		System: h.System, Driver: h.Driver, Target: h.ServingNode(), Workload: h.Workload.Name,
+		Prefix: h.Prefix, Secrets: h.Secrets(), Disposable: true,
+	})
 }
 
 // noteLinkFault is nemesis.Env.OnNodeLinks.

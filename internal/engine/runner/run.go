@@ -71,6 +71,7 @@ type run struct {
 	shownSource atomic.Pointer[source]
 	inMemory    *history.History // what kept has built
 
+	hasEvidence   bool           // the logs are stored already; see storeEvidence
 	sharesCluster bool           // the run uses a SharedCluster
 	earlierTime   *time.Duration // the time of the event that recordEarlierEvents is recording, or nil
 }

@@ -182,7 +182,7 @@ func Run(ctx context.Context, t Test) (rundir.Results, error) {
 	}
 	err := r.performWithDeadline(ctx)
 	changed := r.Record.ScenarioOutcome != nil || r.Record.Preflight != nil || r.Record.Load != nil || r.Record.Rounds != nil
-	if changed && r.logSource() == nil { // otherwise the record was stored with the sizes of the logs
+	if changed && (r.logSource() == nil || r.hasEvidence) { // otherwise the record was stored with the sizes of the logs
 		err = errors.Join(err, t.Folder.WriteTest(r.Record))
 	}
 	res, checkErr := r.report(context.WithoutCancel(ctx), err)

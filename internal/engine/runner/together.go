@@ -133,6 +133,8 @@ func (r *run) storeNodes(ctx, down context.Context) {
 		m.Record.Calls, m.Record.Failovers = r.Record.Calls, r.Record.Failovers
 		switch {
 		case m.Folder == nil:
+		case m.hasEvidence:
+			m.keepData(down)
 		case first == nil:
 			first = m
 			if m.reached {

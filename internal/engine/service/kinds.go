@@ -30,6 +30,8 @@ type kind struct {
 	undo func(ctx context.Context, client any, key string, written history.Reply) error
 	// blind is set if no read shows a mark. The probes then show only whether a node serves.
 	blind bool
+	// views are the reads of a blind kind whose answers a write may change; see Change.
+	views []operation
 	// consumes is set if reading the mark removes it.
 	consumes bool
 	// writeEvent and readEvent are the operations as the workload's history has them. Without them, none is recorded.
@@ -37,7 +39,7 @@ type kind struct {
 }
 
 // kindOf returns the probes for a workload. It returns false if there are none.
-func kindOf(workload string, methods any) (kind, bool) {
+func kindOf(workload string, methods any, disposable bool) (kind, bool) {
 	isMarker := func(value any) bool { return value == marker }
 	switch workload {
 	case "register":
@@ -69,7 +71,7 @@ func kindOf(workload string, methods any) (kind, bool) {
 	case "unique-ids":
 		return blindKind(with(generate), with(generate)), true
 	case declared.Workload:
-		return declaredKind(methods)
+		return declaredKind(methods, disposable)
 	case "lock":
 		return kind{write: with(acquire), read: with(isTaken), shows: isMarker, undo: release}, true
 	}

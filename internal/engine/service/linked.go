@@ -15,8 +15,6 @@ import (
 const (
 	// markEvery is the pause between two new marks for a node. One that joins late may never get the earlier ones.
 	markEvery = time.Second
-	// storedWithin is how long a node may take to show its own write.
-	storedWithin = 5 * time.Second
 	// leftoversMax limits the elements that the probes can have left in a queue.
 	leftoversMax = 1000
 )
@@ -49,22 +47,24 @@ func (p *Prober) AwaitOneCluster(ctx context.Context, patience time.Duration) er
 				delete(apart, node)
 			}
 		}
-		isStored := len(p.usual.Linked) > 0 || p.look(ctx, back)
-		switch waited := time.Since(began); {
-		case isStored && len(apart) == 0:
+		seen := exchange{apart: len(apart)}
+		seen.stored = len(p.usual.Linked) > 0 || p.look(ctx, back)
+		seen.granted = p.kind.undo != nil && back.marks != nil
+		seen.own = back.answer
+		waited := time.Since(began)
+		switch seen.conclude(waited, patience) {
+		case stillOpen:
+		case oneCluster:
 			return p.checkKeys(ctx, writer)
-		case !isStored && p.kind.undo != nil && back.marks != nil:
-			return nil // a lock that one node grants twice is for the run to find, and one that blocks shows nothing
-		case !isStored && waited >= min(patience, storedWithin) && back.answer != nil && isEmpty(back.answer.reply.Value):
-			p.usual.Forgets = true // this may be the bug that the run is to find
+		case leftToRun:
 			return nil
-		case waited < patience:
-		case !isStored && back.answer != nil:
+		case forgetful:
+			p.usual.Forgets = true
+			return nil
+		case garbled:
 			return fmt.Errorf("%w: %s has acknowledged a write of %d, but still returns %.80q after %v",
 				ErrGarbled, writer, marker, fmt.Sprint(back.answer.reply.Value), waited.Round(time.Second))
-		case len(apart) == 0:
-			return nil
-		default:
+		case separate:
 			nodes := slices.DeleteFunc(slices.Clone(p.nodes), func(node string) bool { return apart[node] == nil })
 			return fmt.Errorf("%w: %s did not show the writes of %s within %v",
 				clients.ErrApart, phrase.List(nodes), writer, waited.Round(time.Second))
@@ -73,15 +73,6 @@ func (p *Prober) AwaitOneCluster(ctx context.Context, patience time.Duration) er
 			return err
 		}
 	}
-}
-
-// isEmpty reports whether a read has found no data. Anything else that is not the mark has another encoding.
-func isEmpty(value any) bool {
-	if steps, ok := value.([]history.Mop); ok && len(steps) > 0 {
-		value = steps[0].Value
-	}
-	list, isList := value.([]any)
-	return isList && len(list) == 0 || !isList && (value == nil || value == false || value == int64(0))
 }
 
 // pathsBetween returns the paths between a node and each other one that answers reads.

@@ -121,9 +121,9 @@ func generate(ctx context.Context, c issuer, key string) (history.Reply, error) 
 	return c.Generate(ctx, key)
 }
 
-// declaredKind returns the probes of a program's own workload. Unless its keys are independent, they only read, since
-// the model would not know of their changes.
-func declaredKind(methods any) (kind, bool) {
+// declaredKind returns the probes of a program's own workload. Unless its keys are independent or the data are
+// disposable, they only read, since the model would not know of their changes.
+func declaredKind(methods any, disposable bool) (kind, bool) {
 	client, _ := clientFor(methods, declared.Workload)
 	own, ok := client.(declared.Client)
 	if !ok {
@@ -134,20 +134,35 @@ func declaredKind(methods any) (kind, bool) {
 	for _, op := range program.First.Ops {
 		if program.OnlyReads(op.F) {
 			reads = append(reads, op)
-		} else if program.ByKey {
+		} else if program.ByKey || disposable {
 			changes = append(changes, op)
 		}
 	}
 	for _, f := range program.Final {
 		reads = append(reads, declared.Op{F: f})
 	}
+	views := viewsOf(reads)
 	if changes == nil {
 		changes = reads
 	}
 	if reads == nil {
 		reads = changes
 	}
-	return blindKind(anyOf(changes), anyOf(reads)), changes != nil
+	k := blindKind(anyOf(changes), anyOf(reads))
+	k.views = views
+	return k, changes != nil
+}
+
+// viewsOf returns the first read of each name.
+func viewsOf(reads []declared.Op) (views []operation) {
+	seen := map[string]bool{}
+	for _, op := range reads {
+		if !seen[op.F] {
+			views = append(views, anyOf([]declared.Op{op}))
+		}
+		seen[op.F] = true
+	}
+	return views
 }
 
 // refusalsMax is how many operations a probe tries. A store may rightly refuse some, such as a withdrawal from a new key.

@@ -129,13 +129,11 @@ func (p *Prober) tryEach(ctx context.Context, writes bool) []*attempt {
 // enough that the node answers, and that they succeed at another one of `among`. Without `writes`, it only reads.
 func (p *Prober) Serves(ctx context.Context, node string, among []string, writes bool) error {
 	own := p.try(ctx, node, writes)
-	switch usual := p.usual; {
-	case own.err() == nil:
+	if own.err() == nil {
 		return nil
-	case len(usual.Writers) == len(p.nodes), own.silent && !usual.Silent:
-		return own.err()
-	case own.read != nil && len(usual.Readers) == len(p.nodes):
-		return own.read
+	}
+	if err := p.usual.unusual(len(p.nodes), own); err != nil {
+		return err
 	}
 	others := slices.DeleteFunc(slices.Clone(among), func(other string) bool {
 		return other == node || p.sessions[other] == nil

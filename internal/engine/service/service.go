@@ -30,6 +30,8 @@ type Config struct {
 	// Prefix is added to all keys. No error contains one of the Secrets.
 	Prefix  string
 	Secrets []string
+	// Disposable is set if no run will use the nodes' data any more, so that the probes may change all of it.
+	Disposable bool
 }
 
 // A Prober performs probes. It is safe for concurrent use.
@@ -57,11 +59,14 @@ type Prober struct {
 // New returns a prober, which the caller must close. It returns nil if the client has no operations for probes.
 func New(cfg Config) *Prober {
 	workload := workloadFor(cfg.System.Methods(), cfg.Workload)
-	kind, found := kindOf(workload, cfg.System.Methods())
+	kind, found := kindOf(workload, cfg.System.Methods(), cfg.Disposable)
 	if !found {
 		return nil
 	}
 	p := &Prober{cfg: cfg, workload: workload, kind: kind, sessions: map[string]*session{}}
+	if cfg.Disposable {
+		p.keys.Store(disposableKeys)
+	}
 	p.ctx, p.stop = context.WithCancel(context.Background())
 	for i, n := range cluster.Serving(cfg.Target.Cluster) {
 		p.nodes = append(p.nodes, n.Name)
@@ -113,6 +118,9 @@ func (p *Prober) Usual() Formation { return p.usual }
 // rely on that.
 const firstKey = 9_000_000
 
+// disposableKeys is added to the keys of a second prober. The first one never uses so many.
+const disposableKeys = 800_000
+
 func (p *Prober) newKey() string { return "k" + strconv.FormatInt(firstKey+p.keys.Add(1), 10) }
 
 // A Mark is a write that has succeeded.
@@ -120,6 +128,7 @@ type Mark struct {
 	key   string
 	node  string // that of the session
 	reply history.Reply
+	view  string // see Change
 	At    time.Time
 	// Server is the node that has performed it, as far as the client can tell.
 	Server string
@@ -152,6 +161,11 @@ type Answer struct {
 
 // Read looks for a mark through a node.
 func (p *Prober) Read(ctx context.Context, node string, m Mark) (Answer, error) {
+	if m.view != "" {
+		view, answer, err := p.viewAt(ctx, node, m.key)
+		answer.Shown = view == m.view
+		return answer, err
+	}
 	return p.read(ctx, p.sessions[node], m.key)
 }
 

@@ -2,7 +2,6 @@ package service
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -202,10 +201,4 @@ func (s *session) record(op history.Event, key string) (complete func(history.Re
 		}
 		s.lane.Record(op)
 	}
-}
-
-// isSilence reports whether an operation has failed without an answer of the node.
-func isSilence(a Answer, err error, timeout time.Duration) bool {
-	_, notSent := errors.AsType[sessionError](err)
-	return err != nil && (notSent || errors.Is(err, context.DeadlineExceeded) || a.Took > timeout*2/5)
 }

@@ -149,13 +149,27 @@ func TestLinkFaultsDoNotCountIfTheExperimentFails(t *testing.T) {
 	}
 }
 
-func TestThePartitionExperimentSaysWhenItDoesNotApply(t *testing.T) {
+func TestThePartitionExperimentAppliesToAClientWithoutKeys(t *testing.T) {
 	t.Parallel()
-	test := toyTest(toyFile(t, "keyless", toyRegisters), onePartition)
-	test.Keys = 1
-	gaps := requireVerdict(t, test, checker.Valid).Preflight.Gaps()
-	if len(gaps) != 1 || gaps[0].Name != rundir.ExperimentPartitions || !strings.HasPrefix(gaps[0].Result, "does not apply") {
-		t.Errorf("the gaps are %v", gaps)
+	for habits, want := range map[string]checker.Verdict{"keyless": checker.Valid, "keyless bypasses": checker.Unknown} {
+		t.Run(habits, func(t *testing.T) {
+			t.Parallel()
+			test := toyTest(toyFile(t, habits, toyRegisters), onePartition)
+			test.Keys = 1
+			p := requireVerdict(t, test, want).Preflight
+			if (len(p.Gaps()) == 0) != (want == checker.Valid) {
+				t.Errorf("the gaps are %v", p.Gaps())
+			}
+		})
+	}
+}
+
+func TestTheExperimentAfterARunIsNoPartOfIt(t *testing.T) {
+	t.Parallel()
+	run := requireVerdict(t, toyTest(toyFile(t, "fences", toyRegisters), "", "level=eventual"), checker.Valid)
+	isPartition := func(e rundir.Experiment) bool { return e.Name == rundir.ExperimentPartitions && !e.Gap }
+	if !slices.ContainsFunc(run.Preflight.Experiments, isPartition) {
+		t.Errorf("the preflight is %+v", run.Preflight)
 	}
 }
 
@@ -181,6 +195,9 @@ func TestConvergenceNeedsTheNodesOwnCopies(t *testing.T) {
 			run := requireVerdict(t, toyTest(toyFile(t, c.habits, c.rest), onePartition, "level="+c.level), c.verdict)
 			if convergence(run) != c.converged {
 				t.Errorf("convergence is %v, want %v; the preflight is %+v", convergence(run), c.converged, run.Preflight)
+			}
+			if c.converged == checker.Invalid && run.Consistency.ByClient["eventual"].Verdict != checker.Invalid {
+				t.Errorf("the models are %v", run.Consistency.ByClient)
 			}
 		})
 	}

@@ -34,6 +34,7 @@ const toyHabits = "FAULTLINE_TOY_HABITS"
 //	copies      they copy the data of n1 all the time, and answer reads from that copy
 //	bypasses    they find the address at which n1 listens, and greet it through the links
 //	evicts      a node that has once failed to reach n1 refuses everything, until it restarts
+//	fences      a node that fails to reach n1 logs a fatal error
 //	late        n1 starts late, and the others exit if it does not answer
 //	drops       no write is stored
 //	encodes     values are returned with a prefix
@@ -130,6 +131,9 @@ func (s *toy) answer(method, path, body string) (int, string) {
 		}
 		if status, answer, err := ask(method, first, path, body); err == nil {
 			return status, answer
+		}
+		if s.has("fences") {
+			fmt.Fprintln(os.Stderr, "FATAL: lost contact with n1")
 		}
 		s.evicted.Store(s.has("evicts"))
 		return http.StatusGatewayTimeout, ""

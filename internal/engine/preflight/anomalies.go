@@ -1,0 +1,26 @@
+package preflight
+
+import (
+	"slices"
+
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// anomaliesOf returns one anomaly of each name that the system does not document.
+func anomaliesOf(r rundir.Results) (all []rundir.PreflightAnomaly) {
+	for _, a := range r.Anomalies {
+		isKnown := slices.ContainsFunc(all, func(other rundir.PreflightAnomaly) bool { return other.Name == a.Name })
+		if isKnown || a.Class == anomaly.Documented {
+			continue
+		}
+		found := rundir.PreflightAnomaly{Name: a.Name, Explain: a.Explain}
+		for _, f := range r.Faults {
+			if a.Time == 0 || f.Start <= a.Time { // a line in a log has no time
+				found.Fault = f.Fault
+			}
+		}
+		all = append(all, found)
+	}
+	return all
+}
