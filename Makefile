@@ -107,8 +107,13 @@ race-3:
 		./clients/systemfile ./internal/tests/usersystems ./cmd/faultline/internal/watchdog ./stores/peer ./stores/raft/server \
 		./pods/agent ./pods/links ./pods/disk ./pods/supervisor
 
-mutants: ## change the checkers' conditions one at a time; fails if no test notices a change
-	$(TEST) -count=1 -timeout 60m -run '^TestMutants$$' ./checker/linear
+# The packages that decide verdicts. checker/linear stands for all checkers, which have mutants of their own.
+MUTANTS ?= checker/linear internal/verdict suites $(addprefix internal/engine/,judge findings preflight service)
+mutants: ## change the code that decides verdicts, one condition at a time; MUTANTS=suites selects packages, ONLY=journal.go files
+	$(if $(filter checker/linear,$(MUTANTS)),$(TEST) -count=1 -timeout 60m -run '^TestMutants$$' ./checker/linear)
+	$(INSTALL) github.com/go-gremlins/gremlins/cmd/gremlins@v0.6.0
+	$(RARE_GC) $(STATIC) $(GO) run ./internal/tools/mutants -gremlins '$(TOOLS)/gremlins' -only '$(ONLY)' \
+		$(filter-out checker/linear,$(MUTANTS))
 
 # $(call integration,NUMBER,FOLDERS,FLAGS) runs the integration tests in FOLDERS, NUMBER packages at a time.
 # It skips the folders that LEFT_OUT names.

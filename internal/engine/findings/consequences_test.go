@@ -102,3 +102,14 @@ func TestEachJoinedSymptomMustBeAccepted(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAcceptedCauseHidesNoConsequence(t *testing.T) {
+	var b Book
+	b.run("register:stale-read", SilenceKind)
+	b.cases = nil
+	b.run("counter:lost register:nonlinearizable", SilenceKind)
+	expect(t, len(b.Leads()), "1")
+	b.Accept(entriesFor(after("lost", SilenceKind)))
+	expect(t, len(b.Leads()), "2")
+	expect(t, b.conclude().Verdict, "invalid")
+}
