@@ -245,14 +245,23 @@ func TestWhichWorkloadsCanShareACluster(t *testing.T) {
 	led := refusing(func(r *request) bool { return r.Node != "n3" })
 	expect(t, "<nil> <nil>", why(lagging, "queue/a", "register/b"), why(led, "register/a", "lock/b"))
 	forgetful := hiding(func(string, fakestore.Entry) bool { return true })
-	overwritten := hiding(func(_ string, e fakestore.Entry) bool { return e.Key == "k9654321" })
+	const sharedKey = "k9654321"
+	colliding := func() *fakestore.Store {
+		return refusing(func(r *request) bool {
+			if strings.HasSuffix(r.Key, sharedKey) {
+				r.Key = sharedKey
+			}
+			return false
+		})
+	}
+	overwritten := hiding(func(_ string, e fakestore.Entry) bool { return e.Key == sharedKey })
 	for want, err := range map[string]error{
 		"has no probe":             why(&fakestore.Store{}, "unique-ids"),
 		"a write fails beside":     why(&fakestore.Store{}, "set"),
 		"cannot be read back":      why(forgetful, "register"),
 		"written to another":       why(keyless(), "register"),
-		"data of another workload": why(&fakestore.Store{}, "register", "counter"),
-		"a write fails after":      why(&fakestore.Store{}, "register", "lock"),
+		"data of another workload": why(colliding(), "register/a", "counter/b"),
+		"a write fails after":      why(colliding(), "register/a", "lock/b"),
 		"its data were gone":       why(overwritten, "register"),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
