@@ -109,3 +109,23 @@ func TestWhoIsBlamed(t *testing.T) {
 	}
 	expect(t, "store#1", KnownBugText("store#1", ""))
 }
+
+func TestADocumentedAnomalyNeedsCoverageExceptInACrashState(t *testing.T) {
+	r := rundir.Results{Verdict: checker.Invalid, Classes: []rundir.ClassCount{{Class: anomaly.Documented}}}
+	r.Power.Missing = []string{"nothing succeeded"}
+	ofRun, _ := OutcomeOf(r)
+	r.CrashState = &rundir.CrashState{}
+	ofState, _ := OutcomeOf(r)
+	expect(t, "undecided documented", ofRun, ofState)
+}
+
+func TestEachCauseOfARunCountsOnce(t *testing.T) {
+	for _, classes := range [][]rundir.ClassCount{nil, {{Class: anomaly.Bug}, {Class: anomaly.Bug}}} {
+		expect(t, ": 1 bug in 1 run", OfRun(rundir.Results{Verdict: checker.Invalid, Classes: classes}).Headline)
+	}
+}
+
+func TestARowNeedsACaseThatCanTestIt(t *testing.T) {
+	rows := Conclude(Ledger{Cases: runsWith(Passed), Rows: []Row{{Name: "row", Untestable: "why"}, {Name: "other"}}}).Rows
+	expect(t, "not tested not tested", rows[0].Answer, rows[1].Answer)
+}

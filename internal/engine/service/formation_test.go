@@ -16,8 +16,8 @@ import (
 // expect compares some values with their printed form.
 func expect(t *testing.T, want string, got ...any) {
 	t.Helper()
-	if text := fmt.Sprint(got); text != "["+want+"]" {
-		t.Errorf("got %s, want [%s]", text, want)
+	if text := fmt.Sprintln(got...); text != want+"\n" {
+		t.Errorf("got %q, want %q", text, want)
 	}
 }
 
