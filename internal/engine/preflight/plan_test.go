@@ -69,3 +69,11 @@ func TestExperimentsInjectOnlyFaultsThatAreSurvivedOrRequested(t *testing.T) {
 		}
 	}
 }
+
+func TestOneExperimentIsAPlan(t *testing.T) {
+	for _, p := range []Plan{{Restart: true}, {Workloads: []string{"set"}}, {Sharing: []job.Job{{}}}} {
+		if !p.Any() {
+			t.Errorf("%+v has no experiment", p)
+		}
+	}
+}

@@ -212,3 +212,57 @@ func TestWritesThatFailAnywayAreNoEvidence(t *testing.T) {
 		}
 	})
 }
+
+func TestTheControlIsBrief(t *testing.T) {
+	for habits, want := range map[string]int64{"": controlWrites, "flaky": controlWrites, "slow": 4} {
+		synctest.Test(t, func(t *testing.T) {
+			x, w := cutWorld(t, "register", habits)
+			w.requests[0].Store(0)
+			_, healthy := x.timeWrites(t.Context(), "n1")
+			if got := w.requests[0].Load(); got != want || !healthy {
+				t.Errorf("%q: got %d writes, want %d; healthy is %v", habits, got, want, healthy)
+			}
+		})
+	}
+}
+
+func TestARealPartitionCostsLittleTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		x, _ := cutWorld(t, "register", "forwards")
+		x.observe(t.Context())
+		if took := time.Since(began); took > 1500*time.Millisecond {
+			t.Errorf("the trial took %v", took)
+		}
+	})
+}
+
+func TestABlindMarkWaitsForEarlierWrites(t *testing.T) {
+	for habits, want := range map[string]bool{"copies one-key bypass": true, "copies one-key": false} {
+		synctest.Test(t, func(t *testing.T) {
+			x, _ := cutWorld(t, "custom", habits)
+			_, _ = x.prober.Write(t.Context(), "n1")
+			if got := x.awaitAgreement(t.Context()); got != want {
+				t.Errorf("%s: got %v", habits, got)
+			}
+		})
+	}
+}
+
+func TestASlowNodeDoesNotServeAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x, _ := cutWorld(t, "unique-ids", "forwards fallback")
+		if x.servesAgain(t.Context(), []string{"n2"}) {
+			t.Error("n2 still waits for n1")
+		}
+	})
+}
+
+func TestTheFirstCrossingIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x, _ := cutWorld(t, "queue", "bypass")
+		if seen := x.observe(t.Context()); seen.from != "n1" || x.readsCopies() {
+			t.Errorf("got %+v", seen)
+		}
+	})
+}
