@@ -94,3 +94,21 @@ func TestAReleaseReplacesVersionAndImageTogether(t *testing.T) {
 		}
 	}
 }
+
+func TestACaseIsLostOnlyByItsOwnEndedRuns(t *testing.T) {
+	x := execution{s: Suite{Cases: []Case{{Of: 4, Need: 3}}}}
+	x.outcomes = []Outcome{{State: Waiting}, {State: Running}, {State: Expected}, {State: Unexpected}, {Case: 1}}
+	if x.lost(0) {
+		t.Error("three runs can still pass")
+	}
+	x.outcomes[0].State = Undecided
+	if !x.lost(0) {
+		t.Error("only two runs can still pass")
+	}
+}
+
+func TestRepetitionsCountUpFromTheSeedOfTheirCase(t *testing.T) {
+	if got := SeedOf(1, Case{Test: faultline.Test{Seed: 7}}, 2); got != 9 {
+		t.Errorf("got %d", got)
+	}
+}

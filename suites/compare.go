@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline/reports"
@@ -67,29 +66,6 @@ func (m Summary) addTry(g *reports.Group, t Try) {
 	if err == nil { // otherwise the folder has been removed since
 		m.addRun(g, t.Folder, r)
 	}
-}
-
-// maxFutileRepeats is how many repeats in a row may be overloaded again. Then the load will probably stay, and
-// further repeats would only double the suite's time.
-const maxFutileRepeats = 2
-
-// repeatsOverloaded reports whether a run must be repeated, because the suite compares its cases and the machine
-// was overloaded. A run is repeated once, and not if it has already failed its case.
-func (x *execution) repeatsOverloaded(o Outcome) bool {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	repeated := slices.ContainsFunc(o.Tries, Try.overloaded)
-	switch {
-	case !x.s.Compare:
-		return false
-	case !o.Results.Overloaded():
-		x.futileRepeats = 0
-		return false
-	case repeated:
-		x.futileRepeats++
-		return false
-	}
-	return x.futileRepeats < maxFutileRepeats && (o.State == Expected || o.State == Undecided)
 }
 
 // writePages writes the summary's HTML pages to a folder.

@@ -2,6 +2,10 @@ package suites
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -70,4 +74,48 @@ func TestInterruptedRunsKeepTheirAnomalies(t *testing.T) {
 			t.Errorf("%s: the state is %s, want %s", bug, got[0].State, want)
 		}
 	}
+}
+
+func TestTheOldestJournalIsResumedInTheNewestFormat(t *testing.T) {
+	for seed, flags := range []string{"{system raft}", "{system raft} {seed 1}"} {
+		s := Suite{Name: "s", Cases: []Case{{Name: "a", Test: faultline.Test{System: "raft", Seed: uint64(seed)}}}}
+		asked := fnv.New64a()
+		fmt.Fprintf(asked, "%q [%s]\n", "a", flags)
+		const layout = `{"format":%d,"suite":"s","seed":1}` + "\n" + `{"asked":"%016x"}` + "\n"
+		runs := t.TempDir()
+		path := filepath.Join(runs, "suite-s", JournalFile)
+		old := fmt.Appendf(nil, layout, oldestJournalFormat, asked.Sum64())
+		err := errors.Join(os.Mkdir(filepath.Dir(path), 0o700), os.WriteFile(path, old, 0o600))
+		j, unread := Resume(runs, s)
+		if err != nil || j == nil {
+			t.Fatal(err, unread)
+		}
+		_ = j.Close()
+		now, _ := os.ReadFile(path)
+		if len(j.Done) != 1 || string(now) != fmt.Sprintf(layout, journalFormat, asked.Sum64()) {
+			t.Errorf("%d runs are done, and the journal is %s", len(j.Done), now)
+		}
+	}
+}
+
+func TestResumeTakesTheNewestJournalOfItsSuite(t *testing.T) {
+	runs, now, s := t.TempDir(), time.Unix(0, 0), Suite{Name: "az AZ/09~"}
+	for _, age := range []time.Duration{2 * time.Hour, time.Hour, 3 * time.Hour} {
+		j, err := NewJournal(runs, s, 1, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		modified := time.Now().Add(-age)
+		if err := errors.Join(j.Close(), os.Chtimes(filepath.Join(j.Dir, JournalFile), modified, modified)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if j, err := Resume(runs, Suite{Name: "other"}); j != nil || err != nil {
+		t.Errorf("another suite gets %v, %v", j, err)
+	}
+	j, err := Resume(runs, s)
+	if err != nil || filepath.Base(j.Dir) != "suite-az_AZ_09_-19700101T000000Z-1-2" {
+		t.Fatalf("got %v, %v", j, err)
+	}
+	_ = j.Close()
 }
