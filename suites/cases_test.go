@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
@@ -110,5 +111,27 @@ func TestACaseIsLostOnlyByItsOwnEndedRuns(t *testing.T) {
 func TestRepetitionsCountUpFromTheSeedOfTheirCase(t *testing.T) {
 	if got := SeedOf(1, Case{Test: faultline.Test{Seed: 7}}, 2); got != 9 {
 		t.Errorf("got %d", got)
+	}
+}
+
+func TestOnlyACaseThatMustBeValidToleratesKnownBugs(t *testing.T) {
+	r := rundir.Results{Verdict: checker.Invalid, Classes: []rundir.ClassCount{{Class: anomaly.KnownBug}}}
+	if (Expect{Verdict: checker.Unknown, KnownBugs: AllBugs}).Met(r) {
+		t.Error("a known bug stands for an unknown verdict")
+	}
+	if _, err := Read(strings.NewReader("{name: s, runs: [{expect: {known-bugs: some}}]}"), "s.yaml"); err == nil {
+		t.Error("any value is accepted")
+	}
+}
+
+func TestTheLongestCaseGetsItsShardFirst(t *testing.T) {
+	simulated := Case{Of: 2, Test: faultline.Test{On: "sim"}}
+	s := Suite{Cases: []Case{simulated, simulated, {Of: 2}}}
+	first := s.Shard(1, 2).Cases
+	if len(first) != 1 || first[0].Time() != 26*time.Second || simulated.Time() != 2*time.Second {
+		t.Errorf("the first shard has %v", first)
+	}
+	if s.Validate(faultline.Lab{}) == nil {
+		t.Error("a lab without systems can run the cases")
 	}
 }
