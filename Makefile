@@ -108,7 +108,8 @@ race-3:
 		./pods/agent ./pods/links ./pods/disk ./pods/supervisor
 
 # The packages that decide verdicts. checker/linear stands for all checkers, which have mutants of their own.
-MUTANTS ?= checker/linear internal/verdict suites $(addprefix internal/engine/,judge findings preflight service)
+MUTANTS ?= checker/linear internal/verdict suites $(addprefix internal/engine/,judge findings preflight service) \
+	$(addprefix internal/checkers/,causes rollback safeguards)
 mutants: ## change the code that decides verdicts, one condition at a time; MUTANTS=suites selects packages, ONLY=journal.go files
 	$(if $(filter checker/linear,$(MUTANTS)),$(TEST) -count=1 -timeout 60m -run '^TestMutants$$' ./checker/linear)
 	$(INSTALL) github.com/go-gremlins/gremlins/cmd/gremlins@v0.6.0

@@ -93,6 +93,8 @@ type Anomaly struct {
 	Commands []string `json:"commands,omitempty"`
 	// LogLine is the line of its log with which a server has failed, or "".
 	LogLine string `json:"log_line,omitempty"`
+	// Nodes are those that show an anomaly without operations, if they are known. Results do not store them.
+	Nodes []string `json:"-"`
 }
 
 // Excerpt is the part of an operation's values that concerns an anomaly.

@@ -23,7 +23,8 @@ type Guarantee struct {
 	// Durable adds that no acknowledged write is lost. Lossy lets the model eventual lose any of them.
 	Durable bool `json:"durable,omitempty"`
 	Lossy   bool `json:"lossy,omitempty"`
-	// Until is "power-cut", "crash" or "failover" if only eventual:lossy holds in a run with this event.
+	// Until is "power-cut", "crash" or "failover" if such an event may undo the latest writes. The model then holds for
+	// all operations that it cannot have undone.
 	Until string `json:"until,omitempty"`
 	// Note says in one sentence what the system's documentation states.
 	Note string `json:"note,omitempty"`

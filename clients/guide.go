@@ -3,7 +3,9 @@ package clients
 import (
 	"cmp"
 
+	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/citation"
+	"github.com/faultline-dev/faultline/internal/facts/replication"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -23,7 +25,15 @@ type Guide struct {
 	// PromiseSource returns the vendor's page on which System.Promise rests for these options. inferred is set
 	// if that page does not name the model. PromiseSource may be nil.
 	PromiseSource func(workload string, o options.Values) (url string, inferred bool)
+	// Safeguards returns what these options promise about a primary that is cut off. It may be nil.
+	Safeguards func(o options.Values) []Safeguard
 }
+
+// A Safeguard is the promise that a primary acknowledges no write while it reaches too few other nodes.
+type Safeguard = replication.Safeguard
+
+// A Bound limits the period, the nodes and the damage of a Risk.
+type Bound = cause.Bound
 
 // Setting is a server's setting that faultline changes.
 type Setting struct {
@@ -32,7 +42,8 @@ type Setting struct {
 }
 
 // Risk is a documented cause of anomalies, or a known bug. It explains an anomaly only if the run meets all its
-// conditions. Faults and events must lie within the time of the anomaly's witness, or for a bug before its end.
+// conditions. Faults and events must lie between the start of the anomaly's witness and its wrong answer. Those of a
+// bug may be earlier, unless the nodes have been healthy for 20 s since.
 type Risk struct {
 	Options   string // settings that must all apply, such as "acks=1 producer=raw"
 	Versions  string // the affected versions of the system, separated by spaces; "" for all
@@ -51,6 +62,8 @@ type Risk struct {
 	Needs string
 	// After names an option with a duration. The witness must span at least this time.
 	After string
+	// Bound limits what the cause can explain.
+	Bound Bound
 
 	// Reference identifies a known bug: its entry in a tracker, such as "etcd-io/etcd#18667", or else a short
 	// name. Risks with one cause have one reference. It must never change, since users accept findings by it.

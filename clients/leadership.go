@@ -10,6 +10,10 @@ type Leadership struct {
 	// Unwatched is set if the node knows that nothing would promote or replace it. A Redis without sentinels
 	// and outside a cluster is such a node.
 	Unwatched bool
+	// Stream names the sequence of writes that the node produces as a leader, or is connected to as a follower.
+	// Offset says how much of it the node has executed. Stream is "" if the node does not report this.
+	Stream string
+	Offset int64
 }
 
 // Leading returns the Leadership of a node in a system with one group.

@@ -35,6 +35,7 @@ func (p *page) answer() {
 	if r.Verdict == checker.Invalid {
 		add("Cause", causeWords(r), false, causeSources(r)...)
 	}
+	add("Allowed losses", allowedLosses(r), false)
 	if next := nextStep(r); next != "" {
 		p.Answer = append(p.Answer, answerRow{Name: "Next step", Parts: withCode(next)})
 	}

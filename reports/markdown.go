@@ -49,6 +49,9 @@ func writeSummary(w io.Writer, run Source) error {
 	if causeWords(r) != "" {
 		fmt.Fprintf(&b, "\nPossible cause: %s\n", plain.Markdown(causeWords(r)))
 	}
+	if losses := allowedLosses(r); losses != "" {
+		fmt.Fprintf(&b, "\n%s\n", plain.Markdown(losses))
+	}
 	for _, s := range causeSources(r) {
 		fmt.Fprintf(&b, "\nSource: [%s](%s)\n", plain.Markdown(s.Name), s.Address)
 	}

@@ -107,7 +107,7 @@ func promiseSentence(r rundir.Results) string {
 
 // weakLevel returns the model that has decided the verdict, or "" if that is linearizability.
 func weakLevel(r rundir.Results) string {
-	if c := r.Consistency; c != nil && c.Level.Weak() && c.Level.Model != consistency.None {
+	if c := r.Consistency; c != nil && (c.Level.Weak() || c.Level.Until != "") && c.Level.Model != consistency.None {
 		if r.Workload == "queue" {
 			return deliveryOf(c.Level)
 		}
@@ -131,7 +131,10 @@ func levelWords(r rundir.Results, g checker.Guarantee) string {
 
 // deliveryOf says what a weak level promises in a queue.
 func deliveryOf(level checker.Guarantee) string {
-	switch {
+	switch until := level.Until; {
+	case until != "":
+		level.Until = ""
+		return deliveryOf(level) + " until a " + checker.Short(until)
 	case level.Lossy:
 		return "best-effort delivery"
 	case level.Model == consistency.Eventual:

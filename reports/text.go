@@ -122,6 +122,9 @@ func (t *texter) verdict(r rundir.Results, h *history.History) {
 	if r.Bug != "" {
 		t.paragraph("", "", "Planted bug "+bugWords(r))
 	}
+	if losses := allowedLosses(r); losses != "" {
+		t.paragraph("", "", losses)
+	}
 	for _, w := range r.Warnings {
 		t.line("  ", "", "warning: "+w)
 	}

@@ -187,6 +187,7 @@ func (t *texter) remarks(need int, r rundir.Results) (all []passage) {
 	for _, n := range r.Notes {
 		texts = append(texts, "Note: "+n)
 	}
+	all = append(all, t.passage(important, allowedLosses(r)))
 	if more := len(texts) - briefRemarks; more > 0 {
 		all = append(all, t.passage(essential, "--verbose prints "+phrase.Plural(more, "more remark")+"."))
 	}

@@ -1,6 +1,10 @@
 package rundir
 
-import "time"
+import (
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/facts/replication"
+)
 
 // About explains a test to readers who know the system but not faultline.
 type About struct {
@@ -16,6 +20,8 @@ type About struct {
 	Faults map[string]string `json:"faults,omitempty"`
 	// Risks are the documented weaknesses of these settings.
 	Risks []Risk `json:"risks,omitempty"`
+	// Safeguards are what these settings promise about a primary that is cut off.
+	Safeguards []replication.Safeguard `json:"safeguards,omitempty"`
 	// Elsewhere says when the clients of other workloads first did something that triggers a known bug, such as a
 	// compaction.
 	Elsewhere map[string]time.Duration `json:"elsewhere_ns,omitempty"`

@@ -12,10 +12,14 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/checkers/causes"
+	"github.com/faultline-dev/faultline/internal/checkers/rollback"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	events "github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/citation"
+	"github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
+	"github.com/faultline-dev/faultline/internal/facts/replication"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // Risk is a documented cause of anomalies, or a known bug. See clients.Risk for its conditions.
@@ -29,7 +33,7 @@ type Risk struct {
 	Needs     []string      `json:"needs,omitempty"`
 	After     time.Duration `json:"after_ns,omitempty"`
 	Bug       bool          `json:"bug,omitempty"`
-	// Lasting is set if the cause can do damage that shows at any later time. That of a bug always can.
+	// Lasting is set if the cause can leave damage behind. That of a bug always can.
 	Lasting bool     `json:"lasting,omitempty"`
 	Forms   []string `json:"forms,omitempty"`
 	Command string   `json:"command,omitempty"`
@@ -43,9 +47,19 @@ type Risk struct {
 	URL      string `json:"url,omitempty"`
 	Inferred bool   `json:"inferred,omitempty"`
 	Trace    string `json:"trace,omitempty"`
-	// Traced is when the logs show the Trace, or nil. Each check of the run sets it.
-	Traced *time.Duration `json:"-"`
+	// Bound limits what the cause can explain.
+	Bound events.Bound `json:"bound,omitzero"`
+
+	// Each check of the run sets the remaining fields. Traced is when the logs first show the Trace, or nil, and
+	// Sightings has all those moments.
+	Traced    *time.Duration    `json:"-"`
+	Sightings []events.Sighting `json:"-"`
+	// Rollbacks has those that the risk allows in the run. If it is nil, Explain derives them from its arguments.
+	Rollbacks []Rollback `json:"-"`
 }
+
+// A Rollback says which operations one crash or fail-over can have undone.
+type Rollback = replication.Rollback
 
 // Explains reports whether the risk can cause an anomaly, if its conditions have occurred.
 func (r Risk) Explains(a Anomaly) bool {
@@ -59,11 +73,36 @@ func (r Risk) Explains(a Anomaly) bool {
 	return hasForm && strings.Contains(strings.Join(a.Commands, "\n"), r.Command)
 }
 
-func (r Risk) condition() causes.Condition {
-	needs := r.Needs[:min(len(r.Needs), maxNeeds)]
-	return causes.Condition{
-		Fault: r.Fault, Variants: r.Variants, Needs: needs, After: r.After, Error: r.Error, Lasting: r.Bug || r.Lasting,
+// An exception is a risk in one run.
+type exception struct {
+	Risk
+	condition causes.Condition
+}
+
+func (r Risk) in(run causes.Run) *exception {
+	want := causes.Condition{
+		Fault: r.Fault, Variants: r.Variants, Needs: r.Needs[:min(len(r.Needs), maxNeeds)], After: r.After,
+		Error: r.Error, Bound: r.Bound, Lasting: r.Bug || r.Lasting, Sightings: r.Sightings,
 	}
+	if r.Bound.RollsBack && r.Rollbacks == nil {
+		r.Rollbacks = causes.Rollbacks(run.Replication(), want)
+	}
+	want.Reaches = rollback.Reaches(run.History, r.Rollbacks)
+	return &exception{r, want}
+}
+
+// covers reports whether the exception covers an anomaly, and notes until when its damage has shown.
+func (x *exception) covers(a Anomaly, c causes.Case) (evidence []string, covered bool) {
+	if !x.Explains(a) || x.Bound.RollsBack && a.Remains {
+		return nil, false
+	}
+	want := x.condition
+	want.Latent = x.Quote != "" && len(a.Ops) == 0 || len(a.Commands) > 0
+	evidence, covered = c.Meets(want)
+	if _, shown := c.Period(); covered {
+		x.condition.LastShown = max(want.LastShown, shown)
+	}
+	return evidence, covered
 }
 
 // An Explanation is a risk whose conditions have occurred.
@@ -116,9 +155,10 @@ func (a About) MayExplain(name string) bool {
 // Causes returns the texts of the risks that can explain the verdict of a run. It omits those whose
 // conditions only the history could show; Explain finds these too.
 func (a About) Causes(r Results) (texts []string) {
-	run := causes.Run{History: &history.History{}}
+	run := causes.Run{History: &history.History{}, Failovers: []time.Duration{}}
 	for _, f := range r.Faults {
-		run.Faults = append(run.Faults, faults.Span{Fault: f.Fault, Arg: f.Task, TookEffect: f.Bit})
+		s := faults.Span{Fault: f.Fault, Arg: cmp.Or(f.Task, evidence.FactsOf(f.Evidence).Disk), TookEffect: f.Bit, Ended: true}
+		run.Faults = append(run.Faults, s)
 	}
 	r.Anomalies = slices.Clone(r.Anomalies)
 	a.explain(&r, run)
@@ -126,10 +166,18 @@ func (a About) Causes(r Results) (texts []string) {
 }
 
 func (a About) explain(r *Results, run causes.Run) {
-	risks := a.Risks[:min(len(a.Risks), maxRisks)]
-	r.Explanations, r.Causes = nil, nil
+	var risks []*exception
+	for _, risk := range a.Risks[:min(len(a.Risks), maxRisks)] {
+		risks = append(risks, risk.in(run))
+	}
+	var byName [][]*Anomaly
 	for _, name := range slices.Sorted(maps.Keys(r.Count())) {
-		r.Explanations = append(r.Explanations, explanations(risks, r.examples(name), run)...)
+		byName = append(byName, r.examples(name))
+	}
+	explained := classifyInOrder(slices.Concat(byName...), risks, run)
+	r.Explanations, r.Causes = nil, nil
+	for _, anomalies := range byName {
+		r.Explanations = append(r.Explanations, explanations(anomalies, explained)...)
 	}
 	for _, risk := range risks {
 		named := slices.ContainsFunc(r.Explanations, func(e Explanation) bool { return e.Text == risk.Text })
@@ -158,11 +206,26 @@ func (r *Results) examples(name string) (all []*Anomaly) {
 	return all
 }
 
-// explanations classifies some anomalies with the same name, and returns what explains them.
-func explanations(risks []Risk, anomalies []*Anomaly, run causes.Run) (found []Explanation) {
+// classifyInOrder classifies anomalies, and returns what explains each. It goes by time, because lasting damage
+// counts for as long as it keeps showing.
+func classifyInOrder(anomalies []*Anomaly, risks []*exception, run causes.Run) map[*Anomaly][]Explanation {
+	begins := map[*Anomaly]time.Duration{}
+	for _, a := range anomalies {
+		begins[a], _ = run.Case(a.Anomaly).Period()
+	}
+	slices.SortStableFunc(anomalies, func(a, b *Anomaly) int { return cmp.Compare(begins[a], begins[b]) })
+	explained := map[*Anomaly][]Explanation{}
+	for _, a := range anomalies {
+		explained[a] = a.classify(risks, run)
+	}
+	return explained
+}
+
+// explanations returns what explains some anomalies with the same name.
+func explanations(anomalies []*Anomaly, explained map[*Anomaly][]Explanation) (found []Explanation) {
 	allDocumented := true
 	for _, a := range anomalies {
-		for _, e := range a.classify(risks, run) {
+		for _, e := range explained[a] {
 			if !slices.ContainsFunc(found, func(other Explanation) bool { return other.Text == e.Text }) {
 				found = append(found, e)
 			}
@@ -174,15 +237,15 @@ func explanations(risks []Risk, anomalies []*Anomaly, run causes.Run) (found []E
 
 // classify sets the class of an anomaly. It returns all documented behavior that explains the anomaly, or
 // else the first known bug that does.
-func (a *Anomaly) classify(risks []Risk, run causes.Run) (found []Explanation) {
+func (a *Anomaly) classify(risks []*exception, run causes.Run) (found []Explanation) {
 	a.Class, a.Documented, a.Reference, a.Cause = anomaly.Bug, false, "", ""
 	c := run.Case(a.Anomaly)
 	var known *Explanation
 	for _, risk := range risks {
-		if !risk.Explains(*a) || risk.Bug && known != nil {
+		if risk.Bug && known != nil {
 			continue
 		}
-		evidence, occurred := c.Meets(risk.condition())
+		evidence, occurred := risk.covers(*a, c)
 		if !occurred {
 			continue
 		}
@@ -216,17 +279,17 @@ func (r Risk) cause() string {
 		return guarantee.LeaseEnd
 	case needs(events.Failover), needs(events.UnplannedFailover):
 		return guarantee.Failover
-	case needs(events.Crash), r.Fault == "disk", r.Fault == "kill":
+	case needs(events.Crash), traits.Of(r.Fault).Has(traits.Crash):
 		return guarantee.Crash
 	}
 	return guarantee.Setting
 }
 
-func (r Risk) explainsUnknown(results Results, run causes.Run) bool {
-	fits := func(c Check) bool { return strings.Contains(c.Reason, r.Unknown) }
-	if r.Unknown == "" || !slices.ContainsFunc(results.Checks, fits) {
+func (x *exception) explainsUnknown(results Results, run causes.Run) bool {
+	fits := func(c Check) bool { return strings.Contains(c.Reason, x.Unknown) }
+	if x.Unknown == "" || !slices.ContainsFunc(results.Checks, fits) {
 		return false
 	}
-	_, occurred := run.Case(checker.Anomaly{}).Meets(r.condition())
+	_, occurred := run.Case(checker.Anomaly{}).Meets(x.condition)
 	return occurred
 }

@@ -9,7 +9,8 @@ import (
 
 // Consistency says which consistency models a run of registers, caches, sets or counters has kept.
 type Consistency struct {
-	// Level is the model that has decided the verdict.
+	// Level is the model that has decided the verdict. It has a condition "until" only if that event has occurred,
+	// and so does Promised.
 	Level checker.Guarantee `json:"level"`
 	// Promised is the model that the system documents, or nil if it declares none. Held says whether
 	// the run has kept it.

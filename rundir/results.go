@@ -35,8 +35,8 @@ import (
 // The formats that this package writes. It also reads all earlier ones. A format rises when a field
 // or its absence changes its meaning, so that older builds refuse the file and do not misread it.
 const (
-	resultsFormat = 4
-	testFormat    = 5
+	resultsFormat = 5
+	testFormat    = 6
 )
 
 // Results is the content of results.json: the run's configuration, verdict and findings.
@@ -83,6 +83,8 @@ type Results struct {
 	Causes []string `json:"causes,omitempty"`
 	// Explanations says which anomalies these causes and known bugs explain, and why.
 	Explanations []Explanation `json:"explanations,omitempty"`
+	// Rollbacks says which operations the crashes and fail-overs of the run were allowed to undo.
+	Rollbacks []Rollback `json:"rollbacks,omitempty"`
 	// Classes counts all anomalies by their class, the worst first. It is empty for a history from another tool.
 	Classes []ClassCount `json:"classes,omitempty"`
 	// Limitations are design limitations of a client program that its promise allows. They do not affect the verdict.
@@ -157,6 +159,8 @@ type Anomaly struct {
 	Workload string `json:"workload,omitempty"`
 	// Documented is set if a weakness that the system documents has occurred, and explains the anomaly.
 	Documented bool `json:"documented,omitempty"`
+	// Remains is set during a check if the anomaly also shows without the operations that rollbacks can have undone.
+	Remains bool `json:"-"`
 	// Class is "bug", "known bug" or "documented". It is "" in a history from another tool.
 	Class string `json:"class,omitempty"`
 	// Reference identifies a known bug. Cause names what has caused a documented anomaly, such as "failover".

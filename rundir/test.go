@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/internal/base/fileformat"
+	"github.com/faultline-dev/faultline/internal/facts/replication"
 )
 
 // Test is the content of test.json: the configuration of a run and the versions of all programs.
@@ -74,6 +75,8 @@ type Test struct {
 	// of the history, by "node/file". It is nil if each line begins with its time instead.
 	Paths    []Path           `json:"paths,omitempty"`
 	LogStart map[string]int64 `json:"log_start,omitzero"`
+	// LogSizes says how the logs have grown, by "node/file". It is nil if their lines have times, or need none.
+	LogSizes map[string][]LogSize `json:"log_sizes,omitempty"`
 	// LogFailure and LogHarmless are a system file's regular expressions for the lines of the logs.
 	LogFailure  string `json:"log_failure,omitempty"`
 	LogHarmless string `json:"log_harmless,omitempty"`
@@ -92,6 +95,8 @@ type Test struct {
 	// Failovers counts how often a follower of a user's system has become a leader. It is nil if the run has not
 	// watched the leaders, or could not see them.
 	Failovers *int `json:"failovers,omitempty"`
+	// Replication is nil unless the run has watched the roles of the nodes, or knows that they never change.
+	Replication *replication.Observed `json:"replication,omitempty"`
 	// Preflight is nil unless the system comes from a system file.
 	Preflight *Preflight `json:"preflight,omitempty"`
 	// Argv contains the arguments of the command line.
@@ -105,6 +110,12 @@ type Test struct {
 	Versions map[string]string `json:"versions,omitempty"`
 	// Replays is set if this run repeats an invalid simulated run of another build. It is that build.
 	Replays *Build `json:"replays,omitempty"`
+}
+
+// LogSize is the size of a log at a time of the history.
+type LogSize struct {
+	At    time.Duration `json:"at_ns"`
+	Bytes int64         `json:"bytes"`
 }
 
 // CheckBudget contains the limits of each checker.

@@ -43,7 +43,7 @@ type Subject struct {
 }
 
 // Checker returns the checker "level", which decides whether a history keeps Promise.Checked. At every
-// level, it also reports reads of data that nobody had written.
+// level, it also reports reads of data that nobody had written, or that had expired.
 func (s Subject) Checker() checker.Checker {
 	return checker.Func("level", func(ctx context.Context, h *history.History) checker.Result {
 		if h.Len() == 0 {
@@ -51,12 +51,27 @@ func (s Subject) Checker() checker.Checker {
 		}
 		e, cancel := s.begin(ctx, h)
 		defer cancel()
-		return e.decide(InRun(s.Promise.Checked, h, true))
+		return e.decideUntil(s.Promise.Checked)
 	})
 }
 
-// decide checks one level. Early final reads of a run can show that a write is there, but not that it is lost.
+// decide checks one level, and the expiry of a cache's values. A replica may return an old value, but no expired one.
+// Only a bound on staleness delays the expiry too.
 func (e *exam) decide(g checker.Guarantee) checker.Result {
+	r := e.decideModel(g)
+	if e.Data != Cache || !e.Promise.NotLate || !g.Weak() || g.Model == BoundedStaleness {
+		return r
+	}
+	expired := only(e.rules(true).Check(e.ctx, e.h), caches.ExpiredRead)
+	if expired.Verdict == checker.Invalid || e.ctx.Err() != nil {
+		r = merged(r, expired)
+		r.Ops = e.h.Len()
+	}
+	return r
+}
+
+// decideModel checks one level. Early final reads of a run can show that a write is there, but not that it is lost.
+func (e *exam) decideModel(g checker.Guarantee) checker.Result {
 	r := e.level(g)
 	if r.Verdict == checker.Invalid && !e.Imported && (g.Model == Eventual || g.Durable) {
 		patient := *e

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/checkers/rollback"
 )
 
 // Names of levels that Names does not list.
@@ -39,7 +40,7 @@ const (
 //	bounded-staleness:500ms  with its bound
 //	sequential:durable       also, no acknowledged write is lost
 //	eventual:lossy           acknowledged writes may be lost
-//	causal:until-crash       in a run with a crash, only eventual:lossy; see InRun
+//	causal:until-crash       except for the operations that a crash can have undone
 func ParseLevel(text string) (checker.Guarantee, error) {
 	parts := strings.Split(strings.ToLower(strings.TrimSpace(text)), ":")
 	g := checker.Guarantee{Model: parts[0]}
@@ -50,11 +51,12 @@ func ParseLevel(text string) (checker.Guarantee, error) {
 	default:
 		return g, fmt.Errorf("unknown consistency model %q; expected one of %s, or %s:TIME", text, strings.Join(Names(), ", "), BoundedStaleness)
 	}
+	events := []string{rollback.UntilPowerCut, rollback.UntilCrash, rollback.UntilFailover}
 	for _, p := range parts[1:] {
 		bound, err := time.ParseDuration(p)
 		event, conditional := strings.CutPrefix(p, "until-")
 		switch {
-		case conditional && g.Model != None && slices.Contains([]string{untilPowerCut, untilCrash, untilFailover}, event):
+		case conditional && g.Model != None && slices.Contains(events, event):
 			g.Until = event
 		case g.Scope != "" && (p == checker.PerClient || p == checker.PerConnection):
 			g.Scope = p

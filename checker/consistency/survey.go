@@ -37,7 +37,7 @@ func (s Subject) Survey(ctx context.Context, h *history.History, known map[strin
 		v.Lost.Verdict = e.ending().complete(checker.Result{Verdict: checker.Valid}).Verdict
 	} else {
 		_, v.Lost = e.lost()
-		eventual = outcomeOf(e.decide(checker.Guarantee{Model: Eventual, Lossy: true})) // v.Lost has the losses
+		eventual = outcomeOf(e.decideModel(checker.Guarantee{Model: Eventual, Lossy: true})) // v.Lost has the losses
 	}
 	all := func(scope string, known map[string]Outcome) map[string]Outcome {
 		l := Results{Models: map[string]Outcome{}, Verdicts: map[string]checker.Verdict{}}
@@ -58,7 +58,7 @@ func (s Subject) Survey(ctx context.Context, h *history.History, known map[strin
 	case g.Model == Linearizable || strongest.Verdict == checker.Valid && g.Model != Eventual:
 		v.Held = strongest
 	default:
-		v.Held = outcomeOf(e.decide(g))
+		v.Held = outcomeOf(e.decideUntil(s.Promise.Documented))
 	}
 	v.Opportunities = e.opportunities(v)
 	return v

@@ -175,6 +175,7 @@ func Observed() checker.Checker {
 			r.Verdict = checker.Invalid
 			r.Anomalies = append(r.Anomalies, checker.Anomaly{
 				Name: fmt.Sprint(v["anomaly"]), Ops: []int{}, Explain: fmt.Sprint(v["explain"]), Time: op.Time,
+				Nodes: evidence.Texts(v["nodes"]),
 			})
 		}
 		return r

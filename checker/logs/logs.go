@@ -77,6 +77,11 @@ func isExplained(spans []faults.Span, node string, line []byte) bool {
 	return false
 }
 
+// begunBy returns the faults that had begun by a time. 0 stands for an unknown time.
+func begunBy(spans []faults.Span, at time.Duration) []faults.Span {
+	return slices.DeleteFunc(slices.Clone(spans), func(s faults.Span) bool { return at > 0 && s.Start > at })
+}
+
 // Patterns returns the default patterns, which apply to any system. A line may begin with a
 // timestamp, as in container logs.
 //
@@ -100,6 +105,34 @@ func Patterns() []Pattern {
 type Log struct {
 	Node, Name string
 	Reader     io.Reader
+}
+
+// A Clock tells when the lines of a log were written. Anomalies have a time only if the log's Reader is a Clock.
+type Clock interface {
+	// WrittenBy returns the time of the history by which the line at an offset existed, or 0 if that is unknown.
+	WrittenBy(offset int64, line []byte) time.Duration
+}
+
+// anomaly returns the anomaly that a line shows.
+func (l Log) anomaly(name string, number int, offset int64, line []byte) checker.Anomaly {
+	a := checker.Anomaly{Name: name, Ops: []int{}, Explain: l.quote(number, line), LogLine: cut(line)}
+	a.Nodes = []string{l.Node}
+	if clock, known := l.Reader.(Clock); known {
+		a.Time = clock.WrittenBy(offset, line)
+	}
+	return a
+}
+
+// A counter counts the bytes that are read through it.
+type counter struct {
+	io.Reader
+	bytes int64
+}
+
+func (c *counter) Read(p []byte) (int, error) {
+	n, err := c.Reader.Read(p)
+	c.bytes += int64(n)
+	return n, err
 }
 
 // Only the first maxLine bytes of each line are searched.
@@ -134,13 +167,15 @@ func New(logs []Log, patterns ...Pattern) checker.Checker {
 }
 
 func scan(ctx context.Context, l Log, patterns []Pattern, spans []faults.Span, traces *tracebacks, r *checker.Result) error {
-	in := bufio.NewReaderSize(l.Reader, maxLine)
+	read := &counter{Reader: l.Reader}
+	in := bufio.NewReaderSize(read, maxLine)
 	found := make([]int, len(patterns))
 	trace := 0   // last line that may belong to the stack trace of an explained message
 	failed := 0  // last line that may go on with a Go program's report of its failure
 	logged := 0  // last line that may be the panic of a logger
 	report := -1 // the anomaly of a crash report whose cause has not come yet
 	for n := 1; ; n++ {
+		offset := read.bytes - int64(in.Buffered())
 		line, err := in.ReadSlice('\n')
 		rest := err
 		for errors.Is(rest, bufio.ErrBufferFull) && ctx.Err() == nil { // skip the rest of a long line
@@ -161,7 +196,8 @@ func scan(ctx context.Context, l Log, patterns []Pattern, spans []faults.Span, t
 			if n <= trace || continues || !p.matches(line, lower) {
 				continue
 			}
-			if isExplained(spans, l.Node, line) {
+			a := l.anomaly(p.Name, n, offset, line)
+			if isExplained(begunBy(spans, a.Time), l.Node, line) {
 				trace = n + traceLines
 				continue
 			}
@@ -176,7 +212,7 @@ func scan(ctx context.Context, l Log, patterns []Pattern, spans []faults.Span, t
 				if crashlog.Begins(string(line)) {
 					report = len(r.Anomalies)
 				}
-				r.Anomalies = append(r.Anomalies, checker.Anomaly{Name: p.Name, Ops: []int{}, Explain: l.quote(n, line), LogLine: cut(line)})
+				r.Anomalies = append(r.Anomalies, a)
 			}
 		}
 		if errors.Is(rest, io.EOF) {

@@ -52,7 +52,7 @@ func New() checker.Checker {
 			r.Verdict = checker.Invalid
 			a := checker.Anomaly{Name: Anomaly, Ops: []int{}, Time: stuck[0].Time, Explain: e.explain(stuck)}
 			if n := culprit(stuck); n.State == "dead" {
-				a.LogLine = failureLine(n.Log)
+				a.LogLine, a.Nodes = failureLine(n.Log), []string{n.Node}
 			}
 			r.Anomalies = []checker.Anomaly{a}
 		}

@@ -105,7 +105,7 @@ type example struct {
 	anomaly  checker.Anomaly
 	settings options.Values
 	nodes    int             // 0 stands for 3
-	faults   []string        // that took effect before the witness
+	faults   []string        // that took effect as the witness began
 	earlier  []history.Event // the completions of operations before the witness
 	refusal  string          // the error of the write
 	pause    time.Duration   // between the write and the read
@@ -135,7 +135,7 @@ func (e example) reference(t *testing.T) string {
 			fault.Effect = history.Restarts
 		}
 		for _, fault.Phase = range []string{evidence.Probe, evidence.Heal} {
-			h.Faults = append(h.Faults, history.Event{F: name, Time: early + time.Duration(i), Value: fault.Value()})
+			h.Faults = append(h.Faults, history.Event{F: name, Time: first - time.Duration(len(e.faults)-1-i), Value: fault.Value()})
 		}
 	}
 	e.anomaly.Ops = []int{h.Index(h.Len() - 2), h.Index(h.Len() - 1)}

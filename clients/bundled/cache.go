@@ -9,9 +9,9 @@ import (
 )
 
 // CachePromise implements cache.Cache. Keys expire exactly on time, as measured by the node that
-// orders the commands.
-func (*Client) CachePromise(options.Values) (earliest, latest bool, tolerance, clocks time.Duration) {
-	return true, true, clockBound + 2*tick, clockBound
+// orders the commands. A node that lags does not learn that time, so a local read can return an expired value.
+func (*Client) CachePromise(o options.Values) (earliest, latest bool, tolerance, clocks time.Duration) {
+	return true, o.String("reads") != "local", clockBound + 2*tick, clockBound
 }
 
 // tick is the maximum interval at which a node checks whether keys have expired.

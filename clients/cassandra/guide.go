@@ -49,8 +49,9 @@ func guide() clients.Guide {
 			},
 			{
 				Options: "sync=periodic", Needs: cause.Crash, Anomalies: symptoms.Rollback,
-				URL:  storagePage,
-				Text: unsynced,
+				Bound: clients.Bound{RollsBack: true},
+				URL:   storagePage,
+				Text:  unsynced,
 			},
 			{
 				Reference: "cassandra-segment-without-header",

@@ -33,6 +33,7 @@ func startBugs() []clients.Risk {
 			Reference: "redis-aof-with-zeros",
 			URL:       citation.Finding("other-suspected-defects"),
 			Anomalies: "no-recovery", Quote: "Bad file format", Fault: "disk", Variants: "torn",
+			Bound: clients.Bound{Local: true},
 			Text: "A power failure can leave zeros in place of unsynced writes, in the middle of the append-only " +
 				"file or, on ext4, at its end. Redis then refuses the file. " +
 				"redis-check-aof --fix cuts it off before the zeros.",
@@ -42,6 +43,7 @@ func startBugs() []clients.Risk {
 			URL:       citation.Finding("redis-and-valkey-two-folders-are-synced-too-late"),
 			Anomalies: "no-recovery", Quote: "Unable to obtain the AOF file",
 			Fault: "disk", Variants: clients.PowerCuts,
+			Bound: clients.Bound{Local: true},
 			Text: "Redis renames the manifest before it syncs the folder with the new append-only file. On a file " +
 				"system that keeps only what POSIX promises, a power failure can keep the manifest and lose the file. " +
 				"No real file system has shown this.",
@@ -98,6 +100,7 @@ func lossBugs() []clients.Risk {
 			Reference: "redis-io-threads-reply-early", Affected: "8.6.0..",
 			URL:       citation.Finding("redis-with-io-threads-appendfsync-always-loses-acknowledged-writes"),
 			Anomalies: losses, Options: fmt.Sprint("fsync=always io-threads=", threads), Needs: cause.Crash,
+			Bound: rollsBack(safeWithin),
 			Text: "With io-threads, Redis acknowledges some writes before they are in the append-only file, " +
 				"even with appendfsync always. io-threads=1 avoids this.",
 			Workaround: "io-threads=1",

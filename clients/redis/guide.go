@@ -1,6 +1,10 @@
 package redis
 
 import (
+	"slices"
+	"strings"
+	"time"
+
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/internal/symptoms"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
@@ -11,6 +15,7 @@ func guide() clients.Guide {
 		Driver:        "github.com/redis/go-redis/v9",
 		Changed:       changes,
 		PromiseSource: promiseSource,
+		Safeguards:    safeguards,
 		Requests: map[string]string{
 			"": "A client looks up the primary when its session begins. It follows MOVED and ASK, and makes no other second attempt. " +
 				"With Sentinel or a fixed primary, its final reads go to its own replica if that has caught up.",
@@ -22,8 +27,30 @@ func guide() clients.Guide {
 			"watch": "Each client has its own RESP 3 connections with CLIENT TRACKING. Cache: GET or MGET. Write: SET, MSET or RENAME. Delete: DEL or UNLINK. " +
 				"Flush: FLUSHDB or FLUSHALL ASYNC. The forms multi and script send the command in a transaction or in Lua.",
 		},
-		Risks: append(bugs(), documentedRisks()...),
+		Risks: withRedlock(append(bugs(), documentedRisks()...)),
 	}
+}
+
+// safeWithin is how soon a write is safe. With appendfsync everysec, a server begins a sync each second, and
+// postpones writes for at most 2 s (flushAppendOnlyFile). A healthy replica needs far less, and that time counts
+// only in runs without replication offsets.
+const safeWithin = 3 * time.Second
+
+// rollsBack returns the bound of a cause that loses the latest writes of one primary.
+func rollsBack(within time.Duration) clients.Bound {
+	return clients.Bound{RollsBack: true, Local: true, Within: within}
+}
+
+// withRedlock adds the forms that the losses in a crash have in mode=independent. There an operation goes to all
+// servers, so the crash of any one can undo it.
+func withRedlock(risks []clients.Risk) []clients.Risk {
+	for _, r := range slices.Clone(risks) {
+		if r.Bound.RollsBack && !strings.Contains(r.Options, "mode=") {
+			r.Options, r.Bound.Local = r.Options+" mode="+independent, false
+			risks = append(risks, r)
+		}
+	}
+	return risks
 }
 
 // documentedRisks returns the anomalies that Redis allows, each with its cause.
@@ -41,18 +68,21 @@ func documentedRisks() []clients.Risk {
 	return []clients.Risk{
 		{
 			Options: "mode=sentinel", Fault: "admin", Variants: "failover", Needs: cause.Failover, Anomalies: twoPrimaries,
-			URL: sentinelCommandsPage, Inferred: true,
+			Bound: rollsBack(safeWithin),
+			URL:   sentinelCommandsPage, Inferred: true,
 			Text: "SENTINEL FAILOVER promotes a replica while the old primary still accepts writes. These writes are lost.",
 		},
 		{
 			Options: "mode=sentinel", Needs: cause.Failover, Anomalies: twoPrimaries,
-			URL:  sentinelPage,
-			Text: "With Sentinel, " + failover,
+			Bound: rollsBack(safeWithin),
+			URL:   sentinelPage,
+			Text:  "With Sentinel, " + failover,
 		},
 		{
 			Options: "mode=cluster", Needs: cause.UnplannedFailover, Anomalies: twoPrimaries,
-			URL:  writeSafetyPage,
-			Text: "In Redis Cluster, " + failover,
+			Bound: rollsBack(safeWithin),
+			URL:   writeSafetyPage,
+			Text:  "In Redis Cluster, " + failover,
 		},
 		{
 			Options: "mode=cluster", Fault: "admin", Variants: "reshard", Needs: cause.Failover, Text: halfMoved,
@@ -66,30 +96,35 @@ func documentedRisks() []clients.Risk {
 		},
 		{
 			Options: "fsync=everysec", Fault: "disk", Variants: clients.PowerCuts, Anomalies: losses,
-			URL:  appendOnlyPage,
-			Text: unsynced,
+			Bound: rollsBack(safeWithin),
+			URL:   appendOnlyPage,
+			Text:  unsynced,
 		},
 		{
 			Options: "fsync=everysec", Needs: cause.Crash, Anomalies: losses,
-			URL: slowSyncPage, Inferred: true,
+			Bound: rollsBack(safeWithin),
+			URL:   slowSyncPage, Inferred: true,
 			Text: "With appendfsync everysec, Redis postpones its writes to the file " +
 				"for up to 2 s while an fsync is slow, and acknowledges them anyway. A killed server loses them. The value always prevents this.",
 		},
 		{
 			Options: "fsync=no", Fault: "disk", Variants: clients.PowerCuts, Anomalies: losses,
-			URL:  appendOnlyPage,
-			Text: unsynced,
+			Bound: rollsBack(0),
+			URL:   appendOnlyPage,
+			Text:  unsynced,
 		},
 		{
 			Options: appendOnly + "=no", Needs: cause.Crash, Anomalies: losses,
-			URL: snapshotsPage,
+			Bound: rollsBack(0),
+			URL:   snapshotsPage,
 			Text: "With appendonly no, a crash loses all writes since the last snapshot. Redis documents this. " +
 				"To prevent it, set appendonly yes and appendfsync always.",
 		},
 		{
-			Options: "reads=replica", Needs: cause.OtherServer, Anomalies: "stale-read",
-			URL:  replicationPage,
-			Text: "Replicas lag behind the primary. Redis documents this.",
+			Options: "reads=replica", Needs: cause.OtherServer, Bound: clients.Bound{Local: true},
+			Anomalies: "stale-read out-of-bounds early-eviction nonlinearizable", // the names of an old read in each workload
+			URL:       replicationPage,
+			Text:      "Replicas lag behind the primary. Redis documents this.",
 		},
 		{
 			Needs: cause.LeaseEnd, Anomalies: "double-hold lost-update-under-lock",

@@ -417,6 +417,9 @@ func leads(ctx context.Context, t clients.Target) (clients.Leadership, error) {
 		return clients.Leadership{}, fmt.Errorf("redis: %s does not report its role", t.Node.Name)
 	}
 	own := clients.Leading(role == "master")
+	if p, err := parsePosition(info); err == nil && (p.linked || role == "master") {
+		own.Stream, own.Offset = p.history, p.offset
+	}
 	if infoField(info, "cluster_enabled") != "1" {
 		subscribers, err := c.rdb.PubSubNumSub(ctx, sentinelChannel).Result()
 		own.Unwatched = err == nil && subscribers[sentinelChannel] == 0

@@ -108,6 +108,11 @@ func positionOf(ctx context.Context, server *conn) (p position, _ error) {
 	if err != nil {
 		return p, err
 	}
+	return parsePosition(info)
+}
+
+// parsePosition reads a reply to INFO.
+func parsePosition(info string) (p position, err error) {
 	p.role, p.history = infoField(info, "role"), infoField(info, "master_replid")
 	p.linked = infoField(info, "master_link_status") == "up"
 	offset := "slave_repl_offset"

@@ -114,6 +114,9 @@ func DeclaresPromise(runs []rundir.Results) bool {
 func Promises(runs []rundir.Results, model, scope string) bool {
 	for i := range runs {
 		g, _ := PromiseOf(&runs[i])
+		if g.Until != "" { // the event has occurred, and the models are about all operations
+			g = checker.Guarantee{Model: consistency.Eventual, Lossy: true}
+		}
 		if !consistency.Implies(g, checker.Guarantee{Model: model, Scope: scope, Lossy: true}) {
 			return false
 		}

@@ -16,6 +16,9 @@ import (
 	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/checkers/rollback"
+	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/recorded"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/plain"
@@ -128,6 +131,24 @@ func say(w io.Writer, format string, args ...any) {
 // anomaly.
 const maxEdges = 20
 
+// notesOnRun says what the verdict of a run covers, and who is to blame. r is nil for a plain history.
+func notesOnRun(r *rundir.Results) []string {
+	if r == nil {
+		return nil
+	}
+	notes := append(slices.Clone(r.Warnings), r.Power.Newer)
+	if c := r.Consistency; c != nil && (c.Level.Weak() || c.Level.Until != "") {
+		notes = append(notes, "checked "+c.Level.String())
+	}
+	for _, x := range r.Rollbacks {
+		notes = append(notes, rollback.Clause(x))
+	}
+	if blame := verdict.Blame(*r); blame != "" {
+		notes = append(notes, fmt.Sprintf("anomalies found: %s. %s", phrase.Thousands(r.Found()), blame))
+	}
+	return slices.DeleteFunc(notes, func(note string) bool { return note == "" })
+}
+
 func writeLine(w io.Writer, j *recorded.Checked) {
 	r := j.Result
 	engine := r.Engine
@@ -138,16 +159,8 @@ func writeLine(w io.Writer, j *recorded.Checked) {
 	if r.Reason != "" {
 		say(w, "  unknown: %s\n", r.Reason)
 	}
-	if j.Run != nil {
-		for _, warning := range j.Run.Warnings {
-			say(w, "  note: %s\n", warning)
-		}
-	}
-	if j.Run != nil && j.Run.Power.Newer != "" {
-		say(w, "  note: %s\n", j.Run.Power.Newer)
-	}
-	if j.Run != nil && j.Run.Consistency != nil && j.Run.Consistency.Level.Weak() {
-		say(w, "  note: checked %s\n", j.Run.Consistency.Level.String())
+	for _, note := range notesOnRun(j.Run) {
+		say(w, "  note: %s\n", note)
 	}
 	for _, a := range r.Anomalies {
 		say(w, "  %s%s: %s\n", a.Name, onKey(a.Key), a.Explain)

@@ -1,5 +1,5 @@
-// Package causes decides whether a documented cause of an anomaly has occurred in a run, at a time at
-// which it can explain that anomaly.
+// Package causes decides whether an exception to a promise covers an anomaly. Documented behaviour, a known bug, a
+// promise that holds until a crash, and a fault that a store need not survive are all such exceptions.
 package causes
 
 import (
@@ -10,7 +10,11 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/checker/recovery"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/rollback"
+	"github.com/faultline-dev/faultline/internal/facts/cause"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // Run is what is known about a run.
@@ -38,78 +42,88 @@ func (r Run) Indexed() Run {
 	return r
 }
 
-// A Condition is what must have happened. clients.Risk explains its fields.
+// A Condition has the cause of an exception, and the bound on its effect. clients.Risk explains most fields.
 type Condition struct {
 	Fault           string
 	Variants, Needs []string
 	After           time.Duration
 	Error           string
-	// Lasting is set if the cause can do damage that shows at any later time, as a bug can.
-	Lasting bool
+	cause.Bound
+	// Lasting is set if the cause can leave damage behind, as a bug can. That damage must show before the nodes
+	// have been healthy for a while, and counts for as long as it keeps showing. LastShown is when it last did.
+	Lasting   bool
+	LastShown time.Duration
+	// Latent is set if the damage can first show at any later time, because its message or command identifies it.
+	Latent bool
+	// Sightings is nil unless the cause must have left a trace in the logs.
+	Sightings []cause.Sighting
+	// Reaches has the rollbacks that the exception allows in the run, if RollsBack is set.
+	Reaches []rollback.Reach
 }
 
 // A Case is an anomaly in its run.
 type Case struct {
 	Run
-
-	key      string
+	anomaly  checker.Anomaly
 	witness  []int         // operations
 	from, to time.Duration // the cause must lie in this period
 }
 
-// Case finds the period of an anomaly: from the first invocation of its witness to the last reply.
+// Case finds the period of an anomaly: from the first invocation of its witness to its wrong answer.
 func (r Run) Case(a checker.Anomaly) Case {
-	h := r.History
-	c := Case{Run: r.Indexed(), key: a.Key, from: history.Forever, to: a.Time}
-	for _, index := range a.Ops {
-		op := h.At(index)
-		if op < 0 {
-			continue
-		}
-		c.witness = append(c.witness, op)
-		c.from = min(c.from, h.Invoke(op))
-		c.to = max(c.to, h.Invoke(op))
-		if done := h.Done(op); done != history.Forever {
-			c.to = max(c.to, done)
-		}
+	c := Case{Run: r.Indexed(), anomaly: a}
+	c.witness, c.to = rollback.Proof(r.History, a)
+	switch {
+	case c.witness != nil:
+		c.from = r.History.Invoke(slices.Min(c.witness))
+	case a.LogLine != "" && a.Name != recovery.Anomaly: // the others are looked for only at the end of a run
+		c.from = a.Time
 	}
-	if c.witness == nil {
-		c.from, c.to = 0, history.Forever
-	} else if c.omitsWrites(a.Name) {
+	if c.witness != nil && rollback.OmitsWrites(r.History, a, c.witness) {
 		c.from = c.firstUse()
 	}
 	return c
 }
 
-// omitsWrites reports whether the write that went wrong can be any earlier one on the key.
-func (c Case) omitsWrites(anomaly string) bool {
-	writes := func(op int) bool { return !c.reads(op) }
-	return anomaly == "out-of-bounds" || anomaly == "nonlinearizable" || !slices.ContainsFunc(c.witness, writes)
-}
+// Period returns the times between which the anomaly has arisen.
+func (c Case) Period() (from, to time.Duration) { return c.from, c.to }
 
-func (c Case) reads(op int) bool {
-	return slices.Contains([]string{"read", "get", "contains", "load", "poll"}, c.History.F(op))
-}
+func (c Case) reads(op int) bool { return rollback.Reads(c.History, op) }
 
 // firstUse returns the start of the case, or of an earlier operation that may concern its key.
 func (c Case) firstUse() time.Duration {
 	first := c.from
-	for _, u := range c.index.keys().concerning(c.key) {
+	for _, u := range c.index.keys().concerning(c.anomaly.Key) {
 		first = min(first, c.History.Invoke(u.first))
 	}
 	return first
 }
 
-// Meets reports whether all parts of a condition have occurred. It returns a phrase for each.
+// Meets reports whether an exception covers the anomaly: its cause has occurred before the wrong answer, its effect
+// has not ended, it has hit the right nodes, and it can do this much damage. Meets returns phrases with the evidence.
 func (c Case) Meets(want Condition) (evidence []string, ok bool) {
+	if want.RollsBack {
+		return c.undone(want.Reaches)
+	}
+	if want.Local {
+		c, want = c.atOwnNodes(want)
+	}
+	if want.Local && slices.Contains(want.Needs, cause.OtherServer) && !c.readsAtReplica() {
+		return nil, false
+	}
+	if want.Lasting && !c.inEffect(want) {
+		return nil, false
+	}
 	if want.Lasting {
 		c.from = 0
 	}
+	return c.occurred(want)
+}
+
+// occurred reports whether all parts of a cause have occurred during the case. It returns a phrase for each.
+func (c Case) occurred(want Condition) (evidence []string, ok bool) {
 	if want.Fault != "" {
-		evidence = append(evidence, c.fault(0, func(s faults.Span) bool {
-			variant := len(want.Variants) == 0 || slices.Contains(want.Variants, s.Arg)
-			return strings.HasPrefix(s.Fault, want.Fault) && variant
-		}))
+		evidence = append(evidence, c.fault(0, want.names))
 	}
 	for _, need := range want.Needs {
 		evidence = append(evidence, c.event(need))
@@ -117,10 +131,30 @@ func (c Case) Meets(want Condition) (evidence []string, ok bool) {
 	if want.Error != "" {
 		evidence = append(evidence, c.failure(want.Error))
 	}
+	if want.Sightings != nil {
+		evidence = append(evidence, c.sighting(want.Sightings))
+	}
 	if want.After > 0 && min(c.to, c.index.end())-c.from < want.After {
 		return nil, false
 	}
 	return evidence, !slices.Contains(evidence, "")
+}
+
+// names reports whether a fault is the one of the condition. A fault of clients must be named with its variant.
+func (want Condition) names(s faults.Span) bool {
+	variant := len(want.Variants) == 0 && !s.Traits().Has(traits.Clients) ||
+		slices.Contains(want.Variants, traits.Variant(s.Spec()))
+	return strings.HasPrefix(s.Fault, want.Fault) && variant
+}
+
+// sighting describes the last trace of a bug during the case. It returns "" if there is none.
+func (c Case) sighting(all []cause.Sighting) string {
+	for _, s := range slices.Backward(all) {
+		if c.from <= s.At && s.At <= c.to {
+			return "a log shows the steps of this bug at " + checker.At(s.At)
+		}
+	}
+	return ""
 }
 
 // failure describes an operation of the witness whose error contains a text. It returns "" if there is none.

@@ -9,17 +9,14 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/rollback"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 const (
-	// settling is how long nodes may still react to a fault after it was reverted.
-	settling = 5 * time.Second
 	// logLag is the error of a time from a node's log, since the container engine stamps the line later.
 	logLag = time.Second
-	// demotion is how long a deposed primary can accept writes although the others reach it again.
-	// Redis Sentinel needs longest: it waits 8 s, and asks a primary for its role every 10 s.
-	demotion = 20 * time.Second
 	// leaseShare is the part of a lease that must have passed on the harness' clock, which may be slow.
 	leaseShare = 0.98
 	// recently is how long a healthy server can take to apply what the others have applied. Delays of
@@ -34,7 +31,7 @@ func (c Case) event(name string) string {
 	case cause.Crash:
 		return c.fault(0, crashes)
 	case cause.Disruption:
-		return c.fault(settling, disrupts)
+		return c.fault(rollback.Settling, disrupts)
 	case cause.Failover, cause.UnplannedFailover:
 		return c.failover(name == cause.UnplannedFailover)
 	case cause.LeaseEnd:
@@ -52,7 +49,7 @@ func (c Case) event(name string) string {
 			return "no node responded after the last fault"
 		}
 	case cause.NodePause:
-		return c.fault(0, func(s faults.Span) bool { return s.Is("pause") && !s.Is("pause:clients") })
+		return c.fault(0, func(s faults.Span) bool { return s.Traits().Has(traits.Pauses) })
 	case cause.SecondRestart:
 		return c.secondRestart()
 	case cause.CrashInDefragmentation:
@@ -92,7 +89,7 @@ func (c Case) firstOperation(event, what string) string {
 
 // secondRestart describes a fault during the case that restarted nodes after an earlier one had done so.
 func (c Case) secondRestart() string {
-	restarts := func(s faults.Span) bool { return s.Effect == history.Restarts || crashes(s) }
+	restarts := func(s faults.Span) bool { return s.Traits().Has(traits.Down) }
 	first := slices.IndexFunc(c.Faults, func(s faults.Span) bool { return s.TookEffect && restarts(s) })
 	if first < 0 {
 		return ""
@@ -128,9 +125,7 @@ func (c Case) recentValue() string {
 	return fmt.Sprintf("the read began only %v after the newer value was known", h.Invoke(last)-known)
 }
 
-func crashes(s faults.Span) bool {
-	return s.Crashes() || s.Is("disk:lose-unsynced") || s.Is("disk:torn")
-}
+func crashes(s faults.Span) bool { return s.Traits().Has(traits.Crash) }
 
 func disrupts(s faults.Span) bool {
 	return !s.Background && !slices.Equal(s.Targets, []string{"clients"})
@@ -163,7 +158,7 @@ func (c Case) otherServer() string {
 // servers names two servers that have answered some operations, or returns "".
 func (c Case) servers(ops []int) string {
 	for _, op := range ops {
-		if first, other := sourceOf(c.History, ops[0]), sourceOf(c.History, op); first != other {
+		if first, other := rollback.Source(c.History, ops[0]), rollback.Source(c.History, op); first != other {
 			return fmt.Sprintf("%s and %s answered", first, other)
 		}
 	}
@@ -175,7 +170,7 @@ func (c Case) servers(ops []int) string {
 func (c Case) serversOfKey() string {
 	other := func(op int) bool { return c.History.F(op) != "cas" || c.History.Type(op) != history.Fail }
 	ops := slices.DeleteFunc(slices.Clone(c.witness), other)
-	for _, u := range c.index.keys().concerning(c.key) {
+	for _, u := range c.index.keys().concerning(c.anomaly.Key) {
 		ops = append(ops, u.sample(c.History, c.from, c.to)...)
 	}
 	slices.Sort(ops)
@@ -184,7 +179,7 @@ func (c Case) serversOfKey() string {
 
 // retry also looks before the case, since a witness may show only the copies.
 func (c Case) retry() string {
-	for _, u := range c.index.keys().concerning(c.key) {
+	for _, u := range c.index.keys().concerning(c.anomaly.Key) {
 		if u.firstRetry != none && c.History.Invoke(u.firstRetry) <= c.to {
 			return "a client repeated a request of " + checker.At(c.History.Invoke(u.firstRetry))
 		}
@@ -196,7 +191,7 @@ func (c Case) retry() string {
 func (c Case) failover(unplanned bool) string {
 	servers := c.serversOfKey()
 	if c.Failovers == nil { // a change of servers after a fault is the only sign
-		if fault := c.fault(demotion, disrupts); fault != "" && servers != "" {
+		if fault := c.fault(rollback.Demotion, disrupts); fault != "" && servers != "" {
 			return fault + ", and " + servers
 		}
 		return ""
@@ -205,7 +200,7 @@ func (c Case) failover(unplanned bool) string {
 		if at-logLag > c.to || unplanned && c.planned(at) {
 			continue
 		}
-		mayHaveTwoPrimaries := (servers != "" || c.Program) && c.calm(at)+demotion >= c.from
+		mayHaveTwoPrimaries := (servers != "" || c.Program) && c.calm(at)+rollback.Demotion >= c.from
 		if at+logLag >= c.from || mayHaveTwoPrimaries {
 			return "a replica became the primary at " + checker.At(at)
 		}
@@ -216,8 +211,8 @@ func (c Case) failover(unplanned bool) string {
 // planned reports whether a fail-over at this time was requested, while no fault disturbed the nodes.
 func (c Case) planned(at time.Duration) bool {
 	c.from, c.to = at, at
-	requested := c.fault(logLag, func(s faults.Span) bool { return s.Is("admin:failover") })
-	return requested != "" && c.fault(settling, disrupts) == ""
+	requested := c.fault(logLag, func(s faults.Span) bool { return s.Traits().Has(traits.Failover) })
+	return requested != "" && c.fault(rollback.Settling, disrupts) == ""
 }
 
 // calm returns the first time from `at` on without a fault.
@@ -241,7 +236,7 @@ func (c Case) leaseEnd() string {
 	}
 	first := grants[0]
 	c.from, c.to = h.Invoke(first), max(h.Done(first), h.Done(grants[len(grants)-1]))
-	if skew := c.fault(0, func(s faults.Span) bool { return s.Is("clock") }); skew != "" {
+	if skew := c.fault(0, func(s faults.Span) bool { return s.Traits().Has(traits.Clock) }); skew != "" {
 		return skew
 	}
 	if lease := duration(h, h.Out(first), "lease_ns"); lease > 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/checkers/api"
 	"github.com/faultline-dev/faultline/internal/checkers/revisions"
+	"github.com/faultline-dev/faultline/internal/checkers/rollback"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 )
 
@@ -45,6 +46,7 @@ type usage struct {
 	first      int
 	firstRetry int
 	ops        []int // without the failed ones
+	writes     []int // those of ops that may change data
 	// switches has the positions in ops at which the server is another one than just before.
 	switches []int
 }
@@ -72,15 +74,13 @@ func (u *usage) add(h *history.History, op int) {
 	if u.firstRetry == none && h.Form(op) == cause.Retry {
 		u.firstRetry = op
 	}
-	if len(u.ops) > 0 && sourceOf(h, op) != sourceOf(h, u.ops[len(u.ops)-1]) {
+	if len(u.ops) > 0 && rollback.Source(h, op) != rollback.Source(h, u.ops[len(u.ops)-1]) {
 		u.switches = append(u.switches, len(u.ops))
 	}
 	u.ops = append(u.ops, op)
-}
-
-// sourceOf returns the server whose data an operation has used.
-func sourceOf(h *history.History, op int) string {
-	return cause.Source(h.Form(op), h.Server(op))
+	if !rollback.Reads(h, op) {
+		u.writes = append(u.writes, op)
+	}
 }
 
 // concerning returns the operations that may concern a key. Transactions have the key "", and may

@@ -4,6 +4,7 @@ package classify
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -23,6 +24,8 @@ type Run struct {
 	Failovers []time.Duration
 	// Check applies the workload's checkers for a promise again, within their limits.
 	Check func(context.Context, checker.Promise) []checker.Result
+	// Remaining checks the operations that the rollbacks of the run's risks cannot have undone. It may be nil.
+	Remaining func(context.Context) checker.Result
 }
 
 // Anomalies sets the class of each anomaly in the results, and counts the classes. In the scenario of a client
@@ -31,14 +34,14 @@ func (r Run) Anomalies(ctx context.Context, res *rundir.Results) error {
 	about := r.about()
 	moveTypicalFirst(res.Anomalies, r.History)
 	about.Explain(res, r.History, r.Failovers)
-	if slices.ContainsFunc(res.Classes, unexamined) {
-		r.examineAll(ctx, about, res)
+	remaining, err := r.remaining(ctx, res)
+	if slices.ContainsFunc(res.Classes, unexamined) || len(remaining) > 0 {
+		r.examineAll(ctx, about, res, remaining)
 	}
-	var err error
 	if r.Test.Workload == appdata.Workload {
 		r.blameOperations(res)
 	} else if r.Test.Client != "" && r.Test.ScenarioOutcome != nil {
-		err = r.scenario(ctx, res)
+		err = errors.Join(err, r.scenario(ctx, res))
 	}
 	sortByClass(res)
 	res.Locate(r.History)
@@ -56,13 +59,15 @@ func sortByClass(res *rundir.Results) {
 
 // examineAll checks the history again with every anomaly described, so that documented ones cannot hide a bug
 // behind them. The results keep their examples, and get some of each class that they lacked.
-func (r Run) examineAll(ctx context.Context, about rundir.About, res *rundir.Results) {
+func (r Run) examineAll(ctx context.Context, about rundir.About, res *rundir.Results, remaining []checker.Anomaly) {
 	all := *res
 	all.Anomalies = slices.Clone(res.Anomalies)
 	for _, again := range r.Check(examples.WithAll(ctx), r.Test.Promise) {
 		replaceExamples(&all, again)
 	}
+	addRemaining(&all, remaining)
 	about.Explain(&all, r.History, r.Failovers)
+	adoptClasses(res, all)
 	keepEvidence(all.Explanations, res.Explanations)
 	res.Classes, res.Explanations, res.Causes = all.Classes, all.Explanations, all.Causes
 

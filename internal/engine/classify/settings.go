@@ -66,10 +66,12 @@ func weakMode(t rundir.Test, workload []options.Option) (text string, allows fun
 }
 
 // weakPromise finds a weaker model that the system always promises with its settings, and that has held. A
-// promise that only ends at an event explains nothing by itself, and neither does one that allows any loss.
+// promise that allows any loss explains only old reads. If that of a built-in system ends at an event, its risks say
+// more exactly what it allows.
 func weakPromise(t rundir.Test, res *rundir.Results) (text string, allows func(name string) bool) {
 	c, promised := res.Consistency, t.Promise.Documented
-	if c == nil || !promised.Weak() || promised.Until != "" || promised.String() == c.Level.String() {
+	ends := promised.Until != "" && t.SystemFile == ""
+	if c == nil || !promised.Weak() || ends || promised.String() == c.Level.String() {
 		return "", nil
 	}
 	if c.Held.Verdict != checker.Valid {

@@ -34,7 +34,10 @@ func (j Job) About() rundir.About {
 		a.Failover = j.system.Failover(j.sysOpts)
 	}
 	a.Risks = risksAfter(j.crash, j.system, j.test.Version, j.sysOpts, j.test.Options["level"])
-	a.Risks = append(a.Risks, j.declaredRisks()...)
+	a.Risks = append(a.Risks, j.DeclaredRisks()...)
+	if guide.Safeguards != nil && !j.UsersSystem() && j.test.Addresses == "" && j.test.Target == "" {
+		a.Safeguards = guide.Safeguards(j.sysOpts)
+	}
 	for _, s := range j.plan.Steps {
 		if i := slices.IndexFunc(j.faults, func(f nemesis.Fault) bool { return f.Name == s.Fault }); i >= 0 {
 			a.Faults[s.Fault] = strings.TrimSpace(j.faults[i].Doc + ". " + j.faults[i].Method)

@@ -4,40 +4,56 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/recovery"
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/checkers/rollback"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/survival"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// declaredRisks returns the weaknesses that a system file admits. Their damage can show at any later time.
-func (j Job) declaredRisks() (all []rundir.Risk) {
+// DeclaredRisks returns the weaknesses that the job's system file admits.
+func (j Job) DeclaredRisks() []rundir.Risk {
+	var faults []string
 	for _, s := range j.plan.Possible() {
-		isKnown := slices.ContainsFunc(all, func(r rundir.Risk) bool { return r.Fault == s.Fault })
-		if !isKnown && !survival.Covers(j.system.Survives, s.Fault) {
-			text := fmt.Sprintf("The system file says that %s is not built to survive the fault %s.", j.system.Name, s.Fault)
-			all = append(all, rundir.Risk{Fault: s.Fault, Anomalies: anomaly.Names(), Text: text, Lasting: true})
+		faults = append(faults, s.Fault)
+	}
+	var promise checker.Guarantee
+	if j.system.File != "" {
+		promise, _ = Documented(j.system, j.workload.Name, j.sysOpts) // the workloads with levels report an error
+	}
+	return Admitted(j.system, promise, faults)
+}
+
+// Admitted returns the exceptions that a promise, and the field "survives" of a system, make in a run with some faults.
+func Admitted(system clients.System, promise checker.Guarantee, faults []string) (all []rundir.Risk) {
+	for i, fault := range faults {
+		if slices.Index(faults, fault) == i && !survival.Covers(system.Survives, fault) {
+			text := fmt.Sprintf("The system file says that %s is not built to survive the fault %s.", system.Name, fault)
+			all = append(all, rundir.Risk{Fault: fault, Anomalies: anomaly.Names(), Text: text, Lasting: true})
 		}
 	}
-	if j.system.File == "" || HasPromise(j.system, j.workload) {
-		return all
-	}
-	// A workload without levels has no weaker one to fall back to. But a store that loses its data must still recover.
-	promise, _ := Documented(j.system, j.workload.Name, j.sysOpts) // the workloads with levels report an error
-	ofData := slices.DeleteFunc(anomaly.Names(), func(name string) bool {
-		return slices.Contains([]string{recovery.Anomaly, "panic", "fatal", "data-race", "failed-assertion"}, name)
+	return append(all, untilRisks(promise)...)
+}
+
+// untilRisks returns the rollbacks that a promise such as "linearizable:until-crash" admits. A store that loses data
+// must still recover and converge, and must invent nothing.
+func untilRisks(promise checker.Guarantee) []rundir.Risk {
+	ofRollbacks := slices.DeleteFunc(anomaly.Names(), func(name string) bool {
+		return anomaly.Symptom(name) == anomaly.Symptom(recovery.Anomaly) || slices.Contains([]string{
+			"data-race", "diverged", "digest-mismatch",
+			"phantom", "phantom-read", "future-read", "aborted-read", "expired-read",
+		}, name)
 	})
-	risk := rundir.Risk{Anomalies: ofData, Lasting: true, Text: "The system file promises " + promise.String() + "."}
-	switch promise.Until {
-	case "":
-		return all
-	case "power-cut":
-		risk.Fault = "disk"
-	case "crash":
-		risk.Needs = []string{cause.Crash}
-	default:
-		risk.Needs = []string{cause.Disruption}
-	}
-	return append(all, risk)
+	disk := rundir.Risk{Anomalies: ofRollbacks, Text: "The system file promises " + promise.String() + "."}
+	disk.Bound.RollsBack = true
+	crash, failover := disk, disk
+	disk.Fault, crash.Needs, failover.Needs = "disk", []string{cause.Crash}, []string{cause.Failover}
+	return map[string][]rundir.Risk{
+		rollback.UntilPowerCut: {disk},
+		rollback.UntilCrash:    {disk, crash},
+		rollback.UntilFailover: {disk, crash, failover},
+	}[promise.Until]
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/leaders"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 // longestMeasurement is how long a measurement waits for a fail-over. By default, Patroni and the sentinels of
@@ -35,6 +36,19 @@ func (j Job) UsersSystem() bool { return j.system.File != "" || j.on.Adopted }
 // WatchesLeaders reports whether a run counts the fail-overs of a user's system that its faults cause.
 func (j Job) WatchesLeaders() bool {
 	return leaders.Visible(j.system) && j.causesFailovers()
+}
+
+// WatchesReplication reports whether a run must observe the nodes' roles, because the system may lose writes in a
+// crash or a fail-over.
+func (j Job) WatchesReplication() bool {
+	rollsBack := func(r rundir.Risk) bool { return r.Bound.RollsBack }
+	visible := j.system.Leads != nil || j.system.Leader != nil && j.UsersSystem()
+	return visible && len(j.nodes) > 1 && slices.ContainsFunc(j.About().Risks, rollsBack)
+}
+
+// neverFailsOver reports whether nothing replaces the leader of a user's system.
+func (j Job) neverFailsOver() bool {
+	return j.UsersSystem() && j.system.Failover != nil && j.system.Failover(j.sysOpts) == 0
 }
 
 // causesFailovers reports whether the job's faults can make a user's system replace its leader.

@@ -16,6 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/engine/swarm"
+	"github.com/faultline-dev/faultline/internal/facts/replication"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/rundir"
@@ -84,6 +85,9 @@ func (j Job) Record() rundir.Test {
 	}
 	if len(j.plan.Rounds) > 0 {
 		r.Coverage.Faults = []string{"none"} // clients need not work during these, so rounds have their own rules
+	}
+	if j.neverFailsOver() {
+		r.Replication = &replication.Observed{Promotions: []replication.Promotion{}}
 	}
 	if j.script != nil {
 		r.Rate = 0 // not needed, since the operations have fixed times

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/release"
 	"github.com/faultline-dev/faultline/internal/crashfs"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -40,7 +41,10 @@ func risksAfter(c *Crash, s clients.System, version string, values options.Value
 			Anomalies: strings.Fields(r.Anomalies), Unknown: r.Unknown, Quote: r.Quote,
 			Command: r.Command, Error: r.Error, Trace: r.Trace,
 			Text: r.Text, Bug: r.IsBug(), Reference: r.Reference, Fixed: fixed,
-			URL: r.Link(), Inferred: r.Inferred,
+			URL: r.Link(), Inferred: r.Inferred, Bound: r.Bound,
+		}
+		if s.File != "" { // another server with this protocol may take longer, and may forward requests
+			risk.Bound.Within, risk.Bound.Local = 0, false
 		}
 		if r.Forms != "" {
 			risk.Forms = strings.Split(r.Forms, "|")
@@ -76,7 +80,7 @@ func fitsCrash(r clients.Risk, c *Crash) bool {
 	if c == nil {
 		return r.FileLeft == "" && r.FileLost == ""
 	}
-	if c.Need > crashfs.Ext4 && r.IsBug() && r.Fault != "disk" {
+	if c.Need > crashfs.Ext4 && r.IsBug() && !traits.Of(r.Fault).Has(traits.Disk) {
 		return false // a milder crash does no harm, so only a bug in the use of the disk can be the cause
 	}
 	someNode := func(pattern string, exists bool) bool {

@@ -23,6 +23,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/checkers/usermodel"
 	"github.com/faultline-dev/faultline/internal/engine/classify"
+	"github.com/faultline-dev/faultline/internal/engine/paths"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/opinion"
 	"github.com/faultline-dev/faultline/internal/verdict"
@@ -40,8 +41,8 @@ type Evidence struct {
 	// key.
 	Logs     []logs.Log
 	LogBytes map[string]int64
-	// Failovers has the times at which the logs show a fail-over; nil if they cannot tell.
-	Failovers []time.Duration
+	// Failovers has the lines in which the logs show a fail-over; nil if they cannot tell.
+	Failovers []paths.Line
 	// Exchanges is the transcript of a scenario.
 	Exchanges []rundir.Exchange
 }
@@ -68,7 +69,7 @@ func (e Evidence) missingLogs() []string {
 //
 // If a checker panics, its result is unknown, and the other checkers still run.
 func Check(ctx context.Context, w workloads.Workload, e Evidence) (rundir.Results, error) {
-	return checkWithDetails(ctx, w, e, details{})
+	return checkWithDetails(ctx, w, e.withExceptions(), details{})
 }
 
 // IgnoredTTL is the warning about a cache that makes no use of the ttl of set.
@@ -78,15 +79,15 @@ const IgnoredTTL = `Expiry was not checked, because the cache does not use the t
 // details has the Result.Detail of each checker that has run, by the checker's name.
 type details map[string]any
 
-// checkWithDetails is like Check, and adds the checkers' details to found.
+// checkWithDetails is like Check, and adds the checkers' details to found. The evidence must come from
+// withExceptions.
 func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, found details) (rundir.Results, error) {
-	e.Test.Promise = e.promise()
 	res := describe(e.Test)
 	res.Ops = rundir.CountOps(e.History)
 	res.Faults = rundir.FaultsOf(e.History)
 	res.Duration = faults.Last(e.History)
 	res.Consistency = levelsOf(w, e.Test.Promise)
-	checkers := slices.Concat(w.Checkers(promiseOf(e.Test), BudgetOf(e.Test)),
+	checkers := slices.Concat(e.checkers(w),
 		[]checker.Checker{faults.Observed(), recovery.New(), coverageOf(w, e.Test), logs.New(e.Logs, LogPatterns(e.Test)...)})
 	var err error
 	for _, c := range checkers {
@@ -113,6 +114,7 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 	}
 	res.Exchanges = e.Exchanges
 	err = errors.Join(err, classified(w, e).Anomalies(ctx, &res))
+	e.addRollbacks(&res)
 	problems := faults.Problems(e.History)
 	if !e.History.Ended {
 		problems = append(problems, "the run was cut off before its end: the last line of its history is missing")
@@ -142,21 +144,29 @@ func notRepeated(by rundir.Build) string {
 
 // classified returns what is needed to give the anomalies of a run their classes.
 func classified(w workloads.Workload, e Evidence) classify.Run {
-	again := func(ctx context.Context, p checker.Promise) (all []checker.Result) {
-		t := e.Test
-		t.Promise = p
-		for _, c := range w.Checkers(promiseOf(t), BudgetOf(t)) {
-			all = append(all, check(ctx, c, e.History, t.Check.Timeout))
+	run := classify.Run{Test: e.Test, History: e.History}
+	run.Check = func(ctx context.Context, p checker.Promise) (all []checker.Result) {
+		other := e
+		other.Test.Promise = p
+		for _, c := range other.checkers(w) {
+			all = append(all, check(ctx, c, e.History, e.Test.Check.Timeout))
 		}
 		return all
 	}
-	return classify.Run{Test: e.Test, History: e.History, Failovers: e.Failovers, Check: again}
+	run.Remaining = func(ctx context.Context) checker.Result { return e.remaining(ctx, w) }
+	if e.Failovers != nil {
+		run.Failovers = []time.Duration{}
+	}
+	for _, line := range e.Failovers {
+		run.Failovers = append(run.Failovers, line.At)
+	}
+	return run
 }
 
 // FirstAnomaly runs only the workload's checkers, without the coverage rules. It returns the name of the first
 // anomaly that makes the history invalid, or "".
 func FirstAnomaly(ctx context.Context, w workloads.Workload, e Evidence) string {
-	for _, c := range w.Checkers(promiseOf(e.Test), BudgetOf(e.Test)) {
+	for _, c := range e.withExceptions().checkers(w) {
 		r := check(ctx, c, e.History, e.Test.Check.Timeout)
 		if r.Verdict == checker.Invalid && r.Anomalies != nil {
 			return r.Anomalies[0].Name
@@ -181,7 +191,7 @@ func measure(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.
 		err = errors.Join(err, res.Add(r))
 	}
 	res.Verdict = decided
-	survey(ctx, w, e, res, found)
+	survey(ctx, w, e.withExceptions(), res, found)
 	classify.BeyondPromise(e.Test, w.Options, res)
 	*res = verdict.Reconciled(*res)
 	return err
@@ -219,7 +229,7 @@ func CheckFolderAt(ctx context.Context, w workloads.Workload, f *rundir.Folder, 
 			return describe(t), h, err
 		}
 	}
-	e := Evidence{Test: t, History: h, LogBytes: map[string]int64{}}
+	e := Evidence{Test: withBounds(t, systems), History: h, LogBytes: map[string]int64{}}
 	files, err := f.NodeLogs()
 	defer func() {
 		for _, l := range files {
@@ -230,19 +240,19 @@ func CheckFolderAt(ctx context.Context, w workloads.Workload, f *rundir.Folder, 
 		return describe(t), h, err
 	}
 	for _, l := range files {
-		e.Logs = append(e.Logs, logs.Log{Node: l.Node, Name: l.Name, Reader: l})
+		e.Logs = append(e.Logs, logs.Log{Node: l.Node, Name: l.Name, Reader: timedLog{l, clockOf(t, l.Node+"/"+l.Name)}})
 		if fi, err := l.Stat(); err == nil {
 			e.LogBytes[l.Node+"/"+l.Name] = fi.Size()
 		}
 	}
 	counts, times := countPaths(ctx, e, files)
-	e.Failovers = times.Times(cause.Failover)
-	e.Test.Rounds, e.Test.About.Risks = withCatchUps(t, times), withTraces(t, times)
+	e.Failovers = times[cause.Failover]
+	e.Test.Rounds, e.Test.About.Risks = withCatchUps(t, times), withTraces(e.Test, times)
 	if e.Exchanges, err = f.Exchanges(); err != nil {
 		return describe(t), h, err
 	}
 	found := details{}
-	res, err := checkWithDetails(ctx, w, e, found)
+	res, err := checkWithDetails(ctx, w, e.withExceptions(), found)
 	res.Paths = slices.Concat(counts, programPaths(t, h), t.Assertions)
 	return res, h, errors.Join(err, measure(ctx, w, e, &res, found))
 }

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
@@ -54,4 +57,43 @@ func completed(t rundir.Test, w workloads.Workload, h *history.History, systems 
 		return t, fmt.Errorf("this old run does not record what %.80q promises with its options; check it with a program that has this system", t.System)
 	}
 	return t, nil
+}
+
+// boundsFormat is the first format of test.json with the bounds of risks, and with safeguards.
+const boundsFormat = 6
+
+// withBounds adds these to the record of an older run of a built-in system.
+func withBounds(t rundir.Test, systems []clients.System) rundir.Test {
+	i := slices.IndexFunc(systems, func(s clients.System) bool { return s.Name == t.System })
+	if t.Format >= boundsFormat || t.SystemFile != "" || i < 0 {
+		return t
+	}
+	system := systems[i]
+	values := spec.Subset(system.Options, t.Options)
+	if values == nil {
+		return t
+	}
+	maps.Copy(values, t.About.Modes)
+	t.About.Risks = slices.Clone(t.About.Risks)
+	for _, present := range job.Risks(system, t.Version, values, "") {
+		for n, stored := range t.About.Risks {
+			if stored.Text == present.Text && slices.Equal(stored.Needs, present.Needs) && stored.Trace == present.Trace {
+				t.About.Risks[n].Bound = present.Bound
+			}
+		}
+	}
+	if t.Promise.NotLate && t.Client == "" && system.Methods != nil { // weak levels did not check this promise
+		if c, isCache := system.Methods().(expiring); isCache {
+			_, t.Promise.NotLate, _, _ = c.CachePromise(values)
+		}
+	}
+	if ownNodes := t.Addresses == "" && t.Target == ""; ownNodes && system.Guide.Safeguards != nil {
+		t.About.Safeguards = system.Guide.Safeguards(values)
+	}
+	return t
+}
+
+// expiring is the client of a cache.
+type expiring interface {
+	CachePromise(options.Values) (earliest, latest bool, tolerance, clocks time.Duration)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/revised"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
@@ -59,7 +60,7 @@ func disappearing(ctx context.Context, w workloads.Workload, e Evidence, res run
 	if err != nil {
 		return nil
 	}
-	for _, c := range w.Checkers(promiseOf(e.Test), BudgetOf(e.Test)) {
+	for _, c := range e.checkersAt(w, e.Test.Promise.Checked) {
 		before := slices.DeleteFunc(slices.Clone(res.Anomalies), func(a rundir.Anomaly) bool { return a.Checker != c.Name() })
 		if len(before) == 0 {
 			continue
@@ -92,30 +93,12 @@ func hasOnly(r checker.Result, earlier []rundir.Anomaly) bool {
 
 // withUnknown returns a history in which the failed changes with some kinds of errors have an unknown outcome.
 func withUnknown(h *history.History, clients int, kinds []string) (*history.History, error) {
-	var b history.Builder
-	// No operation may follow an unknown outcome in its process. So each of these gets a process of its own, which
-	// belongs to the same client.
-	highest, moved := history.Process(0), map[history.Process]history.Process{}
-	for i := range h.Len() {
-		highest = max(highest, h.Process(i))
-	}
-	step := history.Process(max(1, clients))
-	unused := (highest/step + 1) * step
-	for e := range h.Events() {
-		if to, isMoved := moved[e.Process]; isMoved {
-			delete(moved, e.Process)
-			e.Process, e.Type, e.Observed = to, history.Info, nil
-		} else if i := h.At(e.Index); e.Type == history.Invoke && i >= 0 && h.Type(i) == history.Fail &&
-			slices.Contains(kinds, kindOfError(e.F, h.Error(i))) {
-			moved[e.Process] = unused + e.Process%step
-			e.Process = moved[e.Process]
-			unused += step
+	return revised.History(h, clients, history.Forever, func(op int) revised.Outcome {
+		if h.Type(op) == history.Fail && slices.Contains(kinds, kindOfError(h.F(op), h.Error(op))) {
+			return revised.Unknown
 		}
-		if err := b.AddFrom(h, e); err != nil {
-			return nil, err
-		}
-	}
-	return b.History(h.Ended), nil
+		return revised.Same
+	})
 }
 
 // kindsOfErrors returns the kinds of errors with which changes have failed, and an example of each.

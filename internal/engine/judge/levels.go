@@ -8,7 +8,6 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
-	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/engine/job"
@@ -21,24 +20,6 @@ import (
 func promiseOf(t rundir.Test) checker.Promise {
 	t.Promise.Clients = max(0, t.Concurrency)
 	return t.Promise
-}
-
-// promise returns the run's promise, with the levels that apply after what has happened in the run.
-func (e Evidence) promise() checker.Promise {
-	p, failover := e.Test.Promise, e.mayHaveFailedOver()
-	p.Checked = consistency.InRun(p.Checked, e.History, failover)
-	p.Documented = consistency.InRun(p.Documented, e.History, failover)
-	return p
-}
-
-// mayHaveFailedOver reports whether a follower can have become the leader. If the logs of a system file cannot tell, that
-// needs a fault, or a machine so busy that a node missed its timeouts.
-func (e Evidence) mayHaveFailedOver() bool {
-	if e.Failovers != nil || e.Test.Preflight == nil {
-		return e.Failovers == nil || len(e.Failovers) > 0
-	}
-	overloaded := e.Test.Load != nil && e.Test.Load.Overloaded
-	return overloaded || len(faults.Spans(e.History)) > 0
 }
 
 // levelsOf returns the level and the promise of a run, or nil if its workload has no such levels.
@@ -62,7 +43,6 @@ func levelsOf(w workloads.Workload, p checker.Promise) *rundir.Consistency {
 
 // survey adds to res which models the run has kept. It reuses the results of the checkers.
 func survey(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.Results, found details) {
-	e.Test.Promise = e.promise()
 	c := levelsOf(w, e.Test.Promise)
 	if w.Data == "" || e.History.Len() == 0 || len(res.Checks) == 0 {
 		return
@@ -70,7 +50,7 @@ func survey(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.R
 	var known consistency.Results
 	if ladder, ran := found["ladder"]; ran {
 		known, _ = ladder.(consistency.Results) // without it, the survey checks everything
-	} else if first := res.Checks[0]; !c.Level.Weak() {
+	} else if first := res.Checks[0]; !c.Level.Weak() && c.Level.Until == "" {
 		o := consistency.Outcome{Verdict: first.Verdict, Reason: first.Reason}
 		if i := slices.IndexFunc(res.Anomalies, func(a rundir.Anomaly) bool { return a.Checker == first.Checker }); i >= 0 {
 			o.Anomaly = new(res.Anomalies[i].Anomaly)
@@ -78,7 +58,7 @@ func survey(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.R
 		known.Models = map[string]consistency.Outcome{consistency.Linearizable: o}
 	}
 	r := check(ctx, checker.Func("survey", func(ctx context.Context, h *history.History) checker.Result {
-		return checker.Result{Detail: w.Subject(promiseOf(e.Test), BudgetOf(e.Test)).Survey(ctx, h, known.Models)}
+		return checker.Result{Detail: e.survey(ctx, w, h, known.Models)}
 	}), e.History, e.Test.Check.Timeout)
 	s, ok := r.Detail.(consistency.Survey)
 	if !ok {
@@ -91,6 +71,22 @@ func survey(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.R
 	if ok && res.Ladder[consistency.Eventual] == checker.Invalid { // the ladder trusts even early final reads
 		res.Ladder[consistency.Eventual] = s.ByConnection[consistency.Eventual].Verdict
 	}
+}
+
+// survey checks all models. A promise with the condition "until" needs more evidence than the history.
+func (e Evidence) survey(ctx context.Context, w workloads.Workload, h *history.History, known map[string]consistency.Outcome) consistency.Survey {
+	subject, promised := w.Subject(promiseOf(e.Test), BudgetOf(e.Test)), e.Test.Promise.Documented
+	if promised.Until == "" {
+		return subject.Survey(ctx, h, known)
+	}
+	subject.Promise.Documented = checker.Guarantee{}
+	s := subject.Survey(ctx, h, known)
+	held := e.checkersAt(w, promised)[0].Check(ctx, h)
+	s.Held = consistency.Outcome{Verdict: held.Verdict, Reason: held.Reason}
+	if len(held.Anomalies) > 0 {
+		s.Held.Anomaly = &held.Anomalies[0]
+	}
+	return s
 }
 
 // atLevel returns the record of a stored run, changed so that the given level decides its verdict.

@@ -34,11 +34,11 @@ func SecondOpinion(ctx context.Context, t rundir.Test, h *history.History, res *
 			found.Anomalies = append(found.Anomalies, a.Anomaly)
 		}
 	}
-	reason := ""
+	reason, weaker := "", level.Weak() || level.Until != ""
 	switch first := res.Checks[0]; {
-	case level.Weak() && found.Anomalies == nil:
+	case weaker && found.Anomalies == nil:
 		reason = "it checks only linearizability, and this run was checked for " + level.String()
-	case level.Weak():
+	case weaker:
 	case first.Verdict == checker.Unknown && found.Anomalies == nil:
 		reason = "faultline's own checker has no verdict to compare with"
 	case len(res.Limitations) > 0 && found.Anomalies == nil:

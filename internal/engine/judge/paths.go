@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/engine/paths"
 	"github.com/faultline-dev/faultline/internal/facts/declared"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -39,7 +40,7 @@ func programPaths(t rundir.Test, h *history.History) []rundir.PathCount {
 	}
 	struck := rundir.PathCount{Name: "request-fault", Never: "no fault aimed at a single request"}
 	for _, s := range faults.Spans(h) {
-		if s.TookEffect && s.Is("request") {
+		if s.TookEffect && s.Traits().Has(traits.AtRequest) {
 			struck.Count++
 		}
 	}

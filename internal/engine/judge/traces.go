@@ -8,15 +8,18 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// tracesMax limits the work for a test.json from elsewhere.
-const tracesMax = 100
+// risksMax limits the work for a test.json from elsewhere.
+const risksMax = 100
 
-// withTraces returns the risks of a run, each with the time at which a node's log has shown its Trace.
+// withTraces returns the risks of a run, each with the times at which a node's log has shown its Trace.
 func withTraces(t rundir.Test, lines paths.Lines) []rundir.Risk {
 	risks := slices.Clone(t.About.Risks)
-	for i, risk := range risks[:min(len(risks), tracesMax)] {
-		if risk.Trace != "" {
-			risks[i].Traced = lines.Trace(risk.Trace, lastAgreement(t.Rounds))
+	for i, risk := range risks[:min(len(risks), risksMax)] {
+		if risk.Trace == "" {
+			continue
+		}
+		if seen := lines.Trace(risk.Trace, lastAgreement(t.Rounds), risk.Bound.Backwards); seen != nil {
+			risks[i].Traced, risks[i].Sightings = &seen[0].At, seen
 		}
 	}
 	return risks

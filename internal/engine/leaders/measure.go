@@ -73,10 +73,10 @@ func (s Source) Measure(ctx context.Context, limit time.Duration) (m Measurement
 	}
 	began := s.Runtime.Now()
 	tracker := NewTracker()
-	tracker.See(before)
+	tracker.See(before, 0, 0)
 	for s.Runtime.Sleep(ctx, pollPause) == nil {
-		tracker.See(s.Ask(ctx, leader))
-		if tracker.failovers > 0 {
+		tracker.See(s.Ask(ctx, leader), 0, 0)
+		if len(tracker.promotions) > 0 {
 			m.Took = roundUp(s.Runtime.Now() - began)
 			return m, nil
 		}

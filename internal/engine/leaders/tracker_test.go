@@ -37,7 +37,7 @@ func TestWhatCountsAsAFailover(t *testing.T) {
 	} {
 		tracker := NewTracker()
 		for _, v := range c.views {
-			tracker.See(v)
+			tracker.See(v, 0, 0)
 		}
 		failovers, known := tracker.Failovers()
 		if failovers != c.failovers || known != c.known {

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"strconv"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/logs"
@@ -40,18 +41,20 @@ type Lines map[string][]Line
 type Line struct {
 	Node string
 	At   time.Duration
+	// Position is the first hexadecimal number from the path's words on, such as a zxid, or 0.
+	Position uint64
 }
 
-// Times returns when a path ran. The result is nil, rather than empty, if that is unknown.
-func (l Lines) Times(path string) []time.Duration {
-	if l[path] == nil {
-		return nil
+var hexadecimal = regexp.MustCompile(`\b0x([0-9a-f]+)\b`)
+
+// positionIn returns the Position of a line that matches a pattern.
+func positionIn(line []byte, path *regexp.Regexp) uint64 {
+	number := hexadecimal.FindSubmatch(line[path.FindIndex(line)[0]:])
+	if number == nil {
+		return 0
 	}
-	times := []time.Duration{}
-	for _, line := range l[path] {
-		times = append(times, line.At)
-	}
-	return times
+	position, _ := strconv.ParseUint(string(number[1]), 16, 64) // one that is too large counts as the largest
+	return position
 }
 
 // Count counts the paths of t, from the beginning of the history on. The logs must be complete.
@@ -85,7 +88,7 @@ func Count(ctx context.Context, t rundir.Test, h *history.History, files []logs.
 				if p != nil && p.Match(line) {
 					counts[i].Count++
 					if name := counts[i].Name; t.LogStart == nil && len(times[name]) < maxTimes {
-						times[name] = append(times[name], Line{f.Node, since})
+						times[name] = append(times[name], Line{f.Node, since, positionIn(line, p)})
 					}
 				}
 			}

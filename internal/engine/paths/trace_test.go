@@ -1,10 +1,16 @@
 package paths_test
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker/logs"
 	"github.com/faultline-dev/faultline/internal/engine/paths"
+	"github.com/faultline-dev/faultline/internal/facts/cause"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 func TestATraceIsThatOfOneNode(t *testing.T) {
@@ -26,9 +32,31 @@ func TestATraceIsThatOfOneNode(t *testing.T) {
 		{"nap", 0, never},
 		{"(", 0, never},
 	} {
-		got := lines.Trace(c.trace, c.since)
-		if (got == nil) != (c.want == never) || got != nil && *got != c.want {
+		got := lines.Trace(c.trace, c.since, false)
+		if (got == nil) != (c.want == never) || got != nil && got[0].At != c.want {
 			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+// Only a snapshot that has what a TRUNC removes can bring it back.
+func TestATraceThatGoesBackwards(t *testing.T) {
+	test := rundir.Test{Started: time.Unix(0, 0), Paths: []rundir.Path{
+		{Name: "snapshot", Log: "Snapshotting"}, {Name: "trunc", Log: "Truncating"}, {Name: "election", Log: "Leading"},
+	}}
+	for text, want := range map[string][]cause.Sighting{
+		"Snapshotting 0x1a,[0xff] Truncating to 0x19":  {{At: time.Second, Node: "n1"}},
+		"Snapshotting 0x1a,Truncating to 0x19,Leading": {{At: time.Second}},
+		"Snapshotting 0x19,Truncating to 0x19":         nil,
+	} {
+		var log strings.Builder
+		for i, line := range strings.Split(text, ",") {
+			fmt.Fprintf(&log, "1970-01-01T00:00:0%dZ %s\n", i, line)
+		}
+		files := []logs.Log{{Node: "n1", Reader: strings.NewReader(log.String())}}
+		_, lines, err := paths.Count(t.Context(), test, nil, files)
+		if got := lines.Trace("snapshot trunc", 0, true); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, %v", text, got, err)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -11,30 +12,47 @@ func (r *run) leaderSource() leaders.Source {
 	return leaders.Source{System: r.System, Options: r.Options, Cluster: r.Cluster, Runtime: r.Runtime}
 }
 
-// watchLeadersEvery is the pause between two questions for the leaders during a run. A new leader usually stays
-// until the next fault, which is seconds away.
-const watchLeadersEvery = time.Second
+const (
+	// watchLeadersEvery is the pause between two questions for the leaders during a run. A new leader usually stays
+	// until the next fault, which is seconds away.
+	watchLeadersEvery = time.Second
+	// watchOffsetsEvery replaces it if a fail-over may lose writes. The writes of one pause count as not replicated.
+	watchOffsetsEvery = 250 * time.Millisecond
+)
 
-// watchLeaders counts fail-overs until stop is called, which stores their number in the run's record.
-func (r *run) watchLeaders(ctx context.Context) (stop func()) {
-	if !r.WatchLeaders {
+// WatchRoles asks the nodes for their roles until stop is called, which stores the fail-overs in the run's record.
+func (h *Handle) WatchRoles(ctx context.Context) (stop func()) {
+	r := h.run
+	if !r.WatchLeaders && !r.WatchReplication {
 		return func() {}
 	}
+	pause := watchLeadersEvery
+	if r.WatchReplication && r.System.Leads != nil {
+		pause = watchOffsetsEvery
+	}
 	source, tracker := r.leaderSource(), leaders.NewTracker()
+	ask := func(ctx context.Context) {
+		began := r.now()
+		view := source.Ask(ctx)
+		tracker.See(view, began, r.now())
+	}
 	watching, end := context.WithCancel(ctx)
 	wait := r.Runtime.Go(func() {
-		tracker.See(source.Ask(watching, ""))
-		for r.Runtime.Sleep(watching, watchLeadersEvery) == nil {
-			tracker.See(source.Ask(watching, ""))
+		ask(watching)
+		for r.Runtime.Sleep(watching, pause) == nil {
+			ask(watching)
 		}
 	})
 	return func() {
 		end()
 		wait()
-		tracker.See(source.Ask(ctx))
+		ask(ctx)
 		failovers, known := tracker.Failovers()
-		if known {
+		if known && r.WatchLeaders {
 			r.Record.Failovers = &failovers
+		}
+		for _, m := range r.members() {
+			m.Record.Replication = cmp.Or(tracker.Observed(), m.Record.Replication)
 		}
 	}
 }

@@ -64,6 +64,7 @@ func (r *run) faultEnv(zero time.Duration, served func() int) nemesis.Env {
 		Record: func(op history.Event) {
 			op.Process = history.Nemesis
 			for i, m := range members {
+				m.logSizes.note()
 				m.active.see(op)
 				op = lanes[i].Record(op)
 				m.clocks.see(op)

@@ -26,7 +26,7 @@ func (randomOperations) Perform(ctx, mainCtx context.Context, h *Handle) error {
 	}
 	r.takeCalls(ctx) // those of the first start
 	r.enter(StageRun)
-	defer r.watchLeaders(ctx)()
+	defer h.WatchRoles(ctx)()
 	awaitFaults := r.startFaults(mainCtx, r.Runtime.Now()-r.now(), r.succeeded)
 	stopBeside := r.startBeside(mainCtx)
 	r.each(func(m *run) { m.work(mainCtx) })

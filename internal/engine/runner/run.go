@@ -51,6 +51,7 @@ type run struct {
 	active    activeFaults
 	onLinks   linkFaults
 	clocks    clocks
+	logSizes  *logSizes
 	problems  problems
 	// clusterProblems also concern the runs that this one leads.
 	clusterProblems problems
@@ -252,10 +253,12 @@ func (r *run) recording(ctx context.Context, perform func(ctx, mainCtx context.C
 	r.processes = make([]atomic.Int64, r.Record.Concurrency)
 	r.recordEarlierEvents()
 	defer r.measureLoad()()
+	r.logSizes = r.newLogSizes()
 	stopFlushing := r.flush(ctx, cancel)
 	whole := false
 	defer func() {
 		stopFlushing()
+		r.Record.LogSizes = r.logSizes.all()
 		r.closeClients()
 		if !whole {
 			r.problems.add("faultline failed")
@@ -348,6 +351,7 @@ func (r *run) flush(ctx context.Context, cancel func()) (stop func()) {
 			}
 			if now := r.Runtime.Now(); now-last >= time.Second {
 				r.progress()
+				r.logSizes.note()
 				last = now
 			}
 		}

@@ -72,6 +72,10 @@ type Test struct {
 	SyncSetup bool
 	// WatchLeaders counts the fail-overs during random operations. The system must be able to tell its leaders.
 	WatchLeaders bool
+	// WatchReplication records when they happened, and which writes the replicas had received.
+	WatchReplication bool
+	// DeclaredRisks are those of a system file. They stay if the nodes report other settings.
+	DeclaredRisks []rundir.Risk
 	// Kept is a cluster that several runs share. If it is not nil, the run uses it instead of
 	// Cluster.
 	Kept *Kept

@@ -48,10 +48,19 @@ func (r *run) compareDigests(ctx context.Context, late []cluster.Node) {
 	defer cancel()
 	difference, err := r.System.CompareDigests(limited, targets)
 	if difference != "" {
-		r.recordForAll(faults.Violation(digestMismatch, names, difference))
+		r.recordForAll(faults.Violation(digestMismatch, namedIn(difference, names), difference))
 	} else if err != nil && ctx.Err() == nil {
 		r.Warn("not all digests of the nodes were compared: " + clients.Without(r.secrets, err.Error()))
 	}
+}
+
+// namedIn returns the nodes that a text names, or all if it names none.
+func namedIn(text string, nodes []string) []string {
+	named := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !strings.Contains(text, node) })
+	if len(named) == 0 {
+		return nodes
+	}
+	return named
 }
 
 // collectAssertions stores the failed assertions of a node as one of its logs, and counts the

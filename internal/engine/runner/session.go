@@ -192,6 +192,7 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 	t.Relayable = j.CanIntercept() == nil && test.Options["tls"] != "true" // the relay changes the nodes' addresses
 	t.Running = on.Addressed || on.Shared
 	t.WatchLeaders, t.SyncSetup = j.WatchesLeaders(), j.SyncsSetup()
+	t.WatchReplication, t.DeclaredRisks = j.WatchesReplication(), j.DeclaredRisks()
 	contained := t.Driver != nil && t.Driver.InContainer()
 	declared := t.Driver != nil && t.Driver.Declaration().Observers != nil // an application is slow to start again
 	if t.System.Learn != nil && !contained && !declared {

@@ -104,7 +104,7 @@ func (r *run) adopt(found options.Values) {
 	for _, name := range about.Assumed {
 		all[name] = "unknown" // no risk names this value
 	}
-	about.Risks = job.Risks(r.System, r.Record.Version, all, level)
+	about.Risks = append(job.Risks(r.System, r.Record.Version, all, level), r.DeclaredRisks...)
 }
 
 // recordSetting records the value that the nodes have reported for a setting. "" means that it does not apply.

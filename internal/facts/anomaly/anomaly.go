@@ -35,6 +35,10 @@ var kinds = []Kind{ //nolint:gochecknoglobals // a table
 	{"lost-synced-write", "lost synced write", "lost synced writes", "A write that the server has confirmed to be on disk survives every crash."},
 	{"lost-earlier-write", "lost earlier write", "lost earlier writes", "A crash loses only the last writes: if a write survives, so do all writes before it."},
 	{"lost", "lost element", "lost elements", "An acknowledged element is never lost."},
+	{
+		"unsafe-acknowledgement", "unsafe acknowledgement", "unsafe acknowledgements",
+		"A primary acknowledges no write while it reaches fewer nodes than its settings require.",
+	},
 	{"lost-update-under-lock", "lost update under the lock", "lost updates under the lock", "A client that holds a lock never overwrites an update that it has not read."},
 	{"corruption", "corruption", "corruptions", "A node's data is never corrupted."},
 	{"inconsistent-offsets", "offset with several messages", "offsets with several messages", "Two messages never have the same offset."},

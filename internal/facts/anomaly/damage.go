@@ -37,6 +37,7 @@ var damages = map[string]string{ //nolint:gochecknoglobals // a table
 	"lost-synced-write":      "lost a write that it had confirmed to be on disk",
 	"lost-earlier-write":     "lost a write in a crash, but kept a later one",
 	"lost":                   "lost a write",
+	"unsafe-acknowledgement": "acknowledged a write although the primary was cut off",
 	"resurrected":            "brought back data that had been removed",
 	"lost-update-under-lock": "lost an update that a lock should have protected",
 	"corruption":             "reported corrupted data",

@@ -2,7 +2,10 @@
 // guides use the names, and package causes looks for the events in a run. Stored runs contain them.
 package cause
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Each event must fit the time of the anomaly's witness.
 const (
@@ -33,6 +36,13 @@ const (
 	// RecentValue means that the witness's last operation began only a moment after the others had ended.
 	RecentValue = "recent-value"
 )
+
+// IsFault reports whether an event is a fault of nodes, or a fail-over. Its effect ends at some time.
+func IsFault(event string) bool {
+	return slices.Contains([]string{
+		Crash, Disruption, Failover, UnplannedFailover, NodePause, SecondRestart, CrashInDefragmentation,
+	}, event)
+}
 
 // CopyOf begins the form of a read that a replica has answered in place of its primary, whose name follows. Such a
 // replica has all that the primary has, so the read counts as the primary's when faultline looks for a fail-over.

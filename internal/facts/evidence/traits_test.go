@@ -16,8 +16,8 @@ func TestTraits(t *testing.T) {
 	}{
 		{"disk", "", Facts{}, traits.Of("disk:lose-unsynced")},
 		{"disk", "", Facts{Disk: "slow"}, traits.Of("disk:slow")},
-		{"stop:one", history.Restarts, Facts{Clean: true}, traits.Down},
-		{"stop:one", history.Restarts, Facts{}, traits.Down | traits.Crash},
+		{"stop:one", history.Restarts, Facts{Clean: true}, traits.Down | traits.KeepsAway},
+		{"stop:one", history.Restarts, Facts{}, traits.Down | traits.KeepsAway | traits.Crash},
 		{"pause:clients", history.Silences, Facts{}, traits.Of("pause:clients")},
 		// These are faults of users.
 		{"mine", "", Facts{}, 0},

@@ -14,17 +14,17 @@ const (
 )
 
 var table = map[string]fault{ //nolint:gochecknoglobals // a table
-	"kill":    {byDefault: "one", others: kills},
+	"kill":    {byDefault: "one", others: kills | KeepsAway},
 	"restart": {byDefault: "one", others: kills},
 	"rolling": {others: kills},
 	"upgrade": {byDefault: "leader-last", others: kills | Upgrades},
 	"erase":   {byDefault: "one", others: kills | Erases},
 	// These three kill a node only if it does not shut down in time.
-	"stop":  {byDefault: "one", others: Down},
+	"stop":  {byDefault: "one", others: Down | KeepsAway},
 	"pod":   {byDefault: "delete", others: Down},
 	"drain": {byDefault: "one", others: Down},
 
-	"pause": {byDefault: "one", others: Pauses | Silences, variants: map[string]Set{
+	"pause": {byDefault: "one", others: Pauses | KeepsAway | Silences, variants: map[string]Set{
 		"clients": Clients | PausesClient | Silences,
 	}},
 	"partition": {byDefault: "one", others: Network | Cuts | Silences, variants: map[string]Set{

@@ -17,6 +17,7 @@ const (
 	Down      Set = 1 << iota // ends a node's processes
 	Crash                     // ends them without a shutdown
 	Pauses                    // pauses nodes
+	KeepsAway                 // its nodes stay dead or paused until it is reverted
 	Erases                    // the node comes back without data
 	Upgrades                  // the node comes back with another version
 	Disk                      // acts through a node's file system

@@ -42,6 +42,8 @@ const toyHabits = "FAULTLINE_TOY_HABITS"
 //	misleads    every fifth write takes effect, but gets the status of a refusal
 //	memory      a restart loses all data
 //	buffers     a restart loses all data, unless there were 20 writes
+//	panics      a node logs a panic when it starts for the first time
+//	repanics    it does so when it starts again
 //	wedges      no write succeeds after a restart
 //
 // It also has queues. A restart puts all their elements back.
@@ -74,6 +76,8 @@ func serveToy(habits string) error {
 	}
 	shared := filepath.Join(os.Getenv("SHARED"), "n1")
 	switch {
+	case s.has("panics") && !s.restarted, s.has("repanics") && s.restarted:
+		fmt.Fprintln(os.Stderr, "panic: toy")
 	case node == "n1" && s.has("late"):
 		time.Sleep(300 * time.Millisecond)
 	case node == "n1" && s.has("bypasses"):

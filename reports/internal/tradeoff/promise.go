@@ -19,7 +19,8 @@ func (c *profile) promise() (checker.Guarantee, Run) {
 		if r.Consistency.Held.Verdict == checker.Invalid {
 			return *r.Consistency.Promised, r
 		}
-		if consistency.Implies(*shown.Consistency.Promised, *r.Consistency.Promised) {
+		ended := shown.Consistency.Promised.Until != ""
+		if !ended && consistency.Implies(*shown.Consistency.Promised, *r.Consistency.Promised) {
 			shown = r
 		}
 	}

@@ -112,6 +112,9 @@ func (c *profile) promiseFinding() Finding {
 	if g.Lossy {
 		f.Text += ", lossy"
 	}
+	if g.Until != "" {
+		f.Text += " until a " + checker.Short(g.Until)
+	}
 	if g.Scope == checker.PerConnection {
 		f.Text += perConnectionMark
 	}

@@ -88,7 +88,8 @@ func fragile(j job.Job) bool {
 	plan, _ := j.Plan()
 	for _, risk := range j.About().Risks {
 		provoking := func(s nemesis.Step) bool { return provokes(s, risk) }
-		if !risk.Bug && slices.ContainsFunc(plan.Steps, provoking) {
+		unavoidable := j.UsersSystem() && risk.Bound.RollsBack // the hunt has no safer settings to choose
+		if !risk.Bug && !unavoidable && slices.ContainsFunc(plan.Steps, provoking) {
 			return true
 		}
 	}

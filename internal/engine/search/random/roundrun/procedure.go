@@ -54,6 +54,7 @@ func (p procedure) Perform(ctx, mainCtx context.Context, h *runner.Handle) error
 		watcher: newWatcher(h), clients: startClients(mainCtx, h),
 		lineup: lineup.New(p.nodes), holding: map[string][]*nemesis.Injection{}, written: p.plan.Seed == 0,
 	}
+	defer h.WatchRoles(ctx)()
 	executed, err := player.playAndRevert(mainCtx, p.plan)
 	if mainCtx.Err() == nil {
 		player.noteUntested(executed)

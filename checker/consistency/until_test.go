@@ -1,0 +1,39 @@
+package consistency_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/internal/tests/timeline"
+)
+
+func TestALevelHoldsBeforeAndAfterItsEvent(t *testing.T) {
+	for text, want := range map[string]checker.Verdict{
+		"30 n1 read k null":                  checker.Valid,
+		"2 n1 read k null; 30 n1 read k 1":   checker.Invalid,
+		"20 n1 write k 2; 30 n1 read k null": checker.Invalid,
+	} {
+		h, _ := timeline.Parse(t, "1 n1 write k 1; 5-6 kill n1;"+text)
+		s := consistency.Subject{Data: consistency.Register}
+		s.Promise.Checked = checker.Guarantee{Model: consistency.Linearizable, Until: "crash"}
+		if got := s.Checker().Check(t.Context(), h); got.Verdict != want {
+			t.Errorf("%s: got %v", text, got)
+		}
+	}
+}
+
+func TestAWeakLevelStillChecksExpiry(t *testing.T) {
+	h, _ := timeline.Parse(t, `1 n1 set k {"v":1,"ttl_ns":1000000000}; 3 n2 get k 1; 30 n2 get k null`)
+	for level, expired := range map[string]bool{"eventual:lossy": true, "causal": true, "bounded-staleness:2s": false} {
+		for _, promised := range []bool{true, false} {
+			s := consistency.Subject{Data: consistency.Cache, Promise: checker.Promise{NotLate: promised}}
+			s.Promise.Checked, _ = consistency.ParseLevel(level)
+			got := s.Checker().Check(t.Context(), h).String()
+			if strings.HasPrefix(got, "invalid: expired-read") != (expired && promised) {
+				t.Errorf("%s, expiry promised: %v; got %s", level, promised, got)
+			}
+		}
+	}
+}

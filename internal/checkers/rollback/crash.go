@@ -1,0 +1,127 @@
+package rollback
+
+import (
+	"slices"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/facts/cause"
+	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/replication"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
+)
+
+// Crashes returns the rollbacks of the faults that an exception admits. A crash can undo the operations from the last
+// write that was certainly synced until the nodes are back.
+func (e Evidence) Crashes(b cause.Bound, admits func(faults.Span) bool) (all []Rollback) {
+	for _, s := range e.Faults {
+		switch {
+		case !admits(s):
+		case len(all) >= causesMax:
+			return append(all, e.tooMany(cause.Crash, s.Start))
+		case e.KnowsServers && b.Local && len(s.Targets) > 0:
+			all = append(all, e.crashesOfNodes(s, b)...)
+		default:
+			r := e.crash(s, b, "")
+			r.Windows[0].To = e.recovered(s)
+			all = append(all, e.finish(r, b, Window{}, 0))
+		}
+	}
+	return all
+}
+
+// crash returns the rollback of one node, or of all nodes for "".
+func (e Evidence) crash(s faults.Span, b cause.Bound, node string) Rollback {
+	r := Rollback{Cause: cause.Crash, At: s.Start, Event: "the fault " + s.Spec() + " at " + phrase.Seconds(s.Start)}
+	if node != "" {
+		r.Event = "the crash of " + node + " at " + phrase.Seconds(s.Start)
+	}
+	hindersSync := func(other faults.Span) bool {
+		onNode := node == "" || slices.Contains(other.Targets, node)
+		return onNode && Disrupts(other) && !other.Traits().Any(traits.Network)
+	}
+	w := Window{Node: node, To: s.End}
+	if b.Within > 0 {
+		w.From = e.safeBefore(s.Start, b, 0, hindersSync)
+	} else {
+		r.Unchecked = "nothing shows which writes had been synced"
+	}
+	r.Windows = []Window{w}
+	return r
+}
+
+// recovered returns the time by which all nodes agree on what a fault has lost. A damaged file can lose data at any
+// later start.
+func (e Evidence) recovered(s faults.Span) time.Duration {
+	end := s.End
+	for _, later := range e.Faults {
+		if s.Traits().Any(traits.DiskError|traits.Corrupts) && later.Traits().Any(traits.Down) {
+			end = max(end, later.End)
+		}
+	}
+	if e.Nodes == 1 {
+		return end
+	}
+	return e.Settled(end, Settling)
+}
+
+// crashesOfNodes returns a rollback for each target of a fault.
+func (e Evidence) crashesOfNodes(s faults.Span, b cause.Bound) (all []Rollback) {
+	for _, node := range s.Targets {
+		r := e.crash(s, b, node)
+		own := r.Windows[0]
+		switch {
+		case writers(e.History, own) == nil && !e.wasFollowed(own): // a replica gets everything again
+		case e.replaced(node, s): // the fail-over decides what is lost
+		default:
+			r.Windows = append(r.Windows, e.replicasOf(own, s.Start)...)
+			testimony := Window{Node: node, From: s.End, To: e.nextPromotion(own.From)}
+			all = append(all, e.finish(r, b, testimony, s.Start))
+		}
+	}
+	return all
+}
+
+// wasFollowed reports whether the node of a window can have been a primary, although it has acknowledged no write.
+func (e Evidence) wasFollowed(w Window) bool {
+	return len(e.Followings) == 0 || slices.ContainsFunc(e.Followings, func(f replication.Following) bool {
+		return f.Primary == w.Node && f.Received >= w.From && f.Since <= w.To+Settling
+	})
+}
+
+// replicasOf returns the windows of the replicas of a crashed primary. They serve what it has lost until they
+// follow it again.
+func (e Evidence) replicasOf(primary Window, crashed time.Duration) (windows []Window) {
+	primaries := writers(e.History, Window{From: primary.From, To: crashed})
+	for _, node := range e.Shard(primary.Node) {
+		follows := func(f replication.Following) bool {
+			return f.Node == node && f.Primary == primary.Node && f.Received >= primary.From && f.Since <= primary.To
+		}
+		if slices.Contains(primaries, node) && !slices.ContainsFunc(e.Followings, follows) {
+			continue
+		}
+		w := Window{Node: node, From: primary.From}
+		w.To = e.rejoined(node, crashed, func(f replication.Following) bool { return f.Received > primary.To })
+		windows = append(windows, w)
+	}
+	return windows
+}
+
+// replaced reports whether another node took over while a primary was down, and the old primary has acknowledged no
+// further write before it followed.
+func (e Evidence) replaced(node string, s faults.Span) bool {
+	down := evidence.AbsenceOf(e.History, s.ID)
+	if !slices.Contains(down.Nodes, node) {
+		return false
+	}
+	return slices.ContainsFunc(e.Promotions, func(p replication.Promotion) bool {
+		last, _ := e.lastFollowing(p)
+		_, abandoned := e.abandoned(p)
+		if last.Primary != node || abandoned || p.By < s.Start || p.By > down.To {
+			return false
+		}
+		back := e.rejoined(node, p.By, func(replication.Following) bool { return true })
+		return writers(e.History, Window{Node: node, From: down.To, To: back}) == nil
+	})
+}

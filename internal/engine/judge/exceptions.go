@@ -1,0 +1,97 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/internal/checkers/causes"
+	"github.com/faultline-dev/faultline/internal/checkers/rollback"
+	"github.com/faultline-dev/faultline/internal/facts/replication"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+// This file finds out what the exceptions to a promise allow in one run.
+
+// replication returns what the run shows about the way of its writes. The logs name each promotion, whereas the
+// nodes are asked only now and then.
+func (e Evidence) replication() rollback.Evidence {
+	t := e.Test
+	run := rollback.Evidence{History: e.History, Faults: faults.Spans(e.History), Nodes: len(t.Nodes)}
+	run.Overloaded = t.Load != nil && t.Load.Overloaded
+	run.KnowsServers = t.SystemFile == "" && t.Client == "" && t.Model != "cache-aside" // that asks two servers
+	if t.Replication != nil {
+		run.Observed = *t.Replication
+	} else if t.Failovers != nil && *t.Failovers == 0 {
+		run.Promotions = []replication.Promotion{}
+	}
+	if e.Failovers != nil {
+		run.Promotions = []replication.Promotion{}
+	}
+	for _, line := range e.Failovers {
+		run.Promotions = append(run.Promotions, causes.Promotion(line.Node, line.At))
+	}
+	slices.SortStableFunc(run.Promotions, func(a, b replication.Promotion) int { return cmp.Compare(a.By, b.By) })
+	return run
+}
+
+// withExceptions returns the evidence with the rollbacks of each risk. A level loses its condition "until" if no
+// such event has occurred.
+func (e Evidence) withExceptions() Evidence {
+	risks := slices.Clone(e.Test.About.Risks)
+	for i, r := range risks[:min(len(risks), risksMax)] {
+		if r.Bound.RollsBack && r.Rollbacks == nil {
+			want := causes.Condition{Fault: r.Fault, Variants: r.Variants, Needs: r.Needs, Bound: r.Bound}
+			risks[i].Rollbacks = causes.Rollbacks(e.replication(), want)
+		}
+	}
+	e.Test.About.Risks = risks
+	promise := e.Test.Promise
+	for _, g := range []*checker.Guarantee{&promise.Checked, &promise.Documented} {
+		if len(e.allowedBy(*g)) == 0 {
+			g.Until = ""
+		}
+	}
+	e.Test.Promise = promise
+	return e
+}
+
+// allowedBy returns the rollbacks that the condition "until" of a level allows. If the system itself makes that
+// promise, its documented behaviour has the details, such as how soon a write is synced.
+func (e Evidence) allowedBy(g checker.Guarantee) []rollback.Rollback {
+	if g.Until == "" {
+		return nil
+	}
+	documented := slices.DeleteFunc(slices.Clone(e.Test.About.Risks), func(r rundir.Risk) bool {
+		return r.Bug || !r.Bound.RollsBack
+	})
+	if g.Until != e.Test.Promise.Documented.Until || len(documented) == 0 || len(e.Test.About.Assumed) > 0 {
+		return e.replication().Until(g.Until)
+	}
+	return rollback.Merge(rollbacksOf(documented), e.replication().Until(rollback.UntilDiskDamage))
+}
+
+func rollbacksOf(risks []rundir.Risk) (all []rollback.Rollback) {
+	for _, r := range risks {
+		all = rollback.Merge(all, r.Rollbacks)
+	}
+	return all
+}
+
+// addRollbacks records the rollbacks on which the verdict or the classes of a run rest, and what could therefore
+// not be checked.
+func (e Evidence) addRollbacks(res *rundir.Results) {
+	applying := slices.DeleteFunc(slices.Clone(e.Test.About.Risks), func(r rundir.Risk) bool {
+		fits := func(name string) bool { return res.Totals[name].Count > 0 }
+		return !slices.ContainsFunc(r.Anomalies, fits)
+	})
+	res.Rollbacks = rollback.Merge(e.allowedBy(e.Test.Promise.Checked), rollbacksOf(applying))
+	for _, r := range slices.Backward(res.Rollbacks) {
+		if r.Unchecked != "" { // the last one covers all before it
+			text := "Whether the writes before " + r.Event + " have survived was not checked, because " + r.Unchecked + "."
+			res.Warnings = append(res.Warnings, text)
+			return
+		}
+	}
+}

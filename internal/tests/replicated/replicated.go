@@ -1,0 +1,148 @@
+// Package replicated is a model of a store with asynchronous replication, for the tests of exceptions. A correct
+// run loses only what its crash or fail-over may lose. A damaged run loses more.
+package replicated
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/replication"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
+)
+
+// A Damage says when and where a store loses writes without a cause that explains it.
+type Damage string
+
+// The kinds of damage.
+const (
+	None       Damage = "none"
+	Before     Damage = "before the cause"
+	LongAfter  Damage = "long after the cause"
+	Elsewhere  Damage = "at an uninvolved node"
+	BeyondIt   Damage = "beyond the bound"
+	OldPrimary Damage = "at the old primary, while it is alone"
+)
+
+// Config describes a run.
+type Config struct {
+	Seed uint64
+	// Workload is register, set, counter, cache or queue.
+	Workload string
+	// Fault hits n1. With Failover, n2 takes over. Otherwise n1 loses its latest writes.
+	Fault    string
+	Failover bool
+	Damage   Damage
+}
+
+// Nodes returns the nodes: the primary n1 with the replica n2, and n3 with n4 for other keys.
+func Nodes() []string { return []string{"n1", "n2", "n3", "n4"} }
+
+// A store is a run in progress. Each node has a log of writes, from which it answers.
+type store struct {
+	Config
+	rng    *rand.Rand
+	now    time.Duration
+	events []history.Event
+	logs   map[string][]history.Event
+	keys   map[string]bool
+	// primaries answer for the first shard.
+	primaries []string
+}
+
+// Run returns the history of a run, and what the nodes have said about their roles.
+func Run(c Config) (*history.History, *replication.Observed, error) {
+	s := &store{Config: c, logs: map[string][]history.Event{}, keys: map[string]bool{}, primaries: []string{"n1"}}
+	s.rng = rand.New(rand.NewPCG(c.Seed, 0)) //nolint:gosec // it must be repeatable
+	s.work(3 * time.Second)
+	s.damage(Before, "n1")
+	s.work(8 * time.Second)
+	seen := s.fault()
+	s.work(2 * time.Second)
+	s.now += time.Minute
+	s.work(3 * time.Second)
+	s.damage(LongAfter, s.primaries[0])
+	s.now += 5 * time.Second
+	s.readAll()
+	h, err := history.Of(s.events...)
+	if err != nil {
+		return nil, nil, err
+	}
+	h.Ended = true
+	return h, seen, nil
+}
+
+// fault lets the cause happen, and returns what the nodes say about it.
+func (s *store) fault() *replication.Observed {
+	s.write("n1", "a-lost")
+	safe := s.now - 300*time.Millisecond - time.Duration(s.rng.Int64N(int64(500*time.Millisecond)))
+	kept := before(s.logs["n1"], safe)
+	if s.Damage == BeyondIt {
+		kept = before(kept, safe-6*time.Second)
+	}
+	seen := &replication.Observed{Promotions: []replication.Promotion{}, Followings: []replication.Following{
+		{Node: "n2", Primary: "n1", Received: safe},
+		{Node: "n4", Primary: "n3", Received: time.Hour},
+	}}
+	s.record(evidence.Start, evidence.Probe)
+	if traits.Of(s.Fault).Has(traits.Down) {
+		s.primaries = nil
+	}
+	s.work(time.Second)
+	winner, loser := "n1", "n2"
+	if s.Failover {
+		winner, loser = loser, winner
+		seen.Promotions = append(seen.Promotions, replication.Promotion{Node: winner, After: s.now, By: s.now})
+		s.primaries = append(s.primaries, winner)
+	}
+	s.logs[winner] = kept
+	s.work(time.Second)
+	s.damage(Elsewhere, "n3")
+	s.damage(OldPrimary, "n1")
+	s.work(time.Second)
+	s.record(evidence.Heal, evidence.Gone)
+	s.primaries = []string{winner}
+	rejoined := replication.Following{Node: loser, Primary: winner, Since: s.now + 1, Received: time.Hour}
+	seen.Followings = append(seen.Followings, rejoined)
+	return seen
+}
+
+// record adds phases of the fault to the history.
+func (s *store) record(phases ...string) {
+	name, variant, _ := strings.Cut(s.Fault, ":")
+	does := traits.Of(s.Fault)
+	e := evidence.Event{ID: name, Arg: variant, Targets: []string{"n1"}, TookEffect: true, Reverted: true}
+	e.Background = does.Has(traits.Maintenance)
+	if does.Has(traits.Down) {
+		e.Effect = history.Restarts
+		e.Evidence = evidence.Facts{States: map[string]any{"n1": "dead"}}.Into(nil)
+	}
+	for _, e.Phase = range phases {
+		s.add(history.Event{Process: history.Nemesis, Type: history.OK, F: name, Value: e.Value()})
+	}
+}
+
+// damage lets a node forget a write that it has just acknowledged, if the run is to have this kind of damage.
+func (s *store) damage(kind Damage, node string) {
+	if s.Damage != kind {
+		return
+	}
+	key := s.keyAt(node) + "-damaged"
+	s.write(node, key)
+	s.logs[node] = s.logs[node][:len(s.logs[node])-1]
+	s.read(node, key)
+	s.write(node, s.keyAt(node))
+}
+
+func before(log []history.Event, at time.Duration) []history.Event {
+	return slices.DeleteFunc(slices.Clone(log), func(write history.Event) bool { return write.Time > at })
+}
+
+func (s *store) add(e history.Event) {
+	s.now += time.Millisecond
+	e.Time = s.now
+	s.events = append(s.events, e)
+}
