@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
@@ -72,7 +73,7 @@ func (e Evidence) crashesOfNodes(s faults.Span, b cause.Bound) (all []Rollback) 
 		r := e.crash(s, b, node)
 		own := r.Windows[0]
 		switch {
-		case writers(e.History, own) == nil && !e.wasFollowed(own): // a replica gets everything again
+		case !e.mayHaveLed(own), e.stayedReplica(node, s): // a replica gets everything again
 		case e.replaced(node, s): // the fail-over decides what is lost
 		default:
 			r.Windows = append(r.Windows, e.replicasOf(own, s.Start)...)
@@ -83,22 +84,43 @@ func (e Evidence) crashesOfNodes(s faults.Span, b cause.Bound) (all []Rollback) 
 	return all
 }
 
-// wasFollowed reports whether the node of a window can have been a primary, although it has acknowledged no write.
-func (e Evidence) wasFollowed(w Window) bool {
-	return len(e.Followings) == 0 || slices.ContainsFunc(e.Followings, func(f replication.Following) bool {
+// mayHaveLed reports whether the node of a window can have been a primary in it.
+func (e Evidence) mayHaveLed(w Window) bool {
+	if len(e.Followings) == 0 || e.promotedSince(w.Node, w.From, w.To) || writers(e.History, w) != nil {
+		return true
+	}
+	return slices.ContainsFunc(e.Followings, func(f replication.Following) bool {
 		return f.Primary == w.Node && f.Received >= w.From && f.Since <= w.To+Settling
 	})
 }
 
+// stayedReplica reports whether a node has followed a primary before a fault and after it, and has not led in between.
+// The writes that it had acknowledged as an earlier primary then no longer depend on its disk.
+func (e Evidence) stayedReplica(node string, s faults.Span) bool {
+	between := Window{Node: node, From: history.Forever}
+	for _, f := range e.Followings {
+		switch {
+		case f.Node != node:
+		case f.Since < s.Start:
+			between.From = f.Since
+		case f.Received > s.End:
+			between.To = f.Since
+			return between.From != history.Forever && !e.mayHaveLed(between)
+		}
+	}
+	return false
+}
+
 // replicasOf returns the windows of the replicas of a crashed primary. They serve what it has lost until they
-// follow it again.
+// follow it again. A primary that has just taken over can also lose what the old primary had acknowledged.
 func (e Evidence) replicasOf(primary Window, crashed time.Duration) (windows []Window) {
 	primaries := writers(e.History, Window{From: primary.From, To: crashed})
+	tookOver := e.promotedSince(primary.Node, primary.From, crashed)
 	for _, node := range e.Shard(primary.Node) {
 		follows := func(f replication.Following) bool {
 			return f.Node == node && f.Primary == primary.Node && f.Received >= primary.From && f.Since <= primary.To
 		}
-		if slices.Contains(primaries, node) && !slices.ContainsFunc(e.Followings, follows) {
+		if !tookOver && slices.Contains(primaries, node) && !slices.ContainsFunc(e.Followings, follows) {
 			continue
 		}
 		w := Window{Node: node, From: primary.From}

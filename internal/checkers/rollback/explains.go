@@ -102,8 +102,22 @@ func (x Reach) Explains(a checker.Anomaly) bool {
 		return x.undone.before(a.Key, at)
 	case anomaly.IsLoss(a.Name) && !slices.ContainsFunc(proof, recentWrite):
 		return false
+	case x.missesLaterWrite(a, proof):
+		return false
 	}
 	return slices.ContainsFunc(proof, undone)
+}
+
+// missesLaterWrite reports whether a read has missed a write that began after the rollback had ended. It does not
+// matter then that the rollback can have undone the older value, which the read has returned.
+func (x Reach) missesLaterWrite(a checker.Anomaly, proof []int) bool {
+	h, last := x.h, slices.Max(proof)
+	later := func(op int) bool {
+		overwrites := acknowledged(h, op) && h.F(op) != "cas" // a compare-and-set may be the read
+		return overwrites && h.Invoke(op) > End(x.Rollback) && h.Done(op) < h.Invoke(last)
+	}
+	oldValue := slices.Contains([]string{"stale-read", "lost-write", "resurrected"}, a.Name)
+	return oldValue && slices.ContainsFunc(proof, later)
 }
 
 // restsOnOthers reports whether an anomaly also depends on answers outside its proof. Other reads have shown the order

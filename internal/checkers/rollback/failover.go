@@ -83,13 +83,16 @@ func (e Evidence) failover(p replication.Promotion, b cause.Bound, earlier []Rol
 	default:
 		r.Unchecked = "nothing shows which writes the new primary had received"
 	}
-	if p.Node == "" {
-		r.Event = "a possible fail-over after " + phrase.Seconds(r.At)
+	r.Event = "a possible fail-over after " + phrase.Seconds(r.At)
+	var shard []string
+	if p.Node != "" {
+		r.Event = "the fail-over to " + p.Node + " at " + phrase.Seconds(p.By)
+		shard = e.Shard(p.Node)
+	}
+	if p.Node == "" || len(shard) == 0 && !e.KnowsServers { // nothing names the old primary
 		r.Windows = []Window{{From: from, To: e.Settled(p.By, Demotion)}}
 		return r
 	}
-	r.Event = "the fail-over to " + p.Node + " at " + phrase.Seconds(p.By)
-	shard := e.Shard(p.Node)
 	from = e.fork(from, last, shard, earlier)
 	current := func(f replication.Following) bool { return e.promotedSince(f.Primary, p.By, f.Since) }
 	for _, node := range shard {

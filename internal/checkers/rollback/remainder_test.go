@@ -73,6 +73,11 @@ func TestWhichWitnessesARollbackExplains(t *testing.T) {
 		{"lost", "1 n1 enqueue k 1; 11.5 n1 enqueue k 2; 14 n2 dequeue k null", false},
 		{"reordered", "1 n1 enqueue k 1; 2 n1 dequeue? k null; 11.5 n1 enqueue k 2; 14 n2 dequeue k 1", false},
 		{"G-single", "1 n1 txn k []; 11.5 n1 txn k []; 14 n2 txn k []", true},
+		{"stale-read", "11 n1 write k 1; 22 n1 write k 2; 40 n2 read k 1", true},
+		{"stale-read", "11 n1 write k 1; 23 n2 write k 2; 40 n2 read k 1", false},
+		{"lost-write", "11 n1 write k 1; 23 n2 write k 2; 40 n2 read k 1", false},
+		{"lost-write", "1 n1 write k 1; 11 n1 write k 2; 40 n2 cas k [1,3]", true},
+		{"duplicated", "11 n1 dequeue k 1; 40 n2 dequeue k 1", true},
 		{"lost", "", true},
 	} {
 		e := evidenceOf(t, cutOff+c.text)

@@ -114,6 +114,7 @@ func TestWhatACrashCanUndo(t *testing.T) {
 	const (
 		alone    = "9 n1 write k 1; 10-15 kill n1;"
 		followed = alone + "0-9.5 n2 follows n1;"
+		demoted  = "7 n1 write k 1; 8 promoted n2; 8 n2 write k 2; 9-9.5 n1 follows n2; 10-15 kill n1;"
 		replaced = followed + "12 promoted n2; 18-30 n1 follows n2;"
 	)
 	for name, c := range map[string][2]string{
@@ -128,6 +129,10 @@ func TestWhatACrashCanUndo(t *testing.T) {
 		"a replica":                                  {"9 n1 write k 1; 10-15 kill n2; 0-9 n2 follows n1; 0-6 n1 follows n2; 21-30 n1 follows n2", ""},
 		"another primary":                            {alone + "9.5 n2 write k 2; 0-6 n2 follows n1; 16-30 n2 follows n1; 0-9 n2 follows n3", "10: n1 7-15 n3 7-75"},
 		"a former primary":                           {alone + "7 n2 write k 2; 8-9 n2 follows n1; 17-30 n2 follows n1", "10: n1 7-15 n2 7-17"},
+		"a primary that has become a replica":        {demoted + "17-30 n1 follows n2", ""},
+		"but leads after its crash":                  {demoted + "16 promoted n1; 25-30 n1 follows n2", "10: n1 7-15"},
+		"or is not seen again":                       {demoted, "10: n1 7-15"},
+		"a new primary has the old one's writes":     {"8 n2 write k 1; 0-8 n1 follows n2; 9 promoted n1; 10-15 kill n1; 40-50 n2 follows n1", "10: n1 7-15 n2 7-40"},
 		"a replica takes over":                       {replaced, ""},
 		"the old primary goes on":                    {replaced + "16 n1 write k 2", "10: n1 7-15 n2 7-12"},
 		"the fail-over comes later":                  {followed + "16 promoted n2", "10: n1 7-15 n2 7-16"},
@@ -146,6 +151,16 @@ func TestWithLessEvidence(t *testing.T) {
 	e.KnowsServers, e.Overloaded = false, true
 	if got := windows(rollback.Merge(crashes(e), failovers(e), crashes(e))); got != "12: all 10-22; 40: all 31-50" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestAllClientsMayBelongToTheNewPrimary(t *testing.T) {
+	e := evidenceOf(t, "11 n2 write k 1; 12 promoted n2")
+	for knows, want := range map[bool]string{false: "12: all 9-32", true: "12:"} {
+		e.KnowsServers = knows
+		if got := windows(failovers(e)); got != want {
+			t.Errorf("got %q; want %q", got, want)
+		}
 	}
 }
 
