@@ -16,11 +16,12 @@ import (
 // Crashes returns the rollbacks of the faults that an exception admits. A crash can undo the operations from the last
 // write that was certainly synced until the nodes are back.
 func (e Evidence) Crashes(b cause.Bound, admits func(faults.Span) bool) (all []Rollback) {
+	e = e.indexed()
 	for _, s := range e.Faults {
 		switch {
 		case !admits(s):
 		case len(all) >= causesMax:
-			return append(all, e.tooMany(cause.Crash, s.Start))
+			return append(all, e.TooMany(cause.Crash, s.Start))
 		case e.KnowsServers && b.Local && len(s.Targets) > 0:
 			all = append(all, e.crashesOfNodes(s, b)...)
 		default:

@@ -3,6 +3,7 @@ package rollback
 import (
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/faults"
@@ -40,6 +41,14 @@ type Evidence struct {
 	// user's program chooses its servers itself, and the node of a user's store may forward a request.
 	KnowsServers bool
 	Overloaded   bool
+
+	origins func() map[datum]int
+}
+
+// indexed returns evidence whose rollbacks share one index of the writes.
+func (e Evidence) indexed() Evidence {
+	e.origins = sync.OnceValue(func() map[datum]int { return originsOf(e.History) })
+	return e
 }
 
 // Disrupts reports whether a fault affects the nodes, and is no maintenance.
@@ -156,7 +165,7 @@ func connected(node string, pairs map[[2]string]bool) []string {
 // two arguments.
 func (e Evidence) finish(r Rollback, b cause.Bound, testimony Window, before time.Duration) Rollback {
 	if e.KnowsServers && b.Local {
-		r.Windows = withoutReturned(e.History, r, testimony, before)
+		r.Windows = e.withoutReturned(r, testimony, before)
 	} else {
 		r.Windows = []Window{{From: Begin(r), To: End(r)}}
 	}
@@ -167,8 +176,8 @@ func (e Evidence) finish(r Rollback, b cause.Bound, testimony Window, before tim
 	return r
 }
 
-// tooMany returns one rollback that stands for all causes from the time `at` on.
-func (e Evidence) tooMany(name string, at time.Duration) Rollback {
+// TooMany returns one rollback that stands for all causes from the time `at` on.
+func (e Evidence) TooMany(name string, at time.Duration) Rollback {
 	r := Rollback{
 		Cause: name, At: at, Event: "a series of faults from " + phrase.Seconds(at) + " on",
 		Windows: []Window{{To: faults.Last(e.History)}}, Unchecked: "the run has too many faults to look at each",

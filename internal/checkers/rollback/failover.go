@@ -15,11 +15,12 @@ import (
 // Failovers returns a rollback for each fail-over that an exception admits. A fail-over can undo the operations at
 // the other nodes of its shard, from the last write that the new primary had received until they follow it.
 func (e Evidence) Failovers(b cause.Bound, admits func(replication.Promotion) bool) (admitted []Rollback) {
+	e = e.indexed()
 	e.Promotions = e.PossiblePromotions()
 	var all []Rollback
 	for i, p := range e.Promotions {
 		if i == causesMax {
-			return append(admitted, e.tooMany(cause.Failover, p.After))
+			return append(admitted, e.TooMany(cause.Failover, p.After))
 		}
 		r := e.failover(p, b, all)
 		all = append(all, r)

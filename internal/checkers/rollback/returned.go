@@ -12,8 +12,8 @@ import (
 // replicates its writes in order. So if one of them has survived, so have all before it.
 //
 // testimony has the operations whose answers count. A write counts if it was invoked before the time `before`.
-func withoutReturned(h *history.History, r Rollback, testimony Window, before time.Duration) []Window {
-	origins := originsOf(h)
+func (e Evidence) withoutReturned(r Rollback, testimony Window, before time.Duration) []Window {
+	h, origins := e.History, e.origins()
 	windows := slices.Clone(r.Windows)
 	for op := range h.Len() {
 		within := h.Invoke(op) > testimony.From && h.Done(op) < testimony.To

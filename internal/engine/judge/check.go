@@ -45,6 +45,8 @@ type Evidence struct {
 	Failovers []paths.Line
 	// Exchanges is the transcript of a scenario.
 	Exchanges []rundir.Exchange
+
+	unbounded string // why the bounds of the exceptions are unknown, or ""
 }
 
 // missingLogs returns the logs that were stored with the run, but are now missing or shorter.
@@ -69,7 +71,7 @@ func (e Evidence) missingLogs() []string {
 //
 // If a checker panics, its result is unknown, and the other checkers still run.
 func Check(ctx context.Context, w workloads.Workload, e Evidence) (rundir.Results, error) {
-	return checkWithDetails(ctx, w, e.withExceptions(), details{})
+	return checkWithDetails(ctx, w, e.withExceptionsInTime(ctx), details{})
 }
 
 // IgnoredTTL is the warning about a cache that makes no use of the ttl of set.
@@ -116,6 +118,9 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 	err = errors.Join(err, classified(w, e).Anomalies(ctx, &res))
 	e.addRollbacks(&res)
 	problems := faults.Problems(e.History)
+	if e.unbounded != "" {
+		problems = append(problems, e.unbounded)
+	}
 	if !e.History.Ended {
 		problems = append(problems, "the run was cut off before its end: the last line of its history is missing")
 	}
@@ -176,7 +181,7 @@ func FirstAnomaly(ctx context.Context, w workloads.Workload, e Evidence) string 
 }
 
 // measure adds results that do not affect the verdict: availability, latencies, and which weaker
-// consistency models hold.
+// consistency models hold. The evidence must come from withExceptions.
 func measure(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.Results, found details) error {
 	res.Availability = rundir.Measure(e.History, res.Faults)
 	measures := []checker.Checker{stats.New()}
@@ -191,7 +196,7 @@ func measure(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.
 		err = errors.Join(err, res.Add(r))
 	}
 	res.Verdict = decided
-	survey(ctx, w, e.withExceptions(), res, found)
+	survey(ctx, w, e, res, found)
 	classify.BeyondPromise(e.Test, w.Options, res)
 	*res = verdict.Reconciled(*res)
 	return err
@@ -252,7 +257,8 @@ func CheckFolderAt(ctx context.Context, w workloads.Workload, f *rundir.Folder, 
 		return describe(t), h, err
 	}
 	found := details{}
-	res, err := checkWithDetails(ctx, w, e.withExceptions(), found)
+	e = e.withExceptionsInTime(ctx)
+	res, err := checkWithDetails(ctx, w, e, found)
 	res.Paths = slices.Concat(counts, programPaths(t, h), t.Assertions)
 	return res, h, errors.Join(err, measure(ctx, w, e, &res, found))
 }

@@ -2,12 +2,15 @@ package judge
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/checkers/causes"
 	"github.com/faultline-dev/faultline/internal/checkers/rollback"
+	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/replication"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -23,6 +26,7 @@ func (e Evidence) replication() rollback.Evidence {
 	run.KnowsServers = t.SystemFile == "" && t.Client == "" && t.Model != "cache-aside" // that asks two servers
 	if t.Replication != nil {
 		run.Observed = *t.Replication
+		run.Promotions = slices.Clone(run.Promotions) // they are sorted below
 	} else if t.Failovers != nil && *t.Failovers == 0 {
 		run.Promotions = []replication.Promotion{}
 	}
@@ -54,6 +58,38 @@ func (e Evidence) withExceptions() Evidence {
 		}
 	}
 	e.Test.Promise = promise
+	return e
+}
+
+// boundsTooSlow is why a run cannot be valid if withExceptionsInTime has given up.
+const boundsTooSlow = "the time limit was reached before faultline knew what the crashes and fail-overs can have lost"
+
+// withExceptionsInTime gives withExceptions the time limit of a checker, since its work grows with the product of the
+// operations, the faults and the entries of test.json. After that limit, each risk can have undone everything.
+func (e Evidence) withExceptionsInTime(ctx context.Context) Evidence {
+	r := check(ctx, checker.Func("exceptions", func(context.Context, *history.History) checker.Result {
+		return checker.Result{Detail: e.withExceptions()}
+	}), e.History, e.Test.Check.Timeout)
+	if bounded, ok := r.Detail.(Evidence); ok {
+		return bounded
+	}
+	if r.Reason == checker.TimeLimit {
+		return e.withoutBounds(boundsTooSlow)
+	}
+	return e.withoutBounds(r.Reason)
+}
+
+// withoutBounds returns evidence that raises no alarm for any loss, and cannot make a run valid.
+func (e Evidence) withoutBounds(why string) Evidence {
+	e.unbounded = why
+	e.Test.Replication = nil
+	everything := []rollback.Rollback{e.replication().TooMany(cause.Crash, 0)}
+	e.Test.About.Risks = slices.Clone(e.Test.About.Risks)
+	for i, r := range e.Test.About.Risks {
+		if r.Bound.RollsBack {
+			e.Test.About.Risks[i].Rollbacks = everything
+		}
+	}
 	return e
 }
 
