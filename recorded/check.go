@@ -127,7 +127,7 @@ func runLevel(lab faultline.Lab, folder *rundir.Folder, o *Options) (level strin
 	g, err := consistency.ParseLevel(o.Level)
 	promised := strings.EqualFold(o.Level, consistency.Promised)
 	if slices.ContainsFunc(lab.Workloads, func(w workloads.Workload) bool { return w.Name == t.Workload && w.Data != "" }) {
-		return o.Level, plain && (promised || err == nil && (g.Weak() || t.Model == consistency.Cache))
+		return o.Level, plain && (promised || err == nil && (g.Weak() || g.Until != "" || t.Model == consistency.Cache))
 	}
 	return "", plain && promised && cmp.Or(t.Options["level"], consistency.Promised) == consistency.Promised
 }
