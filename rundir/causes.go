@@ -93,13 +93,14 @@ func (r Risk) in(run causes.Run) *exception {
 
 // covers reports whether the exception covers an anomaly, and notes until when its damage has shown.
 func (x *exception) covers(a Anomaly, c causes.Case) (evidence []string, covered bool) {
-	if !x.Explains(a) || x.Bound.RollsBack && a.Remains {
+	checkedAgain := x.Bound.RollsBack || causes.IsLag(x.Bound, x.condition.Needs)
+	if !x.Explains(a) || checkedAgain && a.Remains {
 		return nil, false
 	}
 	want := x.condition
 	want.Latent = x.Quote != "" && len(a.Ops) == 0 || len(a.Commands) > 0
 	evidence, covered = c.Meets(want)
-	if _, shown := c.Period(); covered {
+	if _, shown := c.Period(); covered && shown != history.Forever {
 		x.condition.LastShown = max(want.LastShown, shown)
 	}
 	return evidence, covered

@@ -159,7 +159,7 @@ type Anomaly struct {
 	Workload string `json:"workload,omitempty"`
 	// Documented is set if a weakness that the system documents has occurred, and explains the anomaly.
 	Documented bool `json:"documented,omitempty"`
-	// Remains is set during a check if the anomaly also shows without the operations that rollbacks can have undone.
+	// Remains is set during a check if neither a rollback nor the lag of a replica can explain the anomaly.
 	Remains bool `json:"-"`
 	// Class is "bug", "known bug" or "documented". It is "" in a history from another tool.
 	Class string `json:"class,omitempty"`

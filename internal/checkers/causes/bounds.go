@@ -74,6 +74,11 @@ func (c Case) atOwnNodes(want Condition) (Case, Condition) {
 	return c, want
 }
 
+// IsLag reports whether an exception only says that the replicas of a primary can be behind.
+func IsLag(b cause.Bound, needs []string) bool {
+	return b.Local && slices.Contains(needs, cause.OtherServer)
+}
+
 // readsAtReplica reports whether a read of the witness went to another server than the write before it.
 func (c Case) readsAtReplica() bool {
 	h := c.History

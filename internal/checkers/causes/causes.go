@@ -108,7 +108,7 @@ func (c Case) Meets(want Condition) (evidence []string, ok bool) {
 	if want.Local {
 		c, want = c.atOwnNodes(want)
 	}
-	if want.Local && slices.Contains(want.Needs, cause.OtherServer) && !c.readsAtReplica() {
+	if IsLag(want.Bound, want.Needs) && !c.readsAtReplica() {
 		return nil, false
 	}
 	if want.Lasting && !c.inEffect(want) {

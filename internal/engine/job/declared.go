@@ -43,7 +43,8 @@ func Admitted(system clients.System, promise checker.Guarantee, faults []string)
 func untilRisks(promise checker.Guarantee) []rundir.Risk {
 	ofRollbacks := slices.DeleteFunc(anomaly.Names(), func(name string) bool {
 		return anomaly.Symptom(name) == anomaly.Symptom(recovery.Anomaly) || slices.Contains([]string{
-			"data-race", "diverged", "digest-mismatch",
+			"data-race", "diverged", "digest-mismatch", "replica-mismatch", "corruption",
+			"model-mismatch", "wrong-reply-count", "unexpected-key", "G1a", "G1b", "internal",
 			"phantom", "phantom-read", "future-read", "aborted-read", "expired-read",
 		}, name)
 	})

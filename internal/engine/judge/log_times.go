@@ -8,6 +8,9 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
+// beforeTheRun is the earliest time that an anomaly can have, since 0 stands for an unknown time.
+const beforeTheRun = time.Nanosecond
+
 // A timedLog is the reader of a log, together with its clock.
 type timedLog struct {
 	io.Reader
@@ -32,7 +35,6 @@ func clockOf(t rundir.Test, log string) logClock {
 
 // WrittenBy implements logs.Clock.
 func (c logClock) WrittenBy(offset int64, line []byte) time.Duration {
-	const beforeTheRun = time.Nanosecond
 	for _, size := range c.sizes {
 		if offset < size.Bytes {
 			return max(beforeTheRun, size.At)

@@ -21,15 +21,23 @@ func addPreflightAnomalies(t rundir.Test, res *rundir.Results) error {
 			continue
 		}
 		where := "In the preflight, on nodes of its own"
+		found := checker.Anomaly{Name: a.Name, Ops: []int{}}
 		if a.Fault != "" {
 			where += " and after a " + a.Fault
+		} else {
+			found.Time = beforeTheRun // so no fault of the run explains it
 		}
-		r.Anomalies = append(r.Anomalies, checker.Anomaly{Name: a.Name, Ops: []int{}, Explain: where + ": " + a.Explain})
+		found.Explain = where + ": " + a.Explain
+		r.Anomalies = append(r.Anomalies, found)
 	}
 	if r.Anomalies == nil {
 		return nil
 	}
-	return res.Add(r)
+	err := res.Add(r)
+	for i := range res.Anomalies {
+		res.Anomalies[i].Remains = true // the preflight has left out what its own rollbacks explain
+	}
+	return err
 }
 
 // convergence returns whether the nodes had the same data in the end. byReads is what the final reads show.

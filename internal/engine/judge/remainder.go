@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/queues"
 	"github.com/faultline-dev/faultline/checker/reads"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/causes"
 	"github.com/faultline-dev/faultline/internal/checkers/rollback"
 	"github.com/faultline-dev/faultline/internal/checkers/safeguards"
 	"github.com/faultline-dev/faultline/rundir"
@@ -63,20 +64,25 @@ func (e Evidence) remainder(w workloads.Workload, g checker.Guarantee, rollbacks
 	return rest
 }
 
-// remaining returns the anomalies that are left if all rollbacks of the run's risks have happened. Its verdict is
-// unknown only after the time limit.
+// remaining returns the anomalies that are left if all rollbacks of the run's risks have happened, and if replicas
+// have lagged. Its verdict is unknown only after the time limit.
 //
 // The operations of a lock depend on each other, and a user's program may keep copies. So in those runs only the
 // witness of each anomaly decides.
 func (e Evidence) remaining(ctx context.Context, w workloads.Workload) checker.Result {
 	t, rollbacks := e.Test, rollbacksOf(e.Test.About.Risks)
 	independent := w.Data != "" || t.Model == "queue" || slices.Contains(e.History.Fs(), "txn")
-	if len(rollbacks) == 0 || !independent || t.Client != "" {
+	lags := w.Data != "" && slices.ContainsFunc(t.About.Risks, isLag)
+	promised := t.Promise.Documented.Weak() && t.Promise.Documented.Model != consistency.None
+	needed := len(rollbacks) > 0 || lags && promised
+	if !needed || !independent || t.Client != "" {
 		return checker.Result{Verdict: checker.Valid}
 	}
 	level := t.Promise.Checked
-	if e.allowsOldReads() && t.Promise.Documented.Weak() && t.Promise.Documented.Model != consistency.None {
+	if e.allowsOldReads() && promised {
 		level = t.Promise.Documented // without the undone operations, an old read could look like a loss
+	} else if lags {
+		level = checker.Guarantee{Model: consistency.Eventual, Durable: true}
 	}
 	rest := e.remainder(w, level, rollback.Merge(rollbacks, e.allowedBy(t.Promise.Checked)))
 	return check(ctx, checker.Func("remainder", func(ctx context.Context, h *history.History) checker.Result {
@@ -84,7 +90,7 @@ func (e Evidence) remaining(ctx context.Context, w workloads.Workload) checker.R
 		r := checker.Result{Verdict: checker.Valid, Anomalies: found}
 		if ctx.Err() != nil {
 			r.Verdict, r.Reason = checker.Unknown, checker.TimeLimit
-		} else if doubt != "" {
+		} else if doubt != "" && len(rollbacks) > 0 {
 			r.Notes = []string{rollback.Doubt(doubt)}
 		}
 		return r
@@ -97,3 +103,5 @@ func (e Evidence) allowsOldReads() bool {
 		return !r.Bug && !r.Bound.RollsBack && r.Fault == "" && slices.Contains(r.Anomalies, reads.Stale)
 	})
 }
+
+func isLag(r rundir.Risk) bool { return causes.IsLag(r.Bound, r.Needs) }
