@@ -7,10 +7,12 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/checkertest"
+	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/rundir"
+	"github.com/faultline-dev/faultline/workloads/register"
 )
 
 func TestSecondOpinion(t *testing.T) {
@@ -119,6 +121,63 @@ func TestADisagreementConcernsOnlyItsKey(t *testing.T) {
 		recordOpinion(c.opinion, &res)
 		if res.Verdict != c.whole || res.Checks[0].Verdict != c.first || res.Ladder["linearizable"] != c.first {
 			t.Errorf("%s: got %v, with %v and %v", name, res.Verdict, res.Checks, res.Ladder)
+		}
+	}
+}
+
+func TestWhenPorcupineIsAsked(t *testing.T) {
+	const fresh, stale = "1 n1 write k 1; 2 n1 read k 1", "1 n1 write k 1; 2 n1 read k null"
+	unknown := func(r *rundir.Results) { r.Checks[0].Verdict = checker.Unknown }
+	limited := func(r *rundir.Results) { r.Limitations = make([]rundir.Anomaly, 1) }
+	until := func(r *rundir.Results) { r.Consistency.Level.Until = "crash" }
+	other := func(name string, ops ...int) func(*rundir.Results) {
+		return func(r *rundir.Results) {
+			until(r)
+			r.Anomalies = []rundir.Anomaly{{Checker: "other", Anomaly: checker.Anomaly{Name: name, Key: "k", Ops: ops}}}
+		}
+	}
+	for i, c := range []struct {
+		text   string
+		change func(*rundir.Results)
+		asked  bool
+	}{
+		{fresh, func(*rundir.Results) {}, true},
+		{"", func(r *rundir.Results) { r.Checks[0].Verdict = checker.Valid }, false},
+		{fresh, unknown, false}, {stale, unknown, true},
+		{fresh, limited, false}, {stale, limited, true},
+		{fresh, until, false}, {stale, until, true},
+		{stale, other("diverged", 0, 2), true},
+		{stale, other("diverged"), false},
+		{stale, other("version-conflict", 0, 2), false},
+	} {
+		e := evidenceOf(t, c.text)
+		res := judged(t, register.Workload(), e)
+		c.change(&res)
+		SecondOpinion(t.Context(), rundir.Test{Model: "other"}, e.History, &res)
+		if res.Porcupine != nil {
+			t.Fatalf("without a model: got %v", res.Porcupine)
+		}
+		SecondOpinion(t.Context(), rundir.Test{Model: "cas-register"}, e.History, &res)
+		if o := res.Porcupine; (o.NotRun == "") != c.asked || o.OtherRules {
+			t.Errorf("case %d: got %+v", i, *o)
+		}
+	}
+}
+
+func TestAnomaliesOutsideOfPorcupinesModel(t *testing.T) {
+	e := evidenceOf(t, "1 n1 write k 1; 2 n1 read k 1")
+	e.History.Faults = append(e.History.Faults, faults.Violation("panic", nil, ""))
+	res := judged(t, register.Workload(), e)
+	SecondOpinion(t.Context(), rundir.Test{Model: "cas-register"}, e.History, &res)
+	if !res.Porcupine.OtherRules {
+		t.Errorf("got %+v", *res.Porcupine)
+	}
+	for promise, want := range map[locks.Promise]string{locks.FencedData: locks.LostUpdate, "exclusion": locks.DoubleHold} {
+		test := rundir.Test{Model: "lock", Promise: checker.Promise{Lock: string(promise)}}
+		for _, name := range []string{locks.LostUpdate, locks.DoubleHold, "stuck-lock"} {
+			if violatesModel(test, name) != (name == want) {
+				t.Errorf("%s: only %s violates the model; tried %s", promise, want, name)
+			}
 		}
 	}
 }

@@ -1,0 +1,122 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/facts/declared"
+	"github.com/faultline-dev/faultline/rundir"
+	"github.com/faultline-dev/faultline/workloads/register"
+)
+
+func TestACrashStateNeedsAnswersAfterBothStarts(t *testing.T) {
+	const both = "10 disk n1; 20 kill n1; 15 pause n1;"
+	for text, missing := range map[string]int{
+		both + "9 n1 read! b 1; 10 n1 read k 1; 11 n1 read! k 1; 20 n1 read k 1": 0,
+		both + "11 n1 read k 1; 12 n1 read! b 1; 21 n1 read k 1":                 1,
+		both + "20 n1 read k 1":      1,
+		both + "11 n1 read k 1":      1,
+		"10 disk n1; 11 n1 read k 1": 1,
+		"11 n1 read k 1":             2,
+	} {
+		rules := coverageOf(register.Workload(), rundir.Test{CrashState: &rundir.CrashState{}})
+		r := rules.Check(t.Context(), evidenceOf(t, text).History)
+		if strings.Count(r.Reason, "not all") != missing || (r.Verdict == checker.Valid) != (missing == 0) {
+			t.Errorf("%s: got %v", text, r)
+		}
+	}
+}
+
+// scenario returns a run that needs no other coverage than one fault.
+func scenario(t *testing.T, text string) Evidence {
+	t.Helper()
+	e := evidenceOf(t, "1 n1 write k 1; 2 n1 read k 1;"+text)
+	e.Test.Scenario, e.Test.Coverage.Faults = "script", []string{"kill"}
+	return e
+}
+
+func TestAScenarioNeedsItsFaults(t *testing.T) {
+	for text, valid := range map[string]bool{"3 kill n1": true, "3 kill? n1": false, "": false} {
+		if res := judged(t, register.Workload(), scenario(t, text)); (res.Verdict == checker.Valid) != valid {
+			t.Errorf("%q: got %v: %s", text, res.Verdict, res.Why())
+		}
+	}
+}
+
+func TestAReplayOfAnotherBuildMustRepeatItsAnomaly(t *testing.T) {
+	for text, want := range map[string]checker.Verdict{"": checker.Unknown, "4 n1 read k 7": checker.Invalid} {
+		e := scenario(t, "3 kill n1;"+text)
+		e.Test.Replays = &rundir.Build{}
+		res := judged(t, register.Workload(), e)
+		if res.Verdict != want || (res.Reason != "") != (want == checker.Unknown) {
+			t.Errorf("%q: got %v, %q", text, res.Verdict, res.Reason)
+		}
+	}
+}
+
+func TestValidRoundsClaimOnlyTheFaultsThatWerePlayed(t *testing.T) {
+	for rounds, want := range []string{"[kill pause]", "[kill]"} {
+		e := scenario(t, "3 kill n1")
+		e.Test.Nemesis, e.Test.Rounds = []string{"kill", "pause"}, make([]rundir.Round, rounds)
+		if got := fmt.Sprint(judged(t, register.Workload(), e).Nemesis); got != want {
+			t.Errorf("%d rounds: got %s", rounds, got)
+		}
+	}
+}
+
+func TestAServiceThatAFaultHasSparedGetsAWarning(t *testing.T) {
+	e := evidenceOf(t, "1 kill n1; 2 kill? n2; 3 pause n1+n2; 4 client:cut clients")
+	e.Test.Services = []rundir.Service{{Name: "app", Nodes: []string{"n1"}}, {Name: "db", Nodes: []string{"n2"}}}
+	got := judged(t, register.Workload(), e).Warnings
+	if !slices.Equal(got, []string{"not tested: kill never took effect on db"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestThePathsOfAProgram(t *testing.T) {
+	h := evidenceOf(t, `1 request:lose clients; 2 request:lose? clients; 3 kill n1
+		10 n1 acquire k {"owner":"a"}; 12 n1 release k {"owner":"a"}`).History
+	ttl := func(text string) map[string]string { return map[string]string{"ttl": text} }
+	for i, c := range []struct {
+		test rundir.Test
+		want []int
+	}{
+		{rundir.Test{}, nil},
+		{rundir.Test{Client: "app", Scenario: "script"}, nil},
+		{rundir.Test{Client: "app", Workload: declared.Workload}, nil},
+		{rundir.Test{Client: "app", Options: ttl("1s")}, []int{1}},
+		{rundir.Test{Client: "app", Model: "lock", Options: ttl("1s")}, []int{1, 1}},
+		{rundir.Test{Client: "app", Model: "lock", Options: ttl("2s")}, []int{0, 1}},
+	} {
+		var got []int
+		for _, p := range programPaths(c.test, h) {
+			got = append(got, p.Count)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("case %d: got %v; want %v", i, got, c.want)
+		}
+	}
+}
+
+func TestConvergenceNeedsTheCopiesOfTheNodes(t *testing.T) {
+	const valid, invalid, unknown = checker.Valid, checker.Invalid, checker.Unknown
+	for _, c := range []struct {
+		preflight     *rundir.Preflight
+		nodes         int
+		byReads, want checker.Verdict
+	}{
+		{nil, 3, valid, valid},
+		{&rundir.Preflight{}, 3, valid, unknown},
+		{&rundir.Preflight{}, 1, valid, valid},
+		{&rundir.Preflight{OwnCopies: []string{"n1"}}, 3, valid, valid},
+		{&rundir.Preflight{ComparedBy: "digest"}, 3, unknown, valid},
+		{&rundir.Preflight{ComparedBy: "digest"}, 3, invalid, invalid},
+	} {
+		if got := convergence(c.byReads, &rundir.Results{Preflight: c.preflight, Nodes: c.nodes}); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
