@@ -143,8 +143,11 @@ func TestTheOldestRunsGetTheirPromise(t *testing.T) {
 		system, option string
 		known          bool
 	}{
-		{"redis", "other", true}, {"redis", "wait", false}, {"redis", "ttl", false},
-		{"bare", "other", false}, {"other", "other", false},
+		{"redis", "other", true},
+		{"redis", "wait", false},
+		{"redis", "ttl", false},
+		{"bare", "other", false},
+		{"other", "other", false},
 	} {
 		old := rundir.Test{System: c.system, Model: "cache", Options: map[string]string{c.option: "wrong"}}
 		got, err := completed(old, cache.Workload(), &history.History{}, systems)

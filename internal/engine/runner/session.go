@@ -191,8 +191,7 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 	t.Caches = cmp.Or(s.Caches, &cacheprobe.Memory{})
 	t.Relayable = j.CanIntercept() == nil && test.Options["tls"] != "true" // the relay changes the nodes' addresses
 	t.Running = on.Addressed || on.Shared
-	t.WatchLeaders, t.SyncSetup = j.WatchesLeaders(), j.SyncsSetup()
-	t.WatchReplication, t.DeclaredRisks = j.WatchesReplication(), j.DeclaredRisks()
+	t.takeDecisionsOf(j)
 	contained := t.Driver != nil && t.Driver.InContainer()
 	declared := t.Driver != nil && t.Driver.Declaration().Observers != nil // an application is slow to start again
 	if t.System.Learn != nil && !contained && !declared {
@@ -342,4 +341,12 @@ func (s Session) log(format string, args ...any) {
 	if s.Log != nil {
 		s.Log(fmt.Sprintf(format, args...))
 	}
+}
+
+// takeDecisionsOf copies what a job has decided from its system and its faults.
+func (t *Test) takeDecisionsOf(j job.Job) {
+	t.WatchLeaders = j.WatchesLeaders()
+	t.WatchReplication = j.WatchesReplication()
+	t.SyncSetup = j.SyncsSetup()
+	t.DeclaredRisks = j.DeclaredRisks()
 }

@@ -44,7 +44,7 @@ func open(t *testing.T, name string) recorded {
 	}
 	archive, err := zip.OpenReader("testdata/runs.zip")
 	must(err)
-	defer archive.Close()
+	defer archive.Close() //nolint:errcheck // it was only read
 	files, err := fs.Sub(archive, name)
 	must(err)
 	path := t.TempDir()
@@ -116,6 +116,7 @@ func (r recorded) allReads(from time.Duration) (found []int) {
 }
 
 func TestDamageInRecordedRuns(t *testing.T) {
+	t.Parallel()
 	for name, readsAreFresh := range map[string]bool{
 		"sentinel-set": true, "sentinel-register": true, "cluster-set": true, "single-set": true,
 		"zookeeper-register": false, "etcd-register": false,

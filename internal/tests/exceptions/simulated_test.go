@@ -134,6 +134,7 @@ func (x exception) damages(c replicated.Config, level checker.Guarantee) []repli
 }
 
 func TestARollbackCoversNoOtherLoss(t *testing.T) {
+	t.Parallel()
 	tried := map[string]bool{}
 	for seed, x := range exceptions(t) {
 		form := fmt.Sprint(x.Text, x.Fault, x.Needs, x.Bound) // one bug has an entry for each number of threads
