@@ -117,6 +117,9 @@ func TestOnlyAReplicaLags(t *testing.T) {
 	})
 	run, a := caseOf(t, atPrimary)
 	a.Ops = slices.Delete(a.Ops, 1, 2)
+	if !meets(run, a, needs(cause.OtherServer)) {
+		t.Error("without a primary, any server may lag")
+	}
 	for _, run.Program = range []bool{false, true} {
 		if meets(run, a, want) != run.Program {
 			t.Errorf("want %v: only the history of a program hides its servers", run.Program)

@@ -78,6 +78,7 @@ func TestWhichWitnessesARollbackExplains(t *testing.T) {
 		{"lost-write", "11 n1 write k 1; 23 n2 write k 2; 40 n2 read k 1", false},
 		{"lost-write", "1 n1 write k 1; 11 n1 write k 2; 40 n2 cas k [1,3]", true},
 		{"duplicated", "11 n1 dequeue k 1; 40 n2 dequeue k 1", true},
+		{"stale-read", "11 n1 write k 1; 30 n2 read k null; 40 n2 read k null", true},
 		{"lost", "", true},
 	} {
 		e := evidenceOf(t, cutOff+c.text)
@@ -136,5 +137,15 @@ func TestDecideCountsAllAnomaliesAndDescribesAFew(t *testing.T) {
 	r := m.Decide(t.Context(), e.History, checker.Result{Verdict: checker.Valid})
 	if len(r.Anomalies) != checker.MaxAnomalies || r.Count()["stale-read"].Count != 20 {
 		t.Errorf("got %d examples of %v", len(r.Anomalies), r.Count())
+	}
+}
+
+func TestAnAnomalyWithoutAKeyNeedsSomeUndoneOperation(t *testing.T) {
+	for text, want := range map[string]bool{"11 n1 txn b []": true, "13 n2 txn b []": false} {
+		e := evidenceOf(t, cutOff+text+"; 30 n2 txn k []")
+		a := checker.Anomaly{Name: "G-single", Ops: []int{e.History.Index(1)}}
+		if got := rollback.Reaches(e.History, failovers(e))[0].Explains(a); got != want {
+			t.Errorf("%s: got %v", text, got)
+		}
 	}
 }

@@ -136,7 +136,9 @@ func TestWhatACrashCanUndo(t *testing.T) {
 		"a replica takes over":                       {replaced, ""},
 		"the old primary goes on":                    {replaced + "16 n1 write k 2", "10: n1 7-15 n2 7-12"},
 		"the fail-over comes later":                  {followed + "16 promoted n2", "10: n1 7-15 n2 7-16"},
+		"or is abandoned":                            {followed + "12 promoted n2; 17-30 n2 follows n1", "10: n1 7-15 n2 7-12"},
 		"or in another shard":                        {alone + "0-9 n4 follows n3; 12 promoted n4", "10: n1 7-15"},
+		"two primaries at once":                      {"9 n1 write k 1; 9 n2 write b 1; 10-15 kill n1+n2", "10: n1 7-15; 10: n2 7-15"},
 		"a kill without effect":                      {"9 n1 write k 1; 10-15 kill? n1", ""},
 		"a power cut that loses nothing still kills": {"9 n1 write k 1; 10-15 disk? n1", "10: n1 7-15"},
 	} {
@@ -209,6 +211,32 @@ func TestClause(t *testing.T) {
 	} {
 		if got := rollback.Clause(r); got != want {
 			t.Errorf("got %q; want %q", got, want)
+		}
+	}
+}
+
+func TestCrashesAtOneTimeAreNotMerged(t *testing.T) {
+	e := evidenceOf(t, "9 n1 write k 1; 9 n2 write b 1; 10-15 kill n1+n2")
+	if got := rollback.Merge(crashes(e), crashes(e)); len(got) != 2 {
+		t.Errorf("got %v", got)
+	}
+	e.Faults[0].Targets = nil
+	if got := windows(crashes(e)); !strings.HasPrefix(got, "10: all 7-") {
+		t.Errorf("with unknown targets: got %q", got)
+	}
+}
+
+func TestTheServersOfAKeyAreOneShard(t *testing.T) {
+	e := evidenceOf(t, "1 n1 write k 1; 2 n2 read k 1; 3 n3 read! k 1; 4 n4 write b 1")
+	if got := fmt.Sprint(e.Shard("n1")); got != "[n2]" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestAFaultMayHaveActedUnlessItWasMeasured(t *testing.T) {
+	for _, s := range []faults.Span{{}, {Ended: true, Unmeasured: "timeout"}, {TookEffect: true, Irrelevant: true}} {
+		if got := rollback.MayHaveActed(s); got == s.Irrelevant {
+			t.Errorf("%+v: got %v", s, got)
 		}
 	}
 }

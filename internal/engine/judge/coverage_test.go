@@ -120,3 +120,21 @@ func TestConvergenceNeedsTheCopiesOfTheNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInterruptionKeepsOtherReasons(t *testing.T) {
+	for _, r := range []checker.Result{{Verdict: checker.Valid}, {Reason: checker.TimeLimit}} {
+		if got := blamingInterruption(r).Reason; got != r.Reason {
+			t.Errorf("%v: got %q", r, got)
+		}
+	}
+}
+
+func TestComparedCopiesCoverNodesThatForward(t *testing.T) {
+	e := evidenceOf(t, "1 n1 write k 1; 90 n1 read k 1; 90 n2 read k 1; 90 n3 read k 1")
+	for _, by := range []string{"", "digest"} {
+		e.Test.Preflight = &rundir.Preflight{OwnCopies: []string{"n1"}, ComparedBy: by}
+		if got := judged(t, register.Workload(), e).Power.Uncompared; (got == nil) != (by != "") {
+			t.Errorf("compared by %q: got %v", by, got)
+		}
+	}
+}

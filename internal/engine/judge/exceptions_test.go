@@ -150,6 +150,8 @@ func TestWhatAPromiseWithUntilCovers(t *testing.T) {
 		expect(t, register.Workload(), ofFile(t, promise, crashed+"90 n1 read k null"), "documented")
 		expect(t, register.Workload(), ofFile(t, promise, crashed+"50 n1 write k 2; 90 n1 read k 1"), "bug")
 	}
+	added := ofFile(t, "linearizable:until-crash", "1 n1 add k 1; 10-15 kill n1; 90 n1 read k 0")
+	expect(t, counter.Workload(), added, "documented")
 	const written = cutOff + "1 n1 write k 1; 11 n1 write k 2;"
 	expect(t, register.Workload(), ofRedis(t, "mode=sentinel", written+"90 n2 read k 1"), "documented")
 	expect(t, register.Workload(), ofRedis(t, "mode=sentinel", written+"90 n2 read k null"), "bug")
@@ -325,5 +327,20 @@ func TestARunWithoutBoundsHasNoBugAndIsNotValid(t *testing.T) {
 	res, err := checkWithDetails(t.Context(), register.Workload(), e.withoutBounds(boundsTooSlow), details{})
 	if err != nil || res.Verdict != checker.Unknown || res.Reason != boundsTooSlow {
 		t.Errorf("got %v, %q, %v", res.Verdict, res.Reason, err)
+	}
+}
+
+func TestWhichRunsAllowOldReads(t *testing.T) {
+	if !ofFile(t, "eventual", "").allowsOldReads() || !ofRedis(t, "reads=replica", "").allowsOldReads() {
+		t.Error("a system file or a replica may return old values")
+	}
+}
+
+func TestAWeakQueueIsJudgedOnlyAtItsEnd(t *testing.T) {
+	e := Evidence{Test: rundir.Test{Model: "queue"}}
+	for name, want := range map[string]bool{"linearizable": false, "eventual": true} {
+		if got := e.remainder(queue.Workload(), level(t, name), nil).NeedsEnd; got != want {
+			t.Errorf("%s: got %v", name, got)
+		}
 	}
 }

@@ -212,3 +212,15 @@ func TestOnlyCompleteLogsShowPaths(t *testing.T) {
 		}
 	}
 }
+
+func TestTheOldestRunOfACacheNeedsItsSystem(t *testing.T) {
+	e := evidenceOf(t, "1 n1 get k null")
+	e.Test = rundir.Test{Format: 1, System: "redis", Model: "cache"}
+	f := stored(t, e, "")
+	for _, systems := range [][]clients.System{nil, {redis.System()}} {
+		_, _, err := CheckFolder(t.Context(), cache.Workload(), f, rundir.CheckBudget{}, systems...)
+		if (err != nil) != (systems == nil) {
+			t.Errorf("with %d systems: got %v", len(systems), err)
+		}
+	}
+}
