@@ -108,6 +108,19 @@ func TestACaseIsLostOnlyByItsOwnEndedRuns(t *testing.T) {
 	}
 }
 
+func TestFailFastGoesOnAfterACaseWithoutAVerdict(t *testing.T) {
+	for second, want := range map[string]int{"none": 2, "stale": 1} {
+		s, err := Read(strings.NewReader("{name: s, runs: [{bug: unknown}, {bug: "+second+"}]}"), "s.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		m := Sum(s, Execute(t.Context(), s, Options{Run: played, Now: fixed(), FailFast: true}))
+		if got := m.Conclusion(); got.ExitCode != want {
+			t.Errorf("got %+v; want the exit code %d", got, want)
+		}
+	}
+}
+
 func TestRepetitionsCountUpFromTheSeedOfTheirCase(t *testing.T) {
 	if got := SeedOf(1, Case{Test: faultline.Test{Seed: 7}}, 2); got != 9 {
 		t.Errorf("got %d", got)

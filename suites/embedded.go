@@ -50,7 +50,7 @@ func Expand(names []string) []string {
 
 // Open reads a suite from a file. path may also be the name of a bundled suite.
 func Open(path string) (Suite, error) {
-	f, err := rundir.OpenFile(path)
+	f, err := openText(path)
 	if err != nil {
 		if b, e := embedded.ReadFile(path + ".yaml"); e == nil {
 			return Read(bytes.NewReader(b), path+".yaml")
@@ -59,4 +59,20 @@ func Open(path string) (Suite, error) {
 	}
 	defer f.Close()
 	return Read(f, path)
+}
+
+// openText opens a file unless it is a program. A fresh build of etcd has the same name as etcd's suite.
+func openText(path string) (*os.File, error) {
+	f, err := rundir.OpenFile(path)
+	if err != nil {
+		return nil, err
+	}
+	// The header of an executable has four zero bytes in a row, which text has in no encoding.
+	var header [64]byte
+	n, _ := f.ReadAt(header[:], 0) // Read reports errors
+	if bytes.Contains(header[:n], make([]byte, 4)) {
+		_ = f.Close()
+		return nil, fmt.Errorf("%s is not a text file (to test a build of a server, name it with --binary)", path)
+	}
+	return f, nil
 }

@@ -78,7 +78,7 @@ type Options struct {
 
 // Execute performs all runs of the suite except those in o.Done, and returns the outcomes of all
 // runs in order. It starts no further run when the suite's time budget is used up or ctx is done.
-// With FailFast, it also stops as soon as a case can no longer have the expected result.
+// With FailFast, it also stops as soon as a case has failed, or could not be tested.
 func Execute(ctx context.Context, s Suite, o Options) []Outcome {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -239,15 +239,17 @@ func stateOf(e Expect, r rundir.Results, err error) State {
 	return Unexpected
 }
 
-// lost reports whether so many runs of case c have failed that the case can no longer pass.
+// lost reports whether so many runs of case c have failed that the case can no longer pass. A case
+// that only lacks verdicts has not failed, and a later case may still find a violation.
 func (x *execution) lost(c int) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	bad := 0
+	bad, failed := 0, false
 	for _, o := range x.outcomes {
 		if o.Case == c && o.State != Waiting && o.State != Running && o.State != Expected {
 			bad++
+			failed = failed || o.State != Undecided
 		}
 	}
-	return bad > x.s.Cases[c].Of-x.s.Cases[c].Need
+	return failed && bad > x.s.Cases[c].Of-x.s.Cases[c].Need
 }

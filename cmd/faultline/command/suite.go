@@ -206,7 +206,8 @@ func runSuites(ctx context.Context, env *Env, f *suiteFlags, paths []string) err
 			return err // no case of the suite was run
 		}
 		sums = append(sums, m)
-		if f.failFast && m.State() != suites.Expected || ctx.Err() != nil {
+		failed := m.State() != suites.Expected && m.State() != suites.Undecided
+		if f.failFast && failed || ctx.Err() != nil {
 			break
 		}
 	}
