@@ -32,6 +32,7 @@ import (
 //	Interval     time.Duration     // the mean time between two faults of one kind
 //	Version      string            // of the system
 //	Image        string            // to run instead of one that faultline builds
+//	Binary       string            // a file with your build of the server: a Linux executable, or a jar
 //	Plan         string            // a file with a schedule, or a schedule in braces; it replaces Nemesis
 //	FaultFile    string            // defines custom faults as commands
 //	CheckTimeout time.Duration     // for each checker

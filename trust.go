@@ -24,6 +24,8 @@ import (
 // have the same meaning as in Test.
 type Trust struct {
 	On, Image, Version, System, Addresses, Target, FaultFile string
+	// Binary is the file with a build of the server. Either it or Image replaces the recorded image or binary.
+	Binary string
 	// Client is the command of a client program.
 	Client string
 	// Options may contain options of a system file, and options for connecting to running nodes.
@@ -38,6 +40,7 @@ func (l Lab) OpenUntrusted(path string, trust Trust) (Run, error) {
 	run, err := Open(path)
 	t := &run.Test
 	on, _ := l.parts().Environment(t.On) // Replay reports an unknown one
+	ownBuild := trust.Image != "" || trust.Binary != ""
 	switch declared := systemfile.Is(t.System); {
 	case err != nil:
 	case t.Addresses != "" && trust.Addresses == "":
@@ -54,9 +57,11 @@ func (l Lab) OpenUntrusted(path string, trust Trust) (Run, error) {
 		err = badinput.Errorf("%s would start the client %.200q; if you trust it, repeat it with --client", path, t.Client)
 	case t.Client == "" && trust.Client != "":
 		err = badinput.Errorf("%s did not use --client; omit it", path)
-	case t.Image != "" && trust.Image == "":
+	case t.Binary != "" && !ownBuild:
+		err = badinput.Errorf("%s would start the program %q; if you trust it, name it with --binary", path, t.Binary)
+	case t.Image != "" && !ownBuild:
 		err = badinput.Errorf("%s would start the container image %q, which faultline did not build; if you trust it, name it with --image", path, t.Image)
-	case trust.Version == "" && trust.Image == "" && l.unlisted(t.System, t.Version):
+	case trust.Version == "" && !ownBuild && l.unlisted(t.System, t.Version):
 		err = badinput.Errorf("%s would download, build and start %s %q, a version that faultline does not list; if you trust it, name it with --version", path, t.System, t.Version)
 	case declared && trust.System == "":
 		err = badinput.Errorf("%s would start the commands of the system file %q; if you trust it, name it with --system", path, t.System)
@@ -66,7 +71,8 @@ func (l Lab) OpenUntrusted(path string, trust Trust) (Run, error) {
 	if err != nil {
 		return run, err
 	}
-	t.Image, t.System, t.Addresses = cmp.Or(trust.Image, t.Image), cmp.Or(trust.System, t.System), cmp.Or(trust.Addresses, t.Addresses)
+	t.Image, t.Binary = trust.Image, trust.Binary
+	t.System, t.Addresses = cmp.Or(trust.System, t.System), cmp.Or(trust.Addresses, t.Addresses)
 	t.FaultFile, t.Target, t.Version = cmp.Or(trust.FaultFile, t.FaultFile), cmp.Or(trust.Target, t.Target), cmp.Or(trust.Version, t.Version)
 	t.Client = trust.Client
 	given := maps.Clone(trust.Options)

@@ -29,6 +29,8 @@ type Environment struct {
 	Shared bool
 	// Images is true if users can choose the container images of nodes.
 	Images bool
+	// Binaries is true if the nodes can run from Setup.Binary.
+	Binaries bool
 	// Addressed is true if the nodes are already running, and users specify their addresses or a target.
 	Addressed bool
 	// Adopted is true if the running nodes are containers that a Go test has started only for itself. Faultline
@@ -77,6 +79,8 @@ type Setup struct {
 	Options             map[string]string
 	Version, Image, Bug string
 	Nodes               []string // names of the nodes
+	// Binary is the file with the user's build of the server, or "".
+	Binary string
 	// Addresses lists the addresses of nodes that are already running, in the format of
 	// ParseAddresses.
 	Addresses string

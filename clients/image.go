@@ -34,6 +34,24 @@ type Image struct {
 	// Release returns the published builds of a version, or nil if the image for this version has
 	// another source. Such an image has no entry point that containers can rely on.
 	Release func(version string) (*Release, error)
+	// Binary is set if users can test their own build of the server with --binary.
+	Binary *Binary
+}
+
+// Binary describes the file that a build of a server produces: a Linux executable, or a jar.
+type Binary struct {
+	// Name is that of the executable in /usr/local/bin, or of the Maven artifact in /opt/lib.
+	Name string
+	// Example is the file's path in the server's source tree.
+	Example string
+	// Banner is an extended regular expression for a line that the executable prints for --version.
+	Banner string
+	// Class is set for a jar. It is the path of a class that the jar must contain.
+	Class string
+	// Companion is the Maven artifact that is built together with the jar, and must fit it.
+	Companion string
+	// Finish is a shell command that completes the image after its jars were replaced.
+	Finish string
 }
 
 // Release names two builds of the same version. faultline uses the package if micromamba is

@@ -20,11 +20,17 @@ import (
 func Environment(owner int) clients.Environment {
 	return clients.Environment{
 		Name: "docker", Images: true, Runs: runs, Compose: withRoles, Owned: Environment, ImageIDs: imageIDs,
+		Binaries: true,
 		// New connects to the engine and builds missing images.
 		New: func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {
 			project, err := projectOf(ctx, s)
 			if err != nil {
 				return nil, err
+			}
+			if s.Binary != "" {
+				if s.Image, err = imageOfBinary(ctx, s); err != nil {
+					return nil, err
+				}
 			}
 			c, err := New(Config{
 				Owner: owner, Nodes: s.Nodes, Ports: s.System.Ports, Pod: s.System.Pod, Images: s.System.Images, Options: s.Options,
@@ -41,6 +47,16 @@ func Environment(owner int) clients.Environment {
 			return c, nil
 		},
 	}
+}
+
+// imageOfBinary returns the image with the user's build of the server.
+func imageOfBinary(ctx context.Context, s clients.Setup) (string, error) {
+	engine, err := Open(ctx)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = engine.Close() }()
+	return images.Builder{Engine: engine, Progress: s.Log}.EnsureBinary(ctx, s.System, s.Binary)
 }
 
 // imageIDs implements clients.Environment.ImageIDs. The images that Compose files build follow from their folders.

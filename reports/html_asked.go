@@ -73,6 +73,7 @@ func (p *page) asked(t rundir.Test) {
 	add("Command", shell.Join(append([]string{"faultline"}, t.Argv...)...))
 	add("System", strings.TrimSpace(t.System+" "+t.Version))
 	add("Image", t.Image)
+	add("Binary", t.Binary)
 	add("Planted bug", bugWords(p.R))
 	add("Workload", t.Workload)
 	add("Faults", strings.Join(t.Nemesis, ", "))

@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/checkers/znodes"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/internal/facts/storeimage"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -27,6 +28,7 @@ func subject(r rundir.Results) string {
 	if r.Version != "" {
 		s += " " + r.Version
 	}
+	s += storeimage.Mark(r.Image, r.Binary)
 	if r.Client != "" {
 		s += fmt.Sprintf(" with the client %.80q", r.Client)
 	}

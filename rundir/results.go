@@ -51,6 +51,8 @@ type Results struct {
 	Run      string   `json:"run,omitempty"` // name of the run's folder
 	System   string   `json:"system"`
 	Version  string   `json:"version"`
+	Image    string   `json:"image,omitempty"`  // given with --image
+	Binary   string   `json:"binary,omitempty"` // given with --binary
 	Client   string   `json:"client,omitempty"` // the command given with --client
 	Bug      string   `json:"bug,omitempty"`    // name of the planted bug
 	BugDoc   string   `json:"bug_doc,omitempty"`

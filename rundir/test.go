@@ -19,6 +19,7 @@ type Test struct {
 	SystemFile  string            `json:"system_file,omitempty"` // path of the file that defines the system, if any
 	Version     string            `json:"version"`
 	Image       string            `json:"image,omitempty"`
+	Binary      string            `json:"binary,omitempty"` // the file given with --binary
 	Bug         string            `json:"bug,omitempty"`
 	BugDoc      string            `json:"bug_doc,omitempty"` // description of the planted bug
 	Workload    string            `json:"workload"`

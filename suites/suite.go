@@ -179,7 +179,7 @@ func (s Suite) Validate(lab faultline.Lab) error {
 }
 
 // A Release selects what a suite tests, in place of the same fields of its cases. Empty fields change nothing.
-type Release struct{ Version, Image, Bug string }
+type Release struct{ Version, Image, Bug, Binary string }
 
 // With returns the suite for another release of its system. It fails if the suite tests several systems.
 func (s Suite) With(r Release) (Suite, error) {
@@ -191,15 +191,15 @@ func (s Suite) With(r Release) (Suite, error) {
 	for i := range s.Cases {
 		t := &s.Cases[i].Test
 		systems = append(systems, cmp.Or(t.System, spec.DefaultSystem))
-		if r.Version != "" || r.Image != "" { // a case's own image would hide the version
-			t.Version, t.Image = r.Version, r.Image
+		if r.Version != "" || r.Image != "" || r.Binary != "" { // a case's own image would hide the version
+			t.Version, t.Image, t.Binary = r.Version, r.Image, r.Binary
 		}
 		t.Bug = cmp.Or(r.Bug, t.Bug)
 	}
 	slices.Sort(systems)
 	systems = slices.Compact(systems)
 	if len(systems) > 1 {
-		return Suite{}, fmt.Errorf("%s: --version, --image and --bug need a suite of one system, but this one tests %s",
+		return Suite{}, fmt.Errorf("%s: --version, --image, --binary and --bug need a suite of one system, but this one tests %s",
 			s.File, phrase.List(systems))
 	}
 	return s, nil

@@ -18,6 +18,7 @@ func image() clients.Image {
 	return clients.Image{
 		Name: "redis", Versions: []string{debianVersion, "8.8.0", "7.4.7", "7.4.0", "7.0.10", "7.0.4"}, Files: files,
 		Maintained: "8.8.0",
+		Binary:     &clients.Binary{Name: "redis-server", Example: "src/redis-server", Banner: "^Redis server v="},
 		Release:    release.Source{Conda: "redis-server", Official: "redis", Oldest: "6.2", Debian: debianVersion}.Of,
 	}
 }

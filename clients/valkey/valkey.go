@@ -67,6 +67,7 @@ func renamed(text string) string {
 func image() clients.Image {
 	return clients.Image{
 		Name: "valkey", Versions: []string{"9.1.0", "9.0.3"}, Files: embed.FS{},
+		Binary:  &clients.Binary{Name: "valkey-server", Example: "src/valkey-server", Banner: "^(Valkey s|S)erver v="},
 		Release: release.Source{Conda: "valkey-server", Official: "valkey/valkey", Oldest: "7.2"}.Of,
 	}
 }

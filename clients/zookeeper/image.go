@@ -20,6 +20,11 @@ func image() clients.Image {
 		Name: "zookeeper", Versions: []string{debianVersion, "3.9.6", "3.5.10"}, Files: files, Maven: artifacts,
 		Maintained: "3.9.6",
 		Copy:       map[string]string{"start": "usr/local/bin/faultline-zookeeper"},
+		Binary: &clients.Binary{
+			Name: "zookeeper", Example: "zookeeper-server/target/zookeeper-VERSION.jar",
+			Class: "org/apache/zookeeper/server/quorum/QuorumPeerMain.class", Companion: "zookeeper-jute",
+			Finish: "busybox rm -f /opt/classes.jsa && sh /opt/archive", // the old archive has the release's classes
+		},
 	}
 }
 

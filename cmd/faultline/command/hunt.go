@@ -60,6 +60,7 @@ crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be
   faultline hunt --system postgres --client "python3 shop.py" --only redeem,redeem
   faultline hunt --system etcd --version 3.5.12 --for 20m
   faultline hunt --system etcd --version 3.5.12 --for 20m --resume --against 3.7.3
+  faultline hunt --system etcd --binary bin/etcd --for 20m          your own build
   faultline hunt --system etcd --for 1h --ignore-known-bugs         fail only for new bugs
   faultline hunt --system etcd --for 1h --known accepted.yaml       fail only for other findings
   faultline hunt --system ./mystore.yaml --for 8h --shard 3/20      see 'faultline merge'
@@ -91,7 +92,7 @@ crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be
 		"rate": "operations per second in each run", "on": "where the nodes run: docker, kubernetes or local (default: docker if the system runs there)",
 	}
 	for _, x := range f.test.Fields() {
-		if chosen[x.Name] != "" || slices.Contains([]string{"system", "client", "version", "image", "bug", "faults", "seed", "check-timeout", "check-memory"}, x.Name) {
+		if chosen[x.Name] != "" || slices.Contains([]string{"system", "client", "version", "image", "binary", "bug", "faults", "seed", "check-timeout", "check-memory"}, x.Name) {
 			flags.Var(x, x.Name, cmp.Or(chosen[x.Name], x.Doc))
 		}
 	}
@@ -140,6 +141,9 @@ func (f *huntFlags) parse(env *Env) (err error) {
 }
 
 func (f *huntFlags) run(ctx context.Context, env *Env) error {
+	if err := env.checkBinaries(ctx, !f.silent(), f.test); err != nil {
+		return err
+	}
 	hunting := ctx
 	if f.limits.Caller != "" {
 		hunting = untilEnd(ctx, os.Stdin)

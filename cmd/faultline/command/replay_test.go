@@ -27,6 +27,18 @@ func TestReplayStartsNoForeignImage(t *testing.T) {
 	}
 }
 
+func TestReplayStartsOnlyTheBinaryThatTheUserNames(t *testing.T) {
+	recorded := rundir.Test{System: "etcd", On: "docker", Version: "3.8.0-alpha.0", Binary: "theirs"}
+	refusesReplay(t, recorded, "name it with --binary")
+	env, _ := quiet()
+	for _, trust := range []faultline.Trust{{Binary: "mine"}, {Image: "mine"}} {
+		run, err := env.OpenUntrusted(record(t, recorded).Path, trust)
+		if err != nil || run.Test.Binary != trust.Binary {
+			t.Errorf("%+v: got the binary %q, %v", trust, run.Test.Binary, err)
+		}
+	}
+}
+
 // TestReplayBuildsNoForeignVersion checks that replay builds a version that faultline does not list only
 // if the user also names it.
 func TestReplayBuildsNoForeignVersion(t *testing.T) {

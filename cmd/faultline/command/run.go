@@ -73,6 +73,7 @@ under partitions and kills; that needs neither Docker nor root.`,
   faultline run --system etcd --on docker --nemesis partition,kill,pause --time 30s
   faultline run --system etcd --on docker --nemesis partition --opt reads=serializable
   faultline run --system etcd --workload register,lock,cache --opt lock:ttl=2s
+  faultline run --system redis --binary src/redis-server    your own build
   faultline run --system ./mystore.yaml         your own store, see 'faultline init'
   faultline run --on sim --seeds 1..1000 --keep-going --shard 2/4 --json    see 'faultline merge'
   faultline run --on sim --seeds 1.. --for 8h
@@ -294,7 +295,7 @@ these runs that must show the anomaly. When --limit expires, it writes the small
 run found so far. The file shrink.json in its folder lists all attempts.
 
 For safety, some settings are not taken from the recorded run. As with replay, pass them
-again with --image, --version, --system, --nodes, --target, --faults or --opt.`,
+again with --image, --binary, --version, --system, --nodes, --target, --faults or --opt.`,
 		Example: `  faultline shrink runs/latest
   faultline shrink runs/latest --tries 10 --keep 0.3 --limit 20m`,
 		Args: cobra.ExactArgs(1),

@@ -55,6 +55,7 @@ Exit codes: 0 all cases passed, 1 a case failed, 2 a case had no verdict, 253 fa
 crashed (--resume continues the suite), 254 bad input (nothing was run), 255 a test could
 not be performed.`,
 		Example: `  faultline suite zookeeper --version 3.9.3
+  faultline suite etcd --binary bin/etcd
   faultline suite raft --bug stale-read
   faultline suite --parallel 2 --junit junit.xml --markdown "$GITHUB_STEP_SUMMARY" suite.yaml
   faultline suite --shard 2/4 suite.yaml
@@ -76,6 +77,8 @@ not be performed.`,
 	c.Flags().StringVar(&f.seed, "seed", "", "random seed (default: the suite's own, or a new one)")
 	c.Flags().StringVar(&f.release.Version, "version", "", "test this version of the suite's system")
 	c.Flags().StringVar(&f.release.Image, "image", "", "test this container image of the suite's system")
+	c.Flags().StringVar(&f.release.Binary, "binary", "",
+		"test your own build: the Linux executable of etcd, Redis or Valkey, or ZooKeeper's jar")
 	c.Flags().StringVar(&f.release.Bug, "bug", "", "plant this bug in a bundled store, to see the suite fail")
 	c.Flags().BoolVar(&f.ignoreKnownBugs, "ignore-known-bugs", false, "let known bugs pass even if a newer release fixes them")
 	c.Flags().BoolVar(&f.json, "json", false, "print the outcome of each case as JSON, and nothing else")
@@ -101,6 +104,9 @@ func (f *suiteFlags) parse(env *Env) (err error) {
 	}
 	if f.release.Version != "" && f.release.Image != "" {
 		return exit.Usagef("an image has its own version; give either --version or --image")
+	}
+	if f.release.Binary != "" && f.release.Version+f.release.Image != "" {
+		return exit.Usagef("--binary decides what is tested; omit --version and --image")
 	}
 	if f.base = rand.Uint64N(faultline.SeedLimit); f.seed == "" {
 		return nil
@@ -198,6 +204,9 @@ func runSuites(ctx context.Context, env *Env, f *suiteFlags, paths []string) err
 	if f.dry {
 		return listRuns(env, all)
 	}
+	if err := env.checkBinaries(ctx, !f.quiet && !f.json, testsOf(all)...); err != nil {
+		return err
+	}
 	var sums []suites.Summary
 	for _, s := range all {
 		m, e := runSuite(ctx, env, f, s)
@@ -232,6 +241,15 @@ func runSuites(ctx context.Context, env *Env, f *suiteFlags, paths []string) err
 		err = errors.Join(err, printSuites(env, sums))
 	}
 	return err
+}
+
+func testsOf(all []suites.Suite) (tests []faultline.Test) {
+	for _, s := range all {
+		for _, c := range s.Cases {
+			tests = append(tests, c.Test)
+		}
+	}
+	return tests
 }
 
 // writeEach writes all summaries to one file.

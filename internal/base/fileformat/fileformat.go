@@ -15,9 +15,9 @@ const (
 	// Schedule is the format of plan.json, and of the files for --plan.
 	Schedule = 3
 	// SuiteReport is the format of suite.json, and of each result that `suite --json` prints.
-	SuiteReport = 1
+	SuiteReport = 2
 	// Hunt is the format of hunt.jsonl and hunt.json.
-	Hunt = 5
+	Hunt = 6
 	// SystemFile is the format of system files, and of the files for --faults, which are a part of one.
 	SystemFile = 1
 )

@@ -180,7 +180,7 @@ func (h *hunt) checkOptions(parts spec.Parts, base spec.Test) ([]findings.Accept
 			"which the hunt of a program's own operations does not test")
 	}
 	if o.Against != "" {
-		base.Version, base.Image = o.Against, ""
+		base.Version, base.Image, base.Binary = o.Against, "", ""
 		if _, err := random.NewTests(parts, base); err != nil {
 			return nil, fmt.Errorf("--against %s: %w", o.Against, err)
 		}

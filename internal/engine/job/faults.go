@@ -105,6 +105,8 @@ func (j Job) canUpgrade() error {
 		return fmt.Errorf("%s has no versions that its nodes report", j.system.Name)
 	case !j.on.Images:
 		return fmt.Errorf("the %s environment cannot change the version of a node; use --on docker", j.on.Name)
+	case j.test.Binary != "":
+		return errors.New("--binary has only one version; use --version instead")
 	case j.test.Image != "":
 		return errors.New("--image has only one version; use --version instead")
 	case recreating >= 0:

@@ -1,11 +1,13 @@
 package job
 
 import (
+	"errors"
 	"os"
 	"slices"
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/internal/userbuild"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -13,7 +15,7 @@ import (
 // versions lack. ok is false if there is no image that this process can ask.
 func ToAskVersion(parts spec.Parts, t spec.Test) (_ Job, ok bool) {
 	system, err := parts.System(t.System)
-	if t.Image == "" || err != nil || system.Version == nil {
+	if spec.OwnBuild(t) == "" || err != nil || system.Version == nil {
 		return Job{}, false
 	}
 	if plan, err := os.Stat(t.Plan); err == nil && !plan.Mode().IsRegular() {
@@ -23,7 +25,7 @@ func ToAskVersion(parts spec.Parts, t spec.Test) (_ Job, ok bool) {
 	if err != nil || on.Remote != nil {
 		return Job{}, false
 	}
-	plain := spec.Test{System: t.System, Image: t.Image, On: t.On, Nemesis: "none"}
+	plain := spec.Test{System: t.System, Image: t.Image, Binary: t.Binary, On: t.On, Nemesis: "none"}
 	plain.Options = map[string]string{spec.VaryOption: "false"}
 	for name, value := range t.Options {
 		ofEnvironment := slices.ContainsFunc(on.Options, func(o options.Option) bool { return o.Name == name })
@@ -46,4 +48,19 @@ func ToAskVersion(parts spec.Parts, t spec.Test) (_ Job, ok bool) {
 func (j Job) Launches(version string) bool {
 	_, err := j.system.Pod(cluster.Launch{Node: j.nodes[0], Nodes: j.nodes, Options: j.sysOpts, Version: version})
 	return err == nil
+}
+
+// acceptsBinary returns an error if the test has a --binary from which the nodes cannot run.
+func (s subject) acceptsBinary(t spec.Test) error {
+	if t.Binary == "" {
+		return nil
+	}
+	_, err := userbuild.Open(s.system, t.Binary)
+	switch {
+	case t.Image != "":
+		return errors.New("give either --binary or --image")
+	case err == nil && !s.on.Binaries:
+		return errors.New("--binary needs --on docker")
+	}
+	return err
 }

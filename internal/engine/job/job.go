@@ -78,7 +78,7 @@ func (j Job) Record() rundir.Test {
 		Options: maps.Clone(t.Options), Plan: t.Plan, FaultFile: t.FaultFile, Client: t.Client, Engine: t.Engine, Replays: j.replays,
 		Check: rundir.CheckBudget{Timeout: j.budget.Time, Memory: j.budget.Memory}, Coverage: spec.Coverage(j.own),
 		Scenario: j.plan.Scenario, Services: j.recordedRoles(), CrashState: j.crash.describe(),
-		FirstStart: j.testsFirstStart(), Preflight: j.preflight(),
+		FirstStart: j.testsFirstStart(), Preflight: j.preflight(), Binary: t.Binary,
 	}
 	if slices.Contains(j.drawn, rundir.DrawnFaults) {
 		r.Coverage.Faults = []string{"none"} // the user has not requested any fault
@@ -198,6 +198,7 @@ func (j Job) Setup(w *workloads.Instance) clients.Setup {
 	s := clients.Setup{
 		System: j.system, Options: maps.Clone(j.sysOpts), Version: t.Version, Image: t.Image, Bug: t.Bug, Nodes: slices.Clone(j.nodes), Seed: t.Seed,
 		Addresses: t.Addresses, Access: spec.Subset(j.on.Options, t.Options), Params: map[string]string{}, Target: t.Target, Faults: j.plan.Faults(),
+		Binary: t.Binary,
 	}
 	clocks := w.Promise.Clocks
 	if j.beside != nil {

@@ -124,6 +124,9 @@ func (j Job) Reproduce(program, folder string) string {
 	if len(j.drawn) > 0 || j.plan.Scenario != "" { // the same seed makes the same choices again
 		t = j.given
 	}
+	if t.Binary != "" {
+		t.Version = "" // the file decides
+	}
 	t.CheckTimeout, t.CheckMemory = 0, ""
 	return t.Command(program)
 }
@@ -139,7 +142,9 @@ func (j Job) Confirmed() []string {
 	}
 	flags := [][2]string{{"--system", j.system.File}, {"--image", t.Image}, {"--nodes", t.Addresses}, {"--target", t.Target}, {"--faults", t.FaultFile}, {"--client", t.Client}}
 	asked = slices.Concat(asked, spec.ClientSources())
-	if !slices.Contains(j.system.Versions, t.Version) {
+	if t.Binary != "" {
+		flags = append(flags, [2]string{"--binary", t.Binary})
+	} else if !slices.Contains(j.system.Versions, t.Version) {
 		flags = append(flags, [2]string{"--version", t.Version})
 	}
 	if versions := UnlistedUpgrades(j.system, j.plan); versions != "" {

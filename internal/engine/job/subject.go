@@ -90,10 +90,13 @@ func choose(p spec.Parts, t spec.Test, nodes int) (s subject, _ spec.Test, err e
 	if err := s.accepts(t); err != nil {
 		return s, t, err
 	}
+	if err := s.acceptsBinary(t); err != nil {
+		return s, t, err
+	}
 	if s, err = s.withRoles(t, nodes); err != nil {
 		return s, t, err
 	}
-	if t.Image != "" && !s.system.Composed || s.on.Addressed {
+	if spec.OwnBuild(t) != "" && !s.system.Composed || s.on.Addressed {
 		t.Version = p.ImageVersion // if it is empty, the nodes will report their version
 	} else if t.Version == "" && len(s.system.Versions) > 0 {
 		t.Version = s.system.Versions[0]

@@ -270,6 +270,7 @@ func describe(t rundir.Test) rundir.Results {
 		On: t.On, Seed: t.Seed, Nodes: len(t.Nodes), Concurrency: t.Concurrency, Started: t.Started, Settings: t.About.Modes,
 		CrashState: t.CrashState, Load: t.Load, Failover: t.About.Failover, Failovers: t.Failovers,
 		Assumed: t.About.Assumed, FirstStart: t.FirstStart, Rounds: t.Rounds, Preflight: t.Preflight,
+		Image: t.Image, Binary: t.Binary,
 	}
 }
 

@@ -123,7 +123,7 @@ func (c *Core) open(folder, version string) (s stored, err error) {
 	// Only the user decides which programs run, even if somebody has changed the folder.
 	given := c.Subject.Test
 	t.System, t.Image, t.Version = spec.WithDefaults(given).System, given.Image, c.Subject.Version
-	t.FaultFile, t.On, t.Client = given.FaultFile, given.On, given.Client
+	t.FaultFile, t.On, t.Client, t.Binary = given.FaultFile, given.On, given.Client, given.Binary
 	for _, o := range spec.ClientSources() {
 		delete(t.Options, o.Name)
 		if given.Options[o.Name] != "" {
@@ -131,7 +131,7 @@ func (c *Core) open(folder, version string) (s stored, err error) {
 		}
 	}
 	if version != "" {
-		t.Version, t.Image = version, ""
+		t.Version, t.Image, t.Binary = version, "", ""
 	}
 	for _, o := range c.Subject.System.Options {
 		if release.Before(t.Version, o.Since) {

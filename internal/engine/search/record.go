@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/contents"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
 	"github.com/faultline-dev/faultline/internal/engine/search/policy"
+	"github.com/faultline-dev/faultline/internal/facts/storeimage"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -151,7 +152,9 @@ func (r *Record) Adopt(other *Record, dir string) {
 }
 
 // Subject returns the system with its version.
-func (h Header) Subject() string { return strings.TrimSpace(h.System + " " + h.Version) }
+func (h Header) Subject() string {
+	return strings.TrimSpace(h.System+" "+h.Version) + storeimage.Mark(h.Test.Image, h.Test.Binary)
+}
 
 // Searched returns how long the searches have taken, without the examination of the findings.
 func (r *Record) Searched() time.Duration { return r.searched }

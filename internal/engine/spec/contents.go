@@ -3,6 +3,7 @@ package spec
 import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/contents"
+	"github.com/faultline-dev/faultline/internal/userbuild"
 )
 
 // ContentsOf names the files and images on which the results of a resolved test depend.
@@ -11,6 +12,6 @@ func ContentsOf(t Test, system clients.System, on clients.Environment) contents.
 		System: system, On: on, Options: Subset(system.Options, t.Options), Version: t.Version,
 		Client: t.Client, ClientDir: t.Options[ClientDir],
 		Images: []string{t.Image, t.Options[ClientImage]},
-		Files:  []string{t.Plan, t.FaultFile},
+		Files:  append(userbuild.Files(system, t.Binary), t.Plan, t.FaultFile),
 	}
 }

@@ -62,6 +62,7 @@ func (t *Test) Fields() []Field {
 		field("interval", &t.Interval, "", "mean time between injections of the same fault (default: depends on --time and on the system's fail-over time and leases)", duration(0)),
 		text("version", &t.Version, "", "version of the system, or of each store like redis=8.8.0; see 'faultline list systems'"),
 		text("image", &t.Image, "", "container image to run instead of the one that faultline builds; for two stores, like postgres=IMAGE"),
+		text("binary", &t.Binary, "", "test your own build: the Linux executable of etcd, Redis or Valkey, or ZooKeeper's jar"),
 		text("plan", &t.Plan, "", "run the faults of this schedule instead of random ones: a schedule file, or the schedule itself in braces"),
 		text("faults", &t.FaultFile, "", "a YAML file with your own faults: the commands that start, revert and probe them"),
 		field("check-timeout", &t.CheckTimeout, "1m0s", "time limit of each check", duration(1)),

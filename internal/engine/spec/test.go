@@ -42,6 +42,7 @@ type Test struct { //nolint:recvcheck // Fields sets the fields
 	Interval    time.Duration // mean time between injections of the same fault
 	Version     string        // of the system
 	Image       string        // container image to run instead of one that faultline builds
+	Binary      string        // file with the user's build of the server: a Linux executable, or a jar
 	Plan        string        // file with a schedule of faults, or the schedule itself in braces; replaces Nemesis
 	FaultFile   string        // file that defines custom faults as commands
 	// CheckTimeout and CheckMemory are the limits of each checker.
@@ -71,10 +72,13 @@ func WithFailover(t Test, takes time.Duration) Test {
 	return t
 }
 
+// OwnBuild returns the image or the file from which the user wants the servers to run, or "".
+func OwnBuild(t Test) string { return cmp.Or(t.Image, t.Binary) }
+
 // String describes the test in one line.
 func (t Test) String() string {
 	system := []string{t.System}
-	for _, part := range []struct{ word, value string }{{"", t.Version}, {"from ", t.Image}, {"in ", t.Target}, {"with the bug ", t.Bug}, {"with the client ", t.Client}} {
+	for _, part := range []struct{ word, value string }{{"", t.Version}, {"from ", OwnBuild(t)}, {"in ", t.Target}, {"with the bug ", t.Bug}, {"with the client ", t.Client}} {
 		if part.value != "" {
 			system = append(system, part.word+part.value)
 		}
@@ -157,6 +161,7 @@ func Recorded(r rundir.Test) Test {
 		Nodes: len(r.Nodes), Concurrency: strconv.Itoa(r.Concurrency), Keys: r.Keys, Rate: r.Rate, Interval: r.Interval,
 		Version: r.Version, Image: r.Image, Plan: r.Plan, CheckTimeout: r.Check.Timeout, CheckMemory: strconv.FormatInt(r.Check.Memory, 10),
 		Options: r.Options, Seed: r.Seed, Addresses: r.Addresses, Target: r.Target, FaultFile: r.FaultFile, Client: r.Client, Engine: r.Engine,
+		Binary: r.Binary,
 	}
 	switch {
 	case t.Plan != "":

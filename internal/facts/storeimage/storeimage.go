@@ -49,3 +49,15 @@ func Check(flag string, stores []string) error {
 	}
 	return nil
 }
+
+// Mark returns what follows a version in headlines, so that nobody blames a release for the user's own build.
+// It is "" without --image and --binary.
+func Mark(image, binary string) string {
+	switch {
+	case binary != "":
+		return " (your binary)"
+	case image != "":
+		return " (your image)"
+	}
+	return ""
+}

@@ -80,6 +80,7 @@ var rules = map[string]rule{
 	"internal/facts":          {"history", ""},
 	"internal/checkers":       {checkers, porcupine},
 	"internal/exit":           {"history checker", ""},
+	"internal/userbuild":      {systems, small},
 	"internal/contents":       {systems, small},
 	"internal/crashfs":        {"", ""},
 	"internal/network":        {"cluster pods/agent", "... -github.com/spf13/... -github.com/moby/... -k8s.io/..."},
