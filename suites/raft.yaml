@@ -2,7 +2,7 @@
 name: raft
 description: >-
   The bundled Raft store's registers, locks and caches under partitions, kills and pauses, on real processes and in
-  the simulator.
+  the simulator. The simulator also tests watches, sessions, elections and power cuts.
 defaults:
   system: raft
   on: local
@@ -63,6 +63,53 @@ runs:
     nemesis: [partition, "kill:leader", pause]
     interval: 3s
     repeat: 3
+  - name: simulated registers, all nodes restart
+    <<: *simulated
+    workload: register
+    nemesis: ["restart:all"] # afterwards, no node knows which entries are committed
+    interval: 1500ms
+    repeat: 5
+  - name: simulated registers, power cuts
+    <<: *simulated
+    workload: register
+    nemesis: ["disk:lose-unsynced", "disk:torn", kill]
+    interval: 3s
+    repeat: 5
+  - name: simulated registers, many elections
+    <<: *simulated
+    workload: register
+    nemesis: ["restart:leader", partition, "delay:all"]
+    interval: 1s
+    opts: {delay.by: 50ms, delay.for: 8s, delay.interval: 10s} # with slow messages, candidates overlap
+    repeat: 10
+  - name: simulated registers, lost messages
+    <<: *simulated
+    workload: register
+    nemesis: ["restart:leader", "loss:all"]
+    interval: 1s
+    opts: {loss.p: 0.2, loss.for: 8s, loss.interval: 10s} # many requests are unanswered when their leader restarts
+    repeat: 10
+  - name: simulated watches
+    <<: *simulated
+    workload: watch
+    nemesis: [partition, kill, "admin:compact"]
+    interval: 4s
+    opts: {watchers: 10} # few enough for short runs
+    repeat: 10
+  - name: simulated sessions
+    <<: *simulated
+    workload: session
+    nemesis: [partition, "kill:leader", restart]
+    interval: 4s
+    repeat: 10
+  - name: simulated elections
+    <<: *simulated
+    workload: election
+    nemesis: [partition, kill, "pause:clients"]
+    interval: 5s
+    opts: {ttl: 500ms} # shorter than a fault
+    matrix: {opts.hold: [1s, 20s]} # leaders that resign often, and leaders that stay until a fault
+    repeat: 10
   - name: registers are linearizable
     <<: *faults
     workload: register

@@ -5,7 +5,7 @@ NIGHTLY_code       := platforms workflows sim-explore mutants fuzz-briefly dist-
 NIGHTLY_programs   := integration-searches race-requests race-rounds
 NIGHTLY_command    := integration-command examples-run examples-jepsen examples-testcontainers
 NIGHTLY_systems    := slow-servers several-workloads integration-long dockerfiles conformance-one suites controls
-NIGHTLY_bugs       := track-record-check lock-mutants generated-stores
+NIGHTLY_bugs       := track-record-check suite-bugs lock-mutants generated-stores
 NIGHTLY_speed      := bench
 NIGHTLY_kubernetes := kubernetes
 GROUPS ?= code programs command systems bugs speed kubernetes
@@ -51,6 +51,10 @@ conformance-one:
 
 track-record-check: build
 	timeout -s INT 5h bin/faultline suite track-record --resume --runs $(RESULTS)/track-record
+
+.PHONY: suite-bugs
+suite-bugs: ## check that the suite raft fails for each planted bug, except those of transactions and message logs
+	FAULTLINE_LONG=1 $(RARE_GC) $(TEST) -count=1 -v -timeout 1h -run TheSuiteRaftFailsForEachBug ./internal/tests/endtoend
 
 CORRECT_STORES ?= 200
 BUGGY_STORES   ?= 50

@@ -60,7 +60,7 @@ func assemble(parts spec.Parts, given spec.Test, bugSettings bool) (Job, error) 
 			return Job{}, err
 		}
 		if t.System, j.bugDoc = bug.System, bug.Doc; bugSettings {
-			t = exposing(bug, t, swarm.Varies(parts, t))
+			t = exposing(forWorkloads(parts, bug, t), t, swarm.Varies(parts, t))
 		}
 	}
 	if t, j.listed, err = split(parts, t); err != nil {
@@ -134,6 +134,22 @@ func (j Job) checkSchedule() error {
 		return err
 	}
 	return j.plan.CheckLeader(j.system.Name)
+}
+
+// forWorkloads returns a planted bug without those options of its own workload that the workloads of t would refuse.
+func forWorkloads(parts spec.Parts, b clients.Bug, t spec.Test) clients.Bug {
+	if t.Workload == "" || t.Workload == spec.AllWorkloads {
+		return b
+	}
+	b.Options = maps.Clone(b.Options)
+	maps.DeleteFunc(b.Options, func(option, _ string) bool {
+		has := func(workload string) bool {
+			w, _ := parts.Workload(workload) // choose reports an unknown one
+			return spec.HasOption(w.Options, option)
+		}
+		return has(b.Workload) && !slices.ContainsFunc(spec.Names(t.Workload), has)
+	})
+	return b
 }
 
 // exposing returns t with the workload, faults and options that are known to expose a planted bug. It
