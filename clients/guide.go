@@ -27,6 +27,9 @@ type Guide struct {
 	PromiseSource func(workload string, o options.Values) (url string, inferred bool)
 	// Safeguards returns what these options promise about a primary that is cut off. It may be nil.
 	Safeguards func(o options.Values) []Safeguard
+	// FromConfig returns the settings in the option config on which Risks or System.Promise depend. They
+	// win over options with the same names. FromConfig may be nil.
+	FromConfig func(o options.Values) options.Values
 }
 
 // A Safeguard is the promise that a primary acknowledges no write while it reaches too few other nodes.
@@ -64,6 +67,8 @@ type Risk struct {
 	After string
 	// Bound limits what the cause can explain.
 	Bound Bound
+	// Lasting is set if documented behavior can leave damage behind, as a bug always can.
+	Lasting bool
 
 	// Reference identifies a known bug: its entry in a tracker, such as "etcd-io/etcd#18667", or else a short
 	// name. Risks with one cause have one reference. It must never change, since users accept findings by it.

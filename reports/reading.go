@@ -93,9 +93,15 @@ func causeWords(r rundir.Results) string {
 // explanations returns the known bug or the documented behavior that explains the worst anomaly.
 func explanations(r rundir.Results) []rundir.Explanation {
 	a := worstAnomaly(r)
-	return slices.DeleteFunc(slices.Clone(r.Explanations), func(e rundir.Explanation) bool {
-		return e.Anomaly != a.Name || a.Class == anomaly.Bug || e.Reference != a.Reference
-	})
+	var all []rundir.Explanation
+	for _, e := range r.Explanations {
+		fits := e.Anomaly == a.Name && a.Class != anomaly.Bug && e.Reference == a.Reference
+		same := func(other rundir.Explanation) bool { return other.Text == e.Text } // from another workload
+		if fits && !slices.ContainsFunc(all, same) {
+			all = append(all, e)
+		}
+	}
+	return all
 }
 
 // blame explains why the anomaly is not an error of measurement.

@@ -1,6 +1,8 @@
 package etcd
 
 import (
+	"slices"
+
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 )
@@ -10,6 +12,7 @@ func guide() clients.Guide {
 	return clients.Guide{
 		Driver:        "go.etcd.io/etcd/client/v3",
 		Changed:       changes,
+		FromConfig:    fromConfig,
 		PromiseSource: promiseSource,
 		Requests: map[string]string{
 			"": "Each client is connected to one member, and makes one attempt for each operation. " +
@@ -18,7 +21,7 @@ func guide() clients.Guide {
 			"watch":    "Put, DeleteRange, Range and Txn. A client's watchers share one gRPC stream, which the client reads without the driver's watcher.",
 			"lock":     "A lock is a concurrency.Mutex whose lease is renewed in the background.",
 		},
-		Risks: append(bugs(), []clients.Risk{
+		Risks: slices.Concat(bugs(), unsyncedRisks(), []clients.Risk{
 			{
 				Options: "reads=serializable", Needs: cause.OtherServer, Anomalies: "stale-read",
 				URL:  guaranteesPage,
@@ -35,6 +38,6 @@ func guide() clients.Guide {
 				Text: "A lease can expire before its holder notices. etcd documents that " +
 					"its lock alone does not protect a resource. Writes that check the lock (recipe=guarded) prevent lost updates.",
 			},
-		}...),
+		}),
 	}
 }

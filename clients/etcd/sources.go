@@ -5,6 +5,7 @@ import "github.com/faultline-dev/faultline/options"
 // The pages of the vendor's documentation that reports link to.
 const (
 	guaranteesPage = "https://etcd.io/docs/v3.6/learning/api_guarantees/"
+	unsafePage     = "https://etcd.io/docs/v3.6/op-guide/configuration/#unsafe-features"
 	locksPage      = "https://etcd.io/docs/v3.6/learning/why/#notes-on-the-usage-of-lock-and-lease"
 )
 

@@ -14,6 +14,7 @@ func guide() clients.Guide {
 	return clients.Guide{
 		Driver:        "github.com/redis/go-redis/v9",
 		Changed:       changes,
+		FromConfig:    fromConfig,
 		PromiseSource: promiseSource,
 		Safeguards:    safeguards,
 		Requests: map[string]string{

@@ -3,6 +3,7 @@ package redis
 import (
 	"context"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
@@ -14,7 +15,7 @@ import (
 const threadsMax = 16
 
 // appendOnly is the setting that turns the append-only file on. It is no option, since faultline's own servers
-// always have that file.
+// have that file unless the option config turns it off.
 const appendOnly = "appendonly"
 
 // serverSettings reads whether a server has an append-only file, and when it syncs it.
@@ -34,6 +35,21 @@ func serverSettings(ctx context.Context, t clients.Target) (options.Values, erro
 		return options.Values{appendOnly: "yes", "fsync": config["appendfsync"]}, nil
 	}
 	return options.Values{}, nil
+}
+
+// fromConfig implements clients.Guide.FromConfig.
+func fromConfig(o options.Values) options.Values {
+	configured := func(key string) string {
+		value, _ := tunings().Configured(o, key)
+		return strings.ToLower(strings.Trim(value, `"'`))
+	}
+	if configured(appendOnly) == "no" {
+		return options.Values{appendOnly: "no", "fsync": ""}
+	}
+	if when := configured("appendfsync"); when != "" {
+		return options.Values{"fsync": when}
+	}
+	return nil
 }
 
 // tunings returns the settings that decide how often rare code runs.

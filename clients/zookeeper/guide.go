@@ -1,6 +1,8 @@
 package zookeeper
 
 import (
+	"slices"
+
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 )
@@ -9,6 +11,7 @@ func guide() clients.Guide {
 	return clients.Guide{
 		Driver:        "github.com/go-zookeeper/zk",
 		Changed:       changes,
+		FromConfig:    fromConfig,
 		PromiseSource: promiseSource,
 		Requests: map[string]string{
 			"": "Each client has one session with one server. A version in this report is a znode's mzxid.",
@@ -22,7 +25,7 @@ func guide() clients.Guide {
 			"watch": "Clients speak the protocol themselves. Write: setData, or create for a missing znode. Move: the client drops its connection, " +
 				"and sends its last zxid and its watches to the next server. Events are listed with the reply that follows them.",
 		},
-		Risks: append(bugs(), []clients.Risk{
+		Risks: slices.Concat(bugs(), unsyncedRisks(), []clients.Risk{
 			{
 				Options: "reads=local", Needs: cause.OtherServer, Anomalies: "stale-read",
 				URL: consistencyPage,
@@ -35,6 +38,6 @@ func guide() clients.Guide {
 				Text: "A session can expire before its client notices, and the client's ephemeral znodes are then deleted. " +
 					"So the lock alone does not protect a resource.",
 			},
-		}...),
+		}),
 	}
 }

@@ -7,6 +7,7 @@ const (
 	// The addresses name a release, because the pages of 3.10 have other paths.
 	manualPages     = "https://zookeeper.apache.org/doc/r3.9.3/"
 	consistencyPage = manualPages + "zookeeperInternals.html#sc_consistency"
+	unsafePage      = manualPages + "zookeeperAdmin.html#Unsafe+Options"
 	sessionsPage    = manualPages + "zookeeperProgrammers.html#ch_zkSessions"
 )
 

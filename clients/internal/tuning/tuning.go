@@ -88,6 +88,16 @@ func (t Table) Defaults(others changed.Defaults) changed.Defaults {
 	return all
 }
 
+// Configured returns the value of the last line in the option "config" that has a key, in any letter case.
+func (t Table) Configured(o options.Values, key string) (value string, found bool) {
+	for _, line := range t.own(o[options.Config]) {
+		if k, v, _ := strings.Cut(line, t.Separator); strings.EqualFold(k, key) {
+			value, found = v, true
+		}
+	}
+	return value, found
+}
+
 // own returns the lines of the option "config", without spaces around the separator.
 func (t Table) own(config string) []string {
 	var lines []string

@@ -2,6 +2,7 @@ package job
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -23,6 +24,7 @@ func Risks(s clients.System, version string, values options.Values, level string
 
 // risksAfter is like Risks, for nodes that start from a crash state. The state may be nil.
 func risksAfter(c *Crash, s clients.System, version string, values options.Values, level string) (all []rundir.Risk) {
+	values = inEffect(s, values)
 	differs := func(setting string) bool {
 		name, value, _ := strings.Cut(setting, "=")
 		return values[name] != value
@@ -41,7 +43,7 @@ func risksAfter(c *Crash, s clients.System, version string, values options.Value
 			Anomalies: strings.Fields(r.Anomalies), Unknown: r.Unknown, Quote: r.Quote,
 			Command: r.Command, Error: r.Error, Trace: r.Trace,
 			Text: r.Text, Bug: r.IsBug(), Reference: r.Reference, Fixed: fixed,
-			URL: r.Link(), Inferred: r.Inferred, Bound: r.Bound,
+			URL: r.Link(), Inferred: r.Inferred, Bound: r.Bound, Lasting: r.Lasting,
 		}
 		if s.File != "" { // another server with this protocol may take longer, and may forward requests
 			risk.Bound.Within, risk.Bound.Local = 0, false
@@ -54,6 +56,16 @@ func risksAfter(c *Crash, s clients.System, version string, values options.Value
 		}
 		all = append(all, risk)
 	}
+	return all
+}
+
+// inEffect returns the settings of a system after the user's own lines of configuration.
+func inEffect(s clients.System, values options.Values) options.Values {
+	if s.Guide.FromConfig == nil || values[options.Config] == "" {
+		return values
+	}
+	all := maps.Clone(values)
+	maps.Copy(all, s.Guide.FromConfig(values))
 	return all
 }
 

@@ -42,6 +42,7 @@ func Combine(t rundir.Test, all []rundir.Results) rundir.Results {
 		res.Duration = max(res.Duration, r.Duration)
 		addOps(&res.Ops, r.Ops)
 		addAnomalies(&res, r)
+		res.Explanations = append(res.Explanations, r.Explanations...)
 		if r.Porcupine != nil {
 			sum := cmp.Or(res.Porcupine, &rundir.SecondOpinion{})
 			res.Porcupine = new(sum.Plus(*r.Porcupine))
