@@ -1,6 +1,7 @@
 package layout_test
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,16 +15,6 @@ import (
 // TestTheActionKeepsTheJobsGo runs the action's scripts that remember and restore the variables which setup-go
 // changes.
 func TestTheActionKeepsTheJobsGo(t *testing.T) {
-	text, err := os.ReadFile("../../../action.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var action struct {
-		Runs struct{ Steps []struct{ Name, Run string } }
-	}
-	if err := yaml.Unmarshal(text, &action); err != nil {
-		t.Fatal(err)
-	}
 	folder := t.TempDir()
 	envFile, pathFile := filepath.Join(folder, "env"), filepath.Join(folder, "path")
 	files := []string{
@@ -33,7 +24,7 @@ func TestTheActionKeepsTheJobsGo(t *testing.T) {
 		"Remember the job's Go": {"PATH=/own go:/usr/bin:/bin"},
 		"Restore the job's Go":  {"PATH=/new-go:/own go:/usr/bin:/bin", "GOTOOLCHAIN=local"},
 	}
-	for _, step := range action.Runs.Steps {
+	for _, step := range actionSteps(t) {
 		if variables[step.Name] == nil {
 			continue
 		}
@@ -50,6 +41,85 @@ func TestTheActionKeepsTheJobsGo(t *testing.T) {
 		got, err := os.ReadFile(file)
 		if err != nil || string(got) != strings.Join(want, "\n")+"\n" {
 			t.Errorf("%s has %q, %v; want the lines %q", filepath.Base(file), got, err, want)
+		}
+	}
+}
+
+type actionStep struct{ Name, Run string }
+
+func actionSteps(t *testing.T) []actionStep {
+	t.Helper()
+	text, err := os.ReadFile("../../../action.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var action struct {
+		Runs struct{ Steps []actionStep }
+	}
+	if err := yaml.Unmarshal(text, &action); err != nil {
+		t.Fatal(err)
+	}
+	return action.Runs.Steps
+}
+
+// runStep runs a script of the action in a new folder with some files. It returns the step's outputs.
+func runStep(t *testing.T, name string, files map[string]string) map[string]string {
+	t.Helper()
+	folder, outputs := t.TempDir(), filepath.Join(t.TempDir(), "outputs")
+	for file, text := range files {
+		path := filepath.Join(folder, file)
+		err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o700))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	steps := actionSteps(t)
+	step := steps[slices.IndexFunc(steps, func(s actionStep) bool { return s.Name == name })]
+	script := exec.CommandContext(t.Context(), "bash", "-eo", "pipefail", "-c", step.Run)
+	script.Dir, script.Env = folder, []string{
+		"PATH=" + folder + ":" + os.Getenv("PATH"), "RUNNER_TEMP=" + folder, "GITHUB_ACTION_PATH=" + folder,
+		"GITHUB_OUTPUT=" + outputs, "ARTIFACT=job",
+	}
+	if output, err := script.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v: %s", name, err, output)
+	}
+	text, _ := os.ReadFile(outputs) // a step may have none
+	values := map[string]string{}
+	for line := range strings.Lines(string(text)) {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+		values[key] = value
+	}
+	return values
+}
+
+func TestTheActionFindsTheFailingReport(t *testing.T) {
+	for output, want := range map[string]string{
+		"  Report: a/index.html\n  Report: b/index.html\nsummary:   b/index.html\n": "a",
+		"report:    b/index.html\n": "lock",
+		"":                          "",
+	} {
+		outputs := runStep(t, "Find the failing report", map[string]string{
+			"faultline-output": output, "a/index.html": "a", "b/index.html": "b",
+			"b/workloads/cache/results.json": `  "verdict": "valid"`,
+			"b/workloads/lock/results.json":  `  "verdict": "invalid"`, "b/workloads/lock/index.html": "lock",
+		})
+		if got, _ := os.ReadFile(outputs["page"]); string(got) != want {
+			t.Errorf("%q: got the page %q, want %q", output, got, want)
+		}
+	}
+}
+
+func TestTheActionCachesByContents(t *testing.T) {
+	program := func(source, built string) string {
+		return runStep(t, "Name the caches", map[string]string{"a b.go": source, "bin/faultline": built})["program"]
+	}
+	if key := program("1", "1"); key != program("1", "2") || key == program("2", "1") {
+		t.Errorf("the key %s must depend on the sources alone", key)
+	}
+	for image, want := range map[string]bool{"etcd:3-a": true, "etcd:binary-a": false, "faultline:a": false} {
+		outputs := runStep(t, "Pack the images", map[string]string{"docker": "#!/bin/sh\necho faultline/" + image})
+		if cached := outputs["key"] != ""; cached != want {
+			t.Errorf("%s is cached: %v", image, cached)
 		}
 	}
 }
