@@ -89,7 +89,7 @@ func (m Summary) Conclusion() Conclusion {
 	for _, c := range m.Cases {
 		states = append(states, c.State)
 	}
-	return Conclude(m.subject(), states...)
+	return Conclude(m.subject()+m.buildMark(), states...)
 }
 
 // Label returns the word that people see for a state, such as PASS or FAIL. Files keep the state's own value.

@@ -48,6 +48,9 @@ type Case struct {
 	// Retries is how often a run may be retried after an unexpected verdict of "unknown".
 	Retries int
 	Expect  Expect
+
+	// WithOptions sets these: the user's flags that the case has taken, and sentences on the others.
+	taken, declined []string
 }
 
 // Expect is the expected result of a run.

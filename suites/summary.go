@@ -135,7 +135,7 @@ func (o Outcome) valid() bool { return o.Results.Verdict == checker.Valid }
 
 // notes returns what tables add to the Result.
 func (c CaseSummary) notes() (all []string) {
-	all = c.porcupineNotes()
+	all = append(c.porcupineNotes(), c.declined...)
 	if c.Bound() != "" {
 		all = append(all, c.Bound())
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -24,7 +25,7 @@ func (m Summary) WriteText(w io.Writer) error {
 	}
 	for _, c := range m.Cases {
 		fmt.Fprintf(&b, "%-*s  %-*s  %s\n", labels, c.State.Label(), names, plain.Clean(c.Name), plain.Clean(c.Result()))
-		notes := append(c.porcupineNotes(), c.excusedBugs()...)
+		notes := slices.Concat(c.porcupineNotes(), c.declined, c.excusedBugs())
 		for _, t := range c.Tries() {
 			notes = append(notes, t.String()+" "+t.Folder)
 		}
@@ -48,6 +49,9 @@ func (m Summary) WriteText(w io.Writer) error {
 	if len(failed) > 0 {
 		b.WriteByte('\n')
 	}
+	for _, line := range m.setupLines() {
+		fmt.Fprintln(&b, plain.Clean(line))
+	}
 	if note := m.overloadNote(); note != "" && !m.Suite.Compare { // a comparison has its own note
 		fmt.Fprintln(&b, strings.Join(phrase.Wrap(note, textWidth), "\n"))
 	}
@@ -60,6 +64,9 @@ func (m Summary) WriteText(w io.Writer) error {
 func (m Summary) WriteMarkdown(w io.Writer) error {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "## %s %s\n\n", markedLabel(m.State()), plain.Markdown(m.Sentence()))
+	for _, line := range m.setupLines() {
+		fmt.Fprintf(&b, "%s\n\n", plain.Markdown(line))
+	}
 	for _, c := range m.failed() {
 		fmt.Fprintf(&b, "### %s %s\n\n%s\n", c.State.Label(), plain.Markdown(c.Name), c.Failure.Markdown())
 	}

@@ -31,6 +31,7 @@ type suiteFlags struct {
 
 	release suites.Release
 	cases   []string
+	opts    []string
 
 	part shards.Shard
 	base uint64
@@ -49,6 +50,9 @@ partitions, kills and pauses, against what the system promises; cache-aside gets
 clients. A known bug fails them if a
 newer release fixes it. Otherwise they name it with its workaround, and pass.
 
+--opt gives the cases your settings, and adds your config to their own. A case keeps what
+defines it, such as its mode, and a control keeps all its settings. The summary says so.
+
 All bundled suites: ` + strings.Join(suites.Names(), ", ") + `.
 
 Exit codes: 0 all cases passed, 1 a case failed, 2 a case had no verdict, 253 faultline
@@ -56,6 +60,7 @@ crashed (--resume continues the suite), 254 bad input (nothing was run), 255 a t
 not be performed.`,
 		Example: `  faultline suite zookeeper --version 3.9.3
   faultline suite etcd --binary bin/etcd
+  faultline suite redis --opt fsync=everysec --opt 'config=maxmemory 1gb'
   faultline suite raft --bug stale-read
   faultline suite --parallel 2 --junit junit.xml --markdown "$GITHUB_STEP_SUMMARY" suite.yaml
   faultline suite --shard 2/4 suite.yaml
@@ -79,6 +84,7 @@ not be performed.`,
 	c.Flags().StringVar(&f.release.Image, "image", "", "test this container image of the suite's system")
 	c.Flags().StringVar(&f.release.Binary, "binary", "",
 		"test your own build: the Linux executable of etcd, Redis or Valkey, or ZooKeeper's jar")
+	c.Flags().StringArrayVar(&f.opts, "opt", nil, "your setting for each case that has this option, as key=value; repeatable")
 	c.Flags().StringVar(&f.release.Bug, "bug", "", "plant this bug in a bundled store, to see the suite fail")
 	c.Flags().BoolVar(&f.ignoreKnownBugs, "ignore-known-bugs", false, "let known bugs pass even if a newer release fixes them")
 	c.Flags().BoolVar(&f.json, "json", false, "print the outcome of each case as JSON, and nothing else")
@@ -140,7 +146,17 @@ func readSuites(env *Env, f *suiteFlags, paths []string) ([]suites.Suite, error)
 		if f.ignoreKnownBugs {
 			s = s.IgnoringKnownBugs()
 		}
-		all = append(all, s.Shard(f.part.Index, f.part.Total))
+		all = append(all, s)
+	}
+	given, err := parseOpts(f.opts)
+	if err != nil {
+		return nil, err
+	}
+	if all, err = suites.WithOptions(env.Lab, all, given); err != nil {
+		return nil, err
+	}
+	for i, s := range all {
+		all[i] = s.Shard(f.part.Index, f.part.Total)
 	}
 	return all, nil
 }

@@ -1,0 +1,78 @@
+package suites
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/base/shell"
+	"github.com/faultline-dev/faultline/internal/engine/override"
+	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/options"
+)
+
+// WithOptions returns the suites with the user's options in each case that has them. The option config is added to a
+// case's own. A case keeps the settings that define it, and the summary says so. It is an error if no case takes
+// an option.
+func WithOptions(lab faultline.Lab, all []Suite, given map[string]string) ([]Suite, error) {
+	if len(given) == 0 {
+		return all, nil
+	}
+	parts := spec.Parts{Systems: lab.Systems, Workloads: lab.Workloads, Faults: lab.Faults, Environments: lab.Environments}
+	unused, known, why := maps.Clone(given), map[string]bool{}, map[string]string{}
+	all = slices.Clone(all)
+	for i := range all {
+		all[i].Cases = slices.Clone(all[i].Cases)
+		for k := range all[i].Cases {
+			c := &all[i].Cases[k]
+			r, err := override.Apply(parts, c.Test, c.Expect.needsFlaw(), given)
+			if err != nil {
+				return nil, fmt.Errorf("%s: %s: %w", c.Pos, c.Name, err)
+			}
+			c.Test, c.declined = r.Test, declinedNotes(r.Declined)
+			for _, name := range r.Taken {
+				c.taken = append(slices.Clip(c.taken), "--opt "+shell.Quote(name+"="+given[name]))
+				delete(unused, name)
+			}
+			for _, name := range r.Known {
+				known[name] = true
+			}
+			for name, reason := range r.Declined {
+				why[name] = cmp.Or(why[name], fmt.Sprintf("%q: %s", c.Name, reason))
+			}
+		}
+	}
+	if len(unused) == 0 {
+		return all, nil
+	}
+	name := slices.Sorted(maps.Keys(unused))[0]
+	if !known[name] {
+		unknown := options.Unknown("option", name, slices.Sorted(maps.Keys(known)))
+		return nil, badinput.Errorf("--opt %s fits no case: %w", name, unknown)
+	}
+	return nil, badinput.Errorf("--opt %s=%s fits no case (%s); change the value, or test it with `faultline hunt`",
+		name, given[name], why[name])
+}
+
+// needsFlaw reports whether a case fails if its system behaves well, as a control does.
+func (e Expect) needsFlaw() bool {
+	refutesModel := slices.Contains(slices.Collect(maps.Values(e.Ladder)), checker.Invalid)
+	return !e.Any && e.Verdict != checker.Valid || len(e.Anomalies) > 0 || refutesModel
+}
+
+// declinedNotes returns one sentence for each reason why a case runs without some options.
+func declinedNotes(reasons map[string]string) (notes []string) {
+	names := map[string][]string{}
+	for _, name := range slices.Sorted(maps.Keys(reasons)) {
+		names[reasons[name]] = append(names[reasons[name]], name)
+	}
+	for _, reason := range slices.Sorted(maps.Keys(names)) {
+		notes = append(notes, fmt.Sprintf("Without your --opt %s: %s.", phrase.List(names[reason]), reason))
+	}
+	return notes
+}
