@@ -46,6 +46,7 @@ func TestTheSuiteRaftAcceptsEachBug(t *testing.T) {
 
 // Only the simulated cases count, since they give the same result on every machine.
 func TestTheSuiteRaftFailsForEachBug(t *testing.T) {
+	t.Parallel()
 	if os.Getenv("FAULTLINE_LONG") == "" {
 		t.Skip("`make suite-bugs` runs this test")
 	}
