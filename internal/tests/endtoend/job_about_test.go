@@ -76,6 +76,13 @@ func TestRisksNameRealOptions(t *testing.T) {
 			if s.ServerSettings != nil {
 				delete(given, "appendonly") // only running servers of Redis report it
 			}
+			if s.Guide.FromConfig != nil { // these come from lines of the option config
+				for name := range s.Guide.FromConfig(options.Values{}) {
+					if !slices.ContainsFunc(s.Options, func(o options.Option) bool { return o.Name == name }) {
+						delete(given, name)
+					}
+				}
+			}
 			if _, err := options.Resolve(s.Options, given); err != nil && s.Name != "mariadb" { // it shares its guide with Galera
 				t.Errorf("%s: %v", s.Name, err)
 			}
