@@ -17,6 +17,9 @@ type Path struct {
 	Discards bool
 	// CatchUp is set if a node gets the data that it lacks in this way, or sends it. Rounds list such paths.
 	CatchUp bool
+	// Way says how state reaches the node that logs the line: "election", "log", "truncation", "snapshot",
+	// "compaction", or "" if none does. Suites test each promise across these ways.
+	Way string
 }
 
 // Role says how a node's log shows that the node has taken a role. Reports draw the roles.

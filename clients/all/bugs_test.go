@@ -83,11 +83,15 @@ func TestWhichReleasesHaveABug(t *testing.T) {
 
 		"valkey valkey-io/valkey#4342": {"9.1.0": "9.1.2", "9.1.2": unaffected},
 		"redis valkey-io/valkey#4342":  {"8.8.0": unfixed},
+
+		"redis redis/redis#8752":  {"7.0.15": unfixed, "8.8.0": unfixed},
+		"valkey redis/redis#8752": {"9.1.0": unaffected},
 	} {
 		name, reference, _ := strings.Cut(bug, " ")
 		for version, want := range fixes {
 			got := unaffected
-			for _, r := range job.Risks(system(t, name), version, options.Values{"fsync": "everysec"}, "promised") {
+			values := options.Values{"fsync": "everysec", "mode": "cluster"}
+			for _, r := range job.Risks(system(t, name), version, values, "promised") {
 				if r.Reference == reference && r.Bug {
 					got = r.Fixed
 				}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/facts/way"
 )
 
 // paths lists what members log at the level "info".
@@ -14,7 +15,7 @@ func paths(s clients.Setup) []clients.Path {
 	all := []clients.Path{
 		{
 			Name: "election", Never: "no leader was elected", Log: ` became leader at term `,
-			Did: "wins an election",
+			Did: "wins an election", Way: way.Election,
 		},
 		{
 			Name: "snapshot-taken", Never: "no snapshot was taken", Log: `"msg":"saved snapshot( to disk)?"`,
@@ -22,11 +23,11 @@ func paths(s clients.Setup) []clients.Path {
 		},
 		{
 			Name: "compaction", Never: "no compaction ran", Log: `"msg":"finished scheduled compaction"`,
-			Did: "finishes a compaction",
+			Did: "finishes a compaction", Way: way.Compaction,
 		},
 		{
 			Name: "defragmentation", Never: "no defragmentation ran", Log: `"msg":"(finished defragmenting directory|defragmented)"`,
-			Did: "finishes a defragmentation",
+			Did: "finishes a defragmentation", Way: way.Compaction,
 		},
 	}
 	if len(s.Nodes) == 1 {
@@ -34,12 +35,16 @@ func paths(s clients.Setup) []clients.Path {
 	}
 	return append(all,
 		clients.Path{
+			Name: "truncation", Never: "no member discarded uncommitted writes", Log: `found conflict at index `,
+			Did: "discards the uncommitted end of its log", Discards: true, Way: way.Truncation,
+		},
+		clients.Path{
 			Name: "snapshot-sent", Never: "no snapshot was sent", Log: `"msg":"sent database snapshot"`,
 			Did: "sends a snapshot", CatchUp: true,
 		},
 		clients.Path{
 			Name: "snapshot-applied", Never: "no snapshot was applied", Log: `"msg":"applied snapshot"`,
-			Did: "replaces its data by a snapshot", Discards: true, CatchUp: true,
+			Did: "replaces its data by a snapshot", Discards: true, CatchUp: true, Way: way.Snapshot,
 		})
 }
 

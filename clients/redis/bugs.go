@@ -23,6 +23,16 @@ func clusterBugs() []clients.Risk {
 		Anomalies: "fatal", Quote: "'n != myself' is not true",
 		Text: "After fail-overs, a node can be a replica of its own replica. " +
 			"It then tries to follow itself, and aborts (redis/redis#11263).",
+	}, {
+		Reference: "redis/redis#8752",
+		Anomalies: symptoms.Rollback + " duplicated", Options: "mode=cluster", Fault: "admin", Variants: "failover",
+		// One node wins twice, and has neither started an election nor restarted in between.
+		Trace: "failover ((full-resync|partial-resync|log-rewrite|snapshot-taken) )+failover",
+		// RollsBack would cover every manual fail-over after the first trace, even one with a real election.
+		Bound: clients.Bound{Local: true, Brief: true},
+		Text: "A replica that gets CLUSTER FAILOVER within two node timeouts of its last election wins with the old " +
+			"votes and the old epoch. It is demoted again, and loses the writes that it has acknowledged meanwhile " +
+			"(redis/redis#8752). Waiting four node timeouts between the fail-overs avoids this.",
 	}}
 }
 

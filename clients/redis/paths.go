@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/facts/way"
 )
 
 // paths lists what Redis and Valkey log at the level "notice".
@@ -16,24 +17,30 @@ func paths(s clients.Setup) []clients.Path {
 	if mode == sentinel || mode == clustered {
 		all = append(all, clients.Path{
 			Name: "failover", Never: "no fail-over happened", Log: `(MASTER|PRIMARY) MODE enabled|Failover election won`,
-			Did: "is promoted",
+			Did: "is promoted", Way: way.Election,
+		})
+	}
+	if mode == clustered {
+		all = append(all, clients.Path{
+			Name: "election-started", Never: "no replica asked for votes", Log: `Starting a failover election`,
+			Did: "starts an election",
 		})
 	}
 	if mode != single && mode != independent {
 		all = append(all,
 			clients.Path{
 				Name: "full-resync", Never: "no full resync happened", Log: ` <-> REPLICA sync: Finished with success`,
-				Did: "replaces its data by the primary's (full resync)", Discards: true, CatchUp: true,
+				Did: "replaces its data by the primary's (full resync)", Discards: true, CatchUp: true, Way: way.Snapshot,
 			},
 			clients.Path{
 				Name: "partial-resync", Never: "no partial resync happened", Log: `Successful partial resynchronization with `,
-				Did: "resumes replication", CatchUp: true,
+				Did: "resumes replication", CatchUp: true, Way: way.Log,
 			})
 	}
 	return append(all,
 		clients.Path{
 			Name: "log-rewrite", Never: "no AOF was rewritten", Log: `Background AOF rewrite finished successfully`,
-			Did: "finishes a rewrite of its AOF",
+			Did: "finishes a rewrite of its AOF", Way: way.Compaction,
 		},
 		clients.Path{
 			Name: "log-loaded", Never: "no AOF was loaded", Log: `DB loaded from append only file`,

@@ -2,6 +2,7 @@ package zookeeper
 
 import (
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/facts/way"
 )
 
 // paths lists what servers log at the level "info". A follower synchronizes with a new leader by a
@@ -10,7 +11,7 @@ func paths(s clients.Setup) []clients.Path {
 	all := []clients.Path{
 		{
 			Name: "snapshot-taken", Never: "no snapshot was taken", Log: `Snapshotting: 0x`,
-			Did: "takes a snapshot",
+			Did: "takes a snapshot", Way: way.Compaction,
 		},
 		{
 			Name: "new-log", Never: "no new log file was begun", Log: `Creating new log file: `,
@@ -24,19 +25,19 @@ func paths(s clients.Setup) []clients.Path {
 	return append([]clients.Path{
 		{
 			Name: "election", Never: "no leader was elected", Log: `Have quorum of supporters`,
-			Did: "wins an election",
+			Did: "wins an election", Way: way.Election,
 		},
 		{
 			Name: "diff", Never: "no follower caught up from the leader's log (DIFF)", Log: `Getting a diff from the leader`,
-			Did: "begins to get a DIFF from the leader", CatchUp: true,
+			Did: "begins to get a DIFF from the leader", CatchUp: true, Way: way.Log,
 		},
 		{
 			Name: "snap", Never: "no follower got a snapshot (SNAP)", Log: `Getting a snapshot from leader`,
-			Did: "begins to get a snapshot from the leader (SNAP)", Discards: true, CatchUp: true,
+			Did: "begins to get a snapshot from the leader (SNAP)", Discards: true, CatchUp: true, Way: way.Snapshot,
 		},
 		{
 			Name: "trunc", Never: "no follower discarded uncommitted writes (TRUNC)", Log: `Truncating log to get in sync with the leader`,
-			Did: "truncates its log (TRUNC)", Discards: true, CatchUp: true,
+			Did: "truncates its log (TRUNC)", Discards: true, CatchUp: true, Way: way.Truncation,
 		},
 		{
 			Name: "log-from-disk", Never: "no leader sent its log from disk", Log: `Use txnlog and committedLog for peer`,

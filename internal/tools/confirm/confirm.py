@@ -14,6 +14,7 @@ import sys
 import etcd
 import galera
 import nats
+import redis_cluster
 import redis_commands
 import redis_crashes
 import zookeeper
@@ -24,7 +25,7 @@ EXPERIMENTS = {
     "etcd": etcd.EXPERIMENTS,
     "galera": galera.EXPERIMENTS,
     "nats": nats.EXPERIMENTS,
-    "redis": redis_commands.EXPERIMENTS + redis_crashes.EXPERIMENTS,
+    "redis": redis_commands.EXPERIMENTS + redis_crashes.EXPERIMENTS + redis_cluster.EXPERIMENTS,
     "zookeeper": zookeeper.EXPERIMENTS + zookeeper_partitions.EXPERIMENTS,
 }
 

@@ -1,0 +1,42 @@
+// Package way names the ways in which state travels between nodes, or from a node to its disk and back. A bug often
+// sits in only one of them: a key may keep its lease in the log, and lose it in a snapshot.
+package way
+
+// The ways.
+const (
+	Election   = "election"   // a new leader takes the state over
+	Log        = "log"        // a node catches up from the leader's log
+	Truncation = "truncation" // a node discards writes that were not committed
+	Snapshot   = "snapshot"   // a node replaces its data by the leader's
+	Restart    = "restart"    // a node reads its files again
+	PowerCut   = "power-cut"  // the same, without what it had not synced
+	Compaction = "compaction" // a node rewrites its files
+	Reconnect  = "reconnect"  // a client loses its connection, and opens another
+	Partition  = "partition"  // a client asks a node that no new state can reach
+	Migration  = "migration"  // keys move to another shard
+)
+
+// All returns the ways in the order in which tables show them.
+func All() []string {
+	return []string{Election, Log, Truncation, Snapshot, Restart, PowerCut, Compaction, Reconnect, Partition, Migration}
+}
+
+// Phrase returns the words for a way in a sentence, such as "an election".
+func Phrase(name string) string {
+	switch name {
+	case Election:
+		return "an election"
+	case Log:
+		return "a catch-up from the log"
+	case PowerCut:
+		return "a power cut"
+	}
+	return "a " + name
+}
+
+// Tested is a way across which a run has tested its workload.
+type Tested struct {
+	Way string `json:"way"`
+	// Led is set if the node that had received the state has also returned it after winning an election.
+	Led bool `json:"led,omitempty"`
+}
