@@ -25,7 +25,7 @@ func unsyncedRisks() []clients.Risk {
 			"which a member cannot start. etcd documents that this flag causes data loss. Remove it.",
 	}
 	damage := loss
-	loss.Anomalies, loss.Bound = symptoms.Rollback+" "+symptoms.WeakRollback, clients.Bound{RollsBack: true}
+	loss.Anomalies, loss.Bound = symptoms.Rollback+" duplicated "+symptoms.WeakRollback, clients.Bound{RollsBack: true}
 	damage.Anomalies, damage.Lasting = symptoms.ForgottenLog+" no-recovery panic fatal", true
 	return []clients.Risk{loss, damage}
 }

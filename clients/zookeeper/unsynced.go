@@ -21,7 +21,7 @@ func unsyncedRisks() []clients.Risk {
 			"loses them. ZooKeeper lists this setting as unsafe. Remove it.",
 	}
 	damage := loss
-	loss.Anomalies, loss.Bound = symptoms.Rollback+" "+symptoms.WeakRollback, clients.Bound{RollsBack: true}
+	loss.Anomalies, loss.Bound = symptoms.Rollback+" duplicated "+symptoms.WeakRollback, clients.Bound{RollsBack: true}
 	damage.Anomalies, damage.Lasting = symptoms.ForgottenLog, true
 	return []clients.Risk{loss, damage}
 }
