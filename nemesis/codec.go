@@ -63,6 +63,9 @@ func (p Plan) MarshalJSON() ([]byte, error) {
 	if slices.ContainsFunc(p.Rounds, func(r Round) bool { return len(r.Cut) > 0 }) {
 		p.Format = max(p.Format, cutFormat)
 	}
+	if slices.ContainsFunc(p.Rounds, func(r Round) bool { return r.For != "" }) {
+		p.Format = max(p.Format, forFormat)
+	}
 	return json.Marshal(planJSON{p.Format, p.Seed, duration(p.Time), steps, p.Scenario, p.Rounds, p.Leader})
 }
 
@@ -71,6 +74,9 @@ const roundsFormat = 2
 
 // cutFormat is the first format in which rounds cut single links.
 const cutFormat = 3
+
+// forFormat is the first format in which a round can last for some time.
+const forFormat = 4
 
 func atMessage(s Step) bool { return s.When != nil && s.When.Message > 0 }
 

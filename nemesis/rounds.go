@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/facts/lineup"
@@ -33,9 +34,12 @@ type Round struct {
 	Interrupt *Interruption `json:"interrupt,omitempty"`
 	// Writes is the number of successful writes in each workload.
 	Writes int `json:"writes,omitempty"`
+	// For is a duration such as "2s". With it, all clients work from the start of the round until the faults of the
+	// next one have begun. The round lasts this long after its writes, and does not compare the nodes.
+	For string `json:"for,omitempty"`
 	// Then is a fault after the writes, such as admin:compact or kill:leader. It is reverted once it has taken effect.
 	Then string `json:"then,omitempty"`
-	// End ends the round before any client works: AtOnce, or WhenReady.
+	// End ends the round before any client works: AtOnce, or WhenReady. With For, it says when that time begins.
 	End string `json:"end,omitempty"`
 }
 
@@ -57,6 +61,15 @@ const (
 
 // writesMax is the most writes of a round. It is enough for a snapshot at the usual defaults.
 const writesMax = 200_000
+
+// lastsMax is the longest Round.For. A run gives up on a round after ten minutes.
+const lastsMax = 5 * time.Minute
+
+// Lasts returns Round.For as a duration, or 0.
+func (r Round) Lasts() time.Duration {
+	d, _ := time.ParseDuration(r.For) // Check refuses other texts
+	return d
+}
 
 // Step returns the step with which a round injects a fault, such as "disk:torn", into some nodes. The
 // fault "" is the default of Round.Fault.
@@ -235,6 +248,8 @@ func (r Round) checkValues() error {
 		return fmt.Errorf("end is %q; expected %s or %s", r.End, AtOnce, WhenReady)
 	case r.Writes < 0 || r.Writes > writesMax:
 		return fmt.Errorf("writes is %d; expected at most %d", r.Writes, writesMax)
+	case r.For != "" && (r.Lasts() <= 0 || r.Lasts() > lastsMax):
+		return fmt.Errorf("for is %.40q; expected a duration like 2s, of at most %v", r.For, lastsMax)
 	case r.End != "" && (r.Writes > 0 || r.Then != ""):
 		return errors.New(`"end" ends the round before the clients work; omit it, or omit "writes" and "then"`)
 	case len(r.Away) == 0 && r.Fault != "":

@@ -48,6 +48,10 @@ func Fault() nemesis.Fault {
 			options.Option{Name: "p", Doc: "probability that an operation fails", Kind: options.Float, Default: "1", Min: "0.0001", Max: "1", Vary: []string{"0.01", "0.9"}},
 			options.Option{Name: "by", Doc: "slow: how much longer a sync takes", Kind: options.Duration, Default: "200ms", Min: "1ms", Vary: []string{"5ms", "1s"}},
 			options.Option{
+				Name: "once", Kind: options.String, Values: []string{"", "true"},
+				Doc: "power failures: with once=true, the power does not fail again if no data was lost",
+			},
+			options.Option{
 				Name: "tear", Kind: options.String, Values: []string{"", tearSectors},
 				Doc: "torn: with tear=sectors, an append can end within a page, which neither ext4 nor XFS allows",
 			},
@@ -79,7 +83,7 @@ type diskFault struct {
 	id     string
 	disk   cluster.Disk
 	choice nemesis.Choice
-	exact  bool // a trigger has chosen the moment, so the power fails only once
+	exact  bool // a trigger or a round has chosen the moment, so the power fails only once
 	before cluster.Damage
 	uptime time.Duration // how long the nodes ran before the last power failure in Probe
 }
@@ -87,7 +91,7 @@ type diskFault struct {
 func start(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Active, error) {
 	o := options.Values(step.Opts)
 	variant := traits.Variant("disk:" + step.Arg)
-	f := &diskFault{env: env, id: step.ID, exact: step.When != nil}
+	f := &diskFault{env: env, id: step.ID, exact: step.When != nil || o["once"] != ""}
 	f.disk = cluster.Disk{Fault: cluster.DiskFault(variant), P: o.Float("p"), Delay: o.Duration("by")}
 	f.disk.Sectors = o["tear"] == tearSectors
 	ask := step

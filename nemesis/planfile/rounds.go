@@ -56,6 +56,7 @@ func (d *reader) round(n *yaml.Node) (r nemesis.Round, err error) {
 		"silent":      func(n *yaml.Node) error { return d.flag(n, &r.Silent) },
 		"last-writes": func(n *yaml.Node) error { return d.text(n, &r.LastWrites) },
 		"writes":      func(n *yaml.Node) error { return d.count(n, &r.Writes) },
+		"for":         func(n *yaml.Node) error { return d.text(n, &r.For) },
 		"then":        func(n *yaml.Node) error { return d.text(n, &r.Then) },
 		"end":         func(n *yaml.Node) error { return d.text(n, &r.End) },
 		"interrupt": func(n *yaml.Node) error {

@@ -24,7 +24,6 @@ const (
 	leastLogging  = 50 * time.Millisecond
 	// After the rounds, the clients work as in any run, which gives the checkers their usual coverage.
 	closingTime     = time.Second
-	closingRate     = 300
 	closingTogether = 3
 
 	// provingTime is how long nodes that differ are read in the end. The checker "diverged" needs 5 s.
@@ -158,7 +157,7 @@ func (t *team) awaitProgress(ctx context.Context, patience time.Duration, left f
 // record adds a round to the record of each workload.
 func (all clientsOfRun) record(r rundir.Round) {
 	for _, t := range all {
-		r.Writes, r.Differ = t.acknowledged, t.differing != nil
+		r.Writes, r.Differ = t.acknowledged+t.takeLoadWrites(), t.differing != nil
 		t.h.StoreRound(r)
 		t.acknowledged = 0
 	}
@@ -177,7 +176,7 @@ func (all clientsOfRun) stop() {
 func (all clientsOfRun) finish(ctx context.Context) {
 	all.each(func(t *team) {
 		if t.differing == nil {
-			rate := cmp.Or(t.h.Record.Rate, closingRate)
+			rate := cmp.Or(t.h.Record.Rate, usualRate)
 			t.h.Work(ctx, generator.MainInGroups(closingTime, rate, closingTogether, t.main))
 			return
 		}

@@ -23,7 +23,7 @@ const (
 )
 
 // A dispatcher is the generator of one workload during the rounds. It hands out the workload's operations
-// only while a round wants writes. Urgent ones always pass, so locks are released and sessions renewed.
+// only while a round wants writes or a load. Urgent ones always pass, so locks are released and sessions renewed.
 // Unlike other generators, it changes in place.
 type dispatcher struct {
 	workload *workloads.Instance
@@ -31,7 +31,8 @@ type dispatcher struct {
 	mu      sync.Mutex
 	main    generator.Generator
 	workers []worker
-	writing *writing // nil if the clients are to rest
+	writing *writing // nil if no round waits for writes
+	load    *load    // nil unless all clients are to work
 	// written has the writes that may have taken effect, since the caller last took them.
 	written  []history.Event
 	nextRead time.Duration
@@ -44,6 +45,8 @@ type dispatcher struct {
 type worker struct {
 	node    string
 	reading *reading // reads that come before all else, or nil
+	// due is when it may begin its next operation of a load.
+	due time.Duration
 
 	// The operation in progress belongs to one of these, or to none.
 	reads  *reading
@@ -88,6 +91,9 @@ func (d *dispatcher) Next(c generator.Context) (generator.Step, generator.Genera
 	if !w.reading.over() {
 		w.reads = w.reading
 		return generator.Step{Kind: generator.Do, At: max(c.Now, w.reads.at), Op: w.reads.reads[len(w.reads.values)]}, d
+	}
+	if d.load != nil {
+		return d.ofLoad(c, w), d
 	}
 	step := d.ofWorkload(c, w)
 	if wish := w.writes; wish != nil && wish.watched {

@@ -80,7 +80,7 @@ type player struct {
 	cuts []*nemesis.Injection
 	// unsent has the nodes whose last writes would still arrive then, unless their connections are reset.
 	unsent []string
-	// unread is set unless the latest round has compared all nodes.
+	// unread is set unless the latest round has let clients read at all nodes.
 	unread bool
 	// led is set if the lineup begins with a node that was seen to lead.
 	led bool
@@ -96,7 +96,7 @@ func (p *player) playAndRevert(ctx context.Context, plan nemesis.Plan) (executed
 		executed.Steps, err = p.faults.Close(ctx)
 		p.clients.stop()
 	}()
-	executed = nemesis.Plan{Format: plan.Format, Seed: plan.Seed, Leader: p.begin(ctx, plan.Leader)}
+	executed = nemesis.Plan{Format: plan.Format, Seed: plan.Seed, Leader: p.begin(ctx, plan)}
 	began := p.h.Now()
 	var stopped error
 	for _, r := range plan.Rounds {
@@ -110,6 +110,7 @@ func (p *player) playAndRevert(ctx context.Context, plan nemesis.Plan) (executed
 	if stopped == nil && ctx.Err() == nil && p.unread {
 		stopped = p.play(ctx, nemesis.Round{})
 	}
+	p.clients.stopLoad()
 	if stopped == nil {
 		p.clients.showChanges(ctx, p.lineup.Connected)
 	} else if ctx.Err() == nil {
@@ -123,8 +124,11 @@ func (p *player) playAndRevert(ctx context.Context, plan nemesis.Plan) (executed
 
 // begin gives the nodes some data, and returns their leader. If another node is wanted, it cuts off
 // leaders for as long as a majority remains.
-func (p *player) begin(ctx context.Context, wanted string) (leader string) {
-	p.clients.write(ctx, p.lineup, min(firstWritesPerKey*max(1, p.h.Record.Keys), firstWritesMax))
+func (p *player) begin(ctx context.Context, plan nemesis.Plan) (leader string) {
+	if plan.Rounds[0].For == "" { // a load writes enough by itself
+		p.clients.write(ctx, p.lineup, min(firstWritesPerKey*max(1, p.h.Record.Keys), firstWritesMax))
+	}
+	wanted := plan.Leader
 	leader = p.watcher.first(ctx, p.lineup)
 	var away []string
 	for wanted != "" && leader != "" && leader != wanted && len(away) < p.watcher.tolerates(p.lineup) {

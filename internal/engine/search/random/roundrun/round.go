@@ -15,7 +15,7 @@ import (
 )
 
 // reconnectWithin is how long an interruption waits for its message after all nodes serve. A replica may
-// answer clients although it tries to reach its primary only once a second.
+// answer clients although it tries to reach its primary only once a second. Under a load, it waits as long for a file.
 const reconnectWithin = 1500 * time.Millisecond
 
 var (
@@ -31,7 +31,10 @@ func (p *player) play(ctx context.Context, r nemesis.Round) (err error) {
 		played.End, played.Connected, played.Away = p.h.Now(), p.lineup.Connected, p.lineup.Absent
 		p.clients.record(played)
 	}()
-	p.unread, p.watcher.writes = true, r.Writes > 0 && r.End == ""
+	p.unread, p.watcher.writes = true, r.Writes > 0 && r.End == "" || r.For != ""
+	if r.For != "" {
+		p.clients.startLoad()
+	}
 	away := p.lineup.Nodes(r.Away)
 	p.checkWritten(r, away)
 	played.Events = p.takeLastWrites(ctx, r, away)
@@ -65,11 +68,20 @@ func (p *player) play(ctx context.Context, r nemesis.Round) (err error) {
 		if p.written && (r.Then != "" || r.Writes > 0 && played.Interrupted == "") {
 			p.notAsWritten(err)
 		}
-		return nil
-	case err != nil, r.End != "":
+	case err != nil:
 		return err
+	case r.End == "":
+		return p.work(ctx, r, &played)
 	}
-	return p.work(ctx, r, &played)
+	p.stay(ctx, r)
+	return nil
+}
+
+// stay waits for Round.For.
+func (p *player) stay(ctx context.Context, r nemesis.Round) {
+	if r.For != "" {
+		_ = p.rt.Sleep(ctx, r.Lasts()) // the caller notices the end of ctx
+	}
 }
 
 // checkWritten notes if a round does not fit the nodes that its roles turn out to mean.
@@ -103,6 +115,7 @@ func (p *player) work(ctx context.Context, r nemesis.Round, played *rundir.Round
 	if r.Writes > 0 && !p.watcher.isWhole(p.lineup) {
 		p.clients.noteServed()
 	}
+	p.stay(ctx, r)
 	if r.Then != "" && p.runTask(ctx, r) {
 		played.Events = append(played.Events, "After the writes, "+r.Then+" runs.")
 		leader, err := p.watcher.await(ctx, p.lineup)
@@ -112,6 +125,9 @@ func (p *player) work(ctx context.Context, r nemesis.Round, played *rundir.Round
 		p.lineup, p.led = p.lineup.LedBy(leader), leader != ""
 	}
 	p.unread = !p.watcher.isWhole(p.lineup)
+	if r.For != "" { // the data keep changing
+		return nil
+	}
 	if !p.clients.compare(ctx, p.watcher.serving(p.lineup)) {
 		return errDiffer
 	}
@@ -122,12 +138,15 @@ func (p *player) work(ctx context.Context, r nemesis.Round, played *rundir.Round
 func (p *player) connect(ctx context.Context, r nemesis.Round, away []string) {
 	leaving, returning := lineup.Except(away, p.lineup.Absent), lineup.Except(p.lineup.Absent, away)
 	started := make([]*nemesis.Injection, len(leaving))
-	atOnce(p.rt, leaving, func(i int, node string) { started[i] = p.faults.Start(ctx, r.Step(r.Fault, node)) })
+	atOnce(p.rt, leaving, func(i int, node string) { started[i] = p.faults.Start(ctx, p.leavingStep(r, node)) })
 	for i, node := range leaving {
 		p.holding[node] = append(p.holding[node], started[i])
 	}
 
 	ending := append(p.cutLinks(ctx, r), p.passing...)
+	if r.For == "" {
+		p.clients.stopLoad()
+	}
 	if p.unsent != nil {
 		ending = append(ending, p.faults.Start(ctx, nemesis.Round{}.Step("", p.unsent...)))
 	}
@@ -178,7 +197,7 @@ func (p *player) interrupt(ctx context.Context, r nemesis.Round, react func(cont
 		awaitReaction = p.rt.Go(func() {
 			defer stopWaiting()
 			react(waiting)
-			if step.When.Message > 0 {
+			if step.When.Message > 0 || r.For != "" {
 				_ = p.rt.Sleep(waiting, reconnectWithin) // the interruption ends it
 			}
 		})

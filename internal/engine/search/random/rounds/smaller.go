@@ -139,6 +139,7 @@ func simplerThan(r nemesis.Round) (all []nemesis.Round) {
 	drop(r.Fault != "" || r.Silent, func(x *nemesis.Round) { x.Fault, x.Silent = "", false })
 	drop(len(r.Cut) > 0, func(x *nemesis.Round) { x.Cut, x.Silent = x.Cut[1:], x.Silent && len(x.Cut) > 1 })
 	drop(r.Then != "", func(x *nemesis.Round) { x.Then = "" })
+	drop(r.For != "", func(x *nemesis.Round) { x.For = "" })
 	drop(r.LastWrites != "", func(x *nemesis.Round) { x.LastWrites = "" })
 	drop(r.End == nemesis.AtOnce, func(x *nemesis.Round) { x.End = nemesis.WhenReady })
 	drop(r.Writes > fewWrites, func(x *nemesis.Round) { x.Writes = fewWrites })
