@@ -187,6 +187,7 @@ func cacheBreaks() []Break {
 			bug(late, "a value expires after three times its time to live", "expired-read").in(exact, atMost),
 			bug(immortal, "a value never expires", "expired-read").in(exact, atMost),
 			bug(renew, "a get renews the time to live", "expired-read").in(exact, atMost),
+			bug(immortal, "a value never expires", "late-expiry").in(atLeast).with("await-expiry=true"),
 		),
 		violate("cache-aside", "newest value",
 			bug(lose, "an acknowledged write or delete is lost", "stale-read", "diverged"),

@@ -102,6 +102,10 @@ func (c *Client) checkGet(at *cell, q *Call, v *version, skewed bool) {
 			c.s.wrong++
 			return
 		}
+		if v.ttl > 0 && v.expires == 0 && v.known < never && q.Invoked > due+v.ttl { // it will never expire
+			c.s.wrong++
+			return
+		}
 		c.s.checkRead(at, q.Invoked, v)
 	case c.mode != atMost && !skewed && at.hadValue(q.Invoked, now):
 		c.s.wrong++

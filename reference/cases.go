@@ -88,7 +88,7 @@ func Cases() []Case {
 	cacheOf := func(mode string) Case {
 		return Case{
 			Workload: cache.Workload(), Mode: mode, Faults: common("clock"),
-			Options: options{"ttl": {"200ms", "400ms"}}, Extremes: options{"ttl": {"2s"}},
+			Options: options{"ttl": {"200ms", "400ms"}}, Extremes: options{"ttl": {"2s"}, "await-expiry": {"true"}},
 		}
 	}
 	random := options{"max-length": {"2", "4", "8"}, "read-only": {"0", "30"}, "hot-pair": {"0", "50"}, "writes-per-key": {"20", "256"}}

@@ -193,6 +193,9 @@ func (n *node) sync() {
 			n.fail(err)
 			return
 		}
+		if s.Truncated {
+			n.logf("log truncated")
+		}
 		if s.Rewrite {
 			n.noteSnapshot(s.Installed)
 			n.w.happened(cluster.Snapshot, n)

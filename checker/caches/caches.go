@@ -46,6 +46,7 @@ const (
 	Resurrected   = "resurrected"
 	StaleRead     = "stale-read"
 	EarlyEviction = "early-eviction"
+	LateExpiry    = "late-expiry"
 )
 
 // Keys of Result.Figures. expiring counts the values with a TTL. uncheckedExpiry counts those whose
@@ -105,6 +106,7 @@ func check(ctx context.Context, h *history.History, o Options) checker.Result {
 	if j.Verdict == checker.Valid && !o.WindowsOnly {
 		j.exact(ctx, keys)
 	}
+	j.checkLate(keys)
 	j.enough()
 	return j.Done()
 }

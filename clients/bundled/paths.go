@@ -1,25 +1,31 @@
 package bundled
 
-import "github.com/faultline-dev/faultline/clients"
+import (
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/facts/way"
+)
 
 // paths lists what the nodes of a store log, as servers and in the simulator.
 func paths(store string) func(clients.Setup) []clients.Path {
 	return func(s clients.Setup) []clients.Path {
 		taken := clients.Path{
 			Name: "snapshot-taken", Never: "no snapshot was taken", Log: `snapshot taken`,
-			Did: "takes a snapshot",
+			Did: "takes a snapshot", Way: way.Compaction,
 		}
 		if store != "raft" {
 			return []clients.Path{taken}
 		}
 		all := []clients.Path{{
 			Name: "election", Never: "no leader was elected", Log: ` role=leader |  leader of term `,
-			Did: "wins an election",
+			Did: "wins an election", Way: way.Election,
 		}, taken}
 		if len(s.Nodes) > 1 {
 			all = append(all, clients.Path{
 				Name: "snapshot-applied", Never: "no snapshot was sent and applied", Log: `snapshot installed`,
-				Did: "replaces its data by a snapshot", Discards: true, CatchUp: true,
+				Did: "replaces its data by a snapshot", Discards: true, CatchUp: true, Way: way.Snapshot,
+			}, clients.Path{
+				Name: "truncation", Never: "no node discarded uncommitted writes", Log: `log truncated`,
+				Did: "discards the uncommitted end of its log", Discards: true, Way: way.Truncation,
 			})
 		}
 		return all

@@ -31,6 +31,9 @@ func recipeOption() options.Option {
 		recipeMutex, recipeGuarded)
 }
 
+// LocksExpire implements lock.Expirer.
+func (*Client) LocksExpire() {}
+
 // LockPromise implements lock.Locker. With recipe=guarded, a client cannot write the data after it
 // has lost the lock. With recipe=mutex, the only promise is that two clients never hold the lock at
 // the same time.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -151,6 +152,9 @@ type Client struct {
 	closed sync.Once
 	style  *forms.Style
 	boot   atomic.Pointer[boot] // set by Boot
+	// renews and strays are the options renew-keys and stray-writes. The counters select their operations.
+	renews, strays bool
+	sets, writes   atomic.Int64
 	// masters are the independent masters of Redlock, or nil.
 	masters  *masters
 	tracker  *tracker
@@ -166,6 +170,7 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	defer cancel()
 	c := &Client{limit: t.Timeout, wait: t.Options.Int("wait"), style: offer().Style(t.Options), tracker: newTracker(t)}
 	c.links = newLinks(t)
+	c.renews, c.strays = t.Options.Bool("renew-keys"), t.Options.Bool("stray-writes")
 	var err error
 	if t.Options.String("mode") == clustered {
 		c.router, err = routerOfCluster(ctx, t)
@@ -323,7 +328,7 @@ func (c *Client) acknowledged(ctx context.Context, rdb *driver.Client) error {
 
 // Write implements register.Store.
 func (c *Client) Write(ctx context.Context, key string, value any) (history.Reply, error) {
-	return c.Set(ctx, key, value, 0)
+	return c.store(ctx, "SET", key, value, math.MaxInt)
 }
 
 // compareAndSet is a Lua script that returns {1} on success, and otherwise {0, current value}.
@@ -337,7 +342,7 @@ var errUnequal = errors.New("the current value is not the expected one")
 
 // CAS implements register.Store.
 func (c *Client) CAS(ctx context.Context, key string, prev, next any) (history.Reply, error) {
-	return c.perform(ctx, c.write, key, func(ctx context.Context, rdb *driver.Client, r *history.Reply) error {
+	return c.perform(ctx, c.writer(), key, func(ctx context.Context, rdb *driver.Client, r *history.Reply) error {
 		text, err := c.style.Encode(next)
 		if err != nil {
 			return err

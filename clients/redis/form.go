@@ -98,13 +98,18 @@ func eval(ctx context.Context, rdb *driver.Client, commands [][]any) ([]any, err
 		head, args = append(head, c[1]), append(append(args, c[0], len(c)-2), c[2:]...)
 	}
 	results, err := rdb.Do(ctx, append(head, args...)...).Slice()
-	if refused := driver.Error(nil); errors.As(err, &refused) && !refusedBeforeWrites(err) {
-		return nil, fmt.Errorf("the script failed: %v", err) //nolint:errorlint // Redis keeps its earlier writes
-	}
 	if err == nil && len(results) != len(commands) {
 		err = fmt.Errorf("the script returned %d results for %d commands", len(results), len(commands))
 	}
-	return results, err
+	return results, scriptError(err)
+}
+
+// scriptError returns the error of a script, which has an unknown outcome if it can have written before.
+func scriptError(err error) error {
+	if refused := driver.Error(nil); errors.As(err, &refused) && !refusedBeforeWrites(err) {
+		return fmt.Errorf("the script failed: %v", err) //nolint:errorlint // Redis keeps its earlier writes
+	}
+	return err
 }
 
 // refusedBeforeWrites reports whether a script's error is due to the server's state. Redis returns such

@@ -26,6 +26,9 @@ func recipeOption() options.Option {
 		setnx, redlock)
 }
 
+// LocksExpire implements lock.Expirer.
+func (*Client) LocksExpire() {}
+
 // LockPromise implements lock.Locker. Users of both recipes expect that two clients never hold the
 // lock at the same time. Neither recipe has fencing tokens.
 func (*Client) LockPromise(options.Values) (promise string, clocks time.Duration) {

@@ -25,6 +25,9 @@ const clockBound = 50 * time.Millisecond
 
 // Set sets a key that expires after ttl; 0 means never.
 func (c *Client) Set(ctx context.Context, key string, value any, ttl time.Duration) (history.Reply, error) {
+	if c.renewsNext() {
+		return c.renew(ctx, key, value, ttl)
+	}
 	var expiry []any
 	switch {
 	case ttl <= 0:
@@ -46,7 +49,7 @@ func (c *Client) Delete(ctx context.Context, key string) (history.Reply, error) 
 
 // change performs one write and waits until enough replicas have it (option "wait").
 func (c *Client) change(ctx context.Context, key string, f command) (history.Reply, error) {
-	return c.perform(ctx, c.write, key, func(ctx context.Context, rdb *driver.Client, r *history.Reply) error {
+	return c.perform(ctx, c.writer(), key, func(ctx context.Context, rdb *driver.Client, r *history.Reply) error {
 		if err := f(ctx, rdb, r); err != nil {
 			return err
 		}

@@ -90,7 +90,7 @@ func System() clients.System {
 			},
 			clients.Reads("where clients read: at the primary, or at the node they are connected to (replica; needs mode=replicated or mode=sentinel)",
 				[]string{replicaReads}, "primary", replicaReads),
-			recipeOption(), offer().Form(), offer().Size(), followOption(), besideOption(), modulesOption(),
+			recipeOption(), offer().Form(), offer().Size(), followOption(), renewOption(), strayOption(), besideOption(), modulesOption(),
 			{
 				Name: "wait", Kind: options.Int, Default: "0", Min: "0", Max: "8",
 				Doc:   "how many replicas must acknowledge a write (WAIT)",

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
+	"github.com/faultline-dev/faultline/options"
 )
 
 const (
@@ -20,6 +21,26 @@ const (
 	// catchUpPoll is about the time in which a healthy replica gets a write.
 	catchUpPoll = 2 * time.Millisecond
 )
+
+// strayEvery says how rarely a write goes to a replica. Its refusal ends the session, so the others must be the rule.
+const strayEvery = 20
+
+func strayOption() options.Option {
+	return options.Option{
+		Name: "stray-writes", Kind: options.Bool, Default: "false",
+		Doc: "with reads=replica, whether clients send some writes to their replica, as after a change of the primary; " +
+			"it must refuse them",
+		Fixed: "a refused write tests nothing else",
+	}
+}
+
+// writer returns the connection for a write.
+func (c *Client) writer() *conn {
+	if c.strays && c.writes.Add(1)%strayEvery == 0 {
+		return c.read
+	}
+	return c.write
+}
 
 // An ownReplica is the node of a session that reads at the primary. It answers the session's final reads, since
 // a run could not otherwise show that all nodes end with the same data.

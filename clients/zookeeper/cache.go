@@ -23,15 +23,16 @@ import (
 // Values of the option "ttl-znode".
 const (
 	freshZnode  = "fresh"
+	youngZnode  = "young"
 	reusedZnode = "reused"
 )
 
 func ttlZnodeOption() options.Option {
 	return options.Option{
-		Name: "ttl-znode", Kind: options.String, Default: freshZnode, Values: []string{freshZnode, reusedZnode},
+		Name: "ttl-znode", Kind: options.String, Default: freshZnode, Values: []string{freshZnode, youngZnode, reusedZnode},
 		Only: []string{"cache"}, Hunt: []string{freshZnode, reusedZnode},
 		Doc: "where a set stores a value with a TTL: in a fresh znode, or in a reused one, whose TTL then begins " +
-			"again (ZooKeeper can delete such a znode too early)",
+			"again (ZooKeeper can delete such a znode too early); young reuses only znodes that are not about to expire",
 	}
 }
 
@@ -57,7 +58,7 @@ func (c *Client) Set(ctx context.Context, key string, value any, ttl time.Durati
 	if err != nil {
 		return history.Reply{}, history.Definite(err)
 	}
-	if ttl > 0 && c.target.Options.String("ttl-znode") == reusedZnode {
+	if ttl > 0 && c.reuses(ctx, key, ttl) {
 		return c.reply(ctx, func(*history.Reply) error { return c.renew(key, data, ttl) })
 	}
 	if ttl > 0 {
@@ -68,6 +69,22 @@ func (c *Client) Set(ctx context.Context, key string, value any, ttl time.Durati
 	}
 	return c.setKey(ctx, key, data, anyVersion)
 }
+
+// reuses reports whether a set stores its value in the one child that the key has for this TTL.
+func (c *Client) reuses(ctx context.Context, key string, ttl time.Duration) bool {
+	if option := c.target.Options.String("ttl-znode"); option != youngZnode {
+		return option == reusedZnode
+	}
+	expiresSoon := false
+	err := c.do(ctx, func() error {
+		exists, stat, err := c.driver.Exists(path(key) + "/" + reusedChild(ttl))
+		expiresSoon = exists && time.Since(time.UnixMilli(stat.Mtime))+c.limit > ttl
+		return err
+	})
+	return err == nil && !expiresSoon && c.limit < ttl
+}
+
+func reusedChild(ttl time.Duration) string { return "ttl-" + ttl.String() }
 
 // Get returns the value of a key, or nil. The option "reads" determines whether it may be stale.
 func (c *Client) Get(ctx context.Context, key string) (history.Reply, error) {
@@ -178,7 +195,7 @@ func (c *Client) createChild(key, name string, data []byte, mode int32, ttl time
 // renew stores a value in the one child that the key has for this TTL, and points the key to it. One
 // transaction does both. If the child has expired, renew creates it without data first.
 func (c *Client) renew(key string, data []byte, ttl time.Duration) error {
-	name := "ttl-" + ttl.String()
+	name := reusedChild(ttl)
 	child := path(key) + "/" + name
 	for range maxAttempts {
 		_, err := c.driver.Multi(

@@ -24,6 +24,23 @@ func entriesPath(key string) string { return path(key + "~entries") }
 type keptSession struct {
 	ticket
 	at *Client // where it was used last
+	// sent has the times of the latest requests that its present connection has answered.
+	sent []time.Time
+}
+
+// assured returns for how much longer the session must last, if a write that was sent at the time `now` has succeeded.
+//
+// A follower reports the active sessions in its answers to the leader's pings, over the connection that also carries
+// writes. A session lasts at least two ticks, and each tick has two pings. So the leader knows of a request that is half a
+// timeout older than the write. A new leader starts the whole timeout again.
+func (s *keptSession) assured(now time.Time) time.Duration {
+	for i, sent := range slices.Backward(s.sent) {
+		if age := now.Sub(sent); age >= s.timeout/2 {
+			s.sent = s.sent[i:]
+			return max(0, s.timeout-age)
+		}
+	}
+	return 0
 }
 
 // resume returns the connection of a session at this client. It opens one if there is none, or if
@@ -40,7 +57,7 @@ func (c *Client) resume(ctx context.Context, s *keptSession) (*pipeline, error) 
 	if s.at != nil {
 		s.at.disconnect(&s.ticket)
 	}
-	s.at = c
+	s.at, s.sent = c, nil
 	p, err := openPipeline(ctx, c.target, &s.ticket)
 	if err != nil {
 		return nil, history.Definite(err)
@@ -94,11 +111,13 @@ func (c *Client) within(ctx context.Context, session any, f func(asker) error) (
 	}
 	ctx, cancel := clients.Limited(ctx, c.limit)
 	defer cancel()
+	sent := time.Now()
 	p, err := c.resume(ctx, s)
 	if err == nil {
 		err = f(func(calls ...call) ([]result, error) { return p.ask(ctx, calls) })
 	}
 	if err == nil {
+		s.sent = append(s.sent, sent)
 		return true, nil
 	}
 	c.disconnect(&s.ticket)
@@ -178,11 +197,16 @@ func (c *Client) OpenSession(ctx context.Context, _ time.Duration) (session any,
 	return s, sessionName(s.id), s.timeout, nil
 }
 
-// RenewSession implements session.Keeper. It guarantees no duration: a follower tells the leader
-// only later that it has heard from a session, and may fail before.
+// RenewSession implements session.Keeper. It guarantees only what earlier requests have assured: a follower
+// tells the leader only later that it has heard from a session, and may fail before.
 func (c *Client) RenewSession(ctx context.Context, session any) (lasts time.Duration, alive bool, err error) {
+	now := time.Now()
 	alive, err = c.within(ctx, session, asker.barrier)
-	return 0, alive, err
+	// Only the built-in system has the option tick. Other servers may track sessions otherwise.
+	if s, ok := session.(*keptSession); ok && alive && c.target.Options["tick"] != "" {
+		lasts = s.assured(now)
+	}
+	return lasts, alive, err
 }
 
 // CloseSession implements session.Keeper.

@@ -29,6 +29,9 @@ func recipeOption() options.Option {
 	return o
 }
 
+// LocksExpire implements lock.Expirer.
+func (*Client) LocksExpire() {}
+
 // LockPromise implements lock.Locker. Users of these recipes expect that two clients never hold the
 // lock at the same time.
 func (*Client) LockPromise(options.Values) (promise string, clocks time.Duration) {

@@ -282,6 +282,9 @@ func (n *node) write(ctx context.Context, log *wal.Log) error {
 			if err := log.Put(s.Records, s.Rewrite, s.Repaired); err != nil {
 				return err
 			}
+			if s.Truncated {
+				n.cfg.Log.Info("log truncated", "node", n.cfg.Name)
+			}
 			if s.Installed {
 				n.cfg.Log.Info("snapshot installed", "node", n.cfg.Name)
 			} else if s.Rewrite {

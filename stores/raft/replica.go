@@ -73,6 +73,8 @@ type proposal struct {
 // Replica is a node of the Raft store. It contains a Core for consensus, a kv.Machine with the
 // data, and the requests in progress. It implements replica.Replica.
 type Replica struct {
+	lastSaved uint64 // index of the last entry that was saved since the start
+
 	cfg    ReplicaConfig
 	core   *Core
 	sm     *kv.Machine
@@ -219,6 +221,19 @@ func (r *Replica) Output() *replica.Output {
 	return &r.taken
 }
 
+// noteSaved notes the end of the saved log, and reports whether s replaces some of its entries.
+func (r *Replica) noteSaved(s *Save) (replaces bool) {
+	if s.Snapshot != nil {
+		r.lastSaved = s.Snapshot.Index
+	}
+	if len(s.Entries) == 0 {
+		return false
+	}
+	replaces = s.Entries[0].Index <= r.lastSaved
+	r.lastSaved = s.Entries[len(s.Entries)-1].Index
+	return replaces
+}
+
 // collect handles the output of Core. It sets r.again if collect must be called once more.
 func (r *Replica) collect() error {
 	r.unpark()
@@ -231,7 +246,7 @@ func (r *Replica) collect() error {
 		records := r.records.End(appendSave(r.records.Begin(2+len(s.Entries)), s, &r.slab))
 		r.out.Saves = append(r.out.Saves, replica.Save{
 			Seq: s.Seq, Records: records, Rewrite: s.Snapshot != nil, Repaired: s.Repaired,
-			Installed: s.Snapshot != nil && out.Snapshot != nil,
+			Installed: s.Snapshot != nil && out.Snapshot != nil, Truncated: r.noteSaved(s),
 		})
 	}
 	for i := range out.Messages {

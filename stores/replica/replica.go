@@ -69,6 +69,8 @@ type Save struct {
 	Rewrite bool
 	// Installed is set if a Rewrite stores a snapshot that another node has sent.
 	Installed bool
+	// Truncated is set if the records replace uncommitted entries that the node had saved since its start.
+	Truncated bool
 	// Repaired is set if the node has restored everything that its disk had lost. Once this Save is
 	// synced, the log must no longer be marked as damaged.
 	Repaired bool

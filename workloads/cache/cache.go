@@ -46,6 +46,11 @@ func Workload() workloads.Workload {
 		Options: []options.Option{
 			{Name: "ttl", Kind: options.Duration, Default: "400ms", Min: "10ms", Max: "10m", Vary: []string{"200ms", "2s"}, Doc: "time to live of keys; each write uses ttl, ttl/2, ttl/4 or no expiry"},
 			{Name: "ops-per-key", Kind: options.Int, Default: "120", Min: "10", Max: "100000", Vary: []string{"10", "500"}, Doc: "number of operations on a key before a new key replaces it"},
+			{
+				Name: "await-expiry", Kind: options.Bool, Default: "false",
+				Doc:   "in the end, wait until all values with a time to live are gone, which finds those that never expire",
+				Fixed: "it only waits, and not every cache promises that values expire",
+			},
 			workloads.LevelOption(),
 		},
 		New:  build,
@@ -53,7 +58,7 @@ func Workload() workloads.Workload {
 		Check: func(p checker.Promise, b checker.Budget) []checker.Checker {
 			return []checker.Checker{caches.New(caches.Options{Earliest: p.NotEarly, Latest: p.NotLate, Tolerance: p.Tolerance, Budget: b}), diverged.New()}
 		},
-		ClockAnomalies: []string{"expired-read", "early-eviction"},
+		ClockAnomalies: []string{"expired-read", "early-eviction", caches.LateExpiry},
 	}
 }
 
@@ -67,17 +72,18 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		ttl = x.CacheTTL(p.System, ttl)
 	}
 	earliest, latest, tolerance, clocks := c.CachePromise(p.System)
+	awaits := p.Options.Bool("await-expiry")
 	shared := generator.Keys(p.Keys, func(int) generator.Generator {
 		// Use each key for much longer than its time to live, so that values expire while
 		// clients read them.
-		return paced(p, usedFor*ttl/time.Duration(n), generator.Limit(n, &key{ttl: ttl, next: 1}))
+		return paced(p, usedFor*ttl/time.Duration(n), generator.Limit(n, &key{ttl: ttl, next: 1, marks: awaits}))
 	})
 	lasting := func(n int64) history.Event {
 		return history.Event{F: caches.Set, Value: map[string]any{"v": n, "ttl_ns": int64(0)}}
 	}
-	return &workloads.Instance{
+	instance := &workloads.Instance{
 		Main:     workloads.WithOwnKeys(p.Level, shared, 0, caches.Get, lasting),
-		Final:    finalGets,
+		Final:    func(keys []string) generator.Generator { return workloads.Agreeing(getsOf(keys)) },
 		ReadBack: workloads.ReadKey(caches.Get),
 		Perform: func(ctx context.Context, client any, op history.Event) (history.Reply, error) {
 			if int(op.Process)%max(1, p.Concurrency)%2 == 0 { // the others change what a paused client has cached
@@ -89,24 +95,30 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		Promise:   checker.Promise{NotEarly: earliest, NotLate: latest, Tolerance: tolerance, Clocks: clocks},
 		Model:     "cache",
 		Sometimes: []string{caches.Set, caches.Get, caches.Delete},
-	}, nil
+	}
+	if awaits {
+		awaitExpiry(instance, ttl)
+	}
+	return instance, nil
 }
 
 // usedFor is how long a key is used, in multiples of its time to live.
 const usedFor = 6
 
-func finalGets(keys []string) generator.Generator {
+func getsOf(keys []string) []history.Event {
 	gets := make([]history.Event, len(keys))
 	for i, k := range keys {
 		gets[i] = history.Event{F: caches.Get, Key: k}
 	}
-	return workloads.Agreeing(gets)
+	return gets
 }
 
 // key generates the operations on one key.
 type key struct {
 	ttl  time.Duration // longest time to live
 	next int64         // the next value to set
+	// marks is set if values with a time to live are negative, so that the final reads can tell them apart.
+	marks bool
 }
 
 // Next implements generator.Generator.
@@ -117,8 +129,12 @@ func (k *key) Next(c generator.Context) (generator.Step, generator.Generator) {
 		op.F = caches.Delete
 	case n <= 2 && !c.Probing:
 		ttl := []time.Duration{k.ttl / 4, k.ttl / 2, k.ttl, 0}[c.Rand.IntN(4)]
-		op.F, op.Value = caches.Set, map[string]any{"v": k.next, "ttl_ns": int64(ttl)}
-		k = &key{k.ttl, k.next + 1}
+		value := k.next
+		if k.marks && ttl > 0 {
+			value = -value
+		}
+		op.F, op.Value = caches.Set, map[string]any{"v": value, "ttl_ns": int64(ttl)}
+		k = &key{k.ttl, k.next + 1, k.marks}
 	}
 	return generator.Step{Kind: generator.Do, Op: op, At: c.Now}, k
 }

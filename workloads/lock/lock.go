@@ -124,6 +124,11 @@ func Workload() workloads.Workload {
 				Doc: "what a client does if another client holds the lock: with try, the operation fails; with wait, it waits until its time limit (--opt timeout)",
 			},
 			{Name: "contention", Kind: options.Int, Default: "0", Min: "0", Max: "10000", Vary: []string{"1", "10"}, Doc: "number of clients that compete for each lock; 0 means that --keys determines this number"},
+			{
+				Name: "await-expiry", Kind: options.Bool, Default: "false",
+				Doc:   "in the end, take each lock once more; with etcd, ZooKeeper, Redis and client programs, that always happens",
+				Fixed: "it only waits, and not every lock expires",
+			},
 			{Name: "updates", Kind: options.Int, Default: "1", Min: "0", Max: "1000", Vary: []string{"0", "10"}, Doc: "how often a client updates the guarded data while it holds the lock"},
 		},
 		New: build,
@@ -186,7 +191,7 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		Lease:     ttl,
 		Sometimes: sometimes,
 	}
-	if _, ok := p.Opened.(Expirer); ok {
+	if _, ok := p.Opened.(Expirer); ok || p.Options.Bool("await-expiry") {
 		if b, ok := p.Opened.(Blocker); ok && b.MayBlock() {
 			instance.FinalWorkers = reserves
 		}

@@ -97,7 +97,7 @@ var damages = map[string]string{ //nolint:gochecknoglobals // a table
 	"early-expiry":     "ended a session before its timeout",
 	"partial-expiry":   "deleted only some entries of a session",
 	"outlived-session": "kept an entry after its session had ended",
-	"late-expiry":      "kept a session that nobody renewed",
+	"late-expiry":      "kept a session or value that nobody renewed",
 	"wrong-owner":      "gave an entry to the wrong session",
 
 	"out-of-bounds":  "returned a count that the additions cannot explain",
