@@ -126,6 +126,9 @@ func names(specs []Option) []string {
 }
 
 func (o Option) check(s string) error {
+	if s == "" && o.Server && o.Default == "" { // the server's own value
+		return nil
+	}
 	if len(o.Values) > 0 {
 		if !slices.Contains(o.Values, s) {
 			return fmt.Errorf("option %s=%s: expected one of %s", o.Name, s, strings.Join(o.Values, ", "))

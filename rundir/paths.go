@@ -1,6 +1,10 @@
 package rundir
 
-import "time"
+import (
+	"time"
+
+	"github.com/faultline-dev/faultline/internal/facts/way"
+)
 
 // Path says how to recognize that a rarely used part of the system has run; see clients.Path.
 type Path struct {
@@ -12,7 +16,11 @@ type Path struct {
 	Did      string `json:"did,omitempty"`
 	Discards bool   `json:"discards,omitempty"`
 	CatchUp  bool   `json:"catch_up,omitempty"`
+	Way      string `json:"way,omitempty"`
 }
+
+// A Way in which state travels, such as a snapshot, was tested if that state was read afterwards.
+type Way = way.Tested
 
 // Role says how to recognize a node's role in its log; see clients.Role.
 type Role struct {

@@ -109,6 +109,8 @@ type Results struct {
 	// Paths counts how often rarely used parts of the system have run. It is empty if that is
 	// unknown, for example because the run has no logs.
 	Paths []PathCount `json:"paths,omitempty"`
+	// Ways are those across which the workload was tested. With several workloads, each has its own.
+	Ways []Way `json:"ways,omitempty"`
 	// Rounds has the rounds that were played, if the schedule has rounds.
 	Rounds []Round `json:"rounds,omitempty"`
 	// Exchanges is the transcript of a scenario.

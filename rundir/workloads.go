@@ -23,6 +23,7 @@ type WorkloadResult struct {
 	Ops     Count                    `json:"ops"`
 	Totals  map[string]checker.Total `json:"totals,omitempty"`
 	Classes []ClassCount             `json:"classes,omitempty"`
+	Ways    []Way                    `json:"ways,omitempty"`
 }
 
 // WorkloadDir returns the folder of a workload, relative to that of its run, with slashes.

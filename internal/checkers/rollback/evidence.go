@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/checkers/origin"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/replication"
 	"github.com/faultline-dev/faultline/internal/facts/traits"
@@ -42,12 +43,12 @@ type Evidence struct {
 	KnowsServers bool
 	Overloaded   bool
 
-	origins func() map[datum]int
+	origins func() origin.Index
 }
 
 // indexed returns evidence whose rollbacks share one index of the writes.
 func (e Evidence) indexed() Evidence {
-	e.origins = sync.OnceValue(func() map[datum]int { return originsOf(e.History) })
+	e.origins = sync.OnceValue(func() origin.Index { return origin.New(e.History) })
 	return e
 }
 

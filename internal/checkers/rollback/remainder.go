@@ -103,6 +103,12 @@ func undoneDequeues(h *history.History, undone func(op int) bool) map[datum]bool
 	return taken
 }
 
+// A datum is a value of a key.
+type datum struct {
+	key  int
+	hash uint64
+}
+
 func element(h *history.History, op int, v history.Value) datum {
 	return datum{h.KeyID(op), model.HashValue(h, v)}
 }

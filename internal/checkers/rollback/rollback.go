@@ -88,6 +88,12 @@ func Reads(h *history.History, op int) bool {
 	return false
 }
 
+// ChangesData reports whether each successful operation of a kind changes data. A delete, for example, may find
+// nothing to delete, and then has nothing to replicate.
+func ChangesData(f string) bool {
+	return slices.Contains([]string{"write", "cas", "set", "add", "enqueue", "acquire"}, f)
+}
+
 // acknowledged reports whether an operation is a write that has succeeded.
 func acknowledged(h *history.History, op int) bool {
 	return h.Type(op) == history.OK && !Reads(h, op)

@@ -79,7 +79,7 @@ func (j job) check(g replication.Safeguard, node string, peers []string) {
 	h, grace := j.run.History, j.grace(g)
 	for op := range h.Len() {
 		j.Step()
-		if !changesData(h.F(op)) || h.Server(op) != node {
+		if !rollback.ChangesData(h.F(op)) || h.Server(op) != node {
 			continue
 		}
 		from, to := h.Invoke(op)-grace, h.Done(op)
@@ -93,12 +93,6 @@ func (j job) check(g replication.Safeguard, node string, peers []string) {
 			j.Add(checker.Anomaly{Name: Anomaly, Key: key, Time: to, Explain: explain(g, node, reached, to)}, op)
 		}
 	}
-}
-
-// changesData reports whether each successful operation of a kind changes data. A delete, for example, may find
-// nothing to delete, and then has nothing to replicate.
-func changesData(f string) bool {
-	return slices.Contains([]string{"write", "cas", "set", "add", "enqueue", "acquire"}, f)
 }
 
 // grace returns how long a primary may go on after it has lost its peers.

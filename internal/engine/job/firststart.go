@@ -9,8 +9,11 @@ import (
 )
 
 // SyncsSetup reports whether a run makes the files of the nodes' first start durable before its faults. The nodes of
-// built-in systems do not need that, since faultline has written their entry points.
-func (j Job) SyncsSetup() bool { return j.UsersSystem() && !j.own.Bool(spec.FirstStartOption) }
+// built-in systems do not need that, since faultline has written their entry points. A test can still ask for it.
+func (j Job) SyncsSetup() bool {
+	_, given := j.Test().Options[spec.FirstStartOption]
+	return (j.UsersSystem() || given) && !j.own.Bool(spec.FirstStartOption)
+}
 
 // testsFirstStart reports whether a crash can hit what the first start of a user's system has written.
 func (j Job) testsFirstStart() bool {

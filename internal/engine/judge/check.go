@@ -260,6 +260,7 @@ func CheckFolderAt(ctx context.Context, w workloads.Workload, f *rundir.Folder, 
 	e = e.withExceptionsInTime(ctx)
 	res, err := checkWithDetails(ctx, w, e, found)
 	res.Paths = slices.Concat(counts, programPaths(t, h), t.Assertions)
+	res.Ways = testedWays(ctx, e, times, res.Checks)
 	return res, h, errors.Join(err, measure(ctx, w, e, &res, found))
 }
 

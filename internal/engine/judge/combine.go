@@ -28,6 +28,7 @@ func Combine(t rundir.Test, all []rundir.Results) rundir.Results {
 	for _, r := range all {
 		own := rundir.WorkloadResult{
 			Workload: r.Workload, Verdict: r.Verdict, Ops: r.Ops.Count, Totals: r.Totals, Classes: r.Classes,
+			Ways: r.Ways,
 		}
 		if r.Verdict == checker.Unknown {
 			own.Reason = r.Why()
@@ -43,6 +44,11 @@ func Combine(t rundir.Test, all []rundir.Results) rundir.Results {
 		addOps(&res.Ops, r.Ops)
 		addAnomalies(&res, r)
 		res.Explanations = append(res.Explanations, r.Explanations...)
+		for _, warning := range r.Warnings {
+			if !slices.Contains(res.Warnings, warning) {
+				res.Warnings = append(res.Warnings, warning)
+			}
+		}
 		if r.Porcupine != nil {
 			sum := cmp.Or(res.Porcupine, &rundir.SecondOpinion{})
 			res.Porcupine = new(sum.Plus(*r.Porcupine))

@@ -76,7 +76,10 @@ func Count(ctx context.Context, t rundir.Test, h *history.History, files []logs.
 	for _, f := range files {
 		err := eachLine(ctx, f, t.LogStart[f.Node+"/"+f.Name], func(line []byte) {
 			var since time.Duration
-			if t.LogStart == nil {
+			timed := true
+			if t.LogStart != nil {
+				since, timed = ownTime(t, line)
+			} else {
 				stamp, rest, _ := bytes.Cut(line, []byte(" "))
 				at, err := time.Parse(time.RFC3339Nano, string(stamp))
 				if err != nil || at.Before(t.Started) {
@@ -87,7 +90,7 @@ func Count(ctx context.Context, t rundir.Test, h *history.History, files []logs.
 			for i, p := range patterns {
 				if p != nil && p.Match(line) {
 					counts[i].Count++
-					if name := counts[i].Name; t.LogStart == nil && len(times[name]) < maxTimes {
+					if name := counts[i].Name; timed && len(times[name]) < maxTimes {
 						times[name] = append(times[name], Line{f.Node, since, positionIn(line, p)})
 					}
 				}

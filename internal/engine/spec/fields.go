@@ -13,6 +13,9 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
+// DefaultWorkload is the workload of a test that names none.
+const DefaultWorkload = "register"
+
 // Field is a field of a Test, with the name that flags and suite files use. It implements
 // flag.Value and pflag.Value.
 type Field struct {
@@ -46,7 +49,7 @@ func (t *Test) Fields() []Field {
 	return []Field{
 		text("system", &t.System, DefaultSystem, "system to test: a name from 'faultline list systems', or the path of your system file, like ./mystore.yaml"),
 		text("client", &t.Client, "", "test your own client: the command that starts it, like \"python3 my_lock.py\" (then the defaults are --concurrency 4 and --rate 200)"),
-		text("workload", &t.Workload, "register", "workload, or several with commas, or all; see 'faultline list workloads'"),
+		text("workload", &t.Workload, DefaultWorkload, "workload, or several with commas, or all; see 'faultline list workloads'"),
 		text("on", &t.On, "", "environment: sim, local, docker, kubernetes, or existing for nodes that are already running (default: local for bundled systems, else docker)"),
 		text("bug", &t.Bug, "", "plant a bug in a bundled store; see 'faultline list bugs'"),
 		text("nemesis", &t.Nemesis, "partition,kill", "comma-separated faults; see 'faultline list faults'"),

@@ -59,7 +59,8 @@ func RunOptions() []options.Option {
 		},
 		{
 			Name: FirstStartOption, Kind: options.Bool, Default: "false",
-			Doc: "test the first start of a system file's nodes: let a power cut lose what their setup has not synced",
+			Doc: "test the first start of a system file's nodes: let a power cut lose what their setup has not synced; " +
+				"with a built-in system it can do so unless you give false",
 		},
 		{
 			Name: CheckLevelOption, Kind: options.String,

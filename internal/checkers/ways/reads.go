@@ -1,0 +1,128 @@
+package ways
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker/caches"
+	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/origin"
+	"github.com/faultline-dev/faultline/internal/checkers/rollback"
+	"github.com/faultline-dev/faultline/internal/checkers/sessions"
+)
+
+// readsMax limits the memory for a long history. Later reads are ignored, so a way can only be missed.
+const readsMax = 1_000_000
+
+// A read has found state at a node. That state was written between `oldest` and `newest`.
+type read struct {
+	node, writer   string // writer has acknowledged the write
+	invoked, done  time.Duration
+	oldest, newest time.Duration
+}
+
+func readsOf(h *history.History) (all []read) {
+	writesOf := findWrites(h)
+	for op := 0; op < h.Len() && len(all) < readsMax; op++ {
+		r := read{node: rollback.Source(h, op), invoked: h.Invoke(op), done: h.Done(op)}
+		if isEvent(h, op) {
+			r.newest = r.invoked
+			all = append(all, r)
+		}
+		for _, write := range writesOf(op) {
+			if h.Type(write) == history.OK {
+				r.oldest, r.newest, r.writer = h.Done(write), h.Invoke(write), rollback.Source(h, write)
+				all = append(all, r)
+			}
+		}
+	}
+	return all
+}
+
+// isEvent reports whether a watcher has learned of a change. That must continue all that it has learned before.
+func isEvent(h *history.History, op int) bool {
+	if h.Type(op) != history.OK {
+		return false
+	}
+	answer := h.Go(h.Out(op))
+	if h.F(op) == "receive" { // of a store with revisions
+		return answer != nil && answer != ""
+	}
+	reply, _ := answer.(map[string]any)
+	events, _ := reply["events"].([]any) // of ZooKeeper
+	isChange := func(event any) bool { return !strings.Contains(fmt.Sprint(event), "connected") }
+	return reply["invalidated"] != nil || slices.ContainsFunc(events, isChange)
+}
+
+// findWrites returns a function that says which writes an operation has seen. It must get the operations in order.
+func findWrites(h *history.History) func(op int) []int {
+	switch {
+	case slices.Contains(h.Fs(), locks.Acquire):
+		return grants(h)
+	case slices.Contains(h.Fs(), sessions.Create):
+		return entries(h)
+	}
+	origins := origin.New(h)
+	neverExpires := func(write int) bool {
+		return h.F(write) == caches.Set && fields(h, h.In(write))["ttl_ns"] == int64(0)
+	}
+	return func(op int) []int {
+		if h.Type(op) != history.OK {
+			return nil
+		}
+		return slices.DeleteFunc(origins.Of(op), neverExpires)
+	}
+}
+
+// grants finds the acquire of the lock that has made a node refuse another client, or that its holder has released.
+func grants(h *history.History) func(op int) []int {
+	latest := map[int][]int{}
+	return func(op int) []int {
+		key, succeeded := h.KeyID(op), h.Type(op) == history.OK
+		held := latest[key]
+		switch {
+		case h.F(op) == locks.Acquire && succeeded:
+			latest[key] = []int{op}
+		case h.F(op) == locks.Acquire && metHolder(h.Error(op)):
+			return held
+		case h.F(op) == locks.Release && succeeded && held != nil && h.Process(held[0]) == h.Process(op):
+			delete(latest, key)
+			return held
+		}
+		return nil
+	}
+}
+
+// metHolder reports whether an acquire of a built-in client has failed because the lock was held.
+func metHolder(errorText string) bool {
+	return strings.Contains(errorText, "holds the lock") || strings.Contains(errorText, " is held by ")
+}
+
+// entries finds the creations of the entries that a list has returned. An entry lives only as long as its session.
+func entries(h *history.History) func(op int) []int {
+	created := map[string]int{}
+	return func(op int) (writes []int) {
+		if h.F(op) == sessions.Create {
+			name, _ := fields(h, h.In(op))["entry"].(string)
+			created[name] = op
+		}
+		if h.F(op) != sessions.List || h.Type(op) != history.OK {
+			return nil
+		}
+		listed, _ := fields(h, h.Out(op))["entries"].(map[string]any)
+		for name := range listed {
+			if write, known := created[name]; known {
+				writes = append(writes, write)
+			}
+		}
+		return writes
+	}
+}
+
+func fields(h *history.History, v history.Value) map[string]any {
+	all, _ := h.Go(v).(map[string]any)
+	return all
+}
