@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/reports/junit/junittest"
 	"github.com/faultline-dev/faultline/rundir"
@@ -88,10 +86,12 @@ func TestSuitesOfSystemsAreCompleteAndShort(t *testing.T) {
 				t.Errorf("%s: %s may miss in some runs", name, c.Name)
 			}
 			if c.Expect.Verdict == checker.Valid && !c.Expect.Any {
-				faults[c.Test.Workload] += c.Test.Nemesis + c.Test.Plan
-			}
-			if c.Test.Plan != "" {
-				c.Test.Time = timeOfPlan(t, c.Test.Plan)
+				for workload := range strings.SplitSeq(c.Test.Workload, ",") {
+					faults[workload] += c.Test.Nemesis + strings.ReplaceAll(c.Test.Plan, "silent", "partition")
+				}
+				if c.Expect.duties == nil {
+					t.Errorf("%s: %s tests no promise", name, c.Name)
+				}
 			}
 			total += c.Time()
 			if c.Test.On == "docker" {
@@ -111,25 +111,10 @@ func TestSuitesOfSystemsAreCompleteAndShort(t *testing.T) {
 		if !slices.ContainsFunc(s.Cases, func(c Case) bool { return c.Test.Options["plan"] == "rounds" }) {
 			t.Errorf("%s has no rounds", name)
 		}
-		if total > 5*time.Minute {
+		if total > 8*time.Minute {
 			t.Errorf("%s takes about %v", name, total)
 		}
 	}
-}
-
-func timeOfPlan(t *testing.T, plan string) time.Duration {
-	t.Helper()
-	var fields struct {
-		Time   time.Duration
-		Rounds []any
-	}
-	err := yaml.Unmarshal([]byte(plan), &fields)
-	const usualRound = 500 * time.Millisecond
-	fields.Time += time.Duration(len(fields.Rounds)) * usualRound
-	if err != nil || fields.Time == 0 {
-		t.Fatalf("%s has no time: %v", plan, err)
-	}
-	return fields.Time
 }
 
 // outputsOf returns all outputs of a summary by their names.

@@ -1,6 +1,36 @@
 # Checks what etcd documents.
 name: etcd
-description: etcd's registers, locks and caches under partitions, kills and pauses, checked against what it promises.
+description: >-
+  etcd's registers, locks, caches, leases and watches, across each way in which their state travels.
+
+promises:
+  - name: registers
+    text: Reads, writes and transactions are linearizable.
+    source: https://etcd.io/docs/v3.6/learning/api_guarantees/
+    workloads: [register]
+  - name: durability
+    text: An acknowledged write stays, all members have the same data, and each member starts again after a crash.
+    source: https://etcd.io/docs/v3.6/learning/api_guarantees/
+    workloads: [set]
+    anomalies: [lost, lost-write, resurrected, diverged, digest-mismatch, version-conflict, version-regression,
+      no-recovery, panic, fatal, corruption]
+  - name: locks
+    text: A lock whose writes are guarded loses no update, and becomes free when its holder is gone.
+    source: https://etcd.io/docs/v3.6/learning/why/#notes-on-the-usage-of-lock-and-lease
+    workloads: [lock, election]
+  - name: caches
+    text: A key lasts as long as its lease, or until it is deleted.
+    source: https://etcd.io/docs/v3.6/learning/api/#lease-api
+    workloads: [cache, cache-aside]
+  - name: leases
+    text: A lease lasts while it is renewed. Then it expires, and all its keys disappear together.
+    source: https://etcd.io/docs/v3.6/learning/api/#lease-api
+    workloads: [session]
+  - name: watches
+    text: A watcher gets each event once, and in order.
+    source: https://etcd.io/docs/v3.6/learning/api_guarantees/#watch-apis
+    workloads: [watch]
+
 defaults:
   system: etcd
   on: docker
@@ -8,48 +38,252 @@ defaults:
   retries-unknown: 1 # on a busy machine, too few operations may succeed
   expect: {known-bugs: unfixed}
 
-# Each fault outlasts an election, and the 2 s of the shortest lease.
-x-faults: &faults
-  nemesis: ["partition:leader", "kill:leader", "pause:leader"]
-  time: 30s
-  interval: 14s
+x-opts: &opts
+  form: mixed
+  register:ops-per-key: 40 # nothing replaces the last value of an old key, so its loss shows in the end
+  recipe: guarded # etcd documents that its mutex alone protects no data
+  lock:ttl: 3s
+  hold: 3s
+  contention: 1
+  session:ttl: 3s
+  cache:ttl: 4s
+  cache:ops-per-key: 20 # with more, values would be replaced before they have travelled
+  await-expiry: true
+  without: mixed-transactions # etcd#18667
+  watchers: 10
+  min-ok: 10 # locks and cached values last for seconds here
+
+# Many cases have these three rounds, after which a node leads that has just caught up:
+#   {away: [follower1]}   a follower misses writes;
+#   {away: [follower1]}   it returns and catches up, while the other follower leaves and falls behind;
+#   {away: [leader]}      the other one returns, and only the first can win the election.
+x-all: &all
+  workload: register,lock,session,cache,set,watch
+  concurrency: 6
+  keys: 24
+  rate: 600
+
+x-leader-faults: &leader-faults
+  plan:
+    rounds:
+      - {for: 3s}
+      - {away: [leader], silent: true, for: 1500ms}
+      - {for: 2s}
+      - {away: [leader], fault: pause, for: 1500ms}
+      - {for: 2s}
+      - {away: [leader], fault: kill, for: 1500ms}
+      - {for: 2s, then: "admin:transfer"}
+      - {for: 2s}
 
 runs:
   - name: registers are linearizable
-    <<: *faults
+    tests: {registers: [election, log, partition]}
     workload: register
-    opts: {level: linearizable} # the case then passes only if reads have reached a node that lags
-  - name: a guarded lock loses no update
-    <<: *faults
-    workload: lock
+    concurrency: 12
+    keys: 4
+    rate: 800
+    opts: {form: mixed, level: linearizable, snapshot-count: 100000}
+    plan:
+      rounds:
+        - {for: 1s}
+        - {away: [follower1], for: 1s}
+        - {away: [follower1], silent: true, for: 1s}
+        - {for: 1s}
+        - {away: [leader], silent: true, for: 1s}
+        - {for: 1s}
+        - {away: [leader], fault: pause, for: 500ms}
+        - {for: 1s}
+        - {away: [follower1], fault: pause, for: 1s}
+        - {for: 500ms}
+        - {away: [leader], fault: kill, for: 500ms}
+        - {for: 1s, then: "admin:transfer"}
+        - {cut: "leader|follower1", silent: true, for: 1s}
+        - {for: 1s}
+  # The workloads session and watch make a member keep only 100 entries. A release that always keeps 5,000 gets a
+  # burst of writes from the workload watch.
+  - name: members catch up from a snapshot
+    tests:
+      registers: &snapshots [election, snapshot, partition]
+      durability: *snapshots
+      locks: *snapshots
+      caches: *snapshots
+      leases: *snapshots
+      watches: *snapshots
+    <<: *all
+    opts: *opts
+    plan:
+      rounds:
+        - {for: 3s}
+        - {away: [follower1], for: 2s}
+        - {away: [follower1], for: 500ms}
+        - {away: [leader], for: 4s}
+        - {for: 2s}
+        - {away: [follower1], for: 2s}
+        - {away: [follower1], for: 500ms}
+        - {away: [leader], for: 3s}
+  - name: members catch up from the log
+    tests:
+      registers: &logs [election, log, truncation, compaction]
+      durability: *logs
+      locks: *logs
+      caches: *logs
+      leases: *logs
+      watches: *logs
+    <<: *all
+    opts: {<<: *opts, burst: 0, snapshot-count: 100000, catchup-entries: ""} # "" is etcd's own value
+    plan:
+      rounds:
+        - {for: 3s}
+        - {away: [leader], silent: true, for: 1s}
+        - {away: [follower1], for: 500ms}
+        - {away: [leader], for: 2s}
+        - {for: 1s, then: "admin:compact"}
+        - {for: 1s, then: "admin:defragment"}
+        - {away: [follower1], for: 1s, then: "admin:compact"}
+        - {away: [follower1], for: 500ms}
+        - {away: [leader], for: 4s}
+  - name: members restart
+    tests:
+      registers: &restarts [restart, power-cut, reconnect]
+      durability: *restarts
+      locks: *restarts
+      caches: *restarts
+      leases: *restarts
+      watches: *restarts
+    <<: *all
+    opts: {<<: *opts, burst: 0, snapshot-count: 1000, catchup-entries: "", cache:ttl: 8s, cache:ops-per-key: 48}
+    plan:
+      rounds:
+        - {for: 2s}
+        - {away: [leader], silent: true, for: 500ms}
+        - {for: 1500ms}
+        - {away: [follower1], fault: kill, for: 500ms}
+        - {away: [follower1], fault: stop, for: 500ms}
+        - {away: [leader], fault: kill, for: 2s}
+        - {for: 1s, then: "admin:compact"}
+        - {for: 500ms, then: "admin:defragment"}
+        - {away: [leader, follower1, follower2], fault: kill}
+        - {for: 3s}
+        - {away: [leader, follower1, follower2], fault: "disk:lose-unsynced"}
+        - {for: 3s}
+  # Only two members get the writes, and the sync of one is held. After the power cut, only that one returns
+  # beside the third. So it must have all that it has acknowledged, first as a follower, and then as the leader.
+  - name: a power cut loses no acknowledged write
+    tests: {registers: [power-cut], durability: [power-cut]}
+    workload: register,set
+    concurrency: 12
+    rate: 600
+    opts: {form: mixed, register:ops-per-key: 40, snapshot-count: 200}
+    plan:
+      rounds:
+        - {away: [follower2], for: 1s}
+        - {away: [absent1], for: 300ms, interrupt: {fault: "call:hold", when: {node: follower1, before: sync, path: "*.wal"}}}
+        - {away: [absent1, leader, follower1], fault: "disk:lose-unsynced"}
+        - {away: [absent2], for: 1s}
+        - {away: [absent1], for: 300ms, interrupt: {fault: "call:hold", when: {node: leader, before: sync, path: "*.wal"}}}
+        - {away: [absent1, leader, follower1], fault: "disk:lose-unsynced"}
+        - {away: [absent3], for: 1s}
+        - {for: 1s}
+        - {away: [leader, follower1, follower2], fault: "disk:torn"}
+        - {for: 1s}
+  - name: a single member loses no acknowledged write
+    tests: {durability: [power-cut]}
+    workload: set
+    nodes: 1
+    opts: {remove: 0, backend-interval: 1m} # only the log then has the writes
+    plan:
+      time: 6s
+      steps:
+        - {id: hold, fault: "call:hold", at: 1s, for: 1s, when: {before: sync, path: "*.wal"}}
+        - {fault: "disk:lose-unsynced", for: 500ms, when: {started: hold, delay: 300ms}}
+  - name: a member is killed in a defragmentation
+    tests: {registers: [restart, compaction]}
+    workload: register
+    opts: {backend-interval: 1m, register:ops-per-key: 40}
+    plan:
+      time: 9s
+      steps:
+        - {fault: "admin:defragment", at: 2s, for: 5s}
+        - {fault: kill, for: 1s, when: {after: create, path: "db.tmp.*"}}
+  - name: a member is killed again and again while it compacts
+    tests: {registers: [restart], watches: []}
+    workload: register,watch
+    rate: 600
+    # The database commits after each change, so a kill can fall between any two.
+    opts:
+      backend-batch: 1
+      compaction-batch: 1
+      snapshot-count: 100000
+      catchup-entries: ""
+      register:ops-per-key: 40
+      without: mixed-transactions
+      watchers: 0
+      burst: 0
+    plan:
+      time: 18s
+      steps:
+        - {fault: "admin:compact", at: 500ms, for: 15s}
+        - {fault: restart, targets: [n1], at: 1s, for: 14s, opts: {every: 1500ms}}
+  - name: reads stay fresh on slow links and disks
+    tests: {registers: []}
+    workload: register
+    concurrency: 18
     keys: 3
-    # etcd documents that its mutex alone protects no data: each write must check that the lock is still held.
-    opts: {recipe: guarded, ttl: 2s, hold: 500ms}
+    rate: 600
+    opts: {form: mixed}
+    plan:
+      time: 12s
+      steps:
+        - {fault: "loss:all", at: 1s, for: 5s, opts: {p: 0.05}}
+        - {fault: "disk:slow", at: 7s, for: 3s, opts: {on: followers, by: 50ms}}
+  - name: unrenewed leases do not expire early # renewed ones can, if the leader is paused: docs/findings.md
+    tests: {caches: [election], leases: [election]}
+    <<: *leader-faults
+    workload: cache,session
+    concurrency: 9
+    keys: 20
+    opts: {form: mixed, session:ttl: 2s, cache:ops-per-key: 60, await-expiry: true}
+  - name: a guarded lock loses no update
+    tests: {locks: [partition]}
+    <<: *leader-faults
+    workload: lock,election
+    concurrency: 9
+    opts: {recipe: guarded, campaign: checked, acquire: wait, ttl: 2s, hold: 500ms, contention: 3}
   - name: the same, with paused holders
+    tests: {locks: []}
     workload: lock
     nemesis: pause:clients
-    time: 15s
+    time: 12s
     keys: 3
     opts: {recipe: guarded, ttl: 2s, hold: 500ms}
-  - name: unrenewed leases do not expire early # renewed ones can: docs/findings.md
-    <<: *faults
-    workload: cache
-    keys: 20
+  - name: watchers get every event
+    tests: {watches: []}
+    workload: watch
+    nemesis: ["admin:compact"]
+    time: 10s
+    rate: 0
+    opts: {without: mixed-transactions}
   - name: paused clients leave cache-aside fresh
+    tests: {caches: []}
     workload: cache-aside
     nemesis: pause:clients # no strategy is correct if a write cannot reach the cache
     time: 8s
     keys: 3
     opts: {strategy: lease}
   - name: partitions in rounds lose no write
+    tests: {durability: [election]}
     workload: set
-    time: 40s
+    nemesis: [partition, kill]
+    time: 30s
     opts: {plan: rounds}
   - name: "control: serializable reads are stale"
     workload: register
-    nemesis: partition:one
-    time: 30s
-    interval: 8s
+    plan:
+      rounds:
+        - {for: 1s}
+        - {away: [follower1], silent: true, for: 2s}
+        - {for: 1s}
+        - {away: [follower1], silent: true, for: 2s}
     keys: 3
     opts: {reads: serializable}
     expect: {anomalies: stale-read}

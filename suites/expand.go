@@ -100,7 +100,7 @@ func (p *reader) add(n *yaml.Node, e entry, cell map[string]string) error {
 			switch f.Name {
 			case "system":
 				v = systemfile.Beside(string(p.File), v)
-			case "plan", "faults":
+			case "plan", "faults", "binary":
 				v = p.nearby(v)
 			}
 			if err := f.Set(v); err != nil {
@@ -121,11 +121,12 @@ func (p *reader) add(n *yaml.Node, e entry, cell map[string]string) error {
 		return p.Errorf(n, "the name %q is already used at %s; give this run another name", c.Name, at)
 	}
 	p.names[c.Name] = c.Pos
+	c.Expect.duties, c.Expect.promises = e.duties, p.s.promises
 	p.s.Cases = append(p.s.Cases, c)
 	if p.s.Runs() > maxRuns {
 		return p.Errorf(n, "the suite has more than %d runs", maxRuns)
 	}
-	return nil
+	return p.checkDuties(n, c)
 }
 
 // nearby returns the path of a file beside the suite. If there is none, the name stays relative to the working folder.

@@ -29,10 +29,13 @@ func (e Expect) tolerates(r rundir.Results) bool {
 	if e.KnownBugs == "" || e.Any || e.Verdict != checker.Valid || r.Verdict != checker.Invalid {
 		return false
 	}
-	counts := func(c rundir.ClassCount) bool {
-		return c.Class != anomaly.KnownBug || c.Fixed != "" && e.KnownBugs != AllBugs
-	}
+	counts := func(c rundir.ClassCount) bool { return !e.excuses(c) }
 	return len(r.Classes) > 0 && !slices.ContainsFunc(r.Classes, counts)
+}
+
+// excuses reports whether some anomalies are a known bug that the case allows.
+func (e Expect) excuses(c rundir.ClassCount) bool {
+	return c.Class == anomaly.KnownBug && (e.KnownBugs == AllBugs || e.KnownBugs == UnfixedBugs && c.Fixed == "")
 }
 
 // knownBugs returns the distinct known bugs that the case's runs have shown.

@@ -1,8 +1,31 @@
 # Checks the bundled Raft store. It needs no Docker.
 name: raft
 description: >-
-  The bundled Raft store's registers, locks and caches under partitions, kills and pauses, on real processes and in
-  the simulator. The simulator also tests watches, sessions, elections and power cuts.
+  The bundled Raft store's registers, locks, caches, sessions and watches, across each way in which their state
+  travels, on real processes and in the simulator.
+
+promises:
+  - name: registers
+    text: Reads, writes and compare-and-sets are linearizable.
+    workloads: [register]
+  - name: durability
+    text: An acknowledged write stays, all nodes have the same log, and each node starts again after a crash.
+    workloads: [set]
+    anomalies: [lost, lost-write, resurrected, diverged, version-conflict, version-regression, no-recovery, panic,
+      election-safety, log-matching, leader-completeness, state-machine-safety, durability]
+  - name: locks
+    text: A lock has one holder within its lease, a fenced lock loses no update, and each lock becomes free again.
+    workloads: [lock, election]
+  - name: caches
+    text: A key lasts for its time to live, and no longer.
+    workloads: [cache, cache-aside]
+  - name: sessions
+    text: A session lasts while it is renewed. Then it expires, and all its entries disappear together.
+    workloads: [session]
+  - name: watches
+    text: A watcher gets each event once, and in order.
+    workloads: [watch]
+
 defaults:
   system: raft
   on: local
@@ -24,14 +47,35 @@ x-simulated: &simulated
   retries-unknown: 0
   opts.vary: "false"
 
+x-opts: &opts
+  register:ops-per-key: 40 # nothing replaces the last value of an old key, so its loss shows in the end
+  lock:ttl: 3s
+  hold: 2s
+  contention: 1
+  session:ttl: 3s
+  cache:ttl: 4s
+  cache:ops-per-key: 30 # with more, values would be replaced before they have travelled
+  lock:await-expiry: true
+  watchers: 10
+  burst: 0
+  min-ok: 10 # locks and cached values last for seconds here
+
+x-all: &all
+  workload: register,lock,session,cache,set,watch
+  concurrency: 6
+  keys: 24
+  rate: 600
+
 runs:
   - name: simulated registers
+    tests: {registers: []}
     <<: *simulated
     workload: register
     nemesis: [partition, kill, pause]
     interval: 3s
     repeat: 10
   - name: simulated registers, quick restarts
+    tests: {registers: []}
     <<: *simulated
     workload: register
     nemesis: [partition, "restart:leader", "restart:all", "disk:lose-unsynced"]
@@ -39,6 +83,7 @@ runs:
     opts: {partition.interval: 700ms}
     repeat: 5
   - name: simulated registers, a bad network
+    tests: {registers: []}
     <<: *simulated
     workload: register
     nemesis: ["duplicate:all", "reorder:all", "loss:all", "kill:leader"]
@@ -46,36 +91,42 @@ runs:
     opts: {duplicate.for: 3s, duplicate.p: 0.5, reorder.for: 3s, reorder.p: 0.3, kill.interval: 1500ms}
     repeat: 5
   - name: simulated registers, changing members
+    tests: {registers: []}
     <<: *simulated
     workload: register
     nemesis: [member, partition]
     opts: {member.on: majority}
     repeat: 5
   - name: simulated locks
+    tests: {locks: []}
     <<: *simulated
     workload: lock
     nemesis: [partition, kill, "pause:clients"]
     matrix: {opts.recipe: [fenced, lease]}
     repeat: 3
   - name: simulated caches
+    tests: {caches: []}
     <<: *simulated
     workload: cache
     nemesis: [partition, "kill:leader", pause]
     interval: 3s
     repeat: 3
   - name: simulated registers, all nodes restart
+    tests: {registers: []}
     <<: *simulated
     workload: register
     nemesis: ["restart:all"] # afterwards, no node knows which entries are committed
     interval: 1500ms
     repeat: 5
   - name: simulated registers, power cuts
+    tests: {registers: []}
     <<: *simulated
     workload: register
     nemesis: ["disk:lose-unsynced", "disk:torn", kill]
     interval: 3s
     repeat: 5
   - name: simulated registers, many elections
+    tests: {registers: []}
     <<: *simulated
     workload: register
     nemesis: ["restart:leader", partition, "delay:all"]
@@ -83,6 +134,7 @@ runs:
     opts: {delay.by: 50ms, delay.for: 8s, delay.interval: 10s} # with slow messages, candidates overlap
     repeat: 10
   - name: simulated registers, lost messages
+    tests: {registers: []}
     <<: *simulated
     workload: register
     nemesis: ["restart:leader", "loss:all"]
@@ -90,6 +142,7 @@ runs:
     opts: {loss.p: 0.2, loss.for: 8s, loss.interval: 10s} # many requests are unanswered when their leader restarts
     repeat: 10
   - name: simulated watches
+    tests: {watches: []}
     <<: *simulated
     workload: watch
     nemesis: [partition, kill, "admin:compact"]
@@ -97,12 +150,14 @@ runs:
     opts: {watchers: 10} # few enough for short runs
     repeat: 10
   - name: simulated sessions
+    tests: {sessions: []}
     <<: *simulated
     workload: session
     nemesis: [partition, "kill:leader", restart]
     interval: 4s
     repeat: 10
   - name: simulated elections
+    tests: {locks: []}
     <<: *simulated
     workload: election
     nemesis: [partition, kill, "pause:clients"]
@@ -110,31 +165,94 @@ runs:
     opts: {ttl: 500ms} # shorter than a fault
     matrix: {opts.hold: [1s, 20s]} # leaders that resign often, and leaders that stay until a fault
     repeat: 10
+  - name: simulated nodes catch up from a snapshot
+    <<: [*all, *simulated]
+    tests:
+      registers: &snapshots [election, snapshot, compaction, partition]
+      durability: *snapshots
+      locks: *snapshots
+      caches: *snapshots
+      sessions: *snapshots
+      watches: *snapshots
+    opts: {<<: *opts, snapshot-every: 20, vary: false}
+    plan:
+      rounds:
+        - {for: 3s}
+        - {away: [follower1], for: 2s} # a follower misses writes
+        - {away: [follower1], for: 500ms} # it returns and catches up, while the other follower leaves and falls behind
+        - {away: [leader], for: 4s} # the other one returns, and only the first can win the election
+        - {for: 3s}
+    repeat: 3
+  - name: simulated nodes catch up from the log, and restart
+    <<: [*all, *simulated]
+    tests:
+      registers: &logs [election, log, truncation, restart, power-cut, reconnect]
+      durability: *logs
+      locks: *logs
+      caches: *logs
+      sessions: *logs
+      watches: *logs
+    opts: {<<: *opts, snapshot-every: 10000}
+    plan:
+      rounds:
+        - {for: 2s}
+        - {away: [leader], for: 500ms}
+        - {away: [follower1], for: 500ms}
+        - {away: [leader], for: 1s}
+        - {for: 2s}
+        - {away: [leader, follower1, follower2], fault: "disk:lose-unsynced"}
+        - {for: 3s}
+    repeat: 3
+  - name: nodes catch up from the log, and restart
+    <<: *all
+    tests:
+      registers: &processes [election, log, restart, reconnect]
+      durability: *processes
+      locks: *processes
+      caches: *processes
+      sessions: *processes
+      watches: *processes
+    opts: *opts
+    plan:
+      rounds:
+        - {for: 3s}
+        - {away: [follower1], for: 1s}
+        - {away: [follower1], for: 500ms}
+        - {away: [leader], for: 2s}
+        - {for: 2s}
+        - {away: [leader, follower1, follower2], fault: kill}
+        - {for: 3s}
   - name: registers are linearizable
+    tests: {registers: []}
     <<: *faults
     workload: register
     opts: {level: linearizable} # the case then passes only if reads have reached a node that lags
   - name: a fenced lock loses no update
+    tests: {locks: []}
     <<: *faults
     workload: lock
     nemesis: ["partition:leader", "kill:leader", "pause:leader", "pause:clients"]
     keys: 3
     opts: {recipe: fenced}
   - name: a lock has one holder within its lease
+    tests: {locks: []}
     <<: *faults
     workload: lock
     keys: 3
     opts: {recipe: lease}
   - name: keys expire on time
+    tests: {caches: []}
     <<: *faults
     workload: cache
   - name: paused clients leave cache-aside fresh
+    tests: {caches: []}
     workload: cache-aside
     nemesis: pause:clients # no strategy is correct if a write cannot reach the cache
     time: 8s
     keys: 3
     opts: {strategy: lease}
   - name: partitions in rounds lose no write
+    tests: {durability: []}
     workload: set
     nemesis: [partition, kill]
     time: 20s

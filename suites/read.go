@@ -94,6 +94,7 @@ type entry struct {
 	of, need int
 	retries  int // -1 if not given
 	expect   *Expect
+	duties   []duty
 	axes     []axis
 	exclude  []map[string]string
 	include  []map[string]string
@@ -123,13 +124,13 @@ func (p *reader) list(n *yaml.Node, what string) ([]*yaml.Node, error) {
 // omitted reports whether a field is a section without content, such as one whose lines are commented
 // out. An empty flag is an error instead, because its default may be a different test.
 func omitted(key string, v *yaml.Node) bool {
-	return slices.Contains([]string{"description", "defaults", "opts", "matrix", "exclude", "include"}, key) && strictyaml.Empty(v)
+	return slices.Contains([]string{"description", "promises", "tests", "defaults", "opts", "matrix", "exclude", "include"}, key) && strictyaml.Empty(v)
 }
 
 func (p *reader) suite(n *yaml.Node) error {
 	p.s.File = string(p.File)
 	var runs *yaml.Node
-	known := []string{"name", "description", "budget", "seed", "compare", "defaults", "runs", "format"}
+	known := []string{"name", "description", "budget", "seed", "compare", "promises", "defaults", "runs", "format"}
 	err := p.Fields(n, "a suite", known, func(key string, v *yaml.Node) error {
 		if omitted(key, v) {
 			return nil
@@ -146,6 +147,8 @@ func (p *reader) suite(n *yaml.Node) error {
 			p.s.Seed, err = p.seed(v)
 		case "compare":
 			p.s.Compare, err = p.boolean(v)
+		case "promises":
+			err = p.promises(v)
 		case "defaults":
 			p.defaults, err = p.parseEntry(v, false)
 		case "runs":
@@ -216,7 +219,7 @@ func (p *reader) parseEntry(n *yaml.Node, run bool) (entry, error) {
 	e := entry{flags: map[string]string{}, retries: -1}
 	known := append(fieldNames(), "opts", "opts.NAME", "repeat", "retries-unknown", "expect")
 	if run {
-		known = append([]string{"name", "matrix", "exclude", "include"}, known...)
+		known = append([]string{"name", "tests", "matrix", "exclude", "include"}, known...)
 	}
 	err := p.Fields(n, "a run", known, func(key string, v *yaml.Node) error {
 		if omitted(key, v) {
@@ -232,6 +235,8 @@ func (p *reader) parseEntry(n *yaml.Node, run bool) (entry, error) {
 			e.retries, err = p.retries(v)
 		case "expect":
 			e.expect, err = p.parseExpect(v)
+		case "tests":
+			e.duties, err = p.duties(v)
 		case "matrix":
 			e.axes, err = p.matrix(v)
 		case "exclude":

@@ -1,6 +1,37 @@
 # Checks what Redis documents.
 name: redis
-description: Redis's registers, locks and caches under partitions, kills and pauses, checked against what it promises.
+description: >-
+  Redis's registers, locks, caches and invalidations, alone, with Sentinel and as a Cluster, across each way in which
+  their state travels.
+
+promises:
+  - name: registers
+    text: A primary executes all commands in turn, and its replicas end with the same data.
+    source: https://redis.io/docs/latest/operate/oss_and_stack/management/replication/
+    workloads: [register]
+  - name: durability
+    text: A crash loses only writes that were not synced, and a fail-over only those that the new primary had not received.
+    source: https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/
+    workloads: [set, counter, durability]
+    anomalies: [lost, lost-write, lost-synced-write, lost-earlier-write, no-recovery, fatal, corruption]
+  - name: locks
+    text: A lock has one holder until it expires, and then becomes free.
+    source: https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/
+    workloads: [lock]
+  - name: caches
+    text: A key lasts for its time to live, and no server returns it afterwards.
+    source: https://redis.io/docs/latest/commands/expire/
+    workloads: [cache, cache-aside]
+  - name: tracking
+    text: A client that has cached a key gets an invalidation when the key changes.
+    source: https://redis.io/docs/latest/develop/reference/client-side-caching/
+    workloads: [watch]
+  - name: safeguards
+    text: With WAIT, with min-replicas-to-write and in a Cluster, a primary that is cut off stops acknowledging writes.
+    source: https://redis.io/docs/latest/operate/oss_and_stack/management/replication/
+    workloads: [register]
+    anomalies: [unsafe-acknowledgement]
+
 defaults:
   system: redis
   version: 8.8.0
@@ -8,21 +39,107 @@ defaults:
   rate: 200
   retries-unknown: 1 # on a busy machine, too few operations may succeed
   expect: {known-bugs: unfixed}
-  opts: {fsync: always} # with the default, everysec, Redis allows a crash to lose writes
+  opts: {fsync: always, form: mixed} # with the default, everysec, Redis allows a crash to lose writes
 
-x-faults: &faults
-  nemesis: [partition, "kill:leader", "pause:leader"]
-  time: 20s
-  interval: 9s
+x-opts: &opts
+  register:ops-per-key: 40 # nothing replaces the last value of an old key, so its loss shows in the end
+  cache:ttl: 4s
+  cache:ops-per-key: 30 # with more, values would be replaced before they have travelled
+  renew-keys: true
+  min-ok: 10 # locks and cached values last for seconds here
+
+x-all: &all
+  concurrency: 6
+  keys: 24
+  rate: 600
 
 runs:
   # Redis promises most if no fail-over can happen: one primary executes all commands in turn.
-  # All reads go to that primary, so none can reach a node that lags, and its report says so.
   - name: registers at the primary are linearizable
-    <<: *faults
-    workload: register
-    opts: {mode: replicated}
+    tests:
+      registers: &restarts [restart, power-cut, compaction, reconnect]
+      durability: *restarts
+      tracking: *restarts
+      caches: [restart, compaction]
+    <<: *all
+    workload: register,cache,set,counter,watch
+    opts: {<<: *opts, mode: replicated, rdb-preamble: "no", save-delay: 2ms}
+    plan:
+      rounds:
+        - {for: 2s}
+        - {away: [leader], end: at-once, for: 500ms}
+        - {for: 500ms}
+        - {away: [leader], fault: pause, end: at-once, for: 1s}
+        - {for: 2s, then: "admin:rewrite"}
+        - {for: 500ms}
+        - {away: [leader], fault: kill, end: at-once, for: 500ms}
+        - {for: 3s}
+        - {for: 200ms, interrupt: {fault: "call:hold", when: {node: n1, before: sync, path: "*.aof"}}}
+        - {away: [n1], fault: "disk:lose-unsynced", end: at-once}
+        - {for: 2s}
+  - name: keys expire on time
+    tests:
+      registers: *restarts
+      caches: *restarts
+      locks: *restarts
+    <<: *all
+    workload: register,lock,cache
+    keys: 120
+    rate: 1500
+    opts: {<<: *opts, mode: replicated, lock:ttl: 4s, hold: 3s, contention: 1}
+    plan:
+      rounds:
+        - {for: 3s}
+        - {away: [n1], fault: kill, end: at-once, for: 500ms}
+        - {for: 3s, then: "admin:rewrite"}
+        - {for: 2s}
+        - {away: [n1], fault: "disk:lose-unsynced", end: at-once, for: 500ms}
+        - {for: 3s, then: "admin:rewrite"}
+        - {away: [n1], fault: stop, end: at-once, for: 500ms}
+        - {for: 4s}
+  - name: replicas catch up
+    tests:
+      registers: &catch-ups [log, snapshot, partition]
+      durability: *catch-ups
+      caches: *catch-ups
+      tracking: *catch-ups
+    <<: *all
+    workload: register,cache,set,counter,watch
+    opts: {<<: *opts, mode: replicated, reads: replica, level: promised, backlog: 32, stray-writes: true}
+    plan:
+      rounds:
+        - {for: 2s}
+        - {away: [n2], for: 1s}
+        - {for: 1s}
+        - {away: [n3], for: 1s}
+        - {for: 1s}
+        - {away: [n3], for: 5s}
+        - {for: 1s}
+        - {away: [n1], end: at-once, for: 2s}
+        - {writes: 1}
+        - {for: 2s}
+        - {away: [n2], fault: kill, for: 500ms}
+        - {for: 2s}
+  # A replica gets a full resync, and is promoted, since the other one lags. Then it must start from its own files.
+  - name: a fail-over loses only the last writes
+    tests:
+      registers: &fail-overs [election, snapshot, power-cut]
+      durability: *fail-overs
+      caches: *fail-overs
+    <<: *all
+    workload: register,cache,set,counter
+    opts: {<<: *opts, mode: sentinel, level: "linearizable:until-failover", follow: 500ms, backlog: 32, cache:ttl: 16s, cache:ops-per-key: 80}
+    plan:
+      rounds:
+        - {for: 1s}
+        - {away: [follower1], for: 5s}
+        - {away: [follower1], for: 300ms}
+        - {away: [leader], fault: kill, for: 3s}
+        - {away: [absent1, leader, follower1], fault: "disk:lose-unsynced", end: at-once}
+        - {away: [absent1], for: 4s}
+        - {for: 1s}
   - name: with Sentinel, the nodes converge
+    tests: {registers: [election]}
     workload: register
     plan:
       time: 29s
@@ -31,19 +148,87 @@ runs:
         - {fault: "kill:leader", at: 11s, for: 4s}
         - {fault: "pause:leader", at: 20s, for: 4s}
     opts: {mode: sentinel, level: promised, reads: replica} # otherwise the primary answers for all nodes
+  - name: a deposed primary discards its writes
+    tests:
+      registers: &deposed [election, truncation]
+      durability: *deposed
+      caches: *deposed
+    <<: *all
+    workload: register,cache,set,counter
+    opts: {<<: *opts, mode: sentinel, level: promised, reads: replica}
+    plan:
+      rounds:
+        - {for: 2s}
+        - {away: [leader], silent: true, for: 1s}
+        - {for: 1s}
+  - name: WAIT counts only replicas that have the write
+    tests: {safeguards: [partition], registers: []}
+    workload: register
+    opts: {mode: replicated, wait: 1}
+    plan: {time: 7s, steps: [{fault: "partition:leader", at: 1s, for: 2s}, {fault: "pause:followers", at: 4500ms, for: 1500ms}]}
+  - name: min-replicas-to-write stops a lone primary
+    tests: {safeguards: [partition], registers: []}
+    workload: register
+    opts: {mode: replicated, config: "min-replicas-to-write 1;min-replicas-max-lag 1"}
+    plan: {time: 9s, steps: [{fault: "partition:leader", at: 1s, for: 6500ms}]}
+  - name: a Cluster stops a primary that is cut off
+    tests: {safeguards: [partition], registers: [election], durability: [election], caches: []}
+    <<: *all
+    nodes: 6
+    concurrency: 12
+    workload: register,cache,set
+    opts: {<<: *opts, mode: cluster, level: "linearizable:until-failover"}
+    plan:
+      rounds:
+        - {for: 2s}
+        - {away: [leader], silent: true, for: 3s}
+        - {for: 2s}
+        - {away: [leader], fault: kill, for: 1s}
+        - {for: 2s}
+  - name: a Cluster moves slots and primaries without a loss
+    tests: {registers: [migration, election], caches: [migration], locks: []}
+    <<: *all
+    nodes: 6
+    concurrency: 12
+    keys: 12
+    workload: register,lock,cache
+    opts: {<<: *opts, mode: cluster, register:ops-per-key: 0, lock:ttl: 4s, hold: 2s, contention: 1}
+    plan:
+      time: 16s
+      steps:
+        - {fault: "admin:reshard", at: 1s, for: 9s, opts: {every: 10ms}}
+        - {fault: "admin:failover", at: 12s, for: 1s, opts: {every: 1h}} # a second one can lose writes: docs/findings.md
+  - name: of two compare-and-sets, one wins
+    tests: {registers: [], durability: []}
+    workload: register,counter
+    nodes: 1
+    keys: 2
+    rate: 2000
+    nemesis: pause
+    time: 5s
+    opts: {mode: single, ops-together: 4}
+  - name: a power cut loses no confirmed write
+    tests: {durability: []}
+    workload: durability
+    time: 12s
+    rate: 0
+    opts: {fsync: everysec} # WAITAOF then confirms writes
+  - name: with appendfsync everysec, a power cut loses only seconds
+    tests: {durability: [power-cut]}
+    workload: set
+    nodes: 1
+    opts: {mode: single, fsync: everysec, level: promised}
+    plan: {time: 14s, steps: [{fault: "disk:lose-unsynced", at: 11s, for: 1s}]}
   - name: Redlock has one holder
+    tests: {locks: []}
     workload: lock
+    keys: 3
+    opts: {mode: independent, recipe: redlock, ttl: 2s, hold: 300ms} # Redlock assumes that holders finish in time
     nemesis: ["partition:clients", "kill:one", "pause:one"] # its servers never talk to each other
     time: 20s
     interval: 9s
-    keys: 3
-    opts: {mode: independent, recipe: redlock, ttl: 2s, hold: 300ms} # Redlock assumes that holders finish in time
-  - name: keys expire on time
-    <<: *faults
-    workload: cache
-    keys: 4
-    opts: {mode: replicated}
   - name: paused clients leave cache-aside fresh
+    tests: {caches: []}
     workload: cache-aside
     nodes: 1
     nemesis: pause:clients # no strategy is correct if a write cannot reach the cache
@@ -51,14 +236,18 @@ runs:
     keys: 3
     opts: {mode: single, strategy: lease}
   - name: after partitions in rounds, nodes converge
+    tests: {registers: []}
     workload: register
-    time: 45s
+    time: 20s
     opts: {plan: rounds, mode: sentinel, level: promised, reads: replica}
   - name: "control: a replica that is cut off is stale"
     workload: register
-    nemesis: partition:leader
-    time: 30s
-    interval: 8s
+    plan:
+      rounds:
+        - {for: 1s}
+        - {away: [follower1], silent: true, for: 2s}
+        - {for: 1s}
+        - {away: [follower1], silent: true, for: 2s}
     keys: 3
     opts: {mode: replicated, reads: replica}
     expect: {anomalies: stale-read}

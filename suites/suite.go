@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
@@ -35,6 +37,8 @@ type Suite struct {
 	Part string
 	// Warnings describe likely mistakes in the file, each with its position.
 	Warnings []string
+
+	promises []promise
 }
 
 // Case is a test that is run once or several times, with the expected result.
@@ -64,6 +68,10 @@ type Expect struct {
 	Ladder map[string]checker.Verdict
 	// KnownBugs says which known bugs a run may show instead of being valid: "", UnfixedBugs or AllBugs.
 	KnownBugs string
+
+	// duties are what the case must test. promises are all those of its suite.
+	duties   []duty
+	promises []promise
 }
 
 // String returns the expectation as text: "invalid with stale-read".
@@ -129,7 +137,21 @@ func (c Case) Time() time.Duration {
 	if c.Test.On == "sim" {
 		return time.Duration(c.Of) * simulated // simulated runs are much faster than real time
 	}
-	return time.Duration(c.Of) * (cmp.Or(c.Test.Time, 10*time.Second) + around)
+	return time.Duration(c.Of) * (cmp.Or(c.Test.Time, timeOfPlan(c.Test.Plan), 10*time.Second) + around)
+}
+
+// timeOfPlan estimates how long a schedule takes. It returns 0 for the name of a file.
+func timeOfPlan(plan string) time.Duration {
+	const usualRound = 500 * time.Millisecond
+	var fields struct {
+		Time   time.Duration
+		Rounds []struct{ For time.Duration }
+	}
+	_ = yaml.Unmarshal([]byte(plan), &fields) // the run reports a wrong schedule
+	for _, r := range fields.Rounds {
+		fields.Time += usualRound + r.For
+	}
+	return fields.Time
 }
 
 // Runs returns the number of runs in the suite.

@@ -237,7 +237,7 @@ func (o Outcome) Why(e Expect) string {
 		if why := e.untested(o.Results); why != "" && e.fits(o.Results) {
 			return why
 		}
-		s := []string{reports.Sentence(o.Results)}
+		s := []string{e.brokenText(o.Results) + reports.Sentence(o.Results)}
 		for _, model := range slices.Sorted(maps.Keys(e.Ladder)) {
 			if got, want := o.Results.Ladder[model], e.Ladder[model]; got != want {
 				s = append(s, fmt.Sprintf("%s is %s, expected %s.", model, got, want))

@@ -22,7 +22,7 @@ type runLink struct{ Link, Label, Class, Title string }
 func (m Summary) WriteHTML(w io.Writer) error {
 	functions := template.FuncMap{
 		"class": classOf, "page": m.pageOf, "runs": m.runLinks, "notes": CaseSummary.notes, "warnings": CaseSummary.warnings,
-		"drawing": m.drawingOf, "setup": m.setupLines,
+		"drawing": m.drawingOf, "setup": m.setupLines, "promises": m.promiseTable,
 	}
 	t, err := template.New("suite").Funcs(functions).Parse(summaryTemplate)
 	if err != nil {

@@ -35,6 +35,7 @@ func (m Summary) WriteText(w io.Writer) error {
 			}
 		}
 	}
+	m.promiseTable().writeText(&b)
 	failed := m.failed()
 	for i, c := range failed {
 		fmt.Fprintf(&b, "\n%s  %s\n", c.State.Label(), plain.Clean(c.Name))
@@ -46,7 +47,7 @@ func (m Summary) WriteText(w io.Writer) error {
 			fmt.Fprintf(&b, "  %s\n", line)
 		}
 	}
-	if len(failed) > 0 {
+	if len(failed) > 0 || len(m.Suite.promises) > 0 {
 		b.WriteByte('\n')
 	}
 	for _, line := range m.setupLines() {
@@ -76,6 +77,7 @@ func (m Summary) WriteMarkdown(w io.Writer) error {
 		}
 	}
 	m.writeAnswer(&b)
+	m.promiseTable().writeMarkdown(&b)
 	b.WriteString("| result | case | details |\n|---|---|---|\n")
 	for _, c := range m.Cases {
 		details := []string{plain.Markdown(c.Result())}

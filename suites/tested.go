@@ -43,5 +43,5 @@ func (e Expect) untested(r rundir.Results) string {
 			return "Not tested: " + name + ", because " + why + "."
 		}
 	}
-	return ""
+	return e.missingWays(r)
 }

@@ -1,7 +1,36 @@
 # Checks what ZooKeeper documents.
 name: zookeeper
 description: >-
-  ZooKeeper's registers, locks and caches under partitions, kills and pauses, checked against what it promises.
+  ZooKeeper's registers, locks, caches, sessions and watches, across each way in which their state travels.
+
+promises:
+  - name: registers
+    text: All clients see the writes in one order, and none sees an older state than before.
+    source: https://zookeeper.apache.org/doc/r3.9.3/zookeeperProgrammers.html#ch_zkGuarantees
+    workloads: [register]
+  - name: durability
+    text: An acknowledged write stays, all servers have the same data, and each server starts again after a crash.
+    source: https://zookeeper.apache.org/doc/r3.9.3/zookeeperProgrammers.html#ch_zkGuarantees
+    workloads: [set]
+    anomalies: [lost, lost-write, resurrected, diverged, digest-mismatch, version-conflict, version-regression,
+      no-recovery, fatal, corruption]
+  - name: locks
+    text: A lock has one holder, and becomes free when its holder is gone.
+    source: https://zookeeper.apache.org/doc/r3.9.3/recipes.html#sc_recipes_Locks
+    workloads: [lock, election]
+  - name: caches
+    text: A TTL znode lasts for its TTL after its last change, and is then deleted.
+    source: https://zookeeper.apache.org/doc/r3.9.3/zookeeperProgrammers.html#TTL+Nodes
+    workloads: [cache, cache-aside]
+  - name: sessions
+    text: A session lasts while its client is active. Then it expires, and its ephemeral znodes disappear together.
+    source: https://zookeeper.apache.org/doc/r3.9.3/zookeeperProgrammers.html#ch_zkSessions
+    workloads: [session]
+  - name: watches
+    text: A client gets the event of its watch before it sees the change.
+    source: https://zookeeper.apache.org/doc/r3.9.3/zookeeperProgrammers.html#sc_WatchGuarantees
+    workloads: [watch]
+
 defaults:
   system: zookeeper
   version: 3.9.6
@@ -10,61 +39,224 @@ defaults:
   retries-unknown: 1 # on a busy machine, too few operations may succeed
   expect: {known-bugs: unfixed}
 
-# Each fault outlasts the 2.5 s after which the servers give up on each other, and is followed by 4 s in which they
-# catch up. A server that is killed while it catches up can hit ZOOKEEPER-2354 or ZOOKEEPER-4643.
-x-faults: &faults
+x-safe: &safe
+  form: mixed
+  reads: quorum # after a sync, a read can still be stale (ZOOKEEPER-1675); after a write it cannot
+  first-start: false # ZooKeeper does not sync its first snapshot: docs/findings.md
+  log-sync-share: -1 # ZOOKEEPER-2846
+  register:ops-per-key: 40 # nothing replaces the last value of an old key, so its loss shows in the end
+
+x-opts: &opts
+  <<: *safe
+  tick: 500ms
+  sync-limit: 5
+  session: 10s # it outlasts a restart
+  hold: 2s
+  contention: 1
+  cache:ttl: 8s
+  cache:ops-per-key: 32 # with more, values would be replaced before they have travelled
+  await-expiry: true
+  min-ok: 10 # locks and cached values last for seconds here
+
+# Many cases have these three rounds, after which a node leads that has just caught up:
+#   {away: [follower1]}   a follower misses writes;
+#   {away: [follower1]}   it returns and catches up, while the other follower leaves and falls behind;
+#   {away: [leader]}      the other one returns, and only the first can win the election.
+x-all: &all
+  workload: register,lock,session,cache,set,watch
+  concurrency: 6
+  keys: 24
+  rate: 420
+
+x-leader-faults: &leader-faults
   plan:
-    time: 27s
-    steps:
-      - {fault: "partition:leader", at: 2s, for: 4s}
-      - {fault: "pause:leader", at: 10s, for: 4s}
-      - {fault: "kill:leader", at: 18s, for: 4s}
+    rounds:
+      - {for: 3s}
+      - {away: [leader], silent: true, for: 1s}
+      - {for: 1s}
+      - {away: [leader], fault: pause, for: 1s}
+      - {for: 1s}
+      - {away: [leader], fault: kill, for: 1s}
+      - {for: 2s}
 
 x-rounds: &rounds
   workload: set
   opts: {reads: local, level: promised}
 
 runs:
-  - name: registers are sequentially consistent
-    <<: *faults
-    workload: register
-    opts: {reads: local, level: promised}
-  - name: a lock has one holder
+  # A former leader gets a TRUNC only if its successor has had no write, and otherwise a snapshot.
+  - name: a server discards uncommitted writes
+    tests: {registers: [truncation], durability: [truncation]}
+    workload: register,set
+    opts: {reads: quorum, log-sync-share: -1}
     plan:
-      time: 31s
-      steps:
-        - {fault: "partition:leader", at: 2s, for: 4s}
-        - {fault: "pause:leader", at: 10s, for: 4s}
-        # The dead leader's clients keep their locks until their sessions end. Only then can others get a lock.
-        - {fault: "kill:leader", at: 18s, for: 9s}
-    workload: lock
-    keys: 3
-    opts: {recipe: sequential, hold: 500ms} # no holder outlives its session, which lasts 4 s
-  - name: unrenewed TTL znodes do not expire early # renewed ones can: docs/findings.md
-    <<: *faults
-    workload: cache
+      rounds:
+        - {writes: 2}
+        - {away: [leader], last-writes: nobody, end: ready}
+        - {writes: 2}
+        - {away: [follower2], writes: 2} # the former leader lags, and would win by its number
+        - {away: [leader], writes: 2}
+        - {writes: 2}
+        - {away: [follower1], writes: 2}
+        - {away: [leader], writes: 2}
+        - {writes: 2}
+        - {away: [leader], last-writes: nobody, writes: 2}
+        - {writes: 2}
+        - {away: [leader], last-writes: nobody, end: ready}
+        - {writes: 2}
+        - {away: [leader, follower1, follower2], fault: kill}
+        - {writes: 2}
+  - name: registers are sequentially consistent
+    tests: {registers: [election, partition], watches: [election, partition]}
+    workload: register,watch
+    concurrency: 9
+    keys: 6
+    rate: 400
+    opts: {form: mixed, reads: local, level: promised, move: on-error, log-sync-share: -1, config: commitLogCount=100000}
+    plan:
+      rounds:
+        - {for: 2s}
+        - {away: [follower1], silent: true, for: 1500ms}
+        - {for: 1s}
+        - {away: [leader], silent: true, for: 1s}
+        - {for: 1s}
+        - {away: [leader], fault: pause, for: 1s}
+        - {for: 1s}
+        - {away: [leader], fault: kill, for: 1s}
+        - {for: 1s}
+  - name: servers catch up from a snapshot
+    tests:
+      registers: &snapshots [election, snapshot, partition]
+      durability: *snapshots
+      locks: *snapshots
+      caches: *snapshots
+      sessions: *snapshots
+      watches: *snapshots
+    <<: *all
+    opts: *opts
+    plan:
+      rounds:
+        - {for: 4s}
+        - {away: [follower1], for: 2500ms}
+        - {away: [follower1], for: 500ms}
+        - {away: [leader], for: 5s}
+  - name: servers catch up from the log
+    tests:
+      registers: &logs [election, log]
+      durability: *logs
+      locks: *logs
+      caches: *logs
+      sessions: *logs
+      watches: *logs
+    <<: *all
+    opts: {<<: *opts, config: commitLogCount=100000, contention: 2, hold: 3s} # only a refusal shows that a server has a lock
+    plan:
+      rounds:
+        - {for: 3s}
+        - {away: [follower1], for: 2s}
+        - {away: [follower1], for: 1500ms}
+        - {away: [leader], for: 2s}
+        - {for: 1s}
+        - {away: [follower1], fault: kill, for: 500ms}
+        - {away: [follower1], for: 500ms}
+        - {away: [leader], for: 4s}
+  - name: servers restart
+    tests:
+      registers: &restarts [restart, power-cut, compaction, reconnect]
+      durability: *restarts
+      locks: *restarts
+      caches: *restarts
+      sessions: *restarts
+      watches: *restarts
+    <<: *all
+    opts: {<<: *opts, snap-count: 600, cache:ttl: 16s, cache:ops-per-key: 64}
+    plan:
+      rounds:
+        - {for: 6s}
+        - {away: [leader, follower1, follower2], fault: "disk:lose-unsynced"} # the snapshots are lost, and the log is replayed
+        - {for: 5s, then: "admin:purge"}
+        - {for: 500ms}
+        - {away: [leader, follower1, follower2], fault: kill}
+        - {for: 4s}
+  # Only two servers get the writes, and the sync of one is held. After the power cut, only that one returns
+  # beside the third. So it must have all that it has acknowledged, first as a follower, and then as the leader.
+  - name: a power cut loses no acknowledged write
+    tests: {registers: [power-cut], durability: [power-cut]}
+    workload: register,set
+    concurrency: 12
+    rate: 400
+    opts: *safe
+    plan:
+      rounds:
+        - {away: [follower2], for: 1s}
+        - {away: [absent1], for: 300ms, interrupt: {fault: "call:hold", when: {node: follower1, before: sync, path: "log.*"}}}
+        - {away: [absent1, leader, follower1], fault: "disk:lose-unsynced"}
+        - {away: [absent2], for: 1s}
+        - {away: [absent1], for: 300ms, interrupt: {fault: "call:hold", when: {node: leader, before: sync, path: "log.*"}}}
+        - {away: [absent1, leader, follower1], fault: "disk:lose-unsynced"}
+        - {away: [absent3], for: 1s}
+        - {for: 1s}
+        - {away: [leader, follower1, follower2], fault: "disk:lose-unsynced"}
+        - {for: 1s}
+  - name: a single server is killed while it begins a log
+    tests: {durability: [restart]}
+    workload: set
+    nodes: 1
+    rate: 100
+    opts: {snap-count: 50}
+    plan: {time: 5s, steps: [{fault: kill, at: 1s, for: 200ms, when: {after: create, path: "log.*"}}]}
+  - name: a lock has one holder
+    tests: {locks: [partition], sessions: [election]}
+    <<: *leader-faults
+    workload: lock,election,session
+    concurrency: 9
+    rate: 300
+    opts: {recipe: sequential, acquire: wait, hold: 500ms, contention: 3, log-sync-share: -1, min-ok: 10}
+  - name: clients move between servers that lag
+    tests: {registers: [], sessions: [], watches: []}
+    workload: register,session,watch
+    concurrency: 9
     keys: 4
-    # After a sync, a read can still be stale (ZOOKEEPER-1675). After a write it cannot.
-    opts: {reads: quorum, ttl: 1s}
+    rate: 450
+    opts: {form: mixed, reads: sync, move: on-request, timeout: 3s}
+    # The lag is longer than ZOOKEEPER-1675 can explain.
+    plan: {time: 10s, steps: [{fault: delay, targets: [n1], at: 1s, for: 7s, opts: {by: 350ms}}]}
+  - name: unrenewed TTL znodes do not expire early
+    tests: {caches: [partition]}
+    workload: cache
+    keys: 100
+    rate: 400
+    opts: {reads: quorum, ttl: 4s, ops-per-key: 40, ttl-znode: young, await-expiry: true, log-sync-share: -1}
+    plan:
+      rounds:
+        - {for: 4s}
+        - {away: [leader], silent: true, for: 500ms}
+        - {for: 2s}
+        - {away: [leader], fault: pause, for: 500ms}
+        - {for: 1s}
   - name: paused clients leave cache-aside fresh
+    tests: {caches: []}
     workload: cache-aside
     nemesis: pause:clients # no strategy is correct if a write cannot reach the cache
-    time: 12s
+    time: 8s
     keys: 3
     opts: {strategy: lease}
   - name: random partitions in rounds
+    tests: {durability: []}
     workload: set
     time: 25s
     seed: 1 # other seeds can meet a known bug after which a server stays down, which takes minutes to prove
     opts: {plan: rounds, reads: local, level: promised, log-sync-share: -1} # ZOOKEEPER-2846 would end the rounds early
   # The rounds of known bugs say whether this release, with these settings, has them.
   - name: the rounds of ZOOKEEPER-4925
+    tests: {durability: []}
     <<: *rounds
     plan:
       rounds:
         - {away: [follower1], last-writes: nobody, writes: 2}
         - {away: [leader], writes: 2}
   - name: the rounds of ZOOKEEPER-4643
+    tests: {durability: []}
     <<: *rounds
     plan:
       rounds: # a leader's DIFF has a varying number of messages
@@ -80,6 +272,7 @@ runs:
         - {away: [leader], interrupt: {when: {node: absent1, message: 6, port: 2888}}}
         - *overtake
   - name: the rounds of ZOOKEEPER-2846
+    tests: {durability: []}
     <<: *rounds
     nodes: 5
     plan:
@@ -87,23 +280,25 @@ runs:
       rounds:
         - {away: [follower1, leader], last-writes: nobody, writes: 3}
         - {away: [absent1], writes: 3}
-        - {away: [leader], writes: 3}
+        - {away: [leader], end: ready}
+        - {for: 1s} # a comparison would end the case at the known bug, and leave the rest untested
   - name: the rounds of a snapshot before TRUNC
+    tests: {durability: []}
     <<: *rounds
     plan:
       rounds:
         - {away: [follower1], last-writes: nobody, interrupt: {when: {node: follower2, message: 2, port: 2888}}}
         - {away: [leader], end: ready}
-        - {writes: 2}
+        - {end: ready}
+        - {for: 1s}
   - name: "control: a server that is cut off is stale"
     workload: register
     plan:
-      time: 32s
-      steps: # if n1 is the leader in one partition, it is a follower in the next
-        - {fault: partition, targets: [n1], at: 3s, for: 3s}
-        - {fault: partition, targets: [n1], at: 11s, for: 3s}
-        - {fault: partition, targets: [n1], at: 19s, for: 3s}
-        - {fault: partition, targets: [n1], at: 27s, for: 3s}
+      rounds:
+        - {for: 1s}
+        - {away: [follower1], silent: true, for: 2s}
+        - {for: 1s}
+        - {away: [follower1], silent: true, for: 2s}
     keys: 3
     opts: {reads: local}
     expect: {anomalies: stale-read}

@@ -45,10 +45,10 @@ func newSuiteCmd(env *Env) *cobra.Command {
 		Long: `Suite runs all tests of the given files. A case passes if its verdict and anomalies are
 the expected ones. 'faultline init --ci' writes a suite for your own lock or store.
 
-The bundled suites zookeeper, redis, etcd and raft test registers, locks and caches under
-partitions, kills and pauses, against what the system promises; cache-aside gets only paused
-clients. A known bug fails them if a
-newer release fixes it. Otherwise they name it with its workaround, and pass.
+The bundled suites zookeeper, redis, etcd and raft test what the system promises about
+registers, locks, caches, sessions, watches and durability. They end with a table of the ways
+across which each promise was tested, such as an election, a snapshot or a power cut. A known
+bug fails them if a newer release fixes it. Otherwise they name it with its workaround, and pass.
 
 --opt gives the cases your settings, and adds your config to their own. A case keeps what
 defines it, such as its mode, and a control keeps all its settings. The summary says so.

@@ -1,0 +1,149 @@
+package suites
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/facts/anomaly"
+	"github.com/faultline-dev/faultline/rundir"
+)
+
+const withPromises = `name: s
+promises:
+  - {name: locks, text: One <b>holder</b>., workloads: [lock], source: "javascript:alert(1)"}
+  - {name: durability, text: Writes stay., workloads: [set], anomalies: [lost]}
+  - {name: caches, text: Keys expire., workloads: [cache]}
+runs:
+  - name: a
+    workload: lock,set
+    tests: {locks: [snapshot, power-cut], durability: []}
+    expect: {known-bugs: unfixed}
+`
+
+// acrossWays returns a valid run of the case in withPromises.
+func acrossWays(ofLock ...rundir.Way) rundir.Results {
+	return rundir.Results{System: "store", Workload: "lock,set", Verdict: checker.Valid, Workloads: []rundir.WorkloadResult{
+		{Workload: "lock", Verdict: checker.Valid, Ways: ofLock},
+		{Workload: "set", Verdict: checker.Valid, Ways: []rundir.Way{{Way: "power-cut"}}},
+	}}
+}
+
+func bothWays() rundir.Results {
+	return acrossWays(rundir.Way{Way: "snapshot", Led: true}, rundir.Way{Way: "power-cut"})
+}
+
+// showing returns a run in which one workload has an anomaly.
+func showing(workload int, name, class string) rundir.Results {
+	r := bothWays()
+	r.Verdict, r.Classes = checker.Invalid, []rundir.ClassCount{{Anomaly: name, Class: class, Count: 1}}
+	r.Workloads[workload].Classes = r.Classes
+	return r
+}
+
+func summaryWithPromises(t *testing.T, r rundir.Results) Summary {
+	t.Helper()
+	s := read(t, withPromises)
+	return Sum(s, []Outcome{{State: stateOf(s.Cases[0].Expect, r, nil), Results: r}})
+}
+
+func rowsOf(m Summary) (rows []string) {
+	for _, row := range m.promiseTable().Rows {
+		tested := slices.DeleteFunc(row.Cells, func(cell string) bool { return cell == notTested })
+		rows = append(rows, strings.TrimSpace(row.State.Label()+" "+strings.Join(tested, " ")))
+	}
+	return rows
+}
+
+func TestTheTableAgreesWithTheCases(t *testing.T) {
+	for name, c := range map[string]struct {
+		run       rundir.Results
+		exitCode  int
+		rows, why string
+	}{
+		"all ways": {bothWays(), 0, "PASS yes+ yes, PASS yes, NOT RUN", ""},
+		"only another workload had a way": {
+			acrossWays(rundir.Way{Way: "snapshot"}), 2, "UNKNOWN, UNKNOWN, NOT RUN", `"locks" across a power cut`,
+		},
+		"a bug of the lock": {
+			showing(0, "double-hold", anomaly.Bug), 1, "FAIL, UNKNOWN, NOT RUN", "Broken promise: One <b>holder</b>.",
+		},
+		"an anomaly that a promise names": {
+			showing(0, "lost", anomaly.Bug), 1, "UNKNOWN, FAIL, NOT RUN", "Broken promise: Writes stay.",
+		},
+		"another anomaly of its workload": {
+			showing(1, "stale-read", anomaly.Bug), 1, "UNKNOWN, FAIL, NOT RUN", "Broken promise: Writes stay.",
+		},
+		"a known bug": {showing(1, "lost", anomaly.KnownBug), 0, "PASS, PASS, NOT RUN", ""},
+	} {
+		m := summaryWithPromises(t, c.run)
+		if got := strings.Join(rowsOf(m), ", "); got != c.rows || m.Conclusion().ExitCode != c.exitCode {
+			t.Errorf("%s: got the rows %q and %+v", name, got, m.Conclusion())
+		}
+		if why := m.Cases[0].Runs[0].Why(m.Cases[0].Expect); !strings.Contains(why, c.why) {
+			t.Errorf("%s: got %q", name, why)
+		}
+	}
+}
+
+func TestEachOutputShowsThePromisesAsText(t *testing.T) {
+	outputs := outputsOf(t, summaryWithPromises(t, bothWays()))
+	for _, name := range []string{"text", "markdown", "page"} {
+		if text := outputs[name]; !strings.Contains(text, "truncation") || strings.Contains(text, "migration") {
+			t.Errorf("%s has the wrong ways:\n%s", name, text)
+		}
+	}
+	if page := outputs["page"]; strings.Contains(page, "<b>holder") || strings.Contains(page, "javascript:alert") {
+		t.Error("the page takes a promise for markup")
+	}
+}
+
+func TestWrongPromisesAreRefusedWithTheirLine(t *testing.T) {
+	for _, c := range []struct{ right, wrong, want string }{
+		{"snapshot,", "snapshots,", `s.yaml:9:20: unknown way "snapshots"`},
+		{"tests: {locks", "tests: {lock", "s.yaml:9:"},
+		{"workload: lock,set", "workload: set", `s.yaml:7:5: this run cannot test the promise "locks"`},
+		{"name: caches", "name: locks", `s.yaml:5:5: the name "locks" is already used`},
+		{"text: Keys expire., ", "", "s.yaml:5:5: a promise needs"},
+		{"promises:", "x-promises:", `s.yaml:9:12: the field "tests" names promises`},
+	} {
+		_, err := Read(strings.NewReader(strings.Replace(withPromises, c.right, c.wrong, 1)), "s.yaml")
+		if err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got %v, want %s", c.wrong, err, c.want)
+		}
+	}
+}
+
+func TestTheSuitesOfSystemsTestEachPromiseAcrossEachWay(t *testing.T) {
+	t.Parallel()
+	all := strings.Fields("election log truncation snapshot restart power-cut compaction reconnect")
+	// ZooKeeper truncates a log only if the new leader has had no write, which open sessions prevent.
+	// A lock of Redis promises nothing after a fail-over, and the keys that a server tracks end with its connections.
+	impossible := map[string]string{
+		"zookeeper locks": "truncation", "zookeeper caches": "truncation",
+		"zookeeper sessions": "truncation", "zookeeper watches": "truncation",
+		"redis locks": "election log truncation snapshot", "redis tracking": "election truncation",
+	}
+	for _, name := range []string{"zookeeper", "redis", "etcd", "raft"} {
+		s, err := Open(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, p := range slices.DeleteFunc(s.promises, func(p promise) bool { return p.Name == "safeguards" }) {
+			required := strings.Fields(impossible[name+" "+p.Name])
+			for _, c := range s.Cases {
+				for _, d := range c.Expect.duties {
+					if p.is(d.promise) {
+						required = append(required, d.ways...)
+					}
+				}
+			}
+			for _, w := range all {
+				if !slices.Contains(required, w) {
+					t.Errorf("%s: no case requires %s across %s", name, p.Name, w)
+				}
+			}
+		}
+	}
+}
