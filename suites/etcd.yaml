@@ -224,6 +224,17 @@ runs:
       steps:
         - {fault: "admin:compact", at: 500ms, for: 15s}
         - {fault: restart, targets: [n1], at: 1s, for: 14s, opts: {every: 1500ms}}
+  # The pause stops the leader's timers. So it still believes that it leads when its successor has already written.
+  - name: a deposed leader returns no old value
+    tests: {registers: [election, partition]}
+    workload: register
+    keys: 3
+    opts: {form: mixed, timeout: 300ms}
+    plan:
+      time: 8s
+      steps:
+        - {id: cut, fault: "partition:leader", at: 1s, for: 4500ms}
+        - {fault: pause, for: 2500ms, when: {started: cut}}
   - name: reads stay fresh on slow links and disks
     tests: {registers: []}
     workload: register
