@@ -105,22 +105,21 @@ runs:
       tracking: *catch-ups
     <<: *all
     workload: register,cache,set,counter,watch
-    opts: {<<: *opts, mode: replicated, reads: replica, level: promised, backlog: 32, stray-writes: true}
+    opts: {<<: *opts, mode: replicated, reads: replica, level: promised, stray-writes: true}
     plan:
       rounds:
         - {for: 2s}
         - {away: [n2], for: 1s}
         - {for: 1s}
-        - {away: [n3], for: 1s}
-        - {for: 1s}
-        - {away: [n3], for: 5s}
+        - {away: [n3], for: 4s} # its keys expire, and no DEL reaches it
         - {for: 1s}
         - {away: [n1], end: at-once, for: 2s}
         - {writes: 1}
         - {for: 2s}
-        - {away: [n2], fault: kill, for: 500ms}
+        - {away: [n2], fault: kill, for: 500ms} # it then gets a full resync
         - {for: 2s}
-  # A replica gets a full resync, and is promoted, since the other one lags. Then it must start from its own files.
+  # After its restart, a replica gets a full resync. It is promoted, since the other one lags.
+  # Then it must start from its own files.
   - name: a fail-over loses only the last writes
     tests:
       registers: &fail-overs [election, snapshot, power-cut]
@@ -128,12 +127,12 @@ runs:
       caches: *fail-overs
     <<: *all
     workload: register,cache,set,counter
-    opts: {<<: *opts, mode: sentinel, level: "linearizable:until-failover", follow: 500ms, backlog: 32, cache:ttl: 16s, cache:ops-per-key: 80}
+    opts: {<<: *opts, mode: sentinel, level: "linearizable:until-failover", follow: 500ms, cache:ttl: 16s, cache:ops-per-key: 80}
     plan:
       rounds:
         - {for: 1s}
-        - {away: [follower1], for: 5s}
-        - {away: [follower1], for: 300ms}
+        - {away: [follower1], fault: kill, for: 3s}
+        - {away: [follower1], for: 500ms}
         - {away: [leader], fault: kill, for: 3s}
         - {away: [absent1, leader, follower1], fault: "disk:lose-unsynced", end: at-once}
         - {away: [absent1], for: 4s}

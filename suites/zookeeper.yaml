@@ -51,8 +51,9 @@ x-opts: &opts
   tick: 500ms
   sync-limit: 5
   session: 10s # it outlasts a restart
-  hold: 2s
-  contention: 1
+  timeout: 3s # a fresh JVM is slow, and a request that times out can block a lock for a whole session
+  hold: 3s
+  contention: 2
   cache:ttl: 8s
   cache:ops-per-key: 32 # with more, values would be replaced before they have travelled
   await-expiry: true
@@ -64,8 +65,8 @@ x-opts: &opts
 #   {away: [leader]}      the other one returns, and only the first can win the election.
 x-all: &all
   workload: register,lock,session,cache,set,watch
-  concurrency: 6
-  keys: 24
+  concurrency: 12 # with fewer, too few locks are held while a server catches up
+  keys: 48
   rate: 420
 
 x-leader-faults: &leader-faults
@@ -149,7 +150,7 @@ runs:
       sessions: *logs
       watches: *logs
     <<: *all
-    opts: {<<: *opts, config: commitLogCount=100000, contention: 2, hold: 3s} # only a refusal shows that a server has a lock
+    opts: {<<: *opts, config: commitLogCount=100000}
     plan:
       rounds:
         - {for: 3s}
