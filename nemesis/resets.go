@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -51,6 +52,17 @@ func (i *Injection) awaitNotice(ctx context.Context) {
 		return
 	}
 	_ = env.Runtime.Sleep(ctx, i.since+least-env.Runtime.Now()) // if ctx ends, the fault is reverted at once
+}
+
+// resetAtMessage reports whether a partition has reset the connection whose message has triggered it. The node has
+// felt that, even if it sends nothing more before the partition ends.
+func (e *Env) resetAtMessage(ctx context.Context, s *Step) bool {
+	atMessage := s.When != nil && s.When.Message > 0
+	if !atMessage || s.Opts["connections"] != "reset" {
+		return false
+	}
+	isolated := s.Arg == "" && slices.Equal(s.Done.Targets, []string{s.When.Node})
+	return isolated && e.resets(ctx) == nil
 }
 
 // checkMessage returns an error if the fields for a message between nodes do not fit together.

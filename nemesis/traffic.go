@@ -114,7 +114,11 @@ func (x *executor) checkTraffic(ctx context.Context, s *Step, since time.Duratio
 		return
 	}
 	ofClients := func(l cluster.Link) bool { return l.From == cluster.Clients || l.To == cluster.Clients }
-	if unused := x.whyIdle(ctx, links, since); unused != "" {
+	unused := ""
+	if !x.env.resetAtMessage(ctx, s) {
+		unused = x.whyIdle(ctx, links, since)
+	}
+	if unused != "" {
 		x.discount(s, unused)
 	} else if x.env.OnNodeLinks != nil && !slices.ContainsFunc(links, ofClients) {
 		x.env.OnNodeLinks(func(reason string) { x.discount(s, reason) })
