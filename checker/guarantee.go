@@ -44,7 +44,10 @@ func (g Guarantee) String() string {
 	case "", "none":
 		return "no consistency model"
 	case "linearizable":
-		return "linearizability"
+		if g.Until == "" {
+			return "linearizability"
+		}
+		return "linearizability until a " + g.Until
 	case "sequential", "causal", "eventual":
 		text += " consistency"
 	case "pram":

@@ -72,8 +72,12 @@ func Clause(r Rollback) string {
 	if r.Writes == 0 {
 		return r.Event + " explains the loss of no acknowledged write"
 	}
-	return fmt.Sprintf("%s explains the loss of up to %s between %s and %s",
-		r.Event, phrase.Plural(r.Writes, "write"), phrase.Seconds(r.First), phrase.Seconds(r.Last))
+	first, last := phrase.Seconds(r.First), phrase.Seconds(r.Last)
+	period := "between " + first + " and " + last
+	if first == last {
+		period = "at " + first
+	}
+	return fmt.Sprintf("%s explains the loss of up to %s %s", r.Event, phrase.Plural(r.Writes, "write"), period)
 }
 
 // Source returns the server whose data an operation has used.

@@ -240,3 +240,10 @@ func TestAFaultMayHaveActedUnlessItWasMeasured(t *testing.T) {
 		}
 	}
 }
+
+func TestAClauseNamesOneMomentOnlyOnce(t *testing.T) {
+	r := rollback.Rollback{Event: "the crash", Writes: 2, First: 2200 * time.Millisecond, Last: 2210 * time.Millisecond}
+	if got := rollback.Clause(r); got != "the crash explains the loss of up to 2 writes at 2.2 s" {
+		t.Error(got)
+	}
+}
