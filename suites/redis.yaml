@@ -168,8 +168,9 @@ runs:
   - name: min-replicas-to-write stops a lone primary
     tests: {safeguards: [partition], registers: []}
     workload: register
+    rate: 60 # more writes would fill the connections to the replicas, which can stop a primary too
     opts: {mode: replicated, config: "min-replicas-to-write 1;min-replicas-max-lag 1"}
-    plan: {time: 9s, steps: [{fault: "partition:leader", at: 1s, for: 6500ms}]}
+    plan: {time: 11s, steps: [{fault: "partition:leader", at: 1s, for: 8500ms}]}
   - name: a Cluster stops a primary that is cut off
     tests: {safeguards: [partition], registers: [election], durability: [election], caches: []}
     <<: *all
