@@ -102,3 +102,24 @@ func TestOwnReadsChangeNothing(t *testing.T) {
 		expect(t, "[n1] [n1 n2 n3]", p.Usual().Writers, p.Usual().Readers)
 	})
 }
+
+func TestAMarkThatShowsLateIsStillRead(t *testing.T) {
+	const lag = 3 * time.Second
+	late := hiding(func(node string, e fakestore.Entry) bool { return node != e.Node && time.Since(e.At) < lag })
+	start(t, configOf(late, "register"), func(_ context.Context, p *Prober, err error) {
+		usual := p.Usual()
+		expect(t, "<nil> [n2 n3] true", err, usual.Linked, usual.Lag >= lag)
+	})
+}
+
+func TestOnlyAKeyThatWasWrittenBecomesKnown(t *testing.T) {
+	down := false
+	s := refusing(func(*request) bool { return down })
+	start(t, configOf(s, "register"), func(ctx context.Context, p *Prober, _ error) {
+		known := p.sessions["n1"].key
+		down = true
+		p.try(ctx, "n1", true)
+		p.try(ctx, "n1", true) // after a failure, this one takes a new key
+		expect(t, known, p.sessions["n1"].key)
+	})
+}
