@@ -123,3 +123,14 @@ func TestOnlyAKeyThatWasWrittenBecomesKnown(t *testing.T) {
 		expect(t, known, p.sessions["n1"].key)
 	})
 }
+
+func TestProbesDoNotEmptyAnEndlessQueue(t *testing.T) {
+	start(t, configOf(keyless(), "queue"), func(ctx context.Context, p *Prober, _ error) {
+		for range leftoversMax + 10 {
+			_, _ = p.Write(ctx, "n1")
+		}
+		err := p.checkKeys(ctx, "n1")
+		left, _ := p.Read(ctx, "n1", Mark{})
+		expect(t, "<nil> true", err, left.Shown)
+	})
+}
