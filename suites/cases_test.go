@@ -148,3 +148,11 @@ func TestTheLongestCaseGetsItsShardFirst(t *testing.T) {
 		t.Error("a lab without systems can run the cases")
 	}
 }
+
+func TestAModelIsExpectedOnlyOnce(t *testing.T) {
+	const text = "name: s\nruns: [{name: one, expect: {serializable: valid, ladder: {serializable: invalid}}}]\n"
+	_, err := Read(strings.NewReader(text), "s.yaml")
+	if err == nil || !strings.Contains(err.Error(), "serializable is given twice") {
+		t.Errorf("got %v", err)
+	}
+}
