@@ -50,8 +50,8 @@ x-simulated: &simulated
 x-opts: &opts
   register:ops-per-key: 40 # nothing replaces the last value of an old key, so its loss shows in the end
   lock:ttl: 3s
-  hold: 2s
-  contention: 1
+  hold: 2500ms
+  contention: 2
   session:ttl: 3s
   cache:ttl: 4s
   cache:ops-per-key: 30 # with more, values would be replaced before they have travelled
@@ -62,8 +62,8 @@ x-opts: &opts
 
 x-all: &all
   workload: register,lock,session,cache,set,watch
-  concurrency: 6
-  keys: 24
+  concurrency: 12 # with fewer clients or keys, too few locks and cached values are alive while a node catches up
+  keys: 72
   rate: 600
 
 runs:
