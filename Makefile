@@ -93,7 +93,7 @@ race-build:
 	$(RARE_GC) CGO_ENABLED=1 $(GO) build $(RACE) ./internal/tests/testlab ./docker/dockertest
 
 race-1:
-	$(TEST_RACE) -short -timeout 30m ./internal/engine/hunt ./internal/engine/search \
+	$(TEST_RACE) -short -timeout 30m ./internal/engine/hunt ./internal/engine/search ./internal/engine/service \
 		$(addprefix ./internal/engine/search/,crash random requests schedules)
 
 race-2:

@@ -134,3 +134,14 @@ func TestProbesDoNotEmptyAnEndlessQueue(t *testing.T) {
 		expect(t, "<nil> true", err, left.Shown)
 	})
 }
+
+// All attempts read the key that was written last, so this test also shows the race detector how they share it.
+func TestAttemptsAtAllNodesShareTheLatestKey(t *testing.T) {
+	start(t, configOf(&fakestore.Store{}, "register"), func(ctx context.Context, p *Prober, _ error) {
+		for range 500 {
+			for _, a := range p.tryAll(ctx, p.nodes, true) {
+				expect(t, "<nil>", a.err())
+			}
+		}
+	})
+}

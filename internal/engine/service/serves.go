@@ -79,7 +79,7 @@ func (p *Prober) makeAttempt(s *session, a *attempt, key string, writes bool) {
 		a.answer, a.write = s.perform(p.ctx, p.kind.write, history.Event{}, key)
 		a.silent = isSilence(a.answer, a.write, timeout)
 		if a.write == nil {
-			p.written.Store(&key)
+			p.written.Store(new(key)) // a copy, since key changes below
 			p.writer.Store(&s.node.Name)
 		}
 	}
