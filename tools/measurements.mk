@@ -79,7 +79,7 @@ libraries: build ## hunt lock and cache libraries, and write docs/scores/librari
 	$(STATIC) timeout -s INT $(PIECE) $(GO) run ./internal/tools/libraries
 
 sensitivity: ## run each planted bug of the reference store 20 times, and write the detection rates to docs/scores/sensitivity.md
-	$(GO) run ./internal/tools/reference -seeds 20 -table docs/scores/sensitivity.md
+	$(GO) run ./internal/tools/reference -seeds 20 -table internal/tools/reference/sensitivity.md -summary docs/scores/sensitivity.md
 
 PROCESSOR = $(shell LC_ALL=C lscpu | sed -n 's/^Model name: *//p')
 # $(name_processor) FILE adds the processor to a page that `suite --figures` has written.

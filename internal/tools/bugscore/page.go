@@ -2,7 +2,7 @@ package main
 
 import (
 	"bytes"
-	_ "embed" // the page's template
+	_ "embed" // the templates
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,13 +13,24 @@ import (
 	"text/template"
 
 	"github.com/faultline-dev/faultline/all"
+	"github.com/faultline-dev/faultline/clients"
 )
 
 // scoresFile holds the latest measurements. Each mode of bugscore replaces only its own.
 const scoresFile = "internal/tools/bugscore/scores.json"
 
+// tablesFile shows the same measurements as tables, with a row for each bug.
+const tablesFile = "internal/tools/bugscore/scores.md"
+
+// pageTemplate is the template of docs/scores/bugs.md.
+//
 //go:embed page.md.tmpl
 var pageTemplate string
+
+// tablesTemplate is the template of tablesFile.
+//
+//go:embed scores.md.tmpl
+var tablesTemplate string
 
 // scores maps names such as sim/raft/stale-read to their measurements.
 type scores map[string]score
@@ -45,6 +56,28 @@ func (known scores) cell(mode, group, name string) string {
 		return "found | " + anomalies
 	}
 	return fmt.Sprintf("%d | %s", s.Runs, anomalies)
+}
+
+// tally sums up the measurements of some planted bugs.
+type tally struct {
+	Tried, Found int
+	// MostRuns is the highest number of runs that a found bug has needed.
+	MostRuns int
+}
+
+// planted sums up the measurements of the bugs in the mode "sim" or "local".
+func (known scores) planted(mode string, bugs []clients.Bug) (t tally) {
+	for _, b := range bugs {
+		s, measured := known[mode+"/"+b.System+"/"+b.Name]
+		if measured {
+			t.Tried++
+		}
+		if s.Found {
+			t.Found++
+			t.MostRuns = max(t.MostRuns, s.Runs)
+		}
+	}
+	return t
 }
 
 // found returns how many mistakes of a catalogue were found.
@@ -91,19 +124,34 @@ func (known scores) foundBy(way string, c catalogue) (n int) {
 	return n
 }
 
-// page returns the content of docs/scores/bugs.md.
-func (known scores) page() ([]byte, error) {
+// render fills pageTemplate or tablesTemplate with the measurements.
+func (known scores) render(text string) ([]byte, error) {
 	catalogues, err := readCatalogues()
 	if err != nil {
 		return nil, err
 	}
 	var b bytes.Buffer
-	t := template.Must(template.New("page").Funcs(template.FuncMap{"cell": known.cell, "found": known.found, "foundBy": known.foundBy}).Parse(pageTemplate))
+	funcs := template.FuncMap{"cell": known.cell, "planted": known.planted, "found": known.found, "foundBy": known.foundBy}
+	t := template.Must(template.New("page").Funcs(funcs).Parse(text))
 	err = t.Execute(&b, map[string]any{"Systems": all.Lab().Systems, "Catalogues": catalogues})
 	return b.Bytes(), err
 }
 
-// save adds new measurements to scoresFile, and writes the page to path.
+// writePages writes the summary to path, and the tables to tablesFile.
+func (known scores) writePages(path string) error {
+	for file, text := range map[string]string{path: pageTemplate, tablesFile: tablesTemplate} {
+		page, err := known.render(text)
+		if err != nil {
+			return err
+		}
+		if err := os.WriteFile(file, page, 0o644); err != nil { //nolint:gosec // for everyone to read
+			return err
+		}
+	}
+	return nil
+}
+
+// save adds new measurements to scoresFile, and writes the summary to path and the tables to tablesFile.
 func save(path string, measured scores) error {
 	known, err := readScores()
 	if err != nil {
@@ -111,10 +159,9 @@ func save(path string, measured scores) error {
 	}
 	maps.Copy(known, measured)
 	data, err := json.Marshal(known)
-	page, failed := known.page()
-	if err := errors.Join(err, failed); err != nil {
+	if err != nil {
 		return err
 	}
-	data = append(bytes.ReplaceAll(data, []byte("},"), []byte("},\n")), '\n')                  // one line for each
-	return errors.Join(os.WriteFile(scoresFile, data, 0o644), os.WriteFile(path, page, 0o644)) //nolint:gosec // for everyone to read
+	data = append(bytes.ReplaceAll(data, []byte("},"), []byte("},\n")), '\n')         // one line for each
+	return errors.Join(os.WriteFile(scoresFile, data, 0o644), known.writePages(path)) //nolint:gosec // for everyone to read
 }

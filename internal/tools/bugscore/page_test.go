@@ -7,18 +7,19 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/all"
+	"github.com/faultline-dev/faultline/clients"
 )
 
-var update = flag.Bool("update", false, "write docs/scores/bugs.md again from the stored measurements")
+var update = flag.Bool("update", false, "write docs/scores/bugs.md and scores.md again from the stored measurements")
 
-// The page matches the bugs and their measurements, and the simulator has found every bug.
+// The pages match the bugs and their measurements, and the simulator has found every bug.
 func TestPageHasTheCatalogue(t *testing.T) {
 	t.Chdir("../../..")
 	measured, err := readScores()
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, err := measured.page()
+	tables, err := measured.render(tablesTemplate)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,18 +28,36 @@ func TestPageHasTheCatalogue(t *testing.T) {
 			if name := "sim/" + b.System + "/" + b.Name; !measured[name].Found {
 				t.Errorf("%s: the simulator has not found it: run make bugs", name)
 			}
-			if !bytes.Contains(want, []byte(b.Doc)) {
-				t.Errorf("the page lacks %s", b.Name)
+			if !bytes.Contains(tables, []byte(b.Doc)) {
+				t.Errorf("the tables lack %s", b.Name)
 			}
 		}
 	}
+	const pageFile = "docs/scores/bugs.md"
 	if *update {
-		if err := os.WriteFile("docs/scores/bugs.md", want, 0o644); err != nil {
+		if err := measured.writePages(pageFile); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if got, err := os.ReadFile("docs/scores/bugs.md"); err != nil || !bytes.Equal(got, want) {
-		t.Errorf("docs/scores/bugs.md is not what the catalogue says: run make docs (%v)", err)
+	for file, text := range map[string]string{pageFile: pageTemplate, tablesFile: tablesTemplate} {
+		want, err := measured.render(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := os.ReadFile(file); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("%s is not what the catalogue says: run make docs (%v)", file, err)
+		}
+	}
+}
+
+func TestPlantedBugsAreSummedUp(t *testing.T) {
+	known := scores{"sim/x/a": {Found: true, Runs: 7}, "sim/x/b": {Found: true, Runs: 2}, "sim/x/c": {Runs: 1000}, "local/x/d": {Found: true}}
+	var bugs []clients.Bug
+	for _, name := range []string{"a", "b", "c", "d"} {
+		bugs = append(bugs, clients.Bug{System: "x", Name: name})
+	}
+	if got, want := known.planted("sim", bugs), (tally{Tried: 3, Found: 2, MostRuns: 7}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 

@@ -32,6 +32,7 @@ type flags struct {
 	way     string
 	rate    float64
 	table   string
+	summary string
 	runs    string
 	verbose bool
 	out     io.Writer
@@ -45,6 +46,7 @@ func main() {
 	flag.StringVar(&f.way, "break", "", "bug to plant; default: none")
 	flag.Float64Var(&f.rate, "rate", 0.01, "probability that the planted bug triggers at each opportunity")
 	flag.StringVar(&f.table, "table", "", "measure all planted bugs, and write the results to the table in this file; with -only or -break, measure only some of them")
+	flag.StringVar(&f.summary, "summary", "", "with -table, also write a summary of the table to this file")
 	flag.StringVar(&f.runs, "runs", "", "folder in which to keep the runs; default: delete them")
 	flag.BoolVar(&f.verbose, "v", false, "print every run")
 	flag.Parse()
