@@ -45,7 +45,7 @@ func (r *record) efficiency() string {
 	if sum.Runs == 0 {
 		return ""
 	}
-	const line = "- **Effort:** in %.0f minutes, the hunts tried %d crash states and %d runs. %d of these runs were unknown.\n"
+	const line = "In %.0f minutes, they tried %d crash states and %d runs. %d of these runs were unknown.\n"
 	return fmt.Sprintf(line, sum.Budget.Minutes(), sum.States, sum.Runs, sum.Unknown)
 }
 
@@ -61,14 +61,6 @@ const absent, present, undecided = "absent", "present", "undecided"
 
 // counts reports whether a fixed release was tried, and did not show the finding.
 func (f finding) counts() bool { return f.Answer == absent || f.Answer == undecided }
-
-// control describes what another release has shown, after a comma.
-func (f finding) control() string {
-	if f.Control == "" {
-		return ""
-	}
-	return ", " + map[string]string{absent: "not on ", present: "also on ", undecided: "undecided on "}[f.Answer] + f.Control
-}
 
 func readHunts(path string) (all []hunt, _ error) {
 	f, err := os.Open(path)

@@ -83,11 +83,10 @@ const knownHead = `
 ## Documented and published anomalies
 
 [These suites](../../suites/known-results) reproduce anomalies that a system documents, or that others have published.
-The cases that expect a valid verdict are controls. Anomalies of Cassandra during changes of the membership cannot be tested.
+The cases that expect a valid verdict show that a safer setting or a fixed release has no such anomaly. Faultline cannot test the anomalies of Cassandra during changes of its membership.
 
-` + "`faultline suite known-results/etcd`" + ` runs one suite. Add ` + "`--dry-run`" + ` to see its commands,
-or ` + "`--figures FILE`" + ` for figures such as the age of stale reads.
-` + "`make known-results`" + ` measures this table again. Use an idle machine: on a busy one, controls end unknown and timing bugs do not show.
+` + "`faultline suite known-results/etcd`" + ` runs one suite, and with ` + "`--dry-run`" + ` prints its commands.
+` + "`make known-results`" + ` measures this table again. Use an idle machine: on a busy one, runs end unknown and bugs that depend on timing do not show.
 
 | case | expected verdict | runs as expected | anomalies, with the number of runs that showed each |
 |---|---|--:|---|

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"flag"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,11 +12,16 @@ import (
 	"github.com/faultline-dev/faultline/suites"
 )
 
+var updatePage = flag.Bool("update", false, "write "+pageFile+" again from the recorded runs and hunts")
+
 func TestThePageIsCurrent(t *testing.T) {
 	const root = "../../.."
 	r, err := read(root)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if *updatePage {
+		put(t, root, pageFile, r.page())
 	}
 	if page, err := os.ReadFile(filepath.Join(root, pageFile)); err != nil || string(page) != r.page() {
 		t.Errorf("%s is outdated (%v); run `make track-record`", pageFile, err)
@@ -86,7 +92,7 @@ func TestRunsCountOnceAndOnlyForTheirCase(t *testing.T) {
 	first := report(0, invalid(1, "lost"), invalid(2, "diverged"), suites.RunReport{Seed: 3, State: suites.Skipped})
 	wantPage(t, root, []string{first, first, report(1, valid(1), valid(2))}, "| 2 of 2 | 3.5.2 | 2 of 2 valid |", "** 1 showed")
 	wantPage(t, root, []string{report(1, invalid(3, "lost"), invalid(4, "fatal"))},
-		"2 of 4 valid, 1 with the bug's anomaly, 1 with another anomaly", "** 0 showed", "0 have too few")
+		"2 of 4 valid, 1 with the bug's anomaly, 1 with another anomaly", "** 0 showed", "of a fixed release.\n")
 	wantPage(t, root, []string{report(0, invalid(4, "fatal"))}, "| 2 of 3 |")
 	put(t, root, suiteFile, strings.Replace(smallSuite, "kill", "pause", 1))
 	wantPage(t, root, nil, "| not run | 3.5.2 | not run |")
@@ -101,9 +107,9 @@ func TestOnlyFindingsWithACleanControlCount(t *testing.T) {
 	control := lost + ", control: 3.5.2, answer: "
 	wantPage(t, small(t, with("")), nil, "found 0 of the 1", "| not in 20 |")
 	wantPage(t, small(t, with(lost+"}")), nil, "found 0 of the 1", "| 2.0 (unconfirmed) |")
-	wantPage(t, small(t, with(control+"present}")), nil, "found 0 of the 1", "also on 3.5.2")
-	wantPage(t, small(t, with(control+"undecided}")), nil, "found 1 of the 1", "0 of these controls were long enough", "(x#1, undecided on 3.5.2)")
-	wantPage(t, small(t, with(control+"absent}")), nil, "found 1 of the 1", "1 of these controls were long enough", "| 2.0 |", "(x#1, not on 3.5.2)")
+	wantPage(t, small(t, with(control+"present}")), nil, "found 0 of the 1", "| 2.0 (unconfirmed) |")
+	wantPage(t, small(t, with(control+"undecided}")), nil, "found 1 of the 1", "none were [long enough]")
+	wantPage(t, small(t, with(control+"absent}")), nil, "found 1 of the 1", "1 were [long enough]", "| 2.0 |")
 	for _, bad := range []string{with(lost + ", answer: absent}"), with(control + "maybe}"), "- {system: etcd}"} {
 		if err := update(small(t, bad), nil); err == nil || !strings.Contains(err.Error(), "hunts.yaml") {
 			t.Errorf("%s: got the error %v", bad, err)
@@ -121,14 +127,14 @@ func TestFalseAlarmsAndUnnamedFindingsAreCounted(t *testing.T) {
     - {minutes: 2, anomaly: lost, bug: x#3, unnamed: true}
     - {minutes: 3, anomaly: lost, bug: "a false alarm: a fail-over", unnamed: true}
 `
-	wantPage(t, small(t, hunts), nil, "raised 1 false", "reported 2 findings", "(x#2)", "(reported as new: x#3)")
+	wantPage(t, small(t, hunts), nil, "raised 1 false", "reported 2 findings", "| 0 | 0 | 0 | 3 |")
 }
 
 func TestTheEffortIsSummedUp(t *testing.T) {
 	const hunts = `- {system: etcd, version: 3.5.1, budget: 10m, commit: a, states: 100, runs: 30, unknown: 1}
 - {system: etcd, version: 3.5.2, budget: 5m, commit: a, states: 20, runs: 10, unknown: 2}
 `
-	wantPage(t, small(t, hunts), nil, "in 15 minutes", "120 crash states and 40 runs. 3 of", "| etcd 3.5.2 | 0 | 5 | 20 | 10 | 2 | none |")
+	wantPage(t, small(t, hunts), nil, "In 15 minutes", "120 crash states and 40 runs. 3 of", "| etcd 3.5.2 | 0 | 5 | 20 | 10 | 2 | 0 |")
 }
 
 func TestASeriesHasOneCommitAndOneHuntForEachRelease(t *testing.T) {
