@@ -212,7 +212,7 @@ runs:
       caches: *processes
       sessions: *processes
       watches: *processes
-    opts: *opts
+    opts: {<<: *opts, lock:ttl: 5s, cache:ttl: 6s} # on a busy machine, the restart takes seconds
     plan:
       rounds:
         - {for: 3s}

@@ -71,6 +71,10 @@ func (s Span) Is(requested string) bool {
 	return requested == s.Kind() || requested == s.Spec()
 }
 
+// Reverting returns when the harness began to revert the fault, or End if the history does not say so.
+// A node that starts again can serve clients long before End.
+func (s Span) Reverting() time.Duration { return cmp.Or(s.reverting, s.End) }
+
 // Traits returns what the fault does, by its name and by what its events record. A fault that ends processes
 // counts as a crash, unless they were measured to shut down cleanly.
 func (s Span) Traits() traits.Set { return evidence.Traits(s.Spec(), s.Effect, s.Evidence) }

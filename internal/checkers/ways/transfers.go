@@ -68,12 +68,12 @@ func (r Run) across(some traits.Set) (all []transfer) {
 		if !s.Traits().Any(some) || s.Traits().Has(traits.Erases) {
 			continue
 		}
-		nodes := s.Targets
+		nodes, arrived := s.Targets, s.Reverting() // only the new process can answer a later request
 		if !s.Traits().Has(traits.Down) {
-			nodes = []string{""}
+			nodes, arrived = []string{""}, s.End
 		}
 		for _, node := range nodes {
-			all = append(all, transfer{node: node, to: s.Start, arrived: s.End, replaced: r.nextSnapshot(node, s.Start)})
+			all = append(all, transfer{node: node, to: s.Start, arrived: arrived, replaced: r.nextSnapshot(node, s.Start)})
 		}
 	}
 	return all

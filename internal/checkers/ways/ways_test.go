@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/checkers/ways"
+	"github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/internal/facts/way"
 	"github.com/faultline-dev/faultline/internal/tests/timeline"
 )
@@ -87,6 +88,28 @@ func TestAWayCountsOnlyIfItsStateIsReadAtItsNode(t *testing.T) {
 	} {
 		if got := wordsOf(runOf(t, c.text, c.lines...).Tested(t.Context())); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+// On a busy machine, a lock can expire before the harness has seen that its node is back.
+func TestANodeCanServeBeforeItsRestartIsConfirmed(t *testing.T) {
+	kill := func(kind history.Type, phase string, at time.Duration) history.Event {
+		e := evidence.Event{ID: "kill-1", Phase: phase, Targets: []string{"n2"}, TookEffect: true, Effect: history.Restarts}
+		return history.Event{Time: at, Process: history.Nemesis, Type: kind, F: "kill", Value: e.Value()}
+	}
+	h, err := history.Of(
+		kill(history.Invoke, evidence.Start, 2*time.Second), kill(history.OK, evidence.Start, 2*time.Second),
+		kill(history.OK, evidence.Probe, 3*time.Second),
+		kill(history.Invoke, evidence.Heal, 4*time.Second), kill(history.OK, evidence.Heal, 6*time.Second))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for read, want := range map[string]string{"2.5": "", "5": "restart reconnect"} {
+		run := runOf(t, "1 n1 write k 1; "+read+" n2 read k 1")
+		run.Faults = faults.Spans(h)
+		if got := wordsOf(run.Tested(t.Context())); got != want {
+			t.Errorf("a read at %s s: got %q, want %q", read, got, want)
 		}
 	}
 }
