@@ -18,6 +18,8 @@ bench: build ## compare the checkers with their limits in docs/design/speed.md (
 bench-full: export FAULTLINE_GRID = full
 bench-full: bench ## the same with all variants of each row (20 minutes)
 
+# The limits of these targets are set against version 0.5.0.
+answer-speed test-speed start-speed crash-speed operation-speed: RELEASE = ee8c35b9
 answer-speed test-speed: export FAULTLINE_RELEASE = $(RELEASE)
 answer-speed test-speed: export FAULTLINE_ANSWERS = $(HOME)/.cache/faultline-tests/answers-$(COMMIT)-$(RELEASE)
 answer-speed: build ## compare the waits for the demo, the tests and a hunt with those of the commit RELEASE (50 minutes); resumable
