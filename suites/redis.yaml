@@ -105,7 +105,7 @@ runs:
       tracking: *catch-ups
     <<: *all
     workload: register,cache,set,counter,watch
-    opts: {<<: *opts, mode: replicated, reads: replica, level: promised, stray-writes: true}
+    opts: {<<: *opts, mode: replicated, reads: replica, level: promised, stray-requests: true}
     plan:
       rounds:
         - {for: 2s}
@@ -154,7 +154,7 @@ runs:
       caches: *deposed
     <<: *all
     workload: register,cache,set,counter
-    opts: {<<: *opts, mode: sentinel, level: promised, reads: replica}
+    opts: {<<: *opts, mode: sentinel, level: promised, reads: replica, cache:ttl: 16s, cache:ops-per-key: 80}
     plan:
       rounds:
         - {for: 2s}
@@ -192,12 +192,13 @@ runs:
     concurrency: 12
     keys: 12
     workload: register,lock,cache
-    opts: {<<: *opts, mode: cluster, register:ops-per-key: 0, lock:ttl: 4s, hold: 2s, contention: 1}
+    opts: {<<: *opts, mode: cluster, register:ops-per-key: 0, lock:ttl: 4s, hold: 2s, contention: 1, stray-requests: true}
     plan:
-      time: 16s
+      time: 18s
       steps:
-        - {fault: "admin:reshard", at: 1s, for: 9s, opts: {every: 10ms}}
-        - {fault: "admin:failover", at: 12s, for: 1s, opts: {every: 1h}} # a second one can lose writes: docs/findings.md
+        - {fault: "delay:all", at: 1s, for: 1500ms, opts: {by: 200ms}} # a replica that answered a read would be stale
+        - {fault: "admin:reshard", at: 3s, for: 9s, opts: {every: 10ms}}
+        - {fault: "admin:failover", at: 14s, for: 1s, opts: {every: 1h}} # a second one can lose writes: docs/findings.md
   - name: of two compare-and-sets, one wins
     tests: {registers: [], durability: []}
     workload: register,counter

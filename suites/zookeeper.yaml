@@ -80,6 +80,16 @@ x-leader-faults: &leader-faults
       - {away: [leader], fault: kill, for: 1s}
       - {for: 2s}
 
+x-lone-followers: &lone-followers
+  workload: register
+  keys: 3
+  plan:
+    rounds:
+      - {for: 1s}
+      - {away: [follower1], silent: true, for: 2s}
+      - {for: 1s}
+      - {away: [follower1], silent: true, for: 2s}
+
 x-rounds: &rounds
   workload: set
   opts: {reads: local, level: promised}
@@ -222,6 +232,11 @@ runs:
     opts: {form: mixed, reads: sync, move: on-request, timeout: 3s}
     # The lag is longer than ZOOKEEPER-1675 can explain.
     plan: {time: 10s, steps: [{fault: delay, targets: [n1], at: 1s, for: 7s, opts: {by: 350ms}}]}
+  - name: a follower that is cut off completes no sync
+    tests: {registers: [partition]}
+    <<: *lone-followers
+    rate: 60 # at a high rate, the follower is always waiting for a commit when it is cut off
+    opts: {reads: sync}
   - name: unrenewed TTL znodes do not expire early
     tests: {caches: [partition]}
     workload: cache
@@ -293,13 +308,6 @@ runs:
         - {end: ready}
         - {for: 1s}
   - name: "control: a server that is cut off is stale"
-    workload: register
-    plan:
-      rounds:
-        - {for: 1s}
-        - {away: [follower1], silent: true, for: 2s}
-        - {for: 1s}
-        - {away: [follower1], silent: true, for: 2s}
-    keys: 3
+    <<: *lone-followers
     opts: {reads: local}
     expect: {anomalies: stale-read}

@@ -10,7 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/facts/citation"
 )
 
-// bugs returns the known bugs. docs/findings.md describes those of current releases. Package valkey
+// bugs returns the known bugs. docs/findings.md describes those of the newest tested releases. Package valkey
 // lists those that Valkey has too.
 func bugs() []clients.Risk {
 	return slices.Concat(clusterBugs(), startBugs(), lossBugs(),

@@ -152,9 +152,9 @@ type Client struct {
 	closed sync.Once
 	style  *forms.Style
 	boot   atomic.Pointer[boot] // set by Boot
-	// renews and strays are the options renew-keys and stray-writes. The counters select their operations.
-	renews, strays bool
-	sets, writes   atomic.Int64
+	// renews and mayStray are the options renew-keys and stray-requests. The counters select their operations.
+	renews, mayStray bool
+	sets, requests   atomic.Int64
 	// masters are the independent masters of Redlock, or nil.
 	masters  *masters
 	tracker  *tracker
@@ -170,7 +170,7 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	defer cancel()
 	c := &Client{limit: t.Timeout, wait: t.Options.Int("wait"), style: offer().Style(t.Options), tracker: newTracker(t)}
 	c.links = newLinks(t)
-	c.renews, c.strays = t.Options.Bool("renew-keys"), t.Options.Bool("stray-writes")
+	c.renews, c.mayStray = t.Options.Bool("renew-keys"), t.Options.Bool("stray-requests")
 	var err error
 	if t.Options.String("mode") == clustered {
 		c.router, err = routerOfCluster(ctx, t)
@@ -289,7 +289,7 @@ func (c *Client) perform(ctx context.Context, own *conn, key string, f command) 
 		return r, history.SessionLost(history.Definite(errReplaced))
 	}
 	if c.router != nil {
-		return c.router.perform(ctx, own, key, f)
+		return c.router.perform(ctx, own, key, c.strays(), f)
 	}
 	r.Node = own.node
 	err = own.do(ctx, func(ctx context.Context, rdb *driver.Client) error { return f(ctx, rdb, &r) })

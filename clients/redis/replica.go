@@ -22,21 +22,26 @@ const (
 	catchUpPoll = 2 * time.Millisecond
 )
 
-// strayEvery says how rarely a write goes to a replica. Its refusal ends the session, so the others must be the rule.
+// strayEvery says how rarely a request strays to a replica. A refusal ends the session, so the others must be the rule.
 const strayEvery = 20
 
 func strayOption() options.Option {
 	return options.Option{
-		Name: "stray-writes", Kind: options.Bool, Default: "false",
-		Doc: "with reads=replica, whether clients send some writes to their replica, as after a change of the primary; " +
-			"it must refuse them",
-		Fixed: "a refused write tests nothing else",
+		Name: "stray-requests", Kind: options.Bool, Default: "false",
+		Doc: "whether clients send some requests to a replica, as after a change of the primary; " +
+			"with reads=replica it must refuse writes, and in a Cluster it must redirect reads too",
+		Fixed: "a refused request tests nothing else",
 	}
 }
 
-// writer returns the connection for a write.
+// strays reports whether the next request goes to a replica.
+func (c *Client) strays() bool {
+	return c.mayStray && c.requests.Add(1)%strayEvery == 0
+}
+
+// writer returns the connection for a write. In a Cluster, the router chooses it.
 func (c *Client) writer() *conn {
-	if c.strays && c.writes.Add(1)%strayEvery == 0 {
+	if c.router == nil && c.strays() {
 		return c.read
 	}
 	return c.write

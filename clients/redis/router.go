@@ -61,16 +61,12 @@ func (r *router) first(ctx context.Context, own *conn, slot int) (*conn, error) 
 	if own != nil {
 		return own, nil
 	}
-	i := slices.IndexFunc(r.ranges, func(x driver.ClusterSlot) bool { return x.Start <= slot && slot <= x.End && len(x.Nodes) > 0 })
-	if i < 0 {
+	servers := r.serversOf(slot)
+	if len(servers) == 0 {
 		wait.BackOff(ctx)
 		return nil, history.SessionLost(history.Definite(fmt.Errorf("redis: no node serves slot %d", slot)))
 	}
-	host, port, err := net.SplitHostPort(r.ranges[i].Nodes[0].Addr)
-	if err != nil {
-		return nil, history.Definite(fmt.Errorf("redis: slots: %w", err))
-	}
-	n, err := nodeAt(r.t, host, port)
+	n, err := r.nodeOf(servers[0])
 	if err != nil {
 		return nil, err
 	}
@@ -78,6 +74,38 @@ func (r *router) first(ctx context.Context, own *conn, slot int) (*conn, error) 
 		return nil, history.SessionLost(err)
 	}
 	return own, nil
+}
+
+// serversOf returns the primary of a slot and then its replicas, as they were when the session began.
+func (r *router) serversOf(slot int) []driver.ClusterNode {
+	for _, x := range r.ranges {
+		if x.Start <= slot && slot <= x.End && len(x.Nodes) > 0 {
+			return x.Nodes
+		}
+	}
+	return nil
+}
+
+func (r *router) nodeOf(server driver.ClusterNode) (cluster.Node, error) {
+	host, port, err := net.SplitHostPort(server.Addr)
+	if err != nil {
+		return cluster.Node{}, history.Definite(fmt.Errorf("redis: slots: %w", err))
+	}
+	return nodeAt(r.t, host, port)
+}
+
+// replica returns the connection to a replica of a slot, or nil if there is none.
+func (r *router) replica(ctx context.Context, slot int) *conn {
+	servers := r.serversOf(slot)
+	if len(servers) < 2 {
+		return nil
+	}
+	n, err := r.nodeOf(servers[1])
+	if err != nil {
+		return nil
+	}
+	c, _ := r.connection(ctx, n, slot, false) // without it, the operation begins at the primary
+	return c
 }
 
 func (r *router) close() {
@@ -92,12 +120,15 @@ func (r *router) close() {
 	}
 }
 
-// perform sends an operation to the node that last had its key, or else to own. It repeats the
-// operation only after a redirection, which proves that it had no effect, and at most once per node.
-func (r *router) perform(ctx context.Context, own *conn, key string, f command) (reply history.Reply, err error) {
+// perform sends an operation to the node that last had its key, or else to own. A stray one goes to a replica first.
+// It repeats the operation only after a redirection, which proves that it had no effect, and at most once per node.
+func (r *router) perform(ctx context.Context, own *conn, key string, stray bool, f command) (reply history.Reply, err error) {
 	slot := slotOf(key)
 	if own, err = r.first(ctx, own, slot); err != nil {
 		return reply, err
+	}
+	if stray {
+		own = cmp.Or(r.replica(ctx, slot), own)
 	}
 	var tried []string
 	for asking := false; ; {

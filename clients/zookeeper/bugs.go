@@ -8,7 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/facts/citation"
 )
 
-// bugs returns the known bugs. docs/findings.md describes those of current releases.
+// bugs returns the known bugs. docs/findings.md describes those of the newest tested releases.
 func bugs() []clients.Risk { return slices.Concat(startBugs(), syncBugs(), catchUpBugs(), dataBugs()) }
 
 // startBugs returns the bugs after which a server never starts again.
