@@ -223,7 +223,9 @@ runs:
       time: 18s
       steps:
         - {fault: "admin:compact", at: 500ms, for: 15s}
-        - {fault: restart, targets: [n1], at: 1s, for: 14s, opts: {every: 1500ms}}
+        # Only data from before a step count as tested, and at the first step there are hardly any.
+        - {fault: restart, targets: [n1], at: 1s, for: 6500ms, opts: {every: 1500ms}}
+        - {fault: restart, targets: [n1], at: 8500ms, for: 6500ms, opts: {every: 1500ms}}
   # The pause stops the leader's timers. So it still believes that it leads when its successor has already written.
   - name: a deposed leader returns no old value
     tests: {registers: [election, partition]}

@@ -96,7 +96,10 @@ func knownBugsOfFailures(m suites.Summary) (references []string) {
 func TestTheSuitesRejectReleasesOfTheTrackRecord(t *testing.T) {
 	t.Parallel()
 	// The suites aim at these bugs, so they must find them every time. docs/scores/suites.md explains the others.
-	aimedAt := []string{"etcd#14370", "etcd#15220", "etcd#18089", "ZOOKEEPER-2332", "ZOOKEEPER-4925"}
+	aimedAt := []string{
+		"etcd#14370", "etcd#14685", "etcd#15220", "etcd#17529", "etcd#18089",
+		"redis#11004", "redis#13793", "ZOOKEEPER-2332", "ZOOKEEPER-4925",
+	}
 	for release, bugs := range bugsOfTheTrackRecord(t) {
 		t.Run(release.system+" "+release.version, func(t *testing.T) {
 			t.Parallel()
