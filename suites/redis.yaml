@@ -169,7 +169,7 @@ runs:
     tests: {safeguards: [partition], registers: []}
     workload: register
     rate: 60 # more writes would fill the connections to the replicas, which can stop a primary too
-    opts: {mode: replicated, config: "min-replicas-to-write 1;min-replicas-max-lag 1"}
+    opts: {mode: replicated, ops-together: 2, config: "min-replicas-to-write 1;min-replicas-max-lag 1"}
     plan: {time: 11s, steps: [{fault: "partition:leader", at: 1s, for: 8500ms}]}
   - name: a Cluster stops a primary that is cut off
     tests: {safeguards: [partition], registers: [election], durability: [election], caches: []}

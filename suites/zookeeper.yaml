@@ -236,7 +236,7 @@ runs:
     tests: {registers: [partition]}
     <<: *lone-followers
     rate: 60 # at a high rate, the follower is always waiting for a commit when it is cut off
-    opts: {reads: sync}
+    opts: {reads: sync, ops-together: 2}
   - name: unrenewed TTL znodes do not expire early
     tests: {caches: [partition]}
     workload: cache
