@@ -223,7 +223,7 @@ runs:
       time: 18s
       steps:
         - {fault: "admin:compact", at: 500ms, for: 15s}
-        # Only data from before a step count as tested, and at the first step there are hardly any.
+        # A value counts as restarted only if it was written before its step began. So the loop has two steps.
         - {fault: restart, targets: [n1], at: 1s, for: 6500ms, opts: {every: 1500ms}}
         - {fault: restart, targets: [n1], at: 8500ms, for: 6500ms, opts: {every: 1500ms}}
   # The pause stops the leader's timers. So it still believes that it leads when its successor has already written.
