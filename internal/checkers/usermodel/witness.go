@@ -98,6 +98,18 @@ func (o *oracle) isIllegal(ctx context.Context, p part) bool {
 	return verdict == checker.Invalid
 }
 
+// refute reports whether a search of about mostSteps proves a part illegal, and how many steps it took.
+// It is for parts that are probably illegal, where the first searches of find would be wasted.
+func (o *oracle) refute(ctx context.Context, p part, mostSteps int) (refuted bool, steps int) {
+	l := o.witnessLimits()
+	l.goesOn = func(soFar int) bool {
+		steps = soFar
+		return soFar < mostSteps
+	}
+	verdict, _ := o.scout(p, l, func(*orders.Move) {}).Find(ctx, l.bytes)
+	return verdict == checker.Invalid, steps
+}
+
 // firstIllegal returns the shortest beginning of an illegal part that is illegal too.
 func (o *oracle) firstIllegal(ctx context.Context, p part) witness {
 	certain := slices.DeleteFunc(slices.Clone(p.calls), call.Optional)
@@ -204,14 +216,23 @@ func (o *oracle) withoutReads(ctx context.Context, w witness) []call {
 	if w.starts > 1 { // another state may need them
 		return w.calls
 	}
-	if fewest := slices.DeleteFunc(slices.Clone(w.calls), isSpare); o.isIllegal(ctx, part{w.init, fewest}) {
+	// Without a read, more orders stay possible for longer. If the proof then gets much longer, the read is worth
+	// keeping: the reader has fewer orders to consider, and the report can still draw them.
+	_, steps := o.refute(ctx, w.part, witnessSteps)
+	isIllegal := func(calls []call) bool {
+		refuted, _ := o.refute(ctx, part{w.init, calls}, min(witnessSteps, max(maxTraced, 2*steps)))
+		return refuted
+	}
+	if fewest := slices.DeleteFunc(slices.Clone(w.calls), isSpare); isIllegal(fewest) {
 		return fewest
 	}
 	calls := w.calls
-	for i := 0; i < len(calls) && ctx.Err() == nil; i++ {
-		if fewer := slices.Concat(calls[:i], calls[i+1:]); isSpare(calls[i]) && o.isIllegal(ctx, part{w.init, fewer}) {
+	for i := len(calls) - 1; i >= 0 && ctx.Err() == nil; i-- {
+		if steps > maxTraced && len(calls)-i > maxShown { // there is no drawing, and the list ends before this call
+			break
+		}
+		if fewer := slices.Concat(calls[:i], calls[i+1:]); isSpare(calls[i]) && isIllegal(fewer) {
 			calls = fewer
-			i--
 		}
 	}
 	return calls
