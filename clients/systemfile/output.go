@@ -4,12 +4,19 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"regexp"
 )
 
 // marks has the fields by which a message of the protocol differs from a line of a log.
 type marks struct {
 	Operations, Ready, ID, Type, Stack any
 }
+
+// answerStart matches how the helpers begin an answer. It saves parsing a long answer twice.
+var answerStart = regexp.MustCompile(`^\{"id": ?\d+, ?"type": ?"ok", ?"value":`)
+
+// answerStartBytes is enough for answerStart with any id.
+const answerStartBytes = 64
 
 func is[T any](value any) bool {
 	_, ok := value.(T)
@@ -19,6 +26,9 @@ func is[T any](value any) bool {
 // divert takes the lines of standard output that answer neither the first line nor an operation: stacks, and
 // what the program prints for people.
 func (p *program) divert(line []byte) (taken bool) {
+	if answerStart.Match(line[:min(len(line), answerStartBytes)]) && bytes.HasSuffix(line, []byte("}")) {
+		return false
+	}
 	var m marks
 	_ = json.Unmarshal(line, &m) // any other line has no marks
 	switch {

@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"io"
 	"iter"
 	"log"
@@ -26,6 +27,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
 )
@@ -711,13 +713,13 @@ func (w Workload[S]) draw(argument JSON) (_ message, err error) {
 	if w.Generate == nil {
 		return nil, errors.New("a run needs the function Generate")
 	}
-	var asked struct {
+	var wanted struct {
 		Seed          uint64
 		Count, Unique int64
 	}
-	argument.Decode(&asked)
-	random := &Random{Rand: rand.New(rand.NewPCG(asked.Seed, 0)), used: asked.Unique} //nolint:gosec // it must repeat
-	drawn := make([][2]any, asked.Count)
+	argument.Decode(&wanted)
+	random := &Random{Rand: rand.New(rand.NewPCG(wanted.Seed, 0)), used: wanted.Unique} //nolint:gosec // it must repeat
+	drawn := make([][2]any, wanted.Count)
 	for i := 0; i < len(drawn) && err == nil; i++ {
 		f, value := w.Generate(random)
 		drawn[i][0] = f
@@ -747,9 +749,11 @@ func exact(value any) (JSON, error) {
 type model[S any] struct {
 	step func(S, Op) (S, any)
 	// isFlat is set if == compares the states, and an assignment copies them. Other states are kept as JSON.
-	isFlat  bool
-	states  []any
-	numbers map[any]int
+	isFlat bool
+	states []any
+	// numbers has the states by their hash, so that it can grow without reading them again.
+	numbers map[uint64]int
+	seed    maphash.Seed
 	bytes   int
 	calls   []call
 }
@@ -771,7 +775,7 @@ const (
 )
 
 func newModel[S any](w Workload[S]) *model[S] {
-	m := &model[S]{step: w.Step, isFlat: isFlat(reflect.TypeFor[S]()), numbers: map[any]int{}}
+	m := &model[S]{step: w.Step, isFlat: isFlat(reflect.TypeFor[S]()), numbers: map[uint64]int{}, seed: maphash.MakeSeed()}
 	initial := w.Initial
 	var copied S
 	text, err := json.Marshal(initial)
@@ -808,10 +812,11 @@ func (m *model[S]) number(state S) int {
 		}
 		name = string(text)
 	}
-	number, known := m.numbers[name]
-	if !known {
+	hash := maphash.Comparable(m.seed, name)
+	number, known := m.numbers[hash]
+	if !known || m.states[number] != name {
 		number = len(m.states)
-		m.states, m.numbers[name] = append(m.states, name), number
+		m.states, m.numbers[hash] = append(m.states, name), number
 		m.bytes += stateBytes + sizeOf(reflect.ValueOf(name))
 	}
 	return number
@@ -853,22 +858,46 @@ func callOf(parts []JSON) call {
 	return c
 }
 
-func (m *model[S]) steps(argument JSON) (message, error) {
-	var asked struct {
-		First      int
-		Operations [][]JSON
-		Steps      []int
+// A batch is the argument of the call "(steps)".
+type batch struct {
+	First      int
+	Operations [][]JSON
+	pairs      []int
+}
+
+// batchOf reads the last field itself, since encoding/json needs longer for a number than most models for a step.
+func batchOf(argument JSON) (b batch, _ error) {
+	const field = `,"steps":[`
+	text := string(argument)
+	start := strings.LastIndex(text, field)
+	if start < 0 {
+		return b, fmt.Errorf("the request %.80s has no steps", text)
 	}
-	if err := json.Unmarshal(argument, &asked); err != nil {
+	b.pairs = make([]int, 0, strings.Count(text[start:], ","))
+	for number := range strings.SplitSeq(strings.TrimRight(text[start+len(field):], "]}"), ",") {
+		n, err := strconv.Atoi(number)
+		if err != nil {
+			return b, err
+		}
+		b.pairs = append(b.pairs, n)
+	}
+	err := json.Unmarshal([]byte(text[:start]+"}"), &b)
+	return b, err
+}
+
+func (m *model[S]) steps(argument JSON) (message, error) {
+	b, err := batchOf(argument)
+	if err != nil {
 		return nil, err
 	}
-	m.calls, m.bytes = m.calls[:asked.First], 0
-	for _, parts := range asked.Operations {
+	m.calls, m.bytes = m.calls[:b.First], 0
+	for _, parts := range b.Operations {
 		m.calls = append(m.calls, callOf(parts))
 	}
-	next, results := make([]int, 0, len(asked.Steps)/2), map[int]JSON{}
-	began := time.Now()
-	for pair := range slices.Chunk(asked.Steps, 2) {
+	next, results := make([]int, 0, len(b.pairs)/2), map[int]JSON{}
+	var isLate atomic.Bool // reading the clock would take as long as a small step
+	defer time.AfterFunc(slice, func() { isLate.Store(true) }).Stop()
+	for pair := range slices.Chunk(b.pairs, 2) {
 		c := &m.calls[pair[1]]
 		after, right := m.step(m.state(pair[0]), c.Op)
 		text, isText := right.(string)
@@ -887,7 +916,7 @@ func (m *model[S]) steps(argument JSON) (message, error) {
 			number = m.number(after)
 		}
 		next = append(next, number)
-		if time.Since(began) > slice {
+		if isLate.Load() {
 			break
 		}
 	}
@@ -1061,7 +1090,9 @@ func parse(request json.RawMessage) (id int64, f string, r Request, err error) {
 	if !bytes.HasPrefix(line.Value, []byte("{")) {
 		into = &v.Value
 	}
-	_ = json.Unmarshal(line.Value, into) // a value of another form is only in Argument
+	if line.F != "(steps)" { // which is long, and has none of these fields
+		_ = json.Unmarshal(line.Value, into) // a value of another form is only in Argument
+	}
 	r = Request{Key: line.Key, Owner: v.Owner, Candidate: v.Candidate, Value: strconv.FormatInt(v.Value, 10), TTL: seconds(v.TTL), Wait: seconds(v.Wait)}
 	r.Amount, r.Shared, r.Nested, r.Fixture = v.Value, v.Shared, v.Nested, line.Fixture
 	r.Argument = JSON(line.Value)
@@ -1156,7 +1187,7 @@ func readRequests(in *json.Decoder, to chan<- json.RawMessage, done <-chan struc
 			return err
 		}
 		var question struct{ Stack int64 }
-		if json.Unmarshal(line, &question) == nil && question.Stack != 0 {
+		if bytes.Contains(line, []byte(`"stack"`)) && json.Unmarshal(line, &question) == nil && question.Stack != 0 {
 			sendStack(question.Stack)
 			continue
 		}

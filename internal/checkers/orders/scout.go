@@ -37,7 +37,7 @@ const (
 	// needed in a dead end, but few while the search advances.
 	movesPerGuess = 4
 	// mostMoves is enough to make the wait for the pipe negligible.
-	mostMoves = 512
+	mostMoves = 4096
 	// These are about the bytes of a visited pair of a position and a state, of a move on the stack, and of a
 	// position without its calls.
 	visitBytes, edgeBytes, positionBytes = 48, 48, 160

@@ -17,7 +17,7 @@ import (
 
 const (
 	// lineSteps is the most steps in one line. With more, a search that needs one step would wait long for the others.
-	lineSteps = 1024
+	lineSteps = 4096
 	// lineTime is how long a line should take. A slow model gets fewer steps at once.
 	lineTime = sliceTime / 4
 	// stepBytes is about what a remembered step needs.
@@ -50,10 +50,9 @@ type oracle struct {
 	program    *program
 	lineLength int
 
-	mu       sync.Mutex
-	steps    map[question]step
-	answered []question
-	pending  []*request
+	mu      sync.Mutex
+	steps   memo
+	pending []*request
 	// writers has the declared reads that have changed a state.
 	writers map[string]bool
 	err     error
@@ -65,7 +64,7 @@ func newOracle(p *program, d declared.Declaration, h *history.History, bytes int
 	}
 	return &oracle{
 		Declaration: d, h: h, bytes: bytes, stop: stop, opNumbers: map[string]int32{},
-		turn: make(chan struct{}, 1), program: p, lineLength: 1, steps: map[question]step{}, writers: map[string]bool{},
+		turn: make(chan struct{}, 1), program: p, lineLength: 1, steps: newMemo(), writers: map[string]bool{},
 	}
 }
 
@@ -123,9 +122,9 @@ func (o *oracle) recall(questions []question, answers []step) (missing []questio
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for i, q := range questions {
-		answer, known := o.steps[q]
+		answer, known := o.steps.get(q)
 		if !known {
-			answer, missing = illegal, append(missing, q)
+			missing = append(missing, q)
 		}
 		answers[i] = answer
 	}
@@ -138,7 +137,8 @@ func (o *oracle) serve() {
 	o.mu.Lock()
 	slices.SortStableFunc(o.pending, func(a, b *request) int { return cmp.Compare(len(a.questions), len(b.questions)) })
 	count := 0
-	for ; count < len(o.pending) && len(questions)+len(o.pending[count].questions) <= lineSteps; count++ {
+	fits := func(r *request) bool { return count == 0 || len(questions)+len(r.questions) <= lineSteps }
+	for ; count < len(o.pending) && fits(o.pending[count]); count++ {
 		questions = append(questions, o.pending[count].questions...)
 	}
 	served, err := slices.Clone(o.pending[:count]), o.err
@@ -172,13 +172,12 @@ func (o *oracle) remember(questions []question, answers []step) error {
 	defer o.mu.Unlock()
 	for i, answer := range answers {
 		q := questions[i]
-		o.steps[q] = answer
+		o.steps.add(q, answer)
 		if f := o.program.ops[q.op].f; answer != illegal && answer != step(q.state) && o.OnlyReads(f) {
 			o.writers[f] = true
 		}
 	}
-	o.answered = append(o.answered, questions[:len(answers)]...)
-	if o.program.bytes+stepBytes*int64(len(o.answered)) > o.bytes/2 {
+	if o.program.bytes+stepBytes*int64(len(o.steps.all)) > o.bytes/2 {
 		return errMemory
 	}
 	return nil
@@ -241,9 +240,10 @@ func (o *oracle) askResult(q question) string {
 // verify asks for some steps again, in another order. They begin with `needed`.
 func (o *oracle) verify(needed []question) error {
 	questions := slices.Clone(needed)
-	count := min(len(o.answered), repeatedSteps)
+	answered := o.steps.all
+	count := min(len(answered), repeatedSteps)
 	for i := range count {
-		questions = append(questions, o.answered[(count-1-i)*len(o.answered)/count])
+		questions = append(questions, answered[(count-1-i)*len(answered)/count].question)
 	}
 	for began, spare := time.Now(), count; len(questions) > 0; {
 		if len(questions) < spare && time.Since(began) > repeatTime {
@@ -263,7 +263,7 @@ func (o *oracle) verify(needed []question) error {
 
 // compare returns an error if the model has answered a question differently before.
 func (o *oracle) compare(q question, now step) error {
-	before := o.steps[q]
+	before, _ := o.steps.get(q)
 	if now == before {
 		return nil
 	}

@@ -1,12 +1,14 @@
 package usermodel
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/model"
@@ -40,6 +42,26 @@ const illegal step = -1
 
 // result returns a step as a search needs it.
 func (s step) result() (next model.State, legal bool) { return model.State(s), s != illegal }
+
+// A stepList reads its JSON itself, since encoding/json needs longer for a number than most models for a step.
+type stepList []step
+
+// UnmarshalJSON implements json.Unmarshaler. encoding/json has checked the syntax.
+func (l *stepList) UnmarshalJSON(text []byte) error {
+	numbers, isList := bytes.CutPrefix(text[:len(text)-1], []byte("["))
+	if !isList || len(bytes.TrimSpace(numbers)) == 0 {
+		return json.Unmarshal(text, (*[]step)(l))
+	}
+	*l = make(stepList, 0, 1+bytes.Count(numbers, []byte(",")))
+	for number := range strings.SplitSeq(string(numbers), ",") {
+		n, err := strconv.ParseInt(strings.TrimSpace(number), 10, 32)
+		if err != nil {
+			return err
+		}
+		*l = append(*l, step(n))
+	}
+	return nil
+}
 
 // An operation stands for all operations of a history with the same name, argument and result.
 type operation struct {
@@ -154,9 +176,9 @@ func (p *program) spell(questions []question) (list []byte, count int) {
 	return list, count
 }
 
-func checkCount(answered, asked int) error {
-	if answered == 0 || answered > asked {
-		return fmt.Errorf("the model has answered %d of %d steps; expected a next state and a result for each", answered, asked)
+func checkCount(answered, sent int) error {
+	if answered == 0 || answered > sent {
+		return fmt.Errorf("the model has answered %d of %d steps; expected a next state and a result for each", answered, sent)
 	}
 	return nil
 }
@@ -177,7 +199,7 @@ func (p *program) askByNumber(questions []question) ([]step, error) {
 		return nil, p.blame(err, questions[:count])
 	}
 	var answer struct {
-		Next []step `json:"next"`
+		Next stepList `json:"next"`
 		// Results has the right results that the program has not compared itself, by the position of their step.
 		Results map[int]json.RawMessage `json:"results"`
 		Bytes   int64                   `json:"bytes"`
@@ -211,7 +233,8 @@ func (p *program) askByNumber(questions []question) ([]step, error) {
 // spellByNumber is like spell. It adds the operations that the program does not know yet.
 func (p *program) spellByNumber(questions []question) (request []byte, count int) {
 	first := len(p.known)
-	var ops, pairs []byte
+	var ops []byte
+	pairs := make([]byte, 0, len(",1000000,100")*len(questions))
 	for ; count < len(questions) && len(ops) < lineBytes; count++ {
 		q := questions[count]
 		n, isKnown := p.known[q.op]

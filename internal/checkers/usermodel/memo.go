@@ -1,0 +1,67 @@
+package usermodel
+
+import "slices"
+
+// listedSteps is the most steps in the list of one state. A search rarely tries more calls in a state, and a longer list
+// would be slower than the map.
+const listedSteps = 12
+
+// A memo has the steps that the program has answered.
+//
+// One map of a million steps would miss the processor's cache at each access. But a search mostly tries the newest states,
+// and a program numbers them in order. So each state has a short list of its steps, and only the others are in a map.
+type memo struct {
+	// all has the steps in the order of their answers.
+	all []remembered
+	// lists has the list of each state, by its number.
+	lists  []list
+	others map[question]step
+}
+
+type remembered struct {
+	question
+
+	answer step
+	// previous is the position in `all` of the next entry of the state's list.
+	previous int32
+}
+
+type list struct{ last, length int32 }
+
+func newMemo() memo { return memo{others: map[question]step{}} }
+
+// get returns the answer to a question, or illegal if the program has not answered it.
+func (m *memo) get(q question) (_ step, known bool) {
+	if int(q.state) < len(m.lists) {
+		l := m.lists[q.state]
+		for at := l.last; l.length > 0; at, l.length = m.all[at].previous, l.length-1 {
+			if m.all[at].op == q.op {
+				return m.all[at].answer, true
+			}
+		}
+	}
+	if answer, known := m.others[q]; known {
+		return answer, true
+	}
+	return illegal, false
+}
+
+func (m *memo) add(q question, answer step) {
+	position := len(m.all)
+	if position == cap(m.all) { // append alone would grow a long slice by only a quarter
+		m.all = slices.Grow(m.all, position)
+	}
+	m.all = append(m.all, remembered{question: q, answer: answer})
+	// Each step creates at most one state, so a higher number is from a program that leaves gaps.
+	if missing := int(q.state) + 1 - len(m.lists); missing > 0 && int(q.state) <= position {
+		m.lists = append(m.lists, make([]list, missing)...)
+	}
+	if int(q.state) >= len(m.lists) || m.lists[q.state].length == listedSteps {
+		m.others[q] = answer
+		return
+	}
+	l := &m.lists[q.state]
+	m.all[position].previous = l.last
+	l.last = int32(position) //nolint:gosec // the memory ends long before
+	l.length++
+}

@@ -1,0 +1,48 @@
+package usermodel
+
+import (
+	"encoding/json"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+)
+
+func TestAMemoAgreesWithAMap(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(20) {
+		rng := rand.New(rand.NewPCG(seed, 0))
+		m, plain := newMemo(), map[question]step{}
+		for range 3000 {
+			states := []int32{3, 200, math.MaxInt32}[rng.IntN(3)] // crowded states, sparse ones, and numbers with gaps
+			q := question{state: rng.Int32N(states), op: rng.Int32N(3 * listedSteps)}
+			want, wanted := plain[q]
+			got, known := m.get(q)
+			if known != wanted || known && got != want || !known && got != illegal {
+				t.Fatalf("seed %d: got %v, %v for %v; want %v, %v", seed, got, known, q, want, wanted)
+			}
+			if !known {
+				plain[q] = step(rng.Int32N(100) - 1)
+				m.add(q, plain[q])
+			}
+		}
+		if len(m.lists) > len(m.all) {
+			t.Fatalf("seed %d: %d steps need %d lists", seed, len(m.all), len(m.lists))
+		}
+	}
+}
+
+func TestAListOfStepsIsReadAsTheLibraryReadsIt(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{
+		`[]`, `[ ]`, `[7]`, `[1,-1,0]`, `[1, -1 ,	20 ]`, `[2147483647]`, `[2147483648]`, `[1.5]`, `[1e2]`,
+		`["1"]`, `[[1]]`, `[1,[2,3]]`, `{"1":2}`, `7`, `"[1]"`, `null`,
+	} {
+		var got stepList
+		var want []step
+		gotErr, wantErr := json.Unmarshal([]byte(text), &got), json.Unmarshal([]byte(text), &want)
+		if (gotErr == nil) != (wantErr == nil) || gotErr == nil && !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, %v; want %v, %v", text, got, gotErr, want, wantErr)
+		}
+	}
+}
