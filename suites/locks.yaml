@@ -13,14 +13,14 @@ x-situations:
     keys: 1
     concurrency: 6
     plan: '{time: 14s, steps: [{fault: partition:leader, at: 2s, for: 11s}]}'
-  # A holder has checked its lock, and sends its write. That write arrives when a rival has come and gone.
+  # A holder has checked its lock, and sends its write. That write arrives when another client has come and gone.
   # The long timeout lets the holder learn its outcome.
   - &cut
     keys: 1
     concurrency: 3
     opts.timeout: 10s
     plan: '{time: 8s, steps: [{fault: request:cut-client, at: 1s, when: {holder: true}, until: {rival: left}, for: 7s}]}'
-  # A holder has checked its lock, and stops before its write until a rival has written.
+  # A holder has checked its lock, and stops before its write until another client has written.
   - &pause
     plan: '{scenario: free, steps: [{fault: request:pause-client, when: {holder: true}, until: {rival: holds}, for: 12s}]}'
   # All servers lose power as soon as the holder's write has succeeded. The lease outlasts their restart.

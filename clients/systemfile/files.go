@@ -102,7 +102,7 @@ func (d *declaration) readTemplates() error {
 	return nil
 }
 
-// templateWarnings returns the likely mistakes in the texts that are not in the system file itself.
+// templateWarnings returns the likely errors in the texts that are not in the system file itself.
 func (d *declaration) templateWarnings() (warnings []string) {
 	if d.readTemplates() != nil {
 		return nil

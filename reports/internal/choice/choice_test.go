@@ -94,7 +94,7 @@ func TestALockIsSafeOnlyIfItsSituationHasOccurred(t *testing.T) {
 	}{
 		{"a paused holder writes", holderPaused, []string{pause, holds, resumed, rival}, "lost update, two holders"},
 		{"its write is refused", holderPaused, []string{pause, holds, fenced, rival}, "two holders, no lost update"},
-		{"it has no rival", holderPaused, []string{pause, holds, resumed}, "not tested"},
+		{"no other client tries", holderPaused, []string{pause, holds, resumed}, "not tested"},
 		{"the pause meets no holder", holderPaused, []string{pause, visits("A", 1, 0, 1), visits("B", 6, 1, 2)}, "not tested"},
 		{"the pause has no effect", holderPaused, []string{"2-8 pause:clients? clients", holds, unknown, rival}, "not tested"},
 		{"a write arrives late", holderCutOff, []string{cut, holds, replaces("A", "", 2, 8.1, 0, 1), rival}, "lost update, one holder"},

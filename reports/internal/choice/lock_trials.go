@@ -161,7 +161,7 @@ func (l *lockHistory) wantedOnBothSides(s faults.Span) bool {
 	return asked && granted
 }
 
-// heldAcross reports whether a client held a lock at a crash, and the servers then answered a rival in time to
+// heldAcross reports whether a client held a lock at a crash, and the servers then answered another client in time to
 // grant that lock a second time. A holder that has noticed the crash is safe however late they answer.
 func (l *lockHistory) heldAcross(s faults.Span) bool {
 	back := s.Start
@@ -177,7 +177,7 @@ func (l *lockHistory) heldAcross(s faults.Span) bool {
 	})
 }
 
-// takeovers reports whether a rival got the lock of a holder that the fault had stopped, or was still refused
+// takeovers reports whether another client got the lock of a holder that the fault had stopped, or was still refused
 // after that holder's lease. It also returns how long each such lock stayed taken.
 func (l *lockHistory) takeovers(s faults.Span) (freed []time.Duration, occurred bool) {
 	end := s.End

@@ -21,15 +21,15 @@ func (s situation) words() situationWords {
 		},
 		holderCutOff: {
 			"holder cut off", "when the holder was cut off",
-			"client:cut or request:cut-client for longer than the lease, and a rival",
+			"client:cut or request:cut-client for longer than the lease, and another client",
 		},
 		holderPaused: {
 			"holder paused", "when the holder was paused",
-			"pause:clients or request:pause-client for longer than the lease, and a rival",
+			"pause:clients or request:pause-client for longer than the lease, and another client",
 		},
 		crash: {
 			"crash", "when servers crashed",
-			"a kill or a power cut while a lock is held, and an answer to a rival before that hold ends",
+			"a kill or a power cut while a lock is held, and an answer to another client before that hold ends",
 		},
 		holderKilled: {when: "when the holder was killed"},
 		otherFault:   {when: "under another fault"},
