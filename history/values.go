@@ -34,7 +34,7 @@ func (l *loader) valueAt(t *syntax.Tape, at int) Value {
 		return Nil
 	case n.Kind == syntax.Int:
 		return Int(n.N)
-	case n.Kind == syntax.List && n.N == 2:
+	case n.Kind == syntax.List && n.N == 2 && !l.mayBeSteps(t, at):
 		return l.h.pair(l.valueAt(t, at+1), l.valueAt(t, t.After(at+1)))
 	case t.IsText(at):
 		l.values.text = append(append(append(l.values.text[:0], '"'), t.Text(at)...), '"')

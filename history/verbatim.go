@@ -22,6 +22,11 @@ type Verbatim struct {
 // hasMops reports whether the operations with a name are read as transactions.
 func (l *loader) hasMops(f string) bool { return l.Verbatim == nil && hasMops(f) }
 
+// mayBeSteps reports whether the pair at a node can be a transaction of two steps, which must arrive like any other.
+func (l *loader) mayBeSteps(t *syntax.Tape, at int) bool {
+	return l.Verbatim != nil && (t.Nodes[at+1].Kind == syntax.List || t.Nodes[t.After(at+1)].Kind == syntax.List)
+}
+
 // verbatimArgument stores the argument of an operation. at is the node of its value.
 func (l *loader) verbatimArgument(t *syntax.Tape, at int) Value {
 	if expected, wanted, ok := l.fields.ExpectedAndNew(t, at); ok {

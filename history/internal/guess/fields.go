@@ -334,7 +334,7 @@ func (f *Fields) NoteColumns() {
 		}
 		first, _, _ := strings.Cut(roleNames[c.role], " ")
 		switch {
-		case !c.Used && c.Name != "":
+		case !c.Used && c.Name != "", f.Verbatim != nil && (c.role == RoleVersion || c.role == RoleObserved):
 			ignored = append(ignored, c)
 		case c.Used && c.Signal != "" && c.Signal != Ignore && c.Name != Owner:
 			renamed = append(renamed, fmt.Sprintf("%q as %s", c.Name, c.Signal))
@@ -346,7 +346,11 @@ func (f *Fields) NoteColumns() {
 		f.Note("read the fields %s", Enumerate(renamed))
 	}
 	if len(ignored) > 0 {
-		f.Note("ignored fields: %s", strings.Join(names(ignored), ", "))
+		advice := ""
+		if f.Verbatim != nil {
+			advice = "; if the model needs one, record it inside the argument or the result"
+		}
+		f.Note("ignored fields: %s%s", strings.Join(names(ignored), ", "), advice)
 	}
 	if len(skipped) > 0 {
 		f.Note("fields that are ignored in some places: %s", strings.Join(names(skipped), ", "))

@@ -74,7 +74,11 @@ func (f *Fields) OperationName(spelling []byte) *OperationName {
 	}
 	if *slot = f.allNames[string(spelling)]; *slot == nil {
 		name := strings.ToValidUTF8(string(spelling), "\uFFFD")
-		name = cmp.Or(f.operations.Of(name), name)
+		given := f.operations.Of(name)
+		if f.Verbatim == nil {
+			given = strings.ToLower(given)
+		}
+		name = cmp.Or(given, name)
 		if !f.Literal {
 			name = strings.ToLower(strings.TrimSpace(name))
 		}

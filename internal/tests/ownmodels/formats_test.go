@@ -231,6 +231,8 @@ func TestFilesOfOtherTools(t *testing.T) {
 		{text: `{:process 0 :type :invoke :f :book :value [1 4]} {:process 0 :type :ok :f :book :value #{10 2}}`, want: `book "" [1,4] ok [2,10]`},
 		{text: `{:process 0 :type :invoke :f :book :value [1 4]} {:process 0 :type :ok :f :book :value [1 :red]}`, byKey: true, want: `book "1" 4 ok ":red"`},
 		{text: `{:process 0 :type :invoke :value [[:r 1 nil]]} {:process 0 :type :ok :value [[:r 1 2]]}`, want: `txn "" [["r",1,null]] ok [["r",1,2]]`},
+		{text: `{:process 0 :type :invoke :f :txn :value [[:r 1 nil] [:w 2 3]]}`, want: `txn "" [["r",1,null],["w",2,3]] info`},
+		{text: `{:process 0 :type :invoke :f :txn :value [7 [[:r 1 nil] [:w 2 3]]]}`, byKey: true, want: `txn "7" [["r",1,null],["w",2,3]] info`},
 		{text: `{:process 0 :type :invoke :f :put :value {1 :a "1" :b}}`, want: `two keys of a map`},
 	} {
 		o := history.LoadOptions{Names: history.Names{Fields: c.fields}, Verbatim: &history.Verbatim{ByKey: c.byKey, Reads: []string{"peek"}}}
