@@ -338,7 +338,7 @@ func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values,
 	}
 	path := args[0]
 	if strings.Contains(path, "/") && !filepath.IsAbs(path) {
-		path = filepath.Join(dir, path)
+		path = absolute(filepath.Join(dir, path)) // Join alone would turn ./client into a name to look up
 	}
 	cmd := exec.Command(path, args[1:]...) //nolint:noctx // ends with its session
 	cmd.Dir = dir

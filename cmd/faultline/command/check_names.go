@@ -11,7 +11,11 @@ import (
 
 // meanings is a flag that takes NAME=MEANING, several times or separated by commas. A name can be the
 // text of an error, so it may contain commas, or else equals signs.
-type meanings struct{ of *map[string]string }
+type meanings struct {
+	of *map[string]string
+	// keepsCase is set for the names of operations, which a user's model gets as they are.
+	keepsCase bool
+}
 
 func (meanings) String() string { return "" }
 
@@ -29,11 +33,14 @@ func (m meanings) Set(text string) error {
 			pair += ","
 			continue
 		}
-		name, meaning := strings.TrimSpace(pair[:at]), strings.ToLower(strings.TrimSpace(pair[at+1:]))
+		name, meaning := strings.TrimSpace(pair[:at]), strings.TrimSpace(pair[at+1:])
+		if !m.keepsCase {
+			meaning = strings.ToLower(meaning)
+		}
 		if name == "" || meaning == "" {
 			break
 		}
-		if other, found := (*m.of)[name]; found && other != meaning {
+		if other, found := (*m.of)[name]; found && !strings.EqualFold(other, meaning) {
 			return fmt.Errorf("%s cannot mean both %s and %s", name, other, meaning)
 		}
 		(*m.of)[name], pair = meaning, ""
@@ -65,11 +72,11 @@ func (m meanings) GetSlice() (pairs []string) {
 
 // addNames adds the flags that say what the names and words in a history mean.
 func (f *checkFlags) addNames(c *cobra.Command) {
-	c.Flags().Var(meanings{&f.names.Fields}, "field", "what a field means: client, type, op, key, value, input, "+
+	c.Flags().Var(meanings{of: &f.names.Fields}, "field", "what a field means: client, type, op, key, value, input, "+
 		"output, expected, new, time, start, end, id, status, error, ok, found, applied, failed, unknown, version, "+
 		"if-version, token, owner or ignore")
-	c.Flags().Var(meanings{&f.names.Operations}, "op", "the operation for which a name or code stands, as in 0=get,1=put")
-	c.Flags().Var(meanings{&f.names.Outcomes}, "outcome", "what a type, status or error means: "+
+	c.Flags().Var(meanings{of: &f.names.Operations, keepsCase: true}, "op", "the operation for which a name or code stands, as in 0=get,1=put")
+	c.Flags().Var(meanings{of: &f.names.Outcomes}, "outcome", "what a type, status or error means: "+
 		"ok|fail|info|absent|invoke|return; OPERATION:WORD also matches replies, and WORD* all that begin so")
-	c.Flags().Var(meanings{&f.replies}, "reply", "what the updates with a name return: previous|new|changed|token|ignore")
+	c.Flags().Var(meanings{of: &f.replies}, "reply", "what the updates with a name return: previous|new|changed|token|ignore")
 }
