@@ -11,6 +11,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -19,6 +21,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.PriorityQueue;
+import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -692,7 +700,7 @@ public final class Faultline {
       var states = new States<>(initial, model);
       custom.putAll(Map.of("check", "model", "initial", 0, "numbered", true));
       operation("(step)", (key, questions) -> lists(questions).stream().map(states::explain).toList());
-      operation("(steps)", (key, asked) -> states.steps(asked));
+      operation("(steps)", (key, batch) -> states.steps(batch));
       operation("(describe)", (key, numbers) -> ((List<?>) numbers).stream().map(states::describe).toList());
     }
 
@@ -736,7 +744,11 @@ public final class Faultline {
 
     @Override
     final Object perform(String f, String key, Object value) throws Exception {
-      return exact(Objects.requireNonNull(actions.get(f), "the Workload has no operation " + f).call(key, value), false);
+      try {
+        return exact(Objects.requireNonNull(actions.get(f), "the Workload has no operation " + f).call(key, value), false);
+      } catch (AssertionError e) { // it would end the program
+        throw new IllegalStateException(located(e), e);
+      }
     }
   }
 
@@ -745,8 +757,14 @@ public final class Faultline {
    * marksSets, faultline ignores the order of a set.
    */
   private static Object exact(Object value, boolean marksSets) {
-    if (value == null || value instanceof String || value instanceof Number || value instanceof byte[]) {
+    if (value == null || value instanceof String || value instanceof Number) {
       return value;
+    } else if (value instanceof byte[] bytes) {
+      var text = new String(bytes, StandardCharsets.UTF_8);
+      if (!Arrays.equals(text.getBytes(StandardCharsets.UTF_8), bytes)) {
+        throw new IllegalArgumentException("JSON cannot express bytes that are not UTF-8; use Base64");
+      }
+      return text;
     } else if (value instanceof Map<?, ?> map) {
       var fields = new HashMap<String, Object>();
       map.forEach((name, item) -> fields.put(String.valueOf(name), exact(item, marksSets)));
@@ -762,12 +780,29 @@ public final class Faultline {
       return exact(elementsOf(value), marksSets);
     } else if (value instanceof Optional<?> optional) {
       return exact(optional.orElse(null), marksSets);
+    } else if (value instanceof OptionalInt optional) {
+      return optional.isPresent() ? optional.getAsInt() : null;
+    } else if (value instanceof OptionalLong optional) {
+      return optional.isPresent() ? optional.getAsLong() : null;
+    } else if (value instanceof OptionalDouble optional) {
+      return optional.isPresent() ? optional.getAsDouble() : null;
+    } else if (value instanceof Map.Entry<?, ?> entry) {
+      return exact(Collections.singletonMap(entry.getKey(), entry.getValue()), marksSets);
     } else if (value instanceof Record) {
       return exact(Json.fields(value), marksSets);
     } else if (value.toString().equals(value.getClass().getName() + "@" + Integer.toHexString(value.hashCode()))) {
       throw new IllegalArgumentException("JSON cannot express a " + value.getClass().getName() + "; use a record or a Map");
     }
     return value;
+  }
+
+  /** Returns an error with the line of your code that has thrown it. */
+  private static String located(Throwable error) {
+    return Arrays.stream(error.getStackTrace())
+        .filter(frame -> frame.getModuleName() == null)
+        .findFirst()
+        .map(frame -> frame.getFileName() + ":" + frame.getLineNumber() + ": ")
+        .orElse("") + error;
   }
 
   private static List<Object> elementsOf(Object array) {
@@ -796,11 +831,11 @@ public final class Faultline {
       number(initial);
     }
 
-    Object steps(Object asked) {
-      calls.subList(index(field(asked, "first")), calls.size()).clear();
-      calls.addAll(lists(field(asked, "operations")));
+    Object steps(Object batch) {
+      calls.subList(index(field(batch, "first")), calls.size()).clear();
+      calls.addAll(lists(field(batch, "operations")));
       bytes = 0;
-      var pairs = (List<?>) field(asked, "steps");
+      var pairs = (List<?>) field(batch, "steps");
       var following = new ArrayList<Integer>();
       var results = new HashMap<Integer, Object>();
       long began = System.nanoTime();
@@ -832,7 +867,13 @@ public final class Faultline {
       S state = states.get(number);
       boolean known = call.size() > 2;
       Object result = known ? exact(call.get(2), false) : null; // a copy, which the step may change
-      Next<S> next = model.step(state, (String) call.get(0), exact(call.get(1), false), result, known);
+      Next<S> next;
+      try {
+        next = model.step(state, (String) call.get(0), exact(call.get(1), false), result, known);
+      } catch (RuntimeException | AssertionError | StackOverflowError e) {
+        String step = String.format("step(%.200s, %s, %.200s)", state, call.get(0), call.get(1));
+        throw new IllegalStateException(step + ": " + located(e), e);
+      }
       if (next == null) {
         throw new IllegalStateException("the step " + call + " has returned null; expected the next state and the result");
       } else if (!Objects.equals(new Parts().identity(state), identities.get(number))) {
@@ -883,6 +924,7 @@ public final class Faultline {
     private Object contents(Object value) {
       var parts = new ArrayList<Object>();
       Class<?> type = value.getClass();
+      comparatorOf(value).ifPresent(order -> parts.add(List.of(Comparator.class, identity(order))));
       if (value instanceof Map<?, ?> map) {
         map.forEach((name, item) -> parts.add(Arrays.asList(identity(name), identity(item))));
       } else if (value instanceof Collection<?> items) {
@@ -901,6 +943,15 @@ public final class Faultline {
       }
       var unordered = hasNoOrder(value) ? new HashSet<>(parts) : null;
       return unordered != null && unordered.size() == parts.size() ? unordered : parts;
+    }
+
+    private static Optional<Object> comparatorOf(Object value) {
+      if (value instanceof SortedMap<?, ?> map) {
+        return Optional.ofNullable(map.comparator());
+      } else if (value instanceof SortedSet<?> set) {
+        return Optional.ofNullable(set.comparator());
+      }
+      return value instanceof PriorityQueue<?> queue ? Optional.ofNullable(queue.comparator()) : Optional.empty();
     }
 
     private static boolean hasNoOrder(Object value) {

@@ -4,6 +4,7 @@
 // be async. An exception in an operation means that its outcome is unknown. Times are milliseconds. What the program
 // prints goes to standard error.
 
+import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import process from "node:process";
 import { createInterface } from "node:readline";
@@ -438,7 +439,7 @@ function workloadProgram(workload) {
       return { operations: drawn, unique: random.used };
     },
     "(step)": (_, questions) => model.explain(questions),
-    "(steps)": (_, asked) => model.steps(asked),
+    "(steps)": (_, batch) => model.steps(batch),
     "(describe)": (_, numbers) => model.describe(numbers),
     "(record)"(_, ops) { history.push(...ops); },
     "(check)": async () => anomaliesOf(await workload.check?.([...history])),
@@ -492,7 +493,7 @@ class Model {
     if (workload.step) this.#number(workload.initial);
   }
 
-  /** @param {{first: number, operations: Call[], steps: number[]}} asked */
+  /** @param {{first: number, operations: Call[], steps: number[]}} batch */
   steps({ first, operations, steps }) {
     this.#calls.length = first;
     this.#calls.push(...operations);
@@ -540,7 +541,7 @@ class Model {
       return answer;
     } catch (error) {
       const parameters = [state, f, argument].map((value) => spelled(value).slice(0, 200));
-      throw new Error(`step(${parameters.join(", ")}): ${error}`, { cause: error });
+      throw new Error(`step(${parameters.join(", ")}): ${placeOf(error)}${error}`, { cause: error });
     }
   }
 
@@ -555,6 +556,15 @@ class Model {
     }
     return number;
   }
+}
+
+/**
+ * Returns the line of your code that has thrown an error, such as "model.mjs:12: ", or "".
+ * @param {any} error
+ */
+function placeOf(error) {
+  const place = /^ +at .*?([^/\\( ]+:\d+):\d+\)?$/m.exec(String(error?.stack));
+  return place && !place[0].includes(import.meta.url) ? `${place[1]}: ` : "";
 }
 
 /** @param {unknown} value */
@@ -636,7 +646,11 @@ function exact(value, model) {
   if (isLost || value instanceof Promise) throw new TypeError(`JSON cannot express ${spelled(value)}`);
   if (typeof value === "bigint") return typeof model?.recorded === "string" ? String(value) : value;
   if (typeof value !== "object" || value === null) return value ?? null;
-  if (value instanceof Uint8Array) return String(value);
+  const isText = value instanceof Buffer && Buffer.from(String(value)).equals(value);
+  if (value instanceof Buffer && !isText) throw new TypeError(`JSON cannot express ${spelled(value)}, which is not UTF-8; use base64`);
+  if (value instanceof Uint8Array && !Array.isArray(model?.recorded)) return String(value);
+  const isIterator = typeof value.next === "function" && Symbol.iterator in value;
+  if (isIterator || (ArrayBuffer.isView(value) && Symbol.iterator in value)) return Array.from(/** @type {any} */ (value), inner);
   if (typeof value.toJSON === "function") return exact(value.toJSON(), model);
   if (Array.isArray(value)) return Array.from(value, inner);
   if (value instanceof Set) return model ? { "(set)": Array.from(value, inner) } : Array.from(value, inner);

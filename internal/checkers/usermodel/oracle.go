@@ -55,7 +55,9 @@ type oracle struct {
 	pending []*request
 	// writers has the declared reads that have changed a state.
 	writers map[string]bool
-	err     error
+	// hasStates is set once a step has left the first state.
+	hasStates bool
+	err       error
 }
 
 func newOracle(p *program, d declared.Declaration, h *history.History, bytes int64, stop func()) *oracle {
@@ -173,6 +175,7 @@ func (o *oracle) remember(questions []question, answers []step) error {
 	for i, answer := range answers {
 		q := questions[i]
 		o.steps.add(q, answer)
+		o.hasStates = o.hasStates || answer > 0
 		if f := o.program.ops[q.op].f; answer != illegal && answer != step(q.state) && o.OnlyReads(f) {
 			o.writers[f] = true
 		}
@@ -234,7 +237,12 @@ func (o *oracle) askResult(q question) string {
 	if err != nil {
 		return ""
 	}
-	return checker.Short(model.TextOf(withoutSets(right)))
+	right = withoutSets(right)
+	text := checker.Short(model.TextOf(right))
+	if recorded, err := declared.Value(o.program.ops[q.op].result); err == nil && differInForm(right, recorded) {
+		text += " (a value of another type, so check how the model's result becomes JSON)"
+	}
+	return text
 }
 
 // verify asks for some steps again, in another order. They begin with `needed`.

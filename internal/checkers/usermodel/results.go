@@ -68,6 +68,32 @@ func isSame(models, recorded any) bool {
 	return recorded == models
 }
 
+// differInForm reports whether a model's value and a recorded one may only be spelled differently somewhere: as text and
+// as a number, as an object and as a list, or as null and as an empty list.
+func differInForm(models, recorded any) bool {
+	list, isList := recorded.([]any)
+	fields, isObject := recorded.(map[string]any)
+	switch m := models.(type) {
+	case nil:
+		return isList && len(list) == 0
+	case []any:
+		for i := range min(len(m), len(list)) {
+			if differInForm(m[i], list[i]) {
+				return true
+			}
+		}
+		return isObject || recorded == nil && len(m) == 0
+	case map[string]any:
+		for name, value := range m {
+			if other, found := fields[name]; found && differInForm(value, other) {
+				return true
+			}
+		}
+		return isList
+	}
+	return recorded != nil && models != recorded && fmt.Sprint(models) == fmt.Sprint(recorded)
+}
+
 func setOf(object map[string]any) (elements []any, isSet bool) {
 	elements, isSet = object[setField].([]any)
 	return elements, isSet && len(object) == 1

@@ -321,7 +321,13 @@ func (o *oracle) explain(w witness) string {
 	if len(w.calls) > 1 {
 		text += ". No order of " + phrase.Plural(len(w.calls), "operation") + " fits the model"
 	}
-	return text + ". " + w.beginning()
+	text += ". " + w.beginning()
+	mayChange := func(c call) bool { return c != w.culprit && !o.reads(c) }
+	if !o.hasStates && slices.ContainsFunc(w.calls, mayChange) {
+		text += " No step has changed that state. If your model keeps its data elsewhere, such as on self, " +
+			"return them as the state instead."
+	}
+	return text
 }
 
 // beginning says in which state a witness begins.

@@ -50,6 +50,11 @@ var conformanceCases = []conformanceCase{
 	{"a step changes only its copy", "pile", `lay 1 null; lay 2 ?; draw null 1; lay 3 null; draw null 3`, "valid"},
 	{"the first state is whole", "seats", `sell null true; sell null false`, "valid"},
 
+	{"another form gets a hint", "swap", `swapIt {"a":["1"]} null; swapIt 2 {"a":[1]}`, "invalid: a value of another type"},
+	{"a state that never changes gets a hint", "successor", `next 1 2; next 2 2`, "invalid: No step has changed that state"},
+	{"the language's own types", "natural", `all null {"list":[5],"number":0.3,"word":"ok"}`, "valid"},
+	{"its own types can be wrong", "natural", `all null {"list":[5],"number":0.4,"word":"ok"}`, "invalid"},
+
 	{"a set has no order", "room", `enter 2 null; enter 10 null; who null [2,10]; who null [10,2]`, "valid"},
 	{"a set has each element once", "room", `enter 2 null; enter 10 null; who null [2,2]`, "invalid"},
 
@@ -57,6 +62,7 @@ var conformanceCases = []conformanceCase{
 	{"a read that writes does no harm", "line", `join "a" null; serve null "a"; serve null null`, "valid"},
 	{"a step that raises", "slips", `raise null null`, "error: out of tickets"},
 	{"a result that JSON lacks", "slips", `opaque null {}`, "error: JSON cannot express"},
+	{"an error has its line", "slips", `raise null null`, "error: odels"}, // Models.java:52, models.py:110, …
 	{"a model that guesses", "slips", `count null 1`, "error: not deterministic"},
 
 	{"a function gets whole values", "unique", `id [1,4] ` + beyondFloats + `; id [2,4] 1790000000123456790`, "valid"},
@@ -84,6 +90,8 @@ var languageCases = map[string][]conformanceCase{
 		{"a function that returns false", "false", `id null 1`, "error: check has returned False; expected a list of anomalies"},
 		{"a step without a state", "slips", `bare null "b"`, "error: expected the next state and the result"},
 		{"an async step", "async", `tick null 0; tick null 1`, "valid"},
+		{"its own types as a run records them", "natural", `all null {"list":[5],"number":"0.3","word":"Word.OK"}`, "valid"},
+		{"a number that a file cannot have", "slips", `third null 0.3333333333333333`, "error: round it as the store does"},
 		{"parts that are shared", "twins", `split null null; push null 0; join null null; push null 1`, "valid"},
 	},
 	"node": {
@@ -92,15 +100,22 @@ var languageCases = map[string][]conformanceCase{
 		{"an async step", "async", `tick null 0`, "error: step must not be async"},
 		{"parts that are shared", "twins", `split null null; push null 0; join null null; push null 1`, "valid"},
 		{"a rounded integer", "slips", `round ` + beyondFloats + ` 1`, "error: may have lost digits"},
+		{"bytes that are no text", "slips", `bytes null "\ufffd"`, "error: not UTF-8"},
 	},
 	"go": {
 		{"a rounded integer", "slips", `round ` + beyondFloats + ` 1`, "error: would lose digits of " + beyondFloats},
 		{"a first state that JSON lacks", "hidden", `sell null true`, "error: use exported fields"},
+		{"parts that are shared", "twins", `split null null; push null 0; join null null; push null 1; push null 2`, "valid"},
+		{"a nil slice is empty", "slips", `none null []; none null null`, "valid"},
+		{"a field that JSON skips", "slips", `skip {"sold":5} 5`, "error: into the field sold; begin its name with a capital"},
 	},
 	"java": {
 		{"a function that returns null", "false", `id null 1`, "error: check has returned null; expected a list of anomalies"},
 		{"a step without a state", "slips", `bare null "b"`, "error: expected the next state and the result"},
 		{"a step that changes its state", "slips", `change null null`, "error: has changed its state"},
+		{"bytes that are no text", "slips", `bytes null "\ufffd"`, "error: not UTF-8"},
+		{"a failed assertion", "slips", `assert 7 null`, "error: step([], assert, 7): Models.java:"},
+		{"states with another comparator differ", "sorted", `reverse null null; add 1 1; add 2 2`, "valid"},
 	},
 }
 

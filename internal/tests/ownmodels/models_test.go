@@ -84,10 +84,30 @@ func goModels(arguments []string) map[string]interface{ Serve() } {
 			}
 			return line[1:], line[0]
 		}},
+		"twins": faultline.Workload[map[string]*pile]{Step: func(piles map[string]*pile, op op) (map[string]*pile, any) {
+			if op.F == "push" {
+				piles["b"].Cards = append(piles["b"].Cards, 0)
+				return piles, len(piles["a"].Cards)
+			}
+			piles = map[string]*pile{"a": {}, "b": {}}
+			if op.F == "join" {
+				piles["b"] = piles["a"]
+			}
+			return piles, nil
+		}},
+		"natural": faultline.Workload[int]{Step: func(int, op) (int, any) {
+			return 0, map[string]any{"list": [1]int8{5}, "number": float32(0.3), "word": "ok"}
+		}},
 		"slips": faultline.Workload[int]{Step: func(_ int, op op) (int, any) {
 			switch op.F {
 			case "opaque":
 				return 0, seats{room: 1}
+			case "none":
+				return 0, []int(nil)
+			case "skip":
+				var s seats
+				op.Argument.Decode(&s)
+				return 0, s.sold
 			case "count":
 				counted++
 				return 0, counted

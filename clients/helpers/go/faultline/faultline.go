@@ -19,6 +19,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
+	"path"
 	"reflect"
 	"regexp"
 	"runtime"
@@ -539,10 +540,13 @@ func (c UniqueIDs) program() program {
 // JSON is an argument or a result. Its methods panic if it has another type. It is nil if there is none.
 type JSON []byte
 
-// Decode stores the value, as json.Unmarshal does. It panics if that rounds an integer.
+// Decode stores the value, as json.Unmarshal does. It panics if that rounds an integer, or skips an unexported field.
 func (j JSON) Decode(into any) {
 	if err := json.Unmarshal(j, into); err != nil && j != nil {
 		panic(fmt.Sprintf("cannot read %s: %v", []byte(j), err))
+	}
+	if name := j.unexportedField(into); name != "" {
+		panic(fmt.Sprintf("cannot read %.80s into the field %s; begin its name with a capital letter", []byte(j), name))
 	}
 	if _, isInteger := into.(*int64); isInteger || !hasLongNumber(j) {
 		return
@@ -555,6 +559,27 @@ func (j JSON) Decode(into any) {
 			panic(fmt.Sprintf("a float64 would lose digits of %s; decode it into an integer or a json.Number", digits))
 		}
 	}
+}
+
+// unexportedField returns a field of an object that json.Unmarshal skips although the struct has it, or "".
+func (j JSON) unexportedField(into any) string {
+	target := reflect.Indirect(reflect.ValueOf(into))
+	if _, readsItself := into.(json.Unmarshaler); readsItself || target.Kind() != reflect.Struct {
+		return ""
+	}
+	var fields map[string]JSON
+	for i := range target.NumField() {
+		field := target.Type().Field(i)
+		if field.IsExported() || field.Anonymous || fields == nil && json.Unmarshal(j, &fields) != nil {
+			continue
+		}
+		for name := range fields {
+			if strings.EqualFold(name, field.Name) {
+				return field.Name
+			}
+		}
+	}
+	return ""
 }
 
 // floatDigits is the length of 2^53, from which on a float64 rounds integers.
@@ -684,7 +709,7 @@ func (w Workload[S]) program() program {
 		}
 		defer func() {
 			if problem := recover(); problem != nil {
-				err = fmt.Errorf("panic: %v", problem)
+				err = fmt.Errorf("%spanic: %v", placeOfPanic(), problem)
 			}
 		}()
 		switch f {
@@ -707,6 +732,21 @@ func (w Workload[S]) program() program {
 		return nil, fmt.Errorf("the Workload has no operation %q", f)
 	}
 	return p
+}
+
+// placeOfPanic returns the line of your code that is panicking, such as "model.go:12: ", or "".
+func placeOfPanic() string {
+	_, helper, _, _ := runtime.Caller(0)
+	_, stack, _ := strings.Cut(string(debug.Stack()), "\npanic(")
+	for _, frame := range framePattern.FindAllStringSubmatch(stack, -1)[1:] {
+		switch function, file := frame[1], frame[2]; {
+		case strings.Contains(function, ".program."): // the call that the helper answers
+			return ""
+		case file != helper && !strings.HasPrefix(function, "runtime."):
+			return path.Base(file) + ":" + frame[3] + ": "
+		}
+	}
+	return ""
 }
 
 func (w Workload[S]) draw(argument JSON) (_ message, err error) {
@@ -808,9 +848,10 @@ func (m *model[S]) number(state S) int {
 		var copied S
 		text, err := json.Marshal(state)
 		if err != nil || json.Unmarshal(text, &copied) != nil || !reflect.DeepEqual(state, copied) {
-			panic(fmt.Sprintf("JSON cannot express the state %+v; use exported fields with concrete types", state))
+			panic(fmt.Sprintf("JSON cannot express the state %+v; use exported fields with concrete types, "+
+				"and integers for times", state))
 		}
-		name = string(text)
+		name = storedState{string(text), sharingOf(state)}
 	}
 	hash := maphash.Comparable(m.seed, name)
 	number, known := m.numbers[hash]
@@ -843,9 +884,98 @@ func (m *model[S]) state(number int) (state S) {
 		state, _ = m.states[number].(S)
 		return state
 	}
-	text, _ := m.states[number].(string)
-	_ = json.Unmarshal([]byte(text), &state) // number has tried that
+	stored, _ := m.states[number].(storedState)
+	_ = json.Unmarshal([]byte(stored.text), &state) // number has tried that
+	if stored.sharing != "" {
+		share(&state, stored.sharing)
+	}
 	return state
+}
+
+// A storedState is a state as JSON. JSON alone would separate two pointers to one value.
+type storedState struct{ text, sharing string }
+
+func (s storedState) String() string { return s.text }
+
+// sharingOf returns a number for each pointer and map in a state, which is the same for those that are identical. It
+// returns "" if all differ.
+func sharingOf[S any](state S) string {
+	type identity struct {
+		address uintptr
+		of      reflect.Type
+	}
+	numbers, list := map[identity]int{}, []string{}
+	eachReference(reflect.ValueOf(&state).Elem(), func(v reflect.Value) (reflect.Value, bool) {
+		id := identity{v.Pointer(), v.Type()}
+		_, isRepeated := numbers[id]
+		if !isRepeated {
+			numbers[id] = len(numbers)
+		}
+		list = append(list, strconv.Itoa(numbers[id]))
+		return v, isRepeated
+	})
+	if len(list) == len(numbers) {
+		return ""
+	}
+	return strings.Join(list, " ")
+}
+
+// share makes those pointers and maps of a copy identical to which sharingOf has given one number.
+func share[S any](state *S, sharing string) {
+	var firsts []reflect.Value
+	list := strings.Fields(sharing)
+	eachReference(reflect.ValueOf(state).Elem(), func(v reflect.Value) (reflect.Value, bool) {
+		number, _ := strconv.Atoi(list[0])
+		list = list[1:]
+		isRepeated := number < len(firsts)
+		if !isRepeated {
+			firsts = append(firsts, v)
+		}
+		return firsts[number], isRepeated
+	})
+}
+
+// eachReference visits the pointers and maps in a value that can be set, always in the same order. If one is repeated,
+// eachReference replaces it by its first occurrence, and does not look inside again.
+func eachReference(v reflect.Value, visit func(reflect.Value) (first reflect.Value, isRepeated bool)) {
+	kind := v.Kind()
+	if !v.CanSet() || isFlat(v.Type()) || v.IsZero() {
+		return
+	}
+	if kind == reflect.Pointer || kind == reflect.Map {
+		if first, isRepeated := visit(v); isRepeated {
+			v.Set(first)
+			return
+		}
+	}
+	inCopy := func(part reflect.Value) reflect.Value { // for the parts that cannot be set in place
+		copied := reflect.New(part.Type()).Elem()
+		copied.Set(part)
+		eachReference(copied, visit)
+		return copied
+	}
+	switch {
+	case kind == reflect.Pointer:
+		eachReference(v.Elem(), visit)
+	case kind == reflect.Interface:
+		v.Set(inCopy(v.Elem()))
+	case kind == reflect.Struct:
+		for i := range v.NumField() {
+			eachReference(v.FieldByIndex([]int{i}), visit)
+		}
+	case (kind == reflect.Slice || kind == reflect.Array) && !isFlat(v.Type().Elem()):
+		for i := range v.Len() {
+			eachReference(v.Index(i), visit)
+		}
+	case kind == reflect.Map && !isFlat(v.Type().Elem()):
+		keys := map[string]reflect.Value{}
+		for _, key := range v.MapKeys() {
+			keys[fmt.Sprintf("%#v", key)] = key
+		}
+		for _, name := range slices.Sorted(maps.Keys(keys)) {
+			v.SetMapIndex(keys[name], inCopy(v.MapIndex(keys[name])))
+		}
+	}
 }
 
 // callOf returns the operation with a name, an argument, and a result unless its outcome is unknown.
@@ -926,6 +1056,10 @@ func (m *model[S]) steps(argument JSON) (message, error) {
 // resultOf returns a model's result as JSON. It marks a set, so that faultline ignores the order of the recorded list.
 func resultOf(right any, recorded JSON) (JSON, error) {
 	v := reflect.ValueOf(right)
+	isEmptyList := v.Kind() == reflect.Slice && v.IsNil() && string(recorded) == "[]"
+	if isEmptyList || v.Kind() == reflect.Map && v.IsNil() && string(recorded) == "{}" { // JSON would have null
+		return recorded, nil
+	}
 	if v.Kind() != reflect.Map || v.Type().Elem() != reflect.TypeFor[struct{}]() || !bytes.HasPrefix(recorded, []byte("[")) {
 		return exact(right)
 	}

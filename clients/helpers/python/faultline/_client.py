@@ -23,6 +23,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum
+from numbers import Number
 from types import BuiltinFunctionType, FrameType, FunctionType
 from typing import Any, TypeVar, Union, overload
 
@@ -681,26 +682,56 @@ class Workload(Client):
         return _exact(self._finish(method(key, value) if takes_argument else method(key)))
 
 
-def _exact(value: Any, *, marks_sets: bool = False) -> Any:
-    """Is like _jsonable, but refuses what it would lose. With marks_sets, faultline ignores the order of a set."""
+def _exact(value: Any, recorded: Any = None, *, of_model: bool = False) -> Any:
+    """Is like _jsonable, but refuses what it would lose.
+
+    For the result of a model, it gets what the store has returned. Faultline then ignores the order of a set.
+    """
     if value is None or isinstance(value, (int, str, float, bytes, bytearray, memoryview)):
         return _jsonable(value)
+    # A run records these two as text, but a file from elsewhere has their values.
+    if isinstance(value, Enum) and of_model and recorded != str(value):
+        return _exact(value.value, recorded, of_model=True)
+    if isinstance(value, Number) and type(recorded) in (int, float):
+        return _plain_number(value)
     if hasattr(value, "__dataclass_fields__"):
         value = {name: getattr(value, name) for name in value.__dataclass_fields__}
     if isinstance(value, Mapping):
-        fields = {str(_jsonable(name)): _exact(item, marks_sets=marks_sets) for name, item in value.items()}
-        if len(fields) < len(value):
+        named = {str(_jsonable(name)): item for name, item in value.items()}
+        if len(named) < len(value):
             raise TypeError(f"JSON cannot tell the keys of {value!r:.80} apart")
-        return fields
+        return {name: _exact(item, _part(recorded, name), of_model=of_model) for name, item in named.items()}
+    if isinstance(value, (set, frozenset)):
+        items = sorted((_exact(item, _like(item, recorded), of_model=of_model) for item in value), key=json.dumps)
+        return {"(set)": items} if of_model else items
     if isinstance(value, Iterable):
-        items = [_exact(item, marks_sets=marks_sets) for item in value]
-        if not isinstance(value, (set, frozenset)):
-            return items
-        items.sort(key=json.dumps)
-        return {"(set)": items} if marks_sets else items
+        return [_exact(item, _part(recorded, i), of_model=of_model) for i, item in enumerate(value)]
     if str(value) == object.__repr__(value):
         raise TypeError(f"JSON cannot express a {type(value).__name__}; use a dataclass or a dict")
     return str(value)
+
+
+def _part(recorded: Any, name: Any) -> Any:
+    """Returns a field or an element of a recorded value, or None."""
+    if isinstance(recorded, dict):
+        return recorded.get(name)
+    is_element = isinstance(recorded, list) and isinstance(name, int) and name < len(recorded)
+    return recorded[name] if is_element else None
+
+
+def _like(element: Any, recorded: Any) -> Any:
+    """Returns a recorded element that has the form in which to compare an element of a set."""
+    is_listed = isinstance(element, Enum) and isinstance(recorded, list) and str(element) in recorded
+    return str(element) if is_listed else _part(recorded, 0)
+
+
+def _plain_number(value: Any) -> int | float:
+    """Converts a number such as a Decimal."""
+    if value == int(value):
+        return int(value)
+    if type(value)(repr(float(value))) != value:
+        raise ValueError(f"a recorded number cannot have all digits of {value!r:.80}; round it as the store does")
+    return float(value)
 
 
 class _Call:
@@ -765,21 +796,25 @@ class _Judge:
         return [_spelled(self._states.all[number])[:1000] for number in numbers]
 
     def _step(self, questions: list[list[Any]]) -> list[tuple[int, Any]]:
-        answers = [self._apply(number, _Call(*call)) for number, *call in questions]
-        return [(self._states.number(after), _exact(right, marks_sets=True)) for after, right in answers]
+        answers = []
+        for number, *parts in questions:
+            call = _Call(*parts)
+            after, right = self._apply(number, call)
+            answers.append((self._states.number(after), _exact(right, call.result, of_model=True)))
+        return answers
 
-    def _steps(self, asked: dict[str, Any]) -> dict[str, Any]:
-        self._calls[asked["first"] :] = [_Call(*call) for call in asked["operations"]]
+    def _steps(self, batch: dict[str, Any]) -> dict[str, Any]:
+        self._calls[batch["first"] :] = [_Call(*call) for call in batch["operations"]]
         self._states.bytes = 0
         following: list[int] = []
         results = {}
         end = time.monotonic() + self._SLICE
-        for number, index in zip(asked["steps"][::2], asked["steps"][1::2]):
+        for number, index in zip(batch["steps"][::2], batch["steps"][1::2]):
             call = self._calls[index]
             after, right = self._apply(number, call)
             is_compared = type(right) is type(call.result) and type(right) in self._COMPARED
             if call.known and not is_compared:
-                results[len(following)] = _exact(right, marks_sets=True)
+                results[len(following)] = _exact(right, call.result, of_model=True)
             is_wrong = call.known and is_compared and right != call.result
             following.append(-1 if is_wrong else self._states.number(after))
             if time.monotonic() > end:

@@ -1,9 +1,14 @@
+import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /** The models of conformance_test.go. The argument names one. */
@@ -45,11 +50,23 @@ public final class Models extends Faultline.Workload {
         finalRead("serve", (key, none) -> null);
         model(List.of(), Models::line);
       }
+      case "natural" -> model(0, (state, f, none, got) ->
+          next(state, Map.of("list", List.of(OptionalLong.of(5)), "number", new BigDecimal("0.30"), "word", new byte[] {'o', 'k'})));
+      case "sorted" -> model(new TreeSet<Long>(), (numbers, f, number, got) -> {
+        if (f.equals("reverse")) {
+          return next(new TreeSet<Long>(Comparator.reverseOrder()), null);
+        }
+        var more = new TreeSet<>(numbers);
+        more.add((Long) number);
+        return next(more, more.first());
+      });
       case "slips" -> model(new ArrayList<Object>(), (state, f, none, got) -> switch (f) {
         case "opaque" -> next(state, new Object());
         case "count" -> next(state, ++counted);
         case "change" -> next(state, state.add(1));
         case "bare" -> null;
+        case "bytes" -> next(state, new byte[] {-1});
+        case "assert" -> throw new AssertionError("no such operation");
         default -> throw new IllegalStateException("out of tickets");
       });
       case "unique" -> check(Models::sameIds);

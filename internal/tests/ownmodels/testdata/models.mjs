@@ -1,5 +1,6 @@
 // The models of conformance_test.go. The argument names one.
 
+import { Buffer } from "node:buffer";
 import process from "node:process";
 import { inspect } from "node:util";
 import { serveWorkload } from "../../../../clients/helpers/node/faultline.mjs";
@@ -54,10 +55,12 @@ const models = {
       return [[first, f === "join" ? first : []], null];
     },
   },
+  natural: { step: (state) => [state, { list: new Set(Int32Array.of(5)).values(), number: 0.3, word: Buffer.from("ok") }] },
   slips: {
     /** @type {(state: unknown, f: string, argument: unknown) => any} */
     step(state, f, argument) {
       if (f === "raise") throw new Error("out of tickets");
+      if (f === "bytes") return [state, Buffer.of(0xff)];
       return { opaque: [state, NaN], count: [state, ++counted], bare: "ab", round: [state, Number(argument)] }[f];
     },
   },

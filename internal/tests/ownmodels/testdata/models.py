@@ -5,6 +5,9 @@ from __future__ import annotations
 import itertools
 import sys
 from collections.abc import Iterator
+from decimal import Decimal
+from enum import Enum
+from fractions import Fraction
 from typing import Any
 
 import faultline
@@ -96,12 +99,23 @@ class Twins(faultline.Workload):
         return (first, first if f == "join" else []), None
 
 
+class Word(Enum):
+    OK = "ok"
+
+
+class Natural(faultline.Workload):
+    def step(self, state: None, f: str, argument: None) -> Step:
+        return state, {"list": range(5, 6), "number": Decimal("0.1") + Decimal("0.2"), "word": Word.OK}
+
+
 class Slips(faultline.Workload):
     counter = itertools.count(1)
 
     def step(self, state: None, f: str, argument: None) -> Any:
         if f == "raise":
             raise ValueError("out of tickets")
+        if f == "third":
+            return state, Fraction(1, 3)
         return {"opaque": (state, object()), "count": (state, next(self.counter)), "bare": "ab"}[f]
 
 
