@@ -16,8 +16,9 @@ import (
 // paced returns the generator of the main phase, with the run's limits on time and rate.
 func (t *team) paced() generator.Generator {
 	together := spec.Subset(spec.RunOptions(), t.Record.Options).Int(spec.TogetherOption)
-	if p := t.Record.Preflight; p != nil && p.Refusing != nil && t.Record.Options[spec.TogetherOption] == "" {
-		together = len(t.Record.Serving()) + 1 // most are refused, so the others would too rarely overlap
+	isProbed := t.Record.Preflight != nil && t.Record.Preflight.Refusing != nil // the list may be empty
+	if isProbed && t.Record.Options[spec.TogetherOption] == "" {
+		together = len(t.Record.Serving()) + 1 // followers may refuse most, and the others would then too rarely overlap
 	}
 	return generator.MainInGroups(t.Record.Time, t.Record.Rate, together, t.Workload.Main)
 }
@@ -90,11 +91,11 @@ func (t *team) final(ctx context.Context) {
 	}
 }
 
-// readAtServingNodes keeps the next operations away from followers that refuse all reads. It reports whether the
+// readAtServingNodes keeps the next operations away from nodes that refuse all reads. It reports whether the
 // nodes that get them have changed.
 func (t *team) readAtServingNodes(ctx context.Context) (changed bool) {
 	prober := t.health.prober()
-	if prober == nil || t.Record.Preflight.Refusing == nil || t.Workload.Lease > 0 {
+	if prober == nil || t.Workload.Lease > 0 {
 		return false
 	}
 	before := t.onlyAt

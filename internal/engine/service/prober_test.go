@@ -198,6 +198,21 @@ func TestAFollowerServesOnlyWithItsLeader(t *testing.T) {
 	})
 }
 
+func TestAProbeDoesNotBypassItsNodeAfterARedirect(t *testing.T) {
+	warming := ""
+	s := refusing(func(r *request) bool {
+		first := r.Node
+		r.Node = "n1"
+		return first == warming
+	})
+	s.Redirects = true
+	start(t, configOf(s, "register"), func(ctx context.Context, p *Prober, _ error) {
+		expect(t, "true", p.Accepts(ctx, "n3"))
+		warming = "n3"
+		expect(t, "true false", p.Accepts(ctx, "n2"), p.Accepts(ctx, "n3"))
+	})
+}
+
 func TestANodeServesWithAKnownKeyOrANewOne(t *testing.T) {
 	for _, needsKnown := range []bool{true, false} {
 		s := &fakestore.Store{}

@@ -101,6 +101,10 @@ func (p *Prober) makeAttempt(s *session, a *attempt, key string, writes bool) {
 		}
 		a.silent = isSilence(a.answer, a.read, timeout)
 	}
+	isElsewhere := func(server string) bool { return server != "" && server != s.node.Name }
+	if isElsewhere(a.writtenBy) || isElsewhere(a.answer.Server) {
+		s.forgetRedirects()
+	}
 }
 
 // tryAll makes an attempt at each of some nodes at the same time.

@@ -160,6 +160,20 @@ func (s *session) failed(err error) {
 	}
 }
 
+// forgetRedirects lets the next operation begin at the session's own node. A built-in client remembers where a node has
+// sent it, so its probes would succeed although that node no longer serves.
+func (s *session) forgetRedirects() {
+	select {
+	case s.turn <- struct{}{}:
+		defer func() { <-s.turn }()
+	case <-s.prober.ctx.Done():
+		return
+	}
+	if s.program == nil {
+		s.disconnect()
+	}
+}
+
 func (s *session) disconnect() {
 	if s.client != nil {
 		_ = s.client.Close() // all its operations have ended

@@ -11,7 +11,17 @@ import (
 // A client has the operations of several workloads, as a client program does.
 type client struct {
 	store *Store
-	node  string
+	// node is where the next operation goes.
+	node *string
+}
+
+// perform is Store.perform for this client.
+func (c client) perform(ctx context.Context, key string, value any, takes bool) (values []any, server string, err error) {
+	values, server, err = c.store.perform(ctx, Request{Node: *c.node, Key: key}, value, takes)
+	if err == nil && c.store.Redirects {
+		*c.node = server
+	}
+	return values, server, err
 }
 
 func (client) Close() error { return nil }
@@ -20,7 +30,7 @@ func (c client) For(string) (any, error) { return c, nil }
 
 // oldest performs an operation whose result is the key's oldest value. Probes write only one value to a key.
 func (c client) oldest(ctx context.Context, key string, value any, takes bool) (history.Reply, error) {
-	values, server, err := c.store.perform(ctx, Request{Node: c.node, Key: key}, value, takes)
+	values, server, err := c.perform(ctx, key, value, takes)
 	values = append(values, nil)
 	return history.Reply{Value: values[0], Node: server}, err
 }
@@ -46,7 +56,7 @@ func (c client) Increment(ctx context.Context, key string, n int64) (history.Rep
 }
 
 func (c client) Count(ctx context.Context, key string) (history.Reply, error) {
-	values, server, err := c.store.perform(ctx, Request{Node: c.node, Key: key}, nil, false)
+	values, server, err := c.perform(ctx, key, nil, false)
 	return history.Reply{Value: int64(len(values)), Node: server}, err
 }
 

@@ -43,6 +43,8 @@ type Store struct {
 	Before func(context.Context, *Request) error
 	// Hides reports whether a node has not learned of a write.
 	Hides func(node string, e Entry) bool
+	// Redirects is set if a client stays with the node that has performed its last operation.
+	Redirects bool
 	// OneKey is set if the store's own workload does not declare its keys as independent.
 	OneKey bool
 
@@ -58,7 +60,7 @@ func (s *Store) System() clients.System {
 	return clients.System{
 		Methods: func() any { return client{store: s} },
 		Open: func(_ context.Context, t clients.Target) (clients.Client, error) {
-			return client{s, t.Node.Name}, nil
+			return client{s, &t.Node.Name}, nil
 		},
 	}
 }
