@@ -39,6 +39,6 @@ type Orchestrator interface {
 
 // Locator is a cluster whose nodes have other names and addresses besides Node.Host.
 type Locator interface {
-	// Locate returns the name of the node that has this host name or address now, or "".
+	// Locate returns the name of the node that has this host name or address now, or "". An address may have a port.
 	Locate(host string) string
 }

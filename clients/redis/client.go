@@ -240,8 +240,9 @@ func primaryFor(ctx context.Context, t clients.Target) (cluster.Node, error) {
 func nodeAt(t clients.Target, host, port string) (cluster.Node, error) {
 	var found []cluster.Node
 	locator, _ := t.Cluster.(cluster.Locator)
+	address := net.JoinHostPort(host, port)
 	for _, n := range t.Cluster.Nodes() {
-		if n.Ports[redisPort] == net.JoinHostPort(host, port) {
+		if n.Ports[redisPort] == address || locator != nil && locator.Locate(address) == n.Name {
 			return n, nil
 		}
 		if n.Host == host || locator != nil && locator.Locate(host) == n.Name {
@@ -251,7 +252,7 @@ func nodeAt(t clients.Target, host, port string) (cluster.Node, error) {
 	if len(found) == 1 {
 		return found[0], nil
 	}
-	return cluster.Node{}, history.Definite(fmt.Errorf("redis: %s is not the address of a node of this cluster", net.JoinHostPort(host, port)))
+	return cluster.Node{}, history.Definite(fmt.Errorf("redis: %s is not the address of a node of this cluster", address))
 }
 
 // Close implements clients.Client.

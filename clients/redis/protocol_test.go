@@ -175,6 +175,25 @@ func TestAnyServerClientsFollowRedirectsOnlyToNodes(t *testing.T) {
 	}
 }
 
+// relayed is a cluster in which one node has a further address.
+type relayed struct {
+	cluster.Cluster
+
+	address, node string
+}
+
+func (c relayed) Locate(address string) string { return map[string]string{c.address: c.node}[address] }
+
+func TestARedirectMayNameTheRelayOfANode(t *testing.T) {
+	const relay = "127.0.0.1:1"
+	follower, cutOff := startTiny(t, refusing("-MOVED 0 "+relay, "SET")), startTiny(t, refusing("-TRYAGAIN no leader", "SET"))
+	s, at := declare(t, "redis", follower, cutOff, startTiny(t, nil))
+	at[0].Cluster = relayed{at[0].Cluster, relay, "n3"}
+	if r, err := session(t, s, at[0]).Write(t.Context(), "k", int64(1)); err != nil || r.Node != "n3" {
+		t.Errorf("the write went to %q: %v", r.Node, err)
+	}
+}
+
 func TestAnyServerErrorsAreDefiniteOnlyByTheirCode(t *testing.T) {
 	for answer, want := range map[string]history.Type{
 		"-ERR timed out waiting for a quorum": history.Info,

@@ -165,8 +165,8 @@ func redirected(err error) bool {
 	return (code == "MOVED" || code == "ASK") && history.TypeOf(err) == history.Fail
 }
 
-// next returns the node that a redirection names. If no node has that address, for example because
-// nodes reach each other through relays, it returns one that was not tried yet.
+// next returns the node that a redirection names. If no node has that address, it returns one
+// that was not tried yet.
 func (r *router) next(redirection error, tried []string) (cluster.Node, bool) {
 	reply, _ := errors.AsType[driver.Error](redirection)
 	words := strings.Fields(reply.Error())

@@ -119,6 +119,45 @@ func TestMistakesInClientsOptionsAndArguments(t *testing.T) {
 	}
 }
 
+// located is a cluster that knows further addresses of its nodes.
+type located struct {
+	cluster.Cluster
+
+	names map[string]string
+}
+
+func (c located) Locate(address string) string { return c.names[address] }
+
+func TestANodeThatIsCutOffDoesNotHideTheLeader(t *testing.T) {
+	const relay = "127.0.0.1:1"
+	answering := func(status int) string {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Location", "http://"+relay)
+			w.WriteHeader(status)
+		}))
+		t.Cleanup(server.Close)
+		return server.Listener.Addr().String()
+	}
+	running := clients.Running(answering(307), answering(503), answering(200))
+	nodes, err := running.New(t.Context(), clients.Setup{Nodes: []string{"n1", "n2", "n3"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, c := range map[string]cluster.Cluster{"n3 n3 n3 n3 ": located{nodes, map[string]string{relay: "n3"}}, "n2 n2 n3 n3 ": nodes} {
+		s := mustParse(t, "name: x\nclient: {follow: [307], http: {write: {request: 'PUT /{{.Key}}'}}}")
+		got := ""
+		for range 4 {
+			session, _ := s.Open(t.Context(), clients.Target{Node: nodes.Nodes()[0], Cluster: c, Timeout: time.Minute})
+			r, _ := session.(*Client).call(t.Context(), "write", "k", int64(1))
+			got += r.node + " "
+			session.Close()
+		}
+		if got != want {
+			t.Errorf("the writes ended at %s; want %s", got, want)
+		}
+	}
+}
+
 func TestHTTPFollowsRedirectsOnlyToNodes(t *testing.T) {
 	var writes, strays atomic.Int32
 	serve := func(h http.HandlerFunc) string {

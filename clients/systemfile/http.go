@@ -222,7 +222,7 @@ type requester struct {
 
 func (d *declaration) openHTTP(t clients.Target) *Client {
 	access := clients.AccessTo(t.Cluster)
-	route := newHTTPRoute(t, d.ports[0].Name)
+	route := newHTTPRoute(t, d.ports[0].Name, &d.badGuesses)
 	requests := map[string]request{}
 	for f, q := range d.client.http {
 		requests[f] = q.withHeaders(d.client.headers)
@@ -247,8 +247,11 @@ func (c *requester) call(ctx context.Context, f, key string, value any) (reply, 
 		r, err := c.attempt(ctx, to, f, key, value)
 		r.node = to.node
 		refused, again := errors.AsType[redirectError](err)
-		if again {
+		switch {
+		case again:
 			to, again = c.route.redirected(refused.location, tried)
+		case err != nil:
+			c.route.failed(to)
 		}
 		if !again {
 			return r, clients.Conceal(c.secrets, err)

@@ -1,10 +1,12 @@
 package systemfile
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/internal/anyserver"
@@ -19,6 +21,8 @@ const awayFor = 20
 type endpoint struct {
 	node, base string
 	http       *http.Client
+	// isGuess is set if a redirect has led here without naming this node.
+	isGuess bool
 }
 
 // httpRoute chooses the node for each request of a session. A node that redirects even reads serves no
@@ -29,18 +33,20 @@ type httpRoute struct {
 	cluster   cluster.Cluster
 	at        int
 	away      int // requests since the last one to the session's own node
+	// badGuesses counts, for all sessions, the requests that have failed at a node which no redirect had named.
+	badGuesses *atomic.Uint32
 }
 
-func newHTTPRoute(t clients.Target, port string) httpRoute {
+func newHTTPRoute(t clients.Target, port string, badGuesses *atomic.Uint32) httpRoute {
 	nodes := []cluster.Node{t.Node}
 	if t.Cluster != nil {
 		isOwn := func(n cluster.Node) bool { return n.Name == t.Node.Name }
 		nodes = append(nodes, slices.DeleteFunc(slices.Clone(cluster.Serving(t.Cluster)), isOwn)...)
 	}
-	r := httpRoute{cluster: t.Cluster}
+	r := httpRoute{cluster: t.Cluster, badGuesses: badGuesses}
 	for _, n := range nodes {
 		client, base := newHTTPClient(clients.AccessTo(t.Cluster), n.Ports[port])
-		r.endpoints = append(r.endpoints, endpoint{n.Name, base, client})
+		r.endpoints = append(r.endpoints, endpoint{node: n.Name, base: base, http: client})
 	}
 	return r
 }
@@ -61,16 +67,25 @@ func (r *httpRoute) answered(f string, status int) {
 	}
 }
 
-// redirected returns the node that a redirect names. If no node has that address, for example because
-// nodes reach each other through relays, it returns one that was not tried yet.
-func (r *httpRoute) redirected(location string, tried []string) (endpoint, bool) {
+// redirected returns the node that a redirect names. If no node has that address, it guesses one that was not tried
+// yet. After a bad guess it begins with another node, or one that is cut off would always hide the leader.
+func (r *httpRoute) redirected(location string, tried []string) (_ endpoint, found bool) {
 	named := r.locate(location)
-	for _, e := range r.endpoints {
+	first := int(r.badGuesses.Load()) % len(r.endpoints)
+	for _, e := range slices.Concat(r.endpoints[first:], r.endpoints[:first]) {
 		if (named == "" || e.node == named) && !slices.Contains(tried, e.node) {
+			e.isGuess = named == ""
 			return e, true
 		}
 	}
 	return endpoint{}, false
+}
+
+// failed notes that a request has ended at a node with an error other than a redirect.
+func (r *httpRoute) failed(at endpoint) {
+	if at.isGuess {
+		r.badGuesses.Add(1)
+	}
 }
 
 // locate returns the name of the node at a URL, or "".
@@ -84,5 +99,5 @@ func (r *httpRoute) locate(location string) string {
 			return e.node
 		}
 	}
-	return anyserver.Locate(r.cluster, u.Hostname())
+	return cmp.Or(anyserver.Locate(r.cluster, u.Host), anyserver.Locate(r.cluster, u.Hostname()))
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
@@ -121,6 +122,9 @@ type declaration struct {
 	majority     bool // a connected majority serves
 
 	logFailure, logHarmless string // regular expressions
+
+	// badGuesses is that of all routes of HTTP clients.
+	badGuesses atomic.Uint32
 }
 
 // nodes describes how nodes are started. The texts may contain placeholders.

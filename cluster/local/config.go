@@ -90,5 +90,6 @@ type capabilities interface {
 	cluster.Shaper
 	cluster.Meter
 	cluster.Logs
+	cluster.Locator
 	cluster.Rebuilder
 }

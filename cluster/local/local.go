@@ -28,7 +28,10 @@ func New(cfg Config) (cluster.Cluster, error) {
 		return nil, fmt.Errorf("cluster/local: the folder %s: %w", cfg.Dir, err)
 	}
 	cfg.Dir = dir
-	return &local{cfg: cfg, procs: map[string]*process{}, wires: map[cluster.Link]*wire{}, lines: map[cluster.Link][]*line{}}, nil
+	return &local{
+		cfg: cfg, procs: map[string]*process{}, wires: map[cluster.Link]*wire{}, lines: map[cluster.Link][]*line{},
+		owners: map[string]string{},
+	}, nil
 }
 
 var _ capabilities = (*local)(nil)
@@ -45,18 +48,23 @@ type local struct {
 	procs map[string]*process
 	wires map[cluster.Link]*wire
 	lines map[cluster.Link][]*line
-	udp   *udpRelays
-	ports []*port
-	spawn *spawner
-	serve []func(context.Context) // functions that run the relays; empty once they are running
-	stop  context.CancelFunc      // ends the relays
-	relay sync.WaitGroup
+	// owners has the node behind each address on which a node listens, or at which another node reaches it.
+	owners map[string]string
+	udp    *udpRelays
+	ports  []*port
+	spawn  *spawner
+	serve  []func(context.Context) // functions that run the relays; empty once they are running
+	stop   context.CancelFunc      // ends the relays
+	relay  sync.WaitGroup
 
 	reading atomic.Int64 // size of incomplete frames on all links
 }
 
 // Nodes returns the nodes. Call Up first.
 func (c *local) Nodes() []cluster.Node { return c.nodes }
+
+// Locate implements cluster.Locator. All nodes have the same host, so it needs an address with a port.
+func (c *local) Locate(address string) string { return c.owners[address] }
 
 // Up creates directories, ports and relays and starts the processes. It returns when all processes
 // listen on their ports, or after settleMax. If a process exits, the error includes the end of its
@@ -185,6 +193,7 @@ func (c *local) place(name string, ports map[string]map[string]*port) error {
 	p := &process{name: name, dir: dir, spawn: c.spawn}
 	for _, spec := range c.cfg.Ports {
 		l.Listen[spec.Name] = ports[name][spec.Name].address()
+		c.owners[l.Listen[spec.Name]] = name
 		p.ports = append(p.ports, ports[name][spec.Name].number)
 	}
 	for _, link := range c.peers(name) {
@@ -193,6 +202,9 @@ func (c *local) place(name string, ports map[string]map[string]*port) error {
 			return err
 		}
 		l.Dial[link.To] = dial
+		for _, address := range dial {
+			c.owners[address] = link.To
+		}
 	}
 	cmd, err := c.cfg.Command(l)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
@@ -219,6 +220,24 @@ func TestClientsCut(t *testing.T) {
 		}
 		_ = c.Mend(ctx(), "x")
 		must(t, c, "n1", "ping")
+	}
+}
+
+func TestEachAddressOfANodeLocatesIt(t *testing.T) {
+	c := up(t, 3, false)
+	for _, p := range c.procs {
+		addresses := maps.Clone(p.launch.Dial)
+		addresses[p.name] = p.launch.Listen
+		for node, ports := range addresses {
+			for _, address := range ports {
+				if got := c.Locate(address); got != node {
+					t.Errorf("%s reaches %s at %s, but that locates %q", p.name, node, address, got)
+				}
+			}
+		}
+	}
+	if got := c.Locate("127.0.0.1"); got != "" {
+		t.Errorf("the host of all nodes locates %s", got)
 	}
 }
 
