@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
@@ -29,6 +30,19 @@ type Kept struct {
 	boot  time.Duration
 	// ofHunt is explained at NewHuntKeeper. unfit is set if such nodes must not get another run.
 	ofHunt, unfit bool
+}
+
+// errWorn means that kept nodes still run, but failed the probes with which the next run begins.
+var errWorn = errors.New("the nodes have stopped working since the previous run, perhaps through its faults")
+
+// needsNewNodes reports whether a run of a hunt should be repeated, and tells the user so. A hunt keeps its nodes only to
+// save time, so that must not cost it a verdict. The failed run has already removed them.
+func (s Session) needsNewNodes(ctx context.Context, o Outcome, err error) bool {
+	if !errors.Is(err, errWorn) || !s.Keep.ofHunt || o.Verdict == checker.Invalid || ctx.Err() != nil {
+		return false
+	}
+	s.log("%.300s; their logs are in %s\nstarting new nodes", OneLine(err), o.Folder)
+	return true
 }
 
 // next prepares the cluster for another run. It returns a prefix for the run's keys, so that the

@@ -63,6 +63,9 @@ func (s Session) Run(ctx context.Context, j job.Job) (o Outcome, err error) {
 		}
 	}
 	o, err = s.runInFolder(ctx, j)
+	if s.needsNewNodes(ctx, o, err) {
+		o, err = s.runInFolder(ctx, j)
+	}
 	if s.needsOrder(ctx, err) {
 		discard()
 		o, err = s.runInFolder(ctx, j.StartedInOrder())

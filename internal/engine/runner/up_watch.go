@@ -120,6 +120,8 @@ func (sw *startWatch) advised(err error) error {
 		return err
 	case errors.Is(err, context.Canceled):
 		return err
+	case sw.Kept != nil && sw.Kept.runs > 1: // the setup is right, since they have worked
+		return fmt.Errorf("%w: %w", errWorn, err)
 	case errors.Is(err, service.ErrGarbled):
 		advice = "check where the client looks for the value, and that it decodes it"
 	case errors.Is(err, clients.ErrDenied):
