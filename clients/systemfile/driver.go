@@ -57,6 +57,9 @@ type Settings struct {
 	Start time.Duration
 	// Seed determines the operations of a program that draws its own.
 	Seed uint64
+	// OfStore is true if the program only connects faultline to the store under test. It is then replaced if it keeps
+	// failing, since it may never reconnect.
+	OfStore bool
 }
 
 // Driver starts the client program of a system.

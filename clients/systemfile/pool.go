@@ -57,6 +57,8 @@ type seat struct {
 	running atomic.Pointer[program] // the latest program, from its start on
 	launch  *instance               // nil if a new program is needed; guarded by Pool.mu
 	stderr  stderrLog
+	// hasErred is set once a program was replaced because it kept failing, as it does while its node is down.
+	hasErred atomic.Bool
 }
 
 // instance is one program, from its start on. The fields after done are valid when that is closed.
@@ -224,6 +226,8 @@ func (s *seat) start(l *instance, t clients.Target) error {
 	switch line, err := l.program.Receive(ctx); {
 	case errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf(`the client program did not connect and print {"ready":true} within %v, %d times --opt client-start%s`, crowded*d.settings.Start, crowded, words(l.program.stderr))
+	case err != nil && s.hasErred.Load(): // its first connection has worked, so this is no bug in the program
+		return errors.New("the client program cannot connect again")
 	case err != nil:
 		return d.WithNetworkHint(fmt.Errorf("while it connected, %w", err))
 	case json.Unmarshal(line, &ready) != nil || !ready.Ready:
@@ -313,6 +317,9 @@ func (l *lease) Close() error {
 		return nil
 	case p.single:
 		return p.Close()
+	case p.driver.settings.OfStore && !l.locks() && l.launch.session.keepsErring():
+		l.seat.hasErred.Store(true)
+		p.note("Client programs were restarted", fmt.Sprintf("each had answered only with errors for %v", erringMost))
 	case (l.launch.greeting.Keep || l.locks()) && l.launch.session.abandon(l.mayEnd) && l.launch.program.gone() == nil:
 		return nil
 	}

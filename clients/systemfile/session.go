@@ -1,6 +1,7 @@
 package systemfile
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,6 +36,8 @@ type session struct {
 	// owner. If abandoned is set, the workload has forgotten them, so they precede the next operation.
 	undo      map[string]question
 	abandoned bool
+	// erringSince is the time of the first of the answers "info" that the program has given in a row, or zero.
+	erringSince time.Time
 }
 
 var errOver = errors.New("the session with the client program has ended")
@@ -65,6 +68,18 @@ func (s *session) abandon(harmless func(key string, since time.Time) bool) bool 
 		return !s.over
 	}
 	return time.Since(s.lateSince) < busyMost || !harmless(s.late.Key, s.lateSince)
+}
+
+// erringMost is how long the program of a system file may answer only "info" before it is replaced. That is half the
+// time that a run gives its store after the last fault.
+const erringMost = 5 * time.Second
+
+// keepsErring reports whether the program may have lost its connection for good, and holds nothing that its end would
+// give up.
+func (s *session) keepsErring() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !s.erringSince.IsZero() && time.Since(s.erringSince) >= erringMost && s.late == nil && len(s.undo) == 0
 }
 
 // call implements caller.
@@ -161,9 +176,10 @@ func (s *session) await(ctx context.Context, q question) (reply, error) {
 		said = fmt.Errorf("%s %s", evidence.AnsweredBare, a.Type)
 	}
 	if a.Type == "info" {
-		s.over = !s.keep
+		s.over, s.erringSince = !s.keep, cmp.Or(s.erringSince, time.Now())
 		return reply{}, reportedError{said}
 	}
+	s.erringSince = time.Time{}
 	r := reply{hasValue: a.Value != nil, value: decode(a.Value), raw: a.Value, node: nodeNamed(a.Server, s.servers)}
 	s.settle(q, a.Type == "ok", r.value)
 	if a.Type == "ok" {

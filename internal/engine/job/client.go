@@ -105,6 +105,7 @@ func (s setting) withClient() (_ setting, err error) {
 	settings := systemfile.Settings{
 		Workload: s.workload.Name, Seed: t.Seed, Timeout: s.own.Duration("timeout"), Nodes: s.serving(),
 		Containers: containers, Image: image, Network: network, Start: s.own.Duration("client-start"),
+		OfStore: t.Client == "",
 	}
 	if s.workOpts["ttl"] != "" {
 		settings.TTL = s.workOpts.Duration("ttl")

@@ -1,6 +1,8 @@
 package usersystems_test
 
 import (
+	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,5 +54,50 @@ func TestAHuntsKeeperKeepsOnlyHealthyLocalNodes(t *testing.T) {
 	}
 	if err := keeper.Close(t.Context()); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestAProgramThatNeverReconnectsIsReplaced(t *testing.T) {
+	scope.Slow(t)
+	t.Parallel()
+	path := toyFile(t, "", "")
+	program, _ := filepath.Abs("testdata/stubborn.py")
+	helper, _ := filepath.Abs("../../../clients/helpers/python")
+	text, _ := os.ReadFile(path)
+	command := fmt.Sprintf("command: [env, %q, python3, -B, %q]", "PYTHONPATH="+helper, program)
+	if err := os.WriteFile(path, []byte(strings.TrimSuffix(string(text), "http:")+command), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	// The node is away for so long that a new program cannot connect.
+	test := alone(toyTest(path, `{time: 9s, steps: [{fault: "kill:n1", at: 1s, for: 7s}]}`))
+	test.Concurrency = "3"
+	lab, warnings := toyLab(t), make(chan string, 100)
+	lab.Warn = func(text string) { warnings <- text }
+	if run, err := lab.Run(t.Context(), test); err != nil || run.Verdict != checker.Valid {
+		t.Fatalf("got %v, %v", run, err)
+	}
+	if len(warnings) > 0 {
+		t.Errorf("the run warns: %s", <-warnings)
+	}
+}
+
+func TestAHuntsKeeperReplacesNodesThatHaveStoppedWorking(t *testing.T) {
+	scope.Slow(t)
+	t.Parallel()
+	keeper, lab := runner.NewHuntKeeper(), toyLab(t)
+	t.Cleanup(func() { _ = keeper.Close(context.WithoutCancel(t.Context())) })
+	// The command notes each node's address in one file, and fails for those in another.
+	const ready = `ready: {command: [sh, -c, 'echo "$1" >> seen; ! grep -qs "$1" broken', sh, "{{.Listen.http}}"]}`
+	test := alone(toyTest(toyFile(t, "", toyRegisters+ready), "", "startup=5s"))
+	if _, err := lab.Run(runner.WithKeeper(t.Context(), keeper), test); err != nil {
+		t.Fatal(err)
+	}
+	folder := filepath.Dir(test.System)
+	if err := os.Rename(filepath.Join(folder, "seen"), filepath.Join(folder, "broken")); err != nil {
+		t.Fatal(err)
+	}
+	run, err := lab.Run(runner.WithKeeper(t.Context(), keeper), test)
+	if err != nil || run.Verdict != checker.Valid || keeper.Clusters != 2 {
+		t.Errorf("got %v, %v, with %d clusters; want a valid run on the second", run, err, keeper.Clusters)
 	}
 }
