@@ -32,6 +32,7 @@ type programs struct {
 
 	mu      sync.Mutex
 	worked  map[string]bool // kinds of operation that have succeeded
+	serving []string        // nodes at which an operation has succeeded
 	late    map[string]bool // kinds of operation that have timed out before the first fault
 	suspect []suspect
 	bad     int           // operations with an unknown outcome or a lost session
@@ -136,10 +137,15 @@ func (t *team) review(o operation) {
 	switch {
 	case err == nil || done.Observed != nil:
 		p.worked[op.F] = true
+		if !slices.Contains(p.serving, op.Node) {
+			p.serving = append(p.serving, op.Node)
+		}
 		return
 	case buggy:
 		p.errors, p.last = p.errors+1, err
 	case !history.IsSessionLost(err) && history.TypeOf(err) != history.Info:
+		return
+	case t.mayRefuse(op.Node) && !errors.Is(err, context.DeadlineExceeded):
 		return
 	}
 	p.bad++
@@ -173,6 +179,13 @@ func (t *team) review(o operation) {
 	p.broken.Store(true)
 	t.recording.addProblem("stopped early because of the client program: " + why)
 	t.onBroken()
+}
+
+// mayRefuse reports whether a node may be a follower that refuses all operations. Its errors then say nothing about the
+// program. The caller must hold the lock of t.programs.
+func (t *team) mayRefuse(node string) bool {
+	p := t.Record.Preflight
+	return p != nil && len(p.Refusing) > 0 && !slices.Contains(t.programs.serving, node)
 }
 
 // isSwamped reports whether operations have timed out that the program is known to perform, in this run or in its

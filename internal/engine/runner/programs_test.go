@@ -2,10 +2,12 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -38,6 +40,23 @@ func TestASwampedStoreIsNotTheFaultOfTheProgram(t *testing.T) {
 		}
 		if r.programs.failed() == readsTimeOut {
 			t.Errorf("if reads time out too is %v, the problems are %q", readsTimeOut, r.recording.problems.all())
+		}
+	}
+}
+
+func TestAFollowersRefusalIsNotTheFaultOfTheProgram(t *testing.T) {
+	t.Parallel()
+	for node, isBlamed := range map[string]bool{"n1": true, "n2": false} {
+		r := &team{Test: &Test{OpTimeout: time.Second, Workload: &workloads.Instance{}}, recording: &recording{}, onBroken: func() {}}
+		r.programs = &programs{worked: map[string]bool{}, late: map[string]bool{}}
+		r.Record.Preflight = &rundir.Preflight{Refusing: []string{"n2", "n3"}}
+		r.review(operation{invoked: history.Event{F: "add", Node: "n1"}})
+		for second := range 5 {
+			read := history.Event{F: "read", Node: node, Time: time.Duration(second) * time.Second}
+			r.review(operation{invoked: read, done: read, err: errors.New("this node is a standby")})
+		}
+		if r.programs.failed() != isBlamed {
+			t.Errorf("after errors at %s, the problems are %q", node, r.recording.problems.all())
 		}
 	}
 }
