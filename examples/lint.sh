@@ -8,7 +8,8 @@ export MAVEN_OPTS="${MAVEN_OPTS:--XX:TieredStopAtLevel=1}"
 .venv/bin/pip install -q -r requirements-lint.txt
 .venv/bin/ruff check --no-cache .
 .venv/bin/ruff check --no-cache --config ruff.toml ../internal/engine/hunt/testdata ../internal/tests/compat/testdata \
-	../internal/tools/confirm ../clients/helpers ../internal/tests/packages/testdata
+	../internal/tools/confirm ../clients/helpers ../internal/tests/packages/testdata \
+	../internal/tests/ownmodels/testdata ../internal/tests/usersystems/testdata
 .venv/bin/mypy -p faultline -m _faultline_pytest
 # Files with the same name need separate calls.
 .venv/bin/mypy client/redis/*.py ../clients/helpers/testdata/fake.py libraries/python/[krs]*.py tutorial/*_cache.py mongodb/*.py
