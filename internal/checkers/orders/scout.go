@@ -3,7 +3,6 @@ package orders
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"slices"
 
 	"github.com/anishathalye/porcupine"
@@ -54,7 +53,29 @@ type position struct {
 	after []*position
 	// isFinal is set if only optional calls are left.
 	isFinal bool
-	number  int64
+	// isVisited is set if the search has been here in any state.
+	isVisited bool
+	// sameHash is another position with the same hash, or nil.
+	sameHash *position
+	// first is the state of the first visit. Most positions get no other visit, and so need no map.
+	first  model.State
+	others map[model.State]struct{}
+}
+
+// enter notes a visit in a state, and reports whether it is the first one in that state.
+func (p *position) enter(state model.State) (isNew bool) {
+	switch {
+	case !p.isVisited:
+		p.isVisited, p.first = true, state
+		return true
+	case p.first == state:
+		return false
+	case p.others == nil:
+		p.others = map[model.State]struct{}{}
+	}
+	before := len(p.others)
+	p.others[state] = struct{}{}
+	return len(p.others) > before
 }
 
 // A visit is a node of the search.
@@ -74,9 +95,9 @@ type edge struct {
 type scouting struct {
 	Scout
 
-	byStart   []int32 // all calls
-	positions map[string]*position
-	visited   map[[2]int64]struct{}
+	byStart   []int32              // all calls
+	positions map[uint64]*position // by their hash
+	scratch   []int32              // holds the open calls of a position that may already exist
 	stack     []edge
 	bytes     int64 // that are left
 	// deepest is the most certain and optional calls in any order so far, and stuck counts the moves since then.
@@ -86,7 +107,7 @@ type scouting struct {
 // Find returns a verdict, and with a valid one a legal order of the calls that take effect. The verdict is unknown if ctx
 // ends first, or if the search needs more than about the given bytes.
 func (s Scout) Find(ctx context.Context, bytes int64) (checker.Verdict, []int) {
-	x := &scouting{Scout: s, positions: map[string]*position{}, visited: map[[2]int64]struct{}{}, bytes: bytes}
+	x := &scouting{Scout: s, positions: make(map[uint64]*position, len(s.Spans)), bytes: bytes}
 	for i := range s.Spans {
 		x.byStart = append(x.byStart, int32(i)) //nolint:gosec // a history has fewer than 2^31 operations
 	}
@@ -126,9 +147,7 @@ func (x *scouting) follow(edges []edge, moves []Move) *visit {
 			continue
 		}
 		at := x.after(edges[i].from.at, edges[i].choice)
-		before := len(x.visited)
-		x.visited[[2]int64{at.number, int64(m.Next)}] = struct{}{}
-		if len(x.visited) == before {
+		if !at.enter(m.Next) {
 			continue
 		}
 		x.bytes -= visitBytes
@@ -153,7 +172,8 @@ func (x *scouting) push(v *visit) {
 
 func (x *scouting) after(p *position, choice int) *position {
 	if p.after[choice] == nil {
-		p.after[choice] = x.position(p.begun, slices.Concat(p.open[:choice], p.open[choice+1:]))
+		x.scratch = append(append(x.scratch[:0], p.open[:choice]...), p.open[choice+1:]...)
+		p.after[choice] = x.position(p.begun, x.scratch)
 	}
 	return p.after[choice]
 }
@@ -170,17 +190,21 @@ func (x *scouting) position(begun int, open []int32) *position {
 	}
 	// The call that returns first is the most urgent, and an optional one has probably had no effect.
 	slices.SortFunc(open, func(a, b int32) int { return cmp.Or(cmp.Compare(x.Spans[a].To, x.Spans[b].To), cmp.Compare(a, b)) })
-	name := binary.AppendVarint(make([]byte, 0, 64), int64(begun))
+	x.scratch = open
+	hash := uint64(begun)
 	for _, call := range open {
-		name = binary.AppendVarint(name, int64(call))
+		hash = hash*oddMultiplier + uint64(call)
 	}
-	p := x.positions[string(name)]
-	if p == nil {
-		p = &position{begun: begun, open: open, after: make([]*position, len(open)), number: int64(len(x.positions))}
-		p.isFinal = firstReturn == history.Forever
-		x.positions[string(name)] = p
-		x.bytes -= positionBytes + openBytes*int64(len(open))
+	latest := x.positions[hash]
+	for p := latest; p != nil; p = p.sameHash {
+		if p.begun == begun && slices.Equal(p.open, open) {
+			return p
+		}
 	}
+	p := &position{begun: begun, open: slices.Clone(open), after: make([]*position, len(open)), sameHash: latest}
+	p.isFinal = firstReturn == history.Forever
+	x.positions[hash] = p
+	x.bytes -= positionBytes + openBytes*int64(len(open))
 	return p
 }
 

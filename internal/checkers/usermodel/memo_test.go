@@ -1,10 +1,8 @@
 package usermodel
 
 import (
-	"encoding/json"
 	"math"
 	"math/rand/v2"
-	"slices"
 	"testing"
 )
 
@@ -28,21 +26,6 @@ func TestAMemoAgreesWithAMap(t *testing.T) {
 		}
 		if len(m.lists) > len(m.all) {
 			t.Fatalf("seed %d: %d steps need %d lists", seed, len(m.all), len(m.lists))
-		}
-	}
-}
-
-func TestAListOfStepsIsReadAsTheLibraryReadsIt(t *testing.T) {
-	t.Parallel()
-	for _, text := range []string{
-		`[]`, `[ ]`, `[7]`, `[1,-1,0]`, `[1, -1 ,	20 ]`, `[2147483647]`, `[2147483648]`, `[1.5]`, `[1e2]`,
-		`["1"]`, `[[1]]`, `[1,[2,3]]`, `{"1":2}`, `7`, `"[1]"`, `null`,
-	} {
-		var got stepList
-		var want []step
-		gotErr, wantErr := json.Unmarshal([]byte(text), &got), json.Unmarshal([]byte(text), &want)
-		if (gotErr == nil) != (wantErr == nil) || gotErr == nil && !slices.Equal(got, want) {
-			t.Errorf("%s: got %v, %v; want %v, %v", text, got, gotErr, want, wantErr)
 		}
 	}
 }

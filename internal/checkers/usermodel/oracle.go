@@ -31,7 +31,9 @@ var errMemory = errors.New("the memory limit was reached")
 // A request has the questions of one search that the program has yet to answer.
 type request struct {
 	questions []question
-	done      chan struct{}
+	// answers is set before done is closed. After an error, it is shorter than questions.
+	answers []step
+	done    chan struct{}
 }
 
 // An oracle performs the steps of the program's model, and remembers each. Many searches use it at once, so that one
@@ -53,6 +55,8 @@ type oracle struct {
 	mu      sync.Mutex
 	steps   memo
 	pending []*request
+	// searches counts the keys that are being searched.
+	searches int
 	// writers has the declared reads that have changed a state.
 	writers map[string]bool
 	// hasStates is set once a step has left the first state.
@@ -103,14 +107,14 @@ func (o *oracle) answer(questions []question, answers []step) {
 	if len(missing) == 0 {
 		return
 	}
-	r := &request{missing, make(chan struct{})}
+	r := &request{questions: missing, done: make(chan struct{})}
 	o.mu.Lock()
 	o.pending = append(o.pending, r)
 	o.mu.Unlock()
 	for {
 		select {
 		case <-r.done:
-			o.recall(questions, answers)
+			r.fill(answers)
 			return
 		case o.turn <- struct{}{}:
 			o.serve()
@@ -119,43 +123,71 @@ func (o *oracle) answer(questions []question, answers []step) {
 	}
 }
 
-// recall fills in the answers that are known, and returns the other questions. These count as illegal.
+// fill puts the answers to a request at the places that recall has left open.
+func (r *request) fill(answers []step) {
+	for i, answer := range answers {
+		switch {
+		case answer != unanswered:
+		case len(r.answers) == 0:
+			answers[i] = illegal
+		default:
+			answers[i], r.answers = r.answers[0], r.answers[1:]
+		}
+	}
+}
+
+// recall fills in the answers that are known, and returns the other questions.
 func (o *oracle) recall(questions []question, answers []step) (missing []question) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for i, q := range questions {
 		answer, known := o.steps.get(q)
 		if !known {
-			missing = append(missing, q)
+			if missing == nil {
+				missing = make([]question, 0, len(questions)-i)
+			}
+			missing, answer = append(missing, q), unanswered
 		}
 		answers[i] = answer
 	}
 	return missing
 }
 
+// countSearch notes that a search has begun, with 1, or ended, with -1.
+func (o *oracle) countSearch(change int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.searches += change
+}
+
 // serve lets the program answer some pending requests. The short ones come first, since their searches are advancing.
+// A line serves at most half of the searches, so that these can go on while the program works for the others.
 func (o *oracle) serve() {
 	var questions []question
 	o.mu.Lock()
 	slices.SortStableFunc(o.pending, func(a, b *request) int { return cmp.Compare(len(a.questions), len(b.questions)) })
 	count := 0
-	fits := func(r *request) bool { return count == 0 || len(questions)+len(r.questions) <= lineSteps }
+	fits := func(r *request) bool {
+		return count == 0 || 2*count < o.searches && len(questions)+len(r.questions) <= lineSteps
+	}
 	for ; count < len(o.pending) && fits(o.pending[count]); count++ {
 		questions = append(questions, o.pending[count].questions...)
 	}
 	served, err := slices.Clone(o.pending[:count]), o.err
 	o.pending = slices.Delete(o.pending, 0, count)
 	o.mu.Unlock()
-	for len(questions) > 0 && err == nil {
+	all := make([]step, 0, len(questions))
+	for len(all) < len(questions) && err == nil {
+		rest := questions[len(all):]
 		var answers []step
-		answers, err = o.ask(questions)
-		if err == nil {
-			err = o.remember(questions, answers)
+		if answers, err = o.ask(rest); err == nil {
+			all, err = append(all, answers...), o.remember(rest, answers)
 		}
-		questions = questions[len(answers):]
 	}
 	o.fail(err)
 	for _, r := range served {
+		own := min(len(all), len(r.questions))
+		r.answers, all = all[:own], all[own:]
 		close(r.done)
 	}
 }

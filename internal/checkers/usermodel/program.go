@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -37,30 +38,34 @@ type question struct{ state, op int32 }
 // A step is the model's answer to a question: the number of the next state, or illegal.
 type step int32
 
-// illegal means that the operation cannot have its recorded result in that state.
-const illegal step = -1
+const (
+	// illegal means that the operation cannot have its recorded result in that state.
+	illegal step = -1
+	// unanswered marks a question while the oracle waits for the program.
+	unanswered step = -2
+)
 
 // result returns a step as a search needs it.
 func (s step) result() (next model.State, legal bool) { return model.State(s), s != illegal }
 
-// A stepList reads its JSON itself, since encoding/json needs longer for a number than most models for a step.
-type stepList []step
-
-// UnmarshalJSON implements json.Unmarshaler. encoding/json has checked the syntax.
-func (l *stepList) UnmarshalJSON(text []byte) error {
-	numbers, isList := bytes.CutPrefix(text[:len(text)-1], []byte("["))
-	if !isList || len(bytes.TrimSpace(numbers)) == 0 {
-		return json.Unmarshal(text, (*[]step)(l))
+// cutSteps reads the field "next" of an answer, and returns the answer with an empty list in its place. encoding/json
+// would need longer for each number than most models for a step. It returns any unusual answer unchanged.
+func cutSteps(answer []byte) (next []step, rest []byte) {
+	before, after, _ := bytes.Cut(answer, []byte(`"next":`))
+	numbers, after, _ := bytes.Cut(after, []byte("]"))
+	numbers, isList := bytes.CutPrefix(bytes.TrimSpace(numbers), []byte("["))
+	if isNested := bytes.Count(before, []byte("{")) != 1; isNested || !isList {
+		return nil, answer
 	}
-	*l = make(stepList, 0, 1+bytes.Count(numbers, []byte(",")))
+	next = make([]step, 0, 1+bytes.Count(numbers, []byte(",")))
 	for number := range strings.SplitSeq(string(numbers), ",") {
 		n, err := strconv.ParseInt(strings.TrimSpace(number), 10, 32)
 		if err != nil {
-			return err
+			return nil, answer
 		}
-		*l = append(*l, step(n))
+		next = append(next, step(n))
 	}
-	return nil
+	return next, slices.Concat(before, []byte(`"next":[]`), after)
 }
 
 // An operation stands for all operations of a history with the same name, argument and result.
@@ -70,6 +75,9 @@ type operation struct {
 	text []byte
 	// result is nil if the outcome is unknown.
 	result []byte
+	// number is the operation's number in a program that numbers its states. It is valid if isSent is set.
+	number int32
+	isSent bool
 }
 
 // A program is the process that has the model. Only one goroutine may use it at a time.
@@ -81,8 +89,8 @@ type program struct {
 	// bytes is about the memory of the states.
 	bytes int64
 
-	// If the program numbers its states, known has its number of each operation that it has got.
-	known map[int32]int
+	// If the program numbers its states, sent counts the operations that it has got.
+	sent int32
 	// Otherwise these have the states as JSON.
 	states  []string
 	numbers map[string]step
@@ -91,7 +99,7 @@ type program struct {
 var errSlow = errors.New("the program has not answered in time")
 
 func newProgram(ctx context.Context, process declared.Process, d declared.Declaration) *program {
-	p := &program{numbered: d.Numbered, known: map[int32]int{}, numbers: map[string]step{}}
+	p := &program{numbered: d.Numbered, numbers: map[string]step{}}
 	p.call = func(f string, value any, timeout time.Duration) (json.RawMessage, error) {
 		limited, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
@@ -199,12 +207,16 @@ func (p *program) askByNumber(questions []question) ([]step, error) {
 		return nil, p.blame(err, questions[:count])
 	}
 	var answer struct {
-		Next stepList `json:"next"`
+		Next []step `json:"next"`
 		// Results has the right results that the program has not compared itself, by the position of their step.
 		Results map[int]json.RawMessage `json:"results"`
 		Bytes   int64                   `json:"bytes"`
 	}
-	isMalformed := json.Unmarshal(text, &answer) != nil
+	steps, rest := cutSteps(text)
+	isMalformed := json.Unmarshal(rest, &answer) != nil
+	if steps != nil {
+		answer.Next = steps
+	}
 	for _, next := range answer.Next {
 		isMalformed = isMalformed || next < illegal
 	}
@@ -232,19 +244,19 @@ func (p *program) askByNumber(questions []question) ([]step, error) {
 
 // spellByNumber is like spell. It adds the operations that the program does not know yet.
 func (p *program) spellByNumber(questions []question) (request []byte, count int) {
-	first := len(p.known)
+	first := p.sent
 	var ops []byte
 	pairs := make([]byte, 0, len(",1000000,100")*len(questions))
 	for ; count < len(questions) && len(ops) < lineBytes; count++ {
 		q := questions[count]
-		n, isKnown := p.known[q.op]
-		if !isKnown {
-			n = len(p.known)
-			p.known[q.op] = n
-			ops = fmt.Appendf(ops, ",[%s]", p.ops[q.op].text)
+		op := &p.ops[q.op]
+		if !op.isSent {
+			op.number, op.isSent = p.sent, true
+			p.sent++
+			ops = append(append(append(ops, ",["...), op.text...), ']')
 		}
 		pairs = strconv.AppendInt(append(pairs, ','), int64(q.state), 10)
-		pairs = strconv.AppendInt(append(pairs, ','), int64(n), 10)
+		pairs = strconv.AppendInt(append(pairs, ','), int64(op.number), 10)
 	}
 	return fmt.Appendf(nil, `{"first":%d,"operations":[%s],"steps":[%s]}`, first, ops[min(1, len(ops)):], pairs[1:]), count
 }

@@ -88,6 +88,8 @@ func (o *oracle) keys() []*key {
 func (o *oracle) checkAll(ctx context.Context, keys []*key) {
 	var anyIllegal atomic.Bool
 	decide := func(k *key, bytes int64) {
+		o.countSearch(1)
+		defer o.countSearch(-1)
 		goesOn := func(steps int) bool {
 			k.abandoned = steps > patientSteps+stepsPerCall*len(k.calls) && anyIllegal.Load()
 			return !k.abandoned
