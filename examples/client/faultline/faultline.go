@@ -5,6 +5,7 @@
 package faultline
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"context"
@@ -1159,8 +1160,11 @@ func serve(first message, library string, connect func(Cluster) error, perform p
 	serveOneOf([]program{{first: first, connect: connect, perform: perform}})
 }
 
+// pipeBytes is what a pipe holds on Linux.
+const pipeBytes = 64 << 10
+
 func serveOneOf(all []program) {
-	in, out := json.NewDecoder(os.Stdin), &output{to: json.NewEncoder(os.Stdout)}
+	in, out := bufio.NewReaderSize(os.Stdin, pipeBytes), &output{to: json.NewEncoder(os.Stdout)}
 	fmt.Fprintln(os.Stdout) // the program may have printed half a line
 	os.Stdout = os.Stderr
 	var hello struct {
@@ -1168,7 +1172,9 @@ func serveOneOf(all []program) {
 		TTL, Timeout float64
 		Probe        bool
 	}
-	if err := in.Decode(&hello); err != nil {
+	next := func() (json.RawMessage, error) { return in.ReadBytes('\n') }
+	first, err := next()
+	if err = cmp.Or(err, json.Unmarshal(first, &hello)); err != nil {
 		log.Fatalf("start this program with: faultline run --client (%v)", err)
 	}
 	p := all[max(0, slices.IndexFunc(all, func(p program) bool { return slices.Contains(p.workloads, hello.Workload) }))]
@@ -1182,7 +1188,7 @@ func serveOneOf(all []program) {
 		}
 		out.answer(message{"ready": true})
 	}
-	for line, err := range Requests(in, out.tell) {
+	for line, err := range requestsFrom(next, out.tell) {
 		id, f, r, malformed := parse(line)
 		if err = cmp.Or(err, malformed); err != nil {
 			log.Fatalf("cannot read the next operation: %v", err)
@@ -1205,7 +1211,16 @@ func serveOneOf(all []program) {
 	}
 }
 
+// stepsPattern matches a call "(steps)" up to its argument, which is too long to be read once more.
+var stepsPattern = regexp.MustCompile(`^\{"id":(\d+),"f":"\(steps\)","value":`)
+
 func parse(request json.RawMessage) (id int64, f string, r Request, err error) {
+	const longestHead = 64
+	if head := stepsPattern.FindSubmatch(request[:min(len(request), longestHead)]); head != nil {
+		id, err = strconv.ParseInt(string(head[1]), 10, 64)
+		argument := bytes.TrimSuffix(bytes.TrimSpace(request[len(head[0]):]), []byte("}"))
+		return id, "(steps)", Request{Argument: JSON(argument)}, err
+	}
 	var line struct {
 		ID             int64
 		F, Key         string
@@ -1224,9 +1239,7 @@ func parse(request json.RawMessage) (id int64, f string, r Request, err error) {
 	if !bytes.HasPrefix(line.Value, []byte("{")) {
 		into = &v.Value
 	}
-	if line.F != "(steps)" { // which is long, and has none of these fields
-		_ = json.Unmarshal(line.Value, into) // a value of another form is only in Argument
-	}
+	_ = json.Unmarshal(line.Value, into) // a value of another form is only in Argument
 	r = Request{Key: line.Key, Owner: v.Owner, Candidate: v.Candidate, Value: strconv.FormatInt(v.Value, 10), TTL: seconds(v.TTL), Wait: seconds(v.Wait)}
 	r.Amount, r.Shared, r.Nested, r.Fixture = v.Value, v.Shared, v.Nested, line.Fixture
 	r.Argument = JSON(line.Value)
@@ -1292,6 +1305,16 @@ func (o *output) send(m message) {
 // Requests yields faultline's operations until the input ends. Meanwhile it answers each question for a stack, with
 // the lines at which the loop's body waits for a store. Only code that speaks the protocol without Serve needs it.
 func Requests(in *json.Decoder, send func(map[string]any)) iter.Seq2[json.RawMessage, error] {
+	return requestsFrom(func() (line json.RawMessage, _ error) {
+		err := in.Decode(&line)
+		return line, err
+	}, send)
+}
+
+// A lineReader returns faultline's next line.
+type lineReader func() (json.RawMessage, error)
+
+func requestsFrom(next lineReader, send func(map[string]any)) iter.Seq2[json.RawMessage, error] {
 	return func(yield func(json.RawMessage, error) bool) {
 		heading, _, _ := strings.Cut(string(debug.Stack()), "[")
 		operations, done := make(chan json.RawMessage), make(chan struct{})
@@ -1299,7 +1322,7 @@ func Requests(in *json.Decoder, send func(map[string]any)) iter.Seq2[json.RawMes
 		var err error
 		go func() {
 			defer close(operations)
-			err = readRequests(in, operations, done, func(number int64) {
+			err = readRequests(next, operations, done, func(number int64) {
 				send(message{"stack": number, "frames": callersOfDriver(stackOf(heading))})
 			})
 		}()
@@ -1314,10 +1337,10 @@ func Requests(in *json.Decoder, send func(map[string]any)) iter.Seq2[json.RawMes
 	}
 }
 
-func readRequests(in *json.Decoder, to chan<- json.RawMessage, done <-chan struct{}, sendStack func(int64)) error {
+func readRequests(next lineReader, to chan<- json.RawMessage, done <-chan struct{}, sendStack func(int64)) error {
 	for {
-		var line json.RawMessage
-		if err := in.Decode(&line); err != nil {
+		line, err := next()
+		if err != nil {
 			return err
 		}
 		var question struct{ Stack int64 }
