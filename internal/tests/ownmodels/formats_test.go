@@ -254,6 +254,7 @@ func TestOwnModelsHaveTheGuardsOfBuiltInOnes(t *testing.T) {
 	event := func(time, process int, typ, f, value string) string {
 		return fmt.Sprintf(`{"time":%d,"process":%d,"type":%q,"f":%q,"value":%s}`+"\n", time, process, typ, f, value)
 	}
+	model := keyValueModel(t)
 	for text, want := range map[string]string{
 		serial(`put "a" "a"; get null "a"`):                 "valid",
 		serial(`put "a" ?; get null ?`):                     "unknown: no operation succeeded",
@@ -268,6 +269,6 @@ func TestOwnModelsHaveTheGuardsOfBuiltInOnes(t *testing.T) {
 			event(2, 1, "ok", "get", `""`) + event(2, 0, "invoke", "get", "null") + event(3, 0, "ok", "get", `""`): "unknown: record more precise times",
 	} {
 		path := write(t, t.TempDir(), "h.jsonl", text)
-		expect(t, text, check(t, path, recorded.Options{Client: inGo("key-value")}), want)
+		expect(t, text, check(t, path, recorded.Options{Client: model}), want)
 	}
 }

@@ -126,24 +126,8 @@ func goModels(arguments []string) map[string]interface{ Serve() } {
 			}
 			return found
 		}},
-		"key-value": keyValue(),
-		"mailbox":   mailbox(arguments),
+		"mailbox": mailbox(arguments),
 	}
-}
-
-// keyValue is the model of Porcupine's key-value logs.
-func keyValue() faultline.Workload[string] {
-	step := func(text string, op faultline.Op) (string, any) {
-		value := op.Argument.String()
-		switch op.F {
-		case "put":
-			return value, value
-		case "append":
-			return text + value, value
-		}
-		return text, text
-	}
-	return faultline.Workload[string]{ByKey: true, Reads: []string{"get"}, Step: step}
 }
 
 // mailbox is a model whose three operations can have any names. See mailboxStep.

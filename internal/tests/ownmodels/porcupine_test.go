@@ -12,6 +12,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/speed"
 	"github.com/faultline-dev/faultline/recorded"
@@ -29,10 +30,20 @@ func keyValueLogs(tb testing.TB) map[string]string {
 	return logs
 }
 
+// keyValueModel builds the model of these logs as a user would, and returns its command. The test's own binary would
+// need longer to start than a small log needs for its check.
+func keyValueModel(tb testing.TB) string {
+	tb.Helper()
+	program := filepath.Join(tb.TempDir(), "keyvalue")
+	run(tb, "", "go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "./testdata/keyvalue")
+	return shell.Quote(program)
+}
+
 func TestPorcupinesLogsGetTheirVerdicts(t *testing.T) {
 	scope.Slow(t)
+	model := keyValueModel(t)
 	for path, want := range keyValueLogs(t) {
-		expect(t, path, check(t, path, recorded.Options{Client: inGo("key-value")}), want)
+		expect(t, path, check(t, path, recorded.Options{Client: model}), want)
 	}
 }
 
@@ -82,13 +93,13 @@ func timeOfPorcupine(b *testing.B, path string) (time.Duration, bool) {
 // logs. Faultline's time includes the program's start, reading the file, and finding the witnesses.
 func BenchmarkOwnModelInGo(b *testing.B) {
 	const allowedRatio, rounds = 20, 5
-	logs := keyValueLogs(b)
+	logs, model := keyValueLogs(b), keyValueModel(b)
 	var ratios []float64
 	for range rounds {
 		var ours, theirs time.Duration
 		for path, want := range logs {
 			began := time.Now()
-			got := check(b, path, recorded.Options{Client: inGo("key-value")})
+			got := check(b, path, recorded.Options{Client: model})
 			own := time.Since(began)
 			plain, legal := timeOfPorcupine(b, path)
 			if !strings.HasPrefix(got, want) || legal != (want == "valid") {

@@ -120,23 +120,23 @@ func TestAModelInPythonAgreesWithItsTwinInGo(t *testing.T) {
 // BenchmarkUserModel compares the check with a model in Python, including the program's start, with plain Porcupine
 // and the same model in Go. With unique arguments, remembering a change's steps saves nothing on another key.
 func BenchmarkUserModel(b *testing.B) {
-	const allowedRatio = 10
+	const allowedRatio, rounds = 10, 9
 	program := ticketsProgram(b, 1)
 	for name, unique := range map[string]bool{"few arguments": false, "unique arguments": true} {
 		b.Run(name, func(b *testing.B) {
 			h := tickets.History(rand.New(rand.NewPCG(1, 0)), tickets.Shape{Ops: 100_000, Keys: 100, Clients: 5, Unique: unique})
-			var inPython, inGo time.Duration
-			for b.Loop() {
+			var inPython, inGo []time.Duration
+			for range rounds {
 				began := time.Now()
 				r := usermodel.New(program, checker.Budget{}).Check(b.Context(), h)
 				between := time.Now()
 				if legal := byPorcupine(h); !legal || r.Verdict != checker.Valid {
 					b.Fatal(legal, r)
 				}
-				inPython, inGo = inPython+between.Sub(began), inGo+time.Since(between)
+				inPython, inGo = append(inPython, between.Sub(began)), append(inGo, time.Since(between))
 			}
-			b.ReportMetric(inGo.Seconds()/float64(b.N), "s-porcupine")
-			speed.AtMost(b, "a model in Python with "+name, allowedRatio, float64(inPython)/float64(inGo), "times-porcupine")
+			b.Logf("%v; Porcupine %v", inPython, inGo)
+			speed.AtMost(b, "a model in Python with "+name, allowedRatio, speed.MedianRatio(inPython, inGo), "times-porcupine")
 		})
 	}
 }
