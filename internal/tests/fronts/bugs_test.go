@@ -36,16 +36,13 @@ func plants() []plant {
 	// Clients that were redirected to it can write elsewhere only after their timeout.
 	const asleep = replaced + time.Second
 	wakesAlone := atEachNode(step{"pause", asleep}, step{"partition", asleep + 500*time.Millisecond})
-
-	// Two of the three nodes leave at once, again and again, while each node in turn is cut off.
-	churn := strings.Replace(cutOff, "steps: [", "steps: [{fault: member, arg: replace, opts: {on: majority, every: 50ms}, at: 0s, for: 10s}, ", 1)
 	return []plant{
 		{bug: "cas-not-atomic", workloads: register, faults: "none", keys: 1, busy: true, expose: withCAS},
 		{bug: "follower-read", workloads: direct, faults: "partition", expose: forwarding},
 		{bug: "ack-before-commit", workloads: register, plan: cutOff, busy: true},
 		{bug: "commit-no-quorum", workloads: direct, plan: cutOff, busy: true},
 		{bug: "stale-read", workloads: register, plan: wakesAlone, busy: true},
-		{bug: "one-phase-membership", workloads: register, plan: churn, expose: withMembers},
+		{bug: "one-phase-membership", workloads: register, plan: leftAlone(), expose: withMembers},
 		{bug: "start-needs-snapshot", workloads: all, faults: "kill"},
 	}
 }
@@ -126,6 +123,30 @@ func atEachNode(together ...step) string {
 			longest = max(longest, s.lasts)
 		}
 		at += longest + calm
+	}
+	return fmt.Sprintf("{time: %v, steps: [%s]}", at, strings.Join(steps, ", "))
+}
+
+// leftAlone returns a schedule that removes n2 and n3 at once, and cuts n1 off while they are out.
+// A leader n1 with the bug commits that change alone, so the others elect a second leader.
+func leftAlone() string {
+	const (
+		// The first round makes n1 the leader, if it was not. The third is a reserve.
+		rounds = 3
+		// This is enough for the removal.
+		cutAfter = 200 * time.Millisecond
+		// In this time, the nodes are added again and catch up.
+		calm = 1200 * time.Millisecond
+		out  = 1500 * time.Millisecond
+
+		removal = "{fault: member, arg: remove, targets: [n2, n3], at: %v, for: %v}"
+		cut     = "{fault: partition, targets: [n1], at: %v, for: 1s}"
+	)
+	var steps []string
+	at := calm
+	for range rounds {
+		steps = append(steps, fmt.Sprintf(removal, at, out), fmt.Sprintf(cut, at+cutAfter))
+		at += out + calm
 	}
 	return fmt.Sprintf("{time: %v, steps: [%s]}", at, strings.Join(steps, ", "))
 }
