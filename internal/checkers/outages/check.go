@@ -26,8 +26,8 @@ func Check(r *Report, overloaded bool) checker.Result {
 	case worst.Length() > r.Limit:
 		return tooLong(worst, fmt.Sprintf("The limit is %v.", r.Limit), overloaded)
 	case r.AtMost > r.Limit:
-		result.Reason = fmt.Sprintf("an outage may have lasted %s, but the clients did not try to write all that time: "+
-			"raise --rate or --time", phrase.Seconds(r.AtMost))
+		result.Reason = fmt.Sprintf("an outage may have lasted %s, but the clients did not try to write all that time, "+
+			"or stayed at a node outside the healthy majority: raise --rate or --time, or let them reconnect", phrase.Seconds(r.AtMost))
 	default:
 		result.Verdict = checker.Valid
 	}

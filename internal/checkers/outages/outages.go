@@ -73,7 +73,7 @@ func (o Outage) Length() time.Duration { return o.To - o.From }
 type Report struct {
 	// Longest has the longest outages, the longest first.
 	Longest []Outage `json:"longest"`
-	// AtMost is how long an outage can have lasted, if it went on while no client tried to write.
+	// AtMost is how long an outage can have lasted, if it went on while no client tried to write at the majority.
 	AtMost time.Duration `json:"at_most_ns"`
 	// Usual is the longest outage that fail-overs explain.
 	Usual time.Duration `json:"usual_ns"`
@@ -185,12 +185,10 @@ func longestOf(all []Outage) []Outage {
 // stay the same, since each change of it can rightly need an election.
 func (r Run) longestIn(g gap, health timeline, majorities []nodeSet) (longest Outage, atMost time.Duration) {
 	for _, majority := range majorities {
+		toMajority := func(w write) bool { return majority.has(w.node) }
 		for _, healthy := range health.periodsOf(majority, g.period) {
-			tried, untilLast := g.longestTried(majority, healthy)
-			if tried.length() >= Shortest { // it may have gone on after the clients had stopped
-				untilLast.to = min(healthy.to, g.to)
-			}
-			atMost = max(atMost, untilLast.length())
+			atMost = max(atMost, g.longestPossible(majority, healthy))
+			tried, _ := g.longestTried(toMajority, healthy)
 			if tried.length() > longest.Length() {
 				longest = Outage{From: tried.from, To: tried.to, Nodes: majority.names(r.Nodes), NextWrite: g.nextWrite}
 			}

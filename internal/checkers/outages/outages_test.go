@@ -91,6 +91,19 @@ func TestALimitIsMetOnlyIfTheClientsHaveShownIt(t *testing.T) {
 	}
 }
 
+func TestALimitIsNotMetWhileClientsWriteToAPrimaryThatIsCutOff(t *testing.T) {
+	t.Parallel()
+	for _, write := range []string{"write", "write?", "write!"} {
+		text := "1 n2 write k 1; 2-20 partition n1; " + tries(2, 11, "n2>n1 "+write+" k 1") + "12 n2 write k 2"
+		report := runOf(t, text).Measure(t.Context())
+		report.Limit = seconds(5)
+		got := Check(report, false)
+		if got.Verdict != checker.Unknown || report.AtMost != seconds(10) {
+			t.Errorf("%s: got %+v for %+v", write, got, report)
+		}
+	}
+}
+
 func TestAPromptRecoveryShowsThatTheMachineDidNotCauseAStall(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -20,7 +20,8 @@ const writingKinds = "write cas set delete add remove insert append enqueue send
 // A write is an operation that needs the system to take a write.
 type write struct {
 	invoked, done time.Duration
-	node          int // the position in Run.Nodes, or -1
+	// node has got the write, from a client of the node home. Both are positions in Run.Nodes, or -1.
+	node, home int
 	// served is set if the write succeeded. A primary that is cut off from a majority does not serve, even if it
 	// acknowledges writes.
 	served bool
@@ -38,7 +39,8 @@ func (r Run) writes(health timeline) writesSince {
 	}
 	isWrite, leastSide := r.Writing(), min(r.Needed, len(r.Nodes)/2+1)
 	writeOf := func(op int) write {
-		w := write{invoked: h.Invoke(op), done: min(h.Done(op), end), node: positions[h.ServerID(op)], served: Served(h, op)}
+		w := write{invoked: h.Invoke(op), done: min(h.Done(op), end), served: Served(h, op)}
+		w.node, w.home = positions[h.ServerID(op)], positions[h.NodeID(op)]
 		if w.served && w.node >= 0 {
 			w.served = health.at(w.done).sideOf(w.node, health.all).size() >= leastSide
 		}
@@ -138,14 +140,25 @@ func gapsBetween(writes iter.Seq[write]) (gaps []gap) {
 	return gaps
 }
 
-// longestTried returns the longest part of the gap in which clients of some nodes kept trying to write. It also
-// returns the time from their first try to their last one. A write that began before the nodes were healthy does
+// longestPossible returns how long an outage of a majority can have lasted in the gap. That includes the time in
+// which its clients wrote to other nodes: either the system has sent them there, or they have failed to move.
+func (g gap) longestPossible(majority nodeSet, healthy period) time.Duration {
+	toOrFrom := func(w write) bool { return majority.has(w.node) || majority.has(w.home) }
+	tried, untilLast := g.longestTried(toOrFrom, healthy)
+	if tried.length() >= Shortest { // it may have gone on after the clients had stopped
+		untilLast.to = min(healthy.to, g.to)
+	}
+	return untilLast.length()
+}
+
+// longestTried returns the longest part of the gap in which the writes that count kept coming. It also
+// returns the time from the first of them to the last one. A write that began before the nodes were healthy does
 // not count, since it may hang on a connection that a fault has broken.
-func (g gap) longestTried(nodes nodeSet, healthy period) (longest, untilLast period) {
+func (g gap) longestTried(counts func(write) bool, healthy period) (longest, untilLast period) {
 	var current period
 	begun := false
 	for _, w := range g.pending {
-		if !nodes.has(w.node) || w.invoked < healthy.from || w.invoked >= healthy.to {
+		if !counts(w) || w.invoked < healthy.from || w.invoked >= healthy.to {
 			continue
 		}
 		tried := period{max(w.invoked, g.from), min(w.done, g.to, healthy.to)}

@@ -3,6 +3,7 @@
 //
 //	1 n1 write k 7        n1 acknowledges the value 7 for the key k; "write?" has an unknown outcome, "write!" fails
 //	2-2.5 n2 read k null  values are JSON
+//	2 n2>n1 write k 8     a client of n2 writes at n1
 //	3-8 kill n1+n2        a fault that took effect, with its targets; "kill?" did not
 //	5 promoted n2
 //	0-3 n2 follows n1
@@ -75,9 +76,10 @@ func operation(tb testing.TB, p history.Process, words []string, from, to time.D
 		tb.Fatal(err)
 	}
 	f := strings.TrimRight(words[1], "?!")
-	invoke := history.Event{Time: from, Process: p, Node: words[0], F: f, Key: words[2], Value: evidence.JSON(value)}
+	node, server, _ := strings.Cut(words[0], ">")
+	invoke := history.Event{Time: from, Process: p, Node: node, F: f, Key: words[2], Value: evidence.JSON(value)}
 	done := invoke
-	done.Time = to
+	done.Time, done.Server = to, server
 	done.Type = map[string]history.Type{"": history.OK, "?": history.Info, "!": history.Fail}[words[1][len(f):]]
 	switch f {
 	case "read", "get", "dequeue":

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/faultline-dev/faultline/internal/checkers/outages"
 )
 
 // spread summarizes one value of each run; n is their number.
@@ -50,4 +52,12 @@ func round(f float64) string {
 	}
 	two, _ := strconv.ParseFloat(strconv.FormatFloat(f, 'g', 2, 64), 64) // it parses what it has formatted
 	return strconv.FormatFloat(two, 'f', -1, 64)
+}
+
+// outageText returns the measured outages, or their upper bound if the clients may have missed a longer one.
+func (c *profile) outageText() string {
+	if c.possibleOutage-c.outage.most >= outages.Shortest {
+		return "at most " + Duration(c.possibleOutage)
+	}
+	return c.outage.String()
 }

@@ -8,6 +8,18 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
+func TestAnOutageThatNoClientHasMeasuredIsNotZero(t *testing.T) {
+	t.Parallel()
+	for atMost, want := range map[time.Duration]string{100 * time.Millisecond: "0 s", 3 * time.Second: "at most 3 s"} {
+		r := cutOffRun(t)
+		r.Outages = &rundir.Outages{AtMost: atMost}
+		row := New([]Config{{"a", []Run{r}}}).Table()[1]
+		if got := row[len(row)-2]; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestAPartialPartitionGetsAColumn(t *testing.T) {
 	t.Parallel()
 	run := func(sides string, partial time.Duration) []Run {

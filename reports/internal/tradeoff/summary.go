@@ -352,7 +352,7 @@ func (p *Picture) Table() [][]string {
 		for _, cell := range s.Rows[i].Cells {
 			row = append(row, strings.TrimSuffix(cell.Text+", "+cell.Detail, ", "))
 		}
-		rows = append(rows, append(row, c.outage.String(), c.latency.String()))
+		rows = append(rows, append(row, c.outageText(), c.latency.String()))
 	}
 	return rows
 }

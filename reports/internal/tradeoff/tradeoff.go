@@ -122,6 +122,7 @@ type profile struct {
 	// These come only from the calm runs.
 	available                  availability
 	outage, latency, staleness spread
+	possibleOutage             time.Duration // the longest one that the runs do not rule out
 
 	// Anomalies come from all runs.
 	stale, lost int
@@ -200,6 +201,7 @@ func (p *Picture) measure(c *profile) {
 	for _, r := range c.calm {
 		if r.Outages != nil {
 			outages = append(outages, r.Outages.Worst().Length())
+			c.possibleOutage = max(c.possibleOutage, r.Outages.AtMost)
 		}
 		latency := p.latencyOf(r)
 		if latency > 0 {
