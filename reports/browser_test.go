@@ -340,6 +340,16 @@ func TestComparisonInABrowser(t *testing.T) {
 				if (r.left < s.right && s.left < r.right && r.top < s.bottom && s.top < r.bottom) out.push(a.innerText + ' overlaps ' + b.innerText);
 			}));
 			if (all('.cmp td a, .chip').some(a => !a.href)) out.push('a cell has no link');`)
+		report(t, ctx, l.name, `
+			const table = document.querySelector('.summary'), narrow = table.cloneNode(true);
+			narrow.style.width = '1px'; // as if it had many columns
+			const name = narrow.querySelector('.chip span');
+			name.textContent = 'linearizable';
+			table.after(narrow);
+			const word = document.createRange();
+			word.selectNodeContents(name);
+			if (innerWidth > 760 && word.getClientRects().length > 1) out.push('the table breaks a word');
+			narrow.remove();`)
 	}
 	links := eval[[]string](t, ctx, `[...new Set([...document.querySelectorAll('a[href]')].map(a => a.getAttribute('href')))]`)
 	for _, link := range links {
