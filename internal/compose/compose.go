@@ -112,7 +112,7 @@ func Load(ctx context.Context, c clients.Compose, values map[string]string, port
 		p.Services = append(p.Services, s)
 	}
 	for _, s := range p.Services {
-		src.hidden = append(src.hidden, s.redisPassword())
+		src.hidden = append(src.hidden, s.serverPasswords()...)
 	}
 	p.variables, p.Secrets = src.variables, src.secrets()
 	if refused != nil {

@@ -218,3 +218,18 @@ services:
 		Files: []string{"x"}, Clients: []string{"main"}, Jobs: []string{"cluster-init"}, Omit: []string{"charts"},
 	})
 }
+
+func TestEachPasswordOfAServerIsHidden(t *testing.T) {
+	p := load(t, clients.Compose{Clients: []string{"redis"}}, `
+services:
+  redis:
+    image: redis
+    command: redis-server /redis.conf --masterauth in-a-flag --requirepass $$EXPANDED
+    environment: {REDIS_MASTER_PASSWORD: in-a-variable, ALLOW_EMPTY_PASSWORD: "yes", REDIS_ARGS: --primaryauth in-arguments}
+    volumes: [./redis.conf:/redis.conf]
+  sentinel:
+    image: redis
+    command: [sh, -c, 'echo "sentinel auth-pass main in-a-script" > s.conf; redis-sentinel s.conf']
+`, "redis.conf", "# requirepass is described here\nrequirepass \"in-file\"\n")
+	same(t, "secrets", p.Secrets, []string{"in-a-variable", "in-arguments", "in-a-script", "in-a-flag", "in-file"})
+}

@@ -42,17 +42,25 @@ func (s *Service) redisPassword() string {
 	if given != nil && !strings.HasPrefix(given[1], "$") { // the container's shell expands $REDIS_PASSWORD
 		return given[1]
 	}
+	for _, text := range s.fileTexts() {
+		if all := requirePassLine.FindAllStringSubmatch(text, -1); all != nil {
+			return all[len(all)-1][1]
+		}
+	}
+	return cmp.Or(s.Env["REDIS_PASSWORD"], s.Env["VALKEY_PASSWORD"])
+}
+
+// fileTexts returns the content of the small files that a service mounts.
+func (s *Service) fileTexts() (texts []string) {
 	for _, c := range s.Copies {
 		text := c.Content
 		if info, err := os.Stat(c.Path); err == nil && info.Mode().IsRegular() && info.Size() <= maxFileSize {
 			content, _ := os.ReadFile(c.Path) // the run reports a file that it cannot copy
 			text = string(content)
 		}
-		if all := requirePassLine.FindAllStringSubmatch(text, -1); all != nil {
-			return all[len(all)-1][1]
-		}
+		texts = append(texts, text)
 	}
-	return cmp.Or(s.Env["REDIS_PASSWORD"], s.Env["VALKEY_PASSWORD"])
+	return texts
 }
 
 // guessLogin reads the variables from which the usual images of a protocol's servers create their first user.

@@ -18,6 +18,11 @@ const shortestSecret = 4
 
 var (
 	secretName = regexp.MustCompile(`(?i)pass|secret|token|key|credential|auth|cookie|salt|licen[sc]e|_pwd?($|_)`)
+	// serverPassword matches a password of Redis or Sentinel in a file, a flag, or a script that writes the file.
+	serverPassword = regexp.MustCompile(`(?i)\b(?:requirepass|masterauth|primaryauth|sentinel-pass|auth-pass[ \t]+\S+)[ \t]+['"]?([^\s'"$<][^\s'";]*)`)
+	// serverPasswordName matches the variables in which the images of Redis, etcd and ZooKeeper take a password.
+	serverPasswordName = regexp.MustCompile(`^(REDIS|VALKEY|ETCD|ZOO)_\w*PASSWORDS?$`)
+	commentLine        = regexp.MustCompile(`(?m)^[ \t]*#.*`)
 	// urlPassword matches the password in scheme://user:password@host.
 	urlPassword = regexp.MustCompile(`://[^/:@\s]*:([^/@\s]+)@`)
 	// plainValue matches the values of switches, such as AUTH_ENABLED.
@@ -36,6 +41,24 @@ func (src *source) remember(name, value string) {
 	for _, match := range urlPassword.FindAllStringSubmatch(value, -1) {
 		src.hidden = append(src.hidden, match[1])
 	}
+}
+
+// serverPasswords returns the passwords that the Compose file itself, or a mounted file, gives to a known server.
+// Sentinel logs its commands, and a server prints a line that it refuses.
+func (s *Service) serverPasswords() (all []string) {
+	texts := append(s.fileTexts(), strings.Join(slices.Concat(s.Entrypoint, s.Command), " "))
+	for name, value := range s.Env {
+		texts = append(texts, value) // such as REDIS_ARGS
+		if serverPasswordName.MatchString(name) && !plainValue.MatchString(value) {
+			all = append(all, value)
+		}
+	}
+	for _, text := range texts {
+		for _, match := range serverPassword.FindAllStringSubmatch(commentLine.ReplaceAllString(text, ""), -1) {
+			all = append(all, match[1])
+		}
+	}
+	return all
 }
 
 // environment sets the variables of a service.
