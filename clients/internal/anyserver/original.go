@@ -62,6 +62,11 @@ func (b *binding) recognize(s clients.System, ownReady readiness) clients.System
 	} else {
 		s.Guide.PromiseSource = nil
 	}
+	for _, timer := range found.Timers {
+		if len(Options(s.Options, timer.Name)) == 0 {
+			s.Options = append(slices.Clip(s.Options), timer)
+		}
+	}
 	return withConfig(s, found)
 }
 
