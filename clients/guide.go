@@ -28,7 +28,7 @@ type Guide struct {
 	// Safeguards returns what these options promise about a primary that is cut off. It may be nil.
 	Safeguards func(o options.Values) []Safeguard
 	// FromConfig returns the settings in the option config on which Risks or System.Promise depend, for servers that
-	// cannot be asked for them. The answer of System.ServerSettings wins. FromConfig may be nil.
+	// do not report them. The answer of System.ServerSettings wins. FromConfig may be nil.
 	FromConfig func(o options.Values) options.Values
 	// Avoids has, for some values of Path.Way, options under which nodes do not take that way. For example, a node that
 	// lags then catches up from the log instead of a snapshot. Experiments use them to tell what an anomaly needs.

@@ -162,7 +162,7 @@ const usualDownAfter, usualNodeTimeout = 30_000, 15_000
 // downAfter returns how long the sentinels wait for a silent primary.
 func (d *deployment) downAfter() time.Duration {
 	_, text, _ := strings.Cut(d.ofSentinel.Value("sentinel down-after-milliseconds"), " ")
-	given, _ := strconv.Atoi(text) // the sentinel reports a mistake
+	given, _ := strconv.Atoi(text) // the sentinel reports a wrong value
 	return time.Duration(cmp.Or(given, usualDownAfter)) * time.Millisecond
 }
 

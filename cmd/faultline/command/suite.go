@@ -165,7 +165,7 @@ func readSuites(env *Env, f *suiteFlags, paths []string) ([]suites.Suite, error)
 		if err == nil {
 			err = chosen.Validate(env.Lab)
 		}
-		if len(f.opts) == 0 { // an option is a mistake only if no case of the whole suite takes it
+		if len(f.opts) == 0 { // an option is wrong only if no case of the whole suite takes it
 			s = chosen
 		}
 		if err == nil && f.examining.Against != "" {

@@ -78,7 +78,7 @@ func (all Lines) Value(key string) string {
 	return l.Value
 }
 
-// Number returns the value of a key, or `usual` if that is no number. The server then reports the mistake.
+// Number returns the value of a key, or `usual` if that is no number. The server then reports the wrong value.
 func (all Lines) Number(key string, usual int) int {
 	n, err := strconv.Atoi(all.Value(key))
 	if err != nil {
