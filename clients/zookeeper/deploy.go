@@ -117,8 +117,9 @@ func (d *deployment) system(account conffile.Account) clients.System {
 	if takes > time.Minute {
 		about.ForOutage = d.shorterTimers()
 	}
+	about.Session = d.session(tick)
 	s := deployed.System(System(), about, len(d.servers), "ttl-nodes")
-	deployed.SetDefault(s, "session", d.session(tick).String()).Max = ""
+	deployed.SetDefault(s, "session", about.Session.String()).Max = ""
 	s.Pod, s.Failover, s.Members = d.pod, clients.Takes(takes), nil
 	s.Check = func(o options.Values) error { return cmp.Or(tunings().Check(o), offer().Check(o)) }
 	s.Formed = formed.ByViewsOrKey(func(ctx context.Context, t clients.Target) (formed.View, error) {

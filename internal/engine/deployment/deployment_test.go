@@ -143,3 +143,17 @@ func TestAnOutageWithoutAVerdictIsExaminedButIsNoRisk(t *testing.T) {
 		}
 	}
 }
+
+func TestARestartLastsUntilLostSessionsHaveExpired(t *testing.T) {
+	s := Subject{Servers: []string{"n1", "n2", "n3"}, Workloads: Workloads()}
+	s.About.Session, s.About.EmptyDisk.Fault = 10*time.Second, "erase"
+	var long []string
+	for _, situation := range s.Situations() {
+		if strings.Contains(situation.Test.Plan, "for: 17s") {
+			long = append(long, situation.Name)
+		}
+	}
+	if got := strings.Join(long, "; "); got != "the leader restarts at once; a node loses its disk" {
+		t.Errorf("these situations outlast a session: %q", got)
+	}
+}

@@ -87,15 +87,22 @@ func (s Subject) timed(name, fault string, lasts time.Duration) Situation {
 	}
 	at, rest, fields := before, after, ""
 	switch {
-	case strings.HasPrefix(fault, "restart"): // it counts as tested only if a write succeeds before its end
-		lasts, rest = after+brief, time.Second
+	case strings.HasPrefix(fault, "restart"):
+		lasts, rest = s.untilAllWork(), time.Second
 	case fault == "erase": // an empty primary would empty its replicas, as the situation of its restart shows
+		lasts, rest = s.untilAllWork(), time.Second
 		fields = fmt.Sprintf(", targets: [%s]", s.Servers[len(s.Servers)-1])
 	case strings.HasPrefix(fault, "member"):
 		at, fields = settled, ", opts: {on: one, every: 1h}"
 	}
 	t.Plan = fmt.Sprintf("{time: %v, steps: [{fault: %q, at: %v, for: %v%s}]}", at+lasts+rest, fault, at, lasts, fields)
 	return Situation{Name: name, Test: t}
+}
+
+// untilAllWork returns the length of a fault whose node starts again at once. Such a fault counts as tested only if
+// each kind of operation succeeds before its end, and lost sessions can block every lock until they expire.
+func (s Subject) untilAllWork() time.Duration {
+	return min(after+max(brief, s.About.Session), outageMax)
 }
 
 // withoutLeader keeps the leader away until another node must have taken over.
