@@ -36,6 +36,15 @@ func (a *acceptance) accepts(r rundir.Results) bool {
 	return a != nil && r.Verdict == checker.Invalid && len(r.Classes) > 0 && len(a.known.New(a.situation, r)) == 0
 }
 
+// neverServes reports whether a deployment has not started, or takes no writes although nothing fails. The other
+// situations could then only show the same.
+func (s Suite) neverServes(o Outcome) bool {
+	if s.survey == nil || s.Cases[o.Case].Name != deployment.Calm {
+		return false
+	}
+	return o.State == Untested || o.State != Expected && o.Results.Outages.Notable()
+}
+
 // ForDeployment returns the suite that tries what happens in production on an operator's deployment. t names the system
 // with its Config, or a system file whose Compose services run Redis, ZooKeeper or etcd. Those services are started once,
 // to measure their fail-over. known is a file of accepted risks, or "".

@@ -90,8 +90,7 @@ func Execute(ctx context.Context, s Suite, o Options) []Outcome {
 		wg.Go(func() {
 			for i := range work {
 				x.one(ctx, i)
-				cannotStart := s.survey != nil && i == 0 && x.outcomes[i].State == Untested
-				if cannotStart || o.FailFast && x.lost(x.outcomes[i].Case) {
+				if s.neverServes(x.outcomes[i]) || o.FailFast && x.lost(x.outcomes[i].Case) {
 					stop()
 				}
 			}

@@ -102,6 +102,11 @@ func rules() []conffile.Rule {
 	}
 }
 
+// isIndispensable reports whether the removal of a line would be bad advice, even if that ended an outage.
+func isIndispensable(l conffile.Line) bool {
+	return slices.Contains([]string{"appendonly", "appendfsync", "save", "cluster-enabled", "requirepass"}, l.Key)
+}
+
 // essential matches the keys whose removal does damage, or changes the deployment.
 const essential = `appendonly|appendfsync|save|min-replicas-.*|maxmemory|cluster-enabled|cluster-node-timeout|requirepass|` +
 	`masterauth|masteruser|user|sentinel (auth-.*|sentinel-.*|down-after-milliseconds|failover-timeout)`

@@ -44,6 +44,7 @@ func deploy(r clients.ConfigFiles) (clients.System, error) {
 	}
 	isForOther := func(l conffile.Line) bool { return d.isForOtherPrimary(l, f) }
 	account := r.Sort(slices.DeleteFunc(slices.Clone(f.all), isForOther), rules(), essential)
+	account.Essential = slices.DeleteFunc(account.Essential, isIndispensable)
 	for _, l := range f.all.Where(isForOther) {
 		account.Refuse(l, "a test has only one primary, "+d.primary)
 	}

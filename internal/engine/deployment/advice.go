@@ -43,7 +43,8 @@ const (
 )
 
 // Advise finds out by experiments which line prevents or limits the worst damage of a case. It first tries the fixes
-// of the causes in the report. If these do not help, it leaves out the operator's lines by halves.
+// of the causes in the report. If these do not help, it leaves out the operator's optional lines by halves,
+// and then each other line.
 func Advise(ctx context.Context, lab examine.Lab, c Case, limits Limits) (_ examine.Record, err error) {
 	scratch, err := os.MkdirTemp("", "faultline-advise-*")
 	if err != nil {
@@ -175,15 +176,39 @@ func (a *adviser) experiment(ctx context.Context) error {
 		first = append(first, a.changed)
 	}
 	err := a.bench.Run(ctx, first...)
-	spare := examine.SpareLines(a.Job)
-	if err != nil || a.rate.Hits() == 0 || a.helps() || len(spare) == 0 {
+	if err != nil || a.rate.Hits() == 0 || a.helps() {
 		return err
 	}
-	inquiry := examine.Inquiry{Base: a.rate.Recipe, Settings: spare, OnlySettings: true}
+	err = a.omit(ctx, examine.Inquiry{Settings: examine.SpareLines(a.Job)})
+	if err != nil || slices.ContainsFunc(a.needs, isBlamed) {
+		return err
+	}
+	return a.omit(ctx, examine.Inquiry{Settings: a.essentialLines(), OneByOne: true})
+}
+
+// omit repeats the case without some of the operator's lines.
+func (a *adviser) omit(ctx context.Context, inquiry examine.Inquiry) error {
+	if len(inquiry.Settings) == 0 {
+		return nil
+	}
+	inquiry.Base, inquiry.OnlySettings = a.rate.Recipe, true
 	inquiry.Rate = func() findings.Recurrence { return a.rate.Recurrence }
-	a.needs, err = a.bench.Needs(ctx, inquiry)
+	needs, err := a.bench.Needs(ctx, inquiry)
+	a.needs = append(a.needs, needs...)
 	return err
 }
+
+// essentialLines returns the lines that protect the data, but can also stop the servers, as a wrong user name does.
+// For lost data it returns none, since a deployment that cannot fail over loses no write either.
+func (a *adviser) essentialLines() []string {
+	if a.damage == lostData {
+		return nil
+	}
+	return examine.Omissions(a.system.Deployment.Essential)
+}
+
+// isBlamed reports whether the damage needs one single line.
+func isBlamed(n findings.Need) bool { return n.Answer == findings.Necessary && len(n.Settings) == 1 }
 
 func (a *adviser) helps() bool { return a.prevents() || a.limits() }
 

@@ -20,10 +20,10 @@ import (
 	workloads "github.com/faultline-dev/faultline/workloads/all"
 )
 
-const ownFile = "appendonly yes\nappendfsync everysec\nhz 20\ntimeout 5\ndatabases 4\ntcp-backlog 64\n"
+const ownFile = "appendonly yes\nappendfsync everysec\nhz 20\ntimeout 5\ndatabases 4\ntcp-backlog 64\nmaxmemory 1kb\n"
 
 // advice returns the sentences about a model of Redis with ownFile. `loses` says how many writes a run loses if its
-// server has the settings in a text. `blames` is a part of the documented behaviour that the reports name, or "".
+// server has the settings in a text, or -1 if it refuses all. `blames` is a part of the documented behaviour that the reports name, or "".
 func advice(t *testing.T, blames string, loses func(settings string) int) string {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -47,6 +47,9 @@ func advice(t *testing.T, blames string, loses func(settings string) int) string
 		if lost > 0 {
 			r = showing("set", "lost", append([]rundir.Explanation{}, why...)...)
 			r.Workloads[0].Totals = map[string]checker.Total{"lost": {Count: lost}}
+		}
+		if lost < 0 {
+			r = showing("set", "outage")
 		}
 		r.Ops.Total = 1000
 		return runner.Outcome{Results: r, Folder: t.TempDir()}, nil
@@ -82,11 +85,13 @@ func TestOnlyWhatExperimentsHaveShownIsAdvised(t *testing.T) {
 		"the fix prevents it": {documented, withLine("always", 0, 100), []string{
 			"Change redis.conf:2 “appendfsync everysec” to “appendfsync always”. That prevents it.", "Lost writes: 100.", "Lost writes: 0.",
 		}},
-		"the fix limits it":        {documented, withLine("always", 10, 100), []string{"That limits the loss", "Lost writes: 10."}},
-		"the fix hardly matters":   {documented, withLine("always", 90, 100), []string{"No setting that faultline knows helps"}},
-		"another line is to blame": {documented, withLine("timeout 5", 100, 0), []string{"Remove the line redis.conf:4 “timeout 5”. That prevents it."}},
-		"no cause is known":        {"", withLine("databases 4", 100, 0), []string{"Remove the line redis.conf:5 “databases 4”. That prevents it."}},
-		"no line is to blame":      {"", withLine("", 100, 0), []string{"No setting that faultline knows helps", "without your 4 optional lines"}},
+		"the fix limits it":                  {documented, withLine("always", 10, 100), []string{"That limits the loss", "Lost writes: 10."}},
+		"the fix hardly matters":             {documented, withLine("always", 90, 100), []string{"No setting that faultline knows helps"}},
+		"another line is to blame":           {documented, withLine("timeout 5", 100, 0), []string{"Remove the line redis.conf:4 “timeout 5”. That prevents it."}},
+		"no cause is known":                  {"", withLine("databases 4", 100, 0), []string{"Remove the line redis.conf:5 “databases 4”. That prevents it."}},
+		"an essential line stops all writes": {"", withLine("maxmemory", -1, 0), []string{"Remove the line redis.conf:7 “maxmemory 1kb”. That prevents it."}},
+		"durability is never given up":       {"", withLine("appendonly", -1, 0), []string{"No setting that faultline knows helps"}},
+		"no line is to blame":                {"", withLine("", 100, 0), []string{"No setting that faultline knows helps", "without your 4 optional lines"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := advice(t, c.blames, c.loses)

@@ -22,7 +22,7 @@ func (a *adviser) conclude() (s experiments.Summary) {
 	}
 	var blamed []string
 	for _, n := range a.needs {
-		if n.Answer == findings.Necessary && len(n.Settings) == 1 {
+		if isBlamed(n) {
 			blamed = append(blamed, n.Words())
 			s.Sentences = append(s.Sentences, a.evidence("Without "+n.Words(), "without "+n.Words(), n.Replays))
 		}
@@ -47,16 +47,18 @@ func (a *adviser) conclude() (s experiments.Summary) {
 // isExhausted reports whether the damage has shown in spite of each change that could be tried.
 func (a *adviser) isExhausted() bool {
 	fixFails := a.changed == nil || a.changed.Hits() > 0 && a.changed.Tries >= comparisons
-	linesFail := len(examine.SpareLines(a.Job)) == 0 || len(a.needs) > 0 && a.needs[0].Answer == findings.Unnecessary
+	hasLines := len(examine.SpareLines(a.Job))+len(a.essentialLines()) > 0
+	isOpen := func(n findings.Need) bool { return n.Answer != findings.Unnecessary }
+	linesFail := !hasLines || len(a.needs) > 0 && !slices.ContainsFunc(a.needs, isOpen)
 	return a.rate.Hits() > 0 && fixFails && linesFail
 }
 
 func (a *adviser) linesWords() string {
-	switch {
+	switch spare := len(examine.SpareLines(a.Job)); {
 	case a.system.Deployment.Key == nil:
 		return ", as far as it can tell: it cannot change the settings of these services"
-	case len(a.needs) > 0:
-		return ", and it also shows without your " + phrase.Plural(len(a.needs[0].Settings), "optional line")
+	case spare > 0:
+		return ", and it also shows without your " + phrase.Plural(spare, "optional line")
 	}
 	return ""
 }

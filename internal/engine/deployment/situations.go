@@ -55,6 +55,8 @@ const (
 	shortestCutOff = 12 * time.Second
 	// outageMax is the longest outage that passes as a fail-over. The slowest default, that of Sentinel, needs 35 s.
 	outageMax = 45 * time.Second
+	// calmOutageMax tells servers that refuse all writes from those that a slow disk or a fresh JVM holds up.
+	calmOutageMax = 5 * time.Second
 	// settled is when etcd first allows a change of its members.
 	settled = 6 * time.Second
 )
@@ -82,7 +84,7 @@ func (s Subject) Situations() []Situation {
 func (s Subject) timed(name, fault string, lasts time.Duration) Situation {
 	t := s.Base()
 	if fault == "" {
-		t.Nemesis, t.Time = "none", before+brief
+		t.Nemesis, t.Time, t.MaxOutage = "none", before+brief, calmOutageMax
 		return Situation{Name: name, Test: t}
 	}
 	at, rest, fields := before, after, ""

@@ -27,8 +27,8 @@ type Inquiry struct {
 	Usual    map[string]string
 	// Only limits the inquiry to one experiment, without all these kinds of faults.
 	Only []string
-	// OnlySettings limits it to the Settings.
-	OnlySettings bool
+	// OnlySettings limits it to the Settings. They are left out by halves, or with OneByOne each by itself.
+	OnlySettings, OneByOne bool
 	// Known has the results of earlier experiments on this recipe.
 	Known []findings.Need
 
@@ -55,6 +55,12 @@ func (b Bench) Needs(ctx context.Context, in Inquiry) ([]findings.Need, error) {
 func (in *Inquiry) begin(b Bench) {
 	if in.Only != nil {
 		in.ask(findings.Need{Faults: in.Only})
+		return
+	}
+	if in.OneByOne {
+		for _, setting := range in.Settings {
+			in.ask(findings.Need{Settings: []string{setting}})
+		}
 		return
 	}
 	if in.OnlySettings {

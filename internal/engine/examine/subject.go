@@ -93,12 +93,17 @@ func Stored(j job.Job, from runner.Outcome, against string) Subject {
 }
 
 // SpareLines returns a setting for each line of --config that an experiment may leave out.
-func SpareLines(j job.Job) (settings []string) {
+func SpareLines(j job.Job) []string {
 	system, _ := j.System()
 	if system.Deployment == nil {
 		return nil
 	}
-	for _, l := range system.Deployment.Spare {
+	return Omissions(system.Deployment.Spare)
+}
+
+// Omissions returns the setting that leaves out each of some lines.
+func Omissions(lines conffile.Lines) (settings []string) {
+	for _, l := range lines {
 		settings = append(settings, conffile.OmitOption+"="+l.String())
 	}
 	return settings

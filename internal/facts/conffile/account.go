@@ -42,6 +42,8 @@ func matches(keys, key string) bool { return regexp.MustCompile(`^(?:` + keys + 
 type Account struct {
 	// Used are the lines that the servers get. Spare are those of them that an experiment may leave out.
 	Used, Spare Lines
+	// Essential are other used lines. Without all of them there would be new damage, so an experiment omits only one.
+	Essential Lines
 	// Replaced are the addresses, the folders, and the settings for logs and TLS.
 	Replaced Lines
 	// Unhonoured has a sentence for each other line that the servers do not get, and for each empty file.
@@ -68,6 +70,8 @@ func (r Request) Sort(all Lines, rules []Rule, essential string) (a Account) {
 			earlier, overrides := a.Used.For(l.Node).Last(l.Key)
 			if overrides && earlier.Value != l.Value || !matches(essential, l.Key) {
 				a.Spare = append(a.Spare, l)
+			} else {
+				a.Essential = append(a.Essential, l)
 			}
 			a.Used = append(a.Used, l)
 		case rules[i].Why == "":

@@ -97,10 +97,11 @@ func TestEachLineIsUsedReplacedNamedOrOmitted(t *testing.T) {
 	}
 	rules := []conffile.Rule{{Keys: "port"}, {Keys: "include", Why: "it names a file"}}
 	a := conffile.Request{Omit: "f:6"}.Sort(all, rules, "sync")
-	got := [][]string{a.Used.Texts(), a.Spare.Texts(), a.Replaced.Texts(), a.Unhonoured}
+	got := [][]string{a.Used.Texts(), a.Spare.Texts(), a.Essential.Texts(), a.Replaced.Texts(), a.Unhonoured}
 	want := [][]string{
 		{"sync yes", "hz 10", "sync no"},
 		{"hz 10", "sync no"},
+		{"sync yes"},
 		{"port 1"},
 		{"The test runs without f:4 (include), since it names a file."},
 	}
