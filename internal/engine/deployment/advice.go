@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/engine/examine"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
@@ -99,6 +100,9 @@ func newAdviser(lab examine.Lab, c Case, limits Limits, scratch string) *adviser
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		a.measured[o.Folder] = own
+		if a.damage == longOutage && o.Verdict == checker.Unknown && meetsItsLimit(o.Outages) {
+			o.Verdict = checker.Valid // the run has answered the question, whatever else it has left untested
+		}
 		return examine.Trial{Outcome: o, Failed: failed, Match: a.matches(o.Results, failed)}, nil
 	}
 	a.bench.Counted = func(s *examine.Series, t examine.Trial) {
@@ -119,6 +123,8 @@ func newAdviser(lab examine.Lab, c Case, limits Limits, scratch string) *adviser
 	}
 	return a
 }
+
+func meetsItsLimit(o *rundir.Outages) bool { return o != nil && o.Limit > 0 && o.AtMost <= o.Limit }
 
 // matches says whether a run has the damage of the case.
 func (a *adviser) matches(r rundir.Results, failed error) examine.Match {

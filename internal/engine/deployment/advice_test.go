@@ -22,6 +22,9 @@ import (
 
 const ownFile = "appendonly yes\nappendfsync everysec\nhz 20\ntimeout 5\ndatabases 4\ntcp-backlog 64\nmaxmemory 1kb\n"
 
+// meetsLimit stands for a run without an outage that has no verdict for another reason.
+const meetsLimit = -2
+
 // advice returns the sentences about a model of Redis with ownFile. `loses` says how many writes a run loses if its
 // server has the settings in a text, or -1 if it refuses all. `blames` is a part of the documented behaviour that the reports name, or "".
 func advice(t *testing.T, blames string, loses func(settings string) int) string {
@@ -50,6 +53,9 @@ func advice(t *testing.T, blames string, loses func(settings string) int) string
 		}
 		if lost < 0 {
 			r = showing("set", "outage")
+		}
+		if lost == meetsLimit {
+			r = rundir.Results{Verdict: checker.Unknown, Outages: &rundir.Outages{Limit: time.Minute, AtMost: time.Second}}
 		}
 		r.Ops.Total = 1000
 		return runner.Outcome{Results: r, Folder: t.TempDir()}, nil
@@ -90,6 +96,7 @@ func TestOnlyWhatExperimentsHaveShownIsAdvised(t *testing.T) {
 		"another line is to blame":           {documented, withLine("timeout 5", 100, 0), []string{"Remove the line redis.conf:4 “timeout 5”. That prevents it."}},
 		"no cause is known":                  {"", withLine("databases 4", 100, 0), []string{"Remove the line redis.conf:5 “databases 4”. That prevents it."}},
 		"an essential line stops all writes": {"", withLine("maxmemory", -1, 0), []string{"Remove the line redis.conf:7 “maxmemory 1kb”. That prevents it."}},
+		"only the outage has a verdict":      {"", withLine("hz 20", -1, meetsLimit), []string{"Remove the line redis.conf:3"}},
 		"durability is never given up":       {"", withLine("appendonly", -1, 0), []string{"No setting that faultline knows helps"}},
 		"no line is to blame":                {"", withLine("", 100, 0), []string{"No setting that faultline knows helps", "without your 4 optional lines"}},
 	} {
