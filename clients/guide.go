@@ -27,6 +27,9 @@ type Guide struct {
 	PromiseSource func(workload string, o options.Values) (url string, inferred bool)
 	// Safeguards returns what these options promise about a primary that is cut off. It may be nil.
 	Safeguards func(o options.Values) []Safeguard
+	// Forwards reports whether a node passes reads on to the leader or to a majority. Such a read then shows nothing
+	// about that node's own copy. Forwards may be nil.
+	Forwards func(o options.Values) bool
 	// FromConfig returns the settings in the option config on which Risks or System.Promise depend, for servers that
 	// do not report them. The answer of System.ServerSettings wins. FromConfig may be nil.
 	FromConfig func(o options.Values) options.Values

@@ -34,6 +34,8 @@ type About struct {
 	Needed int `json:"needed,omitempty"`
 	// Progress is set if the system promises to take writes whenever it has these nodes.
 	Progress bool `json:"progress,omitempty"`
+	// Forwards is clients.Guide.Forwards for the options of the run.
+	Forwards bool `json:"forwards,omitempty"`
 }
 
 // Setting is the value of an option, and the option's description.

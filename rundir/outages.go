@@ -29,6 +29,7 @@ func (t Test) MeasureOutages(ctx context.Context, h *history.History) *Outages {
 	run := outages.Run{
 		History: h, Nodes: t.Nodes, Needed: t.neededNodes(), Failover: t.About.Failover, Declared: t.Coverage.Declared,
 	}
+	run.Waits = cmp.Or(t.Options["lock:acquire"], t.Options["acquire"]) == "wait"
 	report := run.Measure(ctx)
 	if report != nil {
 		report.Limit = t.MaxOutage

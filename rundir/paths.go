@@ -3,6 +3,7 @@ package rundir
 import (
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/facts/replication"
 	"github.com/faultline-dev/faultline/internal/facts/way"
 )
 
@@ -21,6 +22,9 @@ type Path struct {
 
 // A Way in which state travels, such as a snapshot, was tested if that state was read afterwards.
 type Way = way.Tested
+
+// An Election says that a node has logged that it leads.
+type Election = replication.Election
 
 // Role says how to recognize a node's role in its log; see clients.Role.
 type Role struct {
@@ -52,4 +56,11 @@ func (r *Results) PathCounts() map[string]int {
 		counts[p.Name] = p.Count
 	}
 	return counts
+}
+
+// LacksGuard reports whether no safeguard had to stop a write. Earlier releases have not recorded that.
+func (r *Results) LacksGuard() bool {
+	const since = 6
+	isOlder := 0 < r.Format && r.Format < since
+	return !r.Guarded && !isOlder
 }

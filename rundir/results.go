@@ -113,6 +113,12 @@ type Results struct {
 	Paths []PathCount `json:"paths,omitempty"`
 	// Ways are those across which the workload was tested. With several workloads, each has its own.
 	Ways []Way `json:"ways,omitempty"`
+	// Occurred names the ways in which state has travelled, also if no client has read it afterwards.
+	Occurred []string `json:"occurred,omitempty"`
+	// Elections has those that the nodes have logged during the run, in order.
+	Elections []Election `json:"elections,omitempty"`
+	// Guarded is set if a safeguard of the system, such as WAIT, had to stop a write.
+	Guarded bool `json:"guarded,omitempty"`
 	// Rounds has the rounds that were played, if the schedule has rounds.
 	Rounds []Round `json:"rounds,omitempty"`
 	// Exchanges is the transcript of a scenario.

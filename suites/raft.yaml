@@ -212,7 +212,7 @@ runs:
     plan:
       rounds:
         - {for: 2s}
-        - {away: [leader], for: 500ms}
+        - {away: [leader], for: 2s} # only the leader answers reads, so the node that misses these writes must lead again
         - {away: [follower1], for: 500ms}
         - {away: [leader], for: 1s}
         - {for: 2s}
@@ -232,7 +232,7 @@ runs:
     plan:
       rounds:
         - {for: 3s}
-        - {away: [follower1], for: 1s}
+        - {away: [follower1], for: 2s}
         - {away: [follower1], for: 500ms}
         - {away: [leader], for: 2s}
         - {for: 2s}

@@ -3,6 +3,7 @@ package bundled
 import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/facts/way"
+	"github.com/faultline-dev/faultline/options"
 )
 
 // paths lists what the nodes of a store log, as servers and in the simulator.
@@ -46,6 +47,9 @@ func roles(store string) func(clients.Setup) []clients.Role {
 		}
 	}
 }
+
+// forwards implements clients.Guide.Forwards.
+func forwards(o options.Values) bool { return o.String("reads") != "local" }
 
 // avoids implements clients.Guide.Avoids. A node that takes no snapshot keeps its whole log, and so sends none either.
 func avoids() map[string]map[string]string {

@@ -49,7 +49,7 @@ func System(name string, bugs []clients.Bug) clients.System {
 		Open:    Open,
 		Methods: func() any { return &Client{} },
 		Promise: promise,
-		Guide:   clients.Guide{PromiseSource: promiseSource, Avoids: avoids()},
+		Guide:   clients.Guide{PromiseSource: promiseSource, Avoids: avoids(), Forwards: forwards},
 	}
 }
 

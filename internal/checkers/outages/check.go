@@ -27,7 +27,11 @@ func Check(r *Report, overloaded bool) checker.Result {
 		return tooLong(worst, fmt.Sprintf("The limit is %v.", r.Limit), overloaded)
 	case r.AtMost > r.Limit:
 		result.Reason = fmt.Sprintf("an outage may have lasted %s, but the clients did not try to write all that time, "+
-			"or stayed at a node outside the healthy majority: raise --rate or --time, or let them reconnect", phrase.Seconds(r.AtMost))
+			"since they were idle, waited for other answers, or stayed at a node outside the healthy majority: "+
+			"raise --rate or --concurrency, or shorten --opt timeout", phrase.Seconds(r.AtMost))
+	case r.Unsorted > r.Limit:
+		result.Reason = fmt.Sprintf("one kind of operation did not succeed for %s, and the others may only read: "+
+			"list the operations that change nothing in the workload's field reads", phrase.Seconds(r.Unsorted))
 	default:
 		result.Verdict = checker.Valid
 	}

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/coverage"
-	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/nodestates"
 )
 
 const (
@@ -47,6 +47,8 @@ type Run struct {
 	Failover time.Duration
 	// Declared is nil unless the run has a program's own workload. All its operations write, except its reads.
 	Declared *coverage.Declared
+	// Waits is set if an acquire waits for the lock's holder, instead of being refused.
+	Waits bool
 }
 
 // An Outage is a time in which clients of a healthy majority kept trying to write, and no write succeeded.
@@ -73,8 +75,11 @@ func (o Outage) Length() time.Duration { return o.To - o.From }
 type Report struct {
 	// Longest has the longest outages, the longest first.
 	Longest []Outage `json:"longest"`
-	// AtMost is how long an outage can have lasted, if it went on while no client tried to write at the majority.
+	// AtMost is the longest time in which no write has shown that a healthy majority served. It includes the time in
+	// which no client tried to write there.
 	AtMost time.Duration `json:"at_most_ns"`
+	// Unsorted is the longest outage of one kind of operation, if the workload does not declare which kinds only read.
+	Unsorted time.Duration `json:"unsorted_ns,omitempty"`
 	// Usual is the longest outage that fail-overs explain.
 	Usual time.Duration `json:"usual_ns"`
 	// Limit is the longest outage that the user allows. It is 0 if there is no limit.
@@ -113,7 +118,7 @@ func (r *Report) Merge(other *Report, workload string) *Report {
 	sum.Untested = nil // another workload may have tested that partition
 	if r != nil {
 		sum.Longest = longestOf(slices.Concat(r.Longest, sum.Longest))
-		sum.AtMost = max(r.AtMost, sum.AtMost)
+		sum.AtMost, sum.Unsorted = max(r.AtMost, sum.AtMost), max(r.Unsorted, sum.Unsorted)
 	}
 	return &sum
 }
@@ -140,35 +145,52 @@ func (r Run) Measure(ctx context.Context) *Report {
 	if !r.Measurable() {
 		return nil
 	}
-	spans := faults.Spans(r.History)
-	health := healthOf(r.Nodes, spans)
-	writes := r.writes(health)
+	health := nodestates.Of(r.History, r.Nodes, nil)
+	report := r.measure(ctx, health, r.Writing())
+	if report == nil || r.Declared == nil || len(r.Declared.Reads) > 0 {
+		return report
+	}
+	// The program has not said which operations only read, so those that succeed may hide that the writes fail.
+	for id := range r.History.Fs() {
+		ofKind := r.measure(ctx, health, func(op int) bool { return r.History.FID(op) == id })
+		report.Unsorted = max(report.Unsorted, ofKind.Worst().Length())
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
+	return report
+}
+
+func (r Run) measure(ctx context.Context, health *nodestates.Timeline, isWrite func(op int) bool) *Report {
+	writes := r.writes(health, isWrite)
 	majorities := subsets(len(r.Nodes), r.Needed)
 	if !triedAtMajority(writes(0), health, majorities) {
 		return nil
 	}
 	report := &Report{Usual: Usual(r.Failover)}
 	var all []Outage
-	for _, g := range gapsBetween(writes(0)) {
+	held := r.held()
+	for _, g := range gapsBetween(writes(0), r.working()) {
 		if ctx.Err() != nil {
 			return nil
 		}
+		g.held = held
 		outage, atMost := r.longestIn(g, health, majorities)
 		report.AtMost = max(report.AtMost, atMost)
 		if outage.Length() >= Shortest {
 			all = append(all, outage)
 		}
 	}
-	report.Untested = r.untested(spans, writes, all)
+	report.Untested = r.untested(health.Faults, writes, all)
 	report.Longest = longestOf(all)
 	return report
 }
 
 // triedAtMajority reports whether some write went to a node of a healthy majority.
-func triedAtMajority(writes iter.Seq[write], health timeline, majorities []nodeSet) bool {
+func triedAtMajority(writes iter.Seq[write], health *nodestates.Timeline, majorities []nodestates.Set) bool {
 	for w := range writes {
-		state := health.at(w.invoked)
-		if slices.ContainsFunc(majorities, func(m nodeSet) bool { return m.has(w.node) && state.isWhole(m) }) {
+		state := health.At(w.invoked)
+		if slices.ContainsFunc(majorities, func(m nodestates.Set) bool { return m.Has(w.node) && state.IsWhole(m) }) {
 			return true
 		}
 	}
@@ -183,28 +205,43 @@ func longestOf(all []Outage) []Outage {
 
 // longestIn returns the longest outage within a gap, and how long an outage can have lasted there. The majority must
 // stay the same, since each change of it can rightly need an election.
-func (r Run) longestIn(g gap, health timeline, majorities []nodeSet) (longest Outage, atMost time.Duration) {
+func (r Run) longestIn(g gap, health *nodestates.Timeline, majorities []nodestates.Set) (longest Outage, atMost time.Duration) {
 	for _, majority := range majorities {
-		toMajority := func(w write) bool { return majority.has(w.node) }
-		for _, healthy := range health.periodsOf(majority, g.period) {
-			atMost = max(atMost, g.longestPossible(majority, healthy))
-			tried, _ := g.longestTried(toMajority, healthy)
-			if tried.length() > longest.Length() {
-				longest = Outage{From: tried.from, To: tried.to, Nodes: majority.names(r.Nodes), NextWrite: g.nextWrite}
+		toMajority := func(w write) bool { return majority.Has(w.node) }
+		isWhole := func(s *nodestates.State) bool { return s.IsWhole(majority) }
+		for _, healthy := range health.Periods(g.period, isWhole) {
+			atMost = max(atMost, g.longestUnproved(healthy))
+			tried := g.longestTried(toMajority, healthy)
+			if tried.Length() > longest.Length() {
+				longest = Outage{From: tried.From, To: tried.To, Nodes: majority.Names(r.Nodes), NextWrite: g.nextWrite}
 			}
 		}
 	}
 	var healed time.Duration
-	longest.Partial, healed = health.partialIn(period{longest.From, longest.To})
+	longest.Partial, healed = partialIn(health, period{From: longest.From, To: longest.To})
 	if longest.Partial > 0 {
 		longest.Recovery = max(0, g.nextWrite-healed)
 	}
 	return longest, atMost
 }
 
-// A period is a part of a run. It includes its beginning, but not its end.
-type period struct{ from, to time.Duration }
+// partialIn returns for how much of a period a partition was partial, and when the last such partition ended.
+func partialIn(health *nodestates.Timeline, p period) (sum, ended time.Duration) {
+	for _, partial := range health.Periods(p, (*nodestates.State).IsPartial) {
+		sum += max(0, min(partial.To, p.To)-max(partial.From, p.From))
+		ended = partial.To
+	}
+	return sum, ended
+}
 
-func (p period) length() time.Duration { return p.to - p.from }
+type period = nodestates.Period
 
-func (p period) overlaps(other period) bool { return p.from < other.to && other.from < p.to }
+// subsets returns all sets of a size.
+func subsets(nodes, size int) (all []nodestates.Set) {
+	for s := nodestates.Set(1); s <= nodestates.All(nodes); s++ {
+		if s.Size() == size {
+			all = append(all, s)
+		}
+	}
+	return all
+}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/checkertest"
+	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
@@ -98,7 +100,7 @@ func TestALimitIsNotMetWhileClientsWriteToAPrimaryThatIsCutOff(t *testing.T) {
 		report := runOf(t, text).Measure(t.Context())
 		report.Limit = seconds(5)
 		got := Check(report, false)
-		if got.Verdict != checker.Unknown || report.AtMost != seconds(10) {
+		if got.Verdict != checker.Unknown || report.AtMost != seconds(11) {
 			t.Errorf("%s: got %+v for %+v", write, got, report)
 		}
 	}
@@ -237,6 +239,58 @@ func TestARefusedLockIsServed(t *testing.T) {
 		h, err := history.Of(asked, refused)
 		if err != nil || Served(h, 0) != want {
 			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
+func verdictOf(t *testing.T, run Run, limit int) checker.Result {
+	t.Helper()
+	report := run.Measure(t.Context())
+	report.Limit = seconds(limit)
+	return Check(report, false)
+}
+
+func TestATimeWithoutWritesMeetsNoLimit(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]checker.Verdict{
+		"1 n2 write k 1; 1.5-6 n2 read k 1; 6 n2 write k 2":    checker.Unknown,
+		"1 n2 write k 1; 1.5-6 n2 read? k 1":                   checker.Unknown,
+		"1 n2 write k 1; 6 n2 write k 2":                       checker.Unknown,
+		"1 n2 write k 1; 2-6 kill n1+n3; 6 n2 write k 2":       checker.Valid,
+		"5 n2 write k 1; 6 n2 write k 2; 20-20.01 n2 read k 2": checker.Valid,
+	} {
+		if got := verdictOf(t, runOf(t, text), 2); got.Verdict != want {
+			t.Errorf("%s: got %+v", text, got)
+		}
+	}
+}
+
+func TestReadsThatAreNotDeclaredHideNoOutage(t *testing.T) {
+	t.Parallel()
+	run := runOf(t, "1 n1 put k 1; "+tries(2, 7, "n1 put? k 2")+tries(1, 8, "n1 get k 1")+"8 n1 put k 3")
+	for want, reads := range map[checker.Verdict][]string{checker.Unknown: nil, checker.Invalid: {"get"}} {
+		run.Declared = &coverage.Declared{Reads: reads}
+		if got := verdictOf(t, run, 2); got.Verdict != want || reads == nil && !strings.Contains(got.Reason, "field reads") {
+			t.Errorf("with the reads %v: got %+v", reads, got)
+		}
+	}
+}
+
+func TestWaitingForAHolderIsNoOutage(t *testing.T) {
+	t.Parallel()
+	const acquire = ` acquire k {"ttl_ns":5000000000};`
+	for released, want := range map[string]checker.Verdict{"5": checker.Valid, "1.5": checker.Unknown} {
+		h, _ := texts.Parse(t, "1 n1"+acquire+"1.1-5.1 n2"+acquire+released+" n1 release k {}")
+		events := checkertest.Events(h)
+		for i := range events {
+			events[i].Process = history.Process(events[i].Node[1] - '0')
+		}
+		h, err := history.Of(events...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := verdictOf(t, Run{History: h, Nodes: texts.Nodes(), Needed: 2, Waits: true}, 2); got.Verdict != want {
+			t.Errorf("released at %s s: got %+v", released, got)
 		}
 	}
 }

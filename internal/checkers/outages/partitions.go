@@ -27,22 +27,22 @@ type Partition struct {
 // is left out: it tests the fail-over, and the writes after it show the result.
 func (r Run) untested(spans []faults.Span, writes writesSince, outages []Outage) (all []Partition) {
 	for _, s := range spans {
-		during := period{s.Start, s.Reverting()}
-		meets := func(o Outage) bool { return during.overlaps(period{o.From, o.To}) }
-		isLong := s.TookEffect && s.Traits().Has(traits.Cuts) && during.length() > Usual(r.Failover)
+		during := period{From: s.Start, To: s.Reverting()}
+		meets := func(o Outage) bool { return during.Overlaps(period{From: o.From, To: o.To}) }
+		isLong := s.TookEffect && s.Traits().Has(traits.Cuts) && during.Length() > Usual(r.Failover)
 		if !isLong || len(all) == listed || !slices.ContainsFunc(outages, meets) {
 			continue
 		}
-		p := Partition{Fault: s.Spec(), From: during.from, To: during.to}
+		p := Partition{Fault: s.Spec(), From: during.From, To: during.To}
 		if s.Arg == "" {
 			p.Fault += ":" + strings.Join(s.Targets, "+")
 		}
-		for w := range writes(during.from) {
-			if w.invoked >= during.to {
+		for w := range writes(during.From) {
+			if w.invoked >= during.To {
 				break
 			}
 			p.Writes++
-			if w.served && w.done < during.to {
+			if w.served && w.done < during.To {
 				p.Served++
 			}
 		}
@@ -51,18 +51,4 @@ func (r Run) untested(spans []faults.Span, writes writesSince, outages []Outage)
 		}
 	}
 	return all
-}
-
-// PartialPartitions returns the first time of each different way in which two nodes reached each other only through
-// others. The run must be measurable.
-func (r Run) PartialPartitions() (starts []time.Duration) {
-	health := healthOf(r.Nodes, faults.Spans(r.History))
-	seen := map[[maxNodes]nodeSet]bool{}
-	for i, s := range health.states {
-		if !seen[s.cut] && s.isPartial(health.all) {
-			starts = append(starts, health.starts[i])
-		}
-		seen[s.cut] = true
-	}
-	return starts
 }

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/checker/uses"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/nodestates"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
 )
 
@@ -20,8 +22,10 @@ const writingKinds = "write cas set delete add remove insert append enqueue send
 // A write is an operation that needs the system to take a write.
 type write struct {
 	invoked, done time.Duration
-	// node has got the write, from a client of the node home. Both are positions in Run.Nodes, or -1.
-	node, home int
+	// node has got the write. It is a position in Run.Nodes, or -1.
+	node int
+	// waits is set if the write may have taken its time because another client held a lock, or led.
+	waits bool
 	// served is set if the write succeeded. A primary that is cut off from a majority does not serve, even if it
 	// acknowledges writes.
 	served bool
@@ -31,18 +35,19 @@ type write struct {
 // they are not stored.
 type writesSince func(time.Duration) iter.Seq[write]
 
-func (r Run) writes(health timeline) writesSince {
+func (r Run) writes(health *nodestates.Timeline, isWrite func(op int) bool) writesSince {
 	h, end := r.History, faults.Last(r.History)
 	positions := make([]int, len(h.Nodes()))
 	for id, name := range h.Nodes() {
 		positions[id] = slices.Index(r.Nodes, name)
 	}
-	isWrite, leastSide := r.Writing(), min(r.Needed, len(r.Nodes)/2+1)
+	leastSide := min(r.Needed, len(r.Nodes)/2+1)
 	writeOf := func(op int) write {
 		w := write{invoked: h.Invoke(op), done: min(h.Done(op), end), served: Served(h, op)}
-		w.node, w.home = positions[h.ServerID(op)], positions[h.NodeID(op)]
+		w.node = positions[h.ServerID(op)]
+		w.waits = h.F(op) == "campaign" || r.Waits && h.F(op) == locks.Acquire && w.served
 		if w.served && w.node >= 0 {
-			w.served = health.at(w.done).sideOf(w.node, health.all).size() >= leastSide
+			w.served = health.At(w.done).SideOf(w.node).Size() >= leastSide
 		}
 		return w
 	}
@@ -102,13 +107,38 @@ type gap struct {
 	pending []write
 	// idle is the longest pause between two of these that does not interrupt an outage.
 	idle time.Duration
+	// held has the periods of the whole run in which clients have rightly waited for a lock.
+	held []period
+}
+
+// working returns the period from the first operation to the end of the last read that hung or failed. The clients
+// may have been kept from writing for all that time.
+func (r Run) working() (p period) {
+	h, end := r.History, faults.Last(r.History)
+	if h.Len() > 0 {
+		p.From = h.Invoke(0)
+	}
+	for op := range h.Len() {
+		done := min(h.Done(op), end)
+		isStuck := h.Type(op) != history.OK || done-h.Invoke(op) >= Shortest
+		if isStuck && r.isRead(op) {
+			p.To = max(p.To, done)
+		}
+	}
+	return p
+}
+
+func (r Run) isRead(op int) bool {
+	if r.Declared != nil {
+		return slices.Contains(r.Declared.Reads, r.History.F(op))
+	}
+	return r.History.F(op) == "read" || r.History.F(op) == "get"
 }
 
 // gapsBetween returns the gaps that are long enough for an outage, in order.
-func gapsBetween(writes iter.Seq[write]) (gaps []gap) {
+func gapsBetween(writes iter.Seq[write], working period) (gaps []gap) {
 	var served []time.Duration
-	var end time.Duration
-	count := 0
+	end, count := working.To, 0
 	for w := range writes {
 		count++
 		end = max(end, w.done)
@@ -121,59 +151,56 @@ func gapsBetween(writes iter.Seq[write]) (gaps []gap) {
 	if end < busyGap*time.Duration(count) {
 		idle = longestConnect
 	}
-	var last time.Duration
+	last := working.From
 	for _, next := range served {
 		if next-last >= Shortest {
-			gaps = append(gaps, gap{period: period{last, next}, nextWrite: next, idle: idle})
+			gaps = append(gaps, gap{period: period{From: last, To: next}, nextWrite: next, idle: idle})
 		}
 		last = next
 	}
 	if end-last >= Shortest {
-		gaps = append(gaps, gap{period: period{last, end}, idle: idle})
+		gaps = append(gaps, gap{period: period{From: last, To: end}, idle: idle})
 	}
 	for w := range writes {
-		first := sort.Search(len(gaps), func(i int) bool { return gaps[i].to > w.invoked })
-		for i := first; i < len(gaps) && gaps[i].from < w.done; i++ {
+		first := sort.Search(len(gaps), func(i int) bool { return gaps[i].To > w.invoked })
+		for i := first; i < len(gaps) && gaps[i].From < w.done; i++ {
 			gaps[i].pending = append(gaps[i].pending, w)
 		}
 	}
 	return gaps
 }
 
-// longestPossible returns how long an outage of a majority can have lasted in the gap. That includes the time in
-// which its clients wrote to other nodes: either the system has sent them there, or they have failed to move.
-func (g gap) longestPossible(majority nodeSet, healthy period) time.Duration {
-	toOrFrom := func(w write) bool { return majority.has(w.node) || majority.has(w.home) }
-	tried, untilLast := g.longestTried(toOrFrom, healthy)
-	if tried.length() >= Shortest { // it may have gone on after the clients had stopped
-		untilLast.to = min(healthy.to, g.to)
+// longestUnproved returns the longest part of the gap in which some nodes were healthy, and nobody held a lock for
+// which the others waited. An outage can have lasted that long, whether or not a client has tried to write.
+func (g gap) longestUnproved(healthy period) (longest time.Duration) {
+	from, to := max(g.From, healthy.From), min(g.To, healthy.To)
+	first := sort.Search(len(g.held), func(i int) bool { return g.held[i].To > from })
+	for _, hold := range g.held[first:] {
+		if hold.From >= to {
+			break
+		}
+		longest, from = max(longest, hold.From-from), hold.To
 	}
-	return untilLast.length()
+	return max(longest, to-from)
 }
 
-// longestTried returns the longest part of the gap in which the writes that count kept coming. It also
-// returns the time from the first of them to the last one. A write that began before the nodes were healthy does
-// not count, since it may hang on a connection that a fault has broken.
-func (g gap) longestTried(counts func(write) bool, healthy period) (longest, untilLast period) {
+// longestTried returns the longest part of the gap in which the writes that count kept coming. A write that began
+// before the nodes were healthy does not count, since it may hang on a connection that a fault has broken.
+func (g gap) longestTried(counts func(write) bool, healthy period) (longest period) {
 	var current period
 	begun := false
 	for _, w := range g.pending {
-		if !counts(w) || w.invoked < healthy.from || w.invoked >= healthy.to {
+		if !counts(w) || w.waits || w.invoked < healthy.From || w.invoked >= healthy.To {
 			continue
 		}
-		tried := period{max(w.invoked, g.from), min(w.done, g.to, healthy.to)}
-		switch {
-		case !begun:
-			current, untilLast, begun = tried, tried, true
-		case tried.from-current.to > g.idle:
-			current = tried
-		default:
-			current.to = max(current.to, tried.to)
+		tried := period{From: max(w.invoked, g.From), To: min(w.done, g.To, healthy.To)}
+		if !begun || tried.From-current.To > g.idle {
+			current, begun = tried, true
 		}
-		untilLast.to = current.to
-		if current.length() > longest.length() {
+		current.To = max(current.To, tried.To)
+		if current.Length() > longest.Length() {
 			longest = current
 		}
 	}
-	return longest, untilLast
+	return longest
 }

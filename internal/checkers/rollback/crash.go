@@ -134,7 +134,7 @@ func (e Evidence) replicasOf(primary Window, crashed time.Duration) (windows []W
 // replaced reports whether another node took over while a primary was down, and the old primary has acknowledged no
 // further write before it followed.
 func (e Evidence) replaced(node string, s faults.Span) bool {
-	down := evidence.AbsenceOf(e.History, s.ID)
+	down := evidence.Absences(e.History)[s.ID]
 	if !slices.Contains(down.Nodes, node) {
 		return false
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/checkers/nodestates"
 	"github.com/faultline-dev/faultline/internal/checkers/rollback"
-	"github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/internal/facts/replication"
 	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
@@ -39,11 +39,7 @@ func New(guards []replication.Safeguard, nodes []string, e rollback.Evidence) ch
 		if !hasOperations {
 			return found.Done()
 		}
-		j := job{Findings: found, run: e}
-		for _, s := range e.Faults {
-			found.Step()
-			j.absences = append(j.absences, evidence.AbsenceOf(h, s.ID))
-		}
+		j := job{Findings: found, run: e, nodes: nodestates.Of(h, nodes, nil)}
 		for _, g := range guards {
 			for _, node := range nodes {
 				j.check(g, node, j.peersOf(g, node, nodes))
@@ -55,8 +51,8 @@ func New(guards []replication.Safeguard, nodes []string, e rollback.Evidence) ch
 
 type job struct {
 	*checker.Findings
-	run      rollback.Evidence
-	absences []evidence.Absence
+	run   rollback.Evidence
+	nodes *nodestates.Timeline
 }
 
 // peersOf returns the nodes that may count for the safeguard of a node.
@@ -83,7 +79,7 @@ func (j job) check(g replication.Safeguard, node string, peers []string) {
 			continue
 		}
 		from, to := h.Invoke(op)-grace, h.Done(op)
-		reached := j.reached(node, peers, from, to)
+		reached := j.reached(g, node, peers, nodestates.Period{From: from, To: to})
 		if reached >= min(g.Peers, len(peers)) || grace > 0 && j.disturbed(node, from, to) {
 			continue
 		}
@@ -106,16 +102,14 @@ func (j job) grace(g replication.Safeguard) time.Duration {
 	return g.Within + slack
 }
 
-// reached counts the peers that a node may have reached at some time in a period.
-func (j job) reached(node string, peers []string, from, to time.Duration) (n int) {
-	for _, peer := range peers {
-		away := slices.ContainsFunc(j.absences, func(a evidence.Absence) bool {
-			if from < a.From || to > a.To {
-				return false
-			}
-			return slices.Contains(a.Nodes, peer) || slices.Contains(a.Links, peer+">"+node)
-		})
-		if !away {
+// reached counts the peers that a node may have reached at some time in a period. A peer that must confirm each write
+// needs both directions. Other safeguards count heartbeats, which go on for a while without the way back.
+func (j job) reached(g replication.Safeguard, node string, peers []string, during nodestates.Period) (n int) {
+	own := j.nodes.Position(node)
+	for _, name := range peers {
+		peer := j.nodes.Position(name)
+		isAway := func(s *nodestates.State) bool { return !s.Hears(own, peer) || g.Within == 0 && !s.Hears(peer, own) }
+		if during.From < 0 || !j.nodes.Throughout(during, isAway) {
 			n++
 		}
 	}

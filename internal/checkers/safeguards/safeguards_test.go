@@ -67,3 +67,16 @@ func TestABusyMachineGetsMoreTime(t *testing.T) {
 		t.Errorf("got %v with %v", r.Anomalies, r.Figures)
 	}
 }
+
+func TestAWriteThatCannotLeaveThePrimaryIsNotConfirmed(t *testing.T) {
+	h, _ := timeline.Parse(t, alone+"15 n1 write k 1")
+	for _, e := range h.Faults {
+		e.Value.(map[string]any)["evidence"] = map[string]any{"cut": []any{"n1>n2", "n1>n3"}}
+	}
+	e := rollback.Evidence{History: h, Faults: faults.Spans(h)}
+	for guard, want := range map[replication.Safeguard]checker.Verdict{one: checker.Invalid, inTime: checker.Valid} {
+		if r := safeguards.New([]replication.Safeguard{guard}, timeline.Nodes(), e).Check(t.Context(), h); r.Verdict != want {
+			t.Errorf("%+v: got %v", guard, r)
+		}
+	}
+}

@@ -20,27 +20,43 @@ const readsMax = 1_000_000
 
 // A read has found state at a node. That state was written between `oldest` and `newest`.
 type read struct {
-	node, writer   string // writer has acknowledged the write
+	// node has answered from its own copy, or is "" if it is unknown which one has.
+	node           string
+	asked, home    string // the server that has got the request, and the client's own node
+	writer         string // has acknowledged the write
 	invoked, done  time.Duration
 	oldest, newest time.Duration
 }
 
-func readsOf(h *history.History) (all []read) {
+func (r Run) reads() (all []read) {
+	h := r.History
 	writesOf := findWrites(h)
 	for op := 0; op < h.Len() && len(all) < readsMax; op++ {
-		r := read{node: rollback.Source(h, op), invoked: h.Invoke(op), done: h.Done(op)}
+		found := read{node: r.answerer(op), asked: h.Server(op), home: h.Nodes()[h.NodeID(op)], invoked: h.Invoke(op), done: h.Done(op)}
 		if isEvent(h, op) {
-			r.newest = r.invoked
-			all = append(all, r)
+			found.newest = found.invoked
+			all = append(all, found)
 		}
 		for _, write := range writesOf(op) {
 			if h.Type(write) == history.OK {
-				r.oldest, r.newest, r.writer = h.Done(write), h.Invoke(write), rollback.Source(h, write)
-				all = append(all, r)
+				found.oldest, found.newest, found.writer = h.Done(write), h.Invoke(write), rollback.Source(h, write)
+				all = append(all, found)
 			}
 		}
 	}
 	return all
+}
+
+// answerer returns the node whose copy an operation has seen, or "". A watcher gets its events from its own node.
+func (r Run) answerer(op int) string {
+	h := r.History
+	switch {
+	case len(r.Nodes.Nodes) == 1, r.Answers == ByServer, r.Answers == ByLeader && isEvent(h, op):
+		return rollback.Source(h, op)
+	case r.Answers == ByLeader && r.Nodes.LeaderAt(h.Invoke(op)) == r.Nodes.LeaderAt(h.Done(op)):
+		return r.Nodes.LeaderAt(h.Invoke(op))
+	}
+	return ""
 }
 
 // isEvent reports whether a watcher has learned of a change. That must continue all that it has learned before.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/nodestates"
 	"github.com/faultline-dev/faultline/internal/checkers/rollback"
 	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/internal/facts/way"
@@ -16,21 +16,21 @@ const transfersMax = 60
 
 // A transfer has brought a node the state that was written between `from` and `to`.
 type transfer struct {
-	node     string // "" for every node
+	// fits reports whether a read has seen the copy that has got the state.
+	fits     func(read) bool
 	from, to time.Duration
 	// The node has this copy from `arrived` on, until a snapshot has `replaced` it.
 	arrived, replaced time.Duration
-	// moves is set if only the state counts that another node had acknowledged.
+	// moves is set if the state has changed its shard, so that elections say nothing about it.
 	moves bool
 }
 
+func at(node string) func(read) bool { return func(r read) bool { return r.node == node } }
+
 func (t transfer) shownBy(r read) bool {
-	atNode := t.node == "" || t.node == r.node
 	carried := r.oldest < t.to && r.newest >= t.from
-	if t.moves && (r.writer == "" || r.writer == r.node) {
-		return false
-	}
-	return atNode && carried && t.arrived < r.invoked && r.done < t.replaced
+	isInTime := t.arrived < r.invoked && r.done < t.replaced
+	return carried && isInTime && t.fits(r)
 }
 
 func (r Run) transfers(name string) (all []transfer) {
@@ -40,11 +40,11 @@ func (r Run) transfers(name string) (all []transfer) {
 	case way.Truncation:
 		all = append(r.logged(name), r.overwritten()...)
 	case way.Restart:
-		all = r.across(traits.Down)
+		all = r.restarts(false)
 	case way.PowerCut:
-		all = r.across(traits.PowerCut)
+		all = r.restarts(true)
 	case way.Reconnect:
-		all = r.across(traits.Down | traits.CutsClient)
+		all = r.reconnects()
 	case way.Migration:
 		all = r.migrations()
 	default:
@@ -57,35 +57,49 @@ func (r Run) transfers(name string) (all []transfer) {
 func (r Run) logged(name string) (all []transfer) {
 	lines := r.Logged[name]
 	for _, l := range lines[:min(len(lines), transfersMax)] {
-		all = append(all, transfer{node: l.Node, to: l.At, arrived: l.At, replaced: r.nextSnapshot(l.Node, l.At)})
+		all = append(all, transfer{fits: at(l.Node), to: l.At, arrived: l.At, replaced: r.nextSnapshot(l.Node, l.At)})
 	}
 	return all
 }
 
-// across returns the transfers of the state from before each fault with one of some traits.
-func (r Run) across(some traits.Set) (all []transfer) {
-	for _, s := range r.Faults {
-		if !s.Traits().Any(some) || s.Traits().Has(traits.Erases) {
+// restarts returns the transfers from the nodes' files. If it is unknown which node has answered a read, a node that
+// was still running may have, so only a restart of all nodes counts.
+func (r Run) restarts(onlyPowerCuts bool) (all []transfer) {
+	for _, restart := range r.Nodes.Restarts() {
+		if onlyPowerCuts && !restart.PowerCut {
 			continue
 		}
-		nodes, arrived := s.Targets, s.Reverting() // only the new process can answer a later request
-		if !s.Traits().Has(traits.Down) {
-			nodes, arrived = []string{""}, s.End
+		fits := func(found read) bool { return found.node == restart.Node || found.node == "" && restart.Together }
+		replaced := r.nextSnapshot(restart.Node, restart.Ended)
+		all = append(all, transfer{fits: fits, to: restart.Left, arrived: restart.Back, replaced: replaced})
+	}
+	return all
+}
+
+// reconnects returns the transfers to the clients that a fault has taken their connections from.
+func (r Run) reconnects() (all []transfer) {
+	for _, s := range r.Nodes.Faults {
+		does := s.Traits()
+		if !s.TookEffect || !does.Any(traits.Down|traits.CutsClient) || does.Has(traits.Erases) {
+			continue
 		}
-		for _, node := range nodes {
-			all = append(all, transfer{node: node, to: s.Start, arrived: arrived, replaced: r.nextSnapshot(node, s.Start)})
+		namesNoNode := !slices.ContainsFunc(s.Targets, func(name string) bool { return r.Nodes.Position(name) >= 0 })
+		fits := func(found read) bool {
+			return namesNoNode || slices.Contains(s.Targets, found.asked) || slices.Contains(s.Targets, found.home)
 		}
+		all = append(all, transfer{fits: fits, to: s.Start, arrived: s.Reverting(), replaced: history.Forever})
 	}
 	return all
 }
 
 // migrations returns the moves of keys between shards. After an election, the node of a key can differ without one.
 func (r Run) migrations() (all []transfer) {
-	for _, s := range r.Faults {
-		if !s.Traits().Has(traits.MovesKeys) {
+	hasMoved := func(found read) bool { return found.writer != "" && found.node != "" && found.writer != found.node }
+	for _, s := range r.Nodes.Faults {
+		if !s.TookEffect || !s.Traits().Has(traits.MovesKeys) {
 			continue
 		}
-		t := transfer{to: s.End, arrived: s.Start, replaced: history.Forever, moves: true}
+		t := transfer{fits: hasMoved, to: s.End, arrived: s.Start, replaced: history.Forever, moves: true}
 		for _, election := range r.Logged[way.Election] {
 			t.replaced = min(t.replaced, election.At)
 		}
@@ -94,69 +108,75 @@ func (r Run) migrations() (all []transfer) {
 	return all
 }
 
-// catchUps returns the transfers of what nodes have missed during a fault. If a system logs only its snapshots,
-// a node that returns without one has caught up from the log.
+// catchUps returns the transfers of what nodes have missed. If a system logs only its snapshots, a node that returns
+// without one has caught up from the log.
 func (r Run) catchUps() (all []transfer) {
 	lines, logsCatchUps := r.Logged[way.Log]
 	if _, logsSnapshots := r.Logged[way.Snapshot]; !logsSnapshots {
 		return nil
 	}
-	for _, s := range r.Faults {
-		if !s.Traits().Any(traits.Down | traits.Pauses | traits.Cuts) {
-			continue
+	r.eachAbsence(func(node string, away nodestates.Period, leavesAgain time.Duration) {
+		fits := func(found read) bool { return found.node == node && found.writer != node }
+		t := transfer{fits: fits, from: away.From, to: away.To, arrived: away.To, replaced: r.nextSnapshot(node, away.From)}
+		if logsCatchUps {
+			t.arrived = next(lines, node, away.From)
 		}
-		for _, node := range s.Targets {
-			t := transfer{node: node, from: s.Start, to: s.End, arrived: s.End, replaced: r.nextSnapshot(node, s.Start)}
-			if logsCatchUps {
-				t.arrived = next(lines, node, s.Start)
-			}
-			if t.arrived < r.nextAbsence(node, s.End) {
-				all = append(all, t)
-			}
+		if t.arrived < leavesAgain {
+			all = append(all, t)
 		}
-	}
+	})
 	return all
 }
 
 // overwritten returns the snapshots that have replaced the writes of a deposed leader, which had acknowledged them
 // while it was cut off.
 func (r Run) overwritten() (all []transfer) {
-	h := r.History
-	acknowledged := func(op int) bool { return h.Type(op) == history.OK && rollback.ChangesData(h.F(op)) }
-	for _, s := range r.partitions() {
-		for _, node := range s.Targets {
-			at := r.nextSnapshot(node, s.Start)
-			if at < r.nextAbsence(node, s.End) && r.servedDuring(s, node, acknowledged) {
-				all = append(all, transfer{node: node, to: at, arrived: at, replaced: r.nextSnapshot(node, at)})
-			}
+	r.eachAbsence(func(node string, away nodestates.Period, leavesAgain time.Duration) {
+		replaced := r.nextSnapshot(node, away.From)
+		if replaced < leavesAgain && r.hasAcknowledged(node, away) {
+			all = append(all, transfer{fits: at(node), to: replaced, arrived: replaced, replaced: r.nextSnapshot(node, replaced)})
 		}
-	}
+	})
 	return all
 }
+
+// eachAbsence visits the first periods in which a node has missed writes. leavesAgain is when its next one begins.
+func (r Run) eachAbsence(visit func(node string, away nodestates.Period, leavesAgain time.Duration)) {
+	for _, node := range r.Nodes.Nodes {
+		absences := r.Nodes.Absences(node)
+		for i, away := range absences[:min(len(absences), transfersMax)] {
+			leavesAgain := history.Forever
+			if i+1 < len(absences) {
+				leavesAgain = absences[i+1].From
+			}
+			visit(node, away, leavesAgain)
+		}
+	}
+}
+
+// hasAcknowledged reports whether a write at a node has begun and succeeded in a period.
+func (r Run) hasAcknowledged(node string, during nodestates.Period) bool {
+	h := r.History
+	for op := range h.Len() {
+		isWithin := h.Invoke(op) > during.From && h.Done(op) < during.To
+		isAcknowledged := h.Type(op) == history.OK && rollback.ChangesData(h.F(op))
+		if isWithin && isAcknowledged && rollback.Source(h, op) == node {
+			return true
+		}
+	}
+	return false
+}
+
+// inTransit is how long a request may take to reach its node, if no answer shows that it has.
+const inTransit = 100 * time.Millisecond
 
 // askedWhileCutOff reports whether a node that was cut off has got a request. To refuse it is a correct answer.
 func (r Run) askedWhileCutOff() bool {
-	return !r.Unprovoked && slices.ContainsFunc(r.partitions(), func(s faults.Span) bool {
-		return slices.ContainsFunc(s.Targets, func(node string) bool {
-			return r.servedDuring(s, node, func(int) bool { return true })
-		})
-	})
-}
-
-func (r Run) partitions() (all []faults.Span) {
-	for _, s := range r.Faults {
-		if s.Traits().Has(traits.Cuts) && len(all) < transfersMax {
-			all = append(all, s)
-		}
-	}
-	return all
-}
-
-// servedDuring reports whether a matching operation at a node has begun and returned during a fault.
-func (r Run) servedDuring(s faults.Span, node string, matches func(op int) bool) bool {
 	h := r.History
 	for op := range h.Len() {
-		if h.Invoke(op) > s.Start && h.Done(op) < s.End && rollback.Source(h, op) == node && matches(op) {
+		node, succeeded := r.Nodes.Position(rollback.Source(h, op)), h.Type(op) == history.OK
+		arriving := nodestates.Period{From: h.Invoke(op), To: min(h.Done(op), h.Invoke(op)+inTransit)}
+		if r.Nodes.Throughout(arriving, func(s *nodestates.State) bool { return s.IsCutOff(node) && (succeeded || s.ClientsWork()) }) {
 			return true
 		}
 	}
@@ -165,16 +185,6 @@ func (r Run) servedDuring(s faults.Span, node string, matches func(op int) bool)
 
 func (r Run) nextSnapshot(node string, after time.Duration) time.Duration {
 	return next(r.Logged[way.Snapshot], node, after)
-}
-
-// nextAbsence returns when the next fault takes a node away, or history.Forever.
-func (r Run) nextAbsence(node string, after time.Duration) time.Duration {
-	for _, s := range r.Faults {
-		if s.Start > after && s.Traits().Any(traits.Down|traits.Cuts) && slices.Contains(s.Targets, node) {
-			return s.Start
-		}
-	}
-	return history.Forever
 }
 
 // next returns the time of a node's next line, or history.Forever.

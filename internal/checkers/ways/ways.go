@@ -9,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/nodestates"
 	"github.com/faultline-dev/faultline/internal/facts/way"
 )
 
@@ -21,20 +22,30 @@ type Line struct {
 // A Run is the evidence of a run.
 type Run struct {
 	History *history.History
-	Faults  []faults.Span
+	Nodes   *nodestates.Timeline
 	// Logged has the lines for each way. It has no entry for a way that the logs cannot show.
-	Logged map[string][]Line
-	// Unprovoked is set if the system has a safeguard, but no partition has lasted until that had to stop a write.
-	Unprovoked bool
+	Logged  map[string][]Line
+	Answers Answers
 }
+
+// Answers says whose copy of the data a read has shown.
+type Answers int
+
+const (
+	// ByServer means that it is the copy of the server in the history.
+	ByServer Answers = iota
+	// ByLeader means that each node passes a read on to the leader, or to a majority if the system has none.
+	ByLeader
+	// ByAnyNode means that nobody knows, as with a user's store or driver.
+	ByAnyNode
+)
 
 // Tested returns the ways in the order of way.All. When ctx ends, it returns those that it has found.
 func (r Run) Tested(ctx context.Context) (tested []way.Tested) {
-	r.Faults = slices.DeleteFunc(slices.Clone(r.Faults), func(s faults.Span) bool { return !s.TookEffect })
-	if len(r.Faults) == 0 {
+	if !slices.ContainsFunc(r.Nodes.Faults, func(s faults.Span) bool { return s.TookEffect }) {
 		return nil
 	}
-	reads := readsOf(r.History)
+	reads := r.reads()
 	for _, name := range way.All() {
 		seen, led := r.readAfter(ctx, r.transfers(name), reads)
 		if seen || name == way.Partition && r.askedWhileCutOff() {
@@ -42,6 +53,19 @@ func (r Run) Tested(ctx context.Context) (tested []way.Tested) {
 		}
 	}
 	return tested
+}
+
+// Occurred returns the ways in which some state has travelled, whether or not a client has read it afterwards.
+func (r Run) Occurred() (names []string) {
+	hasCutOff := func(s *nodestates.State) bool {
+		return slices.ContainsFunc(r.Nodes.Nodes, func(node string) bool { return s.IsCutOff(r.Nodes.Position(node)) })
+	}
+	for _, name := range way.All() {
+		if r.transfers(name) != nil || name == way.Partition && r.Nodes.Periods(nodestates.Always(), hasCutOff) != nil {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // readAfter reports whether a read has found the state of some transfer, and whether its node led then.
@@ -55,21 +79,10 @@ func (r Run) readAfter(ctx context.Context, transfers []transfer, reads []read) 
 				continue
 			}
 			seen = true
-			if !t.moves && r.electedBetween(read.node, t.arrived, read.invoked) {
+			if !t.moves && r.Nodes.ElectedBetween(read.node, t.arrived, read.invoked) {
 				return true, true
 			}
 		}
 	}
 	return seen, false
-}
-
-// electedBetween reports whether a node has won the last election of a period.
-func (r Run) electedBetween(node string, from, to time.Duration) bool {
-	last := Line{At: from}
-	for _, election := range r.Logged[way.Election] {
-		if last.At <= election.At && election.At <= to {
-			last = election
-		}
-	}
-	return last.Node == node
 }

@@ -6,10 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/nodestates"
 	"github.com/faultline-dev/faultline/internal/checkers/ways"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/replication"
 	"github.com/faultline-dev/faultline/internal/facts/way"
 	"github.com/faultline-dev/faultline/internal/tests/timeline"
 )
@@ -18,7 +19,8 @@ import (
 func runOf(t *testing.T, text string, lines ...string) ways.Run {
 	t.Helper()
 	h, _ := timeline.Parse(t, text)
-	run := ways.Run{History: h, Faults: faults.Spans(h), Logged: map[string][]ways.Line{}}
+	run := ways.Run{History: h, Logged: map[string][]ways.Line{}}
+	var elections []replication.Election
 	for _, line := range lines {
 		words := strings.Fields(line)
 		logged := run.Logged[words[0]]
@@ -28,6 +30,10 @@ func runOf(t *testing.T, text string, lines ...string) ways.Run {
 		}
 		run.Logged[words[0]] = logged
 	}
+	for _, line := range run.Logged[way.Election] {
+		elections = append(elections, replication.Election(line))
+	}
+	run.Nodes = nodestates.Of(h, timeline.Nodes(), elections)
 	return run
 }
 
@@ -74,7 +80,7 @@ func TestAWayCountsOnlyIfItsStateIsReadAtItsNode(t *testing.T) {
 
 		{"restart", early + "2-4 kill n2; 6 n2 read k 1", nil, "restart reconnect"},
 		{"power cut", early + "2-4 disk n2; 6 n2 read k 1", nil, "restart power-cut reconnect"},
-		{"a snapshot replaces its files", early + "2-4 kill n2; 6 n2 read k 1", []string{snapshot}, "snapshot"},
+		{"a snapshot replaces its files", early + "2-4 kill n2; 6 n2 read k 1", []string{snapshot}, "snapshot reconnect"},
 		{"erased", early + "2-4 erase n2; 6 n2 read k 1", nil, ""},
 
 		{"a request while cut off", cutOff + "3 n2 read! k null", nil, "partition"},
@@ -107,7 +113,7 @@ func TestANodeCanServeBeforeItsRestartIsConfirmed(t *testing.T) {
 	}
 	for read, want := range map[string]string{"2.5": "", "5": "restart reconnect"} {
 		run := runOf(t, "1 n1 write k 1; "+read+" n2 read k 1")
-		run.Faults = faults.Spans(h)
+		run.Nodes = nodestates.Of(h, timeline.Nodes(), nil)
 		if got := wordsOf(run.Tested(t.Context())); got != want {
 			t.Errorf("a read at %s s: got %q, want %q", read, got, want)
 		}
@@ -161,11 +167,41 @@ func TestALockIsReadByARefusalOrByItsRelease(t *testing.T) {
 	}
 }
 
-func TestAPartitionTestsASafeguardOnlyIfThatHadToAct(t *testing.T) {
-	run := runOf(t, "2-4 partition n2; 3 n2 write k 1")
-	run.Unprovoked = true
-	if got := run.Tested(t.Context()); got != nil {
-		t.Errorf("got %v", got)
+func TestOnlyWhatANodeWentThroughCounts(t *testing.T) {
+	const early = "1 n1 write k 1; "
+	for text, want := range map[string]string{
+		"2-4 partition n1+n2+n3; 3 n1 write k 1; 3.5 n2 read k 1; 6 n2 read k 1": "", // no link is cut
+		"2-4 partition n2; 2-4 kill n2; 3 n2 read! k null":                       "",
+		"2-4 partition n2; 2-4 client:cut clients; 3 n2 read! k null":            "",
+		"2-9 restart n2; 3 n1 write k 1; 10 n2 read k 1":                         "", // it was back at once
+		"2-4 partition n2; 3 n1 write k 1; 3.5-5 kill n2; 6 n2 read k 1":         "log reconnect",
+		early + "2-4 partition:clients n2; 6 n3 read k 1":                        "",
+		early + "2-4 partition:clients n2; 6 n2>n3 read k 1":                     "reconnect",
+	} {
+		if got := wordsOf(runOf(t, text, "snapshot").Tested(t.Context())); got != want {
+			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestAReadThatIsPassedOnShowsNothingAboutItsNode(t *testing.T) {
+	const early, read = "1 n1 write k 1; ", "; 6 n2 read k 1"
+	for _, c := range []struct {
+		answers           ways.Answers
+		fault, line, want string
+	}{
+		{ways.ByAnyNode, "2-4 kill n2", "election", "reconnect"},
+		{ways.ByAnyNode, "2-4 kill n1+n2+n3", "election", "restart reconnect"},
+		{ways.ByAnyNode, "2-4 kill n1+n3; 3-4 restart n2", "election", "restart reconnect"},
+		{ways.ByAnyNode, "2-4 rolling n1+n2+n3", "election", "reconnect"},
+		{ways.ByLeader, "2-4 kill n2", "election n1 0.5s", "reconnect"},
+		{ways.ByLeader, "2-4 kill n3", "election n3 5s", "election+ restart+"},
+	} {
+		run := runOf(t, early+c.fault+read, c.line)
+		run.Answers = c.answers
+		if got := wordsOf(run.Tested(t.Context())); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
 	}
 }
 

@@ -42,6 +42,7 @@ func (j Job) About() rundir.About {
 	if j.ChecksSafeguards() {
 		a.Safeguards = guide.Safeguards(j.sysOpts)
 	}
+	a.Forwards = guide.Forwards != nil && guide.Forwards(j.sysOpts)
 	a.Needed, a.Progress = j.neededNodes(a.Safeguards), j.system.MajorityServes
 	for _, s := range j.plan.Steps {
 		if i := slices.IndexFunc(j.faults, func(f nemesis.Fault) bool { return f.Name == s.Fault }); i >= 0 {

@@ -21,6 +21,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/checkers/safeguards"
 	"github.com/faultline-dev/faultline/internal/checkers/usermodel"
 	"github.com/faultline-dev/faultline/internal/engine/classify"
 	"github.com/faultline-dev/faultline/internal/engine/paths"
@@ -97,6 +98,7 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 		r := check(ctx, c, e.History, e.Test.Check.Timeout)
 		found[r.Checker] = r.Detail
 		res.Warnings = append(res.Warnings, r.Notes...)
+		res.Guarded = res.Guarded || r.Checker == safeguards.Name && r.Figures[safeguards.Tested] > 0
 		if slices.Contains(faults.Problems(e.History), faults.Interrupted) {
 			r = blamingInterruption(r)
 		}
@@ -254,7 +256,10 @@ func CheckFolderAt(ctx context.Context, w workloads.Workload, f *rundir.Folder, 
 		}
 	}
 	counts, times := countPaths(ctx, e, files)
-	e.Failovers = times[cause.Failover]
+	elections := electionsOf(e.Test, times)
+	if e.Failovers = times[cause.Failover]; e.Failovers == nil {
+		e.Failovers = failoversAmong(elections, h)
+	}
 	e.Test.Rounds, e.Test.About.Risks = withCatchUps(t, times), withTraces(e.Test, times)
 	if e.Exchanges, err = f.Exchanges(); err != nil {
 		return describe(t), h, err
@@ -263,7 +268,8 @@ func CheckFolderAt(ctx context.Context, w workloads.Workload, f *rundir.Folder, 
 	e = e.withExceptionsInTime(ctx)
 	res, err := checkWithDetails(ctx, w, e, found)
 	res.Paths = slices.Concat(counts, programPaths(t, h), t.Assertions)
-	res.Ways = testedWays(ctx, e, times, res.Checks)
+	res.Elections = elections
+	addWays(ctx, e, times, &res)
 	return res, h, errors.Join(err, measure(ctx, w, e, &res, found))
 }
 

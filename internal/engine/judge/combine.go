@@ -21,6 +21,7 @@ func Combine(t rundir.Test, all []rundir.Results) rundir.Results {
 	res.Verdict, res.Faults, res.Paths, res.Load = checker.Valid, first.Faults, first.Paths, first.Load
 	res.Failover, res.Failovers, res.Assumed = first.Failover, first.Failovers, first.Assumed
 	res.Rounds, res.Preflight, res.Nemesis = first.Rounds, first.Preflight, first.Nemesis
+	res.Elections, res.Occurred = first.Elections, first.Occurred
 	res.Totals = map[string]checker.Total{}
 	for _, r := range all {
 		own := rundir.WorkloadResult{
@@ -36,6 +37,7 @@ func Combine(t rundir.Test, all []rundir.Results) rundir.Results {
 		}
 		res.Workloads = append(res.Workloads, own)
 		res.Verdict, res.Error = checker.Merge(res.Verdict, r.Verdict), cmp.Or(res.Error, r.Error)
+		res.Guarded = res.Guarded || r.Guarded
 		res.Doubt = cmp.Or(res.Doubt, r.Doubt)
 		res.Outages = res.Outages.Merge(r.Outages, r.Workload)
 		res.Duration = max(res.Duration, r.Duration)

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/checkers/causes"
 	"github.com/faultline-dev/faultline/internal/checkers/rollback"
+	"github.com/faultline-dev/faultline/internal/engine/paths"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/replication"
 	"github.com/faultline-dev/faultline/rundir"
@@ -38,6 +39,27 @@ func (e Evidence) replication() rollback.Evidence {
 	}
 	slices.SortStableFunc(run.Promotions, func(a, b replication.Promotion) int { return cmp.Compare(a.By, b.By) })
 	return run
+}
+
+// failoversAmong returns the elections that can have lost a write, which are those after the first one had succeeded.
+// They name no node, since every node may have passed writes on to the old leader. The result is nil if elections is.
+func failoversAmong(elections []rundir.Election, h *history.History) []paths.Line {
+	if elections == nil {
+		return nil
+	}
+	firstWrite := history.Forever
+	for op := 0; op < h.Len() && h.Invoke(op) < firstWrite; op++ {
+		if h.Type(op) == history.OK && !rollback.Reads(h, op) {
+			firstWrite = min(firstWrite, h.Done(op))
+		}
+	}
+	all := []paths.Line{}
+	for _, election := range elections {
+		if election.At > firstWrite {
+			all = append(all, paths.Line{At: election.At})
+		}
+	}
+	return all
 }
 
 // withExceptions returns the evidence with the rollbacks of each risk. A level loses its condition "until" if no

@@ -1,38 +1,64 @@
 package judge
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/checkers/safeguards"
+	"github.com/faultline-dev/faultline/internal/checkers/nodestates"
 	"github.com/faultline-dev/faultline/internal/checkers/ways"
 	"github.com/faultline-dev/faultline/internal/engine/paths"
+	"github.com/faultline-dev/faultline/internal/facts/way"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// testedWays returns the ways across which a run has tested its workload. It has the time limit of a checker.
-func testedWays(ctx context.Context, e Evidence, lines paths.Lines, checks []rundir.Check) []rundir.Way {
-	run := ways.Run{History: e.History, Faults: faults.Spans(e.History), Logged: map[string][]ways.Line{}}
-	run.Unprovoked = slices.ContainsFunc(checks, func(c rundir.Check) bool {
-		return c.Checker == safeguards.Name && c.Figures[safeguards.Tested] == 0
-	})
-	for _, p := range e.Test.Paths {
+// addWays adds the ways that have occurred in a run, and those across which it has tested its workload. It has the time
+// limit of a checker.
+func addWays(ctx context.Context, e Evidence, lines paths.Lines, res *rundir.Results) {
+	run := ways.Run{History: e.History, Logged: loggedWays(e.Test, lines)}
+	switch {
+	case e.Test.SystemFile != "" || e.Test.Client != "":
+		run.Answers = ways.ByAnyNode
+	case e.Test.About.Forwards:
+		run.Answers = ways.ByLeader
+	}
+	r := check(ctx, checker.Func("ways", func(ctx context.Context, h *history.History) checker.Result {
+		run.Nodes = nodestates.Of(h, e.Test.Nodes, electionsOf(e.Test, lines))
+		return checker.Result{Detail: rundir.Results{Ways: run.Tested(ctx), Occurred: run.Occurred()}}
+	}), e.History, e.Test.Check.Timeout)
+	found, _ := r.Detail.(rundir.Results)
+	res.Ways, res.Occurred = found.Ways, found.Occurred
+}
+
+// loggedWays returns the lines for each way that the logs can show.
+func loggedWays(t rundir.Test, lines paths.Lines) map[string][]ways.Line {
+	all := map[string][]ways.Line{}
+	for _, p := range t.Paths {
 		own, timed := lines[p.Name]
 		if !timed || p.Way == "" {
 			continue
 		}
-		logged := run.Logged[p.Way]
+		logged := all[p.Way]
 		for _, line := range own {
 			logged = append(logged, ways.Line{Node: line.Node, At: line.At})
 		}
-		run.Logged[p.Way] = logged
+		all[p.Way] = logged
 	}
-	r := check(ctx, checker.Func("ways", func(ctx context.Context, _ *history.History) checker.Result {
-		return checker.Result{Detail: run.Tested(ctx)}
-	}), e.History, e.Test.Check.Timeout)
-	tested, _ := r.Detail.([]rundir.Way)
-	return tested
+	return all
+}
+
+// electionsOf returns the elections in the logs, in order. It returns nil, rather than none, if the logs cannot tell.
+func electionsOf(t rundir.Test, lines paths.Lines) []rundir.Election {
+	logged, canTell := loggedWays(t, lines)[way.Election]
+	if !canTell {
+		return nil
+	}
+	all := []rundir.Election{}
+	for _, line := range logged {
+		all = append(all, rundir.Election{Node: line.Node, At: line.At})
+	}
+	slices.SortStableFunc(all, func(a, b rundir.Election) int { return cmp.Compare(a.At, b.At) })
+	return all
 }

@@ -9,30 +9,44 @@ import (
 	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
-// An Absence is what a fault has certainly taken away, from its measurement until its revert began.
+// An Absence is what a fault has certainly taken away, until its revert began.
 type Absence struct {
 	From, To time.Duration
 	// Nodes were dead or paused. Links, such as "n1>n2", passed nothing.
 	Nodes, Links []string
 }
 
-// AbsenceOf returns the absence that the fault with an ID has caused. It is empty unless the fault took effect.
-func AbsenceOf(h *history.History, id string) (a Absence) {
+// Absences returns the absence of each fault that has taken effect, by the fault's ID. Links are cut as soon as their
+// fault has started. A process can outlive its signal, so it counts as gone only from the measurement on.
+func Absences(h *history.History) map[string]Absence {
+	started, measured, all := map[string]time.Duration{}, map[string]Absence{}, map[string]Absence{}
 	for _, op := range h.Faults {
-		fields, _ := op.Value.(map[string]any)
-		if fields["id"] != id {
-			continue
-		}
-		switch e, _ := Read(op); {
-		case e.Phase == Probe && e.TookEffect && a.From == 0:
+		e, _ := Read(op)
+		a, isMeasured := measured[e.ID]
+		_, isOver := all[e.ID]
+		switch {
+		case e.ID == "" || isOver:
+		case e.Phase == Start && op.Type == history.OK:
+			started[e.ID] = op.Time
+		case e.Phase == Probe && e.TookEffect && !isMeasured:
 			a = measuredAbsence(op.F, e)
 			a.From = op.Time
-		case e.Phase == Heal && a.From > 0:
+			if at, known := started[e.ID]; known && a.Nodes == nil {
+				a.From = at
+			}
+			measured[e.ID] = a
+		case e.Phase == Heal && isMeasured:
 			a.To = op.Time
-			return a
+			all[e.ID] = a
 		}
 	}
-	return Absence{}
+	return all
+}
+
+// Leader returns the node that led when a fault chose its targets, given its evidence, or "".
+func Leader(evidence any) string {
+	facts, _ := evidence.(map[string]any)
+	return text(facts["leader"])
 }
 
 func measuredAbsence(fault string, probe Event) (a Absence) {

@@ -19,6 +19,12 @@ type Promotion struct {
 	By    time.Duration `json:"by_ns"`
 }
 
+// An Election says that a node has logged that it leads.
+type Election struct {
+	Node string        `json:"node"`
+	At   time.Duration `json:"at_ns"`
+}
+
 // A Following is a period in which a replica has kept up with one primary.
 type Following struct {
 	Node    string        `json:"node"`

@@ -16,8 +16,8 @@ const (
 var table = map[string]fault{ //nolint:gochecknoglobals // a table
 	"kill":    {byDefault: "one", others: kills | KeepsAway},
 	"restart": {byDefault: "one", others: kills},
-	"rolling": {others: kills},
-	"upgrade": {byDefault: "leader-last", others: kills | Upgrades},
+	"rolling": {others: kills | InTurn},
+	"upgrade": {byDefault: "leader-last", others: kills | Upgrades | InTurn},
 	"erase":   {byDefault: "one", others: kills | Erases},
 	// These three kill a node only if it does not shut down in time.
 	"stop":  {byDefault: "one", others: Down | KeepsAway},

@@ -20,6 +20,7 @@ const (
 	KeepsAway                 // its nodes stay dead or paused until it is reverted
 	Erases                    // the node comes back without data
 	Upgrades                  // the node comes back with another version
+	InTurn                    // restarts one node after the other
 	Disk                      // acts through a node's file system
 	PowerCut                  // loses unsynced data
 	Tears                     // leaves parts of unsynced writes

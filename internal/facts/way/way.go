@@ -34,6 +34,31 @@ func Phrase(name string) string {
 	return "a " + name
 }
 
+// Missing says which step has failed if a way did not occur.
+func Missing(name string) string {
+	switch name {
+	case Election:
+		return "no node logged that it had won an election"
+	case Log:
+		return "no node missed writes and then caught up from the log"
+	case Truncation:
+		return "no node logged that it had discarded writes"
+	case Snapshot:
+		return "no node logged that it had replaced its data by a snapshot"
+	case Restart:
+		return "no node started again from its own files"
+	case PowerCut:
+		return "no power cut took effect"
+	case Compaction:
+		return "no node logged that it had rewritten its files"
+	case Reconnect:
+		return "no fault ended the connections of clients"
+	case Partition:
+		return "no running node was cut off from the leader or from a majority"
+	}
+	return "no keys were moved to another shard"
+}
+
 // Tested is a way across which a run has tested its workload.
 type Tested struct {
 	Way string `json:"way"`

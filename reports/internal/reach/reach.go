@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/internal/checkers/nodestates"
 	"github.com/faultline-dev/faultline/internal/checkers/outages"
 )
 
@@ -38,7 +39,7 @@ func Draw(run outages.Run, report *outages.Report, findLeaders func() func(time.
 		return nil
 	}
 	spans := faults.Spans(run.History)
-	moments := run.PartialPartitions()
+	moments := nodestates.Of(run.History, run.Nodes, nil).PartialPartitions()
 	if report.Notable() {
 		moments = []time.Duration{mostCut(spans, report.Worst())}
 	}
