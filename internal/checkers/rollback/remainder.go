@@ -29,48 +29,96 @@ type Remainder struct {
 // It checks the run with an unknown outcome for all that can have been undone. Until its cause, a rollback has undone
 // nothing. So Anomalies also checks the part of the run before each cause.
 func (m Remainder) Anomalies(ctx context.Context, h *history.History) (found []checker.Anomaly, doubt string) {
-	whole := m.check(ctx, h, history.Forever, func(op int) bool { return anyUndoes(m.Rollbacks, h, op) })
+	first := m.firstUndoers(h)
+	whole := m.check(ctx, h, part{history.Forever, func(op int) bool { return first[op] < len(m.Rollbacks) }})
 	if whole.Verdict == checker.Unknown {
 		doubt = whole.Reason
 	}
 	found = whole.Anomalies
+	if m.NeedsEnd {
+		return found, doubt
+	}
+	checked := part{undone: func(int) bool { return true }}
 	for i := range m.Rollbacks {
 		if ctx.Err() != nil {
 			return found, checker.TimeLimit
 		}
-		if !m.NeedsEnd {
-			found = Union(found, m.before(ctx, h, i))
+		if next := m.before(h, i, first); m.showsMore(h, next, checked, first) {
+			found, checked = Union(found, m.check(ctx, h, next).Anomalies), next
 		}
 	}
 	return found, doubt
 }
 
-// before checks the run up to the cause of rollback i. If an old primary has gone on alone, its answers must agree
-// with each other, so they are checked too.
-func (m Remainder) before(ctx context.Context, h *history.History, i int) []checker.Anomaly {
+// A part has the events of a run before the time `end`, without the answers of the undone operations.
+type part struct {
+	end    time.Duration
+	undone func(op int) bool
+}
+
+func (p part) hasAnswerOf(h *history.History, op int) bool {
+	return h.Done(op) < p.end && h.Type(op) != history.Info && !p.undone(op)
+}
+
+// firstUndoers returns for each operation the position of the first rollback that can have undone it, or their number.
+func (m Remainder) firstUndoers(h *history.History) []int {
+	first := slices.Repeat([]int{len(m.Rollbacks)}, h.Len())
+	unassigned := 0 // all operations before it have their rollback
+	for i, r := range m.Rollbacks {
+		end := End(r)
+		for op := unassigned; op < h.Len() && h.Invoke(op) <= end; op++ {
+			if first[op] > i && Undoes(r, h, op) {
+				first[op] = i
+			}
+		}
+		for unassigned < h.Len() && first[unassigned] <= i {
+			unassigned++
+		}
+	}
+	return first
+}
+
+// before returns the run up to the cause of rollback i. If an old primary has gone on alone, its answers must agree
+// with each other, so they belong to it too.
+func (m Remainder) before(h *history.History, i int, first []int) part {
 	r := m.Rollbacks[i]
 	alone, end := lonePrimary(h, r)
 	if i+1 < len(m.Rollbacks) {
 		end = min(end, m.Rollbacks[i+1].At)
 	}
-	return m.check(ctx, h, end, func(op int) bool {
-		elsewhere := h.Done(op) >= r.At && Source(h, op) != alone
-		return elsewhere || anyUndoes(m.Rollbacks[:i], h, op)
-	}).Anomalies
+	return part{end, func(op int) bool {
+		return first[op] < i || h.Done(op) >= r.At && Source(h, op) != alone
+	}}
+}
+
+// showsMore reports whether a part has an answer that the whole check has left out, and one that the part which was
+// checked last did not have. Each check copies the history, and under frequent faults most parts add nothing.
+func (m Remainder) showsMore(h *history.History, next, checked part, first []int) bool {
+	var beyondWhole, beyondChecked bool
+	for op := 0; op < h.Len() && h.Invoke(op) < next.end; op++ {
+		if next.hasAnswerOf(h, op) {
+			beyondWhole = beyondWhole || first[op] < len(m.Rollbacks)
+			beyondChecked = beyondChecked || !checked.hasAnswerOf(h, op)
+		}
+	}
+	return beyondWhole && beyondChecked
 }
 
 // lonePrimary returns the only node that has acknowledged the writes which a fail-over can have undone, and the
 // time until which it did so. If there is no such node, that time is the one of the cause.
 func lonePrimary(h *history.History, r Rollback) (node string, until time.Duration) {
+	if r.Cause != cause.Failover || len(r.Windows) == 0 || r.Windows[0].Node == "" {
+		return "", r.At
+	}
 	nodes := writers(h, r.Windows...)
-	if r.Cause != cause.Failover || len(nodes) != 1 || r.Windows[0].Node == "" {
+	if len(nodes) != 1 {
 		return "", r.At
 	}
 	return nodes[0], max(r.At, r.Last)
 }
 
-// check checks the events before the time `end`, without the answers of the undone operations.
-func (m Remainder) check(ctx context.Context, h *history.History, end time.Duration, undone func(op int) bool) checker.Result {
+func (m Remainder) check(ctx context.Context, h *history.History, p part) checker.Result {
+	end, undone := p.end, p.undone
 	taken := undoneDequeues(h, undone)
 	rest, err := revised.History(h, m.Clients, end, func(op int) revised.Outcome {
 		switch {

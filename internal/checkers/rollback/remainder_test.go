@@ -2,6 +2,7 @@ package rollback_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -147,5 +148,23 @@ func TestAnAnomalyWithoutAKeyNeedsSomeUndoneOperation(t *testing.T) {
 		if got := rollback.Reaches(e.History, failovers(e))[0].Explains(a); got != want {
 			t.Errorf("%s: got %v", text, got)
 		}
+	}
+}
+
+func TestFrequentCrashesNeedFewChecks(t *testing.T) {
+	var text string
+	for at := 2; at < 100; at += 2 {
+		text += fmt.Sprintf("%d n1 write k %d; %d.2-%[1]d.4 kill n1;", at, at, at)
+	}
+	e := evidenceOf(t, text)
+	e.KnowsServers = false
+	checks := 0
+	m := rollback.Remainder{Rollbacks: e.Until(rollback.UntilCrash), Check: func(context.Context, *history.History) checker.Result {
+		checks++
+		return checker.Result{Verdict: checker.Valid}
+	}}
+	m.Anomalies(t.Context(), e.History)
+	if len(m.Rollbacks) != 49 || checks != 2 {
+		t.Errorf("%d rollbacks took %d checks", len(m.Rollbacks), checks)
 	}
 }
