@@ -8,14 +8,19 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/cachedstores"
 	"github.com/faultline-dev/faultline/checker/caches"
-	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/nodestates"
+	"github.com/faultline-dev/faultline/internal/checkers/rollback"
 	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
 // onTime is how far an expiry may be from its time. It is above the tolerance of every built-in system.
 const onTime = 250 * time.Millisecond
+
+// replicated is how long a write may take to reach every node without a fault. Healthy nodes need milliseconds, and the
+// rest is for a busy machine.
+const replicated = time.Second
 
 // A tally counts what went wrong in one way, and the chances that it had.
 type tally struct {
@@ -113,8 +118,9 @@ type entries struct {
 
 	h        *history.History
 	expiries map[int]caches.Expiry
-	// outages are the faults that cut nodes off or end them. healed is when the last one ended.
-	outages []faults.Span
+	nodes    *nodestates.Timeline
+	// outages are the periods in which some node was away or restarted. healed is when the last fault ended.
+	outages []nodestates.Period
 	healed  time.Duration
 }
 
@@ -124,14 +130,18 @@ func observeEntries(h *history.History, r *rundir.Results) *cacheRun {
 	if err != nil {
 		return nil
 	}
-	e := entries{cacheRun: &cacheRun{}, h: h, expiries: expiries}
-	for _, s := range faults.Spans(h) {
+	e := entries{cacheRun: &cacheRun{}, h: h, expiries: expiries, nodes: timelineOf(h, r)}
+	for _, s := range e.nodes.Faults {
 		e.healed = max(e.healed, s.Reverting())
 		e.wrongClocks = e.wrongClocks || s.TookEffect && s.Traits().Has(traits.Clock)
-		if s.TookEffect && s.Traits().Any(traits.Cuts|traits.Crash) && len(e.outages) < maxFaults {
-			e.outages = append(e.outages, s)
-		}
 	}
+	for _, node := range e.nodes.Nodes {
+		e.outages = append(e.outages, e.nodes.Absences(node)...)
+	}
+	for _, restart := range e.nodes.Restarts() {
+		e.outages = append(e.outages, nodestates.Period{From: restart.Ended, To: restart.Back})
+	}
+	e.outages = e.outages[:min(len(e.outages), maxFaults)]
 	for _, ops := range opsByKey(h) {
 		e.key(ops)
 	}
@@ -150,6 +160,7 @@ func (e entries) key(ops []int) {
 	}
 	shown := map[string]int{} // the latest get that has found a value, by node
 	last, replacedBy := -1, ""
+	outlasting := map[string]bool{} // by the kind of write that has not reached a get
 	for _, get := range ops {
 		if h.F(get) != caches.Get {
 			continue
@@ -166,16 +177,32 @@ func (e entries) key(ops []int) {
 		}
 		if set, known := setOf[h.Out(get)]; known {
 			shown[h.Server(get)] = get
-			replacedBy = e.hit(get, set, writes)
+			var lasts bool
+			replacedBy, lasts = e.hit(get, set, writes)
+			outlasting[replacedBy] = outlasting[replacedBy] || lasts
+		}
+		if replacedBy == "" {
+			e.countChance(get, writes)
 		}
 	}
 	if last >= 0 && h.Invoke(last) >= e.healed {
-		e.atEnd(ops, replacedBy)
+		outlasting[replacedBy] = true
+	}
+	for f, column := range lastingColumns() {
+		if outlasting[f] {
+			e.tallies[column].found++
+		}
 	}
 }
 
-// hit measures a get that has found the value of a set. If that value is stale, it returns what has replaced it.
-func (e entries) hit(get, set int, writes changes) (replacedBy string) {
+// lastingColumns returns the column for each kind of write that never reaches some reader.
+func lastingColumns() map[string]int {
+	return map[string]int{caches.Set: staysStale, caches.Delete: returns}
+}
+
+// hit measures a get that has found the value of a set. If that value is stale, it returns what has replaced it, and
+// whether no fault explains the delay.
+func (e entries) hit(get, set int, writes changes) (replacedBy string, lasts bool) {
 	e.hits++
 	entry, asked := e.expiries[set], e.h.Invoke(get)
 	if late := asked - entry.Stored - entry.TTL; entry.TTL > 0 && late > onTime {
@@ -183,10 +210,12 @@ func (e entries) hit(get, set int, writes changes) (replacedBy string) {
 	}
 	newer, stale := writes.between(entry.Stored, asked)
 	if !stale {
-		return ""
+		return "", false
 	}
-	e.tallies[staleReads].add(asked - e.h.Return(newer))
-	return e.h.F(newer)
+	age := asked - e.h.Return(newer)
+	e.tallies[staleReads].add(age)
+	recently := nodestates.Period{From: max(0, asked-rollback.Settling), To: e.h.Return(get)}
+	return e.h.F(newer), age > replicated && e.nodes.Throughout(recently, (*nodestates.State).IsCalm)
 }
 
 // nearExpiry measures a get after the only set that it can show. A miss is an early expiry only if the entry had
@@ -206,20 +235,23 @@ func (e entries) nearExpiry(get, set int, arrived bool) {
 	}
 }
 
-// atEnd measures a key that was read after all faults. replacedBy is what hit has returned for its last get.
-func (e entries) atEnd(ops []int, replacedBy string) {
-	for f, column := range map[string]int{caches.Set: staysStale, caches.Delete: returns} {
-		if replacedBy == f {
-			e.tallies[column].found++
-		}
-		if slices.ContainsFunc(ops, func(op int) bool { return e.h.F(op) == f && e.metOutage(op) }) {
-			e.tallies[column].chances++
-		}
+// countChance notes a get that could have shown an entry which stays. The latest write before it has met an outage,
+// that outage is over, and the value which this write has replaced would still be alive.
+func (e entries) countChance(get int, writes changes) {
+	h := e.h
+	n := writes.begun(h.Return(get))
+	if n < 2 || h.F(writes.ops[n-2]) != caches.Set || h.Done(writes.ops[n-1]) > h.Invoke(get) {
+		return
 	}
-}
-
-func (e entries) metOutage(op int) bool {
-	return slices.ContainsFunc(e.outages, func(s faults.Span) bool { return s.Start < e.h.Done(op) && e.h.Invoke(op) < s.End })
+	older, newer := writes.ops[n-2], writes.ops[n-1]
+	ttl := e.expiries[older].TTL
+	isAlive := ttl == 0 || h.Return(get) < h.Invoke(older)+ttl
+	wasMet := slices.ContainsFunc(e.outages, func(p nodestates.Period) bool {
+		return p.From < h.Done(newer) && h.Invoke(newer) < p.To && p.To <= h.Invoke(get)
+	})
+	if isAlive && wasMet {
+		e.tallies[lastingColumns()[h.F(newer)]].chances++
+	}
 }
 
 // observeAside measures the workload cache-aside, whose checker has counted what went wrong.

@@ -37,11 +37,11 @@ func cacheColumnAt(column int) cacheColumn {
 			[]string{caches.StaleRead, cachedstores.TooStale},
 		},
 		staysStale: {
-			"entries that stay stale", "", "a set during a partition or a crash, and a read after it" + races,
+			"entries that stay stale", "", "a set during a partition or a crash, and a read after it while the old value would be alive" + races,
 			[]string{cachedstores.Diverged, caches.StaleRead},
 		},
 		returns: {
-			"deleted entries that return", "", "a delete during a partition or a crash, and a read after it",
+			"deleted entries that return", "", "a delete during a partition or a crash, and a read after it while the old value would be alive",
 			[]string{caches.Resurrected, caches.StaleRead},
 		},
 		earlyExpiry: {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/checkers/nodestates"
 	"github.com/faultline-dev/faultline/internal/checkers/outages"
 )
 
@@ -29,6 +30,7 @@ type request struct {
 type lockHistory struct {
 	*history.History
 
+	nodes    *nodestates.Timeline
 	holds    []*hold
 	requests []request
 	updates  []int
@@ -76,6 +78,13 @@ func (l *lockHistory) field(v history.Value, name string) any {
 func (l *lockHistory) duration(v history.Value, name string) time.Duration {
 	n, _ := l.field(v, name).(int64)
 	return time.Duration(n)
+}
+
+func (l *lockHistory) longestLease() (longest time.Duration) {
+	for _, x := range l.holds {
+		longest = max(longest, x.lease)
+	}
+	return longest
 }
 
 func (l *lockHistory) granted(r request) bool { return l.Type(r.op) == history.OK }

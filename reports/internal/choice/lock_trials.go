@@ -1,6 +1,7 @@
 package choice
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"time"
@@ -8,7 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/checkers/nodestates"
 	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/rundir"
 )
@@ -29,17 +30,44 @@ const (
 	lockColumns = crash + 1
 )
 
+// A trial is a period in which a lock was in one situation.
+type trial struct {
+	faults.Span
+
+	kind situation
+	// leader is the node that was cut off, for leaderCutOff.
+	leader string
+}
+
+// trialsOf returns the trials of a run, in the order of their starts. The nodes' states say when a leader was cut off,
+// whichever faults have done that.
+func trialsOf(nodes *nodestates.Timeline) (all []trial) {
+	for _, s := range nodes.Faults {
+		if !s.TookEffect || s.Background {
+			continue
+		}
+		t := trial{Span: s, kind: situationOf(s)}
+		if s.Traits().Has(traits.Cuts) {
+			during := nodestates.Period{From: s.Start, To: s.Reverting()}
+			for _, p := range nodes.Periods(during, (*nodestates.State).IsLeaderCutOff) {
+				t.kind, t.leader = leaderCutOff, cmp.Or(t.leader, nodes.LeaderAt(p.From))
+			}
+		}
+		all = append(all, t)
+	}
+	return all
+}
+
+// situationOf returns the situation of a fault that does not cut off the leader.
 func situationOf(s faults.Span) situation {
-	switch spec := s.Spec(); {
-	case spec == "partition:leader":
-		return leaderCutOff
-	case spec == "request:cut-client", spec == "client:cut":
+	switch does := s.Traits(); {
+	case does.Has(traits.CutsClient) && !does.Has(traits.Silences): // otherwise the holder may go to another node
 		return holderCutOff
-	case spec == "request:pause-client", spec == "pause:clients":
+	case does.Has(traits.PausesClient):
 		return holderPaused
-	case spec == "request:kill-client", spec == "client:kill":
+	case does.Has(traits.KillsClient):
 		return holderKilled
-	case s.Traits().Has(traits.Crash):
+	case does.Has(traits.Crash):
 		return crash
 	}
 	return otherFault
@@ -75,56 +103,71 @@ func observeLock(h *history.History, r *rundir.Results) *lockRun {
 		return nil
 	}
 	run, l := &lockRun{}, readLocks(h)
-	spans := slices.DeleteFunc(faults.Spans(h), func(s faults.Span) bool { return !s.TookEffect || s.Background })
-	run.blame(spans, r.Checks[checked])
-	spans = spans[:min(len(spans), maxFaults)]
-	for _, s := range spans {
-		run.try(l, s)
+	l.nodes = timelineOf(h, r)
+	trials := trialsOf(l.nodes)
+	run.blame(trials, l.longestLease(), r.Checks[checked])
+	trials = trials[:min(len(trials), maxFaults)]
+	for _, t := range trials {
+		run.try(l, t)
 	}
 	for _, x := range l.holds {
 		from, to := h.Invoke(x.acquire), h.Done(x.acquire)
-		if !slices.ContainsFunc(spans, func(s faults.Span) bool { return s.Start < to && from < s.End }) {
+		if !slices.ContainsFunc(trials, func(t trial) bool { return t.Start < to && from < t.End }) {
 			run.acquiring = append(run.acquiring, to-from)
 		}
 	}
 	return run
 }
 
-// blame assigns each overlap and each lost update that the checker has found to the latest fault before it.
-func (run *lockRun) blame(spans []faults.Span, check rundir.Check) {
+// blame assigns each overlap and each lost update that the checker has found to the faults that can have caused it.
+func (run *lockRun) blame(trials []trial, lease time.Duration, check rundir.Check) {
 	var detail locks.Detail
 	_ = json.Unmarshal(check.Detail, &detail) // without it, the figures count against every fault
-	outcomeAt := func(at time.Duration) *outcome {
-		latest := noFault
-		for _, s := range spans {
-			if s.Start <= at {
-				latest = situationOf(s)
-			}
-		}
-		return &run.outcomes[latest]
-	}
 	for _, o := range detail.Overlaps {
-		outcomeAt(o.Start).twoHolders = true
+		for _, s := range suspects(trials, lease, o.Start) {
+			run.outcomes[s].twoHolders = true
+		}
 	}
 	for _, loss := range detail.Losses {
-		outcomeAt(loss.At).lostUpdate = true
+		for _, s := range suspects(trials, lease, loss.At) {
+			run.outcomes[s].lostUpdate = true
+		}
 	}
 	// The checker lists only the first ones. The others can have occurred under any fault, so none may look safe.
 	figures := check.Figures
-	for _, s := range spans {
-		o := &run.outcomes[situationOf(s)]
+	for _, t := range trials {
+		o := &run.outcomes[t.kind]
 		o.twoHolders = o.twoHolders || int(figures["overlaps"]) > len(detail.Overlaps)
 		o.lostUpdate = o.lostUpdate || int(figures["lost_updates"]) > len(detail.Losses)
 	}
 }
 
+// suspects returns the situations that can have done some harm: that of each fault which was in effect until a lease
+// before, and that of the latest fault which can do more than slow a lock down.
+func suspects(trials []trial, lease, at time.Duration) (all []situation) {
+	latest := noFault
+	for _, t := range trials {
+		isMild := t.Traits().Has(traits.Slows)
+		if t.Start <= at && (!isMild || latest == noFault) {
+			latest = t.kind
+		}
+		if t.Start <= at && at <= t.End+lease && t.kind != otherFault {
+			all = append(all, t.kind)
+		}
+	}
+	if all != nil && latest == otherFault {
+		return all
+	}
+	return append(all, latest)
+}
+
 // try notes whether a fault has put the lock to the test.
-func (run *lockRun) try(l *lockHistory, s faults.Span) {
-	kind := situationOf(s)
+func (run *lockRun) try(l *lockHistory, t trial) {
+	s, kind := t.Span, t.kind
 	var occurred bool
 	switch kind {
 	case leaderCutOff:
-		occurred = l.wantedOnBothSides(s)
+		occurred = l.wantedOnBothSides(t)
 	case crash:
 		occurred = l.heldAcross(s)
 	case holderPaused:
@@ -144,21 +187,26 @@ func (run *lockRun) try(l *lockHistory, s faults.Span) {
 	}
 }
 
-// wantedOnBothSides reports whether a client asked the isolated leader for a lock, and the other side granted one.
-func (l *lockHistory) wantedOnBothSides(s faults.Span) bool {
-	isolated := evidence.Minority(s.Evidence)
-	var asked, granted bool
-	for op := range l.Len() {
-		if l.F(op) != locks.Acquire || l.Done(op) < s.Start || l.Invoke(op) > s.Reverting() {
-			continue
+// wantedOnBothSides reports whether a client asked the leader for a lock while it was cut off, and another node granted
+// one in that time.
+func (l *lockHistory) wantedOnBothSides(t trial) bool {
+	leader := l.nodes.Position(t.leader)
+	periods := l.nodes.Periods(nodestates.Period{From: t.Start, To: t.Reverting()}, func(s *nodestates.State) bool {
+		return s.IsOutvoted(leader)
+	})
+	return slices.ContainsFunc(periods, func(p nodestates.Period) bool {
+		var asked, granted bool
+		for op := range l.Len() {
+			switch {
+			case l.F(op) != locks.Acquire || l.Done(op) < p.From || l.Invoke(op) > p.To:
+			case l.nodes.At(max(p.From, l.Invoke(op))).IsOutvoted(l.nodes.Position(l.Server(op))):
+				asked = true
+			case l.Type(op) == history.OK && l.Invoke(op) > p.From && l.Done(op) < p.To:
+				granted = true
+			}
 		}
-		if isolated[l.Server(op)] {
-			asked = true
-			continue
-		}
-		granted = granted || l.Type(op) == history.OK && l.Invoke(op) > s.Start && l.Done(op) < s.Reverting()
-	}
-	return asked && granted
+		return asked && granted
+	})
 }
 
 // heldAcross reports whether a client held a lock at a crash, and the servers then answered another client in time to

@@ -17,7 +17,7 @@ func (s situation) words() situationWords {
 	return map[situation]situationWords{
 		leaderCutOff: {
 			"leader cut off", "when the leader was cut off",
-			"partition:leader, with requests for a lock on both sides until after the fail-over",
+			"a partition that cuts off the leader, with requests for a lock on both sides until after the fail-over",
 		},
 		holderCutOff: {
 			"holder cut off", "when the holder was cut off",
