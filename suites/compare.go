@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline/reports"
@@ -19,8 +20,7 @@ const casesFile = "cases.html"
 func (m Summary) comparison() reports.Comparison {
 	var groups []reports.Group
 	for _, c := range m.Cases {
-		g := reports.Group{Name: c.Name}
-		g.Row, _, _ = strings.Cut(c.Name, ": ")
+		g := reports.Group{Name: c.Name + withWords(c.changed), Row: m.rowName(c.Case)}
 		for _, o := range c.Runs {
 			for _, t := range o.Tries {
 				m.addTry(&g, t)
@@ -34,6 +34,27 @@ func (m Summary) comparison() reports.Comparison {
 	c := reports.Compare(groups)
 	c.Notes, c.Cases = append([]string{m.note()}, m.Suite.Warnings...), casesFile
 	return c
+}
+
+// rowName returns the name of a case's row in the table of locks or caches, with what the user has changed in any case
+// of that row.
+func (m Summary) rowName(c Case) string {
+	row, _, _ := strings.Cut(c.Name, ": ")
+	var changed []string
+	for _, other := range m.Cases {
+		if own, _, _ := strings.Cut(other.Name, ": "); own == row {
+			changed = append(changed, other.changed...)
+		}
+	}
+	slices.Sort(changed)
+	return row + withWords(slices.Compact(changed))
+}
+
+func withWords(changed []string) string {
+	if len(changed) == 0 {
+		return ""
+	}
+	return " with " + strings.Join(changed, " ")
 }
 
 // wholeResults returns the results with the checkers' details, which only the run's folder keeps.

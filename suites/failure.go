@@ -47,6 +47,9 @@ func (c CaseSummary) failure() *Failure {
 		f.Advice = "If your settings have caused this error, correct them. Otherwise try \"faultline doctor\"."
 	case o.State == Untested:
 		f.Advice = "Remove the cause of this error. The command \"faultline doctor\" checks what this machine needs."
+	case o.State == Undecided && o.hasFailedAlike(c.Expect):
+		f.Advice = "The same step has failed in each attempt, so chance is an unlikely reason. A broken server can cause that: " +
+			"read the nodes' logs in the report, and try the case with a release that you trust."
 	case o.State == Unexpected && o.Results.Verdict == checker.Valid:
 		f.Sentence = fmt.Sprintf("This case must be %s. %s", c.Expect, f.Sentence)
 		f.Advice = "If this case is a control, the other cases may have missed violations too. " +
@@ -55,6 +58,13 @@ func (c CaseSummary) failure() *Failure {
 		f.Sentence = fmt.Sprintf("This case must be %s. %s", c.Expect, f.Sentence)
 	}
 	return f
+}
+
+// hasFailedAlike reports whether a run has not produced its situation, and its earlier attempts stopped at the same step.
+func (o Outcome) hasFailedAlike(e Expect) bool {
+	why := o.Why(e)
+	differs := func(t Try) bool { return t.Why != why }
+	return len(o.Tries) > 0 && e.missingWays(o.Results) != "" && !slices.ContainsFunc(o.Tries, differs)
 }
 
 // source reads what the story of a run needs. A folder that is gone or damaged only shortens the story.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
@@ -31,7 +32,7 @@ func WithOptions(lab faultline.Lab, all []Suite, given map[string]string) ([]Sui
 		all[i].Cases = slices.Clone(all[i].Cases)
 		for k := range all[i].Cases {
 			c := &all[i].Cases[k]
-			r, err := override.Apply(parts, c.Test, c.Expect.needsFlaw(), given)
+			r, err := override.Apply(parts, c.Test, all[i].purposeOf(*c), given)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %s: %w", c.Pos, c.Name, err)
 			}
@@ -40,6 +41,9 @@ func WithOptions(lab faultline.Lab, all []Suite, given map[string]string) ([]Sui
 			for _, name := range r.Taken {
 				c.taken = append(slices.Clip(c.taken), shownOption(name, given[name]))
 				delete(unused, name)
+			}
+			for _, name := range r.Changed {
+				c.changed = append(slices.Clip(c.changed), strings.TrimPrefix(shownOption(name, given[name]), "--opt "))
 			}
 			for _, name := range r.Known {
 				known[name] = true
@@ -59,6 +63,16 @@ func WithOptions(lab faultline.Lab, all []Suite, given map[string]string) ([]Sui
 	}
 	return nil, badinput.Errorf("%s fits no case (%s); change the value, or test it with `faultline hunt`",
 		shownOption(name, given[name]), why[name])
+}
+
+func (s Suite) purposeOf(c Case) override.Purpose {
+	switch {
+	case c.Expect.needsFlaw():
+		return override.ToFind
+	case s.Compare:
+		return override.ToCompare
+	}
+	return override.ToPass
 }
 
 // shownOption returns the flag for an option, without a password.

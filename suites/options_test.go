@@ -37,3 +37,21 @@ func TestAnOptionMustFitSomeCase(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestARowOfAComparisonNamesWhatRan(t *testing.T) {
+	s := read(t, `name: s
+compare: true
+runs:
+  - {name: "local: calm", system: raft, opts: {reads: local, timeout: 1s}}
+  - {name: "usual: calm", system: raft}
+`)
+	changed, err := WithOptions(testlab.Lab(), []Suite{s}, map[string]string{"reads": "lease", "timeout": "2s"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := Sum(changed[0], nil)
+	local, usual := m.Cases[0].Case, m.Cases[1].Case
+	if local.Test.Options["reads"] != "local" || m.rowName(local) != "local with timeout=2s" || m.rowName(usual) != "usual with reads=lease" {
+		t.Errorf("the row %q has %v, and %q has %v", m.rowName(local), local.Test.Options, m.rowName(usual), usual.Test.Options)
+	}
+}

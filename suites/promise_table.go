@@ -21,13 +21,17 @@ const (
 	failed    = "FAIL"
 )
 
-// partial labels a promise whose cases have passed as far as they were run.
-const partial = "PARTIAL"
+// Labels of a promise whose cases have passed as far as they were run, or only because a known bug is allowed.
+const (
+	partial  = "PARTIAL"
+	knownBug = "KNOWN BUG"
+)
 
 const (
 	promisesLegend = "yes: a case has tested the promise across this way, and has passed. " +
 		"yes+: the node that had received the state was also read after it had won an election. -: not tested."
 	failedLegend  = " FAIL: a run has broken the promise, and its story or its case has this way."
+	knownLegend   = " KNOWN BUG: a bug that the suite allows has broken the promise."
 	partialLegend = " PARTIAL: the suite ended before all cases of the promise had run."
 )
 
@@ -71,6 +75,9 @@ func (m Summary) promiseTable() *promiseTable {
 	if slices.ContainsFunc(t.Rows, func(row promiseRow) bool { return row.Label == partial }) {
 		t.Legend += partialLegend
 	}
+	if slices.ContainsFunc(t.Rows, func(row promiseRow) bool { return row.Label == knownBug }) {
+		t.Legend += knownLegend
+	}
 	return t
 }
 
@@ -84,14 +91,18 @@ func (m Summary) rowOf(p promise, columns []string) promiseRow {
 	if state == Skipped && slices.ContainsFunc(m.Cases, hasPassed) {
 		row.Label = partial
 	}
+	if state == Expected && slices.ContainsFunc(m.Cases, func(c CaseSummary) bool { return c.excuses(p) }) {
+		row.State, row.Label = Undecided, knownBug
+	}
 	for _, c := range slices.Backward(m.Cases) { // the first case gets the last word
-		if !c.breaks(p) {
+		o, isBroken := c.breaking(p)
+		if !isBroken {
 			continue
 		}
-		row.Folder = c.Failure.Folder
+		row.Folder = o.Folder
 		for _, name := range c.failedWays(p) {
 			if i := slices.Index(columns, name); i >= 0 {
-				row.Cells[i] = promiseCell{failed, c.Failure.Folder}
+				row.Cells[i] = promiseCell{failed, o.Folder}
 			}
 		}
 	}
@@ -102,10 +113,22 @@ func (e Expect) tests(p promise) bool {
 	return slices.ContainsFunc(e.duties, func(d duty) bool { return p.is(d.promise) })
 }
 
-// breaks reports whether a case has failed because a run of it has broken a promise.
-func (c CaseSummary) breaks(p promise) bool {
-	breaks := func(o Outcome) bool { return slices.ContainsFunc(c.Expect.broken(o.Results), p.is) }
-	return c.State == Unexpected && c.Failure != nil && slices.ContainsFunc(c.Runs, breaks)
+// breaking returns the first run of a case that has broken a promise. A case that passes all the same, as with
+// "expect: any", counts only for the promises that it tests, since it may try unsafe settings on purpose.
+func (c CaseSummary) breaking(p promise) (_ Outcome, found bool) {
+	i := slices.IndexFunc(c.Runs, func(o Outcome) bool { return slices.ContainsFunc(c.Expect.broken(o.Results), p.is) })
+	if i < 0 || c.State != Unexpected && !c.Expect.tests(p) {
+		return Outcome{}, false
+	}
+	return c.Runs[i], true
+}
+
+// excuses reports whether a case has passed although a known bug has broken a promise that it tests.
+func (c CaseSummary) excuses(p promise) bool {
+	strict := c.Expect
+	strict.KnownBugs = ""
+	breaks := func(o Outcome) bool { return slices.ContainsFunc(strict.broken(o.Results), p.is) }
+	return c.State == Expected && c.Expect.tests(p) && slices.ContainsFunc(c.Runs, breaks)
 }
 
 // failedWays returns the ways of a failed case's story. If the case is meant to test some of them for the promise,
@@ -116,6 +139,9 @@ func (c CaseSummary) failedWays(p promise) []string {
 		if p.is(d.promise) {
 			meant = d.ways
 		}
+	}
+	if c.Failure == nil {
+		return meant
 	}
 	told := c.Failure.Ways
 	both := slices.DeleteFunc(slices.Clone(told), func(name string) bool { return !slices.Contains(meant, name) })
@@ -134,16 +160,19 @@ func (m Summary) asksFor(name string) bool {
 	})
 }
 
-// resultOf returns the state of a promise, and the ways of the runs in which it has held. A promise passes only if
-// all its cases do. A run with a known bug does not show that it holds.
+// resultOf returns the state of a promise, and the ways of the runs in which it has held. A promise passes only if all
+// its cases do, and some run has kept it. A run with a known bug does not show that it holds.
 func (m Summary) resultOf(p promise) (_ State, ways []rundir.Way) {
 	var states []State
+	isShown := false
 	for _, c := range m.Cases {
-		broken := c.breaks(p)
-		if !broken && !c.Expect.tests(p) {
+		_, isBroken := c.breaking(p)
+		switch {
+		case isBroken:
+			c.State = Unexpected
+		case !c.Expect.tests(p):
 			continue
-		}
-		if !broken && c.State == Unexpected {
+		case c.State == Unexpected:
 			c.State = Undecided
 		}
 		states = append(states, c.State)
@@ -151,12 +180,17 @@ func (m Summary) resultOf(p promise) (_ State, ways []rundir.Way) {
 			if c.State == Expected && o.State == Expected && o.valid() {
 				ways = append(ways, p.waysIn(o.Results)...)
 			}
+			isShown = isShown || o.valid() || c.Expect.tolerates(o.Results)
 		}
 	}
 	if states == nil {
 		return Skipped, nil
 	}
-	return Conclude("", states...).State, ways
+	state := Conclude("", states...).State
+	if state == Expected && !isShown {
+		state = Undecided
+	}
+	return state, ways
 }
 
 func cellOf(name string, ways []rundir.Way) string {

@@ -7,7 +7,8 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/checkers/outages"
+	"github.com/faultline-dev/faultline/internal/checkers/safeguards"
 	"github.com/faultline-dev/faultline/internal/facts/cause"
 	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/internal/facts/way"
@@ -34,6 +35,9 @@ type duty struct {
 
 // waysIn returns the ways across which a run has tested a promise. A way may be listed twice.
 func (p promise) waysIn(r rundir.Results) (all []rundir.Way) {
+	if p.unbreakableIn(r) != "" {
+		return nil
+	}
 	if slices.Contains(p.workloads, r.Workload) {
 		return r.Ways
 	}
@@ -45,21 +49,49 @@ func (p promise) waysIn(r rundir.Results) (all []rundir.Way) {
 	return all
 }
 
+// unbreakableIn says why a run could not have shown any of the anomalies that a promise lists, or returns "". Most
+// anomalies are looked for in every run of their workloads. These two are not.
+func (p promise) unbreakableIn(r rundir.Results) (why string) {
+	for _, name := range p.anomalies {
+		switch {
+		case name == safeguards.Anomaly && r.LacksGuard():
+			why = "no setting had to stop a write: the safeguard was off, or the fault did not last until it had to act"
+		case name == outages.Name && len(r.Rounds) == 0 && (r.Outages == nil || r.Outages.Limit == 0):
+			why = "the run had no limit on outages; set max-outage under expect"
+		default:
+			return ""
+		}
+	}
+	return why
+}
+
 // missingWays returns a sentence on the first promise that a run has not tested across all its ways, or "".
 func (e Expect) missingWays(r rundir.Results) string {
 	for _, d := range e.duties {
-		var missing []string
+		if why := d.unbreakableIn(r); why != "" && e.Verdict == checker.Valid {
+			return fmt.Sprintf("Not tested: the promise %q, because %s.", d.Name, why)
+		}
 		for _, name := range d.ways {
 			if !slices.ContainsFunc(d.waysIn(r), func(w rundir.Way) bool { return w.Way == name }) {
-				missing = append(missing, way.Phrase(name))
+				return fmt.Sprintf("Not tested: the promise %q across %s, because %s.", d.Name, way.Phrase(name), failedStep(r, name))
 			}
-		}
-		if missing != nil {
-			return fmt.Sprintf("Not tested: the promise %q across %s. That did not happen, or no client read the state "+
-				"afterwards at the node that had received it.", d.Name, phrase.List(missing))
 		}
 	}
 	return ""
+}
+
+// failedStep says how far a run has come towards testing a way.
+func failedStep(r rundir.Results, name string) string {
+	idle := slices.IndexFunc(r.Faults, func(f rundir.Fault) bool { return !f.Bit })
+	switch occurred := slices.Contains(r.Occurred, name); {
+	case occurred && name == way.Partition:
+		return "a node was cut off, but got no request in that time"
+	case occurred:
+		return "that occurred, but no client then read older state from that node's own copy"
+	case idle >= 0:
+		return fmt.Sprintf("the fault %s did not take effect, and %s", r.Faults[idle].Fault, way.Missing(name))
+	}
+	return way.Missing(name)
 }
 
 // broken returns the promises that a run has broken, beginning with that of the anomaly in its story.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
@@ -76,7 +77,7 @@ func TestTheTableAgreesWithTheCases(t *testing.T) {
 		"another anomaly of its workload": {
 			showing(1, "stale-read", anomaly.Bug), 1, "UNKNOWN, FAIL, NOT RUN", "which says: “Writes stay.”",
 		},
-		"a known bug": {showing(1, "lost", anomaly.KnownBug), 0, "PASS, PASS, NOT RUN", ""},
+		"a known bug": {showing(1, "lost", anomaly.KnownBug), 0, "PASS, KNOWN BUG, NOT RUN", ""},
 	} {
 		m := summaryWithPromises(t, c.run)
 		if got := strings.Join(rowsOf(m), ", "); got != c.rows || m.Conclusion().ExitCode != c.exitCode {
@@ -185,6 +186,52 @@ func TestTheSuitesOfSystemsTestEachPromiseAcrossEachWay(t *testing.T) {
 					t.Errorf("%s: no case requires %s across %s", name, p.Name, w)
 				}
 			}
+		}
+	}
+}
+
+func TestARowPassesOnlyIfSomeRunHasKeptItsPromise(t *testing.T) {
+	s := read(t, withPromises)
+	s.Cases[0].Expect.Any = true
+	undecided := bothWays()
+	undecided.Verdict = checker.Unknown
+	for want, r := range map[string]rundir.Results{
+		"FAIL FAIL FAIL, UNKNOWN, NOT RUN": showing(0, "double-hold", anomaly.Bug),
+		"UNKNOWN, UNKNOWN, NOT RUN":        undecided,
+	} {
+		m := Sum(s, []Outcome{{State: stateOf(s.Cases[0].Expect, r, nil), Results: r}})
+		if got := strings.Join(rowsOf(m), ", "); got != want || m.Conclusion().ExitCode != 0 {
+			t.Errorf("got the rows %q and %+v; want %q", got, m.Conclusion(), want)
+		}
+	}
+}
+
+func TestAPromiseNeedsACheckThatCouldHaveBrokenIt(t *testing.T) {
+	guarded, limited := bothWays(), bothWays()
+	guarded.Guarded, limited.Outages = true, &rundir.Outages{Limit: time.Second}
+	for name, checked := range map[string]rundir.Results{"unsafe-acknowledgement": guarded, "outage": limited} {
+		expect := read(t, strings.Replace(withPromises, "anomalies: [lost]", "anomalies: ["+name+"]", 1)).Cases[0].Expect
+		if stateOf(expect, bothWays(), nil) != Undecided || stateOf(expect, checked, nil) != Expected {
+			t.Errorf("%s: without its check, %q; with it, %q", name, expect.untested(bothWays()), expect.untested(checked))
+		}
+	}
+}
+
+func TestACaseWithoutItsSituationNamesTheStepThatFailed(t *testing.T) {
+	s := read(t, withPromises)
+	unread, idle := acrossWays(), acrossWays()
+	unread.Occurred, idle.Faults = []string{"snapshot"}, []rundir.Fault{{Fault: "partition"}}
+	for want, r := range map[string]rundir.Results{
+		"because no node logged that it had replaced its data": acrossWays(),
+		"no client then read older state":                      unread,
+		"the fault partition did not take effect":              idle,
+	} {
+		o := Outcome{State: Undecided, Results: r}
+		once := Sum(s, []Outcome{o}).Cases[0].Failure
+		o.Tries = []Try{{Why: once.Sentence}}
+		twice := Sum(s, []Outcome{o}).Cases[0].Failure
+		if !strings.Contains(once.Sentence, want) || strings.Contains(once.Advice, "broken") || !strings.Contains(twice.Advice, "broken") {
+			t.Errorf("want %q; got %q with %q, and then %q", want, once.Sentence, once.Advice, twice.Advice)
 		}
 	}
 }

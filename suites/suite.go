@@ -57,6 +57,8 @@ type Case struct {
 
 	// WithOptions sets these: the user's flags that the case has taken, and sentences on the others.
 	taken, declined []string
+	// changed has those of the taken options, as name=value, that the case's name may contradict.
+	changed []string
 	// usual is the test before With and WithOptions have changed it, or nil if they have not.
 	usual *faultline.Test
 }

@@ -94,7 +94,7 @@ func (in *Inquiry) askWay(b Bench, name string) {
 	if avoiding == nil || !slices.Contains(in.Ways, name) {
 		return
 	}
-	changed, err := override.Apply(b.Parts, in.Base.Test, false, avoiding)
+	changed, err := override.Apply(b.Parts, in.Base.Test, override.ToPass, avoiding)
 	if err == nil && len(changed.Taken) > 0 {
 		without := in.Base
 		without.Test = changed.Test

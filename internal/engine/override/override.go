@@ -17,12 +17,26 @@ type Result struct {
 	Test spec.Test
 	// Known has the names of all options of the test, and Taken those that have the user's value.
 	Known, Taken []string
+	// Changed has those of Taken that make it a test of something else than its name may say.
+	Changed []string
 	// Declined says why the test runs without one of the user's options, although it has that option.
 	Declined map[string]string
 }
 
-// Apply gives a test the user's options. control is set if the test must find an anomaly.
-func Apply(parts spec.Parts, t spec.Test, control bool, given map[string]string) (Result, error) {
+// A Purpose says which of its settings a test must keep.
+type Purpose int
+
+const (
+	// ToPass is that of a test which a safe mode cannot fail.
+	ToPass Purpose = iota
+	// ToFind is that of a control, which must find an anomaly.
+	ToFind
+	// ToCompare is that of a row in a comparison. Its name stands for its settings, also if they are unsafe.
+	ToCompare
+)
+
+// Apply gives a test the user's options.
+func Apply(parts spec.Parts, t spec.Test, purpose Purpose, given map[string]string) (Result, error) {
 	j, err := job.Resolve(parts, t)
 	if err != nil {
 		return Result{}, err
@@ -37,15 +51,20 @@ func Apply(parts spec.Parts, t spec.Test, control bool, given map[string]string)
 		}
 		if _, err := options.Resolve([]options.Option{o}, map[string]string{o.Name: given[name]}); err != nil {
 			r.Declined[name] = err.Error()
-		} else if own := defining(t, name, o, given[name]); own != "" {
+		} else if own := defining(t, purpose, name, o, given[name]); own != "" {
 			r.Declined[name] = fmt.Sprintf("%s=%s is what this case tests", name, own)
-		} else if control && !neededToStart(j, name) && t.Options[name] != given[name] {
+		} else if purpose == ToFind && !neededToStart(j, name) && t.Options[name] != given[name] {
 			r.Declined[name] = "other settings could hide the anomaly that this case must find"
 		} else {
 			wanted = append(wanted, name)
 		}
 	}
 	r.take(parts, given, wanted)
+	for _, name := range r.Taken {
+		if changesSubject(t, name, known[name], given[name]) {
+			r.Changed = append(r.Changed, name)
+		}
+	}
 	return r, nil
 }
 
@@ -95,19 +114,36 @@ func with(t spec.Test, given map[string]string, names []string) spec.Test {
 func plainName(name string) string { return name[strings.Index(name, ":")+1:] }
 
 // defining returns the test's own value of an option if the user's value would make it another test, for which its
-// expected result need not hold. Otherwise it returns "". A safe mode may replace one that allows anomalies.
-func defining(t spec.Test, name string, o options.Option, value string) string {
+// expected result need not hold. Otherwise it returns "". Outside a comparison, a safe mode may replace one that allows
+// anomalies.
+func defining(t spec.Test, purpose Purpose, name string, o options.Option, value string) string {
 	ofTheTest := []string{"level", spec.CheckLevelOption, "plan", "model", spec.OthersOption}
 	if !o.Mode && !slices.Contains(ofTheTest, o.Name) {
 		return ""
 	}
-	for _, key := range slices.Sorted(maps.Keys(t.Options)) {
-		own := t.Options[key]
-		overlaps := key == name || plainName(key) == name || key == plainName(name)
-		safer := o.Finds[own] != "" && o.Finds[value] == ""
-		if overlaps && own != value && !safer {
+	for _, own := range ownValues(t, name) {
+		isSafer := o.Finds[own] != "" && o.Finds[value] == ""
+		if own != value && (!isSafer || purpose == ToCompare) {
 			return own
 		}
 	}
 	return ""
+}
+
+// changesSubject reports whether a value replaces one that the test has chosen, or changes what its system promises.
+func changesSubject(t spec.Test, name string, o options.Option, value string) bool {
+	if own := ownValues(t, name); own != nil {
+		return own[0] != value
+	}
+	return value != o.Default && (o.Mode || o.Promises != nil || name == options.Config)
+}
+
+// ownValues returns the values that a test gives an option, for all its workloads or for some.
+func ownValues(t spec.Test, name string) (values []string) {
+	for _, key := range slices.Sorted(maps.Keys(t.Options)) {
+		if key == name || plainName(key) == name || key == plainName(name) {
+			values = append(values, t.Options[key])
+		}
+	}
+	return values
 }
