@@ -219,7 +219,7 @@ func (l *loader) release(c *client) {
 // plainEvent stores an event from a line that is as faultline writes it.
 func (l *loader) plainEvent(e *Event) error {
 	l.plain, l.fields.Shape, l.fields.HasValues, l.fields.HasResults = true, guess.Pairs, true, true
-	l.indexes.add(int64(e.Index), l.line)
+	l.indexes.add(int64(e.Index), l.currentPlace())
 	if l.TimeUnit > 1 {
 		e.Time = l.stamp(int64(e.Time), 0, l.TimeUnit)
 	}
@@ -254,8 +254,8 @@ func (l *loader) fault(e *Event) error {
 func (l *loader) invoke(c *client, e *Event) error {
 	h, s := l.h, &l.clients
 	if c.open != 0 {
-		_, line := h.Position(h.Index(int(c.open - 1)))
-		return fmt.Errorf("process %s invokes %s before its %s in line %d has completed", c, e.F, h.F(int(c.open-1)), line)
+		invoked := l.placeOf(h.Index(int(c.open - 1)))
+		return fmt.Errorf("process %s invokes %s before its %s in %v has completed", c, e.F, h.F(int(c.open-1)), invoked)
 	}
 	if len(s.waiting) > syntax.MaxUnpaired {
 		return fmt.Errorf("%w, and more than %d operations are in progress", l.fields.Missing("process"), syntax.MaxUnpaired)
@@ -276,8 +276,8 @@ func (l *loader) complete(c *client, e *Event) error {
 	h, i := l.h, c.open-1
 	if key := h.keys.names[h.key[i]]; e.F != c.f || e.Key != key && e.Key != "" {
 		if e.F != c.f || key != "" {
-			_, line := h.Position(h.Index(int(i)))
-			return fmt.Errorf("process %s completes %s %q, but it invoked %s %q in line %d", c, e.F, e.Key, c.f, key, line)
+			invoked := l.placeOf(h.Index(int(i)))
+			return fmt.Errorf("process %s completes %s %q, but it invoked %s %q in %v", c, e.F, e.Key, c.f, key, invoked)
 		}
 		h.key[i], l.keyed, l.values.staleKeys = h.keys.of(e.Key), true, true
 	}
@@ -305,6 +305,9 @@ func (l *loader) place(e *Event) error {
 	if h.events++; o.lines != nil {
 		o.lines = append(o.lines, int32(min(l.line, math.MaxInt32))) //nolint:gosec // limited here
 	}
+	if o.inLine != nil {
+		o.inLine = append(o.inLine, int32(l.inLine)) //nolint:gosec // fewer than 2^31 events
+	}
 	if l.joined {
 		o.file = append(o.file, uint16(len(o.files)-1)) //nolint:gosec // at most MaxInputs
 	}
@@ -316,12 +319,6 @@ func (l *loader) place(e *Event) error {
 		return l.measure()
 	}
 	return nil
-}
-
-// firstLine returns the line of the first operation.
-func (l *loader) firstLine() int {
-	_, line := l.h.Position(l.h.Index(0))
-	return line
 }
 
 // callOf returns the client of one of Porcupine's events, given the one that it names. Their ids pair

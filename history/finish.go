@@ -10,6 +10,7 @@ import (
 
 	"github.com/faultline-dev/faultline/history/internal/guess"
 	"github.com/faultline-dev/faultline/history/internal/syntax"
+	"github.com/faultline-dev/faultline/internal/base/places"
 )
 
 // maxNotes limits the notes of a history. Each of many joined files may have some.
@@ -23,15 +24,6 @@ func (l *loader) note(format string, args ...any) {
 	case !strings.HasPrefix(o.notes[len(o.notes)-1], "further"):
 		o.notes = append(o.notes, "further notes on single files are omitted")
 	}
-}
-
-// where returns the line of an event, for a note.
-func (l *loader) where(index int) string {
-	file, line := l.h.Position(index)
-	if l.joined {
-		return fmt.Sprintf("line %d of %s", line, file)
-	}
-	return fmt.Sprintf("line %d", line)
 }
 
 // finish settles what only the whole history shows.
@@ -121,18 +113,18 @@ func reintern[T int32 | uint8](old table, column []T) table {
 // indexes watches the field index, which shows whether events are missing.
 type indexes struct {
 	count, first, last, previous int64
-	gap, back                    int   // the first lines at which the index skips, or goes back
-	before, after                int64 // the indexes around the gap
+	gap, back                    places.Place // the first records at which the index skips, or goes back
+	before, after                int64        // the indexes around the gap
 }
 
-func (x *indexes) add(n int64, line int) {
+func (x *indexes) add(n int64, at places.Place) {
 	switch {
 	case x.count == 0:
 		x.first, x.last = n, n
-	case n > x.previous+1 && x.gap == 0:
-		x.gap, x.before, x.after = line, x.previous, n
-	case n < x.previous && x.back == 0:
-		x.back = line
+	case n > x.previous+1 && x.gap.Line == 0:
+		x.gap, x.before, x.after = at, x.previous, n
+	case n < x.previous && x.back.Line == 0:
+		x.back = at
 	}
 	x.count, x.first, x.last, x.previous = x.count+1, min(x.first, n), max(x.last, n), n
 }
@@ -142,15 +134,15 @@ func (l *loader) finishIndexes() error {
 	if l.joined || x.count == 0 {
 		return nil
 	}
-	switch gaps := x.gap != 0 && x.last-x.first >= x.count; {
+	switch gaps := x.gap.Line != 0 && x.last-x.first >= x.count; {
 	case l.plain && gaps:
-		return &Error{l.name, x.gap, fmt.Errorf("expected index %d, found %d; events are numbered from 0 without gaps", x.before+1, x.after)}
+		return &Error{l.name, x.gap.Line, fmt.Errorf("expected index %d, found %d; events are numbered from 0 without gaps", x.before+1, x.after)}
 	case l.plain && x.first > 1:
 		return &Error{l.name, 1, fmt.Errorf("expected index 0, found %d, so the beginning of the history is missing", x.first)}
 	case gaps && l.fields.Shape == guess.Pairs:
-		l.note("the index skips a number in line %d; the verdict assumes that no operation on the same keys is missing", x.gap)
-	case x.back != 0 && l.times.last == noTime:
-		l.note("the index goes back in line %d, and is ignored", x.back)
+		l.note("the index skips a number in %v; the verdict assumes that no operation on the same keys is missing", x.gap)
+	case x.back.Line != 0 && l.times.last == noTime:
+		l.note("the index goes back in %v, and is ignored", x.back)
 	}
 	return nil
 }

@@ -108,6 +108,8 @@ type input struct {
 	fileSize int64 // 0 if it is unknown
 	measured int64 // the offset at which the memory was last measured
 	line     int   // of the current record
+	inLine   int   // which record of that line it is; 0 for the first, since no other is known yet
+	lineFrom int   // the index of the first event in that line
 	offset   int64 // in the text
 	plain    bool  // some lines were as faultline writes them
 	ended    bool  // endLine was read
@@ -132,7 +134,7 @@ func (l *loader) load(inputs []Input) (*History, error) {
 	if err := l.Names.Validate(); err != nil {
 		return nil, err
 	}
-	here := func(err error) error { return &Error{l.name, l.line, err} }
+	here := func(err error) error { return &Error{l.name, l.line, inRecord(l.inLine, err)} }
 	l.fields = guess.NewFields(guess.Options{
 		Given: guess.Names(l.Names), Literal: l.literal, Verbatim: (*guess.Verbatim)(l.Verbatim), Note: l.note, Here: here,
 	})
@@ -194,10 +196,12 @@ func (l *loader) readText(text *syntax.Text) error {
 	}
 	r := syntax.NewReader(rest, l.fields.Syntax, l.line, l.fields.IsField)
 	defer r.Close()
-	for start := l.offset; ; {
+	for start, previous := l.offset, 0; ; {
 		err := r.Next()
 		if err == nil {
 			l.line, l.offset = r.Line(), start+r.Offset()
+			l.countRecord(l.line == previous)
+			previous = l.line
 			if err = l.record(&r.Tape); err == nil {
 				continue
 			}

@@ -12,7 +12,7 @@ const operationSize = 52
 func (l *loader) memory() int64 {
 	h, c := l.h, &l.h.txns
 	return l.held + l.b.held + c.held + h.keys.bytes + h.errs.bytes + h.forms.bytes + h.nodes.bytes + h.fs.bytes + c.keys.bytes +
-		int64(operationSize*h.Len()+4*len(h.origin.lines)+8*(len(h.observed)+len(h.version))+4*(len(h.errors)+len(h.form))+16*len(h.pairs)+
+		int64(operationSize*h.Len()+4*(len(h.origin.lines)+len(h.origin.inLine))+8*(len(h.observed)+len(h.version))+4*(len(h.errors)+len(h.form))+16*len(h.pairs)+
 			4*len(c.From)+21*len(c.Kind)+24*len(c.Messages))
 }
 

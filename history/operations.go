@@ -14,7 +14,7 @@ import (
 func (l *loader) operationRecord(t *syntax.Tape, c *client, e *Event) error {
 	f, typ := l.fields, e.Type
 	if typ == Invoke && l.fields.Shape == guess.Completions {
-		return fmt.Errorf("this event is an invocation, but the completion in line %d had none; a history has all invocations or none", l.firstLine())
+		return fmt.Errorf("this event is an invocation, but the completion in %v had none; a history has all invocations or none", l.firstPlace())
 	}
 	name, err := l.fields.NameOf(t)
 	if err != nil {

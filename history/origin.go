@@ -13,6 +13,7 @@ type origin struct {
 	files  []string
 	file   []uint16           // per event: its index in files; nil if there is only one
 	lines  []int32            // per event: its line; nil if event i is in line i+1
+	inLine []int32            // per event: see PositionInLine; nil if no line has several records
 	marks  map[string][]int32 // the sorted operations that have each mark
 	extras []*Extra
 
@@ -63,11 +64,28 @@ func (h *History) Position(index int) (file string, line int) {
 	return file, line
 }
 
+// PositionInLine says which record of its line has the event with the given index, counting from 1.
+// It returns 0 if the line has only one record, or if the event is from no file.
+func (h *History) PositionInLine(index int) int {
+	if index < 0 || index >= len(h.origin.inLine) {
+		return 0
+	}
+	return int(h.origin.inLine[index])
+}
+
+// inRecord adds the number of a record to an error, if its line has several.
+func inRecord(record int, err error) error {
+	if record == 0 {
+		return err
+	}
+	return fmt.Errorf("%w (record %d of this line)", err, record)
+}
+
 // ErrorAt wraps err with the position of the event with the given index. If the history was read
 // from a file, the result is an *Error with the file and line.
 func (h *History) ErrorAt(index int, err error) error {
 	if file, line := h.Position(index); file != "" {
-		return &Error{file, line, err}
+		return &Error{file, line, inRecord(h.PositionInLine(index), err)}
 	}
 	return fmt.Errorf("event %d: %w", index, err)
 }
@@ -100,10 +118,14 @@ func (b *Builder) AddFrom(h *History, e Event) error {
 	}
 	if o.lines == nil {
 		*o = h.origin
-		o.lines, o.file, o.marks, o.extras = make([]int32, 0, h.events), nil, nil, nil
+		o.lines, o.inLine, o.file, o.marks, o.extras = make([]int32, 0, h.events), nil, nil, nil, nil
 	}
 	_, line := h.Position(from)
 	o.lines = append(append(o.lines, make([]int32, index-len(o.lines))...), int32(line)) //nolint:gosec // it was stored as an int32
+	if h.origin.inLine != nil {
+		o.inLine = append(o.inLine, make([]int32, index+1-len(o.inLine))...)
+		o.inLine[index] = int32(h.PositionInLine(from)) //nolint:gosec // it was stored as an int32
+	}
 	if h.origin.file != nil {
 		if o.file = append(o.file, make([]uint16, index+1-len(o.file))...); line > 0 {
 			o.file[index] = h.origin.file[from]

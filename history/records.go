@@ -9,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/history/internal/guess"
 	"github.com/faultline-dev/faultline/history/internal/syntax"
+	"github.com/faultline-dev/faultline/internal/base/places"
 )
 
 // record stores the operation or event on the tape.
@@ -26,7 +27,7 @@ func (l *loader) record(t *syntax.Tape) error {
 		return err
 	}
 	if at := f.Take(t, guess.RoleIndex); at != 0 && t.Nodes[at].Kind == syntax.Int {
-		l.indexes.add(t.Nodes[at].N, l.line)
+		l.indexes.add(t.Nodes[at].N, l.currentPlace())
 	}
 	e := &l.values.event
 	*e = Event{}
@@ -63,8 +64,8 @@ func (l *loader) record(t *syntax.Tape) error {
 	}
 	switch {
 	case f.Shape == guess.Completions && typ != guess.Invoke && f.Has(t, guess.RoleCall):
-		err = fmt.Errorf("this operation has a start time, but the one in line %d lacks the field %q",
-			l.firstLine(), f.From[guess.RoleCall].Name)
+		err = fmt.Errorf("this operation has a start time, but the one in %v lacks the field %q",
+			l.firstPlace(), f.From[guess.RoleCall].Name)
 	case l.fields.Shape != guess.Pairs:
 		err = l.operationRecord(t, c, e)
 	case typ == guess.Untyped:
@@ -94,7 +95,8 @@ func (l *loader) skipHeading() (bool, error) {
 	case l.fields.IsMetadata():
 		return true, l.heading
 	}
-	l.note("line %d of %s is no operation, and is ignored as metadata", l.heading.Line, l.name)
+	heading := places.Place{Line: l.heading.Line, Record: min(l.inLine, 1)}
+	l.note("%v of %s is no operation, and is ignored as metadata", heading, l.name)
 	l.heading = nil
 	return false, nil
 }

@@ -53,6 +53,7 @@ func (l *loader) sortByTime(codes []int32, tiesInFileOrder bool) error {
 			h.Faults[len(h.Faults)-1].Index = index
 		}
 	}
+	o.inLine = permuted(o.inLine, codes)
 	if o.file = permuted(o.file, codes); o.lines != nil {
 		o.lines = permuted(o.lines, codes)
 	} else {

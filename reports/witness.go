@@ -8,6 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/places"
 	"github.com/faultline-dev/faultline/internal/checkers/answers"
 	"github.com/faultline-dev/faultline/internal/facts/actors"
 	"github.com/faultline-dev/faultline/rundir"
@@ -135,10 +136,10 @@ func excerpted(o history.Operation, all []checker.Excerpt) history.Operation {
 	return o
 }
 
-// lineOf names the place of an event in its file: "line 7".
+// lineOf names the place of an event in its file: "line 7", or "record 7" in a line with several.
 func lineOf(h *history.History, event int) string {
 	if _, line := h.Position(event); line > 0 {
-		return fmt.Sprintf("line %d", line)
+		return places.Place{Line: line, Record: h.PositionInLine(event)}.String()
 	}
 	return fmt.Sprintf("event %d", event)
 }

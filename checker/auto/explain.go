@@ -1,10 +1,8 @@
 package auto
 
 import (
-	"cmp"
 	"context"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -12,10 +10,8 @@ import (
 	"github.com/faultline-dev/faultline/checker/internal/when"
 	"github.com/faultline-dev/faultline/checker/reads"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/places"
 )
-
-// maxPlaces is the maximum number of lines or ranges of lines that an explanation lists.
-const maxPlaces = 12
 
 // addLines ends each explanation with the lines of its witness in the file. It removes times that
 // were not measured.
@@ -34,49 +30,23 @@ func addLines(h *history.History, r *checker.Result) {
 // lines returns where the operations are, as in "lines 1-4, 9". They are given by the indexes of
 // their invocations. If the history is joined from several files, the text names them.
 func lines(h *history.History, invocations []int) string {
-	type place struct {
-		file string
-		line int
-	}
-	var all []place
+	var all []places.Place
 	for _, index := range invocations {
 		if i := h.At(index); i >= 0 {
 			for _, event := range []int{index, h.Ret(i)} {
 				if file, line := h.Position(event); line > 0 {
-					all = append(all, place{file, line})
+					all = append(all, places.Place{File: file, Line: line, Record: h.PositionInLine(event)})
 				}
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b place) int { return cmp.Or(cmp.Compare(a.file, b.file), cmp.Compare(a.line, b.line)) })
-	all = slices.Compact(all)
-	joined := len(all) > 0 && (all[0].file != all[len(all)-1].file || when.Among(h, all[0].file))
-	var parts []string
-	for n := 0; n < len(all); n++ {
-		from := all[n]
-		for n+1 < len(all) && all[n+1] == (place{from.file, all[n].line + 1}) {
-			n++
+	inOtherFile := func(p places.Place) bool { return p.File != all[0].File }
+	if len(all) > 0 && !slices.ContainsFunc(all, inOtherFile) && !when.Among(h, all[0].File) {
+		for n := range all {
+			all[n].File = ""
 		}
-		text := strconv.Itoa(from.line)
-		if all[n] != from {
-			text += "-" + strconv.Itoa(all[n].line)
-		}
-		if joined {
-			text = from.file + ":" + text
-		}
-		parts = append(parts, text)
 	}
-	if len(parts) > maxPlaces {
-		parts = append(parts[:maxPlaces], "…")
-	}
-	switch text := strings.Join(parts, ", "); {
-	case joined || text == "":
-		return text
-	case len(all) == 1:
-		return "line " + text
-	default:
-		return "lines " + text
-	}
+	return places.List(all)
 }
 
 // suggestLevel notes the strongest level that holds for a set, a counter or a queue.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/places"
 )
 
 // Timed reports whether h has recorded times. If not, an explanation must not show durations.
@@ -31,13 +32,15 @@ func Returned(h *history.History, i int) string {
 	return Event(h, h.Ret(i))
 }
 
-// Event names the event with the given index: "line 7", or "event 6" if it is not from a file.
+// Event names the event with the given index: "line 7", "record 7" in a line with several, or
+// "event 6" if it is not from a file.
 func Event(h *history.History, index int) string {
 	switch file, line := h.Position(index); {
-	case line > 0 && Among(h, file):
-		return fmt.Sprintf("%s:%d", file, line)
 	case line > 0:
-		return fmt.Sprintf("line %d", line)
+		if !Among(h, file) {
+			file = ""
+		}
+		return places.Place{File: file, Line: line, Record: h.PositionInLine(index)}.String()
 	case h.Format() != "":
 		return "the start" // only initial values are in no line of their file
 	}
