@@ -89,6 +89,9 @@ func (l *loader) noteTheRest() {
 	if l.fields.Doubtful > 0 {
 		l.note("operations that report an error but no outcome, and are taken as unknown (info): %d", l.fields.Doubtful)
 	}
+	if l.fields.Contested > 0 {
+		l.note("operations that one field reports as failed, but whose outcome another leaves unknown (info): %d", l.fields.Contested)
+	}
 	if s.endless > 0 {
 		l.note("operations without a return time, whose outcome is taken as unknown (info): %d", s.endless)
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/history/internal/syntax"
+	"github.com/faultline-dev/faultline/internal/base/vocabulary"
 )
 
 // Column is a field that occurs in the records.
@@ -23,6 +24,11 @@ type Column struct {
 	Nested   bool // it occurs inside an unknown field or the value of a lock; Name is its path
 	KeepAll  bool // it may hold tokens or replies, so each of its values counts
 	skipped  bool // some record has a value in it that is not used
+
+	// undecided is set for a flag such as "unknown", and certain for its opposite, such as "definite".
+	undecided, certain bool
+	// removal is set for a field such as "removed", which says whether a delete found its key.
+	removal bool
 
 	// For findNested.
 	nested  map[string]*Column
@@ -59,10 +65,12 @@ type remarks struct {
 	Displaced Placed  // an output whose place a flag such as "swapped" took
 	Effect    Flag    // a field such as "swapped"
 	Success   Flag    // a field such as "ok"
+	whole     int     // the node of an output that a user's own model gets unopened, or 0
 	absent    bool    // a read found nothing
 	applied   bool    // a flag says that the update took effect
 	Answered  bool    // a compare-and-set returned something other than its outcome
-	Settled   bool    // Names.Outcomes gave the outcome
+	Settled   bool    // Names.Outcomes gave the outcome, or a field says that it is unknown
+	basis     basis   // of the outcome Fail or Absent
 }
 
 // Options configure Fields.
@@ -108,6 +116,7 @@ type Fields struct {
 	coded                bool  // the meaning of a code of an operation was guessed
 	locking              bool  // some operation acquires or releases a lock
 	Doubtful             int   // operations whose outcome is taken as unknown
+	Contested            int   // operations that seemed to have failed, until another field left their outcome open
 
 	names    [61]*OperationName // the recent ones of allNames
 	allNames map[string]*OperationName
@@ -251,6 +260,8 @@ func (f *Fields) column(name []byte) *Column {
 	}
 	c.Signal, c.Only = Signal(c.Name, folded)
 	c.KeepAll = mayBeData(c.Name)
+	c.undecided, c.certain = vocabulary.Undecided(c.Name), vocabulary.Certain(c.Name)
+	c.removal = vocabulary.Removal(c.Name)
 	if c.Used || c.role == RoleProcess || c.role == RoleTime {
 		c.Signal = Ignore
 	}

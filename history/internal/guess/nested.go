@@ -66,7 +66,8 @@ func (f *Fields) nestedColumn(parent *Column, name []byte, ofLock bool) *Column 
 	f.columns++
 	f.nestedColumns++
 	signal, only := Signal(leaf, fold(leaf))
-	outcome := signal == Applied || signal == Unknown || vocabulary.Outcome(leaf)
+	c.undecided = vocabulary.Undecided(leaf) && !vocabulary.Period(leaf)
+	outcome := signal == Applied || c.undecided || vocabulary.Outcome(leaf)
 	c.matters = signal != Ignore && (outcome || c.KeepAll && !ofLock) // the checker reads the tokens of a lock's value
 	if ofLock && signal == Applied {
 		c.Signal, c.Only = signal, only

@@ -45,6 +45,7 @@ type OperationName struct {
 	IsRead bool
 	// For these operations, the reply false is an answer about the key or element, and no failure.
 	asksPresence, adds bool
+	deletes            bool
 }
 
 // OnLock reports whether the operation acquires or releases a lock.
@@ -99,6 +100,7 @@ func (f *Fields) newName(spelling, name string) *OperationName {
 	return &OperationName{
 		spelling: spelling, F: name, Class: class, IsRead: class == Reads, adds: name == "add" || name == "insert",
 		asksPresence: slices.Contains([]string{"contains", "has", "remove", "delete", "del"}, fold(name)),
+		deletes:      slices.Contains([]string{"remove", "delete", "del"}, fold(name)),
 	}
 }
 

@@ -126,6 +126,9 @@ func (f *Fields) Outcome(t *syntax.Tape, typ Type, name *OperationName, keyed bo
 	} else if f.Has(t, RoleFound) && name.asksPresence && Zero(t, f.At[RoleOutput]) {
 		f.move(RoleFound, RoleOutput)
 	}
+	if !f.Literal {
+		f.takeRemoved(t, name)
+	}
 	stated := Untyped
 	if len(f.Given.Outcomes) > 0 {
 		stated = f.declaredOutcome(t, name, keyed)
@@ -137,6 +140,7 @@ func (f *Fields) Outcome(t *syntax.Tape, typ Type, name *OperationName, keyed bo
 		stated = f.flaggedOutcome(t, name)
 	}
 	var err error
+	recorded := typ
 	switch {
 	case stated != Untyped:
 		typ = stated
@@ -144,6 +148,14 @@ func (f *Fields) Outcome(t *syntax.Tape, typ Type, name *OperationName, keyed bo
 		typ, err = f.impliedOutcome(t, name)
 	case typ == OK && f.At[RoleOK]|f.At[RoleStatus]|f.At[RoleError] != 0:
 		f.findContrary(t, name)
+	case typ == Fail && name.IsRead && f.Has(t, RoleStatus) && vocabulary.Absent(f.Label(f.At[RoleStatus])):
+		f.Take(t, RoleStatus)
+		typ = Absent
+	}
+	if (typ == Fail || typ == Absent) && f.isUncertain(t, recorded, typ, name) {
+		f.Settled = true
+		f.Contested++
+		return Info, nil
 	}
 	if typ != Absent {
 		return typ, err
@@ -160,6 +172,25 @@ func (f *Fields) Outcome(t *syntax.Tape, typ Type, name *OperationName, keyed bo
 	return OK, nil
 }
 
+// takeRemoved takes a field such as "removed" as the reply of a delete. Other operations have 0 there if the
+// record is a struct, and that says nothing.
+func (f *Fields) takeRemoved(t *syntax.Tape, name *OperationName) {
+	n := slices.IndexFunc(f.Extra, func(c *Column) bool { return c.removal && !c.Declared })
+	if n < 0 {
+		return
+	}
+	c := f.Extra[n]
+	node := t.Nodes[c.Node]
+	isBit := node.Kind <= syntax.True || node.Kind == syntax.Int && (node.N == 0 || node.N == 1)
+	switch {
+	case name.deletes && isBit && Blank(t, f.At[RoleOutput]):
+		f.At[RoleOutput], f.From[RoleOutput] = c.Node, c
+	case name.deletes || !Zero(t, c.Node):
+		return
+	}
+	f.Extra = slices.Delete(f.Extra, n, n+1)
+}
+
 // declaredOutcome returns the outcome that Names.Outcomes gives to the record, or untyped.
 func (f *Fields) declaredOutcome(t *syntax.Tape, name *OperationName, keyed bool) Type {
 	outcome := Untyped
@@ -171,18 +202,13 @@ func (f *Fields) declaredOutcome(t *syntax.Tape, name *OperationName, keyed bool
 		if isReply && keyed && t.Nodes[at].Kind == syntax.List && t.Nodes[at].N == 2 {
 			at = t.After(at + 1)
 		}
-		word := f.Label(at)
-		meaning := cmp.Or(f.outcomes.In(name.F, word), f.outcomes.In(name.spelling, word))
-		if !isReply {
-			meaning = cmp.Or(meaning, f.outcomes.Of(word))
-		}
-		typ := typeMeant(meaning)
+		typ := f.declaredFor(name, f.Label(at), isReply)
 		if typ == Untyped || typ == Returned || typ == Invoke {
 			continue
 		}
 		f.From[r].Used = true
 		if typ != OK {
-			f.Settled = true
+			f.Settled, f.basis = true, basisOf(r)
 			return typ
 		}
 		outcome = OK
@@ -193,6 +219,19 @@ func (f *Fields) declaredOutcome(t *syntax.Tape, name *OperationName, keyed bool
 		}
 	}
 	return outcome
+}
+
+// declaredFor returns the type that Names.Outcomes gives to a word, or untyped. A reply has one only
+// together with its operation.
+func (f *Fields) declaredFor(name *OperationName, word string, isReply bool) Type {
+	if len(f.Given.Outcomes) == 0 {
+		return Untyped
+	}
+	meaning := cmp.Or(f.outcomes.In(name.F, word), f.outcomes.In(name.spelling, word))
+	if !isReply {
+		meaning = cmp.Or(meaning, f.outcomes.Of(word))
+	}
+	return typeMeant(meaning)
 }
 
 // Concerns reports whether the meaning of a field applies to an operation.
@@ -209,12 +248,10 @@ func (f *Fields) flaggedOutcome(t *syntax.Tape, name *OperationName) Type {
 		if !isFlag || Blank(t, c.Node) || !c.Concerns(name) {
 			continue
 		}
-		set := !Zero(t, c.Node)
-		if t.IsText(c.Node) {
-			set = !slices.Contains([]string{"false", "no", "n", "0"}, fold(string(t.Text(c.Node))))
-		} else if !c.Declared && t.Nodes[c.Node].Kind > syntax.True && t.Nodes[c.Node].N > 1 {
+		if n := t.Nodes[c.Node]; !c.Declared && !t.IsText(c.Node) && n.Kind > syntax.True && n.N > 1 {
 			continue // a number such as a time
 		}
+		set := isSet(t, c.Node)
 		c.Used = true
 		if c.Signal == Applied && !name.IsRead {
 			f.Effect = Flag{c, set}
@@ -223,9 +260,9 @@ func (f *Fields) flaggedOutcome(t *syntax.Tape, name *OperationName) Type {
 		case c.Signal == Unknown && set:
 			return Info
 		case c.Signal == Failed && set:
-			outcome = Fail
+			outcome, f.basis = Fail, byStatus
 		case c.Signal == Applied && !set && !name.IsRead:
-			outcome = Fail
+			outcome, f.basis = Fail, byReply
 			f.Displaced = f.Placed(RoleOutput)
 			f.At[RoleOutput], f.From[RoleOutput] = c.Node, c
 		case c.Signal == Applied:
@@ -303,7 +340,7 @@ func (f *Fields) impliedOutcome(t *syntax.Tape, name *OperationName) (Type, erro
 	}
 	for _, c := range f.Marks {
 		if typ := typeNamed([]byte(c.Name)); !c.Declared && (typ == Info || typ == Fail) {
-			c.Used = true
+			c.Used, f.basis = true, byStatus
 			return typ, nil
 		}
 	}

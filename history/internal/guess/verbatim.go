@@ -58,6 +58,7 @@ func (f *Fields) lookInside(t *syntax.Tape) {
 		f.openTagged(t, false)
 		f.Outputs.Whole = true
 	case IsMap(t, f.At[RoleOutput]):
+		f.whole = f.At[RoleOutput]
 		f.takeDeclared(t, RoleOutput, &f.Outputs)
 	}
 }

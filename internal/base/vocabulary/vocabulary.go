@@ -90,6 +90,36 @@ func Mismatch(text string) bool {
 	return signs.in(text) && !Unanswered(text)
 }
 
+// Rejection reports whether an error says that the system looked at a request and declined it. Unlike
+// Refusal, it does not accept words such as "failed", which any error may have.
+func Rejection(text string) bool {
+	const signs list = " rejected refused denied aborted conflict full busy held locked taken already exists" +
+		" compare comparison cas expected "
+	return signs.in(text) && !Unanswered(text) || Mismatch(text)
+}
+
+// Interrupted reports whether an error says that a request may have arrived, but its reply did not.
+// Unlike Unanswered, it does not accept errors such as "connection refused".
+func Interrupted(text string) bool {
+	const signs list = " timeout timedout deadline reset eof pipe connectionlost connectionclosed maybe" +
+		" indeterminate canceled cancelled econnreset etimedout "
+	return signs.in(text) || Undecided(text)
+}
+
+// Undecided reports whether a status, or a flag of this name, says that nobody knows the outcome. The
+// words "error" and "info" do not, since recorders use them for definite errors too.
+func Undecided(text string) bool {
+	const words list = " unknown isunknown outcomeunknown unknownoutcome indeterminate indefinite timeout timedout" +
+		" pending crash crashed "
+	return words.is(text) || Uncertain(text)
+}
+
+// Certain reports whether a flag of this name is false if the outcome is unknown.
+func Certain(name string) bool {
+	const names list = " known certain definite definitive determinate "
+	return names.is(name)
+}
+
 // Success reports whether a word acknowledges an operation.
 func Success(text string) bool {
 	const words list = " ok true yes success succeeded done ack acked applied stored committed 200 201 204 "
@@ -125,6 +155,12 @@ func Reply(name string) bool {
 	const signs list = " observed seen current actual before after prev previous old new got returned reply answer" +
 		" result "
 	return signs.in(name) || Amount(name)
+}
+
+// Removal reports whether a field of this name says how many keys a delete has removed.
+func Removal(name string) bool {
+	const names list = " removed deleted existed numdeleted numremoved deletedcount removedcount "
+	return names.is(name)
 }
 
 // Amount reports whether a field of this name may hold the value of a counter.

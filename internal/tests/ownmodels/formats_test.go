@@ -223,6 +223,9 @@ func TestFilesOfOtherTools(t *testing.T) {
 		{text: porcupine + `"Input":{"Kind":"start","Key":"x","Ttl":2},"Output":{}}`, want: `start "x" {"Key":"x","Kind":"start","Ttl":2} ok null`},
 		{text: porcupine + `"Input":{"Op":"a"},"Output":{"Value":1}}`, fields: map[string]string{"Output": "output"}, want: `a "" null ok {"Value":1}`},
 		{text: porcupine + `"Input":{"Op":"a"},"Output":{"Value":1,"Err":"late"}}`, fields: map[string]string{"Err": "error"}, want: `a "" null info 1`},
+		{text: porcupine + `"Input":{"Op":"a"},"Output":{"Ok":false,"Unknown":false}}`, fields: map[string]string{"Ok": "applied"}, want: `a "" null fail`},
+		{text: porcupine + `"Input":{"Op":"a"},"Output":{"Ok":false,"Unknown":true}}`, fields: map[string]string{"Ok": "applied"}, want: `a "" null info`},
+		{text: porcupine + `"Input":{"Op":"a"},"Output":{"Ok":false,"Err":"timeout"}}`, fields: map[string]string{"Ok": "applied"}, want: `a "" null info`},
 		{text: porcupine + `"Input":{"Op":1,"Value":"x"},"Output":{}}`, want: `name each code with --op`},
 		{
 			text: `{"ClientId":0,"Kind":false,"Value":{"Op":"Pop","Key":"x"},"Id":7}` + "\n" + `{"ClientId":0,"Kind":true,"Value":{"Value":"a"},"Id":7}`,

@@ -87,6 +87,7 @@ func (s *Subject) tryFields() checker.Result {
 // history again without trusting the operations that have something unexplained.
 func (s *Subject) doubtInvalid(r checker.Result) string {
 	fields, groups, strange := s.suspects(), s.groups(), s.strangeResults()
+	fields = append(fields, s.uncertainFailures()...)
 	ops := slices.Clone(strange)
 	for _, x := range fields {
 		if x.data && s.touchesAll(r, x.ops) {
