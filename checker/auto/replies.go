@@ -37,10 +37,11 @@ func (j *job) subjectOfReplies(ctx context.Context, v view) *replies.Subject {
 			register: replies.Register, kv: replies.Register, counter: replies.Counter, set: replies.Set,
 			broadcast: replies.Set, queue: replies.Queue, mutex: replies.Lock,
 		}[j.kind.name],
-		Declared: func(f string) string { return j.Replies[fold(f)] },
-		Check:    func(edit replies.Edit) checker.Result { return j.checkEdited(ctx, v, edit) },
-		Search:   func(edit replies.Edit, m model.Spec) checker.Result { return j.search(ctx, v, edit, m) },
-		Run:      func(c checker.Checker) checker.Result { return j.run(ctx, v, c) },
+		Declared:  func(f string) string { return j.Replies[fold(f)] },
+		Check:     func(edit replies.Edit) checker.Result { return j.checkEdited(ctx, v, edit) },
+		Search:    func(edit replies.Edit, m model.Spec) checker.Result { return j.search(ctx, v, edit, m) },
+		Run:       func(c checker.Checker) checker.Result { return j.run(ctx, v, c) },
+		RunEdited: func(edit replies.Edit, c checker.Checker) checker.Result { return j.runEdited(ctx, v, edit, c) },
 	}
 	if v.from != nil {
 		from := make([]int, v.h.Len())
@@ -113,6 +114,15 @@ func (j *job) search(ctx context.Context, v view, edit replies.Edit, m model.Spe
 		o.Engine = linear.Search
 	}
 	return j.run(ctx, v, linear.New(o))
+}
+
+// runEdited runs a further checker on a variant of v.
+func (j *job) runEdited(ctx context.Context, v view, edit replies.Edit, c checker.Checker) checker.Result {
+	v, err := j.edited(ctx, v, edit)
+	if err != nil {
+		return checker.Result{Reason: err.Error()}
+	}
+	return j.run(ctx, v, c)
 }
 
 // run runs a further checker on v.

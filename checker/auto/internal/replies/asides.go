@@ -69,7 +69,10 @@ func (s *Subject) tryAsides() checker.Result {
 		if len(differing) > 0 {
 			return unknown("%s", s.askAside(c, differing[0]))
 		}
-		r := s.tryAsReplies(c)
+		r := s.tryAsVersions(c)
+		if r.Verdict == checker.Valid {
+			r = s.tryAsReplies(c)
+		}
 		if r.Verdict != checker.Valid {
 			return r
 		}

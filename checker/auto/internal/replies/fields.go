@@ -153,7 +153,7 @@ func (s *Subject) askField(x suspect, i int) string {
 	meanings := "status or error"
 	switch {
 	case x.data:
-		meanings = "value, input, output, key, token or if-version"
+		meanings = "value, input, output, key, version, token or if-version"
 	case v == history.Nil || isBit(s.Source.Go(v)):
 		meanings = "applied, failed, unknown or found"
 	}

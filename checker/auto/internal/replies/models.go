@@ -2,6 +2,7 @@ package replies
 
 import (
 	"encoding/json"
+	"strconv"
 
 	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/history"
@@ -25,6 +26,9 @@ func replyOf(result any) (meaning string, reply any) {
 func encode(v any) string {
 	if text, isText := v.(string); isText || v == nil {
 		return text
+	}
+	if n, isNumber := v.(int64); isNumber { // most values are, and this is much faster
+		return "\xff" + strconv.FormatInt(n, 10)
 	}
 	text, _ := json.Marshal(v) //nolint:errchkjson // the values of a history can be encoded
 	return "\xff" + string(text)

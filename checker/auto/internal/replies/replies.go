@@ -64,11 +64,12 @@ type Subject struct {
 	Declared func(f string) string
 
 	// Check checks the edited H like H itself, and Search for linearizability with another model. Run
-	// runs any checker on H. All number their anomalies as in Source.
-	Check  func(Edit) checker.Result
-	Search func(Edit, model.Spec) checker.Result
-	Run    func(checker.Checker) checker.Result
-	Note   func(format string, args ...any)
+	// runs any checker on H, and RunEdited on the edited H. All number their anomalies as in Source.
+	Check     func(Edit) checker.Result
+	Search    func(Edit, model.Spec) checker.Result
+	Run       func(checker.Checker) checker.Result
+	RunEdited func(Edit, checker.Checker) checker.Result
+	Note      func(format string, args ...any)
 
 	// Answered is set by Review if it compared the replies of updates with the data.
 	Answered bool

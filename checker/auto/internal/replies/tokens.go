@@ -107,6 +107,12 @@ func (s *Subject) releasedByHolders() bool {
 	return true
 }
 
+// mayShareToken reports whether one of two updates may have removed nothing, and returned the token of the other.
+func (s *Subject) mayShareToken(a, b int) bool {
+	f, g := s.H.F(a), s.H.F(b)
+	return f == "delete" && g == "delete" || f == "remove" || g == "remove"
+}
+
 // rising checks that the tokens of each key differ, and that an operation's token is above those of
 // all operations that took effect before it.
 func (s *Subject) rising(grants []grant) checker.Result {
@@ -127,6 +133,7 @@ func (s *Subject) rising(grants []grant) checker.Result {
 			key := h.KeyID(g.op)
 			id, best := [2]int64{int64(key), g.token}, records[key]
 			other, wrong := given[id]
+			wrong = wrong && !s.mayShareToken(other.op, g.op)
 			before := sort.Search(len(best), func(n int) bool { return h.Return(best[n].op) >= begins(g.op) })
 			if before > 0 && best[before-1].token > g.token {
 				other, wrong = best[before-1], true
