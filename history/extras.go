@@ -50,7 +50,7 @@ type Extra struct {
 
 // Marks that Load gives to operations; see History.Marked.
 const (
-	// MarkDeclared says that Names.Outcomes gave the outcome.
+	// MarkDeclared says that no error or reply may change the outcome, for example since Names.Outcomes gave it.
 	MarkDeclared = "Declared"
 	// MarkAnswered says that the outcome is Info only because Load did not understand the reply.
 	MarkAnswered = "Answered"
@@ -241,10 +241,13 @@ func (l *loader) keepAsides(t *syntax.Tape, i int32, name *guess.OperationName) 
 
 // keepReply stores the reply or the error that the completion of operation i has beside its value.
 func (l *loader) keepReply(t *syntax.Tape, i int32, name *guess.OperationName) {
+	f := l.fields
+	if f.Settled {
+		l.h.origin.mark(MarkDeclared, i)
+	}
 	if l.Verbatim != nil { // the reply is the result
 		return
 	}
-	f := l.fields
 	if f.Problem.Column != nil {
 		text, _ := l.b.other(l.fields.Label(f.Problem.At)) // any string can be stored
 		l.keep(f.Problem.Column, ExtraError, i, text)
@@ -260,9 +263,6 @@ func (l *loader) keepReply(t *syntax.Tape, i int32, name *guess.OperationName) {
 	}
 	if f.Answered {
 		l.h.origin.mark(MarkAnswered, i)
-	}
-	if f.Settled {
-		l.h.origin.mark(MarkDeclared, i)
 	}
 	if name.Class == guess.Reads {
 		l.fields.WatchResult(t, i)

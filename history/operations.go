@@ -107,6 +107,7 @@ func (l *loader) completeInterval(t *syntax.Tape, c *client, e *Event) error {
 		return l.complete(c, e)
 	case e.Type == Fail: // it had no effect, so its end does not matter
 		e.Time = call
+		l.h.origin.mark(MarkDeclared, c.open-1) // without its end, it cannot count as a read that found nothing
 		return l.complete(c, e)
 	case e.Time != noTime && e.Type != Invoke && !never && (t.Nodes[at].Kind != syntax.Int || t.Nodes[at].N != 0):
 		return cmp.Or(l.times.grouping.Reorders(), errors.New("the operation returns before it is called"))

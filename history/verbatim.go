@@ -3,9 +3,11 @@ package history
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/faultline-dev/faultline/history/internal/guess"
 	"github.com/faultline-dev/faultline/history/internal/syntax"
+	"github.com/faultline-dev/faultline/internal/base/vocabulary"
 )
 
 // Verbatim makes Load read a history for a model that faultline does not know. Load then concludes nothing from the
@@ -80,6 +82,7 @@ func (l *loader) finishVerbatim() error {
 			return err
 		}
 	}
+	l.takeMisses()
 	switch _, someLackKey := h.keys.index[""]; {
 	case l.keyed && someLackKey && !l.endLine:
 		l.note("the operations without a key use one object of their own")
@@ -94,6 +97,46 @@ func (l *loader) finishVerbatim() error {
 	}
 	return nil
 }
+
+// takeMisses gives the result null to the reads that report a missing key as an error, so that the model sees them.
+// In faultline's own runs, the program has chosen each outcome itself.
+func (l *loader) takeMisses() {
+	if l.endLine {
+		return
+	}
+	h, first, count := l.h, 0, 0
+	absent := map[string]bool{} // a history repeats the same few errors
+	for i := range h.Len() {
+		if !slices.Contains(l.Verbatim.Reads, h.F(i)) || h.typ[i] == OK && !l.isZero(h.out[i]) {
+			continue
+		}
+		text := h.Error(i)
+		if text == "" && h.typ[i] != OK { // some tests record the error as the value
+			text, _ = h.Go(h.out[i]).(string)
+		}
+		if _, known := absent[text]; !known {
+			absent[text] = vocabulary.Absent(text) && !vocabulary.NoError(text)
+		}
+		if !absent[text] || h.Marked(i, MarkDeclared) {
+			continue
+		}
+		h.typ[i], h.out[i] = OK, Nil
+		if h.errors != nil {
+			h.errors[i] = 0
+		}
+		if count == 0 {
+			first = i
+		}
+		count++
+	}
+	if count > 0 {
+		l.note("reads that report a missing key (%d, such as that in %s) have the result null; --outcome overrides this",
+			count, l.where(h.Ret(first)))
+	}
+}
+
+// isZero reports whether a value is what a struct has in an unused field.
+func (l *loader) isZero(v Value) bool { return v == Nil || v == Int(0) || l.h.Go(v) == "" }
 
 // unwrapAll replaces the objects in a column by their field "value", if none of them has anything else.
 func (l *loader) unwrapAll(column []Value, s guess.Struct, what string) (err error) {

@@ -63,6 +63,7 @@ func (c *Checked) checkWithClient(ctx context.Context, lab faultline.Lab, folder
 	o.Starting(1)
 	c.Model = declared.Workload
 	o.NeedsEnd = needsEnd(folder)
+	o.DoubtsOrder = program.Check == declared.ByHistory
 	own := usermodel.New(program, checker.Budget{Time: o.Timeout, Memory: o.Memory})
 	c.Result = auto.CheckWith(ctx, c.History, own, reads, o.Options)
 	detail, _ := c.Result.Detail.(usermodel.Detail)

@@ -55,6 +55,8 @@ type Options struct {
 	// NeedsEnd treats a history without the final {"end":true} line as incomplete. Set it for
 	// histories from a run directory.
 	NeedsEnd bool
+	// DoubtsOrder says that the checker of CheckWith allows for a history without invocations by itself.
+	DoubtsOrder bool
 }
 
 // Validate returns an error if o has an unknown name of a model, a level or an anomaly. Whether they

@@ -94,7 +94,7 @@ func judge(ctx context.Context, p declared.Program, h *history.History, bytes in
 	defer process.Close() //nolint:errcheck // it has given all its answers
 	if p.Check == declared.ByHistory {
 		found.Engine = "program"
-		return Detail{}, checkWhole(ctx, process, h, found)
+		return Detail{}, checkWhole(ctx, p, process, h, found)
 	}
 	found.Engine = "porcupine"
 	return checkByModel(ctx, process, p.Declaration, h, bytes, found)

@@ -38,8 +38,8 @@ type complaint struct {
 	Ops     []int  `json:"ops"`
 }
 
-func checkWhole(ctx context.Context, p declared.Process, h *history.History, found *checker.Findings) error {
-	if err := sendHistory(ctx, p, h); err != nil {
+func checkWhole(ctx context.Context, program declared.Program, p declared.Process, h *history.History, found *checker.Findings) error {
+	if err := sendRecords(ctx, p, h.Len(), func(i int) record { return recordOf(h, i) }); err != nil {
 		return fmt.Errorf("cannot send the history to the program: %w", err)
 	}
 	began := time.Now()
@@ -56,6 +56,9 @@ func checkWhole(ctx context.Context, p declared.Process, h *history.History, fou
 			return fmt.Errorf("the function that checks the history is not deterministic: it has returned [%.100s], "+
 				"and then [%.100s]; let it depend only on the history", first, second)
 		}
+	}
+	if !h.HasInvocations() {
+		complaints = withoutOrder(ctx, program, h, complaints, found)
 	}
 	alone := aloneUntil(h)
 	for _, c := range complaints {
@@ -77,11 +80,11 @@ func checkWhole(ctx context.Context, p declared.Process, h *history.History, fou
 	return nil
 }
 
-func sendHistory(ctx context.Context, p declared.Process, h *history.History) error {
-	for i := 0; i < h.Len(); {
+func sendRecords(ctx context.Context, p declared.Process, count int, at func(i int) record) error {
+	for i := 0; i < count; {
 		list := []byte{'['}
-		for ; i < h.Len() && len(list) < lineBytes; i++ {
-			list = append(appendJSON(list, recordOf(h, i)), ',')
+		for ; i < count && len(list) < lineBytes; i++ {
+			list = append(appendJSON(list, at(i)), ',')
 		}
 		list[len(list)-1] = ']'
 		if _, err := p.Call(ctx, declared.CallRecord, json.RawMessage(list)); err != nil {
