@@ -100,7 +100,8 @@ func newAdviser(lab examine.Lab, c Case, limits Limits, scratch string) *adviser
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		a.measured[o.Folder] = own
-		if a.damage == longOutage && o.Verdict == checker.Unknown && meetsItsLimit(o.Outages) {
+		isAboutService := a.damage == longOutage || a.Situation == Calm && a.damage != lostData
+		if isAboutService && o.Verdict == checker.Unknown && meetsItsLimit(o.Outages) {
 			o.Verdict = checker.Valid // the run has answered the question, whatever else it has left untested
 		}
 		return examine.Trial{Outcome: o, Failed: failed, Match: a.matches(o.Results, failed)}, nil
