@@ -27,13 +27,33 @@ type measuredRun struct {
 	}
 }
 
+// agreesWith reports whether a check has measured what a release had stored. Releases up to dff94707 left the time in
+// which no client wrote out of the upper bound of an outage, so that bound may have grown.
+func (r measuredRun) agreesWith(stored measuredRun) bool {
+	stored.Outages.AtMost = max(stored.Outages.AtMost, r.Outages.AtMost)
+	return reflect.DeepEqual(r, stored)
+}
+
+// replayed returns what a replay of a stored run of the bundled store must measure. Those releases also counted a way for
+// a follower, although it passes its reads on to the leader.
+func (r measuredRun) replayed() measuredRun {
+	r.Ways = slices.DeleteFunc(slices.Clone(r.Ways), func(w rundir.Way) bool {
+		return !w.Led && w.Way != "partition" && w.Way != "reconnect"
+	})
+	return r
+}
+
 // replayMeasured checks, reports and replays the simulated run in the folder `runs`. Each must give the stored values.
 func replayMeasured(u user, runs string, code int) measuredRun {
 	u.Helper()
-	stored := recheck[measuredRun](u, runs, code)
 	run := u.glob(runs + "/*")[0]
+	stored := parse[measuredRun](u, u.read(run+"/results.json"))
+	if got := parse[measuredRun](u, u.run(code, "check --json "+run)); !got.agreesWith(stored) {
+		u.Errorf("check gives %+v, but the run has %+v", got, stored)
+	}
+	recheck[struct{ Verdict string }](u, runs, code)
 	got := parse[measuredRun](u, u.run(code, "replay --json --runs again "+run))
-	if !reflect.DeepEqual(got, stored) {
+	if !got.agreesWith(stored.replayed()) {
 		u.Errorf("replay gives %+v, but the run has %+v", got, stored)
 	}
 	if !slices.Equal(operations(u, run), operations(u, "again/latest")) {

@@ -96,11 +96,11 @@ func TestStoredFailedCaseWithSeveralWorkloads(t *testing.T) {
 		for workload, code := range map[string]int{"register": 0, "cache": 1} {
 			own := path.Join(workloads, workload)
 			stored := parse[measuredRun](u, u.read(own+"/results.json"))
-			if got := parse[measuredRun](u, u.run(code, "check --json "+own)); !reflect.DeepEqual(got, stored) {
+			if got := parse[measuredRun](u, u.run(code, "check --json "+own)); !got.agreesWith(stored) {
 				u.Errorf("%s: check gives %+v, but the run has %+v", workload, got, stored)
 			}
 			replayed := parse[measuredRun](u, u.read(path.Join("again/latest/workloads", workload, "results.json")))
-			if !reflect.DeepEqual(replayed, stored) {
+			if !replayed.agreesWith(stored.replayed()) {
 				u.Errorf("%s: replay gives %+v, but the run has %+v", workload, replayed, stored)
 			}
 		}
