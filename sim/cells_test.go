@@ -358,6 +358,12 @@ func (e *execution) cacheCells() {
 	e.rule("a cache without stale reads had none", e.workload == "cache" && e.cells[stale] == "no", func() bool {
 		return e.stale("set", "delete") == nil
 	})
+	e.rule("fresh reads have met a node that could lag", e.workload == "cache" && e.cells[stale] == "no", func() bool {
+		return e.has("restart") || slices.ContainsFunc(e.ops("get"), func(op int) bool {
+			mayLag := func(m moment) bool { return m.isAway(e.asked(op)) || m.Nodes[e.asked(op)].Shaped }
+			return e.sometime(e.Invoke(op)-time.Second-margin, e.Invoke(op), mayLag)
+		})
+	})
 	e.rule("a correct cache is not red", e.workload == "cache" && e.isCorrect(), func() bool {
 		return !strings.Contains(e.cells[returning]+e.cells[staying]+e.cells[stale], "yes")
 	})

@@ -1,6 +1,7 @@
 package consistency
 
 import (
+	"maps"
 	"slices"
 	"sort"
 	"time"
@@ -8,7 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/checkers/nodestates"
 	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
@@ -58,10 +59,10 @@ const catchUp = time.Second
 
 // laggingReads computes Opportunities.LaggingReads.
 func (e *exam) laggingReads() int {
-	reads := map[int]bool{}
-	for _, s := range faults.Spans(e.h) {
+	reads, nodes := map[int]bool{}, nodestates.OfHistory(e.h, 0, nil)
+	for _, s := range nodes.Faults {
 		if e.ctx.Err() == nil && s.TookEffect && holdsBackWrites(s) {
-			e.addLaggingReads(reads, s)
+			e.addLaggingReads(reads, s, cutOffBy(s, nodes))
 		}
 	}
 	return len(reads)
@@ -69,14 +70,33 @@ func (e *exam) laggingReads() int {
 
 // holdsBackWrites reports whether a fault keeps writes from reaching its targets.
 func holdsBackWrites(s faults.Span) bool {
-	return s.Effect != "" || s.Traits().Any(traits.Cuts|traits.Lags)
+	return s.Effect != "" && !s.Traits().Has(traits.Clients) || s.Traits().Any(traits.Cuts|traits.Lags)
+}
+
+// cutOffBy returns the nodes that were cut off during a partition, and nil for another fault. The targets of a
+// partition need not be among them, as for a bridge.
+func cutOffBy(s faults.Span, nodes *nodestates.Timeline) map[string]bool {
+	if !s.Traits().Has(traits.Cuts) {
+		return nil
+	}
+	cutOff := map[string]bool{}
+	for i, name := range nodes.Nodes {
+		isCutOff := func(state *nodestates.State) bool { return state.IsCutOff(i) }
+		cutOff[name] = nodes.Periods(nodestates.Period{From: s.Start, To: s.End}, isCutOff) != nil
+	}
+	if !slices.Contains(slices.Collect(maps.Values(cutOff)), false) { // no side has a majority, but a primary needs none
+		for name := range cutOff {
+			cutOff[name] = slices.Contains(s.Targets, name)
+		}
+	}
+	return cutOff
 }
 
 // addLaggingReads adds the reads at the targets of a fault, for whose key another node has acknowledged a write
 // during the fault.
-func (e *exam) addLaggingReads(reads map[int]bool, s faults.Span) {
-	h, cutOff := e.h, evidence.Minority(s.Evidence)
-	keepsRunning := s.Effect == "" || s.Traits().Any(traits.Cuts|traits.CutsClient)
+func (e *exam) addLaggingReads(reads map[int]bool, s faults.Span, cutOff map[string]bool) {
+	h := e.h
+	keepsRunning := s.Effect == "" || s.Traits().Has(traits.Cuts)
 	written := map[int]int{} // by key: the write that was acknowledged first
 	first := sort.Search(h.Len(), func(i int) bool { return h.Invoke(i) >= s.Start })
 	for i := first; i < h.Len() && h.Invoke(i) < s.End+catchUp; i++ {

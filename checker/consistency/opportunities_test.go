@@ -8,6 +8,7 @@ import (
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/tests/timeline"
 )
 
 // TestLaggingReads cuts off n1 from second 2 to second 8, lets one node write k at second 4, and adds one read.
@@ -54,6 +55,28 @@ func TestLaggingReads(t *testing.T) {
 		}
 		got := Subject{Data: Register}.Survey(t.Context(), h, nil).Opportunities.LaggingReads
 		if got != c.want {
+			t.Errorf("%s: %d lagging reads, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyANodeThatIsCutOffLags(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		fault string
+		links []any
+		want  int
+	}{
+		"it is isolated":          {"partition", []any{"n1>n2", "n3>n2"}, 1},
+		"it is a bridge":          {"partition", []any{"n1>n3", "n3>n1"}, 0},
+		"no side has a majority":  {"partition", []any{"n1>n2", "n2>n1"}, 1},
+		"its clients are cut off": {"partition:clients", []any{"clients>n2"}, 0},
+	} {
+		h, _ := timeline.Parse(t, "2-8 "+c.fault+" n2; 4 n1 write k 1; 5 n2 read! k null")
+		for _, e := range h.Faults {
+			e.Value.(map[string]any)["evidence"] = map[string]any{"cut": c.links}
+		}
+		if got := (Subject{Data: Register}).Survey(t.Context(), h, nil).Opportunities.LaggingReads; got != c.want {
 			t.Errorf("%s: %d lagging reads, want %d", name, got, c.want)
 		}
 	}

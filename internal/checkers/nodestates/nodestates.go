@@ -10,6 +10,7 @@ package nodestates
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"sort"
 	"time"
@@ -53,6 +54,22 @@ func Of(h *history.History, nodes []string, elections []replication.Election) *T
 	}
 	t.add(effects, t.leaders())
 	return t
+}
+
+// OfHistory is like Of, for a caller that knows at most the number of nodes. A node that has no client and no cut link
+// gets a name that nothing else has.
+func OfHistory(h *history.History, count int, elections []replication.Election) *Timeline {
+	names := slices.Clone(h.Nodes())
+	for _, s := range faults.Spans(h) {
+		names = append(names, evidence.NodesOf(s.Evidence)...)
+	}
+	names = slices.DeleteFunc(names, func(name string) bool { return name == "" || name == "clients" })
+	slices.Sort(names)
+	names = slices.Compact(names)
+	for i := len(names); i < min(count, MaxNodes); i++ {
+		names = append(names, fmt.Sprint("node ", i))
+	}
+	return Of(h, names, elections)
 }
 
 // leaders returns each time from which another node, or none, is known to lead. The first election often precedes the

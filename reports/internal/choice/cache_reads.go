@@ -130,7 +130,7 @@ func observeEntries(h *history.History, r *rundir.Results) *cacheRun {
 	if err != nil {
 		return nil
 	}
-	e := entries{cacheRun: &cacheRun{}, h: h, expiries: expiries, nodes: timelineOf(h, r)}
+	e := entries{cacheRun: &cacheRun{}, h: h, expiries: expiries, nodes: nodestates.OfHistory(h, r.Nodes, r.Elections)}
 	for _, s := range e.nodes.Faults {
 		e.healed = max(e.healed, s.Reverting())
 		e.wrongClocks = e.wrongClocks || s.TookEffect && s.Traits().Has(traits.Clock)

@@ -5,20 +5,15 @@
 package choice
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
-	"github.com/faultline-dev/faultline/internal/checkers/nodestates"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
-	"github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/reports/internal/tradeoff"
-	"github.com/faultline-dev/faultline/rundir"
 )
 
 // The workloads that this package compares.
@@ -52,24 +47,6 @@ func Observe(r tradeoff.Run, h *history.History) Run {
 		run.cache = observeAside(h, &r.Results)
 	}
 	return run
-}
-
-// timelineOf returns what the nodes of a run went through. Results have only their number, so a node that has no
-// client and no fault gets a name that nothing else has.
-func timelineOf(h *history.History, r *rundir.Results) *nodestates.Timeline {
-	names := slices.Clone(h.Nodes())
-	for _, s := range faults.Spans(h) {
-		for _, link := range evidence.CutLinks(s.Evidence) {
-			names = append(names, strings.Split(link, ">")...)
-		}
-	}
-	names = slices.DeleteFunc(names, func(name string) bool { return name == "" || name == "clients" })
-	slices.Sort(names)
-	names = slices.Compact(names)
-	for i := len(names); i < min(r.Nodes, nodestates.MaxNodes); i++ {
-		names = append(names, fmt.Sprint("node ", i))
-	}
-	return nodestates.Of(h, names, r.Elections)
 }
 
 // A Candidate is one lock or cache, with its runs in all situations.

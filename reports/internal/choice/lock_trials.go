@@ -103,7 +103,7 @@ func observeLock(h *history.History, r *rundir.Results) *lockRun {
 		return nil
 	}
 	run, l := &lockRun{}, readLocks(h)
-	l.nodes = timelineOf(h, r)
+	l.nodes = nodestates.OfHistory(h, r.Nodes, r.Elections)
 	trials := trialsOf(l.nodes)
 	run.blame(trials, l.longestLease(), r.Checks[checked])
 	trials = trials[:min(len(trials), maxFaults)]
