@@ -25,6 +25,8 @@ const replicated = time.Second
 // A tally counts what went wrong in one way, and the chances that it had.
 type tally struct {
 	found, chances int
+	// doubts counts what may be such a case. One of them keeps the cell from being green.
+	doubts int
 	// worst is the largest age or deviation.
 	worst time.Duration
 }
@@ -214,6 +216,9 @@ func (e entries) hit(get, set int, writes changes) (replacedBy string, lasts boo
 	}
 	age := asked - e.h.Return(newer)
 	e.tallies[staleReads].add(age)
+	if e.h.Server(get) == e.h.Server(newer) { // no replica is behind, so only the entry's expiry may have ended this
+		e.tallies[lastingColumns()[e.h.F(newer)]].doubts++
+	}
 	recently := nodestates.Period{From: max(0, asked-rollback.Settling), To: e.h.Return(get)}
 	return e.h.F(newer), age > replicated && e.nodes.Throughout(recently, (*nodestates.State).IsCalm)
 }

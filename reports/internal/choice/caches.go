@@ -116,7 +116,7 @@ func (c Candidate) cacheCell(column int) Cell {
 
 // harmlessCell returns the cell of a column in which nothing went wrong.
 func (c Candidate) harmlessCell(column, chances int) Cell {
-	tested := chances > 0
+	tested := chances > 0 && !c.some(func(r *cacheRun) bool { return r.tallies[column].doubts > 0 })
 	switch {
 	case c.isAside():
 		tested = c.some(func(r *cacheRun) bool { return r.fillRaces > 0 }) && c.some(func(r *cacheRun) bool { return r.writeRaces > 0 })

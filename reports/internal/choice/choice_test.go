@@ -199,6 +199,7 @@ func TestACacheIsFineOnlyIfItsSituationHasOccurred(t *testing.T) {
 		{"it stays away", returns, partition + first + deletes + "7 n2 get k null", "no"},
 		{"it had expired anyway", returns, partition + expiring + deletes + "4.5 n2 get k 1; 7 n2 get k null", "not tested"},
 		{"it returns until it expires", returns, expiring + deletes + "4.5 n2 get k 1; 7 n2 get k null", "yes"},
+		{"the deleting node returns it", returns, partition + first + deletes + "3.2 n1 get k 1; 7 n2 get k null", "not tested"},
 		{"the delete may have failed", returns, partition + first + "3-4 n1 delete? k null; 7 n2 get k 1", "no"},
 		{"an early expiry", earlyExpiry, expiring + "2 n1 get k 1; 3 n1 get k null", "yes, by up to 2 s"},
 		{"a node that is behind", earlyExpiry, expiring + "2 n1 get k 1; 3 n2 get k null", "not tested"},
