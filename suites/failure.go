@@ -47,6 +47,8 @@ func (c CaseSummary) failure() *Failure {
 		f.Advice = "If your settings have caused this error, correct them. Otherwise try \"faultline doctor\"."
 	case o.State == Untested:
 		f.Advice = "Remove the cause of this error. The command \"faultline doctor\" checks what this machine needs."
+	case o.State == Undecided && c.Expect.fits(o.Results) && c.Expect.lacksCheck(o.Results):
+		f.Advice = "Give the case the setting that its promise is about, or remove the option that has replaced it."
 	case o.State == Undecided && o.hasFailedAlike(c.Expect):
 		f.Advice = "The same step has failed in each attempt, so chance is an unlikely reason. A broken server can cause that: " +
 			"read the nodes' logs in the report, and try the case with a release that you trust."
@@ -64,7 +66,13 @@ func (c CaseSummary) failure() *Failure {
 func (o Outcome) hasFailedAlike(e Expect) bool {
 	why := o.Why(e)
 	differs := func(t Try) bool { return t.Why != why }
-	return len(o.Tries) > 0 && e.missingWays(o.Results) != "" && !slices.ContainsFunc(o.Tries, differs)
+	isRepeated := len(o.Tries) > 0 && !slices.ContainsFunc(o.Tries, differs)
+	return isRepeated && e.missingWays(o.Results) != "" && !o.Results.Overloaded()
+}
+
+// lacksCheck reports whether a run could not have broken one of the promises that its case tests.
+func (e Expect) lacksCheck(r rundir.Results) bool {
+	return slices.ContainsFunc(e.duties, func(d duty) bool { return d.unbreakableIn(r) != "" })
 }
 
 // source reads what the story of a run needs. A folder that is gone or damaged only shortens the story.

@@ -214,6 +214,10 @@ func TestAPromiseNeedsACheckThatCouldHaveBrokenIt(t *testing.T) {
 		if stateOf(expect, bothWays(), nil) != Undecided || stateOf(expect, checked, nil) != Expected {
 			t.Errorf("%s: without its check, %q; with it, %q", name, expect.untested(bothWays()), expect.untested(checked))
 		}
+		f := CaseSummary{Case: Case{Expect: expect}, State: Undecided, Runs: []Outcome{{State: Undecided, Results: bothWays()}}}.failure()
+		if !strings.Contains(f.Advice, "the setting that its promise is about") {
+			t.Errorf("%s: the advice is %q", name, f.Advice)
+		}
 	}
 }
 
