@@ -112,12 +112,14 @@ func TestALockIsSafeOnlyIfItsSituationHasOccurred(t *testing.T) {
 		{"both sides grant", leaderCutOff, []string{partition, visits("A", 5.8, 0, 1), rival}, "lost update, two holders"},
 		{
 			"a harmless fault begins later", leaderCutOff,
-			[]string{partition, "2.1-2.2 duplicate:all n1+n2+n3", visits("A", 5.8, 0, 1), rival}, "lost update, two holders",
+			[]string{partition, "2.1-2.2 duplicate:all n1+n2+n3", visits("A", 5.8, 0, 1), rival},
+			"lost update, two holders",
 		},
 		{"a follower is cut off", leaderCutOff, []string{"2-8 partition:one n1", takes("A", "?", 3), rival, visits("B", 9, 2, 3)}, "not tested"},
 		{
 			"the leader is cut off by its name", leaderCutOff,
-			[]string{"1-1.1 delay:leader n1", "2-8 partition:n1 n1", takes("A", "?", 3), rival, visits("B", 9, 2, 3)}, "safe",
+			[]string{"1-1.1 delay:leader n1", "2-8 partition:n1 n1", takes("A", "?", 3), rival, visits("B", 9, 2, 3)},
+			"safe",
 		},
 		{"a crash keeps the lock", crash, []string{powerCut, holds, wrote, takes("B", "!", 4), releases, visits("B", 6, 1, 2)}, "safe"},
 		{"a kill", crash, []string{kill, holds, wrote, takes("B", "!", 4), releases, visits("B", 6, 1, 2)}, "safe, power cuts not tested"},
