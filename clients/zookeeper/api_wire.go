@@ -116,7 +116,6 @@ type pipeline struct {
 	*link
 	ticket *ticket
 	limit  time.Duration
-	xid    int32
 	used   time.Time // of the last exchange
 	failed bool
 }
@@ -160,8 +159,8 @@ func (p *pipeline) exchange(ctx context.Context, root string, calls []call) (_ [
 	var all record
 	xids := make([]int32, len(calls)) // those that still wait for a reply
 	for i, c := range calls {
-		p.xid++
-		if xids[i] = p.xid; c.op == opPing {
+		p.ticket.xid++
+		if xids[i] = p.ticket.xid; c.op == opPing {
 			xids[i] = xidPing
 		}
 		all = all.text(string(c.encode(record(nil).int32(xids[i]).int32(c.op), root)))

@@ -97,6 +97,9 @@ type ticket struct {
 	password string
 	zxid     int64         // the last one that the client has seen
 	timeout  time.Duration // as negotiated
+	// xid numbers the requests of a pipeline. It goes on over a new connection, because a server takes
+	// a commit with the same session and number for that of the request that it is waiting for.
+	xid int32
 }
 
 // link is a connection of a session that does without the driver. The driver cannot continue a given
