@@ -124,6 +124,7 @@ func Cases() []Case {
 		lockOf(row, 0, stalled, "clock"),
 		sessionCase(leased),
 		sessionCase(ephemeral),
+		refusalCase(),
 		electionCase(),
 		cacheOf(exact),
 		cacheOf(atLeast),

@@ -28,11 +28,11 @@ func sessionCase(mode string) Case {
 func sessionBreaks() []Break {
 	const tooEarly, outlived = "early-expiry", "outlived-session"
 	return violate("session", "sessions",
-		bug(early, "a session expires after a quarter of its timeout", tooEarly),
+		bug(early, "a session expires after a quarter of its timeout", tooEarly).in(leased, ephemeral),
 		bug(forget, "an acknowledged renewal has no effect", tooEarly).in(leased).with("ttl=500ms"),
-		bug(half, "the end of a session deletes only one of its entries", "partial-expiry", outlived),
-		bug(late, "a closed session keeps its entries until it expires", outlived),
-		bug(undelete, "one entry of an ended session comes back", outlived, "late-expiry", "partial-expiry"),
+		bug(half, "the end of a session deletes only one of its entries", "partial-expiry", outlived).in(leased, ephemeral),
+		bug(late, "a closed session keeps its entries until it expires", outlived).in(leased, ephemeral),
+		bug(undelete, "one entry of an ended session comes back", outlived, "late-expiry", "partial-expiry").in(leased, ephemeral),
 		bug(immortal, "a session never expires", "late-expiry").in(leased),
 		bug(swap, "an entry is listed with another session", "wrong-owner").in(leased),
 		bug(follower, "a node accepts a session that has seen newer data", "session-regression").in(ephemeral),
@@ -61,7 +61,9 @@ type tenant struct {
 	entries    []string
 	ended      bool
 	immortal   bool
-	seen       int64 // the highest version that its client has seen
+	seen       int64  // the highest version that its client has seen
+	lastAlive  int64  // the last version before its end
+	node       string // where it was opened, or has moved to
 }
 
 // keeper is a client of the workload session.
@@ -83,7 +85,7 @@ func (s *Store) amend(key string, change func(owners map[string]string)) {
 
 // evict ends a session.
 func (s *Store) evict(x *tenant) {
-	x.ended = true
+	x.ended, x.lastAlive = true, s.revision
 	if x.entries == nil {
 		return
 	}
@@ -140,7 +142,7 @@ func (k keeper) in(ctx context.Context, session any, f func(*Call, *tenant) erro
 // OpenSession implements session.Keeper.
 func (k keeper) OpenSession(ctx context.Context, ttl time.Duration) (session any, id string, lasts time.Duration, err error) {
 	const mortalFrom = 60 // the run's last session must expire, since the checker compares with it
-	s, x := k.s, &tenant{ttl: ttl}
+	s, x := k.s, &tenant{ttl: ttl, node: k.node}
 	if err := k.Do(ctx, func(q *Call) error {
 		s.tenancy.opened++
 		x.id, x.until = strconv.Itoa(s.tenancy.opened), q.Clock+ttl+clockBound
@@ -168,7 +170,7 @@ func (k keeper) RenewSession(ctx context.Context, session any) (lasts time.Durat
 		}
 		return nil
 	})
-	if x, _ := session.(*tenant); k.mode == leased {
+	if x, _ := session.(*tenant); k.mode != ephemeral {
 		lasts = x.ttl
 	}
 	return lasts, alive, err

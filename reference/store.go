@@ -227,6 +227,8 @@ func (s *Store) System(mode string) clients.System {
 			return member{c}
 		case leased, ephemeral:
 			return keeper{c}
+		case refusing:
+			return refuser{keeper{c}}
 		case elected:
 			return elector{c}
 		case modelled:

@@ -18,6 +18,8 @@ type operations struct {
 	opened   int           // number of sessions so far
 	nextList time.Duration // when the next list outside a session is due
 	plans    []plan
+	moves    bool // some sessions also write over the connection that they have left
+	empties  bool // some sessions are closed without ever having an entry
 }
 
 // plan is the state of a session that workers still use.
@@ -42,6 +44,12 @@ const (
 	actEvery   = 4  // the longest pause between two operations of a session
 	stealAfter = 8  // any worker takes a session that has waited this long for its own
 	listEvery  = 40 // the pause between two lists outside sessions
+)
+
+// These shares, as their inverses, leave most sessions and moves to the other checks.
+const (
+	emptyOneIn = 8 // sessions without entries
+	moveOneIn  = 4 // moves that are followed by a write over the former connection
 )
 
 // part returns a random duration between 0 and d.
@@ -88,13 +96,17 @@ func (o operations) Next(c generator.Context) (generator.Step, generator.Generat
 		o.nextList = c.Now + o.ttl/listEvery
 		return do(c, sessions.List, generator.KeyName(c.Rand.IntN(o.keys)), map[string]any{"current": c.Rand.IntN(2) == 0}), o
 	}
-	return o.act(c, ready, o.plans[ready].next(c))
+	p := o.plans[ready]
+	if o.moves && p.moved && p.entries > 0 && c.Rand.IntN(moveOneIn) == 0 {
+		return o.act(c, ready, sessions.Move)
+	}
+	return o.act(c, ready, p.next(c))
 }
 
 // next returns the kind of the session's next operation, if no renewal is due.
 func (p plan) next(c generator.Context) string {
 	switch {
-	case p.entries == 0:
+	case p.entries == 0 && p.wants > 0:
 		return sessions.Create
 	case c.Now >= p.end && p.closes && p.listed:
 		return sessions.Close
@@ -118,6 +130,9 @@ func (o operations) open(c generator.Context) (generator.Step, generator.Generat
 	if c.Rand.IntN(3) == 0 {
 		p.end += part(c, 3*o.ttl)
 	}
+	if o.empties && c.Rand.IntN(emptyOneIn) == 0 {
+		p.wants, p.end, p.closes, p.listed = 0, c.Now, true, true
+	}
 	o.plans = append(slices.Clip(o.plans), p)
 	return do(c, sessions.Open, p.key, map[string]any{"session": p.name, "ttl_ns": int64(o.ttl)}), o
 }
@@ -126,7 +141,7 @@ func (o operations) open(c generator.Context) (generator.Step, generator.Generat
 func (o operations) act(c generator.Context, i int, f string) (generator.Step, generator.Generator) {
 	o.plans = slices.Clone(o.plans)
 	p := &o.plans[i]
-	p.moved = (p.moved || p.worker != c.Worker) && f != sessions.List
+	p.moved = (p.moved || p.worker != c.Worker) && f != sessions.List && f != sessions.Move
 	p.worker, p.busy, p.invoked, p.listed = c.Worker, true, c.Now, p.listed || f == sessions.List
 	value := map[string]any{"session": p.name}
 	if f == sessions.Create {
@@ -164,19 +179,26 @@ func (o operations) Update(c generator.Context, e history.Event) generator.Gener
 
 // final abandons all sessions, and waits until every node lists no entries. First it opens one more
 // session, whose expiry shows that the system expires sessions at all.
-func final(keys []string, ttl, patience time.Duration) generator.Generator {
+// With a register, the workers also use sessions while they wait, and again when all have ended.
+func final(keys []string, ttl, patience time.Duration, r *register) generator.Generator {
 	if len(keys) == 0 {
 		return generator.None()
 	}
-	return generator.Phases(youngest{key: keys[0], ttl: ttl}, draining{keys: keys, pause: ttl / 10, patience: patience})
+	opening, waiting := youngest{key: keys[0], ttl: ttl, moves: r != nil && r.moves}, draining{keys: keys, pause: ttl / 10, patience: patience}
+	if r == nil {
+		return generator.Phases(opening, waiting)
+	}
+	return generator.Phases(opening, using{others: waiting, register: r}, r.lastRound())
 }
 
-// youngest makes worker 0 open a session and create an entry.
+// youngest makes worker 0 open a session and create an entry. If sessions can be moved, worker 1 then
+// moves it, since faults may have kept all earlier moves from testing anything.
 type youngest struct {
 	key   string
 	ttl   time.Duration
+	moves bool
 	tries int
-	stage int // 0 before the session is open, 1 before it has an entry, then 2
+	stage int // 0 before the session is open, 1 before it has an entry, 2 before it has moved, then 3
 }
 
 const maxTries = 10
@@ -184,9 +206,17 @@ const maxTries = 10
 // Next implements generator.Generator.
 func (y youngest) Next(c generator.Context) (generator.Step, generator.Generator) {
 	name := fmt.Sprint("last", y.tries)
-	switch {
-	case c.Worker > 0 || y.stage > 1 || y.tries == maxTries:
+	lastWorker, lastStage := 0, 1
+	if y.moves && c.Workers > 1 {
+		lastWorker, lastStage = 1, 2
+	}
+	switch mover := c.Worker == 1; {
+	case c.Worker > lastWorker || y.stage > lastStage || y.tries == maxTries:
 		return generator.Step{}, y
+	case mover != (y.stage == 2):
+		return generator.Step{Kind: generator.Wait}, y
+	case mover:
+		return do(c, sessions.Move, y.key, map[string]any{"session": name}), y
 	case y.stage == 0:
 		return do(c, sessions.Open, y.key, map[string]any{"session": name, "ttl_ns": int64(y.ttl)}), y
 	}

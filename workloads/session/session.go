@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/generator"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/checkers/sessions"
+	"github.com/faultline-dev/faultline/internal/facts/sessionuse"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/workloads"
 	"github.com/faultline-dev/faultline/workloads/lock"
@@ -24,6 +25,10 @@ func Workload() workloads.Workload {
 		Doc:  "leases or sessions that own entries and move between nodes; finds entries that vanish early or outlive their session",
 		Options: []options.Option{
 			{Name: "ttl", Kind: options.Duration, Default: "1s", Min: "100ms", Max: "1m", Vary: []string{"500ms", "2s"}, Doc: "timeout of a lease or session, adjusted to what the system supports"},
+			{
+				Name: "refusals", Kind: options.Bool, Default: "false", Fixed: "only the clients of etcd and ZooKeeper support it",
+				Doc: "etcd and ZooKeeper: clients go on using sessions that have ended, and connections that a session has left; each node must refuse them",
+			},
 		},
 		New:            build,
 		Check:          func(checker.Promise, checker.Budget) []checker.Checker { return []checker.Checker{sessions.New()} },
@@ -45,21 +50,37 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		ttl = x.LockTTL(p.System, ttl)
 	}
 	t, patience := &table{workers: max(1, p.Concurrency), open: map[string]any{}}, 4*ttl+10*time.Second
-	return &workloads.Instance{
-		Main:      operations{keys: max(1, min(p.Keys, p.Concurrency/workersPerKey)), ttl: ttl},
-		Final:     func(keys []string) generator.Generator { return final(keys, ttl, patience) },
+	main := operations{keys: max(1, min(p.Keys, p.Concurrency/workersPerKey)), ttl: ttl}
+	var r *register // nil without the option refusals
+	i := &workloads.Instance{
+		Main:      main,
+		Final:     func(keys []string) generator.Generator { return final(keys, ttl, patience, r) },
 		FinalFor:  patience + 30*time.Second,
 		Perform:   t.perform,
 		Pure:      func(op history.Event) bool { return op.F == sessions.List },
 		Model:     "session",
 		Lease:     ttl,
 		Sometimes: []string{sessions.Open, sessions.Renew, sessions.Create, sessions.List},
-	}, nil
+	}
+	if !p.Options.Bool("refusals") {
+		return i, nil
+	}
+	user, ok := p.Opened.(sessionuse.User)
+	if !ok {
+		return nil, errors.New("--opt refusals=true works only with the clients of etcd and ZooKeeper; omit it")
+	}
+	r = &register{requests: user.SessionRequests()}
+	_, r.moves = p.Opened.(sessionuse.Mover)
+	main.moves, main.empties, t.keepsEnded = r.moves, true, true
+	i.Main, i.Observe = using{others: main, register: r}, r.observe
+	i.Sometimes = append(i.Sometimes, sessions.Use)
+	return i, nil
 }
 
 // table holds the clients' values for the sessions of a run, by the names that the history uses.
 type table struct {
-	workers int
+	workers    int
+	keepsEnded bool // sessions are still used after their end
 
 	mu   sync.Mutex
 	open map[string]any
@@ -104,7 +125,7 @@ func (t *table) perform(ctx context.Context, client any, op history.Event) (hist
 	if err != nil {
 		return history.Reply{}, err
 	}
-	if !alive || op.F == sessions.Close {
+	if (!alive || op.F == sessions.Close) && !t.keepsEnded {
 		t.set(name, nil)
 	}
 	if !alive {
@@ -136,6 +157,10 @@ func (t *table) call(ctx context.Context, k Keeper, op history.Event, s any, v m
 		entry, _ := v["entry"].(string)
 		v["version"], alive, err = k.CreateEntry(ctx, s, op.Key, entry)
 		return alive, err
+	case sessions.Use:
+		return true, use(ctx, k, op.Key, s, v)
+	case sessions.Move:
+		return move(ctx, k, op.Key, s, v)
 	case sessions.List:
 		owners, version, err := k.ListEntries(ctx, s, op.Key, v["current"] == true)
 		entries := make(map[string]any, len(owners))

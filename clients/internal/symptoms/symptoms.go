@@ -12,7 +12,7 @@ const Rollback = "lost lost-write lost-update stale-read resurrected out-of-boun
 // versions a second time, can disagree for good, and forget or revive sessions and events.
 const ForgottenLog = "version-conflict version-regression revision-conflict diverged digest-mismatch replica-mismatch " +
 	"fence-regression term-regression session-regression early-expiry outlived-session dead-leader early-leader " +
-	"lost-event wrong-event"
+	"dead-session lost-event wrong-event"
 
 // WeakRollback lists the names that a Rollback has at the levels below linearizability.
 const WeakRollback = "not-sequential not-causal not-pram not-read-your-writes not-monotonic-reads " +

@@ -27,6 +27,10 @@ const (
 	Close  = "close-session" // session
 	Create = "create-entry"  // session, entry → version
 	List   = "list-entries"  // session or current or neither → version, entries (name → id of the owner)
+	// Use sends a request that needs the session, mostly after its end. A refusal is a result, and no failure.
+	Use = "use-session" // session, request, current (if it is linearizable) → accepted, version, left_ns, entries
+	// Move continues a session at another node, and then writes over its former connection.
+	Move = "move-session" // session → from (the former node, if it has reacted), accepted
 )
 
 // Names of anomalies.
@@ -35,6 +39,8 @@ const (
 	LateExpiry        = "late-expiry"
 	PartialExpiry     = "partial-expiry"
 	Outlived          = "outlived-session"
+	DeadSession       = "dead-session"
+	MovedSession      = "moved-session"
 	WrongOwner        = "wrong-owner"
 	Regression        = "session-regression"
 	StaleRead         = "stale-read"
@@ -57,6 +63,7 @@ func New() checker.Checker {
 		c.ends()
 		c.freshness()
 		c.lifetimes()
+		c.refusals()
 		c.coverage()
 		return c.Done()
 	})
@@ -77,12 +84,16 @@ type op struct {
 	ended        bool
 	owners       map[string]any // of a list, by the name of the entry
 	names        []string       // the keys of owners, in order
+	// The remaining fields belong to a Use or a Move.
+	request, from string
+	accepted      bool
+	left          time.Duration
 }
 
 type session struct {
 	name    string
-	open    *op // nil unless it was acknowledged
-	ops     []*op
+	open    *op   // nil unless it was acknowledged
+	ops     []*op // all but the uses, which neither keep it alive nor prove its end
 	entries []*entry
 	// gone is a list with the lowest version that lacks an entry of the session, which is `lacked`.
 	gone   *op
@@ -130,6 +141,8 @@ func parse(h *history.History, i int) (*op, string) {
 		o.id, o.lasts, o.version = field[string](out, "id"), time.Duration(field[int64](out, "lease_ns")), field[int64](out, "version")
 		o.owners = field[map[string]any](out, "entries")
 		o.names = slices.Sorted(maps.Keys(o.owners))
+		o.request, o.from = field[string](in, "request"), field[string](out, "from")
+		o.accepted, o.left = field[bool](out, "accepted"), time.Duration(field[int64](out, "left_ns"))
 	}
 	return o, field[string](in, "session")
 }
@@ -153,7 +166,9 @@ func (c *check) read() {
 			s = &session{name: name}
 			c.named[name], c.sessions = s, append(c.sessions, s)
 		}
-		o.session, s.ops = s, append(s.ops, o)
+		if o.session = s; o.f != Use {
+			s.ops = append(s.ops, o)
+		}
 		switch {
 		case o.f == Create:
 			e := &entry{create: o}

@@ -156,6 +156,7 @@ func (c *check) coverage() {
 	if left := c.leftover(nodes); left != "" {
 		missing = append(missing, left)
 	}
+	missing = append(missing, c.untestedRefusals(nodes)...)
 	if missing != nil {
 		c.Unknown(strings.Join(missing, "; "))
 	}

@@ -100,7 +100,9 @@ func (c *check) outlives(e *entry, l *op) {
 // freshness checks that linearizable lists are as new as all earlier operations on their key, and
 // lists in a session as new as its earlier operations.
 func (c *check) freshness() {
-	returned := slices.DeleteFunc(slices.Clone(c.ops), func(o *op) bool { return o.outcome != history.OK })
+	returned := slices.DeleteFunc(slices.Clone(c.ops), func(o *op) bool {
+		return o.outcome != history.OK || o.f == Use // the version of a use is the whole store's, and may be above that of its key
+	})
 	slices.SortStableFunc(returned, func(a, b *op) int {
 		c.Step()
 		return cmp.Compare(a.done, b.done)

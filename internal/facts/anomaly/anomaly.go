@@ -93,6 +93,8 @@ var kinds = []Kind{ //nolint:gochecknoglobals // a table
 	{"early-expiry", "early expiry", "early expiries", "A session and its entries last until it is closed or its timeout has passed."},
 	{"partial-expiry", "partial expiry", "partial expiries", "All entries of a session are deleted together."},
 	{"outlived-session", "entry that outlived its session", "entries that outlived their sessions", "After a session has ended, its entries exist at no node that has caught up."},
+	{"dead-session", "request accepted in an ended session", "requests accepted in ended sessions", "After a session has ended, each node that has caught up refuses it."},
+	{"moved-session", "write over a former connection", "writes over former connections", "After a session has moved to another node, its former connection can write nothing."},
 	{"late-expiry", "session or value that did not expire", "sessions or values that did not expire", "In a healthy cluster, a session or a value with a time to live expires if nobody renews it."},
 	{"wrong-owner", "entry with the wrong owner", "entries with the wrong owner", "An entry belongs to the session that created it."},
 	{"out-of-bounds", "read out of bounds", "reads out of bounds", "A counter returns the sum of all acknowledged additions, and nothing else."},

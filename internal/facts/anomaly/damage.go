@@ -98,6 +98,8 @@ var damages = map[string]string{ //nolint:gochecknoglobals // a table
 	"early-expiry":     "ended a session before its timeout",
 	"partial-expiry":   "deleted only some entries of a session",
 	"outlived-session": "kept an entry after its session had ended",
+	"dead-session":     "accepted a request in a session that had ended",
+	"moved-session":    "accepted a write over a connection that its session had left",
 	"late-expiry":      "kept a session or value that nobody renewed",
 	"wrong-owner":      "gave an entry to the wrong session",
 

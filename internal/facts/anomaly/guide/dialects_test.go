@@ -354,6 +354,12 @@ func sessionSentences() sentences {
 			s.op(sessions.Open, "x", fields{"session": own(s)}, fields{"id": own(s), "lease_ns": int64(seconds(m[1]))})
 		},
 		`closes its session`: func(s *script, _ []string) { s.op(sessions.Close, "x", fields{"session": own(s)}, nil) },
+		`writes in its session once more`: func(s *script, _ []string) {
+			s.op(sessions.Use, "x", fields{"session": own(s), "request": "put", "current": true}, fields{"accepted": true})
+		},
+		`continues its session, and then writes over its former connection to (\w+)`: func(s *script, m []string) {
+			s.op(sessions.Move, "x", fields{"session": own(s)}, fields{"from": m[1], "accepted": true})
+		},
 		`creates the entry (\w) in its session, at version (\d)`: func(s *script, m []string) {
 			creators[m[1]] = own(s)
 			s.op(sessions.Create, "x", fields{"session": own(s), "entry": m[1]}, fields{"version": value(m[2])})
