@@ -23,7 +23,9 @@ func entriesPath(key string) string { return path(key + "~entries") }
 // it from client to client. It sends no pings, so that only operations keep it alive.
 type keptSession struct {
 	ticket
-	at *Client // where it was used last
+	// opened is the ticket after the first request. It never changes, so any client may read it.
+	opened ticket
+	at     *Client // where it was used last
 	// sent has the times of the latest requests that its present connection has answered.
 	sent []time.Time
 }
@@ -85,12 +87,18 @@ func (c *Client) closeAbandoned() {
 
 // disconnect closes the connection of a session, but not the session.
 func (c *Client) disconnect(session *ticket) {
+	if p := c.detach(session); p != nil {
+		_ = p.Close()
+	}
+}
+
+// detach hands the connection of a session to the caller. It returns nil if the client has none.
+func (c *Client) detach(session *ticket) *pipeline {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if p := c.kept[session]; p != nil {
-		_ = p.Close()
-		delete(c.kept, session)
-	}
+	p := c.kept[session]
+	delete(c.kept, session)
+	return p
 }
 
 func (c *Client) disconnectAll() {
@@ -194,6 +202,7 @@ func (c *Client) OpenSession(ctx context.Context, _ time.Duration) (session any,
 	if err := c.inside(ctx, s, asker.barrier); err != nil {
 		return nil, "", 0, err
 	}
+	s.opened = s.ticket
 	return s, sessionName(s.id), s.timeout, nil
 }
 
