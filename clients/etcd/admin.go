@@ -20,6 +20,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/internal/bulk"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 )
@@ -37,6 +38,7 @@ func maintenance() []cluster.Task {
 			Name: "transfer", Doc: "the leader hands its role to another member",
 			Scope: cluster.ThroughLeader, Run: task(2*time.Second, transfer), Check: clients.NeedsTwoNodes,
 		},
+		bulk.Task(writeBulk),
 	}
 }
 

@@ -37,6 +37,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/internal/bulk"
 	"github.com/faultline-dev/faultline/clients/internal/changed"
 	"github.com/faultline-dev/faultline/clients/internal/formed"
 	"github.com/faultline-dev/faultline/cluster"
@@ -66,7 +67,7 @@ func System() clients.System {
 			clients.Reads("linearizable reads are confirmed by a quorum; serializable (or local) reads return the member's own data, which may be stale",
 				[]string{serializable, "local"}, linearizable, serializable, "local"),
 			recipeOption(), offer().Form(), offer().Size(),
-			campaignOption(), besideOption(),
+			campaignOption(), besideOption(), bulk.Option(),
 			{
 				Name: "strict-reconfig", Kind: options.Bool, Default: "false",
 				Doc:       "etcd's --strict-reconfig-check: change the membership only if all members were connected for the last 5 s",

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/clients/internal/bulk"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 )
@@ -24,7 +25,7 @@ func maintenance() []cluster.Task {
 			}
 			return nil
 		},
-	}}
+	}, bulk.Task(writeBulk)}
 }
 
 // purgeScript runs ZooKeeper's own tool on the data folder $1, and prints how many files have

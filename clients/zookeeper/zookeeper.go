@@ -22,6 +22,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/internal/beside"
+	"github.com/faultline-dev/faultline/clients/internal/bulk"
 	"github.com/faultline-dev/faultline/clients/internal/formed"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/options"
@@ -53,7 +54,7 @@ func System() clients.System {
 			clients.Reads("local reads return the server's own data, which may be stale; sync reads first make "+
 				"the server catch up with the leader; quorum reads follow a write, which makes them linearizable",
 				[]string{readLocal}, readLocal, readSync, readQuorum),
-			ttlZnodeOption(), ttlCheckOption(),
+			ttlZnodeOption(), ttlCheckOption(), bulk.Option(),
 			recipeOption(), offer().Form(), offer().Size(), beside.Option("watch", "durability"),
 			{
 				Name: "session", Kind: options.Duration, Default: "4s", Min: "1s", Max: "60s",

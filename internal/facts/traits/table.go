@@ -54,6 +54,7 @@ var table = map[string]fault{ //nolint:gochecknoglobals // a table
 	"member": {byDefault: "remove", others: Membership},
 	// The other variants are the tasks of system files.
 	"admin": {others: Maintenance, variants: map[string]Set{
+		"bulk":       Maintenance,
 		"checkpoint": Maintenance,
 		"compact":    Maintenance,
 		"defragment": Maintenance,
