@@ -23,6 +23,7 @@ type Client struct {
 	session *session
 	driver  *zk.Conn // of session
 	reads   string   // value of the option "reads"
+	numbers numbering
 	limit   time.Duration
 	recipe  string // lock recipe
 	closed  sync.Once
@@ -111,6 +112,7 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	return &Client{
 		session: own, driver: own.driver, reads: t.Options.String("reads"), limit: t.Timeout,
 		recipe: t.Options.String("recipe"), style: offer().Style(t.Options), watcher: newWatcher(t),
+		numbers: numbering(t.Options.String("versions")),
 		further: &further{target: t, kept: map[*ticket]*pipeline{}},
 	}, nil
 }

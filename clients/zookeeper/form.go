@@ -25,19 +25,20 @@ func offer() forms.Offer {
 
 // writer sends the writes of one operation in one form.
 type writer struct {
-	driver *zk.Conn
-	form   string
+	driver  *zk.Conn
+	form    string
+	numbers numbering
 }
 
 // change is like reply for an operation that writes. It chooses and records the form.
 func (c *Client) change(ctx context.Context, f func(writer, *history.Reply) error) (history.Reply, error) {
-	w := writer{c.driver, c.style.Next()}
+	w := writer{c.driver, c.style.Next(), c.numbers}
 	r, err := c.reply(ctx, func(r *history.Reply) error { return f(w, r) })
 	r.Form = w.form
 	return r, err
 }
 
-// set changes a znode, and returns the ID of this transaction (zxid).
+// set changes a znode, and returns the version of this change.
 func (w writer) set(node string, data []byte, version int32) (int64, error) {
 	var stat *zk.Stat
 	var err error
@@ -49,7 +50,7 @@ func (w writer) set(node string, data []byte, version int32) (int64, error) {
 	if err != nil || stat == nil {
 		return 0, err
 	}
-	return stat.Mzxid, nil
+	return w.numbers.of(stat), nil
 }
 
 func (w writer) create(node string, data []byte, flags int32) (err error) {

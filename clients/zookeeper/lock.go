@@ -258,7 +258,7 @@ func (c *Client) Load(ctx context.Context, key string) (history.Reply, error) {
 		if err != nil {
 			return err
 		}
-		r.Version = stat.Mzxid
+		r.Version = c.numbers.of(stat)
 		r.Value = decode(b)
 		return nil
 	})

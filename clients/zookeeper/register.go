@@ -11,8 +11,8 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// Read implements register.Store. The version is the ID of the transaction (zxid) that wrote the
-// value.
+// Read implements register.Store. By default, the version is the ID of the transaction (zxid) that
+// wrote the value.
 func (c *Client) Read(ctx context.Context, key string) (history.Reply, error) {
 	return c.read(ctx, key, c.reads)
 }
@@ -46,7 +46,7 @@ func (c *Client) read(ctx context.Context, key, reads string) (history.Reply, er
 		if err != nil {
 			return err
 		}
-		r.Version = stat.Mzxid
+		r.Version = c.numbers.of(stat)
 		r.Value = decode(data)
 		return nil
 	})
