@@ -29,6 +29,7 @@ const (
 	decaying     = "decaying"
 	talkative    = "talkative"
 	mute         = "mute"
+	hurried      = "hurried"
 )
 
 const (
@@ -98,10 +99,24 @@ func (c apiClient) SendRequests(ctx context.Context, space string, requests []da
 		q.OnReceived(func() {
 			answer = dataapi.Answer{Refused: make([]bool, len(requests)), Surplus: surplus, Replies: []string{"ok"}}
 			s.wrong += max(surplus, -surplus)
+			if s.bug == hurried && addsTwice(requests) {
+				answer.Difference = &dataapi.Difference{Request: "add", Single: "2", Pipelined: "1"}
+				s.wrong++
+			}
 		})
 		return nil
 	})
 	return answer, err
+}
+
+// addsTwice reports whether two requests in a row add to the same key.
+func addsTwice(requests []dataapi.Request) bool {
+	for i := 1; i < len(requests); i++ {
+		if requests[i].Name == "add" && requests[i] == requests[i-1] {
+			return true
+		}
+	}
+	return false
 }
 
 // applyRequest applies a request at all nodes, and returns the number of its extra replies.
@@ -248,6 +263,9 @@ func apiBreaks() []Break {
 			bug(unsaved, "a snapshot damages labels", "changed-state"),
 			bug(truncated, "a snapshot has too few bits for large numbers", "changed-state"),
 			bug(decaying, "labels vanish after a while, as in a restart", "changed-state"),
+		),
+		violate("api", "pipelining",
+			bug(hurried, "the reply to an addition misses the one just before it, unless the client waits", "pipelining-mismatch"),
 		),
 		violate("api", "one reply",
 			bug(talkative, "a read of a key with a label gets two replies", "wrong-reply-count"),

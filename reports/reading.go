@@ -116,6 +116,9 @@ func blame(r rundir.Results, h *history.History, w witness) string {
 	if w.anomaly.Name == "wrong-reply-count" {
 		return "The client counted the replies on its connection, without a driver."
 	}
+	if w.anomaly.Name == "pipelining-mismatch" {
+		return "No other client used these keys. The same requests were sent twice, each time to new keys."
+	}
 	if w.anomaly.Name == "no-recovery" {
 		return "All faults were reverted (verified), the node's machine and network were healthy, and the node was restarted."
 	}

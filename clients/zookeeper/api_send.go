@@ -27,18 +27,39 @@ func (c *Client) SendRequests(ctx context.Context, space string, requests []data
 	}
 	calls = append(calls, call{op: opCloseSession})
 	var answer dataapi.Answer
-	for rest := calls; len(rest) > 0; {
-		n := 1 + slices.IndexFunc(rest, func(c call) bool { return c.op == opCloseSession })
-		if err := c.sendSession(ctx, "/"+space, rest[:n], &answer); err != nil {
+	for _, session := range bySession(calls) {
+		if err := c.sendSession(ctx, "/"+space, session, &answer); err != nil {
 			return answer, apiError(err)
 		}
-		rest = rest[n:]
 	}
 	if answer.Refused[0] {
 		return answer, apiError(fmt.Errorf("cannot create /%s", space))
 	}
 	answer.Refused = answer.Refused[1 : len(calls)-1]
-	return answer, apiError(c.keepContainer(ctx, "/"+space))
+	err := c.keepContainer(ctx, "/"+space)
+	if err == nil && c.target.Options.Bool("compare-pipelining") {
+		answer.Difference, err = c.comparePipelining(ctx, space, calls)
+	}
+	return answer, apiError(err)
+}
+
+// bySession splits calls after each one that closes its session. The last call must do so.
+func bySession(calls []call) (sessions [][]call) {
+	for len(calls) > 0 {
+		n := 1 + slices.IndexFunc(calls, func(c call) bool { return c.op == opCloseSession })
+		sessions, calls = append(sessions, calls[:n]), calls[n:]
+	}
+	return sessions
+}
+
+// sendable returns how many of the first calls can be sent at once. A login would overtake the requests
+// before it, and so is sent alone.
+func sendable(calls []call) int {
+	n := slices.IndexFunc(calls, func(c call) bool { return c.op == opAuth })
+	if n < 0 {
+		return len(calls)
+	}
+	return max(n, 1)
 }
 
 // sendSession sends calls in a new session. The last one closes it.
@@ -49,12 +70,7 @@ func (c *Client) sendSession(ctx context.Context, root string, calls []call, ans
 	}
 	defer p.Close()
 	for len(calls) > 0 {
-		// A login would overtake the requests before it, and so is sent alone.
-		n := slices.IndexFunc(calls, func(c call) bool { return c.op == opAuth })
-		if n < 0 {
-			n = len(calls)
-		}
-		n = max(n, 1)
+		n := sendable(calls)
 		results, surplus, err := p.exchange(ctx, root, calls[:n])
 		miscount(answer, surplus, "the server sent replies that no request was waiting for")
 		if err != nil {

@@ -10,8 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/go-zookeeper/zk"
-
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/facts/dataapi"
@@ -207,11 +205,7 @@ func factsOf(path string, children, data, acl result) (state dataapi.State) {
 	}
 	add("data", data, content)
 	add("children", children, children.names())
-	var entries []zk.ACL
-	for n := acl.int32(); n > 0 && !acl.short; n-- {
-		entries = append(entries, zk.ACL{Perms: acl.int32(), Scheme: acl.text(), ID: acl.text()})
-	}
-	add("ACL", acl, aclText(entries))
+	add("ACL", acl, aclText(acl.acl()))
 	// The fields of Stat, in their order.
 	const wide, narrow = 8, 4
 	stat := func(size int, names ...string) {

@@ -54,7 +54,7 @@ func System() clients.System {
 			clients.Reads("local reads return the server's own data, which may be stale; sync reads first make "+
 				"the server catch up with the leader; quorum reads follow a write, which makes them linearizable",
 				[]string{readLocal}, readLocal, readSync, readQuorum),
-			ttlZnodeOption(), ttlCheckOption(), versionsOption(), bulk.Option(),
+			ttlZnodeOption(), ttlCheckOption(), versionsOption(), pipeliningOption(), bulk.Option(),
 			recipeOption(), offer().Form(), offer().Size(), beside.Option("watch", "durability"),
 			{
 				Name: "session", Kind: options.Duration, Default: "4s", Min: "1s", Max: "60s",

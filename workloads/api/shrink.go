@@ -64,7 +64,7 @@ func (o *operation) written(f check.Finding, requests []dataapi.Request) check.F
 			f.Commands = append(f.Commands, s.Text...)
 		}
 	}
-	if o.api.Look != nil && f.Anomaly != check.ReplyCount {
+	if o.api.Look != nil && !f.OfReplies() {
 		f.Look = o.api.Look(dataapi.Fact{Key: f.Key, Aspect: f.Aspect, Part: f.Part})
 	}
 	return f
@@ -117,7 +117,7 @@ func (s *shrinker) shrink(ctx context.Context) (minimal bool) {
 // origin returns the name of a request before the last one after which a whole key exists at only
 // some nodes, or "". Later requests then start from different states, so they are not to blame.
 func (s *shrinker) origin(ctx context.Context) string {
-	if s.finding.Anomaly == check.ReplyCount {
+	if s.finding.OfReplies() {
 		return ""
 	}
 	for n := 1; n < len(s.requests); n++ {

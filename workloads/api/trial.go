@@ -106,6 +106,10 @@ func (o *operation) try(ctx context.Context, requests []dataapi.Request) (*trial
 	if t.answer.Surplus != 0 {
 		t.findings = append(t.findings, miscounted(t.answer))
 	}
+	if d := t.answer.Difference; d != nil {
+		f := check.Finding{Anomaly: check.Pipelining, Aspect: check.Reply, Part: d.Request, Want: &d.Single, Got: &d.Pipelined}
+		t.findings = append(t.findings, f)
+	}
 	o.note(t.answer.Events)
 	return t, err
 }

@@ -35,6 +35,9 @@ func (f Finding) violation() string {
 			replies, amount = phrase.Plural(-f.Surplus, "reply"), "few"
 		}
 		return fmt.Sprintf("the server had sent %s too %s: %s", replies, amount, strings.Join(f.Replies, ", "))
+	case f.Anomaly == Pipelining && f.Want != nil && f.Got != nil:
+		return fmt.Sprintf("the reply to `%.300s` was %.300q if the client waited for each reply, but %.300q if it sent all requests at once",
+			f.Part, *f.Want, *f.Got)
 	case f.Aspect == WholeSpace:
 		return "the last writes were lost, although all nodes had them and none had crashed"
 	}

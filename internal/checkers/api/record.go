@@ -35,12 +35,15 @@ const (
 	Mismatch   = "replica-mismatch"
 	Changed    = "changed-state"
 	ReplyCount = "wrong-reply-count"
+	Pipelining = "pipelining-mismatch"
 )
 
 // Aspects that do not come from a dump.
 const (
 	ExtraReply   = "extra reply"
 	MissingReply = "missing reply"
+	// Reply is the reply to the request in Finding.Part. Finding.Got is the reply in a pipeline.
+	Reply = "reply"
 	// WholeSpace means that a node lacks the last writes to a space, as a crash may cause.
 	WholeSpace = "whole key space"
 )
@@ -78,6 +81,9 @@ type Finding struct {
 	Commands []string `json:"commands,omitempty"`
 	Look     string   `json:"look,omitempty"`
 }
+
+// OfReplies reports whether the finding is about the replies to the requests, and not about a state.
+func (f Finding) OfReplies() bool { return f.Anomaly == ReplyCount || f.Anomaly == Pipelining }
 
 // A Cause tells findings apart.
 type Cause struct {

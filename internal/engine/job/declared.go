@@ -45,7 +45,7 @@ func untilRisks(promise checker.Guarantee) []rundir.Risk {
 		return anomaly.Symptom(name) == anomaly.Symptom(recovery.Anomaly) || slices.Contains([]string{
 			"data-race", "diverged", "digest-mismatch", "replica-mismatch", "corruption",
 			"model-mismatch", "wrong-reply-count", "unexpected-key", "G1a", "G1b", "internal",
-			"phantom", "phantom-read", "future-read", "aborted-read", "expired-read", "moved-session",
+			"phantom", "phantom-read", "future-read", "aborted-read", "expired-read", "moved-session", "pipelining-mismatch",
 		}, name)
 	})
 	disk := rundir.Risk{Anomalies: ofRollbacks, Text: "The system file promises " + promise.String() + "."}

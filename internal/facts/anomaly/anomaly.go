@@ -175,6 +175,7 @@ var kinds = []Kind{ //nolint:gochecknoglobals // a table
 		"hanging-operation", "operation that hangs", "operations that hang",
 		"An operation returns, whatever earlier operations have left behind.",
 	},
+	{"pipelining-mismatch", "reply that depends on pipelining", "replies that depend on pipelining", "The requests of a session get the same replies, whether or not its client waits for each one."},
 	{"wrong-reply-count", "wrong number of replies", "wrong numbers of replies", "Each request gets exactly one reply."},
 	{"digest-mismatch", "digest mismatch", "digest mismatches", "After the same changes, all nodes compute the same digest of their data."},
 	{"failed-assertion", "failed assertion", "failed assertions", "A node's own assertions hold."},

@@ -110,6 +110,15 @@ type Answer struct {
 	Replies []string
 	// Events names what the requests have done that known bugs need, in the words of package cause.
 	Events []string
+	// Difference is set if the client has compared two ways of sending the requests, and a reply differs.
+	Difference *Difference
+}
+
+// A Difference is a request whose reply depends on whether the client waits for the replies before it.
+type Difference struct {
+	Request string
+	// Single is the reply if each request is sent after the previous reply, and Pipelined if all are sent at once.
+	Single, Pipelined string
 }
 
 // State is all that a node stores in a space. Equal states have their facts in the same order.

@@ -410,6 +410,9 @@ func apiSentences() sentences {
 		`finds that a (restart) has changed s from (.*) to (.*)`: func(s *script, m []string) {
 			found(s, api.Finding{Anomaly: api.Changed, Aspect: "value", Key: "s", Step: m[1], Want: &m[2], Got: &m[3]})
 		},
+		`finds that the second reply is (.*) if it waits for the first, but (.*) if it sends both at once`: func(s *script, m []string) {
+			found(s, api.Finding{Anomaly: api.Pipelining, Aspect: api.Reply, Part: "create -s /a", Want: &m[1], Got: &m[2]})
+		},
 		`gets (\d) replies`: func(s *script, m []string) {
 			found(s, api.Finding{Anomaly: api.ReplyCount, Aspect: api.ExtraReply, Surplus: int(number(m[1])) - 1})
 		},
