@@ -25,6 +25,7 @@ func znodeBreaks() []Break {
 		bug(twice, "a watch fires again at the next change", duplicate, unexpected),
 		bug(phantom, "a watch fires without a change", unexpected, wrong, reordered),
 		bug(blind, "an event for new data says that the znode was created", wrong),
+		bug(rewind, "after a reconnect, the event for a new znode says that its data have changed", wrong),
 		bug(old, "a server accepts a session that has seen more than the server", regression, others...),
 		bug(stuck, "a read returns the previous state of a znode", regression),
 	)
@@ -190,6 +191,9 @@ func (c *znodeClient) reconnect(ctx context.Context) error {
 				if missed := missedEvent(kind, e.state(key, conn.zxid), c.state.Zxid); missed == "" {
 					conn.watches[znodeWatch{key, kind == notify.GetChildren}] = true
 				} else if !s.misbehaves(forget, call) {
+					if missed == notify.Created && s.misbehaves(rewind, call) {
+						missed = notify.Changed
+					}
 					events = append(events, notify.Notice{Type: missed, Key: key})
 				}
 			}

@@ -95,6 +95,17 @@ func (c *check) wrongType(i int, kind string, at slot, w watch, cause change) {
 		c.watched(at, w), c.did(cause), kind, cause.kind), w.op, cause.op, i)
 }
 
+// wrongRestoredType reports an event after a reconnect that does not fit what the session knew. The server may merge
+// several changes, but it says "created" exactly if the watch was set on a missing znode.
+func (c *check) wrongRestoredType(i int, kind string, at slot, w watch) {
+	state := "did not exist"
+	if w.existed {
+		state = "existed"
+	}
+	c.report(Wrong, c.h.Keys()[at.key], i, fmt.Sprintf("%s. The znode %s then, but after the session had reconnected, the event was %q.",
+		c.watched(at, w), state, kind), w.op, i)
+}
+
 func (c *check) reordered(first, second event) {
 	keys := c.h.Keys()
 	c.report(Reordered, keys[second.key], second.got, fmt.Sprintf("Process %d got the event for %s before that for %s, on one connection. But %s, and %s.",

@@ -238,6 +238,8 @@ func (c *check) fire(s *session, i int, kind string, at slot, w watch) {
 		c.missed(s, at, w, i)
 	case certain && (cause.op < 0 || c.h.Index(cause.op) > c.h.Ret(i)):
 		c.causeless(i, kind, at, w)
+	case s.restoring && at.table == dataTable && w.existed == (kind == notify.Created):
+		c.wrongRestoredType(i, kind, at, w)
 	case s.restoring: // the server compares states, in the order of the client's request
 		c.restoredEvents++
 	case certain && cause.kind != kind:
