@@ -27,7 +27,7 @@ promises:
     workloads: [cache-aside]
     anomalies: [diverged]
   - name: leases
-    text: A lease lasts while it is renewed. Then it expires, and all its keys disappear together.
+    text: A lease lasts while it is renewed. Then it expires, all its keys disappear together, and no member accepts it.
     source: https://etcd.io/docs/v3.6/learning/api/#lease-api
     workloads: [session]
   - name: watches
@@ -55,6 +55,8 @@ x-opts: &opts
   hold: 3s
   contention: 1
   session:ttl: 3s
+  refusals: true
+  bulk: 12000 # a member restores and defragments 10,000 records at a time
   cache:ttl: 4s
   cache:ops-per-key: 20 # with more, values would be replaced before they have travelled
   await-expiry: true
@@ -71,18 +73,6 @@ x-all: &all
   concurrency: 6
   keys: 24
   rate: 600
-
-x-leader-faults: &leader-faults
-  plan:
-    rounds:
-      - {for: 3s}
-      - {away: [leader], silent: true, for: 1500ms}
-      - {for: 2s}
-      - {away: [leader], fault: pause, for: 1500ms}
-      - {for: 2s}
-      - {away: [leader], fault: kill, for: 1500ms}
-      - {for: 2s, then: "admin:transfer"}
-      - {for: 2s}
 
 runs:
   - name: registers are linearizable
@@ -123,7 +113,8 @@ runs:
     opts: *opts
     plan:
       rounds:
-        - {for: 3s}
+        - {for: 2s, then: "admin:bulk"}
+        - {for: 500ms}
         - {away: [follower1], for: 2s}
         - {away: [follower1], for: 500ms}
         - {away: [leader], for: 4s}
@@ -143,9 +134,9 @@ runs:
     opts: {<<: *opts, burst: 0, snapshot-count: 100000, catchup-entries: ""} # "" is etcd's own value
     plan:
       rounds:
-        - {for: 3s}
+        - {for: 2500ms}
         - {away: [leader], silent: true, for: 1s}
-        - {away: [follower1], for: 500ms}
+        - {away: [follower1], for: 500ms, then: "admin:bulk"} # the follower then needs several messages
         - {away: [leader], for: 2s}
         - {for: 1s, then: "admin:compact"}
         - {for: 1s, then: "admin:defragment"}
@@ -170,8 +161,9 @@ runs:
         - {away: [follower1], fault: kill, for: 500ms}
         - {away: [follower1], fault: stop, for: 500ms}
         - {away: [leader], fault: kill, for: 2s}
-        - {for: 1s, then: "admin:compact"}
-        - {for: 500ms, then: "admin:defragment"}
+        - {for: 500ms, then: "admin:compact"}
+        - {for: 200ms, then: "admin:bulk"} # after the compaction, so that it separates the revisions of keys
+        - {for: 300ms, then: "admin:defragment"}
         - {away: [leader, follower1, follower2], fault: kill}
         - {for: 3s}
         - {away: [leader, follower1, follower2], fault: "disk:lose-unsynced"}
@@ -236,6 +228,18 @@ runs:
         # A value counts as restarted only if it was written before its step began. So the loop has two steps.
         - {fault: restart, targets: [n1], at: 1s, for: 6500ms, opts: {every: 1500ms}}
         - {fault: restart, targets: [n1], at: 8500ms, for: 6500ms, opts: {every: 1500ms}}
+  # Under a steady load, later writes commit the database, and hide what a compaction or a restart has left behind.
+  - name: a member is killed while clients are silent
+    tests: {watches: []}
+    workload: watch
+    rate: 150
+    keys: 4
+    opts: {compaction-batch: 1, backend-interval: 1m, lull: 900ms, watchers: 0, burst: 0, without: "transactions,past,future"}
+    plan:
+      time: 18s
+      steps:
+        - {fault: "admin:compact", at: 500ms, for: 17s, opts: {every: 40ms}} # it reaches the last write early in each lull
+        - {fault: restart, targets: [n3], at: 1s, for: 16s, opts: {every: 1500ms}}
   # The pause stops the leader's timers. So it still believes that it leads when its successor has already written.
   - name: a deposed leader returns no old value
     tests: {registers: [election, partition]}
@@ -259,20 +263,37 @@ runs:
       steps:
         - {fault: "loss:all", at: 1s, for: 5s, opts: {p: 0.05}}
         - {fault: "disk:slow", at: 7s, for: 3s, opts: {on: followers, by: 50ms}}
+  # Locks and elections rest on leases, so they meet the same faults here.
   - name: unrenewed leases do not expire early # renewed ones can, if the leader is paused: docs/findings.md
-    tests: {caches: [election], leases: [election]}
-    <<: *leader-faults
-    workload: cache,session
+    tests: {caches: [election], leases: [election], locks: [partition]}
+    workload: cache,session,lock,election
     concurrency: 9
     keys: 20
-    opts: {form: mixed, session:ttl: 2s, cache:ops-per-key: 60, await-expiry: true}
+    rate: 400
+    opts:
+      form: mixed
+      session:ttl: 2s
+      refusals: true
+      cache:ops-per-key: 60
+      await-expiry: true
+      recipe: guarded
+      campaign: checked
+      acquire: wait
+      lock:ttl: 2s
+      election:ttl: 2s
+      hold: 500ms
+      contention: 3
+    plan:
+      rounds:
+        - {for: 3s}
+        - {away: [leader], silent: true, for: 1500ms}
+        - {for: 2s}
+        - {away: [leader], fault: pause, for: 1500ms}
+        - {for: 2s}
+        - {away: [leader], fault: kill, for: 1500ms}
+        - {for: 2s, then: "admin:transfer"}
+        - {for: 2s}
   - name: a guarded lock loses no update
-    tests: {locks: [partition]}
-    <<: *leader-faults
-    workload: lock,election
-    concurrency: 9
-    opts: {recipe: guarded, campaign: checked, acquire: wait, ttl: 2s, hold: 500ms, contention: 3}
-  - name: the same, with paused holders
     tests: {locks: []}
     workload: lock
     nemesis: pause:clients

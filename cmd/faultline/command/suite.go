@@ -225,6 +225,7 @@ func formerName(c suites.Case) string {
 		"unrenewed leases do not expire early":     "leased keys never expire early",
 		"unrenewed TTL znodes do not expire early": "TTL znodes never expire early",
 		"paused clients leave cache-aside fresh":   "cache-aside with leases is never stale",
+		"a guarded lock loses no update":           "the same, with paused holders",
 		"ZooKeeper, sync reads":                    "ZooKeeper, sync before reads",
 		"Redis, replica reads":                     "Redis, fixed primary, replica reads",
 	}[c.Name]
