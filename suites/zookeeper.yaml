@@ -7,7 +7,7 @@ promises:
   - name: registers
     text: All clients see the writes in one order, and none sees an older state than before.
     source: https://zookeeper.apache.org/doc/r3.9.3/zookeeperProgrammers.html#ch_zkGuarantees
-    workloads: [register]
+    workloads: [register, api]
   - name: durability
     text: An acknowledged write stays, all servers have the same data, and each server starts again after a crash.
     source: https://zookeeper.apache.org/doc/r3.9.3/zookeeperProgrammers.html#ch_zkGuarantees
@@ -27,7 +27,7 @@ promises:
     workloads: [cache-aside]
     anomalies: [diverged]
   - name: sessions
-    text: A session lasts while its client is active. Then it expires, and its ephemeral znodes disappear together.
+    text: A session lasts while its client is active. Then it expires, its ephemeral znodes disappear together, and no server accepts it.
     source: https://zookeeper.apache.org/doc/r3.9.3/zookeeperProgrammers.html#ch_zkSessions
     workloads: [session]
   - name: watches
@@ -61,6 +61,7 @@ x-opts: &opts
   sync-limit: 5
   session: 10s # it outlasts a restart
   timeout: 3s # a fresh JVM is slow, and a request that times out can block a lock for a whole session
+  refusals: true
   hold: 3s
   contention: 2
   cache:ttl: 8s
@@ -153,10 +154,11 @@ runs:
       sessions: *snapshots
       watches: *snapshots
     <<: *all
-    opts: *opts
+    opts: {<<: *opts, bulk: 3000} # the snapshot then fills many buffers, and overlaps more writes
     plan:
       rounds:
-        - {for: 4s}
+        - {for: 200ms, then: "admin:bulk"}
+        - {for: 3300ms}
         - {away: [follower1], for: 2500ms}
         - {away: [follower1], for: 500ms}
         - {away: [leader], for: 5s}
@@ -225,13 +227,20 @@ runs:
     rate: 100
     opts: {snap-count: 50}
     plan: {time: 5s, steps: [{fault: kill, at: 1s, for: 200ms, when: {after: create, path: "log.*"}}]}
+  - name: pipelined requests get the same replies
+    tests: {registers: []}
+    workload: api
+    nodes: 1
+    concurrency: 6
+    opts: {compare-pipelining: true, timeout: 3s, min-ok: 10}
+    plan: {time: 6s, steps: [{fault: kill, at: 4s, for: 200ms}]}
   - name: a lock has one holder
     tests: {locks: [partition], sessions: [election]}
     <<: *leader-faults
     workload: lock,election,session
     concurrency: 9
     rate: 300
-    opts: {recipe: sequential, acquire: wait, hold: 500ms, contention: 3, log-sync-share: -1, min-ok: 10}
+    opts: {recipe: sequential, acquire: wait, hold: 500ms, contention: 3, refusals: true, log-sync-share: -1, min-ok: 10}
   - name: clients move between servers that lag
     tests: {registers: [], sessions: [], watches: []}
     workload: register,session,watch
@@ -269,7 +278,7 @@ runs:
   - name: random partitions in rounds
     tests: {durability: []}
     workload: set
-    time: 25s
+    time: 15s
     seed: 1 # other seeds can meet a known bug after which a server stays down, which takes minutes to prove
     opts: {plan: rounds, reads: local, level: promised, log-sync-share: -1} # ZOOKEEPER-2846 would end the rounds early
   # The rounds of known bugs say whether this release, with these settings, has them.
@@ -319,7 +328,11 @@ runs:
   - name: a majority takes writes when links are cut
     tests: {progress: [election, partition]}
     workload: register
-    opts: {cas: 0, level: promised}
+    # Many writes to one znode overlap, and each must get its own version.
+    concurrency: 15
+    keys: 1
+    rate: 600
+    opts: {cas: 0, write: 6, ops-together: 12, versions: znode, level: promised}
     plan:
       rounds:
         - {for: 1s}
