@@ -66,6 +66,9 @@ func (p Plan) MarshalJSON() ([]byte, error) {
 	if slices.ContainsFunc(p.Rounds, func(r Round) bool { return r.For != "" }) {
 		p.Format = max(p.Format, forFormat)
 	}
+	if slices.ContainsFunc(p.Rounds, func(r Round) bool { return r.Quiet != "" }) {
+		p.Format = max(p.Format, quietFormat)
+	}
 	return json.Marshal(planJSON{p.Format, p.Seed, duration(p.Time), steps, p.Scenario, p.Rounds, p.Leader})
 }
 
@@ -77,6 +80,9 @@ const cutFormat = 3
 
 // forFormat is the first format in which a round can last for some time.
 const forFormat = 4
+
+// quietFormat is the first format in which the clients can fall silent at the end of a round.
+const quietFormat = 5
 
 func atMessage(s Step) bool { return s.When != nil && s.When.Message > 0 }
 

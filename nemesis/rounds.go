@@ -39,6 +39,9 @@ type Round struct {
 	For string `json:"for,omitempty"`
 	// Then is a fault after the writes, such as admin:compact or kill:leader. It is reverted once it has taken effect.
 	Then string `json:"then,omitempty"`
+	// Quiet is a duration for which the clients are silent at the end of the round. So the faults of the next round
+	// meet idle nodes. Clients still release their locks and renew their sessions.
+	Quiet string `json:"quiet,omitempty"`
 	// End ends the round before any client works: AtOnce, or WhenReady. With For, it says when that time begins.
 	End string `json:"end,omitempty"`
 }
@@ -62,12 +65,18 @@ const (
 // writesMax is the most writes of a round. It is enough for a snapshot at the usual defaults.
 const writesMax = 200_000
 
-// lastsMax is the longest Round.For. A run gives up on a round after ten minutes.
+// lastsMax limits Round.For and Round.Quiet together. A run gives up on a round after ten minutes.
 const lastsMax = 5 * time.Minute
 
 // Lasts returns Round.For as a duration, or 0.
 func (r Round) Lasts() time.Duration {
 	d, _ := time.ParseDuration(r.For) // Check refuses other texts
+	return d
+}
+
+// Rests returns Round.Quiet as a duration, or 0.
+func (r Round) Rests() time.Duration {
+	d, _ := time.ParseDuration(r.Quiet) // Check refuses other texts
 	return d
 }
 
@@ -250,6 +259,8 @@ func (r Round) checkValues() error {
 		return fmt.Errorf("writes is %d; expected at most %d", r.Writes, writesMax)
 	case r.For != "" && (r.Lasts() <= 0 || r.Lasts() > lastsMax):
 		return fmt.Errorf("for is %.40q; expected a duration like 2s, of at most %v", r.For, lastsMax)
+	case r.Quiet != "" && (r.Rests() <= 0 || r.Rests() > lastsMax-r.Lasts()):
+		return fmt.Errorf("quiet is %.40q; expected a duration like 2s, of at most %v", r.Quiet, lastsMax-r.Lasts())
 	case r.End != "" && (r.Writes > 0 || r.Then != ""):
 		return errors.New(`"end" ends the round before the clients work; omit it, or omit "writes" and "then"`)
 	case len(r.Away) == 0 && r.Fault != "":

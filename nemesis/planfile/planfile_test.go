@@ -84,7 +84,7 @@ func TestErrors(t *testing.T) {
 		{"p.yaml", "a: 1\n", `p.yaml:1:1: unknown field "a"; expected one of format, leader, rounds, scenario, seed, steps, time`},
 		{"p.yaml", "time: 3\nsteps: []\n", "p.yaml:1:7: expected a duration"},
 		{"p.yaml", "seed: x\n", "p.yaml:1:7: expected an integer of 0 or more"},
-		{"p.yaml", "format: 5\n", "p.yaml:1:9: the file has format 5"},
+		{"p.yaml", "format: 6\n", "p.yaml:1:9: the file has format 6"},
 		{"p.yaml", "time: 3s\n", "p.yaml:1:1: the field \"steps\" is missing"},
 		{"p.yaml", "steps: 3\n", "p.yaml:1:8: expected a list"},
 		{"p.yaml", "steps: []\n---\nsteps: []\n", "found a second YAML document"},

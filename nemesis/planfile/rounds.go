@@ -57,6 +57,7 @@ func (d *reader) round(n *yaml.Node) (r nemesis.Round, err error) {
 		"last-writes": func(n *yaml.Node) error { return d.text(n, &r.LastWrites) },
 		"writes":      func(n *yaml.Node) error { return d.count(n, &r.Writes) },
 		"for":         func(n *yaml.Node) error { return d.text(n, &r.For) },
+		"quiet":       func(n *yaml.Node) error { return d.text(n, &r.Quiet) },
 		"then":        func(n *yaml.Node) error { return d.text(n, &r.Then) },
 		"end":         func(n *yaml.Node) error { return d.text(n, &r.End) },
 		"interrupt": func(n *yaml.Node) error {

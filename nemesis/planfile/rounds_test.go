@@ -49,6 +49,8 @@ func TestImpossibleRoundsNameTheirLine(t *testing.T) {
 		"{end: ready, writes: 1}":                    "omit it",
 		"{writes: 1000000}":                          "at most",
 		"{write: 1}":                                 "writes",
+		"{quiet: 3}":                                 "quiet is",
+		"{for: 4m, quiet: 2m}":                       "at most 1m",
 		"{interrupt: {when: {node: absent1}}}":       "message",
 		"{away: leader, fault: delay}":               "does not keep a node away",
 		"{away: leader, fault: clock}":               "does not keep a node away",

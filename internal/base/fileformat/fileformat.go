@@ -13,7 +13,7 @@ import (
 // The newest formats of the files that several packages read. Each other number is in the package of its file.
 const (
 	// Schedule is the format of plan.json, and of the files for --plan.
-	Schedule = 4
+	Schedule = 5
 	// SuiteReport is the format of suite.json, and of each result that `suite --json` prints.
 	SuiteReport = 3
 	// Hunt is the format of hunt.jsonl and hunt.json.

@@ -34,7 +34,7 @@ func sampleOf(r Recipe, hit Trial) sample {
 // size orders schedules, first by their rounds and steps, and then by their choices and time.
 func size(p nemesis.Plan) (parts, choices int) {
 	for _, r := range p.Rounds {
-		text := fmt.Sprint(r.Away, r.Cut, r.Fault, r.Then, r.For, r.LastWrites, r.Writes, r.Silent, r.Interrupt != nil)
+		text := fmt.Sprint(r.Away, r.Cut, r.Fault, r.Then, r.For, r.Quiet, r.LastWrites, r.Writes, r.Silent, r.Interrupt != nil)
 		choices += len(text)
 	}
 	return len(p.Rounds) + len(p.Steps), choices + int(p.Time/time.Second)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/rundir"
@@ -75,5 +76,28 @@ func TestARoundNeedsAProperDuration(t *testing.T) {
 		if !errors.Is(err, faultline.ErrInput) || !strings.Contains(err.Error(), "rounds.yaml:2:3: for is") {
 			t.Errorf("%s: %v", text, err)
 		}
+	}
+}
+
+func TestClientsAreSilentUntilTheNextFault(t *testing.T) {
+	t.Parallel()
+	_, run, folder := mustRun(t, writtenRounds(t, 3, `rounds:
+  - {for: 2s, quiet: 3s}
+  - {away: [n2], fault: "disk:lose-unsynced", for: 2s}`))
+	h, err := folder.History()
+	if err != nil || run.Verdict != checker.Valid {
+		t.Fatalf("got %v, %v", run, err)
+	}
+	cut := faults.Spans(h)[0].Start
+	for op := range h.Len() {
+		if at := h.Invoke(op); at > cut-2900*time.Millisecond && at < cut {
+			t.Fatalf("an operation began at %v, and the power failed at %v", at, cut)
+		}
+	}
+	if run.Rounds[0].Writes == 0 || run.Rounds[1].Writes == 0 {
+		t.Errorf("the clients must write before and after their silence: %+v", run.Rounds)
+	}
+	if plan, err := folder.Plan(); err != nil || !strings.Contains(string(plan), `"format": 5`) {
+		t.Errorf("older releases must refuse the schedule by its format: %s, %v", plan, err)
 	}
 }

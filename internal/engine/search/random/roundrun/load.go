@@ -2,16 +2,19 @@ package roundrun
 
 import (
 	"cmp"
+	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/generator"
 	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 // This file has the rounds with the field "for". In these, all clients work as in a run without rounds, so faults
-// meet operations in progress, and nodes that are away get requests.
+// meet operations in progress, and nodes that are away get requests. The field "quiet" ends that work before a fault.
 
 // usualRate is the number of operations in a second, if the test has no rate.
 const usualRate = 300
@@ -44,11 +47,25 @@ func (all clientsOfRun) stopLoad() {
 	}
 }
 
-// leavingStep returns the step by which a node leaves. Under a load, one power cut meets writes. More of them would
-// start the node in between, and let it meet the other nodes.
+// rest keeps the clients silent for Round.Quiet.
+func (p *player) rest(ctx context.Context, r nemesis.Round, played *rundir.Round) {
+	if r.Quiet == "" {
+		return
+	}
+	for _, t := range p.clients {
+		t.acknowledged += t.takeLoadWrites() // the count would end with the load
+	}
+	p.clients.stopLoad()
+	p.idle = true
+	played.Events = append(played.Events, fmt.Sprintf("In the end, the clients are silent for %v.", r.Rests()))
+	_ = p.rt.Sleep(ctx, r.Rests()) // the caller notices the end of ctx
+}
+
+// leavingStep returns the step by which a node leaves. Under a load, one power cut meets writes, and after a silence it
+// should find nothing to lose. More power cuts would start the node in between, and let it meet the other nodes.
 func (p *player) leavingStep(r nemesis.Round, node string) nemesis.Step {
 	step := r.Step(r.Fault, node)
-	if p.clients[0].load != nil && traits.Of(r.Fault).Has(traits.PowerCut) {
+	if (p.idle || p.clients[0].load != nil) && traits.Of(r.Fault).Has(traits.PowerCut) {
 		step.Opts = map[string]string{"once": "true"}
 	}
 	return step

@@ -82,6 +82,8 @@ type player struct {
 	unsent []string
 	// unread is set unless the latest round has let clients read at all nodes.
 	unread bool
+	// idle is set from the silence at the end of a round until the faults of the next one have begun.
+	idle bool
 	// led is set if the lineup begins with a node that was seen to lead.
 	led bool
 	// askedAway is set once a round has asked for writes while a node was away.

@@ -33,7 +33,7 @@ func (p *player) play(ctx context.Context, r nemesis.Round) (err error) {
 		p.clients.record(played)
 	}()
 	p.unread, p.watcher.writes = true, r.Writes > 0 && r.End == "" || r.For != ""
-	if r.For != "" {
+	if r.For != "" && !p.idle {
 		p.clients.startLoad()
 	}
 	away := p.lineup.Nodes(r.Away)
@@ -73,9 +73,14 @@ func (p *player) play(ctx context.Context, r nemesis.Round) (err error) {
 	case err != nil:
 		return err
 	case r.End == "":
-		return p.work(ctx, r, &played)
+		if err := p.work(ctx, r, &played); err != nil {
+			return err
+		}
+		p.rest(ctx, r, &played)
+		return nil
 	}
 	p.stay(ctx, r)
+	p.rest(ctx, r, &played)
 	return nil
 }
 
@@ -153,7 +158,10 @@ func (p *player) connect(ctx context.Context, r nemesis.Round, away []string) {
 	ending := append(p.cutLinks(ctx, r), p.passing...)
 	if r.For == "" {
 		p.clients.stopLoad()
+	} else if p.idle { // the faults have now met the idle nodes
+		p.clients.startLoad()
 	}
+	p.idle = false
 	if p.unsent != nil {
 		ending = append(ending, p.faults.Start(ctx, nemesis.Round{}.Step("", p.unsent...)))
 	}

@@ -165,6 +165,7 @@ func simplerThan(r nemesis.Round) (all []nemesis.Round) {
 	}
 	drop(r.Then != "", func(x *nemesis.Round) { x.Then = "" })
 	drop(r.For != "", func(x *nemesis.Round) { x.For = "" })
+	drop(r.Quiet != "", func(x *nemesis.Round) { x.Quiet = "" })
 	drop(r.LastWrites != "", func(x *nemesis.Round) { x.LastWrites = "" })
 	drop(r.End == nemesis.AtOnce, func(x *nemesis.Round) { x.End = nemesis.WhenReady })
 	drop(r.Writes > fewWrites, func(x *nemesis.Round) { x.Writes = fewWrites })
