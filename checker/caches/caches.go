@@ -15,6 +15,9 @@
 // A get that finds a deleted value is a stale read. If all later gets find the value too, the
 // anomaly is called resurrected instead.
 //
+// A client may also report how long the value of a get had left to live, and whether a delete found a
+// value. The first must fit the window, and the second the order of the operations.
+//
 // The checker first applies simple rules, because they give the anomaly a name and a short proof.
 // If these find nothing, it searches for an order of all operations that explains their results. In
 // this search, expiry is an additional operation that removes the value at some time in its window.
@@ -26,6 +29,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/advice"
 )
@@ -43,6 +47,7 @@ const (
 	AbortedRead   = "aborted-read"
 	FutureRead    = "future-read"
 	ExpiredRead   = "expired-read"
+	WrongTTL      = "wrong-ttl"
 	Resurrected   = "resurrected"
 	StaleRead     = "stale-read"
 	EarlyEviction = "early-eviction"
@@ -87,6 +92,7 @@ type job struct {
 	h      *history.History
 	o      Options
 	clocks clocks
+	moves  []faults.Span
 }
 
 func check(ctx context.Context, h *history.History, o Options) checker.Result {
@@ -94,7 +100,7 @@ func check(ctx context.Context, h *history.History, o Options) checker.Result {
 	if !ok {
 		return found.Done()
 	}
-	j := &job{found, h, o, clocksOf(h)}
+	j := &job{found, h, o, clocksOf(h), movesOf(h)}
 	keys, err := j.read()
 	if err != nil {
 		j.Unknown(err.Error())

@@ -73,6 +73,9 @@ func overlaps(spans []faults.Span, i int) bool {
 	return false
 }
 
+// right reports whether no fault has changed a clock during the run.
+func (c clocks) right() bool { return len(c.phases) == 0 && c.unmeasured == history.Forever }
+
 // highest returns the highest reading of any node's clock up to time t.
 func (c clocks) highest(t time.Duration) time.Duration {
 	most := t

@@ -3,7 +3,6 @@ package caches
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/replies"
 )
 
 // expire is an operation that removes a value if it is still there.
@@ -30,6 +30,7 @@ const (
 	codeRead uint8 = iota
 	codeWrite
 	codeExpire
+	codeRemove // a delete that has found a value
 )
 
 type cell struct{ h *history.History }
@@ -44,10 +45,14 @@ func (c cell) Decode(i int) (model.Op, model.Effect, error) {
 	if c.h.Type(i) == history.Info {
 		effect = model.May
 	}
-	switch c.h.F(i) {
-	case Get:
+	switch f := c.h.F(i); {
+	case f == Get:
 		return model.Op{Code: codeRead, Pure: true, A: c.h.Out(i)}, effect, nil
-	case Set, Delete:
+	case f == Delete && c.h.Out(i) == history.False:
+		return model.Op{Code: codeRead, Pure: true, A: history.Nil}, effect, nil
+	case f == Delete && c.h.Out(i) == history.True:
+		return model.Op{Code: codeRemove}, effect, nil
+	case f == Set, f == Delete:
 		return model.Op{Code: codeWrite, A: c.h.In(i)}, effect, nil
 	}
 	return model.Op{Code: codeExpire, A: c.h.In(i)}, effect, nil
@@ -59,6 +64,8 @@ func (cell) Step(s model.State, op model.Op) (model.State, bool) {
 		return model.State(op.A), true
 	case op.Code == codeRead:
 		return s, s == model.State(op.A)
+	case op.Code == codeRemove:
+		return model.State(history.Nil), s != model.State(history.Nil)
 	case s == model.State(op.A):
 		return model.State(history.Nil), true
 	}
@@ -111,7 +118,13 @@ func (j *job) describe(ops []int) string {
 	slices.Sort(ops)
 	var list []string
 	for _, i := range slices.Compact(ops) {
-		text := fmt.Sprintf("%s (from %s", model.Describe(j.h, i), checker.At(j.h.Invoke(i)))
+		text := model.Describe(j.h, i)
+		if found, known := replies.FoundBy(j.h, i); known && found {
+			text += " that found a value"
+		} else if known {
+			text += " that found nothing"
+		}
+		text += " (from " + checker.At(j.h.Invoke(i))
 		if j.h.Type(i) == history.OK {
 			text += " to " + checker.At(j.h.Done(i)) + ")"
 		} else {
@@ -149,7 +162,11 @@ func (k *object) events(out []event) []event {
 		}
 	}
 	for _, d := range k.deletes {
-		add(d.op, Delete, nil, nil, d.inv, d.ret)
+		var got any
+		if found, known := replies.FoundBy(k.j.h, d.op); known {
+			got = found
+		}
+		add(d.op, Delete, nil, got, d.inv, d.ret)
 	}
 	for _, g := range k.gets {
 		v := k.j.h.Go(g.value)

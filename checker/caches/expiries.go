@@ -29,7 +29,7 @@ func Expiries(ctx context.Context, h *history.History, o Options) (map[int]Expir
 	checker.Func("cache", func(ctx context.Context, h *history.History) checker.Result {
 		found, _ := checker.Find(ctx, h, "windows", 0)
 		var keys []*object
-		keys, err = (&job{found, h, o, clocksOf(h)}).read()
+		keys, err = (&job{found, h, o, clocksOf(h), nil}).read()
 		for _, k := range keys {
 			for _, s := range k.sets {
 				if !s.failed {

@@ -175,6 +175,7 @@ func (k *object) hit(g call, x *indexes) {
 			v, checker.At(s.end), checker.At(s.ttl), checker.At(s.latest), j.accuracy(s), checker.At(g.inv), checker.At(g.inv-s.latest)))
 		return
 	}
+	k.checkRemaining(g, s)
 	if d, ok := x.deletes.find(s.end, g.inv); ok {
 		was := fmt.Sprintf("%v was set at %s and deleted from %s to %s;", v, checker.At(s.end), checker.At(d.inv), checker.At(d.ret))
 		if o := x.lastOther(g.value); o.ret > g.inv {

@@ -62,7 +62,7 @@ func (e *exam) decide(g checker.Guarantee) checker.Result {
 	if e.Data != Cache || !e.Promise.NotLate || !g.Weak() || g.Model == BoundedStaleness {
 		return r
 	}
-	expired := only(e.rules(true).Check(e.ctx, e.h), caches.ExpiredRead)
+	expired := only(e.rules(true).Check(e.ctx, e.h), caches.ExpiredRead, caches.WrongTTL)
 	if expired.Verdict == checker.Invalid || e.ctx.Err() != nil {
 		r = merged(r, expired)
 		r.Ops = e.h.Len()

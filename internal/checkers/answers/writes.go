@@ -189,7 +189,7 @@ func wrote(o history.Operation) any {
 func saw(o history.Operation) any {
 	pair, isPair := o.In.([]any)
 	switch {
-	case o.Observed != nil:
+	case o.Observed != nil && o.F != "get" && o.F != "delete": // these observe a remaining time or a count
 		return o.Observed.Value
 	case o.F == "cas" && isPair && len(pair) == 2:
 		return pair[0]

@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/generator"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/replies"
 )
 
 const (
@@ -165,6 +166,9 @@ func (t *team) operate(ctx context.Context, w *worker, c generator.Context, op h
 		reply, err, panicked = t.attempt(w, op)
 	}
 	done := w.lane.Record(t.completion(op, reply, err))
+	if replies.IsImpossible(err) {
+		w.lane.Record(violationOf(done, err))
+	}
 	if requests != nil {
 		requests.End(w.number, done)
 	}

@@ -142,6 +142,7 @@ var kinds = []Kind{ //nolint:gochecknoglobals // a table
 	{"stale-read", "stale read", "stale reads", "After a value was acknowledged or read, no later read returns an older value."},
 	{"session-regression", "session regression", "session regressions", "A session never sees an older state than it has seen or written, even after it moves to another node."},
 	{"expired-read", "expired read", "expired reads", "A cache never returns an entry after its time to live."},
+	{"wrong-ttl", "wrong time to live", "wrong times to live", "A value keeps the expiry that its write has given it, at every node."},
 	{"early-eviction", "early eviction", "early evictions", "A cache keeps an entry until its time to live ends, unless it is replaced or deleted."},
 	{
 		"race-condition", "race condition", "race conditions",
@@ -177,6 +178,7 @@ var kinds = []Kind{ //nolint:gochecknoglobals // a table
 	},
 	{"pipelining-mismatch", "reply that depends on pipelining", "replies that depend on pipelining", "The requests of a session get the same replies, whether or not its client waits for each one."},
 	{"wrong-reply-count", "wrong number of replies", "wrong numbers of replies", "Each request gets exactly one reply."},
+	{"impossible-reply", "impossible reply", "impossible replies", "The results of one transaction agree with each other, and a transaction that must be refused is not executed."},
 	{"digest-mismatch", "digest mismatch", "digest mismatches", "After the same changes, all nodes compute the same digest of their data."},
 	{"failed-assertion", "failed assertion", "failed assertions", "A node's own assertions hold."},
 	{"panic", "panic", "panics", "A node does not crash by itself."},

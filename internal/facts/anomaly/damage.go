@@ -139,6 +139,7 @@ var damages = map[string]string{ //nolint:gochecknoglobals // a table
 	"stale-read":              "returned stale data",
 	"session-regression":      "showed a session older data than it had already seen",
 	"expired-read":            "returned an entry after it had expired",
+	"wrong-ttl":               "gave an entry another expiry than its write had asked for",
 	"early-eviction":          "dropped an entry before it had expired",
 
 	"race-condition":    "gave a result that no serial order of the operations gives",
@@ -152,6 +153,7 @@ var damages = map[string]string{ //nolint:gochecknoglobals // a table
 
 	"pipelining-mismatch": "gave other replies to requests that were sent at once",
 	"wrong-reply-count":   "sent the wrong number of replies",
+	"impossible-reply":    "sent a reply that contradicts itself",
 	"digest-mismatch":     "left its nodes with different digests of their data",
 	"failed-assertion":    "failed one of its own assertions",
 	"panic":               "crashed with a panic",

@@ -32,6 +32,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/checkers/sessions"
 	"github.com/faultline-dev/faultline/internal/checkers/tracking"
 	"github.com/faultline-dev/faultline/internal/checkers/znodes"
+	"github.com/faultline-dev/faultline/internal/facts/replies"
 )
 
 type sentences = map[string]func(s *script, m []string)
@@ -138,6 +139,9 @@ func objectSentences() sentences {
 		`sets x = (\d) for (\d+) s`: func(s *script, m []string) {
 			entry := fields{"v": value(m[1]), "ttl_ns": int64(seconds(m[2]))}
 			s.op("set", "x", entry, entry)
+		},
+		`gets x = (\d), which never expires`: func(s *script, m []string) {
+			s.op("get", "x", nil, value(m[1])).Observed = replies.Left(history.Forever)
 		},
 		`gets x = (\w+)`:                       query("get"),
 		`adds (\d) to two tables in one batch`: update("add"),
