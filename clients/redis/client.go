@@ -17,6 +17,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/wait"
+	"github.com/faultline-dev/faultline/internal/facts/replies"
 )
 
 // conn is one connection to one server. It never reconnects, and performs one operation at a time.
@@ -112,6 +113,9 @@ func (c *conn) do(ctx context.Context, f func(context.Context, *driver.Client) e
 	if err == nil {
 		return nil
 	}
+	if c.foreign && replies.IsImpossible(err) { // another server may have other rules for transactions
+		return history.SessionLost(fmt.Errorf("redis: %v", err)) //nolint:errorlint // not an anomaly
+	}
 	if c.foreign && codeOf(err) != "" && !refusal(err) && history.TypeOf(err) != history.Fail {
 		wait.BackOff(ctx)
 		return history.SessionLost(fmt.Errorf("redis: %w", err))
@@ -152,9 +156,10 @@ type Client struct {
 	closed sync.Once
 	style  *forms.Style
 	boot   atomic.Pointer[boot] // set by Boot
-	// renews and mayStray are the options renew-keys and stray-requests. The counters select their operations.
-	renews, mayStray bool
-	sets, requests   atomic.Int64
+	// These are the options renew-keys, stray-requests and check-replies.
+	renews, mayStray, checksReplies bool
+	// requests selects the operations that stray.
+	requests atomic.Int64
 	// masters are the independent masters of Redlock, or nil.
 	masters  *masters
 	tracker  *tracker
@@ -171,6 +176,7 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	c := &Client{limit: t.Timeout, wait: t.Options.Int("wait"), style: offer().Style(t.Options), tracker: newTracker(t)}
 	c.links = newLinks(t)
 	c.renews, c.mayStray = t.Options.Bool("renew-keys"), t.Options.Bool("stray-requests")
+	c.checksReplies = t.Options.Bool("check-replies")
 	var err error
 	if t.Options.String("mode") == clustered {
 		c.router, err = routerOfCluster(ctx, t)

@@ -33,23 +33,45 @@ func offer() forms.Offer {
 
 // send sends a command with one key in the next form, which it records in r. A missing value is nil.
 func (c *Client) send(ctx context.Context, rdb *driver.Client, r *history.Reply, name, key string, args ...any) (any, error) {
-	command := append([]any{name, key}, args...)
-	var results []any
-	var err error
-	switch r.Form = c.style.Next(); r.Form {
-	case forms.Transaction:
-		results, err = exec(ctx, rdb, [][]any{command})
-	case inScript:
-		results, err = eval(ctx, rdb, [][]any{command})
-	case inPipeline:
-		return resultOf(pipelined(ctx, rdb, key, command))
-	default:
-		return resultOf(rdb.Do(ctx, command...))
-	}
+	r.Form = c.style.Next()
+	x, err := c.sendAs(ctx, rdb, r.Form, append([]any{name, key}, args...))
 	if err != nil {
 		return nil, err
 	}
-	return results[0], nil
+	return x.first(name), nil
+}
+
+// sendAs sends a command in a form. With the option check-replies, a transaction or script has further reads.
+func (c *Client) sendAs(ctx context.Context, rdb *driver.Client, form string, command []any) (exchange, error) {
+	check := unchecked(command)
+	var sent *driver.Cmd
+	switch form {
+	case forms.Transaction, inScript:
+		if c.checksReplies {
+			check = crossCheckOf(command, c.style.Pick)
+		}
+		return c.together(ctx, rdb, form, check)
+	case inPipeline:
+		sent = pipelined(ctx, rdb, command[1], command)
+	default:
+		sent = rdb.Do(ctx, command...)
+	}
+	result, err := resultOf(sent)
+	return exchange{check.commands, []any{result}}, err
+}
+
+// together performs commands in a script or in a transaction, and checks their results.
+func (c *Client) together(ctx context.Context, rdb *driver.Client, form string, check crossCheck) (x exchange, err error) {
+	x.commands = check.commands
+	if form == inScript {
+		x.results, err = eval(ctx, rdb, x.commands)
+	} else {
+		x.results, err = execAfter(ctx, rdb, x.commands, c.hesitation())
+	}
+	if err == nil && !check.agree(x) {
+		err = x.contradiction()
+	}
+	return x, err
 }
 
 func resultOf(cmd *driver.Cmd) (any, error) {
@@ -62,7 +84,7 @@ func resultOf(cmd *driver.Cmd) (any, error) {
 
 // pipelined sends a command in one write with others that change nothing. Their replies show that the
 // server has kept the order.
-func pipelined(ctx context.Context, rdb *driver.Client, key string, command []any) *driver.Cmd {
+func pipelined(ctx context.Context, rdb *driver.Client, key any, command []any) *driver.Cmd {
 	p := rdb.Pipeline()
 	first := p.Do(ctx, "ECHO", "first")
 	p.Do(ctx, "EXISTS", key)

@@ -56,8 +56,8 @@ func (c *Client) Acquire(ctx context.Context, key, owner string, ttl time.Durati
 		return c.masters.acquire(ctx, key, owner, ttl)
 	}
 	taken := false
-	r, err := c.perform(ctx, c.write, lockKey(key), func(ctx context.Context, rdb *driver.Client, _ *history.Reply) (err error) {
-		if taken, err = rdb.SetNX(ctx, lockKey(key), owner, ttl).Result(); err != nil || !taken {
+	r, err := c.perform(ctx, c.write, lockKey(key), func(ctx context.Context, rdb *driver.Client, r *history.Reply) (err error) {
+		if taken, err = c.createLock(ctx, rdb, r, lockKey(key), owner, ttl); err != nil || !taken {
 			return err
 		}
 		return c.acknowledged(ctx, rdb)
@@ -67,6 +67,15 @@ func (c *Client) Acquire(ctx context.Context, key, owner string, ttl time.Durati
 	}
 	r.Value = map[string]any{"owner": owner, "lease_ns": int64(ttl)}
 	return r, err
+}
+
+// createLock creates the key of a lock unless it exists. Only the option check-replies gives this command other forms.
+func (c *Client) createLock(ctx context.Context, rdb *driver.Client, r *history.Reply, key, owner string, ttl time.Duration) (bool, error) {
+	if !c.checksReplies || ttl <= 0 {
+		return rdb.SetNX(ctx, key, owner, ttl).Result()
+	}
+	created, err := c.send(ctx, rdb, r, "SET", key, owner, "NX", "PX", milliseconds(ttl))
+	return created != nil, err
 }
 
 // Release releases the lock if the owner still holds it.

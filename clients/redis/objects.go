@@ -25,8 +25,14 @@ const clockBound = 50 * time.Millisecond
 
 // Set sets a key that expires after ttl; 0 means never.
 func (c *Client) Set(ctx context.Context, key string, value any, ttl time.Duration) (history.Reply, error) {
-	if c.renewsNext() {
-		return c.renew(ctx, key, value, ttl)
+	if c.renews {
+		text, err := c.style.Encode(value)
+		if err != nil {
+			return history.Reply{}, err
+		}
+		if steps := stepsOfSet(key, text, ttl, c.style.Pick); steps != nil {
+			return c.setInSteps(ctx, key, steps)
+		}
 	}
 	var expiry []any
 	switch {
@@ -37,14 +43,6 @@ func (c *Client) Set(ctx context.Context, key string, value any, ttl time.Durati
 		expiry = []any{"PX", max(1, ttl.Milliseconds())}
 	}
 	return c.store(ctx, "SET", key, value, math.MaxInt, expiry...)
-}
-
-// Get reads a key from the primary or from a replica, depending on the option "reads".
-func (c *Client) Get(ctx context.Context, key string) (history.Reply, error) { return c.Read(ctx, key) }
-
-// Delete removes a key.
-func (c *Client) Delete(ctx context.Context, key string) (history.Reply, error) {
-	return c.update(ctx, "DEL", key)
 }
 
 // change performs one write and waits until enough replicas have it (option "wait").

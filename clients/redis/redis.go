@@ -17,6 +17,7 @@
 //	the server answered with an error         yes       it did not execute the command
 //	EXEC refused, or a watched key changed    yes       none of the commands was executed
 //	a command failed after EXEC               no        the other commands were executed
+//	the reply contradicts itself              no        the runner also records an anomaly
 //	a script failed (form=script)             no        its earlier commands were executed
 //	too few replicas acknowledged (wait=N)    no        the primary has the write
 //	anything else, such as a deadline         no        the server may have received the request
@@ -91,6 +92,7 @@ func System() clients.System {
 			clients.Reads("where clients read: at the primary, or at the node they are connected to (replica; needs mode=replicated or mode=sentinel)",
 				[]string{replicaReads}, "primary", replicaReads),
 			recipeOption(), offer().Form(), offer().Size(), followOption(), renewOption(), strayOption(), besideOption(), modulesOption(),
+			crossCheckOption(),
 			{
 				Name: "wait", Kind: options.Int, Default: "0", Min: "0", Max: "8",
 				Doc:   "how many replicas must acknowledge a write (WAIT)",

@@ -25,11 +25,18 @@ const (
 // strayEvery says how rarely a request strays to a replica. A refusal ends the session, so the others must be the rule.
 const strayEvery = 20
 
+const (
+	// One of hesitatesEvery transactions waits for hesitatesFor before its EXEC. That is about half of the time in which
+	// a slot moves, and costs a client few of its operations.
+	hesitatesEvery = 8
+	hesitatesFor   = 50 * time.Millisecond
+)
+
 func strayOption() options.Option {
 	return options.Option{
 		Name: "stray-requests", Kind: options.Bool, Default: "false",
 		Doc: "whether clients send some requests to a replica, as after a change of the primary; " +
-			"with reads=replica it must refuse writes, and in a Cluster it must redirect reads too",
+			"with reads=replica it must refuse writes, and in a Cluster it must redirect reads too, and an EXEC that comes after its slot has moved",
 		Fixed: "a refused request tests nothing else",
 	}
 }
@@ -37,6 +44,15 @@ func strayOption() options.Option {
 // strays reports whether the next request goes to a replica.
 func (c *Client) strays() bool {
 	return c.mayStray && c.requests.Add(1)%strayEvery == 0
+}
+
+// hesitation returns how long the next transaction waits before its EXEC. Its slot may move in that time, or its
+// server may become a replica. Sentinel would end the session then, so only the clients of a Cluster wait.
+func (c *Client) hesitation() time.Duration {
+	if c.mayStray && c.router != nil && c.style.Pick(hesitatesEvery) == 0 {
+		return hesitatesFor
+	}
+	return 0
 }
 
 // writer returns the connection for a write. In a Cluster, the router chooses it.

@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	driver "github.com/redis/go-redis/v9"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/internal/forms"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/wait"
+	"github.com/faultline-dev/faultline/internal/facts/replies"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -115,11 +118,20 @@ func (c *Client) Compute(ctx context.Context, keys []string, f func(values []any
 // exec performs commands as one transaction and returns their results. If EXEC itself returns an
 // error, no command was executed.
 func exec(ctx context.Context, rdb *driver.Client, commands [][]any) ([]any, error) {
+	return execAfter(ctx, rdb, commands, 0)
+}
+
+// execAfter is like exec, but waits for some time between the last command and EXEC.
+func execAfter(ctx context.Context, rdb *driver.Client, commands [][]any, delay time.Duration) ([]any, error) {
 	p := rdb.Pipeline()
 	begin := p.Do(ctx, "MULTI")
 	queued := make([]*driver.Cmd, len(commands))
 	for i, c := range commands {
 		queued[i] = p.Do(ctx, c...)
+	}
+	if delay > 0 {
+		_, _ = p.Exec(ctx)         // each command has its own error
+		_ = wait.Sleep(ctx, delay) // EXEC fails if ctx has ended
 	}
 	end := p.Do(ctx, "EXEC")
 	_, _ = p.Exec(ctx) // returns the first error of a command
@@ -140,6 +152,12 @@ func exec(ctx context.Context, rdb *driver.Client, commands [][]any) ([]any, err
 	}
 	if err != nil {
 		return nil, err
+	}
+	for i, c := range queued {
+		if _, err := resultOf(c); codeOf(err) != "" {
+			return nil, replies.Impossible(fmt.Sprintf("EXEC succeeded, although %s in its transaction had been refused with %.100q",
+				commands[i][0], c.Err().Error()))
+		}
 	}
 	for _, x := range results {
 		if err, failed := x.(error); failed {

@@ -132,6 +132,16 @@ func (s *Style) Next() string {
 	return s.forms[s.rng.IntN(len(s.forms))]
 }
 
+// Pick returns a random number below n, for the other choices of a client.
+func (s *Style) Pick(n int) int {
+	if s == nil {
+		return 0
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.rng.IntN(n)
+}
+
 // Encode is like clients.Encode, but pads the text. Equal values get equal texts, so a server can
 // compare them.
 func (s *Style) Encode(v any) (string, error) { return s.EncodeUpTo(v, math.MaxInt) }
