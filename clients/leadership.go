@@ -1,5 +1,7 @@
 package clients
 
+import "github.com/faultline-dev/faultline/internal/facts/replication"
+
 // WholeStore is the only group of a system whose leader leads all the data of its nodes.
 const WholeStore = "store"
 
@@ -14,7 +16,12 @@ type Leadership struct {
 	// Offset says how much of it the node has executed. Stream is "" if the node does not report this.
 	Stream string
 	Offset int64
+	// Rank is nil unless the run is to check which replica a fail-over promotes.
+	Rank *Rank
 }
+
+// A Rank has the facts by which a replica is chosen as the next primary.
+type Rank = replication.Rank
 
 // Leading returns the Leadership of a node in a system with one group.
 func Leading(leads bool) Leadership {

@@ -126,3 +126,30 @@ func TestATransactionMustNoticeThatItsWatchedKeyHasExpired(t *testing.T) {
 		}
 	}
 }
+
+func TestRanksInInfo(t *testing.T) {
+	const replica = "role:slave\nmaster_replid:a\nslave_repl_offset:9\nmaster_link_status:"
+	for info, want := range map[string]clients.Rank{
+		replica + "up\n": {Priority: 5, Stream: "a", Offset: 9},
+		replica + "down\nmaster_link_down_since_seconds:8\n":                                             {Priority: 5, Stream: "a", Offset: 9},
+		replica + "down\nmaster_link_down_since_seconds:9\n":                                             {Priority: 5, Stream: "a", Offset: 9, Outdated: true},
+		replica + "down\nmaster_link_down_since_seconds:-1\n":                                            {Priority: 5, Stream: "a", Offset: 9, Outdated: true},
+		"role:master\nmaster_replid:b\nmaster_replid2:a\nmaster_repl_offset:30\nsecond_repl_offset:10\n": {Priority: 5, Stream: "a", Offset: 9},
+	} {
+		if got := rankIn(info, 5, time.Second); got == nil || *got != want {
+			t.Errorf("%q: got %+v", info, got)
+		}
+	}
+}
+
+func TestPrioritiesNeedSentinelsThatArePatient(t *testing.T) {
+	for _, c := range [][4]string{
+		{"100 0", sentinel, "1s", ""}, {"", single, "1s", ""}, {"100,0", sentinel, "1s", "a number for each node"},
+		{"-1", sentinel, "1s", "a number for each node"}, {"0", replicated, "1s", "mode=sentinel"}, {"0", sentinel, "500ms", "down-after"},
+	} {
+		err := checkPriorities(map[string]string{"priorities": c[0], "mode": c[1], "down-after": c[2]})
+		if (err == nil) != (c[3] == "") || !strings.Contains(fmt.Sprint(err), c[3]) {
+			t.Errorf("%q: got %v", c, err)
+		}
+	}
+}

@@ -62,6 +62,7 @@ func serverAddresses(l cluster.Launch, o options.Values) []string {
 	switch o.String("mode") {
 	case replicated, sentinel:
 		conf = append(conf, "replica-announce-ip "+l.Node)
+		conf = append(conf, priorityConf(l, o)...)
 		if l.Node != l.Nodes[0] {
 			conf = append(conf, "replicaof "+l.Nodes[0]+" 6379")
 		}

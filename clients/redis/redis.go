@@ -92,7 +92,7 @@ func System() clients.System {
 			clients.Reads("where clients read: at the primary, or at the node they are connected to (replica; needs mode=replicated or mode=sentinel)",
 				[]string{replicaReads}, "primary", replicaReads),
 			recipeOption(), offer().Form(), offer().Size(), followOption(), renewOption(), strayOption(), besideOption(), modulesOption(),
-			crossCheckOption(),
+			crossCheckOption(), prioritiesOption(),
 			{
 				Name: "wait", Kind: options.Int, Default: "0", Min: "0", Max: "8",
 				Doc:   "how many replicas must acknowledge a write (WAIT)",
@@ -220,7 +220,7 @@ func check(o options.Values) error {
 	if o.Int("wait") > 0 && (mode == single || mode == independent) {
 		return fmt.Errorf("redis: wait=%d needs replicas, but mode=%s has none; use another mode", o.Int("wait"), mode)
 	}
-	if err := checkLines(o); err != nil {
+	if err := cmp.Or(checkPriorities(o), checkLines(o)); err != nil {
 		return err
 	}
 	return offer().Check(o)
@@ -447,6 +447,7 @@ func leads(ctx context.Context, t clients.Target) (clients.Leadership, error) {
 	if p, err := parsePosition(info); err == nil && (p.linked || role == "master") {
 		own.Stream, own.Offset = p.history, p.offset
 	}
+	own.Rank = c.rank(ctx, t.Options, info)
 	if infoField(info, "cluster_enabled") != "1" {
 		subscribers, err := c.rdb.PubSubNumSub(ctx, sentinelChannel).Result()
 		own.Unwatched = err == nil && subscribers[sentinelChannel] == 0

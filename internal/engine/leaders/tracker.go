@@ -16,6 +16,7 @@ type Tracker struct {
 	answered   map[string]time.Duration // when each node was last asked with success
 	promotions []replication.Promotion
 	offsets    offsets
+	choices    choices
 }
 
 // NewTracker returns a tracker that has seen no view.
@@ -23,19 +24,23 @@ func NewTracker() *Tracker {
 	return &Tracker{
 		latest: View{}, groups: map[string]bool{}, answered: map[string]time.Duration{},
 		promotions: []replication.Promotion{}, offsets: offsets{samples: map[string][]sample{}},
+		choices: choices{primaries: map[string]string{}},
 	}
 }
 
 // See adds the next view, which was taken between two times.
 func (t *Tracker) See(v View, began, ended time.Duration) {
 	t.offsets.see(v, began, ended)
+	var promoted []string
 	for node, now := range v {
 		before, answered := t.latest[node]
 		isNew := func(group string) bool { return t.groups[group] && !slices.Contains(before.Groups, group) }
 		if answered && slices.ContainsFunc(now.Groups, isNew) {
 			t.promotions = append(t.promotions, replication.Promotion{Node: node, After: t.answered[node], By: ended})
+			promoted = append(promoted, node)
 		}
 	}
+	t.choices.see(timedView{v, began, ended}, promoted)
 	for node, now := range v {
 		t.latest[node], t.answered[node] = now, began
 		t.possible = t.possible || v.Replaceable(node)
@@ -48,6 +53,9 @@ func (t *Tracker) See(v View, began, ended time.Duration) {
 // Failovers returns the number of fail-overs so far. known is false if no view has shown a leader and a follower,
 // as in a system whose nodes all accept writes.
 func (t *Tracker) Failovers() (n int, known bool) { return len(t.promotions), t.possible }
+
+// Choices describes the fail-overs so far. It is empty unless the nodes report their ranks.
+func (t *Tracker) Choices() []replication.Choice { return t.choices.made }
 
 // Observed returns the promotions, and what the replicas have received. It is nil if that is unknown, or too much
 // to store.

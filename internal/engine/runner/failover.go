@@ -5,7 +5,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/checkers/promotions"
 	"github.com/faultline-dev/faultline/internal/engine/leaders"
+	"github.com/faultline-dev/faultline/internal/facts/replication"
 )
 
 const (
@@ -49,5 +51,28 @@ func (r *run) watchRoles(ctx context.Context) (stop func()) {
 		for _, m := range r.members {
 			m.Record.Replication = cmp.Or(tracker.Observed(), m.Record.Replication)
 		}
+		r.checkChoices(tracker.Choices())
+	}
+}
+
+// checkChoices records an anomaly for each fail-over that has promoted the wrong replica.
+func (r *run) checkChoices(choices []replication.Choice) {
+	if len(choices) == 0 {
+		return
+	}
+	problem := promotions.Untested
+	if injected, err := r.faults.faultsSoFar(); err != nil {
+		problem = "the choice of the new primary cannot be checked: " + err.Error()
+	} else {
+		violations, tested := promotions.Check(choices, injected)
+		for _, violation := range violations {
+			r.members.record(violation)
+		}
+		if tested || violations != nil {
+			return
+		}
+	}
+	for _, m := range r.members {
+		m.recording.addProblem(problem)
 	}
 }

@@ -1,8 +1,10 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,6 +23,17 @@ type injector struct {
 
 	executed nemesis.Plan // the faults with their actual times
 	onLinks  linkFaults
+
+	mu     sync.Mutex
+	events []history.Event // of the nemesis, if the run watches the replication
+}
+
+// faultsSoFar returns a history with only the events of the nemesis. It is empty unless the run watches the replication.
+func (in *injector) faultsSoFar() (*history.History, error) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	slices.SortStableFunc(in.events, func(a, b history.Event) int { return cmp.Compare(a.Time, b.Time) })
+	return history.Of(in.events...)
 }
 
 // plan returns the schedule as it was executed.
@@ -104,6 +117,11 @@ func (in *injector) recorder() func(history.Event) {
 			m.recording.noteLogSizes()
 			op = lanes[i].Record(op)
 			m.team.noteFault(op)
+		}
+		if in.WatchReplication {
+			in.mu.Lock()
+			in.events = append(in.events, op)
+			in.mu.Unlock()
 		}
 		if x := in.members[0].team.clientPool().interceptor(); x != nil {
 			x.Follow(op)

@@ -179,6 +179,7 @@ var kinds = []Kind{ //nolint:gochecknoglobals // a table
 	{"pipelining-mismatch", "reply that depends on pipelining", "replies that depend on pipelining", "The requests of a session get the same replies, whether or not its client waits for each one."},
 	{"wrong-reply-count", "wrong number of replies", "wrong numbers of replies", "Each request gets exactly one reply."},
 	{"impossible-reply", "impossible reply", "impossible replies", "The results of one transaction agree with each other, and a transaction that must be refused is not executed."},
+	{"wrong-promotion", "wrong promotion", "wrong promotions", "A fail-over promotes the healthy replica with the best priority, and among equals the one with most data."},
 	{"digest-mismatch", "digest mismatch", "digest mismatches", "After the same changes, all nodes compute the same digest of their data."},
 	{"failed-assertion", "failed assertion", "failed assertions", "A node's own assertions hold."},
 	{"panic", "panic", "panics", "A node does not crash by itself."},

@@ -154,6 +154,7 @@ var damages = map[string]string{ //nolint:gochecknoglobals // a table
 	"pipelining-mismatch": "gave other replies to requests that were sent at once",
 	"wrong-reply-count":   "sent the wrong number of replies",
 	"impossible-reply":    "sent a reply that contradicts itself",
+	"wrong-promotion":     "promoted the wrong replica",
 	"digest-mismatch":     "left its nodes with different digests of their data",
 	"failed-assertion":    "failed one of its own assertions",
 	"panic":               "crashed with a panic",

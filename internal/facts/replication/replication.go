@@ -34,6 +34,27 @@ type Following struct {
 	Received time.Duration `json:"received_ns"`
 }
 
+// A Rank has the facts by which a replica is chosen as the next primary.
+type Rank struct {
+	// Priority is 0 if the node must never be promoted. Otherwise the lower priority wins.
+	Priority int
+	// Among equal priorities, the larger Offset in a Stream of writes wins. A primary reports what it had at its promotion.
+	Stream string
+	Offset int64
+	// Outdated is set if the replica may have been without its primary for too long to be promoted.
+	Outdated bool
+}
+
+// A Choice is the promotion of Node in the place of the primary Former.
+type Choice struct {
+	Node, Former string
+	// From is early enough that those who chose knew the ranks of that time. Node was the primary at the time By.
+	From, By time.Duration
+	// Ranks has the replicas that were fit for the promotion during this whole period. The offset of Node is that of its
+	// promotion, and the other offsets are those of the time From.
+	Ranks map[string]Rank
+}
+
 // A Safeguard is the promise that a primary acknowledges no write while it reaches too few other nodes.
 type Safeguard struct {
 	// Setting names what makes the promise, as the subject of a sentence, such as "WAIT 1".
