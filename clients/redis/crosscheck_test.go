@@ -12,7 +12,8 @@ import (
 	"github.com/faultline-dev/faultline/internal/facts/replies"
 )
 
-func always(n int) func(int) int { return func(int) int { return n } }
+// pickFirst keeps the commands of a cross-check in their order.
+func pickFirst(int) int { return 0 }
 
 // Each case has the results of a correct server. A change of any one of them must be noticed.
 func TestEachResultOfACrossCheckMatters(t *testing.T) {
@@ -34,7 +35,7 @@ func TestEachResultOfACrossCheckMatters(t *testing.T) {
 		{list{"SMEMBERS", "k"}, list{list{"1", "2"}, two}},
 		{list{"LRANGE", "k", 0, -1}, list{list{"1"}, one}},
 	} {
-		check := crossCheckOf(c.command, always(0))
+		check := crossCheckOf(c.command, pickFirst)
 		if x := (exchange{check.commands, c.results}); !check.agree(x) {
 			t.Errorf("a false alarm: %s", x)
 		}
@@ -48,7 +49,7 @@ func TestEachResultOfACrossCheckMatters(t *testing.T) {
 }
 
 func TestASetThatOnlyCreatesMustSayWhetherItDid(t *testing.T) {
-	check := crossCheckOf([]any{"SET", "lock", "me", "NX"}, always(0))
+	check := crossCheckOf([]any{"SET", "lock", "me", "NX"}, pickFirst)
 	for results, want := range map[[2]any]bool{
 		{"OK", "me"}: true, {nil, "other"}: true, {"OK", "other"}: false, {"OK", nil}: false, {nil, nil}: false,
 	} {

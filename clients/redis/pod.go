@@ -118,6 +118,7 @@ func changes(o options.Values, _ int) []clients.Setting {
 	l := cluster.Launch{Nodes: []string{""}}
 	all := tunings().Defaults(changed.Defaults{
 		"port": changed.Address, "dir": changed.Address, "replica-announce-ip": changed.Address, "cluster-announce-hostname": changed.Address,
+		replicaPriority:                   changed.Address, // like an address, it differs between the nodes
 		"cluster-preferred-endpoint-type": changed.Address, "protected-mode": "yes", "save": "3600 1 300 100 60 10000", "appendonly": "no", "appendfsync": "everysec",
 		"repl-diskless-sync-delay": "5", "repl-ping-replica-period": "10", "repl-timeout": "60", "cluster-enabled": "no", "cluster-node-timeout": "15000",
 	}).In(" ", serverConf(l, o)...)

@@ -46,6 +46,7 @@ func untilRisks(promise checker.Guarantee) []rundir.Risk {
 			"data-race", "diverged", "digest-mismatch", "replica-mismatch", "corruption",
 			"model-mismatch", "wrong-reply-count", "unexpected-key", "G1a", "G1b", "internal",
 			"phantom", "phantom-read", "future-read", "aborted-read", "expired-read", "moved-session", "pipelining-mismatch",
+			"wrong-ttl", "impossible-reply", "wrong-promotion",
 		}, name)
 	})
 	disk := rundir.Risk{Anomalies: ofRollbacks, Text: "The system file promises " + promise.String() + "."}
