@@ -37,10 +37,10 @@ promises:
     workloads: [register]
     anomalies: [unsafe-acknowledgement]
   - name: progress
-    text: If a majority of the sentinels cannot reach the primary, a replica takes its place.
+    text: If a majority of the sentinels cannot reach the primary, the best replica takes its place.
     source: https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
     workloads: [register]
-    anomalies: [outage]
+    anomalies: [outage, wrong-promotion]
 
 defaults:
   system: redis
@@ -56,7 +56,12 @@ x-opts: &opts
   cache:ttl: 4s
   cache:ops-per-key: 30 # with more, values would be replaced before they have travelled
   renew-keys: true
+  check-replies: true
   min-ok: 10 # locks and cached values last for seconds here
+
+# Redis reads and sends in blocks of 16 KiB, and has other code for arguments from 32 KiB on.
+x-large: &large
+  value-size: 0..40KiB
 
 x-all: &all
   concurrency: 6
@@ -115,7 +120,7 @@ runs:
       tracking: *catch-ups
     <<: *all
     workload: register,cache,set,counter,watch
-    opts: {<<: *opts, mode: replicated, reads: replica, level: promised, stray-requests: true}
+    opts: {<<: [*opts, *large], mode: replicated, reads: replica, level: promised, stray-requests: true}
     plan:
       rounds:
         - {for: 2s}
@@ -137,7 +142,7 @@ runs:
       caches: *fail-overs
     <<: *all
     workload: register,cache,set,counter
-    opts: {<<: *opts, mode: sentinel, level: "linearizable:until-failover", follow: 500ms, cache:ttl: 16s, cache:ops-per-key: 80}
+    opts: {<<: [*opts, *large], mode: sentinel, level: "linearizable:until-failover", follow: 500ms, cache:ttl: 16s, cache:ops-per-key: 80}
     plan:
       rounds:
         - {for: 1s}
@@ -147,16 +152,24 @@ runs:
         - {away: [absent1, leader, follower1], fault: "disk:lose-unsynced", end: at-once}
         - {away: [absent1], for: 4s}
         - {for: 1s}
-  - name: with Sentinel, the nodes converge
-    tests: {registers: [election]}
+  # Only n4 may replace n1. The priority of n2 forbids that, n3 has less data, and n5 has most data but a worse priority.
+  - name: Sentinel promotes the best replica, and the nodes converge
+    tests: {registers: [election], progress: [election]}
     workload: register
+    nodes: 5
     plan:
-      time: 29s
+      time: 17s
       steps:
-        - {fault: "partition:leader", at: 2s, for: 5s}
-        - {fault: "kill:leader", at: 11s, for: 4s}
-        - {fault: "pause:leader", at: 20s, for: 4s}
-    opts: {mode: sentinel, level: promised, reads: replica} # otherwise the primary answers for all nodes
+        - {fault: "partition:n1|n3", at: 1s, for: 4s}
+        - {fault: "partition:n1|n4", at: 2s, for: 3s}
+        - {fault: kill, targets: [n1], at: 4s, for: 4s}
+        - {fault: "pause:leader", at: 11s, for: 4s}
+    opts:
+      mode: sentinel
+      priorities: 100 0 10 10 100
+      level: promised
+      reads: replica # otherwise the primary answers for all nodes
+      stray-requests: true
   - name: a deposed primary discards its writes
     tests:
       registers: &deposed [election, truncation]
@@ -166,7 +179,7 @@ runs:
     expect: {known-bugs: unfixed, max-outage: 20s}
     <<: *all
     workload: register,cache,set,counter
-    opts: {<<: *opts, mode: sentinel, level: promised, reads: replica, cache:ttl: 16s, cache:ops-per-key: 80}
+    opts: {<<: *opts, mode: sentinel, level: promised, reads: replica, stray-requests: true, cache:ttl: 16s, cache:ops-per-key: 80}
     plan:
       rounds:
         - {for: 2s}
@@ -190,7 +203,7 @@ runs:
     nodes: 6
     concurrency: 12
     workload: register,cache,set
-    opts: {<<: *opts, mode: cluster, level: "linearizable:until-failover"}
+    opts: {<<: *opts, mode: cluster, level: "linearizable:until-failover", stray-requests: true}
     plan:
       rounds:
         - {for: 2s}
@@ -220,19 +233,26 @@ runs:
     rate: 2000
     nemesis: pause
     time: 5s
-    opts: {mode: single, ops-together: 4}
+    opts: {mode: single, ops-together: 4, check-replies: true}
   - name: a power cut loses no confirmed write
     tests: {durability: []}
     workload: durability
     time: 12s
     rate: 0
-    opts: {fsync: everysec} # WAITAOF then confirms writes
+    opts: {fsync: everysec, check-replies: true} # WAITAOF then confirms writes
   - name: with appendfsync everysec, a power cut loses only seconds
     tests: {durability: [power-cut]}
     workload: set
-    nodes: 1
-    opts: {mode: single, fsync: everysec, level: promised}
-    plan: {time: 14s, steps: [{fault: "disk:lose-unsynced", at: 11s, for: 1s}]}
+    nodes: 2
+    keys: 1 # its set outgrows its compact form of 512 elements, and a rewrite needs many commands for it
+    opts: {mode: replicated, fsync: everysec, level: promised, elements: 2000, rdb-preamble: "no", check-replies: true}
+    plan: # an overloaded machine may lose 9 s, so the work and the silence last longer
+      rounds:
+        - {for: 10s}
+        - {away: [n1], fault: "disk:lose-unsynced", end: at-once}
+        - {for: 200ms, then: "admin:rewrite"}
+        - {for: 1s, quiet: 9500ms}
+        - {away: [n1], fault: "disk:lose-unsynced", end: at-once}
   - name: Redlock has one holder
     tests: {locks: []}
     workload: lock
@@ -252,7 +272,7 @@ runs:
   - name: after partitions in rounds, nodes converge
     tests: {registers: []}
     workload: register
-    time: 20s
+    time: 15s
     opts: {plan: rounds, mode: sentinel, level: promised, reads: replica}
   - name: "control: a replica that is cut off is stale"
     workload: register
