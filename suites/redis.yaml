@@ -158,14 +158,14 @@ runs:
     workload: register
     nodes: 5
     plan:
-      time: 17s
-      steps:
-        - {fault: "partition:n1|n3", at: 1s, for: 4s}
-        - {fault: "partition:n1|n4", at: 2s, for: 3s}
-        - {fault: kill, targets: [n1], at: 4s, for: 4s}
-        - {fault: "pause:leader", at: 11s, for: 4s}
+      rounds:
+        - {cut: "n1|n3", for: 1s}
+        - {cut: "n1|n3+n4", for: 1500ms}
+        - {away: [n1], fault: kill, for: 500ms}
+        - {away: [leader], fault: pause, for: 500ms}
     opts:
       mode: sentinel
+      down-after: 2s # replicas then stay fit for a promotion for 20 s, even if the sentinels must vote twice
       priorities: 100 0 10 10 100
       level: promised
       reads: replica # otherwise the primary answers for all nodes
