@@ -120,7 +120,7 @@ runs:
       tracking: *catch-ups
     <<: *all
     workload: register,cache,set,counter,watch
-    opts: {<<: [*opts, *large], mode: replicated, reads: replica, level: promised, stray-requests: true}
+    opts: {<<: [*opts, *large], mode: replicated, reads: replica, level: promised, stray-requests: true, backlog: 2048} # n3 misses 1 MB
     plan:
       rounds:
         - {for: 2s}
