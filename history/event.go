@@ -85,7 +85,8 @@ type Event struct {
 	Key     string
 	Value   any
 	// Observed is the value that a failed compare-and-set found instead of the expected value. It
-	// is nil if the system does not compare and return the value in one atomic step.
+	// is nil if the system does not compare and return the value in one atomic step. Workloads of caches keep
+	// other parts of a reply here, such as the remaining time to live: see docs/reference/history-format.md.
 	Observed *Seen
 	// Node is the node to which the process is connected.
 	Node string

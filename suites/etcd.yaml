@@ -263,8 +263,9 @@ runs:
       steps:
         - {fault: "loss:all", at: 1s, for: 5s, opts: {p: 0.05}}
         - {fault: "disk:slow", at: 7s, for: 3s, opts: {on: followers, by: 50ms}}
-  # Locks and elections rest on leases, so they meet the same faults here.
-  - name: unrenewed leases do not expire early # renewed ones can, if the leader is paused: docs/findings.md
+  # Locks and elections rest on leases, so they meet the same faults here. A renewed lease can expire early if the leader
+  # is paused: docs/findings.md.
+  - name: unrenewed leases do not expire early, and a guarded lock loses no update
     tests: {caches: [election], leases: [election], locks: [partition]}
     workload: cache,session,lock,election
     concurrency: 9
@@ -293,7 +294,7 @@ runs:
         - {away: [leader], fault: kill, for: 1500ms}
         - {for: 2s, then: "admin:transfer"}
         - {for: 2s}
-  - name: a guarded lock loses no update
+  - name: the same, with paused holders
     tests: {locks: []}
     workload: lock
     nemesis: pause:clients

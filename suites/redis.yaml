@@ -37,10 +37,15 @@ promises:
     workloads: [register]
     anomalies: [unsafe-acknowledgement]
   - name: progress
-    text: If a majority of the sentinels cannot reach the primary, the best replica takes its place.
+    text: If a majority of the sentinels cannot reach the primary, a replica takes its place.
     source: https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
     workloads: [register]
-    anomalies: [outage, wrong-promotion]
+    anomalies: [outage]
+  - name: promotion
+    text: Sentinel promotes the replica with the best priority, then the one with most data, and never one with the priority 0.
+    source: https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
+    workloads: [register]
+    anomalies: [wrong-promotion]
 
 defaults:
   system: redis
@@ -153,8 +158,8 @@ runs:
         - {away: [absent1], for: 4s}
         - {for: 1s}
   # Only n4 may replace n1. The priority of n2 forbids that, n3 has less data, and n5 has most data but a worse priority.
-  - name: Sentinel promotes the best replica, and the nodes converge
-    tests: {registers: [election], progress: [election]}
+  - name: with Sentinel, the nodes converge
+    tests: {registers: [election], progress: [election], promotion: [election]}
     workload: register
     nodes: 5
     plan:

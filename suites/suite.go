@@ -155,11 +155,11 @@ func timeOfPlan(plan string) time.Duration {
 	const usualRound = 500 * time.Millisecond
 	var fields struct {
 		Time   time.Duration
-		Rounds []struct{ For time.Duration }
+		Rounds []struct{ For, Quiet time.Duration }
 	}
 	_ = yaml.Unmarshal([]byte(plan), &fields) // the run reports a wrong schedule
 	for _, r := range fields.Rounds {
-		fields.Time += usualRound + r.For
+		fields.Time += usualRound + r.For + r.Quiet
 	}
 	return fields.Time
 }

@@ -222,10 +222,10 @@ func casesNamed(s suites.Suite, texts []string) ([]suites.Case, error) {
 // formerName returns the name that a bundled case had in an earlier release, or "".
 func formerName(c suites.Case) string {
 	return map[string]string{
-		"unrenewed leases do not expire early":     "leased keys never expire early",
+		"unrenewed leases do not expire early, and a guarded lock loses no update": "leased keys never expire early",
+
 		"unrenewed TTL znodes do not expire early": "TTL znodes never expire early",
 		"paused clients leave cache-aside fresh":   "cache-aside with leases is never stale",
-		"a guarded lock loses no update":           "the same, with paused holders",
 		"ZooKeeper, sync reads":                    "ZooKeeper, sync before reads",
 		"Redis, replica reads":                     "Redis, fixed primary, replica reads",
 	}[c.Name]

@@ -17,10 +17,8 @@ import (
 	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
-// Names of anomalies.
-const (
-	Anomaly = "wrong-promotion"
-)
+// Anomaly names the promotion of a replica that had to be passed over.
+const Anomaly = "wrong-promotion"
 
 // Untested says why a run cannot be valid if Check has tested none of its fail-overs.
 const Untested = "the choice of the new primary was not checked: in the seconds before each fail-over, " +
@@ -29,13 +27,13 @@ const Untested = "the choice of the new primary was not checked: in the seconds 
 // Check returns an event for each wrong choice. tested is set if some choice could be compared with another replica.
 // The history needs only the run's faults.
 func Check(choices []replication.Choice, h *history.History) (violations []history.Event, tested bool) {
-	spans := faults.Spans(h)
+	spans, absences := faults.Spans(h), evidence.Absences(h)
 	for _, c := range choices {
 		chosen, known := c.Ranks[c.Node]
 		if !known {
 			continue
 		}
-		disturbs := func(s faults.Span) bool { return mayDisturb(h, s, c) }
+		disturbs := func(s faults.Span) bool { return mayDisturb(s, absences[s.ID].Links, c) }
 		compared := len(c.Ranks) > 1 && !slices.ContainsFunc(spans, disturbs)
 		tested = tested || compared
 		why := ""
@@ -70,8 +68,8 @@ func betterReplica(c replication.Choice) string {
 }
 
 // mayDisturb reports whether a fault can have made a healthy replica look unfit to those who made a choice. A fault
-// that concerns only the old primary cannot.
-func mayDisturb(h *history.History, s faults.Span, c replication.Choice) bool {
+// that concerns only the old primary cannot. links are those that the fault has cut, such as "n1>n2".
+func mayDisturb(s faults.Span, links []string, c replication.Choice) bool {
 	end := s.End
 	switch {
 	case !rollback.Disrupts(s) || s.Start > c.By:
@@ -87,7 +85,6 @@ func mayDisturb(h *history.History, s faults.Span, c replication.Choice) bool {
 	if !s.Traits().Has(traits.Cuts) {
 		return !slices.Equal(s.Targets, []string{c.Former})
 	}
-	links := evidence.AbsenceOf(h, s.ID).Links
 	ofOthers := func(link string) bool { return !slices.Contains(strings.Split(link, ">"), c.Former) }
 	return len(links) == 0 || slices.ContainsFunc(links, ofOthers)
 }
