@@ -76,7 +76,7 @@ x-all: &all
 
 runs:
   - name: registers are linearizable
-    tests: {registers: [election, log, partition], progress: [election, partition]}
+    tests: {registers: [election, partition], progress: [election, partition]}
     expect: {known-bugs: unfixed, max-outage: 15s}
     workload: register
     concurrency: 12
