@@ -245,7 +245,7 @@ runs:
     tests: {registers: [election, partition]}
     workload: register
     keys: 3
-    opts: {form: mixed, timeout: 300ms}
+    opts: {form: mixed, timeout: 300ms, ops-per-key: 40} # old keys keep values from before the election
     plan:
       time: 8s
       steps:
