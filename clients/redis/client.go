@@ -351,11 +351,22 @@ if (v or '') ~= ARGV[1] then return {0, v} end
 redis.call('SET', KEYS[1], ARGV[2])
 return {1}`
 
+// compareAndSetFor is like compareAndSet. Its third argument is the new value's time to live, in milliseconds.
+const compareAndSetFor = `local v = redis.call('GET', KEYS[1])
+if (v or '') ~= ARGV[1] then return {0, v} end
+redis.call('SET', KEYS[1], ARGV[2], 'PX', ARGV[3])
+return {1}`
+
 // errUnequal is the error of a compare-and-set that found another value.
 var errUnequal = errors.New("the current value is not the expected one")
 
 // CAS implements register.Store.
 func (c *Client) CAS(ctx context.Context, key string, prev, next any) (history.Reply, error) {
+	return c.CASFor(ctx, key, prev, next, 0)
+}
+
+// CASFor is like CAS, but the new value expires after ttl; 0 means never.
+func (c *Client) CASFor(ctx context.Context, key string, prev, next any, ttl time.Duration) (history.Reply, error) {
 	return c.perform(ctx, c.writer(), key, func(ctx context.Context, rdb *driver.Client, r *history.Reply) error {
 		text, err := c.style.Encode(next)
 		if err != nil {
@@ -367,7 +378,12 @@ func (c *Client) CAS(ctx context.Context, key string, prev, next any) (history.R
 				return err
 			}
 		}
-		got, err := c.swap(ctx, rdb, r, key, old, text)
+		var got []any
+		if ttl > 0 {
+			got, err = rdb.Eval(ctx, compareAndSetFor, []string{key}, old, text, milliseconds(ttl)).Slice()
+		} else {
+			got, err = c.swap(ctx, rdb, r, key, old, text)
+		}
 		if err != nil {
 			return err
 		}

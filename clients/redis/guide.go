@@ -23,7 +23,8 @@ func guide() clients.Guide {
 			"set":        "Add: SADD. Read: SISMEMBER or SMEMBERS.",
 			"durability": "Append: RPUSH. Sync: WAITAOF 1 0. Read: LRANGE. The boot is the beginning of run_id in INFO.",
 			"api":        "The commands of COMMAND DOCS in one pipeline, some in MULTI or in scripts. A script reads the whole state at each node.",
-			"lock":       "Acquire: SET NX PX. Release: a Lua script that deletes the key if it still has the client's value.",
+			"lock": "Acquire: SET NX PX. Release: a Lua script that deletes the key if it still has the client's value. " +
+				"With data=fenced, a Lua script acquires the lock, and returns INCR of a counter as the token.",
 			"watch": "Each client has its own RESP 3 connections with CLIENT TRACKING. Cache: GET or MGET. Write: SET, MSET or RENAME. Delete: DEL or UNLINK. " +
 				"Flush: FLUSHDB or FLUSHALL ASYNC. The forms multi and script send the command in a transaction or in Lua.",
 		},
@@ -56,7 +57,7 @@ func withRedlock(risks []clients.Risk) []clients.Risk {
 // documentedRisks returns the anomalies that Redis allows, each with its cause.
 func documentedRisks() []clients.Risk {
 	const (
-		losses = symptoms.Rollback + " duplicated"
+		losses = symptoms.Rollback + " duplicated fence-regression"
 		// An element that only the old primary has is dequeued late if that node leads again.
 		twoPrimaries = losses + " reordered"
 

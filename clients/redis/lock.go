@@ -3,7 +3,6 @@ package redis
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	driver "github.com/redis/go-redis/v9"
@@ -30,7 +29,7 @@ func recipeOption() options.Option {
 func (*Client) LocksExpire() {}
 
 // LockPromise implements lock.Locker. Users of both recipes expect that two clients never hold the
-// lock at the same time. Neither recipe has fencing tokens.
+// lock at the same time. Only a fencingLock has fencing tokens.
 func (*Client) LockPromise(options.Values) (promise string, clocks time.Duration) {
 	return "exclusion", 0
 }
@@ -102,107 +101,4 @@ func (c *Client) Load(ctx context.Context, key string) (history.Reply, error) {
 // Store writes the data that the lock guards.
 func (c *Client) Store(ctx context.Context, key string, value any, _ string, _ int64) (history.Reply, error) {
 	return c.Write(ctx, dataKey(key), value)
-}
-
-// masters contains the connections to the independent servers of Redlock. The connection to a
-// server that could not be reached is nil.
-type masters struct{ conns []*conn }
-
-// openMasters connects to the masters. It must reach a majority that includes the first master,
-// which stores the guarded data.
-func openMasters(ctx context.Context, t clients.Target) (*masters, error) {
-	nodes := t.Cluster.Nodes()
-	m := &masters{conns: make([]*conn, len(nodes))}
-	var last error
-	up := 0
-	for i, n := range nodes {
-		// Redlock counts an unreachable master as one that refuses the lock.
-		one, cancel := context.WithTimeout(ctx, perMaster*4)
-		c, err := dial(one, clients.Target{Cluster: t.Cluster, Timeout: perMaster * 4}, n, redisPort)
-		cancel()
-		if err != nil {
-			last = err
-			continue
-		}
-		m.conns[i] = c
-		up++
-	}
-	if 2*up <= len(nodes) || m.conns[0] == nil {
-		m.close()
-		return nil, history.Definite(fmt.Errorf("redis: Redlock must reach a majority of the masters, including the first one, which stores the guarded data: %w", last))
-	}
-	return m, nil
-}
-
-func (m *masters) close() {
-	for _, c := range m.conns {
-		if c != nil {
-			c.close()
-		}
-	}
-}
-
-// perMaster is the timeout for one master, so that an unreachable master does not use up the lease.
-const perMaster = 50 * time.Millisecond
-
-// forEach calls f for one master after another, and returns the number of successes.
-func (m *masters) forEach(ctx context.Context, limit time.Duration, f func(context.Context, *driver.Client) (bool, error)) int {
-	n := 0
-	for _, c := range m.conns {
-		if c == nil {
-			continue
-		}
-		one, cancel := context.WithTimeout(ctx, limit)
-		_ = c.do(one, func(ctx context.Context, rdb *driver.Client) error {
-			done, err := f(ctx, rdb)
-			if err == nil && done {
-				n++
-			}
-			return err
-		})
-		cancel()
-	}
-	return n
-}
-
-// acquire takes the lock on a majority of the masters. The returned lease is slightly shorter than
-// ttl, since clocks can differ. If acquire takes longer than this lease, it fails.
-func (m *masters) acquire(ctx context.Context, key, owner string, ttl time.Duration) (history.Reply, error) {
-	start := time.Now()
-	n := m.forEach(ctx, min(perMaster, ttl/10), func(ctx context.Context, rdb *driver.Client) (bool, error) {
-		return rdb.SetNX(ctx, lockKey(key), owner, ttl).Result()
-	})
-	valid := ttl - ttl/100 - 2*time.Millisecond
-	if 2*n > len(m.conns) && time.Since(start) < valid {
-		return history.Reply{Value: map[string]any{"owner": owner, "lease_ns": int64(valid)}}, nil
-	}
-	_, _ = m.release(ctx, key, owner)
-	if m.lost() {
-		return history.Reply{}, history.SessionLost(history.Definite(errRedial))
-	}
-	return history.Reply{}, history.Definite(errHeld)
-}
-
-// lost reports whether the client is no longer connected to a majority of the masters.
-func (m *masters) lost() bool {
-	n := 0
-	for _, c := range m.conns {
-		if c != nil && !c.raw.Lost() {
-			n++
-		}
-	}
-	return 2*n <= len(m.conns)
-}
-
-// release removes the owner's lock from all masters. If fewer than a majority confirm this, the
-// outcome is unknown: the lock had expired, or some masters did not answer.
-func (m *masters) release(ctx context.Context, key, owner string) (history.Reply, error) {
-	n := m.forEach(ctx, perMaster, func(ctx context.Context, rdb *driver.Client) (bool, error) {
-		n, err := rdb.Eval(ctx, removeOwn, []string{lockKey(key)}, owner).Int64()
-		return n > 0, err
-	})
-	if 2*n <= len(m.conns) {
-		return history.Reply{}, fmt.Errorf("the lock was released on %d of %d masters: %s", n, len(m.conns), errGone.Error())
-	}
-	return history.Reply{}, nil
 }
