@@ -36,6 +36,9 @@ func (*Client) LockPromise(o options.Values) (promise string, clocks time.Durati
 	return "fenced-data", clockBound
 }
 
+// Fencing implements lock.Fencer. Every grant has a token.
+func (c *Client) Fencing(options.Values) (any, error) { return c, nil }
+
 // Acquire tries to take the key's lock for ttl.
 func (c *Client) Acquire(ctx context.Context, key, owner string, ttl time.Duration) (history.Reply, error) {
 	a, err := c.do(ctx, "acquire", request{Key: key, Owner: owner, Lease: ttl})

@@ -44,6 +44,9 @@ func (*Client) LockPromise(o options.Values) (promise string, clocks time.Durati
 	return "exclusion", 0
 }
 
+// Fencing implements lock.Fencer. The token of every grant is etcd's revision at that time.
+func (c *Client) Fencing(options.Values) (any, error) { return c, nil }
+
 // LockTTL rounds the lease up to whole seconds, as etcd requires. The result is at least two
 // seconds, and one and a half election timeouts, since etcd grants no shorter lease.
 func (*Client) LockTTL(o options.Values, ttl time.Duration) time.Duration {

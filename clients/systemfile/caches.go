@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/facts/ownstore"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -94,14 +95,14 @@ func (c entries) CAS(ctx context.Context, key string, prev, next any) (history.R
 func (c entries) LacksCAS() bool { return !c.has("cas") }
 
 // keptStore is a store in faultline's memory.
-type keptStore struct{ data *data }
+type keptStore struct{ data *ownstore.Store }
 
 func (s keptStore) Read(_ context.Context, key string) (history.Reply, error) {
-	return history.Reply{Value: s.data.load(key, 0)}, nil
+	return history.Reply{Value: s.data.Read(key, 0)}, nil
 }
 
 func (s keptStore) Write(_ context.Context, key string, value any) (history.Reply, error) {
-	s.data.store(key, value, 0, false)
+	s.data.Write(key, value, 0, false)
 	return history.Reply{}, nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/internal/facts/declared"
+	"github.com/faultline-dev/faultline/internal/facts/ownstore"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -77,7 +78,7 @@ type Client struct {
 
 	program *program // nil for none
 	seat    *seat    // nil unless the program belongs to a Pool
-	data    *data
+	data    *ownstore.Store
 	// unlearned is set if the program has not said yet which operations it has.
 	unlearned bool
 	own       declared.Program // zero unless the client is unconnected, and its program has a workload

@@ -21,6 +21,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster/local"
 	"github.com/faultline-dev/faultline/internal/base/placeholder"
 	"github.com/faultline-dev/faultline/internal/facts/declared"
+	"github.com/faultline-dev/faultline/internal/facts/ownstore"
 	"github.com/faultline-dev/faultline/internal/network/gateway"
 	"github.com/faultline-dev/faultline/internal/network/wire"
 	"github.com/faultline-dev/faultline/options"
@@ -66,8 +67,8 @@ type Settings struct {
 type Driver struct {
 	system   clients.System
 	settings Settings
-	data     data // of sessions that belong to no Pool of the caller
-	shares   bool // see Sharing
+	data     ownstore.Store // of sessions that belong to no Pool of the caller
+	shares   bool           // see Sharing
 
 	mu      sync.Mutex
 	found   greeting         // the answer to Learn

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
@@ -77,6 +76,9 @@ func (c lock) LockPromise(options.Values) (promise string, clocks time.Duration)
 // LocksExpire implements lock.Expirer.
 func (lock) LocksExpire() {}
 
+// OwnsData implements lock.DataOwner.
+func (lock) OwnsData() {}
+
 // MayBlock implements lock.Blocker.
 func (c lock) MayBlock() bool { return c.Keep }
 
@@ -146,7 +148,7 @@ func (c lock) Load(ctx context.Context, key string) (history.Reply, error) {
 	if err := c.alive(); err != nil {
 		return history.Reply{}, err
 	}
-	return history.Reply{Value: c.data.load(key, h.token)}, nil
+	return history.Reply{Value: c.data.Read(key, h.token)}, nil
 }
 
 func (c lock) Store(ctx context.Context, key string, value any, owner string, token int64) (history.Reply, error) {
@@ -158,7 +160,7 @@ func (c lock) Store(ctx context.Context, key string, value any, owner string, to
 	if err := c.alive(); err != nil {
 		return history.Reply{}, err
 	}
-	if newest, ok := c.data.store(key, value, token, c.Lock == fencedData); !ok {
+	if newest, ok := c.data.Write(key, value, token, c.Lock == fencedData); !ok {
 		return history.Reply{Observed: &history.Seen{Value: newest}}, history.Definite(errors.New("a newer fencing token has been used"))
 	}
 	return history.Reply{}, nil
@@ -253,46 +255,4 @@ func (c nested) Acquire(ctx context.Context, key, owner string, ttl time.Duratio
 
 func (c nested) Release(ctx context.Context, key, owner string, token int64) (history.Reply, error) {
 	return c.do(ctx, "release", key, holder{Owner: owner, Token: token, Nested: true})
-}
-
-// data is what faultline keeps for programs that have no store of their own: the data under locks, or
-// behind a cache.
-type data struct {
-	mu   sync.Mutex
-	keys map[string]datum
-}
-
-type datum struct {
-	value any
-	fence int64 // the highest token of any access
-}
-
-// load returns a value. Reads raise the fence too, or an older holder could still write between a
-// newer one's read and write.
-func (d *data) load(key string, token int64) any {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	x := d.keys[key]
-	if token > x.fence {
-		d.put(key, datum{x.value, token})
-	}
-	return x.value
-}
-
-// store sets a value, unless it is fenced and a higher token has been used, which it then returns.
-func (d *data) store(key string, value any, token int64, fenced bool) (newest int64, ok bool) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if fence := d.keys[key].fence; fenced && token < fence {
-		return fence, false
-	}
-	d.put(key, datum{value, token})
-	return token, true
-}
-
-func (d *data) put(key string, x datum) {
-	if d.keys == nil {
-		d.keys = map[string]datum{}
-	}
-	d.keys[key] = x
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/wait"
+	"github.com/faultline-dev/faultline/internal/facts/ownstore"
 	"github.com/faultline-dev/faultline/internal/network/gateway"
 )
 
@@ -30,7 +31,7 @@ const (
 // that Open returns. Pool implements cluster.Programs.
 type Pool struct {
 	driver  *Driver
-	data    *data
+	data    *ownstore.Store
 	cuts    bool                                 // programs may be cut off
 	prepare func(worker int, g *gateway.Gateway) // see OnStart; may be nil
 	single  bool                                 // the pool ends with its only session
@@ -78,7 +79,7 @@ type instance struct {
 // has the fault cluster.CutClient.
 func (d *Driver) NewPool(cuts bool) *Pool {
 	ctx, stop := context.WithCancel(context.Background())
-	return &Pool{driver: d, data: &data{}, cuts: cuts, ctx: ctx, stop: stop, seats: map[int]*seat{}, granted: map[string]time.Time{}}
+	return &Pool{driver: d, data: &ownstore.Store{}, cuts: cuts, ctx: ctx, stop: stop, seats: map[int]*seat{}, granted: map[string]time.Time{}}
 }
 
 // Close ends all programs.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/declared"
+	"github.com/faultline-dev/faultline/internal/facts/ownstore"
 )
 
 // Pipe is a connection to a client program. Both sides send lines of text.
@@ -128,7 +129,7 @@ func connect(ctx context.Context, p Pipe, h hello) (*Client, error) {
 	if err != nil {
 		return nil, history.Definite(errors.Join(err, p.Close()))
 	}
-	return &Client{caller: &session{pipe: p, keep: g.Keep, custom: g.Custom != nil}, greeting: g, data: &data{}}, nil
+	return &Client{caller: &session{pipe: p, keep: g.Keep, custom: g.Custom != nil}, greeting: g, data: &ownstore.Store{}}, nil
 }
 
 func greet(ctx context.Context, p Pipe, h hello) (greeting, error) {

@@ -26,6 +26,7 @@ type Client struct {
 	numbers numbering
 	limit   time.Duration
 	recipe  string // lock recipe
+	place   int64  // in the queue of the latest fencingLock; the client holds one lock at a time
 	closed  sync.Once
 	style   *forms.Style
 	*further

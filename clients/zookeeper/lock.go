@@ -215,16 +215,21 @@ func unknown(err error) error {
 	return fmt.Errorf("the lock's znode was created, but then an error occurred: %s", err.Error())
 }
 
+// znodeOf returns the znode of a holder. token is the one that queue has returned.
+func (c *Client) znodeOf(key string, token int64) string {
+	if c.recipe != sequential {
+		return lockPath(key)
+	}
+	return fmt.Sprintf("%s/%s%010d", lockPath(key), prefix, token-1)
+}
+
 // Release releases the lock by deleting its znode. The naive recipe does not check whose znode it
 // deletes.
 func (c *Client) Release(ctx context.Context, key, _ string, token int64) (history.Reply, error) {
 	gone := false
 	err := c.do(ctx, func() error {
-		node := lockPath(key)
-		switch c.recipe {
-		case sequential:
-			node += "/" + prefix + fmt.Sprintf("%010d", token-1)
-		case ephemeral:
+		node := c.znodeOf(key, token)
+		if c.recipe == ephemeral {
 			ok, stat, err := c.driver.Exists(node)
 			if err != nil {
 				return err

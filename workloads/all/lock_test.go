@@ -3,6 +3,7 @@ package all_test
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -67,5 +68,47 @@ func TestTryingAgain(t *testing.T) {
 	slept, l.held = 0, false
 	if err := acquire("b"); err != nil || slept > 0 {
 		t.Errorf("a lock that was given back: %v, after %d waits", err, slept)
+	}
+}
+
+// tokenLatch is a latch whose grants have fencing tokens.
+type tokenLatch struct{ latch }
+
+func (l *tokenLatch) Fencing(options.Values) (any, error) { return l, nil }
+
+func TestOutsideDataRefuseAnOldTokenOnlyIfFenced(t *testing.T) {
+	for data, want := range map[string]history.Type{"outside": history.OK, "fenced": history.Fail} {
+		slept, l := naps(0), &tokenLatch{}
+		opts, err := options.Resolve(lock.Workload().Options, map[string]string{"data": data, "work": "1s"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		i, err := lock.Workload().Make(workloads.Params{Options: opts, Keys: 1, Concurrency: 2, Opened: l})
+		if err != nil {
+			t.Fatal(err)
+		}
+		update := func(token, value int64) (read any, outcome history.Type) {
+			op := history.Event{F: "update", Key: "k", Value: map[string]any{"token": token, "write": value}}
+			reply, err := i.Perform(workloads.WithClock(t.Context(), &slept), l, op)
+			return reply.Value.(map[string]any)["read"], history.TypeOf(err)
+		}
+		update(2, 20)
+		if read, outcome := update(1, 10); read != int64(20) || outcome != want || slept != 2 {
+			t.Errorf("data=%s: the older holder read %v, and got %v after %d waits", data, read, outcome, slept)
+		}
+		if fenced := i.Promise.Lock == "fenced-data"; fenced != (data == "fenced") {
+			t.Errorf("data=%s promises %s", data, i.Promise.Lock)
+		}
+	}
+}
+
+func TestFencedDataNeedTokens(t *testing.T) {
+	opts, err := options.Resolve(lock.Workload().Options, map[string]string{"data": "fenced"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = lock.Workload().Make(workloads.Params{Options: opts, Keys: 1, Concurrency: 2, Opened: &latch{}})
+	if err == nil || !strings.Contains(err.Error(), "has no fencing token") {
+		t.Errorf("got %v", err)
 	}
 }

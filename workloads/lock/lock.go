@@ -130,6 +130,12 @@ func Workload() workloads.Workload {
 				Fixed: "it only waits, and not every lock expires",
 			},
 			{Name: "updates", Kind: options.Int, Default: "1", Min: "0", Max: "1000", Vary: []string{"0", "10"}, Doc: "how often a client updates the guarded data while it holds the lock"},
+			dataOption(),
+			{
+				Name: "work", Kind: options.Duration, Default: "0s", Min: "0s", Max: "10m",
+				Doc:   "how long a holder works between its read of the guarded data and its write, without looking at its lock",
+				Fixed: "it changes the application around the lock, and not what the servers do",
+			},
 		},
 		New: build,
 		Check: func(p checker.Promise, _ checker.Budget) []checker.Checker {
@@ -143,6 +149,9 @@ func Workload() workloads.Workload {
 	}
 }
 
+// aroundWork is the time that an update gets for its read and its write, besides the holder's work.
+const aroundWork = time.Second
+
 func build(p workloads.Params) (*workloads.Instance, error) {
 	l, ok := p.Opened.(Locker)
 	if !ok {
@@ -153,6 +162,13 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		keys = max(1, p.Concurrency/n)
 	}
 	promise, clocks := l.LockPromise(p.System)
+	data, err := guardedDataOf(p, promise)
+	if err != nil {
+		return nil, err
+	}
+	if data.isFenced {
+		promise = string(locks.FencedData)
+	}
 	ttl, hold := p.Options.Duration("ttl"), p.Options.Duration("hold")
 	if x, ok := p.Opened.(Leaser); ok {
 		ttl = x.LockTTL(p.System, ttl)
@@ -175,7 +191,10 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	if n, ok := p.Opened.(Nester); ok {
 		promised.Reentrant = n.LockNesting() != nil
 	}
-	r := recipe{scripted: p.Scripted, wait: wait, watch: p.Options.Bool("watch"), rules: locks.OptionsOf(promised)}
+	r := recipe{
+		scripted: p.Scripted, wait: wait, watch: p.Options.Bool("watch"), rules: locks.OptionsOf(promised),
+		data: data, work: p.Options.Duration("work"),
+	}
 	sometimes := []string{locks.Acquire, locks.Release}
 	if updates > 0 {
 		sometimes = append(sometimes, locks.Update)
@@ -190,6 +209,9 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		Model:     "lock",
 		Lease:     ttl,
 		Sometimes: sometimes,
+	}
+	if r.work > 0 {
+		instance.OpTimeout = r.work + aroundWork
 	}
 	if _, ok := p.Opened.(Expirer); ok || p.Options.Bool("await-expiry") {
 		if b, ok := p.Opened.(Blocker); ok && b.MayBlock() {

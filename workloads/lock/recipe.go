@@ -19,12 +19,18 @@ type recipe struct {
 	wait, watch bool
 	scripted    bool // see workloads.Params
 	rules       locks.Options
+	data        guardedData
+	work        time.Duration // between the read and the write of an update
 }
 
 func (r recipe) perform(ctx context.Context, client any, op history.Event) (history.Reply, error) {
 	l, ok := client.(Locker)
 	if !ok {
 		return history.Reply{}, history.Definite(fmt.Errorf("lock: the client %T does not support locks", client))
+	}
+	l, err := r.data.lockerOf(l)
+	if err != nil {
+		return history.Reply{}, history.Definite(err)
 	}
 	v, _ := op.Value.(map[string]any)
 	if s, ok := l.(Sharer); ok && v[locks.Shared] == true {
@@ -201,7 +207,7 @@ func (r recipe) update(ctx context.Context, h held, asked map[string]any) (histo
 	refuse := func(err error) (history.Reply, error) {
 		return history.Reply{Value: r.record(ctx, h, asked, 0)}, history.Definite(err)
 	}
-	old, err := h.locker.Load(ctx, h.key)
+	old, err := r.data.read(ctx, h)
 	switch {
 	case err != nil:
 		return refuse(fmt.Errorf("nothing was written: %w", err))
@@ -213,7 +219,12 @@ func (r recipe) update(ctx context.Context, h held, asked map[string]any) (histo
 	if stalled {
 		resumed = workloads.Now(ctx)
 	}
-	reply, err := h.locker.Store(ctx, h.key, value, h.owner, h.token)
+	if r.work > 0 {
+		if err := workloads.Sleep(ctx, r.work); err != nil {
+			return refuse(fmt.Errorf("nothing was written: %w", err))
+		}
+	}
+	reply, err := r.data.write(ctx, h, value)
 	reply.Value = r.record(ctx, h, map[string]any{"owner": h.owner, "token": h.token, "read": old.Value, "wrote": value}, resumed)
 	return reply, err
 }

@@ -79,6 +79,16 @@ func (p *ClientPool) Gateway(worker int) *gateway.Gateway {
 	return p.gateways[worker]
 }
 
+// awaitLink waits until no fault cuts off a worker's client. p may be nil.
+func (p *ClientPool) awaitLink(ctx context.Context, worker int) {
+	if p == nil {
+		return
+	}
+	if g := p.Gateway(worker); g != nil {
+		g.AwaitLink(ctx)
+	}
+}
+
 // Pause implements intercept.Clients. To the nodes, a built-in client that is cut off looks paused.
 func (p *ClientPool) Pause(ctx context.Context, worker int) (resume func() error, err error) {
 	if p.programs != nil {

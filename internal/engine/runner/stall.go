@@ -8,6 +8,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/facts/ownstore"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
@@ -127,6 +128,7 @@ type staller struct {
 // workloads.Stall; the operation's timeout restarts after the pause.
 func (t *team) staller(run context.Context, w *worker) *staller {
 	s, rt, x := &t.stall, t.Runtime, &staller{}
+	run = ownstore.WithLink(run, func(ctx context.Context) { t.pool.awaitLink(ctx, w.number) })
 	x.ctx = workloads.WithStall(run, func(ctx context.Context) context.Context {
 		requests := t.pool.interceptor()
 		if requests != nil && (x.f == locks.Update || x.f == locks.Check) && requests.Holding(run, w.number) {

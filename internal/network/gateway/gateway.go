@@ -70,15 +70,19 @@ func (g *Gateway) serve(l net.Listener, to string) {
 }
 
 // pass waits until there is no cut.
-func (g *Gateway) pass() {
+func (g *Gateway) pass() { g.AwaitLink(g.ctx) }
+
+// AwaitLink waits until there is no cut, or ctx is done. Meanwhile the caller counts as traffic that is held back.
+func (g *Gateway) AwaitLink(ctx context.Context) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for g.cut != nil && g.ctx.Err() == nil {
+	for g.cut != nil && g.ctx.Err() == nil && ctx.Err() == nil {
 		cut := g.cut
 		g.held++
 		g.mu.Unlock()
 		select {
 		case <-cut:
+		case <-ctx.Done():
 		case <-g.ctx.Done():
 		}
 		g.mu.Lock()
