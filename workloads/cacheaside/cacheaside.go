@@ -81,6 +81,11 @@ func Workload() workloads.Workload {
 				Fixed: "it follows from what the system promises",
 			},
 			{
+				Name: "entry-ttl", Kind: options.Duration, Default: "0s", Min: "0s", Max: "1h",
+				Doc:   "time to live of each cached value, if Redis or Valkey is the cache; 0 means that values never expire",
+				Fixed: "an expiry would hide a cache that stays stale",
+			},
+			{
 				Name: "mark-misses", Kind: options.Bool, Default: "false",
 				Doc:   "whether the history marks each read that the cache did not answer, so that compare shows the hit rate",
 				Fixed: "it changes no request",
@@ -96,7 +101,10 @@ func Workload() workloads.Workload {
 }
 
 func build(p workloads.Params) (*workloads.Instance, error) {
-	s := strategy{name: p.Options.String("strategy"), marksMisses: p.Options.Bool("mark-misses")}
+	s := strategy{name: p.Options.String("strategy"), marksMisses: p.Options.Bool("mark-misses"), ttl: p.Options.Duration("entry-ttl")}
+	if cache, _, _ := layers(p.Opened); s.ttl > 0 && !isExpiring(cache) {
+		return nil, errors.New("--opt entry-ttl needs Redis or Valkey as the cache, with the built-in client; try --system redis+etcd")
+	}
 	if _, own := p.Opened.(Cached); !own {
 		cache, _, err := layers(p.Opened)
 		if err != nil {
@@ -175,6 +183,7 @@ func (k key) Update(generator.Context, history.Event) generator.Generator { retu
 type strategy struct {
 	name        string
 	marksMisses bool
+	ttl         time.Duration // of cached values, or 0
 }
 
 func (s strategy) perform(ctx context.Context, client any, op history.Event) (history.Reply, error) {
@@ -184,6 +193,9 @@ func (s strategy) perform(ctx context.Context, client any, op history.Event) (hi
 	cache, store, err := layers(client)
 	if err != nil {
 		return history.Reply{}, history.Definite(err)
+	}
+	if expiring, ok := cache.(Expiring); ok && s.ttl > 0 {
+		cache = withTTL{expiring, s.ttl}
 	}
 	switch op.F {
 	case cachedstores.Read:
