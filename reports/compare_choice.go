@@ -34,13 +34,20 @@ func withRun(candidates []choice.Candidate, g Group, r choice.Run) []choice.Cand
 // situationRows returns Comparison.Situations for a comparison of locks, or of caches.
 func (c Comparison) situationRows(subject string) (rows []SummaryRow) {
 	for _, r := range c.choice.Rows {
-		row := SummaryRow{Name: r.Name, Subject: subject, Cells: map[string]string{}}
-		for i, cell := range r.Cells {
-			row.Cells[c.choice.Header[i+1]] = cell.String()
-		}
-		rows = append(rows, row)
+		rows = append(rows, SummaryRow{Name: r.Name, Subject: subject, Cells: c.choice.Fields(r)})
 	}
 	return rows
+}
+
+// WithRemarks returns the comparison with further notes below its table of locks or caches. Any other comparison is
+// returned unchanged.
+func (c Comparison) WithRemarks(notes []string) Comparison {
+	if c.choice != nil {
+		table := *c.choice
+		table.Notes = slices.Concat(table.Notes, notes)
+		c.choice = &table
+	}
+	return c
 }
 
 // question returns what Comparison.Answer answers.

@@ -65,7 +65,8 @@ func (c Comparison) SummaryText() string {
 			continue
 		}
 		if part.choice != nil {
-			tables = append(tables, tableText(part.choice.Texts(), part.choice.Notes))
+			first, second := part.choice.Halves()
+			tables = append(tables, tableText(first, nil), tableText(second, part.choice.Remarks()))
 		}
 		if !part.showsModels() {
 			continue
@@ -109,7 +110,7 @@ func tableText(rows [][]string, notes []string) string {
 // overloaded, what the marks mean, and why something was not tested.
 func (c Comparison) Remarks() []string {
 	if c.choice != nil {
-		return slices.Clone(c.choice.Notes)
+		return c.choice.Remarks()
 	}
 	return c.modelRemarks()
 }

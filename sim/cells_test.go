@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/bits"
 	"os"
 	"slices"
@@ -103,8 +104,12 @@ func perform(t *testing.T, d drawn) *execution {
 		e.addCells(strings.Split(lines[0], "|"), strings.Split(lines[2], "|"))
 	}
 	group := reports.Group{Name: "raft", Runs: []rundir.Results{e.results}, Folders: []string{folder.Path}}
-	if rows := reports.Compare([]reports.Group{group}).Table(); len(rows) > 1 {
+	comparison := reports.Compare([]reports.Group{group})
+	if rows := comparison.Table(); len(rows) > 1 {
 		e.addCells(rows[0], rows[1])
+	}
+	for _, row := range comparison.Situations {
+		maps.Copy(e.cells, row.Cells)
 	}
 	return e
 }
@@ -308,11 +313,17 @@ func (e *execution) lockCells() {
 		}
 		return false
 	}
-	e.rule("a safe lock had one holder while its leader was cut off", cell == "safe", func() bool {
+	e.rule("a safe lock had one holder while its leader was cut off", isLock && cell == "safe", func() bool {
 		overlaps := func(o locks.Overlap) bool { return e.sometime(o.Start, o.Start, isOutvoted) }
 		return e.sometime(0, history.Forever, isOutvoted) && !slices.ContainsFunc(detail.Overlaps, overlaps)
 	})
-	e.rule("a lock is safe in a crash only after one", strings.HasPrefix(e.cells["crash"], "safe"), func() bool {
+	isSafe := func(column string) bool { return strings.HasPrefix(e.cells[column], "safe") }
+	e.rule("a lost server was down", isSafe("one server lost") || strings.HasPrefix(e.cells["works without that server"], "yes"), func() bool {
+		return e.sometime(0, history.Forever, func(m moment) bool {
+			return slices.ContainsFunc(m.Nodes, func(n sim.NodeTruth) bool { return !n.Runs })
+		})
+	})
+	e.rule("a lock is safe in a crash only after one", isSafe("crash") || isSafe("one server restarts"), func() bool {
 		return e.sometime(0, history.Forever, func(m moment) bool {
 			return slices.ContainsFunc(m.Nodes, func(n sim.NodeTruth) bool { return n.Starts > 1 })
 		})
@@ -364,6 +375,11 @@ func (e *execution) cacheCells() {
 			return e.sometime(e.Invoke(op)-time.Second-margin, e.Invoke(op), mayLag)
 		})
 	})
+	for _, column := range []string{"leader cut off", "one server lost", "one server restarts", "all servers restart"} {
+		e.rule("a safe cache had no stale read", e.workload == "cache" && strings.HasPrefix(e.cells[column], "safe"), func() bool {
+			return e.cells[returning] != "yes" && e.cells[staying] != "yes" && (e.readsLocally() || e.stale("set", "delete") == nil)
+		})
+	}
 	e.rule("a correct cache is not red", e.workload == "cache" && e.isCorrect(), func() bool {
 		return !strings.Contains(e.cells[returning]+e.cells[staying]+e.cells[stale], "yes")
 	})

@@ -33,7 +33,7 @@ type tally struct {
 
 func (t *tally) add(by time.Duration) { t.found, t.worst = t.found+1, max(t.worst, by) }
 
-// The ways in which a cache can go wrong. They are the first columns of the table.
+// The ways in which a cache can go wrong. They are the columns of damageTable.
 const (
 	staleReads = iota
 	staysStale
@@ -52,6 +52,25 @@ type cacheRun struct {
 	wrongClocks bool
 	// fillRaces and writeRaces count the reads and the writes of cache-aside during which another client wrote.
 	fillRaces, writeRaces int
+	// halfWrites counts the writes of cache-aside that reached the store, although their client got no answer.
+	halfWrites int
+	// met has the situations of the run, and powerCut those that came from a power cut.
+	met, powerCut  [situations]bool
+	hadServerFault bool
+	losses         []loss
+}
+
+// meet notes the situations of a run, and returns its trials.
+func (run *cacheRun) meet(nodes *nodestates.Timeline) []trial {
+	trials := trialsOf(nodes)
+	run.met[noFault] = len(trials) == 0
+	for _, t := range trials {
+		does := t.Traits()
+		run.met[t.kind] = true
+		run.powerCut[t.kind] = run.powerCut[t.kind] || does.Has(traits.PowerCut)
+		run.hadServerFault = run.hadServerFault || !does.Any(traits.AtRequest|traits.PausesClient|traits.KillsClient|traits.Slows)
+	}
+	return trials[:min(len(trials), maxFaults)]
 }
 
 // opsByKey returns the operations of each key, in the order of their invocations.
@@ -121,6 +140,7 @@ type entries struct {
 	h        *history.History
 	expiries map[int]caches.Expiry
 	nodes    *nodestates.Timeline
+	restarts []nodestates.Restart
 	// outages are the periods in which some node was away or restarted. healed is when the last fault ended.
 	outages []nodestates.Period
 	healed  time.Duration
@@ -133,6 +153,7 @@ func observeEntries(h *history.History, r *rundir.Results) *cacheRun {
 		return nil
 	}
 	e := entries{cacheRun: &cacheRun{}, h: h, expiries: expiries, nodes: nodestates.OfHistory(h, r.Nodes, r.Elections)}
+	e.losses = lossesOf(h, e.nodes, e.meet(e.nodes), caches.Set, caches.Delete)
 	for _, s := range e.nodes.Faults {
 		e.healed = max(e.healed, s.Reverting())
 		e.wrongClocks = e.wrongClocks || s.TookEffect && s.Traits().Has(traits.Clock)
@@ -140,7 +161,9 @@ func observeEntries(h *history.History, r *rundir.Results) *cacheRun {
 	for _, node := range e.nodes.Nodes {
 		e.outages = append(e.outages, e.nodes.Absences(node)...)
 	}
-	for _, restart := range e.nodes.Restarts() {
+	e.restarts = e.nodes.Restarts()
+	e.restarts = e.restarts[:min(len(e.restarts), maxFaults)]
+	for _, restart := range e.restarts {
 		e.outages = append(e.outages, nodestates.Period{From: restart.Ended, To: restart.Back})
 	}
 	e.outages = e.outages[:min(len(e.outages), maxFaults)]
@@ -219,8 +242,24 @@ func (e entries) hit(get, set int, writes changes) (replacedBy string, lasts boo
 	if e.h.Server(get) == e.h.Server(newer) { // no replica is behind, so only the entry's expiry may have ended this
 		e.tallies[lastingColumns()[e.h.F(newer)]].doubts++
 	}
+	if e.wasUndone(newer, get) {
+		return e.h.F(newer), true
+	}
 	recently := nodestates.Period{From: max(0, asked-rollback.Settling), To: e.h.Return(get)}
 	return e.h.F(newer), age > replicated && e.nodes.Throughout(recently, (*nodestates.State).IsCalm)
+}
+
+// wasUndone reports whether a get that lacks an acknowledged write proves that the write is gone for good. That holds if
+// its server has replaced a dead leader that had acknowledged the write, or has acknowledged it itself and has restarted.
+func (e entries) wasUndone(write, get int) bool {
+	server, acknowledged, asked := e.h.Server(get), e.h.Return(write), e.h.Invoke(get)
+	if e.nodes.ElectedBetween(server, acknowledged, asked) && e.nodes.At(asked).IsStopped(e.nodes.Position(e.h.Server(write))) {
+		return true
+	}
+	hasRestarted := slices.ContainsFunc(e.restarts, func(r nodestates.Restart) bool {
+		return r.Node == server && acknowledged < r.Back && r.Back <= asked
+	})
+	return hasRestarted && server == e.h.Server(write)
 }
 
 // nearExpiry measures a get after the only set that it can show. A miss is an early expiry only if the entry had
@@ -256,52 +295,5 @@ func (e entries) countChance(get int, writes changes) {
 	})
 	if isAlive && wasMet {
 		e.tallies[lastingColumns()[h.F(newer)]].chances++
-	}
-}
-
-// observeAside measures the workload cache-aside, whose checker has counted what went wrong.
-func observeAside(h *history.History, r *rundir.Results) *cacheRun {
-	run := &cacheRun{}
-	for _, c := range r.Checks {
-		if c.Checker == AsideWorkload {
-			age := time.Duration(c.Figures["stale_ms_max"] * float64(time.Millisecond))
-			run.tallies[staleReads] = tally{found: int(c.Figures["stale_reads"]), worst: age}
-			run.tallies[staysStale].found = int(c.Figures["keys_diverged"])
-		}
-	}
-	misses := 0
-	for _, ops := range opsByKey(h) {
-		reads := slices.DeleteFunc(slices.Clone(ops), func(op int) bool { return h.F(op) != cachedstores.Read })
-		run.reads += len(reads)
-		reads = slices.DeleteFunc(reads, func(op int) bool { return h.Type(op) != history.OK })
-		for _, op := range reads {
-			if h.Observed(op) == history.None {
-				run.hits++
-			} else {
-				misses++
-			}
-		}
-		if len(reads) > 0 {
-			run.countRaces(h, ops, h.Invoke(reads[len(reads)-1]))
-		}
-	}
-	if misses == 0 { // the run has not marked them
-		run.hits = 0
-	}
-	return run
-}
-
-// countRaces counts the operations of a key that a whole write has overtaken, before the key's last read.
-func (run *cacheRun) countRaces(h *history.History, ops []int, lastRead time.Duration) {
-	writes := changesOf(h, ops, cachedstores.Write)
-	for _, op := range ops {
-		_, overtaken := writes.between(h.Invoke(op), h.Return(op))
-		switch {
-		case !overtaken || h.Return(op) > lastRead || h.Type(op) != history.OK:
-		case h.F(op) == cachedstores.Read:
-			run.fillRaces++
-		case h.F(op) == cachedstores.Write:
-			run.writeRaces++
-		}
 	}
 }

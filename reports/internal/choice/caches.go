@@ -1,233 +1,231 @@
 package choice
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/checker/cachedstores"
-	"github.com/faultline-dev/faultline/checker/caches"
-	"github.com/faultline-dev/faultline/internal/verdict"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/internal/tradeoff"
-	"github.com/faultline-dev/faultline/rundir"
 )
 
-const (
-	hitRateColumn = cacheColumns
-	// leastNearExpiry is how many reads must come before, or after, an expiry. A few may all miss a short deviation.
-	leastNearExpiry = 10
-)
-
-// A cacheColumn describes one way in which a cache can go wrong.
-type cacheColumn struct {
-	name string
-	// amount formats the worst age or deviation; "" if the column has none.
-	amount string
-	// needs says what a run must show to test it. anomalies are the names under which a report shows it.
-	needs     string
-	anomalies []string
+// storeSituations are the first columns of the table of caches. They test a store of entries.
+func storeSituations() []situation {
+	return []situation{leaderCutOff, serverLost, serverRestart, crash, clockJump}
 }
 
-func cacheColumnAt(column int) cacheColumn {
-	const races = "; with cache-aside, a read and a write that another write overtakes"
-	return [cacheColumns]cacheColumn{
-		staleReads: {
-			"stale reads", "up to %s old", "reads at a node that has missed writes" + races,
-			[]string{caches.StaleRead, cachedstores.TooStale},
-		},
-		staysStale: {
-			"entries that stay stale", "", "a set during a partition or a crash, and a read after it while the old value would be alive" + races,
-			[]string{cachedstores.Diverged, caches.StaleRead},
-		},
-		returns: {
-			"deleted entries that return", "", "a delete during a partition or a crash, and a read after it while the old value would be alive",
-			[]string{caches.Resurrected, caches.StaleRead},
-		},
-		earlyExpiry: {
-			"early expiry", "by up to %s", "reads of entries that have more than " + tradeoff.Duration(onTime) + " to live",
-			[]string{caches.EarlyEviction},
-		},
-		lateExpiry: {
-			"late expiry", "by up to %s", "reads of entries after their time to live",
-			[]string{caches.ExpiredRead, caches.LateExpiry},
-		},
-	}[column]
+// The columns that follow storeSituations. The first two test a strategy of cache-aside.
+const (
+	racesColumn = 5 + iota
+	_           // a client dies
+	writableColumn
+	hitRateColumn
+)
+
+func storeColumn(s situation) column {
+	c := serverColumn(s)
+	c.field = ""
+	switch s {
+	case clockJump:
+		c.needs += ", and reads of entries before and after their time to live"
+	case leaderCutOff:
+		c.needs += ", reads and writes in it, and reads afterwards while the old values would be alive"
+	default:
+		c.needs += ", writes in that time, and reads afterwards while the old values would be alive"
+	}
+	return c
+}
+
+func racesAndDeath() (races, death column) {
+	races = column{
+		heading: "clients race",
+		meaning: "A client is slow or paused between the store and the cache, while another client writes the same key.",
+		needs:   "a read and a write that another write overtakes",
+	}
+	death = column{
+		heading: "client dies",
+		meaning: "A client dies after its write to the store, and before it has changed the cache.",
+		needs:   "request:kill-client at the store's reply to a write",
+	}
+	return races, death
 }
 
 func cacheTable(candidates []Candidate) *Table {
-	t := &Table{Question: "Which cache should I use?", Header: []string{"cache"}}
-	for column := range cacheColumns {
-		t.Header = append(t.Header, cacheColumnAt(column).name)
+	t := &Table{Question: "Which cache should I use?", Header: []string{"cache"}, fields: map[string]string{}, firstHalf: racesColumn}
+	var columns []column
+	for _, s := range storeSituations() {
+		columns = append(columns, storeColumn(s))
 	}
-	t.Header = append(t.Header, "hit rate")
+	races, death := racesAndDeath()
+	columns = append(columns, races, death)
+	for _, c := range columns {
+		t.addColumn(c)
+	}
+	t.addColumn(column{heading: availableHeading, meaning: "The other servers take sets and deletes while that one is lost."})
+	t.addColumn(column{
+		heading: "hit rate",
+		meaning: "The share of reads that the cache answered with a value. Compare stores with stores, and strategies with strategies.",
+	})
 	var said remarks
-	for _, all := range candidates {
-		c := all.measured()
-		row := Row{Name: c.Name}
-		var shown []string
-		for column := range cacheColumns {
-			cell := c.cacheCell(column)
-			if cell.Grade == risky || cell.Grade == harmed {
-				shown = append(shown, cacheColumnAt(column).anomalies...)
-			}
-			row.Cells = append(row.Cells, cell)
-		}
-		said.addRest(all, shown...)
-		row.Cells = append(row.Cells, c.hitRate())
+	damage := damageTable(candidates)
+	for i, c := range candidates {
+		totals := damage.Rows[i]
+		said.addRest(c, anomaliesIn(totals)...)
+		said.addAboutCache(c.measured())
+		row := Row{Name: c.Name, Cells: c.measured().cacheCells(), totals: damage.Fields(totals)}
+		row.isDecided = slices.ContainsFunc(slices.Concat(row.Cells, totals.Cells), Cell.isDecided)
 		t.Rows = append(t.Rows, row)
 	}
-	t.Answer = []string{t.onStaleReads(), t.onCatchingUp(), t.onExpiry()}
-	t.Notes = slices.Concat(t.cacheNotes(), said.notes())
+	t.Answer = []string{damage.onStaleReads(), damage.onCatchingUp(), damage.onExpiry(), t.onAvailability(writableColumn)}
+	t.Notes = slices.Concat(t.cacheNotes(candidates, columns), said.notes())
 	return t
 }
 
-func (c Candidate) isAside() bool { return len(c.Runs) > 0 && c.Runs[0].Workload == AsideWorkload }
-
-func (c Candidate) cacheCell(column int) Cell {
-	if c.isAside() && column > staysStale {
-		return notApplicable()
-	}
-	var sum tally
-	var worst Run
-	for _, r := range c.Runs {
-		t := r.cache.tallies[column]
-		if column == staleReads { // the checker also counts the misses of a node that is behind
-			counted, _ := verdict.StaleReads(&r.Results)
-			t.found = max(t.found, counted)
+// anomaliesIn returns the names of the anomalies that a row of damageTable shows.
+func anomaliesIn(totals Row) (names []string) {
+	for column, cell := range totals.Cells {
+		if cell.Grade == risky || cell.Grade == harmed {
+			names = append(names, cacheColumnAt(column).anomalies...)
 		}
-		if t.found > 0 && (sum.found == 0 || t.worst > sum.worst) {
-			worst = r
-		}
-		sum = tally{found: sum.found + t.found, chances: sum.chances + t.chances, worst: max(sum.worst, t.worst)}
 	}
-	if sum.found == 0 {
-		return c.harmlessCell(column, sum.chances)
-	}
-	about := cacheColumnAt(column)
-	cell := Cell{Text: "yes", Grade: risky, Link: worst.Witness("objects", about.anomalies...)}
-	if about.amount == "" {
-		cell.Grade = harmed
-	} else if sum.worst > 0 {
-		cell.Detail = fmt.Sprintf(about.amount, tradeoff.Duration(sum.worst))
-	}
-	return cell
+	return names
 }
 
-// harmlessCell returns the cell of a column in which nothing went wrong.
-func (c Candidate) harmlessCell(column, chances int) Cell {
-	tested := chances > 0 && !c.some(func(r *cacheRun) bool { return r.tallies[column].doubts > 0 })
-	switch {
-	case c.isAside():
-		tested = c.some(func(r *cacheRun) bool { return r.fillRaces > 0 }) && c.some(func(r *cacheRun) bool { return r.writeRaces > 0 })
-	case column == staleReads:
-		tested = slices.ContainsFunc(c.Runs, func(r Run) bool {
-			return verdict.FreshReadsClaim([]rundir.Results{r.Results}).Verdict == checker.Valid
-		})
-	case column >= earlyExpiry:
-		tested = chances >= leastNearExpiry
+func (c Candidate) cacheCells() (cells []Cell) {
+	for _, s := range storeSituations() {
+		cells = append(cells, c.storeCell(s))
 	}
-	if !tested {
+	if c.isAside() {
+		return append(cells, c.raceCell(), c.deathCell(), notApplicable(), c.hitRate())
+	}
+	return append(cells, notApplicable(), notApplicable(), c.availableCell(), c.hitRate())
+}
+
+// only returns the candidate with some of its runs.
+func (c Candidate) only(keep func(*cacheRun) bool) Candidate {
+	c.Runs = slices.DeleteFunc(slices.Clone(c.Runs), func(r Run) bool { return !keep(r.cache) })
+	return c
+}
+
+// storeCell returns the cell of a situation of the servers. All damage in a run counts for each of its situations.
+func (c Candidate) storeCell(s situation) Cell {
+	runs := c.only(func(r *cacheRun) bool { return r.met[s] })
+	if cell, found := runs.damageCell(s); found {
+		return cell
+	}
+	switch {
+	case c.isAside() && len(runs.Runs) == 0:
+		return notApplicable()
+	case s == leaderCutOff && c.leaderless():
+		return Cell{Text: "does not apply", Grade: irrelevant}
+	case c.isAside():
 		return notTested()
 	}
-	best := slices.MaxFunc(c.Runs, func(a, b Run) int { return a.cache.tallies[column].chances - b.cache.tallies[column].chances })
-	cell := Cell{Text: "no", Grade: safe, Link: best.Page}
-	withWrongClocks := func(r *cacheRun) bool { return r.wrongClocks && r.tallies[column].chances >= leastNearExpiry }
-	if column >= earlyExpiry && !c.some(withWrongClocks) {
-		cell.Detail = "wrong clocks not tested"
+	isSafe := func(column int) bool { return runs.cacheCell(column).Grade == safe }
+	tested := isSafe(staysStale) || isSafe(returns)
+	switch s {
+	case clockJump:
+		tested = isSafe(earlyExpiry) && isSafe(lateExpiry)
+	case leaderCutOff:
+		tested = tested && isSafe(staleReads)
+	default:
+	}
+	doubts := func(r *cacheRun) bool { return r.tallies[staysStale].doubts+r.tallies[returns].doubts > 0 }
+	if !tested || runs.some(doubts) {
+		return notTested()
+	}
+	cell := Cell{Text: "safe", Grade: safe, Link: runs.Runs[0].Page}
+	hadPowerCut := runs.some(func(r *cacheRun) bool { return r.powerCut[s] })
+	switch {
+	case (s == crash || s == serverRestart) && !hadPowerCut:
+		cell.Detail = "power cuts not tested"
+	case !isSafe(lateExpiry):
+		cell.Detail = "expiry not tested"
 	}
 	return cell
 }
 
-func (c Candidate) some(shows func(*cacheRun) bool) bool {
-	return slices.ContainsFunc(c.Runs, func(r Run) bool { return shows(r.cache) })
-}
-
-// hitRate leaves out scenarios, whose few reads follow a script.
-func (c Candidate) hitRate() Cell {
-	var hits, reads int
-	for _, r := range c.Runs {
-		if len(r.Exchanges) == 0 && r.cache.hits > 0 {
-			hits, reads = hits+r.cache.hits, reads+r.cache.reads
+// damageCell names all that went wrong in the candidate's runs, beginning with the worst.
+func (c Candidate) damageCell(s situation) (cell Cell, found bool) {
+	words := [cacheColumns]string{
+		staysStale: "stays stale", returns: "stays stale", staleReads: "stale reads",
+		earlyExpiry: "lost entries", lateExpiry: "late expiry",
+	}
+	if s == clockJump {
+		words[earlyExpiry] = "early expiry"
+	}
+	var more []string
+	for _, column := range []int{staysStale, returns, staleReads, earlyExpiry, lateExpiry} {
+		damage := c.cacheCell(column)
+		switch {
+		case damage.Grade != risky && damage.Grade != harmed:
+		case !found:
+			cell, found = damage, true
+			cell.Text = words[column]
+		case column == staleReads, column == returns: // "stays stale" includes both
+		default:
+			more = append(more, words[column])
 		}
 	}
-	if hits == 0 {
-		return notApplicable()
+	if more != nil {
+		cell.Detail = strings.TrimPrefix(cell.Detail+"; also "+phrase.List(more), "; ")
 	}
-	percent := 100 * float64(hits) / float64(reads)
-	return Cell{Text: fmt.Sprintf("%.0f %%", percent), figure: percent}
+	return cell, found
 }
 
-func (t *Table) cacheNotes() []string {
-	notes := []string{
-		`"No" means that the situation has occurred, and that nothing went wrong. An expiry is on time within ` +
-			tradeoff.Duration(onTime) + " of real time, whatever the system promises.",
-		"The hit rate is the share of all reads that the cache answered with a value. It depends on the workload, " +
-			"so compare stores with stores, and strategies with strategies. A strategy needs --opt mark-misses=true.",
+// raceCell returns what went wrong while the servers were healthy and no client died.
+func (c Candidate) raceCell() Cell {
+	runs := c.only(func(r *cacheRun) bool { return !r.met[holderKilled] && !r.hadServerFault })
+	if cell, found := runs.damageCell(noFault); found {
+		return cell
 	}
-	for column := range cacheColumns {
-		if t.graded(column, untested) != nil {
-			about := cacheColumnAt(column)
-			notes = append(notes, `To test "`+about.name+`", a run needs `+about.needs+".")
+	cell := runs.cacheCell(staleReads)
+	if cell.Grade != safe {
+		return notTested()
+	}
+	cell.Text = "safe"
+	return cell
+}
+
+func (c Candidate) deathCell() Cell {
+	runs := c.only(func(r *cacheRun) bool { return r.met[holderKilled] })
+	if cell, found := runs.damageCell(holderKilled); found {
+		return cell
+	}
+	hadHalfWrite := runs.only(func(r *cacheRun) bool { return r.halfWrites > 0 })
+	if len(hadHalfWrite.Runs) == 0 {
+		return notTested()
+	}
+	return Cell{Text: "safe", Grade: safe, Link: hadHalfWrite.Runs[0].Page}
+}
+
+// addAboutCache adds the damage of the runs that belong to no column.
+func (r *remarks) addAboutCache(c Candidate) {
+	inColumn := func(run *cacheRun) bool {
+		isOfClients := c.isAside() && (run.met[holderKilled] || !run.hadServerFault)
+		return isOfClients || slices.ContainsFunc(storeSituations(), func(s situation) bool { return run.met[s] })
+	}
+	for _, s := range []situation{otherFault, noFault} {
+		runs := c.only(func(run *cacheRun) bool { return !inColumn(run) && run.met[noFault] == (s == noFault) })
+		if cell, found := runs.damageCell(s); found {
+			r.add(c.Name, "Other runs showed this "+serverColumn(s).when+": "+cell.String()+".")
+		}
+	}
+}
+
+func (t *Table) cacheNotes(candidates []Candidate, columns []column) []string {
+	notes := []string{
+		`"Safe" means that the situation has occurred, and that nothing went wrong. "Stale reads" end by themselves. ` +
+			`"Stays stale" means that an old or deleted value remains until it expires or is written again. ` +
+			"An expiry is on time within " + tradeoff.Duration(onTime) + " of real time.",
+	}
+	if slices.ContainsFunc(candidates, Candidate.isAside) {
+		notes = append(notes, "A strategy of cache-aside adds to what goes wrong in its cache, so read the row of that store too. "+
+			"Its hit rate needs --opt mark-misses=true.")
+	}
+	for i, c := range columns {
+		if t.graded(i, untested) != nil {
+			notes = append(notes, `To test "`+c.heading+`", a run needs `+c.needs+".")
 		}
 	}
 	return notes
-}
-
-// graded returns the names of the rows with some grade in a column.
-func (t *Table) graded(column int, g Grade) []string {
-	return t.names(func(r Row) bool { return r.Cells[column].Grade == g })
-}
-
-func (t *Table) onStaleReads() string {
-	const condition = "If every read must be current: "
-	if current := t.graded(staleReads, safe); current != nil {
-		return condition + tradeoff.Names(current) + " served no stale data."
-	}
-	if t.graded(staleReads, untested) != nil {
-		return condition + "no cache here has shown that it prevents stale reads."
-	}
-	return condition + "every cache here served stale data."
-}
-
-func (t *Table) onCatchingUp() string {
-	const condition = "If data may be stale for a while: "
-	stays := func(r Row) bool { return r.Cells[staysStale].Grade == harmed || r.Cells[returns].Grade == harmed }
-	catchesUp := func(r Row) bool {
-		return r.Cells[staleReads].Grade == risky && r.Cells[staysStale].Grade == safe && !stays(r)
-	}
-	var clauses []string
-	if names := t.names(catchesUp); names != nil {
-		clauses = append(clauses, tradeoff.Names(names)+" caught up")
-	}
-	if names := t.names(stays); names != nil {
-		clauses = append(clauses, tradeoff.Names(names)+" kept old entries until the end")
-	}
-	if clauses == nil {
-		return condition + "no run has shown an entry that stays stale."
-	}
-	return condition + strings.Join(clauses, "; ") + "."
-}
-
-func (t *Table) onExpiry() string {
-	const condition = "If entries must expire on time: "
-	neverEarly, neverLate := t.graded(earlyExpiry, safe), t.graded(lateExpiry, safe)
-	exact := t.names(func(r Row) bool { return r.Cells[earlyExpiry].Grade == safe && r.Cells[lateExpiry].Grade == safe })
-	var clauses []string
-	add := func(names []string, what string) {
-		if names != nil {
-			clauses = append(clauses, tradeoff.Names(names)+" "+what)
-		}
-	}
-	inexact := func(names []string) []string {
-		rest := slices.DeleteFunc(names, func(name string) bool { return slices.Contains(exact, name) })
-		return append([]string(nil), rest...)
-	}
-	add(exact, "kept the time")
-	add(inexact(neverEarly), "never expired an entry early")
-	add(inexact(neverLate), "never expired an entry late")
-	if clauses == nil {
-		return condition + "no cache here has shown that it keeps the time."
-	}
-	return condition + strings.Join(clauses, "; ") + "."
 }

@@ -1,10 +1,11 @@
 // Package choice compares locks, and caches, by what happened to their users in a few situations. It computes the
-// table from the histories of runs, and derives three sentences of advice from that table.
+// table from the histories of runs, and derives a few sentences of advice from that table.
 //
 // A cell is green only if the history shows that its situation has occurred.
 package choice
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -49,6 +50,13 @@ func Observe(r tradeoff.Run, h *history.History) Run {
 	return run
 }
 
+func (r Run) losses() []loss {
+	if r.lock != nil {
+		return r.lock.losses
+	}
+	return r.cache.losses
+}
+
 // A Candidate is one lock or cache, with its runs in all situations.
 type Candidate struct {
 	Name string
@@ -64,18 +72,60 @@ func (c Candidate) measured() Candidate {
 // A Table compares some candidates.
 type Table struct {
 	Question string
-	// Answer has three sentences of the form "condition: advice".
+	// Answer has sentences of the form "condition: advice".
 	Answer []string
 	// Header names the rows, and then each of their cells.
 	Header []string
 	Rows   []Row
+	// Legend defines the columns.
+	Legend []Term
 	Notes  []string
+
+	// firstHalf is the number of columns, after the names, in the first of the table's Halves.
+	firstHalf int
+	// fields has the name in JSON of each column whose heading differs from it.
+	fields map[string]string
+}
+
+// A Term is a heading with its meaning.
+type Term struct{ Name, Meaning string }
+
+func (t *Table) addColumn(c column) {
+	t.Header = append(t.Header, c.heading)
+	t.Legend = append(t.Legend, Term{c.heading, c.meaning})
+	if c.field != "" {
+		t.fields[c.heading] = c.field
+	}
+}
+
+// Remarks returns the legend and the notes as sentences.
+func (t *Table) Remarks() (all []string) {
+	for _, term := range t.Legend {
+		all = append(all, term.Name+": "+term.Meaning)
+	}
+	return append(all, t.Notes...)
+}
+
+// Fields returns the cells of a row by their names in JSON.
+func (t *Table) Fields(r Row) map[string]string {
+	fields := map[string]string{}
+	maps.Copy(fields, r.totals)
+	for i, cell := range r.Cells {
+		heading := t.Header[i+1]
+		fields[cmp.Or(t.fields[heading], heading)] = cell.String()
+	}
+	return fields
 }
 
 // A Row is a candidate in a Table.
 type Row struct {
 	Name  string
 	Cells []Cell
+
+	// totals says what went wrong in all situations together, by the name in JSON.
+	totals map[string]string
+	// isDecided is set if the runs have shown anything about the candidate, good or bad.
+	isDecided bool
 }
 
 // A Cell is a short statement about a candidate.
@@ -91,6 +141,8 @@ type Cell struct {
 
 // String returns the text with its detail.
 func (c Cell) String() string { return strings.TrimSuffix(c.Text+", "+c.Detail, ", ") }
+
+func (c Cell) isDecided() bool { return c.Grade == safe || c.Grade == risky || c.Grade == harmed }
 
 // A Grade says how good a cell is. It is also its CSS class.
 type Grade string
@@ -120,8 +172,7 @@ func New(candidates []Candidate) *Table {
 	default:
 		return nil
 	}
-	decided := func(c Cell) bool { return c.Grade == safe || c.Grade == risky || c.Grade == harmed }
-	if t.names(func(r Row) bool { return slices.ContainsFunc(r.Cells, decided) }) == nil {
+	if t.names(func(r Row) bool { return r.isDecided }) == nil {
 		return nil
 	}
 	t.scaleBars()
@@ -169,6 +220,15 @@ func (t *Table) Texts() [][]string {
 	return rows
 }
 
+// Halves returns Texts as two narrower tables, which fit a terminal.
+func (t *Table) Halves() (first, second [][]string) {
+	for _, row := range t.Texts() {
+		first = append(first, row[:1+t.firstHalf])
+		second = append(second, slices.Concat(row[:1], row[1+t.firstHalf:]))
+	}
+	return first, second
+}
+
 // names returns the names of some rows.
 func (t *Table) names(keep func(Row) bool) (names []string) {
 	for _, r := range t.Rows {
@@ -177,6 +237,11 @@ func (t *Table) names(keep func(Row) bool) (names []string) {
 		}
 	}
 	return names
+}
+
+// graded returns the names of the rows with some grade in a column.
+func (t *Table) graded(column int, g Grade) []string {
+	return t.names(func(r Row) bool { return r.Cells[column].Grade == g })
 }
 
 // best returns the row with the lowest figure in a column, or with the highest one if sign is negative. It considers

@@ -80,7 +80,7 @@ func visits(client string, at float64, old, value int) string {
 func TestALockIsSafeOnlyIfItsSituationHasOccurred(t *testing.T) {
 	t.Parallel()
 	const cut, pause, partition = "2-8 client:cut clients", "2-8 pause:clients clients", "2-8 partition:leader n1"
-	const powerCut, kill = "2-3 disk:lose-unsynced n1+n2+n3", "2-3 kill n1"
+	const powerCut, kill, lost = "2-3 disk:lose-unsynced n1+n2+n3", "2-3 kill n1", "2-6 kill:leader n1"
 	holds, rival := takes("A", "", 1), visits("B", 6, 0, 2)
 	resumed := step("A", "update", 2, 8.1, `,"read":0,"wrote":1,"resumed_ns":8000000000`)
 	fenced := step("A", "update!", 2, 8.1, `,"read":0,"wrote":1,"resumed_ns":8000000000`)
@@ -122,7 +122,27 @@ func TestALockIsSafeOnlyIfItsSituationHasOccurred(t *testing.T) {
 			"safe",
 		},
 		{"a crash keeps the lock", crash, []string{powerCut, holds, wrote, takes("B", "!", 4), releases, visits("B", 6, 1, 2)}, "safe"},
-		{"a kill", crash, []string{kill, holds, wrote, takes("B", "!", 4), releases, visits("B", 6, 1, 2)}, "safe, power cuts not tested"},
+		{"a kill", serverRestart, []string{kill, holds, wrote, takes("B", "!", 4), releases, visits("B", 6, 1, 2)}, "safe, power cuts not tested"},
+		{"one kill is no crash of all", crash, []string{kill, holds, wrote, takes("B", "!", 4), releases, visits("B", 6, 1, 2)}, "not tested"},
+		{"a short kill loses no server", serverLost, []string{kill, holds, wrote, takes("B", "!", 4), releases, visits("B", 6, 1, 2)}, "not tested"},
+		{"a lost leader", serverLost, []string{lost, holds, wrote, takes("B", "!", 4), releases, visits("B", 7, 1, 2)}, "safe"},
+		{"it takes the lock along", serverLost, []string{lost, holds, wrote, visits("B", 4, 0, 2), releases}, "lost update, two holders"},
+		{
+			"a lost follower", serverLost,
+			[]string{"1-1.1 delay:leader n1", "2-6 kill n3", holds, wrote, takes("B", "!", 4), releases, visits("B", 7, 1, 2)},
+			"not tested",
+		},
+		{"one power cut", serverRestart, []string{"2-3 disk:lose-unsynced n1", holds, wrote, visits("B", 4, 0, 2), releases}, "lost update, two holders"},
+		{"a clock ends the lease", clockJump, []string{"2-3 clock:jump n1", holds, wrote, visits("B", 2.5, 0, 2), releases}, "lost update, two holders"},
+		{
+			"a jump that was not measured to be as long as a lease", clockJump,
+			[]string{"2-3 clock:jump n1", holds, wrote, takes("B", "!", 2.5), releases, visits("B", 6, 1, 2)},
+			"not tested",
+		},
+		{"the others refuse", situation(availableColumn), []string{lost, holds, takes("B", "!", 3.99)}, "yes, after 2 s"},
+		{"they never answer", situation(availableColumn), []string{lost, holds, takes("B", "?", 5.5)}, "no, not until it returns"},
+		{"only its own client tries", situation(availableColumn), []string{lost, takes("A", "?", 5.5)}, "not tested"},
+		{"the clients give up", situation(availableColumn), []string{lost, holds, takes("B", "?", 3)}, "not tested"},
 		{"a crash loses the lock", crash, []string{powerCut, holds, wrote, visits("B", 4, 0, 2), releases}, "lost update, two holders"},
 		{"the lease ends in the crash", crash, []string{powerCut, holds, wrote, releases, visits("B", 6, 1, 2)}, "not tested"},
 	} {
@@ -153,11 +173,14 @@ func TestTheTableOfLocksJoinsRunsAndAdvises(t *testing.T) {
 	for _, want := range []string{
 		"fenced lost none, but some situations were not tested", "every lock had two when the holder was paused",
 		"plain was the fastest to acquire, in 10 ms", "naive: The runs also showed two holders and a lost update without any fault",
-		`To test "crash"`,
+		`To test "all servers restart"`,
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("missing %q in:\n%s", want, text)
 		}
+	}
+	if fields := table.Fields(table.Rows[0]); fields["crash"] != "not tested" || fields["holder paused"] != "lost update, two holders" {
+		t.Errorf("the fields in JSON are %q", fields)
 	}
 	if New([]Candidate{{"calm", []Run{lockRunOf(t, visits("A", 1, 0, 1))}}}) != nil {
 		t.Error("a run without faults has a table of situations")
@@ -211,11 +234,78 @@ func TestACacheIsFineOnlyIfItsSituationHasOccurred(t *testing.T) {
 		{"a late expiry", lateExpiry, expiring + "7.01 n1 get k 1", "yes, by up to 2 s"},
 		{"it expires", lateExpiry, expiring + "5.1 n1 get k 1;" + gets(6, "null"), "no, wrong clocks not tested"},
 		{"nobody looks", lateExpiry, expiring + gets(3, "1"), "not tested"},
-		{"failed reads are no hits", hitRateColumn, first + "2 n1 get k 1; 3 n1 get! k null", "50 %"},
 	} {
-		table := cacheTable([]Candidate{{"cache", []Run{cacheRunOf(t, c.text)}}})
+		table := damageTable([]Candidate{{"cache", []Run{cacheRunOf(t, c.text)}}})
 		if cell := table.Rows[0].Cells[c.column]; cell.String() != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, cell, c.want)
+		}
+	}
+}
+
+func TestACacheHasACellForEachSituation(t *testing.T) {
+	t.Parallel()
+	const lost, restart, powerCut = "2-6 kill:leader n1;", "2.5-3.5 disk:lose-unsynced n1;", "2.5-3.5 disk:lose-unsynced n1+n2+n3;"
+	const clock, pause = "2-5 clock:jump n1;", "2-6 pause n2;"
+	first, second, expiring := sets(1, 1, 0), "3-3.01 n2 set k {\"v\":2,\"ttl_ns\":0};", sets(1, 1, 4)
+	for _, c := range []struct{ name, text, column, want string }{
+		{"a fail-over undoes a set", lost + first + second + "7 n3 get k 1", "one server lost", "stays stale"},
+		{"that says nothing about restarts", lost + first + second + "7 n3 get k 1", "one server restarts", "not tested"},
+		{"the set survives", lost + first + second + "7 n3 get k 2", "one server lost", "safe, expiry not tested"},
+		{"no write meets the fault", lost + first + "7 n3 get k 1", "one server lost", "not tested"},
+		{"a restart undoes a set", restart + first + second + "7 n3 get k 1", "one server restarts", "stays stale"},
+		{
+			"the server lacks its own write, until the next one", restart + first + sets(2, 2, 0) + "4 n1 get k 1;" + sets(5, 3, 0) + "6 n1 get k 3",
+			"one server restarts", "stays stale",
+		},
+		{
+			"a follower is only behind", restart + first + sets(2, 2, 0) + "4.01 n2 get k 1; 6 n2 get k 2",
+			"one server restarts", "stale reads, up to 2 s old",
+		},
+		{"a power cut loses an entry", powerCut + expiring + "2 n1 get k 1; 4 n1 get k null", "all servers restart", "lost entries, by up to 1 s"},
+		{"a clock expires it", clock + expiring + "1.5 n1 get k 1; 3 n1 get k null", "clock jumps", "early expiry, by up to 2 s"},
+		{"it keeps its time", clock + expiring + gets(3, "1") + gets(6, "null"), "clock jumps", "safe"},
+		{"the others take a set", lost + first + second, availableHeading, "yes, after 1 s"},
+		{"they only answer reads", lost + first + "3 n2 get k 1; 5.5-5.6 n2 delete! k null", availableHeading, "no, not until it returns"},
+		{"failed reads are no hits", first + "2 n1 get k 1; 3 n1 get! k null", "hit rate", "50 %"},
+		{"JSON has the total", lost + first + second + "7 n3 get k 1", "entries that stay stale", "yes"},
+	} {
+		table := cacheTable([]Candidate{{"cache", []Run{cacheRunOf(t, c.text)}}})
+		if got := table.Fields(table.Rows[0])[c.column]; got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+	table := New([]Candidate{{"cache", []Run{cacheRunOf(t, pause+first+second+"7 n3 get k 1")}}})
+	if notes := strings.Join(table.Notes, " "); !strings.Contains(notes, "under another fault: stays stale") {
+		t.Errorf("the damage of a fault without a column is hidden: %s", notes)
+	}
+}
+
+func TestATimeToLiveBoundsTheDamageOfADeadClient(t *testing.T) {
+	t.Parallel()
+	const dies = "1 n1 write k 1; 2-2.1 client:kill clients;"
+	for text, want := range map[string]string{
+		dies + "1.9-2 n1 write? k 2; 3 n2 load k 2; 4 n2 read k 1":                               "stays stale",
+		dies + "1.9-2 n1 write? k 2; 3 n2 load k 2; 4 n2 read k 1; 5 n2 load k 2; 6 n2 read k 2": "stale reads, up to 2 s old",
+		dies + "1.9-2 n1 write? k 2; 3 n2 load k 2; 4 n2 read k 2":                               "safe",
+		dies + "1.9-2 n1 write? k 2; 3 n2 load k 1; 4 n2 read k 1":                               "not tested",
+	} {
+		run := observed(t, AsideWorkload, text, cachedstores.New(cachedstores.Options{}), func(*history.Event) {})
+		if got := (Candidate{"cache", []Run{run}}).deathCell().String(); got != want {
+			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestAValueThatExpiresInTimeDoesNotStayStale(t *testing.T) {
+	t.Parallel()
+	h, _ := timeline.Parse(t, "1 n1 write k 1; 2 n1 write k 2; 5 n1 read k 1")
+	for ttl, want := range map[string]int{"": 1, "1s": 1, "4s": 0} {
+		r := rundir.Results{Options: map[string]string{"entry-ttl": ttl}}
+		if err := r.Add(cachedstores.New(cachedstores.Options{}).Check(t.Context(), h)); err != nil {
+			t.Fatal(err)
+		}
+		if got := observeAside(h, &r).tallies; got[staysStale].found != want || got[staleReads].found == 0 {
+			t.Errorf("entry-ttl=%s: got %+v", ttl, got)
 		}
 	}
 }
@@ -235,13 +325,16 @@ func TestAStrategyNeedsBothRaces(t *testing.T) {
 		{"one", []Run{run(writers)}},
 		{"stale", []Run{run(fill + "6 n1 read k 1")}},
 	})
-	want := [][]string{
-		{"both", "no", "no", "–", "–", "–", "50 %"},
-		{"one", "not tested", "not tested", "–", "–", "–", "–"},
-		{"stale", "yes, up to 2 s old", "yes", "–", "–", "–", "50 %"},
-	}
-	if got := table.Texts()[1:]; !slices.EqualFunc(got, want, slices.Equal) {
-		t.Errorf("got %q, want %q", got, want)
+	for i, want := range [][]string{
+		{"safe", "no", "no", "–", "50 %"},
+		{"not tested", "not tested", "not tested", "–", "–"},
+		{"stays stale", "yes, up to 2 s old", "yes", "–", "50 %"},
+	} {
+		f := table.Fields(table.Rows[i])
+		got := []string{f["clients race"], f["stale reads"], f["entries that stay stale"], f["late expiry"], f["hit rate"]}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", table.Rows[i].Name, got, want)
+		}
 	}
 	if answer := strings.Join(table.Answer, " "); !strings.Contains(answer, "both served no stale data") || !strings.Contains(answer, "stale kept old entries") {
 		t.Error(answer)
@@ -280,7 +373,7 @@ func TestChangesAgreeWithAScan(t *testing.T) {
 
 func TestNamesStayText(t *testing.T) {
 	t.Parallel()
-	run := cacheRunOf(t, sets(1, 1, 0)+sets(3, 2, 0)+"5 n2 get k 1")
+	run := cacheRunOf(t, "2-6 kill:leader n3;"+sets(1, 1, 0)+sets(3, 2, 0)+"5 n2 get k 1")
 	page, err := New([]Candidate{{"<script>", []Run{run}}}).HTML()
 	if err != nil || strings.Contains(string(page), "<script>") || !strings.Contains(string(page), `href="run.html#objects"`) {
 		t.Errorf("%v: %s", err, page)

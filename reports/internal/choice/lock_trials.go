@@ -1,7 +1,6 @@
 package choice
 
 import (
-	"cmp"
 	"encoding/json"
 	"slices"
 	"time"
@@ -14,65 +13,6 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// A situation is a kind of fault. The first four are the columns of the table.
-type situation int
-
-const (
-	leaderCutOff situation = iota
-	holderCutOff
-	holderPaused
-	crash
-	holderKilled
-	otherFault
-	noFault
-	situations
-
-	lockColumns = crash + 1
-)
-
-// A trial is a period in which a lock was in one situation.
-type trial struct {
-	faults.Span
-
-	kind situation
-	// leader is the node that was cut off, for leaderCutOff.
-	leader string
-}
-
-// trialsOf returns the trials of a run, in the order of their starts. The nodes' states say when a leader was cut off,
-// whichever faults have done that.
-func trialsOf(nodes *nodestates.Timeline) (all []trial) {
-	for _, s := range nodes.Faults {
-		if !s.TookEffect || s.Background {
-			continue
-		}
-		t := trial{Span: s, kind: situationOf(s)}
-		if s.Traits().Has(traits.Cuts) {
-			during := nodestates.Period{From: s.Start, To: s.Reverting()}
-			for _, p := range nodes.Periods(during, (*nodestates.State).IsLeaderCutOff) {
-				t.kind, t.leader = leaderCutOff, cmp.Or(t.leader, nodes.LeaderAt(p.From))
-			}
-		}
-		all = append(all, t)
-	}
-	return all
-}
-
-// situationOf returns the situation of a fault that does not cut off the leader.
-func situationOf(s faults.Span) situation {
-	switch does := s.Traits(); {
-	case does.Has(traits.CutsClient) && !does.Has(traits.Silences): // otherwise the holder may go to another node
-		return holderCutOff
-	case does.Has(traits.PausesClient):
-		return holderPaused
-	case does.Has(traits.KillsClient):
-		return holderKilled
-	case does.Has(traits.Crash):
-		return crash
-	}
-	return otherFault
-}
-
 // An outcome is what happened to a lock in one situation.
 type outcome struct {
 	twoHolders, lostUpdate bool
@@ -80,6 +20,8 @@ type outcome struct {
 	// updatesRead if a lost update would then have shown.
 	injected, occurred, updatesRead bool
 	powerCut                        bool
+	// repeatsToken is set if a holder got no higher fencing token than an earlier one.
+	repeatsToken bool
 }
 
 func (o outcome) harmless() bool { return !o.twoHolders && !o.lostUpdate }
@@ -87,14 +29,13 @@ func (o outcome) harmless() bool { return !o.twoHolders && !o.lostUpdate }
 // lockRun is what one run shows about a lock.
 type lockRun struct {
 	outcomes [situations]outcome
+	isFenced bool
+	losses   []loss
 	// freed has the times until another client got the lock of a holder that was cut off or killed.
 	freed []time.Duration
 	// acquiring has the latencies of successful acquires while no fault was active.
 	acquiring []time.Duration
 }
-
-// maxFaults limits the work for a long run, since each fault needs a pass over the requests.
-const maxFaults = 200
 
 // observeLock returns nil if no checker has judged the lock.
 func observeLock(h *history.History, r *rundir.Results) *lockRun {
@@ -110,6 +51,7 @@ func observeLock(h *history.History, r *rundir.Results) *lockRun {
 	for _, t := range trials {
 		run.try(l, t)
 	}
+	run.losses = lossesOf(h, l.nodes, trials, locks.Acquire)
 	for _, x := range l.holds {
 		from, to := h.Invoke(x.acquire), h.Done(x.acquire)
 		if !slices.ContainsFunc(trials, func(t trial) bool { return t.Start < to && from < t.End }) {
@@ -123,6 +65,7 @@ func observeLock(h *history.History, r *rundir.Results) *lockRun {
 func (run *lockRun) blame(trials []trial, lease time.Duration, check rundir.Check) {
 	var detail locks.Detail
 	_ = json.Unmarshal(check.Detail, &detail) // without it, the figures count against every fault
+	run.isFenced = detail.Promise == locks.FencedData
 	for _, o := range detail.Overlaps {
 		for _, s := range suspects(trials, lease, o.Start) {
 			run.outcomes[s].twoHolders = true
@@ -139,26 +82,33 @@ func (run *lockRun) blame(trials []trial, lease time.Duration, check rundir.Chec
 		o := &run.outcomes[t.kind]
 		o.twoHolders = o.twoHolders || int(figures["overlaps"]) > len(detail.Overlaps)
 		o.lostUpdate = o.lostUpdate || int(figures["lost_updates"]) > len(detail.Losses)
+		o.repeatsToken = o.repeatsToken || figures["fence_regressions"] > 0 && t.kind.isOfServers()
 	}
 }
 
-// suspects returns the situations that can have done some harm: that of each fault which was in effect until a lease
-// before, and that of the latest fault which can do more than slow a lock down.
+// suspects returns the situations that can have done some harm: those of each fault which was in effect until a lease
+// before, and those of the latest fault which can do more than slow a lock down.
 func suspects(trials []trial, lease, at time.Duration) (all []situation) {
-	latest := noFault
+	latest, latestID := []situation{noFault}, ""
 	for _, t := range trials {
-		isMild := t.Traits().Has(traits.Slows)
-		if t.Start <= at && (!isMild || latest == noFault) {
-			latest = t.kind
+		if t.Start > at {
+			break
 		}
-		if t.Start <= at && at <= t.End+lease && t.kind != otherFault {
+		isMild := t.Traits().Has(traits.Slows)
+		switch {
+		case latest[0] != noFault && t.ID == latestID:
+			latest = append(latest, t.kind)
+		case latest[0] == noFault || !isMild:
+			latest, latestID = []situation{t.kind}, t.ID
+		}
+		if at <= t.End+lease && t.kind != otherFault {
 			all = append(all, t.kind)
 		}
 	}
-	if all != nil && latest == otherFault {
+	if all != nil && latest[0] == otherFault {
 		return all
 	}
-	return append(all, latest)
+	return append(all, latest...)
 }
 
 // try notes whether a fault has put the lock to the test.
@@ -168,13 +118,15 @@ func (run *lockRun) try(l *lockHistory, t trial) {
 	switch kind {
 	case leaderCutOff:
 		occurred = l.wantedOnBothSides(t)
-	case crash:
+	case serverLost, serverRestart, crash:
 		occurred = l.heldAcross(s)
+	case clockJump:
+		occurred = jumpOf(s) >= l.longestLease() && l.heldAcross(s)
 	case holderPaused:
-		_, occurred = l.takeovers(s)
+		_, occurred = l.takeovers(t)
 	case holderCutOff, holderKilled:
 		var freed []time.Duration
-		freed, occurred = l.takeovers(s)
+		freed, occurred = l.takeovers(t)
 		run.freed = append(run.freed, freed...)
 	default:
 	}
@@ -209,8 +161,8 @@ func (l *lockHistory) wantedOnBothSides(t trial) bool {
 	})
 }
 
-// heldAcross reports whether a client held a lock at a crash, and the servers then answered another client in time to
-// grant that lock a second time. A holder that has noticed the crash is safe however late they answer.
+// heldAcross reports whether a client held a lock at a fault of the servers, and the servers then answered another client in time to
+// grant that lock a second time. A holder that has noticed the fault is safe however late they answer.
 func (l *lockHistory) heldAcross(s faults.Span) bool {
 	back := s.Start
 	if s.Outage {
@@ -227,9 +179,9 @@ func (l *lockHistory) heldAcross(s faults.Span) bool {
 
 // takeovers reports whether another client got the lock of a holder that the fault had stopped, or was still refused
 // after that holder's lease. It also returns how long each such lock stayed taken.
-func (l *lockHistory) takeovers(s faults.Span) (freed []time.Duration, occurred bool) {
+func (l *lockHistory) takeovers(s trial) (freed []time.Duration, occurred bool) {
 	end := s.End
-	if situationOf(s) == holderKilled {
+	if s.kind == holderKilled {
 		end = history.Forever // the fault ends when another program has started, long before the lease does
 	}
 	for _, r := range l.requests {
@@ -255,7 +207,7 @@ func (l *lockHistory) takeovers(s faults.Span) (freed []time.Duration, occurred 
 func (l *lockHistory) updatesRead(s faults.Span, kind situation) bool {
 	unknown := func(op int) bool { return l.Type(op) == history.Info && l.Done(op) >= s.Start && l.Invoke(op) <= s.End }
 	earliest := s.Start
-	if kind == leaderCutOff || kind == crash || slices.ContainsFunc(l.updates, unknown) {
+	if kind.isOfServers() || slices.ContainsFunc(l.updates, unknown) {
 		earliest = s.Reverting()
 	}
 	return slices.ContainsFunc(l.updates, func(op int) bool { return l.Type(op) == history.OK && l.Invoke(op) >= earliest })

@@ -1,8 +1,8 @@
 package choice
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/locks"
@@ -10,36 +10,41 @@ import (
 	"github.com/faultline-dev/faultline/reports/internal/tradeoff"
 )
 
-// The words of a situation: the name of its column, a clause for sentences, and what a run must show to test it.
-type situationWords struct{ column, when, needs string }
-
-func (s situation) words() situationWords {
-	return map[situation]situationWords{
-		leaderCutOff: {
-			"leader cut off", "when the leader was cut off",
-			"a partition that cuts off the leader, with requests for a lock on both sides until after the fail-over",
-		},
-		holderCutOff: {
-			"holder cut off", "when the holder was cut off",
-			"client:cut or request:cut-client for longer than the lease, and another client",
-		},
-		holderPaused: {
-			"holder paused", "when the holder was paused",
-			"pause:clients or request:pause-client for longer than the lease, and another client",
-		},
-		crash: {
-			"crash", "when servers crashed",
-			"a kill or a power cut while a lock is held, and an answer to another client before that hold ends",
-		},
-		holderKilled: {when: "when the holder was killed"},
-		otherFault:   {when: "under another fault"},
-		noFault:      {when: "without any fault"},
-	}[s]
+// lockColumn describes a situation of a lock.
+func lockColumn(s situation) column {
+	const held = " while a lock is held, and an answer to another client before that hold ends"
+	c := serverColumn(s)
+	switch s {
+	case leaderCutOff:
+		c.needs += ", with requests for a lock on both sides until after the fail-over"
+	case serverLost, serverRestart, crash:
+		c.needs += held
+	case clockJump:
+		c.needs += " by a whole lease" + held
+	case holderCutOff:
+		return column{
+			heading: "holder cut off", when: "when the holder was cut off",
+			meaning: "The holder's network fails for longer than its lease. A write that it has already sent arrives afterwards.",
+			needs:   "client:cut or request:cut-client for longer than the lease, and another client",
+		}
+	case holderPaused:
+		return column{
+			heading: "holder paused", when: "when the holder was paused",
+			meaning: "The holder stops for longer than its lease, as in a garbage collection, and then goes on.",
+			needs:   "pause:clients or request:pause-client for longer than the lease, and another client",
+		}
+	case holderKilled:
+		return column{when: "when the holder was killed"}
+	default:
+	}
+	return c
 }
 
 // The columns that follow the situations.
 const (
-	freedColumn = int(lockColumns) + iota
+	availableColumn = int(lockColumns) + iota
+	tokenColumn
+	freedColumn
 	acquireColumn
 )
 
@@ -47,36 +52,81 @@ const (
 const (
 	twoHolders = "two holders"
 	lostUpdate = "lost update"
+	noToken    = "none"
 )
 
 func lockTable(candidates []Candidate) *Table {
-	t := &Table{Question: "Which lock should I use?", Header: []string{"lock"}}
+	t := &Table{Question: "Which lock should I use?", Header: []string{"lock"}, fields: map[string]string{}, firstHalf: int(lockColumns)}
 	for s := range lockColumns {
-		t.Header = append(t.Header, s.words().column)
+		t.addColumn(lockColumn(s))
 	}
-	t.Header = append(t.Header, "dead holder's lock is free after", "time to acquire")
+	t.addColumn(column{heading: availableHeading, meaning: "The other servers answer requests for the lock while that one is lost."})
+	t.addColumn(column{
+		heading: "fencing token",
+		meaning: "Each holder gets a higher number than the one before, and the guarded data refuse a write with an older number.",
+	})
+	t.addColumn(column{heading: "dead holder's lock is free after", meaning: "This is about the length of the lease. Times are medians."})
+	t.Header = append(t.Header, "time to acquire")
 	var said remarks
 	advice := lockAdvice{Table: t, outcomes: map[string][situations]outcome{}}
 	for _, c := range candidates {
-		said.addRest(c, locks.DoubleHold, locks.LostUpdate)
+		said.addRest(c, locks.DoubleHold, locks.LostUpdate, locks.FenceRegression)
 		c = c.measured()
-		row, all := Row{Name: c.Name}, c.outcomes()
-		for s := range lockColumns {
-			row.Cells = append(row.Cells, c.lockCell(s, all[s]))
-		}
-		row.Cells = append(row.Cells,
-			c.timeCell(func(r *lockRun) []time.Duration { return r.freed }),
-			c.timeCell(func(r *lockRun) []time.Duration { return r.acquiring }))
-		for s := lockColumns; s < situations; s++ {
-			if !all[s].harmless() {
-				said.add(c.Name, "The runs also showed "+all[s].harm()+" "+s.words().when+".")
-			}
-		}
-		t.Rows, advice.outcomes[c.Name] = append(t.Rows, row), all
+		all := c.outcomes()
+		said.addAboutLock(c, all)
+		t.Rows, advice.outcomes[c.Name] = append(t.Rows, c.lockRow(all)), all
 	}
-	t.Answer = []string{advice.onUpdates(), advice.onHolders(), advice.onSpeed()}
+	t.Answer = []string{advice.onUpdates(), advice.onHolders(), t.onAvailability(availableColumn), advice.onSpeed()}
 	t.Notes = slices.Concat(t.lockNotes(candidates), said.notes())
 	return t
+}
+
+func (c Candidate) lockRow(all [situations]outcome) Row {
+	row := Row{Name: c.Name}
+	for s := range lockColumns {
+		row.Cells = append(row.Cells, c.lockCell(s, all[s]))
+	}
+	token := Cell{Text: noToken}
+	if c.isFenced() {
+		token.Text = "checked"
+	}
+	row.Cells = append(row.Cells, c.availableCell(), token,
+		c.timeCell(func(r *lockRun) []time.Duration { return r.freed }),
+		c.timeCell(func(r *lockRun) []time.Duration { return r.acquiring }))
+	row.isDecided = slices.ContainsFunc(row.Cells, Cell.isDecided)
+	return row
+}
+
+func (c Candidate) isFenced() bool {
+	return len(c.Runs) > 0 && !slices.ContainsFunc(c.Runs, func(r Run) bool { return !r.lock.isFenced })
+}
+
+// keepsDataInside reports whether a built-in client has kept the guarded data in the lock service.
+func (c Candidate) keepsDataInside() bool {
+	return slices.ContainsFunc(c.Runs, func(r Run) bool {
+		data := cmp.Or(r.Options["data"], r.Options[lockWorkload+":data"], "inside")
+		return r.Client == "" && r.Settings["recipe"] != "" && data == "inside"
+	})
+}
+
+// addAboutLock adds what the cells of a lock do not show.
+func (r *remarks) addAboutLock(c Candidate, all [situations]outcome) {
+	var repeating []string
+	for s := range situations {
+		if s >= lockColumns && !all[s].harmless() {
+			r.add(c.Name, "The runs also showed "+all[s].harm()+" "+lockColumn(s).when+".")
+		}
+		if all[s].repeatsToken {
+			repeating = append(repeating, lockColumn(s).when)
+		}
+	}
+	if repeating != nil {
+		r.add(c.Name, "The fencing token did not survive: a new holder got an old number "+phrase.List(repeating)+".")
+	}
+	if c.keepsDataInside() {
+		r.add(c.Name, "The guarded data were inside the lock service, where a write can fail together with its lock. "+
+			"So a cell can look better than it would for your database. --opt data=outside tests that.")
+	}
 }
 
 // outcomes returns the worst of all runs in each situation.
@@ -88,6 +138,7 @@ func (c Candidate) outcomes() (all [situations]outcome) {
 				twoHolders: sum.twoHolders || o.twoHolders, lostUpdate: sum.lostUpdate || o.lostUpdate,
 				injected: sum.injected || o.injected, occurred: sum.occurred || o.occurred,
 				updatesRead: sum.updatesRead || o.updatesRead, powerCut: sum.powerCut || o.powerCut,
+				repeatsToken: sum.repeatsToken || o.repeatsToken,
 			}
 		}
 	}
@@ -103,12 +154,6 @@ func (o outcome) harm() string {
 		return "a " + lostUpdate
 	}
 	return twoHolders + " and a " + lostUpdate
-}
-
-// leaderless reports whether the servers have no leader that could be cut off from others.
-func (c Candidate) leaderless() bool {
-	led := func(r Run) bool { return r.Nodes > 1 && r.Settings["mode"] != "independent" }
-	return len(c.Runs) > 0 && !slices.ContainsFunc(c.Runs, led)
 }
 
 func (c Candidate) lockCell(s situation, o outcome) Cell {
@@ -136,7 +181,7 @@ func (c Candidate) lockCell(s situation, o outcome) Cell {
 		return cell
 	case o.updatesRead:
 		cell := Cell{Text: "safe", Grade: safe, Link: link(func(o outcome) bool { return o.updatesRead })}
-		if s == crash && !o.powerCut {
+		if (s == crash || s == serverRestart) && !o.powerCut {
 			cell.Detail = "power cuts not tested"
 		}
 		return cell
@@ -144,7 +189,7 @@ func (c Candidate) lockCell(s situation, o outcome) Cell {
 		page := link(func(o outcome) bool { return o.occurred })
 		return Cell{Text: "one holder", Detail: "updates not tested", Grade: untested, Link: page}
 	case s == leaderCutOff && c.leaderless():
-		return Cell{Text: "no leader", Grade: irrelevant}
+		return Cell{Text: "does not apply", Grade: irrelevant}
 	}
 	cell := notTested()
 	if o.injected {
@@ -171,99 +216,14 @@ func (c Candidate) timeCell(of func(*lockRun) []time.Duration) Cell {
 
 func (t *Table) lockNotes(candidates []Candidate) []string {
 	notes := []string{`"Safe" means that the situation has occurred, and that there was one holder at a time and no lost update. ` +
-		"The times are medians. A dead holder's lock stays taken for about its lease."}
+		"An update is lost if two holders have replaced the same value."}
 	for s := range lockColumns {
-		if t.names(func(r Row) bool { return r.Cells[s].Grade == untested }) != nil {
-			notes = append(notes, `To test "`+s.words().column+`", a run needs `+s.words().needs+", and an update afterwards.")
+		if t.graded(int(s), untested) != nil {
+			notes = append(notes, `To test "`+lockColumn(s).heading+`", a run needs `+lockColumn(s).needs+". An update must follow.")
 		}
 	}
 	if anyRun(candidates, func(r Run) bool { return r.Overloaded() }) {
 		notes = append(notes, "The machine was overloaded in some runs. Their times do not count.")
 	}
 	return notes
-}
-
-// lockAdvice derives sentences from a table of locks.
-type lockAdvice struct {
-	*Table
-
-	outcomes map[string][situations]outcome // by the name of a row
-}
-
-// had reports whether something happened to a lock in any situation.
-func (a lockAdvice) had(r Row, what func(outcome) bool) bool {
-	all := a.outcomes[r.Name]
-	return slices.ContainsFunc(all[:], what)
-}
-
-// keepsUpdates reports whether a lock was in all situations, and has never lost an update.
-func (a lockAdvice) keepsUpdates(r Row) bool {
-	for s := range lockColumns {
-		if r.Cells[s].Grade != irrelevant && !a.outcomes[r.Name][s].updatesRead {
-			return false
-		}
-	}
-	return !a.losesUpdates(r)
-}
-
-func (a lockAdvice) losesUpdates(r Row) bool {
-	return a.had(r, func(o outcome) bool { return o.lostUpdate })
-}
-
-func (a lockAdvice) onUpdates() string {
-	const condition = "If no update may be lost: "
-	if keeping := a.names(a.keepsUpdates); keeping != nil {
-		return condition + tradeoff.Names(keeping) + " lost none in any situation."
-	}
-	if open := a.names(func(r Row) bool { return !a.losesUpdates(r) }); open != nil {
-		return condition + tradeoff.Names(open) + " lost none, but some situations were not tested."
-	}
-	return condition + "every lock here lost one, so let the data refuse a former holder."
-}
-
-func (a lockAdvice) onHolders() string {
-	const condition = "If two holders do harm: "
-	var always []string // the situations in which every lock had two holders
-	var rest []situation
-	for s := range lockColumns {
-		if a.names(func(r Row) bool { return !a.outcomes[r.Name][s].twoHolders }) == nil {
-			always = append(always, s.words().when)
-		} else {
-			rest = append(rest, s)
-		}
-	}
-	single := a.names(func(r Row) bool {
-		all := a.outcomes[r.Name]
-		doubled := slices.ContainsFunc(rest, func(s situation) bool { return all[s].twoHolders })
-		tested := slices.ContainsFunc(rest, func(s situation) bool { return all[s].occurred })
-		return tested && !doubled && !all[noFault].twoHolders
-	})
-	var clauses []string
-	if always != nil {
-		clauses = append(clauses, "every lock had two "+phrase.List(always))
-	}
-	switch {
-	case single != nil && always != nil:
-		clauses = append(clauses, tradeoff.Names(single)+" had one in the other tested situations")
-	case single != nil:
-		clauses = append(clauses, tradeoff.Names(single)+" had one in all tested situations")
-	case always == nil:
-		clauses = append(clauses, "no lock here has shown that it prevents them")
-	}
-	return condition + strings.Join(clauses, "; ") + "."
-}
-
-func (a lockAdvice) onSpeed() string {
-	const condition = "If speed matters: "
-	works := func(r Row) bool { return a.outcomes[r.Name][noFault].harmless() }
-	fastest, measured := a.best(acquireColumn, 1, works)
-	if !measured {
-		return condition + "repeat the runs on an idle machine, since these have no times."
-	}
-	sentence := tradeoff.Names([]string{fastest.Name}) + " was the fastest to acquire, in " + fastest.Cells[acquireColumn].Text
-	keeping, found := a.best(acquireColumn, 1, a.keepsUpdates)
-	if found && keeping.Name != fastest.Name {
-		sentence += "; " + tradeoff.Names([]string{keeping.Name}) + " took " + keeping.Cells[acquireColumn].Text + " and lost no update"
-	}
-	return condition + sentence + "."
 }
