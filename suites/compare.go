@@ -31,7 +31,7 @@ func (m Summary) comparison() reports.Comparison {
 			groups = append(groups, g)
 		}
 	}
-	c := reports.Compare(groups)
+	c := reports.Compare(groups).WithRemarks(m.Suite.notes)
 	c.Notes, c.Cases = append([]string{m.note()}, m.Suite.Warnings...), casesFile
 	return c
 }

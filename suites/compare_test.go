@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -100,11 +101,21 @@ func TestOverloadedRunsAreRepeated(t *testing.T) {
 // TestLocksAndCachesAreFair checks that the rows of one workload meet the same situations.
 func TestLocksAndCachesAreFair(t *testing.T) {
 	t.Parallel()
+	// These cases must name their server, or add a step that brings about the lock's worst moment. The suite says why.
+	aimed := []string{
+		"Redis, one server: one server lost", "Redis, one server: clock jumps",
+		"Redis, Sentinel: one server lost", "Redis, Sentinel, fenced: one server lost", "Redis, Sentinel, fenced: leader cut off",
+		"Redis, Redlock: one server lost", "Redis, Redlock: one server restarts", "Redis, Redlock: clock jumps",
+	}
 	for name, want := range map[string]map[string]int{
-		"locks": {"leader cut off": 8, "holder cut off": 10, "holder paused": 10, "crash": 10}, // two locks have no leader
+		"locks": {
+			"leader cut off": 10, "holder cut off": 12, "holder paused": 12, // two locks have no leader
+			"one server lost": 12, "one server restarts": 11, "crash": 12, "clock jumps": 12, // one has only one server
+		},
 		"caches": {
 			"partitions": 5, "wrong clocks": 5, "set in a fail-over": 5, "delete in a fail-over": 5,
-			"late fill": 3, "two writers": 3, "no faults": 3,
+			"one server lost": 5, "one server restarts": 5, "crash": 5,
+			"late fill": 5, "two writers": 5, "no faults": 5, "client dies": 5,
 		},
 	} {
 		s, err := Open(name)
@@ -115,7 +126,7 @@ func TestLocksAndCachesAreFair(t *testing.T) {
 		for _, c := range s.Cases {
 			_, situation, _ := strings.Cut(c.Name, ": ")
 			rows[situation]++
-			if c.Test.System == "zookeeper" && situation == "crash" { // its trigger names another request
+			if slices.Contains(aimed, c.Name) {
 				continue
 			}
 			if plan, seen := plans[situation]; seen && plan != c.Test.Plan {
@@ -126,5 +137,18 @@ func TestLocksAndCachesAreFair(t *testing.T) {
 		if !maps.Equal(rows, want) {
 			t.Errorf("%s has %v", name, rows)
 		}
+	}
+}
+
+func TestASuiteCanAskForParallelRunsAndNotes(t *testing.T) {
+	t.Parallel()
+	const runs = "name: s\nruns: [{name: a, on: sim}]\n"
+	s, err := Read(strings.NewReader(runs+"parallel: 3\nnotes: [Leases last 4 s.]\n"), "s.yaml")
+	if err != nil || s.Parallel() != 3 || !slices.Equal(s.notes, []string{"Leases last 4 s."}) {
+		t.Errorf("got %d runs at a time, the notes %q and the error %v", s.Parallel(), s.notes, err)
+	}
+	_, err = Read(strings.NewReader(runs+"parallel: 0\n"), "s.yaml")
+	if err == nil || !strings.Contains(err.Error(), "s.yaml:3:11: parallel is") {
+		t.Errorf("got %v", err)
 	}
 }

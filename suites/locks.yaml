@@ -1,10 +1,20 @@
 name: locks
-description: Clients compete for one lock with a lease of 4 s, and update the data that it guards. Each cell comes from runs with one fault.
+description: Clients compete for one lock, and update the data that it guards. These data are outside the lock service, as rows in your database would be. Each cell comes from runs in one situation.
 compare: true
+parallel: 3 # the runs mostly wait for leases to end
+notes:
+  - >-
+    Leases and ZooKeeper's sessions last 4 s in the first three columns, and 8 s in the next four, where a holder works for 4 s without looking at its lock.
+    "Safe" depends on that: a holder that works for longer than its lease, or ignores that its session is lost, is like a paused one.
+  - >-
+    Redis syncs its log once a second (appendfsync everysec). With always, a restart forgets no lock and no token, but a fail-over still can.
+  - >-
+    Each lock meets a situation at its worst moment. With Sentinel, the lost primary has not yet sent the lock to its replicas.
+    With Redlock, the holder has reached only two of the three servers, and the fault hits one of these.
 defaults:
   on: docker
   workload: lock
-  opts: {ttl: 4s, hold: 400ms} # ZooKeeper's sessions last 4 s too
+  opts: {ttl: 4s, hold: 400ms, data: outside} # ZooKeeper's sessions last 4 s too
   expect: any
 
 x-situations:
@@ -12,6 +22,7 @@ x-situations:
   - &leader
     keys: 1
     concurrency: 6
+    opts.work: 100ms # two holders lose an update only if their work overlaps
     plan: '{time: 14s, steps: [{fault: partition:leader, at: 2s, for: 11s}]}'
   # A holder has checked its lock, and sends its write. That write arrives when another client has come and gone.
   # The long timeout lets the holder learn its outcome.
@@ -23,66 +34,169 @@ x-situations:
   # A holder has checked its lock, and stops before its write until another client has written.
   - &pause
     plan: '{scenario: free, steps: [{fault: request:pause-client, when: {holder: true}, until: {rival: holds}, for: 12s}]}'
-  # All servers lose power as soon as the holder's write has succeeded. The lease outlasts their restart.
-  - &crash
+
+  # The other faults hit the servers when a holder has read the data. Its work outlasts a restart or a fail-over, and
+  # ends well within its lease. So an update is lost only if the servers give that lock to another client too early.
+  - &working
     opts.ttl: 8s
+    opts.work: 4s
     opts.timeout: 10s
-    plan: '{scenario: free, steps: [{fault: disk:lose-unsynced, when: {reply: "*", op: update, count: 2}, for: 100ms, opts: {"on": all}}]}'
-  # ZooKeeper's holder needs more requests. It stops at once when its connection ends, so its session can stay short.
-  - &zk-crash
+  - &zk-long
+    opts.session: 8s
     opts.first-start: false # ZooKeeper does not sync its first snapshot: docs/findings.md
-    opts.timeout: 10s
-    plan: '{scenario: free, steps: [{fault: disk:lose-unsynced, when: {reply: create, op: update}, for: 100ms, opts: {"on": all}}]}'
+  # Each node has a client here, since the one other client of a scenario could be that of the leader.
+  - &lost
+    <<: *working
+    keys: 1
+    concurrency: 3
+    plan: '{time: 17s, steps: [{fault: kill:leader, at: 1s, when: {holder: true}, for: 5s}]}'
+  - &restart
+    <<: *working
+    keys: 1
+    concurrency: 3
+    plan: '{time: 17s, steps: [{fault: disk:lose-unsynced, at: 1s, when: {holder: true}, for: 100ms, opts: {"on": leader}}]}'
+  - &crash
+    <<: *working
+    plan: '{scenario: free, steps: [{fault: disk:lose-unsynced, when: {holder: true}, for: 100ms, opts: {"on": all}}]}'
+  - &clock
+    <<: *working
+    plan: '{scenario: free, steps: [{fault: clock:jump, when: {holder: true}, for: 3s, opts: {"on": leader, by: 10s, way: ahead}}]}'
+
+  # A single server has no leader, so these schedules name it.
+  - &single-lost
+    <<: *working
+    plan: '{scenario: free, steps: [{fault: kill, targets: [n1], when: {holder: true}, for: 5s}]}'
+  - &single-clock
+    <<: *working
+    plan: '{scenario: free, steps: [{fault: clock:jump, targets: [n1], when: {holder: true}, for: 3s, opts: {by: 10s, way: ahead}}]}'
+  # Redis answers before it replicates. Cutting off the primary just before a grant makes that short window certain.
+  - &sentinel-lost
+    <<: *working
+    plan: >-
+      {scenario: free, steps: [{fault: partition:leader, when: {request: "*", op: acquire}, for: 1s},
+      {fault: kill, targets: [n1], when: {holder: true}, for: 5s}]}
+  # Under a load, the two primaries would give the same token to two working holders only by chance.
+  - &sentinel-leader
+    <<: *working
+    plan: '{scenario: free, steps: [{fault: partition:leader, when: {request: "*", op: acquire}, for: 5s}]}'
+  # The holder's request to n3 is lost. So it has the lock on n1 and n2, and n2 decides whether another client can get it.
+  - &redlock-lost
+    <<: *working
+    plan: >-
+      {scenario: free, steps: [{fault: request:reset, when: {request: SET, op: acquire, count: 3}, for: 100ms},
+      {fault: kill, targets: [n2], when: {holder: true}, for: 5s}]}
+  - &redlock-restart
+    <<: *working
+    plan: >-
+      {scenario: free, steps: [{fault: request:reset, when: {request: SET, op: acquire, count: 3}, for: 100ms},
+      {fault: disk:lose-unsynced, targets: [n2], when: {holder: true}, for: 100ms}]}
+  - &redlock-clock
+    <<: *working
+    plan: >-
+      {scenario: free, steps: [{fault: request:reset, when: {request: SET, op: acquire, count: 3}, for: 100ms},
+      {fault: clock:jump, targets: [n2], when: {holder: true}, for: 3s, opts: {by: 10s, way: ahead}}]}
 
 x-locks:
   - &zk-sequential {system: zookeeper, version: 3.9.6, opts: {recipe: sequential}}
+  - &zk-fenced {system: zookeeper, version: 3.9.6, opts: {recipe: sequential, data: fenced}}
   - &zk-ephemeral {system: zookeeper, version: 3.9.6, opts: {recipe: ephemeral}}
   - &zk-naive {system: zookeeper, version: 3.9.6, opts: {recipe: naive}}
   - &etcd-mutex {system: etcd, opts: {recipe: mutex}}
-  - &etcd-guarded {system: etcd, opts: {recipe: guarded}}
+  - &etcd-guarded {system: etcd, opts: {recipe: guarded, data: fenced}}
   - &redis-single {system: redis, version: 8.8.0, nodes: 1, opts: {mode: single}}
   - &redis-sentinel {system: redis, version: 8.8.0, opts: {mode: sentinel, follow: 500ms}}
+  - &redis-fenced {system: redis, version: 8.8.0, opts: {mode: sentinel, follow: 500ms, data: fenced}}
   - &redlock {system: redis, version: 8.8.0, opts: {mode: independent, recipe: redlock}}
   - &raft-lease {system: raft, opts: {recipe: lease}}
-  - &raft-fenced {system: raft, opts: {recipe: fenced}}
+  - &raft-fenced {system: raft, opts: {recipe: fenced, data: fenced}}
 
-# Redis syncs its log once a second. Its crashes run twice, since that sync can come just before one of them.
+# Redis syncs its log once a second. Its power cuts run twice, since that sync can come just before one of them.
+# The first situation has every lock, and so gives the rows their order.
 runs:
-  - {name: "ZooKeeper, sequential: leader cut off", <<: [*zk-sequential, *leader]}
   - {name: "ZooKeeper, sequential: holder cut off", <<: [*zk-sequential, *cut]}
-  - {name: "ZooKeeper, sequential: holder paused", <<: [*zk-sequential, *pause]}
-  - {name: "ZooKeeper, sequential: crash", <<: [*zk-sequential, *zk-crash]}
-  - {name: "ZooKeeper, ephemeral: leader cut off", <<: [*zk-ephemeral, *leader]}
+  - {name: "ZooKeeper, fenced: holder cut off", <<: [*zk-fenced, *cut]}
   - {name: "ZooKeeper, ephemeral: holder cut off", <<: [*zk-ephemeral, *cut]}
-  - {name: "ZooKeeper, ephemeral: holder paused", <<: [*zk-ephemeral, *pause]}
-  - {name: "ZooKeeper, ephemeral: crash", <<: [*zk-ephemeral, *zk-crash]}
-  - {name: "ZooKeeper, naive: leader cut off", <<: [*zk-naive, *leader]}
   - {name: "ZooKeeper, naive: holder cut off", <<: [*zk-naive, *cut]}
-  - {name: "ZooKeeper, naive: holder paused", <<: [*zk-naive, *pause]}
-  - {name: "ZooKeeper, naive: crash", <<: [*zk-naive, *zk-crash]}
-  - {name: "etcd, mutex: leader cut off", <<: [*etcd-mutex, *leader]}
   - {name: "etcd, mutex: holder cut off", <<: [*etcd-mutex, *cut]}
-  - {name: "etcd, mutex: holder paused", <<: [*etcd-mutex, *pause]}
-  - {name: "etcd, mutex: crash", <<: [*etcd-mutex, *crash]}
-  - {name: "etcd, guarded: leader cut off", <<: [*etcd-guarded, *leader]}
   - {name: "etcd, guarded: holder cut off", <<: [*etcd-guarded, *cut]}
-  - {name: "etcd, guarded: holder paused", <<: [*etcd-guarded, *pause]}
-  - {name: "etcd, guarded: crash", <<: [*etcd-guarded, *crash]}
   - {name: "Redis, one server: holder cut off", <<: [*redis-single, *cut]}
-  - {name: "Redis, one server: holder paused", <<: [*redis-single, *pause]}
-  - {name: "Redis, one server: crash", <<: [*redis-single, *crash], repeat: 2 of 2}
-  - {name: "Redis, Sentinel: leader cut off", <<: [*redis-sentinel, *leader]}
   - {name: "Redis, Sentinel: holder cut off", <<: [*redis-sentinel, *cut]}
-  - {name: "Redis, Sentinel: holder paused", <<: [*redis-sentinel, *pause]}
-  - {name: "Redis, Sentinel: crash", <<: [*redis-sentinel, *crash], repeat: 2 of 2}
+  - {name: "Redis, Sentinel, fenced: holder cut off", <<: [*redis-fenced, *cut]}
   - {name: "Redis, Redlock: holder cut off", <<: [*redlock, *cut]}
-  - {name: "Redis, Redlock: holder paused", <<: [*redlock, *pause]}
-  - {name: "Redis, Redlock: crash", <<: [*redlock, *crash], repeat: 2 of 2}
-  - {name: "Raft, lease: leader cut off", <<: [*raft-lease, *leader]}
   - {name: "Raft, lease: holder cut off", <<: [*raft-lease, *cut]}
-  - {name: "Raft, lease: holder paused", <<: [*raft-lease, *pause]}
-  - {name: "Raft, lease: crash", <<: [*raft-lease, *crash]}
-  - {name: "Raft, fenced: leader cut off", <<: [*raft-fenced, *leader]}
   - {name: "Raft, fenced: holder cut off", <<: [*raft-fenced, *cut]}
+
+  - {name: "ZooKeeper, sequential: leader cut off", <<: [*zk-sequential, *leader]}
+  - {name: "ZooKeeper, fenced: leader cut off", <<: [*zk-fenced, *leader]}
+  - {name: "ZooKeeper, ephemeral: leader cut off", <<: [*zk-ephemeral, *leader]}
+  - {name: "ZooKeeper, naive: leader cut off", <<: [*zk-naive, *leader]}
+  - {name: "etcd, mutex: leader cut off", <<: [*etcd-mutex, *leader]}
+  - {name: "etcd, guarded: leader cut off", <<: [*etcd-guarded, *leader]}
+  - {name: "Redis, Sentinel: leader cut off", <<: [*redis-sentinel, *leader]}
+  - {name: "Redis, Sentinel, fenced: leader cut off", <<: [*redis-fenced, *sentinel-leader]}
+  - {name: "Raft, lease: leader cut off", <<: [*raft-lease, *leader]}
+  - {name: "Raft, fenced: leader cut off", <<: [*raft-fenced, *leader]}
+
+  - {name: "ZooKeeper, sequential: holder paused", <<: [*zk-sequential, *pause]}
+  - {name: "ZooKeeper, fenced: holder paused", <<: [*zk-fenced, *pause]}
+  - {name: "ZooKeeper, ephemeral: holder paused", <<: [*zk-ephemeral, *pause]}
+  - {name: "ZooKeeper, naive: holder paused", <<: [*zk-naive, *pause]}
+  - {name: "etcd, mutex: holder paused", <<: [*etcd-mutex, *pause]}
+  - {name: "etcd, guarded: holder paused", <<: [*etcd-guarded, *pause]}
+  - {name: "Redis, one server: holder paused", <<: [*redis-single, *pause]}
+  - {name: "Redis, Sentinel: holder paused", <<: [*redis-sentinel, *pause]}
+  - {name: "Redis, Sentinel, fenced: holder paused", <<: [*redis-fenced, *pause]}
+  - {name: "Redis, Redlock: holder paused", <<: [*redlock, *pause]}
+  - {name: "Raft, lease: holder paused", <<: [*raft-lease, *pause]}
   - {name: "Raft, fenced: holder paused", <<: [*raft-fenced, *pause]}
+
+  - {name: "ZooKeeper, sequential: one server lost", <<: [*zk-sequential, *lost, *zk-long]}
+  - {name: "ZooKeeper, fenced: one server lost", <<: [*zk-fenced, *lost, *zk-long]}
+  - {name: "ZooKeeper, ephemeral: one server lost", <<: [*zk-ephemeral, *lost, *zk-long]}
+  - {name: "ZooKeeper, naive: one server lost", <<: [*zk-naive, *lost, *zk-long]}
+  - {name: "etcd, mutex: one server lost", <<: [*etcd-mutex, *lost]}
+  - {name: "etcd, guarded: one server lost", <<: [*etcd-guarded, *lost]}
+  - {name: "Redis, one server: one server lost", <<: [*redis-single, *single-lost]}
+  - {name: "Redis, Sentinel: one server lost", <<: [*redis-sentinel, *sentinel-lost]}
+  - {name: "Redis, Sentinel, fenced: one server lost", <<: [*redis-fenced, *sentinel-lost]}
+  - {name: "Redis, Redlock: one server lost", <<: [*redlock, *redlock-lost]}
+  - {name: "Raft, lease: one server lost", <<: [*raft-lease, *lost]}
+  - {name: "Raft, fenced: one server lost", <<: [*raft-fenced, *lost]}
+
+  - {name: "ZooKeeper, sequential: one server restarts", <<: [*zk-sequential, *restart, *zk-long]}
+  - {name: "ZooKeeper, fenced: one server restarts", <<: [*zk-fenced, *restart, *zk-long]}
+  - {name: "ZooKeeper, ephemeral: one server restarts", <<: [*zk-ephemeral, *restart, *zk-long]}
+  - {name: "ZooKeeper, naive: one server restarts", <<: [*zk-naive, *restart, *zk-long]}
+  - {name: "etcd, mutex: one server restarts", <<: [*etcd-mutex, *restart]}
+  - {name: "etcd, guarded: one server restarts", <<: [*etcd-guarded, *restart]}
+  - {name: "Redis, Sentinel: one server restarts", <<: [*redis-sentinel, *restart], repeat: 2 of 2}
+  - {name: "Redis, Sentinel, fenced: one server restarts", <<: [*redis-fenced, *restart], repeat: 2 of 2}
+  - {name: "Redis, Redlock: one server restarts", <<: [*redlock, *redlock-restart], repeat: 2 of 2}
+  - {name: "Raft, lease: one server restarts", <<: [*raft-lease, *restart]}
+  - {name: "Raft, fenced: one server restarts", <<: [*raft-fenced, *restart]}
+
+  - {name: "ZooKeeper, sequential: crash", <<: [*zk-sequential, *crash, *zk-long]}
+  - {name: "ZooKeeper, fenced: crash", <<: [*zk-fenced, *crash, *zk-long]}
+  - {name: "ZooKeeper, ephemeral: crash", <<: [*zk-ephemeral, *crash, *zk-long]}
+  - {name: "ZooKeeper, naive: crash", <<: [*zk-naive, *crash, *zk-long]}
+  - {name: "etcd, mutex: crash", <<: [*etcd-mutex, *crash]}
+  - {name: "etcd, guarded: crash", <<: [*etcd-guarded, *crash]}
+  - {name: "Redis, one server: crash", <<: [*redis-single, *crash], repeat: 2 of 2}
+  - {name: "Redis, Sentinel: crash", <<: [*redis-sentinel, *crash], repeat: 2 of 2}
+  - {name: "Redis, Sentinel, fenced: crash", <<: [*redis-fenced, *crash], repeat: 2 of 2}
+  - {name: "Redis, Redlock: crash", <<: [*redlock, *crash], repeat: 2 of 2}
+  - {name: "Raft, lease: crash", <<: [*raft-lease, *crash]}
   - {name: "Raft, fenced: crash", <<: [*raft-fenced, *crash]}
+
+  - {name: "ZooKeeper, sequential: clock jumps", <<: [*zk-sequential, *clock, *zk-long]}
+  - {name: "ZooKeeper, fenced: clock jumps", <<: [*zk-fenced, *clock, *zk-long]}
+  - {name: "ZooKeeper, ephemeral: clock jumps", <<: [*zk-ephemeral, *clock, *zk-long]}
+  - {name: "ZooKeeper, naive: clock jumps", <<: [*zk-naive, *clock, *zk-long]}
+  - {name: "etcd, mutex: clock jumps", <<: [*etcd-mutex, *clock]}
+  - {name: "etcd, guarded: clock jumps", <<: [*etcd-guarded, *clock]}
+  - {name: "Redis, one server: clock jumps", <<: [*redis-single, *single-clock]}
+  - {name: "Redis, Sentinel: clock jumps", <<: [*redis-sentinel, *clock]}
+  - {name: "Redis, Sentinel, fenced: clock jumps", <<: [*redis-fenced, *clock]}
+  - {name: "Redis, Redlock: clock jumps", <<: [*redlock, *redlock-clock]}
+  - {name: "Raft, lease: clock jumps", <<: [*raft-lease, *clock]}
+  - {name: "Raft, fenced: clock jumps", <<: [*raft-fenced, *clock]}

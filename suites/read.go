@@ -126,13 +126,41 @@ func (p *reader) list(n *yaml.Node, what string) ([]*yaml.Node, error) {
 // omitted reports whether a field is a section without content, such as one whose lines are commented
 // out. An empty flag is an error instead, because its default may be a different test.
 func omitted(key string, v *yaml.Node) bool {
-	return slices.Contains([]string{"description", "promises", "tests", "defaults", "opts", "matrix", "exclude", "include"}, key) && strictyaml.Empty(v)
+	return slices.Contains([]string{"description", "notes", "promises", "tests", "defaults", "opts", "matrix", "exclude", "include"}, key) && strictyaml.Empty(v)
+}
+
+func (p *reader) notes(n *yaml.Node) (notes []string, err error) {
+	items, err := p.list(n, "notes")
+	if err != nil {
+		return nil, err
+	}
+	for _, item := range items {
+		note, err := p.text(item)
+		if err != nil {
+			return nil, err
+		}
+		notes = append(notes, strings.TrimSpace(note))
+	}
+	return notes, nil
+}
+
+func (p *reader) parallel(n *yaml.Node) (int, error) {
+	const most = 256 // as for --parallel
+	text, err := p.text(n)
+	if err != nil {
+		return 0, err
+	}
+	count, err := strconv.Atoi(text)
+	if err != nil || count < 1 || count > most {
+		return 0, p.Errorf(n, "parallel is %.40q; expected a number from 1 to %d", text, most)
+	}
+	return count, nil
 }
 
 func (p *reader) suite(n *yaml.Node) error {
 	p.s.File = string(p.File)
 	var runs *yaml.Node
-	known := []string{"name", "description", "budget", "seed", "compare", "promises", "defaults", "runs", "format"}
+	known := []string{"name", "description", "budget", "seed", "compare", "notes", "parallel", "promises", "defaults", "runs", "format"}
 	err := p.Fields(n, "a suite", known, func(key string, v *yaml.Node) error {
 		if omitted(key, v) {
 			return nil
@@ -149,6 +177,10 @@ func (p *reader) suite(n *yaml.Node) error {
 			p.s.Seed, err = p.seed(v)
 		case "compare":
 			p.s.Compare, err = p.boolean(v)
+		case "notes":
+			p.s.notes, err = p.notes(v)
+		case "parallel":
+			p.s.parallel, err = p.parallel(v)
 		case "promises":
 			err = p.promises(v)
 		case "defaults":

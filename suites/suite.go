@@ -39,6 +39,8 @@ type Suite struct {
 	Warnings []string
 
 	promises []promise
+	notes    []string // for the table of a comparison
+	parallel int
 	// survey is nil unless the suite comes from ForDeployment.
 	survey *survey
 }
@@ -163,6 +165,9 @@ func timeOfPlan(plan string) time.Duration {
 	}
 	return fields.Time
 }
+
+// Parallel returns how many runs the suite's file wants at the same time. It is at least 1.
+func (s Suite) Parallel() int { return max(1, s.parallel) }
 
 // Runs returns the number of runs in the suite.
 func (s Suite) Runs() int {

@@ -29,6 +29,7 @@ type suiteFlags struct {
 	json, quiet, failFast, resume               bool
 	annotations, dry, keep, ignoreKnownBugs     bool
 	parallel                                    int
+	hasParallel                                 bool // the user has given --parallel
 	examining                                   faultline.Shrinking
 
 	release    suites.Release
@@ -78,6 +79,7 @@ not be performed.`,
   faultline suite --resume soak`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			f.hasParallel = cmd.Flags().Changed("parallel")
 			if f.deployment.given() && !cmd.Flags().Changed("shrink") {
 				f.examining.Limit = adviceTime
 			}
@@ -112,7 +114,7 @@ not be performed.`,
 		"after a failure, spend at most this time on experiments that show what it needs, for example 5m (default: 10m for your deployment)")
 	c.Flags().StringVar(&f.examining.Against, "against", "", againstDoc)
 	f.deployment.add(c.Flags())
-	c.Flags().IntVar(&f.parallel, "parallel", 1, "number of tests to run at the same time")
+	c.Flags().IntVar(&f.parallel, "parallel", 1, "number of tests to run at the same time; replaces the number in the suite's file")
 	return c
 }
 
@@ -360,10 +362,14 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite) (m s
 	for _, note := range repeated {
 		fmt.Fprintln(env.Stderr, plain.Clean(note))
 	}
+	parallel := s.Parallel()
+	if f.hasParallel || f.keep {
+		parallel = f.parallel
+	}
 	loud := !f.quiet && !f.json
 	if loud {
 		fmt.Fprintf(env.Stderr, "seed %d: suite %s, %d runs\n", j.Seed, s.Name, s.Runs())
-		for _, sentence := range s.Note(f.parallel) {
+		for _, sentence := range s.Note(parallel) {
 			hang(env.Stderr, "", plain.Clean(sentence), env.width())
 		}
 	}
@@ -374,9 +380,9 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite) (m s
 		defer func() { err = errors.Join(err, k.Close(context.WithoutCancel(ctx))) }()
 	}
 	m, err = j.Execute(ctx, suites.Options{
-		Parallel: f.parallel, FailFast: f.failFast,
+		Parallel: parallel, FailFast: f.failFast,
 		Run: func(ctx context.Context, t faultline.Test) (faultline.Run, error) {
-			l, end := env.lab(view{runs: f.runs, quiet: true, others: f.parallel - 1}, harness.Note{})
+			l, end := env.lab(view{runs: f.runs, quiet: true, others: parallel - 1}, harness.Note{})
 			defer end()
 			j, err := l.Prepare(t)
 			if err != nil {
