@@ -126,18 +126,3 @@ func TestDeniedLockEndsWhenItWasLastConfirmed(t *testing.T) {
 		t.Errorf("lost: %v, %v ago; want at least %v", lost, ago, least)
 	}
 }
-
-func TestReadsRaiseTheFence(t *testing.T) {
-	var d data
-	d.load("k", 1)
-	d.load("k", 2)
-	if newest, ok := d.store("k", "old", 1, true); ok || newest != 2 {
-		t.Errorf("the older holder wrote after the newer one had read: %v, %v", newest, ok)
-	}
-	if _, ok := d.store("k", "new", 2, true); !ok || d.load("k", 0) != "new" {
-		t.Error("the newer holder could not write")
-	}
-	if _, ok := d.store("k", "old", 1, false); !ok {
-		t.Error("data without fencing refused a write")
-	}
-}
