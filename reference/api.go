@@ -30,6 +30,8 @@ const (
 	talkative    = "talkative"
 	mute         = "mute"
 	hurried      = "hurried"
+	overtaking   = "overtaking"
+	premature    = "premature"
 )
 
 const (
@@ -99,8 +101,7 @@ func (c apiClient) SendRequests(ctx context.Context, space string, requests []da
 		q.OnReceived(func() {
 			answer = dataapi.Answer{Refused: make([]bool, len(requests)), Surplus: surplus, Replies: []string{"ok"}}
 			s.wrong += max(surplus, -surplus)
-			if s.bug == hurried && addsTwice(requests) {
-				answer.Difference = &dataapi.Difference{Request: "add", Single: "2", Pipelined: "1"}
+			if answer.Difference = pipeliningError(s.bug, requests); answer.Difference != nil {
 				s.wrong++
 			}
 		})
@@ -109,14 +110,28 @@ func (c apiClient) SendRequests(ctx context.Context, space string, requests []da
 	return answer, err
 }
 
-// addsTwice reports whether two requests in a row add to the same key.
-func addsTwice(requests []dataapi.Request) bool {
+// pipeliningError returns the reply that a bug changes if the client does not wait, or nil. Each bug needs two certain
+// requests in a row for the same key.
+func pipeliningError(bug string, requests []dataapi.Request) *dataapi.Difference {
+	var earlier string
+	var wrong dataapi.Difference
+	switch bug {
+	case hurried:
+		earlier, wrong = "add", dataapi.Difference{Request: "add", Single: "2", Pipelined: "1"}
+	case overtaking:
+		earlier, wrong = "add", dataapi.Difference{Request: "read", Single: "1", Pipelined: "0"}
+	case premature:
+		earlier, wrong = "label", dataapi.Difference{Request: "delete", Single: "deleted", Pipelined: "no such key"}
+	default:
+		return nil
+	}
 	for i := 1; i < len(requests); i++ {
-		if requests[i].Name == "add" && requests[i] == requests[i-1] {
-			return true
+		first, second := requests[i-1], requests[i]
+		if first.Name == earlier && second.Name == wrong.Request && first.Body == second.Body {
+			return &wrong
 		}
 	}
-	return false
+	return nil
 }
 
 // applyRequest applies a request at all nodes, and returns the number of its extra replies.
@@ -266,6 +281,8 @@ func apiBreaks() []Break {
 		),
 		violate("api", "pipelining",
 			bug(hurried, "the reply to an addition misses the one just before it, unless the client waits", "pipelining-mismatch"),
+			bug(overtaking, "a read overtakes the addition just before it", "pipelining-mismatch"),
+			bug(premature, "a deletion is checked before the write just before it is applied", "pipelining-mismatch"),
 		),
 		violate("api", "one reply",
 			bug(talkative, "a read of a key with a label gets two replies", "wrong-reply-count"),

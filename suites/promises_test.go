@@ -170,7 +170,7 @@ func TestTheSuitesOfSystemsTestEachPromiseAcrossEachWay(t *testing.T) {
 			t.Fatal(err)
 		}
 		hasNoState := func(p promise) bool {
-			return slices.Contains([]string{"safeguards", "progress", "cache-aside"}, p.Name)
+			return slices.Contains([]string{"safeguards", "progress", "promotion", "cache-aside"}, p.Name)
 		}
 		for _, p := range slices.DeleteFunc(s.promises, hasNoState) {
 			required := strings.Fields(impossible[name+" "+p.Name])

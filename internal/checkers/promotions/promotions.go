@@ -17,8 +17,11 @@ import (
 	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
-// Anomaly names the promotion of a replica that had to be passed over.
-const Anomaly = "wrong-promotion"
+// Names of anomalies.
+const (
+	// Anomaly is the promotion of a replica that had to be passed over.
+	Anomaly = "wrong-promotion"
+)
 
 // Untested says why a run cannot be valid if Check has tested none of its fail-overs.
 const Untested = "the choice of the new primary was not checked: in the seconds before each fail-over, " +
