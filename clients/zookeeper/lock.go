@@ -126,8 +126,12 @@ func (c *Client) create(key, owner string, until time.Time) error {
 		if !errors.Is(err, zk.ErrNodeExists) {
 			return err
 		}
-		if gone, e := c.awaitRemoval(lockPath(key), until); !gone {
-			return errors.Join(err, e)
+		gone, waitErr := c.awaitRemoval(lockPath(key), until)
+		if waitErr != nil {
+			return errors.Join(err, waitErr)
+		}
+		if !gone {
+			return errHeld
 		}
 	}
 }
