@@ -195,6 +195,8 @@ type Instance struct {
 	// OpTimeout replaces a shorter timeout of operations. Set it if an operation consists of many calls,
 	// which the client limits one by one.
 	OpTimeout time.Duration
+	// Work, if set, returns how long an operation of this kind works without the system. That is added to its timeout.
+	Work func(f string) time.Duration
 	// FinalFor is how long the operations of Final may take, if they can need more than a minute.
 	FinalFor time.Duration
 	// FinalSessions is true if Final needs new sessions, since the old ones may still hold locks.

@@ -96,6 +96,9 @@ func TestOutsideDataRefuseAnOldTokenOnlyIfFenced(t *testing.T) {
 		if read, outcome := update(1, 10); read != int64(20) || outcome != want || slept != 2 {
 			t.Errorf("data=%s: the older holder read %v, and got %v after %d waits", data, read, outcome, slept)
 		}
+		if i.Work("update") != time.Second || i.Work("acquire") != 0 {
+			t.Error("only an update may get more time for its work")
+		}
 		if fenced := i.Promise.Lock == "fenced-data"; fenced != (data == "fenced") {
 			t.Errorf("data=%s promises %s", data, i.Promise.Lock)
 		}

@@ -149,9 +149,6 @@ func Workload() workloads.Workload {
 	}
 }
 
-// aroundWork is the time that an update gets for its read and its write, besides the holder's work.
-const aroundWork = time.Second
-
 func build(p workloads.Params) (*workloads.Instance, error) {
 	l, ok := p.Opened.(Locker)
 	if !ok {
@@ -206,12 +203,10 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		Promise:   promised,
 		Perform:   r.perform,
 		Repeat:    repeat,
+		Work:      r.workIn,
 		Model:     "lock",
 		Lease:     ttl,
 		Sometimes: sometimes,
-	}
-	if r.work > 0 {
-		instance.OpTimeout = r.work + aroundWork
 	}
 	if _, ok := p.Opened.(Expirer); ok || p.Options.Bool("await-expiry") {
 		if b, ok := p.Opened.(Blocker); ok && b.MayBlock() {

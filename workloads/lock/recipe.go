@@ -78,6 +78,14 @@ func (r recipe) perform(ctx context.Context, client any, op history.Event) (hist
 	return history.Reply{}, history.Definite(fmt.Errorf("lock: unknown operation %q", op.F))
 }
 
+// workIn implements workloads.Instance.Work.
+func (r recipe) workIn(f string) time.Duration {
+	if f == locks.Update {
+		return r.work
+	}
+	return 0
+}
+
 // tryEvery is the pause between two attempts to acquire a lock that has no queue.
 const tryEvery = 25 * time.Millisecond
 

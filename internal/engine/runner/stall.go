@@ -132,7 +132,7 @@ func (t *team) staller(run context.Context, w *worker) *staller {
 	x.ctx = workloads.WithStall(run, func(ctx context.Context) context.Context {
 		requests := t.pool.interceptor()
 		if requests != nil && (x.f == locks.Update || x.f == locks.Check) && requests.Holding(run, w.number) {
-			return x.track(rt.WithTimeout(run, w.timeout))
+			return x.track(rt.WithTimeout(run, w.timeout+t.workIn(x.f)))
 		}
 		leave := s.enter(x.key, func(paused []string) bool { return t.worthPausing(x.f, x.key, paused) })
 		if leave == nil {
@@ -146,9 +146,17 @@ func (t *team) staller(run context.Context, w *worker) *staller {
 		defer t.notePause(w.number)()
 		for s.holding() && rt.Sleep(run, stallPoll) == nil {
 		}
-		return x.track(rt.WithTimeout(run, t.OpTimeout))
+		return x.track(rt.WithTimeout(run, t.OpTimeout+t.workIn(x.f)))
 	})
 	return x
+}
+
+// workIn returns how long an operation of this kind works without the system.
+func (t *team) workIn(f string) time.Duration {
+	if t.Workload.Work == nil {
+		return 0
+	}
+	return t.Workload.Work(f)
 }
 
 // notePause returns the function that records a client's pause, which begins now, when it ends.

@@ -195,7 +195,7 @@ func (t *team) operate(ctx context.Context, w *worker, c generator.Context, op h
 // attempt performs one operation with the worker's client. If the client panics, the outcome is
 // unknown.
 func (t *team) attempt(w *worker, op history.Event) (reply history.Reply, err, panicked error) {
-	ctx := w.staller.track(t.Runtime.WithTimeout(w.staller.ctx, w.timeout))
+	ctx := w.staller.track(t.Runtime.WithTimeout(w.staller.ctx, w.timeout+t.workIn(op.F)))
 	defer w.staller.end()
 	defer func() {
 		if p := recover(); p != nil {
