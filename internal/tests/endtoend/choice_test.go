@@ -53,7 +53,7 @@ func TestCompareTellsAFencedLockFromALease(t *testing.T) {
 	if err := reports.WriteCompareHTML(&page, c, reports.Baseline{}); err != nil {
 		t.Fatal(err)
 	}
-	if len(c.Answer) != 3 || !strings.Contains(page.String(), "<h1>Which lock") || !strings.Contains(c.SummaryText(), "holder paused") {
+	if len(c.Answer) != 4 || !strings.Contains(page.String(), "<h1>Which lock") || !strings.Contains(c.SummaryText(), "holder paused") {
 		t.Errorf("got %q, and the table:\n%s", c.Answer, c.SummaryText())
 	}
 }

@@ -20,9 +20,9 @@ type loss struct {
 	isServed bool
 }
 
-// stillTrying is how close to the server's return a request must have failed. Otherwise the clients may have been idle
-// while the service worked again.
-const stillTrying = time.Second
+// stillTrying is how close to the server's return a failed request must have begun. Otherwise the clients may have been
+// idle, or have hung in an early request, while the service worked again.
+const stillTrying = 1500 * time.Millisecond
 
 // lossesOf measures the trials in which a server was lost. It looks only at the kinds of operation that need the servers
 // to agree, and leaves out a trial that does not decide whether they work.
@@ -43,7 +43,7 @@ func lossesOf(h *history.History, nodes *nodestates.Timeline, trials []trial, ki
 				served = min(served, h.Done(op))
 			case len(nodes.Nodes) > 1 && h.Nodes()[h.NodeID(op)] == t.Targets[0]: // this client knows no other server
 			default:
-				failed = max(failed, h.Done(op))
+				failed = max(failed, began)
 			}
 		}
 		if served <= down.To {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/faultline-dev/faultline/checker/cachedstores"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/internal/tradeoff"
 )
@@ -69,7 +70,7 @@ func cacheTable(candidates []Candidate) *Table {
 	damage := damageTable(candidates)
 	for i, c := range candidates {
 		totals := damage.Rows[i]
-		said.addRest(c, anomaliesIn(totals)...)
+		said.addRest(c, c.anomaliesIn(totals)...)
 		said.addAboutCache(c.measured())
 		row := Row{Name: c.Name, Cells: c.measured().cacheCells(), totals: damage.Fields(totals)}
 		row.isDecided = slices.ContainsFunc(slices.Concat(row.Cells, totals.Cells), Cell.isDecided)
@@ -81,11 +82,14 @@ func cacheTable(candidates []Candidate) *Table {
 }
 
 // anomaliesIn returns the names of the anomalies that a row of damageTable shows.
-func anomaliesIn(totals Row) (names []string) {
+func (c Candidate) anomaliesIn(totals Row) (names []string) {
 	for column, cell := range totals.Cells {
 		if cell.Grade == risky || cell.Grade == harmed {
 			names = append(names, cacheColumnAt(column).anomalies...)
 		}
+	}
+	if c.isAside() && totals.Cells[staleReads].Grade == risky { // observeAside counts a value that soon expires as that
+		names = append(names, cachedstores.Diverged)
 	}
 	return names
 }

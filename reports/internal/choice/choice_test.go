@@ -142,6 +142,7 @@ func TestALockIsSafeOnlyIfItsSituationHasOccurred(t *testing.T) {
 		{"the others refuse", situation(availableColumn), []string{lost, holds, takes("B", "!", 3.99)}, "yes, after 2 s"},
 		{"they never answer", situation(availableColumn), []string{lost, holds, takes("B", "?", 5.5)}, "no, not until it returns"},
 		{"only its own client tries", situation(availableColumn), []string{lost, takes("A", "?", 5.5)}, "not tested"},
+		{"a request hangs", situation(availableColumn), []string{lost, holds, step("B", "acquire?", 3, 7, "")}, "not tested"},
 		{"the clients give up", situation(availableColumn), []string{lost, holds, takes("B", "?", 3)}, "not tested"},
 		{"a crash loses the lock", crash, []string{powerCut, holds, wrote, visits("B", 4, 0, 2), releases}, "lost update, two holders"},
 		{"the lease ends in the crash", crash, []string{powerCut, holds, wrote, releases, visits("B", 6, 1, 2)}, "not tested"},
@@ -306,6 +307,11 @@ func TestAValueThatExpiresInTimeDoesNotStayStale(t *testing.T) {
 		}
 		if got := observeAside(h, &r).tallies; got[staysStale].found != want || got[staleReads].found == 0 {
 			t.Errorf("entry-ttl=%s: got %+v", ttl, got)
+		}
+		r.Workload = AsideWorkload
+		notes := New([]Candidate{{"cache", []Run{Observe(tradeoff.Run{Results: r}, h)}}}).Notes
+		if text := strings.Join(notes, " "); strings.Contains(text, "also found") {
+			t.Errorf("entry-ttl=%s: the notes repeat a cell: %s", ttl, text)
 		}
 	}
 }
