@@ -110,7 +110,8 @@ runs:
       leases: *snapshots
       watches: *snapshots
     <<: *all
-    opts: *opts
+    # Locks and entries must outlast the snapshot and the election after it, which take seconds on a busy machine.
+    opts: {<<: *opts, hold: 6s, cache:ttl: 8s}
     plan:
       rounds:
         - {for: 2s, then: "admin:bulk"}
