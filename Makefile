@@ -207,10 +207,11 @@ record-release: api ## let all guards protect the commit or tag RELEASE too; nee
 	$(TEST) ./internal/tests/compat -run TestNamesRemain -binary "$$dir/bin/faultline" -record
 
 .PHONY: docs
-docs: ## regenerate the pages that list systems, workloads, faults, options and anomalies
+docs: ## regenerate the pages that list systems, workloads, faults, options and anomalies, and the tables that come from docs/scores
 	$(TEST) ./doctor -run TestCatalogue -update
 	$(TEST) ./cmd/faultline/command -run TestGeneratedPages -update-pages
 	$(TEST) ./internal/tools/bugscore -run TestPageHasTheCatalogue -update
+	$(TEST) ./internal/tests/tables -run TestPagesHave -update
 
 # Workloads for simulated runs, in addition to register. cache-aside is excluded, because
 # none of its strategies is correct when a write cannot reach the cache.

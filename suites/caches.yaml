@@ -8,6 +8,8 @@ notes:
   - >-
     In "one server lost", the leader's last messages to the other servers are lost too. Entries live for 1 to 4 s or for ever, and the clocks jump by 3 s.
   - >-
+    Some damage needs no fault, and so can appear in any column. ZooKeeper's followers and Redis's replicas answer from their own copies, and etcd and ZooKeeper look for expired entries only now and then.
+  - >-
     A row without TTL keeps its entries for ever. A time to live does not prevent stale reads, but it limits how old they are.
 defaults:
   on: docker

@@ -40,20 +40,22 @@ x-situations:
   - &working
     opts.ttl: 8s
     opts.work: 4s
+    opts.min-ok: 1 # a run would otherwise go on until it has many of these slow updates
     opts.timeout: 10s
   - &zk-long
     opts.session: 8s
     opts.first-start: false # ZooKeeper does not sync its first snapshot: docs/findings.md
   # Each node has a client here, since the one other client of a scenario could be that of the leader.
-  - &lost
+  - &at-each-node
     <<: *working
     keys: 1
     concurrency: 3
+    opts.timeout: 1s # a request that was forwarded to the dead leader must be tried again
+  - &lost
+    <<: *at-each-node
     plan: '{time: 17s, steps: [{fault: kill:leader, at: 1s, when: {holder: true}, for: 5s}]}'
   - &restart
-    <<: *working
-    keys: 1
-    concurrency: 3
+    <<: *at-each-node
     plan: '{time: 17s, steps: [{fault: disk:lose-unsynced, at: 1s, when: {holder: true}, for: 100ms, opts: {"on": leader}}]}'
   - &crash
     <<: *working
