@@ -7,6 +7,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/service"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
@@ -26,23 +27,23 @@ func RunWith(ctx context.Context, s runner.Session, j job.Job, p Plan) (*spec.Ex
 	return x.results(j, o), o, err
 }
 
-func (x *experiments) mustComeFirst(h *runner.Handle) bool {
-	if x.plan.OneCluster && h.Service().NeedsDisposableData() {
+func (x *experiments) mustComeFirst(prober *service.Prober, started *rundir.Preflight) bool {
+	if x.plan.OneCluster && prober.NeedsDisposableData() {
 		return true
 	}
-	return x.plan.Failover > 0 && h.Service() != nil && !startedQuickly(h)
+	return x.plan.Failover > 0 && prober != nil && !startedQuickly(prober, started)
 }
 
 func (x *experiments) follow(ctx context.Context, h *runner.Handle) error {
-	h.Record.Preflight = h.Record.Preflight.Clone() // a run with --client may have none yet
-	x.run, x.prober, x.found = h, h.Service(), h.Record.Preflight
+	x.run, x.prober, x.found = h, h.Nodes.Service(), h.Run.Preflight()
+	defer h.Run.NotePreflight(x.found)
 	if x.plan.Failover > 0 {
 		x.found.Note(unmeasured())
 	}
 	if !x.plan.Partitions {
 		return nil
 	}
-	env := h.FaultEnv()
+	env := h.Nemesis.Env()
 	env.Record = func(history.Event) {}
 	x.faults = nemesis.NewManual(h.Runtime, env)
 	x.tryPartition(ctx)

@@ -28,7 +28,7 @@ func (x *experiments) noteCopies(ctx context.Context) {
 func (x *experiments) tryDigest(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	if _, err := x.run.System.Digest(ctx, x.run.ServingNode()); err != nil {
+	if _, err := x.run.System.Digest(ctx, x.servingNode()); err != nil {
 		x.gap(rundir.ExperimentReplicas, "the digest fails: "+runner.OneLine(err), "It must not need another node")
 		return
 	}

@@ -58,20 +58,20 @@ func (x *experiments) Requirements(*workloads.Instance) runner.Requirements {
 
 // Perform implements runner.Procedure.
 func (x *experiments) Perform(_, ctx context.Context, h *runner.Handle) (err error) {
-	x.run, x.prober = h, h.Service()
+	x.run, x.prober = h, h.Nodes.Service()
 	if err := x.checkOneCluster(ctx); err != nil {
 		return err
 	}
-	x.found = h.Record.Preflight.Clone()
+	x.found = h.Run.Preflight()
 	x.writesAlone = true
-	x.faults = nemesis.NewManual(h.Runtime, h.FaultEnv())
+	x.faults = nemesis.NewManual(h.Runtime, h.Nemesis.Env())
 	defer func() {
 		if _, failed := x.faults.Close(ctx); failed != nil && h.Running { // other nodes are removed now
 			err = failed
 		}
 	}()
 	if x.prober != nil {
-		x.prober.RecordTo(h.Workload.Name, h.Lane)
+		x.prober.RecordTo(h.Workload.Name, h.History.Lane)
 	}
 	if x.plan.Workloads != nil {
 		x.measureCost(ctx)
@@ -81,7 +81,7 @@ func (x *experiments) Perform(_, ctx context.Context, h *runner.Handle) (err err
 		x.trySharing(ctx)
 	}
 	several := len(h.Cluster.Nodes()) > 1
-	x.hidesLeader = x.prober != nil && len(x.prober.Nodes()) > 1 && h.System.Leads != nil && !x.leaders().ShowsFollower(ctx)
+	x.hidesLeader = x.prober != nil && len(x.prober.Nodes()) > 1 && h.System.Leads != nil && !x.run.Leaders().ShowsFollower(ctx)
 	x.showsLeader = x.plan.Thorough && h.System.Leader == nil && x.confirmLeader(ctx)
 	if x.plan.Partitions && len(cluster.Serving(h.Cluster)) > 1 {
 		x.tryPartition(ctx)
@@ -108,6 +108,9 @@ func (x *experiments) speed() speed.Profile {
 	return known
 }
 
+// servingNode returns how clients reach a node that performs operations.
+func (x *experiments) servingNode() clients.Target { return x.run.Target(x.run.Nodes.ServingNode()) }
+
 func (x *experiments) note(name, format string, args ...any) {
 	x.found.Note(rundir.Experiment{Name: name, Result: fmt.Sprintf(format, args...)})
 }
@@ -125,10 +128,10 @@ func (x *experiments) settle(ctx context.Context) error {
 		return nil
 	}
 	if x.stall == nil {
-		x.stall = x.run.AwaitNodes(ctx)
+		x.stall = x.run.Nodes.Await(ctx)
 	}
 	if x.found.Unrecovered = x.stall != nil; x.found.Unrecovered {
-		return fmt.Errorf("the nodes did not serve again within %v after a partition: %s", x.run.RecoveryLimit(), firstCause(x.stall))
+		return fmt.Errorf("the nodes did not serve again within %v after a partition: %s", x.run.Nodes.RecoveryLimit(), firstCause(x.stall))
 	}
 	x.disturbed = false
 	return nil
@@ -208,7 +211,7 @@ func (x *experiments) tryWorkloads(ctx context.Context) {
 		if x.run.System.Probe == nil || x.run.Driver != nil || slices.Contains(lacking, name) {
 			return slices.Contains(lacking, name)
 		}
-		_, err := x.run.System.Probe(ctx, x.run.ServingNode(), name)
+		_, err := x.run.System.Probe(ctx, x.servingNode(), name)
 		lack, lacks := errors.AsType[*clients.LackError](err)
 		if !lacks || lack.Option != "" {
 			return false

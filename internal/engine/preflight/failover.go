@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/engine/leaders"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/service"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/survival"
 	"github.com/faultline-dev/faultline/rundir"
@@ -93,7 +94,7 @@ func (x *experiments) causeFailover(ctx context.Context) (m leaders.Measurement,
 			return m, err
 		}
 		x.log(measuring, x.plan.Failover.Round(time.Second))
-		source := x.leaders()
+		source := x.run.Leaders()
 		m, err = source.Measure(ctx, x.plan.Failover)
 		if x.disturbed = m.Leader != ""; h.Running && m.Took > 0 { // the run will use the same nodes
 			source.AwaitRejoin(ctx, m)
@@ -105,7 +106,7 @@ func (x *experiments) causeFailover(ctx context.Context) (m leaders.Measurement,
 	if err == nil || isFixed || x.prober == nil || ctx.Err() != nil {
 		return m, err
 	}
-	if !x.plan.Thorough && startedQuickly(h) {
+	if !x.plan.Thorough && startedQuickly(x.prober, x.found) {
 		return m, errQuick
 	}
 	if !asks {
@@ -115,8 +116,8 @@ func (x *experiments) causeFailover(ctx context.Context) (m leaders.Measurement,
 }
 
 // startedQuickly reports whether a plain run leaves out the fail-over of nodes that do not say who leads.
-func startedQuickly(h *runner.Handle) bool {
-	return isQuickStart(h.Record.Preflight.Start, h.Service().Usual().Unserved)
+func startedQuickly(prober *service.Prober, started *rundir.Preflight) bool {
+	return isQuickStart(started.Start, prober.Usual().Unserved)
 }
 
 func unmeasured() rundir.Experiment {
@@ -124,11 +125,6 @@ func unmeasured() rundir.Experiment {
 		Name: rundir.ExperimentFailover, Gap: true, Result: "not measured, so faults keep their default length",
 		Remedy: "If a fail-over takes more than a second, let `faultline doctor --system` measure it",
 	}
-}
-
-func (x *experiments) leaders() leaders.Source {
-	h := x.run
-	return leaders.Source{System: h.System, Options: h.Options, Cluster: h.Cluster, Runtime: h.Runtime}
 }
 
 // interruptWrites cuts off one node after the other, until that interrupts the writes at the remaining nodes.

@@ -21,11 +21,11 @@ const disposableServe, disposableJoin = 15 * time.Second, 3 * time.Second
 func (x *experiments) tryPartition(ctx context.Context) {
 	seen := x.performTrial(ctx)
 	seen.failure = cmp.Or(seen.failure, ctx.Err()) // after an interruption, every write looks blocked
-	seen.conclude(x.found, x.run.Record.On == "local")
+	seen.conclude(x.found, x.run.On == "local")
 }
 
 func (x *experiments) performTrial(ctx context.Context) cutEvidence {
-	if err := x.run.ProbeFailure(); err != nil {
+	if err := x.run.ProbeFailure; err != nil {
 		return cutEvidence{failure: err}
 	}
 	t := &trial{prober: x.prober, faults: x, thorough: x.plan.Thorough, blind: !x.prober.SeesMarks()}
@@ -67,7 +67,7 @@ func (x *experiments) checkOneCluster(ctx context.Context) error {
 		return nil
 	}
 	defer p.Close() //nolint:errcheck // no further operation depends on its programs
-	return x.run.CheckOneCluster(ctx, p)
+	return x.run.Run.CheckOneCluster(ctx, p)
 }
 
 // disposableProber returns a prober that may change all data, or nil if there is none that works.
@@ -75,7 +75,10 @@ func (x *experiments) disposableProber(ctx context.Context) *service.Prober {
 	if x.run.Running { // further runs use the same data
 		return nil
 	}
-	p := x.run.DisposableService()
+	p := service.New(service.Config{
+		System: x.run.System, Driver: x.run.Driver, Target: x.servingNode(), Workload: x.run.Workload.Name,
+		Prefix: x.run.Prefix, Secrets: x.run.Secrets, Disposable: true,
+	})
 	patience := service.Patience{Serve: disposableServe, Join: disposableJoin, Hopeless: func(error) error { return nil }}
 	if p != nil && p.Await(ctx, patience) != nil {
 		_ = p.Close() // it has performed nothing

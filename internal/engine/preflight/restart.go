@@ -35,10 +35,10 @@ func (x *experiments) measureRestart(ctx context.Context) {
 	}
 	began := time.Now()
 	kill.Revert(ctx)
-	if err := x.run.AwaitNodes(ctx); err != nil {
+	if err := x.run.Nodes.Await(ctx); err != nil {
 		x.found.Unrecovered = true
 		why := firstCause(err)
-		result := fmt.Sprintf("the store did not serve again within %v after a kill of %s: %s", x.run.RecoveryLimit(), node, why)
+		result := fmt.Sprintf("the store did not serve again within %v after a kill of %s: %s", x.run.Nodes.RecoveryLimit(), node, why)
 		x.gap(rundir.ExperimentRestart, result,
 			x.stallRemedy(err, "kill")+`. If the store is not built for kills, list its faults under "survives"`)
 		return
@@ -46,7 +46,7 @@ func (x *experiments) measureRestart(ctx context.Context) {
 	x.found.Restart = time.Since(began)
 	x.note(rundir.ExperimentRestart, "after a kill of %s, the store serves again in %s", node, phrase.Seconds(x.found.Restart))
 
-	promise := x.run.Record.Promise.Checked
+	promise := x.run.Promise.Checked
 	mayLose := promise.Lossy || promise.Until != ""
 	if writeErr == nil && x.prober.MarksStay() && !mayLose {
 		reads := trial{prober: x.prober, pace: pace{read: x.prober.Usual().Latency}}

@@ -17,10 +17,10 @@ func (x *experiments) tryReuse(ctx context.Context) {
 	if x.prober == nil || x.found.Unrecovered || x.settle(ctx) != nil {
 		return
 	}
-	x.run.StoreEvidence(ctx)
+	x.run.Run.StoreEvidence(ctx)
 	var refusals []string
 	try := func(cfg service.Config, workloads ...string) {
-		cfg.Target, cfg.Secrets = x.run.ServingNode(), x.run.Secrets()
+		cfg.Target, cfg.Secrets = x.servingNode(), x.run.Secrets
 		if err := service.TryReuse(ctx, cfg, x.prober.Writer()); err != nil {
 			const text = "each run of %s starts new nodes, because %s"
 			refusals = append(refusals, fmt.Sprintf(text, phrase.List(workloads), runner.OneLine(err)))

@@ -20,7 +20,7 @@ func (x *experiments) trySharing(ctx context.Context) {
 		system, _ := j.System()
 		each = append(each, service.Config{
 			System: system, Driver: j.Driver().Sharing(), Workload: j.Test().Workload,
-			Target: x.run.ServingNode(), Prefix: x.run.Prefix, Secrets: x.run.Secrets(),
+			Target: x.servingNode(), Prefix: x.run.Prefix, Secrets: x.run.Secrets,
 		})
 	}
 	if len(each) == 1 {

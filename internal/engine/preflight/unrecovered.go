@@ -21,7 +21,9 @@ func (x *experiments) stallRemedy(stall error, fault string) string {
 		sentences = append(sentences, "The logs end with "+strings.Join(ends, ", "))
 	}
 	if h := x.run; x.plan.Thorough && h.Folder != nil {
-		h.Record.Preflight.Unrecovered = true
+		recorded := h.Run.Preflight()
+		recorded.Unrecovered = true // otherwise the folder is removed
+		h.Run.NotePreflight(recorded)
 		sentences = append(sentences, "The whole logs are in "+h.Folder.Path)
 	}
 	sentences = append(sentences, fmt.Sprintf("A run with --nemesis %s waits longer, and judges that", fault))

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -18,49 +17,65 @@ import (
 
 // An archive stores the state, the logs and the data of the nodes in the folder of one workload.
 type archive struct {
-	*Test
+	Site
 
-	nodes *nodes
-	team  *team
+	folder    *rundir.Folder // nil stores nothing
+	logs      cluster.Logs   // nil if no logs belong to this run
+	workload  string
+	keepsData bool
+	// wereReached is set if some node has been started, or could be reached.
+	wereReached bool
+	limit       time.Duration // Limits.Down
 
-	hasLogs bool // see storeEarly
+	stored  storedLogs
+	isEarly bool // see storeEarly
+}
+
+func newArchive(m *member, wereReached bool) *archive {
+	return &archive{
+		Site: m.settings.Site, folder: m.settings.Folder, logs: m.logSource(), workload: m.settings.Workload.Name,
+		keepsData: m.test.KeepData, wereReached: wereReached, limit: m.test.Limits.Down,
+	}
 }
 
 // storeEarly stores the nodes' status and logs before experiments, whose faults are no part of the run.
 func (ar *archive) storeEarly(ctx context.Context) {
-	if ar.Folder == nil {
+	if ar.folder == nil {
 		return
 	}
-	limited, cancel := ar.Runtime.WithTimeout(context.WithoutCancel(ctx), ar.Limits.Down)
+	limited, cancel := ar.Runtime.WithTimeout(context.WithoutCancel(ctx), ar.limit)
 	defer cancel()
 	ar.describeNodes(ctx)
 	ar.collectLogs(limited)
-	ar.hasLogs = true
+	ar.isEarly = true
 }
 
-// store stores all that the folder lacks. If another archive has read the nodes, it only links to that one's files.
-// ctx ends with the run, and down with its teardown. store returns the archive to which further ones can link.
-func (ar *archive) store(ctx, down context.Context, other *archive) *archive {
-	switch {
-	case ar.Folder == nil:
-	case ar.hasLogs:
-		ar.keepData(down)
-	case other == nil:
-		if ar.nodes.wereReached() {
-			ar.describeNodes(ctx)
-		}
-		ar.collectLogs(down)
-		ar.keepData(down)
-		return ar
-	default:
-		ar.Record.LogBytes, ar.Record.Assertions = maps.Clone(other.Record.LogBytes), other.Record.Assertions
-		ar.Record.Pauses = ar.team.pauses()
-		if err := ar.Folder.LinkNodes(other.Folder); err != nil {
-			ar.Warn(fmt.Sprintf("cannot store the logs for the workload %s: %v", ar.Workload.Name, err))
-		}
+// store stores the status and the logs, unless the folder has them. ctx ends with the run, and down with its teardown.
+// It reports whether it has read the nodes now, so that the folders of further workloads can link to these files.
+func (ar *archive) store(ctx, down context.Context) (isCurrent bool) {
+	if ar.folder == nil || ar.isEarly {
+		return false
 	}
-	return other
+	if ar.wereReached {
+		ar.describeNodes(ctx)
+	}
+	ar.collectLogs(down)
+	return true
 }
+
+// link gives the folder the files that another archive has stored.
+func (ar *archive) link(other *archive) {
+	if ar.folder == nil {
+		return
+	}
+	ar.stored = other.stored
+	if err := ar.folder.LinkNodes(other.folder); err != nil {
+		ar.Warn(fmt.Sprintf("cannot store the logs for the workload %s: %v", ar.workload, err))
+	}
+}
+
+// storedLogs returns what the record says about the logs that the folder has by now.
+func (ar *archive) storedLogs() storedLogs { return ar.stored }
 
 const (
 	statusTimeout  = 5 * time.Second
@@ -85,7 +100,7 @@ func (ar *archive) describeNodes(ctx context.Context) {
 			nodes[i].Programs = append(nodes[i].Programs, p)
 		}
 	})
-	if err := ar.Folder.WriteNodes(nodes); err != nil {
+	if err := ar.folder.WriteNodes(nodes); err != nil {
 		ar.Warn(err.Error())
 	}
 }
@@ -99,12 +114,12 @@ func (ar *archive) status(ctx context.Context, n cluster.Node) (text string) {
 		if p := recover(); p != nil {
 			text = fmt.Sprint("cannot read the status: panic: ", p)
 		}
-		text = strings.TrimSpace(clients.Without(ar.secrets, text))
+		text = strings.TrimSpace(clients.Without(ar.Secrets, text))
 		text = strings.ToValidUTF8(text[:min(len(text), maxStatusBytes)], "")
 	}()
 	ctx, cancel := ar.Runtime.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	target := ar.target(n)
+	target := ar.Target(n)
 	target.Timeout = statusTimeout
 	text, err := ar.System.Status(ctx, target)
 	if err != nil {
@@ -115,11 +130,12 @@ func (ar *archive) status(ctx context.Context, n cluster.Node) (text string) {
 
 // keepData copies the data folders of all nodes into the run's folder, if the user has requested it.
 func (ar *archive) keepData(ctx context.Context) {
-	archiver, ok := ar.Cluster.(cluster.Archiver)
-	if !ok || !ar.KeepData || !ar.nodes.wereReached() || ar.Folder == nil {
+	archiver, canArchive := ar.Cluster.(cluster.Archiver)
+	isWanted := ar.keepsData && ar.folder != nil
+	if !canArchive || !ar.wereReached || !isWanted {
 		return
 	}
-	ctx, cancel := ar.Runtime.WithTimeout(ctx, ar.Limits.Down/2) // leave time to remove the cluster
+	ctx, cancel := ar.Runtime.WithTimeout(ctx, ar.limit/2) // leave time to remove the cluster
 	defer cancel()
 	clients.AtOnce(ar.Runtime, ar.Cluster, func(_ int, n cluster.Node) {
 		if err := ar.copyData(ctx, archiver, n.Name); err != nil {
@@ -135,7 +151,7 @@ func (ar *archive) copyData(ctx context.Context, archiver cluster.Archiver, node
 	}
 	archives, err := archiver.Archive(ctx, node)
 	for program, archive := range archives {
-		written := ar.Folder.WriteFile(rundir.DataFile(node, program), func(w io.Writer) error { return compress(w, archive, maxDataBytes) })
+		written := ar.folder.WriteFile(rundir.DataFile(node, program), func(w io.Writer) error { return compress(w, archive, maxDataBytes) })
 		err = errors.Join(err, written, archive.Close())
 	}
 	return err

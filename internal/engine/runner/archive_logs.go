@@ -17,28 +17,29 @@ import (
 // maxAssertions limits the assertions that count as paths.
 const maxAssertions = 200
 
-// collectLogs copies the nodes' logs into the run's folder and records their sizes.
+// storedLogs has rundir.Test.LogBytes and Assertions. It is empty if no logs were stored.
+type storedLogs struct {
+	bytes      map[string]int64
+	assertions []rundir.PathCount
+}
+
+// collectLogs copies the nodes' logs into the run's folder, and notes their sizes.
 func (ar *archive) collectLogs(ctx context.Context) {
-	logs := ar.logSource()
-	if logs == nil || ar.Folder == nil {
+	if ar.logs == nil || ar.folder == nil {
 		return
 	}
-	ar.Record.Pauses = ar.team.pauses()
-	ar.Record.LogBytes = map[string]int64{}
+	ar.stored.bytes = map[string]int64{}
 	for _, n := range ar.Cluster.Nodes() {
-		files, err := logs.Logs(ctx, n.Name)
+		files, err := ar.logs.Logs(ctx, n.Name)
 		if err != nil {
 			ar.Warn(fmt.Sprintf("cannot read the logs of %s: %v", n.Name, err))
 		} else if len(files) == 0 {
 			files = map[string]io.ReadCloser{"node.log": io.NopCloser(strings.NewReader(""))} // the node wrote nothing
 		}
 		for name, from := range files {
-			ar.Record.LogBytes[n.Name+"/"+name] = ar.copyLog(n.Name, name, from)
+			ar.stored.bytes[n.Name+"/"+name] = ar.copyLog(n.Name, name, from)
 		}
 		ar.collectAssertions(ctx, n.Name)
-	}
-	if err := ar.Folder.WriteTest(ar.Record); err != nil {
-		ar.Warn(fmt.Sprintf("cannot record the sizes of the logs: %v", err))
 	}
 }
 
@@ -46,7 +47,7 @@ func (ar *archive) collectLogs(ctx context.Context) {
 // be copied completely.
 func (ar *archive) copyLog(node, name string, from io.ReadCloser) int64 {
 	defer from.Close()
-	to, err := ar.Folder.NodeLog(node, name)
+	to, err := ar.folder.NodeLog(node, name)
 	size := int64(-1)
 	if err == nil {
 		size, err = io.Copy(to, from)
@@ -63,7 +64,7 @@ func (ar *archive) copyLog(node, name string, from io.ReadCloser) int64 {
 // others. If they cannot be read, that log is incomplete, and so the run cannot be valid.
 func (ar *archive) collectAssertions(ctx context.Context, node string) {
 	source, ok := ar.Cluster.(assertions.Source)
-	if !ok || !ar.nodes.wereReached() {
+	if !ok || !ar.wereReached {
 		return
 	}
 	reports, err := source.Assertions(ctx, node)
@@ -78,19 +79,19 @@ func (ar *archive) collectAssertions(ctx context.Context, node string) {
 	}
 	key := node + "/" + judge.AssertionsLog
 	if failures.Len() > 0 {
-		text := strings.NewReader(clients.Without(ar.secrets, failures.String()))
-		ar.Record.LogBytes[key] = ar.copyLog(node, judge.AssertionsLog, io.NopCloser(text))
+		text := strings.NewReader(clients.Without(ar.Secrets, failures.String()))
+		ar.stored.bytes[key] = ar.copyLog(node, judge.AssertionsLog, io.NopCloser(text))
 	}
 	if err != nil {
 		ar.Warn(fmt.Sprintf("cannot read the assertions of %s: %v", node, err))
-		ar.Record.LogBytes[key] = -1
+		ar.stored.bytes[key] = -1
 	}
 }
 
 // countAssertion counts an assertion that has not failed as a path.
 func (ar *archive) countAssertion(a assertions.Report) {
-	name := clients.Without(ar.secrets, a.Message)
-	all := ar.Record.Assertions
+	name := clients.Without(ar.Secrets, a.Message)
+	all := ar.stored.assertions
 	i := slices.IndexFunc(all, func(p rundir.PathCount) bool { return p.Name == name })
 	if i < 0 {
 		if i = len(all); i == maxAssertions {
@@ -101,5 +102,5 @@ func (ar *archive) countAssertion(a assertions.Report) {
 	if a.Held() {
 		all[i].Count++
 	}
-	ar.Record.Assertions = all
+	ar.stored.assertions = all
 }

@@ -25,30 +25,32 @@ const (
 
 // startBeside sends requests from the whole data API until stop is called, if the run asks for
 // that. They are not in the history; the nodes' logs and the workload show what they break.
-func startBeside(ctx context.Context, t *Test) (stop func()) {
-	if t.Options[dataapi.BesideOption] != "true" {
-		return func() {}
+// stop returns a note for the report, or none.
+func startBeside(ctx context.Context, site *Site, seed uint64) (stop func() []string) {
+	if site.Options[dataapi.BesideOption] != "true" {
+		return func() []string { return nil }
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	b := &beside{test: t, random: rand.New(rand.NewPCG(t.Record.Seed, besideLength))}
-	wait := t.Runtime.Go(func() {
-		for nodes := cluster.Serving(t.Cluster); ctx.Err() == nil; {
+	b := &beside{site: site, seed: seed, random: rand.New(rand.NewPCG(seed, besideLength))}
+	wait := site.Runtime.Go(func() {
+		for nodes := cluster.Serving(site.Cluster); ctx.Err() == nil; {
 			b.work(ctx, nodes[b.random.IntN(len(nodes))])
-			_ = t.Runtime.Sleep(ctx, backOff)
+			_ = site.Runtime.Sleep(ctx, backOff)
 		}
 	})
-	return func() {
+	return func() []string {
 		cancel()
 		wait()
 		note := fmt.Sprintf("Beside the workload, the servers answered %s from the whole data API.",
 			phrase.Plural(b.answered, "request"))
-		t.Record.About.Client = append(t.Record.About.Client, note)
+		return []string{note}
 	}
 }
 
 // beside is the client beside the workload.
 type beside struct {
-	test             *Test
+	site             *Site
+	seed             uint64
 	random           *rand.Rand
 	api              *dataapi.API
 	spaces, answered int
@@ -56,9 +58,9 @@ type beside struct {
 
 // work sends sequences in one session, until the first error.
 func (b *beside) work(ctx context.Context, node cluster.Node) {
-	t := b.test
-	opening, cancel := t.Runtime.WithTimeout(ctx, t.OpTimeout)
-	client, err := t.System.Open(opening, t.target(node))
+	site := b.site
+	opening, cancel := site.Runtime.WithTimeout(ctx, site.OpTimeout)
+	client, err := site.System.Open(opening, site.Target(node))
 	cancel()
 	if err != nil {
 		return
@@ -66,7 +68,7 @@ func (b *beside) work(ctx context.Context, node cluster.Node) {
 	defer client.Close()
 	store, ok := client.(dataapi.Store)
 	for ok && b.send(ctx, store) == nil {
-		ok = t.Runtime.Sleep(ctx, besidePause) == nil
+		ok = site.Runtime.Sleep(ctx, besidePause) == nil
 	}
 }
 
@@ -78,9 +80,9 @@ func (b *beside) send(ctx context.Context, store dataapi.Store) (err error) {
 		}
 	}
 	requests := slices.DeleteFunc(b.api.Draw(b.random, besideLength), func(q dataapi.Request) bool {
-		return dataapi.LeftOut(q.Name, besideLeftOut, byte(b.test.Record.Seed))
+		return dataapi.LeftOut(q.Name, besideLeftOut, byte(b.seed))
 	})
-	space := func(n int) string { return fmt.Sprintf("beside%d-%d-", b.test.Record.Seed, n) }
+	space := func(n int) string { return fmt.Sprintf("beside%d-%d-", b.seed, n) }
 	b.spaces++
 	if _, err := store.SendRequests(ctx, space(b.spaces), requests); err != nil {
 		return err

@@ -8,9 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/internal/engine/cacheprobe"
-	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/internal/network/gateway"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -23,40 +22,46 @@ const cacheProbeLimit = 45 * time.Second
 
 // examineCache ends the workload of a program whose cache has no hits. It drops the promise about expiry if the cache
 // ignores the ttl.
-func (t *team) examineCache(ctx context.Context) {
-	isCache := strings.HasPrefix(t.Workload.Name, "cache")
-	if !isCache || t.Record.Client == "" || t.programs == nil || t.Unchecked {
+func (m *member) examineCache(ctx context.Context) {
+	s, t := &m.settings, m.test
+	isCache := strings.HasPrefix(s.Workload.Name, "cache")
+	isOfProgram := t.Record.Client != "" && m.team.programPool() != nil
+	if !isCache || !isOfProgram || t.Unchecked {
 		return
 	}
 	memory := cmp.Or(t.Caches, &cacheprobe.Memory{})
-	subject := fmt.Sprint(t.Workload.Name, t.Record.About.Modes) // a program may work only in some modes of the system
-	found := memory.Recall(ctx, subject, func() cacheprobe.Findings { return (&cacheTrial{t.Test}).probeCache(ctx) })
+	subject := fmt.Sprint(s.Workload.Name, m.learned.servers.about.Modes) // a program may work only in some modes of the system
+	trial := &cacheTrial{Site: s.Site, workload: s.Workload, driver: s.Driver, prefix: s.Prefix, isRelayable: t.Relayable}
+	found := memory.Recall(ctx, subject, func() cacheprobe.Findings { return trial.probeCache(ctx) })
 	if found.NoHits != "" {
-		t.recording.addProblem(found.NoHits)
-		t.programs.broken.Store(true)
+		m.team.giveUp(found.NoHits)
 	}
-	if !found.IgnoresTTL {
-		return
-	}
-	t.Record.IgnoresTTL, t.Record.Promise.NotLate, t.Workload.Promise.NotLate = true, false, false
-	if t.Stream != nil { // the check during the run still has the old promise
-		t.Stream = checker.Growing(ctx, t.Workload.Checkers(t.Workload.Promise, judge.BudgetOf(t.Record)))
+	if found.IgnoresTTL {
+		m.observed.ignoresTTL = true
+		s.Workload.Promise.NotLate = false // the team and the check during the run read it there
 	}
 }
 
 // A cacheTrial tries the cache of a program before the run.
-type cacheTrial struct{ *Test }
+type cacheTrial struct {
+	Site
+
+	workload    *workloads.Instance
+	driver      *systemfile.Driver
+	prefix      string
+	isRelayable bool
+}
 
 // probeCache tries twice, since an operation can fail by chance. The run itself reports a program that keeps failing.
 func (ct *cacheTrial) probeCache(ctx context.Context) cacheprobe.Findings {
-	promise := ct.Workload.Promise
+	promise := ct.workload.Promise
 	probe := &cacheprobe.Probe{
-		Prefix: ct.Prefix, Timeout: ct.opTimeout(), Staleness: promise.Checked.Bound,
-		Expiring: ct.Workload.Name == "cache", MayIgnoreTTL: promise.NotLate && !promise.NotEarly,
+		Prefix: ct.prefix, Timeout: max(ct.OpTimeout, ct.workload.OpTimeout), Staleness: promise.Checked.Bound,
+		Expiring: ct.workload.Name == "cache", MayIgnoreTTL: promise.NotLate && !promise.NotEarly,
 	}
-	found, err := ct.probeProgram(ctx, probe, ct.Relayable)
+	found, err := ct.probeProgram(ctx, probe, ct.isRelayable)
 	if err != nil {
-		found, _ = ct.probeProgram(ctx, probe, ct.Relayable && !errors.Is(err, errProbeStart))
+		found, _ = ct.probeProgram(ctx, probe, ct.isRelayable && !errors.Is(err, errProbeStart))
 	}
 	return found
 }
@@ -68,7 +73,7 @@ var errProbeStart = errors.New("cannot start the program of the probe")
 func (ct *cacheTrial) probeProgram(ctx context.Context, probe *cacheprobe.Probe, relayed bool) (found cacheprobe.Findings, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, cacheProbeLimit)
 	defer cancel()
-	pool := ct.Driver.NewPool(relayed)
+	pool := ct.driver.NewPool(relayed)
 	defer func() {
 		if err := pool.Close(); err != nil {
 			ct.Warn("cannot end a client program: " + err.Error())

@@ -8,18 +8,18 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 )
 
-// clean deletes the run's keys from an existing cluster, which outlives the test. If that fails, it
+// removeKeys deletes the run's keys from an existing cluster, which outlives the test. If that fails, it
 // prints a warning with the prefix of the leftover keys.
-func (ns *nodes) clean(ctx context.Context, wereUsed bool) {
-	space := clients.AccessTo(ns.Cluster).Space
-	if space == "" || !ns.reached {
+func removeKeys(ctx context.Context, site *Site, wereUsed bool) {
+	space := clients.AccessTo(site.Cluster).Space
+	if space == "" {
 		return
 	}
-	why := ns.System.Name + " cannot remove them"
-	if ns.System.Clean != nil {
+	why := site.System.Name + " cannot remove them"
+	if site.System.Clean != nil {
 		var errs error
-		for _, n := range ns.Cluster.Nodes() {
-			err := ns.System.Clean(ctx, ns.target(n), space)
+		for _, n := range site.Cluster.Nodes() {
+			err := site.System.Clean(ctx, site.Target(n), space)
 			if err == nil {
 				return
 			}
@@ -28,6 +28,6 @@ func (ns *nodes) clean(ctx context.Context, wereUsed bool) {
 		why = errs.Error()
 	}
 	if wereUsed { // otherwise no client has written anything
-		ns.Warn(fmt.Sprintf("the keys of this run, which begin with %s, remain on the nodes: %s", space, why))
+		site.Warn(fmt.Sprintf("the keys of this run, which begin with %s, remain on the nodes: %s", space, why))
 	}
 }

@@ -208,7 +208,7 @@ func (t *team) intercept() *intercept.Interceptor {
 			nodes[address] = n.Name
 		}
 	}
-	x := intercept.New(intercept.Config{Plan: t.Plan, Clients: t.pool, Now: t.recording.now, Nodes: nodes})
+	x := intercept.New(intercept.Config{Plan: t.plan, Clients: t.pool, Now: t.recording.Now, Nodes: nodes})
 	t.pool.requests.Store(x)
 	return x
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/wait"
-	"github.com/faultline-dev/faultline/rundir"
 )
 
 // This file compares the nodes' own copies of the data, if a system file says how to see them. These answers are not
@@ -23,10 +22,31 @@ import (
 
 // copyCheck compares the data of the nodes after the last write.
 type copyCheck struct {
-	*Test
+	Site
 
-	health  *health
-	members members
+	// isProbed is set if a preflight can hold the results, as for a system file.
+	isProbed   bool
+	finalLimit time.Duration
+
+	health    *health
+	workloads []storedData
+}
+
+// storedData are the data of one workload.
+type storedData struct {
+	workload, prefix string
+	keys             func() []string
+	history          History
+}
+
+func newCopyCheck(first *member, h *health, all members) *copyCheck {
+	cc := &copyCheck{
+		Site: first.settings.Site, isProbed: first.learned.start.preflight != nil, finalLimit: first.test.Limits.Final, health: h,
+	}
+	for _, m := range all {
+		cc.workloads = append(cc.workloads, storedData{m.settings.Workload.Name, m.settings.Prefix, m.team.keys, m.recording})
+	}
+	return cc
 }
 
 const (
@@ -44,38 +64,49 @@ type replica = map[string]string
 // A comparison is a way to see the copies.
 type comparison struct {
 	name, anomaly string
-	// members are the workloads whose data it covers.
-	members members
-	look    func(ctx context.Context, n cluster.Node) (replica, error)
+	covers        []storedData
+	look          func(ctx context.Context, n cluster.Node) (replica, error)
+}
+
+// compared is the result of a comparison for one workload. by is the name of the comparison.
+type compared struct {
+	workload, by, result string
+	isGap                bool
 }
 
 // compareCopies records an anomaly if the nodes keep different data after the last write.
-func (cc *copyCheck) compareCopies(ctx context.Context) {
-	if cc.Record.Preflight == nil || len(cluster.Serving(cc.Cluster)) < 2 {
-		return
+func (cc *copyCheck) compareCopies(ctx context.Context) (results []compared) {
+	if !cc.isProbed || len(cluster.Serving(cc.Cluster)) < 2 {
+		return nil
 	}
 	if cc.System.Digest != nil {
-		cc.compare(ctx, comparison{name: "digest", anomaly: digestMismatch, members: cc.members, look: cc.digestAt})
+		results = cc.compare(ctx, comparison{name: "digest", anomaly: digestMismatch, covers: cc.workloads, look: cc.digestAt})
 	}
-	for _, m := range cc.members {
-		if prober := cc.health.prober(); m.Workload.Name == "register" && prober != nil && prober.ReadsLocally() {
-			look := func(ctx context.Context, n cluster.Node) (replica, error) { return cc.registersAt(ctx, m, n) }
-			cc.compare(ctx, comparison{name: "local-read", anomaly: diverged.Diverged, members: members{m}, look: look})
+	prober := cc.health.Service()
+	if prober == nil || !prober.ReadsLocally() {
+		return results
+	}
+	for _, data := range cc.workloads {
+		if data.workload == "register" {
+			look := func(ctx context.Context, n cluster.Node) (replica, error) { return cc.registersAt(ctx, data, n) }
+			reads := comparison{name: "local-read", anomaly: diverged.Diverged, covers: []storedData{data}, look: look}
+			results = append(results, cc.compare(ctx, reads)...)
 		}
 	}
+	return results
 }
 
 func (cc *copyCheck) digestAt(ctx context.Context, n cluster.Node) (replica, error) {
 	ctx, cancel := cc.Runtime.WithTimeout(ctx, digestTimeout)
 	defer cancel()
-	digest, err := cc.System.Digest(ctx, cc.target(n))
-	return replica{"its digest": clients.Without(cc.secrets, digest)}, err
+	digest, err := cc.System.Digest(ctx, cc.Target(n))
+	return replica{"its digest": clients.Without(cc.Secrets, digest)}, err
 }
 
-func (cc *copyCheck) registersAt(ctx context.Context, m *member, n cluster.Node) (replica, error) {
+func (cc *copyCheck) registersAt(ctx context.Context, data storedData, n cluster.Node) (replica, error) {
 	values := replica{}
-	for _, key := range m.team.keys() {
-		value, err := cc.health.prober().LocalRead(ctx, n.Name, m.Prefix+key)
+	for _, key := range data.keys() {
+		value, err := cc.health.Service().LocalRead(ctx, n.Name, data.prefix+key)
 		if err != nil {
 			return nil, err
 		}
@@ -87,9 +118,9 @@ func (cc *copyCheck) registersAt(ctx context.Context, m *member, n cluster.Node)
 }
 
 // compare looks at all copies until they are equal. A follower gets as long to catch up as a node gets to recover.
-func (cc *copyCheck) compare(ctx context.Context, c comparison) {
+func (cc *copyCheck) compare(ctx context.Context, c comparison) []compared {
 	nodes, began := cluster.Serving(cc.Cluster), cc.Runtime.Now()
-	ctx, cancel := cc.Runtime.WithTimeout(ctx, cc.health.settle()+cc.Limits.Final)
+	ctx, cancel := cc.Runtime.WithTimeout(ctx, cc.health.RecoveryLimit()+cc.finalLimit)
 	defer cancel()
 	var before []replica
 	changed, read := began, began
@@ -105,25 +136,20 @@ func (cc *copyCheck) compare(ctx context.Context, c comparison) {
 		}
 		switch difference := differenceOf(nodes, copies); {
 		case err != nil && (now-read >= unreadableFor || ctx.Err() != nil):
-			c.giveUp(err)
-			return
+			return c.giveUp(err)
 		case err != nil:
 		case difference == "" && len(copies[0]) == 0:
-			c.giveUp(errors.New("no node has any of the keys"))
-			return
+			return c.giveUp(errors.New("no node has any of the keys"))
 		case difference == "":
-			c.conclude("all nodes have the same data", false)
-			return
-		case now-began < cc.health.settle():
+			return c.conclude("all nodes have the same data", false)
+		case now-began < cc.health.RecoveryLimit():
 			read = now
 		case now-changed < stillFor:
-			c.giveUp(fmt.Errorf("a node was still catching up: %s; use a lower --rate", difference))
-			return
+			return c.giveUp(fmt.Errorf("a node was still catching up: %s; use a lower --rate", difference))
 		default:
 			text := fmt.Sprintf("%s after the last write, the nodes' own copies still differ (%s): %s.",
 				(now - began).Round(time.Second), c.name, difference)
-			c.record(nodes, text)
-			return
+			return c.record(nodes, text)
 		}
 		_ = cc.Runtime.Sleep(ctx, copiesPause) // the next look notices if ctx has ended
 	}
@@ -152,30 +178,34 @@ func differenceOf(nodes []cluster.Node, copies []replica) string {
 	return ""
 }
 
-func (c comparison) record(nodes []cluster.Node, text string) {
+func (c comparison) record(nodes []cluster.Node, text string) []compared {
 	var names []string
 	for _, n := range nodes {
 		names = append(names, n.Name)
 	}
-	c.members.record(faults.Violation(c.anomaly, names, text))
-	c.conclude("the nodes have different data", false)
+	recordIn(c.covers, faults.Violation(c.anomaly, names, text))
+	return c.conclude("the nodes have different data", false)
 }
 
-func (c comparison) conclude(result string, gap bool) {
-	for _, m := range c.members {
-		m.Record.Preflight.Note(rundir.Experiment{Name: rundir.ExperimentReplicas, Result: result + " (" + c.name + ")", Gap: gap})
-		if !gap {
-			m.Record.Preflight.ComparedBy = c.name
-		}
+func recordIn(workloads []storedData, violation history.Event) {
+	for _, data := range workloads {
+		data.history.Lane().Record(violation)
 	}
+}
+
+func (c comparison) conclude(result string, isGap bool) (results []compared) {
+	for _, data := range c.covers {
+		results = append(results, compared{workload: data.workload, by: c.name, result: result, isGap: isGap})
+	}
+	return results
 }
 
 // giveUp keeps the run from being valid, since the author has asked for the comparison.
-func (c comparison) giveUp(why error) {
-	c.conclude("not compared: "+OneLine(why), true)
-	for _, m := range c.members {
-		m.recording.addProblem(fmt.Sprintf("the nodes' own copies could not be compared (%s): %s", c.name, OneLine(why)))
+func (c comparison) giveUp(why error) []compared {
+	for _, data := range c.covers {
+		data.history.AddProblem(fmt.Sprintf("the nodes' own copies could not be compared (%s): %s", c.name, OneLine(why)))
 	}
+	return c.conclude("not compared: "+OneLine(why), true)
 }
 
 // digestMismatch is the name of an anomaly.
@@ -184,11 +214,8 @@ const digestMismatch = "digest-mismatch"
 // digestTimeout limits the comparison of all digests.
 const digestTimeout = 15 * time.Second
 
-// compareDigests records an anomaly if the nodes' own digests of their data differ. The late nodes have not recovered.
-func (cc *copyCheck) compareDigests(ctx context.Context, late []cluster.Node) {
-	if len(late) == 0 { // a node that does not serve may have been evicted, so only the check of recovery judges it
-		cc.compareCopies(ctx)
-	}
+// compareDigests records an anomaly if the digests differ that a built-in system has of each node's data.
+func (cc *copyCheck) compareDigests(ctx context.Context) {
 	nodes := cluster.Serving(cc.Cluster)
 	if cc.System.CompareDigests == nil || len(nodes) < 2 || ctx.Err() != nil {
 		return
@@ -196,7 +223,7 @@ func (cc *copyCheck) compareDigests(ctx context.Context, late []cluster.Node) {
 	var targets []clients.Target
 	var names []string
 	for _, n := range nodes {
-		t := cc.target(n)
+		t := cc.Target(n)
 		t.Timeout = statusTimeout
 		targets, names = append(targets, t), append(names, n.Name)
 	}
@@ -206,9 +233,9 @@ func (cc *copyCheck) compareDigests(ctx context.Context, late []cluster.Node) {
 	if difference != "" {
 		violation := faults.Violation(digestMismatch, namedIn(difference, names), difference)
 		cc.addDivergence(ctx, violation, targets)
-		cc.members.record(violation)
+		recordIn(cc.workloads, violation)
 	} else if err != nil && ctx.Err() == nil {
-		cc.Warn("not all digests of the nodes were compared: " + clients.Without(cc.secrets, err.Error()))
+		cc.Warn("not all digests of the nodes were compared: " + clients.Without(cc.Secrets, err.Error()))
 	}
 }
 
@@ -223,7 +250,7 @@ func (cc *copyCheck) addDivergence(ctx context.Context, violation history.Event,
 	if point.Text != "" {
 		point.AddTo(violation)
 	} else if err != nil && ctx.Err() == nil {
-		cc.Warn("cannot tell where the nodes begin to differ: " + clients.Without(cc.secrets, err.Error()))
+		cc.Warn("cannot tell where the nodes begin to differ: " + clients.Without(cc.Secrets, err.Error()))
 	}
 }
 

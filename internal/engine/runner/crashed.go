@@ -12,7 +12,6 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/engine/judge"
 )
 
 // errCrashed means that waiting for a node is of no use, although its process runs.
@@ -41,7 +40,7 @@ type crashWatch struct {
 
 // crashed takes the result of a readiness probe, and reports whether the node will never respond.
 func (h *health) crashed(ctx context.Context, w *crashWatch, probe error) bool {
-	if !errors.Is(probe, clients.ErrNotListening) || h.hasStartupLimit() {
+	if !errors.Is(probe, clients.ErrNotListening) || h.hasStartupLimit {
 		w.size = 0
 		return false
 	}
@@ -57,7 +56,7 @@ func (h *health) crashed(ctx context.Context, w *crashWatch, probe error) bool {
 	if size <= w.before || now-w.since < max(crashQuiet, 3*h.bootTime()) {
 		return false
 	}
-	found := logs.New(ends, judge.LogPatterns(h.Record)...).Check(ctx, new(history.Builder).History(true))
+	found := logs.New(ends, h.logPatterns()...).Check(ctx, new(history.Builder).History(true))
 	return len(found.Anomalies) > 0 || len(found.Notes) > 0
 }
 

@@ -10,15 +10,29 @@ import (
 	"runtime/debug"
 	"sync/atomic"
 	"time"
+
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 // A deadline ends a run that hangs.
 type deadline struct {
-	*Test
+	runtime cluster.Runtime
+	limits  Limits
+	planned time.Duration  // the length of the main phase
+	folder  *rundir.Folder // gets the stack traces of a run that hangs; may be nil
+	// recoveryLimit replaces limits.Settle once the start has shown how slow the nodes are.
+	recoveryLimit func() time.Duration
+	stage         func() string
 
-	health   *health
-	progress *progress
 	overtime atomic.Int64
+}
+
+func newDeadline(t *Test, overtime time.Duration, recoveryLimit func() time.Duration, stage func() string) *deadline {
+	return &deadline{
+		runtime: t.Runtime, limits: t.Limits, planned: t.Record.Time + overtime, folder: t.Folder,
+		recoveryLimit: recoveryLimit, stage: stage,
+	}
 }
 
 // allowFor extends the deadline by the time that some further work needs, and returns that time.
@@ -34,7 +48,7 @@ func (d *deadline) enforce(ctx context.Context, work func(context.Context) error
 	defer cancel()
 	var over atomic.Bool
 	var err error
-	rt := d.Runtime
+	rt := d.runtime
 	wait := rt.Go(func() {
 		defer over.Store(true)
 		defer func() {
@@ -44,7 +58,7 @@ func (d *deadline) enforce(ctx context.Context, work func(context.Context) error
 		}()
 		err = work(ctx)
 	})
-	end := rt.Now() + d.Limits.total(d.Record.Time+d.required.Overtime)
+	end := rt.Now() + d.limits.total(d.planned)
 	always := context.WithoutCancel(ctx)
 	for poll := 5 * time.Millisecond; !over.Load(); poll = min(2*poll, 50*time.Millisecond) {
 		_ = rt.Sleep(always, poll)
@@ -53,9 +67,9 @@ func (d *deadline) enforce(ctx context.Context, work func(context.Context) error
 		case ctx.Err() == nil:
 			d.dump()
 			cancel()
-			end = now + d.Limits.Down
+			end = now + d.limits.Down
 		default:
-			return fmt.Errorf("%w; it hangs in stage %q%s", errHangs, d.progress.current(), d.dumped())
+			return fmt.Errorf("%w; it hangs in stage %q%s", errHangs, d.stage(), d.dumped())
 		}
 	}
 	wait()
@@ -64,7 +78,7 @@ func (d *deadline) enforce(ctx context.Context, work func(context.Context) error
 
 // extension returns how much more time the run needs than it had planned, because its store is slow.
 func (d *deadline) extension() time.Duration {
-	return settlings*(d.health.settle()-d.Limits.Settle) + time.Duration(d.overtime.Load())
+	return settlings*(d.recoveryLimit()-d.limits.Settle) + time.Duration(d.overtime.Load())
 }
 
 var errHangs = errors.New("the run did not end within its time limits")
@@ -72,18 +86,18 @@ var errHangs = errors.New("the run did not end within its time limits")
 const goroutinesFile = "goroutines.txt"
 
 func (d *deadline) dumped() string {
-	if d.Folder == nil {
+	if d.folder == nil {
 		return ""
 	}
-	return "; stack traces: " + filepath.Join(d.Folder.Path, goroutinesFile)
+	return "; stack traces: " + filepath.Join(d.folder.Path, goroutinesFile)
 }
 
 // dump writes the stack traces of all goroutines to the folder.
 func (d *deadline) dump() {
-	if d.Folder == nil {
+	if d.folder == nil {
 		return
 	}
 	buf := make([]byte, 4<<20)
 	buf = buf[:runtime.Stack(buf, true)]
-	_ = os.WriteFile(filepath.Join(d.Folder.Path, goroutinesFile), buf, 0o600)
+	_ = os.WriteFile(filepath.Join(d.folder.Path, goroutinesFile), buf, 0o600)
 }

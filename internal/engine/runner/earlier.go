@@ -22,16 +22,16 @@ func (r *recording) eventTime() time.Duration {
 	if r.earlierTime != nil {
 		return *r.earlierTime
 	}
-	return r.now()
+	return r.Now()
 }
 
 // recordEarlier records the events with their original times.
 func (r *recording) recordEarlier() {
-	if len(r.required.History) == 0 {
+	if len(r.earlier) == 0 {
 		return
 	}
-	lane := r.lane()
-	for _, e := range r.required.History {
+	lane := r.Lane()
+	for _, e := range r.earlier {
 		r.earlierTime = &e.Time
 		lane.Record(e)
 	}
@@ -39,21 +39,21 @@ func (r *recording) recordEarlier() {
 }
 
 // continueEarlier tells the workload about the events. The workers get higher process IDs than these events have.
-func (t *team) continueEarlier() {
-	if len(t.required.History) == 0 {
+func (t *team) continueEarlier(earlier []history.Event) {
+	if len(earlier) == 0 {
 		return
 	}
 	invoked := map[history.Process]time.Duration{}
 	highest := history.Process(-1)
-	for _, e := range t.required.History {
+	for _, e := range earlier {
 		highest = max(highest, e.Process)
 		switch {
 		case e.Process == history.Nemesis:
 		case e.Type == history.Invoke:
 			invoked[e.Process] = e.Time
 			t.source.noteKeys(&e)
-		case t.Workload.Observe != nil:
-			t.Workload.Observe(e, invoked[e.Process])
+		case t.workload.Observe != nil:
+			t.workload.Observe(e, invoked[e.Process])
 		}
 	}
 	series := len(t.processes)
@@ -61,3 +61,5 @@ func (t *team) continueEarlier() {
 		t.processes[i].Store(int64((int(highest) + series) / series))
 	}
 }
+
+func (r *recording) earlierEvents() []history.Event { return r.earlier }

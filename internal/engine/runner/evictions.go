@@ -16,47 +16,49 @@ import (
 // can explain a loss that is this much older.
 const watchEvictionsEvery = 250 * time.Millisecond
 
-// watchEvictions asks the nodes whether they have evicted keys, if their settings allow that. stop records the last time
-// before the first eviction.
-func (r *run) watchEvictions(ctx context.Context) (stop func()) {
+// watchEvictions asks the nodes whether they have evicted keys, if their risks allow that. now is the clock of the
+// history. stop returns whether they have, and the last time before the first eviction.
+func watchEvictions(
+	ctx context.Context, site *Site, risks []rundir.Risk, now func() time.Duration,
+) (stop func() (calm time.Duration, evicted bool)) {
 	needsEviction := func(risk rundir.Risk) bool { return slices.Contains(risk.Needs, cause.Eviction) }
-	if r.System.Evicted == nil || !slices.ContainsFunc(r.Record.About.Risks, needsEviction) {
-		return func() {}
+	if site.System.Evicted == nil || !slices.ContainsFunc(risks, needsEviction) {
+		return func() (time.Duration, bool) { return 0, false }
 	}
-	clock := r.members[0].recording
 	var calm time.Duration
 	evicted := false
 	watching, end := context.WithCancel(ctx)
-	wait := r.Runtime.Go(func() {
-		for !evicted && r.Runtime.Sleep(watching, watchEvictionsEvery) == nil {
-			began := clock.now()
-			evicted = r.someNodeHasEvicted(ctx)
+	wait := site.Runtime.Go(func() {
+		for !evicted {
+			if site.Runtime.Sleep(watching, watchEvictionsEvery) != nil {
+				return
+			}
+			began := now()
+			evicted = someNodeHasEvicted(ctx, site)
 			if !evicted {
 				calm = began
 			}
 		}
 	})
-	return func() {
+	return func() (time.Duration, bool) {
 		end()
 		wait()
-		if !evicted && !r.someNodeHasEvicted(ctx) {
-			return
+		if !evicted {
+			evicted = someNodeHasEvicted(ctx, site)
 		}
-		for _, m := range r.members {
-			m.noteElsewhere(cause.Eviction, calm)
-		}
+		return calm, evicted
 	}
 }
 
-func (r *run) someNodeHasEvicted(ctx context.Context) bool {
-	ctx, cancel := r.Runtime.WithTimeout(ctx, watchEvictionsEvery)
+func someNodeHasEvicted(ctx context.Context, site *Site) bool {
+	ctx, cancel := site.Runtime.WithTimeout(ctx, watchEvictionsEvery)
 	defer cancel()
 	var some atomic.Bool
-	clients.AtOnce(r.Runtime, r.Cluster, func(_ int, n cluster.Node) {
+	clients.AtOnce(site.Runtime, site.Cluster, func(_ int, n cluster.Node) {
 		if n.Backend {
 			return
 		}
-		evicted, _ := r.System.Evicted(ctx, r.target(n)) // a node that is down shows none
+		evicted, _ := site.System.Evicted(ctx, site.Target(n)) // a node that is down shows none
 		if evicted {
 			some.Store(true)
 		}

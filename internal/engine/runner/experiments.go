@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/faultline-dev/faultline/internal/engine/service"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 // This file lets the experiments with faults use the nodes of a run, which saves a second start.
@@ -11,10 +12,11 @@ import (
 // Experiments either take the place of a run, or follow its last operation. They never precede it on the same
 // nodes, where they could use up the trigger of a bug.
 type Experiments struct {
-	// MustComeFirst is called once the nodes serve. If it returns true, First replaces the run's procedure.
-	MustComeFirst func(*Handle) bool
+	// MustComeFirst is called once the nodes serve, with their probes and what the start has shown. Both may be nil.
+	// If it returns true, First replaces the run's procedure.
+	MustComeFirst func(*service.Prober, *rundir.Preflight) bool
 	First         Procedure
-	// Afterwards is called otherwise. It adds its results to the record, but nothing to the history.
+	// Afterwards is called otherwise. It passes its results to Control.NotePreflight, and adds nothing to the history.
 	Afterwards func(context.Context, *Handle) error
 
 	cameFirst bool
@@ -24,43 +26,36 @@ type Experiments struct {
 func (x *Experiments) CameFirst() bool { return x != nil && x.cameFirst }
 
 func (r *run) yieldToExperiments() {
-	x := r.Experiments
+	first := r.first()
+	x, l := first.test.Experiments, &first.learned
 	if x == nil {
 		return
 	}
-	x.cameFirst = x.MustComeFirst(r.handle(r.members[0]))
+	x.cameFirst = x.MustComeFirst(r.health.Service(), l.start.preflight)
 	if !x.cameFirst {
 		return
 	}
-	required := x.First.Requirements(r.Workload)
+	required := x.First.Requirements(l.servers.workload)
 	if required.OnePerNode {
-		r.Record.Concurrency = len(r.Record.Serving())
+		l.workers = len(first.test.Record.Serving())
 	}
+	l.procedure, l.required.Clientless, l.isExperiment = x.First, required.Clientless, true
 	r.deadline.allowFor(required.Overtime)
-	r.Procedure, r.required.Clientless = x.First, required.Clientless
-	r.Unreported, r.SecondOpinion, r.Progress, r.Stream = true, false, nil, nil
+	first.progress.hide()
 }
 
 // experimentAfterwards leaves out the experiments if the run cannot be valid anyway.
 func (r *run) experimentAfterwards(ctx context.Context) error {
-	x, first := r.Experiments, r.members[0]
+	first := r.first()
+	x := first.test.Experiments
 	isSound := ctx.Err() == nil && len(r.problems.all()) == 0
 	if x == nil || x.cameFirst || !isSound {
 		return nil
 	}
-	first.archive.storeEarly(ctx)
+	first.storeEvidence(ctx)
 	reviewLinkFaults := r.faults.takeLinkFaults()
 	if err := x.Afterwards(ctx, r.handle(first)); err != nil {
 		return err
 	}
-	return reviewLinkFaults()
-}
-
-// DisposableService returns a new prober that uses the run's own client, and may change all data. The caller must close
-// it. It is nil if the workload has no probes.
-func (h *Handle) DisposableService() *service.Prober {
-	return service.New(service.Config{
-		System: h.System, Driver: h.Driver, Target: h.ServingNode(), Workload: h.Workload.Name,
-		Prefix: h.Prefix, Secrets: h.Secrets(), Disposable: true,
-	})
+	return reviewLinkFaults(first.record().Preflight.LinkDoubt())
 }

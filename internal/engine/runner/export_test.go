@@ -38,7 +38,7 @@ func ClocksRight(events ...history.Event) time.Duration {
 
 // Settle returns the recovery timeout for a cluster with the given startup time.
 func Settle(boot time.Duration) time.Duration {
-	h := newHealth(&Test{Limits: Limits{Settle: 30 * time.Second}})
+	h := &health{leastRecovery: 30 * time.Second}
 	h.addBootTime(boot)
-	return h.settle()
+	return h.RecoveryLimit()
 }

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -18,38 +17,49 @@ const (
 	watchOffsetsEvery = 250 * time.Millisecond
 )
 
-// watchRoles asks the nodes for their roles until stop is called, which stores the fail-overs in the run's record.
-func (r *run) watchRoles(ctx context.Context) (stop func()) {
-	if !r.WatchLeaders && !r.WatchReplication {
-		return func() {}
-	}
-	pause := watchLeadersEvery
-	if r.WatchReplication && r.System.Leads != nil {
-		pause = watchOffsetsEvery
-	}
-	source, tracker, clock := r.leaderSource(), leaders.NewTracker(), r.members[0].recording
+// trackRoles asks the nodes for their roles after each pause, until stop is called. now is the clock of the history.
+func trackRoles(ctx context.Context, site *Site, pause time.Duration, now func() time.Duration) (stop func() *leaders.Tracker) {
+	source, tracker := site.Leaders(), leaders.NewTracker()
 	ask := func(ctx context.Context) {
-		began := clock.now()
+		began := now()
 		view := source.Ask(ctx)
-		tracker.See(view, began, clock.now())
+		tracker.See(view, began, now())
 	}
 	watching, end := context.WithCancel(ctx)
-	wait := r.Runtime.Go(func() {
+	wait := site.Runtime.Go(func() {
 		ask(watching)
-		for r.Runtime.Sleep(watching, pause) == nil {
+		for site.Runtime.Sleep(watching, pause) == nil {
 			ask(watching)
 		}
 	})
-	return func() {
+	return func() *leaders.Tracker {
 		end()
 		wait()
 		ask(ctx)
+		return tracker
+	}
+}
+
+// watchRoles is explained at Control.WatchRoles.
+func (r *run) watchRoles(ctx context.Context) (stop func()) {
+	first := r.first()
+	t := first.test
+	if !t.WatchLeaders && !t.WatchReplication {
+		return func() {}
+	}
+	pause := watchLeadersEvery
+	if t.WatchReplication && t.System.Leads != nil {
+		pause = watchOffsetsEvery
+	}
+	stopTracking := trackRoles(ctx, &first.settings.Site, pause, first.recording.Now)
+	return func() {
+		tracker := stopTracking()
 		failovers, known := tracker.Failovers()
-		if known && r.WatchLeaders {
-			r.Record.Failovers = &failovers
-		}
 		for _, m := range r.members {
-			m.Record.Replication = cmp.Or(tracker.Observed(), m.Record.Replication)
+			m.observed.replication = tracker.Observed()
+			if known && t.WatchLeaders {
+				m.observed.failovers = &failovers
+			}
 		}
 		r.checkChoices(tracker.Choices())
 	}
@@ -60,19 +70,17 @@ func (r *run) checkChoices(choices []replication.Choice) {
 	if len(choices) == 0 {
 		return
 	}
-	problem := promotions.Untested
-	if injected, err := r.faults.faultsSoFar(); err != nil {
-		problem = "the choice of the new primary cannot be checked: " + err.Error()
-	} else {
-		violations, tested := promotions.Check(choices, injected)
-		for _, violation := range violations {
-			r.members.record(violation)
-		}
-		if tested || violations != nil {
-			return
-		}
+	all := r.members.histories()
+	injected, err := r.faults.faultsSoFar()
+	if err != nil {
+		all.addProblem("the choice of the new primary cannot be checked: " + err.Error())
+		return
 	}
-	for _, m := range r.members {
-		m.recording.addProblem(problem)
+	violations, tested := promotions.Check(choices, injected)
+	for _, violation := range violations {
+		all.record(violation)
+	}
+	if !tested && violations == nil {
+		all.addProblem(promotions.Untested)
 	}
 }

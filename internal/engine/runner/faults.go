@@ -16,16 +16,37 @@ import (
 
 // An injector performs the faults of a run, which all histories record.
 type injector struct {
-	*Test
+	Site
 
-	health  *health
-	members members
+	schedule    nemesis.Plan
+	definitions []nemesis.Fault
+	workload    string // the first one
+	// isShared is set if other runs use the cluster too. isExpensive is speed.Profile.Expensive.
+	isShared, isExpensive bool
+	keepsEvents           bool
+	// linkDoubt says why no fault of the links counts, or is "". mayDoubtLater is set if experiments follow the run.
+	linkDoubt     string
+	mayDoubtLater bool
+
+	health    *health
+	teams     []*team
+	histories histories
 
 	executed nemesis.Plan // the faults with their actual times
 	onLinks  linkFaults
 
 	mu     sync.Mutex
 	events []history.Event // of the nemesis, if the run watches the replication
+}
+
+func newInjector(first *member, h *health, teams []*team, all histories) *injector {
+	s, t := &first.settings, first.test
+	return &injector{
+		Site: s.Site, schedule: s.Plan, definitions: s.Faults, workload: s.Workload.Name,
+		isShared: t.sharesCluster, isExpensive: s.Speed.Expensive(), keepsEvents: t.WatchReplication,
+		linkDoubt: first.learned.start.preflight.LinkDoubt(), mayDoubtLater: t.Experiments != nil,
+		health: h, teams: teams, histories: all,
+	}
 }
 
 // faultsSoFar returns a history with only the events of the nemesis. It is empty unless the run watches the replication.
@@ -44,13 +65,13 @@ func (in *injector) plan() nemesis.Plan { return in.executed }
 //
 // await waits until all faults are reverted. It returns an error if a fault could not be injected or reverted.
 func (in *injector) start(ctx context.Context, zero time.Duration, served func() int) (await func() error) {
-	if len(in.Plan.Steps) == 0 && in.members[0].team.clientPool() == nil {
+	if len(in.schedule.Steps) == 0 && in.teams[0].clientPool() == nil {
 		return func() error { return nil }
 	}
 	env := in.faultEnv(zero, served)
 	var failed error
 	wait := in.Runtime.Go(func() {
-		executed, err := nemesis.Run(ctx, in.Runtime, in.Plan, env)
+		executed, err := nemesis.Run(ctx, in.Runtime, in.schedule, env)
 		failed = errors.Join(err, in.storePlan(executed))
 	})
 	return func() error {
@@ -62,10 +83,8 @@ func (in *injector) start(ctx context.Context, zero time.Duration, served func()
 // storePlan stores the schedule as it was executed.
 func (in *injector) storePlan(executed nemesis.Plan) (err error) {
 	in.executed = executed
-	for _, m := range in.members {
-		if m.Folder != nil {
-			err = errors.Join(err, m.Folder.WritePlan(executed))
-		}
+	for _, h := range in.histories {
+		err = errors.Join(err, h.storePlan(executed))
 	}
 	return err
 }
@@ -73,9 +92,9 @@ func (in *injector) storePlan(executed nemesis.Plan) (err error) {
 // faultEnv returns what the faults of the run need. start explains the arguments.
 func (in *injector) faultEnv(zero time.Duration, served func() int) nemesis.Env {
 	env := nemesis.Env{
-		Faults:   in.Faults,
+		Faults:   in.definitions,
 		Cluster:  in.Cluster,
-		Leader:   in.health.leader,
+		Leader:   in.health.Leader,
 		Record:   in.recorder(),
 		Served:   served,
 		Responds: in.health.responds,
@@ -83,13 +102,13 @@ func (in *injector) faultEnv(zero time.Duration, served func() int) nemesis.Env 
 		Commands: in.System.Commands,
 	}
 	in.addClients(&env)
-	if in.sharesCluster { // at its end, a schedule restores all nodes, which would revert the faults of other runs
+	if in.isShared { // at its end, a schedule restores all nodes, which would revert the faults of other runs
 		env.Cluster = nodesOnly{in.Cluster, in.Cluster.Nodes()}
 	}
 	env.OnNodeLinks = in.noteLinkFault
 	env.Traffic, _ = in.Cluster.(cluster.Traffic)
-	if in.Speed.Expensive() { // a member that joins again must start first
-		env.Timeout = in.health.settle()
+	if in.isExpensive { // a member that joins again must start first
+		env.Timeout = in.health.RecoveryLimit()
 	}
 	if _, ok := in.Cluster.(cluster.Orchestrator); ok {
 		env.Timeout = 70 * time.Second // five attempts must outlast the kubelet's maximum back-off of 5 minutes
@@ -100,30 +119,30 @@ func (in *injector) faultEnv(zero time.Duration, served func() int) nemesis.Env 
 		}
 	}
 	if in.System.Decisions != nil {
-		env.Decisions = append([]cluster.Decision{}, in.System.Decisions(in.Workload.Name, in.Options)...)
+		env.Decisions = append([]cluster.Decision{}, in.System.Decisions(in.workload, in.Options)...)
 	}
 	return env
 }
 
 // recorder returns the function that adds an event of the nemesis to every history.
 func (in *injector) recorder() func(history.Event) {
-	lanes := make([]*history.Lane, len(in.members))
-	for i, m := range in.members {
-		lanes[i] = m.recording.lane()
+	lanes := make([]*history.Lane, len(in.histories))
+	for i, h := range in.histories {
+		lanes[i] = h.Lane()
 	}
 	return func(op history.Event) {
 		op.Process = history.Nemesis
-		for i, m := range in.members {
-			m.recording.noteLogSizes()
+		for i, h := range in.histories {
+			h.noteLogSizes()
 			op = lanes[i].Record(op)
-			m.team.noteFault(op)
+			in.teams[i].noteFault(op)
 		}
-		if in.WatchReplication {
+		if in.keepsEvents {
 			in.mu.Lock()
 			in.events = append(in.events, op)
 			in.mu.Unlock()
 		}
-		if x := in.members[0].team.clientPool().interceptor(); x != nil {
+		if x := in.teams[0].clientPool().interceptor(); x != nil {
 			x.Follow(op)
 		}
 	}
@@ -133,33 +152,32 @@ func (in *injector) recorder() func(history.Event) {
 func (in *injector) addClients(env *nemesis.Env) {
 	var workers stalls
 	var pools []*systemfile.Pool
-	for _, m := range in.members {
-		workers, pools = append(workers, m.team.pausable()), append(pools, m.team.programPool())
+	for _, t := range in.teams {
+		workers, pools = append(workers, t.pausable()), append(pools, t.programPool())
 	}
 	env.Workers = workers
 	if pools[0] != nil {
 		env.Programs = systemfile.Together(pools...)
 	}
-	if first := in.members[0].team; first.clientPool() != nil {
+	if first := in.teams[0]; first.clientPool() != nil {
 		env.Requests = first.intercept()
 	}
 }
 
 // noteLinkFault is nemesis.Env.OnNodeLinks.
 func (in *injector) noteLinkFault(discount func(reason string)) {
-	if doubt := in.Record.Preflight.LinkDoubt(); doubt != "" {
-		discount(doubt)
-	} else if in.Experiments != nil {
+	if in.linkDoubt != "" {
+		discount(in.linkDoubt)
+	} else if in.mayDoubtLater {
 		in.onLinks.add(discount)
 	}
 }
 
 // takeLinkFaults returns a function that discounts the faults of links so far, if the experiments have since cast doubt
 // on them.
-func (in *injector) takeLinkFaults() (review func() error) {
+func (in *injector) takeLinkFaults() (review func(doubt string) error) {
 	discounts := in.onLinks.take()
-	return func() error {
-		doubt := in.Record.Preflight.LinkDoubt()
+	return func(doubt string) error {
 		if doubt == "" || len(discounts) == 0 {
 			return nil
 		}

@@ -8,34 +8,48 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker/logs"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/internal/engine/service"
+	"github.com/faultline-dev/faultline/internal/engine/speed"
 )
 
-// health knows whether nodes respond, and how long they may take to.
+// health knows whether nodes respond, and how long they may take to. It implements Nodes.
 type health struct {
-	*Test
+	Site
+
+	leastRecovery   time.Duration // Limits.Settle
+	hasStartupLimit bool
+	logPatterns     func() []logs.Pattern // compiling them would slow every simulated run down
+	loaded          time.Duration         // how long an operation takes under load
+	restartTime     time.Duration         // how long a killed node took to serve again in the preflight
 
 	// service probes the store of a system file, once it is known how its nodes serve. It is nil for other systems.
 	service *service.Prober
 	// The task that watches the deadline reads the following times too.
-	boot        atomic.Int64  // how long the nodes took to respond after the cluster was started
-	startLimit  atomic.Int64  // that of Test.Speed
-	restartTime time.Duration // how long a killed node took to serve again in the preflight
+	boot       atomic.Int64 // how long the nodes took to respond after the cluster was started
+	startLimit atomic.Int64 // speed.Profile.StartLimit
 }
 
 func newHealth(t *Test) *health {
-	h := &health{Test: t, restartTime: t.Speed.Restart}
-	h.followSpeed()
+	h := &health{
+		Site: newSite(t, t.Speed), leastRecovery: t.Limits.Settle, hasStartupLimit: t.hasStartupLimit(),
+		logPatterns: func() []logs.Pattern { return judge.LogPatterns(t.Record) }, restartTime: t.Speed.Restart,
+	}
+	h.followSpeed(t.Speed, h.OpTimeout)
 	return h
 }
 
-// followSpeed adopts a change of Test.Speed.
-func (h *health) followSpeed() { h.startLimit.Store(int64(h.Speed.StartLimit())) }
+// followSpeed adopts the speed that the start has measured. No probe may run meanwhile.
+func (h *health) followSpeed(measured speed.Profile, opTimeout time.Duration) {
+	h.loaded, h.OpTimeout = measured.Loaded, opTimeout
+	h.startLimit.Store(int64(measured.StartLimit()))
+}
 
-// prober returns the probes of a user's store, or nil.
-func (h *health) prober() *service.Prober { return h.service }
+// Service implements Nodes.
+func (h *health) Service() *service.Prober { return h.service }
 
 // requireService lets a node count as ready only if it serves these probes.
 func (h *health) requireService(p *service.Prober) { h.service = p }
@@ -53,15 +67,15 @@ func (h *health) inherit(other *health) {
 
 const settleMost = 2 * time.Minute
 
-// settle returns the timeout for nodes to respond after the last fault is reverted. It is normally
-// Limits.Settle. On a slow machine it grows to three times the cluster's startup time, capped at
+// RecoveryLimit implements Nodes. It is normally Limits.Settle.
+// On a slow machine it grows to three times the cluster's startup time, capped at
 // settleMost. The store of a system file always gets enough time for its measured start.
-func (h *health) settle() time.Duration {
-	return max(h.Limits.Settle, min(3*h.startupTime(), settleMost), time.Duration(h.startLimit.Load()))
+func (h *health) RecoveryLimit() time.Duration {
+	return max(h.leastRecovery, min(3*h.StartupTime(), settleMost), time.Duration(h.startLimit.Load()))
 }
 
-// startupTime returns how long the nodes have taken to respond, at this start or after a restart in the preflight.
-func (h *health) startupTime() time.Duration { return max(h.bootTime(), h.restartTime) }
+// StartupTime implements Nodes.
+func (h *health) StartupTime() time.Duration { return max(h.bootTime(), h.restartTime) }
 
 // ErrExited means that the processes of a node exited before the node responded.
 var ErrExited = errors.New("the processes of the node exited")
@@ -123,12 +137,28 @@ func tryLimit(failed int) time.Duration { return time.Duration(min(1+failed, rea
 
 // tryReady checks once whether a node responds.
 func (h *health) tryReady(ctx context.Context, n cluster.Node, failed int) error {
-	return h.tryServes(ctx, n, failed, h.Record.Nodes, true)
+	return h.tryServes(ctx, n, failed, h.NodeNames(), true)
+}
+
+// Await implements Nodes.
+func (h *health) Await(ctx context.Context) error {
+	_, err := h.ready(ctx, h.RecoveryLimit(), false)
+	return err
+}
+
+// Probe implements Nodes.
+func (h *health) Probe(ctx context.Context, n cluster.Node, waited time.Duration) error {
+	return h.tryReady(ctx, n, int(waited/readyTry))
+}
+
+// ProbeAmong implements Nodes.
+func (h *health) ProbeAmong(ctx context.Context, n cluster.Node, waited time.Duration, among []string, writes bool) error {
+	return h.tryServes(ctx, n, int(waited/readyTry), among, writes)
 }
 
 // tryServes is like tryReady. A follower may leave the operations to one of `among`. Without `writes`, probes only read.
 func (h *health) tryServes(ctx context.Context, n cluster.Node, failed int, among []string, writes bool) error {
-	ctx, cancel := h.Runtime.WithTimeout(ctx, tryLimit(failed)+probeOperations*h.Speed.Loaded)
+	ctx, cancel := h.Runtime.WithTimeout(ctx, tryLimit(failed)+probeOperations*h.loaded)
 	defer cancel()
 	if health, ok := h.Cluster.(cluster.HealthChecker); ok && n.Backend {
 		return health.Healthy(ctx, n.Name)
@@ -138,7 +168,7 @@ func (h *health) tryServes(ctx context.Context, n cluster.Node, failed int, amon
 
 // serves returns nil if a node responds, and serves as it did at the start.
 func (h *health) serves(ctx context.Context, n cluster.Node, among []string, writes bool) error {
-	if err := h.System.Ready(ctx, h.target(n)); err != nil || h.service == nil || n.Backend {
+	if err := h.System.Ready(ctx, h.Target(n)); err != nil || h.service == nil || n.Backend {
 		return err
 	}
 	return h.service.Serves(ctx, n.Name, among, writes)
@@ -165,7 +195,7 @@ func (h *health) readyNode(ctx context.Context, n cluster.Node) error {
 		if last == nil || ctx.Err() == nil {
 			last = err
 		}
-		if tries%stateCheckEvery == 0 && h.exited(ctx, n.Name) {
+		if tries%stateCheckEvery == 0 && h.Exited(ctx, n.Name) {
 			return fmt.Errorf("%s does not respond: %w%s", n.Name, ErrExited, h.lastWords(ctx, n.Name))
 		}
 		if h.crashed(ctx, &crash, err) {
@@ -177,7 +207,8 @@ func (h *health) readyNode(ctx context.Context, n cluster.Node) error {
 	}
 }
 
-func (h *health) exited(ctx context.Context, node string) bool {
+// Exited implements Nodes.
+func (h *health) Exited(ctx context.Context, node string) bool {
 	observer, ok := h.Cluster.(cluster.Observer)
 	if !ok {
 		return false
@@ -186,16 +217,15 @@ func (h *health) exited(ctx context.Context, node string) bool {
 	return err == nil && s == cluster.Dead
 }
 
-// servingNode returns a node that performs operations.
-func (h *health) servingNode() cluster.Node {
+// ServingNode implements Nodes.
+func (h *health) ServingNode() cluster.Node {
 	nodes := cluster.Serving(h.Cluster)
 	isWriter := func(n cluster.Node) bool { return h.service != nil && n.Name == h.service.Writer() }
 	return nodes[max(0, slices.IndexFunc(nodes, isWriter))]
 }
 
-// cutLinks returns the links of a node that seem to be cut. It checks the links with all other nodes
-// and with clients, in both directions.
-func (h *health) cutLinks(ctx context.Context, node string) []string {
+// CutLinks implements Nodes. It checks the links with all other nodes and with clients, in both directions.
+func (h *health) CutLinks(ctx context.Context, node string) []string {
 	network, ok := h.Cluster.(cluster.Network)
 	if !ok {
 		return nil

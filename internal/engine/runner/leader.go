@@ -6,10 +6,11 @@ import (
 	"fmt"
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/nemesis"
 )
 
-// leader asks the system who leads. If the system cannot tell, its answers to some writes may show it.
-func (h *health) leader(ctx context.Context) (string, error) {
+// Leader implements Nodes. If the system cannot tell, its answers to some writes may show it.
+func (h *health) Leader(ctx context.Context) (string, error) {
 	switch {
 	case h.System.Leader != nil:
 		return h.System.Leader(ctx, h.Cluster, h.Runtime, h.Options)
@@ -23,11 +24,11 @@ func (h *health) leader(ctx context.Context) (string, error) {
 }
 
 // checkLeader refuses the faults that the user has aimed at a leader, if the new nodes of a system file show none.
-func (h *health) checkLeader() error {
+func (h *health) checkLeader(plan nemesis.Plan) error {
 	if h.System.File == "" || h.System.NamesLeader() || h.service.ShowsLeader() {
 		return nil
 	}
-	if err := h.Plan.CheckLeader(h.System.Name); err != nil {
+	if err := plan.CheckLeader(h.System.Name); err != nil {
 		return badinput.Errorf("%w, or add the field \"leader\" to %s", err, h.System.File)
 	}
 	return nil

@@ -7,17 +7,17 @@ import (
 	"github.com/faultline-dev/faultline/rundir"
 )
 
-// measureLoad measures the machine's scheduling delays until end is called, which records them. A simulation does
-// not depend on the machine, so it records none.
-func (r *recording) measureLoad() (end func()) {
+// measureLoad measures the machine's scheduling delays until end is called, which returns them. A simulation does
+// not depend on the machine, so it has none.
+func (r *recording) measureLoad() (end func() *rundir.Load) {
 	if r.simulated() {
-		return func() {}
+		return func() *rundir.Load { return nil }
 	}
-	measured := machineload.Measure(r.Record.Rate > 0)
+	measured := machineload.Measure(r.hasRate)
 	percent := func(share float64) int { return int(math.Round(100 * share)) }
-	return func() {
+	return func() *rundir.Load {
 		delays := measured()
-		r.Record.Load = &rundir.Load{
+		return &rundir.Load{
 			Overloaded:     delays.Overloaded,
 			WaitingPercent: percent(delays.Waiting),
 			StalledPercent: percent(delays.Stalled),

@@ -26,11 +26,12 @@ type logSizes struct {
 
 // newLogSizes returns nil if the run needs none: no exception can apply, or its logs have times.
 func (r *recording) newLogSizes() *logSizes {
-	_, stamped := r.Cluster.(interface{ Since(t time.Time) })
-	if stamped || r.simulated() || r.logSource() == nil || r.required.Logs != nil || len(r.Record.About.Risks) == 0 {
+	haveTimes := r.hasStampedLogs() || r.simulated()
+	areOfNodes := r.logs.source != nil && !r.logs.areReplaced
+	if haveTimes || !areOfNodes || !r.logs.hasRisks {
 		return nil
 	}
-	return &logSizes{logs: r.logSource(), nodes: r.Record.Nodes, now: r.now, sizes: map[string][]rundir.LogSize{}}
+	return &logSizes{logs: r.logs.source, nodes: r.NodeNames(), now: r.Now, sizes: map[string][]rundir.LogSize{}}
 }
 
 // note adds the present size of each log that has grown.

@@ -2,58 +2,121 @@ package runner
 
 import (
 	"context"
-	"time"
+	"errors"
+	"fmt"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/checkers/causes"
+	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/reports/live"
+	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
 // A member is one workload of a run, with its own keys, clients, history and verdict. All members share the cluster
 // and the faults.
 type member struct {
-	*Test
+	test     *Test
+	learned  learned
+	settings Settings // empty until run.fixSettings
+	observed observations
 
-	progress  *progress
-	settings  *settings
+	progress *progress
+	// These parts are nil until run.fixSettings.
 	recording *recording
 	team      *team
 	archive   *archive
+}
+
+// record returns test.json with all that is known by now.
+func (m *member) record() rundir.Test { return assemble(m.test.Record, m.learned, m.observed) }
+
+// storeRecord writes test.json, if the workload has a folder.
+func (m *member) storeRecord() error {
+	if m.test.Folder == nil {
+		return nil
+	}
+	return m.test.Folder.WriteTest(m.record())
+}
+
+// logSource returns the logs that belong to this run, or nil if it has none. The logs of a shared cluster are not
+// used, because they also show what other runs have done.
+func (m *member) logSource() cluster.Logs {
+	logs, ok := m.test.Cluster.(cluster.Logs)
+	switch {
+	case ok && m.learned.required.Logs != nil:
+		return m.learned.required.Logs
+	case m.test.sharesCluster:
+		return nil
+	}
+	return logs
+}
+
+// stream returns the check during the run, or nil.
+func (m *member) stream(ctx context.Context) func(history.Event) error {
+	if m.learned.isExperiment {
+		return nil
+	}
+	if w := m.settings.Workload; m.test.Stream != nil && m.observed.ignoresTTL { // Test.Stream has the old promise
+		return checker.Growing(ctx, w.Checkers(w.Promise, judge.BudgetOf(m.test.Record)))
+	}
+	return m.test.Stream
 }
 
 // beginRecording opens the member's history. first is that of the run's first member, or nil.
 //
 // After a success, the caller must call end, and tell it whether faultline itself has failed.
 func (m *member) beginRecording(ctx context.Context, first *recording) (_ mainPhase, end func(failed bool) error, _ error) {
+	stream := m.stream(ctx)
 	ctx, cancel := context.WithCancel(ctx)
 	var phase mainPhase
 	var mainCtx context.Context
 	mainCtx, phase.end = context.WithCancel(ctx)
-	if err := m.recording.open(ctx, first, phase.end); err != nil {
+	opened, err := m.recording.open(ctx, first)
+	if err != nil {
 		cancel()
 		return phase, nil, err
 	}
-	clock := historyClock{m.Runtime, m.recording.origin()}
+	m.observed.opening = &opened
+	if err := m.storeRecord(); err != nil {
+		cancel()
+		return phase, nil, errors.Join(err, m.recording.abandon())
+	}
+	m.recording.begin(stream, phase.end)
+	clock := historyClock{m.settings.Runtime, m.recording.origin()}
 	phase.run, phase.main = workloads.WithClock(ctx, clock), workloads.WithClock(mainCtx, clock)
 	m.recording.recordEarlier()
-	m.team.begin()
+	m.team.prepare()
 	endLoad := m.recording.measureLoad()
 	stopFlushing := m.recording.flush(ctx, cancel)
 	return phase, func(failed bool) error {
 		defer cancel()
-		defer endLoad()
+		defer func() { m.observed.load = endLoad() }()
 		if ctx.Err() != nil && !failed {
-			m.recording.addProblem(faults.Interrupted)
+			m.recording.AddProblem(faults.Interrupted)
 		}
-		stopFlushing()
-		m.team.closeClients()
+		m.observed.logSizes = stopFlushing()
+		m.team.CloseSessions()
 		if failed {
-			m.recording.addProblem("faultline failed")
+			m.recording.AddProblem("faultline failed")
 		}
 		return m.recording.close()
 	}, nil
+}
+
+// noteLogs stores the record once the archive has the logs. A run that is killed during its teardown can then be checked.
+func (m *member) noteLogs() {
+	m.observed.logs = m.archive.storedLogs()
+	if m.observed.logs.bytes == nil {
+		return
+	}
+	m.observed.pauses = m.team.pauses()
+	if err := m.storeRecord(); err != nil {
+		m.settings.Warn(fmt.Sprintf("cannot record the sizes of the logs: %v", err))
+	}
 }
 
 // A mainPhase has the two contexts that Procedure.Perform explains. end cancels main.
@@ -69,7 +132,7 @@ type members []*member
 func (all members) each(f func(*member)) {
 	var waits []func()
 	for _, m := range all[1:] {
-		waits = append(waits, m.Runtime.Go(func() { f(m) }))
+		waits = append(waits, m.settings.Runtime.Go(func() { f(m) }))
 	}
 	f(all[0])
 	for _, wait := range waits {
@@ -77,11 +140,11 @@ func (all members) each(f func(*member)) {
 	}
 }
 
-// record adds an event about the nodes to every history.
-func (all members) record(e history.Event) {
+func (all members) histories() (each histories) {
 	for _, m := range all {
-		m.recording.lane().Record(e)
+		each = append(each, m.recording)
 	}
+	return each
 }
 
 // succeeded returns the number of successful operations so far.
@@ -95,7 +158,9 @@ func (all members) succeeded() (sum int) {
 // count adds the operations so far to a snapshot.
 func (all members) count(s *live.Snapshot) {
 	for i, m := range all {
-		m.team.count(s, i == 0)
+		if m.team != nil { // otherwise the nodes are still starting
+			m.team.count(s, i == 0)
+		}
 	}
 }
 
@@ -110,19 +175,15 @@ func (all members) shareCauses() {
 		for name, at := range causes.FirstEvents(h) {
 			for _, other := range all {
 				if other != m {
-					other.noteElsewhere(name, at)
+					other.observed.noteElsewhere(name, at)
 				}
 			}
 		}
 	}
 }
 
-func (m *member) noteElsewhere(event string, at time.Duration) {
-	about := &m.Record.About
-	if about.Elsewhere == nil {
-		about.Elsewhere = map[string]time.Duration{}
-	}
-	if earlier, known := about.Elsewhere[event]; !known || at < earlier {
-		about.Elsewhere[event] = at
-	}
+// storeEvidence is explained at Control.StoreEvidence.
+func (m *member) storeEvidence(ctx context.Context) {
+	m.archive.storeEarly(ctx)
+	m.noteLogs()
 }

@@ -8,10 +8,10 @@ import (
 // moves reports whether a worker goes to the next node after an operation; see workloads.Instance.Move.
 // Only the last worker of each node does, so that the others keep testing a node that is cut off.
 func (t *team) moves(w *worker, disconnected bool) bool {
-	if w.settled || w.number < t.Record.Concurrency-t.sites || w.number >= t.Record.Concurrency {
+	if w.settled || w.number < t.concurrency-t.sites || w.number >= t.concurrency {
 		return false
 	}
-	return t.Workload.Move == workloads.MoveOnRequest || t.Workload.Move == workloads.MoveOnError && disconnected
+	return t.workload.Move == workloads.MoveOnRequest || t.workload.Move == workloads.MoveOnError && disconnected
 }
 
 // move gives a worker a new session at the next node.

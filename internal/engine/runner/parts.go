@@ -4,22 +4,27 @@ import (
 	"slices"
 )
 
-// A run connects its parts. Its Test is that of the first workload.
+// A run connects its parts, and keeps what they return.
 type run struct {
-	*Test
+	members  members
+	problems problems // those that concern all workloads
 
-	members     members
+	// These parts exist from the beginning.
 	nodes       *nodes
 	health      *health
 	firstProbes *firstProbes
-	faults      *injector
-	recovery    *recovery
-	copies      *copyCheck
 	deadline    *deadline
 
-	problems problems // those that concern all workloads
-	endMain  func()   // ends the main phase
+	// These need the settings, so they are nil until fixSettings.
+	faults   *injector
+	recovery *recovery
+	copies   *copyCheck
+
+	endMain func() // ends the main phase
 }
+
+// first returns the workload whose test supplies the cluster, the faults and the progress.
+func (r *run) first() *member { return r.members[0] }
 
 // prepareRun gives the tests their defaults, and stores them in their folders.
 func prepareRun(tests []Test) (*run, error) {
@@ -43,44 +48,43 @@ func prepareRun(tests []Test) (*run, error) {
 	}
 	r := newRun(tests...)
 	for _, m := range r.members {
-		if m.Folder == nil {
-			continue
-		}
-		if err := m.Folder.WriteTest(m.Record); err != nil {
+		if err := m.storeRecord(); err != nil {
 			return nil, err
 		}
 	}
 	return r, nil
 }
 
-// newRun creates the parts for some tests that have their defaults.
+// newRun creates the parts that start the nodes, for some tests that have their defaults.
 func newRun(tests ...Test) *run {
 	r := &run{}
 	for _, t := range tests {
-		t.complete()
-		r.members = append(r.members, &member{Test: &t, progress: &progress{Test: &t}})
+		t.completeRecord()
+		r.members = append(r.members, &member{test: &t, learned: unstarted(&t), progress: newProgress(&t)})
 	}
-	t, shown := r.members[0].Test, r.members[0].progress
+	first := r.first()
+	t, shown := first.test, first.progress
 	shown.count = r.members.count
-	r.Test, r.health = t, newHealth(t)
-	r.deadline = &deadline{Test: t, health: r.health, progress: shown}
-	r.faults = &injector{Test: t, health: r.health, members: r.members}
-	r.recovery = &recovery{Test: t, health: r.health, progress: shown, members: r.members, problems: &r.problems}
-	r.copies = &copyCheck{Test: t, health: r.health, members: r.members}
-	for _, m := range r.members {
-		m.required.Eager = t.required.Eager
-		m.settings = &settings{Test: m.Test, health: r.health}
-		m.recording = &recording{Test: m.Test, progress: m.progress, ofNodes: &r.problems}
-		m.team = newTeam(m, r, len(tests))
-	}
-	watch := &startWatch{Test: t, health: r.health, progress: shown}
-	r.firstProbes = &firstProbes{Test: t, health: r.health, startWatch: watch, isShared: len(tests) > 1}
-	r.nodes = &nodes{
-		Test: t, health: r.health, progress: shown, settings: r.members[0].settings,
-		startWatch: watch, firstProbes: r.firstProbes, problems: &r.problems,
-	}
-	for _, m := range r.members {
-		m.archive = &archive{Test: m.Test, nodes: r.nodes, team: m.team}
-	}
+	r.health = newHealth(t)
+	r.deadline = newDeadline(t, first.learned.required.Overtime, r.health.RecoveryLimit, shown.current)
+	watch := newStartWatch(t, r.health, shown.current)
+	r.firstProbes = newFirstProbes(t, r.health, watch, len(tests) > 1)
+	r.nodes = newNodes(t, r, watch)
 	return r
+}
+
+// fixSettings ends the start, and creates the other parts. It is needed after a failed start too, for the nodes' logs.
+func (r *run) fixSettings() {
+	first := r.first()
+	var teams []*team
+	for _, m := range r.members {
+		m.settings = newSettings(m.test, m.learned)
+		m.recording = newRecording(m, &r.problems)
+		m.team = newTeam(m, r)
+		m.archive = newArchive(m, r.nodes.wereReached())
+		teams = append(teams, m.team)
+	}
+	r.faults = newInjector(first, r.health, teams, r.members.histories())
+	r.recovery = newRecovery(first, r.health, r.members.histories(), &r.problems)
+	r.copies = newCopyCheck(first, r.health, r.members)
 }

@@ -13,7 +13,7 @@ import (
 
 // partNames returns the types whose fields only their own methods and constructors may use.
 func partNames() []string {
-	return strings.Fields(`nodes startWatch firstProbes settings health archive
+	return strings.Fields(`nodes startWatch firstProbes inquiry health archive reuseCheck reporter
 		team recording injector recovery copyCheck deadline progress`)
 }
 
@@ -75,5 +75,26 @@ func TestNoPartReachesTheFieldsOfAnother(t *testing.T) {
 		if !used[part] {
 			t.Errorf("there is no part %s", part)
 		}
+	}
+}
+
+// A part with a Test or a record could change what the other parts rely on.
+func TestNoPartHoldsATestOrAMember(t *testing.T) {
+	t.Parallel()
+	_, files, _ := checkSource(t)
+	for _, file := range files {
+		ast.Inspect(file, func(n ast.Node) bool {
+			declared, _ := n.(*ast.TypeSpec)
+			if declared == nil || !slices.Contains(partNames(), declared.Name.Name) {
+				return true
+			}
+			for _, field := range declared.Type.(*ast.StructType).Fields.List {
+				kind := types.ExprString(field.Type)
+				if slices.Contains(strings.Fields("Test *Test *rundir.Test *member members *run *Settings"), kind) {
+					t.Errorf("%s has a field of the type %s", declared.Name, kind)
+				}
+			}
+			return true
+		})
 	}
 }

@@ -9,18 +9,20 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/generator"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
+	"github.com/faultline-dev/faultline/rundir"
+	"github.com/faultline-dev/faultline/workloads"
 )
 
 // This file has what the clients of a workload do in the main phase, after the last fault, and at the end.
 
-// paced returns the generator of the main phase, with the run's limits on time and rate.
-func (t *team) paced() generator.Generator {
-	together := spec.Subset(spec.RunOptions(), t.Record.Options).Int(spec.TogetherOption)
-	isProbed := t.Record.Preflight != nil && t.Record.Preflight.Refusing != nil // the list may be empty
-	if isProbed && t.Record.Options[spec.TogetherOption] == "" {
-		together = len(t.Record.Serving()) + 1 // followers may refuse most, and the others would then too rarely overlap
+// mainPhaseOf returns the generator of the main phase, with the limits of a record on time and rate.
+func mainPhaseOf(r rundir.Test, w *workloads.Instance) generator.Generator {
+	together := spec.Subset(spec.RunOptions(), r.Options).Int(spec.TogetherOption)
+	isProbed := r.Preflight != nil && r.Preflight.Refusing != nil // the list may be empty
+	if isProbed && r.Options[spec.TogetherOption] == "" {
+		together = len(r.Serving()) + 1 // followers may refuse most, and the others would then too rarely overlap
 	}
-	return generator.MainInGroups(t.Record.Time, t.Record.Rate, together, t.Workload.Main)
+	return generator.MainInGroups(r.Time, r.Rate, together, w.Main)
 }
 
 const (
@@ -40,9 +42,9 @@ const (
 // the last fault. If the workload checks expiry times, it also waits for the effects of clock
 // faults to wear off.
 func (t *team) recover(ctx context.Context) {
-	most, since, until := recoverMax+t.deadline.allowFor(t.Speed.VerdictTime(t.workloads)), 1, time.Duration(0)
-	if right := t.clocks.harmlessFrom(); right > 0 && (t.Workload.Promise.NotEarly || t.Workload.Promise.NotLate) {
-		most, since, until = most+min(max(0, right-t.recording.now()), clocksMax), expiryMin, right+expiryFor
+	most, since, until := recoverMax+t.allowFor(t.speed.VerdictTime(t.workloads)), 1, time.Duration(0)
+	if right := t.clocks.harmlessFrom(); right > 0 && (t.workload.Promise.NotEarly || t.workload.Promise.NotLate) {
+		most, since, until = most+min(max(0, right-t.recording.Now()), clocksMax), expiryMin, right+expiryFor
 		t.source.fault(right)
 	}
 	if t.programs != nil { // one that hangs makes each step last a whole timeout
@@ -50,55 +52,57 @@ func (t *team) recover(ctx context.Context) {
 		ctx, cancel = t.Runtime.WithTimeout(ctx, most+t.OpTimeout)
 		defer cancel()
 	}
-	need := t.Record.Coverage
-	step := max(recoverStep, t.Speed.Timeout()) // each step waits for its last operation
+	step := max(recoverStep, t.speed.Timeout()) // each step waits for its last operation
 	for range int(most / step) {
-		if ctx.Err() != nil || t.recording.now() >= until && t.source.recovered(need.Kinds, need.Enough(), since) {
+		if ctx.Err() != nil {
 			return
 		}
-		t.source.extend(t.recording.now() + step)
+		hasLasted := t.recording.Now() >= until
+		if hasLasted && t.source.recovered(t.need.Kinds, t.need.Enough(), since) {
+			return
+		}
+		t.source.extend(t.recording.Now() + step)
 		t.work(ctx)
 	}
 }
 
-// final performs the final operations at every node. If there are fewer workers than nodes, it adds
+// Final implements Clients. If there are fewer workers than nodes, it adds
 // some, so that the nodes are compared at the same time.
-func (t *team) final(ctx context.Context) {
-	if t.Workload.Final == nil || t.programs.failed() {
+func (t *team) Final(ctx context.Context) {
+	if t.finalOps == nil || t.programs.failed() {
 		return
 	}
 	t.progress.enter("final")
 	t.endMoves()
 	reads := t.workloads * len(t.source.keys()) * len(cluster.Serving(t.Cluster))
-	limit := t.Limits.Final + t.deadline.allowFor(t.Speed.TimeFor(reads))
+	limit := t.finalLimit + t.allowFor(t.speed.TimeFor(reads))
 	limited, cancel := t.Runtime.WithTimeout(clients.WithFinal(ctx), limit)
 	defer cancel()
-	if len(cluster.Serving(t.Cluster)) == 1 || t.Workload.FinalSessions {
+	if len(cluster.Serving(t.Cluster)) == 1 || t.workload.FinalSessions {
 		for _, w := range t.workers {
 			t.renew(w) // so that the final reads do not use the writers' sessions
 		}
 	}
-	t.addWorkers(max(len(t.workers), len(cluster.Serving(t.Cluster))) + t.Workload.FinalWorkers)
+	t.addWorkers(max(len(t.workers), len(cluster.Serving(t.Cluster))) + t.workload.FinalWorkers)
 	t.readAtServingNodes(limited)
-	t.source.restart(t.Workload.Final(t.source.keys()))
+	t.source.restart(t.finalOps(t.source.keys()))
 	t.work(limited)
 	if t.readAtServingNodes(limited) { // the leader has changed meanwhile
-		t.source.restart(t.Workload.Final(t.source.keys()))
+		t.source.restart(t.finalOps(t.source.keys()))
 		t.work(limited)
 	}
 	if limited.Err() != nil && ctx.Err() == nil {
-		t.recording.addProblem("the final operations did not end in time")
+		t.recording.AddProblem("the final operations did not end in time")
 	}
 }
 
 // readAtServingNodes keeps the next operations away from nodes that refuse all reads. It reports whether the
 // nodes that get them have changed.
 func (t *team) readAtServingNodes(ctx context.Context) (changed bool) {
-	prober := t.health.prober()
-	if prober == nil || t.Workload.Lease > 0 {
+	if t.prober == nil || t.workload.Lease > 0 {
 		return false
 	}
 	before := t.onlyAt
-	t.onlyAt = prober.Readers(ctx)
+	t.onlyAt = t.prober.Readers(ctx)
 	return !slices.Equal(before, t.onlyAt)
 }

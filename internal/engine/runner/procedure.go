@@ -18,7 +18,7 @@ type Procedure interface {
 	//
 	// ctx is done when the run is interrupted. mainCtx is also done when the run should stop early, because an online
 	// check has failed or a client program does not work.
-	Perform(ctx, mainCtx context.Context, r *Handle) error
+	Perform(ctx, mainCtx context.Context, h *Handle) error
 }
 
 // Requirements say how a run differs from the default. All fields are optional.

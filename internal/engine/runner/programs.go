@@ -49,34 +49,35 @@ type suspect struct {
 }
 
 // startPrograms starts the client programs, if the system has any, so that their start does not take
-// time from the run. The caller must call end.
-func (t *team) startPrograms(ctx context.Context) (end func(), err error) {
-	if t.pool == nil && t.Plan.NeedsRequests() {
-		t.pool = newClientPool(t.Driver)
+// time from the run. The caller must call end, which returns what the programs have said about themselves.
+func (t *team) startPrograms(ctx context.Context) (end func() (notes []string), err error) {
+	if t.pool == nil && t.plan.NeedsRequests() {
+		t.pool = newClientPool(t.driver)
 	}
-	if t.Driver == nil || t.required.Clientless {
-		return t.endClients, nil
+	if t.driver == nil || t.required.Clientless {
+		return func() []string { t.endClients(); return nil }, nil
 	}
 	p := &programs{worked: map[string]bool{}, late: map[string]bool{}}
 	if t.pool != nil {
 		p.Pool = t.pool.programs
 	} else {
-		p.Pool = t.Driver.NewPool(slices.ContainsFunc(t.Plan.Faults(), cutsProgram))
+		p.Pool = t.driver.NewPool(slices.ContainsFunc(t.plan.Faults(), cutsProgram))
 	}
 	t.programs = p
-	started := t.Record.Concurrency - t.required.Reserves
+	started := t.concurrency - t.required.Reserves
 	if err = p.Start(ctx, t.targets(started)); err != nil {
-		err = clients.Conceal(t.secrets, fmt.Errorf("cannot start the clients: %w", err))
+		err = clients.Conceal(t.Secrets, fmt.Errorf("cannot start the clients: %w", err))
 	}
-	return func() {
+	return func() (notes []string) {
 		t.endClients()
-		t.storeStderr(p.TakeStderr())
+		t.StoreStderr(p.TakeStderr())
 		for _, note := range p.Notes() {
-			t.Record.About.Client = append(t.Record.About.Client, clients.Without(t.secrets, note))
+			notes = append(notes, clients.Without(t.Secrets, note))
 		}
 		if p.errors > 0 && !p.failed() {
 			t.Warn(fmt.Sprintf("%d operations ended because of a bug in the client program; the last time: %v", p.errors, p.last))
 		}
+		return notes
 	}, err
 }
 
@@ -84,7 +85,7 @@ func (t *team) startPrograms(ctx context.Context) (end func(), err error) {
 func (t *team) endClients() {
 	var err error
 	switch {
-	case t.Clients != nil:
+	case t.borrowsPool:
 	case t.pool != nil:
 		err = t.pool.Close()
 	case t.programs != nil:
@@ -98,12 +99,12 @@ func (t *team) endClients() {
 // session opens a session for a worker. The start of a program does not count against the timeout.
 func (t *team) session(ctx context.Context, w *worker) (clients.Client, error) {
 	if t.programs != nil {
-		c, err := t.programs.Open(ctx, w.number, t.target(w.node))
-		return c, clients.Conceal(t.secrets, err)
+		c, err := t.programs.Open(ctx, w.number, t.Target(w.node))
+		return c, clients.Conceal(t.Secrets, err)
 	}
 	ctx, cancel := t.Runtime.WithTimeout(ctx, t.OpTimeout)
 	defer cancel()
-	target, err := t.pool.route(w.number, t.target(w.node))
+	target, err := t.pool.route(w.number, t.Target(w.node))
 	if err != nil {
 		return nil, err
 	}
@@ -177,15 +178,14 @@ func (t *team) review(o operation) {
 		why = fmt.Sprintf("no %s has ever succeeded, even before the first fault: %v", p.suspect[i].F, p.suspect[i].err)
 	}
 	p.broken.Store(true)
-	t.recording.addProblem("stopped early because of the client program: " + why)
+	t.recording.AddProblem("stopped early because of the client program: " + why)
 	t.onBroken()
 }
 
 // mayRefuse reports whether a node may be a follower that refuses all operations. Its errors then say nothing about the
 // program. The caller must hold the lock of t.programs.
 func (t *team) mayRefuse(node string) bool {
-	p := t.Record.Preflight
-	return p != nil && len(p.Refusing) > 0 && !slices.Contains(t.programs.serving, node)
+	return t.someRefuse && !slices.Contains(t.programs.serving, node)
 }
 
 // isSwamped reports whether operations have timed out that the program is known to perform, in this run or in its
@@ -193,7 +193,7 @@ func (t *team) mayRefuse(node string) bool {
 // the lock of t.programs.
 func (t *team) isSwamped() bool {
 	for f := range t.programs.late {
-		if t.programs.worked[f] || t.StoreDriver != nil && t.health.prober().Performs(t.Workload.Name, f) {
+		if t.programs.worked[f] || t.probesWithProgram && t.prober.Performs(t.workload.Name, f) {
 			return true
 		}
 	}
@@ -207,14 +207,14 @@ func cutsProgram(fault string) bool {
 	return does.Has(traits.CutsClient) && !does.Any(traits.AtRequest|traits.Silences)
 }
 
-// storeStderr stores what the client programs of each worker have written to standard error.
-func (t *team) storeStderr(texts map[int]string) {
-	if t.Folder == nil || len(texts) == 0 {
+// StoreStderr implements Clients.
+func (t *team) StoreStderr(texts map[int]string) {
+	if t.folder == nil || len(texts) == 0 {
 		return
 	}
-	err := t.Folder.WriteFile(rundir.ClientsLog, func(w io.Writer) error {
+	err := t.folder.WriteFile(rundir.ClientsLog, func(w io.Writer) error {
 		for _, worker := range slices.Sorted(maps.Keys(texts)) {
-			text := clients.Without(t.secrets, texts[worker])
+			text := clients.Without(t.Secrets, texts[worker])
 			if _, err := fmt.Fprintf(w, "== client %d ==\n%s", worker, text); err != nil {
 				return err
 			}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -26,7 +25,7 @@ func TestWhichFaultsThePoolCutsFor(t *testing.T) {
 func TestASwampedStoreIsNotTheFaultOfTheProgram(t *testing.T) {
 	t.Parallel()
 	for _, readsTimeOut := range []bool{false, true} {
-		r := &team{Test: &Test{OpTimeout: time.Second, Workload: &workloads.Instance{}}, recording: &recording{}, onBroken: func() {}}
+		r := &team{Site: Site{OpTimeout: time.Second}, workload: &workloads.Instance{}, recording: &recording{}, onBroken: func() {}}
 		r.programs = &programs{worked: map[string]bool{}, late: map[string]bool{}}
 		perform := func(f string, at time.Duration, err error) {
 			r.review(operation{invoked: history.Event{F: f, Time: at}, done: history.Event{Time: at + time.Second}, err: err})
@@ -47,9 +46,9 @@ func TestASwampedStoreIsNotTheFaultOfTheProgram(t *testing.T) {
 func TestAFollowersRefusalIsNotTheFaultOfTheProgram(t *testing.T) {
 	t.Parallel()
 	for node, isBlamed := range map[string]bool{"n1": true, "n2": false} {
-		r := &team{Test: &Test{OpTimeout: time.Second, Workload: &workloads.Instance{}}, recording: &recording{}, onBroken: func() {}}
+		r := &team{Site: Site{OpTimeout: time.Second}, workload: &workloads.Instance{}, recording: &recording{}, onBroken: func() {}}
 		r.programs = &programs{worked: map[string]bool{}, late: map[string]bool{}}
-		r.Record.Preflight = &rundir.Preflight{Refusing: []string{"n2", "n3"}}
+		r.someRefuse = true
 		r.review(operation{invoked: history.Event{F: "add", Node: "n1"}})
 		for second := range 5 {
 			read := history.Event{F: "read", Node: node, Time: time.Duration(second) * time.Second}

@@ -4,7 +4,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/reports/live"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 // The first stages of a run, as its progress names them.
@@ -16,17 +18,40 @@ const (
 
 // progress knows the stage of a run, and shows it.
 type progress struct {
-	*Test
+	runtime cluster.Runtime
+	display func(live.Snapshot) // nil if nothing is shown
+	folder  *rundir.Folder      // may be nil
+	total   time.Duration       // the planned length of the main phase
 
 	stage atomic.Value // string
 	// count adds the operations and the active faults to a snapshot.
 	count func(*live.Snapshot)
 }
 
+func newProgress(t *Test) *progress {
+	p := &progress{runtime: t.Runtime, display: t.Progress, folder: t.Folder, total: t.Record.Time}
+	if len(t.Plan.Rounds) > 0 { // they take as long as the system needs
+		p.total = t.Plan.Time
+	}
+	return p
+}
+
+func (p *progress) isShown() bool { return p.display != nil }
+
+// hide ends the display. No other task may use the progress meanwhile.
+func (p *progress) hide() { p.display = nil }
+
+// noteRecorded shows that the history is complete, and that its check begins.
+func (p *progress) noteRecorded() {
+	if p.isShown() {
+		p.display(live.Snapshot{Stage: "check", Milestone: live.Recorded})
+	}
+}
+
 // enter begins a stage, and returns the time of the runtime's clock.
 func (p *progress) enter(stage string) (now time.Duration) {
 	p.stage.Store(stage)
-	now = p.Runtime.Now()
+	now = p.runtime.Now()
 	p.show(now)
 	return now
 }
@@ -37,25 +62,22 @@ func (p *progress) current() string {
 }
 
 // update reads the clock even without a display, since a simulation must be the same with and without one.
-func (p *progress) update() { p.show(p.Runtime.Now()) }
+func (p *progress) update() { p.show(p.runtime.Now()) }
 
 func (p *progress) show(now time.Duration) {
-	if p.Progress == nil {
+	if !p.isShown() {
 		return
 	}
 	s := live.Snapshot{Elapsed: now, Stage: p.current()}
-	if p.Folder != nil {
-		s.Folder = p.Folder.Path
+	if p.folder != nil {
+		s.Folder = p.folder.Path
 	}
 	p.count(&s)
 	switch s.Stage {
 	case StageUp:
 		s.Milestone = live.Began
 	case StageRun:
-		s.Total = p.Record.Time
-		if len(p.Plan.Rounds) > 0 { // they take as long as the system needs
-			s.Total = p.Plan.Time
-		}
+		s.Total = p.total
 	}
-	p.Progress(s)
+	p.display(s)
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 // The history is written to disk at these intervals. The second interval is for simulations, in
@@ -20,11 +22,18 @@ const (
 	flushSimulated = time.Second
 )
 
-// A recording is the history of one workload while it is written.
+// A recording is the history of one workload while it is written. It implements History.
 type recording struct {
-	*Test
+	Site
 
-	progress *progress
+	folder  *rundir.Folder      // nil keeps the history in memory
+	earlier []history.Event     // with which the history begins
+	began   func(time.Duration) // Test.Began; may be nil
+	hasRate bool                // the clients have a limit on their rate
+	logs    logNeeds
+
+	// update shows the progress.
+	update func()
 	// ofNodes are the problems that concern all workloads.
 	ofNodes *problems
 
@@ -37,43 +46,72 @@ type recording struct {
 	kept        history.Builder  // the history, if the workload has no folder
 	inMemory    *history.History // what kept has built
 
+	file      io.Writer
 	closeFile func() error
 }
 
-// open begins the history. All histories of a run have the clock of the first one, and first is nil for that one.
-// stop is called if an online check fails. After a success, the caller must call close.
-func (r *recording) open(ctx context.Context, first *recording, stop func()) error {
-	file, closeFile, err := r.journal()
-	if err != nil {
-		return err
+func newRecording(m *member, ofNodes *problems) *recording {
+	s, l := &m.settings, &m.learned
+	return &recording{
+		Site: s.Site, folder: s.Folder, earlier: slices.Concat(l.required.History, l.start.earlier),
+		began: m.test.Began, hasRate: s.Rate > 0, update: m.progress.update, ofNodes: ofNodes,
+		logs: logNeeds{
+			source: m.logSource(), areReplaced: l.required.Logs != nil,
+			hasPaths: len(m.record().Paths) > 0, hasRisks: len(s.Risks) > 0,
+		},
 	}
-	r.markLogs(ctx)
-	r.start = r.Runtime.Now() - endOf(r.required.History)
+}
+
+// An opening is what the record needs to know about the beginning of a history.
+type opening struct {
+	logMarks
+
+	nodes   []string
+	hasLogs bool
+	// With a folder, the history begins at logOrigin on the clock of simulated logs, or else at the time `started`.
+	logOrigin *time.Duration
+	started   time.Time
+}
+
+// open creates the history's file, and starts its clock. All histories of a run have the clock of the first one, and
+// first is nil for that one. After a success, the caller must call either begin and close, or abandon.
+func (r *recording) open(ctx context.Context, first *recording) (o opening, err error) {
+	if r.file, r.closeFile, err = r.journal(); err != nil {
+		return o, err
+	}
+	o.logMarks = r.markLogs(ctx)
+	r.start = r.Runtime.Now() - endOf(r.earlier)
 	if first != nil {
 		r.start = first.start
 	}
-	if r.Began != nil {
-		r.Began(r.start)
+	if r.began != nil {
+		r.began(r.start)
 	}
-	r.Record.Nodes = nodesOf(r.Cluster)
-	if r.Folder != nil {
-		r.Record.Logs = r.logSource() != nil
-		r.markOrigin()
-		if err := r.Folder.WriteTest(r.Record); err != nil {
-			return errors.Join(err, closeFile())
-		}
+	o.nodes = r.NodeNames()
+	switch {
+	case r.folder == nil:
+	case r.simulated():
+		o.hasLogs, o.logOrigin = r.logs.source != nil, new(r.start)
+	default:
+		o.hasLogs, o.started = r.logs.source != nil, time.Now().UTC().Add(r.start-r.Runtime.Now())
 	}
-	r.recorder, r.closeFile = history.RecordTo(file, r.eventTime), closeFile
+	return o, nil
+}
+
+func (r *recording) abandon() error { return r.closeFile() }
+
+// begin lets tasks record events. stream, which may be nil, gets each event. If it fails, stop is called.
+func (r *recording) begin(stream func(history.Event) error, stop func()) {
+	r.recorder = history.RecordTo(r.file, r.eventTime)
 	if r.simulated() {
 		r.shared = r.recorder.Lane()
 	}
-	r.tee(stop)
-	return nil
+	r.tee(stream, stop)
 }
 
 // close appends the problems and the violated invariants, and ends the history.
 func (r *recording) close() error {
-	lane := r.lane()
+	lane := r.Lane()
 	for _, reason := range slices.Concat(r.ofNodes.all(), r.problems.all()) {
 		lane.Record(faults.Problem(reason))
 	}
@@ -90,8 +128,8 @@ func (r *recording) hasBegun() bool { return r.recorder != nil }
 // origin returns Runtime.Now() at the start of the history.
 func (r *recording) origin() time.Duration { return r.start }
 
-// addProblem records a reason why the workload cannot be valid.
-func (r *recording) addProblem(reason string) { r.problems.add(reason) }
+// AddProblem implements History.
+func (r *recording) AddProblem(reason string) { r.problems.add(reason) }
 
 // failure returns why the history cannot be written, or nil.
 func (r *recording) failure() error {
@@ -101,12 +139,20 @@ func (r *recording) failure() error {
 	return nil
 }
 
+// storePlan stores a schedule beside the history, if that has a folder.
+func (r *recording) storePlan(executed nemesis.Plan) error {
+	if r.folder == nil {
+		return nil
+	}
+	return r.folder.WritePlan(executed)
+}
+
 func (r *recording) noteLogSizes() { r.logSizes.note() }
 
 // recorded returns the history after its end.
 func (r *recording) recorded() (*history.History, error) {
-	if r.Folder != nil {
-		return r.Folder.History()
+	if r.folder != nil {
+		return r.folder.History()
 	}
 	if r.inMemory == nil {
 		r.inMemory = r.kept.History(true)
@@ -114,11 +160,11 @@ func (r *recording) recorded() (*history.History, error) {
 	return r.inMemory, nil
 }
 
-// now returns the time of the history. Each call advances a simulation.
-func (r *recording) now() time.Duration { return r.Runtime.Now() - r.start }
+// Now implements History.
+func (r *recording) Now() time.Duration { return r.Runtime.Now() - r.start }
 
-// lane returns a lane for the events of a task. Simulated tasks take turns, so they can share one.
-func (r *recording) lane() *history.Lane {
+// Lane implements History. Simulated tasks take turns, so they can share one.
+func (r *recording) Lane() *history.Lane {
 	if r.shared != nil {
 		return r.shared
 	}
@@ -136,10 +182,10 @@ func (c historyClock) Now() time.Duration { return c.Runtime.Now() - c.zero }
 
 // journal creates the history's file. If the run has no folder, the history is only kept in memory.
 func (r *recording) journal() (to io.Writer, closed func() error, err error) {
-	if r.Folder == nil {
+	if r.folder == nil {
 		return io.Discard, func() error { return nil }, nil
 	}
-	file, err := r.Folder.CreateHistory()
+	file, err := r.folder.CreateHistory()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -153,18 +199,18 @@ func (r *recording) keep(op history.Event) {
 	}
 }
 
-// tee passes each event to Stream, and keeps it in memory if there is no folder. If Stream returns
+// tee passes each event to stream, and keeps it in memory if there is no folder. If stream returns
 // an error, tee ends the main phase.
-func (r *recording) tee(stop func()) {
-	over := r.Stream == nil
+func (r *recording) tee(stream func(history.Event) error, stop func()) {
+	over := stream == nil
 	r.recorder.Tee(func(op history.Event) {
-		if r.Folder == nil {
+		if r.folder == nil {
 			r.keep(op)
 		}
 		if over {
 			return
 		}
-		if err := r.Stream(op); err != nil {
+		if err := stream(op); err != nil {
 			over = true
 			r.problems.add("stopped early: " + err.Error())
 			stop()
@@ -173,8 +219,8 @@ func (r *recording) tee(stop func()) {
 }
 
 // flush writes the history to disk regularly until stop is called. If writing fails, it ends the
-// run, since operations that are not recorded prove nothing.
-func (r *recording) flush(ctx context.Context, cancel func()) (stop func()) {
+// run, since operations that are not recorded prove nothing. stop returns how the logs have grown meanwhile.
+func (r *recording) flush(ctx context.Context, cancel func()) (stop func() map[string][]rundir.LogSize) {
 	r.logSizes = r.newLogSizes()
 	flushCtx, end := context.WithCancel(context.WithoutCancel(ctx))
 	every := flushEvery
@@ -188,15 +234,31 @@ func (r *recording) flush(ctx context.Context, cancel func()) (stop func()) {
 				return
 			}
 			if now := r.Runtime.Now(); now-last >= time.Second {
-				r.progress.update()
+				r.update()
 				r.logSizes.note()
 				last = now
 			}
 		}
 	})
-	return func() {
+	return func() map[string][]rundir.LogSize {
 		end()
 		wait()
-		r.Record.LogSizes = r.logSizes.all()
+		return r.logSizes.all()
+	}
+}
+
+// histories are those of all workloads of a run.
+type histories []*recording
+
+// record adds an event about the nodes to every history.
+func (all histories) record(e history.Event) {
+	for _, h := range all {
+		h.Lane().Record(e)
+	}
+}
+
+func (all histories) addProblem(reason string) {
+	for _, h := range all {
+		h.AddProblem(reason)
 	}
 }

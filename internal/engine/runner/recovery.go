@@ -15,15 +15,26 @@ import (
 
 // recovery finds out whether the nodes come back after the last fault.
 type recovery struct {
-	*Test
+	Site
 
-	health   *health
-	progress *progress
-	members  members
-	problems *problems // those that concern all workloads
+	inOrder bool // see Test.InOrder
+
+	health    *health
+	progress  *progress
+	histories histories
+	problems  *problems // those that concern all workloads
 
 	reverted time.Duration // when the last fault was reverted, or 0
 }
+
+func newRecovery(first *member, h *health, all histories, ofNodes *problems) *recovery {
+	return &recovery{
+		Site: first.settings.Site, inOrder: first.test.InOrder,
+		health: h, progress: first.progress, histories: all, problems: ofNodes,
+	}
+}
+
+func (r *recovery) revertedAt() time.Duration { return r.reverted }
 
 // noteRevert notes that the last fault was reverted now.
 func (r *recovery) noteRevert() { r.reverted = r.Runtime.Now() }
@@ -35,7 +46,7 @@ func (r *recovery) hasBegun() bool { return r.reverted > 0 }
 func (r *recovery) await(ctx context.Context) (late []cluster.Node) {
 	r.progress.enter("settle")
 	r.noteRevert()
-	late, err := r.health.ready(ctx, r.health.settle(), false)
+	late, err := r.health.ready(ctx, r.health.RecoveryLimit(), false)
 	if err != nil && ctx.Err() == nil {
 		r.problems.add(unrecovered(late, err))
 	}
@@ -82,7 +93,7 @@ func (r *recovery) restartLate(ctx context.Context, late []cluster.Node) {
 	var waits []func()
 	for i, n := range late {
 		waits = append(waits, r.Runtime.Go(func() { found[i] = r.restart(ctx, n, killer, observer) }))
-		if r.InOrder && n.Name == r.Record.Nodes[0] {
+		if r.inOrder && n.Name == r.NodeNames()[0] {
 			_ = r.Runtime.Sleep(ctx, aloneFor+r.health.bootTime()) // the others exit if they cannot join it
 		}
 	}
@@ -96,10 +107,10 @@ func (r *recovery) restartLate(ctx context.Context, late []cluster.Node) {
 		now := r.Runtime.Now()
 		f.Waited, f.Restart = now-r.reverted, now-began
 		if !f.Back {
-			f.Closed = r.health.cutLinks(ctx, f.Node)
+			f.Closed = r.health.CutLinks(ctx, f.Node)
 			f.Log = r.health.lastLines(ctx, f.Node)
 		}
-		r.members.record(f.Event())
+		r.histories.record(f.Event())
 	}
 }
 
@@ -107,7 +118,7 @@ func (r *recovery) restartLate(ctx context.Context, late []cluster.Node) {
 // respond in time.
 func (r *recovery) restart(ctx context.Context, n cluster.Node, killer cluster.Killer, observer cluster.Observer) faults.Recovery {
 	f := faults.Recovery{Node: n.Name}
-	ctx, cancel := r.Runtime.WithTimeout(ctx, 2*r.health.settle())
+	ctx, cancel := r.Runtime.WithTimeout(ctx, 2*r.health.RecoveryLimit())
 	defer cancel()
 	if s, err := observer.State(ctx, n.Name); err == nil && s == cluster.Running {
 		f.Ran = true

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cluster"
@@ -12,7 +13,6 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/judge"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/reports"
-	"github.com/faultline-dev/faultline/reports/live"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -35,40 +35,68 @@ func (r *run) checkAndReport(ctx context.Context, runErr error) (results []Resul
 	}
 	for _, m := range r.members {
 		result, failed := m.conclude(ctx, runErr)
-		result.Plan = r.faults.plan()
+		if r.faults != nil { // otherwise the start hangs
+			result.Plan = r.faults.plan()
+		}
 		results, err = append(results, result), errors.Join(err, failed)
 	}
 	return results, err
 }
 
 func (m *member) conclude(ctx context.Context, runErr error) (result Result, err error) {
+	t := m.test
 	switch {
-	case m.Unchecked, runErr != nil && m.Folder == nil:
-		result.Workload = m.Workload.Name
-	case m.Folder == nil:
+	case t.Unchecked, runErr != nil && t.Folder == nil:
+		result.Workload = t.Workload.Name
+	case t.Folder == nil:
 		result.History, _ = m.recording.recorded() // only a file can fail
-		result.Results, err = judge.Check(ctx, m.Workload.Workload, judge.Evidence{Test: m.Record, History: result.History})
+		result.Results, err = judge.Check(ctx, t.Workload.Workload, judge.Evidence{Test: m.record(), History: result.History})
 	default:
-		stored := m.Folder.WriteTest(m.Record)
-		result.Results, err = m.report(ctx, runErr)
+		stored := m.storeRecord()
+		m.progress.noteRecorded()
+		result.Results, err = newReporter(m).report(ctx, runErr)
 		err = errors.Join(stored, err)
 	}
 	return result, err
 }
 
-// report checks the run's folder, and writes the results and reports. If the run ended with an
-// error, runErr is that error.
-func (m *member) report(ctx context.Context, runErr error) (rundir.Results, error) {
-	if m.Progress != nil {
-		m.Progress(live.Snapshot{Stage: "check", Milestone: live.Recorded})
+// A reporter checks the folder of one workload, and writes its results and reports.
+type reporter struct {
+	workload workloads.Workload
+	folder   *rundir.Folder
+	record   rundir.Test
+	// Test explains these fields.
+	secondOpinion, skipsOpinion, unreported bool
+	reproduce                               string
+	warn                                    func(string)
+
+	// tracer has the messages between the nodes, or is nil. The history begins at the time `origin` of its clock.
+	tracer cluster.Tracer
+	origin time.Duration
+}
+
+func newReporter(m *member) *reporter {
+	t, isExperiment := m.test, m.learned.isExperiment
+	rp := &reporter{
+		workload: t.Workload.Workload, folder: t.Folder, record: m.record(), reproduce: t.Reproduce, warn: t.Warn,
+		secondOpinion: t.SecondOpinion && !isExperiment, skipsOpinion: t.SkipsOpinion, unreported: t.Unreported || isExperiment,
 	}
-	res, h, err := judge.CheckFolder(ctx, m.Workload.Workload, m.Folder, m.Record.Check)
+	if m.recording != nil { // otherwise the start hangs
+		rp.tracer, _ = t.Cluster.(cluster.Tracer)
+		rp.origin = m.recording.origin()
+	}
+	return rp
+}
+
+// report returns the results. If the run ended with an error, runErr is that error.
+func (rp *reporter) report(ctx context.Context, runErr error) (rundir.Results, error) {
+	res, h, err := judge.CheckFolder(ctx, rp.workload, rp.folder, rp.record.Check)
 	switch {
 	case h == nil:
-	case m.SecondOpinion:
-		judge.SecondOpinion(ctx, m.Record, h, &res)
-	case m.SkipsOpinion:
-		judge.SkipOpinion(m.Record, &res)
+	case rp.secondOpinion:
+		judge.SecondOpinion(ctx, rp.record, h, &res)
+	case rp.skipsOpinion:
+		judge.SkipOpinion(rp.record, &res)
 	}
 	// An error that occurred after the history was complete, for example during teardown, does not
 	// affect the verdict. The caller reports it.
@@ -80,29 +108,29 @@ func (m *member) report(ctx context.Context, runErr error) (rundir.Results, erro
 			err = nil // the run ended before it recorded a history; runErr says why
 		}
 	}
-	res.Reproduce = m.Reproduce
-	err = errors.Join(err, m.Folder.WriteResults(res), m.keepTrace(res, h))
-	if m.Unreported && runErr == nil {
+	res.Reproduce = rp.reproduce
+	err = errors.Join(err, rp.folder.WriteResults(res), rp.keepTrace(res, h))
+	if rp.unreported && runErr == nil {
 		return res, err
 	}
-	if e := m.render(h); e != nil {
-		m.Warn(fmt.Sprintf("a report could not be written, which does not affect the verdict: %v", e))
+	if e := rp.render(h); e != nil {
+		rp.warn(fmt.Sprintf("a report could not be written, which does not affect the verdict: %v", e))
 	}
 	return res, err
 }
 
 // render writes the reports. They show the results as they were stored, like those that `faultline report`
 // writes later. h may be nil.
-func (m *member) render(h *history.History) error {
-	res, err := m.Folder.Results()
+func (rp *reporter) render(h *history.History) error {
+	res, err := rp.folder.Results()
 	if err != nil {
 		return err
 	}
-	t, err := m.Folder.Test()
+	t, err := rp.folder.Test()
 	if err != nil {
 		return err
 	}
-	return reports.RenderSource(m.Folder, reports.Source{Results: res, Test: &t, History: h, Dir: m.Folder.Path, Files: m.Folder.Files()})
+	return reports.RenderSource(rp.folder, reports.Source{Results: res, Test: &t, History: h, Dir: rp.folder.Path, Files: rp.folder.Files()})
 }
 
 // traceMessages is the maximum number of messages between nodes that are kept in a run's folder.
@@ -110,16 +138,15 @@ const traceMessages = 5000
 
 // keepTrace writes messages between nodes to the run's folder, if the environment recorded them. It
 // selects messages from the time of the first anomaly.
-func (m *member) keepTrace(res rundir.Results, h *history.History) error {
-	tracer, ok := m.Cluster.(cluster.Tracer)
-	if !ok || len(res.Anomalies) == 0 {
+func (rp *reporter) keepTrace(res rundir.Results, h *history.History) error {
+	if rp.tracer == nil || len(res.Anomalies) == 0 {
 		return nil
 	}
-	start := m.recording.origin()
-	t := rundir.Trace{Nodes: nodesOf(m.Cluster)}
+	start := rp.origin
+	t := rundir.Trace{Nodes: rp.record.Nodes}
 	windows, _ := reports.Windows(res, h)
 	for _, x := range windows {
-		for _, message := range tracer.Messages(start+x[0], start+x[1]) {
+		for _, message := range rp.tracer.Messages(start+x[0], start+x[1]) {
 			message.Sent -= start
 			if message.Received > 0 {
 				message.Received -= start
@@ -132,7 +159,7 @@ func (m *member) keepTrace(res rundir.Results, h *history.History) error {
 	if len(t.Messages) == 0 {
 		return nil
 	}
-	return m.Folder.WriteTrace(t)
+	return rp.folder.WriteTrace(t)
 }
 
 // Finish writes the results and reports for a run whose process died before writing them. runErr
@@ -142,12 +169,9 @@ func Finish(ctx context.Context, w workloads.Workload, f *rundir.Folder, runErr 
 	if err != nil {
 		return rundir.Results{}, err
 	}
-	m := member{Test: &Test{
-		Record:   t,
-		Workload: &workloads.Instance{Workload: w}, Folder: f, Reproduce: replayCommand(f),
-		Warn: func(string) {}, SecondOpinion: t.LogOrigin == nil, // only simulated runs have that origin
-	}}
-	return m.report(ctx, runErr)
+	rp := reporter{workload: w, folder: f, record: t, reproduce: replayCommand(f), warn: func(string) {}}
+	rp.secondOpinion = t.LogOrigin == nil // only simulated runs have that origin
+	return rp.report(ctx, runErr)
 }
 
 func replayCommand(f *rundir.Folder) string { return shell.Join("faultline", "replay", f.Path) }

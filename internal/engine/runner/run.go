@@ -1,6 +1,13 @@
 // Package runner performs one run. Execute shows its stages, each of which is the work of one part: the nodes, the
-// clients of each workload with their recording, the faults, and the recovery. A part uses only the methods of the
-// others. Session makes the tests of a run from a job.
+// clients of each workload with their recording, the faults, and the recovery. Session makes the tests of a run from a job.
+//
+// The state of a workload has three owners, and assemble makes test.json from them:
+//   - Test is what the caller has asked for. Nothing changes it.
+//   - The start of the nodes returns what it has learned, such as their version. That fixes the Settings.
+//   - Each later part keeps what it sees, and returns it to the task of Execute as observations.
+//
+// A part gets copies of the settings that it uses, and uses only the methods of other parts. So a test can build one
+// part alone, and no part can change what another one relies on.
 //
 // Each call of Runtime.Now advances a simulation. So a seed keeps its meaning only if these calls keep their order.
 package runner
@@ -12,6 +19,7 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/facts/cause"
 )
 
 // Execute performs one run with a test for each of its workloads, and returns their results. The first test supplies
@@ -41,8 +49,8 @@ func Execute(ctx context.Context, tests ...Test) ([]Result, error) {
 
 		return r.record(ctx, func(ctx, mainCtx context.Context) error {
 			defer r.watchEvictions(ctx)()
-			if r.Procedure != nil {
-				return r.Procedure.Perform(ctx, mainCtx, r.handle(r.members[0]))
+			if p := r.first().learned.procedure; p != nil {
+				return p.Perform(ctx, mainCtx, r.handle(r.first()))
 			}
 			r.assignRandomOperations(ctx)
 			defer r.watchRoles(ctx)()
@@ -56,17 +64,45 @@ func Execute(ctx context.Context, tests ...Test) ([]Result, error) {
 	return r.checkAndReport(ctx, err)
 }
 
-// startCluster starts the nodes, and lets each workload learn about them.
+// startCluster starts the nodes, lets each workload learn about them, and fixes the settings.
 func (r *run) startCluster(ctx context.Context) error {
-	if err := r.nodes.start(ctx); err != nil {
+	defer r.fixSettings()
+	if err := r.startNodes(ctx); err != nil {
 		return err
 	}
 	r.yieldToExperiments()
+	first := &r.first().learned
 	for _, m := range r.members[1:] {
-		if err := m.settings.join(ctx, r.Test); err != nil {
+		own := &m.learned
+		own.start.speed = first.start.speed
+		own.start.preflight = withStartOf(own.start.preflight, first.start.preflight)
+		questions := newInquiry(m.test, own.start.speed)
+		err := questions.ask(ctx, r.health.ServingNode(), &first.servers)
+		own.servers = questions.known()
+		if err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// startNodes starts the nodes, and lets the first workload learn about them. That has its effect even after an error.
+func (r *run) startNodes(ctx context.Context) error {
+	first := r.first()
+	err := r.nodes.up(ctx)
+	first.learned.start = r.firstProbes.findings()
+	questions := newInquiry(first.test, first.learned.start.speed)
+	if err == nil {
+		err = questions.ask(ctx, r.health.ServingNode(), nil)
+	}
+	first.learned.servers = questions.known()
+	if err == nil {
+		err = r.nodes.syncSetup(ctx)
+	}
+	if err != nil {
+		return r.nodes.explain(ctx, err)
+	}
+	r.nodes.reportCost(ctx)
 	return nil
 }
 
@@ -74,9 +110,10 @@ func (r *run) startCluster(ctx context.Context) error {
 func (r *run) startClients(ctx context.Context) (stop func(), err error) {
 	var stops []func()
 	for i := 0; i < len(r.members) && err == nil; i++ { // all programs at once could miss their limit for the start
-		var stopOwn func()
-		stopOwn, err = r.members[i].team.startPrograms(ctx)
-		stops = append(stops, stopOwn)
+		m := r.members[i]
+		var end func() []string
+		end, err = m.team.startPrograms(ctx)
+		stops = append(stops, func() { m.observed.clientNotes = slices.Concat(m.observed.clientNotes, end()) })
 	}
 	return func() {
 		for _, stopOwn := range slices.Backward(stops) {
@@ -88,9 +125,9 @@ func (r *run) startClients(ctx context.Context) (stop func(), err error) {
 // record calls play while all workloads record their histories. Procedure.Perform explains the contexts.
 func (r *run) record(ctx context.Context, play func(ctx, mainCtx context.Context) error) (err error) {
 	for _, m := range r.members {
-		m.team.examineCache(ctx)
+		m.examineCache(ctx)
 	}
-	phase, endFirst, err := r.members[0].beginRecording(ctx, nil)
+	phase, endFirst, err := r.first().beginRecording(ctx, nil)
 	if err != nil {
 		return err
 	}
@@ -102,7 +139,7 @@ func (r *run) record(ctx context.Context, play func(ctx, mainCtx context.Context
 	}()
 	r.endMain = phase.end
 	for _, m := range r.members[1:] {
-		_, end, err := m.beginRecording(phase.run, r.members[0].recording)
+		_, end, err := m.beginRecording(phase.run, r.first().recording)
 		if err != nil {
 			return err
 		}
@@ -134,11 +171,11 @@ func (r *run) hasWorkingClients() (some bool) {
 // waits for the operations of every workload, so it ends.
 func (r *run) goOnWithout(failed *member) {
 	working := slices.DeleteFunc(slices.Clone(r.members), func(m *member) bool { return m.team.isBroken() })
-	if r.Procedure == nil && len(working) > 0 {
+	if r.first().learned.procedure == nil && len(working) > 0 {
 		return
 	}
 	for _, m := range working {
-		m.recording.addProblem("stopped early because of the client program of the workload " + failed.Workload.Name)
+		m.recording.AddProblem("stopped early because of the client program of the workload " + failed.settings.Workload.Name)
 	}
 	r.endMain()
 }
@@ -146,24 +183,40 @@ func (r *run) goOnWithout(failed *member) {
 // assignRandomOperations lets each workload's generator choose the operations.
 func (r *run) assignRandomOperations(ctx context.Context) {
 	for _, m := range r.members {
-		m.team.assign(m.team.paced())
-		m.team.addWorkers(m.Record.Concurrency)
+		m.team.assign(mainPhaseOf(m.record(), m.settings.Workload))
+		m.team.addWorkers(m.settings.Concurrency)
 	}
 	r.nodes.takeCalls(ctx) // those of the first start
-	r.members[0].progress.enter(StageRun)
+	r.first().progress.enter(StageRun)
 }
 
 // startFaults starts the schedule, whose times are those of the history.
 func (r *run) startFaults(ctx context.Context) (await func() error) {
-	zero := r.Runtime.Now() - r.members[0].recording.now()
+	zero := r.first().settings.Runtime.Now() - r.first().recording.Now()
 	return r.faults.start(ctx, zero, r.members.succeeded)
 }
 
 // work is the main phase. It ends when the generators have no more operations.
 func (r *run) work(ctx context.Context) {
-	stopBeside := startBeside(ctx, r.Test)
+	first := r.first()
+	stopBeside := startBeside(ctx, &first.settings.Site, first.test.Record.Seed)
 	r.members.each(func(m *member) { m.team.work(ctx) })
-	stopBeside()
+	first.observed.clientNotes = append(first.observed.clientNotes, stopBeside()...)
+}
+
+// watchEvictions tells each workload, when stop is called, since when the nodes may have evicted its keys.
+func (r *run) watchEvictions(ctx context.Context) (stop func()) {
+	first := r.first()
+	stopWatching := watchEvictions(ctx, &first.settings.Site, first.settings.Risks, first.recording.Now)
+	return func() {
+		calm, evicted := stopWatching()
+		if !evicted {
+			return
+		}
+		for _, m := range r.members {
+			m.observed.noteElsewhere(cause.Eviction, calm)
+		}
+	}
 }
 
 // heal waits for the nodes once the faults are reverted, and returns those that are late. faultErr names the faults
@@ -173,10 +226,13 @@ func (r *run) heal(ctx context.Context, faultErr error) (late []cluster.Node, _ 
 		r.problems.add("a fault could not be injected or reverted: " + faultErr.Error())
 	}
 	if ctx.Err() != nil {
-		return nil, r.members[0].recording.failure()
+		return nil, r.first().recording.failure()
 	}
 	late = r.recovery.await(ctx)
-	r.Record.Calls = r.nodes.takeCalls(ctx)
+	calls := r.nodes.takeCalls(ctx)
+	for _, m := range r.members {
+		m.observed.calls = calls
+	}
 	return late, nil
 }
 
@@ -189,34 +245,64 @@ func (r *run) readBack(ctx, mainCtx context.Context, late []cluster.Node) {
 	r.members.each(func(m *member) {
 		m.team.recover(mainCtx)
 		if len(late) == 0 {
-			r.health.prober().Settle(ctx)
+			r.health.Service().Settle(ctx)
 		}
-		m.team.final(ctx)
+		m.team.Final(ctx)
 	})
-	r.copies.compareDigests(ctx, late)
+	r.compareNodes(ctx, late)
 	r.recovery.restartLate(ctx, late)
+}
+
+// compareNodes records an anomaly if the nodes keep different data. The late nodes have not recovered.
+func (r *run) compareNodes(ctx context.Context, late []cluster.Node) {
+	var results []compared
+	if len(late) == 0 { // a node that does not serve may have been evicted, so only the check of recovery judges it
+		results = r.copies.compareCopies(ctx)
+	}
+	for _, c := range results {
+		i := slices.IndexFunc(r.members, func(m *member) bool { return m.settings.Workload.Name == c.workload })
+		r.members[i].observed.comparisons = append(r.members[i].observed.comparisons, c)
+	}
+	r.copies.compareDigests(ctx)
 }
 
 // stopCluster stores what the nodes have logged, and removes them, even if ctx was canceled. Kept nodes stay.
 func (r *run) stopCluster(ctx context.Context) error {
-	down, cancel := r.Runtime.WithTimeout(context.WithoutCancel(ctx), r.Limits.Down)
+	first := r.first()
+	site := &first.settings.Site
+	down, cancel := site.Runtime.WithTimeout(context.WithoutCancel(ctx), first.test.Limits.Down)
 	defer cancel()
-	r.members[0].progress.enter("down")
-	remove := r.Cluster.Down
-	if r.Kept == nil {
+	first.progress.enter("down")
+	remove := site.Cluster.Down
+	if first.test.Kept == nil {
 		r.firstProbes.endProbes()
 	} else {
 		defer r.firstProbes.endProbes() // they must show that the nodes are fit for the next run
-		remove = r.recovery.release
+		remove = newReuseCheck(r).release
 	}
-	var stored *archive
-	for _, m := range r.members {
-		m.Record.Calls, m.Record.Failovers = r.Record.Calls, r.Record.Failovers
-		stored = m.archive.store(ctx, down, stored)
+	r.storeNodes(ctx, down)
+	if r.nodes.wereReached() {
+		removeKeys(down, site, first.recording.hasBegun())
 	}
-	r.nodes.clean(down, r.members[0].recording.hasBegun())
 	if err := remove(down); err != nil {
 		return fmt.Errorf("cannot remove the cluster: %w", err)
 	}
 	return nil
+}
+
+// storeNodes gives the folder of each workload the files of the nodes, which are read only once.
+func (r *run) storeNodes(ctx, down context.Context) {
+	var current *archive
+	for _, m := range r.members {
+		if current != nil {
+			m.archive.link(current)
+			m.noteLogs()
+			continue
+		}
+		if isCurrent := m.archive.store(ctx, down); isCurrent {
+			current = m.archive
+			m.noteLogs()
+		}
+		m.archive.keepData(down)
+	}
 }

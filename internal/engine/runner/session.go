@@ -1,22 +1,18 @@
 package runner
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
-	"github.com/faultline-dev/faultline/internal/base/build"
 	"github.com/faultline-dev/faultline/internal/engine/cacheprobe"
 	"github.com/faultline-dev/faultline/internal/engine/job"
-	"github.com/faultline-dev/faultline/internal/facts/conffile"
 	"github.com/faultline-dev/faultline/reports/live"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
@@ -134,15 +130,6 @@ func (s Session) runInFolder(ctx context.Context, j job.Job) (Outcome, error) {
 	o, err := s.execute(ctx, j, t, folder)
 	o.Folder = folder.Path
 	return o, err
-}
-
-// describe gives a test its folder, and what the reports say about its origin.
-func (s Session) describe(t *Test, j job.Job, folder *rundir.Folder) {
-	t.Folder, t.Reproduce = folder, j.Reproduce(cmp.Or(s.Program, "faultline"), folder.Path)
-	r := &t.Record
-	r.Started, r.Argv, r.About = time.Now().UTC(), conffile.HideInArguments(os.Args[1:]), j.About()
-	r.Faultline.Version, r.Faultline.Commit = build.Version()
-	r.Faultline.Go, r.Host = runtime.Version(), rundir.Host{OS: runtime.GOOS, Arch: runtime.GOARCH, CPUs: runtime.NumCPU()}
 }
 
 // scratchFolder creates a temporary folder for the data of a job's nodes. It returns "" if they need none.

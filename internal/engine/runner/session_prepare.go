@@ -15,7 +15,6 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/cacheprobe"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/judge"
-	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -59,15 +58,8 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 	}
 	setup := j.Setup(t.Workload)
 	setup.Dir, setup.Keep, setup.Log = dir, stored, s.Log
-	if stored && t.System.Paths != nil {
-		for _, p := range t.System.Paths(setup) {
-			t.Record.Paths = append(t.Record.Paths, rundir.Path(p))
-		}
-	}
-	if stored && t.System.Roles != nil {
-		for _, role := range t.System.Roles(setup) {
-			t.Record.Roles = append(t.Record.Roles, rundir.Role(role))
-		}
+	if stored {
+		t.noteSetup(setup)
 	}
 	if t.Cluster, err = on.New(ctx, setup); err != nil {
 		return t, err
@@ -100,7 +92,7 @@ func (s Session) prepare(ctx context.Context, j job.Job, dir string, stored bool
 		t.Prefix = "faultline-" + rand.Text()[:10] + "-"
 	}
 	if space := clients.AccessTo(t.Cluster).Space; space != "" {
-		t.Prefix, t.Record.Space = space+"-", space
+		t.useSpace(space)
 	}
 	if test.Online {
 		if t.Stream = t.Workload.Online; t.Stream == nil {

@@ -48,10 +48,7 @@ func (s Session) testsOf(j job.Job, first Test, folder *rundir.Folder) (tests []
 		return []Test{first}, nil
 	}
 	if j.Several() && folder != nil {
-		whole := Test{Record: j.Record()}
-		s.describe(&whole, j, folder)
-		whole.Record.About = rundir.About{}
-		if err := folder.WriteTest(whole.Record); err != nil {
+		if err := folder.WriteTest(s.recordOfSeveral(j, folder)); err != nil {
 			return nil, err
 		}
 	}
@@ -60,7 +57,7 @@ func (s Session) testsOf(j job.Job, first Test, folder *rundir.Folder) (tests []
 		t.SkipsOpinion, t.Driver = first.SkipsOpinion, m.Driver()
 		t.System, t.Options = m.System()
 		t.Store, t.StoreDriver = m.Store()
-		t.Record.Paths, t.Record.Roles, t.Record.Space = first.Record.Paths, first.Record.Roles, first.Record.Space
+		t.shareSetup(&first)
 		t.Limits, t.Running = first.Limits, first.Running
 		t.AsksServers, t.ChecksSafeguards = first.AsksServers, first.ChecksSafeguards
 		t.Caches, t.Relayable = first.Caches, first.Relayable

@@ -53,38 +53,46 @@ func (s Session) startCluster(ctx context.Context, j job.Job) (*SharedCluster, e
 	}
 	slots := make(chan struct{}, max(1, runtime.NumCPU()/2))
 	c := &SharedCluster{session: s, owner: newRun(t), dir: dir, startSlots: slots, endPrograms: func() {}}
-	if err := c.owner.nodes.start(ctx); err != nil {
+	err = c.owner.startNodes(ctx)
+	c.owner.fixSettings()
+	if err != nil {
 		return nil, errors.Join(err, c.Close(ctx))
 	}
 	return c, nil
 }
 
+// settings returns those of the run that has started the cluster.
+func (c *SharedCluster) settings() *Settings { return &c.owner.first().settings }
+
+// version returns the version that the nodes have reported, or else that of the job.
+func (c *SharedCluster) version() string { return c.owner.first().learned.servers.version }
+
 // Close removes the cluster, even if ctx was canceled.
 func (c *SharedCluster) Close(ctx context.Context) error {
 	c.endPrograms()
 	c.owner.firstProbes.endProbes()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.owner.Limits.Down)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.owner.first().test.Limits.Down)
 	defer cancel()
-	return errors.Join(c.owner.Cluster.Down(ctx), os.RemoveAll(c.dir))
+	return errors.Join(c.settings().Cluster.Down(ctx), os.RemoveAll(c.dir))
 }
 
 // Cluster returns the nodes, with their capabilities.
-func (c *SharedCluster) Cluster() cluster.Cluster { return c.owner.Cluster }
+func (c *SharedCluster) Cluster() cluster.Cluster { return c.settings().Cluster }
 
 // Workload returns the workload as the job's client supports it.
-func (c *SharedCluster) Workload() *workloads.Instance { return c.owner.Workload }
+func (c *SharedCluster) Workload() *workloads.Instance { return c.settings().Workload }
 
 // Fits returns an error if the cluster does not support the faults of a job.
-func (c *SharedCluster) Fits(j job.Job) error { return j.Fits(c.owner.Cluster) }
+func (c *SharedCluster) Fits(j job.Job) error { return j.Fits(c.settings().Cluster) }
 
 // FaultEnv returns an environment for faults of the nodes that belong to no single run.
 func (c *SharedCluster) FaultEnv() *nemesis.Env {
-	env := nemesis.Env{Faults: c.owner.Faults, Cluster: c.owner.Cluster, Leader: c.owner.health.leader}
-	return env.Prepare(c.owner.Runtime)
+	env := nemesis.Env{Faults: c.settings().Faults, Cluster: c.settings().Cluster, Leader: c.owner.health.Leader}
+	return env.Prepare(c.settings().Runtime)
 }
 
 // NewClientPool returns a pool whose clients start with its first run. The caller must close it.
-func (c *SharedCluster) NewClientPool() *ClientPool { return newClientPool(c.owner.Driver) }
+func (c *SharedCluster) NewClientPool() *ClientPool { return newClientPool(c.settings().Driver) }
 
 // StartPools starts the first programs of each pool in the background, in the order of the pools. stop waits for the
 // starts in progress, and leaves the other pools to their first runs. It may be called more than once.
@@ -102,7 +110,7 @@ func (c *SharedCluster) StartPools(ctx context.Context, pools []*ClientPool, pro
 			for pool := range queue {
 				if pool.programs != nil && !stopped.Load() && ctx.Err() == nil {
 					release := c.awaitStartSlot(pool)
-					_ = pool.programs.Start(ctx, c.owner.targets(programs)) // the pool's first run gets the same error
+					_ = pool.programs.Start(ctx, c.settings().targets(programs)) // the pool's first run gets the same error
 					release()
 				}
 				pool.queued.Store(false)
@@ -141,13 +149,12 @@ func (c *SharedCluster) NextRunNumber() int64 { return c.runs.Add(1) }
 // NewTest returns the test of a job for Run, or for Record if folder is nil. The job must have the same system,
 // workload and options as that of the cluster.
 func (c *SharedCluster) NewTest(j job.Job, p Procedure, folder *rundir.Folder) (t Test, err error) {
-	t = *c.owner.Test
+	t = *c.owner.first().test
+	t.Speed, t.OpTimeout = c.settings().Speed, c.settings().OpTimeout
 	t.Procedure = p
 	t.Runtime = cluster.Real() // the run's clock starts now
 	t.Plan, t.Faults = j.Plan()
-	t.Record = j.Record()
-	t.Record.Version = c.owner.Record.Version // the nodes may have reported it
-	t.Record.About.Risks = j.About().Risks
+	t.Record = recordOnShared(j, c.version())
 	t.Workload, err = j.Workload()
 	if err != nil || folder == nil {
 		return t, err
@@ -164,21 +171,23 @@ func (c *SharedCluster) Record(ctx context.Context, t Test) (judge.Evidence, err
 		return judge.Evidence{}, err
 	}
 	h, err := m.recording.recorded()
-	return judge.Evidence{Test: m.Record, History: h}, err
+	return judge.Evidence{Test: m.record(), History: h}, err
 }
 
 // Run performs a test, checks it, and stores it in its folder. startup is how long the programs of t.Clients took to
 // start. If ctx is canceled, Run returns an error, and the folder has no results.
 func (c *SharedCluster) Run(ctx context.Context, t Test) (_ rundir.Results, startup time.Duration, _ error) {
 	m, startup, err := c.record(ctx, t)
-	if err := errors.Join(err, t.Folder.WriteTest(m.Record)); err != nil {
+	if err := errors.Join(err, m.storeRecord()); err != nil {
 		return rundir.Results{}, startup, err
 	}
 	if m.logSource() != nil {
 		m.archive.describeNodes(ctx)
 		m.archive.collectLogs(ctx)
+		m.noteLogs()
 	}
-	results, err := m.report(context.WithoutCancel(ctx), nil)
+	m.progress.noteRecorded()
+	results, err := newReporter(m).report(context.WithoutCancel(ctx), nil)
 	return results, startup, err
 }
 
@@ -186,15 +195,15 @@ func (c *SharedCluster) Run(ctx context.Context, t Test) (_ rundir.Results, star
 func (c *SharedCluster) record(ctx context.Context, t Test) (m *member, startup time.Duration, err error) {
 	t.sharesCluster = true
 	r := newRun(t)
-	m = r.members[0]
+	m = r.first()
+	started := &c.owner.first().learned
 	r.health.inherit(c.owner.health)
-	if p := c.owner.Record.Preflight; p != nil {
-		m.settings.adoptStart(p)
-	}
-	m.Record.Promise = c.owner.Record.Promise // it may depend on the settings that the nodes have reported
+	m.learned.start.preflight = withStartOf(m.learned.start.preflight, started.start.preflight)
+	m.learned.servers.promise = started.servers.promise // it may depend on the settings that the nodes have reported
+	r.fixSettings()
 	stopClients := func() {}
 	if t.Clients == nil {
-		m.team.borrowPrograms(c.owner.members[0].team)
+		m.team.borrowPrograms(c.owner.first().team)
 	} else {
 		release := c.awaitStartSlot(t.Clients)
 		began := time.Now()

@@ -31,8 +31,8 @@ type script struct {
 func (s script) Requirements(*workloads.Instance) runner.Requirements { return s.required }
 
 func (s script) Perform(ctx, _ context.Context, r *runner.Handle) error {
-	r.Begin(1)
-	r.Work(ctx, workloads.Somebody(s.ops))
+	r.Clients.Begin(1)
+	r.Clients.Work(ctx, workloads.Somebody(s.ops))
 	return nil
 }
 

@@ -8,9 +8,10 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// This file lets a Procedure choose each operation itself. Handle explains the methods.
+// This file lets a Procedure choose each operation itself.
 
-func (t *team) do(ctx context.Context, worker int, op history.Event) (done history.Event, sessionLost bool) {
+// Do implements Script.
+func (t *team) Do(ctx context.Context, worker int, op history.Event) (done history.Event, sessionLost bool) {
 	w := t.prepareWorker(ctx, worker)
 	op.Process, op.Type = w.process, history.Invoke
 	o := t.operate(ctx, w, generator.Context{}, op)
@@ -18,7 +19,8 @@ func (t *team) do(ctx context.Context, worker int, op history.Event) (done histo
 	return o.done, w.process != op.Process
 }
 
-func (t *team) ask(ctx context.Context, worker int, op history.Event) (history.Reply, error) {
+// Ask implements Script.
+func (t *team) Ask(ctx context.Context, worker int, op history.Event) (history.Reply, error) {
 	w := t.prepareWorker(ctx, worker)
 	if err := t.open(ctx, w); err != nil {
 		return history.Reply{}, err
@@ -37,7 +39,7 @@ func (t *team) prepareWorker(ctx context.Context, number int) *worker {
 	w := t.workers[number]
 	w.staller, w.timeout = t.staller(ctx, w), t.opTimeout()
 	if t.programs != nil {
-		w.timeout = t.Plan.Time
+		w.timeout = t.plan.Time
 	}
 	return w
 }
@@ -47,14 +49,25 @@ func (t *team) prepareWorker(ctx context.Context, number int) *worker {
 func (t *team) afterOperation(ctx context.Context, w *worker, panicked error) {
 	err := panicked
 	if ctx.Err() != nil {
-		err = errors.Join(err, t.kill(w.number))
+		err = errors.Join(err, t.Kill(w.number))
 	}
 	if err != nil {
-		t.recording.addProblem(err.Error())
+		t.recording.AddProblem(err.Error())
 	}
 }
 
-func (t *team) kill(worker int) error {
+// Kill implements Script.
+func (t *team) Kill(worker int) error {
 	defer t.renew(t.workers[worker])
 	return t.pool.Kill(worker)
 }
+
+// Detain implements Script.
+func (t *team) Detain(worker int) (resume func()) {
+	g := t.pool.Gateway(worker)
+	g.Cut(true)
+	return func() { g.Cut(false) }
+}
+
+// Unique implements Script.
+func (t *team) Unique() int64 { return t.pool.Unique() }

@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 	"errors"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -49,12 +50,13 @@ func withParts(t *testing.T, change func(*Test), names []string, test func(*test
 		if err != nil {
 			t.Fatal(err)
 		}
+		r.fixSettings()
 		test(t, r)
 	})
 }
 
-// histories returns what the members have recorded during play.
-func histories(t *testing.T, r *run, play func(context.Context)) (all []*history.History) {
+// recorded returns what the members have recorded during play.
+func recorded(t *testing.T, r *run, play func(context.Context)) (all []*history.History) {
 	t.Helper()
 	if err := r.record(t.Context(), func(ctx, _ context.Context) error { play(ctx); return nil }); err != nil {
 		t.Fatal(err)
@@ -74,8 +76,8 @@ func TestOnlySeveralWorkloadsGetPrefixes(t *testing.T) {
 	for want, names := range map[string][]string{"": {"set"}, "set-": {"set", "lock"}} {
 		withParts(t, nil, names, func(t *testing.T, r *run) {
 			t.Helper()
-			if r.Prefix != want {
-				t.Errorf("%v: the first prefix is %q", names, r.Prefix)
+			if got := r.first().settings.Prefix; got != want {
+				t.Errorf("%v: the first prefix is %q", names, got)
 			}
 		})
 	}
@@ -85,9 +87,9 @@ func TestARecordingHasItsOwnProblemsAndThoseOfTheNodes(t *testing.T) {
 	t.Parallel()
 	withParts(t, nil, []string{"set", "lock"}, func(t *testing.T, r *run) {
 		t.Helper()
-		all := histories(t, r, func(context.Context) {
+		all := recorded(t, r, func(context.Context) {
 			r.problems.add("of the nodes")
-			r.members[1].recording.addProblem("of the lock")
+			r.members[1].recording.AddProblem("of the lock")
 		})
 		for i, want := range [][]string{{"of the nodes"}, {"of the nodes", "of the lock"}} {
 			if got := faults.Problems(all[i]); !slices.Equal(got, want) {
@@ -101,7 +103,7 @@ func TestEveryHistoryGetsTheEventsOfTheNemesis(t *testing.T) {
 	t.Parallel()
 	withParts(t, nil, []string{"set", "lock"}, func(t *testing.T, r *run) {
 		t.Helper()
-		for i, h := range histories(t, r, func(context.Context) {
+		for i, h := range recorded(t, r, func(context.Context) {
 			r.faults.recorder()(history.Event{Type: history.Invoke, F: "kill"})
 		}) {
 			if events := slices.Collect(h.Events()); len(events) != 1 || events[0].Process != history.Nemesis {
@@ -122,10 +124,10 @@ func TestAWorkerContinuesAsANewProcessAfterAnUnknownOutcome(t *testing.T) {
 	withParts(t, timesOut, []string{"set"}, func(t *testing.T, r *run) {
 		t.Helper()
 		workers := r.members[0].team
-		h := histories(t, r, func(ctx context.Context) {
+		h := recorded(t, r, func(ctx context.Context) {
 			workers.addWorkers(2)
 			for range 2 {
-				workers.do(ctx, 1, history.Event{F: "add", Key: "k"})
+				workers.Do(ctx, 1, history.Event{F: "add", Key: "k"})
 			}
 		})[0]
 		if h.Len() != 2 || h.Process(0) != 1 || h.Process(1) != 3 || h.Type(1) != history.Info {
@@ -134,16 +136,18 @@ func TestAWorkerContinuesAsANewProcessAfterAnUnknownOutcome(t *testing.T) {
 	})
 }
 
+// siteOf returns a site with two nodes, for a part that is tested without any other.
+func siteOf(s clients.System) Site {
+	return Site{System: s, Cluster: twoNodes{}, Runtime: cluster.Real()}
+}
+
 func TestHealthNamesTheNodesThatDoNotRespond(t *testing.T) {
 	t.Parallel()
-	silent := func(test *Test) {
-		test.System.Ready = func(_ context.Context, to clients.Target) error {
+	synctest.Test(t, func(t *testing.T) {
+		h := &health{Site: siteOf(clients.System{Ready: func(_ context.Context, to clients.Target) error {
 			return map[string]error{"n2": errors.New("silence")}[to.Node.Name]
-		}
-	}
-	withParts(t, silent, []string{"set"}, func(t *testing.T, r *run) {
-		t.Helper()
-		late, err := r.health.ready(t.Context(), time.Second, false)
+		}})}
+		late, err := h.ready(t.Context(), time.Second, false)
 		if len(late) != 1 || err == nil || err.Error() != "n2 does not respond: silence" {
 			t.Errorf("got %v, %v", late, err)
 		}
@@ -152,28 +156,23 @@ func TestHealthNamesTheNodesThatDoNotRespond(t *testing.T) {
 
 func TestNodesMustAgreeOnTheirSettings(t *testing.T) {
 	t.Parallel()
-	differing := func(test *Test) {
-		test.System.Configured = func(_ context.Context, to clients.Target) (options.Values, error) {
-			return options.Values{"name": to.Node.Name}, nil
-		}
+	questions := &inquiry{Site: siteOf(clients.System{Configured: func(_ context.Context, to clients.Target) (options.Values, error) {
+		return options.Values{"name": to.Node.Name}, nil
+	}})}
+	err := questions.askSettings(t.Context())
+	if err == nil || !strings.Contains(err.Error(), "n1 has name=n1, but n2 has name=n2") {
+		t.Errorf("got %v", err)
 	}
-	withParts(t, differing, []string{"set"}, func(t *testing.T, r *run) {
-		t.Helper()
-		err := r.members[0].settings.askSettings(t.Context())
-		if err == nil || !strings.Contains(err.Error(), "n1 has name=n1, but n2 has name=n2") {
-			t.Errorf("got %v", err)
-		}
-	})
 }
 
 func TestTheDeadlineGrowsByWhatIsAllowed(t *testing.T) {
 	t.Parallel()
-	withParts(t, nil, []string{"set"}, func(t *testing.T, r *run) {
-		t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		d := &deadline{runtime: cluster.Real(), limits: Limits{Down: time.Minute}, recoveryLimit: func() time.Duration { return 0 }}
 		began := time.Now()
-		r.deadline.allowFor(time.Hour)
-		err := r.deadline.enforce(t.Context(), func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
-		if took := time.Since(began).Round(time.Second); err == nil || took != time.Hour+r.Limits.total(0) {
+		d.allowFor(time.Hour)
+		err := d.enforce(t.Context(), func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
+		if took := time.Since(began).Round(time.Second); err == nil || took != time.Hour+d.limits.total(0) {
 			t.Errorf("it ended after %v with %v", took, err)
 		}
 	})
@@ -182,16 +181,35 @@ func TestTheDeadlineGrowsByWhatIsAllowed(t *testing.T) {
 func TestProgressShowsEachStage(t *testing.T) {
 	t.Parallel()
 	var shown []live.Snapshot
-	watched := func(test *Test) {
-		test.Record.Time = time.Minute
-		test.Progress = func(s live.Snapshot) { shown = append(shown, s) }
+	p := &progress{
+		runtime: cluster.Real(), total: time.Minute, count: func(*live.Snapshot) {},
+		display: func(s live.Snapshot) { shown = append(shown, s) },
 	}
-	withParts(t, watched, []string{"set"}, func(t *testing.T, r *run) {
-		t.Helper()
-		r.members[0].progress.enter(StageUp)
-		r.members[0].progress.enter(StageRun)
-		if len(shown) != 2 || shown[0].Milestone != live.Began || shown[1].Total != time.Minute {
-			t.Errorf("got %+v", shown)
-		}
-	})
+	p.enter(StageUp)
+	p.enter(StageRun)
+	if len(shown) != 2 || shown[0].Milestone != live.Began || shown[1].Total != time.Minute {
+		t.Errorf("got %+v", shown)
+	}
+}
+
+func TestTheRecordIsAssembledWithoutChangingItsSources(t *testing.T) {
+	t.Parallel()
+	test := &Test{Record: rundir.Test{Preflight: &rundir.Preflight{}, Paths: []rundir.Path{{Name: "election"}}}}
+	test.Record.Promise.NotLate = true
+	test.Record.About.Client = append(make([]string, 0, 2), "planned")
+	l := unstarted(test)
+	o := observations{
+		opening: &opening{nodes: []string{"n1"}, logMarks: logMarks{hasNoPaths: true}}, ignoresTTL: true,
+		clientNotes: []string{"observed"}, comparisons: []compared{{by: "digest", result: "the same"}},
+	}
+	r := assemble(test.Record, l, o)
+	if r.Preflight.ComparedBy != "digest" || r.Paths != nil || r.Promise.NotLate || len(r.Nodes) != 1 {
+		t.Errorf("got %+v", r)
+	}
+	if !slices.Equal(r.About.Client, []string{"planned", "observed"}) {
+		t.Errorf("the notes are %q", r.About.Client)
+	}
+	if again := assemble(test.Record, l, observations{}); !reflect.DeepEqual(again, test.Record) || again.Preflight.ComparedBy != "" {
+		t.Errorf("without observations, got %+v", again)
+	}
 }

@@ -153,10 +153,10 @@ func (t *team) staller(run context.Context, w *worker) *staller {
 
 // workIn returns how long an operation of this kind works without the system.
 func (t *team) workIn(f string) time.Duration {
-	if t.Workload.Work == nil {
+	if t.workload.Work == nil {
 		return 0
 	}
-	return t.Workload.Work(f)
+	return t.workload.Work(f)
 }
 
 // notePause returns the function that records a client's pause, which begins now, when it ends.
@@ -165,8 +165,8 @@ func (t *team) notePause(client int) (ended func()) {
 	if t.simulated() {
 		return func() {}
 	}
-	from := t.recording.now()
-	return func() { t.stall.note(rundir.Pause{Client: client, From: from, To: t.recording.now()}) }
+	from := t.recording.Now()
+	return func() { t.stall.note(rundir.Pause{Client: client, From: from, To: t.recording.Now()}) }
 }
 
 // worthPausing reports whether a pause should stop an operation, if it has stopped some on the given keys.
@@ -176,20 +176,20 @@ func (t *team) worthPausing(f, key string, paused []string) bool {
 	switch {
 	case t.simulated():
 		return true
-	case t.Workload.Name == "cache-aside": // a late fill does harm only if other clients have written meanwhile
-		return len(paused) < max(1, t.Record.Concurrency/2)
-	case t.Workload.Model != "lock":
+	case t.workload.Name == "cache-aside": // a late fill does harm only if other clients have written meanwhile
+		return len(paused) < max(1, t.concurrency/2)
+	case t.workload.Model != "lock":
 		return true
 	case len(paused) == 0:
-		return f == locks.Update || !slices.Contains(t.Workload.Sometimes, locks.Update)
+		return f == locks.Update || !slices.Contains(t.workload.Sometimes, locks.Update)
 	}
-	return len(paused) < t.Record.Concurrency/2 && !slices.Contains(paused, key)
+	return len(paused) < t.concurrency/2 && !slices.Contains(paused, key)
 }
 
 // notPaused makes the run inconclusive if a client could not be stopped or resumed.
 func (t *team) notPaused(run context.Context, err error) {
 	if err != nil && run.Err() == nil {
-		t.stall.failed.Do(func() { t.recording.addProblem("pause:clients could not stop and resume a client: " + err.Error()) })
+		t.stall.failed.Do(func() { t.recording.AddProblem("pause:clients could not stop and resume a client: " + err.Error()) })
 	}
 }
 

@@ -1,29 +1,54 @@
 package runner
 
 import (
+	"context"
 	"math/rand/v2"
 	"sync/atomic"
+	"time"
 
+	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/generator"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/engine/service"
+	"github.com/faultline-dev/faultline/internal/engine/speed"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/reports/live"
 	"github.com/faultline-dev/faultline/rundir"
+	"github.com/faultline-dev/faultline/workloads"
 )
 
-// A team is the clients of one workload.
+// A team is the clients of one workload. It implements Clients and Script.
 type team struct {
-	*Test
+	Site
+
+	workload    *workloads.Instance
+	prefix      string // of the keys in the store
+	concurrency int
+	plan        nemesis.Plan
+	required    Requirements
+	need        coverage.Options
+	speed       speed.Profile
+	finalLimit  time.Duration
+	folder      *rundir.Folder // gets what programs have written to standard error; may be nil
+
+	driver *systemfile.Driver // nil for built-in clients
+	// borrowsPool is set if the pool belongs to the caller of the run.
+	borrowsPool bool
+	// prober is that of a user's store, or nil. probesWithProgram is set if it uses a client program.
+	prober            *service.Prober
+	probesWithProgram bool
+	// someRefuse is set if the probes have found nodes that refuse all operations.
+	someRefuse bool
 
 	recording *recording
-	health    *health
 	progress  *progress
-	deadline  *deadline
+	allowFor  func(work time.Duration) time.Duration // see deadline.allowFor
 	// workloads is how many teams share the store. onBroken is called when this team's program turns out not to work.
 	workloads int
 	onBroken  func()
 
+	finalOps  func(keys []string) generator.Generator // Workload.Final, unless a procedure has replaced it
 	rng       *rand.Rand
 	source    *source
 	workers   []*worker
@@ -41,21 +66,43 @@ type team struct {
 // components that use the same seed.
 const runStream = 0x6661756c74
 
-func newTeam(m *member, r *run, workloads int) *team {
-	rng := rand.New(rand.NewPCG(m.Record.Seed, runStream))
+func newTeam(m *member, r *run) *team {
+	s, t, found := &m.settings, m.test, m.learned.start.preflight
+	rng := rand.New(rand.NewPCG(t.Record.Seed, runStream))
+	required := m.learned.required
+	required.Eager = r.first().learned.required.Eager
 	return &team{
-		Test: m.Test, recording: m.recording, progress: m.progress, health: r.health, deadline: r.deadline,
-		workloads: workloads, onBroken: func() { r.goOnWithout(m) },
-		rng: rng, source: newSource(generator.Concat(), rng), pool: m.Clients,
+		Site: s.Site, workload: s.Workload, prefix: s.Prefix, concurrency: s.Concurrency, plan: s.Plan, required: required,
+		need: s.Coverage, speed: s.Speed, finalLimit: t.Limits.Final, folder: s.Folder,
+		driver: s.Driver, pool: t.Clients, borrowsPool: t.Clients != nil,
+		prober: r.health.Service(), probesWithProgram: t.StoreDriver != nil, someRefuse: found != nil && len(found.Refusing) > 0,
+		recording: m.recording, progress: m.progress, allowFor: r.deadline.allowFor,
+		workloads: len(r.members), onBroken: func() { r.goOnWithout(m) },
+		finalOps: s.Workload.Final, rng: rng, source: newSource(generator.Concat(), rng),
 	}
 }
 
-// begin prepares the team for its first operation. Until then, probes may change the workload and the number of clients.
-func (t *team) begin() {
-	t.source.inform(t.Workload.Observe, t.Progress != nil)
-	t.processes = make([]atomic.Int64, t.Record.Concurrency)
-	t.continueEarlier()
+// prepare lets the team continue what its history begins with.
+func (t *team) prepare() {
+	t.source.inform(t.workload.Observe, t.progress.isShown())
+	t.processes = make([]atomic.Int64, t.concurrency)
+	t.continueEarlier(t.recording.earlierEvents())
 }
+
+// Begin implements Clients.
+func (t *team) Begin(workers int) {
+	t.addWorkers(workers)
+	t.progress.enter(StageRun)
+}
+
+// Work implements Clients.
+func (t *team) Work(ctx context.Context, g generator.Generator) {
+	t.assign(g)
+	t.work(ctx)
+}
+
+// ReplaceFinal implements Clients.
+func (t *team) ReplaceFinal(final func(keys []string) generator.Generator) { t.finalOps = final }
 
 // assign lets a generator choose the next operations.
 func (t *team) assign(g generator.Generator) { t.source.restart(g) }
@@ -63,7 +110,8 @@ func (t *team) assign(g generator.Generator) { t.source.restart(g) }
 // keys returns the keys that the clients have used.
 func (t *team) keys() []string { return t.source.keys() }
 
-func (t *team) random() *rand.Rand { return t.rng }
+// Rand implements Clients.
+func (t *team) Rand() *rand.Rand { return t.rng }
 
 // count adds the team's operations to a snapshot. The first team also shows its errors, and the active faults.
 func (t *team) count(s *live.Snapshot, isFirst bool) {
@@ -89,8 +137,14 @@ func (t *team) noteFault(op history.Event) {
 	t.programs.fault(op.Time)
 }
 
-// excusePrograms is explained at Handle.NoteFault.
-func (t *team) excusePrograms() { t.programs.fault(t.recording.now()) }
+// ExpectErrors implements Clients.
+func (t *team) ExpectErrors() { t.programs.fault(t.recording.Now()) }
+
+// giveUp ends the workload before it begins, because its program does not work.
+func (t *team) giveUp(why string) {
+	t.recording.AddProblem(why)
+	t.programs.broken.Store(true)
+}
 
 // isBroken reports whether the workload was ended because its program does not work.
 func (t *team) isBroken() bool { return t.programs.failed() }

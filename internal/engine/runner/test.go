@@ -1,9 +1,7 @@
 package runner
 
 import (
-	"cmp"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
@@ -11,7 +9,6 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/engine/cacheprobe"
-	"github.com/faultline-dev/faultline/internal/engine/leaders"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/engine/speed"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -21,14 +18,13 @@ import (
 	"github.com/faultline-dev/faultline/workloads"
 )
 
-// Test has the settings of one workload in a run. All parts of the run read them, and add to Record. Only Record, System,
-// Cluster and Workload are required.
+// A Test asks for one workload in a run. The run does not change it: each part gets a copy of the fields that it
+// uses. Only Record, System, Cluster and Workload are required.
 type Test struct {
 	// SecondOpinion lets Porcupine check the keys again after the run. SkipsOpinion is set instead if
 	// the run is on real nodes, but has no time for that.
 	SecondOpinion, SkipsOpinion bool
-	// Record contains the settings, such as the duration and the number of workers. The run adds what it
-	// observes, and stores it as test.json.
+	// Record is test.json as it is planned, with the duration and the number of workers. See assemble for the rest.
 	Record   rundir.Test
 	System   clients.System
 	Cluster  cluster.Cluster
@@ -103,9 +99,7 @@ type Test struct {
 	Caches    *cacheprobe.Memory
 	Relayable bool
 
-	required      Requirements // of Procedure
-	secrets       []string     // strings to redact from errors
-	sharesCluster bool         // the run uses a SharedCluster
+	sharesCluster bool // the run uses a SharedCluster
 }
 
 // NodesDir is the subfolder of a run's folder in which local nodes keep their data. RemoveLeftovers
@@ -142,7 +136,7 @@ func (t *Test) defaults() error {
 	}
 	own := spec.Subset(spec.RunOptions(), t.Record.Options)
 	set(&t.OpTimeout, own.Duration("timeout"))
-	t.follow(t.Speed)
+	t.OpTimeout = t.timeoutAt(t.Speed)
 	startup := own.Duration("startup")
 	if t.Record.Options["startup"] == "" {
 		startup = max(startup, t.Speed.StartLimit())
@@ -169,113 +163,13 @@ func set[T comparable](v *T, to T) {
 	}
 }
 
-// record returns the content of test.json: t.Record, filled in with the settings needed to check
-// the run again later.
-func (t *Test) record() rundir.Test {
-	r := t.Record
-	r.System, r.Workload = t.System.Name, t.Workload.Name
-	if names := nodesOf(t.Cluster); len(names) > 0 { // some clusters have names only once they are running
-		r.Nodes = names
+// timeoutAt returns the timeout of an operation for a store with this speed. A timeout that the user has chosen stays.
+func (t *Test) timeoutAt(measured speed.Profile) time.Duration {
+	if t.Record.Options["timeout"] != "" {
+		return t.OpTimeout
 	}
-	r.LogFailure, r.LogHarmless = t.System.LogFailure, t.System.LogHarmless
-	if t.Store.File != "" {
-		r.Preflight = r.Preflight.Clone()
-	}
-	r.Model, r.Promise = t.Workload.Model, t.Workload.Promise
-	if r.Coverage.Kinds == nil {
-		r.Coverage.Kinds = t.Workload.Sometimes
-	}
-	r.Coverage.Declared = t.Workload.Declared
-	if r.Coverage.Faults == nil {
-		r.Coverage.Faults = requested(r.Nemesis, t.Plan)
-	}
-	return r
-}
-
-func nodesOf(c cluster.Cluster) []string {
-	var names []string
-	for _, n := range c.Nodes() {
-		names = append(names, n.Name)
-	}
-	return names
-}
-
-// requested returns the given fault names, plus the names of any other faults in the schedule.
-func requested(named []string, plan nemesis.Plan) []string {
-	all := slices.Clone(named)
-	for _, s := range plan.Steps {
-		if !slices.ContainsFunc(all, func(n string) bool { return n == s.Fault || n == s.Spec().String() }) {
-			all = append(all, s.Fault)
-		}
-	}
-	return all
-}
-
-// follow adopts the speed of a store. It raises the timeout of an operation, unless the user has chosen it.
-func (t *Test) follow(measured speed.Profile) {
-	t.Speed = measured
-	if t.Record.Options["timeout"] == "" {
-		t.OpTimeout = max(t.OpTimeout, measured.Timeout())
-	}
-}
-
-func (t *Test) target(n cluster.Node) clients.Target {
-	return clients.Target{Node: n, Cluster: t.Cluster, Options: t.Options, Timeout: t.OpTimeout}
-}
-
-// targets returns the node of each of the first workers.
-func (t *Test) targets(workers int) []clients.Target {
-	nodes, targets := cluster.Serving(t.Cluster), make([]clients.Target, workers)
-	for i := range targets {
-		targets[i] = t.target(nodes[i%len(nodes)])
-	}
-	return targets
-}
-
-// opTimeout returns the usual time limit of an operation.
-func (t *Test) opTimeout() time.Duration { return max(t.OpTimeout, t.Workload.OpTimeout) }
-
-func (t *Test) simulated() bool {
-	_, ok := t.Cluster.(cluster.Runtime)
-	return ok
-}
-
-// declared reports whether faultline starts the nodes as a system file says.
-func (t *Test) declared() bool {
-	_, running := t.Cluster.(clients.Existing)
-	return t.System.File != "" && !running
+	return max(t.OpTimeout, measured.Timeout())
 }
 
 // hasStartupLimit reports whether the user has said how long to wait for nodes.
 func (t *Test) hasStartupLimit() bool { return t.Record.Options["startup"] != "" }
-
-// logSource returns the logs that belong to this run, or nil if it has none. The logs of a shared cluster are not
-// used, because they also show what other runs have done.
-func (t *Test) logSource() cluster.Logs {
-	logs, ok := t.Cluster.(cluster.Logs)
-	switch {
-	case ok && t.required.Logs != nil:
-		return t.required.Logs
-	case t.sharesCluster:
-		return nil
-	}
-	return logs
-}
-
-func (t *Test) leaderSource() leaders.Source {
-	return leaders.Source{System: t.System, Options: t.Options, Cluster: t.Cluster, Runtime: t.Runtime}
-}
-
-// complete adds what follows from the procedure and the cluster.
-func (t *Test) complete() {
-	if t.Procedure != nil {
-		t.required = t.Procedure.Requirements(t.Workload)
-	}
-	t.Record = t.record()
-	t.Record.Concurrency = cmp.Or(t.required.Workers, t.Record.Concurrency)
-	if t.required.OnePerNode {
-		t.Record.Concurrency = len(t.Record.Serving())
-	}
-	t.secrets = slices.Concat(clients.AccessTo(t.Cluster).Secrets(), t.System.Passwords)
-	t.System = t.System.Concealing(t.secrets)
-}

@@ -9,31 +9,45 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/nemesis"
 )
 
 // nodes is the life of a run's cluster, from its start to its removal.
 type nodes struct {
-	*Test
+	Site
+
+	limits     Limits
+	kept       *Kept // may be nil
+	count      int   // of the nodes; a cluster may not list them until it runs
+	inOrder    bool
+	syncsSetup bool
+	// hasStartupLimit is set if the user has said how long to wait for nodes.
+	hasStartupLimit bool
+	plan            nemesis.Plan
 
 	health      *health
 	progress    *progress
-	settings    *settings
 	startWatch  *startWatch
 	firstProbes *firstProbes
 	problems    *problems // those that concern all workloads
 
+	reused  bool // an earlier run has started them
 	reached bool // some node has been started, or could be reached
+}
+
+func newNodes(t *Test, r *run, watch *startWatch) *nodes {
+	return &nodes{
+		Site: newSite(t, t.Speed), limits: t.Limits, kept: t.Kept, count: len(t.Record.Nodes), inOrder: t.InOrder,
+		syncsSetup: t.SyncSetup, hasStartupLimit: t.hasStartupLimit(), plan: t.Plan,
+		health: r.health, progress: r.first().progress, startWatch: watch, firstProbes: r.firstProbes, problems: &r.problems,
+	}
 }
 
 func (ns *nodes) wereReached() bool { return ns.reached }
 
-// start is like up, but says in its error if the nodes may only need another order, or if the cluster was lost.
-func (ns *nodes) start(ctx context.Context) error {
-	err := ns.startWatch.mayNeedOrder(ns.up(ctx))
-	if err == nil {
-		ns.reportCost(ctx)
-		return nil
-	}
+// explain adds to the error of a start if the nodes may only need another order, or if the cluster was lost.
+func (ns *nodes) explain(ctx context.Context, err error) error {
+	err = ns.startWatch.mayNeedOrder(err)
 	if lost := context.Cause(ctx); lost != nil && !errors.Is(err, lost) {
 		err = fmt.Errorf("%w: %w", lost, err)
 	}
@@ -43,12 +57,10 @@ func (ns *nodes) start(ctx context.Context) error {
 // up starts the cluster, and waits until every node responds and all form one cluster.
 func (ns *nodes) up(ctx context.Context) error {
 	ns.progress.enter(StageUp)
-	ns.settings.listChanges()
-	ns.settings.markAssumed(nil) // in case the nodes never respond
-	reused := ns.Kept != nil && ns.Kept.up
+	ns.reused = ns.kept != nil && ns.kept.up
 	created := ns.firstProbes.clockOfStart()
-	ns.reached = reused
-	if !reused {
+	ns.reached = ns.reused
+	if !ns.reused {
 		if err := ns.create(ctx); err != nil {
 			return err
 		}
@@ -56,7 +68,7 @@ func (ns *nodes) up(ctx context.Context) error {
 	ns.progress.enter(StageReady)
 	began := ns.Runtime.Now()
 	watched, stop := ns.startWatch.watchStart(ctx)
-	_, err := ns.health.ready(watched, ns.Limits.Ready, true)
+	_, err := ns.health.ready(watched, ns.limits.Ready, true)
 	if reason := stop(); reason != nil {
 		return reason
 	}
@@ -65,7 +77,7 @@ func (ns *nodes) up(ctx context.Context) error {
 			if apart := ns.tryFormed(ctx, 0); errors.Is(apart, clients.ErrApart) { // probably the cause
 				return ns.startWatch.advised(fmt.Errorf("%w; %w", apart, err))
 			}
-			err = fmt.Errorf("the nodes did not respond within %v, the limit set by --opt startup: %w", ns.Limits.Ready, err)
+			err = fmt.Errorf("the nodes did not respond within %v, the limit set by --opt startup: %w", ns.limits.Ready, err)
 			if clients.AccessTo(ns.Cluster).Space != "" {
 				err = fmt.Errorf("%w; the nodes accept connections, so check user, password, TLS and the options of %s", err, ns.System.Name)
 			}
@@ -74,7 +86,7 @@ func (ns *nodes) up(ctx context.Context) error {
 		return err
 	}
 	ns.health.addBootTime(ns.Runtime.Now() - began)
-	if !reused { // faults of earlier runs may have changed the members
+	if !ns.reused { // faults of earlier runs may have changed the members
 		if err := ns.formed(ctx, began); err != nil {
 			return err
 		}
@@ -82,36 +94,29 @@ func (ns *nodes) up(ctx context.Context) error {
 	if err := ns.firstProbes.awaitService(ctx, created); err != nil {
 		return err
 	}
-	if err := ns.health.checkLeader(); err != nil {
+	if err := ns.health.checkLeader(ns.plan); err != nil {
 		return err
 	}
 	ns.firstProbes.measureSpeed(ctx)
-	ns.noteKept(reused)
-	if err := ns.settings.probe(ctx); err != nil {
-		return err
-	}
-	ns.settings.askVersion(ctx)
-	if err := ns.settings.askSettings(ctx); err != nil || reused {
-		return err
-	}
-	return ns.syncSetup(ctx)
+	ns.firstProbes.noteKept(ns.kept, ns.reused)
+	return nil
 }
 
 // syncSetup makes all that the nodes have written so far durable. The entry points of images rarely sync the files
 // that they create, and a power cut in the first seconds would blame the store for their loss.
 func (ns *nodes) syncSetup(ctx context.Context) error {
 	disks, ok := ns.Cluster.(cluster.DiskSyncer)
-	if !ok || !ns.SyncSetup {
+	if !ok || !ns.syncsSetup || ns.reused {
 		return nil
 	}
-	ctx, cancel := ns.Runtime.WithTimeout(ctx, ns.Limits.Ready)
+	ctx, cancel := ns.Runtime.WithTimeout(ctx, ns.limits.Ready)
 	defer cancel()
 	return disks.SyncDisks(ctx)
 }
 
 // create starts the nodes and lets them form a cluster.
 func (ns *nodes) create(ctx context.Context) error {
-	ctx, cancel := ns.Runtime.WithTimeout(ctx, ns.Limits.Up)
+	ctx, cancel := ns.Runtime.WithTimeout(ctx, ns.limits.Up)
 	defer cancel()
 	existing := clients.AccessTo(ns.Cluster).Space != ""
 	if err := ns.startNodes(ctx); existing && err != nil {
@@ -132,8 +137,8 @@ func (ns *nodes) create(ctx context.Context) error {
 		}
 		ns.health.addBootTime(ns.Runtime.Now() - began) // Init waits for the nodes
 	}
-	if ns.Kept != nil {
-		ns.Kept.up, ns.Kept.since = true, time.Now()
+	if ns.kept != nil {
+		ns.kept.up, ns.kept.since = true, time.Now()
 	}
 	return nil
 }
@@ -155,17 +160,17 @@ func (ns *nodes) formed(ctx context.Context, began time.Duration) error {
 		if errors.Is(err, clients.ErrApart) {
 			apart = err
 		}
-		switch late := ns.Runtime.Now()-began >= ns.Limits.Ready; {
+		switch late := ns.Runtime.Now()-began >= ns.limits.Ready; {
 		case existing && apart == nil && (late || failed == readyTries):
 			ns.Warn(fmt.Sprintf("cannot verify that the nodes form one cluster: %v", err))
 			return nil
 		case existing && late:
 			return fmt.Errorf("%w; check the addresses of the nodes and the options of %s", apart, ns.System.Name)
-		case ns.declared() && !ns.hasStartupLimit() && errors.Is(err, clients.ErrApart) && ns.Runtime.Now()-asked >= refusedFor:
+		case ns.declared() && !ns.hasStartupLimit && errors.Is(err, clients.ErrApart) && ns.Runtime.Now()-asked >= refusedFor:
 			return ns.startWatch.advised(err)
 		case late:
 			return fmt.Errorf("%w; expected one cluster of %d nodes within %v (--opt startup), so check the image and the nodes' logs",
-				cmp.Or(apart, err), len(ns.Cluster.Nodes()), ns.Limits.Ready)
+				cmp.Or(apart, err), len(ns.Cluster.Nodes()), ns.limits.Ready)
 		}
 		if err := ns.Runtime.Sleep(ctx, formedPause); err != nil {
 			return err
@@ -184,7 +189,7 @@ func (ns *nodes) tryFormed(ctx context.Context, failed int) error {
 	}
 	var nodes []clients.Target
 	for _, n := range cluster.Serving(ns.Cluster) {
-		t := ns.target(n)
+		t := ns.Target(n)
 		t.Timeout = tryLimit(failed)
 		nodes = append(nodes, t)
 	}

@@ -18,15 +18,10 @@ import (
 // settingsTimeout limits the question for a node's settings. A node that does not tell them costs no more than this.
 const settingsTimeout = 3 * time.Second
 
-// asksServers reports whether the run's options may not be the settings of its nodes.
-func (t *Test) asksServers() bool {
-	return t.Running || t.AsksServers && t.System.ServerSettings != nil
-}
-
 // askServerSettings returns the answer of each node that serves clients. Hosted servers often refuse to tell their
 // settings, so an error only leaves an answer empty.
-func (s *settings) askServerSettings(ctx context.Context) []options.Values {
-	if !s.asksServers() || s.System.ServerSettings == nil {
+func (s *inquiry) askServerSettings(ctx context.Context) []options.Values {
+	if !s.asksServers || s.System.ServerSettings == nil {
 		return nil
 	}
 	ctx, cancel := s.Runtime.WithTimeout(ctx, settingsTimeout)
@@ -38,21 +33,21 @@ func (s *settings) askServerSettings(ctx context.Context) []options.Values {
 		if i < 0 {
 			return
 		}
-		t := s.target(n)
+		t := s.Target(n)
 		t.Timeout = settingsTimeout
 		values, err := s.System.ServerSettings(ctx, t)
 		if err == nil {
 			answers[i] = values
 		}
 	})
-	if !s.Running && slices.ContainsFunc(answers, func(own options.Values) bool { return own == nil }) {
+	if !s.running && slices.ContainsFunc(answers, func(own options.Values) bool { return own == nil }) {
 		s.Warn("not all servers tell their settings, so the report may miss the cause of a loss")
 	}
 	return answers
 }
 
 // agreedIn returns the settings that all nodes report alike.
-func (s *settings) agreedIn(answers []options.Values) options.Values {
+func (s *inquiry) agreedIn(answers []options.Values) options.Values {
 	if answers == nil {
 		return options.Values{}
 	}
@@ -67,8 +62,8 @@ func (s *settings) agreedIn(answers []options.Values) options.Values {
 			continue
 		}
 		agreed[name] = value
-		given := s.Record.Options[name]
-		if given != "" && given != value && s.Running {
+		given := s.given[name]
+		if given != "" && given != value && s.running {
 			s.Warn(fmt.Sprintf("the servers do not have %s=%s; the report uses the settings that they report", name, given))
 		}
 	}
@@ -76,44 +71,44 @@ func (s *settings) agreedIn(answers []options.Values) options.Values {
 }
 
 // markAssumed records the options that describe running nodes, and that were neither given nor read from them.
-func (s *settings) markAssumed(read options.Values) {
+func (s *inquiry) markAssumed(read options.Values) {
 	var assumed []string
 	for _, o := range s.System.Options {
 		_, wasRead := read[o.Name]
-		if s.Running && o.Describes && !wasRead && s.Record.Options[o.Name] == "" {
+		if s.running && o.Describes && !wasRead && s.given[o.Name] == "" {
 			assumed = append(assumed, o.Name)
 		}
 	}
-	s.Record.About.Assumed = assumed
+	s.report.about.Assumed = assumed
 }
 
 // adoptPromise records what the system promises with the settings of the running nodes. If that depends on an
 // assumed setting, the promise's note says so.
-func (s *settings) adoptPromise(settings options.Values) {
-	promise := &s.Record.Promise
-	documented, err := job.Documented(s.System, s.Workload.Name, settings)
+func (s *inquiry) adoptPromise(settings options.Values) {
+	promise := &s.report.promise
+	documented, err := job.Documented(s.System, s.report.workload.Name, settings)
 	if err != nil || promise.Documented.Model == "" {
 		return
 	}
 	for _, o := range s.System.Options {
-		if slices.Contains(s.Record.About.Assumed, o.Name) && s.decidesPromise(o, settings) {
+		if slices.Contains(s.report.about.Assumed, o.Name) && s.decidesPromise(o, settings) {
 			documented.Note += fmt.Sprintf(" This assumes %s=%s, which was not read from the servers.",
 				o.Name, settings[o.Name])
 		}
 	}
 	promise.Documented = documented
-	if s.Record.Options["level"] == "promised" {
+	if s.given["level"] == "promised" {
 		promise.Checked = documented
 	}
 }
 
 // decidesPromise reports whether the system would promise something else with another value of an option.
-func (s *settings) decidesPromise(o options.Option, settings options.Values) bool {
-	level, _ := s.System.Promise(s.Workload.Name, settings)
+func (s *inquiry) decidesPromise(o options.Option, settings options.Values) bool {
+	level, _ := s.System.Promise(s.report.workload.Name, settings)
 	return slices.ContainsFunc(o.Promises, func(value string) bool {
 		other := maps.Clone(settings)
 		other[o.Name] = value
-		otherLevel, _ := s.System.Promise(s.Workload.Name, other)
+		otherLevel, _ := s.System.Promise(s.report.workload.Name, other)
 		return otherLevel != level
 	})
 }

@@ -31,7 +31,7 @@ func (s Session) ImageVersion(ctx context.Context, parts spec.Parts, t spec.Test
 		}
 		return ""
 	}
-	if version := c.owner.Record.Version; j.Launches(version) {
+	if version := c.version(); j.Launches(version) {
 		return version
 	}
 	return ""

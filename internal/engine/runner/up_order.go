@@ -29,18 +29,19 @@ type staggered interface {
 }
 
 func (sw *startWatch) canStagger() bool {
-	_, ok := sw.Cluster.(staggered)
-	return ok && sw.declared() && sw.System.Compose == nil && len(sw.Record.Nodes) > 1
+	_, isStaggered := sw.Cluster.(staggered)
+	hasOwnOrder := sw.System.Compose != nil
+	return isStaggered && sw.declared() && !hasOwnOrder && sw.nodeCount > 1
 }
 
 func (sw *startWatch) canReorder() bool {
-	return sw.canStagger() && !sw.InOrder && (sw.Kept == nil || sw.Kept.runs == 1)
+	return sw.canStagger() && !sw.inOrder && !sw.haveWorked
 }
 
 // mayNeedOrder marks the errors of a start that another order could avoid.
 func (sw *startWatch) mayNeedOrder(err error) error {
 	ended := errors.Is(err, cluster.ErrEnded) || hopeless(err)
-	unjoined := errors.Is(err, clients.ErrApart) || errors.Is(err, service.ErrNoService) && sw.Store.Joins
+	unjoined := errors.Is(err, clients.ErrApart) || errors.Is(err, service.ErrNoService) && sw.joins
 	if sw.canReorder() && (ended || unjoined) {
 		return fmt.Errorf("%w: %w", errOrder, err)
 	}
@@ -59,7 +60,7 @@ func (s Session) needsOrder(ctx context.Context, err error) bool {
 
 // startNodes creates and starts the nodes.
 func (ns *nodes) startNodes(ctx context.Context) error {
-	if !ns.InOrder || !ns.startWatch.canStagger() {
+	if !ns.inOrder || !ns.startWatch.canStagger() {
 		return ns.Cluster.Up(ctx)
 	}
 	c := ns.Cluster.(staggered)
@@ -98,10 +99,10 @@ func (ns *nodes) awaitFirst(ctx context.Context, first cluster.Node) {
 // awaitListening reports whether a node listens within its share of the time for the start. It may open its port
 // only when a majority runs.
 func (ns *nodes) awaitListening(ctx context.Context, n cluster.Node) bool {
-	ctx, cancel := ns.Runtime.WithTimeout(ctx, ns.Limits.Up/time.Duration(len(ns.Record.Nodes)+1))
+	ctx, cancel := ns.Runtime.WithTimeout(ctx, ns.limits.Up/time.Duration(ns.count+1))
 	defer cancel()
 	for systemfile.Listens(ctx, n.Ports[ns.System.Ports[0].Name]) != nil {
-		if ns.health.exited(ctx, n.Name) || ns.Runtime.Sleep(ctx, readyPause) != nil {
+		if ns.health.Exited(ctx, n.Name) || ns.Runtime.Sleep(ctx, readyPause) != nil {
 			return false
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
@@ -24,25 +26,63 @@ import (
 
 // firstProbes learns how the new nodes of a system file serve.
 type firstProbes struct {
-	*Test
+	Site
+
+	// store and storeDriver are Test.Store and Test.StoreDriver. store.File is "" for a built-in system.
+	store       clients.System
+	storeDriver *systemfile.Driver
+	workload    string
+	prefix      string
+	// hasOneKey is set if the run has only one workload, and that has only one key.
+	hasOneKey                     bool
+	hasPrograms, running, inOrder bool
+	// limit is Limits.Ready, which the user has chosen if hasStartupLimit is set.
+	limit           time.Duration
+	hasStartupLimit bool
+	timeoutAt       func(speed.Profile) time.Duration
 
 	health     *health
 	startWatch *startWatch
-	// isShared is set if several workloads use the nodes.
-	isShared bool
 
-	prober   *service.Prober // see probes
-	unprobed error           // why the probes have failed
+	prober *service.Prober // see probes
+	found  startFindings
 }
 
-// failure returns why there are no probes although the workload has some, or nil.
-func (fp *firstProbes) failure() error { return fp.unprobed }
+// startFindings are what the start has shown about the store of a system file.
+type startFindings struct {
+	speed     speed.Profile
+	preflight *rundir.Preflight // may be nil for a built-in system
+	// earlier are events with which the history must begin, since the probes have left their data.
+	earlier      []history.Event
+	probeFailure error
+}
 
-// checkOneCluster is explained at Handle.CheckOneCluster.
+// newFirstProbes returns the probes for a test. isShared is set if further workloads use its nodes.
+func newFirstProbes(t *Test, h *health, watch *startWatch, isShared bool) *firstProbes {
+	fp := &firstProbes{
+		Site: newSite(t, t.Speed), store: t.Store, storeDriver: t.StoreDriver, workload: t.Workload.Name, prefix: t.Prefix,
+		hasOneKey: t.Record.Keys == 1 && !isShared, hasPrograms: t.Driver != nil, running: t.Running, inOrder: t.InOrder,
+		limit: t.Limits.Ready, hasStartupLimit: t.hasStartupLimit(), timeoutAt: t.timeoutAt,
+		health: h, startWatch: watch, found: startFindings{speed: t.Speed, preflight: t.Record.Preflight},
+	}
+	fp.found = fp.findings()
+	return fp
+}
+
+// findings returns a copy of what the probes have shown so far.
+func (fp *firstProbes) findings() startFindings {
+	found := fp.found
+	if found.preflight != nil {
+		found.preflight = found.preflight.Clone()
+	}
+	return found
+}
+
+// checkOneCluster is explained at Control.CheckOneCluster.
 func (fp *firstProbes) checkOneCluster(ctx context.Context, disposable *service.Prober) error {
-	patience := max(refusedFor, fp.health.startupTime())
-	if fp.hasStartupLimit() {
-		patience = fp.Limits.Ready
+	patience := max(refusedFor, fp.health.StartupTime())
+	if fp.hasStartupLimit {
+		patience = fp.limit
 	}
 	return fp.compareViews(ctx, disposable, patience)
 }
@@ -59,12 +99,12 @@ const (
 // awaitService waits until the nodes of a system file serve, and are one cluster. From then on, a node counts as
 // ready only if it serves. created is when the nodes were started.
 func (fp *firstProbes) awaitService(ctx context.Context, created time.Duration) error {
-	if fp.Store.File == "" {
+	if fp.store.File == "" {
 		return nil
 	}
 	prober := fp.probes()
 	if prober == nil {
-		fp.noteUnprobed("faultline has no probe for the workload " + fp.Workload.Name)
+		fp.noteUnprobed("faultline has no probe for the workload " + fp.workload)
 		return nil
 	}
 	watched, stop := fp.startWatch.watchStart(ctx)
@@ -74,7 +114,7 @@ func (fp *firstProbes) awaitService(ctx context.Context, created time.Duration) 
 	}
 	switch {
 	case errors.Is(err, service.ErrClient): // the run describes such errors in detail
-		fp.unprobed = err
+		fp.found.probeFailure = err
 		fp.noteUnprobed(OneLine(err))
 		return prober.Close()
 	case err == nil && prober.Usual().Initial == nil:
@@ -88,10 +128,10 @@ func (fp *firstProbes) awaitService(ctx context.Context, created time.Duration) 
 
 // probes returns the run's prober, or nil if the nodes cannot be probed. There is only one, so that no key is used twice.
 func (fp *firstProbes) probes() *service.Prober {
-	if fp.prober == nil && fp.Store.File != "" {
+	if fp.prober == nil && fp.store.File != "" {
 		fp.prober = service.New(service.Config{
-			System: fp.Store, Driver: fp.StoreDriver, Target: fp.target(cluster.Node{}), Workload: fp.Workload.Name,
-			Prefix: fp.Prefix, Secrets: fp.secrets,
+			System: fp.store, Driver: fp.storeDriver, Target: fp.Target(cluster.Node{}), Workload: fp.workload,
+			Prefix: fp.prefix, Secrets: fp.Secrets,
 		})
 	}
 	return fp.prober
@@ -106,7 +146,7 @@ func (fp *firstProbes) endProbes() {
 // clockOfStart returns the time at which the start of a system file's nodes begins. Reading the clock would change a
 // simulation.
 func (fp *firstProbes) clockOfStart() time.Duration {
-	if fp.Store.File == "" {
+	if fp.store.File == "" {
 		return 0
 	}
 	return fp.Runtime.Now()
@@ -115,11 +155,11 @@ func (fp *firstProbes) clockOfStart() time.Duration {
 func (fp *firstProbes) learnService(ctx context.Context, prober *service.Prober, created time.Duration) error {
 	began := fp.Runtime.Now()
 	patience := service.Patience{
-		Serve: max(leastServeWait, serveFactor*(began-created), fp.Speed.StartLimit()), Join: max(refusedFor, began-created),
+		Serve: max(leastServeWait, serveFactor*(began-created), fp.found.speed.StartLimit()), Join: max(refusedFor, began-created),
 		Hopeless: fp.watchLack(ctx, began),
 	}
-	if fp.hasStartupLimit() || fp.Running {
-		patience.Serve, patience.Join = fp.Limits.Ready, fp.Limits.Ready
+	if fp.hasStartupLimit || fp.running {
+		patience.Serve, patience.Join = fp.limit, fp.limit
 	} else if fp.startWatch.canReorder() {
 		patience.Join = max(hastyJoinWait, began-created)
 	}
@@ -129,7 +169,7 @@ func (fp *firstProbes) learnService(ctx context.Context, prober *service.Prober,
 	fp.health.addBootTime(fp.Runtime.Now() - began)
 	fp.noteStart(fp.Runtime.Now() - created)
 	f := prober.Usual()
-	if fp.startWatch.canReorder() && (f.Silent || fp.Store.Joins && len(f.Readers) < len(prober.Nodes())) {
+	if fp.startWatch.canReorder() && (f.Silent || fp.store.Joins && len(f.Readers) < len(prober.Nodes())) {
 		return fmt.Errorf("%w: some nodes refuse all operations, and may not have joined", errOrder)
 	}
 	if !prober.SeesMarks() {
@@ -170,12 +210,12 @@ func (fp *firstProbes) watchLack(ctx context.Context, began time.Duration) func(
 			warned = true
 			fp.Warn("still waiting for a node that serves: " + OneLine(reason))
 		}
-		if fp.System.Probe == nil || fp.Driver != nil || asked > 0 && now-asked < watchPause {
+		if fp.System.Probe == nil || fp.hasPrograms || asked > 0 && now-asked < watchPause {
 			return nil
 		}
 		asked = now
 		for _, n := range cluster.Serving(fp.Cluster) {
-			if _, lack := fp.System.Probe(ctx, fp.target(n), fp.Workload.Name); lack != nil {
+			if _, lack := fp.System.Probe(ctx, fp.Target(n), fp.workload); lack != nil {
 				return badinput.Mark(lack)
 			}
 		}
@@ -186,7 +226,7 @@ func (fp *firstProbes) watchLack(ctx context.Context, began time.Duration) func(
 // adoptKeyless lets a run go on whose client uses one key for all. Its history begins with the data that the probes
 // have left, and no further probe may disturb it.
 func (fp *firstProbes) adoptKeyless(initial []history.Event) error {
-	if fp.Record.Keys != 1 || fp.isShared {
+	if !fp.hasOneKey {
 		return badinput.Errorf("%s: a value that was written to one key was read at another key; "+
 			"let the client use the key of each operation, or test one workload with --keys 1", fp.System.File)
 	}
@@ -195,13 +235,13 @@ func (fp *firstProbes) adoptKeyless(initial []history.Event) error {
 		invoked := e
 		invoked.Type, invoked.Time = history.Invoke, time.Microsecond
 		e.Type, e.Time = history.OK, 2*time.Microsecond
-		fp.required.History = append(fp.required.History, invoked, e)
+		fp.found.earlier = append(fp.found.earlier, invoked, e)
 	}
 	return nil
 }
 
 func (fp *firstProbes) noteUnprobed(why string) {
-	fp.Record.Preflight.Note(rundir.Experiment{
+	fp.found.preflight.Note(rundir.Experiment{
 		Name: rundir.ExperimentStart, Gap: true,
 		Result: "the nodes respond, but whether they serve is unknown: " + why,
 		Remedy: "Give the system file a field \"ready\" that succeeds only when a node serves",
@@ -209,14 +249,14 @@ func (fp *firstProbes) noteUnprobed(why string) {
 }
 
 func (fp *firstProbes) noteStart(took time.Duration) {
-	p, nodes := fp.Record.Preflight, nodesOf(fp.Cluster)
-	p.Start, p.InOrder = took, fp.InOrder
+	p, nodes := fp.found.preflight, nodesOf(fp.Cluster)
+	p.Start, p.InOrder = took, fp.inOrder
 	e := rundir.Experiment{Name: rundir.ExperimentStart}
 	e.Result = fmt.Sprintf("the store serves on %s after %s", phrase.Plural(len(nodes), "node"), phrase.Seconds(took))
-	if fp.InOrder && len(nodes) > 1 {
+	if fp.inOrder && len(nodes) > 1 {
 		e.Result += fmt.Sprintf("; %s had to wait for %s", phrase.List(nodes[1:]), nodes[0])
 	}
-	if fp.InOrder && !fp.Store.InOrder {
+	if fp.inOrder && !fp.store.InOrder {
 		e.Remedy = "Write \"start: in-order\" under \"nodes\" to skip the attempt to start them together"
 	}
 	p.Note(e)
@@ -224,19 +264,19 @@ func (fp *firstProbes) noteStart(took time.Duration) {
 
 // noteUnlinked records that the operations of the workload cannot show whether the nodes are one cluster.
 func (fp *firstProbes) noteUnlinked(nodes []string, f service.Formation) {
-	fp.Record.Preflight.Refusing = lineup.Except(nodes, f.Readers)
+	fp.found.preflight.Refusing = lineup.Except(nodes, f.Readers)
 	isShown := func(e rundir.Experiment) bool { return e.Name == rundir.ExperimentCluster && !e.Gap }
-	if len(nodes) > 1 && !slices.ContainsFunc(fp.Record.Preflight.Experiments, isShown) { // on nodes of its own
-		fp.Record.Preflight.Note(rundir.Experiment{
+	if len(nodes) > 1 && !slices.ContainsFunc(fp.found.preflight.Experiments, isShown) { // on nodes of its own
+		fp.found.preflight.Note(rundir.Experiment{
 			Name: rundir.ExperimentCluster, Gap: true,
-			Result: "not tried: faultline cannot tell which answer shows a write in the workload " + fp.Workload.Name,
+			Result: "not tried: faultline cannot tell which answer shows a write in the workload " + fp.workload,
 			Remedy: "Give the system file a field \"ready\" that succeeds only when a node has joined",
 		})
 	}
 }
 
 func (fp *firstProbes) noteCluster(nodes []string, f service.Formation) {
-	p, writer := fp.Record.Preflight, f.Writers[0]
+	p, writer := fp.found.preflight, f.Writers[0]
 	p.Refusing = lineup.Except(nodes, f.Readers)
 	if p.Forgets = f.Forgets; f.Forgets {
 		p.Note(rundir.Experiment{
@@ -272,28 +312,46 @@ func (fp *firstProbes) noteCluster(nodes []string, f service.Formation) {
 	p.Note(e)
 }
 
-// measureSpeed completes Test.Speed, unless a preflight has measured it on other nodes.
+// measureSpeed measures the speed of the store, unless a preflight has measured it on other nodes.
 func (fp *firstProbes) measureSpeed(ctx context.Context) {
-	if fp.Store.File == "" || fp.Speed.Start > 0 {
+	if fp.store.File == "" || fp.found.speed.Start > 0 {
 		return
 	}
-	measured := fp.Speed
-	measured.Start = fp.Record.Preflight.Start
-	prober := fp.health.prober()
+	measured := fp.found.speed
+	measured.Start = fp.found.preflight.Start
+	prober := fp.health.Service()
 	if prober != nil {
 		measured.Operations = prober.MeasureSpeed(ctx, machineload.Busy())
 	}
-	fp.follow(measured)
-	fp.health.followSpeed()
+	timeout := fp.timeoutAt(measured)
+	fp.found.speed = measured
+	fp.health.followSpeed(measured, timeout)
 	if !measured.Slow() {
 		return
 	}
 	const text = "an operation takes %s, and %d clients get %.0f answers a second; the timeout is %v"
 	clients := speed.Clients(len(prober.Nodes()))
 	e := rundir.Experiment{Name: rundir.ExperimentSpeed}
-	e.Result = fmt.Sprintf(text, measured.Alone.Round(time.Millisecond), clients, measured.PerSecond, fp.OpTimeout)
-	if fp.OpTimeout < measured.Timeout() {
+	e.Result = fmt.Sprintf(text, measured.Alone.Round(time.Millisecond), clients, measured.PerSecond, timeout)
+	if timeout < measured.Timeout() {
 		e.Remedy = "Operations may need " + phrase.Seconds(measured.Timeout()) + ", so raise or omit --opt timeout"
 	}
-	fp.Record.Preflight.Note(e)
+	fp.found.preflight.Note(e)
+}
+
+// withStartOf returns a copy of a preflight, with what another run has found out about the same nodes when they started.
+// It returns own itself if started is nil.
+func withStartOf(own, started *rundir.Preflight) *rundir.Preflight {
+	if started == nil {
+		return own
+	}
+	p := own.Clone()
+	p.Start, p.InOrder = started.Start, started.InOrder
+	p.Refusing, p.Forgets = started.Refusing, started.Forgets
+	for _, e := range started.Experiments {
+		if slices.Contains([]string{rundir.ExperimentStart, rundir.ExperimentSpeed, rundir.ExperimentCluster}, e.Name) {
+			p.Note(e)
+		}
+	}
+	return p
 }

@@ -8,55 +8,104 @@ import (
 	"slices"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/speed"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
-// settings finds out how the nodes are set up and which commands they have, and records that for one workload.
-type settings struct {
-	*Test
+// An inquiry finds out how the nodes are set up, and which commands they have, for one workload.
+type inquiry struct {
+	Site
 
-	health *health
+	given     map[string]string // the options that the user has given
+	nodeCount int
+	// Test explains these fields.
+	running, checksSafeguards bool
+	declaredRisks             []rundir.Risk
+	remake                    func() (*workloads.Instance, error)
+	// asksServers is set if the run's options may not be the settings of its nodes.
+	asksServers bool
+	hasPrograms bool
+
+	report serverReport
 }
 
-// join lets a further workload learn what it needs about nodes that the first one has started.
-func (s *settings) join(ctx context.Context, first *Test) error {
-	s.Record.Version = first.Record.Version
-	s.follow(first.Speed)
-	if p := first.Record.Preflight; p != nil {
-		s.adoptStart(p)
+// A serverReport has all that can depend on the answers of the nodes.
+type serverReport struct {
+	version  string
+	about    rundir.About
+	promise  checker.Promise
+	coverage coverage.Options
+	workload *workloads.Instance
+	// hidesLog is set if some server writes its log where the run cannot read it.
+	hidesLog bool
+}
+
+// plannedReport returns the report for nodes that are as the test expects them. It shares no memory that an inquiry changes.
+func plannedReport(t *Test) serverReport {
+	r := t.Record
+	about := r.About
+	about.Settings, about.Modes, about.Client = slices.Clone(about.Settings), maps.Clone(about.Modes), slices.Clone(about.Client)
+	return serverReport{version: r.Version, about: about, promise: r.Promise, coverage: r.Coverage, workload: t.Workload}
+}
+
+// newInquiry returns an inquiry whose report has what is known without asking, since the nodes may never respond.
+func newInquiry(t *Test, measured speed.Profile) *inquiry {
+	s := &inquiry{
+		Site: newSite(t, measured), given: t.Record.Options, nodeCount: len(t.Record.Nodes),
+		running: t.Running, checksSafeguards: t.ChecksSafeguards, declaredRisks: t.DeclaredRisks, remake: t.Remake,
+		asksServers: t.Running || t.AsksServers && t.System.ServerSettings != nil, hasPrograms: t.Driver != nil,
+		report: plannedReport(t),
 	}
 	s.listChanges()
-	if err := s.probe(ctx); err != nil {
+	s.markAssumed(nil)
+	return s
+}
+
+// known returns the report so far.
+func (s *inquiry) known() serverReport { return s.report }
+
+// ask asks the nodes, of which the given one performs operations. Of several workloads, only the first asks for
+// the version. The others pass its report, and the first passes nil.
+func (s *inquiry) ask(ctx context.Context, serving cluster.Node, first *serverReport) error {
+	if first != nil {
+		s.report.version = first.version
+	}
+	if err := s.probe(ctx, serving); err != nil {
 		return err
+	}
+	if first == nil {
+		s.askVersion(ctx)
 	}
 	return s.askSettings(ctx)
 }
 
 // listChanges records the settings in which the nodes that faultline starts differ from the system's
 // defaults.
-func (s *settings) listChanges() {
+func (s *inquiry) listChanges() {
 	if _, running := s.Cluster.(clients.Existing); running || s.System.Guide.Changed == nil {
 		return
 	}
-	for _, changed := range s.System.Guide.Changed(s.Options, len(s.Record.Nodes)) {
+	for _, changed := range s.System.Guide.Changed(s.Options, s.nodeCount) {
 		doc := "set by faultline"
 		if changed.Default != "" {
 			doc += "; the default is " + changed.Default
 		}
-		s.Record.About.Settings = append(s.Record.About.Settings, rundir.Setting{Name: changed.Name, Value: changed.Value, Doc: doc})
+		s.report.about.Settings = append(s.report.about.Settings, rundir.Setting{Name: changed.Name, Value: changed.Value, Doc: doc})
 	}
 }
 
 // askSettings asks the nodes for the settings that faultline has not chosen, and records them.
-func (s *settings) askSettings(ctx context.Context) error {
+func (s *inquiry) askSettings(ctx context.Context) error {
 	found, err := s.askConfigured(ctx)
-	if err != nil || found == nil && !s.asksServers() {
+	if err != nil || found == nil && !s.asksServers {
 		return err
 	}
 	answers := s.askServerSettings(ctx)
@@ -69,7 +118,7 @@ func (s *settings) askSettings(ctx context.Context) error {
 
 // askConfigured asks the nodes for the settings that the user has left to them. The run checks and
 // reports these settings, but its clients do not set them. It returns nil if it cannot read them.
-func (s *settings) askConfigured(ctx context.Context) (found options.Values, _ error) {
+func (s *inquiry) askConfigured(ctx context.Context) (found options.Values, _ error) {
 	if s.System.Configured == nil {
 		return found, nil
 	}
@@ -97,9 +146,9 @@ func (s *settings) askConfigured(ctx context.Context) (found options.Values, _ e
 }
 
 // configured asks one node for its settings, several times if necessary.
-func (s *settings) configured(ctx context.Context, n cluster.Node) (options.Values, error) {
+func (s *inquiry) configured(ctx context.Context, n cluster.Node) (options.Values, error) {
 	for failed := 0; ; failed++ {
-		t := s.target(n)
+		t := s.Target(n)
 		t.Timeout = tryLimit(failed)
 		try, cancel := s.Runtime.WithTimeout(ctx, t.Timeout)
 		values, err := s.System.Configured(try, t)
@@ -112,40 +161,40 @@ func (s *settings) configured(ctx context.Context, n cluster.Node) (options.Valu
 
 // adopt records the settings that all nodes have reported alike, with their isolation level, promise and safeguards.
 // A risk counts if the answer of any node has it.
-func (s *settings) adopt(found options.Values, answers []options.Values) {
+func (s *inquiry) adopt(found options.Values, answers []options.Values) {
 	all := merged(s.Options, found)
-	level := s.Record.Options["level"]
-	if t, ok := s.System.Methods().(workloads.Transactor); ok && s.Record.Promise.Level != "" && slices.Contains([]string{"", "promised"}, level) {
-		s.Record.Promise.Level = t.Isolation(all)
+	checksPromisedLevel := s.report.promise.Level != "" && slices.Contains([]string{"", "promised"}, s.given["level"])
+	if t, ok := s.System.Methods().(workloads.Transactor); ok && checksPromisedLevel {
+		s.report.promise.Level = t.Isolation(all)
 	}
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		s.recordSetting(name, found[name])
 	}
-	if s.asksServers() {
+	if s.asksServers {
 		s.adoptPromise(all)
 	}
-	about := &s.Record.About
-	if s.ChecksSafeguards {
+	about := &s.report.about
+	if s.checksSafeguards {
 		about.Safeguards = s.System.Guide.Safeguards(all)
 	}
 	for _, guard := range about.Safeguards {
-		about.Needed = min(max(about.Needed, guard.Peers+1), len(s.Record.Nodes))
+		about.Needed = min(max(about.Needed, guard.Peers+1), s.nodeCount)
 	}
 	if slices.ContainsFunc(answers, func(own options.Values) bool { return own[clients.LogSetting] == clients.LogHidden }) {
-		s.Record.Paths, s.Record.Roles = nil, nil // no line would prove that a fail-over has not happened
+		s.report.hidesLog = true
 	}
 	for _, name := range about.Assumed {
 		all[name] = "unknown" // no risk names this value
 	}
-	about.Risks = append(s.risksOf(all, answers), s.DeclaredRisks...)
+	about.Risks = append(s.risksOf(all, answers), s.declaredRisks...)
 }
 
 // risksOf returns the risks of the common settings, and then those that only some nodes have.
-func (s *settings) risksOf(common options.Values, answers []options.Values) []rundir.Risk {
-	level := s.Record.Options["level"]
-	all := job.Risks(s.System, s.Record.Version, common, level)
+func (s *inquiry) risksOf(common options.Values, answers []options.Values) []rundir.Risk {
+	level := s.given["level"]
+	all := job.Risks(s.System, s.report.version, common, level)
 	for _, own := range answers {
-		for _, r := range job.Risks(s.System, s.Record.Version, merged(common, own), level) {
+		for _, r := range job.Risks(s.System, s.report.version, merged(common, own), level) {
 			if !slices.ContainsFunc(all, func(other rundir.Risk) bool { return reflect.DeepEqual(other, r) }) {
 				all = append(all, r)
 			}
@@ -163,8 +212,8 @@ func merged(first, second options.Values) options.Values {
 }
 
 // recordSetting records the value that the nodes have reported for a setting. "" means that it does not apply.
-func (s *settings) recordSetting(name, value string) {
-	about := &s.Record.About
+func (s *inquiry) recordSetting(name, value string) {
+	about := &s.report.about
 	i := slices.IndexFunc(about.Settings, func(known rundir.Setting) bool { return known.Name == name })
 	isOption := slices.ContainsFunc(s.System.Options, func(o options.Option) bool { return o.Name == name })
 	switch {
@@ -186,14 +235,14 @@ func (s *settings) recordSetting(name, value string) {
 
 // askVersion asks the nodes for the system's version if the user has not chosen a version, for
 // example with a custom image.
-func (s *settings) askVersion(ctx context.Context) {
-	if s.System.Version == nil || s.Record.Version != "" {
+func (s *inquiry) askVersion(ctx context.Context) {
+	if s.System.Version == nil || s.report.version != "" {
 		return
 	}
 	var err error
 	for _, n := range cluster.Serving(s.Cluster) {
 		try, cancel := s.Runtime.WithTimeout(ctx, time.Second)
-		s.Record.Version, err = s.System.Version(try, s.target(n))
+		s.report.version, err = s.System.Version(try, s.Target(n))
 		cancel()
 		if err == nil {
 			return
@@ -204,35 +253,23 @@ func (s *settings) askVersion(ctx context.Context) {
 
 // probe checks that the server has the commands of the workload. If it lacks only optional ones, the
 // run goes on with a workload that does not use them.
-func (s *settings) probe(ctx context.Context) error {
-	if s.System.Probe == nil || s.Driver != nil {
+func (s *inquiry) probe(ctx context.Context, serving cluster.Node) error {
+	if s.System.Probe == nil || s.hasPrograms {
 		return nil
 	}
-	note, err := s.System.Probe(ctx, s.target(s.health.servingNode()), s.Workload.Name)
+	note, err := s.System.Probe(ctx, s.Target(serving), s.report.workload.Name)
 	if err != nil {
 		return badinput.Mark(err)
 	}
-	if note == "" || s.Remake == nil {
+	if note == "" || s.remake == nil {
 		return nil
 	}
 	s.Warn(note)
-	s.Record.About.Client = append(s.Record.About.Client, note+".")
-	if s.Workload, err = s.Remake(); err != nil {
+	s.report.about.Client = append(s.report.about.Client, note+".")
+	reduced, err := s.remake()
+	if err != nil {
 		return err
 	}
-	s.Record.Coverage.Kinds = s.Workload.Sometimes
+	s.report.workload, s.report.coverage.Kinds = reduced, reduced.Sometimes
 	return nil
-}
-
-// adoptStart records what another run has found out about the same nodes when they started.
-func (s *settings) adoptStart(started *rundir.Preflight) {
-	p := s.Record.Preflight.Clone()
-	p.Start, p.InOrder = started.Start, started.InOrder
-	p.Refusing, p.Forgets = started.Refusing, started.Forgets
-	for _, e := range started.Experiments {
-		if slices.Contains([]string{rundir.ExperimentStart, rundir.ExperimentSpeed, rundir.ExperimentCluster}, e.Name) {
-			p.Note(e)
-		}
-	}
-	s.Record.Preflight = p
 }

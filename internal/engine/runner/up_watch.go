@@ -19,10 +19,33 @@ import (
 
 // startWatch notices early that nodes will not come up, and says what the user can try.
 type startWatch struct {
-	*Test
+	Site
 
-	health   *health
-	progress *progress
+	nodeCount int
+	isLocal   bool
+	// inOrder is Test.InOrder, and joins is set if the later nodes join the first one.
+	inOrder, joins bool
+	// haveWorked is set if an earlier run has used these nodes.
+	haveWorked bool
+	// runsInitScripts is set if the nodes run the scripts of a user's image, whose failure ends a node.
+	runsInitScripts bool
+	// limit is Limits.Ready, which the user has chosen if hasStartupLimit is set.
+	limit           time.Duration
+	hasStartupLimit bool
+	usualStart      time.Duration // as the preflight has measured it, or 0
+
+	health *health
+	stage  func() string
+}
+
+func newStartWatch(t *Test, h *health, stage func() string) *startWatch {
+	return &startWatch{
+		Site: newSite(t, t.Speed), nodeCount: len(t.Record.Nodes), isLocal: t.Record.On == "local",
+		inOrder: t.InOrder, joins: t.Store.Joins, haveWorked: t.Kept != nil && t.Kept.runs > 1,
+		runsInitScripts: t.Record.Image != "" && t.Record.Workload == appdata.Workload,
+		limit:           t.Limits.Ready, hasStartupLimit: t.hasStartupLimit(), usualStart: t.Speed.Start,
+		health: h, stage: stage,
+	}
 }
 
 const (
@@ -36,12 +59,12 @@ const (
 )
 
 // slowStartTime returns slowStart, or more if the preflight has shown that the store always needs that long.
-func (sw *startWatch) slowStartTime() time.Duration { return max(slowStart, 3*sw.Speed.Start) }
+func (sw *startWatch) slowStartTime() time.Duration { return max(slowStart, 3*sw.usualStart) }
 
 // watchStart returns a context that ends as soon as it is known that the nodes of a system file will
 // not come up. stop returns the reason, or nil.
 func (sw *startWatch) watchStart(ctx context.Context) (_ context.Context, stop func() error) {
-	if !sw.declared() && !sw.runsInitScripts() || sw.System.Ready == nil {
+	if !sw.declared() && !sw.runsInitScripts || sw.System.Ready == nil {
 		return ctx, func() error { return nil }
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -65,17 +88,12 @@ func (sw *startWatch) watchStart(ctx context.Context) (_ context.Context, stop f
 	}
 }
 
-// runsInitScripts reports whether the nodes run the scripts of a user's image, whose failure ends a node.
-func (sw *startWatch) runsInitScripts() bool {
-	return sw.Record.Image != "" && sw.Record.Workload == appdata.Workload
-}
-
 // watchNode returns why a node will never respond. It returns nil when ctx ends.
 func (sw *startWatch) watchNode(ctx context.Context, n cluster.Node, warned *atomic.Bool) error {
 	began, crash := sw.Runtime.Now(), crashWatch{node: n.Name}
 	hopeful := began // the last time at which waiting could still help
 	for sw.Runtime.Sleep(ctx, watchPause) == nil {
-		if sw.health.exited(ctx, n.Name) {
+		if sw.health.Exited(ctx, n.Name) {
 			return fmt.Errorf("%s does not respond: %w%s", n.Name, ErrExited, sw.health.lastWords(ctx, n.Name))
 		}
 		if !sw.declared() {
@@ -84,7 +102,7 @@ func (sw *startWatch) watchNode(ctx context.Context, n cluster.Node, warned *ato
 		err := sw.look(ctx, n)
 		now := sw.Runtime.Now()
 		refuses := errors.Is(err, clients.ErrDenied) || errors.Is(err, clients.ErrApart)
-		if !refuses || sw.hasStartupLimit() || sw.progress.current() != StageReady {
+		if !refuses || sw.hasStartupLimit || sw.stage() != StageReady {
 			hopeful = now
 		}
 		switch {
@@ -95,7 +113,7 @@ func (sw *startWatch) watchNode(ctx context.Context, n cluster.Node, warned *ato
 			return sw.advised(fmt.Errorf("%s does not respond: %w%s", n.Name, err, sw.health.lastWords(ctx, n.Name)))
 		case err != nil && now-began >= sw.slowStartTime() && !warned.Swap(true):
 			sw.Warn(sw.advised(fmt.Errorf("still waiting for %s, for at most %v (--opt startup): %w%s",
-				n.Name, sw.Limits.Ready, err, sw.health.lastWords(ctx, n.Name))).Error())
+				n.Name, sw.limit, err, sw.health.lastWords(ctx, n.Name))).Error())
 		}
 	}
 	return nil
@@ -103,7 +121,7 @@ func (sw *startWatch) watchNode(ctx context.Context, n cluster.Node, warned *ato
 
 // look probes a node that is starting. A user's own check may rely on the setup, so it is not called before.
 func (sw *startWatch) look(ctx context.Context, n cluster.Node) error {
-	if sw.progress.current() == StageReady || sw.System.Probe != nil || n.Backend {
+	if sw.stage() == StageReady || sw.System.Probe != nil || n.Backend {
 		return sw.health.tryReady(ctx, n, 1)
 	}
 	ctx, cancel := sw.Runtime.WithTimeout(ctx, readyTry)
@@ -113,14 +131,14 @@ func (sw *startWatch) look(ctx context.Context, n cluster.Node) error {
 
 // advised adds what the user can try to the reason why the nodes of a system file do not come up.
 func (sw *startWatch) advised(err error) error {
-	local, several := sw.Record.On == "local", len(sw.Cluster.Nodes()) > 1
+	local, several := sw.isLocal, len(sw.Cluster.Nodes()) > 1
 	var advice string
 	switch {
 	case !sw.declared() || hopeless(err) || errors.Is(err, badinput.Err) || errors.Is(err, service.ErrClient):
 		return err
 	case errors.Is(err, context.Canceled):
 		return err
-	case sw.Kept != nil && sw.Kept.runs > 1: // the setup is right, since they have worked
+	case sw.haveWorked: // the setup is right, since they have worked
 		return fmt.Errorf("%w: %w", errWorn, err)
 	case errors.Is(err, service.ErrGarbled):
 		advice = "check where the client looks for the value, and that it decodes it"

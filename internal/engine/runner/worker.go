@@ -48,7 +48,7 @@ type worker struct {
 func (t *team) addWorkers(n int) {
 	nodes := cluster.Serving(t.Cluster)
 	for i := len(t.workers); i < n; i++ {
-		w := &worker{number: i, node: nodes[i%len(nodes)], lane: t.recording.lane()}
+		w := &worker{number: i, node: nodes[i%len(nodes)], lane: t.recording.Lane()}
 		t.renew(w)
 		t.workers = append(t.workers, w)
 	}
@@ -60,15 +60,19 @@ func (t *team) addWorkers(n int) {
 // series.
 func (t *team) renew(w *worker) {
 	w.close()
-	series := w.number % t.Record.Concurrency
-	w.process = history.Process(series + t.Record.Concurrency*int(t.processes[series].Add(1)-1))
+	series := w.number % t.concurrency
+	w.process = history.Process(series + t.concurrency*int(t.processes[series].Add(1)-1))
 }
 
-func (t *team) closeClients() {
+// CloseSessions implements Clients.
+func (t *team) CloseSessions() {
 	for _, w := range t.workers {
 		w.close()
 	}
 }
+
+// opTimeout returns the usual time limit of an operation.
+func (t *team) opTimeout() time.Duration { return max(t.OpTimeout, t.workload.OpTimeout) }
 
 func (w *worker) close() {
 	if w.client != nil {
@@ -86,7 +90,7 @@ func (t *team) work(ctx context.Context) {
 	for _, w := range t.workers {
 		waits = append(waits, t.Runtime.Go(func() {
 			if err := t.loop(ctx, w); err != nil {
-				t.recording.addProblem(err.Error())
+				t.recording.AddProblem(err.Error())
 				cancel()
 			}
 		}))
@@ -108,7 +112,7 @@ func (t *team) loop(ctx context.Context, w *worker) error {
 	}
 	for ctx.Err() == nil && site >= 0 && !t.programs.failed() {
 		c := generator.Context{
-			Now: t.recording.now(), Worker: w.number, Workers: len(t.workers),
+			Now: t.recording.Now(), Worker: w.number, Workers: len(t.workers),
 			Node: site, Nodes: sites, Process: w.process,
 		}
 		step := t.source.next(c)
@@ -203,15 +207,15 @@ func (t *team) attempt(w *worker, op history.Event) (reply history.Reply, err, p
 			panicked = fmt.Errorf("panic during the operation %s of process %d: %v\n%s", op.F, op.Process, p, debug.Stack())
 		}
 	}()
-	op.Key = t.Prefix + op.Key
+	op.Key = t.prefix + op.Key
 	w.staller.f, w.staller.key = op.F, op.Key
-	reply, err = t.Workload.Perform(ctx, w.client, op)
+	reply, err = t.workload.Perform(ctx, w.client, op)
 	err = t.System.Errors.Apply(err)
 	if err != nil && ctx.Err() != nil {
 		// After a timeout, always close the session, since its connection may be stuck.
 		err = history.SessionLost(err)
 	}
-	return reply, clients.Conceal(t.secrets, err), nil
+	return reply, clients.Conceal(t.Secrets, err), nil
 }
 
 // open opens a client if the worker has none. Its errors are marked by history.Definite, since no
@@ -243,7 +247,7 @@ func (t *team) completion(op history.Event, reply history.Reply, err error) hist
 	switch {
 	case done.Type == history.OK:
 		return done
-	case done.Type == history.Info && t.Workload.Pure != nil && t.Workload.Pure(op):
+	case done.Type == history.Info && t.workload.Pure != nil && t.workload.Pure(op):
 		done.Type = history.Fail // the operation changes no data, so it certainly had no effect
 	case done.Type == history.Info:
 		done.Observed = nil

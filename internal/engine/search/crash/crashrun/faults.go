@@ -15,13 +15,13 @@ const adminFault = "admin"
 
 // A faultLog adds faults to a history in the same form as a schedule does.
 type faultLog struct {
-	run   *runner.Handle
-	count int // of the faults in the history; it makes their IDs unique
+	history runner.History
+	count   int // of the faults in the history; it makes their IDs unique
 }
 
 // newFaultLog returns the log of a run whose history begins with the given events.
-func newFaultLog(r *runner.Handle, earlier []history.Event) faultLog {
-	l := faultLog{run: r}
+func newFaultLog(h runner.History, earlier []history.Event) faultLog {
+	l := faultLog{history: h}
 	for _, e := range earlier {
 		if e.Process == history.Nemesis && e.Type == history.Invoke {
 			l.count++
@@ -44,7 +44,7 @@ func (l *faultLog) begin(spec string, targets []string, facts map[string]any) (t
 	case does.Has(traits.Silences):
 		fault.Effect = history.Silences
 	}
-	lane := l.run.Lane()
+	lane := l.history.Lane()
 	start := lane.Record(faultEvent(history.Invoke, name, fault))
 	fault.Phase, fault.TookEffect, fault.Evidence = evidence.Probe, true, evidence.JSON(facts)
 	tookEffect = func() { lane.Record(faultEvent(history.OK, name, fault)) }

@@ -63,14 +63,14 @@ func (*recorder) Requirements(*workloads.Instance) runner.Requirements { return 
 
 // Perform implements runner.Procedure.
 func (p *recorder) Perform(_, ctx context.Context, r *runner.Handle) error {
-	p.run, p.faults = r, newFaultLog(r, nil)
-	r.Begin(r.Record.Concurrency)
-	before, err := compareClocks(ctx, p.disks, r.Now)
+	p.run, p.faults = r, newFaultLog(r.History, nil)
+	r.Clients.Begin(r.Concurrency)
+	before, err := compareClocks(ctx, p.disks, r.History.Now)
 	if err != nil {
 		return err
 	}
 	p.playRounds(ctx)
-	after, err := compareClocks(ctx, p.disks, r.Now)
+	after, err := compareClocks(ctx, p.disks, r.History.Now)
 	p.ahead = span{min(before.least, after.least), max(before.most, after.most)}
 	return err
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/faultline-dev/faultline/generator"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/workloads"
 )
 
 // The final phase reads again while the nodes disagree. With short timeouts, it does so only for rereadTime, plus
@@ -15,10 +14,9 @@ const (
 	rereadFactor = 2
 )
 
-// limitRereads shortens the final phase of a workload.
-func (s *stateCheck) limitRereads(w *workloads.Instance) {
-	final := w.Final
-	w.Final = func(keys []string) generator.Generator {
+// limitRereads returns a shorter form of a workload's final phase.
+func (s *stateCheck) limitRereads(final func([]string) generator.Generator) func([]string) generator.Generator {
+	return func(keys []string) generator.Generator {
 		return &limitedRereads{g: final(keys), limit: rereadTime + rereadFactor*s.startTook, cutShort: &s.readsCutShort}
 	}
 }

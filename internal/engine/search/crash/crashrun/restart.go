@@ -60,7 +60,7 @@ func (s *stateCheck) restart(
 		return false, err
 	}
 	r := s.run
-	tookEffect, end := s.faults.begin(fault, r.Record.Nodes, facts)
+	tookEffect, end := s.faults.begin(fault, r.NodeNames(), facts)
 	began := r.Runtime.Now()
 	setUp := trees != nil && s.crash.InSetup && r.System.Init != nil
 	record := trees != nil && s.recordRecovery
@@ -82,10 +82,10 @@ func (s *stateCheck) restart(
 		}
 		_, exited := errors.AsType[*exitedError](failed)
 		// A store that had not served before the crash may need the arguments of its first start again.
-		unfinished := setUp || trees != nil && s.crash.InSetup && r.Service() != nil
+		unfinished := setUp || trees != nil && s.crash.InSetup && r.Nodes.Service() != nil
 		if failed != nil && unfinished && !exited {
 			why := runner.OneLine(failed)
-			r.AddProblem("the crash has interrupted faultline's setup, which could not be repeated: " + why)
+			r.History.AddProblem("the crash has interrupted faultline's setup, which could not be repeated: " + why)
 			return false, s.output.collect(ctx, s.disks)
 		}
 		up = failed == nil
@@ -99,7 +99,7 @@ func (s *stateCheck) restart(
 		s.recoveries, err = recorded(ctx, s.disks)
 	}
 	if failures != nil {
-		r.Lane().Record(recoveryOf(failures, up, r.Runtime.Now()-began).Event())
+		r.History.Lane().Record(recoveryOf(failures, up, r.Runtime.Now()-began).Event())
 	}
 	if !up {
 		err = s.output.collect(ctx, s.disks)
@@ -161,9 +161,9 @@ func eachFolder(folders []crashfs.Disk, f func(i int, d crashfs.Disk) error) err
 // the error of the system's setup.
 func (s *stateCheck) awaitNodes(ctx context.Context, setUp bool) error {
 	r := s.run
-	limit := r.RecoveryLimit()
+	limit := r.Nodes.RecoveryLimit()
 	if setUp || s.shortTimeouts {
-		limit = setupTime + setupFactor*r.StartupTime() + r.Speed.Timeout()
+		limit = setupTime + setupFactor*r.Nodes.StartupTime() + r.Speed.Timeout()
 	}
 	ctx, cancel := r.Runtime.WithTimeout(ctx, limit)
 	var exited *exitedError
@@ -220,7 +220,7 @@ func (s *stateCheck) awaitNode(ctx context.Context, n cluster.Node) (last error)
 	_ = r.Runtime.Sleep(ctx, s.probeDelay) // the first attempt notices if ctx has ended
 	for {
 		waited := r.Runtime.Now() - began
-		err := r.Probe(ctx, n, waited)
+		err := r.Nodes.Probe(ctx, n, waited)
 		if err == nil {
 			return nil
 		}

@@ -73,14 +73,14 @@ func (p *recorder) playRounds(ctx context.Context) {
 	ops := &burst{g: generator.Rate(r.Speed.Limit(burstRate), r.Workload.Main), pure: r.Workload.Pure, cutOff: noNode}
 	perform := func(n int) {
 		ops.left = n
-		r.Work(ctx, ops)
+		r.Clients.Work(ctx, ops)
 	}
 	tasks, played := p.tasks(), map[round]int{}
 	idle := &idleWatch{disks: p.disks}
 	reconnect, wasCut := func() {}, false
 	perform(headOps)
-	for i := 0; i < rounds && r.Now() < roundsTime && ctx.Err() == nil; i++ {
-		progress := max(float64(i)/rounds, float64(r.Now())/float64(roundsTime))
+	for i := 0; i < rounds && r.History.Now() < roundsTime && ctx.Err() == nil; i++ {
+		progress := max(float64(i)/rounds, float64(r.History.Now())/float64(roundsTime))
 		switch {
 		case !wasCut && progress >= cutFrom:
 			wasCut = true
@@ -89,17 +89,17 @@ func (p *recorder) playRounds(ctx context.Context) {
 			reconnect()
 			ops.cutOff, reconnect = noNode, func() {}
 		}
-		perform(1 + r.Rand().IntN(burstMax))
+		perform(1 + r.Clients.Rand().IntN(burstMax))
 		if len(tasks) == 0 {
 			idle.await(ctx)
 			continue
 		}
-		next := nextRound(r.Rand(), len(tasks), ops.writes, played)
+		next := nextRound(r.Clients.Rand(), len(tasks), ops.writes, played)
 		ops.last = "" // the writes of a burst overlap, so their order is not known
 		for n := 0; n < awaitedMax && ops.last != next.after; n++ {
 			perform(1)
 		}
-		began := r.Now()
+		began := r.History.Now()
 		awaitTask := p.startTask(ctx, tasks[next.task], ops.cutOff)
 		if next.after == "" {
 			perform(burstMax)
@@ -107,7 +107,7 @@ func (p *recorder) playRounds(ctx context.Context) {
 			continue
 		}
 		awaitTask()
-		if r.Now()-began < quickTask { // a second attempt finds little or nothing to do, which is an edge case
+		if r.History.Now()-began < quickTask { // a second attempt finds little or nothing to do, which is an edge case
 			p.startTask(ctx, tasks[next.task], ops.cutOff)()
 		}
 		idle.await(ctx)
@@ -162,7 +162,7 @@ func (p *recorder) tasks() (tasks []cluster.Task) {
 			return !risk.Bug && risk.Fault == adminFault && slices.Contains(risk.Variants, t.Name)
 		}
 		possible := t.Check == nil || t.Check(r.Options, len(r.Cluster.Nodes())) == nil
-		if possible && t.Scope != cluster.ThroughLeader && !slices.ContainsFunc(r.Record.About.Risks, loses) {
+		if possible && t.Scope != cluster.ThroughLeader && !slices.ContainsFunc(r.Risks, loses) {
 			tasks = append(tasks, t)
 		}
 	}
@@ -176,14 +176,14 @@ const taskLimit = 10 * time.Second
 func (p *recorder) startTask(ctx context.Context, t cluster.Task, cutOff int) (wait func()) {
 	r := p.run
 	nodes := cluster.Serving(r.Cluster)
-	at := r.Rand().IntN(len(nodes))
+	at := r.Clients.Rand().IntN(len(nodes))
 	if at == cutOff {
 		at = (at + 1) % len(nodes)
 	}
 	measured := map[string]any{}
 	attempt := cluster.Attempt{
 		Node: nodes[at], Cluster: r.Cluster, Options: r.Options, Previous: p.measured[t.Name],
-		Rand:     rand.New(rand.NewPCG(r.Rand().Uint64(), 0)),
+		Rand:     rand.New(rand.NewPCG(r.Clients.Rand().Uint64(), 0)),
 		Announce: func(arguments map[string]any) { maps.Copy(measured, arguments) },
 	}
 	tookEffect, end := p.faults.begin(adminFault+":"+t.Name, []string{nodes[at].Name}, nil)
@@ -209,7 +209,7 @@ func (p *recorder) cutOffFollower(ctx context.Context) (cutOff int, reconnect fu
 		return noNode, func() {}
 	}
 	cutOff = len(nodes) - 1
-	leader, _ := r.Leader(ctx) // without a leader, any node will do
+	leader, _ := r.Nodes.Leader(ctx) // without a leader, any node will do
 	if leader == nodes[cutOff].Name {
 		cutOff--
 	}
@@ -229,8 +229,8 @@ func (p *recorder) cutOffFollower(ctx context.Context) (cutOff int, reconnect fu
 	return cutOff, func() {
 		err = errors.Join(err, network.Mend(ctx, id))
 		if err != nil {
-			r.AddProblem("a fault could not be injected or reverted: " + strings.TrimSpace(err.Error()))
+			r.History.AddProblem("a fault could not be injected or reverted: " + strings.TrimSpace(err.Error()))
 		}
-		end(err == nil && r.CutLinks(ctx, name) == nil)
+		end(err == nil && r.Nodes.CutLinks(ctx, name) == nil)
 	}
 }

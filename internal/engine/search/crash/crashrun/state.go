@@ -52,16 +52,16 @@ func (s *stateCheck) Perform(_, ctx context.Context, r *runner.Handle) error {
 	if err != nil {
 		return badinput.Mark(err)
 	}
-	s.run, s.disks, s.faults = r, disks, newFaultLog(r, s.crash.Before)
+	s.run, s.disks, s.faults = r, disks, newFaultLog(r.History, s.crash.Before)
 	trees, err := s.crashedTrees()
 	if err != nil {
 		return err
 	}
 	if s.shortTimeouts {
-		s.limitRereads(r.Workload)
+		r.Clients.ReplaceFinal(s.limitRereads(r.Workload.Final))
 	}
-	r.Begin(0) // the final phase adds one worker for each node, which is enough
-	r.NoteFault()
+	r.Clients.Begin(0) // the final phase adds one worker for each node, which is enough
+	r.Clients.ExpectErrors()
 	diskFault := ""
 	if traits.Of(s.crash.Fault).Has(traits.PowerCut) {
 		diskFault = traits.Variant(s.crash.Fault)
@@ -72,15 +72,15 @@ func (s *stateCheck) Perform(_, ctx context.Context, r *runner.Handle) error {
 	if !up || err != nil {
 		return err
 	}
-	r.Final(ctx)
-	r.Work(ctx, &writes{ops: s.crash.Next})
-	r.CloseSessions()
+	r.Clients.Final(ctx)
+	r.Clients.Work(ctx, &writes{ops: s.crash.Next})
+	r.Clients.CloseSessions()
 	up, err = s.restart(ctx, "kill", nil, nil)
 	if !up || err != nil {
 		return err
 	}
-	r.Final(ctx)
-	r.CompareDigests(ctx)
+	r.Clients.Final(ctx)
+	r.Run.CompareNodes(ctx)
 	return s.output.collect(ctx, s.disks)
 }
 

@@ -51,13 +51,13 @@ type team struct {
 // startClients starts the workers, which rest until a round needs them.
 func startClients(ctx context.Context, h *runner.Handle) (all clientsOfRun) {
 	nodes := cluster.Serving(h.Cluster)
-	for _, m := range h.Members() {
+	for _, m := range h.Run.Members() {
 		d := &dispatcher{workload: m.Workload, main: m.Workload.Main}
-		for i := range max(m.Record.Concurrency, len(nodes)) {
+		for i := range max(m.Concurrency, len(nodes)) {
 			d.workers = append(d.workers, worker{node: nodes[i%len(nodes)].Name})
 		}
-		m.Begin(len(d.workers))
-		all = append(all, &team{dispatcher: d, h: m, await: h.Runtime.Go(func() { m.Work(ctx, d) })})
+		m.Clients.Begin(len(d.workers))
+		all = append(all, &team{dispatcher: d, h: m, await: h.Runtime.Go(func() { m.Clients.Work(ctx, d) })})
 	}
 	return all
 }
@@ -99,7 +99,7 @@ func (all clientsOfRun) showChanges(ctx context.Context, nodes []string) {
 		for _, node := range nodes {
 			everyone = append(everyone, t.workersAt(node)...)
 		}
-		for range t.h.Record.Coverage.Enough() + len(everyone) { // a session's first write follows no other
+		for range t.h.Coverage.Enough() + len(everyone) { // a session's first write follows no other
 			wish := &writing{nodes: nodes, wanted: 1, watched: true}
 			if t.fulfill(ctx, wish, timeoutsAwaited*t.h.OpTimeout) == 0 {
 				return
@@ -120,9 +120,9 @@ func (t *team) fulfill(ctx context.Context, wish *writing, patience time.Duratio
 // openSessions lets each client of a node read, since a node that is cut off may refuse new sessions.
 func (all clientsOfRun) openSessions(ctx context.Context, node string) {
 	all.each(func(t *team) {
-		began, reads := t.h.Now(), t.readsOfRecentWrites()
+		began, reads := t.h.History.Now(), t.readsOfRecentWrites()
 		t.read(ctx, t.workersAt(node), reads[:min(1, len(reads))])
-		t.latency = t.h.Now() - began
+		t.latency = t.h.History.Now() - began
 	})
 }
 
@@ -145,9 +145,9 @@ func (t *team) awaitProgress(ctx context.Context, patience time.Duration, left f
 	for deadline := history.Forever; ; before = now {
 		t.locked(func() { now = left() })
 		if now != before {
-			deadline = t.h.Now() + patience
+			deadline = t.h.History.Now() + patience
 		}
-		if now <= 0 || t.h.Now() > deadline || t.h.Runtime.Sleep(ctx, lookPause) != nil {
+		if now <= 0 || t.h.History.Now() > deadline || t.h.Runtime.Sleep(ctx, lookPause) != nil {
 			return
 		}
 	}
@@ -157,7 +157,7 @@ func (t *team) awaitProgress(ctx context.Context, patience time.Duration, left f
 func (all clientsOfRun) record(r rundir.Round) {
 	for _, t := range all {
 		r.Writes, r.Differ = t.acknowledged+t.takeLoadWrites(), t.differing != nil
-		t.h.StoreRound(r)
+		t.h.Run.NoteRound(r)
 		t.acknowledged = 0
 	}
 }
@@ -175,11 +175,11 @@ func (all clientsOfRun) stop() {
 func (all clientsOfRun) finish(ctx context.Context) {
 	all.each(func(t *team) {
 		if t.differing == nil {
-			t.h.Work(ctx, generator.MainInGroups(closingTime, t.rate(), closingTogether, t.main))
+			t.h.Clients.Work(ctx, generator.MainInGroups(closingTime, t.rate(), closingTogether, t.main))
 			return
 		}
-		t.h.Workload.Final = func([]string) generator.Generator {
+		t.h.Clients.ReplaceFinal(func([]string) generator.Generator {
 			return workloads.Settling(t.differing, provingTime, func(any) bool { return true })
-		}
+		})
 	})
 }

@@ -47,7 +47,7 @@ func (t *team) compare(ctx context.Context, l lineup.Lineup) {
 	if t.h.System.Serves == nil {
 		patience += catchUpWithin
 	}
-	if prober := t.h.Service(); prober != nil {
+	if prober := t.h.Nodes.Service(); prober != nil {
 		patience += lagsAwaited * prober.Usual().Lag
 	}
 	for waited := rereadPause; reads != nil && waited < patience; waited *= 2 {

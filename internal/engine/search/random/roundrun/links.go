@@ -132,7 +132,7 @@ func (w *watcher) awaitEnough(ctx context.Context, l lineup.Lineup, least int) (
 	if !w.isPartial(l) {
 		return w.awaitService(ctx, l.Connected, least)
 	}
-	soon, cancel := w.h.Runtime.WithTimeout(ctx, cmp.Or(w.failover(), usualFailover))
+	soon, cancel := w.Runtime.WithTimeout(ctx, cmp.Or(w.failover(), usualFailover))
 	defer cancel()
 	if served, err = w.awaitService(soon, l.Connected, least); err == nil || ctx.Err() != nil {
 		return served, err

@@ -29,7 +29,7 @@ type load struct {
 
 // rate returns the number of operations in a second while all clients of the workload work.
 func (t *team) rate() float64 {
-	return cmp.Or(t.h.Record.Rate, t.h.Speed.Limit(usualRate))
+	return cmp.Or(t.h.Rate, t.h.Speed.Limit(usualRate))
 }
 
 // startLoad lets all clients work until stopLoad is called.

@@ -50,17 +50,17 @@ func (p procedure) Requirements(*workloads.Instance) runner.Requirements {
 // Perform implements runner.Procedure.
 func (p procedure) Perform(ctx, mainCtx context.Context, h *runner.Handle) error {
 	player := &player{
-		h: h, rt: h.Runtime, faults: nemesis.NewManual(h.Runtime, h.FaultEnv()),
+		h: h, rt: h.Runtime, faults: nemesis.NewManual(h.Runtime, h.Nemesis.Env()),
 		watcher: newWatcher(h), clients: startClients(mainCtx, h),
 		lineup: lineup.New(p.nodes), holding: map[string][]*nemesis.Injection{}, written: p.plan.Seed == 0,
 	}
-	defer h.WatchRoles(ctx)()
+	defer h.Run.WatchRoles(ctx)()
 	executed, err := player.playAndRevert(mainCtx, p.plan)
 	if mainCtx.Err() == nil {
 		player.noteUntested(executed)
 	}
 	player.clients.finish(mainCtx)
-	return h.Finish(ctx, mainCtx, errors.Join(err, h.StorePlan(executed)))
+	return h.Run.Finish(ctx, mainCtx, errors.Join(err, h.Nemesis.StorePlan(executed)))
 }
 
 // A player plays the rounds of one run.
@@ -71,6 +71,7 @@ type player struct {
 	watcher *watcher
 	clients clientsOfRun
 
+	played int // the rounds so far
 	lineup lineup.Lineup
 	// holding has the faults that keep each node away.
 	holding map[string][]*nemesis.Injection
@@ -99,12 +100,12 @@ func (p *player) playAndRevert(ctx context.Context, plan nemesis.Plan) (executed
 		p.clients.stop()
 	}()
 	executed = nemesis.Plan{Format: plan.Format, Seed: plan.Seed, Leader: p.begin(ctx, plan)}
-	began := p.h.Now()
+	began := p.h.History.Now()
 	var stopped error
 	for _, r := range plan.Rounds {
 		executed.Rounds = append(executed.Rounds, r)
 		stopped = p.play(ctx, r)
-		elapsed := p.h.Now() - began // a replay must read the clock too, since that advances a simulated one
+		elapsed := p.h.History.Now() - began // a replay must read the clock too, since that advances a simulated one
 		if stopped != nil || ctx.Err() != nil || plan.Time > 0 && elapsed >= p.timeLimit(plan.Time) {
 			break
 		}
@@ -116,7 +117,7 @@ func (p *player) playAndRevert(ctx context.Context, plan nemesis.Plan) (executed
 	if stopped == nil {
 		p.clients.showChanges(ctx, p.lineup.Connected)
 	} else if ctx.Err() == nil {
-		p.addProblem(fmt.Sprintf("%s %d, because %v", EndedIn, len(p.h.Record.Rounds), stopped))
+		p.addProblem(fmt.Sprintf("%s %d, because %v", EndedIn, p.played, stopped))
 	}
 	if stall, ok := errors.AsType[*stallError](stopped); ok {
 		p.examine(ctx, stall)
@@ -139,7 +140,7 @@ func (p *player) timeLimit(planned time.Duration) time.Duration {
 // leaders for as long as a majority remains.
 func (p *player) begin(ctx context.Context, plan nemesis.Plan) (leader string) {
 	if plan.Rounds[0].For == "" { // a load writes enough by itself
-		p.clients.write(ctx, p.lineup, min(firstWritesPerKey*max(1, p.h.Record.Keys), firstWritesMax))
+		p.clients.write(ctx, p.lineup, min(firstWritesPerKey*max(1, p.h.Keys), firstWritesMax))
 	}
 	wanted := plan.Leader
 	leader = p.watcher.first(ctx, p.lineup)
@@ -182,13 +183,13 @@ func (p *player) noteUntested(executed nemesis.Plan) {
 	}
 	for _, t := range p.clients {
 		if p.askedAway && !t.served {
-			t.h.AddProblem("no write succeeded while a node was away: see the errors returned to clients")
+			t.h.History.AddProblem("no write succeeded while a node was away: see the errors returned to clients")
 		}
 	}
 }
 
 func (p *player) addProblem(reason string) {
-	for _, m := range p.h.Members() {
-		m.AddProblem(reason)
+	for _, t := range p.clients {
+		t.h.History.AddProblem(reason)
 	}
 }

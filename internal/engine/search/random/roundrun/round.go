@@ -27,10 +27,11 @@ var (
 // play plays one round, and records it. An error says why no further round makes sense.
 func (p *player) play(ctx context.Context, r nemesis.Round) (err error) {
 	p.findLeader(ctx, r)
-	played := rundir.Round{Start: p.h.Now(), Before: p.lineup.Connected}
+	played := rundir.Round{Start: p.h.History.Now(), Before: p.lineup.Connected}
 	defer func() {
-		played.End, played.Connected, played.Away = p.h.Now(), p.lineup.Connected, p.lineup.Absent
+		played.End, played.Connected, played.Away = p.h.History.Now(), p.lineup.Connected, p.lineup.Absent
 		p.clients.record(played)
+		p.played++
 	}()
 	p.unread, p.watcher.writes = true, r.Writes > 0 && r.End == "" || r.For != ""
 	if r.For != "" && !p.idle {
@@ -113,7 +114,7 @@ func (p *player) checkWritten(r nemesis.Round, away []string) {
 }
 
 func (p *player) notAsWritten(why error) {
-	p.addProblem(fmt.Sprintf("round %d was not played as written: %v", len(p.h.Record.Rounds)+1, why))
+	p.addProblem(fmt.Sprintf("round %d was not played as written: %v", p.played+1, why))
 }
 
 // work lets the clients write, and compares the nodes.

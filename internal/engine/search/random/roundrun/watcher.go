@@ -16,6 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/checkers/outages"
 	"github.com/faultline-dev/faultline/internal/engine/leaders"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
+	"github.com/faultline-dev/faultline/internal/engine/speed"
 	"github.com/faultline-dev/faultline/internal/facts/anomaly"
 	"github.com/faultline-dev/faultline/internal/facts/lineup"
 	"github.com/faultline-dev/faultline/internal/facts/traits"
@@ -61,7 +62,11 @@ func (e *stallError) Error() string {
 // A watcher waits until the connected nodes have reacted to a change. It knows only who leads, and whether a
 // node serves.
 type watcher struct {
-	h      *runner.Handle
+	runner.Site
+
+	nodes  runner.Nodes
+	speed  speed.Profile
+	now    func() time.Duration // the clock of the history
 	source leaders.Source
 	// leadersOf says how many nodes lead each group in a healthy cluster. It is empty if no leader is visible.
 	leadersOf map[string]int
@@ -76,16 +81,16 @@ type watcher struct {
 }
 
 func newWatcher(h *runner.Handle) *watcher {
-	return &watcher{h: h, source: leaders.Source{System: h.System, Options: h.Options, Cluster: h.Cluster, Runtime: h.Runtime}}
+	return &watcher{Site: h.Site, nodes: h.Nodes, speed: h.Speed, now: h.History.Now, source: h.Leaders()}
 }
 
 // first learns how the healthy cluster is led, and returns its leader or "".
 func (w *watcher) first(ctx context.Context, l lineup.Lineup) (leader string) {
-	s := w.h.System
-	if !leaders.Visible(s) || s.Leaderless != nil && s.Leaderless(w.h.Options) {
+	s := w.System
+	if !leaders.Visible(s) || s.Leaderless != nil && s.Leaderless(w.Options) {
 		return w.answering(ctx, l, true)
 	}
-	limited, cancel := w.h.Runtime.WithTimeout(ctx, leastPatience)
+	limited, cancel := w.Runtime.WithTimeout(ctx, leastPatience)
 	defer cancel()
 	_ = w.poll(limited, func(time.Duration) error { // without a leader, rounds wait only until the nodes serve
 		view := w.source.Ask(limited)
@@ -106,11 +111,11 @@ func (w *watcher) first(ctx context.Context, l lineup.Lineup) (leader string) {
 
 // answering returns the connected node that the answers of a user's store show to lead, or "".
 func (w *watcher) answering(ctx context.Context, l lineup.Lineup, writes bool) string {
-	return w.h.Service().Leader(ctx, l.Connected, writes)
+	return w.nodes.Service().Leader(ctx, l.Connected, writes)
 }
 
 // seesLeaders reports whether the leader of the healthy cluster was known.
-func (w *watcher) seesLeaders() bool { return len(w.leadersOf) > 0 || w.h.Service().ShowsLeader() }
+func (w *watcher) seesLeaders() bool { return len(w.leadersOf) > 0 || w.nodes.Service().ShowsLeader() }
 
 // leadersAmong returns the first of some nodes that leads, and how many of them lead each group.
 func leadersAmong(view leaders.View, nodes []string) (first string, leadersOf map[string]int) {
@@ -126,18 +131,18 @@ func leadersAmong(view leaders.View, nodes []string) (first string, leadersOf ma
 
 // tolerates returns how many nodes the system can do without.
 func (w *watcher) tolerates(l lineup.Lineup) int {
-	if w.h.System.Tolerates != nil {
-		return min(w.h.System.Tolerates(w.h.Options, l.Size()), l.Size()-1)
+	if w.System.Tolerates != nil {
+		return min(w.System.Tolerates(w.Options, l.Size()), l.Size()-1)
 	}
 	return nemesis.Minority(l.Size())
 }
 
 // failover returns how long the system needs to replace a leader, or 0.
 func (w *watcher) failover() time.Duration {
-	if w.h.System.Failover == nil {
+	if w.System.Failover == nil {
 		return 0
 	}
-	return w.h.System.Failover(w.h.Options)
+	return w.System.Failover(w.Options)
 }
 
 // await waits until the connected nodes have a leader and serve. It returns that leader, if it is visible.
@@ -146,16 +151,16 @@ func (w *watcher) await(ctx context.Context, l lineup.Lineup) (leader string, _ 
 		return "", errUnavailable
 	}
 	least := l.Size() - min(w.tolerates(l), nemesis.Minority(l.Size()))
-	mustServe := w.isWhole(l) || w.h.System.MajorityServes && hasClique(l.Connected, w.cut, least)
+	mustServe := w.isWhole(l) || w.System.MajorityServes && hasClique(l.Connected, w.cut, least)
 	patience := max(leastPatience, failoversAwaited*w.failover())
 	switch {
 	case w.isPartial(l):
 		patience = outages.Stall(w.failover()) + stallMargin
 	case mustServe:
-		patience = max(patience, w.h.RecoveryLimit())
+		patience = max(patience, w.nodes.RecoveryLimit())
 	}
 	patience += w.slowness()
-	limited, cancel := w.h.Runtime.WithTimeout(ctx, patience)
+	limited, cancel := w.Runtime.WithTimeout(ctx, patience)
 	defer cancel()
 	err := w.poll(limited, func(time.Duration) (err error) {
 		if len(w.cut) > 0 {
@@ -179,17 +184,17 @@ func (w *watcher) await(ctx context.Context, l lineup.Lineup) (leader string, _ 
 
 // noteRevert notes that a fault has ended. If it had ended a node's processes, the node is starting now.
 func (w *watcher) noteRevert(fault string) {
-	limit := w.h.Speed.RestartLimit() // it is 0 in a simulation, whose clock must not be read
+	limit := w.speed.RestartLimit() // it is 0 in a simulation, whose clock must not be read
 	if limit > 0 && traits.Of(fault).Any(traits.Down|traits.Membership) {
-		w.startsUntil = w.h.Now() + limit
+		w.startsUntil = w.now() + limit
 	}
 }
 
 // slowness returns how much longer than usual the nodes of a user's store may take to serve.
 func (w *watcher) slowness() time.Duration {
-	extra := w.h.Speed.Timeout()
+	extra := w.speed.Timeout()
 	if w.startsUntil > 0 {
-		extra += max(0, w.startsUntil-w.h.Now())
+		extra += max(0, w.startsUntil-w.now())
 	}
 	return extra
 }
@@ -200,7 +205,7 @@ func (w *watcher) awaitService(ctx context.Context, nodes []string, enough int) 
 	defer cancel()
 	errs := make([]error, len(nodes))
 	var count atomic.Int64
-	atOnce(w.h.Runtime, nodes, func(i int, node string) {
+	atOnce(w.Runtime, nodes, func(i int, node string) {
 		errs[i] = w.poll(ctx, func(waited time.Duration) error { return w.serves(ctx, node, nodes, waited) })
 		isEnough := errs[i] == nil && int(count.Add(1)) == enough
 		if errors.Is(errs[i], runner.ErrExited) || isEnough && enough < len(nodes) {
@@ -222,20 +227,20 @@ func (w *watcher) awaitService(ctx context.Context, nodes []string, enough int) 
 }
 
 func (w *watcher) serves(ctx context.Context, name string, connected []string, waited time.Duration) (err error) {
-	all := w.h.Cluster.Nodes()
+	all := w.Cluster.Nodes()
 	node := all[slices.IndexFunc(all, func(n cluster.Node) bool { return n.Name == name })]
-	switch s := w.h.System; {
+	switch s := w.System; {
 	case s.Serves != nil && !node.Backend:
-		limited, cancel := w.h.Runtime.WithTimeout(ctx, servesTimeout)
+		limited, cancel := w.Runtime.WithTimeout(ctx, servesTimeout)
 		defer cancel()
-		err = s.Serves(limited, w.h.Target(node))
+		err = s.Serves(limited, w.Target(node))
 	case s.Ready != nil:
-		err = w.h.ProbeAmong(ctx, node, waited, connected, w.writes)
+		err = w.nodes.ProbeAmong(ctx, node, waited, connected, w.writes)
 	}
 	switch {
 	case err == nil:
 		return nil
-	case waited > exitsAfter && w.h.Exited(ctx, name):
+	case waited > exitsAfter && w.nodes.Exited(ctx, name):
 		return fmt.Errorf("%s does not respond: %w", name, runner.ErrExited)
 	}
 	return fmt.Errorf("%s does not serve: %s", name, runner.OneLine(err))
@@ -261,7 +266,7 @@ func (w *watcher) leader(ctx context.Context, l lineup.Lineup) (string, error) {
 // poll calls try until it succeeds, a node has exited or ctx ends. It returns the error of the last call
 // that had its full time.
 func (w *watcher) poll(ctx context.Context, try func(waited time.Duration) error) (last error) {
-	rt := w.h.Runtime
+	rt := w.Runtime
 	for began := rt.Now(); ; {
 		waited := rt.Now() - began
 		err := try(waited)
@@ -302,16 +307,16 @@ func (p *player) examine(ctx context.Context, stall *stallError) {
 		p.clients.startLoad()
 		defer p.clients.stopLoad()
 	}
-	began := p.h.Now()
-	limited, cancel = p.rt.WithTimeout(ctx, max(stall.waited, p.h.RecoveryLimit())/stallFactor)
+	began := p.h.History.Now()
+	limited, cancel = p.rt.WithTimeout(ctx, max(stall.waited, p.h.Nodes.RecoveryLimit())/stallFactor)
 	defer cancel()
 	if _, err := p.watcher.await(limited, p.lineup); err != nil {
 		return
 	}
 	text := fmt.Sprintf("%s: %v. With all nodes connected, the cluster recovered in %v.",
-		anomaly.MajorityStalls, stall, (p.h.Now() - began).Round(time.Millisecond))
-	for _, m := range p.h.Members() {
-		m.Lane().Record(faults.Violation(recovery.Anomaly, stall.connected, text))
+		anomaly.MajorityStalls, stall, (p.h.History.Now() - began).Round(time.Millisecond))
+	for _, t := range p.clients {
+		t.h.History.Lane().Record(faults.Violation(recovery.Anomaly, stall.connected, text))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
@@ -61,38 +62,42 @@ func (p *procedure) Perform(_, ctx context.Context, r *runner.Handle) error {
 	if err != nil {
 		return err
 	}
-	r.Begin(r.Record.Concurrency)
+	r.Clients.Begin(r.Concurrency)
 	ctx, cancel := r.Runtime.WithTimeout(ctx, r.Plan.Time)
 	defer cancel()
-	run := &scriptedRun{Handle: r, faults: r.Lane(), sharedFault: p.options.SharedFault}
+	run := &scriptedRun{
+		Script: r.Script, nemesis: r.Nemesis, awaitNodes: r.Nodes.Await, expectErrors: r.Clients.ExpectErrors,
+		faults: r.History.Lane(), sharedFault: p.options.SharedFault,
+	}
 	setup := scenario.Setup{Run: run, Workload: r.Workload, ShortTimeouts: p.options.ShortTimeouts}
 	p.observed.Outcome, err = s.Play(ctx, setup)
 	if errors.Is(err, scenario.ErrBroken) {
-		p.observed.Broken = clients.Conceal(r.Secrets(), err)
+		p.observed.Broken = clients.Conceal(r.Secrets, err)
 	}
-	err = errors.Join(err, r.AwaitFaults())
+	err = errors.Join(err, r.Nemesis.Await())
 	interrupted := errors.Is(ctx.Err(), context.Canceled) // the runner records this problem itself
 	if err != nil && !interrupted {
-		r.AddProblem(clients.Without(r.Secrets(), err.Error()))
+		r.History.AddProblem(clients.Without(r.Secrets, err.Error()))
 	}
 	if run.requests == nil || r.Folder == nil {
 		return nil
 	}
 	seen := p.observed.Outcome
-	r.Record.ScenarioOutcome = &rundir.ScenarioOutcome{
+	outcome := rundir.ScenarioOutcome{
 		Renews: seen.Renews, Alone: s.Alone, Stale: seen.Stale, StillStale: seen.StillStale,
 		Answered: run.requests.Answered(), Delays: seen.Delays, Overslept: seen.Overslept, DeadWaiter: seen.DeadWaiter,
 	}
 	if seen.Stuck && !p.options.ShortTimeouts {
-		r.Record.ScenarioOutcome.Leftovers = culprit.Trace(keysOfLock(ctx, r), run.requests.Executed(), cleaner(r))
+		outcome.Leftovers = culprit.Trace(keysOfLock(ctx, &r.Site, r.Prefix), run.requests.Executed(), cleaner(r))
 	}
+	r.Run.NoteScenario(outcome)
 	return p.keepTranscript(r, run.requests)
 }
 
 // cleaner returns a function that removes secrets and the run's key prefix from a text.
 func cleaner(r *runner.Handle) func(string) string {
 	return func(text string) string {
-		return clients.Without(r.Secrets(), strings.ReplaceAll(text, r.Prefix+scenario.Key, scenario.Key))
+		return clients.Without(r.Secrets, strings.ReplaceAll(text, r.Prefix+scenario.Key, scenario.Key))
 	}
 }
 
@@ -100,12 +105,19 @@ func cleaner(r *runner.Handle) func(string) string {
 const inspectionLimit = 10 * time.Second
 
 // keysOfLock returns the keys on the servers whose names contain that of the scenario's lock.
-func keysOfLock(ctx context.Context, r *runner.Handle) (all []clients.StoredKey) {
-	ctx, cancel := r.Runtime.WithTimeout(ctx, inspectionLimit)
+func keysOfLock(ctx context.Context, site *runner.Site, prefix string) (all []clients.StoredKey) {
+	if site.System.Inspect == nil {
+		return nil
+	}
+	ctx, cancel := site.Runtime.WithTimeout(ctx, inspectionLimit)
 	defer cancel()
-	for _, key := range r.Inspect(ctx, func(name string) bool { return culprit.Belongs(name, r.Prefix+scenario.Key) }) {
-		if !slices.ContainsFunc(all, func(k clients.StoredKey) bool { return k.Name == key.Name }) {
-			all = append(all, key)
+	isOfLock := func(name string) bool { return culprit.Belongs(name, prefix+scenario.Key) }
+	for _, n := range cluster.Serving(site.Cluster) {
+		keys, _ := site.System.Inspect(ctx, site.Target(n), isOfLock) // they only explain a finding
+		for _, key := range keys {
+			if !slices.ContainsFunc(all, func(k clients.StoredKey) bool { return k.Name == key.Name }) {
+				all = append(all, key)
+			}
 		}
 	}
 	return all
@@ -138,11 +150,14 @@ func (p *procedure) keepTranscript(r *runner.Handle, requests *intercept.Interce
 
 // scriptedRun implements scenario.Run.
 type scriptedRun struct {
-	*runner.Handle
+	runner.Script
 
-	faults      *history.Lane
-	sharedFault *SharedFault           // may be nil
-	requests    *intercept.Interceptor // nil before Start
+	nemesis      runner.Nemesis
+	awaitNodes   func(context.Context) error
+	expectErrors func()
+	faults       *history.Lane
+	sharedFault  *SharedFault           // may be nil
+	requests     *intercept.Interceptor // nil before Start
 }
 
 // Start implements scenario.Run.
@@ -150,13 +165,13 @@ func (r *scriptedRun) Start(ctx context.Context) *intercept.Interceptor {
 	if r.sharedFault != nil {
 		r.sharedFault.clientsReady.wait(ctx, clientsReadyLimit)
 	}
-	r.requests = r.StartFaults(ctx)
+	r.requests = r.nemesis.Start(ctx)
 	return r.requests
 }
 
 // RecordFault implements scenario.Run.
 func (r *scriptedRun) RecordFault(e history.Event) {
-	r.NoteFault()
+	r.expectErrors()
 	r.faults.Record(e)
 }
 
@@ -166,5 +181,5 @@ func (r *scriptedRun) Settle(ctx context.Context) error {
 		r.sharedFault.probing.Lock()
 		defer r.sharedFault.probing.Unlock()
 	}
-	return r.AwaitNodes(ctx)
+	return r.awaitNodes(ctx)
 }

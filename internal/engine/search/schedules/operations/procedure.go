@@ -53,7 +53,7 @@ func (*Procedure) Requirements(*workloads.Instance) runner.Requirements {
 
 // Perform implements runner.Procedure.
 func (p *Procedure) Perform(_, ctx context.Context, h *runner.Handle) (err error) {
-	h.Begin(instances)
+	h.Clients.Begin(instances)
 	t := p.tester
 	if t == nil {
 		if t, err = Open(ctx, TargetOf(p.job, h.Cluster), new(atomic.Int64)); err != nil {
@@ -69,14 +69,14 @@ func (p *Procedure) Perform(_, ctx context.Context, h *runner.Handle) (err error
 		return err
 	}
 	if problem := p.Proof.problem(); problem != "" {
-		h.AddProblem(problem)
+		h.History.AddProblem(problem)
 		p.Proof.Tested = nil
 	}
-	record(h.Lane(), p.Proof)
+	record(h.History.Lane(), p.Proof)
 	if h.Folder == nil {
 		return nil
 	}
-	h.StoreStderr(t.programs.TakeStderr())
+	h.Clients.StoreStderr(t.programs.TakeStderr())
 	if p.Proof.Anomaly != "" {
 		if err := t.trace(ctx, p.Proof); err != nil {
 			return err
