@@ -101,8 +101,8 @@ race-1:
 
 race-2:
 	$(TEST_RACE) -short -timeout 30m ./history/... ./suites ./reports/serve ./reports/live ./faultlinetest \
-		./internal/engine/runner ./internal/engine/judge ./internal/network/gateway ./internal/network/tunnel \
-		$(addprefix ./internal/engine/search/requests/,scenario scenariorun intercept)
+		./internal/engine/runner ./internal/engine/judge ./internal/engine/intercept ./internal/network/gateway \
+		./internal/network/tunnel $(addprefix ./internal/engine/search/requests/,scenario scenariorun)
 	$(TEST_RACE) -short -run 'TestBeside|TestHistories|TestWorkersAgree|TestEveryKeyExplained|TestStops' ./checker/linear
 
 race-3:

@@ -13,7 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/checkers/causes"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/culprit"
+	"github.com/faultline-dev/faultline/internal/engine/culprit"
 	"github.com/faultline-dev/faultline/internal/facts/guarantee"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
-	"github.com/faultline-dev/faultline/internal/engine/search/random/rounds"
+	"github.com/faultline-dev/faultline/internal/engine/rounds"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"

@@ -11,7 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
-	"github.com/faultline-dev/faultline/internal/engine/search/random/rounds"
+	"github.com/faultline-dev/faultline/internal/engine/rounds"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/engine/swarm"
 	"github.com/faultline-dev/faultline/nemesis"

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/faultline-dev/faultline/internal/engine/search/random/rounds"
+	"github.com/faultline-dev/faultline/internal/engine/rounds"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"

@@ -9,7 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/internal/network/gateway"
 )
 

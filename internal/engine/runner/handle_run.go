@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/internal/engine/service"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/engine/job"
-	"github.com/faultline-dev/faultline/internal/engine/search/reduce"
+	"github.com/faultline-dev/faultline/internal/engine/reduce"
 	"github.com/faultline-dev/faultline/nemesis"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/engine/job"
-	"github.com/faultline-dev/faultline/internal/engine/search/random/rounds"
+	"github.com/faultline-dev/faultline/internal/engine/rounds"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"

@@ -137,25 +137,18 @@ func TestStoresShareNoCode(t *testing.T) {
 	}
 }
 
-// TestTheRunnerKnowsOnlyRandomRuns checks that scenarios and crash states reach the runner only as procedures, and
-// that a run can be checked without the code that performs it.
-func TestTheRunnerKnowsOnlyRandomRuns(t *testing.T) {
-	const others = "internal/engine/search/requests/scenario internal/engine/search/requests/scenariorun " +
-		"internal/engine/search/crash/crashrun internal/crashfs "
-	forbidden := map[string]string{
-		"internal/engine/runner": others,
-		"internal/engine/judge":  others + "internal/engine/runner",
-	}
+// TestTheRunnerKnowsNoCrashModel checks that crash states reach the runner and the judge only as procedures. The
+// layers keep them from the searches.
+func TestTheRunnerKnowsNoCrashModel(t *testing.T) {
+	unseen := map[string]bool{"internal/engine/runner": true, "internal/engine/judge": true}
 	for _, p := range packages(t) {
-		for _, imported := range p.Imports { // only direct imports count, since a job can carry a crash state
-			ours, _ := local(imported)
-			if matches(ours, forbidden[p.ImportPath]) {
-				t.Errorf("%s must not import %s", p.ImportPath, ours)
-			}
+		// Only direct imports count, since a job can carry a crash state.
+		if unseen[p.ImportPath] && slices.Contains(p.Imports, module+"/internal/crashfs") {
+			t.Errorf("%s must not import internal/crashfs", p.ImportPath)
 		}
-		delete(forbidden, p.ImportPath)
+		delete(unseen, p.ImportPath)
 	}
-	for missing := range forbidden {
+	for missing := range unseen {
 		t.Errorf("there is no package %s", missing)
 	}
 }

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/engine/job"
+	"github.com/faultline-dev/faultline/internal/engine/rounds"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
 	"github.com/faultline-dev/faultline/internal/engine/search/random/roundrun"
-	"github.com/faultline-dev/faultline/internal/engine/search/random/rounds"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/nemesis"

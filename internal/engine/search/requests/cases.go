@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/locks"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests/scenario"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
 	"github.com/faultline-dev/faultline/internal/network/wire"
 	"github.com/faultline-dev/faultline/nemesis"
 )

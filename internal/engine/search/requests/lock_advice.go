@@ -3,8 +3,8 @@ package requests
 import (
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/internal/engine/classify"
+	"github.com/faultline-dev/faultline/internal/engine/culprit"
 	"github.com/faultline-dev/faultline/internal/engine/search"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/culprit"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests/scenario"
 	"github.com/faultline-dev/faultline/internal/sequence"
 	"github.com/faultline-dev/faultline/rundir"

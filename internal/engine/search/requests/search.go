@@ -14,10 +14,10 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/engine/cacheprobe"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/intercept"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests/scenario"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/verdict"

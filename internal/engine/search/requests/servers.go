@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/engine/classify"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/nemesis"
 )
 

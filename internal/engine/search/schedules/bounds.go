@@ -3,7 +3,7 @@ package schedules
 import (
 	"slices"
 
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/operations"
 )
 

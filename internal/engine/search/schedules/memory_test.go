@@ -13,7 +13,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/base/wait"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/operations"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
 	"github.com/faultline-dev/faultline/internal/network/gateway"

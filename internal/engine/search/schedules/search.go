@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/search"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/operations"
 	"github.com/faultline-dev/faultline/internal/verdict"
 )

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/engine/job"
 	"github.com/faultline-dev/faultline/internal/engine/runner"
 	"github.com/faultline-dev/faultline/internal/engine/search"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
 	"github.com/faultline-dev/faultline/internal/engine/search/schedules/operations"
 	"github.com/faultline-dev/faultline/internal/verdict"
 	"github.com/faultline-dev/faultline/rundir"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests/scenario"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/workloads"

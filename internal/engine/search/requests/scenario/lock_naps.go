@@ -9,7 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/internal/base/wait"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/rundir"
 )

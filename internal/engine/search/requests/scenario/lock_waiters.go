@@ -7,7 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/internal/base/wait"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
 )
 
 // waitBehindDeadWaiter lets C wait until the place of the killed A has expired, while the holders keep the lock.

@@ -16,7 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/wait"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/internal/engine/search/requests/scenario"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/internal/network/gateway"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/wait"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 )
 
 // timerDelay is how long the programs are left alone, so that a short timer can fire. Every hunt pays for it.

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/engine/findings"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 )
 
 // A Cause says where an anomaly comes from, in words that are the same in every hunt.

@@ -3,8 +3,8 @@ package operations
 import (
 	"testing"
 
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 )
 
 func TestTheInterruptedOperationIsBlamed(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 )
 
 // An operation may choose at random, for example one of several shards. A race then shows only if both

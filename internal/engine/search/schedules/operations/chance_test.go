@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 )
 
 // stepsOf reads steps like "GET a; GET b + GET c; & GET d", where + joins a pipeline, and & marks a concurrent step.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 	"github.com/faultline-dev/faultline/internal/sequence"
 	"github.com/faultline-dev/faultline/rundir"
 )

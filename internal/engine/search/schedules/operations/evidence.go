@@ -11,8 +11,8 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 	"github.com/faultline-dev/faultline/internal/facts/appdata"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 )
 
 // firstRun is the only serial run that no earlier one can have affected.

@@ -4,8 +4,8 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 )
 
 // similarMax limits the similar states. It is enough for all sequences of five operations that write.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/reduce"
 	"github.com/faultline-dev/faultline/internal/engine/search"
-	"github.com/faultline-dev/faultline/internal/engine/search/reduce"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
 )
 
 // Simplify returns the clearest attempt with the anomaly of an attempt: it has no needless client or decision,

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/checkers/serial"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 )
 
 // An operation may be meant to wait for another one, like the consumer of an empty queue. From a state in which it

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/wait"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 )
 
 // A Setup says what the clients of a Play do.

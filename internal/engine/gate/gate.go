@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/wait"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 	"github.com/faultline-dev/faultline/internal/facts/source"
 	"github.com/faultline-dev/faultline/internal/network/gateway"
 	"github.com/faultline-dev/faultline/internal/network/wire"

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
 	"github.com/faultline-dev/faultline/internal/network/gateway"
 	"github.com/faultline-dev/faultline/internal/network/wire"

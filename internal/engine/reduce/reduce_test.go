@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/faultline-dev/faultline/internal/engine/search/reduce"
+	"github.com/faultline-dev/faultline/internal/engine/reduce"
 )
 
 // eachWithoutOne is the simple twin of Parts.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/gate"
+	"github.com/faultline-dev/faultline/internal/engine/gate"
 	"github.com/faultline-dev/faultline/internal/network/gateway"
 	"github.com/faultline-dev/faultline/internal/network/wire"
 	"github.com/faultline-dev/faultline/nemesis"

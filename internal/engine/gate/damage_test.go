@@ -3,7 +3,7 @@ package gate_test
 import (
 	"testing"
 
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 )
 
 func TestALateWriteIsBlamedOnlyAfterARead(t *testing.T) {

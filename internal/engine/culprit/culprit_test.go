@@ -9,8 +9,8 @@ import (
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/culprit"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/culprit"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
 )
 
 const step = 10 * time.Millisecond

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 )
 
 // executeLimit ends the wait for a statement that background work has blocked.

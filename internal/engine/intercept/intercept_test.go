@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
 	"github.com/faultline-dev/faultline/internal/network/gateway"
 	"github.com/faultline-dev/faultline/internal/network/wire"
 	"github.com/faultline-dev/faultline/internal/sequence"

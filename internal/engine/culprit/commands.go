@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/faultline-dev/faultline/internal/engine/search/requests/intercept"
+	"github.com/faultline-dev/faultline/internal/engine/intercept"
 )
 
 // These patterns match the texts that package wire gives to the messages of Redis, ZooKeeper, etcd and PostgreSQL.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/faultline-dev/faultline/internal/engine/search/reduce"
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
+	"github.com/faultline-dev/faultline/internal/engine/reduce"
 )
 
 // A machine is two clients with a store in memory. Each letter of a program is a request: r reads a number, w writes

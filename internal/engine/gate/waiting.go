@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/faultline-dev/faultline/internal/engine/search/schedules/explore"
+	"github.com/faultline-dev/faultline/internal/engine/explore"
 )
 
 // This file decides whether a client can go on, or waits for the other one. The other client's request is held
