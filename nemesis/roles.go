@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // WithRoles returns the fault for a cluster whose nodes have these roles (cluster.Node.Role). A
@@ -55,13 +55,12 @@ func unnumbered(role string) string {
 
 // sharedNames returns the names that several roles have before their numbers, unless they have another meaning.
 func sharedNames(roles []string) (names []string) {
-	taken := slices.Concat(roles, TargetNames(), strings.Fields("halves bridge one-way majorities-ring"))
-	taken = append(taken, "", cluster.Clients)
 	seen := map[string]int{}
 	for _, role := range roles {
 		name := unnumbered(role)
 		seen[name]++
-		if seen[name] == 2 && !slices.Contains(taken, name) {
+		isTaken := slices.Contains(roles, name) || traits.IsChoice(name)
+		if seen[name] == 2 && !isTaken {
 			names = append(names, name)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 const (
@@ -292,8 +293,12 @@ func (x *executor) await(ctx context.Context, s Step) Step {
 	}
 	node := m.Await(ctx, s.After, s.For)
 	rng := rand.New(rand.NewPCG(s.Seed, momentStream))
-	if one := slices.Contains([]string{"", "one", "leader", "one-way"}, s.Arg) || slices.Contains([]string{"disk", "clock"}, s.Fault); one && node != "" && len(s.Targets) == 0 && rng.IntN(2) == 0 {
-		s.Targets = []string{node}
+	actsInNode := traits.Of(s.Fault + ":" + s.Arg).Any(traits.Disk | traits.Clock)
+	hitsOneNode := actsInNode || traits.ChoiceOf(s.Arg).Has(traits.OneNode)
+	if hitsOneNode && node != "" && len(s.Targets) == 0 {
+		if followsEvent := rng.IntN(2) == 0; followsEvent {
+			s.Targets = []string{node}
+		}
 	}
 	// Wait for a short random time, so that the fault starts while other nodes react to the event.
 	_ = x.env.Runtime.Sleep(ctx, time.Duration(math.Pow(float64(latestAfter), rng.Float64())))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -29,7 +30,7 @@ func (s Spec) String() string {
 
 // NeedsLeader reports whether the choice of nodes depends on the leader.
 func (s Spec) NeedsLeader() bool {
-	byLeader := func(word string) bool { return word == "leader" || word == "followers" }
+	byLeader := func(word string) bool { return traits.ChoiceOf(word).Has(traits.ByLeader) }
 	return byLeader(s.Arg) || byLeader(s.Options["on"])
 }
 

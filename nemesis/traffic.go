@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 )
 
 // trafficTimeout limits the time for asking about the traffic of a fault.
@@ -36,11 +37,9 @@ func (x *executor) movable(s Step) bool {
 	if x.env.Traffic == nil || len(s.Targets) > 0 || s.When != nil || s.For < 2*idleAfter {
 		return false
 	}
-	random := []string{
-		"", "one", "one-way", "halves", "majority", "majorities-ring", "bridge", "random", cluster.Clients,
-	}
 	links := len(x.env.held.linksOf(s.ID))
-	return slices.Contains(random, s.Arg) && links > 0 && links < x.possibleLinks(&s)
+	hasOtherLinks := links > 0 && links < x.possibleLinks(&s)
+	return traits.ChoiceOf(s.Arg).Has(traits.AtRandom) && hasOtherLinks
 }
 
 // aim moves a fault until the system uses one of its links. For example, followers may never talk to each

@@ -16,6 +16,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -334,12 +335,12 @@ func (src *source) awaited(name string) bool {
 	return false
 }
 
-// reservedNames are the variants of faults that select nodes, and the names of faultline's own containers.
-const reservedNames = "one minority majority leader followers all random halves bridge one-way " +
-	"majorities-ring clients client janitor tunnel"
+// ownContainers are the names of faultline's own containers.
+const ownContainers = "client janitor tunnel"
 
+// roleName returns the name by which faults choose a service. It differs from every other meaning of a variant.
 func roleName(service string) string {
-	if slices.Contains(strings.Fields(reservedNames), service) {
+	if traits.IsChoice(service) || slices.Contains(strings.Fields(ownContainers), service) {
 		return service + "-service"
 	}
 	return service

@@ -54,3 +54,14 @@ func checkTraits(t *testing.T, f nemesis.Fault, variant string) {
 		}
 	}
 }
+
+func TestEveryVariantThatChoosesNodesSaysHow(t *testing.T) {
+	t.Parallel()
+	for _, f := range all.All() {
+		for _, arg := range f.Args {
+			if f.Names && !traits.IsChoice(arg.Name) {
+				t.Errorf("%s:%s is missing in internal/facts/traits/choice.go", f.Name, arg.Name)
+			}
+		}
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/facts/evidence"
+	"github.com/faultline-dev/faultline/internal/facts/traits"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/options"
 )
@@ -57,8 +58,7 @@ func Fault() nemesis.Fault {
 
 // isolates reports whether a variant cuts all links between its targets and the other nodes.
 func isolates(arg string) bool {
-	partial := []string{"majorities-ring", "bridge", "one-way", "random", cluster.Clients}
-	return !slices.Contains(partial, arg) && len(nemesis.Groups(arg)) <= 1
+	return !traits.ChoiceOf(arg).Has(traits.Partial) && len(nemesis.Groups(arg)) <= 1
 }
 
 // deck returns the variants to cycle through by default. "leader" comes first, because it finds

@@ -1,6 +1,10 @@
 package evidence
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/faultline-dev/faultline/internal/facts/traits"
+)
 
 // Minority returns the smaller side of a partition, given its evidence. It returns nil unless the partition
 // has split the nodes into two sides of different size.
@@ -15,7 +19,7 @@ func Minority(evidence any) map[string]bool {
 	if len(few) > len(many) {
 		few, many = many, few
 	}
-	if len(few) == len(many) || facts["form"] == "bridge" {
+	if len(few) == len(many) || traits.ChoiceOf(text(facts["form"])).Has(traits.Bridges) {
 		return nil
 	}
 	nodes := map[string]bool{}

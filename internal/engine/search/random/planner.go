@@ -234,7 +234,7 @@ func (p *planner) varied(s nemesis.Step) nemesis.Step {
 		variants = []string{"all"}
 	}
 	if p.leader { // a bridge may cut only the link between two followers, which they do not use
-		variants = slices.DeleteFunc(variants, func(v string) bool { return v == "bridge" })
+		variants = slices.DeleteFunc(variants, func(v string) bool { return traits.ChoiceOf(v).Has(traits.Bridges) })
 	}
 	if s.Arg == "" && len(variants) > 0 {
 		s.Arg = oneOf(p.rng, variants...)

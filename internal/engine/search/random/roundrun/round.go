@@ -251,7 +251,7 @@ func (p *player) runTask(ctx context.Context, r nemesis.Round) bool {
 		return false
 	case step.Arg == lineup.Leader: // a node that is away may believe that it still leads
 		step.Targets = connected[:1]
-	case f.Names && step.Arg != "" && step.Arg != "one" && step.Arg != "one-way":
+	case f.Names && !traits.ChoiceOf(step.Arg).Has(traits.OneNode|traits.AtRandom):
 		step.Targets = nil
 	}
 	task := p.faults.Start(ctx, step)
