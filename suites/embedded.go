@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/rundir"
 )
 
@@ -54,6 +55,10 @@ func Open(path string) (Suite, error) {
 	if err != nil {
 		if b, e := embedded.ReadFile(path + ".yaml"); e == nil {
 			return Read(bytes.NewReader(b), path+".yaml")
+		}
+		if near := options.Nearest(path, Names()); near != "" {
+			return Suite{}, fmt.Errorf("%w; did you mean %s? Expected a file, or one of the bundled suites: %s",
+				err, near, strings.Join(Names(), ", "))
 		}
 		return Suite{}, fmt.Errorf("%w; expected a file, or one of the bundled suites: %s", err, strings.Join(Names(), ", "))
 	}

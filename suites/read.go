@@ -314,6 +314,8 @@ func (p *reader) flag(name string, v *yaml.Node) (s string, err error) {
 		s, err = p.plan(v)
 	case "nemesis":
 		s, err = p.joined(v, p.fault)
+	case "faults":
+		s, err = p.faultsFile(v)
 	default:
 		s, err = p.value(v)
 	}

@@ -78,6 +78,9 @@ func printTable(w io.Writer, entries []entry) error {
 		if len(e.Workloads) > 0 {
 			fmt.Fprintf(table, "\t  --workload %s\n", strings.Join(e.Workloads, "|"))
 		}
+		if len(e.Versions) > 0 {
+			fmt.Fprintf(table, "\t  --version %s\n", strings.Join(e.Versions, "|"))
+		}
 		for _, a := range e.Args {
 			fmt.Fprintf(table, "\t  %s:%s  %s\n", e.Name, a.Name, a.Doc)
 		}

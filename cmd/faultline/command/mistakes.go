@@ -107,6 +107,8 @@ func flagHint(command, flag string) string {
 		"hunt --duration":        "did you mean --for?",
 		"run --time-limit":       "did you mean --time? It needs a unit, as in --time 60s",
 		"hunt --time-limit":      "did you mean --for? It needs a unit, as in --for 10m",
+		"run --clients":          "did you mean --concurrency? It sets the number of clients",
+		"hunt --clients":         "did you mean --concurrency? It sets the number of clients",
 		"run --test-count":       "did you mean --seeds, as in --seeds 1..10?",
 		"run --node-count":       "did you mean --nodes?",
 		"run --nemesis-interval": "did you mean --interval?",
