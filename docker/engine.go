@@ -38,6 +38,10 @@ func noEngine(err error) error {
 			advice = "start Podman's API with `systemctl --user start podman.socket`, or set DOCKER_HOST"
 		}
 	}
+	// The engine's client keeps only the text of this error.
+	if strings.Contains(err.Error(), "permission denied") {
+		advice = "your user may not use its socket; run `sudo usermod -aG docker $USER`, and log in again"
+	}
 	return fmt.Errorf("docker: %w: %s: %s; the bundled stores also run with --on local", ErrNoEngine, err.Error(), advice)
 }
 

@@ -30,3 +30,17 @@ func TestListShowsVersionsInAPipe(t *testing.T) {
 		t.Errorf("exit %d:\n%s", code, out)
 	}
 }
+
+func TestASuiteWithoutAnEngineSaysSoOnce(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(dir, "none"))
+	junit := filepath.Join(dir, "junit.xml")
+	env, out := quiet()
+	code := Main([]string{"suite", "etcd", "--runs", dir, "--junit", junit}, env)
+	if code != 255 || strings.Count(out.String(), "cannot reach Docker") != 1 || strings.Count(out.String(), "\n") > 2 {
+		t.Errorf("exit %d:\n%s", code, out)
+	}
+	if text, err := os.ReadFile(junit); err != nil || !strings.Contains(string(text), "cannot reach Docker") {
+		t.Errorf("the JUnit file does not have the error: %v\n%s", err, text)
+	}
+}

@@ -128,3 +128,8 @@ func withEngine(ctx context.Context, f func(*client.Client) error) error {
 	}
 	return nil
 }
+
+// pingEngine returns an error unless the container engine answers.
+func pingEngine(ctx context.Context) error {
+	return withEngine(ctx, func(*client.Client) error { return nil })
+}

@@ -366,7 +366,11 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite) (m s
 	if f.hasParallel || f.keep {
 		parallel = f.parallel
 	}
-	loud := !f.quiet && !f.json
+	needs := env.checkNeeds(ctx, testsOf([]suites.Suite{s}))
+	if needs.noEngine != nil {
+		env.complain(needs.noEngine)
+	}
+	loud := !f.quiet && !f.json && !needs.stopsAll
 	if loud {
 		fmt.Fprintf(env.Stderr, "seed %d: suite %s, %d runs\n", j.Seed, s.Name, s.Runs())
 		for _, sentence := range s.Note(parallel) {
@@ -388,6 +392,9 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite) (m s
 			if err != nil {
 				return faultline.Run{}, err
 			}
+			if err := needs.prevents(j.Test()); err != nil {
+				return faultline.Run{}, err
+			}
 			if j.Test().Nemesis == "none" {
 				l.Keep = k
 			}
@@ -403,7 +410,7 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite) (m s
 	if f.examining.Limit > 0 && err == nil {
 		m, err = examineFailures(ctx, env, f, j, m)
 	}
-	if !f.json {
+	if !f.json && !needs.stopsAll {
 		err = errors.Join(err, m.WriteText(env.Stdout))
 		fmt.Fprintf(env.Stdout, "summary:   %s\n", filepath.Join(j.Dir, suites.PageFile))
 	}

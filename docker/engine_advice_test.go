@@ -1,0 +1,16 @@
+package docker
+
+import (
+	"errors"
+	"strings"
+	"testing"
+)
+
+func TestAUserOutsideTheGroupIsNotToldToStartDocker(t *testing.T) {
+	t.Parallel()
+	refused := errors.New("permission denied while trying to connect to the docker API at unix:///var/run/docker.sock")
+	advice := noEngine(refused).Error()
+	if !strings.Contains(advice, "usermod -aG docker") || strings.Contains(advice, "start Docker") {
+		t.Error(advice)
+	}
+}
