@@ -10,12 +10,13 @@ PARTS   ?= 2
 FUZZTIME ?= 2m
 # A commit without a tag leads to the next release; CONTRIBUTING.md lists the earlier ones.
 VERSION ?= $(shell git describe --tags --exact-match --match 'v[0-9]*' 2>/dev/null || echo 0.8.0-dev)
-COMMIT  ?= $(shell git rev-parse --short=12 HEAD 2>/dev/null || echo unknown)
+# The action builds from an archive, in which git has written the commit into tools/commit.
+COMMIT  ?= $(shell grep -oE '^[0-9a-f]{12}' tools/commit || git rev-parse --short=12 HEAD 2>/dev/null || echo unknown)
 MODULE  := github.com/faultline-dev/faultline
 PKG     := $(MODULE)/internal/base/build
 # Reports link to the manual in this repository on GitHub, and `init` names its action.
-REPOSITORY ?= $(or $(GITHUB_ACTION_REPOSITORY),$(shell git remote get-url origin 2>/dev/null | \
-	sed -nE 's,\.git$$,,; s,^.*github\.com[:/]([A-Za-z0-9_.-]+/[A-Za-z0-9_.-]+)$$,\1,p'))
+REPOSITORY ?= $(shell git remote get-url origin 2>/dev/null | \
+	sed -nE 's,\.git$$,,; s,^.*github\.com[:/]([A-Za-z0-9_.-]+/[A-Za-z0-9_.-]+)$$,\1,p')
 LDFLAGS := -s -w -X $(PKG).version=$(VERSION) -X $(PKG).commit=$(COMMIT) -X $(PKG).repository=$(REPOSITORY)
 # With the settings of `make build`, tests and linters reuse the packages that it has compiled. The compiler writes no
 # debugging data, since the linker would drop it.
@@ -62,6 +63,8 @@ PREFIX ?= $(HOME)/.local
 install: build ## copy the binary to PREFIX/bin, by default ~/.local/bin
 	mkdir -p '$(PREFIX)/bin'
 	install $$(find bin -maxdepth 1 -name faultline -o -name 'faultline-linux-*') '$(PREFIX)/bin'
+	@case ":$$PATH:" in *':$(PREFIX)/bin:'*) ;; *) \
+		echo '$(PREFIX)/bin is not in your PATH. Add it with: export PATH="$(PREFIX)/bin:$$PATH"';; esac
 
 # Containers run this binary if bin/faultline is for another system or architecture.
 .PHONY: bin/faultline-linux-amd64 bin/faultline-linux-arm64

@@ -53,6 +53,9 @@ runs:
     - name: Build faultline
       if: steps.program.outputs.cache-hit != 'true'
       shell: bash
+      env:
+        # GitHub clears GITHUB_ACTION_REPOSITORY in this step, but the expression has the value (actions/runner#2473).
+        REPOSITORY: ${{ github.action_repository }}
       run: make -C "$GITHUB_ACTION_PATH" build
     - if: steps.program.outputs.cache-hit != 'true'
       uses: actions/cache/save@v5
