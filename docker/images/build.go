@@ -3,9 +3,7 @@ package images
 import (
 	"archive/tar"
 	"bytes"
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -129,7 +127,7 @@ func (j *job) load(ctx context.Context) error {
 		_ = pr.CloseWithError(err)
 		return fmt.Errorf("import: %w", err)
 	}
-	return messages(r)
+	return j.follow(r, &buildOutput{})
 }
 
 // changes returns the image's settings as lines of a Dockerfile: its labels, and ENV and ENTRYPOINT
@@ -207,30 +205,9 @@ func (j *job) engineBuild(ctx context.Context, o client.ImageBuildOptions, docke
 	if err != nil {
 		return err
 	}
-	return messages(r.Body)
-}
-
-// messages reads the engine's JSON progress stream. It returns the first error, together with the
-// output that led up to it.
-func messages(r io.ReadCloser) error {
-	defer func() { _ = r.Close() }()
-	d := json.NewDecoder(r)
-	output := ""
-	for {
-		var m struct {
-			Stream, Error string // Error is deprecated
-			ErrorDetail   struct{ Message string }
-		}
-		switch err := d.Decode(&m); {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil:
-			return err
-		case m.ErrorDetail.Message != "" || m.Error != "":
-			return errors.New(strings.TrimSpace(cmp.Or(m.ErrorDetail.Message, m.Error) + "\n" + output))
-		}
-		output = ending(output + m.Stream)
-	}
+	var output buildOutput
+	defer j.removeStages(ctx, &output)
+	return j.follow(r.Body, &output)
 }
 
 // command runs a tool. Its error includes the end of the tool's output.
@@ -243,13 +220,4 @@ func command(ctx context.Context, dir string, env []string, name string, args ..
 		return nil
 	}
 	return fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, ending(strings.TrimSpace(string(out))))
-}
-
-// ending returns the tail of a tool's output, for use in an error message.
-func ending(text string) string {
-	const most = 2000
-	if len(text) > most {
-		return "…" + text[len(text)-most:]
-	}
-	return text
 }

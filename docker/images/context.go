@@ -54,7 +54,7 @@ func (b Builder) BuildContext(ctx context.Context, c Context) (string, error) {
 		Remove: true, ForceRemove: true, Labels: map[string]string{label: "compose:" + key},
 	})
 	if err == nil {
-		err = messages(built.Body)
+		err = b.follow(built.Body, &buildOutput{})
 	}
 	if err != nil {
 		return "", fmt.Errorf("images: cannot build %s: %w", c.Context, err)

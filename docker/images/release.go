@@ -151,5 +151,5 @@ func (j *job) buildFolder(ctx context.Context, base, lines string) error {
 	if err != nil {
 		return err
 	}
-	return messages(r.Body)
+	return j.follow(r.Body, &buildOutput{})
 }
