@@ -9,6 +9,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/docker/images"
 	"github.com/faultline-dev/faultline/pods/disk"
 )
 
@@ -62,4 +63,15 @@ func (c *Cluster) archived(node string, s cluster.Container) map[string]string {
 		folders[disk.Subfolder(folder)] = folder
 	}
 	return folders
+}
+
+// ImageOrigin says where the nodes' server has come from, if its version alone does not determine that.
+func (c *Cluster) ImageOrigin(ctx context.Context) string {
+	b := images.Builder{Engine: c.engine, Images: c.cfg.Images}
+	for _, s := range c.Describe(c.cfg.Nodes[0]).Containers {
+		if origin := b.Origin(ctx, s.Image); origin != "" {
+			return origin
+		}
+	}
+	return ""
 }

@@ -153,3 +153,24 @@ func (j *job) buildFolder(ctx context.Context, base, lines string) error {
 	}
 	return j.follow(r.Body, &buildOutput{})
 }
+
+// Origin says where the server in an image has come from, if faultline can build that image from two sources. ref is a
+// name that Ensure has returned. The result is "" for all other images.
+func (b Builder) Origin(ctx context.Context, ref string) string {
+	if !Ours(ref) || !recipeSuffix.MatchString(ref) {
+		return ""
+	}
+	r, version, err := b.find(ref[:strings.LastIndex(ref, "-")])
+	if err != nil || r.release == nil {
+		return ""
+	}
+	image, err := b.Engine.ImageInspect(ctx, ref)
+	if err != nil || image.Config == nil {
+		return ""
+	}
+	isCondaPath := func(variable string) bool { return strings.HasPrefix(variable, "PATH="+condaPrefix) }
+	if slices.ContainsFunc(image.Config.Env, isCondaPath) {
+		return r.release.Conda + " " + version + " from conda-forge"
+	}
+	return "the official image " + r.release.Official
+}

@@ -52,6 +52,9 @@ func assemble(planned rundir.Test, l learned, o observations) rundir.Test {
 	r := planned
 	r.Concurrency = l.workers
 	r.Version, r.About, r.Promise, r.Coverage = l.servers.version, l.servers.about, l.servers.promise, l.servers.coverage
+	if l.servers.origin != "" {
+		r.Versions = map[string]string{"the image": l.servers.origin}
+	}
 	if l.servers.hidesLog { // no line would prove that a fail-over has not happened
 		r.Paths, r.Roles = nil, nil
 	}

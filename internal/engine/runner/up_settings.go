@@ -6,7 +6,6 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/coverage"
@@ -40,6 +39,7 @@ type inquiry struct {
 // A serverReport has all that can depend on the answers of the nodes.
 type serverReport struct {
 	version  string
+	origin   string // of the image, if the same version can come from several sources
 	about    rundir.About
 	promise  checker.Promise
 	coverage coverage.Options
@@ -76,13 +76,14 @@ func (s *inquiry) known() serverReport { return s.report }
 // the version. The others pass its report, and the first passes nil.
 func (s *inquiry) ask(ctx context.Context, serving cluster.Node, first *serverReport) error {
 	if first != nil {
-		s.report.version = first.version
+		s.report.version, s.report.origin = first.version, first.origin
 	}
 	if err := s.probe(ctx, serving); err != nil {
 		return err
 	}
 	if first == nil {
 		s.askVersion(ctx)
+		s.askOrigin(ctx)
 	}
 	return s.askSettings(ctx)
 }
@@ -231,24 +232,6 @@ func (s *inquiry) recordSetting(name, value string) {
 	case about.Modes != nil && (isMode || !isOption):
 		about.Modes[name] = value
 	}
-}
-
-// askVersion asks the nodes for the system's version if the user has not chosen a version, for
-// example with a custom image.
-func (s *inquiry) askVersion(ctx context.Context) {
-	if s.System.Version == nil || s.report.version != "" {
-		return
-	}
-	var err error
-	for _, n := range cluster.Serving(s.Cluster) {
-		try, cancel := s.Runtime.WithTimeout(ctx, time.Second)
-		s.report.version, err = s.System.Version(try, s.Target(n))
-		cancel()
-		if err == nil {
-			return
-		}
-	}
-	s.Warn(fmt.Sprintf("cannot find out which version of %s the nodes run: %v", s.System.Name, err))
 }
 
 // probe checks that the server has the commands of the workload. If it lacks only optional ones, the
