@@ -75,7 +75,9 @@ type Config struct {
 	project *compose.Project // if set, it takes the place of Pod
 	// foreign is true if the user supplies the servers. Only those can have the Antithesis SDK.
 	foreign bool
-	login   clients.Access
+	// keepsLeftovers is set if the cluster must not remove what ended runs have left.
+	keepsLeftovers bool
+	login          clients.Access
 }
 
 const (
@@ -197,7 +199,7 @@ func (c *Cluster) prepare(ctx context.Context) (err error) {
 		return noEngine(err)
 	}
 	c.arch, c.podman = v.Arch, isPodman(v)
-	if !c.cfg.Bare { // a bare cluster only examines the engine
+	if !c.cfg.Bare && !c.cfg.keepsLeftovers { // a bare cluster only examines the engine
 		c.sweepDead(ctx)
 	}
 	if c.self, err = c.ensureImages(ctx, specs); err != nil {

@@ -17,7 +17,13 @@ import (
 // Environment returns the environment that runs nodes in containers. The parameter owner is the ID
 // of the process that owns the clusters; 0 means this process. If the owner dies, another run
 // removes its leftovers.
-func Environment(owner int) clients.Environment {
+func Environment(owner int) clients.Environment { return newEnvironment(owner, false) }
+
+// TrialEnvironment returns an Environment whose runs do not remove the leftovers of other runs. It suits a diagnosis,
+// which must report them.
+func TrialEnvironment() clients.Environment { return newEnvironment(0, true) }
+
+func newEnvironment(owner int, keepsLeftovers bool) clients.Environment {
 	return clients.Environment{
 		Name: "docker", Images: true, Runs: runs, Compose: withRoles, Owned: Environment, ImageIDs: imageIDs,
 		Binaries: true,
@@ -39,7 +45,7 @@ func Environment(owner int) clients.Environment {
 			c, err := New(Config{
 				Owner: owner, Nodes: s.Nodes, Ports: s.System.Ports, Pod: s.System.Pod, Images: s.System.Images, Options: s.Options,
 				Version: s.Version, Bug: s.Bug, Seed: s.Seed, Image: s.Image, Disks: s.Disks, Progress: s.Log,
-				Record: s.Record, project: project, login: login,
+				Record: s.Record, project: project, login: login, keepsLeftovers: keepsLeftovers,
 				foreign: s.System.File != "" || s.Image != "",
 			})
 			if err != nil {

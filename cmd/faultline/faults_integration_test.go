@@ -169,6 +169,8 @@ func TestIntegrationDoctorCleans(t *testing.T) {
 	}
 	if o := faultline(t, bin, dir, "doctor", "--clean").want(t, 0); !strings.Contains(o.out, "removed  run "+name) {
 		t.Errorf("doctor does not say what it removed:\n%s", o.out)
+	} else if strings.Contains(o.out, "a trial has failed") {
+		t.Errorf("doctor rules out faults that the other tests inject:\n%s", o.out)
 	}
 	if left := labelled(t, dead.Process.Pid); left != "" {
 		t.Errorf("left in the engine:\n%s", left)

@@ -33,7 +33,8 @@ func newDoctorCmd(env *Env) *cobra.Command {
 		Short: "Check this machine, or with --system your own store",
 		Long: `Doctor checks Docker and lists faultline's images and anything that runs left behind.
 For each environment, it shows which faults are supported; --json has all reasons why not.
-It briefly starts two containers to test the kernel.
+It tries the faults of networks, processes, clocks and disks on the bundled Raft store in
+containers, which takes about 20 seconds.
 
 With --clean it removes what finished runs on this machine left behind. It also removes
 unused images from other faultline builds if they are more than an hour old.
@@ -75,6 +76,17 @@ do not come up.`,
 			}
 			d, err := doctor.Examine(cmd.Context(), env.Faults, clean)
 			if err != nil {
+				return err
+			}
+			if d.Missing[onDocker] == "" && slices.Contains(namesOf(env.systemEntries()), trialStore) {
+				tryFaults(d.Faults, func(faults []string) map[string]string {
+					if env.Terminal && !asJSON {
+						hang(env.Stderr, "trying   ", phrase.List(faults), env.width())
+					}
+					return env.tryInDocker(cmd.Context(), faults)
+				})
+			}
+			if err := cmd.Context().Err(); err != nil {
 				return err
 			}
 			if asJSON {

@@ -1,10 +1,13 @@
 package command
 
 import (
+	"errors"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/faultline-dev/faultline/doctor"
+	"github.com/faultline-dev/faultline/rundir"
 )
 
 func TestDoctorEndsWithAnAnswer(t *testing.T) {
@@ -27,5 +30,27 @@ func TestDoctorEndsWithAnAnswer(t *testing.T) {
 		if !strings.HasPrefix(lines[len(lines)-1], want) {
 			t.Errorf("want %q at the end of:\n%s", want, &out)
 		}
+	}
+}
+
+func TestDoctorBlamesOnlyTheFaultsThatFailAlone(t *testing.T) {
+	var all []doctor.Ability
+	for _, f := range Default().Faults {
+		all = append(all, doctor.Ability{Fault: f.Name, Environments: map[string]string{onDocker: ""}})
+	}
+	tryFaults(all, func(faults []string) map[string]string {
+		if slices.Contains(faults, "clock") || slices.Contains(faults, "disk") {
+			return trialFailures(faults, nil, errors.New("the engine refuses the container"))
+		}
+		return trialFailures(faults, []rundir.Fault{{Fault: faults[0] + ":one", Bit: faults[0] != "rate", Healed: true}}, nil)
+	})
+	var lacking []string
+	for _, a := range all {
+		if a.Environments[onDocker] != "" {
+			lacking = append(lacking, a.Fault)
+		}
+	}
+	if want := []string{"rate", "clock", "disk", "call"}; !slices.Equal(lacking, want) {
+		t.Errorf("doctor rules out %v, expected %v", lacking, want)
 	}
 }
