@@ -51,12 +51,12 @@ build: ## build a static binary, bin/faultline
 	@test "$$($(GO) env GOOS)" = linux || $(MAKE) --no-print-directory bin/faultline-linux-$$($(GO) env GOARCH)
 
 .PHONY: demo install
-# The drivers of other systems take a third of the first build, so the demo does not wait for them.
+# Docker, Kubernetes and the drivers take most of the first build, so the demo does not wait for them.
 demo: ## test the bundled Raft store under faults for 10 s, and build bin/faultline
-	@echo "Building faultline. The first build takes a minute or two."
+	@echo "Building faultline. The first build takes about a minute."
 	@$(BUILD) -tags faultline_demo -o bin/demo/faultline ./cmd/faultline
 	@bin/demo/faultline run; code=$$?; rm -r bin/demo; \
-	echo; echo "Now building the drivers of ZooKeeper, Redis, etcd and the other systems."; \
+	echo; echo "Now building the support for containers, ZooKeeper, Redis, etcd and the other systems."; \
 	$(MAKE) -s build && echo "bin/faultline is ready." && exit $$code
 
 PREFIX ?= $(HOME)/.local
@@ -182,7 +182,8 @@ platforms: ## type-check the code for the other platforms, and test the non-Linu
 	$(STATIC) $(GO) -C tools test -vet=off -count=1 -run TestOtherPlatforms .
 	$(TEST) -short -tags portable ./cluster/local
 
-verify: api ## check formatting, go.mod and the Go API
+verify: api ## check formatting, go.mod, the Go API and the demo's build
+	$(STATIC) $(GO) build -tags faultline_demo -o /dev/null ./cmd/faultline
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo "not gofmt'ed:"; gofmt -l $$(git ls-files '*.go'); exit 1; }
 	$(GO) mod tidy -diff
 	cd examples/outoftree && $(GO) mod tidy -diff

@@ -4,14 +4,9 @@ package all
 
 import (
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/clients"
 	allclients "github.com/faultline-dev/faultline/clients/all"
-	"github.com/faultline-dev/faultline/docker"
-	"github.com/faultline-dev/faultline/existing"
 	"github.com/faultline-dev/faultline/internal/engine/planted"
-	"github.com/faultline-dev/faultline/kubernetes"
 	allfaults "github.com/faultline-dev/faultline/nemesis/all"
-	"github.com/faultline-dev/faultline/sim"
 	allworkloads "github.com/faultline-dev/faultline/workloads/all"
 )
 
@@ -19,6 +14,6 @@ import (
 func Lab() faultline.Lab {
 	return faultline.Lab{
 		Systems: allclients.All(planted.Bugs()), Workloads: allworkloads.All(), Faults: allfaults.All(),
-		Environments: []clients.Environment{clients.Local(), docker.Environment(0), sim.Environment(), existing.Environment(), kubernetes.Environment()},
+		Environments: environments(),
 	}
 }

@@ -1,3 +1,5 @@
+//go:build !faultline_demo
+
 package command
 
 import (
@@ -17,13 +19,17 @@ import (
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/internal/network/gateway/inside"
 	"github.com/faultline-dev/faultline/internal/network/tunnel"
-	"github.com/faultline-dev/faultline/nemesis/custom"
 	"github.com/faultline-dev/faultline/pods/agent"
 	"github.com/faultline-dev/faultline/pods/clock"
 	"github.com/faultline-dev/faultline/pods/disk"
 	"github.com/faultline-dev/faultline/pods/supervisor"
 	"github.com/faultline-dev/faultline/reports/plain"
 )
+
+// containerCommands returns the subcommands that need Docker or Kubernetes.
+func containerCommands(env *Env) []*cobra.Command {
+	return []*cobra.Command{newDoctorCmd(env), newImagesCmd(env), newAgentCmd(env), newJanitorCmd(env)}
+}
 
 // newAgentCmd returns the command that controls the network of a node that runs in containers.
 func newAgentCmd(env *Env) *cobra.Command {
@@ -197,25 +203,6 @@ started by 'faultline run'.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg := supervisor.Config{Container: args[0], Folder: args[1], Key: agent.TakeKey()}
 			if err := supervisor.Run(cmd.Context(), cfg, plain.Raw(env.Stdout)); err != nil {
-				return exit.Brokenf("%w", err)
-			}
-			return nil
-		},
-	}
-}
-
-// newGuardCmd returns the command that runs the user's commands for a fault, and reverts the fault
-// if the harness dies.
-func newGuardCmd(env *Env) *cobra.Command {
-	return &cobra.Command{
-		Use:   "guard",
-		Short: "Run the commands of a fault, and revert it when standard input ends",
-		Long: `This process runs the commands that a file declares for a fault on one node. When its
-standard input ends, which happens at the latest when faultline dies, it reverts the
-fault. Internal; started by 'faultline run'.`,
-		Hidden: true,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := custom.Guard(cmd.Context(), env.Stdin, plain.Raw(env.Stdout), env.Stderr); err != nil {
 				return exit.Brokenf("%w", err)
 			}
 			return nil

@@ -1,3 +1,5 @@
+//go:build !faultline_demo
+
 package command
 
 import (

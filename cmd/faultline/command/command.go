@@ -312,7 +312,7 @@ func noArgs(cmd *cobra.Command, args []string) error {
 
 // commands returns all subcommands. Each has its own file.
 func commands(env *Env) []*cobra.Command {
-	return []*cobra.Command{
+	return append([]*cobra.Command{
 		newRunCmd(env),
 		newHuntCmd(env),
 		newInitCmd(env),
@@ -328,11 +328,8 @@ func commands(env *Env) []*cobra.Command {
 		newGenCmd(env),
 		newListCmd(env),
 		newNodeCmd(env),
-		newDoctorCmd(env),
-		newImagesCmd(env),
-		newAgentCmd(env),
-		newGuardCmd(env), newJanitorCmd(env),
+		newGuardCmd(env),
 		newCrashedCmd(env),
 		newVersionCmd(env),
-	}
+	}, containerCommands(env)...)
 }

@@ -1,23 +1,22 @@
+//go:build !faultline_demo
+
 package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
+	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/spf13/cobra"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/compose"
 	"github.com/faultline-dev/faultline/internal/exit"
 )
-
-// composeSystemFile is the name of the system file that `init --compose` writes.
-const composeSystemFile = "faultline.yaml"
 
 // writeComposeSystem writes a system file for a Compose file into a folder.
 func writeComposeSystem(ctx context.Context, env *Env, file, folder string) error {
@@ -57,8 +56,6 @@ func writeComposeSystem(ctx context.Context, env *Env, file, folder string) erro
 	return nil
 }
 
-var unsafeInName = regexp.MustCompile(`[^A-Za-z0-9_.-]+`)
-
 // systemNameFor names a system after the folder of its Compose file. No built-in system has the suffix.
 func systemNameFor(file string) string {
 	return fmt.Sprintf("%.50s-compose", unsafeInName.ReplaceAllString(filepath.Base(filepath.Dir(file)), "-"))
@@ -84,12 +81,26 @@ func composeWarnings(s clients.System, disks bool) []string {
 	return project.Warnings
 }
 
-// mayFailDisks reports whether a command may inject disk faults. Only the flags of a single run can rule them out.
-func mayFailDisks(cmd *cobra.Command) bool {
-	if cmd.Name() != "run" {
-		return true
+// describeCompose writes the system file for a Compose file, and returns its path. It stays in the folder for runs,
+// since the commands in the reports name it.
+func describeCompose(ctx context.Context, file, system, runs string) (path string, _ error) {
+	if system == "valkey" {
+		system = "redis" // the name of the protocol
 	}
-	flag := func(name string) string { return cmd.Flags().Lookup(name).Value.String() }
-	named := strings.Contains(flag("nemesis"), "disk") || strings.Contains(flag("workload"), "durability")
-	return named || flag("plan") != ""
+	guess, err := compose.GuessServers(ctx, file, system)
+	if err != nil {
+		return "", err
+	}
+	absolute, err := filepath.Abs(file)
+	if err != nil {
+		return "", err
+	}
+	name := systemNameFor(absolute)
+	folder := filepath.Join(runs, "systems", name)
+	path = filepath.Join(folder, composeSystemFile)
+	created := os.MkdirAll(folder, 0o750)
+	return path, errors.Join(created, writeFile(path, func(w io.Writer) error {
+		_, err := io.WriteString(w, guess.SystemFile(name, absolute))
+		return err
+	}))
 }

@@ -19,7 +19,6 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
-	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/internal/engine/hunt"
 	"github.com/faultline-dev/faultline/internal/engine/spec"
 	"github.com/faultline-dev/faultline/internal/exit"
@@ -163,8 +162,8 @@ func (f *huntFlags) run(ctx context.Context, env *Env) error {
 		env.noteFiles(f.test)
 	}
 	s, err := l.Hunt(hunting, f.test, f.limits)
-	if f.limits.Caller != "" && errors.Is(err, docker.ErrNoEngine) {
-		return exit.Brokenf("%w, which this test needs; start it, and check that your user may run `docker ps`", docker.ErrNoEngine)
+	if f.limits.Caller != "" && errors.Is(err, errNoEngine) {
+		return exit.Brokenf("%w, which this test needs; start it, and check that your user may run `docker ps`", errNoEngine)
 	}
 	if s.Folder == "" {
 		return err

@@ -1,3 +1,5 @@
+//go:build !faultline_demo
+
 package command
 
 import (
@@ -133,3 +135,6 @@ func withEngine(ctx context.Context, f func(*client.Client) error) error {
 func pingEngine(ctx context.Context) error {
 	return withEngine(ctx, func(*client.Client) error { return nil })
 }
+
+// errNoEngine lets the files that the demo compiles recognize this error without importing Docker.
+var errNoEngine = docker.ErrNoEngine

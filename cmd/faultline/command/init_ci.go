@@ -5,6 +5,7 @@ import (
 	"embed"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"text/template"
 
@@ -197,3 +198,8 @@ func (f ciFiles) write(env *Env, templates map[string]string) error {
 	fmt.Fprintln(env.Stdout, advice)
 	return nil
 }
+
+// composeSystemFile is the name of the system file that `init --compose` writes.
+const composeSystemFile = "faultline.yaml"
+
+var unsafeInName = regexp.MustCompile(`[^A-Za-z0-9_.-]+`)

@@ -240,3 +240,13 @@ func levelOption(system string) string {
 	}
 	return spec.LevelOptionOf(declared)
 }
+
+// mayFailDisks reports whether a command may inject disk faults. Only the flags of a single run can rule them out.
+func mayFailDisks(cmd *cobra.Command) bool {
+	if cmd.Name() != "run" {
+		return true
+	}
+	flag := func(name string) string { return cmd.Flags().Lookup(name).Value.String() }
+	named := strings.Contains(flag("nemesis"), "disk") || strings.Contains(flag("workload"), "durability")
+	return named || flag("plan") != ""
+}

@@ -1,3 +1,5 @@
+//go:build !faultline_demo
+
 package command
 
 import (
@@ -18,6 +20,9 @@ import (
 
 // onKubernetes is the name of the Kubernetes environment.
 const onKubernetes = "kubernetes"
+
+// needsPod reports whether this process cannot reach the nodes of a test.
+func needsPod(t faultline.Test) bool { return remote.Needed(t) }
 
 // delegate runs a command in a pod, and passes on its output and exit code.
 func (env *Env) delegate(ctx context.Context, t faultline.Test, c remote.Command) error {

@@ -17,7 +17,6 @@ import (
 	"github.com/faultline-dev/faultline/internal/engine/shrink"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/internal/verdict"
-	"github.com/faultline-dev/faultline/kubernetes/remote"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/live"
 	"github.com/faultline-dev/faultline/rundir"
@@ -95,7 +94,7 @@ under partitions and kills; that needs neither Docker nor root.`,
 			if !cmd.Flags().Changed("seed") {
 				t.Seed = rand.Uint64N(faultline.SeedLimit)
 			}
-			if remote.Needed(t) {
+			if needsPod(t) {
 				return env.delegateRun(cmd.Context(), v, t, many)
 			}
 			if many.seeds != "" {
@@ -266,7 +265,7 @@ that differ from their defaults.`,
 			if err != nil {
 				return err
 			}
-			if remote.Needed(run.Test) {
+			if needsPod(run.Test) {
 				return env.delegateRecorded(cmd.Context(), v, run, args[0])
 			}
 			return env.show(v, &run.Test, func(l faultline.Lab) (faultline.Run, error) { return l.Replay(cmd.Context(), run) })
@@ -313,7 +312,7 @@ again with --image, --binary, --version, --system, --nodes, --target, --faults o
 			if err != nil {
 				return err
 			}
-			if remote.Needed(run.Test) {
+			if needsPod(run.Test) {
 				return env.delegateRecorded(cmd.Context(), v, run, args[0])
 			}
 			return env.show(v, nil, func(l faultline.Lab) (faultline.Run, error) {

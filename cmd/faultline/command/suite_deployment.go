@@ -2,10 +2,6 @@ package command
 
 import (
 	"context"
-	"errors"
-	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -13,7 +9,6 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
-	"github.com/faultline-dev/faultline/internal/compose"
 	"github.com/faultline-dev/faultline/internal/exit"
 	"github.com/faultline-dev/faultline/suites"
 )
@@ -87,28 +82,4 @@ func deploymentSuite(ctx context.Context, env *Env, f *suiteFlags, system string
 		return s, &exit.Error{Code: exit.Usage, Err: err}
 	}
 	return s.Shard(f.part.Index, f.part.Total), nil
-}
-
-// describeCompose writes the system file for a Compose file, and returns its path. It stays in the folder for runs,
-// since the commands in the reports name it.
-func describeCompose(ctx context.Context, file, system, runs string) (path string, _ error) {
-	if system == "valkey" {
-		system = "redis" // the name of the protocol
-	}
-	guess, err := compose.GuessServers(ctx, file, system)
-	if err != nil {
-		return "", err
-	}
-	absolute, err := filepath.Abs(file)
-	if err != nil {
-		return "", err
-	}
-	name := systemNameFor(absolute)
-	folder := filepath.Join(runs, "systems", name)
-	path = filepath.Join(folder, composeSystemFile)
-	created := os.MkdirAll(folder, 0o750)
-	return path, errors.Join(created, writeFile(path, func(w io.Writer) error {
-		_, err := io.WriteString(w, guess.SystemFile(name, absolute))
-		return err
-	}))
 }

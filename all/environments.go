@@ -1,0 +1,15 @@
+//go:build !faultline_demo
+
+package all
+
+import (
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/docker"
+	"github.com/faultline-dev/faultline/existing"
+	"github.com/faultline-dev/faultline/kubernetes"
+	"github.com/faultline-dev/faultline/sim"
+)
+
+func environments() []clients.Environment {
+	return []clients.Environment{clients.Local(), docker.Environment(0), sim.Environment(), existing.Environment(), kubernetes.Environment()}
+}
