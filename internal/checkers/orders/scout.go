@@ -21,6 +21,8 @@ type Move struct {
 	State, Next model.State
 	Call        int
 	Legal       bool
+	// Others has the calls that the search will try in the same state if this one leads nowhere. Do not change them.
+	Others []int32
 }
 
 // Scout is a search whose model prefers many steps at once.
@@ -92,6 +94,20 @@ type edge struct {
 	choice int // in from.at.open
 }
 
+// A block hands out the parts of larger allocations.
+type block[T any] []T
+
+// take returns n zero values.
+func (b *block[T]) take(n int) []T {
+	const length = 128 // small enough that a short search wastes little
+	if len(*b) < n {
+		*b = make([]T, max(n, length))
+	}
+	part := (*b)[:n:n]
+	*b = (*b)[n:]
+	return part
+}
+
 type scouting struct {
 	Scout
 
@@ -100,6 +116,11 @@ type scouting struct {
 	scratch   []int32              // holds the open calls of a position that may already exist
 	stack     []edge
 	bytes     int64 // that are left
+	// A search needs a visit and a position for each call, so it allocates them in blocks.
+	visits       block[visit]
+	newPositions block[position]
+	calls        block[int32]
+	links        block[*position]
 	// deepest is the most certain and optional calls in any order so far, and stuck counts the moves since then.
 	deepest, stuck int
 }
@@ -125,7 +146,8 @@ func (s Scout) Find(ctx context.Context, bytes int64) (checker.Verdict, []int) {
 		x.bytes += edgeBytes * int64(len(edges))
 		moves = moves[:0]
 		for _, e := range edges {
-			moves = append(moves, Move{State: e.from.state, Call: int(e.from.at.open[e.choice])})
+			open := e.from.at.open
+			moves = append(moves, Move{State: e.from.state, Call: int(open[e.choice]), Others: open[e.choice+1:]})
 		}
 		if x.bytes < 0 || !s.Steps(moves) || ctx.Err() != nil {
 			return checker.Unknown, nil
@@ -151,7 +173,8 @@ func (x *scouting) follow(edges []edge, moves []Move) *visit {
 			continue
 		}
 		x.bytes -= visitBytes
-		v := &visit{at: at, state: m.Next, parent: edges[i].from, call: edges[i].from.at.open[edges[i].choice]}
+		v := &x.visits.take(1)[0]
+		*v = visit{at: at, state: m.Next, parent: edges[i].from, call: edges[i].from.at.open[edges[i].choice]}
 		if at.isFinal {
 			return v
 		}
@@ -201,7 +224,9 @@ func (x *scouting) position(begun int, open []int32) *position {
 			return p
 		}
 	}
-	p := &position{begun: begun, open: slices.Clone(open), after: make([]*position, len(open)), sameHash: latest}
+	p := &x.newPositions.take(1)[0]
+	*p = position{begun: begun, open: x.calls.take(len(open)), after: x.links.take(len(open)), sameHash: latest}
+	copy(p.open, open)
 	p.isFinal = firstReturn == history.Forever
 	x.positions[hash] = p
 	x.bytes -= positionBytes + openBytes*int64(len(open))

@@ -46,6 +46,9 @@ type oracle struct {
 	// stop ends the searches, before any of them takes a step without an answer for an illegal one.
 	stop      func()
 	opNumbers map[string]int32
+	// quoted has the JSON with which the text of each name's operations begins, and text is the buffer for the next one.
+	quoted map[string][]byte
+	text   []byte
 
 	// Only the goroutine that has put a token into turn may use the program and lineLength.
 	turn       chan struct{}
@@ -69,7 +72,7 @@ func newOracle(p *program, d declared.Declaration, h *history.History, bytes int
 		bytes = math.MaxInt64
 	}
 	return &oracle{
-		Declaration: d, h: h, bytes: bytes, stop: stop, opNumbers: map[string]int32{},
+		Declaration: d, h: h, bytes: bytes, stop: stop, opNumbers: map[string]int32{}, quoted: map[string][]byte{},
 		turn: make(chan struct{}, 1), program: p, lineLength: 1, steps: newMemo(), writers: map[string]bool{},
 	}
 }
@@ -77,18 +80,25 @@ func newOracle(p *program, d declared.Declaration, h *history.History, bytes int
 // operation returns the number of operation i of the history. No search may be in progress.
 func (o *oracle) operation(i int) int32 {
 	h := o.h
-	op := operation{f: h.F(i), text: appendJSON(append(appendJSON(nil, h.F(i)), ','), h.Go(h.In(i)))}
+	f := h.F(i)
+	if o.quoted[f] == nil {
+		o.quoted[f] = append(appendJSON(nil, f), ',')
+	}
+	o.text = appendJSON(append(o.text[:0], o.quoted[f]...), h.Go(h.In(i)))
+	resultAt := len(o.text) + 1
 	if h.Type(i) == history.OK {
-		start := len(op.text) + 1
-		op.text = appendJSON(append(op.text, ','), h.Go(h.Out(i)))
-		op.result = op.text[start:]
+		o.text = appendJSON(append(o.text, ','), h.Go(h.Out(i)))
 	}
-	n, known := o.opNumbers[string(op.text)]
-	if !known {
-		n = int32(len(o.program.ops)) //nolint:gosec // a history has fewer than 2^31 operations
-		o.opNumbers[string(op.text)] = n
-		o.program.ops = append(o.program.ops, op)
+	if n, known := o.opNumbers[string(o.text)]; known {
+		return n
 	}
+	op := operation{f: f, text: slices.Clone(o.text)}
+	if h.Type(i) == history.OK {
+		op.result = op.text[resultAt:]
+	}
+	n := int32(len(o.program.ops)) //nolint:gosec // a history has fewer than 2^31 operations
+	o.opNumbers[string(op.text)] = n
+	o.program.ops = append(o.program.ops, op)
 	return n
 }
 
@@ -97,16 +107,14 @@ func questionOf(s model.State, c call) question { return question{int32(s & math
 // step returns what a call does in a state. After an error, no new step is legal.
 func (o *oracle) step(s model.State, c call) (next model.State, legal bool) {
 	var answer [1]step
-	o.answer([]question{questionOf(s, c)}, answer[:])
+	if missing := o.recall([]question{questionOf(s, c)}, answer[:]); len(missing) > 0 {
+		o.await(missing, answer[:])
+	}
 	return answer[0].result()
 }
 
-// answer fills in the answers to some questions.
-func (o *oracle) answer(questions []question, answers []step) {
-	missing := o.recall(questions, answers)
-	if len(missing) == 0 {
-		return
-	}
+// await fills in the answers that recall has left open. Further questions may follow those that recall has returned.
+func (o *oracle) await(missing []question, answers []step) {
 	r := &request{questions: missing, done: make(chan struct{})}
 	o.mu.Lock()
 	o.pending = append(o.pending, r)
@@ -144,7 +152,7 @@ func (o *oracle) recall(questions []question, answers []step) (missing []questio
 		answer, known := o.steps.get(q)
 		if !known {
 			if missing == nil {
-				missing = make([]question, 0, len(questions)-i)
+				missing = make([]question, 0, len(questions)-i+alternatives)
 			}
 			missing, answer = append(missing, q), unanswered
 		}

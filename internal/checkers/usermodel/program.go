@@ -98,8 +98,17 @@ type program struct {
 
 var errSlow = errors.New("the program has not answered in time")
 
-func newProgram(ctx context.Context, process declared.Process, d declared.Declaration) *program {
+// newProgram returns a program that can be asked after attach.
+func newProgram(d declared.Declaration) *program {
 	p := &program{numbered: d.Numbered, numbers: map[string]step{}}
+	if len(d.Initial) == 0 {
+		d.Initial = json.RawMessage("null")
+	}
+	p.number(d.Initial) // the state 0
+	return p
+}
+
+func (p *program) attach(ctx context.Context, process declared.Process) {
 	p.call = func(f string, value any, timeout time.Duration) (json.RawMessage, error) {
 		limited, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
@@ -114,11 +123,6 @@ func newProgram(ctx context.Context, process declared.Process, d declared.Declar
 		}
 		return text, nil
 	}
-	if len(d.Initial) == 0 {
-		d.Initial = json.RawMessage("null")
-	}
-	p.number(d.Initial) // the state 0
-	return p
 }
 
 // number returns the number of a state that the program has sent as JSON.

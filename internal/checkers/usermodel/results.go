@@ -15,8 +15,11 @@ import (
 const setField = "(set)"
 
 func appendJSON(to []byte, value any) []byte {
-	if n, ok := value.(int64); ok {
-		return strconv.AppendInt(to, n, 10)
+	switch value := value.(type) {
+	case int64:
+		return strconv.AppendInt(to, value, 10)
+	case nil:
+		return append(to, "null"...)
 	}
 	text, err := json.Marshal(value)
 	if err != nil { // only a float that is no number

@@ -3,6 +3,7 @@ package usermodel
 import (
 	"context"
 	"math"
+	"slices"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/model"
@@ -54,7 +55,12 @@ func (o *oracle) scout(p part, l limits, adjust func(*orders.Move)) orders.Scout
 		for _, m := range moves {
 			questions, answers = append(questions, questionOf(m.State, p.calls[m.Call])), append(answers, illegal)
 		}
-		o.answer(questions, answers)
+		if missing := o.recall(questions, answers); len(missing) > 0 {
+			if len(moves) == 1 {
+				missing = o.withAlternatives(missing, p, moves[0])
+			}
+			o.await(missing, answers)
+		}
 		for i := range moves {
 			moves[i].Next, moves[i].Legal = answers[i].result()
 			adjust(&moves[i])
@@ -62,6 +68,23 @@ func (o *oracle) scout(p part, l limits, adjust func(*orders.Move)) orders.Scout
 		steps += len(moves)
 		return l.goesOn == nil || l.goesOn(steps)
 	}}
+}
+
+// alternatives is how many further calls a search asks for when it must wait anyway. A wait costs as much as dozens of
+// steps, and with a few clients, one of these calls is nearly always the right one.
+const alternatives = 4
+
+// withAlternatives appends the unknown steps that the search needs next if a move leads nowhere.
+func (o *oracle) withAlternatives(missing []question, p part, m orders.Move) []question {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, other := range m.Others[:min(len(m.Others), alternatives)] {
+		q := questionOf(m.State, p.calls[other])
+		if _, known := o.steps.get(q); !known && !slices.Contains(missing, q) {
+			missing = append(missing, q)
+		}
+	}
+	return missing
 }
 
 // find returns the verdict on a part, and a legal order if it has one.

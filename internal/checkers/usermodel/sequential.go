@@ -35,13 +35,21 @@ type key struct {
 	abandoned bool
 }
 
-func checkByModel(ctx context.Context, process declared.Process, d declared.Declaration, h *history.History,
-	bytes int64, found *checker.Findings,
-) (Detail, error) {
+func checkByModel(ctx context.Context, p declared.Program, h *history.History, bytes int64, found *checker.Findings) (Detail, error) {
 	searching, cancel := context.WithCancel(ctx)
 	defer cancel()
-	o := newOracle(newProgram(ctx, process, d), d, h, bytes, cancel)
-	keys := o.keys()
+	o := newOracle(newProgram(p.Declaration), p.Declaration, h, bytes, cancel)
+	var keys []*key
+	var numbering sync.WaitGroup
+	numbering.Go(func() { keys = o.keys() }) // an interpreter needs about as long to start
+	process, err := p.Start(ctx)
+	numbering.Wait()
+	if err != nil {
+		return Detail{}, err
+	}
+	defer process.Close() //nolint:errcheck // it has given all its answers
+	o.program.attach(ctx, process)
+	found.Engine = "porcupine"
 	if len(keys) > 1 && !o.ByKey {
 		return Detail{}, fmt.Errorf("the history has %d keys, but the model does not say that they are independent; "+
 			"set by_key in the workload", len(keys))
@@ -55,7 +63,7 @@ func checkByModel(ctx context.Context, process declared.Process, d declared.Decl
 			witnesses, needed = append(witnesses, w), append(needed, w.questions...)
 		}
 	}
-	err := o.err
+	err = o.err
 	if err == nil && ctx.Err() == nil {
 		err = o.verify(needed)
 	}

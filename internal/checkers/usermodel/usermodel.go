@@ -87,17 +87,16 @@ func check(ctx context.Context, p declared.Program, h *history.History, bytes in
 }
 
 func judge(ctx context.Context, p declared.Program, h *history.History, bytes int64, found *checker.Findings) (Detail, error) {
+	if p.Check != declared.ByHistory {
+		return checkByModel(ctx, p, h, bytes, found)
+	}
 	process, err := p.Start(ctx)
 	if err != nil {
 		return Detail{}, err
 	}
 	defer process.Close() //nolint:errcheck // it has given all its answers
-	if p.Check == declared.ByHistory {
-		found.Engine = "program"
-		return Detail{}, checkWhole(ctx, p, process, h, found)
-	}
-	found.Engine = "porcupine"
-	return checkByModel(ctx, process, p.Declaration, h, bytes, found)
+	found.Engine = "program"
+	return Detail{}, checkWhole(ctx, p, process, h, found)
 }
 
 // aloneUntil returns the time until which one client has performed all operations that had an effect, without a fault.

@@ -23,6 +23,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum
+from itertools import starmap
 from numbers import Number
 from types import BuiltinFunctionType, FrameType, FunctionType
 from typing import Any, TypeVar, Union, overload
@@ -734,16 +735,15 @@ def _plain_number(value: Any) -> int | float:
     return float(value)
 
 
-class _Call:
-    """An operation as a model gets it."""
+_CONTAINERS = frozenset({list, dict})
+"""The types in JSON whose values can change."""
 
-    def __init__(self, f: str, argument: Any, *result: Any) -> None:
-        self.f, self.argument, self.known = f, argument, bool(result)
-        self.result = result[0] if result else None
-        self.parameters = (f, argument, self.result, self.known)
-        can_change = isinstance(argument, (list, dict)) or isinstance(self.result, (list, dict))
-        self.text = json.dumps(self.parameters) if can_change else ""
-        """If it is set, each step needs its own copy of the parameters."""
+_Call = tuple[Sequence[Any], Any, bool, str]
+"""An operation as a model gets it: the parameters of a step, the result, whether that is known, and a text.
+
+If the parameters can change, the text has them as JSON, and each step needs its own copy. An object of a class would take
+longer to create than most steps.
+"""
 
 
 class _Judge:
@@ -795,49 +795,57 @@ class _Judge:
     def _describe(self, numbers: list[int]) -> list[str]:
         return [_spelled(self._states.all[number])[:1000] for number in numbers]
 
+    def _call(self, f: str, argument: Any, *recorded: Any) -> _Call:
+        known = bool(recorded)
+        result = recorded[0] if known else None
+        parameters = (f, argument, result, known)[: self._arity]
+        can_change = type(argument) in _CONTAINERS or type(result) in _CONTAINERS
+        return parameters, result, known, json.dumps(parameters) if can_change else ""
+
     def _step(self, questions: list[list[Any]]) -> list[tuple[int, Any]]:
         answers = []
         for number, *parts in questions:
-            call = _Call(*parts)
-            after, right = self._apply(number, call)
-            answers.append((self._states.number(after), _exact(right, call.result, of_model=True)))
+            parameters, result, _, text = self._call(*parts)
+            after, right = self._apply(number, parameters, text)
+            answers.append((self._states.number(after), _exact(right, result, of_model=True)))
         return answers
 
     def _steps(self, batch: dict[str, Any]) -> dict[str, Any]:
-        self._calls[batch["first"] :] = [_Call(*call) for call in batch["operations"]]
+        calls, compared, apply, number_of = self._calls, self._COMPARED, self._apply, self._states.number
+        calls[batch["first"] :] = starmap(self._call, batch["operations"])
         self._states.bytes = 0
         following: list[int] = []
         results = {}
         end = time.monotonic() + self._SLICE
         for number, index in zip(batch["steps"][::2], batch["steps"][1::2]):
-            call = self._calls[index]
-            after, right = self._apply(number, call)
-            is_compared = type(right) is type(call.result) and type(right) in self._COMPARED
-            if call.known and not is_compared:
-                results[len(following)] = _exact(right, call.result, of_model=True)
-            is_wrong = call.known and is_compared and right != call.result
-            following.append(-1 if is_wrong else self._states.number(after))
+            parameters, result, known, text = calls[index]
+            after, right = apply(number, parameters, text)
+            is_compared = type(right) is type(result) and type(right) in compared
+            if known and not is_compared:
+                results[len(following)] = _exact(right, result, of_model=True)
+            is_wrong = known and is_compared and right != result
+            following.append(-1 if is_wrong else number_of(after))
             if time.monotonic() > end:
                 break
         return {"next": following, "results": results, "bytes": self._states.bytes}
 
-    def _apply(self, number: int, call: _Call) -> Sequence[Any]:
+    def _apply(self, number: int, parameters: Sequence[Any], text: str) -> Sequence[Any]:
         """Returns the next state, and the right result."""
-        parameters = json.loads(call.text) if call.text else call.parameters
         try:
-            answer = self._workload.step(self._states.copy(number), *parameters[: self._arity])
-            if type(answer) is not tuple:
-                answer = self._workload._finish(answer)
+            answer = self._workload.step(self._states.copy(number), *(json.loads(text) if text else parameters))
+            if type(answer) is tuple and len(answer) == 2:
+                return answer
+            answer = self._workload._finish(answer)
             if not isinstance(answer, (tuple, list)) or len(answer) != 2:
                 raise TypeError(f"step has returned {answer!r:.80}; expected the next state and the result")
         except Exception as error:
             state = _spelled(self._states.all[number])
-            raise Refused(f"step({state:.200}, {call.f!r}, {call.argument!r:.200}): {_located(error)}") from error
+            raise Refused(f"step({state:.200}, {parameters[0]!r}, {parameters[1]!r:.200}): {_located(error)}") from error
         return answer
 
 
 def _arity(step: Callable[..., Any]) -> int:
-    """Returns how many of a _Call's parameters a model wants."""
+    """Returns how many of the parameters f, argument, result and known a model wants."""
     further = list(inspect.signature(step).parameters.values())[3:]
     if len(further) < 2:
         return 2 + len(further)
