@@ -1,7 +1,7 @@
 # Checks what etcd documents.
 name: etcd
 description: >-
-  etcd's registers, locks, caches, leases and watches, across each way in which their state travels.
+  etcd's registers, locks, caches, leases and watches, across elections, snapshots, restarts and power cuts.
 
 promises:
   - name: registers

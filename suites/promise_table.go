@@ -28,9 +28,9 @@ const (
 )
 
 const (
-	promisesLegend = "yes: a case has tested the promise across this way, and has passed. " +
-		"yes+: the node that had received the state was also read after it had won an election. -: not tested."
-	failedLegend  = " FAIL: a run has broken the promise, and its story or its case has this way."
+	promisesLegend = "yes: the promise held across this event. " +
+		"yes+: it also held when the node that had received the data became the leader. -: not tested."
+	failedLegend  = " FAIL: a run broke the promise, and this event occurred in that run's story or case."
 	knownLegend   = " KNOWN BUG: a bug that the suite allows has broken the promise."
 	partialLegend = " PARTIAL: the suite ended before all cases of the promise had run."
 )

@@ -1,8 +1,8 @@
 # Checks the bundled Raft store. It needs no Docker.
 name: raft
 description: >-
-  The bundled Raft store's registers, locks, caches, sessions and watches, across each way in which their state
-  travels, on real processes and in the simulator.
+  The bundled Raft store's registers, locks, caches, sessions and watches, across elections, snapshots, restarts and power cuts,
+  on real processes and in the simulator.
 
 promises:
   - name: registers

@@ -87,11 +87,11 @@ func (p *reader) duties(n *yaml.Node) (all []duty, err error) {
 	if names == nil {
 		return nil, p.Errorf(n, "the field \"tests\" names promises, but the suite has no field \"promises\"")
 	}
-	err = p.Fields(n, "promises with their ways", names, func(name string, v *yaml.Node) error {
+	err = p.Fields(n, "promises with their events", names, func(name string, v *yaml.Node) error {
 		ways, err := p.words(v)
 		for _, w := range ways {
 			if !slices.Contains(way.All(), w) {
-				return p.Errorf(v, "%v", options.Unknown("way", w, way.All()))
+				return p.Errorf(v, "%v", options.Unknown("event", w, way.All()))
 			}
 		}
 		i := slices.Index(names, name)

@@ -1,8 +1,8 @@
 # Checks what Redis documents.
 name: redis
 description: >-
-  Redis's registers, locks, caches and invalidations, alone, with Sentinel and as a Cluster, across each way in which
-  their state travels.
+  Redis's registers, locks, caches and invalidations, alone, with Sentinel and as a Cluster, across fail-overs, resyncs,
+  restarts and power cuts.
 
 promises:
   - name: registers

@@ -1,7 +1,7 @@
 # Checks what ZooKeeper documents.
 name: zookeeper
 description: >-
-  ZooKeeper's registers, locks, caches, sessions and watches, across each way in which their state travels.
+  ZooKeeper's registers, locks, caches, sessions and watches, across elections, snapshots, restarts and power cuts.
 
 promises:
   - name: registers

@@ -50,15 +50,16 @@ func newSuiteCmd(env *Env) *cobra.Command {
 the expected ones. 'faultline init --ci' writes a suite for your own lock or store.
 
 The bundled suites zookeeper, redis, etcd and raft test what the system promises about
-registers, locks, caches, sessions, watches and durability. They end with a table of the ways
-across which each promise was tested, such as an election, a snapshot or a power cut. A known
+registers, locks, caches, sessions, watches and durability. They end with a table that shows
+across which events each promise was tested, such as an election or a power cut. A known
 bug fails them if a newer release fixes it. Otherwise they name it with its workaround, and pass.
 
 With --config or --compose, the suite tests your deployment of redis, valkey, zookeeper or etcd
 instead. Its table says what is lost if the leader fails, after a power cut, and in other
 situations. Experiments then find the line that prevents it. --known accepts risks.
 
---opt changes an option in each case that has it. A case keeps what defines it, such as its mode.
+--opt changes an option in each case that has it, unless the case is about that option.
+For example, a case about Sentinel ignores --opt mode=single.
 
 --shrink finds the cause of a failed case by experiments. It repeats the run on the release
 that your build replaces, without faults, with single workloads, fewer rounds and without each

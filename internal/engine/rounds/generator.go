@@ -51,7 +51,7 @@ const (
 )
 
 // leaderChance is how often the leader is among the nodes that leave. Every other choice is a fair coin, or uniform
-// among its values. docs/design/rounds.md has the counts of planted bugs for this and other values.
+// among its values. docs/design/rounds.md explains this value.
 const leaderChance = 0.75
 
 // A Generator draws rounds. It prefers what it has drawn least, and what has led to rare lines in the nodes' logs.
