@@ -4,10 +4,13 @@ compare: true
 parallel: 3 # the runs mostly wait for leases to end
 notes:
   - >-
-    Leases and ZooKeeper's sessions last 4 s in the first three columns, and 8 s in the next four, where a holder works for 4 s without looking at its lock.
+    A case passes if it has shown what the vendor's documentation predicts, which can be a lost update. Raft is the store that comes with faultline.
+    docs/reference/workloads.md describes each recipe, such as "guarded".
+  - >-
+    Leases and ZooKeeper's sessions last 4 s if someone is cut off or paused. If servers fail or clocks jump, they last 8 s, and a holder works for 4 s without looking at its lock.
     "Safe" depends on that: a holder that works for longer than its lease, or ignores that its session is lost, is like a paused one.
   - >-
-    Redis syncs its log once a second (appendfsync everysec). With always, a restart forgets no lock and no token, but a fail-over still can.
+    Redis syncs its log once a second (appendfsync everysec). With appendfsync always, a restart forgets no lock and no token, but a fail-over still can.
   - >-
     Each lock meets a situation at its worst moment. With Sentinel, the lost primary has not yet sent the lock to its replicas.
     With Redlock, the holder has reached only two of the three servers, and the fault hits one of these.

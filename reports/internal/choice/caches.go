@@ -223,8 +223,9 @@ func (t *Table) cacheNotes(candidates []Candidate, columns []column) []string {
 			"An expiry is on time within " + tradeoff.Duration(onTime) + " of real time.",
 	}
 	if slices.ContainsFunc(candidates, Candidate.isAside) {
-		notes = append(notes, "A strategy of cache-aside adds to what goes wrong in its cache, so read the row of that store too. "+
-			"Its hit rate needs --opt mark-misses=true.")
+		notes = append(notes, "A strategy of cache-aside adds to what goes wrong in its cache, so read the row of the cache's system too. "+
+			"With a lease, the cache refuses a fill that began before the last delete. "+
+			`"–" means that a situation was not tried. A run of cache-aside measures its hit rate only with --opt mark-misses=true.`)
 	}
 	for i, c := range columns {
 		if t.graded(i, untested) != nil {
