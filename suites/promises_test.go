@@ -139,7 +139,7 @@ func TestEachOutputShowsThePromisesAsText(t *testing.T) {
 
 func TestWrongPromisesAreRefusedWithTheirLine(t *testing.T) {
 	for _, c := range []struct{ right, wrong, want string }{
-		{"snapshot,", "snapshots,", `s.yaml:9:20: unknown way "snapshots"`},
+		{"snapshot,", "snapshots,", `s.yaml:9:20: unknown event "snapshots"`},
 		{"tests: {locks", "tests: {lock", "s.yaml:9:"},
 		{"workload: lock,set", "workload: set", `s.yaml:7:5: this run cannot test the promise "locks"`},
 		{"name: caches", "name: locks", `s.yaml:5:5: the name "locks" is already used`},
