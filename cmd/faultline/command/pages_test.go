@@ -50,6 +50,7 @@ func optionsPage(env *Env) string {
 		{"Faults", "faults", env.faultEntries()},
 	} {
 		fmt.Fprintf(&b, "\n## %s\n\n`faultline list %s` prints the same.\n", part.title, part.list)
+		firstOwner := map[string]string{}
 		for _, e := range part.entries {
 			fmt.Fprintf(&b, "\n### %s\n\n%s\n", e.Name, tableCell(e.Doc))
 			if len(e.Args) > 0 {
@@ -58,15 +59,34 @@ func optionsPage(env *Env) string {
 			for _, a := range e.Args {
 				fmt.Fprintf(&b, "| `%s:%s` | %s |\n", e.Name, a.Name, tableCell(a.Doc))
 			}
-			if len(e.Options) > 0 {
-				b.WriteString("\n| option | values | default | meaning |\n|---|---|---|---|\n")
-			}
-			for _, o := range e.Options {
-				fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", o.Name, tableCell(valuesOf(o)), tableCell(o.Default), tableCell(meaningOf(o)))
-			}
+			writeOptions(&b, e, firstOwner)
 		}
 	}
 	return b.String()
+}
+
+// writeOptions writes the table of an entry's options. A row that an earlier entry has too becomes a link to that entry.
+func writeOptions(b *strings.Builder, e entry, firstOwner map[string]string) {
+	var rows, owners []string
+	shared := map[string][]string{}
+	for _, o := range e.Options {
+		row := fmt.Sprintf("| `%s` | %s | %s | %s |\n", o.Name, tableCell(valuesOf(o)), tableCell(o.Default), tableCell(meaningOf(o)))
+		owner, isRepeated := firstOwner[row]
+		if !isRepeated {
+			firstOwner[row], rows = e.Name, append(rows, row)
+			continue
+		}
+		if shared[owner] == nil {
+			owners = append(owners, owner)
+		}
+		shared[owner] = append(shared[owner], "`"+o.Name+"`")
+	}
+	if rows != nil {
+		b.WriteString("\n| option | values | default | meaning |\n|---|---|---|---|\n" + strings.Join(rows, ""))
+	}
+	for _, owner := range owners {
+		fmt.Fprintf(b, "\nAs in [%s](#%s): %s.\n", owner, strings.ReplaceAll(owner, "+", ""), strings.Join(shared[owner], ", "))
+	}
 }
 
 func valuesOf(o options.Option) string {
@@ -101,12 +121,21 @@ func anomaliesPage() string {
 		links = append(links, fmt.Sprintf("[%s](#%s)", e.Name, strings.ToLower(e.Name)))
 	}
 	b.WriteString(strings.Join(links, " ·\n") + "\n")
+	firstOwner := map[string]string{}
+	// once returns a paragraph for the first anomaly that has it, and a link to that anomaly for the others.
+	once := func(name, paragraph string) string {
+		if owner, isRepeated := firstOwner[paragraph]; isRepeated {
+			return fmt.Sprintf("See [%s](#%s).", owner, strings.ToLower(owner))
+		}
+		firstOwner[paragraph] = name
+		return paragraph
+	}
 	for _, e := range anomalyEntries() {
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n", e.Name, e.Doc)
 		for i, step := range e.Guide.Example {
 			fmt.Fprintf(&b, "%d. %s\n", i+1, step)
 		}
-		fmt.Fprintf(&b, "\n%s\n\n**Usual causes.** %s\n\n**Next step.** %s\n", e.Guide.Why, e.Guide.Causes, e.Guide.Next)
+		fmt.Fprintf(&b, "\n%s\n\n**Usual causes.** %s\n\n**Next step.** %s\n", e.Guide.Why, once(e.Name, e.Guide.Causes), once(e.Name, e.Guide.Next))
 	}
 	return b.String()
 }
