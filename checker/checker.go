@@ -3,7 +3,10 @@
 // the history and opens no files or connections.
 //
 // Package linear checks whether histories of registers, locks, queues and other objects are
-// linearizable. Package consistency checks whether they satisfy weaker models.
+// linearizable. Package consistency checks whether they satisfy weaker models, and package txn checks isolation levels.
+//
+// The checkers of an object are in its own package, such as queues. Its sequential model is in package model, because
+// several checkers share the models. Package auto chooses the model for histories of other tools.
 package checker
 
 import (

@@ -1,6 +1,10 @@
 // Package clients defines a system under test: how its nodes are started in each environment,
 // and how a client opens a session with a node. Each subfolder contains one system; clients/all
 // lists them.
+//
+// A system's package keeps each kind of fact in a file of the same name: promise.go, settings.go, admin.go for its
+// maintenance, paths.go for the log lines of rare events, bugs.go or guide.go for known bugs, sources.go for the pages
+// that reports cite, image.go, deploy.go for an operator's files, and protocol.go for other servers with its protocol.
 package clients
 
 import (

@@ -4,6 +4,9 @@
 // A node is a pod: several containers that share one network namespace. One of them runs the agent,
 // which injects network faults. The agent also forwards requests to the helper processes that change
 // clocks, break disks and supervise the system.
+//
+// Processes are controlled through Container. In Docker the engine kills, pauses and starts them, and in Kubernetes
+// package supervisor does. The integration tests of this package run in both.
 package pods
 
 import (

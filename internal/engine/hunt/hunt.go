@@ -1,5 +1,8 @@
 // Package hunt searches a system or a client program for bugs. It decides which searches take
 // turns, and presents their results. Package search has all that the searches share.
+//
+// Each search is a search.Source, and package policy chooses which one goes next. Only package schedules takes no
+// turns, since it is the only search of its hunt.
 package hunt
 
 import (

@@ -1,6 +1,17 @@
 // Package search is the core that the searches of a hunt share: the workers, the time budget, the journal, and
 // the folders and replays of findings. A search only offers cases and reports what they show; see Space. Package
 // findings decides what that amounts to.
+//
+// The core records each case as pending, passed, undecided, documented or violated. A search records the cases that it
+// must try as pending before it begins. Otherwise a search that ends early could be valid. If a clock or a busy machine
+// can fake an anomaly, the search passes a replay of its case to Repeat. Package reduce makes a case smaller.
+//
+// To add a search, follow package crash:
+//
+//  1. Implement Source in a new folder, and report each case with RecordResult.
+//  2. Give it an entry for the journal, and a function that returns its Section of the summary.
+//  3. Name the source in hunt/sources.go, the entry in hunt/state.go, and the section in hunt/reach.go. If the search
+//     cannot work, Core.Omit records why.
 package search
 
 import (
