@@ -145,8 +145,12 @@ func TestRanksInInfo(t *testing.T) {
 
 func TestPrioritiesNeedSentinelsThatArePatient(t *testing.T) {
 	for _, c := range [][4]string{
-		{"100 0", sentinel, "1s", ""}, {"", single, "1s", ""}, {"100,0", sentinel, "1s", "a number for each node"},
-		{"-1", sentinel, "1s", "a number for each node"}, {"0", replicated, "1s", "mode=sentinel"}, {"0", sentinel, "500ms", "down-after"},
+		{"100 0", sentinel, "1s", ""},
+		{"", single, "1s", ""},
+		{"100,0", sentinel, "1s", "a number for each node"},
+		{"-1", sentinel, "1s", "a number for each node"},
+		{"0", replicated, "1s", "mode=sentinel"},
+		{"0", sentinel, "500ms", "down-after"},
 	} {
 		err := checkPriorities(map[string]string{"priorities": c[0], "mode": c[1], "down-after": c[2]})
 		if (err == nil) != (c[3] == "") || !strings.Contains(fmt.Sprint(err), c[3]) {

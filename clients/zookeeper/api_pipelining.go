@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/go-zookeeper/zk"
@@ -124,7 +125,7 @@ func (d *describer) reply(op, code int32) string {
 	case opGetChildren:
 		return d.list() + " " + d.metadata()
 	case opGetAllChildrenNumber:
-		return fmt.Sprint(d.int32())
+		return strconv.Itoa(int(d.int32()))
 	case opMulti, opMultiRead:
 		return d.parts()
 	case opError:
