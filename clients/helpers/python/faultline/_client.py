@@ -741,8 +741,8 @@ _CONTAINERS = frozenset({list, dict})
 _Call = tuple[Sequence[Any], Any, bool, str]
 """An operation as a model gets it: the parameters of a step, the result, whether that is known, and a text.
 
-If the parameters can change, the text has them as JSON, and each step needs its own copy. An object of a class would take
-longer to create than most steps.
+If the parameters can change, the text has them as JSON, and each step needs its own copy. An object of a class would
+take longer to create than most steps.
 """
 
 
@@ -840,7 +840,8 @@ class _Judge:
                 raise TypeError(f"step has returned {answer!r:.80}; expected the next state and the result")
         except Exception as error:
             state = _spelled(self._states.all[number])
-            raise Refused(f"step({state:.200}, {parameters[0]!r}, {parameters[1]!r:.200}): {_located(error)}") from error
+            f, argument = parameters[:2]
+            raise Refused(f"step({state:.200}, {f!r}, {argument!r:.200}): {_located(error)}") from error
         return answer
 
 
