@@ -44,6 +44,9 @@ const (
 	visitBytes, edgeBytes, positionBytes = 48, 48, 160
 	// openBytes is what a position needs for each call that may come next.
 	openBytes = 16
+	// listedPositions is how many positions with the same begun calls are found without the map. A search with a few
+	// clients rarely has more, and its lookups in the map would miss the processor's cache.
+	listedPositions = 4
 )
 
 // A position is a set of calls that have taken effect. These are the first `begun` calls, except the open ones.
@@ -111,11 +114,13 @@ func (b *block[T]) take(n int) []T {
 type scouting struct {
 	Scout
 
-	byStart   []int32              // all calls
-	positions map[uint64]*position // by their hash
-	scratch   []int32              // holds the open calls of a position that may already exist
-	stack     []edge
-	bytes     int64 // that are left
+	byStart []int32 // all calls
+	// listed has the first positions for each number of begun calls, and byHash has the others.
+	listed  [][listedPositions]*position
+	byHash  map[uint64]*position
+	scratch []int32 // holds the open calls of a position that may already exist
+	stack   []edge
+	bytes   int64 // that are left
 	// A search needs a visit and a position for each call, so it allocates them in blocks.
 	visits       block[visit]
 	newPositions block[position]
@@ -128,9 +133,11 @@ type scouting struct {
 // Find returns a verdict, and with a valid one a legal order of the calls that take effect. The verdict is unknown if ctx
 // ends first, or if the search needs more than about the given bytes.
 func (s Scout) Find(ctx context.Context, bytes int64) (checker.Verdict, []int) {
-	x := &scouting{Scout: s, positions: make(map[uint64]*position, len(s.Spans)), bytes: bytes}
+	x := &scouting{Scout: s, byHash: map[uint64]*position{}, bytes: bytes}
+	x.listed = make([][listedPositions]*position, len(s.Spans)+1)
+	x.byStart = make([]int32, len(s.Spans))
 	for i := range s.Spans {
-		x.byStart = append(x.byStart, int32(i)) //nolint:gosec // a history has fewer than 2^31 operations
+		x.byStart[i] = int32(i) //nolint:gosec // a history has fewer than 2^31 operations
 	}
 	slices.SortStableFunc(x.byStart, func(a, b int32) int { return cmp.Compare(s.Spans[a].From, s.Spans[b].From) })
 	first := &visit{at: x.position(0, nil), state: s.Init}
@@ -214,21 +221,35 @@ func (x *scouting) position(begun int, open []int32) *position {
 	// The call that returns first is the most urgent, and an optional one has probably had no effect.
 	slices.SortFunc(open, func(a, b int32) int { return cmp.Or(cmp.Compare(x.Spans[a].To, x.Spans[b].To), cmp.Compare(a, b)) })
 	x.scratch = open
+	isFinal := firstReturn == history.Forever
+	for i, p := range x.listed[begun] {
+		if p == nil {
+			x.listed[begun][i] = x.newPosition(begun, open, isFinal)
+			return x.listed[begun][i]
+		}
+		if slices.Equal(p.open, open) {
+			return p
+		}
+	}
 	hash := uint64(begun)
 	for _, call := range open {
 		hash = hash*oddMultiplier + uint64(call)
 	}
-	latest := x.positions[hash]
+	latest := x.byHash[hash]
 	for p := latest; p != nil; p = p.sameHash {
 		if p.begun == begun && slices.Equal(p.open, open) {
 			return p
 		}
 	}
+	p := x.newPosition(begun, open, isFinal)
+	p.sameHash, x.byHash[hash] = latest, p
+	return p
+}
+
+func (x *scouting) newPosition(begun int, open []int32, isFinal bool) *position {
 	p := &x.newPositions.take(1)[0]
-	*p = position{begun: begun, open: x.calls.take(len(open)), after: x.links.take(len(open)), sameHash: latest}
+	*p = position{begun: begun, open: x.calls.take(len(open)), after: x.links.take(len(open)), isFinal: isFinal}
 	copy(p.open, open)
-	p.isFinal = firstReturn == history.Forever
-	x.positions[hash] = p
 	x.bytes -= positionBytes + openBytes*int64(len(open))
 	return p
 }
@@ -244,7 +265,7 @@ func (v *visit) order() (calls []int) {
 // Accepts reports whether Porcupine finds an order legal. The order may leave out optional calls. Porcupine needs memory
 // that is quadratic in the number of its calls, so it gets the order in pieces.
 func (s Search) Accepts(order []int) bool {
-	const piece = 1000
+	const piece = 128 // Porcupine copies a bit for each call at each step, and starts a goroutine for each piece
 	certain := len(slices.DeleteFunc(slices.Clone(s.Spans), Span.Optional))
 	seen := make([]bool, len(s.Spans))
 	var latestStart Span
@@ -258,8 +279,9 @@ func (s Search) Accepts(order []int) bool {
 		}
 	}
 	state := s.Init
+	ops := make([]porcupine.Operation, piece)
 	for calls := range slices.Chunk(order, piece) {
-		ops := make([]porcupine.Operation, len(calls))
+		ops = ops[:len(calls)]
 		for i, call := range calls {
 			ops[i] = porcupine.Operation{Input: i, Call: int64(s.Spans[call].From), Return: int64(s.Spans[call].To)}
 		}

@@ -9,6 +9,10 @@ const listedSteps = 12
 // ownSteps is how many steps stand with their operation. One with a unique argument is rarely tried in more states.
 const ownSteps = 3
 
+// pageSteps is how many steps the memo allocates at once. To grow one long slice, it would copy all steps while every
+// search and the program wait.
+const pageSteps = 4096
+
 // A memo has the steps that the program has answered.
 //
 // One map of a million steps would miss the processor's cache at each access. But a search mostly tries the newest states,
@@ -16,8 +20,9 @@ const ownSteps = 3
 // If arguments are unique and states repeat, these lists are always full. So the first steps of each operation stand
 // with that operation instead.
 type memo struct {
-	// all has the steps in the order of their answers.
-	all []remembered
+	// pages have all `count` steps, in the order of their answers.
+	pages []*[pageSteps]remembered
+	count int
 	// firsts has the first steps of each operation, by its number.
 	firsts []firstSteps
 	// lists has the list of each state, by its number.
@@ -29,7 +34,7 @@ type remembered struct {
 	question
 
 	answer step
-	// previous is the position in `all` of the next entry of the state's list.
+	// previous is the position of the next entry of the state's list.
 	previous int32
 }
 
@@ -42,6 +47,9 @@ type firstSteps struct {
 type list struct{ last, length int32 }
 
 func newMemo() memo { return memo{others: map[question]step{}} }
+
+// at returns the step that was answered at a position.
+func (m *memo) at(position int) *remembered { return &m.pages[position/pageSteps][position%pageSteps] }
 
 // get returns the answer to a question, or illegal if the program has not answered it.
 func (m *memo) get(q question) (_ step, known bool) {
@@ -57,10 +65,12 @@ func (m *memo) get(q question) (_ step, known bool) {
 	}
 	if int(q.state) < len(m.lists) {
 		l := m.lists[q.state]
-		for at := l.last; l.length > 0; at, l.length = m.all[at].previous, l.length-1 {
-			if m.all[at].op == q.op {
-				return m.all[at].answer, true
+		for range l.length {
+			entry := m.at(int(l.last))
+			if entry.op == q.op {
+				return entry.answer, true
 			}
+			l.last = entry.previous
 		}
 	}
 	if answer, known := m.others[q]; known {
@@ -70,11 +80,12 @@ func (m *memo) get(q question) (_ step, known bool) {
 }
 
 func (m *memo) add(q question, answer step) {
-	position := len(m.all)
-	if position == cap(m.all) { // append alone would grow a long slice by only a quarter
-		m.all = slices.Grow(m.all, position)
+	position := m.count
+	if position%pageSteps == 0 {
+		m.pages = append(m.pages, new([pageSteps]remembered))
 	}
-	m.all = append(m.all, remembered{question: q, answer: answer})
+	m.count++
+	*m.at(position) = remembered{question: q, answer: answer}
 	if missing := int(q.op) + 1 - len(m.firsts); missing > 0 {
 		m.firsts = append(m.firsts, make([]firstSteps, missing)...)
 	}
@@ -92,7 +103,7 @@ func (m *memo) add(q question, answer step) {
 		return
 	}
 	l := &m.lists[q.state]
-	m.all[position].previous = l.last
+	m.at(position).previous = l.last
 	l.last = int32(position) //nolint:gosec // the memory ends long before
 	l.length++
 }

@@ -11,7 +11,7 @@ func TestAMemoAgreesWithAMap(t *testing.T) {
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		m, plain := newMemo(), map[question]step{}
-		for range 3000 {
+		for range 3 * pageSteps {
 			states := []int32{3, 200, math.MaxInt32}[rng.IntN(3)] // crowded states, sparse ones, and numbers with gaps
 			q := question{state: rng.Int32N(states), op: rng.Int32N(3 * listedSteps)}
 			want, wanted := plain[q]
@@ -24,8 +24,11 @@ func TestAMemoAgreesWithAMap(t *testing.T) {
 				m.add(q, plain[q])
 			}
 		}
-		if len(m.lists) > len(m.all) {
-			t.Fatalf("seed %d: %d steps need %d lists", seed, len(m.all), len(m.lists))
+		if m.count <= pageSteps {
+			t.Fatalf("seed %d: %d steps fit one page", seed, m.count)
+		}
+		if len(m.lists) > m.count {
+			t.Fatalf("seed %d: %d steps need %d lists", seed, m.count, len(m.lists))
 		}
 	}
 }

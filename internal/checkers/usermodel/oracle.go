@@ -220,7 +220,7 @@ func (o *oracle) remember(questions []question, answers []step) error {
 			o.writers[f] = true
 		}
 	}
-	if o.program.bytes+stepBytes*int64(len(o.steps.all)) > o.bytes/2 {
+	if o.program.bytes+stepBytes*int64(o.steps.count) > o.bytes/2 {
 		return errMemory
 	}
 	return nil
@@ -288,10 +288,10 @@ func (o *oracle) askResult(q question) string {
 // verify asks for some steps again, in another order. They begin with `needed`.
 func (o *oracle) verify(needed []question) error {
 	questions := slices.Clone(needed)
-	answered := o.steps.all
-	count := min(len(answered), repeatedSteps)
+	answered := o.steps.count
+	count := min(answered, repeatedSteps)
 	for i := range count {
-		questions = append(questions, answered[(count-1-i)*len(answered)/count].question)
+		questions = append(questions, o.steps.at((count-1-i)*answered/count).question)
 	}
 	for began, spare := time.Now(), count; len(questions) > 0; {
 		if len(questions) < spare && time.Since(began) > repeatTime {

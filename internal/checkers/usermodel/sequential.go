@@ -153,7 +153,7 @@ func (o *oracle) checkReads(ctx context.Context, keys []*key) error {
 
 // report adds the verdicts to the findings. The witnesses belong to the first invalid keys.
 func (o *oracle) report(ctx context.Context, keys []*key, witnesses []witness, found *checker.Findings) Detail {
-	d := Detail{Keys: len(keys), Steps: len(o.steps.all)}
+	d := Detail{Keys: len(keys), Steps: o.steps.count}
 	alone := aloneUntil(o.h)
 	for _, k := range keys {
 		switch {

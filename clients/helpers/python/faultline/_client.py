@@ -820,11 +820,13 @@ class _Judge:
         for number, index in zip(batch["steps"][::2], batch["steps"][1::2]):
             parameters, result, known, text = calls[index]
             after, right = apply(number, parameters, text)
-            is_compared = type(right) is type(result) and type(right) in compared
-            if known and not is_compared:
+            if not known:
+                following.append(number_of(after))
+            elif type(right) is type(result) and type(right) in compared:
+                following.append(number_of(after) if right == result else -1)
+            else:
                 results[len(following)] = _exact(right, result, of_model=True)
-            is_wrong = known and is_compared and right != result
-            following.append(-1 if is_wrong else number_of(after))
+                following.append(number_of(after))
             if time.monotonic() > end:
                 break
         return {"next": following, "results": results, "bytes": self._states.bytes}
