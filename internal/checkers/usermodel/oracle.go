@@ -31,9 +31,11 @@ var errMemory = errors.New("the memory limit was reached")
 // A request has the questions of one search that the program has yet to answer.
 type request struct {
 	questions []question
-	// answers is set before done is closed. After an error, it is shorter than questions.
+	// answers is set before the request is sent to done. After an error, it is shorter than questions.
 	answers []step
-	done    chan struct{}
+	done    chan *request
+	// resume continues the search if that is a coroutine, and reports whether it waits again.
+	resume func() (struct{}, bool)
 }
 
 // An oracle performs the steps of the program's model, and remembers each. Many searches use it at once, so that one
@@ -115,10 +117,8 @@ func (o *oracle) step(s model.State, c call) (next model.State, legal bool) {
 
 // await fills in the answers that recall has left open. Further questions may follow those that recall has returned.
 func (o *oracle) await(missing []question, answers []step) {
-	r := &request{questions: missing, done: make(chan struct{})}
-	o.mu.Lock()
-	o.pending = append(o.pending, r)
-	o.mu.Unlock()
+	r := &request{questions: missing, done: make(chan *request, 1)}
+	o.submit(r)
 	for {
 		select {
 		case <-r.done:
@@ -128,6 +128,21 @@ func (o *oracle) await(missing []question, answers []step) {
 			o.serve()
 			<-o.turn
 		}
+	}
+}
+
+func (o *oracle) submit(r *request) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.pending = append(o.pending, r)
+}
+
+// serveAll lets the program answer until no request is pending.
+func (o *oracle) serveAll() {
+	for served := 1; served > 0; {
+		o.turn <- struct{}{}
+		served = o.serve()
+		<-o.turn
 	}
 }
 
@@ -168,9 +183,10 @@ func (o *oracle) countSearch(change int) {
 	o.searches += change
 }
 
-// serve lets the program answer some pending requests. The short ones come first, since their searches are advancing.
+// serve lets the program answer some pending requests, and returns how many.
+// The short ones come first, since their searches are advancing.
 // A line serves at most half of the searches, so that these can go on while the program works for the others.
-func (o *oracle) serve() {
+func (o *oracle) serve() int {
 	var questions []question
 	o.mu.Lock()
 	slices.SortStableFunc(o.pending, func(a, b *request) int { return cmp.Compare(len(a.questions), len(b.questions)) })
@@ -196,8 +212,9 @@ func (o *oracle) serve() {
 	for _, r := range served {
 		own := min(len(all), len(r.questions))
 		r.answers, all = all[:own], all[own:]
-		close(r.done)
+		r.done <- r
 	}
+	return count
 }
 
 // ask returns the answers to the first few of some questions. The caller must have the turn.

@@ -1,6 +1,7 @@
 package usermodel
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -43,23 +44,28 @@ func (p part) spans() []orders.Span {
 type limits struct {
 	bytes  int64
 	goesOn func(steps int) bool
+	// waiter is the oracle if it is nil.
+	waiter waiter
 }
 
 // scout returns the search for a part. adjust may change each move after the model has answered it.
 func (o *oracle) scout(p part, l limits, adjust func(*orders.Move)) orders.Scout {
 	var questions []question
 	var answers []step
-	steps := 0
+	steps, stepsAtWait := 0, 0
+	w := cmp.Or[waiter](l.waiter, o)
 	return orders.Scout{Init: p.init, Spans: p.spans(), Steps: func(moves []orders.Move) bool {
 		questions, answers = questions[:0], answers[:0]
 		for _, m := range moves {
 			questions, answers = append(questions, questionOf(m.State, p.calls[m.Call])), append(answers, illegal)
 		}
-		if missing := o.recall(questions, answers); len(missing) > 0 {
-			if len(moves) == 1 {
-				missing = o.withAlternatives(missing, p, moves[0])
-			}
-			o.await(missing, answers)
+		missing := o.recall(questions, answers)
+		if len(missing) == 1 && len(moves) == 1 {
+			missing = o.withAlternatives(missing, p, moves[0])
+		}
+		if len(missing) > 0 || steps-stepsAtWait > turnSteps {
+			w.await(missing, answers)
+			stepsAtWait = steps
 		}
 		for i := range moves {
 			moves[i].Next, moves[i].Legal = answers[i].result()
@@ -69,6 +75,10 @@ func (o *oracle) scout(p part, l limits, adjust func(*orders.Move)) orders.Scout
 		return l.goesOn == nil || l.goesOn(steps)
 	}}
 }
+
+// turnSteps is how many known steps a search takes before it lets the others go on, which is about a millisecond. Otherwise
+// one hard key could use up the time in which another would have been found illegal.
+const turnSteps = 10_000
 
 // alternatives is how many further calls a search asks for when it must wait anyway. A wait costs as much as dozens of
 // steps, and with a few clients, one of these calls is nearly always the right one.

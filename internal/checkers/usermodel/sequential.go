@@ -95,37 +95,25 @@ func (o *oracle) keys() []*key {
 // checkAll decides the keys. One that needs more than its share of the memory is tried again alone.
 func (o *oracle) checkAll(ctx context.Context, keys []*key) {
 	var anyIllegal atomic.Bool
-	decide := func(k *key, bytes int64) {
+	decide := func(k *key, bytes int64, w waiter) {
 		o.countSearch(1)
 		defer o.countSearch(-1)
 		goesOn := func(steps int) bool {
 			k.abandoned = steps > patientSteps+stepsPerCall*len(k.calls) && anyIllegal.Load()
 			return !k.abandoned
 		}
-		verdict, order := o.find(ctx, k.part, limits{bytes, goesOn})
-		k.verdict = o.confirm(ctx, k.part, verdict, order, bytes)
+		verdict, order := o.find(ctx, k.part, limits{bytes, goesOn, w})
+		w.aside(func() { k.verdict = o.confirm(ctx, k.part, verdict, order, bytes) })
 		if k.verdict == checker.Invalid {
 			anyIllegal.Store(true)
 		}
 	}
-	atOnce := min(len(keys), keysAtOnce)
-	queue := make(chan *key)
-	var searches sync.WaitGroup
-	for range atOnce {
-		searches.Go(func() {
-			for k := range queue {
-				decide(k, o.bytes/2/int64(atOnce))
-			}
-		})
+	if atOnce := min(len(keys), keysAtOnce); atOnce > 1 {
+		o.interleave(keys, atOnce, func(k *key, w waiter) { decide(k, o.bytes/2/int64(atOnce), w) })
 	}
 	for _, k := range keys {
-		queue <- k
-	}
-	close(queue)
-	searches.Wait()
-	for _, k := range keys {
-		if k.verdict == checker.Unknown && !k.abandoned && atOnce > 1 {
-			decide(k, o.bytes/2)
+		if k.verdict == checker.Unknown && !k.abandoned {
+			decide(k, o.bytes/2, o)
 		}
 	}
 }

@@ -90,7 +90,7 @@ func (o *oracle) wasRight(w witness) bool {
 }
 
 func (o *oracle) witnessLimits() limits {
-	return limits{min(witnessBytes, o.bytes/2), func(steps int) bool { return steps < witnessSteps }}
+	return limits{bytes: min(witnessBytes, o.bytes/2), goesOn: func(steps int) bool { return steps < witnessSteps }}
 }
 
 func (o *oracle) isIllegal(ctx context.Context, p part) bool {
