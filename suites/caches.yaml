@@ -38,12 +38,13 @@ x-situations:
   - &busy
     <<: *entries
     opts.ops-per-key: 24
-  # The leader dies before the others have its last writes.
+  # The leader dies before the others have its last writes. The cut outlasts its death, since the kernel would still
+  # deliver what it has sent. It stays down until two sentinels that have each voted for themselves have tried again.
   - &lost
     <<: *busy
     plan: >-
-      {time: 12s, steps: [{id: cut, fault: partition:leader, at: 3s, for: 3s, until: {started: death}},
-      {id: death, fault: kill:leader, when: {started: cut, delay: 400ms}, for: 5s}]}
+      {time: 17s, steps: [{id: cut, fault: partition:leader, at: 3s, for: 3s},
+      {fault: kill:leader, when: {started: cut, delay: 400ms}, for: 10s}]}
   # Redis may have synced just before a power cut, so there are two.
   - &restart
     <<: *busy

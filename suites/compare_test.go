@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/rundir"
@@ -150,5 +152,44 @@ func TestASuiteCanAskForParallelRunsAndNotes(t *testing.T) {
 	_, err = Read(strings.NewReader(runs+"parallel: 0\n"), "s.yaml")
 	if err == nil || !strings.Contains(err.Error(), "s.yaml:3:11: parallel is") {
 		t.Errorf("got %v", err)
+	}
+}
+
+// Two sentinels that have each voted for themselves try again after twice their failover-timeout of 3 s. If the primary
+// were back by then, the tables would say that Sentinel is safe, and does not work without that server.
+func TestALostPrimaryStaysDownForASecondElection(t *testing.T) {
+	t.Parallel()
+	const secondElection = 9 * time.Second // after the death, with the time to notice it and to promote a replica
+	checked := 0
+	for _, name := range []string{"locks", "caches"} {
+		s, err := Open(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range s.Cases {
+			if !strings.Contains(c.Name, "Sentinel") || !strings.HasSuffix(c.Name, "one server lost") {
+				continue
+			}
+			var plan struct {
+				Steps []struct {
+					For   time.Duration
+					Until any
+				}
+			}
+			if err := yaml.Unmarshal([]byte(c.Test.Plan), &plan); err != nil {
+				t.Fatal(err)
+			}
+			cut, death := plan.Steps[0], plan.Steps[1]
+			if death.For < secondElection {
+				t.Errorf("%s: in %q, the primary returns after %v", name, c.Name, death.For)
+			}
+			if cut.Until != nil {
+				t.Errorf("%s: in %q, the cut ends early, so the dead primary's last writes can still arrive", name, c.Name)
+			}
+			checked++
+		}
+	}
+	if checked != 3 {
+		t.Errorf("%d cases lose Sentinel's primary; want 3", checked)
 	}
 }

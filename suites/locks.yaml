@@ -75,11 +75,14 @@ x-situations:
     <<: *working
     plan: '{scenario: free, steps: [{fault: clock:jump, targets: [n1], when: {holder: true}, for: 3s, opts: {by: 10s, way: ahead}}]}'
   # Redis answers before it replicates. Cutting off the primary just before a grant makes that short window certain.
+  # Now and then, the two other sentinels each vote for themselves, and try again only after the holder's work. So this
+  # case runs twice, and the primary stays down for longer than a second election takes.
   - &sentinel-lost
     <<: *working
+    repeat: 2
     plan: >-
       {scenario: free, steps: [{fault: partition:leader, when: {request: "*", op: acquire}, for: 1s},
-      {fault: kill, targets: [n1], when: {holder: true}, for: 5s}]}
+      {fault: kill, targets: [n1], when: {holder: true}, for: 10s}]}
   # Under a load, the two primaries would give the same token to two working holders only by chance.
   - &sentinel-leader
     <<: *working
