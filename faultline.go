@@ -8,6 +8,7 @@ package faultline
 
 import (
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/explain/shrink"
 	"github.com/faultline-dev/faultline/internal/run/runner"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -52,6 +53,7 @@ import (
 //	String() string                // a description in one line
 //	Clone() Test                   // a copy that shares nothing, with Options that are not nil
 //	Fields() []Field               // all fields but Options, to read or set them by name
+//	WithSeed(seed uint64) Test     // a copy with this seed, which may be 0
 //	MarshalJSON() ([]byte, error)  // the fields that are set, with the names of suite files
 //	UnmarshalJSON([]byte) error
 type Test = spec.Test
@@ -77,4 +79,4 @@ const NoLimit = spec.NoLimit
 var ErrInput = badinput.Err
 
 // ParseSeed parses a decimal or hexadecimal seed.
-func ParseSeed(s string) (uint64, error) { return spec.ParseSeed(s) }
+func ParseSeed(s string) (uint64, error) { return seeds.Parse(s) }

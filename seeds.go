@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/internal/run/spec"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 )
 
 // SeedRange selects seeds for Lab.Sweep.
@@ -23,7 +23,7 @@ type SeedRange struct {
 // ParseSeedRange parses a range such as "1..1000", which includes both ends. "1.." has no upper end.
 func ParseSeedRange(s string) (SeedRange, error) {
 	first, last, ok := strings.Cut(s, "..")
-	r := SeedRange{Last: spec.SeedLimit - 1}
+	r := SeedRange{Last: seeds.Limit - 1}
 	var err error
 	if r.First, err = ParseSeed(first); err == nil && last != "" {
 		r.Last, err = ParseSeed(last)
@@ -35,7 +35,7 @@ func ParseSeedRange(s string) (SeedRange, error) {
 }
 
 // Endless reports whether the range has no upper end.
-func (r SeedRange) Endless() bool { return r.Last >= spec.SeedLimit-1 }
+func (r SeedRange) Endless() bool { return r.Last >= seeds.Limit-1 }
 
 // String returns the first and the last seed in the form that ParseSeedRange accepts.
 func (r SeedRange) String() string {

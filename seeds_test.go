@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/faultline-dev/faultline/internal/run/spec"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 )
 
 func TestSeedRanges(t *testing.T) {
@@ -13,7 +13,7 @@ func TestSeedRanges(t *testing.T) {
 	for text, want := range map[string]SeedRange{
 		"1..1000":    {First: 1, Last: 1000},
 		"0x10..17":   {First: 16, Last: 17},
-		"20261224..": {First: 20261224, Last: spec.SeedLimit - 1},
+		"20261224..": {First: 20261224, Last: seeds.Limit - 1},
 	} {
 		if r, err := ParseSeedRange(text); err != nil || r != want {
 			t.Errorf("%s: got %+v, %v", text, r, err)

@@ -10,9 +10,6 @@ package faultlinetest
 
 import (
 	"cmp"
-	"fmt"
-	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -22,7 +19,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/run/spec"
+	"github.com/faultline-dev/faultline/internal/base/gotest"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/workloads"
@@ -51,40 +48,19 @@ func Check(tb testing.TB, lab faultline.Lab, test faultline.Test) faultline.Run 
 	return run
 }
 
-// seedVariable is the environment variable with the seed for tests that set none.
-const seedVariable = "FAULTLINE_SEED"
-
 func perform(tb testing.TB, lab faultline.Lab, test faultline.Test) faultline.Run {
 	tb.Helper()
 	if test.Seed == 0 {
-		test.Seed = chooseSeed(tb)
+		test = test.WithSeed(gotest.Seed(tb))
 	}
-	lab.Folder = keptFolder(tb)
+	lab.Folder = gotest.Folder(tb)
 	// Only the test can repeat the run. In the reports, the run's flags become a comment.
-	lab.Program = cmp.Or(lab.Program, repeatCommand(tb, test.Seed)+" #")
+	lab.Program = cmp.Or(lab.Program, gotest.CommandWithSeed(tb, test.Seed)+" #")
 	run, err := lab.Run(tb.Context(), test)
 	if err != nil {
-		tb.Fatalf("%s\nRepeat: %s", withoutFlags(err.Error()), repeatCommand(tb, test.Seed))
+		tb.Fatalf("%s\nRepeat: %s", withoutFlags(err.Error()), gotest.CommandWithSeed(tb, test.Seed))
 	}
 	return run
-}
-
-func chooseSeed(tb testing.TB) uint64 {
-	tb.Helper()
-	text := os.Getenv(seedVariable)
-	if text == "" {
-		return rand.Uint64N(spec.SeedLimit)
-	}
-	seed, err := faultline.ParseSeed(text)
-	if err != nil {
-		tb.Fatalf("%s=%s: %v", seedVariable, text, err)
-	}
-	return seed
-}
-
-func repeatCommand(tb testing.TB, seed uint64) string {
-	tb.Helper()
-	return fmt.Sprintf("%s=%d %s", seedVariable, seed, goTestCommand(tb))
 }
 
 // report passes or fails the test.
@@ -96,7 +72,7 @@ func report(tb testing.TB, run faultline.Run) {
 	}
 	f := reports.FailureOf(sourceOf(run))
 	f.Sentence, f.Cause, f.Advice = withoutFlags(f.Sentence), withoutFlags(f.Cause), withoutFlags(f.Advice)
-	f.Repeat = repeatCommand(tb, run.Seed)
+	f.Repeat = gotest.CommandWithSeed(tb, run.Seed)
 	tb.Errorf("%s\nReport: %s", strings.Join(f.Lines(0), "\n"), filepath.Join(run.Folder, rundir.IndexFile))
 }
 
@@ -117,21 +93,4 @@ func historyOf(run faultline.Run) (*history.History, error) {
 		return nil, err
 	}
 	return folder.History()
-}
-
-// keptFolder returns a temporary folder that remains if the test fails.
-func keptFolder(tb testing.TB) string {
-	tb.Helper()
-	dir, err := os.MkdirTemp("", "faultline-*") //nolint:usetesting // the folder must remain after a failure
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(func() {
-		if tb.Failed() {
-			tb.Logf("the run's folder is %s", dir)
-			return
-		}
-		_ = os.RemoveAll(dir) // an error does not matter, since this is a temporary folder
-	})
-	return dir
 }

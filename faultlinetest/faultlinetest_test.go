@@ -115,9 +115,9 @@ func TestAFailureHasTheStoryAndTheCommand(t *testing.T) {
 		if run.AnomalyCounts()["stale-read"] == 0 || len(r.errors) != 1 || len(r.logs) != 0 {
 			t.Fatalf("got %v with %q and %q, want a stale read in one error", run.Verdict, r.errors, r.logs)
 		}
-		command := fmt.Sprintf("Repeat: FAULTLINE_SEED=%d go test -count=1 -run '^%s$' %s\n",
+		command := fmt.Sprintf("Repeat: FAULTLINE_SEED=%d go test -count=1 -run '^%s$' %s",
 			run.Seed, t.Name(), "github.com/faultline-dev/faultline/faultlinetest")
-		for _, want := range []string{"The run violates linearizability", " answers a read of ", command, "Report: "} {
+		for _, want := range []string{"The run violates linearizability", " answers a read of ", command, "\nReport: "} {
 			if !strings.Contains(r.errors[0], want) {
 				t.Errorf("the failure lacks %q:\n%s", want, r.errors[0])
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/porcupine/drawing"
 	"github.com/faultline-dev/faultline/faultlinetest/internal/ownmodel"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/gotest"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/base/testfaults"
 	"github.com/faultline-dev/faultline/reports/rundir"
@@ -44,7 +45,7 @@ func Linearizable(tb testing.TB, rec *history.Recorder, model porcupine.Model) {
 	if result.Drawing != nil {
 		lines = append(lines, faultLines(tb, rec, result.Time)...)
 	}
-	lines = append(lines, "Repeat: "+goTestCommand(tb))
+	lines = append(lines, "Repeat: "+gotest.Command(tb))
 	if result.Drawing != nil {
 		lines = append(lines, draw(tb, rec, *result.Drawing))
 	}
@@ -88,7 +89,7 @@ func draw(tb testing.TB, rec *history.Recorder, d drawing.Drawing) string {
 		}
 		d.Faults = append(d.Faults, fault)
 	}
-	folder := rundir.Folder{Path: keptFolder(tb)}
+	folder := rundir.Folder{Path: gotest.Folder(tb)}
 	err := folder.WriteFile(rundir.IndexFile, func(w io.Writer) error { return drawing.Write(w, d) })
 	if err != nil {
 		return fmt.Sprint("Cannot write the report: ", err)

@@ -3,31 +3,13 @@ package faultlinetest
 import (
 	"fmt"
 	"regexp"
-	"runtime/debug"
 	"slices"
 	"strings"
-	"testing"
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
-	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
-
-// goTestCommand returns the command that runs only this test.
-func goTestCommand(tb testing.TB) string {
-	tb.Helper()
-	var levels []string
-	for name := range strings.SplitSeq(tb.Name(), "/") {
-		levels = append(levels, "^"+regexp.QuoteMeta(name)+"$")
-	}
-	words := []string{"go", "test", "-count=1", "-run", strings.Join(levels, "/")}
-	build, ok := debug.ReadBuildInfo()
-	if ok && strings.HasSuffix(build.Path, ".test") {
-		words = append(words, strings.TrimSuffix(build.Path, ".test"))
-	}
-	return shell.Join(words...)
-}
 
 // passLine returns a text such as "PASS etcd register: 2,000 operations, 3 faults (kill and pause), seed 7".
 func passLine(run faultline.Run) string {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,8 +19,8 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cluster/usage"
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/hunt"
-	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/internal/suites/shards"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
@@ -73,7 +72,7 @@ crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be
   faultline hunt --system redis --workload durability --findings 1`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !cmd.Flags().Changed("seed") {
-				f.test.Seed = rand.Uint64N(spec.SeedLimit)
+				f.test.Seed = seeds.Random()
 			}
 			if err := f.parse(env); err != nil {
 				return err

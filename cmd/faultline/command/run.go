@@ -3,7 +3,6 @@ package command
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"sync"
 
@@ -14,8 +13,8 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/explain/shrink"
-	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/live"
 	"github.com/faultline-dev/faultline/reports/rundir"
@@ -93,7 +92,7 @@ under partitions and kills; that needs neither Docker nor root.`,
 				return err
 			}
 			if !cmd.Flags().Changed("seed") {
-				t.Seed = rand.Uint64N(spec.SeedLimit)
+				t.Seed = seeds.Random()
 			}
 			if needsPod(t) {
 				return env.delegateRun(cmd.Context(), v, t, many)

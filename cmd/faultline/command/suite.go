@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,8 +15,8 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/base/shell"
-	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/internal/suites"
 	"github.com/faultline-dev/faultline/internal/suites/deployment"
 	"github.com/faultline-dev/faultline/internal/suites/shards"
@@ -143,7 +142,7 @@ func (f *suiteFlags) parse(env *Env) (err error) {
 	if f.release.Binary != "" && f.release.Version+f.release.Image != "" {
 		return exit.Usagef("--binary decides what is tested; omit --version and --image")
 	}
-	if f.base = rand.Uint64N(spec.SeedLimit); f.seed == "" {
+	if f.base = seeds.Random(); f.seed == "" {
 		return nil
 	}
 	if f.base, err = faultline.ParseSeed(f.seed); err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/base/release"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -44,7 +45,7 @@ func (r Recipe) job(parts spec.Parts, number int) (job.Job, error) {
 	}
 	t.Plan = asPeopleWriteIt(t.Plan)
 	if parts.Simulated(t.On) {
-		t.Seed = (t.Seed + uint64(number)) % spec.SeedLimit //nolint:gosec // not negative
+		t.Seed = (t.Seed + uint64(number)) % seeds.Limit //nolint:gosec // not negative
 		t.Options[spec.VaryOption] = "false"
 	}
 	j, err := job.Resolve(parts, t)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/explain/examine"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/runner"
@@ -294,7 +295,7 @@ func (s *shrinker) keeps(ctx context.Context, what string, c candidate) bool {
 	need, start := s.need(), time.Now()
 	for t.Hits < need && t.Runs-t.Hits <= s.runs-need && !s.spent(ctx) {
 		if s.simulated && t.Runs > 0 {
-			c.seed = (s.test.Seed + uint64(t.Runs)) % spec.SeedLimit //nolint:gosec // not negative
+			c.seed = (s.test.Seed + uint64(t.Runs)) % seeds.Limit //nolint:gosec // not negative
 		}
 		run, err := s.try(ctx, c)
 		if ctx.Err() != nil {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/faultline-dev/faultline/history/traits"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 )
@@ -118,7 +119,7 @@ func (s *Tests) candidate(rng *rand.Rand, c choice, k *Knowledge) (job.Job, erro
 	if err != nil {
 		return j, err
 	}
-	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
+	t.Seed = 1 + rng.Uint64N(seeds.Limit-1)
 	if j, err = job.Resolve(s.parts, t); err != nil || s.faults != nil {
 		return j, err
 	}
@@ -147,7 +148,7 @@ func (s *Tests) withoutFaults(rng *rand.Rand, c choice, k *Knowledge) (job.Job, 
 	if rate > 0 && len(g) > 1 {
 		rate = max(rate, float64(len(g)*rateEach))
 	}
-	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
+	t.Seed = 1 + rng.Uint64N(seeds.Limit-1)
 	s.settings(rng, c, k, t.Options)
 	s.workAround(g, k, t.Options)
 	nodes := least

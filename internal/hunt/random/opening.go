@@ -8,6 +8,7 @@ import (
 
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/history/traits/survival"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -177,7 +178,7 @@ func (s *Tests) openingTest(rng *rand.Rand, g group, k *Knowledge) spec.Test {
 		}
 	}
 	s.workAround(allowed, k, t.Options)
-	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
+	t.Seed = 1 + rng.Uint64N(seeds.Limit-1)
 	if t.Nodes == 0 {
 		t.Nodes = spec.FitNodes(s.system, t.Options, replicated)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history/traits"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -187,7 +188,7 @@ func (p *planner) add(s nemesis.Step) nemesis.Step {
 		}
 	}
 	s = p.fitRoles(s)
-	s.Seed = p.rng.Uint64N(spec.SeedLimit)
+	s.Seed = p.rng.Uint64N(seeds.Limit)
 	p.plan.Steps = append(p.plan.Steps, s)
 	return s
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -106,7 +107,7 @@ func (s *Tests) recording(rng *rand.Rand, u use, nodes int, n turns) (job.Job, e
 		g = group{u}.preferring(func(_ use, m mode) bool { return m.most >= nodes })
 	}
 	t, _ := s.testOf(rng, g, false, n)
-	t.Seed, t.Nemesis, t.Time = 1+rng.Uint64N(spec.SeedLimit-1), "none", recordedTime
+	t.Seed, t.Nemesis, t.Time = 1+rng.Uint64N(seeds.Limit-1), "none", recordedTime
 	if t.Nodes == 0 {
 		t.Nodes = spec.FitNodes(s.system, t.Options, nodes)
 	}

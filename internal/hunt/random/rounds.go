@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/hunt/random/roundrun"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
 	"github.com/faultline-dev/faultline/internal/run/job"
@@ -223,7 +224,7 @@ func (s *Tests) testForRounds(rng *rand.Rand, m mix, k *Knowledge, had turns) sp
 		s.tighten(rng, open, t.Options)
 	}
 	s.workAround(g, k, t.Options)
-	t.Seed = 1 + rng.Uint64N(spec.SeedLimit-1)
+	t.Seed = 1 + rng.Uint64N(seeds.Limit-1)
 	t.Nodes = cmp.Or(t.Nodes, spec.FitNodes(s.system, t.Options, m.nodes))
 	t.Concurrency = cmp.Or(t.Concurrency, "2n") // one client of each node may only read
 	if !m.broad && len(g) == 1 && g[0].comparesNodes() {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/outages"
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -84,7 +85,7 @@ func (t *Test) Fields() []Field {
 		field("engine", &t.Engine, "", "algorithm that decides linearizability: auto, fast, search or porcupine (default: auto, with Porcupine as a second opinion on real nodes)", engine),
 		field("online", &t.Online, "", "check during the run, and stop at the first violation", boolean),
 		field("keep-data", &t.KeepData, "", "store the data folders of the nodes in the run's folder", boolean),
-		field("seed", &t.Seed, "", "random seed (default: a random number, printed at the start)", ParseSeed),
+		field("seed", &t.Seed, "", "random seed (default: a random number, printed at the start)", seeds.Parse),
 	}
 }
 
@@ -225,21 +226,6 @@ func rate(s string) (float64, error) {
 	}
 	return f, nil
 }
-
-// ParseSeed parses a decimal or hexadecimal seed. Leading zeros do not make it octal.
-func ParseSeed(s string) (uint64, error) {
-	n, err := strconv.ParseUint(s, 10, 64)
-	if err != nil {
-		n, err = strconv.ParseUint(s, 0, 64)
-	}
-	if err != nil || n >= SeedLimit {
-		return 0, errors.New("expected an integer from 0 to 2^53-1")
-	}
-	return n, nil
-}
-
-// SeedLimit is greater than any seed. All JSON readers can represent integers below it exactly.
-const SeedLimit = 1 << 53
 
 // Workers returns the number of workers for a text such as "10", or "2n" for two per node.
 func Workers(s string, nodes int) (int, error) {

@@ -60,6 +60,8 @@ type Test struct { //nolint:recvcheck // Fields sets the fields
 
 	// realLines has the lines of the option config that the user gave, by their texts with stand-ins. It never changes.
 	realLines map[string]string
+	// zeroSeed is true if WithSeed has set the seed 0.
+	zeroSeed bool
 }
 
 // NoLimit is the value of Rate for as many operations as possible.
@@ -68,6 +70,12 @@ const NoLimit = -1
 // Clone returns a copy that shares nothing with t. Its Options are never nil.
 func (t Test) Clone() Test {
 	t.Options = maps.Collect(maps.All(t.Options))
+	return t
+}
+
+// WithSeed returns t with a seed. Unlike the field Seed, it can set the seed 0.
+func (t Test) WithSeed(seed uint64) Test {
+	t.Seed, t.zeroSeed = seed, seed == 0
 	return t
 }
 
