@@ -23,6 +23,7 @@ import (
 //	On           string            // the environment: local, docker, kubernetes, sim or existing
 //	Bug          string            // a bug to plant in a bundled store
 //	Nemesis      string            // faults with commas between them, or "none"
+//	Level        string            // the consistency model or isolation level that decides the verdict
 //	Time         time.Duration
 //	Nodes        int
 //	Addresses    string            // of nodes that run already: n1=10.0.0.1:6379,n2=10.0.0.2:6379
@@ -44,7 +45,7 @@ import (
 //	Online       bool              // check during the run, and stop at the first violation
 //	KeepData     bool              // store the data folders of the nodes with the run
 //	Options      map[string]string // of the system, the workload, the faults and the run
-//	Seed         uint64            // determines all random choices
+//	Seed         uint64            // determines all random choices; 0 for a new seed in each call
 //
 // It has these methods:
 //

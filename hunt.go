@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/probes/cacheprobe"
 	"github.com/faultline-dev/faultline/internal/run/runner"
+	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/reports/live"
 )
 
@@ -25,6 +26,10 @@ type Hunt = hunt.Summary
 //
 // If ctx is canceled, Hunt returns what it has found so far.
 func (l Lab) Hunt(ctx context.Context, t Test, limits Hunting) (Hunt, error) {
+	t, err := job.WithLevelAsOption(l.Systems, spec.WithSomeSeed(t))
+	if err != nil {
+		return Hunt{}, err
+	}
 	t = job.WithoutSecrets(l.parts(), t) // the hunt's journal stores the test
 	l = l.knowingImage(ctx, t)
 	l.caches = &cacheprobe.Memory{}

@@ -119,9 +119,9 @@ func (j Job) Test() Test {
 }
 
 // Prepare checks a test, reads the files that it names, and makes all choices that the user has not
-// made. It starts nothing.
+// made. Without a seed in t, each call chooses a new one. It starts nothing.
 func (l Lab) Prepare(t Test) (Job, error) {
-	j, err := job.Resolve(l.parts(), t)
+	j, err := job.Resolve(l.parts(), spec.WithSomeSeed(t))
 	return Job{j}, err
 }
 
@@ -160,7 +160,7 @@ func (l Lab) Perform(ctx context.Context, j Job) (_ Run, err error) {
 	}
 	run, err := l.runWithPreflight(ctx, j)
 	if given := j.job.Given(); errors.Is(err, declared.ErrOtherWorkload) && given.Workload == "" {
-		given.Workload, given.Seed = declared.Workload, j.Test().Seed
+		given.Workload = declared.Workload
 		return l.Run(ctx, given)
 	}
 	return run, err

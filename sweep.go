@@ -22,8 +22,7 @@ func (l Lab) Sweep(ctx context.Context, t Test, seeds SeedRange) iter.Seq2[Run, 
 	return func(yield func(Run, error) bool) {
 		l := l.knowingImage(ctx, t)
 		l.caches = &cacheprobe.Memory{}
-		t.Seed = seeds.First
-		first, err := l.Prepare(t)
+		first, err := l.Prepare(t.WithSeed(seeds.First))
 		if err == nil {
 			first, _, err = l.examine(ctx, first)
 		}
@@ -37,8 +36,7 @@ func (l Lab) Sweep(ctx context.Context, t Test, seeds SeedRange) iter.Seq2[Run, 
 				return first, nil
 			}
 			t := first.job.Given() // it has the measured fail-over
-			t.Seed = seed
-			return l.Prepare(t)
+			return l.Prepare(t.WithSeed(seed))
 		}
 		if first.job.Environment().Simulated {
 			l.simulate(ctx, prepare, seeds, yield)

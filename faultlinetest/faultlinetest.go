@@ -12,6 +12,7 @@ import (
 	"cmp"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -20,8 +21,11 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/gotest"
+	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/rundir"
+	"github.com/faultline-dev/faultline/reports/verdict"
+	"github.com/faultline-dev/faultline/reports/verdict/exit"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
@@ -36,9 +40,10 @@ func Run(tb testing.TB, s clients.System, w workloads.Workload, addrs ...string)
 	})
 }
 
-// Check runs a test. If the verdict is valid, it logs one line with the operations, the faults and the seed.
-// Otherwise it fails the test with the story of the first anomaly and the command that repeats the test, and
-// keeps the run's folder.
+// Check runs a test, and fails exactly if `faultline run` would exit with another code than 0. A failure has the
+// story of the first anomaly, the command that repeats the test, and the path of the report. A pass logs the
+// operations, the faults and the seed, and what the run has left untested. Its report remains only with
+// `go test -artifacts`.
 //
 // Without test.Seed, each call has a new seed, unless the environment variable FAULTLINE_SEED gives one.
 func Check(tb testing.TB, lab faultline.Lab, test faultline.Test) faultline.Run {
@@ -48,32 +53,62 @@ func Check(tb testing.TB, lab faultline.Lab, test faultline.Test) faultline.Run 
 	return run
 }
 
+// perform runs a test. If that ends without a result, so does the Go test.
 func perform(tb testing.TB, lab faultline.Lab, test faultline.Test) faultline.Run {
 	tb.Helper()
-	if test.Seed == 0 {
+	if !spec.HasSeed(test) {
 		test = test.WithSeed(gotest.Seed(tb))
 	}
+	repeat := gotest.CommandWithSeed(tb, test.Seed)
 	lab.Folder = gotest.Folder(tb)
 	// Only the test can repeat the run. In the reports, the run's flags become a comment.
-	lab.Program = cmp.Or(lab.Program, gotest.CommandWithSeed(tb, test.Seed)+" #")
+	lab.Program = cmp.Or(lab.Program, repeat+" #")
+	if lab.Warn == nil {
+		lab.Warn = logOnce(tb)
+	}
 	run, err := lab.Run(tb.Context(), test)
-	if err != nil {
-		tb.Fatalf("%s\nRepeat: %s", withoutFlags(err.Error()), gotest.CommandWithSeed(tb, test.Seed))
+	switch {
+	case err == nil:
+	case run.Verdict == checker.Invalid: // the anomaly matters more, and must still be reported
+		tb.Errorf("%s", withoutFlags(err.Error()))
+	default:
+		tb.Fatalf("%s\nRepeat: %s", withoutFlags(err.Error()), repeat)
 	}
 	return run
+}
+
+// logOnce returns a function that logs each warning once, since all workloads of a run find the same problems.
+func logOnce(tb testing.TB) func(warning string) {
+	tb.Helper()
+	var logged sync.Map
+	return func(warning string) {
+		if _, isRepeated := logged.LoadOrStore(warning, true); !isRepeated {
+			tb.Logf("warning: %s", withoutFlags(warning))
+		}
+	}
 }
 
 // report passes or fails the test.
 func report(tb testing.TB, run faultline.Run) {
 	tb.Helper()
-	if run.Verdict == checker.Valid {
-		tb.Logf("%s", passLine(run))
+	source, repeat := sourceOf(run), gotest.CommandWithSeed(tb, run.Seed)
+	page := "Report: " + filepath.Join(run.Folder, rundir.IndexFile)
+	if verdict.OfRun(run.Results).ExitCode != exit.Valid {
+		f := reports.FailureOf(source)
+		f.Sentence, f.Cause, f.Advice = withoutFlags(f.Sentence), withoutFlags(f.Cause), withoutFlags(f.Advice)
+		f.Repeat = repeat
+		tb.Errorf("%s\n%s", strings.Join(f.Lines(0), "\n"), page)
 		return
 	}
-	f := reports.FailureOf(sourceOf(run))
-	f.Sentence, f.Cause, f.Advice = withoutFlags(f.Sentence), withoutFlags(f.Cause), withoutFlags(f.Advice)
-	f.Repeat = gotest.CommandWithSeed(tb, run.Seed)
-	tb.Errorf("%s\nReport: %s", strings.Join(f.Lines(0), "\n"), filepath.Join(run.Folder, rundir.IndexFile))
+	lines := []string{passLine(run)}
+	for _, reservation := range reports.Reservations(source) {
+		lines = append(lines, withoutFlags(reservation))
+	}
+	lines = append(lines, "Repeat: "+repeat)
+	if gotest.KeepsPasses() {
+		lines = append(lines, page)
+	}
+	tb.Logf("%s", strings.Join(lines, "\n"))
 }
 
 // sourceOf reads what the story of a run needs. A file that cannot be read only shortens the story.

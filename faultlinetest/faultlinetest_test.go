@@ -3,7 +3,9 @@ package faultlinetest_test
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
+	"os"
 	"regexp"
 	"runtime"
 	"strings"
@@ -128,12 +130,13 @@ func TestAFailureHasTheStoryAndTheCommand(t *testing.T) {
 	})
 }
 
-func TestAPassLogsOneLineWithItsSeed(t *testing.T) {
+func TestAPassLogsItsSeedAndTheCommand(t *testing.T) {
 	seedOfRun := func() (seed uint64) {
 		synctest.Test(t, func(t *testing.T) {
 			r := &recorder{TB: t}
 			seed = faultlinetest.Run(r, system(), register.Workload(), "a").Seed
-			want := regexp.MustCompile(fmt.Sprintf(`^PASS mine register: [\d,]+ operations, no faults, seed %d$`, seed))
+			want := regexp.MustCompile(fmt.Sprintf(
+				`^PASS mine register: [\d,]+ operations, no faults, seed %[1]d\n(.*\n)*Repeat: FAULTLINE_SEED=%[1]d go test .*$`, seed))
 			if len(r.errors) > 0 || len(r.logs) != 1 || !want.MatchString(r.logs[0]) {
 				t.Errorf("got the errors %q and the lines %q", r.errors, r.logs)
 			}
@@ -144,9 +147,11 @@ func TestAPassLogsOneLineWithItsSeed(t *testing.T) {
 	if first, second := seedOfRun(), seedOfRun(); first == second {
 		t.Errorf("two runs have the seed %d", first)
 	}
-	t.Setenv("FAULTLINE_SEED", "17")
-	if seed := seedOfRun(); seed != 17 {
-		t.Errorf("FAULTLINE_SEED=17 gives the seed %d", seed)
+	for _, want := range []uint64{17, 0} {
+		t.Setenv("FAULTLINE_SEED", fmt.Sprint(want))
+		if seed := seedOfRun(); seed != want {
+			t.Errorf("FAULTLINE_SEED=%d gives the seed %d", want, seed)
+		}
 	}
 }
 
@@ -166,3 +171,28 @@ func TestErrorsNameFieldsInsteadOfFlags(t *testing.T) {
 }
 
 func TestExample(t *testing.T) { synctest.Test(t, testStore) }
+
+func TestTheReportOfAPassIsAnArtifact(t *testing.T) {
+	artifacts, before := t.TempDir(), flag.Lookup("test.artifacts").Value.String()
+	t.Cleanup(func() { _ = flag.Set("test.artifacts", before) })
+	if err := flag.Set("test.artifacts", "true"); err != nil {
+		t.Fatal(err)
+	}
+	var log string
+	synctest.Test(t, func(t *testing.T) {
+		r := &recorder{TB: withArtifacts{t, artifacts}}
+		faultlinetest.Run(r, system(), register.Workload(), "a")
+		log = strings.Join(r.logs, "\n")
+	})
+	_, page, _ := strings.Cut(log, "\nReport: ")
+	if _, err := os.Stat(page); err != nil || !strings.HasPrefix(page, artifacts) {
+		t.Errorf("after the test, no report is in %s: %v\n%s", artifacts, err, log)
+	}
+}
+
+type withArtifacts struct {
+	testing.TB
+	folder string
+}
+
+func (w withArtifacts) ArtifactDir() string { return w.folder }

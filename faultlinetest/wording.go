@@ -8,7 +8,6 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
-	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
 // passLine returns a text such as "PASS etcd register: 2,000 operations, 3 faults (kill and pause), seed 7".
@@ -28,12 +27,8 @@ func passLine(run faultline.Run) string {
 	if effective > 0 {
 		faults = fmt.Sprintf("%s (%s)", phrase.Plural(effective, "fault"), phrase.List(kinds))
 	}
-	line := fmt.Sprintf("PASS %s %s: %s, %s, seed %d",
+	return fmt.Sprintf("PASS %s %s: %s, %s, seed %d",
 		run.System, run.Workload, phrase.Plural(run.Ops.Total, "operation"), faults, run.Seed)
-	if caveat := verdict.Caveat(run.Results); caveat != "" {
-		return line + ". " + caveat
-	}
-	return line
 }
 
 var (

@@ -152,21 +152,13 @@ func (t *texter) verdict() {
 	if r.Ops.Total > 0 {
 		t.line("", dim, operationCounts(r))
 	}
-	if never := notExercised(r); never != "" {
-		t.paragraph("", "", "Not exercised: "+never)
-	}
-	if r.Bug != "" {
-		t.paragraph("", "", "Planted bug "+bugWords(r))
-	}
-	if losses := t.ofAny(allowedLosses); losses != "" {
-		t.paragraph("", "", losses)
-	}
-	t.paragraph("", "", beyondPromise(r))
-	for _, w := range r.Warnings {
-		t.line("  ", "", "warning: "+w)
-	}
-	for _, n := range r.Notes {
-		t.line("  ", "", "note: "+n)
+	t.paragraph("", "", labelled("Planted bug ", bugWords(r)))
+	for _, remark := range t.qualifications() {
+		if remark.listed {
+			t.line("  ", "", remark.text)
+		} else {
+			t.paragraph("", "", remark.text)
+		}
 	}
 	for _, m := range missing(lead.r) {
 		t.line("  ", "", "missing: "+m)

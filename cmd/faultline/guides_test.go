@@ -194,6 +194,6 @@ func resolve(cmd *cobra.Command) error {
 	if err != nil || ownFiles || test.Target != "" {
 		return err
 	}
-	_, err = all.Lab().Resolve(test)
+	_, err = all.Lab().Resolve(test.WithSeed(test.Seed))
 	return err
 }

@@ -119,7 +119,7 @@ func TestIntegrationFurtherStoresTryTheSameSchedules(t *testing.T) {
 	python := testlab.Python(t, "testdata/operations/requirements.txt")
 	helpers, _ := filepath.Abs("../../examples/client")
 	t.Setenv("PYTHONPATH", helpers)
-	test := faultline.Test{System: "redis", Client: python + " -B testdata/operations/on_redis.py Sessions"}
+	test := faultline.Test{System: "redis", Client: python + " -B testdata/operations/on_redis.py Sessions"}.WithSeed(0)
 	bounds := func(parallel int) []schedules.Bound {
 		lab := testlab.Lab()
 		lab.Folder = t.TempDir()
@@ -138,7 +138,7 @@ func (a application) hunt(t *testing.T, python string) {
 	t.Helper()
 	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
-	test := faultline.Test{System: a.system, Client: python + " -B testdata/operations/" + a.program}
+	test := faultline.Test{System: a.system, Client: python + " -B testdata/operations/" + a.program}.WithSeed(0)
 	s, err := lab.Hunt(t.Context(), test, faultline.Hunting{Replays: 2, Stage: hunt.StageRequests})
 	if err != nil || s.WriteText(t.Output()) != nil {
 		t.Fatal(err)

@@ -50,7 +50,7 @@ func huntInOwnImage(t *testing.T, table string) (hunt.Summary, error) {
 	t.Setenv("PYTHONPATH", helpers)
 	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
-	test := faultline.Test{System: "redis+postgres", Version: "redis=7.0.15", Image: "postgres=" + image}
+	test := faultline.Test{System: "redis+postgres", Version: "redis=7.0.15", Image: "postgres=" + image}.WithSeed(0)
 	test.Client = testlab.Python(t, "testdata/operations/requirements.txt") + " -B testdata/own-image/items.py"
 	return lab.Hunt(t.Context(), test, faultline.Hunting{Only: "add"})
 }
@@ -63,7 +63,7 @@ func TestEachStoreIsNamedForItsVersion(t *testing.T) {
 		{"redis+postgres", "redis=8.8.0,redis=7.4.7", "names redis twice"},
 		{"redis", "redis=8.8.0", "only one store"},
 	} {
-		test := faultline.Test{System: c.system, Version: c.version, Workload: "cache-aside", Nemesis: "none"}
+		test := faultline.Test{System: c.system, Version: c.version, Workload: "cache-aside", Nemesis: "none"}.WithSeed(0)
 		if _, err := testlab.Lab().Resolve(test); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s: got %v, want %s", c.version, err, c.want)
 		}

@@ -111,7 +111,7 @@ func needPrograms(t *testing.T) {
 func testOf(program string) faultline.Test {
 	return faultline.Test{
 		System: "redis", Client: "python3 -BS testdata/programs.py " + program, Options: map[string]string{"mode": "single"},
-	}
+	}.WithSeed(0)
 }
 
 func TestIntegrationProgramsAndTheirTwins(t *testing.T) {
@@ -203,7 +203,7 @@ func TestIntegrationRequestsOfRecipes(t *testing.T) {
 		lab := testlab.Lab()
 		lab.Folder = t.TempDir()
 		options := map[string]string{"mode": "single", "ttl": "2s", "hold": "50ms", "min-ok": "2"}
-		run, err := lab.Run(t.Context(), faultline.Test{System: "redis", Workload: "lock", Keys: 2, Rate: 200, Plan: plan, Options: options})
+		run, err := lab.Run(t.Context(), faultline.Test{System: "redis", Workload: "lock", Keys: 2, Rate: 200, Plan: plan, Options: options}.WithSeed(0))
 		if err != nil || run.Totals[want].Count == 0 && run.Verdict.String() != want && !strings.Contains(run.Why(), want) {
 			t.Errorf("%s: %v, %v", plan, run, err)
 		}

@@ -156,3 +156,13 @@ func TestAModelIsExpectedOnlyOnce(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestALevelIsStoredAsItsOption(t *testing.T) {
+	s, err := Read(strings.NewReader("{name: s, runs: [{level: sequential}]}"), "s.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if test := s.Cases[0].Test; test.Level != "" || test.Options["level"] != "sequential" {
+		t.Errorf("got %+v", test)
+	}
+}

@@ -43,7 +43,7 @@ func (m Summary) advise(ctx context.Context, lab faultline.Lab) {
 
 func (c CaseSummary) advise(ctx context.Context, lab examine.Lab, limits deployment.Limits) error {
 	o := c.Runs[0]
-	c.Test.Seed = o.Seed
+	c.Test = c.Test.WithSeed(o.Seed)
 	j, err := job.Resolve(lab.Parts, c.Test)
 	if err != nil {
 		return err

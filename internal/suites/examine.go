@@ -47,7 +47,7 @@ func (j *Journal) Examine(ctx context.Context, lab faultline.Lab, m Summary) (Su
 		if lab.Log != nil {
 			lab.Log(fmt.Sprintf("looking for the cause of the case %q", c.Name))
 		}
-		c.Test.Seed = o.Seed
+		c.Test = c.Test.WithSeed(o.Seed)
 		_, err := lab.Examine(ctx, o.Folder, c.Test, *c.ownTest())
 		if err != nil && lab.Warn != nil {
 			lab.Warn(fmt.Sprintf("the experiments for the case %q have failed: %v", c.Name, err))

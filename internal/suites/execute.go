@@ -219,7 +219,7 @@ func (x *execution) finished(ctx context.Context) bool {
 // try performs a run once and returns its outcome.
 func (x *execution) try(ctx context.Context, c Case, o Outcome) Outcome {
 	begun := x.o.Now()
-	c.Test.Seed = o.Seed
+	c.Test = c.Test.WithSeed(o.Seed)
 	run, err := x.o.Run(ctx, c.Test)
 	res := run.Results
 	for k := range res.Checks {

@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 )
 
@@ -119,6 +120,10 @@ func (p *reader) add(n *yaml.Node, e entry, cell map[string]string) error {
 		if opt, ok := strings.CutPrefix(name, "opts."); ok {
 			c.Test.Options[opt] = v
 		}
+	}
+	var err error
+	if c.Test, err = job.WithLevelAsOption(nil, c.Test); err != nil {
+		return p.Errorf(n, "%v", err)
 	}
 	if dir := c.Test.Options[spec.ClientDir]; c.Test.Client != "" && !filepath.IsAbs(dir) {
 		c.Test.Options[spec.ClientDir] = filepath.Join(filepath.Dir(string(p.File)), dir)

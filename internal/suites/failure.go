@@ -40,7 +40,7 @@ func (c CaseSummary) failure() *Failure {
 	o := c.Runs[i]
 	f := &Failure{Failure: reports.FailureOf(o.source()), Folder: o.Folder}
 	f.Sentence = o.Why(c.Expect)
-	c.Test.Seed = o.Seed
+	c.Test = c.Test.WithSeed(o.Seed)
 	f.Repeat = cmp.Or(f.Repeat, c.Test.Command("faultline"))
 	switch {
 	case o.State == Untested && c.Expect.acceptance != nil:

@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/fileformat"
+	"github.com/faultline-dev/faultline/internal/run/spec"
 )
 
 // Report is the summary of a suite in machine-readable form. The file suite.json contains a Report,
@@ -102,8 +103,7 @@ func (t *situationTable) report() (all []SituationReport) {
 func (m Summary) Report() Report {
 	r := Report{cmp.Or(m.Suite.Part, "1/1"), m.Suite.Name, m.State(), m.Seed, []CaseReport{}, m.situationTable().report(), fileformat.SuiteReport}
 	for _, c := range m.Cases {
-		test := c.Test
-		test.Seed = 0
+		test := spec.WithoutSeed(c.Test)
 		k := CaseReport{c.Name, test, c.State, c.Expect.String(), c.Met, c.Need, c.Of, []RunReport{}, c.allowedBugs()}
 		for _, o := range c.Runs {
 			k.Runs = append(k.Runs, RunReport{o.Seed, o.State, o.Results.Verdict, o.Results.AnomalyCounts(), o.Folder, o.Error, o.Why(c.Expect), o.Took, o.Tries})

@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
@@ -211,7 +212,7 @@ func (s Suite) Shard(i, n int) Suite {
 // Validate returns an error for the first case that lab cannot run. It starts nothing.
 func (s Suite) Validate(lab faultline.Lab) error {
 	for _, c := range s.Cases {
-		if _, err := lab.Resolve(c.Test); err != nil {
+		if _, err := job.Resolve(partsOf(lab), c.Test); err != nil { // unlike lab.Resolve, it always uses the same seed
 			return fmt.Errorf("%s: %s: %w", c.Pos, c.Name, err)
 		}
 	}

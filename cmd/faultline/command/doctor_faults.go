@@ -90,7 +90,7 @@ func (env *Env) tryInDocker(ctx context.Context, faults []string) map[string]str
 	run, err := lab.Run(ctx, faultline.Test{
 		System: trialStore, On: onDocker, Workload: "register", Nodes: 3,
 		Time: time.Duration(len(faults)+1) * trialPeriod, Plan: "{steps: [" + strings.Join(steps, ", ") + "]}",
-	})
+	}.WithSeed(0)) // each check of an engine is the same
 	return trialFailures(faults, run.Faults, err)
 }
 

@@ -19,8 +19,8 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cluster/usage"
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
-	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/hunt"
+	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/internal/suites/shards"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
@@ -71,9 +71,7 @@ crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be
   faultline hunt --system zookeeper --stage rounds --for 3m         only partitions in rounds
   faultline hunt --system redis --workload durability --findings 1`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if !cmd.Flags().Changed("seed") {
-				f.test.Seed = seeds.Random()
-			}
+			f.test = spec.WithSomeSeed(f.test)
 			if err := f.parse(env); err != nil {
 				return err
 			}

@@ -14,7 +14,6 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker/txn"
-	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -230,15 +229,6 @@ func wrongArguments(cmd *cobra.Command, args []string) error {
 		what = fmt.Sprintf("unexpected argument %q", args[n-1])
 	}
 	return exit.Usagef("%s; usage: %s", what, cmd.UseLine())
-}
-
-// levelOption returns the option for which --level stands. A system file may have its own option named level.
-func levelOption(system string) string {
-	var declared clients.System
-	if systemfile.Is(system) {
-		declared, _ = systemfile.Open(system) // the run reports an error
-	}
-	return spec.LevelOptionOf(declared)
 }
 
 // mayFailDisks reports whether a command may inject disk faults. Only the flags of a single run can rule them out.

@@ -13,8 +13,9 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/explain/shrink"
+	"github.com/faultline-dev/faultline/internal/run/job"
+	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/live"
 	"github.com/faultline-dev/faultline/reports/rundir"
@@ -56,7 +57,6 @@ func newRunCmd(env *Env) *cobra.Command {
 	var v view
 	var t faultline.Test
 	var opts []string
-	var level string
 	var many seedFlags
 	cmd := &cobra.Command{
 		Use:   "run",
@@ -82,18 +82,16 @@ under partitions and kills; that needs neither Docker nor root.`,
   faultline run --nodes n1=10.0.0.1:7000,n2=10.0.0.2:7000 --opt ssh=root --nemesis partition,delay
   faultline run --system redis --target statefulset/redis --nemesis pod:delete,drain,partition`,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if level != "" {
-				opts = append(opts, levelOption(t.System)+"="+level)
-			}
 			if t.Options, err = parseOpts(opts); err != nil {
+				return err
+			}
+			if t, err = job.WithLevelAsOption(env.Systems, t); err != nil {
 				return err
 			}
 			if err := levelMistake(t); err != nil {
 				return err
 			}
-			if !cmd.Flags().Changed("seed") {
-				t.Seed = seeds.Random()
-			}
+			t = spec.WithSomeSeed(t)
 			if needsPod(t) {
 				return env.delegateRun(cmd.Context(), v, t, many)
 			}
@@ -103,9 +101,9 @@ under partitions and kills; that needs neither Docker nor root.`,
 			if err := seedsMistake(cmd.Flags()); err != nil {
 				return err
 			}
-			var job faultline.Job
+			var prepared faultline.Job
 			_, stop := env.watchInput(t.Plan)
-			err = untilSignal(cmd.Context(), func() (err error) { job, err = env.Prepare(t); return err })
+			err = untilSignal(cmd.Context(), func() (err error) { prepared, err = env.Prepare(t); return err })
 			stop()
 			if err != nil {
 				return err
@@ -113,14 +111,13 @@ under partitions and kills; that needs neither Docker nor root.`,
 			if !v.silent() {
 				env.noteFiles(t)
 			}
-			return env.show(v, new(job.Test()), func(l faultline.Lab) (faultline.Run, error) { return l.Perform(cmd.Context(), job) })
+			return env.show(v, new(prepared.Test()), func(l faultline.Lab) (faultline.Run, error) { return l.Perform(cmd.Context(), prepared) })
 		},
 	}
 	f := cmd.Flags()
 	v.addOne(f)
 	addTestFlags(f, &t)
 	f.StringArrayVar(&opts, "opt", nil, "an option of the system, the workload or a fault, as key=value; repeatable")
-	f.StringVar(&level, "level", "", "consistency model or isolation level that decides the verdict; see 'faultline list levels'")
 	many.add(f)
 	f.BoolVar(&v.annotations, "annotations", false, "print the findings as annotations for a CI service as well")
 	return cmd

@@ -29,7 +29,7 @@ func validateControl(env *Env, s suites.Suite, version string) error {
 
 // checkVersion fails if a test cannot run, or if its version is none from which faultline could build an image.
 func checkVersion(env *Env, t faultline.Test) error {
-	if _, err := env.Resolve(t); err != nil {
+	if _, err := env.Resolve(t.WithSeed(t.Seed)); err != nil {
 		return err
 	}
 	i := slices.IndexFunc(env.Systems, func(s clients.System) bool { return s.Name == t.System })

@@ -18,7 +18,7 @@ type suiteNeeds struct {
 func (env *Env) checkNeeds(ctx context.Context, tests []faultline.Test) suiteNeeds {
 	inContainers := 0
 	for _, t := range tests {
-		if resolved, err := env.Resolve(t); err == nil && resolved.On == onDocker {
+		if resolved, err := env.Resolve(t.WithSeed(t.Seed)); err == nil && resolved.On == onDocker {
 			inContainers++
 		}
 	}

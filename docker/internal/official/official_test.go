@@ -74,7 +74,7 @@ func TestIntegrationStandIns(t *testing.T) {
 				test := faultline.Test{
 					System: cmp.Or(c.system, c.file), Image: image, Workload: cmp.Or(c.workload, "register"), Nodes: max(1, c.nodes),
 					Options: opts{"min-ok": "5", "startup": "4m"}, Nemesis: fault, Time: 3*time.Second + c.restart/4,
-				}
+				}.WithSeed(0)
 				maps.Copy(test.Options, c.opts)
 				if c.restart == 0 { // these servers answer so fast that few operations overlap at a lower rate
 					test.Rate = 400
@@ -169,7 +169,7 @@ func TestIntegrationReleasesLoseWrites(t *testing.T) {
 			image := standIn{file: "same", from: system + ":" + version}.build(t)
 			r := run(t, faultline.Test{
 				System: system, Image: image, Workload: "set", Nemesis: "partition:leader", Time: 20 * time.Second, Options: opts{"partition.for": "7s"},
-			})
+			}.WithSeed(0))
 			if r.AnomalyCounts()["lost"] == 0 || r.System != system || r.Version != version {
 				t.Errorf("got %s %s: %v; want lost elements", r.System, r.Version, r)
 			}

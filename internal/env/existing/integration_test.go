@@ -193,7 +193,7 @@ func TestIntegrationAccess(t *testing.T) {
 			test := faultline.Test{
 				System: c.system.Name, Workload: "register", On: "existing", Nodes: 1, Addresses: "db=" + addr,
 				Time: 2 * time.Second, Concurrency: "3", Rate: 100, Options: a.options(t),
-			}
+			}.WithSeed(0)
 			maps.Copy(test.Options, c.options)
 			test.Options["password-env"], test.Options["startup"] = "TEST_PASSWORD", "5m"
 			test.Options["timeout"] = "20s" // the machine may be busy

@@ -8,11 +8,31 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/history/traits"
+	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/workloads"
 )
+
+// WithLevelAsOption returns t with its Level moved to the option for which that field stands. Runs store only the option.
+func WithLevelAsOption(systems []clients.System, t spec.Test) (spec.Test, error) {
+	if t.Level == "" {
+		return t, nil
+	}
+	system, _ := spec.Parts{Systems: systems}.System(t.System) // Resolve reports an error
+	if systemfile.Is(t.System) {
+		system, _ = systemfile.Open(t.System, systems...) // as above
+	}
+	option := spec.LevelOptionOf(system)
+	if other, given := t.Options[option]; given && other != t.Level {
+		return t, badinput.Errorf("the level is given twice, as --level %s and --opt %s=%s; use one of them", t.Level, option, other)
+	}
+	t = t.Clone()
+	t.Options[option], t.Level = t.Level, ""
+	return t, nil
+}
 
 // Documented returns the consistency model that a system promises for a workload with these options.
 func Documented(s clients.System, workload string, o options.Values) (checker.Guarantee, error) {

@@ -20,9 +20,13 @@ import (
 )
 
 // Resolve checks a test, and makes all choices that the user has not made. It starts and writes
-// nothing.
+// nothing. It does not choose a seed: a test without one gets the seed 0.
 func Resolve(parts spec.Parts, given spec.Test) (Job, error) {
-	j, err := resolve(parts, given.Clone(), true)
+	given, err := WithLevelAsOption(parts.Systems, given)
+	if err != nil {
+		return Job{}, err
+	}
+	j, err := resolve(parts, given.Clone().WithSeed(given.Seed), true)
 	return j, marked(err)
 }
 

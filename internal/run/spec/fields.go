@@ -59,6 +59,7 @@ func (t *Test) Fields() []Field {
 		text("on", &t.On, "", "environment: sim, local, docker, kubernetes, or existing for nodes that are already running (default: local for bundled systems, else docker)"),
 		text("bug", &t.Bug, "", "plant a bug in a bundled store; see 'faultline list bugs'"),
 		text("nemesis", &t.Nemesis, "partition,kill", "comma-separated faults; see 'faultline list faults'"),
+		text("level", &t.Level, "", "consistency model or isolation level that decides the verdict; see 'faultline list levels'"),
 		field("time", &t.Time, "10s", "duration of the test; the default is extended if needed to fit two failovers or expired leases", duration(1)),
 		t.nodes(),
 		text("target", &t.Target, "", "test the running pods of this StatefulSet in Kubernetes: statefulset/NAME or NAMESPACE/statefulset/NAME"),
@@ -85,7 +86,7 @@ func (t *Test) Fields() []Field {
 		field("engine", &t.Engine, "", "algorithm that decides linearizability: auto, fast, search or porcupine (default: auto, with Porcupine as a second opinion on real nodes)", engine),
 		field("online", &t.Online, "", "check during the run, and stop at the first violation", boolean),
 		field("keep-data", &t.KeepData, "", "store the data folders of the nodes in the run's folder", boolean),
-		field("seed", &t.Seed, "", "random seed (default: a random number, printed at the start)", seeds.Parse),
+		t.seed(),
 	}
 }
 
@@ -132,6 +133,19 @@ func (t *Test) nodes() Field {
 		return err
 	}
 	f.get = func() string { return cmp.Or(t.Addresses, number.get()) }
+	return f
+}
+
+// seed returns the field for --seed, for which 0 is a value like any other.
+func (t *Test) seed() Field {
+	f := field("seed", &t.Seed, "", "random seed (default: a random number, printed at the start)", seeds.Parse)
+	f.set = func(s string) error {
+		seed, err := seeds.Parse(s)
+		if err == nil {
+			*t = t.WithSeed(seed)
+		}
+		return err
+	}
 	return f
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/base/strictyaml"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -29,8 +30,11 @@ type Test struct { //nolint:recvcheck // Fields sets the fields
 	On       string // name of the environment: local, docker, kubernetes, sim or existing
 	Bug      string // name of the bug to plant in a bundled store
 	Nemesis  string // comma-separated faults, or "none"
-	Time     time.Duration
-	Nodes    int
+	// Level is the consistency model or isolation level that decides the verdict. No stored test has this field, since
+	// job.WithLevelAsOption turns it into an option first.
+	Level string `json:"-"`
+	Time  time.Duration
+	Nodes int
 	// Addresses are the addresses of nodes that are already running:
 	// n1=10.0.0.1:6379,n2=10.0.0.2:6379.
 	Addresses string
@@ -56,7 +60,7 @@ type Test struct { //nolint:recvcheck // Fields sets the fields
 	KeepData     bool   // store the data folders of the nodes with the run
 	// Options are the options of the system, the workload, the faults and the run.
 	Options map[string]string
-	Seed    uint64 // determines all random choices
+	Seed    uint64 // determines all random choices; see WithSeed for the seed 0
 
 	// realLines has the lines of the option config that the user gave, by their texts with stand-ins. It never changes.
 	realLines map[string]string
@@ -77,6 +81,23 @@ func (t Test) Clone() Test {
 func (t Test) WithSeed(seed uint64) Test {
 	t.Seed, t.zeroSeed = seed, seed == 0
 	return t
+}
+
+// HasSeed reports whether a seed was chosen for the test.
+func HasSeed(t Test) bool { return t.Seed != 0 || t.zeroSeed }
+
+// WithoutSeed returns a test that stands for its runs with any seed.
+func WithoutSeed(t Test) Test {
+	t.Seed, t.zeroSeed = 0, false
+	return t
+}
+
+// WithSomeSeed returns t with a new seed, unless it has one.
+func WithSomeSeed(t Test) Test {
+	if HasSeed(t) {
+		return t
+	}
+	return t.WithSeed(seeds.Random())
 }
 
 // WithFailover returns a copy of the test that says how long a fail-over takes.
@@ -144,6 +165,9 @@ func (t Test) MarshalJSON() ([]byte, error) {
 			given[f.Name] = s
 		}
 	}
+	if HasSeed(t) {
+		given["seed"] = strconv.FormatUint(t.Seed, 10) // the field has no text for 0
+	}
 	for name, value := range t.Options {
 		given[optionPrefix+name] = value
 	}
@@ -182,7 +206,7 @@ func Recorded(r rundir.Test) Test {
 		System: cmp.Or(r.SystemFile, r.System), Workload: r.Workload, On: r.On, Bug: r.Bug, Nemesis: strings.Join(r.Nemesis, ","), Time: r.Time,
 		Nodes: len(r.Nodes), Concurrency: strconv.Itoa(r.Concurrency), Keys: r.Keys, Rate: r.Rate, Interval: r.Interval,
 		Version: r.Version, Image: r.Image, Plan: r.Plan, CheckTimeout: r.Check.Timeout, CheckMemory: strconv.FormatInt(r.Check.Memory, 10),
-		Options: r.Options, Seed: r.Seed, Addresses: r.Addresses, Target: r.Target, FaultFile: r.FaultFile, Client: r.Client, Engine: r.Engine,
+		Options: r.Options, Addresses: r.Addresses, Target: r.Target, FaultFile: r.FaultFile, Client: r.Client, Engine: r.Engine,
 		Binary: r.Binary, Config: r.Config, MaxOutage: r.MaxOutage,
 	}
 	switch {
@@ -197,5 +221,5 @@ func Recorded(r rundir.Test) Test {
 	if t.Rate == 0 {
 		t.Rate = NoLimit
 	}
-	return t
+	return t.WithSeed(r.Seed)
 }

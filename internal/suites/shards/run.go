@@ -28,7 +28,7 @@ type Options struct {
 func Run(ctx context.Context, lab faultline.Lab, t faultline.Test, o Options) (*Sweep, error) {
 	start, shard := time.Now(), cmp.Or(o.Shard, Shard{Index: 1, Total: 1})
 	seeds := o.Seeds.Shard(shard.Index, shard.Total)
-	t.Seed = seeds.First
+	t = t.WithSeed(seeds.First)
 	parts := spec.Parts{Systems: lab.Systems, Workloads: lab.Workloads, Faults: lab.Faults, Environments: lab.Environments}
 	s := NewSweep(job.WithoutSecrets(parts, t), o.Seeds, shard)
 	for run, err := range lab.Sweep(ctx, t, seeds) {

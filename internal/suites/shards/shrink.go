@@ -26,7 +26,7 @@ func (s Summary) Shrink(ctx context.Context, l faultline.Lab) error {
 				continue
 			}
 			t := c.Test
-			t.Seed = g.Soonest[0].Seed
+			t = t.WithSeed(g.Soonest[0].Seed)
 			var err error
 			if g.Shrunk, err = shrink(ctx, l, t); err != nil {
 				all = errors.Join(all, fmt.Errorf("seed %d: %w", t.Seed, err))

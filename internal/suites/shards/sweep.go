@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/coverage"
+	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/internal/suites"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
@@ -83,7 +84,7 @@ type Group struct {
 
 // NewSweep returns a Sweep without runs. The range contains the seeds of all shards.
 func NewSweep(t faultline.Test, seeds faultline.SeedRange, s Shard) *Sweep {
-	t.Seed = 0
+	t = spec.WithoutSeed(t)
 	return &Sweep{
 		Shard: s.String(), Test: t, Range: seeds.String(), Format: sweepFormat,
 		Failed: []Result{}, Unknown: []uint64{}, Groups: []Group{}, Coverage: []coverage.Rule{}, Explained: map[string]int{},

@@ -87,7 +87,7 @@ func BenchmarkRegressionTest(b *testing.B) {
 	b.Setenv("PYTHONPATH", helpers)
 	lab := testlab.Lab()
 	lab.Folder = b.TempDir()
-	test := faultline.Test{System: "redis+postgres"}
+	test := faultline.Test{System: "redis+postgres"}.WithSeed(0)
 	test.Client = testlab.Python(b, applications+"requirements.txt") + " -B " + applications + "django_shop.py"
 	seconds := func(only string) float64 {
 		began := time.Now()

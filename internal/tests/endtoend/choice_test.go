@@ -39,7 +39,7 @@ func TestCompareTellsAFencedLockFromALease(t *testing.T) {
 		for _, fault := range []string{"pause:clients", "partition:leader"} {
 			tests = append(tests, faultline.Test{
 				Workload: "lock", Nemesis: fault, Options: map[string]string{"recipe": recipe, "hold": "100ms"},
-			})
+			}.WithSeed(0))
 		}
 	}
 	c, cells := compared(t, tests...)
@@ -77,9 +77,9 @@ func TestCompareShowsStoresAndStrategiesInOneTable(t *testing.T) {
 	t.Parallel()
 	strategy := func(name string) faultline.Test {
 		opts := map[string]string{"strategy": name, "mark-misses": "true"}
-		return faultline.Test{Workload: "cache-aside", Nemesis: "pause:clients", Options: opts}
+		return faultline.Test{Workload: "cache-aside", Nemesis: "pause:clients", Options: opts}.WithSeed(0)
 	}
-	store := faultline.Test{Workload: "cache", Nemesis: "partition:leader", Options: map[string]string{"reads": "local"}}
+	store := faultline.Test{Workload: "cache", Nemesis: "partition:leader", Options: map[string]string{"reads": "local"}}.WithSeed(0)
 	_, cells := compared(t, store, strategy("write-through"), strategy("lease"))
 	for name, want := range map[string]string{"raft": "yes, up to", "strategy=write-through": "yes, up to", "strategy=lease": "no"} {
 		row := cells[name]

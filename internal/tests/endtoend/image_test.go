@@ -24,7 +24,7 @@ func TestIntegrationImageHasTheKnownBugsOfItsVersion(t *testing.T) {
 	_, _, folder := mustRun(t, faultline.Test{
 		System: "redis", Image: image, Nemesis: "none", Time: time.Second,
 		Options: map[string]string{"mode": "single"},
-	})
+	}.WithSeed(0))
 	recorded, err := folder.Test()
 	ofThisVersion := func(r rundir.Risk) bool { return r.Reference == "redis/redis#12898" }
 	if err != nil || !slices.ContainsFunc(recorded.About.Risks, ofThisVersion) {

@@ -16,7 +16,7 @@ import (
 func FuzzReplay(f *testing.F) {
 	lab := all.Lab()
 	lab.Folder = f.TempDir()
-	run, err := lab.Run(f.Context(), faultline.Test{On: "sim", Time: time.Second})
+	run, err := lab.Run(f.Context(), faultline.Test{On: "sim", Time: time.Second}.WithSeed(0))
 	if err != nil {
 		f.Fatal(err)
 	}

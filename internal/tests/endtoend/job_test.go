@@ -109,7 +109,7 @@ func TestClusterIsCreatedOnce(t *testing.T) {
 		return sim.Environment().New(ctx, s)
 	}
 	lab.Environments = []clients.Environment{env}
-	run, err := lab.Run(t.Context(), faultline.Test{Time: time.Second, Nemesis: "none", Rate: 50})
+	run, err := lab.Run(t.Context(), faultline.Test{Time: time.Second, Nemesis: "none", Rate: 50}.WithSeed(0))
 	if err != nil || !slices.Equal(dirs, []string{run.Folder}) {
 		t.Errorf("the run in %s created clusters in %q; %v", run.Folder, dirs, err)
 	}

@@ -101,9 +101,9 @@ func TestIntegrationMaintenance(t *testing.T) {
 		faultline.Test
 		paths string
 	}{
-		{faultline.Test{System: "etcd", Nemesis: "admin:compact,admin:defragment,admin:snapshot,admin:transfer"}, "compaction defragmentation election"},
-		{faultline.Test{System: "redis", Nemesis: "admin:rewrite,admin:save", Options: map[string]string{"mode": "single"}}, "log-rewrite snapshot-taken"},
-		{faultline.Test{System: "postgres", Nemesis: "admin:checkpoint,admin:vacuum"}, "checkpoint vacuum"},
+		{faultline.Test{System: "etcd", Nemesis: "admin:compact,admin:defragment,admin:snapshot,admin:transfer"}.WithSeed(0), "compaction defragmentation election"},
+		{faultline.Test{System: "redis", Nemesis: "admin:rewrite,admin:save", Options: map[string]string{"mode": "single"}}.WithSeed(0), "log-rewrite snapshot-taken"},
+		{faultline.Test{System: "postgres", Nemesis: "admin:checkpoint,admin:vacuum"}.WithSeed(0), "checkpoint vacuum"},
 	} {
 		t.Run(c.System, func(t *testing.T) {
 			c.Time, c.Rate = 5*time.Second, 100
@@ -125,7 +125,7 @@ func TestIntegrationUpgrade(t *testing.T) {
 	// The final reads of the workload set need every element that the old version has acknowledged.
 	_, _, folder := mustRun(t, faultline.Test{
 		System: "etcd", Version: "3.5.16", Workload: "set", Nemesis: "upgrade", Options: map[string]string{"upgrade.to": "3.6.16"}, Rate: 50, Time: time.Minute,
-	})
+	}.WithSeed(0))
 	nodes, err := folder.Nodes()
 	if err != nil || len(nodes) != 3 {
 		t.Fatalf("%+v, %v", nodes, err)

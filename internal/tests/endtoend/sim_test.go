@@ -205,7 +205,7 @@ func TestProgram(t *testing.T) {
 	t.Parallel()
 	lab := testlab.Lab()
 	lab.Folder, lab.Program = t.TempDir(), "mykv"
-	run, err := lab.Run(t.Context(), faultline.Test{On: "sim", Time: time.Second})
+	run, err := lab.Run(t.Context(), faultline.Test{On: "sim", Time: time.Second}.WithSeed(0))
 	if err != nil || !strings.HasPrefix(run.Reproduce, "mykv run ") {
 		t.Errorf("the run is repeated by %q, %v", run.Reproduce, err)
 	}
@@ -234,10 +234,10 @@ func TestReproduces(t *testing.T) {
 // TestDefaultFaultsFitTheNodes checks that a single node is not partitioned unless requested.
 func TestDefaultFaultsFitTheNodes(t *testing.T) {
 	lab := testlab.Lab()
-	if test, err := lab.Resolve(faultline.Test{Nodes: 1}); err != nil || test.Nemesis != "kill" {
+	if test, err := lab.Resolve(faultline.Test{Nodes: 1}.WithSeed(0)); err != nil || test.Nemesis != "kill" {
 		t.Errorf("the faults are %q, %v", test.Nemesis, err)
 	}
-	if _, err := lab.Resolve(faultline.Test{Nodes: 1, Nemesis: "partition,kill"}); err == nil {
+	if _, err := lab.Resolve(faultline.Test{Nodes: 1, Nemesis: "partition,kill"}.WithSeed(0)); err == nil {
 		t.Error("an impossible fault was accepted")
 	}
 }

@@ -19,7 +19,7 @@ client:
 `
 
 func pausedClients(options map[string]string) faultline.Test {
-	return faultline.Test{Nodes: 1, Workload: "lock", Nemesis: "pause:clients", Keys: 2, Concurrency: "4", Rate: 50, Time: 5 * time.Second, Options: options}
+	return faultline.Test{Nodes: 1, Workload: "lock", Nemesis: "pause:clients", Keys: 2, Concurrency: "4", Rate: 50, Time: 5 * time.Second, Options: options}.WithSeed(0)
 }
 
 func TestPauseStopsClientPrograms(t *testing.T) {
@@ -44,7 +44,7 @@ func TestDefaultFaultsOutlastLeases(t *testing.T) {
 	for _, system := range []string{"etcd", "zookeeper", "redis", "cassandra", "raft"} {
 		for _, faults := range []string{"pause:clients", "pause:clients,pause", "partition:clients,kill,pause"} {
 			for _, ttl := range []string{"500ms", "1100ms", "10s"} {
-				j, err := resolve(faultline.Test{System: system, Workload: "lock", Nemesis: faults, Options: map[string]string{"ttl": ttl}})
+				j, err := resolve(faultline.Test{System: system, Workload: "lock", Nemesis: faults, Options: map[string]string{"ttl": ttl}}.WithSeed(0))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -117,7 +117,7 @@ func sense(t *testing.T, file, on string, x trial, lasts time.Duration) (run fau
 	t.Helper()
 	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
-	test := faultline.Test{System: file, On: on, Nemesis: x.fault, Time: lasts, Rate: 60, Concurrency: "3", Options: map[string]string{}}
+	test := faultline.Test{System: file, On: on, Nemesis: x.fault, Time: lasts, Rate: 60, Concurrency: "3", Options: map[string]string{}}.WithSeed(0)
 	if name, value, ok := strings.Cut(x.option, "="); ok {
 		test.Options[name] = value
 	}

@@ -123,7 +123,7 @@ func plainRuns(s clients.System) (runs []faultline.Test) {
 	}
 	for _, mode := range modes {
 		for _, w := range testlab.Lab().Workloads {
-			run := faultline.Test{System: s.Name, Workload: w.Name, Nemesis: "none", Time: 2 * time.Second, Rate: 50}
+			run := faultline.Test{System: s.Name, Workload: w.Name, Nemesis: "none", Time: 2 * time.Second, Rate: 50}.WithSeed(0)
 			run.Options = maps.Clone(mode)
 			run.Options["level"] = "promised"
 			if !accepted(run) {

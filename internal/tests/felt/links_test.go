@@ -29,7 +29,7 @@ func TestFaultsOfUnusedLinksDoNotCount(t *testing.T) {
 		for _, direct := range []bool{true, false} {
 			t.Run(fmt.Sprint(fault, ", direct ", direct), func(t *testing.T) {
 				t.Parallel()
-				r := run(t, fmt.Sprintf(forwardingStore, direct, t.TempDir()), faultline.Test{Nemesis: fault, Time: 3 * time.Second, Rate: 100})
+				r := run(t, fmt.Sprintf(forwardingStore, direct, t.TempDir()), faultline.Test{Nemesis: fault, Time: 3 * time.Second, Rate: 100}.WithSeed(0))
 				if len(r.Faults) != 1 || r.Faults[0].Bit == direct || r.Verdict == checker.Invalid {
 					t.Errorf("got %v with the faults %+v", r, r.Faults)
 				}

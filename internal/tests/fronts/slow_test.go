@@ -139,7 +139,7 @@ func TestAnErasedMemberGetsTimeForItsStart(t *testing.T) {
 	needsNightly(t)
 	front, folder := buildFront(t), t.ArtifactDir()
 	s := slowStore(func(s *store) { s.Members, s.RejoinsErased, s.StartsIn = habits.ByRequest, true, 40*time.Second })
-	test := faultline.Test{System: front.install(t, s, folder), On: "local"}
+	test := faultline.Test{System: front.install(t, s, folder), On: "local"}.WithSeed(0)
 	found, err := front.lab(t, filepath.Join(folder, "runs")).Preflight(t.Context(), test)
 	rejoined := func(e rundir.Experiment) bool { return e.Name == rundir.ExperimentMembers && !e.Gap }
 	if err != nil || !slices.ContainsFunc(found.Experiments, rejoined) {

@@ -92,7 +92,7 @@ func (l lock) hunt(t *testing.T, client string) string {
 	t.Helper()
 	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
-	test := faultline.Test{System: l.store, Nodes: 1, Options: l.options, Client: client}
+	test := faultline.Test{System: l.store, Nodes: 1, Options: l.options, Client: client}.WithSeed(0)
 	s, err := lab.Hunt(t.Context(), test, faultline.Hunting{Stage: "requests", Findings: 1, Replays: -1})
 	if err != nil && strings.Contains(err.Error(), "does not work on a new key") {
 		return "it never works"

@@ -160,7 +160,7 @@ func runTickets(t *testing.T, mistake, concurrency string) (faultline.Lab, fault
 	run, err := lab.Run(t.Context(), faultline.Test{
 		System: toyFile(t, "", toyRegisters), Client: ticketsCommand(t) + " " + mistake, Nodes: 1, Concurrency: concurrency,
 		Nemesis: "none", Time: 1500 * time.Millisecond, Rate: -1, Options: map[string]string{"min-overlap": "0"},
-	})
+	}.WithSeed(0))
 	return lab, run, err
 }
 

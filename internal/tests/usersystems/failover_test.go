@@ -168,7 +168,7 @@ func TestAValidRunWithoutAFailoverSaysSo(t *testing.T) {
 		lab := store.lab(t, store.system())
 		var log []string
 		lab.Log = func(text string) { log = append(log, text) }
-		run, err := lab.Run(t.Context(), faultline.Test{System: "store", Nemesis: "partition"})
+		run, err := lab.Run(t.Context(), faultline.Test{System: "store", Nemesis: "partition"}.WithSeed(0))
 		if err != nil || run.Verdict != checker.Valid {
 			t.Fatalf("got %v, %v", run, err)
 		}
@@ -208,7 +208,7 @@ func TestNoRiskRestsOnAnAssumedSetting(t *testing.T) {
 			}
 			system.Guide.Risks = []clients.Risk{{Options: []string{"sync=never"}, Anomalies: []string{"lost-write"}, Text: "It never syncs."}}
 			system.Config.Settings = func(_ context.Context, t clients.Target) (options.Values, error) { return c.server(t) }
-			test := faultline.Test{System: "store", Nemesis: "none", Time: time.Second}
+			test := faultline.Test{System: "store", Nemesis: "none", Time: time.Second}.WithSeed(0)
 			if c.given != "" {
 				test.Options = map[string]string{"sync": c.given}
 			}

@@ -225,7 +225,7 @@ func TestALossIsNotBlamedOnAnUnrelatedError(t *testing.T) {
 func TestAFaultThatTheStoreNeedNotSurvive(t *testing.T) {
 	t.Parallel()
 	file := toyFile(t, "memory", toyRegisters+"survives: [partition, pause]")
-	if test, err := toyLab(t).Resolve(faultline.Test{System: file}); err != nil || test.Nemesis != "partition" {
+	if test, err := toyLab(t).Resolve(faultline.Test{System: file}.WithSeed(0)); err != nil || test.Nemesis != "partition" {
 		t.Errorf("the default faults are %q, %v", test.Nemesis, err)
 	}
 	run := requireVerdict(t, alone(toyTest(file, oneKill)), checker.Invalid)
@@ -308,7 +308,7 @@ func TestPreflightOfAHealthyStore(t *testing.T) {
 	t.Parallel()
 	lab := toyLab(t)
 	file := toyFile(t, "copies", toyRegisters+toyQueues+"promise: eventual\nfailover: never")
-	p, err := lab.Preflight(t.Context(), faultline.Test{System: file})
+	p, err := lab.Preflight(t.Context(), faultline.Test{System: file}.WithSeed(0))
 	if err != nil || len(p.Anomalies) > 0 || p.Bypassed != "" || p.Restart == 0 || p.InOrder {
 		t.Fatalf("got %+v, %v", p, err)
 	}

@@ -220,7 +220,7 @@ func TestStderrIsStoredWithoutSecrets(t *testing.T) {
 	command := `echo "panic: $PGPASSWORD" >&2; ` + relayed("", `{"operations":["get","set","delete"]}`)
 	run, err := (&node{}).lab(t).Run(t.Context(), faultline.Test{
 		System: "fake", Client: command, Workload: "cache", Nemesis: "none", Nodes: 1, Time: 100 * time.Millisecond,
-	})
+	}.WithSeed(0))
 	if err != nil || len(run.Anomalies) > 0 {
 		t.Fatal(err, run.Anomalies)
 	}
@@ -247,7 +247,7 @@ func TestDeclaredStalenessIsTheDefaultLevel(t *testing.T) {
 		test := faultline.Test{
 			System: "fake", Client: relayed("", `{"staleness":0.05,"operations":[`+c.operations+`]}`),
 			Workload: c.workload, Nemesis: "none", Nodes: 1, Time: 100 * time.Millisecond,
-		}
+		}.WithSeed(0)
 		if c.level != "" {
 			test.Options = map[string]string{"level": c.level}
 		}
@@ -263,7 +263,7 @@ func TestReplayNeedsTheClientConfirmed(t *testing.T) {
 	command := relayed("", `{"operations":["get","set","delete"]}`)
 	run, err := lab.Run(t.Context(), faultline.Test{
 		System: "fake", Client: command, Workload: "cache", Nemesis: "none", Nodes: 1, Time: 100 * time.Millisecond, Options: map[string]string{"client-dir": dir},
-	})
+	}.WithSeed(0))
 	if err != nil {
 		t.Fatal(err)
 	}

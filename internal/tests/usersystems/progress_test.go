@@ -27,7 +27,7 @@ func TestAStallIsAFindingOnlyIfProgressIsPromised(t *testing.T) {
 			t.Parallel()
 			run, err := toyLab(t).Run(t.Context(), faultline.Test{
 				System: toyFile(t, "", toyRegisters+"failover: 1s\n"+c.lines), Plan: "{rounds: [{" + c.round + ", writes: 3}]}",
-			})
+			}.WithSeed(0))
 			if err != nil || run.Verdict != c.want || c.want == checker.Invalid && run.Anomalies[0].Name != "no-recovery" {
 				t.Errorf("got %v, %v; want %v", run, err, c.want)
 			}

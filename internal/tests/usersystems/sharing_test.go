@@ -172,7 +172,7 @@ func TestAnInterruptionEndsTheProgramsOfAllWorkloads(t *testing.T) {
 func TestAllWorkloadsOfASystemFileAtThePromisedLevel(t *testing.T) {
 	t.Parallel()
 	file := toyFile(t, "", toyRegisters+toyQueues+"promise: {queue: at-least-once}\n")
-	given := faultline.Test{System: file, Workload: "all", Nemesis: "none", Options: map[string]string{"level": "promised"}}
+	given := faultline.Test{System: file, Workload: "all", Nemesis: "none", Options: map[string]string{"level": "promised"}}.WithSeed(0)
 	test, err := toyLab(t).Resolve(given)
 	if err != nil || test.Workload != "register,queue" || test.Options["queue:level"] != "promised" {
 		t.Errorf("%s with %v, %v", test.Workload, test.Options, err)
@@ -197,7 +197,7 @@ func TestSeveralWorkloadsHaveFewPrograms(t *testing.T) {
 		{"register,set,queue", "", 7, "8"},
 		{"register,set,queue", "12", 3, "12"},
 	} {
-		test, err := lab.Resolve(faultline.Test{System: file, Workload: c.names, Nodes: c.nodes, Concurrency: c.given, Nemesis: "none"})
+		test, err := lab.Resolve(faultline.Test{System: file, Workload: c.names, Nodes: c.nodes, Concurrency: c.given, Nemesis: "none"}.WithSeed(0))
 		if err != nil || test.Concurrency != c.want {
 			t.Errorf("%+v: %s clients, %v", c, test.Concurrency, err)
 		}

@@ -25,7 +25,7 @@ func onRedis(t *testing.T, program string) (faultline.Lab, faultline.Test) {
 	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
 	client := "python3 -BS testdata/caches.py " + program
-	return lab, faultline.Test{System: "redis", Client: client, Options: map[string]string{"mode": "single"}}
+	return lab, faultline.Test{System: "redis", Client: client, Options: map[string]string{"mode": "single"}}.WithSeed(0)
 }
 
 func TestIntegrationRuns(t *testing.T) {
