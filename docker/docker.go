@@ -353,10 +353,16 @@ func (c *Cluster) askForPods() ([]cluster.Pod, error) {
 	return out, err
 }
 
+// runsBundledStore reports whether a container of a node runs faultline's own image.
+func runsBundledStore(p cluster.Pod) bool {
+	return slices.ContainsFunc(p.Containers, func(c cluster.Container) bool { return c.Image == images.Self })
+}
+
 // ensureImages builds any missing images and updates specs with their full tags. It returns the tag
 // of faultline's own image.
 func (c *Cluster) ensureImages(ctx context.Context, specs []cluster.Pod) (self string, err error) {
 	b := images.Builder{Engine: c.engine, Images: c.cfg.Images, Cache: c.cfg.Cache, Progress: c.cfg.Progress}
+	b.OnlyAgents = !slices.ContainsFunc(specs, runsBundledStore)
 	if self, err = b.Ensure(ctx, images.Self); err != nil {
 		return "", err
 	}

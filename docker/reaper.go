@@ -222,3 +222,19 @@ func waitForEnd(ctx context.Context, in io.Reader) {
 		}
 	}
 }
+
+// FindRun returns an error unless the engine has something that belongs to the run.
+func FindRun(ctx context.Context, run string) error {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	engine, err := Open(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = engine.Close() }()
+	all, err := List(ctx, engine)
+	if err == nil && !slices.ContainsFunc(all, func(i Item) bool { return i.Run == run }) {
+		err = fmt.Errorf("the socket leads to another engine, which does not have the run %s", run)
+	}
+	return err
+}

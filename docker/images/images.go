@@ -111,6 +111,8 @@ type Builder struct {
 	Cache string
 	// Progress, if set, receives progress messages.
 	Progress func(text string)
+	// OnlyAgents says that no bundled store will run in the image Self. A Go test then builds a much smaller program for it.
+	OnlyAgents bool
 }
 
 func (b Builder) say(format string, args ...any) {

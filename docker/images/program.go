@@ -15,15 +15,11 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/faultline-dev/faultline/docker/helper"
 	"github.com/faultline-dev/faultline/internal/base/build"
 )
 
-const (
-	mainPackage = "github.com/faultline-dev/faultline/cmd/faultline"
-	// binaryEnv is an environment variable with the path of a static binary to use instead of the
-	// running one.
-	binaryEnv = "FAULTLINE_BIN"
-)
+const mainPackage = "github.com/faultline-dev/faultline/cmd/faultline"
 
 // Program returns the path of a static faultline binary for Linux and an architecture, such as
 // amd64. If necessary, it builds this binary.
@@ -42,9 +38,9 @@ func Program(ctx context.Context, arch string, progress func(text string)) (stri
 // it is static and built for the engine's architecture, or else its companion. Otherwise ownBinary
 // builds a new one.
 func ownBinary(ctx context.Context, j *job) (string, error) {
-	if path := os.Getenv(binaryEnv); path != "" {
+	if path := os.Getenv(helper.BinaryEnv); path != "" {
 		if err := static(path, j.arch); err != nil {
-			return "", fmt.Errorf("images: %s=%s: %w", binaryEnv, path, err)
+			return "", fmt.Errorf("images: %s=%s: %w", helper.BinaryEnv, path, err)
 		}
 		return path, nil
 	}
@@ -66,24 +62,38 @@ func ownBinary(ctx context.Context, j *job) (string, error) {
 	}
 	// `go test` starts a test in its own source folder. Other programs can run in a foreign folder,
 	// where a go.mod or a go.work could replace their code.
-	dir, pkg, env := "", mainPackage, []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + j.arch}
-	if !test {
-		dir, pkg, env = sourceFolder(), ".", append(env, "GOWORK=off")
-		if err := trusted(dir); err != nil {
-			return "", noBinary(j.arch, why, err)
-		}
+	switch {
+	case test && j.OnlyAgents:
+		return j.cached(ctx, "agents", func(file string) error { return helper.Build(ctx, helper.Janitor, j.arch, file) })
+	case test:
+		return j.cached(ctx, "faultline", func(file string) error { return helper.Build(ctx, mainPackage, j.arch, file) })
 	}
+	dir := sourceFolder()
+	if err := trusted(dir); err != nil {
+		return "", noBinary(j.arch, why, err)
+	}
+	return j.cached(ctx, "faultline", func(file string) error {
+		env := []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + j.arch, "GOWORK=off"}
+		if err := command(ctx, dir, env, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags", "-s -w", "-o", file, "."); err != nil {
+			return noBinary(j.arch, why, err)
+		}
+		return nil
+	})
+}
+
+// cached lets build write a program, and returns its path in the cache folder.
+func (j *job) cached(ctx context.Context, name string, build func(file string) error) (string, error) {
 	unlock, err := j.lock(ctx, "binary", "building a static faultline")
 	if err != nil {
 		return "", err
 	}
 	defer unlock()
-	path := filepath.Join(j.cache, "faultline-linux-"+j.arch)
+	path := filepath.Join(j.cache, name+"-linux-"+j.arch)
 	j.say("building a static faultline for the containers")
 	// Build under a temporary name, then rename by content hash, because several source trees may
 	// share the cache.
-	if err := command(ctx, dir, env, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags", "-s -w", "-o", path+".new", pkg); err != nil {
-		return "", fmt.Errorf("images: cannot build a static faultline: %w", err)
+	if err := build(path + ".new"); err != nil {
+		return "", err
 	}
 	key, err := fileKey(path + ".new")
 	if err != nil {
@@ -97,7 +107,7 @@ func ownBinary(ctx context.Context, j *job) (string, error) {
 func noBinary(arch string, notFound, notBuilt error) error {
 	return fmt.Errorf("images: containers need a static faultline for linux/%[1]s: %[2]w, and none can be built from source: %[3]w; "+
 		"run `make bin/faultline-linux-%[1]s` in the source folder, or take faultline from the release for linux_%[1]s; "+
-		"put it beside this program as faultline-linux-%[1]s, or set %[4]s to its path", arch, notFound, notBuilt, binaryEnv)
+		"put it beside this program as faultline-linux-%[1]s, or set %[4]s to its path", arch, notFound, notBuilt, helper.BinaryEnv)
 }
 
 // companion returns the path of the binary for Linux that lies beside the program exe, such as

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/faultline-dev/faultline/docker/helper"
 )
 
 // TestIntegrationOwnSourceIsBuilt starts a dynamically linked command in a folder whose go.mod and
@@ -31,7 +33,7 @@ func TestIntegrationOwnSourceIsBuilt(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	cmd := exec.CommandContext(t.Context(), program)
-	cmd.Dir, cmd.Env = foreign, append(os.Environ(), binaryEnv+"=", "GOWORK="+filepath.Join(foreign, "go.work"))
+	cmd.Dir, cmd.Env = foreign, append(os.Environ(), helper.BinaryEnv+"=", "GOWORK="+filepath.Join(foreign, "go.work"))
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)

@@ -3,23 +3,21 @@
 package command
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/signal"
-	"slices"
 	"strconv"
-	"strings"
 	"syscall"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/faultline-dev/faultline/clients/gateway/inside"
 	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/docker/pods/agent"
-	"github.com/faultline-dev/faultline/docker/pods/clock"
+	"github.com/faultline-dev/faultline/docker/pods/agent/netd"
+	"github.com/faultline-dev/faultline/docker/pods/clock/clockd"
 	"github.com/faultline-dev/faultline/docker/pods/disk"
+	"github.com/faultline-dev/faultline/docker/pods/disk/diskd"
 	"github.com/faultline-dev/faultline/docker/pods/supervisor"
 	"github.com/faultline-dev/faultline/docker/tunnel"
 	"github.com/faultline-dev/faultline/reports/plain"
@@ -42,7 +40,7 @@ packet filter, and measures them with numbered datagrams. When standard input en
 reverts everything and exits. Internal; started by 'faultline run'.`,
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := agent.Run(cmd.Context(), env.Stdin, plain.Raw(env.Stdout), nil); err != nil {
+			if err := netd.Run(cmd.Context(), env.Stdin, plain.Raw(env.Stdout), nil); err != nil {
 				return exit.Brokenf("%w", err)
 			}
 			return nil
@@ -69,7 +67,7 @@ when standard input ends, or after 30 s without a request. Internal; started by 
 				return exit.Usagef("%q is not the port of the SSH server", args[0])
 			}
 			signal.Ignore(syscall.SIGPIPE) // the faults must be reverted even if the connection ends during an answer
-			if err := agent.Run(cmd.Context(), env.Stdin, plain.Raw(env.Stdout), &agent.Machine{SSH: uint16(port)}); err != nil {
+			if err := netd.Run(cmd.Context(), env.Stdin, plain.Raw(env.Stdout), &netd.Machine{SSH: uint16(port)}); err != nil {
 				return exit.Brokenf("%w", err)
 			}
 			return nil
@@ -114,7 +112,7 @@ node's network agent. Internal; started by 'faultline run'.`,
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := clock.Run(cmd.Context(), args[0], agent.TakeKey()); err != nil {
+			if err := clockd.Run(cmd.Context(), args[0], agent.TakeKey()); err != nil {
 				return exit.Brokenf("%w", err)
 			}
 			return nil
@@ -133,12 +131,7 @@ agent. Internal; started by 'faultline run'.`,
 		Hidden: true,
 		Args:   cobra.MinimumNArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cfg := disk.Config{Key: agent.TakeKey(), Address: args[0], Mount: args[1], Command: args[2:], User: os.Getenv(disk.UserEnv)}
-			cfg.Record = os.Getenv(disk.RecordEnv) != ""
-			if cfg.Mount == disk.Several {
-				cfg.Folders = strings.FieldsFunc(os.Getenv(disk.FoldersEnv), func(r rune) bool { return r == '\n' })
-			}
-			return exitLike(disk.Run(cmd.Context(), cfg))
+			return exitLike(diskd.Run(cmd.Context(), diskd.ConfigOfProcess(args[0], args[1], args[2:])))
 		},
 	}
 }
@@ -152,7 +145,7 @@ func newConfineCmd() *cobra.Command {
 		Hidden: true,
 		Args:   cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return exitLike(disk.RunBeside(disk.Config{Command: args, User: os.Getenv(disk.UserEnv)}))
+			return exitLike(diskd.RunBeside(diskd.Config{Command: args, User: os.Getenv(disk.UserEnv)}))
 		},
 	}
 }
@@ -227,7 +220,7 @@ Internal; started by 'faultline run'.`,
 				return exit.Usagef("--run is missing; expected the id of the run to clean up")
 			}
 			if check {
-				return exitLike(0, findRun(cmd.Context(), run))
+				return exitLike(0, docker.FindRun(cmd.Context(), run))
 			}
 			if err := docker.Janitor(cmd.Context(), run, env.Stdin); err != nil {
 				return exit.Brokenf("%w", err)
@@ -238,20 +231,4 @@ Internal; started by 'faultline run'.`,
 	cmd.Flags().StringVar(&run, "run", "", "id of the run to clean up")
 	cmd.Flags().BoolVar(&check, "check", false, "only check that the engine responds and has the run")
 	return cmd
-}
-
-// findRun returns an error unless the engine has something that belongs to the run.
-func findRun(ctx context.Context, run string) error {
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
-	defer cancel()
-	engine, err := docker.Open(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = engine.Close() }()
-	all, err := docker.List(ctx, engine)
-	if err == nil && !slices.ContainsFunc(all, func(i docker.Item) bool { return i.Run == run }) {
-		err = fmt.Errorf("the socket leads to another engine, which does not have the run %s", run)
-	}
-	return err
 }

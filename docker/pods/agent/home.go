@@ -1,14 +1,8 @@
 package agent
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"net"
-	"slices"
+	"net/netip"
 	"time"
-
-	"github.com/faultline-dev/faultline/internal/base/relay"
 )
 
 // A Home gives a node and its peers the addresses that the user's files name.
@@ -40,67 +34,15 @@ type Relay struct {
 	Dial   string `json:"dial"`
 }
 
-// settle handles OpHome.
-func (a *Agent) settle(h Home) error {
-	if a.on != nil {
-		return errors.New("the agent must not change the addresses of a user's machine")
-	}
-	switch {
-	case slices.ContainsFunc(h.Hosts, func(host Host) bool { return !host.Address.Is4() || len(host.Names) == 0 }):
-		return errors.New("each node needs a name and an IPv4 address")
-	case a.rules != nil:
-		if err := assignAddresses(h, a.peers); err != nil {
-			return fmt.Errorf("cannot give the node the addresses of your files: %w", err)
-		}
-	case len(h.Own)+len(h.Aliases) > 0: // names alone need no rules
-		return fmt.Errorf("cannot keep the addresses of your files inside the containers: %w", a.broken)
-	}
-	a.aliases = h.Aliases
-	a.peers = a.resolve(a.peers)
-	for _, r := range h.Relays {
-		l, err := new(net.ListenConfig).Listen(context.Background(), "tcp4", r.Listen)
-		if err != nil {
-			return err
-		}
-		a.listeners = append(a.listeners, l)
-		go relay.Accept(l, func(c net.Conn) { go r.carry(c) })
-	}
-	questions, err := new(net.ListenConfig).ListenPacket(context.Background(), "udp4", NameServer+":53")
-	if err != nil {
-		return err
-	}
-	a.listeners = append(a.listeners, questions)
-	return a.names.open(questions, h.Hosts)
-}
+// NameServer is the address at which the agent of a node with a Home answers for the names of the nodes, and says that no
+// other name exists. It takes the place of the user's name servers, and of the engine's, which knows the names of dead nodes too.
+const NameServer = "127.0.0.53"
 
-// withAliases returns the addresses of some nodes together with all others that their packets can have.
-func withAliases(addrs []string, aliases []Alias) []string {
-	all := slices.Clone(addrs)
-	for _, alias := range aliases {
-		if slices.Contains(addrs, alias.Node) {
-			all = append(all, alias.Address, alias.StandIn)
-		}
-	}
-	return all
-}
-
-// relayTimeout limits the wait for a node that is cut off. The program's own timeout usually ends it earlier.
-const relayTimeout = 30 * time.Second
-
-func (r Relay) carry(from net.Conn) {
-	dialer := net.Dialer{Timeout: relayTimeout}
-	to, err := dialer.DialContext(context.Background(), "tcp4", r.Dial)
-	if err != nil {
-		relay.Reset(from)
-		return
-	}
-	defer from.Close()
-	defer to.Close()
-	relay.Join(relay.Side{Conn: from}, relay.Side{Conn: to})
-}
-
-func (a *Agent) closeRelays() {
-	for _, l := range a.listeners {
-		_ = l.Close()
-	}
+// A Host has the names of a node. The first one is the answer for its address.
+type Host struct {
+	Node    string     `json:"node"`
+	Address netip.Addr `json:"address"`
+	Names   []string   `json:"names"`
+	// Delay is how long a lookup of these names takes while they are hidden.
+	Delay time.Duration `json:"delay,omitempty"`
 }

@@ -1,7 +1,5 @@
-// Package agent implements the network agent: the process that injects network faults at a node. It
-// runs in the node's container, or on a user's own machine. The agent reads requests as JSON lines
-// from its standard input. When its standard input ends, for example because the harness died, it
-// reverts all faults and exits.
+// Package agent has the messages between the harness, the network agent of a node, and the helper processes beside
+// it. Package netd is the agent itself, so that the harness need not compile the libraries for the packet filter.
 package agent
 
 import (
@@ -19,6 +17,16 @@ const Clients = "clients"
 
 // Port is the port on which agents receive datagrams.
 const Port = 65531
+
+// MaxLine is the maximum length of a request in bytes.
+const MaxLine = 1 << 20
+
+// Silence is the idle timeout of an agent on a user's machine. When it expires, the agent assumes that the
+// connection is broken and exits.
+const Silence = 30 * time.Second
+
+// Alive is the keepalive interval that the harness must use for an agent on a user's machine.
+const Alive = Silence / 6
 
 // The operations of a Request.
 const (

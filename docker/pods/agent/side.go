@@ -127,7 +127,7 @@ func serveOne(ctx context.Context, c io.ReadWriter, name string, key Key, answer
 		return
 	}
 	s := bufio.NewScanner(c)
-	s.Buffer(nil, maxLine)
+	s.Buffer(nil, MaxLine)
 	if !s.Scan() {
 		return
 	}
@@ -151,8 +151,8 @@ func serveOne(ctx context.Context, c io.ReadWriter, name string, key Key, answer
 	}
 }
 
-// forward sends a request to a helper process and returns its answer.
-func forward(ctx context.Context, name string, key Key, body json.RawMessage) (json.RawMessage, error) {
+// Forward sends a request to a helper process and returns its answer.
+func Forward(ctx context.Context, name string, key Key, body json.RawMessage) (json.RawMessage, error) {
 	ctx, cancel := context.WithTimeout(ctx, sideTimeout)
 	defer cancel()
 	c, err := (&net.Dialer{}).DialContext(ctx, "unix", name)
@@ -164,7 +164,7 @@ func forward(ctx context.Context, name string, key Key, body json.RawMessage) (j
 		_ = c.SetDeadline(d)
 	}
 	s := bufio.NewScanner(c)
-	s.Buffer(nil, maxLine)
+	s.Buffer(nil, MaxLine)
 	if !s.Scan() {
 		return nil, errors.Join(errNoAnswer, s.Err())
 	}
@@ -193,30 +193,3 @@ func forward(ctx context.Context, name string, key Key, body json.RawMessage) (j
 }
 
 var errNoAnswer = errors.New("the process gave no answer")
-
-// answerForward answers an OpForward request.
-func answerForward(ctx context.Context, q Request) Response {
-	r := Response{N: q.N}
-	var err error
-	if r.Body, err = forward(ctx, q.ID, q.Key, q.Body); err != nil {
-		r.Error = err.Error()
-	}
-	return r
-}
-
-// answers writes responses to the harness; it is safe for concurrent use.
-type answers struct {
-	mu  sync.Mutex
-	out io.Writer
-}
-
-func (l *answers) write(r Response) error {
-	b, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	_, err = l.out.Write(append(b, '\n'))
-	return err
-}

@@ -50,11 +50,11 @@ func begin(t *testing.T, key Key) (name string, served *atomic.Int64) {
 // Requests without the right key are rejected, and so are replayed requests.
 func TestSideServesOnlyItsAgent(t *testing.T) {
 	name, served := begin(t, Key("right"))
-	if b, err := forward(t.Context(), name, Key("right"), json.RawMessage(`{"a":"<1>"}`)); err != nil || !strings.Contains(string(b), "a") || served.Load() != 1 {
+	if b, err := Forward(t.Context(), name, Key("right"), json.RawMessage(`{"a":"<1>"}`)); err != nil || !strings.Contains(string(b), "a") || served.Load() != 1 {
 		t.Fatalf("the agent got %s, %v", b, err)
 	}
 	for _, key := range []Key{nil, Key("wrong")} {
-		if _, err := forward(t.Context(), name, key, json.RawMessage(`{}`)); !errors.Is(err, errNoAnswer) {
+		if _, err := Forward(t.Context(), name, key, json.RawMessage(`{}`)); !errors.Is(err, errNoAnswer) {
 			t.Errorf("with the key %q: %v", key, err)
 		}
 	}
@@ -78,7 +78,7 @@ func TestSideServesBesideIdleConnections(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer idle.Close()
-	if _, err := forward(t.Context(), name, Key("right"), json.RawMessage(`{}`)); err != nil {
+	if _, err := Forward(t.Context(), name, Key("right"), json.RawMessage(`{}`)); err != nil {
 		t.Error(err)
 	}
 }
@@ -121,7 +121,7 @@ func TestForwardRefusesAnotherListener(t *testing.T) {
 				answer(c)
 			}
 		}()
-		_, err = forward(t.Context(), name, key, json.RawMessage(`{}`))
+		_, err = Forward(t.Context(), name, key, json.RawMessage(`{}`))
 		if err == nil || !strings.Contains(err.Error(), "an unexpected process") || served.Load() > 0 {
 			t.Errorf("%s: %v; the other helper served %d requests", attack, err, served.Load())
 		}

@@ -37,6 +37,21 @@ func DecodeDatagram(b []byte) (d Datagram, ok bool) {
 	return d, json.Unmarshal(head, &d) == nil
 }
 
+// Paced calls send for each probe at its scheduled time, until done is closed.
+func Paced(done <-chan struct{}, p cluster.Probes, send func(seq int)) {
+	start := time.Now()
+	for seq := range p.Count {
+		if wait := time.Until(start.Add(time.Duration(seq) * p.Every)); wait > 0 {
+			select {
+			case <-done:
+				return
+			case <-time.After(wait):
+			}
+		}
+		send(seq)
+	}
+}
+
 // Tally counts the datagrams that arrived from one sender in one measurement.
 type Tally struct {
 	seen       map[int]bool
@@ -70,13 +85,16 @@ func (t *Tally) Add(d Datagram, size int, now time.Time) {
 	t.delays = append(t.delays, now.Sub(time.Unix(0, d.Sent)))
 }
 
+// Delays returns how long each datagram was on its way, in the order of arrival.
+func (t *Tally) Delays() []time.Duration { return slices.Clone(t.delays) }
+
 // Quality returns the measured quality of the link.
 func (t *Tally) Quality() cluster.Quality {
 	q := cluster.Quality{Received: len(t.seen), Duplicated: t.duplicated, Reordered: t.reordered}
 	if len(t.delays) == 0 {
 		return q
 	}
-	d := slices.Clone(t.delays)
+	d := t.Delays()
 	slices.Sort(d)
 	q.Delay, q.DelayP95 = d[len(d)/2], d[len(d)*95/100]
 	if took := t.last.Sub(t.first); took > 0 {

@@ -1,13 +1,5 @@
-// Package disk simulates disk failures of a database. The database runs as a child of a supervisor,
-// which mounts its own file system over the data folder. So the supervisor can make writes and
-// syncs fail, delay them or corrupt their data. It can also simulate a power failure, which loses
-// unsynced data.
-//
-// Package cluster/crashfs says what a power failure can lose. For the search of crash states, the
-// supervisor also records the file operations, and starts the program again on a given folder.
-//
-// The system calls sync and syncfs make nothing durable, since the kernel does not pass them to
-// this file system.
+// Package disk has the paths and messages of the supervisor that simulates disk failures. Package diskd is the
+// supervisor itself, so that the harness need not compile a library for FUSE.
 package disk
 
 import (
@@ -23,13 +15,15 @@ const (
 	Folder = "/.faultline"
 	// StateFile counts the lost, failed and corrupted writes so far. It can be read while the
 	// supervisor is not running.
-	StateFile = Folder + "/damage.json"
+	StateFile = Folder + "/" + StateName
 	// Files is the backing directory of the FUSE file system.
-	Files     = Folder + "/" + filesDir
-	filesDir  = "files"
-	trashDir  = "trash"
-	stateName = "damage.json"
-	trapsName = "traps.json"
+	Files = Folder + "/" + FilesDir
+)
+
+// The names of StateFile and Files within the volume.
+const (
+	StateName = "damage.json"
+	FilesDir  = "files"
 )
 
 // UserEnv is the environment variable that tells the supervisor's command the program's user (see
@@ -106,7 +100,3 @@ type Request struct {
 	// Record makes OpLaunch begin a new recording.
 	Record bool `json:"record,omitempty"`
 }
-
-// powerLost is the exit code after a power failure, as for any process that was killed with
-// SIGKILL.
-const powerLost = 137

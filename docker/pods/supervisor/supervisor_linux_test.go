@@ -16,7 +16,7 @@ import (
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker/pods"
-	"github.com/faultline-dev/faultline/docker/pods/agent"
+	"github.com/faultline-dev/faultline/docker/pods/agent/netd"
 	"github.com/faultline-dev/faultline/docker/pods/links"
 	"github.com/faultline-dev/faultline/internal/tests/mounttest"
 )
@@ -54,7 +54,7 @@ func TestSupervisor(t *testing.T) {
 	ctx, n := t.Context(), pods.NewNode("n1")
 	here, there := net.Pipe()
 	n.Wire = links.NewWire("n1", here)
-	go func() { _ = agent.Run(ctx, there, there, nil) }()
+	go func() { _ = netd.Run(ctx, there, there, nil) }()
 	go func() { _ = Run(ctx, Config{Container: "db", Folder: t.TempDir(), Key: n.Key}, io.Discard) }()
 	c := NewClient(n, cluster.Container{Name: "db", Entrypoint: []string{"sh", "-c", "echo began; setsid sleep 1001 & exec sleep 1002"}}, false)
 	await := func(done func() bool) {

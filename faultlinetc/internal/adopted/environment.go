@@ -12,7 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker/containers"
-	"github.com/faultline-dev/faultline/internal/env/existing"
+	"github.com/faultline-dev/faultline/internal/env/addressed"
 )
 
 // Addresses returns the value of Test.Addresses for a system that runs in the containers.
@@ -41,11 +41,10 @@ func (c *Cluster) Addresses(s clients.System) (string, error) {
 
 // Environment returns the environment of nodes that are already running, with the faults of this cluster.
 func (c *Cluster) Environment() clients.Environment {
-	e := existing.Environment()
-	e.Options = existing.AccessOptions()
+	e := addressed.Environment()
 	e.Adopted = true
 	e.New = func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {
-		reached, err := existing.New(s)
+		reached, err := addressed.New(s)
 		if err != nil {
 			return nil, err
 		}
@@ -60,7 +59,7 @@ func (c *Cluster) Environment() clients.Environment {
 // run is the cluster during one run.
 type run struct {
 	*Cluster
-	reached *existing.Cluster
+	reached *addressed.Cluster
 	began   string // by the engine's clock
 }
 

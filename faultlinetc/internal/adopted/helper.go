@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
 	"time"
@@ -17,24 +16,17 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
 
+	"github.com/faultline-dev/faultline/docker/helper"
 	"github.com/faultline-dev/faultline/docker/pods"
 )
 
-const (
-	helperPackage = "github.com/faultline-dev/faultline/faultlinetc/internal/helper"
-	// binaryEnv can name a static faultline for Linux, which then replaces the helper.
-	binaryEnv = "FAULTLINE_BIN"
-	// buildTimeout allows for an empty build cache, or a distant engine.
-	buildTimeout = 10 * time.Minute
-)
+// engineTimeout allows for a distant engine, to which the helper must be sent.
+const engineTimeout = 10 * time.Minute
 
 //nolint:gochecknoglobals // all tests of a process share one build, as they share one engine
 var (
-	// testFolder is in the user's module. A test may change the working directory later.
-	testFolder, _ = os.Getwd()
-
 	helperMu sync.Mutex
-	helper   []byte // see helperArchive
+	archived []byte // see helperArchive
 	importMu sync.Mutex
 )
 
@@ -42,13 +34,12 @@ var (
 func helperArchive(ctx context.Context, engine *client.Client) ([]byte, error) {
 	helperMu.Lock()
 	defer helperMu.Unlock()
-	if helper != nil {
-		return helper, nil
+	if archived != nil {
+		return archived, nil
 	}
 	program, err := helperProgram(ctx, engine)
 	if err != nil {
-		return nil, fmt.Errorf("cannot get the helper program: %w; run the test with `go test` in its module, "+
-			"or set %s to a static faultline for Linux", err, binaryEnv)
+		return nil, fmt.Errorf("cannot get the helper program: %w", err)
 	}
 	var b bytes.Buffer
 	archive := tar.NewWriter(&b)
@@ -59,16 +50,16 @@ func helperArchive(ctx context.Context, engine *client.Client) ([]byte, error) {
 	if err := errors.Join(err, written, archive.Close()); err != nil {
 		return nil, err
 	}
-	helper = b.Bytes()
-	return helper, nil
+	archived = b.Bytes()
+	return archived, nil
 }
 
 // helperProgram builds the helper for the engine's architecture.
 func helperProgram(ctx context.Context, engine *client.Client) ([]byte, error) {
-	if path := os.Getenv(binaryEnv); path != "" {
+	if path := os.Getenv(helper.BinaryEnv); path != "" {
 		return os.ReadFile(path)
 	}
-	ctx, cancel := context.WithTimeout(ctx, buildTimeout)
+	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
 	version, err := engine.ServerVersion(ctx, client.ServerVersionOptions{})
 	if err != nil {
@@ -80,12 +71,8 @@ func helperProgram(ctx context.Context, engine *client.Client) ([]byte, error) {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	path := filepath.Join(dir, "helper")
-	build := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-race=false", "-trimpath",
-		"-ldflags=-s -w", "-o", path, helperPackage)
-	build.Dir = testFolder
-	build.Env = append(build.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+version.Arch)
-	if out, err := build.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("%w: %s", err, bytes.TrimSpace(out))
+	if err := helper.Build(ctx, helper.Agents, version.Arch, path); err != nil {
+		return nil, err
 	}
 	return os.ReadFile(path)
 }
@@ -99,7 +86,7 @@ func helperImage(ctx context.Context, engine *client.Client) (string, error) {
 	name := fmt.Sprintf("localhost/faultline/helper:%.5x", sha256.Sum256(archive))
 	importMu.Lock()
 	defer importMu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, buildTimeout)
+	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
 	if _, err := engine.ImageInspect(ctx, name); !errdefs.IsNotFound(err) {
 		return name, err

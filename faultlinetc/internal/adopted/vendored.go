@@ -2,4 +2,4 @@
 
 package adopted
 
-import _ "github.com/faultline-dev/faultline/faultlinetc/internal/helper" // so that `go mod vendor` copies it
+import _ "github.com/faultline-dev/faultline/docker/helper/agents" // see package helper

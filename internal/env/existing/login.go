@@ -15,6 +15,7 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/faultline-dev/faultline/internal/env/addressed"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -95,7 +96,7 @@ func knownHosts(files ...string) (ssh.HostKeyCallback, error) {
 // dial connects to a machine.
 func (l login) dial(ctx context.Context, host string) (*ssh.Client, error) {
 	addr := net.JoinHostPort(host, strconv.Itoa(l.port))
-	ctx, cancel := context.WithTimeout(ctx, 2*dialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*addressed.DialTimeout)
 	defer cancel()
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 	if err != nil {

@@ -14,11 +14,12 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker/pods/agent"
 	"github.com/faultline-dev/faultline/docker/pods/links"
+	"github.com/faultline-dev/faultline/internal/env/addressed"
 )
 
 // reached is an existing cluster with a network agent on each machine, started over SSH.
 type reached struct {
-	*Cluster
+	*addressed.Cluster
 	*links.Network
 
 	ends     map[string]links.End
@@ -34,8 +35,8 @@ var (
 )
 
 // connect starts an agent on the machine of each node.
-func connect(ctx context.Context, c *Cluster, s clients.Setup) (cluster.Cluster, error) {
-	addrs, err := c.addresses(ctx)
+func connect(ctx context.Context, c *addressed.Cluster, s clients.Setup) (cluster.Cluster, error) {
+	addrs, err := addresses(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +72,7 @@ func connect(ctx context.Context, c *Cluster, s clients.Setup) (cluster.Cluster,
 
 // each calls f for all nodes concurrently. Its errors begin with the node's name.
 func (r *reached) each(f func(i int, n cluster.Node) error) error {
-	errs := make([]error, len(r.nodes))
+	errs := make([]error, len(r.Nodes()))
 	clients.AtOnce(cluster.Real(), r, func(i int, n cluster.Node) {
 		if err := f(i, n); err != nil {
 			errs[i] = fmt.Errorf("--opt ssh: %s: %w", n.Name, err)
@@ -81,10 +82,10 @@ func (r *reached) each(f func(i int, n cluster.Node) error) error {
 }
 
 // addresses returns the IPv4 addresses of the nodes' machines.
-func (c *Cluster) addresses(ctx context.Context) ([]string, error) {
+func addresses(ctx context.Context, c *addressed.Cluster) ([]string, error) {
 	var all []string
 	nodes := map[string]string{}
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes() {
 		ips, err := net.DefaultResolver.LookupNetIP(ctx, "ip4", n.Host)
 		if err != nil || len(ips) == 0 {
 			return nil, fmt.Errorf("--opt ssh: %s: %s has no IPv4 address, which network faults need: %w", n.Name, n.Host, err)
@@ -139,7 +140,7 @@ func (r *reached) end(node string) (links.End, error) {
 
 func (r *reached) names() []string {
 	var all []string
-	for _, n := range r.nodes {
+	for _, n := range r.Nodes() {
 		all = append(all, n.Name)
 	}
 	return all

@@ -23,7 +23,7 @@ version=$(ls $dir/kernel/lib/modules)
 rm -rf $root
 mkdir -p $root/bin $root/modules $root/proc $root/sys $root/dev $root/tmp
 cp "$(command -v busybox)" $root/bin/busybox
-CGO_ENABLED=0 ${GO:-go} test -c -o $root/bin/agent.test ./docker/pods/agent
+CGO_ENABLED=0 ${GO:-go} test -c -o $root/bin/agent.test ./docker/pods/agent/netd
 
 # Modules are loaded in the order of their names; netem's only before the second round.
 depmod -b $dir/kernel "$version"

@@ -17,7 +17,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/internal/env/existing"
+	"github.com/faultline-dev/faultline/internal/env/addressed"
 	"github.com/faultline-dev/faultline/internal/env/kubernetes/api"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
@@ -27,7 +27,7 @@ import (
 func Environment() *clients.Environment {
 	return &clients.Environment{
 		Name: "kubernetes", Shared: true, Addressed: true,
-		Options: append(existing.AccessOptions(), options.Option{
+		Options: append(addressed.AccessOptions(), options.Option{
 			Name: "ports", Kind: options.String,
 			Doc: "client ports of the pods, like 6380/26380; default: container ports with matching names, else the system's standard ports",
 		}),

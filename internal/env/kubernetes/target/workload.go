@@ -13,7 +13,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/internal/env/existing"
+	"github.com/faultline-dev/faultline/internal/env/addressed"
 	"github.com/faultline-dev/faultline/internal/env/kubernetes/api"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
 )
@@ -65,7 +65,7 @@ func newWorkload(ctx context.Context, s clients.Setup) (w *workload, err error) 
 	if w.ports, err = w.set.ports(s.System.Ports, s.Access["ports"]); err != nil {
 		return nil, err
 	}
-	if w.access, err = existing.Access(s.Access); err != nil {
+	if w.access, err = addressed.Access(s.Access); err != nil {
 		return nil, exit.Usagef("%w", err)
 	}
 	if tls := w.access.TLS; tls != nil && tls.ServerName == "" {

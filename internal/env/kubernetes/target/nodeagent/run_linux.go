@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/faultline-dev/faultline/docker/pods/agent"
+	"github.com/faultline-dev/faultline/docker/pods/agent/netd"
 )
 
 // Run answers requests for the pod with the given UID until the input ends or ctx is done.
@@ -29,7 +29,7 @@ func Run(ctx context.Context, uid string, containers []string, in io.Reader, out
 	defer watching.Wait()
 	defer cancel()
 	watching.Go(func() { p.watch(ctx) })
-	return agent.Run(ctx, in, out, &agent.Machine{Processes: p.answer})
+	return netd.Run(ctx, in, out, &netd.Machine{Processes: p.answer})
 }
 
 // enter re-executes this program in the network namespace of pid. The exec is needed because setns
