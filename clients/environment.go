@@ -26,8 +26,9 @@ type Environment struct {
 	Shared bool
 	// Images is true if users can choose the container images of nodes.
 	Images bool
-	// Binaries is true if the nodes can run from Setup.Binary.
-	Binaries bool
+	// Build is set if the nodes can run from Setup.Binary. It returns the files of which that build consists, or
+	// why it cannot be a server of the system. It starts nothing.
+	Build func(s System, binary string) (files []string, err error)
 	// Addressed is true if the nodes are already running, and users specify their addresses or a target.
 	Addressed bool
 	// Adopted is true if the running nodes are containers that a Go test has started only for itself. Faultline

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"net"
 	"os"
 	"slices"
@@ -76,9 +77,9 @@ func (g *Gateway) forward(client net.Conn, to string) {
 	c.fromClient = bufio.NewReader(client)
 	g.mu.Lock()
 	c.routes = g.routes
+	g.open[c] = true
 	g.mu.Unlock()
-	g.open.Store(c, nil)
-	defer g.open.Delete(c)
+	defer g.forget(c)
 	var sending sync.WaitGroup
 	sending.Go(func() {
 		c.copy(ctx, wire.Client, client, c.fromClient)
@@ -320,13 +321,19 @@ func (c *connection) reset() {
 	c.end()
 }
 
+func (g *Gateway) forget(c *connection) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	delete(g.open, c)
+}
+
 // Reset resets all open connections, and returns their number.
-func (g *Gateway) Reset() (n int) {
-	for c := range g.open.Range {
-		if c, ok := c.(*connection); ok {
-			c.reset()
-			n++
-		}
+func (g *Gateway) Reset() int {
+	g.mu.Lock()
+	open := maps.Clone(g.open)
+	g.mu.Unlock()
+	for c := range open {
+		c.reset()
 	}
-	return n
+	return len(open)
 }

@@ -23,18 +23,18 @@ type Gateway struct {
 	ctx   context.Context //nolint:containedctx // the lifetime of all connections
 	stop  context.CancelFunc
 	tasks sync.WaitGroup
-	open  sync.Map // its keys are the open connections
 
 	mu     sync.Mutex
-	cut    chan struct{} // closed when the cut ends; nil without one
-	held   int           // connections that wait for the end of a cut
+	open   map[*connection]bool // with a sync.Map, each package that can reach a Gateway would compile that type again
+	cut    chan struct{}        // closed when the cut ends; nil without one
+	held   int                  // connections that wait for the end of a cut
 	routes wire.Routes
 }
 
 // New returns a gateway without routes. The caller must close it.
 func New() *Gateway {
 	ctx, stop := context.WithCancel(context.Background())
-	return &Gateway{ctx: ctx, stop: stop}
+	return &Gateway{ctx: ctx, stop: stop, open: map[*connection]bool{}}
 }
 
 // Close closes all listeners and connections.

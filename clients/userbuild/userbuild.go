@@ -56,11 +56,14 @@ func Open(system clients.System, path string) (Build, error) {
 	return b, err
 }
 
-// Files returns the files of which a build consists, or none if Open refuses it.
-func Files(system clients.System, path string) []string {
-	b, _ := Open(system, path)
-	return slices.Sorted(maps.Values(b.files))
+// Files returns the files of which a build consists, or the error of Open.
+func Files(system clients.System, path string) ([]string, error) {
+	b, err := Open(system, path)
+	return b.Files(), err
 }
+
+// Files returns the paths of the build's files on this machine.
+func (b Build) Files() []string { return slices.Sorted(maps.Values(b.files)) }
 
 // Layer describes the image for an engine with an architecture such as amd64.
 func (b Build) Layer(ctx context.Context, arch string) (Layer, error) {

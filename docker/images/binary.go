@@ -59,7 +59,7 @@ func (b Builder) EnsureBinary(ctx context.Context, system clients.System, path s
 	if ok, err := j.built(ctx); ok || err != nil {
 		return j.tag, err
 	}
-	b.say("building image %s from %s", j.tag, phrase.List(userbuild.Files(system, path)))
+	b.say("building image %s from %s", j.tag, phrase.List(build.Files()))
 	if err := j.buildLayer(ctx, layer.Base, files); err != nil {
 		return "", build.Explain(err)
 	}

@@ -21,7 +21,7 @@ func (s subject) deployed(p spec.Parts, t spec.Test, nodes int) (clients.System,
 	case s.system.Config.Deploy == nil:
 		return s.system, fmt.Errorf("--config works for %s, but not for %s; name one with --system",
 			phrase.List(deployable(p)), s.system.Name)
-	case !s.on.Binaries:
+	case s.on.Build == nil:
 		return s.system, fmt.Errorf("--config needs --on docker, not --on %s", s.on.Name)
 	}
 	files, err := conffile.ReadAll(t.Config)

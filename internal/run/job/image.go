@@ -5,7 +5,6 @@ import (
 	"os"
 	"slices"
 
-	"github.com/faultline-dev/faultline/clients/userbuild"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/options"
@@ -52,15 +51,14 @@ func (j Job) Launches(version string) bool {
 
 // acceptsBinary returns an error if the test has a --binary from which the nodes cannot run.
 func (s subject) acceptsBinary(t spec.Test) error {
-	if t.Binary == "" {
-		return nil
-	}
-	_, err := userbuild.Open(s.system, t.Binary)
 	switch {
+	case t.Binary == "":
+		return nil
 	case t.Image != "":
 		return errors.New("give either --binary or --image")
-	case err == nil && !s.on.Binaries:
+	case s.on.Build == nil:
 		return errors.New("--binary needs --on docker")
 	}
+	_, err := s.on.Build(s.system, t.Binary)
 	return err
 }

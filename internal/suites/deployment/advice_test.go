@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/clients/redis"
+	"github.com/faultline-dev/faultline/clients/userbuild"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/explain/examine"
 	"github.com/faultline-dev/faultline/internal/run/job"
@@ -41,7 +42,7 @@ func advice(t *testing.T, blames string, loses func(settings string) int, rehear
 	}
 	parts := spec.Parts{
 		Systems: []clients.System{redis.System()}, Workloads: workloads.All(), Faults: faults.All(),
-		Environments: []clients.Environment{{Name: "docker", Binaries: true, Runs: func(clients.System) error { return nil }}},
+		Environments: []clients.Environment{{Name: "docker", Build: userbuild.Files, Runs: func(clients.System) error { return nil }}},
 	}
 	var why []rundir.Explanation
 	for _, r := range redis.System().Guide.Risks {
