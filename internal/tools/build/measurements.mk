@@ -10,7 +10,7 @@ bench = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(STATIC) $(GO) run ./internal/too
 BENCH_PACKAGES = $$(grep -rl --include='*_test.go' 'speed\.At' . | xargs -n1 dirname | sort -u)
 BENCH ?= .
 # These need Docker or have no limit, so they run only if BENCH names them.
-ON_REQUEST := ^Benchmark(API|Answer|CrashStates|LeaderChanges|Operations|RegressionTest|Startup|Reference|Record|Read|ReadTxns|Undeclared)$$
+ON_REQUEST := ^Benchmark(API|Answer|Compile|CrashStates|LeaderChanges|Operations|RegressionTest|Startup|Reference|Record|Read|ReadTxns|Undeclared)$$
 
 bench: build ## compare the checkers with their limits in docs/design/speed.md (5 minutes); BENCH=NAME selects benchmarks
 	@$(call bench,$(BENCH),$(if $(filter .,$(BENCH)),-skip '$(ON_REQUEST)') $(BENCH_PACKAGES))
@@ -28,6 +28,10 @@ answer-speed: build ## compare the waits for the demo, the tests and a hunt with
 .PHONY: test-speed
 test-speed: ## compare only the processor time of `make test` with that of the commit RELEASE
 	$(TEST) -v -timeout 2h -run '^$$' -benchtime 1x -bench Answer/tests ./internal/tests/bench
+
+.PHONY: compile-speed
+compile-speed: ## measure what faultline adds to the first build of a user's test with testcontainers (5 minutes)
+	$(TEST) -v -timeout 1h -run '^$$' -benchtime 1x -bench 'Compile$$' ./internal/tests/bench
 
 bench-api: build ## compare the requests a second of the workload api with redis-benchmark; needs Docker
 	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^$$' -bench 'API$$' -benchtime 1x ./internal/tests/bench

@@ -1,7 +1,7 @@
 # The checks that are too long for each commit, or of which CI runs only a part. The Makefile includes this file.
 
 # The workflow gives each of these groups a machine of its own.
-NIGHTLY_code       := platforms workflows sim-explore mutants fuzz-briefly dist-test
+NIGHTLY_code       := platforms newest-libraries workflows sim-explore mutants fuzz-briefly dist-test
 NIGHTLY_programs   := integration-searches race-requests race-rounds
 NIGHTLY_command    := integration-command examples-run examples-jepsen examples-testcontainers
 NIGHTLY_systems    := slow-servers several-workloads integration-long dockerfiles readme-runs conformance-one suites controls
@@ -25,6 +25,16 @@ slow-servers: build
 # CI runs a part of this test.
 several-workloads: build
 	$(call integration,1,./internal/tests/endtoend,-run WorkloadsDoNotDisturbEachOther)
+
+.PHONY: newest-libraries
+# `go mod tidy` in a user's module may choose newer releases of these libraries than go.mod names.
+USERS_LIBRARIES := github.com/anishathalye/porcupine github.com/testcontainers/testcontainers-go github.com/redis/go-redis/v9 \
+	github.com/go-zookeeper/zk go.etcd.io/etcd/client/v3 github.com/spf13/cobra
+newest-libraries: ## compile all code and tests with the newest releases of the libraries that users import too
+	dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && cp go.mod go.sum "$$dir" && \
+	$(GO) get -modfile="$$dir/go.mod" $(USERS_LIBRARIES:%=%@latest) && \
+	$(GO) list -modfile="$$dir/go.mod" -m $(USERS_LIBRARIES) && \
+	$(RARE_GC) $(STATIC) $(GO) list -modfile="$$dir/go.mod" -mod=mod -export -test ./... >/dev/null
 
 fuzz-briefly:
 	$(MAKE) fuzz FUZZTIME=10s
